@@ -17,6 +17,7 @@
 #include "dataplane/exchange/request_state.h"
 #include "dataplane/context/tools.h"
 #include "dataplane/health/health.h"
+#include "dataplane/llm/echoes.h"
 #include "dataplane/llm/errors.h"
 #include "dataplane/memory/arena.h"
 #include "dataplane/policy/authenticate.h"
@@ -150,6 +151,14 @@ struct Exchange::State {
   bool MustUnpack(const http::Head& head);
   void UnpackBody(std::string_view bytes, Outbox& out);
   void ReadBody(std::string_view bytes, Outbox& out);
+  void NoteError(std::string_view said);
+  // The first error is the cause of later ones.
+  void NoteFirstError(std::string_view text) {
+    if (record.error.view().empty()) {
+      record.error = text;
+    }
+  }
+  llm::Sent SentNow() const;
   void OnBroken(std::string_view detail, model::Outcome outcome, Outbox& out);
   void CompleteAnswer(Outbox& out);
   void SendWithoutStreamOptions(Outbox& out);

@@ -1,5 +1,6 @@
 // Runs the steps: shows them the request and the answer, and acts on their verdicts (dataplane/steps/step.h).
 #include "dataplane/exchange/state.h"
+#include "dataplane/llm/error_text.h"
 #include "dataplane/llm/usage.h"
 #include "shared/base/check.h"
 
@@ -107,6 +108,9 @@ bool Exchange::State::ReplaceBody(std::string_view body, Outbox& out) {
 // Reads the usage that an event reports, and shows the event to every step that wants it, starting with the last step.
 // kPass: the event is forwarded unchanged. Any other verdict is that of the step with index `step`.
 Verdict Exchange::State::ShowEvent(std::string_view raw, int& step, steps::Work& work) {
+  if (llm::IsErrorEvent(raw) && record.error.view().empty()) [[unlikely]] {
+    NoteError(raw);
+  }
   const bool reports = record.status < 300 && llm::MayReportUsage(raw);
   const auto wanted =
       static_cast<uint8_t>(steps.sees() & (Step::kEvents | (reports ? Step::kUsageEvents : 0)));
@@ -163,9 +167,11 @@ bool Exchange::State::TakeEvent(int step, Verdict verdict, std::string_view show
 }
 
 void Exchange::State::BlockStream(int step, const steps::Work& work, Outbox& out) {
+  const bool policy = static_cast<size_t>(step) < policy_steps;
+  // The error of a translation holds the provider's own words.
+  NoteFirstError(policy ? std::string(work.error.message) : llm::WithoutEchoes(work.error.message, SentNow()));
   if (answer.undecided) {
     const int status = work.error.status;
-    const bool policy = static_cast<size_t>(step) < policy_steps;
     FailUndecided(policy || (status < 500 && status != 429) ? AttemptFailure::kNone
                   : status == 429                           ? AttemptFailure::kRateLimited
                                                             : AttemptFailure::kServerError,

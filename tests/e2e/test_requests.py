@@ -139,7 +139,8 @@ def test_a_failure_says_why_without_key_or_prompt(trio: Cluster, served: dict[st
         entries[:] = rest(trio.nodes[0], f"usage/log?auth_key_id={made['id']}&errors=true").json()["entries"]
         return len(entries) == 1
     until(logged, "the failure is logged", 20)
-    assert entries[0]["error"] == "no_permission"
+    assert entries[0]["error"].startswith("no_permission: ... may not ask {")
+    assert "secret" not in entries[0]["error"] and "content" not in entries[0]["error"]
 
 
 def test_changes_on_any_node_are_one_list(trio: Cluster, served: dict[str, str]) -> None:

@@ -3,7 +3,7 @@
 
 #include "dataplane/exchange/state.h"
 #include "dataplane/heads/forwarded.h"
-#include "dataplane/llm/error_names.h"
+#include "dataplane/llm/error_text.h"
 #include "shared/http/url.h"
 
 namespace aurora::exchange {
@@ -163,7 +163,7 @@ void Exchange::State::Commit(const http::Head& head, Outbox& out) {
                                              : Reading::kBytes;
     request.close = request.close || !answer.writer.keeps_connection();  // the head has already announced the close
   }
-  if (!answer.doubtful && !answer.undecided) {  // else the request may be sent again
+  if (head.status < 400 && !answer.undecided) {  // else the request may be sent again, or be quoted in the error
     ReleaseRequest(out);
   }
   // The key in the cache names the first provider, so no other one's answer is kept.
@@ -251,7 +251,7 @@ void Exchange::State::ReadBody(std::string_view bytes, Outbox& out) {
     trace->finish_reason.Read(bytes);
   }
   if (record.status >= 400 && record.error.view().empty()) [[unlikely]] {
-    record.error = llm::ErrorNames(bytes);
+    NoteError(bytes);
   }
   switch (answer.reading) {
     case Reading::kEvents:
@@ -278,6 +278,18 @@ void Exchange::State::ReadBody(std::string_view bytes, Outbox& out) {
       answer.waiting->body.Append(*ctx.buffers, bytes);
       return;
   }
+}
+
+// Keeps for the request log what the provider says of its failure.
+void Exchange::State::NoteError(std::string_view said) {
+  const std::string text = llm::ErrorText(said, SentNow());
+  record.error = text.empty() ? Join({"Provider '", attempt.provider->name, "' reported an error."}) : text;
+}
+
+llm::Sent Exchange::State::SentNow() const {
+  return {.request = request.keep.view(),
+          .credential = attempt.credential == nullptr ? std::string_view() : attempt.credential->header_lines,
+          .model = record.model.view()};
 }
 
 void Exchange::State::Emit(std::string_view bytes, Outbox& out) {
@@ -380,6 +392,7 @@ void Exchange::State::SendWithoutStreamOptions(Outbox& out) {
   answer.reading = Reading::kBytes;
   answer.waiting.reset();
   record.time_to_first_token_us = 0;
+  record.error = "";
   StartAttempt(out);
 }
 
@@ -387,7 +400,8 @@ void Exchange::State::SendWithoutStreamOptions(Outbox& out) {
 void Exchange::State::EndAnswer(Outbox& out) {
   answer.writer.End(*ctx.arena, out.client);
   out.close_client = out.close_client || request.close;
-  Finish(model::OutcomeOf(record.status), out);
+  const bool failed_in_stream = record.status < 400 && !record.error.view().empty();
+  Finish(failed_in_stream ? model::Outcome::kServerError : model::OutcomeOf(record.status), out);
 }
 
 void Exchange::State::OnUpstreamFailed(UpstreamFailure failure, std::string_view detail, Outbox& out) {
@@ -445,8 +459,8 @@ void Exchange::State::OnBroken(std::string_view detail, model::Outcome outcome, 
     AnswerFailure(AttemptFailure::kReset, detail, out);
     return;
   }
-  record.error =
-      Join({"Provider '", attempt.provider->name, "' broke off its answer", detail.empty() ? "" : ": ", detail, "."});
+  NoteFirstError(
+      Join({"Provider '", attempt.provider->name, "' broke off its answer", detail.empty() ? "" : ": ", detail, "."}));
   BreakAnswer({502, "provider_error", Join({"Provider '", attempt.provider->name, "' broke off the stream."}), ""},
               out);
   Finish(outcome, out);
@@ -455,9 +469,7 @@ void Exchange::State::OnBroken(std::string_view detail, model::Outcome outcome, 
 // The answer cannot be completed.
 void Exchange::State::BreakAnswer(const llm::ApiError& error, Outbox& out) {
   out.close_client = true;
-  if (record.error.view().empty()) {
-    record.error = error.message;
-  }
+  NoteFirstError(error.message);
   if (attempt.translation != nullptr && answer.writer.events()) {
     if (const std::string_view end = attempt.translation->Break(); !end.empty()) {
       Emit(ctx.arena->Copy(end), out);

@@ -11,7 +11,7 @@ namespace aurora::exchange {
 
 void Exchange::State::Fail(const llm::ApiError& error, model::Outcome outcome, Outbox& out,
                            std::string_view extra_lines) {
-  record.error = error.message;
+  NoteFirstError(error.message);
   if (answer.early) {  // the client has a head already, so the error is an event of the stream
     DropUpstream(out);
     BreakAnswer(error, out);

@@ -129,6 +129,7 @@ void Exchange::State::FailUndecided(AttemptFailure failure, const llm::ApiError&
   }
   ReportHealth(failure);
   if (failure != AttemptFailure::kNone && MayRetry(failure)) {
+    record.error = "";
     ScheduleRetry(out);
   } else {
     Fail(kept, outcome, out);

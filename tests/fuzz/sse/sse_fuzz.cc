@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "dataplane/llm/error_text.h"
 #include "dataplane/llm/sse.h"
 #include "dataplane/llm/usage.h"
 #include "shared/base/check.h"
@@ -73,6 +74,13 @@ void CheckUsage(std::string_view text, size_t piece) {
   AURORA_CHECK(tokens.input >= 0 && tokens.output >= 0 && tokens.cached_input >= 0);
 }
 
+// Whatever a provider says, the request log gets one line of ASCII.
+void CheckError(std::string_view text) {
+  const aurora::llm::Sent sent{.request = text.substr(text.size() / 2)};
+  const std::string line = aurora::llm::ErrorText(text, sent) + aurora::llm::WithoutEchoes(text, sent);
+  AURORA_CHECK(std::all_of(line.begin(), line.end(), [](char c) { return c >= ' ' && c <= '~'; }));
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
@@ -88,5 +96,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   }
   AURORA_CHECK(Split(text, text.size() + 1) == Split(text, 1 + data[0] % 16));
   CheckUsage(text, 1 + data[0] % 16);
+  CheckError(text);
   return 0;
 }
