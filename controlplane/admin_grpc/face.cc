@@ -22,6 +22,7 @@
 #include "controlplane/admin/access/serve.h"
 #include "controlplane/admin_grpc/own_socket.h"
 #include "shared/log/log.h"
+#include "shared/protojson/valid_text.h"
 #include "shared/tls/context.h"
 #include "shared/uv/loop.h"
 #include "shared/uv/tcp.h"
@@ -209,6 +210,7 @@ class Service final : public v1::AdminService::CallbackService {
                      return;
                    }
                    *response = *std::move(answer);
+                   protojson::MakeTextValid(*response);
                    reactor->Finish(grpc::Status::OK);
                  }));
     return reactor;

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "shared/base/status.h"
+#include "shared/base/utf8.h"
 
 namespace aurora::kinds {
 namespace {
@@ -16,25 +17,6 @@ bool NameChar(char c) {
   return AlphaNumeric(c) || std::string_view("._:/@+-").find(c) != std::string_view::npos;
 }
 
-// Length of the UTF-8 sequence at the front; 0 if it is invalid.
-size_t Utf8Length(std::string_view s) {
-  const auto lead = static_cast<unsigned char>(s[0]);
-  const size_t n = lead < 0x80       ? 1
-                   : lead >> 5 == 6  ? 2
-                   : lead >> 4 == 14 ? 3
-                   : lead >> 3 == 30 ? 4
-                                     : 0;
-  if (n == 0 || s.size() < n) {
-    return 0;
-  }
-  for (size_t i = 1; i < n; ++i) {
-    if ((static_cast<unsigned char>(s[i]) & 0xc0) != 0x80) {
-      return 0;
-    }
-  }
-  return n;
-}
-
 // `controls`: the control characters that are allowed.
 absl::Status CheckCharacters(std::string_view field, std::string_view value, size_t bytes_max,
                              std::string_view controls) {
@@ -43,7 +25,7 @@ absl::Status CheckCharacters(std::string_view field, std::string_view value, siz
                           " are allowed");
   }
   while (!value.empty()) {
-    const size_t n = Utf8Length(value);
+    const size_t n = Utf8SequenceLength(value);
     if (n == 0) {
       return Bad(field, "is not UTF-8");
     }

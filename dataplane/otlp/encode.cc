@@ -1,6 +1,5 @@
 #include "dataplane/otlp/encode.h"
 
-#include <algorithm>
 #include <array>
 #include <type_traits>
 
@@ -35,20 +34,6 @@ std::string Bytes(uint64_t word) {
 }
 
 // proto3 refuses text that is not UTF-8, and names of models come from clients.
-std::string Utf8(std::string_view text) {
-  if (std::all_of(text.begin(), text.end(), [](char c) { return static_cast<unsigned char>(c) < 0x80; })) [[likely]] {
-    return std::string(text);
-  }
-  std::string out;
-  out.reserve(text.size());
-  while (!text.empty()) {
-    const size_t length = Utf8SequenceLength(text);
-    out += length == 0 ? std::string_view("?") : text.substr(0, length);
-    text.remove_prefix(std::max<size_t>(length, 1));
-  }
-  return out;
-}
-
 void SetValue(const telemetry::Value& value, common::AnyValue& out) {
   std::visit(
       [&out](const auto& v) {
@@ -60,10 +45,10 @@ void SetValue(const telemetry::Value& value, common::AnyValue& out) {
         } else if constexpr (std::is_same_v<T, double>) {
           out.set_double_value(v);
         } else if constexpr (std::is_same_v<T, std::string>) {
-          out.set_string_value(Utf8(v));
+          out.set_string_value(ValidUtf8(v));
         } else {
           for (const std::string& text : v) {
-            out.mutable_array_value()->add_values()->set_string_value(Utf8(text));
+            out.mutable_array_value()->add_values()->set_string_value(ValidUtf8(text));
           }
         }
       },
@@ -89,7 +74,7 @@ void AddText(std::string_view key, std::string_view value, Owner& owner) {
 template <class Group, class Scope>
 Scope& Describe(const Resource& resource, Group& group, Scope& scope) {
   for (const auto& [key, value] : resource.attributes) {
-    AddText(Utf8(key), value, *group.mutable_resource());
+    AddText(ValidUtf8(key), value, *group.mutable_resource());
   }
   scope.mutable_scope()->set_name(kScope);
   scope.mutable_scope()->set_version(resource.version);
@@ -105,7 +90,7 @@ void FillSpan(const telemetry::Span& from, trace::Span& to) {
   }
   to.set_trace_state(from.tracestate);
   to.set_flags(from.context.flags);
-  to.set_name(Utf8(from.name));
+  to.set_name(ValidUtf8(from.name));
   to.set_kind(from.client ? trace::Span::SPAN_KIND_CLIENT : trace::Span::SPAN_KIND_SERVER);
   to.set_start_time_unix_nano(Nanos(from.began_us));
   to.set_end_time_unix_nano(Nanos(from.ended_us));
@@ -114,7 +99,7 @@ void FillSpan(const telemetry::Span& from, trace::Span& to) {
   }
   if (from.failed) {
     to.mutable_status()->set_code(trace::Status::STATUS_CODE_ERROR);
-    to.mutable_status()->set_message(Utf8(from.message));
+    to.mutable_status()->set_message(ValidUtf8(from.message));
   }
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <string>
 #include <string_view>
 
 namespace aurora {
@@ -28,6 +29,28 @@ constexpr size_t Utf8SequenceLength(std::string_view s) {
   const bool overlong = (lead == 0xe0 && at(1) < 0xa0) || (lead == 0xf0 && at(1) < 0x90);
   const bool beyond = (lead == 0xed && at(1) > 0x9f) || (lead == 0xf4 && at(1) > 0x8f);
   return overlong || beyond ? 0 : length;
+}
+
+// The size of the longest beginning of `s` that is UTF-8.
+constexpr size_t Utf8PrefixSize(std::string_view s) {
+  size_t size = 0;
+  while (size < s.size()) {
+    const size_t length = static_cast<unsigned char>(s[size]) < 0x80 ? 1 : Utf8SequenceLength(s.substr(size));
+    if (length == 0) {
+      break;
+    }
+    size += length;
+  }
+  return size;
+}
+
+// `s` with "?" for each byte that is not UTF-8.
+inline std::string ValidUtf8(std::string_view s) {
+  std::string out(s);
+  for (size_t at = Utf8PrefixSize(s); at < s.size(); at += Utf8PrefixSize(s.substr(at))) {
+    out[at++] = '?';
+  }
+  return out;
 }
 
 }  // namespace aurora

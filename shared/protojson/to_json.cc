@@ -155,7 +155,7 @@ Json ToShortJson(const Message& message) {
 }
 
 std::string ToJsonText(const Message& message, int indent) {
-  // Text fields contain invalid UTF-8 only through a bug, and dump must not throw in that case.
+  // Text that clients sent may be invalid UTF-8, and dump must not throw in that case.
   return ToJson(message).dump(indent, ' ', false, Json::error_handler_t::replace);
 }
 

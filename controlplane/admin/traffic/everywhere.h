@@ -11,6 +11,7 @@
 #include "controlplane/admin/handlers.h"
 #include "controlplane/traffic/worker.h"
 #include "shared/base/status.h"
+#include "shared/protojson/valid_text.h"
 
 namespace aurora::admin {
 
@@ -24,6 +25,7 @@ void Decoded(const std::string& bytes, Own own, Reply<std::string> reply) {
   }
   own(request, Reply<Response>([reply = std::move(reply)](absl::StatusOr<Response> answer) mutable {
         if (answer.ok()) {
+          protojson::MakeTextValid(*answer);
           reply(answer->SerializeAsString());
         } else {
           reply(answer.status());

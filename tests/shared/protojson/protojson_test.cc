@@ -5,6 +5,7 @@
 #include "aurora/v1/admin.pb.h"
 #include "shared/base/status.h"
 #include "shared/protojson/typed.h"
+#include "shared/protojson/valid_text.h"
 #include "tests/support/test.h"
 
 namespace aurora::protojson {
@@ -209,6 +210,20 @@ TEST_CASE("times are read in every offset and refused when they do not exist") {
     CHECK(ParseTime(FormatTime(at, 0))->seconds == at);
   }
   CHECK(FormatTime(0, 1000) == "1970-01-01T00:00:00.000001Z");
+}
+
+TEST_CASE("a message with bytes that are no UTF-8 is made one that its receiver takes") {
+  v1::ListUsageResponse log;
+  log.add_entries()->set_model("caf\xe9 模\xe6\xa8");
+  log.add_entries()->set_error("\xed\xa0\x80");
+  MakeTextValid(log);
+  REQUIRE(log.ParseFromString(log.SerializeAsString()));
+  CHECK(log.entries(0).model() == "caf? 模??");
+  CHECK(log.entries(1).error() == "???");
+  v1::Provider provider;
+  provider.add_only_in_regions("s\xfc-d");
+  MakeTextValid(provider);
+  CHECK(provider.only_in_regions(0) == "s?-d");
 }
 
 }  // namespace
