@@ -227,6 +227,7 @@ struct Exchange::State {
   void TraceAttempt();
   void TraceAttemptEnd(AttemptFailure failure);
   void TraceStatus(int status);
+  void TraceChunk(std::string_view bytes);
   void EndTrace();
 
   // timers.cc

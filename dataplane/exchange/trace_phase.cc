@@ -58,6 +58,25 @@ void Exchange::State::TraceStatus(int status) {
   }
 }
 
+void Exchange::State::TraceChunk(std::string_view bytes) {
+  telemetry::Attempt* const answering = OpenAttempt();
+  if (answering == nullptr || record.status >= 300) {
+    return;
+  }
+  const int64_t now_us = std::max<int64_t>((ctx.now - request.started).micros(), 1);
+  const int64_t before_us = std::exchange(answering->last_chunk_us, now_us);
+  if (before_us != 0) {
+    answering->chunk_gaps.Merge(
+        telemetry::Histogram::Of(static_cast<double>(now_us - before_us) / 1e6, telemetry::kSecondBounds));
+  }
+  if (trace->context.sampled()) {
+    trace->finish_reason.Read(bytes);
+    if (before_us == 0) {
+      answering->response = telemetry::ReadResponseNames(bytes);
+    }
+  }
+}
+
 void Exchange::State::EndTrace() {
   if (telemetry::Attempt* const last = OpenAttempt(); last != nullptr) {
     TraceAttemptEnd(record.outcome == model::Outcome::kTimeout ? AttemptFailure::kFirstByteTimeout

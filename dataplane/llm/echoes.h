@@ -3,7 +3,8 @@
 // Bounds: the first 64 words of the sentence; one pass over a request of up to kEchoSearchMax bytes.
 // Always: "..." stands for each of these:
 // - three words in a row that the request has in a row;
-// - a word of the request, unless it is a usual word of error messages, a count of tokens or a part of the model's name;
+// - a word of the request, unless it is a usual word of error messages, a count of tokens or a part of the model's
+// name;
 // - a word of the credential, a word that looks like a key, and one that the provider has cut or masked;
 // - characters other than printable ASCII.
 #pragma once

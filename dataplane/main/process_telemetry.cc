@@ -83,9 +83,11 @@ absl::Status Process::StartTelemetry(std::string_view version) {
   otlp::Exporter::Options options;
   options.loops = LoopCount(config_.server);
   options.resource = ResourceFrom(config_, version);
+  const bool latest = settings.conventions.find("gen_ai_latest_experimental") != std::string::npos;
+  options.resource.schema_url = latest ? "" : "https://opentelemetry.io/schemas/1.41.0";
   options.spans = {.node_id = config_.cluster.node_id,
                    .tls = config_.server.tls.enabled(),
-                   .old_names = settings.conventions.find("gen_ai_latest_experimental") == std::string::npos};
+                   .conventions = latest ? telemetry::Conventions::kLatest : telemetry::Conventions::kV141};
   options.sampling = SamplingFrom(settings);
   options.batches = {.delay = settings.batch_delay,
                      .queue_max = static_cast<size_t>(settings.queue_max),

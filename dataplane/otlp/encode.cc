@@ -1,6 +1,7 @@
 #include "dataplane/otlp/encode.h"
 
 #include <array>
+#include <cmath>
 #include <type_traits>
 
 #include <google/protobuf/arena.h>
@@ -18,7 +19,6 @@ namespace metrics = opentelemetry::proto::metrics::v1;
 namespace trace = opentelemetry::proto::trace::v1;
 
 constexpr const char* kScope = "aurora";
-constexpr const char* kSchema = "https://opentelemetry.io/schemas/1.41.0";
 
 uint64_t Nanos(int64_t us) {
   return static_cast<uint64_t>(us) * 1000;
@@ -78,7 +78,7 @@ Scope& Describe(const Resource& resource, Group& group, Scope& scope) {
   }
   scope.mutable_scope()->set_name(kScope);
   scope.mutable_scope()->set_version(resource.version);
-  scope.set_schema_url(kSchema);
+  scope.set_schema_url(resource.schema_url);
   return scope;
 }
 
@@ -103,8 +103,13 @@ void FillSpan(const telemetry::Span& from, trace::Span& to) {
   }
 }
 
-void FillPoint(const telemetry::Series& series, const telemetry::Histogram& histogram, std::span<const double> bounds,
-               metrics::HistogramDataPoint& point) {
+// `Data`: Sum or Histogram. Returns the new point, without its value.
+template <class Data>
+auto& AddPoint(const telemetry::Series& series, int64_t began_us, int64_t now_us, Data& data) {
+  data.set_aggregation_temporality(metrics::AGGREGATION_TEMPORALITY_CUMULATIVE);
+  auto& point = *data.add_data_points();
+  point.set_start_time_unix_nano(Nanos(began_us));
+  point.set_time_unix_nano(Nanos(now_us));
   if (series.overflow) {
     AddAttribute("otel.metric.overflow", true, point);
   } else {
@@ -112,10 +117,16 @@ void FillPoint(const telemetry::Series& series, const telemetry::Histogram& hist
     AddText("gen_ai.provider.name", series.provider, point);
     AddText("gen_ai.request.model", series.model, point);
     AddText("gen_ai.token.type", series.token_type, point);
+    AddText("gen_ai.token.modality", series.modality, point);
     AddText("server.address", series.host, point);
     AddAttribute("server.port", int64_t{series.port}, point);
     AddText("error.type", series.error, point);
   }
+  return point;
+}
+
+void FillPoint(const telemetry::Histogram& histogram, const telemetry::Bounds& bounds,
+               metrics::HistogramDataPoint& point) {
   for (const double bound : bounds) {
     point.add_explicit_bounds(bound);
   }
@@ -141,27 +152,24 @@ std::string EncodeSpans(const Resource& resource, const std::vector<telemetry::S
   return request.SerializeAsString();
 }
 
-std::string EncodeMetrics(const Resource& resource, const telemetry::GenAiMetrics& all, int64_t began_us,
+std::string EncodeMetrics(const Resource& resource, const telemetry::GenAiMetrics& observed, int64_t began_us,
                           int64_t now_us) {
   collector::metrics::v1::ExportMetricsServiceRequest request;
   metrics::ResourceMetrics& group = *request.add_resource_metrics();
   metrics::ScopeMetrics& scope = Describe(resource, group, *group.add_scope_metrics());
-  for (const telemetry::Measure measure : telemetry::kMeasures) {
-    const auto& series = all.series(measure);
-    if (series.empty()) {
-      continue;
-    }
-    const telemetry::Instrument& instrument = telemetry::InstrumentOf(measure);
+  for (const auto& [name, measured] : observed.all()) {
+    const telemetry::Instrument& instrument = *measured.instrument;
     metrics::Metric& metric = *scope.add_metrics();
-    metric.set_name(std::string(instrument.name));
+    metric.set_name(std::string(name));
     metric.set_unit(std::string(instrument.unit));
     metric.set_description(std::string(instrument.help));
-    metric.mutable_histogram()->set_aggregation_temporality(metrics::AGGREGATION_TEMPORALITY_CUMULATIVE);
-    for (const auto& [key, histogram] : series) {
-      metrics::HistogramDataPoint& point = *metric.mutable_histogram()->add_data_points();
-      point.set_start_time_unix_nano(Nanos(began_us));
-      point.set_time_unix_nano(Nanos(now_us));
-      FillPoint(key, histogram, instrument.bounds, point);
+    for (const auto& [series, histogram] : measured.series) {
+      if (instrument.kind == telemetry::Instrument::kCounter) {
+        metric.mutable_sum()->set_is_monotonic(true);
+        AddPoint(series, began_us, now_us, *metric.mutable_sum()).set_as_int(std::llround(histogram.sum));
+      } else {
+        FillPoint(histogram, instrument.bounds(), AddPoint(series, began_us, now_us, *metric.mutable_histogram()));
+      }
     }
   }
   return request.SerializeAsString();

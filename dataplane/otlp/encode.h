@@ -1,4 +1,4 @@
-// Encode: spans and histograms as messages of OTLP (proto/opentelemetry). Thread: pure functions.
+// Encode: spans and metrics as messages of OTLP (proto/opentelemetry). Thread: pure functions.
 #pragma once
 
 #include <cstdint>
@@ -16,13 +16,14 @@ namespace aurora::otlp {
 // Who sends.
 struct Resource {
   std::vector<std::pair<std::string, std::string>> attributes;
-  std::string version;  // of this program
+  std::string version;          // of this program
+  std::string schema_url = {};  // of the conventions; "" = none is named
 };
 
 // An ExportTraceServiceRequest.
 std::string EncodeSpans(const Resource& resource, const std::vector<telemetry::Span>& spans);
 // An ExportMetricsServiceRequest: cumulative since `began_us`. Times are microseconds since 1970.
-std::string EncodeMetrics(const Resource& resource, const telemetry::GenAiMetrics& metrics, int64_t began_us,
+std::string EncodeMetrics(const Resource& resource, const telemetry::GenAiMetrics& observed, int64_t began_us,
                           int64_t now_us);
 
 // What the collector says of a request that it took: how many items it has rejected, and why.

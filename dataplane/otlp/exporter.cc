@@ -55,6 +55,7 @@ Exporter::Exporter(Options options, std::shared_ptr<Counts> counts, std::unique_
       counts_(std::move(counts)),
       began_us_(UnixMicros()),
       queue_(options_.batches),
+      metrics_(options_.spans.conventions),
       metrics_due_(uv::Loop::Now() + options_.metrics_interval),
       drops_({.quiet = Duration::Seconds(60)}),
       failures_({.quiet = Duration::Max()}),

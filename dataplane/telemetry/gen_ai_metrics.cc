@@ -1,48 +1,110 @@
 #include "dataplane/telemetry/gen_ai_metrics.h"
 
-#include <algorithm>
-
-#include "dataplane/telemetry/names.h"
-
 namespace aurora::telemetry {
 namespace {
 
-constexpr std::array<double, 14> kTokenBounds = {1,     4,     16,     64,      256,     1024,     4096,
-                                                 16384, 65536, 262144, 1048576, 4194304, 16777216, 67108864};
-constexpr std::array<double, 14> kSecondBounds = {0.01, 0.02, 0.04, 0.08,  0.16,  0.32,  0.64,
-                                                  1.28, 2.56, 5.12, 10.24, 20.48, 40.96, 81.92};
+constexpr Instrument Times(std::string_view name, std::string_view help) {
+  return {name, "s", help, Instrument::kHistogram};
+}
+constexpr Instrument Tokens(std::string_view name, std::string_view help, Instrument::Kind kind) {
+  return {name, "{token}", help, kind};
+}
 
-constexpr std::array<Instrument, 3> kInstruments = {{
-    {"gen_ai.client.token.usage", "{token}", "Number of input and output tokens used.", kTokenBounds},
-    {"gen_ai.client.operation.duration", "s", "GenAI operation duration.", kSecondBounds},
-    {"gen_ai.client.operation.time_to_first_chunk", "s",
-     "Time from the request to a provider until the first chunk of its stream.", kSecondBounds},
-}};
+constexpr std::string_view kDurationHelp = "GenAI operation duration.";
+constexpr std::string_view kFirstChunkHelp = "Time from the request to a provider until the first chunk of its stream.";
+constexpr std::string_view kNextChunkHelp = "Time from one chunk of a stream to the next.";
+
+constexpr Instrument kDuration = Times("gen_ai.client.operation.duration", kDurationHelp);
+constexpr Instrument kFirstChunk = Times("gen_ai.client.operation.time_to_first_chunk", kFirstChunkHelp);
+constexpr Instrument kNextChunk = Times("gen_ai.client.operation.time_per_output_chunk", kNextChunkHelp);
+constexpr Instrument kTokenUsage =
+    Tokens("gen_ai.client.token.usage", "Number of input and output tokens used.", Instrument::kHistogram);
+
+// Of Conventions::kLatest.
+constexpr Instrument kInferenceDuration = Times("gen_ai.client.inference.duration", kDurationHelp);
+constexpr Instrument kInferenceFirstChunk = Times("gen_ai.client.inference.time_to_first_chunk", kFirstChunkHelp);
+constexpr Instrument kInferenceNextChunk = Times("gen_ai.client.inference.time_per_output_chunk", kNextChunkHelp);
+constexpr Instrument kInferenceInput =
+    Tokens("gen_ai.client.inference.operation.input_tokens", "Input tokens of one operation.", Instrument::kHistogram);
+constexpr Instrument kInferenceOutput = Tokens("gen_ai.client.inference.operation.output_tokens",
+                                               "Output tokens of one operation.", Instrument::kHistogram);
+constexpr Instrument kUsedInput =
+    Tokens("gen_ai.client.inference.usage.input_tokens", "Input tokens, with cached ones.", Instrument::kCounter);
+constexpr Instrument kUsedOutput =
+    Tokens("gen_ai.client.inference.usage.output_tokens", "Output tokens, with reasoning.", Instrument::kCounter);
+constexpr Instrument kUsedCacheRead = Tokens("gen_ai.client.inference.usage.cache_read.input_tokens",
+                                             "Input tokens read from a provider's cache.", Instrument::kCounter);
+constexpr Instrument kUsedCacheWrite = Tokens("gen_ai.client.inference.usage.cache_write.input_tokens",
+                                              "Input tokens written to a provider's cache.", Instrument::kCounter);
+constexpr Instrument kUsedReasoning = Tokens("gen_ai.client.inference.usage.reasoning.output_tokens",
+                                             "Output tokens of reasoning.", Instrument::kCounter);
+constexpr Instrument kEmbeddingsDuration = Times("gen_ai.client.embeddings.duration", kDurationHelp);
+constexpr Instrument kEmbeddingsInput =
+    Tokens("gen_ai.client.embeddings.operation.input_tokens", "Input tokens of one operation.", Instrument::kHistogram);
+
+Histogram OneTime(int64_t us) {
+  return Histogram::Of(static_cast<double>(us) / 1e6, kSecondBounds);
+}
+Histogram OneCount(int64_t tokens) {
+  return Histogram::Of(static_cast<double>(tokens), kTokenBounds);
+}
 
 }  // namespace
 
-const Instrument& InstrumentOf(Measure measure) {
-  return kInstruments[static_cast<size_t>(measure)];
+void GenAiMetrics::Add(const Instrument& instrument, const Series& series, const Histogram& observed) {
+  Measured& measured = all_[instrument.name];
+  measured.instrument = &instrument;
+  const bool fits = measured.series.size() < kSeriesMax || measured.series.contains(series);
+  (fits ? measured.series[series] : measured.series[{.overflow = true}]).Merge(observed);
 }
 
-void GenAiMetrics::Add(Measure measure, const Series& series, double value) {
-  const std::span<const double> bounds = InstrumentOf(measure).bounds;
-  std::map<Series, Histogram>& all = series_[static_cast<size_t>(measure)];
-  auto at = all.find(series);
-  if (at == all.end()) {
-    Series key = series;
-    if (all.size() >= kSeriesMax) {
-      key = {};
-      key.overflow = true;
-    }
-    at = all.try_emplace(key, Histogram{.counts = std::vector<uint64_t>(bounds.size() + 1)}).first;
+void GenAiMetrics::AddUsed(const Instrument& instrument, const Series& series, int64_t tokens) {
+  if (tokens > 0) {
+    Add(instrument, series, OneCount(tokens));
   }
-  Histogram& h = at->second;
-  ++h.counts[static_cast<size_t>(std::lower_bound(bounds.begin(), bounds.end(), value) - bounds.begin())];
-  h.min = h.count == 0 ? value : std::min(h.min, value);
-  h.max = h.count == 0 ? value : std::max(h.max, value);
-  h.sum += value;
-  ++h.count;
+}
+
+void GenAiMetrics::AddChunks(const Instrument& first, const Instrument& next, const Series& series,
+                             const Attempt& attempt) {
+  if (attempt.first_chunk_us > 0) {
+    Add(first, series, OneTime(attempt.first_chunk_us));
+  }
+  if (attempt.chunk_gaps.count > 0) {
+    Add(next, series, attempt.chunk_gaps);
+  }
+}
+
+void GenAiMetrics::ObserveOperation(const Attempt& attempt, bool stream, const model::TokenCounts& tokens,
+                                    Series series) {
+  Add(kDuration, series, OneTime(attempt.ended_us - attempt.began_us));
+  series.error.clear();
+  if (stream) {
+    AddChunks(kFirstChunk, kNextChunk, series, attempt);
+  }
+  series.token_type = "input";
+  AddUsed(kTokenUsage, series, tokens.input);
+  series.token_type = "output";
+  AddUsed(kTokenUsage, series, tokens.output);
+}
+
+void GenAiMetrics::ObserveInference(const Attempt& attempt, bool stream, const model::TokenCounts& tokens,
+                                    Series series) {
+  Add(kInferenceDuration, series, OneTime(attempt.ended_us - attempt.began_us));
+  Add(kInferenceInput, series, OneCount(tokens.input));
+  Add(kInferenceOutput, series, OneCount(tokens.output));
+  series.error.clear();
+  if (stream) {
+    AddChunks(kInferenceFirstChunk, kInferenceNextChunk, series, attempt);
+  }
+  AddUsed(kUsedReasoning, series, tokens.reasoning);
+  series.modality = "audio";
+  AddUsed(kUsedInput, series, tokens.audio_input);
+  AddUsed(kUsedOutput, series, tokens.audio_output);
+  series.modality = "unknown";  // most providers count text and images together
+  AddUsed(kUsedInput, series, tokens.input - tokens.audio_input);
+  AddUsed(kUsedOutput, series, tokens.output - tokens.audio_output);
+  AddUsed(kUsedCacheRead, series, tokens.cached_input);
+  AddUsed(kUsedCacheWrite, series, tokens.cache_creation_input);
 }
 
 void GenAiMetrics::Observe(const Trace& trace) {
@@ -50,25 +112,22 @@ void GenAiMetrics::Observe(const Trace& trace) {
   if (operation.empty()) {
     return;
   }
+  const bool latest = conventions_ == Conventions::kLatest;
   for (const Attempt& attempt : trace.attempts) {
-    Series series{.operation = operation,
-                  .provider = ProviderNameOf(attempt.type),
-                  .token_type = {},
-                  .model = attempt.model,
-                  .host = attempt.host,
-                  .port = attempt.port,
-                  .error = ErrorOf(attempt)};
-    Add(Measure::kDuration, series, static_cast<double>(attempt.ended_us - attempt.began_us) / 1e6);
-    series.error.clear();
-    if (trace.record.stream && attempt.first_chunk_us > 0) {
-      Add(Measure::kFirstChunk, series, static_cast<double>(attempt.first_chunk_us) / 1e6);
-    }
-    const model::TokenCounts& tokens = trace.record.tokens;
-    for (const auto& [type, count] : {std::pair("input", tokens.input), {"output", tokens.output}}) {
-      if (attempt.answered && count > 0) {
-        series.token_type = type;
-        Add(Measure::kTokens, series, static_cast<double>(count));
-      }
+    const Series series{.operation = operation,
+                        .provider = ProviderNameOf(attempt.type, conventions_),
+                        .model = attempt.model,
+                        .host = attempt.host,
+                        .port = attempt.port,
+                        .error = ErrorOf(attempt)};
+    const model::TokenCounts tokens = attempt.answered ? trace.record.tokens : model::TokenCounts{};
+    if (latest && operation == "embeddings") {
+      Add(kEmbeddingsDuration, series, OneTime(attempt.ended_us - attempt.began_us));
+      Add(kEmbeddingsInput, series, OneCount(tokens.input));
+    } else if (latest && (operation == "chat" || operation == "generate_content" || operation == "text_completion")) {
+      ObserveInference(attempt, trace.record.stream, tokens, series);
+    } else {
+      ObserveOperation(attempt, trace.record.stream, tokens, series);
     }
   }
 }

@@ -1,18 +1,17 @@
-// GenAiMetrics: histograms of what providers did, one observation for each attempt.
-// Source: the conventions for generative AI, version 1.41: names, units, attributes and buckets. Thread: pure.
+// GenAiMetrics: histograms and counters of what providers did in each attempt.
+// Source: the conventions for generative AI (names.h): names, units, attributes and buckets. Thread: pure.
 // Bounds: kSeriesMax series for each instrument; what comes beyond them counts in one series more, as OpenTelemetry's
 // own libraries do.
 #pragma once
 
-#include <array>
 #include <compare>
 #include <cstdint>
 #include <map>
-#include <span>
 #include <string>
 #include <string_view>
-#include <vector>
 
+#include "dataplane/telemetry/histogram.h"
+#include "dataplane/telemetry/names.h"
 #include "dataplane/telemetry/trace.h"
 
 namespace aurora::telemetry {
@@ -20,46 +19,54 @@ namespace aurora::telemetry {
 inline constexpr size_t kSeriesMax = 2000;
 
 struct Instrument {
+  enum Kind : uint8_t { kHistogram, kCounter };  // a counter's value is the sum of its observations
+
   std::string_view name;
   std::string_view unit;
   std::string_view help;
-  std::span<const double> bounds;  // of the buckets, without +Inf
-};
-enum class Measure : uint8_t { kTokens, kDuration, kFirstChunk };
-inline constexpr std::array kMeasures = {Measure::kTokens, Measure::kDuration, Measure::kFirstChunk};
-const Instrument& InstrumentOf(Measure measure);
+  Kind kind = kHistogram;
 
+  const Bounds& bounds() const { return unit == "s" ? kSecondBounds : kTokenBounds; }
+};
+
+// An attribute that is "" is left out.
 struct Series {
-  std::string_view operation;
-  std::string_view provider;    // gen_ai.provider.name
-  std::string_view token_type;  // of kTokens only
-  std::string model;
-  std::string host;
+  std::string_view operation = {};
+  std::string_view provider = {};  // gen_ai.provider.name
+  std::string_view token_type = {};
+  std::string_view modality = {};
+  std::string model = {};
+  std::string host = {};
   uint16_t port = 0;
-  std::string error;
+  std::string error = {};
   bool overflow = false;  // stands for all series beyond kSeriesMax
 
   auto operator<=>(const Series&) const = default;
 };
 
-struct Histogram {
-  std::vector<uint64_t> counts;  // one more than bounds
-  uint64_t count = 0;
-  double sum = 0;
-  double min = 0;
-  double max = 0;
+struct Measured {
+  const Instrument* instrument = nullptr;
+  std::map<Series, Histogram> series;
 };
 
 class GenAiMetrics {
  public:
+  explicit GenAiMetrics(Conventions conventions = Conventions::kV141) : conventions_(conventions) {}
+
   void Observe(const Trace& trace);
-  const std::map<Series, Histogram>& series(Measure measure) const { return series_[static_cast<size_t>(measure)]; }
-  bool empty() const { return series(Measure::kDuration).empty(); }
+  // The instruments that have observations, by name.
+  const std::map<std::string_view, Measured>& all() const { return all_; }
+  bool empty() const { return all_.empty(); }
 
  private:
-  void Add(Measure measure, const Series& series, double value);
+  void ObserveOperation(const Attempt& attempt, bool stream, const model::TokenCounts& tokens, Series series);
+  void ObserveInference(const Attempt& attempt, bool stream, const model::TokenCounts& tokens, Series series);
+  void AddChunks(const Instrument& first, const Instrument& next, const Series& series, const Attempt& attempt);
+  void AddUsed(const Instrument& instrument, const Series& series, int64_t tokens);
+  void Add(const Instrument& instrument, const Series& series, const Histogram& observed);
 
-  std::array<std::map<Series, Histogram>, 3> series_;
+  Conventions conventions_;
+  std::map<std::string_view, Measured> all_;
 };
 
 }  // namespace aurora::telemetry

@@ -35,7 +35,7 @@ std::string_view OperationOf(model::Endpoint endpoint) {
   }
 }
 
-std::string_view ProviderNameOf(provider::Type type) {
+std::string_view ProviderNameOf(provider::Type type, Conventions conventions) {
   switch (type) {
     case provider::Type::kGemini:
       return "gcp.gemini";
@@ -48,7 +48,7 @@ std::string_view ProviderNameOf(provider::Type type) {
     case provider::Type::kXai:
       return "x_ai";
     case provider::Type::kMistral:
-      return "mistral_ai";
+      return conventions == Conventions::kLatest ? "mistral" : "mistral_ai";
     default:
       return provider::InfoOf(type).name;
   }

@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "dataplane/telemetry/names.h"
-
 namespace aurora::telemetry {
 namespace {
 
@@ -83,12 +81,14 @@ Span RequestSpan(const Trace& trace, const SpanOptions& options) {
   return span;
 }
 
-void AddUsage(const Trace& trace, Attributes& attributes) {
+void AddUsage(const Trace& trace, Conventions conventions, Attributes& attributes) {
   const model::TokenCounts& tokens = trace.record.tokens;
   attributes.Number("gen_ai.usage.input_tokens", tokens.input);
   attributes.Number("gen_ai.usage.output_tokens", tokens.output);
   attributes.Number("gen_ai.usage.cache_read.input_tokens", tokens.cached_input);
-  attributes.Number("gen_ai.usage.cache_creation.input_tokens", tokens.cache_creation_input);
+  attributes.Number(conventions == Conventions::kLatest ? "gen_ai.usage.cache_write.input_tokens"
+                                                        : "gen_ai.usage.cache_creation.input_tokens",
+                    tokens.cache_creation_input);
   attributes.Number("gen_ai.usage.reasoning.output_tokens", tokens.reasoning);
   if (!trace.finish_reason.word().empty()) {
     attributes.Add("gen_ai.response.finish_reasons", std::vector{std::string(trace.finish_reason.word())});
@@ -113,11 +113,13 @@ Span AttemptSpan(const Trace& trace, size_t index, const SpanOptions& options) {
   span.failed = !error.empty();
   Attributes attributes;
   if (!operation.empty()) {
-    const std::string_view provider = ProviderNameOf(attempt.type);
+    const std::string_view provider = ProviderNameOf(attempt.type, options.conventions);
     attributes.Text("gen_ai.operation.name", operation);
     attributes.Text("gen_ai.provider.name", provider);
-    attributes.Text("gen_ai.system", options.old_names ? provider : std::string_view());
+    attributes.Text("gen_ai.system", options.conventions == Conventions::kV141 ? provider : std::string_view());
     attributes.Text("gen_ai.request.model", attempt.model);
+    attributes.Text("gen_ai.response.id", attempt.response.id);
+    attributes.Text("gen_ai.response.model", attempt.response.model);
     if (trace.record.stream) {
       attributes.Add("gen_ai.request.stream", true);
     }
@@ -132,7 +134,7 @@ Span AttemptSpan(const Trace& trace, size_t index, const SpanOptions& options) {
     attributes.Add("gen_ai.response.time_to_first_chunk", Seconds(attempt.first_chunk_us));
   }
   if (attempt.answered) {
-    AddUsage(trace, attributes);
+    AddUsage(trace, options.conventions, attributes);
   }
   attributes.Text("aurora.provider", attempt.provider);
   attributes.Text("aurora.credential", attempt.credential);

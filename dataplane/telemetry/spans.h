@@ -1,5 +1,5 @@
 // Spans: a finished request as OpenTelemetry sees it: a server span, and a client span for each attempt at a provider.
-// Source: the conventions for generative AI and HTTP, version 1.41. What they have no name for begins with "aurora.".
+// Source: the conventions for HTTP and generative AI (names.h). What they have no name for begins with "aurora.".
 // Thread: pure. Units: microseconds since 1970.
 #pragma once
 
@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "dataplane/telemetry/names.h"
 #include "dataplane/telemetry/trace.h"
 
 namespace aurora::telemetry {
@@ -35,8 +36,8 @@ struct Span {
 
 struct SpanOptions {
   std::string node_id = {};
-  bool tls = false;       // clients use https
-  bool old_names = true;  // gen_ai.system beside gen_ai.provider.name
+  bool tls = false;  // clients use https
+  Conventions conventions = Conventions::kV141;
 };
 
 // The request's span comes first.

@@ -13,6 +13,8 @@
 
 #include "dataplane/model/usage_record.h"
 #include "dataplane/telemetry/finish_reason.h"
+#include "dataplane/telemetry/histogram.h"
+#include "dataplane/telemetry/response_names.h"
 #include "dataplane/telemetry/sampling.h"
 #include "dataplane/telemetry/trace_context.h"
 #include "shared/base/rng.h"
@@ -26,6 +28,9 @@ struct Attempt {
   int64_t began_us = 0;
   int64_t ended_us = 0;
   int64_t first_chunk_us = 0;  // 0 = no part of an answer came
+  int64_t last_chunk_us = 0;
+  Histogram chunk_gaps;  // in seconds; a chunk is what arrived in one piece
+  ResponseNames response;
   provider::Type type = provider::Type::kOpenAi;
   std::string provider;    // as this gateway names it
   std::string credential;  // its id; "" = none was sent

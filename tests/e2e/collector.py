@@ -108,7 +108,7 @@ class Collector:
     def points(self, name: str) -> Iterator[tuple[dict[str, Any], Any]]:
         with self.lock:
             found = self.metrics.get(name)
-        for point in found.histogram.data_points if found else ():
+        for point in (*found.histogram.data_points, *found.sum.data_points) if found else ():
             yield attributes(point), point
 
     def stop(self) -> None:

@@ -101,13 +101,15 @@ def test_a_retried_request_has_a_span_for_each_attempt_in_its_callers_trace(trac
 
 
 def test_a_stream_says_when_its_first_chunk_came(traced: Setup) -> None:
-    _, response = traced.node.open_stream(traced.key, "demo/demo", words=20)
+    _, response = traced.node.open_stream(traced.key, "demo/demo-slow", words=20)
     request_id = response.headers["x-request-id"]
     response.read()
     until(lambda: len(traced.collector.trace_of(request_id)) == 2, "the stream's spans")
     said = attributes(traced.collector.trace_of(request_id)[1])
     assert said["gen_ai.request.stream"] is True and said["gen_ai.response.time_to_first_chunk"] > 0
     assert said["gen_ai.usage.output_tokens"] > 0 and said["gen_ai.response.finish_reasons"] == ["stop"]
+    assert said["gen_ai.response.id"] and said["gen_ai.response.model"] == "demo-slow"
+    until(lambda: list(traced.collector.points("gen_ai.client.operation.time_per_output_chunk")), "times of chunks")
 
 
 def test_only_what_this_side_could_not_do_is_an_error(traced: Setup) -> None:
@@ -130,11 +132,10 @@ def test_metrics_count_each_attempt(traced: Setup) -> None:
         points = traced.collector.points("gen_ai.client.operation.duration")
         return sum(p.count for said, p in points if wanted.items() <= said.items())
 
-    before = counted(**{"server.port": traced.first.port, "error.type": "503"})
     assert traced.chat("m").status == 200
-    until(
-        lambda: counted(**{"server.port": traced.first.port, "error.type": "503"}) == before + 1, "the failed attempt"
-    )
+    failed = {"server.port": traced.first.port, "error.type": "503"}
+    asked = sum(head.startswith("POST") for head in traced.first.heads)
+    until(lambda: counted(**failed) == asked, lambda: f"{asked} failed attempts, not {counted(**failed)}")
     tokens = [
         p for said, p in traced.collector.points("gen_ai.client.token.usage") if said["gen_ai.request.model"] == "m"
     ]
@@ -149,6 +150,20 @@ def test_no_text_of_a_conversation_and_no_secret_leaves(traced: Setup) -> None:
     assert SECRET not in traced.node.log("dataplane") + traced.node.log("controlplane")
     metrics = request(traced.node.dataplane_ops, "GET", "/metrics").body.decode()
     assert SECRET not in metrics and re.search(r"(?m)^aurora_telemetry_spans_sent_total [1-9]", metrics)
+
+
+def test_the_newer_names_are_sent_to_who_asks_for_them() -> None:
+    setup = Setup(OTEL_SEMCONV_STABILITY_OPT_IN="http,gen_ai_latest_experimental")
+    try:
+        assert "gen_ai.system" not in attributes(setup.trace(setup.chat("m"), 3)[2])
+        name = "gen_ai.client.inference.usage.output_tokens"
+        [(said, point)] = until(lambda: list(setup.collector.points(name)), "the counter of tokens")
+        assert point.as_int == 22 and said["gen_ai.token.modality"] == "unknown"
+        assert setup.collector.metrics[name].sum.is_monotonic
+        assert sum(p.count for _, p in setup.collector.points("gen_ai.client.inference.duration")) == 2
+        assert "gen_ai.client.operation.duration" not in setup.collector.metrics
+    finally:
+        setup.stop()
 
 
 def test_grpc_takes_the_same_packed() -> None:

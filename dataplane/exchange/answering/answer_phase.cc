@@ -247,8 +247,8 @@ void Exchange::State::ReadBody(std::string_view bytes, Outbox& out) {
     return;
   }
   Touch();
-  if (trace != nullptr && trace->context.sampled() && answer.reading != Reading::kPacked) [[unlikely]] {
-    trace->finish_reason.Read(bytes);
+  if (trace != nullptr && answer.reading != Reading::kPacked) [[unlikely]] {
+    TraceChunk(bytes);
   }
   if (record.status >= 400 && record.error.view().empty()) [[unlikely]] {
     NoteError(bytes);

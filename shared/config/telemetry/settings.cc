@@ -94,8 +94,7 @@ constexpr Setting kTelemetry[] = {
      "Spans of a full batch, which is sent at once",
      "OTEL_BSP_MAX_EXPORT_BATCH_SIZE"},
     {"telemetry.conventions", kText, "", TEXT(conventions),
-     "With `gen_ai_latest_experimental` in this list, `gen_ai.system` is left out, the name of `gen_ai.provider.name` "
-     "before 1.37",
+     "With `gen_ai_latest_experimental` in this list, spans and metrics have the names of the conventions after 1.41",
      "OTEL_SEMCONV_STABILITY_OPT_IN"},
 };
 

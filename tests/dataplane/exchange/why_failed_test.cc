@@ -26,11 +26,11 @@ TEST_CASE("a refusal is logged with the provider's sentence and without the prom
 TEST_CASE("a stream with an error event is logged as failed, without the prompt") {
   Harness h;
   AskClaudeAt(GENERATE("/v1/messages", "/v1/chat/completions"), h);
-  const std::string before = GENERATE(
-      "",
-      "event: message_start\ndata: {\"type\":\"message_start\",\"message\":{\"id\":\"m\"}}\n\n"
-      "event: content_block_start\ndata: {\"type\":\"content_block_start\",\"index\":0,"
-      "\"content_block\":{\"type\":\"text\",\"text\":\"Hi\"}}\n\n");
+  const std::string before =
+      GENERATE("",
+               "event: message_start\ndata: {\"type\":\"message_start\",\"message\":{\"id\":\"m\"}}\n\n"
+               "event: content_block_start\ndata: {\"type\":\"content_block_start\",\"index\":0,"
+               "\"content_block\":{\"type\":\"text\",\"text\":\"Hi\"}}\n\n");
   h.Respond(std::string(kSseHead) + Chunk(before + "event: error\ndata: " + std::string(kQuoting) + "\n\n") +
             "0\r\n\r\n");
   CHECK(h.finishes == 1);

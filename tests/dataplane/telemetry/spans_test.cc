@@ -63,7 +63,6 @@ TEST_CASE("the attempt that answered says what it used") {
         std::vector<std::string>{"stop"});
   CHECK(Text(span, "server.address") == "azure.test");
   CHECK(Number(span, "server.port") == 443);
-  CHECK(Text(SpansOf(*MakeTrace(), {.old_names = false})[2], "gen_ai.system") == "-");
 }
 
 TEST_CASE("the request's span says whose it was and where it ran") {
@@ -105,6 +104,30 @@ TEST_CASE("a request that is no operation of a model has plain HTTP spans") {
   CHECK(spans[1].name == "POST");
   CHECK(Find(spans[1], "gen_ai.provider.name") == nullptr);
   CHECK(Text(spans[1], "aurora.provider") == "azure-east");
+}
+
+TEST_CASE("the latest conventions change three names") {
+  const auto trace = MakeTrace();
+  trace->attempts[1].type = provider::Type::kMistral;
+  trace->record.tokens.cache_creation_input = 3;
+  const Span before = SpansOf(*trace, {})[2];
+  CHECK(Text(before, "gen_ai.provider.name") == "mistral_ai");
+  CHECK(Number(before, "gen_ai.usage.cache_creation.input_tokens") == 3);
+  const Span latest = SpansOf(*trace, {.conventions = Conventions::kLatest})[2];
+  CHECK(Text(latest, "gen_ai.provider.name") == "mistral");
+  CHECK(Number(latest, "gen_ai.usage.cache_write.input_tokens") == 3);
+  CHECK(Find(latest, "gen_ai.system") == nullptr);
+}
+
+TEST_CASE("id and model of an answer are never taken from what the model wrote") {
+  const auto names = [](std::string_view first) {
+    const ResponseNames read = ReadResponseNames(first);
+    return read.id + "|" + read.model;
+  };
+  CHECK(names(R"({"id": "c-1", "object":"model","model":"gpt-4o-2024-08-06"})") == "c-1|gpt-4o-2024-08-06");
+  CHECK(names("event: message_start\ndata: {\"message\":{\"id\":\"m\",\"model\":\"claude\"}}") == "m|claude");
+  CHECK(names(R"({"candidates":[{"text":"\"]","args":{"id":"x"}}],"modelVersion":"g","responseId":"r"})") == "r|g");
+  CHECK(names(R"({"id":null,"text":"a","model":"cut)") == "|");
 }
 
 }  // namespace
