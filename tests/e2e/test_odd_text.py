@@ -25,3 +25,6 @@ def test_text_that_is_cut_or_no_utf8_hides_no_request(trio: Cluster) -> None:
         for command in (("requests", "list"), ("usage", "summary", "--group-by", "model")):
             done = node.ctl(*command)
             assert "模" in done.stdout and "without node" not in done.stderr
+        for entry in json.loads(node.ctl("requests", "list").stdout)["entries"]:
+            assert entry["request_id"] in node.ctl("requests", "get", entry["request_id"]).stdout
+    assert "aurora_" in request(serving.dataplane_ops, "GET", "/metrics").body.decode()
