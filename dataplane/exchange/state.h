@@ -1,6 +1,6 @@
 // Exchange::State: the state machine itself. Private to dataplane/exchange; each phase is implemented in a file of its
 // own.
-// Thread: one loop. Bounds: at most 1.375 KiB, so that an idle stream needs no more than 4 KiB in total.
+// Thread: one loop. Bounds: at most 1.5 KiB, so that an idle stream needs no more than 4 KiB in total.
 // Always: the record is settled exactly once, on entering kFinished. Nothing happens after that.
 #pragma once
 

@@ -122,7 +122,7 @@ struct UsageRecord {
   FixedString<128> user_path;
   FixedString<64> provider;
   FixedString<128> model;
-  FixedString<246> error;  // why it failed: what the provider said (dataplane/llm/error_text.h), or what this node said
+  FixedString<174> error;  // why it failed: what the provider said (dataplane/llm/error_text.h), or what this node said
   Slot provider_slot = kNoSlot;
   Slot model_slot = kNoSlot;
   Endpoint endpoint = Endpoint::kOther;

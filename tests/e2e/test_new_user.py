@@ -73,7 +73,7 @@ def test_the_job_in_the_command_line_alone(trio: Cluster) -> None:
     assert costs["gpt-4o"] > costs["gpt-4o-mini"] > 0 == costs["demo-fail-500"], costs
     assert [row["MAX"] for row in table(shell.run("usage limits --key ads"))] == ["50.00"]
     [failed] = table(shell.run("requests list --errors --key ads"))
-    assert failed["ERROR"] == "server_error"
+    assert failed["ERROR"] == "server_error: The demo provider fails on purpose."
     assert "provider acme was asked" in shell.run(f"requests get {failed['REQUEST']}")
     shell.run("keys revoke ads")
     assert [node.models(secret[1]).status for node in trio.nodes] == [401] * 3
