@@ -17,6 +17,10 @@ if(NOT AURORA_VERSION)  # what the programs say with --version; tools/release se
 endif()
 set(AURORA_SANITIZE "" CACHE STRING "Sanitizers for -fsanitize=, e.g. address,undefined")
 
+# Checks print the name of their file. Without the checkout's folder in it, every checkout gives the same program, and all
+# of them share ccache's results.
+add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}/= -ffile-prefix-map=${PROJECT_BINARY_DIR}/=)
+
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/tools/cmake)
 include(deps)
 include(aurora_module)

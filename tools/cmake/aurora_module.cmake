@@ -15,6 +15,11 @@ if(PROJECT_IS_TOP_LEVEL)  # else the flags are the project's that uses this one
   set(CMAKE_C_FLAGS_SANITIZE "-O1 -g1 -fno-omit-frame-pointer" CACHE STRING "" FORCE)
 endif()
 
+# These modules pass calls on and compute little. Under a sanitizer, optimizing them takes longer than all their tests.
+set(AURORA_UNOPTIMIZED_WHEN_SANITIZED
+    accounts admin admin_grpc admin_rest backup cluster config controlplane ctl dataplane demo failover idprovider launcher
+    litellm oidc otlp playground process server snapshot streams traffic)
+
 add_library(aurora_flags INTERFACE)
 target_compile_options(aurora_flags INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wnon-virtual-dtor -Woverloaded-virtual
@@ -59,6 +64,9 @@ function(aurora_module name)
     target_include_directories(aurora_${name} PUBLIC ${PROJECT_SOURCE_DIR})
     target_compile_features(aurora_${name} PUBLIC cxx_std_20)  # for projects that use a library of this one
     target_link_libraries(aurora_${name} PUBLIC ${ARG_DEPS} PRIVATE aurora_flags ${ARG_PRIVATE_DEPS})
+    if(AURORA_SANITIZE AND name IN_LIST AURORA_UNOPTIMIZED_WHEN_SANITIZED)
+      target_compile_options(aurora_${name} PRIVATE -O0)
+    endif()
     if(TARGET aurora_pch_${ARG_PCH})
       target_precompile_headers(aurora_${name} REUSE_FROM aurora_pch_${ARG_PCH})
     endif()

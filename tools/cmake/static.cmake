@@ -2,8 +2,6 @@
 # tools/build static aurora makes it. Every shared library that deps.cmake found is replaced by its archive. Needs lld,
 # which accepts archives in any order.
 include_guard()
-# Checks print the name of their file. Without the folder of the build in it, every folder gives the same program.
-add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}/= -ffile-prefix-map=${PROJECT_BINARY_DIR}/=)
 
 # aurora_archive(OUT PATH)   the archive beside a shared library; PATH itself if it is no shared library
 function(aurora_archive out path)
