@@ -7,6 +7,7 @@ A list works in every clone, also in one without history.
 from __future__ import annotations
 
 import json
+import math
 import os
 import re
 import shutil
@@ -112,11 +113,11 @@ def check_dashboard(root: str, files: list[str]) -> Iterable[bool]:
     yield ran("tsc", ["node", "node_modules/typescript/bin/tsc", "--noEmit"], work)
 
 
-def tidy(root: str, build_folder: str) -> bool:
+def tidy(root: str, build_folder: str, everything: bool = False) -> bool:
     """clang-tidy with the compile commands of a clang build, whose generated headers are there.
 
-    There is no time for all files, so the ones that changed last come first. Files that are compiled as one unit are
-    checked as one, because most of the time goes into their common headers.
+    Without `everything` there is no time for all files, so the ones that changed last come first. Files that are
+    compiled as one unit are checked as one, because most of the time goes into their common headers.
     """
     files = latest_first(root, new_files(root))
     place = f"{build_folder}/tidy"
@@ -125,7 +126,7 @@ def tidy(root: str, build_folder: str) -> bool:
     with open(f"{place}/compile_commands.json", "w", encoding="utf-8") as f:
         json.dump([unit.command for unit in units], f)
     reported = "|".join(re.escape(path) for path in files)
-    until = time.monotonic() + TIDY_SECONDS
+    until = time.monotonic() + (math.inf if everything else TIDY_SECONDS)
     unseen: list[str] = []
 
     def one(unit: Unit) -> bool:

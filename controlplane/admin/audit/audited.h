@@ -27,7 +27,7 @@ inline bool WasRefused(const absl::Status& status) {
 
 // Answers once the entry is written.
 template <class Response>
-void AnswerAfter(store::Store& store, audit::Entry entry, Reply<Response> reply, absl::StatusOr<Response> answer) {
+void AnswerAfter(store::Store& store, audit::Entry&& entry, Reply<Response> reply, absl::StatusOr<Response> answer) {
   auto waiting =
       std::make_shared<std::pair<Reply<Response>, absl::StatusOr<Response>>>(std::move(reply), std::move(answer));
   store.AppendAudit(std::move(entry), [waiting](const absl::Status&) { waiting->first(std::move(waiting->second)); });

@@ -230,7 +230,7 @@ struct Fixture {
   }
   ~Fixture() { server->Shutdown(); }
 
-  int Ctl(std::vector<std::string> arguments, const std::string& input = "") {
+  int Ctl(const std::vector<std::string>& arguments, const std::string& input = "") {
     std::istringstream in(input);
     out.str("");
     err.str("");
