@@ -122,6 +122,7 @@ def tidy(root: str, build_folder: str, everything: bool = False) -> bool:
     files = latest_first(root, new_files(root))
     place = f"{build_folder}/tidy"
     os.makedirs(place, exist_ok=True)
+    shutil.copy(f"{root}/tests/.clang-tidy", f"{build_folder}/tests")  # the units of the tests stand there
     units = units_of(root, build_folder, [path for path in files if path.endswith(".cc")])
     with open(f"{place}/compile_commands.json", "w", encoding="utf-8") as f:
         json.dump([unit.command for unit in units], f)

@@ -56,6 +56,40 @@ size_t NumberOf(const std::vector<uint32_t>& blocks, uint32_t index) {
   return static_cast<size_t>(std::find(blocks.begin(), blocks.end(), index) - blocks.begin());
 }
 
+// The tool calls of a whole answer, or its other blocks.
+void WriteCohereBlocks(std::span<const Event> events, bool calls, JsonWriter& writer) {
+  bool any = false;
+  for (const Event& event : events) {
+    if ((event.block == BlockKind::kToolCall) != calls) {
+      continue;
+    }
+    if (event.kind == Event::Kind::kOpen) {
+      if (!any) {
+        writer.Array(calls ? "tool_calls" : "content");
+      }
+      any = true;
+      writer.Object();
+      if (calls) {
+        writer.Text("id", event.id).Text("type", "function").Object("function").Text("name", event.name);
+      } else {
+        writer.Text("type", ContentType(event));
+      }
+      writer.Name(calls ? "arguments" : ContentType(event)).out() += '"';
+    } else if (event.kind == Event::Kind::kDelta) {
+      writer.out() += event.text;
+    } else {
+      writer.out() += '"';
+      writer.EndObject();
+      if (calls) {
+        writer.EndObject();
+      }
+    }
+  }
+  if (any) {
+    writer.EndArray();
+  }
+}
+
 }  // namespace
 
 void CohereAnswerWriter::Start(const AnswerHead& head, const Answer&, std::string& out) {
@@ -117,38 +151,8 @@ void CohereAnswerWriter::WriteWhole(const AnswerHead& head, const Answer& answer
                                     std::string& out) {
   JsonWriter writer(out);
   writer.Object().Text("id", head.id).Object("message").Text("role", "assistant");
-  for (const bool calls : {false, true}) {
-    bool any = false;
-    for (const Event& event : events) {
-      if ((event.block == BlockKind::kToolCall) != calls) {
-        continue;
-      }
-      if (event.kind == Event::Kind::kOpen) {
-        if (!any) {
-          writer.Array(calls ? "tool_calls" : "content");
-        }
-        any = true;
-        writer.Object();
-        if (calls) {
-          writer.Text("id", event.id).Text("type", "function").Object("function").Text("name", event.name);
-        } else {
-          writer.Text("type", ContentType(event));
-        }
-        writer.Name(calls ? "arguments" : ContentType(event)).out() += '"';
-      } else if (event.kind == Event::Kind::kDelta) {
-        out += event.text;
-      } else {
-        out += '"';
-        writer.EndObject();
-        if (calls) {
-          writer.EndObject();
-        }
-      }
-    }
-    if (any) {
-      writer.EndArray();
-    }
-  }
+  WriteCohereBlocks(events, false, writer);
+  WriteCohereBlocks(events, true, writer);
   writer.EndObject().Text("finish_reason", CohereReasonOf(answer.stop));
   WriteCohereUsage(answer.usage, writer);
   writer.EndObject();

@@ -28,6 +28,20 @@ void ReadThinkingWish(Json thinking, Request& request) {
   }
 }
 
+void ReadCohereChoice(Json member, Request& request) {
+  request.choice.choice = member.text() == "NONE"       ? Choice::kNone
+                          : member.text() == "REQUIRED" ? Choice::kAny
+                                                        : Choice::kUnset;
+}
+
+void ReadCohereFormat(Json member, Request& request) {
+  const Json schema = member["json_schema"] ? member["json_schema"] : member["schema"];
+  request.format.format = schema                                   ? Format::kSchema
+                          : member["type"].text() == "json_object" ? Format::kJson
+                                                                   : Format::kText;
+  request.format.schema = {schema, false};
+}
+
 }  // namespace
 
 void ReadCohereRequest(Json body, Request& request, memory::Arena& arena, Losses& losses) {
@@ -44,9 +58,7 @@ void ReadCohereRequest(Json body, Request& request, memory::Arena& arena, Losses
     } else if (name == "strict_tools") {
       continue;  // it follows the tools, whatever the order of the members
     } else if (name == "tool_choice") {
-      request.choice.choice = member.text() == "NONE"       ? Choice::kNone
-                              : member.text() == "REQUIRED" ? Choice::kAny
-                                                            : Choice::kUnset;
+      ReadCohereChoice(member, request);
     } else if (name == "max_tokens") {
       request.output_max = member.Int().value_or(0);
     } else if (name == "temperature") {
@@ -60,11 +72,7 @@ void ReadCohereRequest(Json body, Request& request, memory::Arena& arena, Losses
         request.stop.push_back(stop.text());
       }
     } else if (name == "response_format") {
-      const Json schema = member["json_schema"] ? member["json_schema"] : member["schema"];
-      request.format.format = schema                                   ? Format::kSchema
-                              : member["type"].text() == "json_object" ? Format::kJson
-                                                                       : Format::kText;
-      request.format.schema = {schema, false};
+      ReadCohereFormat(member, request);
     } else if (name == "thinking") {
       ReadThinkingWish(member, request);
     } else if (name == "stream") {

@@ -325,6 +325,7 @@ bool JoinEmbeddings(Workspace& workspace, const std::vector<std::string>& answer
   return true;
 }
 
+// NOLINTNEXTLINE(readability-function-size): its seven parameters have nothing in common
 int TranslateEmbeddingsAnswer(Workspace& workspace, Protocol client, EmbeddingPlan& plan, std::string_view model,
                               int status, std::string_view body, std::string& out) {
   workspace.Reset();

@@ -41,7 +41,7 @@ class Copier {
   void Copy(Json value, int depth) {
     const bool changes = value.raw().find(kEnvelopeStart) != std::string_view::npos ||
                          (!files_.empty() && value.raw().find(R"("url")") != std::string_view::npos);
-    if (depth > kDepthMax || !changes) {
+    if (depth > kDepthMax || !changes || !(value.is_array() || value.is_object())) {
       writer_.Raw(value.raw());
     } else if (value.is_array()) {
       writer_.Array();
@@ -51,7 +51,7 @@ class Copier {
         }
       }
       writer_.EndArray();
-    } else if (value.is_object()) {
+    } else {
       writer_.Object();
       for (const Json member : value) {
         if (IsEnvelope(member)) {
@@ -62,8 +62,6 @@ class Copier {
         file != nullptr ? WriteSource(*file) : Copy(member, depth + 1);
       }
       writer_.EndObject();
-    } else {
-      writer_.Raw(value.raw());
     }
   }
 

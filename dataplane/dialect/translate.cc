@@ -73,6 +73,7 @@ void WriteRequest(Protocol provider, const Request& request, const Target& targe
 }
 
 // The request as the client wrote it, for a provider of its own protocol.
+// NOLINTNEXTLINE(readability-function-size): its seven parameters have nothing in common
 void Relay(Json root, Protocol protocol, const Target& target, Workspace& workspace, Files* files, Losses& losses,
            TranslatedRequest& out) {
   const bool bytes = files != nullptr && protocol == Protocol::kMessages && target.type == provider::Type::kVertex;

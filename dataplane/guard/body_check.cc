@@ -112,6 +112,7 @@ bool CheckStream(const Plan& plan, std::string_view events, Workspace& work, std
 
 }  // namespace
 
+// NOLINTNEXTLINE(readability-function-size): its seven parameters have nothing in common
 bool CheckWhole(const Plan& plan, bool output, Form form, std::string_view content, Workspace& work, std::string& out,
                 Report& report) {
   if (form == Form::kStream) {

@@ -77,7 +77,7 @@ void SetMember(Json body, std::string_view name, std::string value, Edits& edits
 bool Extend(Json value, const Wanted& wanted, std::string_view part, Edits& edits) {
   if (value.is_string()) {
     const bool blank = value.text().empty();
-    const auto add = [&](std::string_view where, std::string text) {
+    const auto add = [&](std::string_view where, const std::string& text) {
       std::string escaped;
       dialect::AppendEscaped(escaped, text);
       edits.Replace(where, std::move(escaped));

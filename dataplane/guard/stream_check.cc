@@ -30,6 +30,15 @@ void MakeContinue(std::string& front) {
   }
 }
 
+// The tokens would show what is kept back or replaced.
+void HideLogprobs(const Workspace& work, Edits& edits) {
+  for (const dialect::Json logprobs : work.texts.logprobs) {
+    if (logprobs) {
+      edits.Replace(logprobs.raw(), logprobs.is_array() ? "[]" : "null");
+    }
+  }
+}
+
 }  // namespace
 
 std::string_view PlainOf(const Text& text, std::string& memory) {
@@ -218,11 +227,8 @@ bool StreamCheck::Take(std::string_view raw, std::string_view data, std::string&
       return false;
     }
   }
-  // The tokens would show what is kept back or replaced.
-  for (const dialect::Json logprobs : work_.texts.logprobs) {
-    if (logprobs && !plan_.output.stages.empty()) {
-      edits.Replace(logprobs.raw(), logprobs.is_array() ? "[]" : "null");
-    }
+  if (!plan_.output.stages.empty()) {
+    HideLogprobs(work_, edits);
   }
   if (edits.empty()) {
     out += raw;

@@ -21,9 +21,11 @@ constexpr std::string_view kPreflight =
 
 Cors::Cors(const std::vector<std::string>& origins) {
   for (const std::string& origin : origins) {
+    std::string lines = "Access-Control-Allow-Origin: " + origin;
     // The answer depends on the origin, so that a cache must not give it to another page.
-    const std::string vary = origin == "*" ? "" : "Vary: Origin\r\n";
-    allowed_.push_back({origin, "Access-Control-Allow-Origin: " + origin + "\r\n" + vary + std::string(kExposed)});
+    lines += origin == "*" ? "\r\n" : "\r\nVary: Origin\r\n";
+    lines += kExposed;
+    allowed_.push_back({origin, std::move(lines)});
   }
 }
 

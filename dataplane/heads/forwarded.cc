@@ -21,6 +21,27 @@ std::string_view Without(std::string_view query, memory::Arena& arena, Drop drop
   return {text, static_cast<size_t>(end - text)};
 }
 
+// For a request header without an id. One letter rules out most names.
+bool StaysHere(std::string_view name) {
+  using http::EqualsIgnoreCase;
+  using http::StartsWithIgnoreCase;
+  switch (name.size() < 3 ? 0 : name[(name[0] | 0x20) == 'x' ? 2 : 0] | 0x20) {
+    case 'a':  // the second is of the caller's own signature
+      return StartsWithIgnoreCase(name, "x-aurora-") || StartsWithIgnoreCase(name, "x-amz-");
+    case 'f':
+      return StartsWithIgnoreCase(name, "x-forwarded-");
+    case 'o':
+      return EqualsIgnoreCase(name, "origin") || EqualsIgnoreCase(name, "openai-organization") ||
+             EqualsIgnoreCase(name, "openai-project");
+    case 'r':
+      return EqualsIgnoreCase(name, "referer") || EqualsIgnoreCase(name, "x-real-ip");
+    case 's':
+      return StartsWithIgnoreCase(name, "sec-");
+    default:
+      return false;
+  }
+}
+
 }  // namespace
 
 // Whether the provider may see this request header. What stays here belongs to the hop (`named`: those that Connection
@@ -49,48 +70,8 @@ bool ToProvider(const http::Header& header, std::string_view named) {
     case http::HeaderId::kVia:
       return false;
     case http::HeaderId::kOther:
-      switch (header.name.empty() ? '\0' : static_cast<char>(header.name.front() | 0x20)) {
-        case 'o':
-          if (http::EqualsIgnoreCase(header.name, "origin") ||
-              http::EqualsIgnoreCase(header.name, "openai-organization") ||
-              http::EqualsIgnoreCase(header.name, "openai-project")) {
-            return false;
-          }
-          break;
-        case 'r':
-          if (http::EqualsIgnoreCase(header.name, "referer")) {
-            return false;
-          }
-          break;
-        case 's':
-          if (http::StartsWithIgnoreCase(header.name, "sec-")) {
-            return false;
-          }
-          break;
-        case 'x':
-          switch (header.name.size() < 3 ? '\0' : static_cast<char>(header.name[2] | 0x20)) {
-            case 'a':  // the second is of the caller's own signature
-              if (http::StartsWithIgnoreCase(header.name, "x-aurora-") ||
-                  http::StartsWithIgnoreCase(header.name, "x-amz-")) {
-                return false;
-              }
-              break;
-            case 'f':
-              if (http::StartsWithIgnoreCase(header.name, "x-forwarded-")) {
-                return false;
-              }
-              break;
-            case 'r':
-              if (http::EqualsIgnoreCase(header.name, "x-real-ip")) {
-                return false;
-              }
-              break;
-            default:
-              break;
-          }
-          break;
-        default:
-          break;
+      if (StaysHere(header.name)) {
+        return false;
       }
       break;
     default:

@@ -68,9 +68,20 @@ size_t EndOf(uint64_t open, uint64_t close, uint64_t depth) {
   return 0;
 }
 
+// Whether a string has a control character within the first `size` bytes of the block.
+AURORA_SKIP_TARGET inline bool HasControl(const Block& block, uint64_t inside, size_t size) {
+  const __m256i last_control = _mm256_set1_epi8(0x1F);
+  const __m256i low = _mm256_cmpeq_epi8(_mm256_min_epu8(block.low, last_control), block.low);
+  const __m256i high = _mm256_cmpeq_epi8(_mm256_min_epu8(block.high, last_control), block.high);
+  if (_mm256_testz_si256(_mm256_or_si256(low, high), last_control) != 0) {
+    return false;
+  }
+  const uint64_t valid = size >= kBlockBytes ? kAll : (uint64_t{1} << size) - 1;
+  return (Mask(low, high) & inside & valid) != 0;
+}
+
 AURORA_SKIP_TARGET size_t Skip(std::string_view text, size_t from, bool& ascii) {
   const bool is_string = text[from] == '"';
-  const __m256i last_control = _mm256_set1_epi8(0x1F);
   const __m256i letter_bit = _mm256_set1_epi8(0x20);
   __m256i seen = _mm256_setzero_si256();
   uint64_t before = 0;  // kAll: the block before ended inside a string
@@ -100,14 +111,8 @@ AURORA_SKIP_TARGET size_t Skip(std::string_view text, size_t from, bool& ascii) 
       }
       depth += static_cast<uint64_t>(__builtin_popcountll(open)) - closed;
     }
-    const __m256i low_control = _mm256_cmpeq_epi8(_mm256_min_epu8(block.low, last_control), block.low);
-    const __m256i high_control = _mm256_cmpeq_epi8(_mm256_min_epu8(block.high, last_control), block.high);
-    if (_mm256_testz_si256(_mm256_or_si256(low_control, high_control), last_control) == 0) {
-      const size_t stop = end == kNoEnd ? text.size() : end;
-      const uint64_t valid = stop - at >= kBlockBytes ? kAll : (uint64_t{1} << (stop - at)) - 1;
-      if ((Mask(low_control, high_control) & inside & valid) != 0) {
-        return kNoEnd;
-      }
+    if (HasControl(block, inside, (end == kNoEnd ? text.size() : end) - at)) {
+      return kNoEnd;
     }
   }
   ascii = _mm256_movemask_epi8(seen) == 0;

@@ -46,8 +46,8 @@ std::vector<std::string> Process::JwtKeys() const {
 
 // The node is ready without the provider's keys if these cannot be read.
 bool Process::ReadingJwtKeys() const {
-  constexpr Duration kPatience = Duration::Seconds(5);
-  return id_provider_ != nullptr && !id_provider_->tried() && uv::Loop::Now() - started_ < kPatience;
+  constexpr Duration kKeysWithin = Duration::Seconds(5);
+  return id_provider_ != nullptr && !id_provider_->tried() && uv::Loop::Now() - started_ < kKeysWithin;
 }
 
 }  // namespace aurora::server

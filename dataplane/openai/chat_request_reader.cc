@@ -213,6 +213,30 @@ bool OnlyText(Json modalities) {
   return true;
 }
 
+// Reads a member that says how tokens are chosen and when they end. False: it is another one.
+bool ReadChatSampling(Json member, Request& request) {
+  const std::string_view name = member.name();
+  if (name == "max_completion_tokens" || name == "max_tokens") {
+    request.output_max = member.Int().value_or(request.output_max);
+  } else if (name == "temperature") {
+    request.temperature = member;
+  } else if (name == "top_p") {
+    request.top_p = member;
+  } else if (name == "top_k") {
+    request.top_k = member;
+  } else if (name == "stop") {
+    if (!member.text().empty()) {
+      request.stop.push_back(member.text());
+    }
+    for (const Json stop : member) {
+      request.stop.push_back(stop.text());
+    }
+  } else {
+    return false;
+  }
+  return true;
+}
+
 }  // namespace
 
 void ReadChatMessages(Json messages, Request& request, memory::Arena& arena, Losses& losses) {
@@ -227,26 +251,11 @@ void ReadChatRequest(Json body, Request& request, memory::Arena& arena, Losses& 
   ChatRequestReader reader(request, arena, losses);
   for (const Json member : body) {
     const std::string_view name = member.name();
-    if (name == "model") {
+    if (name == "model" || (name == "modalities" && OnlyText(member))) {
       continue;
     }
     if (name == "messages") {
       reader.Messages(member);
-    } else if (name == "max_completion_tokens" || name == "max_tokens") {
-      request.output_max = member.Int().value_or(request.output_max);
-    } else if (name == "temperature") {
-      request.temperature = member;
-    } else if (name == "top_p") {
-      request.top_p = member;
-    } else if (name == "top_k") {
-      request.top_k = member;
-    } else if (name == "stop") {
-      if (!member.text().empty()) {
-        request.stop.push_back(member.text());
-      }
-      for (const Json stop : member) {
-        request.stop.push_back(stop.text());
-      }
     } else if (name == "stream") {
       request.stream = member.is_true();
     } else if (name == "stream_options") {
@@ -267,11 +276,9 @@ void ReadChatRequest(Json body, Request& request, memory::Arena& arena, Losses& 
       request.user = Plain(member.text(), arena);
     } else if (name == "web_search_options") {
       request.search = member ? name : std::string_view();
-    } else if (name == "modalities" && OnlyText(member)) {
-      continue;
     } else if (name == "modalities" || name == "functions" || name == "function_call") {
       losses.Refuse(name, "The model's provider does not support this field.");
-    } else {
+    } else if (!ReadChatSampling(member, request)) {
       ReadPlain(member, request);
     }
   }

@@ -224,12 +224,10 @@ void ResponsesAnswerWriter::Close(const AnswerHead& head, const Event& event, st
     WriteTextPart(item.kind, item.text, part, item.annotations);
     EndEvent(part);
   }
-  std::string envelope;
-  if (item.kind == BlockKind::kThinking) {
-    // A signature is valid only for the unchanged text, so both travel together.
-    envelope = WrapThinking(head.provider, event.signature, event.hidden,
-                            event.signature.empty() ? std::string_view() : std::string_view(item.text));
-  }
+  // A signature is valid only for the unchanged text, so both travel together.
+  const std::string_view signed_text = event.signature.empty() ? std::string_view() : item.text;
+  const std::string envelope =
+      item.kind == BlockKind::kThinking ? WrapThinking(head.provider, event.signature, event.hidden, signed_text) : "";
   std::string whole;
   JsonWriter json(whole);
   WriteItem(item, true, envelope, json);

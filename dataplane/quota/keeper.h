@@ -177,6 +177,7 @@ class Keeper {
   void Share(const Member& member);
   void ForgetRunning(const Member& member, uint64_t before);
   void Reweigh();
+  std::array<uint32_t, kWindows> PartsAside(uint32_t lost, bool larger, Instant since) const;
   void SetAside();
   void TakeBackMembers();
   void BeginEra();

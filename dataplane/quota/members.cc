@@ -175,6 +175,23 @@ int64_t Keeper::CommonNodes() const {
   return common;
 }
 
+// What each window sets aside for members that hold `lost` parts per million and are cut off `since`.
+std::array<uint32_t, kWindows> Keeper::PartsAside(uint32_t lost, bool larger, Instant since) const {
+  std::array<uint32_t, kWindows> ppm{};
+  for (size_t w = 0; w < kWindows && lost > 0 && !rules_.one_admits; ++w) {
+    if (rules_.policy == Policy::kFairShare) {
+      ppm[w] = lost;
+    } else if (rules_.policy == Policy::kFailClosed) {
+      const auto window = Window(w);
+      const int64_t age = window == Window::kMinute ? kMinuteMs / 1000 : unix_ - PeriodStart(window, period_[w]);
+      const bool began_before =
+          window == Window::kRunning || at_ - Duration::Seconds(age) < std::max(since, minority_at_) + kNoticed;
+      ppm[w] = !larger ? kAllPpm : began_before ? lost : 0;
+    }
+  }
+  return ppm;
+}
+
 void Keeper::SetAside() {
   uint64_t lost_ppm = 0;
   Instant since = at_;  // the last contact with the member that was cut off first
@@ -191,18 +208,7 @@ void Keeper::SetAside() {
   const auto lost = static_cast<uint32_t>(std::min<uint64_t>(lost_ppm, kAllPpm));
   const bool larger = 2 * lost_ppm + members_.size() < kAllPpm;  // each part was rounded down
   minority_at_ = larger ? minority_at_ : at_;
-  std::array<uint32_t, kWindows> ppm{};
-  for (size_t w = 0; w < kWindows && lost_ppm > 0 && !rules_.one_admits; ++w) {
-    if (rules_.policy == Policy::kFairShare) {
-      ppm[w] = lost;
-    } else if (rules_.policy == Policy::kFailClosed) {
-      const auto window = Window(w);
-      const int64_t age = window == Window::kMinute ? kMinuteMs / 1000 : unix_ - PeriodStart(window, period_[w]);
-      const bool began_before =
-          window == Window::kRunning || at_ - Duration::Seconds(age) < std::max(since, minority_at_) + kNoticed;
-      ppm[w] = !larger ? kAllPpm : began_before ? lost : 0;
-    }
-  }
+  const std::array<uint32_t, kWindows> ppm = PartsAside(lost, larger, since);
   const int64_t known_tick = (known - start_).millis() / kTickMs;  // may lie before this life
   if (ppm == aside_ppm_ && (known_tick == aside_known_ || lost_ppm == 0)) {
     return;

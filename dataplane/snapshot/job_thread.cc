@@ -98,6 +98,7 @@ void JobThread::Plan(Lock& lock) {
 }
 
 void JobThread::RunJob(const std::string& name, Lock& lock) {
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): the entry of `name` may go while the job runs
   const std::string running = name;
   const Job job = entries_.at(name).job;
   lock.unlock();

@@ -11,12 +11,14 @@
 
 namespace aurora::dialect {
 
+// NOLINTBEGIN(readability-identifier-naming): tables of pairs of protocols need short names
 inline constexpr Protocol C = Protocol::kChat;
 inline constexpr Protocol R = Protocol::kResponses;
 inline constexpr Protocol A = Protocol::kMessages;
 inline constexpr Protocol G = Protocol::kGemini;
 inline constexpr Protocol B = Protocol::kConverse;
 inline constexpr Protocol H = Protocol::kCohere;
+// NOLINTEND(readability-identifier-naming)
 
 struct Exchange {
   Exchange(Protocol client_protocol, Protocol provider_protocol, std::string_view model, std::string_view provider)

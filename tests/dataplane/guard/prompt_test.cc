@@ -9,7 +9,7 @@ namespace aurora::guard {
 namespace {
 
 std::string With(dialect::Protocol protocol, std::string_view body,
-                 std::vector<std::pair<PromptMode, std::string>> prompts) {
+                 const std::vector<std::pair<PromptMode, std::string>>& prompts) {
   std::vector<Guardrail> guardrails;
   for (auto& [mode, text] : prompts) {
     Guardrail& guardrail = guardrails.emplace_back();

@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::string_view kParent = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
 
-http::Head HeadWith(std::vector<std::pair<http::HeaderId, std::string_view>> headers) {
+http::Head HeadWith(const std::vector<std::pair<http::HeaderId, std::string_view>>& headers) {
   http::Head head;
   head.method = http::Method::kPost;
   head.target = "/v1/chat/completions?key=secret";

@@ -36,7 +36,7 @@ replication::Config SimConfig(uint64_t seed) {
 }  // namespace
 
 World::World(uint64_t seed, Mutant mutant, int nodes)
-    : seed_(seed), mutant_(mutant), rng_(seed * 2 + 1), config_(SimConfig(seed)), bias_(seed % 4), manual_(nodes > 0) {
+    : mutant_(mutant), rng_(seed * 2 + 1), config_(SimConfig(seed)), bias_(seed % 4), manual_(nodes > 0) {
   const int n = nodes > 0 ? nodes : 2 + static_cast<int>(rng_.Below(4));
   parking_ = !manual_ && rng_.OneIn(3);
   // A stored position in a peer's feed has no sum. Anti-entropy brings the rows that a damaged position skips.

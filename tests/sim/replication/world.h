@@ -137,7 +137,6 @@ class World {
   void CheckQuiet(const std::vector<int>& up);
   std::vector<std::pair<replication::Dot, const Truth*>> SeenBy(const RowRef& ref, const replication::Row& row) const;
 
-  const uint64_t seed_;
   const Mutant mutant_;
   Rng rng_;
   testing::TempDir dir_;
