@@ -86,6 +86,10 @@ class ActivePassive(Cluster):
         views = [self.status(n) for n in nodes]
         return len(active) == 1 and all(v.get("leader_id") == self.id(active[0]) for v in views) and active[0]
 
+    def leader(self):
+        """The one active node. It waits until every node names it, because the others learn of a change a moment later."""
+        return until(self.settled, self.picture("one active node"), 30)
+
     def picture(self, what):
         """For until(): what was waited for, and how each node sees things now."""
         def one(node):
@@ -98,8 +102,10 @@ class ActivePassive(Cluster):
                    f"{node.get_status(node.proxy, '/readyz')}, {view.get('reasons')}"
         return lambda: what + "\n" + "\n".join(one(n) for n in self.nodes)
 
-    def terms(self):
-        return [self.status(n).get("term") for n in self.nodes]
+    def handovers(self):
+        """How often a node gave up leadership by itself. Terms count more: a busy machine may lose a lease as well."""
+        events = [e for n in self.nodes for e in self.rest(n, "GET", "events?last=1000").json()["events"]]
+        return sum(e["type"] == "failover_released" for e in events)
 
     def revive(self):
         """Starts what does not run and waits until it counts again."""
@@ -175,7 +181,7 @@ def strike(cluster, fault, active):
 
 def drill(cluster, fault, load, settle=4.0):
     """One fault under load: a dict of what came of it."""
-    active = until(cluster.settled, "one active node", 30)
+    active = cluster.leader()
     seen = len(load.samples)
     until(lambda: len(load.samples) > seen + load.rate, "answers before the fault")
     term = cluster.status(active)["term"]

@@ -1,5 +1,6 @@
 """Admin tokens with roles on three control planes in real processes: who may do what, and until when."""
 
+import contextlib
 import json
 import subprocess
 import time
@@ -107,5 +108,6 @@ def test_secrets_are_in_no_file_and_tokens_in_no_export(nodes: list[Member]) -> 
         files = [path for path in Path(node.dir).rglob("*") if path.is_file()]
         assert any(path.name == "aurora.db" for path in files) and any(path.name == "log" for path in files)
         for path in files:
-            data = path.read_bytes()
-            assert not any(secret.encode() in data for secret in secrets), path
+            with contextlib.suppress(FileNotFoundError):  # a journal lasts for one transaction
+                data = path.read_bytes()
+                assert not any(secret.encode() in data for secret in secrets), path

@@ -228,7 +228,7 @@ def test_a_state_directory_copied_twice_is_refused_until_the_copies_are_made_nod
         assert "a copied state directory" in told[0] and "election.db" in told[0], told
     late = make_key(nodes[2], "while the copies knock")
     until(lambda: same(*map(state, nodes)), "the three go on", 20)
-    assert all(n.status_of(m.id) == "alive" for n in nodes for m in nodes)
+    until(lambda: all(n.status_of(m.id) == "alive" for n in nodes for m in nodes), "the three see each other", 20)
     assert all(rest(clone, "GET", f"auth-keys/{late}").status == 404 for clone in clones), "a copy is no member"
     for clone in clones:
         clone.kill()

@@ -61,10 +61,20 @@ def nobody_failed(nodes):
 
 
 def heals(net, nodes):
+    """Until there is one view that lasts. The first one may not: probes and suspicions from the time of the fault still end."""
+    def one_view():
+        return whole(nodes) and all(set(n.statuses().values()) == {"alive"} for n in nodes)
+
+    def lasts():
+        if not one_view():
+            return False
+        probed(nodes, 4)
+        return one_view()
     net.heal()
     begin = time.monotonic()
-    until(lambda: whole(nodes), "one view again", HEALED)
+    until(one_view, "one view again", HEALED)
     print(f"one view {time.monotonic() - begin:.1f} s after the fault ended")
+    until(lasts, lambda: f"the view lasts: {[n.statuses() for n in nodes]}", HEALED)
 
 
 def test_a_quarter_of_all_packets_lost_kills_nobody(net, nodes):
@@ -126,6 +136,5 @@ def test_a_partition_is_two_views_and_healed_one(net, nodes):
     net.cut(*reversed(sides))
     for side, other in (sides, reversed(sides)):
         until(lambda: all(nodes[k].status_of(nodes[o].id) == "failed" for k in side for o in other), "the other side is failed", 60)
-    assert all(nodes[k].status_of(nodes[j].id) == "alive" for side in sides for k in side for j in side)
+    until(lambda: all(nodes[k].status_of(nodes[j].id) == "alive" for side in sides for k in side for j in side), "each side is whole")
     heals(net, nodes)
-    assert all(set(n.statuses().values()) == {"alive"} for n in nodes)

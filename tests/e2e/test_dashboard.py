@@ -125,7 +125,7 @@ def test_the_cluster_page_sorts_filters_groups_and_keeps_it_in_its_address(brows
     assert "Healthy" in browser.text("dl.tiles") and "3 / 3" in browser.text("dl.tiles")
     browser.click("th button:has-text('Node')")
     names = lambda: browser.evaluate("[...document.querySelectorAll('tr[data-node]')].map(r => r.dataset.node)")
-    assert names() == ["n3", "n2", "n1"]
+    until(lambda: names() == ["n3", "n2", "n1"], "the order is turned")
     assert browser.count("th[aria-sort=descending]") == 1
     browser.fill("input[type=search]", "n2")
     until(lambda: names() == ["n2"], "one row is left")
@@ -147,7 +147,7 @@ def test_the_cluster_page_sorts_filters_groups_and_keeps_it_in_its_address(brows
     look(browser, "drawer")
     browser.press("Escape")
     browser.gone("dialog.drawer")
-    assert browser.evaluate("document.activeElement.closest('tr')?.dataset.node") == "n2"
+    until(lambda: browser.evaluate("document.activeElement.closest('tr')?.dataset.node") == "n2", "the focus is back")
     quiet(browser)
 
 
@@ -180,7 +180,7 @@ def test_a_typed_switchover_moves_the_lead_and_a_drained_node_gives_it_away(brow
     try:
         cluster.start()
         balancer = balancer_of(cluster.nodes)
-        leader = cluster.id(cluster.settled())
+        leader = cluster.id(cluster.leader())
         target = next(n for n in ("n1", "n2", "n3") if n != leader)
         sign_in(browser, balancer.url, cluster.nodes[0].token, "cluster?refresh=2")
         browser.see(f"{row(leader)} .chip:has-text('Leader')")
@@ -387,7 +387,7 @@ def test_the_keyboard_alone_reaches_a_node_and_comes_back(browser, balanced, tri
         assert browser.evaluate("document.activeElement === document.body || document.activeElement.closest('dialog') !== null")
     browser.press("Escape")
     browser.gone("dialog.drawer")
-    assert browser.evaluate("document.activeElement.closest('[data-node=n1]') !== null")
+    until(lambda: browser.evaluate("document.activeElement.closest('[data-node=n1]') !== null"), "the focus is back")
 
 
 def test_a_refusal_an_error_and_nothing_at_all_are_said_in_words(browser, balanced, trio):

@@ -175,12 +175,11 @@ def test_backups_events_requests_and_settings_are_those_of_a_chosen_node_or_of_a
 
 
 def test_past_costs_are_computed_anew_on_every_node(browser: Browser, entry: Balancer, sealed: Cluster) -> None:
-    secret = json.loads(sealed.nodes[0].ctl("keys", "create", "--name", "payer", "--wait", "all").stdout)["value"]
+    made = json.loads(sealed.nodes[0].ctl("keys", "create", "--name", "payer", "--wait", "all").stdout)
     for node in sealed.nodes:
-        assert node.chat(secret).status == 200
-    until(
-        lambda: sealed.rest(sealed.nodes[0], "GET", "usage/summary").json()["total"]["requests"] >= 3, "all are logged"
-    )
+        assert node.chat(made["value"]).status == 200
+    log = f"usage/log?auth_key_id={made['id']}"
+    until(lambda: len(sealed.rest(sealed.nodes[0], "GET", log).json()["entries"]) == 3, "all are logged")
     price = {"selector": "demo/demo", "input_per_mtok": 1000, "output_per_mtok": 1000}
     price["effective_from"] = "2020-01-01T00:00:00Z"
     assert sealed.rest(sealed.nodes[0], "POST", "model-pricing?wait=all", price).status == 201

@@ -69,8 +69,12 @@ def test_a_new_node_gets_its_variables_and_a_token(browser: Browser, balanced: B
     browser.click("text=Make a token")
     lines = dict(line.split("=", 1) for line in browser.text("[data-testid=join]").splitlines())
     assert lines["CLUSTER_NODE_ID"] == "n4" and f"{trio.nodes[0].host}:7946" in lines["CLUSTER_SEED_NODES"]
-    listed = trio.rest(trio.nodes[1], "GET", "cluster/join-tokens").json()["tokens"]
-    assert [t["state"] for t in listed if t["id"] in lines["CLUSTER_JOIN_TOKEN"]] == ["usable"]
+
+    def states() -> list[str]:
+        listed = trio.rest(trio.nodes[1], "GET", "cluster/join-tokens").json()["tokens"]
+        return [t["state"] for t in listed if t["id"] in lines["CLUSTER_JOIN_TOKEN"]]
+
+    assert until(states, "n2 knows the token") == ["usable"]
     quiet(browser)
 
 

@@ -30,7 +30,7 @@ def well(cluster):
 
 
 def test_one_node_is_active_and_everyone_says_which(well):
-    active = until(well.settled, "one active node", 30)
+    active = well.leader()
     for node in well.nodes:
         view = well.status(node)
         assert (view["failover_mode"], view["state"], view["reasons"]) == ("active_passive", "healthy", [])
@@ -51,7 +51,7 @@ def test_one_node_is_active_and_everyone_says_which(well):
 
 
 def test_a_request_to_any_node_is_served_by_the_active_one(well):
-    active, seen = well.settled(), well.arrivals()[-1:]
+    active, seen = well.leader(), well.arrivals()[-1:]
     for node in well.nodes:
         assert node.chat(well.key).status == 200
     new = well.arrivals(seen[0]["seq"] if seen else 0)
@@ -61,14 +61,14 @@ def test_a_request_to_any_node_is_served_by_the_active_one(well):
 
 
 def test_a_planned_switch_is_not_noticed(well):
-    active = until(well.settled, "one active node", 30)
+    active = well.leader()
     with Load([n.proxy for n in well.nodes], well.key, rate=20, streams=6, words=300) as load:
         until(lambda: len(load.good()) > 60, "load runs")
         row = drill(well, "switch", load, settle=1.0)
     print(row, "streams to their end:", load.whole)
     assert load.bad() == [] and load.cut == [] and load.refused == 0
     assert row["terms"] == 1 and row["gap_s"] < 1.5  # 0.15 on an idle machine: tests/e2e/failover.py --fault switch
-    assert well.settled() is not active
+    assert well.leader() is not active
     assert "failover_released" in [e["type"] for e in well.rest(active, "GET", "events?page_size=1000").json()["events"]]
 
 
@@ -86,7 +86,7 @@ def test_when_a_process_of_the_active_node_is_killed_another_takes_over(well, fa
 @pytest.mark.parametrize("what", [("dataplane",), ("controlplane",), ("controlplane", "dataplane")])
 @pytest.mark.parametrize("leases", STILL)
 def test_who_stood_still_admits_nothing_on_an_old_lease(well, what, leases):
-    active = until(well.settled, "one active node", 30)
+    active = well.leader()
     others = [n for n in well.nodes if n is not active]
     before = well.arrivals()[-1:]
     stop = threading.Event()
@@ -123,7 +123,7 @@ def test_who_stood_still_admits_nothing_on_an_old_lease(well, what, leases):
 
 
 def test_a_passive_that_rejects_says_who_is_active(well):
-    active = until(well.settled, "one active node", 30)
+    active = well.leader()
     passive = next(n for n in well.nodes if n is not active)
     passive.kill("dataplane", signal.SIGTERM)
     passive.extra_env["CLUSTER_PASSIVE_BEHAVIOR"] = "reject"
@@ -140,7 +140,7 @@ def test_a_passive_that_rejects_says_who_is_active(well):
 
 
 def test_a_drained_node_hands_over_and_does_not_lead_again_until_undrained(well):
-    active = until(well.settled, "one active node", 30)
+    active = well.leader()
     other = next(n for n in well.nodes if n is not active)
     other.ctl("nodes", "drain", well.id(active))  # any node takes the command
     now = until(lambda: (a := well.settled()) and a is not active and a, "another is active", 20)
@@ -164,11 +164,11 @@ def test_a_drained_node_hands_over_and_does_not_lead_again_until_undrained(well)
     until(lambda: well.id(active) in able(), "it is able again")
     until(lambda: all(drained(n) == set() for n in well.nodes), "no list names it any more", 10)
     now.ctl("failover", "to", well.id(active))
-    assert well.settled() is active
+    assert well.leader() is active
 
 
 def test_a_wrong_target_is_refused_in_words(well):
-    active = until(well.settled, "one active node", 30)
+    active = well.leader()
     for target, words in ((well.id(active), "leads already"), ("n9", "has no vote")):
         answer = active.ctl("failover", "to", target, check=False)
         assert answer.returncode != 0 and words in answer.stderr
@@ -179,7 +179,7 @@ def test_a_wrong_target_is_refused_in_words(well):
 
 
 def test_a_node_with_a_lost_disk_gets_its_place_back_and_takes_over(well):
-    active = until(well.settled, "one active node", 30)
+    active = well.leader()
     victim = next(n for n in well.nodes if n is not active)
     well.lose(victim)
     victim.spawn("controlplane"), victim.spawn("dataplane")
@@ -190,13 +190,13 @@ def test_a_node_with_a_lost_disk_gets_its_place_back_and_takes_over(well):
     until(lambda: not back(), "the old uid counts no more", 20)
     until(back, "the new uid has the old one's place", 90)
     until(lambda: active.ctl("failover", "to", well.id(victim), check=False).returncode == 0, "the node with the new disk leads", 20)
-    assert well.settled() is victim
+    assert well.leader() is victim
     assert "voters_changed" in [e["type"] for e in well.rest(active, "GET", "events?page_size=1000").json()["events"]]
 
 
 def test_rolling_restart_under_load_fails_nothing(well):
     """One node after the other, as a StatefulSet does: SIGTERM to both processes, start, wait until it counts again."""
-    switches = well.terms()[0]
+    before = well.handovers()
     with Load([n.proxy for n in well.nodes], well.key, rate=10) as load:
         until(lambda: len(load.good()) > 20, "load runs")
         restarts = []
@@ -210,12 +210,12 @@ def test_rolling_restart_under_load_fails_nothing(well):
                 node.spawn(name)
             node.wait_ready(60)
             restarts.append((node.proxy, began, time.monotonic()))
-            until(lambda: well.settled(), "one active node", 30)
+            well.leader()
     # A client of the node that restarts is moved by whoever is in front; to all others nothing happened.
     def away(s):
         return any(s.target == target and began - 0.05 <= s.began <= ended for target, began, ended in restarts)
     assert [s for s in load.bad() if not away(s)] == []
-    assert well.status(well.nodes[0])["term"] - switches <= 2
+    assert 1 <= well.handovers() - before <= 2
 
 
 def test_all_nodes_at_once_come_back_by_themselves(well):

@@ -32,20 +32,20 @@ def shimmed():
 @pytest.mark.parametrize("what", ["slow 1000", "full"])
 def test_a_bad_disk_under_election_db_costs_nobody_the_lead(shimmed, what):
     shimmed.disk("good")
-    active = until(shimmed.settled, "one active node", 30)
+    active = shimmed.leader()
     term = shimmed.status(active)["term"]
     with Load([n.proxy for n in shimmed.nodes], shimmed.key, rate=10) as load:
         until(lambda: len(load.good()) > 20, "load runs")
         shimmed.disk(what)
         began = time.monotonic()
         until(lambda: time.monotonic() > began + 8, "eight seconds of it", 10)
-    assert load.bad() == [] and shimmed.settled() is active
+    assert load.bad() == [] and shimmed.leader() is active
     assert shimmed.status(active)["term"] == term, "no churn"
 
 
 def test_with_a_full_disk_everywhere_nobody_follows_until_there_is_room(shimmed):
     shimmed.disk("good")
-    active = until(shimmed.settled, "one active node", 30)
+    active = shimmed.leader()
     others = [n for n in shimmed.nodes if n is not active]
     shimmed.disk("full")
     active.kill("dataplane"), active.kill("controlplane")

@@ -62,7 +62,7 @@ def balancer(request, cluster):
 def test_a_takeover_through_a_load_balancer_is_a_pause(cluster, balancer):
     with Load([balancer.address], cluster.key, rate=30) as load:
         until(lambda: len(load.good()) > 60, "load runs")
-        active = until(cluster.settled, "one active node", 30)
+        active = cluster.leader()
         began = time.monotonic()
         active.kill("dataplane"), active.kill("controlplane")
         others = [n for n in cluster.nodes if n is not active]
@@ -77,14 +77,8 @@ def test_a_takeover_through_a_load_balancer_is_a_pause(cluster, balancer):
     assert len(bad) <= 15 and load.gap(began, ended) < 8
 
 
-def handed_over(cluster):
-    """How often a node gave up leadership by itself. A busy machine may lose a lease as well."""
-    events = [e for n in cluster.nodes for e in cluster.rest(n, "GET", "events?last=1000").json()["events"]]
-    return sum(e["type"] == "failover_released" for e in events)
-
-
 def test_a_rolling_restart_through_a_load_balancer_fails_nothing(cluster, balancer):
-    before = handed_over(cluster)
+    before = cluster.handovers()
     with Load([balancer.address], cluster.key, rate=20, streams=4, words=60) as load:
         until(lambda: len(load.good()) > 40, "load runs")
         for node in reversed(cluster.nodes):
@@ -95,4 +89,4 @@ def test_a_rolling_restart_through_a_load_balancer_fails_nothing(cluster, balanc
             cluster.revive()
     print(f"{balancer.kind}: {len(load.good())} answered, {len(load.bad())} failed, {load.whole} streams whole, {len(load.cut)} cut")
     assert load.bad() == [] and load.cut == []
-    assert 1 <= handed_over(cluster) - before <= 2
+    assert 1 <= cluster.handovers() - before <= 2

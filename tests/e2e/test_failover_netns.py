@@ -89,7 +89,7 @@ def others(cluster, node):
 
 
 def test_a_minority_stops_within_its_lease_and_the_majority_goes_on(asked):
-    active = asked.settled()
+    active = asked.leader()
     k, rest = index(asked, active), others(asked, active)
     term = asked.status(active)["term"]
     asked.net.cut([k], [index(asked, n) for n in rest])
@@ -106,12 +106,12 @@ def test_a_minority_stops_within_its_lease_and_the_majority_goes_on(asked):
     asked.net.heal()
     until(lambda: asked.settled(), "one leader for all", 30)
     assert asked.status(active)["term"] == healed_term, "who comes back disturbs nobody"
-    assert asked.ask(active) == 200
+    until(lambda: asked.ask(active) == 200, "it passes requests on again", 20)
 
 
 @pytest.mark.parametrize("deaf", [True, False])
 def test_a_leader_that_only_hears_or_only_speaks_is_replaced_or_stays_but_is_never_one_of_two(asked, deaf):
-    active = asked.settled()
+    active = asked.leader()
     k, rest = index(asked, active), others(asked, active)
     term = asked.status(active)["term"]
     asked.net.faults(k, **({"inbound": ["drop"]} if deaf else {"outbound": ["drop"]}))
@@ -123,7 +123,7 @@ def test_a_leader_that_only_hears_or_only_speaks_is_replaced_or_stays_but_is_nev
 
 
 def test_two_that_do_not_hear_each_other_and_a_third_that_hears_both_have_one_leader_and_no_churn(asked):
-    active = asked.settled()
+    active = asked.leader()
     k, (a, b) = index(asked, active), others(asked, active)
     for x, y in ((active, a), (a, b)):  # the leader cut from one follower; then the followers from each other
         before = asked.status(active)["term"]
@@ -132,10 +132,8 @@ def test_two_that_do_not_hear_each_other_and_a_third_that_hears_both_have_one_le
         asked.net.cut([j], [i])
         began = time.monotonic()
         until(lambda: time.monotonic() > began + 6, "six seconds of it", 10)
-        until(lambda: len(asked.active()) == 1, "one active node", 30)
-        leader = asked.active()[0]
+        (leader,) = until(lambda: len(found := asked.active()) == 1 and found, "one active node", 30)
         assert asked.status(leader)["term"] - before <= 1
         assert asked.ask(leader) == 200
         asked.net.heal()
-        until(lambda: asked.settled(), "all agree again", 60)
-        active = asked.settled()
+        active = until(asked.settled, "all agree again", 60)

@@ -36,10 +36,10 @@ def reasons(cluster, node):
 
 def test_two_nodes_have_no_automatic_takeover_until_a_witness_comes(build):
     cluster = build(names=("n1", "n2")).start()
-    active = until(cluster.settled, "one active node", 30)
+    active = cluster.leader()
     other = next(n for n in cluster.nodes if n is not active)
     assert list(cluster.voters(active)) == [cluster.id(active)]
-    assert "no automatic takeover with two nodes: add a third or a witness" in reasons(cluster, active)
+    until(lambda: "no automatic takeover with two nodes: add a third or a witness" in reasons(cluster, active), "the status warns")
     # The standby's death costs nothing.
     other.kill("dataplane"), other.kill("controlplane")
     began = time.monotonic()
@@ -103,7 +103,7 @@ def test_all_disks_but_one_lost_nobody_serves_until_an_operator_says_so(build):
 def test_a_page_of_an_earlier_boot_is_closed(build):
     """As after a reboot on a disk that kept the page: another boot id, and a deadline that looks good."""
     cluster = build().start()
-    active = until(cluster.settled, "one active node", 30)
+    active = cluster.leader()
     page = f"{active.runtime}/role.page"
     active.kill("controlplane"), active.kill("dataplane")
     with open(page, "r+b") as f:
@@ -115,5 +115,5 @@ def test_a_page_of_an_earlier_boot_is_closed(build):
     until(lambda: active.get_status(active.proxy, "/livez") == 200, "its data plane is up")
     assert active.get_status(active.proxy, "/active") == 503
     active.spawn("controlplane")
-    until(lambda: cluster.settled(), "one active node", 30)
-    assert "role page header rewritten" in active.log("controlplane")
+    cluster.leader()
+    until(lambda: "role page header rewritten" in active.log("controlplane"), "the log tells it")

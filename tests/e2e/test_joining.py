@@ -77,7 +77,8 @@ def test_without_any_secret_nodes_form_a_cluster_and_are_told_that_it_is_open(me
     for node in nodes:
         view = cluster_of(node)
         assert view["state"] == "healthy" and "whoever reaches port 7947 can join" in view["warnings"][0], view
-        assert "AURORA_MASTER_KEY" in view["warnings"][0] and "whoever reaches port 7947" in node.log()
+        assert "AURORA_MASTER_KEY" in view["warnings"][0]
+        until(lambda node=node: "whoever reaches port 7947" in node.log(), "the log tells it too")
 
 
 def test_a_strangers_node_joins_nothing_and_its_keys_are_unknown(home: Member, members: Make) -> None:

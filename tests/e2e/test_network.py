@@ -164,14 +164,14 @@ def test_a_role_page_that_does_not_match_is_rewritten_and_traffic_goes_on(node, 
             f.write(struct.pack("<Q", 0xDEADBEEF))
         until(lambda: metric(node.dataplane_ops, "aurora_role_page_valid") == 0, "the data plane counts it as absent")
         until(lambda: metric(node.dataplane_ops, "aurora_role_page_problems_total") == 1, "and once")
-        assert "the role page counts as absent" in node.log("dataplane")
+        until(lambda: "the role page counts as absent" in node.log("dataplane"), "the log tells it")
         before = traffic.ok
         until(lambda: traffic.ok > before + 50, "traffic goes on")
         node.spawn("controlplane")
         until(lambda: metric(node.dataplane_ops, "aurora_role_page_valid") == 1, "rewritten")
         until(lambda: node.get_status(node.controlplane_ops) == 200, "the control plane is ready")
         assert metric(node.controlplane_ops, "aurora_rolepage_rewrites_total") == 1
-        assert "role page header rewritten" in node.log("controlplane")
+        until(lambda: "role page header rewritten" in node.log("controlplane"), "the log tells it")
         with open(page, "rb") as f:
             assert f.read(32) == good
         node.create_key("after")

@@ -55,7 +55,7 @@ def test_a_list_of_models_that_fails_is_told_once_and_again_when_it_works(start)
         until(lambda: status_of(node, "together").get("discovery_error"), "the status says why")
         problem = status_of(node, "together")["discovery_error"]
         assert problem == f"GET 127.0.0.1:{provider.port}/v1/models: answered 500"
-        assert len(lines(node, said)) == 1
+        assert len(until(lambda: lines(node, said), "the log says why")) == 1
         works.append(True)
         until(lambda: lines(node, "list of models can be read again"), "it works again", 30)
         assert len(lines(node, said)) == 1

@@ -84,9 +84,12 @@ def test_the_nearest_node_serves_while_one_has_not_caught_up(cluster: Cluster) -
     assert answer.status == 200, answer.body
     assert neighbour.demo_json("/stats")["requests"] == before + 1
     assert fresh.chat("sk_aur_wrong").status == 401
-    page = request(fresh.dataplane_ops, "GET", "/metrics").body.decode()
-    assert 'aurora_failover_forwarded_requests_total{outcome="relayed"} 2' in page
-    assert "aurora_gate_open" not in page
+
+    def page() -> str:
+        return str(request(fresh.dataplane_ops, "GET", "/metrics").body.decode())
+
+    until(lambda: 'aurora_failover_forwarded_requests_total{outcome="relayed"} 2' in page(), "both are counted")
+    assert "aurora_gate_open" not in page()
     fresh.spawn("controlplane")
     fresh.wait_ready(60)
     assert fresh.chat(made["value"]).status == 200

@@ -27,7 +27,7 @@ class Provider(Scripted):
 
     def answer_slow(self, connection: Connection, head: str, body: bytes) -> bool:
         self.counts["slow"] += 1
-        time.sleep(0.1)
+        time.sleep(0.4)  # far more than a busy machine adds to the fast one
         connection.answer(OK)
         return True
 

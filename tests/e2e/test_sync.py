@@ -75,6 +75,7 @@ def test_two_nodes_that_cannot_talk_write_the_same_row_and_both_values_are_shown
         assert sorted((v["value"]["targets"][0]["model"], v["newest"]) for v in found[0]["values"]) == [("demo/one", True), ("demo/two", False)]
     targets = {json.dumps(own.rest(n, "GET", "aliases/both").json()["targets"]) for n in own.nodes}
     assert len(targets) == 1 and "demo/one" in targets.pop(), "the later one is in force everywhere"
+    until(lambda: all(streaming(n) for n in own.nodes), "every pair is linked again", 40)
     made = own.rest(n3, "PUT", "aliases/both?wait=all&timeout_ms=20000", {"targets": [{"model": "demo/three", "weight": 1}]})
     assert made.status == 200 and made.json()["propagation"]["enforced"] == 3, made.body
     assert conflicts(n1) == [] and conflicts(n2) == []
@@ -231,6 +232,11 @@ def streaming(node):
     return answer and all(p["streaming"] for p in json.loads(answer)["peers"])
 
 
+def verify_all(node):
+    """The first verification that every member has answered."""
+    return until(lambda: streaming(node) and (done := verify(node))[0] != 8 and done, "every member answers", 40)
+
+
 def tamper(node, *statements):
     """With its control plane stopped."""
     with sqlite3.connect(f"{node.state}/aurora.db") as db:
@@ -253,8 +259,8 @@ def test_what_is_kept_beside_the_rows_is_verified_and_repaired_on_every_node(own
     tamper(n2, f"UPDATE row SET digest = x'00112233445566778899aabbccddeeff' WHERE id = '{made['id']}'",
            f"DELETE FROM resolved WHERE id = '{made['id']}'")
     n2.spawn("controlplane")
-    until(lambda: all(streaming(n) and verify(n)[0] != 8 for n in (n1, n2)), "n2 is back", 40)
-    code, said, told = verify(n1)
+    verify_all(n2)
+    code, said, told = verify_all(n1)
     assert code == 9 and "sync verify --repair" in told, (code, told)
     wrong = {n["node_id"]: n["check"] for n in said["nodes"]}
     assert [int(wrong[n]["wrong"]) for n in ("n1", "n2", "n3")] == [0, 1, 0], said
@@ -263,8 +269,7 @@ def test_what_is_kept_beside_the_rows_is_verified_and_repaired_on_every_node(own
     code, said, told = verify(n1, "--repair")
     assert code == 0 and said["good"], (said, told)
     for node in (n1, n2):
-        until(lambda node=node: verify(node)[0] != 8, "every member answers", 20)
-        code, said, told = verify(node)
+        code, said, told = verify_all(node)
         assert code == 0, (said, told)
     until(lambda: n2.models(made["value"]).status == 200, "n2's data plane has the key again", 10)
     events = json.loads(n2.ctl("events", "tail").stdout)["events"]
@@ -277,8 +282,8 @@ def test_rows_that_a_node_has_lost_are_named_and_exchanged_again(own):
     n2.kill("controlplane")
     tamper(n2, *(f"DELETE FROM {table} WHERE id = '{made['id']}'" for table in ("row", "resolved", "change")))
     n2.spawn("controlplane")
-    until(lambda: all(streaming(n) and verify(n)[0] != 8 for n in (n1, n2)), "n2 is back", 40)
-    code, said, _ = verify(n1)
+    verify_all(n2)
+    code, said, _ = verify_all(n1)
     assert code == 9, said
     different = {n["node_id"]: n.get("differences", []) for n in said["nodes"]}
     assert different["n2"] == [{"kind": "AuthKey", "id": made["id"], "what": "n2 does not have it"}] and different["n3"] == [], different

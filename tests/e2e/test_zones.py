@@ -30,8 +30,8 @@ def voters(node: Node) -> list[str]:
 
 def test_a_vote_moves_to_a_third_zone_and_the_warning_goes(cluster: Cluster) -> None:
     first = cluster.nodes[0]
-    assert voters(first) == ["n1", "n2", "n3"]
-    (warning,) = cluster.status(first)["warnings"]
+    until(lambda: voters(first) == ["n1", "n2", "n3"], "all three vote", 30)
+    (warning,) = until(lambda: cluster.status(first).get("warnings"), "the status warns")
     assert "losing zone a would stop the cluster" in warning and "n1, n2" in warning, warning
     fourth = cluster.build("n4", free_address())
     cluster.nodes.append(fourth)
