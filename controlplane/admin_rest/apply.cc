@@ -8,9 +8,9 @@
 #include <nlohmann/json.hpp>
 
 #include "controlplane/admin_rest/routes.h"
+#include "shared/config/text_file.h"
 #include "shared/policyfile/documents.h"
 #include "shared/policyfile/form.h"
-#include "shared/policyfile/text_file.h"
 
 namespace aurora::admin::rest {
 namespace {
@@ -45,7 +45,7 @@ struct File {
 
 absl::StatusOr<File> ReadFile(const std::string& body) {
   File file;
-  AURORA_ASSIGN_OR_RETURN(file.text, policyfile::ToUtf8(body));
+  AURORA_ASSIGN_OR_RETURN(file.text, config::ToUtf8(body));
   AURORA_ASSIGN_OR_RETURN(file.documents, policyfile::ParseDocuments(file.text, ""));
   return file;
 }

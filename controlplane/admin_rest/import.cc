@@ -6,8 +6,8 @@
 #include <nlohmann/json.hpp>
 
 #include "controlplane/admin_rest/routes.h"
+#include "shared/config/text_file.h"
 #include "shared/policyfile/form.h"
-#include "shared/policyfile/text_file.h"
 #include "shared/policyfile/yaml.h"
 #include "shared/schema/kinds.h"
 
@@ -32,7 +32,7 @@ void PutSecrets(const litellm::Environment& secrets, policyfile::Document& docum
 }
 
 absl::StatusOr<Json> ReadLiteLlm(const std::string& body) {
-  AURORA_ASSIGN_OR_RETURN(const std::string text, policyfile::ToUtf8(body));
+  AURORA_ASSIGN_OR_RETURN(const std::string text, config::ToUtf8(body));
   AURORA_ASSIGN_OR_RETURN(const auto values, policyfile::ParseValues(text));
   if (values.size() != 1 || !values.front().is_object()) {
     return InvalidArgument("want one object with model_list, or with keys");

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "controlplane/admin_rest/routes.h"
+#include "shared/protojson/dates.h"
 
 namespace aurora::admin::rest {
 namespace {
@@ -133,9 +134,9 @@ constexpr std::array kLogRoutes = {
 }  // namespace
 
 absl::Status Time(const Call& call, const std::string& name, google::protobuf::Timestamp* at) {
-  const absl::StatusOr<protojson::Time> time = protojson::ParseTime(call.query.find(name)->second);
+  const absl::StatusOr<protojson::Time> time = protojson::ReadTime(name, call.query.find(name)->second);
   if (!time.ok()) {
-    return InvalidArgument(name + ": must be an RFC 3339 time, such as 2026-07-28T10:00:00Z");
+    return WithContext(name, time.status());
   }
   at->set_seconds(time->seconds);
   at->set_nanos(time->nanos);

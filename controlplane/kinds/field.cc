@@ -43,8 +43,8 @@ absl::Status CheckCharacters(std::string_view field, std::string_view value, siz
 std::string Quote(std::string_view value) {
   constexpr size_t kShown = 60;
   std::string out = "\"";
-  for (const char c : value.substr(0, kShown)) {
-    out += c >= 0x20 && c < 0x7f ? c : '?';
+  for (const char c : ValidUtf8(value.substr(0, kShown))) {
+    out += static_cast<unsigned char>(c) >= 0x20 && c != 0x7f ? c : '?';
   }
   out += value.size() > kShown ? "…\"" : "\"";
   return out;

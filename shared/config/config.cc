@@ -8,6 +8,7 @@
 #include "shared/base/status.h"
 #include "shared/config/loading.h"
 #include "shared/config/registry.h"
+#include "shared/config/text_file.h"
 #include "shared/config/user_state.h"
 
 namespace aurora::config {
@@ -77,7 +78,6 @@ void LoadSetting(Loading& loading, const Setting& setting, const FileMap& file) 
   Raw raw;
   raw.text = std::string(setting.fallback);
   raw.source = "default";
-  raw.from_text_source = true;
   Raw found;
   if (FromEnvironment(loading, setting.key, setting.Variable(), IsSecret(setting.rule.kind),
                       &found) ||
@@ -187,15 +187,12 @@ void Loading::RefuseSecret(std::string_view key, std::string_view what) {
 
 bool ReadSecretFile(Loading& loading, std::string_view key, const std::string& path,
                     const std::string& source, Raw* out) {
-  absl::StatusOr<std::string> text = ReadFile(path, kMaxSecretFileBytes);
+  absl::StatusOr<std::string> text = ReadSecret(path, kMaxSecretFileBytes);
   if (!text.ok()) {
     loading.mistakes.push_back(std::string(key) + ": " + Quoted(path) +
                                " cannot be read: " + std::string(Std(text.status().message())) +
                                ", want a readable file (" + source + ")");
     return false;
-  }
-  while (text->ends_with('\n') || text->ends_with('\r')) {
-    text->pop_back();
   }
   if (text->empty()) {
     loading.mistakes.push_back(std::string(key) + ": " + Quoted(path) +
@@ -205,7 +202,6 @@ bool ReadSecretFile(Loading& loading, std::string_view key, const std::string& p
   *out = Raw{};
   out->text = *std::move(text);
   out->source = source;
-  out->from_text_source = true;
   return true;
 }
 
@@ -232,7 +228,6 @@ bool FromEnvironment(Loading& loading, std::string_view key, const std::string& 
   *out = Raw{};
   out->text = *plain;
   out->source = "environment " + variable;
-  out->from_text_source = true;
   return true;
 }
 

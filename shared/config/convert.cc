@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "absl/strings/ascii.h"
+
 namespace aurora::config {
 namespace {
 
@@ -57,9 +59,9 @@ std::optional<int64_t> Integer(const Rule& rule, const Raw& raw) {
   if (raw.shape == Raw::Shape::kInteger) {
     out = raw.integer;
   } else if (raw.shape == Raw::Shape::kText && rule.kind == Kind::kBytes) {
-    out = ParseBytes(raw.text);
-  } else if (raw.shape == Raw::Shape::kText && raw.from_text_source) {
-    out = ParseInt(raw.text);
+    out = ParseBytes(Trim(raw.text));
+  } else if (raw.shape == Raw::Shape::kText) {
+    out = ParseInt(Trim(raw.text));
   }
   return out.has_value() && InRange(rule, *out) ? out : std::nullopt;
 }
@@ -68,17 +70,16 @@ std::optional<bool> Boolean(const Raw& raw) {
   if (raw.shape == Raw::Shape::kBoolean) {
     return raw.boolean;
   }
-  return raw.shape == Raw::Shape::kText && raw.from_text_source ? ParseBool(raw.text)
-                                                                : std::nullopt;
+  return raw.shape == Raw::Shape::kText ? ParseBool(Trim(raw.text)) : std::nullopt;
 }
 
-std::optional<int64_t> EnumIndex(const Rule& rule, const Raw& raw) {
+std::optional<int64_t> EnumIndex(const Rule& rule, const Raw& raw, std::string_view word) {
   // admin.on_proxy_port may be written as true or "true".
   if (raw.shape != Raw::Shape::kText && raw.shape != Raw::Shape::kBoolean) {
     return std::nullopt;
   }
   const std::vector<std::string_view> choices = Choices(rule.allowed);
-  const auto at = std::find(choices.begin(), choices.end(), raw.text);
+  const auto at = std::find(choices.begin(), choices.end(), word);
   return at == choices.end() ? std::nullopt : std::optional<int64_t>(at - choices.begin());
 }
 
@@ -107,7 +108,8 @@ bool ConvertInto(const Rule& rule, const Raw& raw, Value& value) {
   switch (rule.kind) {
     case Kind::kString:
     case Kind::kSecret:
-      value.text = raw.text;
+      // A secret of spaces alone stays as it is. It is refused later, and must not count as unset.
+      value.text = rule.kind == Kind::kSecret && !Trim(raw.text).empty() ? Trim(raw.text) : raw.text;
       return raw.shape == Raw::Shape::kText && raw.text.find('\0') == std::string::npos;
     case Kind::kBool:
       return Put(Boolean(raw), value.boolean);
@@ -116,17 +118,17 @@ bool ConvertInto(const Rule& rule, const Raw& raw, Value& value) {
       return Put(Integer(rule, raw), value.integer);
     case Kind::kDuration: {
       const std::optional<Duration> duration =
-          raw.shape == Raw::Shape::kText ? ParseDuration(raw.text) : std::nullopt;
+          raw.shape == Raw::Shape::kText ? ParseDuration(Trim(raw.text)) : std::nullopt;
       return Put(duration, value.duration) && InRange(rule, value.duration.micros());
     }
     case Kind::kEnum:
-      value.text = raw.text;
-      return Put(EnumIndex(rule, raw), value.integer);
+      value.text = absl::AsciiStrToLower(std::string(Trim(raw.text)));
+      return Put(EnumIndex(rule, raw, value.text), value.integer);
     case Kind::kHostPort: {
       if (raw.shape != Raw::Shape::kText) {
         return false;
       }
-      auto parsed = ParseHostPort(raw.text);
+      auto parsed = ParseHostPort(Trim(raw.text));
       if (parsed.ok()) {
         value.host_port = *std::move(parsed);
       }

@@ -218,7 +218,6 @@ void LoadProvider(Loading& loading, const std::string& name, Keys& keys) {
     Raw raw;
     raw.text = std::string(setting.fallback);
     raw.source = "default";
-    raw.from_text_source = true;
     if (const auto at = keys.find(setting.key); at != keys.end()) {
       raw = at->second;
     }

@@ -93,14 +93,13 @@ bool ReadParts(const Loading& loading, std::string_view first, Raw* raw) {
   for (const char* const variable : variables) {
     const auto at = loading.options.environment.find(variable);
     if (at != loading.options.environment.end() && !at->second.empty()) {
-      text += (text.empty() ? "" : ":") + at->second;
+      text += (text.empty() ? "" : ":") + std::string(Trim(at->second));
     } else if (!amazon || variable != variables.back()) {  // only Amazon's last part is optional
       return false;
     }
   }
   raw->text = std::move(text);
   raw->source = "environment " + std::string(first);
-  raw->from_text_source = true;
   return true;
 }
 

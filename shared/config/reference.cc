@@ -29,6 +29,8 @@ shows what a running node took.
   *lists* an array of texts, or one text with commas.
 - *Addresses* are `host:port`, `[ipv6]:port`, `:port` for all of IPv4, or `[::]:port` for IPv6 and IPv4; the host of
   `server.listen` and `cluster.peer_listen` may be a name.
+- *Words* may have any case (`INFO`, `True`); `yes`, `on` and `1` are true. Spaces and line ends around a word, number,
+  address or secret do not count. Files may be UTF-8 or UTF-16.
 - *Text* that is a path is used as given; certificates are PEM. `.cert` and `.key` go together.
 
 **Kubernetes.** The Helm chart writes these variables; which of its values makes which is in

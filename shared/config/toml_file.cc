@@ -27,6 +27,7 @@
 #include <toml++/toml.h>
 
 #include "shared/base/status.h"
+#include "shared/config/text_file.h"
 
 namespace aurora::config {
 namespace {
@@ -121,7 +122,11 @@ absl::StatusOr<std::vector<FileValue>> ParseToml(std::string_view text, std::str
   if (text.size() > kMaxConfigBytes) {
     return InvalidArgument(std::string(origin) + ": larger than 1 MiB, want a configuration file");
   }
-  const toml::parse_result parsed = toml::parse(text, origin);
+  const absl::StatusOr<std::string> utf8 = ToUtf8(text);
+  if (!utf8.ok()) {
+    return WithContext(origin, utf8.status());
+  }
+  const toml::parse_result parsed = toml::parse(*utf8, origin);
   if (!parsed) {
     const toml::source_position at = parsed.error().source().begin;
     std::string what = Quoted(parsed.error().description());

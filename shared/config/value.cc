@@ -8,6 +8,8 @@
 #include <numeric>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+
 namespace aurora::config {
 namespace {
 
@@ -112,10 +114,11 @@ std::optional<int64_t> ParseInt(std::string_view text) {
 }
 
 std::optional<bool> ParseBool(std::string_view text) {
-  if (text == "true" || text == "1") {
+  const std::string word = absl::AsciiStrToLower(std::string(text));
+  if (word == "true" || word == "yes" || word == "on" || word == "1") {
     return true;
   }
-  if (text == "false" || text == "0") {
+  if (word == "false" || word == "no" || word == "off" || word == "0") {
     return false;
   }
   return std::nullopt;

@@ -33,9 +33,8 @@ struct Raw {
   int64_t integer = 0;
   bool boolean = false;
   std::vector<std::string> list;
-  bool list_of_text = true;       // for kList: every element was a string
-  std::string source;             // "file x.toml:3", "environment X", "default"
-  bool from_text_source = false;  // from the environment or a default, so "5" may be a number and "true" a bool
+  bool list_of_text = true;  // for kList: every element was a string
+  std::string source;        // "file x.toml:3", "environment X", "default"
 };
 
 // "100ms", "5s", "2m", "12h", "30d", also sums ("1m30s"); "0" and "0s". nullopt also on overflow.
@@ -44,6 +43,7 @@ std::string FormatDuration(Duration value);
 // "1048576", "64KiB", "32MiB", "2GiB", "1TiB".
 std::optional<int64_t> ParseBytes(std::string_view text);
 std::optional<int64_t> ParseInt(std::string_view text);
+// true, yes, on and 1; false, no, off and 0; in any case.
 std::optional<bool> ParseBool(std::string_view text);
 // Removes white space around the parts and drops empty ones.
 std::vector<std::string> SplitList(std::string_view text);

@@ -11,6 +11,7 @@
 #include "shared/config/value.h"
 #include "shared/crypto/encoding.h"
 #include "shared/http/message.h"
+#include "shared/protojson/dates.h"
 #include "shared/protojson/names.h"
 #include "shared/protojson/protojson.h"
 #include "shared/protojson/typed.h"
@@ -107,7 +108,7 @@ absl::StatusOr<double> Number(const Json& json, std::string_view path) {
 
 absl::StatusOr<bool> Bool(const Json& json, std::string_view path) {
   const std::optional<bool> value = json.is_boolean()  ? json.get<bool>()
-                                    : json.is_string() ? ReadBool(json.get_ref<const std::string&>())
+                                    : json.is_string() ? config::ParseBool(json.get_ref<const std::string&>())
                                                        : std::nullopt;
   return value.has_value() ? absl::StatusOr<bool>(*value) : NotAllowed(json, path, "true or false");
 }
@@ -149,9 +150,10 @@ absl::StatusOr<const EnumValueDescriptor*> Enum(const FieldDescriptor& field, co
 
 absl::Status FromTime(const Json& json, std::string_view path, Message* out) {
   if (!json.is_string()) {
-    return Wrong(path, "an RFC 3339 time such as \"2026-07-28T10:00:00Z\", or null");
+    return Wrong(path, "a date or an RFC 3339 time such as \"2026-07-28T10:00:00Z\", or null");
   }
-  const absl::StatusOr<Time> time = ParseTime(json.get_ref<const std::string&>());
+  const std::string_view field = path.substr(path.rfind('.') + 1);
+  const absl::StatusOr<Time> time = ReadTime(field, json.get_ref<const std::string&>());
   if (!time.ok()) {
     return WithContext(path, time.status());
   }

@@ -10,7 +10,7 @@
 // - Unknown fields, duplicate keys, wrong types, numbers out of range and text that is not UTF-8 are refused.
 //   InvalidArgument names the path ("rate_limits.tokens_per_day") and, for an unknown field, the nearest known one.
 // - null clears a field.
-// - Words and numbers may be texts as people type them (shared/protojson/typed.h), and names of enums in any case.
+// - Words, numbers and times may be texts as people type them (typed.h, dates.h), and names of enums in any case.
 // Thread: stateless. Bounds: Limits; beyond them InvalidArgument.
 #pragma once
 

@@ -7,7 +7,6 @@
 
 #include "shared/base/status.h"
 #include "shared/config/value.h"
-#include "shared/http/message.h"
 
 namespace aurora::protojson {
 namespace {
@@ -109,20 +108,6 @@ absl::StatusOr<int64_t> ReadWhole(std::string_view text) {
   int64_t value = 0;
   const auto parsed = std::from_chars(plain.data(), plain.data() + plain.size(), value);
   return parsed.ec == std::errc() ? absl::StatusOr<int64_t>(value) : NotAllowed(text, "a smaller number");
-}
-
-std::optional<bool> ReadBool(std::string_view text) {
-  for (const std::string_view word : {"true", "yes", "on"}) {
-    if (http::EqualsIgnoreCase(text, word)) {
-      return true;
-    }
-  }
-  for (const std::string_view word : {"false", "no", "off"}) {
-    if (http::EqualsIgnoreCase(text, word)) {
-      return false;
-    }
-  }
-  return std::nullopt;
 }
 
 }  // namespace aurora::protojson

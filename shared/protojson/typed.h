@@ -1,9 +1,8 @@
-// Numbers and words as people and spreadsheets write them: "1,000", "0,15", "Yes". Thread: stateless.
+// Numbers as people and spreadsheets write them: "1,000", "0,15". Thread: stateless.
 // Errors: a number that can mean two is refused with both. Nothing is guessed.
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string_view>
 
 #include "absl/status/statusor.h"
@@ -14,8 +13,5 @@ namespace aurora::protojson {
 // "'". "1.500" can be 1.5 or 1500.
 absl::StatusOr<double> ReadNumber(std::string_view text);
 absl::StatusOr<int64_t> ReadWhole(std::string_view text);
-
-// true, yes and on; false, no and off; in any case.
-std::optional<bool> ReadBool(std::string_view text);
 
 }  // namespace aurora::protojson

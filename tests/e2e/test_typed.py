@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import json
+import subprocess
 from pathlib import Path
 
 import pytest
-from node import Node, until
+from node import BIN, Node, until
 
 ALIAS = "kind: Alias\nname: {name}\nspec:\n  targets:\n  - model: demo/demo\n    weight: 3\n"
 
@@ -52,6 +53,63 @@ def test_a_number_that_can_mean_two_is_asked_back(shared: Node, tmp_path: Path) 
     assert json.loads(shared.ctl("budgets", "get", "path:/typed@month").stdout)["limit_usd"] == 0.15
     refused = shared.ctl("keys", "create", "--name", "typed", "--rpm", "1.000", check=False)
     assert refused.returncode == 2 and "can mean 1 or 1000" in refused.stderr
+
+
+@pytest.mark.parametrize("date", ["2999-12-31", "31.12.2999", "12/31/2999"])
+def test_a_date_in_a_file_is_the_last_day_of_a_key(shared: Node, tmp_path: Path, date: str) -> None:
+    document = "kind: AuthKey\nname: dated\nspec:\n  expires_at: "
+    assert apply(shared, tmp_path / "k.yaml", document + date) == ""
+    assert json.loads(shared.ctl("keys", "get", "dated").stdout)["expires_at"] == "3000-01-01T00:00:00Z"
+    assert "can mean 2999-04-03 or 2999-03-04" in apply(shared, tmp_path / "k.yaml", document + "03/04/2999")
+
+
+def test_usage_until_a_date_has_the_requests_of_that_day(shared: Node) -> None:
+    key_id, secret = shared.create_key("of a day")
+    assert shared.chat(secret).status == 200
+
+    def listed(*flags: str) -> list[dict[str, str]]:
+        return list(json.loads(shared.ctl("requests", "list", "--key", key_id, *flags).stdout)["entries"])
+
+    entries = until(lambda: [row for row in listed() if row["model"] == "demo"], "the request is logged")
+    day = entries[0]["started_at"][:10]
+    assert entries[0] in listed("--since", day, "--until", day)
+    path = f"/admin/api/v1/usage/log?auth_key_id={key_id}&since={day}&until={day}"
+    assert shared.request(shared.rest, "GET", path, headers={"authorization": f"Bearer {shared.token}"}).json()["entries"]
+
+
+def test_a_node_starts_with_settings_and_secrets_as_windows_saves_them(tmp_path: Path) -> None:
+    node = Node(AURORA_LOG_FORMAT="JSON", CLUSTER_ENABLED="False", AURORA_MASTER_KEY="")
+    secret = tmp_path / "master.key"
+    secret.write_bytes(f"{node.token} \r\n".encode("utf-16"))
+    settings = tmp_path / "aurora.toml"
+    settings.write_bytes(f'[log]\r\nlevel = "INFO"\r\n[admin]\r\nmaster_key_file = "{secret}"\r\n'.encode("utf-16"))
+    node.extra_env["AURORA_CONFIG"] = str(settings)
+    try:
+        node.start()
+        command = [f"{BIN}/aurora-ctl", "--addr", f"{node.host}:7948", "--token-file", str(secret), "keys", "list"]
+        done = subprocess.run(command, capture_output=True, text=True, timeout=30)
+        assert done.returncode == 0, done.stderr
+    finally:
+        node.stop()
+
+
+def test_the_word_of_a_flag_may_have_any_case(shared: Node) -> None:
+    made = json.loads(shared.ctl("keys", "create", "--name", "cased", "--enabled", "False", "--wait", "ALL").stdout)
+    assert made["enabled"] is False
+    assert "groups" in json.loads(shared.ctl("usage", "summary", "--group-by", "Model").stdout)
+    assert json.loads(shared.ctl("tokens", "create", "--name", "cased", "--role", "Viewer").stdout)["role"] == "viewer"
+
+
+def test_a_refused_name_is_repeated_as_it_was_typed(shared: Node, tmp_path: Path) -> None:
+    assert 'name: "Zürich" is not a name' in apply(shared, tmp_path / "a.yaml", ALIAS.replace("{name}", "Zürich"))
+
+
+def test_a_revoked_key_is_not_shown_as_enabled(shared: Node) -> None:
+    key_id, _ = shared.create_key("shown")
+    for verb in ("revoke", "get"):
+        command = [f"{BIN}/aurora-ctl", "--addr", f"unix://{shared.socket}", "keys", verb, key_id]
+        shown = subprocess.run(command, capture_output=True, text=True, timeout=30, check=True).stdout
+        assert ["enabled", "false"] in [line.split() for line in shown.splitlines()]
 
 
 def test_a_key_is_found_by_its_name_unless_two_have_it(shared: Node) -> None:

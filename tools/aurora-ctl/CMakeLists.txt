@@ -2,7 +2,7 @@ if(AURORA_GRPC_FREE)
   return()
 endif()
 aurora_module(ctl
-              SOURCES app.cc client.cc completion.cc connect.cc contexts.cc csv.cc dates.cc
+              SOURCES app.cc client.cc completion.cc connect.cc contexts.cc csv.cc
                       entry.cc exit_codes.cc flags.cc logins.cc mistakes.cc names.cc output.cc price.cc
                       session.cc set.cc sources.cc times.cc
                       access/admin_tokens.cc access/login.cc commands/apply.cc commands/audit.cc

@@ -336,7 +336,7 @@ class Builder {
                              [this](Session& s) { return UsageSummary(s, f_.traffic, f_.group_by); });
     AddTrafficFlags(summary, f_.traffic);
     summary->add_option("--group-by", f_.group_by)
-        ->check(CLI::IsMember({"model", "provider", "auth_key", "user_path", "hour", "day"}));
+        ->transform(CLI::IsMember({"model", "provider", "auth_key", "user_path", "hour", "day"}, CLI::ignore_case));
     const Action list = [this](Session& s) { return RequestsList(s, f_.traffic, f_.limit); };
     CLI::App* requests = Group("requests", "what the nodes have served, the latest first");
     for (CLI::App* const log : {Leaf(usage, "log", "the latest requests", list),
@@ -446,7 +446,7 @@ int Run(const std::vector<std::string>& arguments,
   app.add_option("--node", globals.node, "the member that shall answer, through the one at --addr");
   app.add_option("--timeout", globals.timeout, "per call (default 10s; backups 10m)");
   app.add_option("-o,--output", globals.output)
-      ->check(CLI::IsMember({"table", "wide", "json", "yaml", "csv"}))
+      ->transform(CLI::IsMember({"table", "wide", "json", "yaml", "csv"}, CLI::ignore_case))
       ->capture_default_str();
   Builder builder(app, flags, action, globals);  // the callbacks below refer to it
   builder.All();
@@ -454,7 +454,7 @@ int Run(const std::vector<std::string>& arguments,
   CLI::App* completion = app.add_subcommand("completion", "completion script for a shell");
   completion->add_option("SHELL", flags.shell)
       ->required()
-      ->check(CLI::IsMember({"bash", "zsh", "fish"}));
+      ->transform(CLI::IsMember({"bash", "zsh", "fish"}, CLI::ignore_case));
   completion->callback([&] {
     local = true;
     out << Completion(flags.shell, TreeOf(app));

@@ -4,6 +4,7 @@
 
 #include "shared/base/status.h"
 #include "shared/config/hostport.h"
+#include "shared/config/text_file.h"
 #include "shared/config/toml_file.h"
 #include "shared/config/user_state.h"
 #include "shared/config/value.h"
@@ -93,16 +94,16 @@ absl::StatusOr<ClientOptions> Connect(const Session& session, Globals globals, b
                            " is no span, want such as 10s");
   }
   out.timeout_ms = timeout->millis();
-  std::string token = globals.token.empty() ? Variable(session, "AURORA_CTL_TOKEN") : globals.token;
+  std::string token(config::Trim(globals.token.empty() ? Variable(session, "AURORA_CTL_TOKEN") : globals.token));
   const std::string file = globals.token_file.empty() && token.empty()
                                ? Variable(session, "AURORA_CTL_TOKEN_FILE")
                                : globals.token_file;
   if (!file.empty()) {
-    auto text = config::ReadFile(file, config::kMaxSecretFileBytes);
+    auto text = config::ReadSecret(file, config::kMaxSecretFileBytes);
     if (!text.ok()) {
       return WithContext("--token-file: " + file, text.status());
     }
-    token = std::string(config::Trim(*text));
+    token = *text;
   }
   for (const char c : token) {
     if (c <= ' ' || c > '~') {

@@ -10,7 +10,7 @@ namespace aurora::ctl {
 
 void AddWriteFlags(CLI::App* command, WriteFlags& write) {
   command->add_option("--wait", write.wait, "wait for this node or for all members")
-      ->check(CLI::IsMember({"local", "all"}));
+      ->transform(CLI::IsMember({"local", "all"}, CLI::ignore_case));
   command->add_option("--wait-timeout-ms", write.timeout_ms, "how long to wait for members")
       ->check(CLI::Range(int64_t{0}, int64_t{600000}));
 }
@@ -49,7 +49,8 @@ void AddKeyFlags(CLI::App* command, KeyFlags& f) {
   command->add_option("--tpd", f.tpd, "tokens per day")->transform(limit);
   command->add_option("--concurrent", f.concurrent, "concurrent requests")->transform(limit);
   command->add_option("--expires", f.expires, "a date, an RFC 3339 time, a span from now (30d), or never");
-  command->add_option("--enabled", f.enabled, "true or false")->check(CLI::IsMember({"true", "false"}));
+  command->add_option("--enabled", f.enabled, "true or false")
+      ->transform(CLI::IsMember({"true", "false"}, CLI::ignore_case));
 }
 
 void AddBudgetFlags(CLI::App* command, KeyFlags& f) {
@@ -67,7 +68,7 @@ void AddBudgetFlags(CLI::App* command, KeyFlags& f) {
   CLI::Option* budget =
       command->add_option("--budget", f.budget_usd, "US dollars that the key may spend in a period")->transform(amount);
   command->add_option("--period", f.budget_period, "of the budget")
-      ->check(CLI::IsMember({"hour", "day", "week", "month"}))
+      ->transform(CLI::IsMember({"hour", "day", "week", "month"}, CLI::ignore_case))
       ->capture_default_str()
       ->needs(budget);
 }

@@ -1,6 +1,8 @@
 #include "tools/aurora-ctl/output.h"
 
 #include <algorithm>
+#include <array>
+#include <charconv>
 
 #include <nlohmann/json.hpp>
 
@@ -24,6 +26,15 @@ std::string Printable(const std::string& text) {
     out += static_cast<unsigned char>(c) < 0x20 || c == 0x7f ? '?' : c;
   }
   return out;
+}
+
+// 0.00002, where JSON has 2e-05: small costs are common, and people read them.
+std::string Decimal(const Json& number) {
+  std::string text = Dump(number);
+  std::array<char, 64> digits{};
+  const auto [end, error] =
+      std::to_chars(digits.data(), digits.data() + digits.size(), number.get<double>(), std::chars_format::fixed);
+  return text.find('e') != std::string::npos && error == std::errc() ? std::string(digits.data(), end) : text;
 }
 
 const Json* Find(const Json& row, std::string_view member) {
@@ -89,6 +100,9 @@ std::string Cell(const Json& value) {
     return value.get_ref<const std::string&>().empty()
                ? "-"
                : Printable(value.get_ref<const std::string&>());
+  }
+  if (value.is_number_float()) {
+    return Decimal(value);
   }
   if (!value.is_array()) {
     return Printable(Dump(value));

@@ -47,7 +47,7 @@ absl::Status RestOfPrice(Session& session, const std::string& name, bool input, 
   const std::string& selector = parts.first;
   const std::string& time = parts.second;
   google::protobuf::Timestamp from;
-  AURORA_RETURN_IF_ERROR(SetTime("NAME", time.empty() ? "0s" : time, false, &from));
+  AURORA_RETURN_IF_ERROR(SetTime("NAME", time.empty() ? "0s" : time, "effective_from", &from));
   const std::string until = protojson::FormatTime(from.seconds(), 0);
   std::string latest;
   absl::Status mistake;

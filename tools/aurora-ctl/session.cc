@@ -3,10 +3,10 @@
 #include <iterator>
 
 #include "shared/base/status.h"
+#include "shared/config/text_file.h"
 #include "shared/config/toml_file.h"
 #include "shared/protojson/protojson.h"
 #include "shared/policyfile/documents.h"
-#include "shared/policyfile/text_file.h"
 
 namespace aurora::ctl {
 
@@ -52,7 +52,7 @@ absl::StatusOr<std::string> Session::ReadInput(const std::string& path) const {
 
 absl::StatusOr<std::string> Session::ReadText(const std::string& path) const {
   AURORA_ASSIGN_OR_RETURN(const std::string bytes, ReadInput(path));
-  absl::StatusOr<std::string> text = policyfile::ToUtf8(bytes);
+  absl::StatusOr<std::string> text = config::ToUtf8(bytes);
   return text.ok() ? text : WithContext(path, text.status());
 }
 

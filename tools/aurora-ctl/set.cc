@@ -258,9 +258,9 @@ void AddSet(CLI::App& group, const std::string& kind, std::function<int(Session&
         std::string(flag.flag), [typed, name = flag.flag](const std::string& v) { typed->values[name] = v; },
         std::string(flag.help));
     if (flag.form == Form::kBoolean) {
-      option->check(CLI::IsMember({"true", "false"}));
+      option->transform(CLI::IsMember({"true", "false"}, CLI::ignore_case));
     } else if (flag.flag == "--period") {
-      option->check(CLI::IsMember({"hour", "day", "week", "month"}));
+      option->transform(CLI::IsMember({"hour", "day", "week", "month"}, CLI::ignore_case));
     }
   }
   AddWriteFlags(set, typed->write);

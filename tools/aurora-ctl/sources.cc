@@ -10,8 +10,8 @@
 
 #include "absl/strings/ascii.h"
 #include "shared/base/status.h"
+#include "shared/config/text_file.h"
 #include "shared/config/value.h"
-#include "shared/policyfile/text_file.h"
 #include "tools/aurora-ctl/apply.h"
 
 namespace aurora::ctl {
@@ -85,7 +85,7 @@ std::optional<Source> ReadSource(Session& session, const std::string& kind, cons
         *code = session.Fail(kError, Std(bytes.status().message()));
         return std::nullopt;
       }
-      absl::StatusOr<std::string> text = policyfile::ToUtf8(*bytes);
+      absl::StatusOr<std::string> text = config::ToUtf8(*bytes);
       auto documents = text.ok() ? policyfile::ParseDocuments(*text, kind)
                                  : absl::StatusOr<std::vector<policyfile::Document>>(text.status());
       if (!documents.ok()) {

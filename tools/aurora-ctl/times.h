@@ -11,8 +11,10 @@
 
 namespace aurora::ctl {
 
-// "2026-07-28T10:00:00Z", or a duration before now (for expiry: after now). `flag` is named in errors.
-absl::Status SetTime(std::string_view flag, const std::string& text, bool future, google::protobuf::Timestamp* out);
+// A time or a date as protojson::ReadTime takes it for `field`, or a span before now; for expires_at after now. `flag`
+// is named in errors.
+absl::Status SetTime(std::string_view flag, const std::string& text, std::string_view field,
+                     google::protobuf::Timestamp* out);
 bool HasPassed(const google::protobuf::Timestamp& time);
 // For a new key or token: one that is expired from the start is a slip.
 absl::Status CheckNotPassed(std::string_view flag, const std::string& text, const google::protobuf::Timestamp& time);

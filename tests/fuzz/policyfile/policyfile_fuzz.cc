@@ -8,10 +8,10 @@
 #include <nlohmann/json.hpp>
 
 #include "shared/base/check.h"
+#include "shared/config/text_file.h"
 #include "shared/litellm/import.h"
 #include "shared/policyfile/documents.h"
 #include "shared/policyfile/form.h"
-#include "shared/policyfile/text_file.h"
 #include "shared/policyfile/yaml.h"
 
 namespace aurora {
@@ -37,7 +37,7 @@ void ReadAgain(const std::vector<policyfile::Document>& documents) {
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace aurora;
-  const auto text = policyfile::ToUtf8({reinterpret_cast<const char*>(data), size});
+  const auto text = config::ToUtf8({reinterpret_cast<const char*>(data), size});
   if (!text.ok()) {
     return 0;
   }

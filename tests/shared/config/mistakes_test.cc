@@ -22,9 +22,9 @@ TEST_CASE("a wrong type says what is wanted") {
   CHECK(
       MistakesOf("server.loops = \"two\"\n") ==
       Want{"server.loops: \"two\" is not allowed, want an integer from 0 to 128 (file t.toml:1)"});
-  CHECK(MistakesOf("server.loops = \"2\"\n").size() == 1);
-  CHECK(MistakesOf("server.revoke_running_streams = \"yes\"\n") ==
-        Want{"server.revoke_running_streams: \"yes\" is not allowed, want true or false (file "
+  CHECK(MistakesOf("server.loops = \"2.5\"\n").size() == 1);
+  CHECK(MistakesOf("server.revoke_running_streams = \"maybe\"\n") ==
+        Want{"server.revoke_running_streams: \"maybe\" is not allowed, want true or false (file "
              "t.toml:1)"});
   CHECK(MistakesOf("server.drain_grace = 5\n") ==
         Want{"server.drain_grace: 5 is not allowed, want a duration from 0s to 1h, such as \"5s\", "

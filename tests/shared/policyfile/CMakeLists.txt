@@ -1,1 +1,1 @@
-aurora_test(policyfile_test SOURCES documents_test.cc form_test.cc text_file_test.cc yaml_test.cc DEPS aurora::policyfile)
+aurora_test(policyfile_test SOURCES documents_test.cc form_test.cc yaml_test.cc DEPS aurora::policyfile)

@@ -37,6 +37,13 @@ TEST_CASE("an object in a table is told by what it says, and stays JSON in a fil
   CHECK(csv.str().find(R"(""model"":""a/b"",""weight"":0)") != std::string::npos);
 }
 
+TEST_CASE("a small cost is written without an exponent") {
+  CHECK(Cell(Json(0.00002)) == "0.00002");
+  CHECK(Cell(Json(1e-9)) == "0.000000001");
+  CHECK(Cell(Json(12.5)) == "12.5");
+  CHECK(Cell(Json(1e300)) == "1e+300");
+}
+
 TEST_CASE("control characters never reach the terminal") {
   CHECK(Cell(Json("a\x1b[2Jb\n")) == "a?[2Jb?");
 }

@@ -43,7 +43,7 @@ int AdminTokenCreate(Session& session, const AdminTokenFlags& flags) {
   *request.mutable_admin_token() = flags.token;
   if (!flags.expires.empty() && flags.expires != "never") {
     google::protobuf::Timestamp* const expiry = request.mutable_admin_token()->mutable_expires_at();
-    absl::Status status = SetTime("--expires", flags.expires, true, expiry);
+    absl::Status status = SetTime("--expires", flags.expires, "expires_at", expiry);
     if (status.Update(CheckNotPassed("--expires", flags.expires, *expiry)); !status.ok()) {
       return session.Fail(kUsage, Std(status.message()));
     }

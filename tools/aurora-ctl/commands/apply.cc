@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "shared/base/status.h"
-#include "shared/config/toml_file.h"
+#include "shared/config/text_file.h"
 #include "shared/config/value.h"
 #include "shared/policyfile/form.h"
 #include "shared/schema/kinds.h"
@@ -35,7 +35,7 @@ int FailAt(const Session& session, const Source& source, size_t index, const abs
 absl::StatusOr<std::string> SecretOf(const Session& session, const std::string& folder, const std::string& reference) {
   if (reference.starts_with("file:")) {
     const std::string path = reference.substr(5);
-    return config::ReadFile(path.starts_with('/') ? path : folder + path, kSecretBytesMax);
+    return config::ReadSecret(path.starts_with('/') ? path : folder + path, kSecretBytesMax);
   }
   std::string secret;
   std::string_view names = std::string_view(reference).substr(4);
@@ -45,7 +45,7 @@ absl::StatusOr<std::string> SecretOf(const Session& session, const std::string& 
     if (found == session.environment.end() || found->second.empty()) {
       return InvalidArgument("the environment variable " + config::Quoted(name) + " is not set");
     }
-    secret += (secret.empty() ? "" : ":") + found->second;
+    secret += (secret.empty() ? "" : ":") + std::string(config::Trim(found->second));
     if (name.size() == names.size()) {
       return secret;
     }

@@ -40,10 +40,10 @@ struct AuditFlags {
 
 absl::Status FillAudit(const AuditFlags& flags, v1::ListAuditRequest* request) {
   if (!flags.since.empty()) {
-    AURORA_RETURN_IF_ERROR(SetTime("--since", flags.since, false, request->mutable_since()));
+    AURORA_RETURN_IF_ERROR(SetTime("--since", flags.since, "since", request->mutable_since()));
   }
   if (!flags.until.empty()) {
-    AURORA_RETURN_IF_ERROR(SetTime("--until", flags.until, false, request->mutable_until()));
+    AURORA_RETURN_IF_ERROR(SetTime("--until", flags.until, "until", request->mutable_until()));
   }
   request->set_actor(flags.actor);
   request->set_kind(flags.kind);

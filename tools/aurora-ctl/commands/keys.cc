@@ -95,7 +95,7 @@ absl::Status FromFlags(const KeyFlags& flags, v1::AuthKey* key, std::vector<std:
   if (flags.expires) {
     fields->emplace_back("expires_at");
     if (*flags.expires != "never") {
-      AURORA_RETURN_IF_ERROR(SetTime("--expires", *flags.expires, true, key->mutable_expires_at()));
+      AURORA_RETURN_IF_ERROR(SetTime("--expires", *flags.expires, "expires_at", key->mutable_expires_at()));
     }
   }
   if (flags.enabled) {
@@ -144,6 +144,15 @@ int SetBudget(Session& session, const std::string& id, const KeyFlags& flags, co
   return step.partial && write.wait == "all" ? kPartial : kOk;
 }
 
+// A revoked key keeps its stored flag, which programs read. People are shown that it is not enabled.
+nlohmann::ordered_json ShownKey(const Session& session, const v1::AuthKey& key) {
+  nlohmann::ordered_json shown = protojson::ToJson(key);
+  if (session.format != Format::kJson && session.format != Format::kYaml && key.has_deactivated_at()) {
+    shown["enabled"] = false;
+  }
+  return shown;
+}
+
 // True if the command should wait for all members. Some commands (rotate, deactivate) do so by default.
 bool WantsAll(const WriteFlags& write, bool by_default) {
   return write.wait == "all" || (write.wait.empty() && by_default);
@@ -153,7 +162,6 @@ bool WantsAll(const WriteFlags& write, bool by_default) {
 
 int KeysList(Session& session) {
   auto keys = nlohmann::ordered_json::array();
-  auto rows = nlohmann::ordered_json::array();
   v1::ListAuthKeysRequest request;
   v1::ListAuthKeysResponse page;
   request.set_page_size(1000);
@@ -164,15 +172,13 @@ int KeysList(Session& session) {
       return session.Fail(status);
     }
     for (const v1::AuthKey& key : page.auth_keys()) {
-      keys.push_back(protojson::ToJson(key));
-      rows.push_back(keys.back());
-      rows.back()["enabled"] = key.enabled() && !key.has_deactivated_at();
+      keys.push_back(ShownKey(session, key));
     }
     request.set_page_token(page.next_page_token());
   } while (!page.next_page_token().empty());
   nlohmann::ordered_json body;
   body["auth_keys"] = keys;
-  Print(session.out, session.format, body, rows, kKeyColumns);
+  Print(session.out, session.format, body, keys, kKeyColumns);
   return kOk;
 }
 
@@ -188,7 +194,7 @@ int KeysGet(Session& session, const std::string& key) {
       !status.ok()) {
     return session.Fail(status);
   }
-  PrintEntity(session.out, session.format, protojson::ToJson(response.auth_key()));
+  PrintEntity(session.out, session.format, ShownKey(session, response.auth_key()));
   return kOk;
 }
 
@@ -296,7 +302,7 @@ int KeysDeactivate(Session& session, const std::string& key, const WriteFlags& w
       !status.ok()) {
     return session.Fail(status);
   }
-  return session.PrintWrite(&response.auth_key(), response.propagation(), WantsAll(write, true));
+  return session.PrintWrite(ShownKey(session, response.auth_key()), response.propagation(), WantsAll(write, true));
 }
 
 int KeysDelete(Session& session, const std::string& key, const WriteFlags& write) {

@@ -54,9 +54,9 @@ grpc::Status Reprice(Session& session, v1::RepriceUsageRequest request, v1::Repr
 
 int UsageReprice(Session& session, const std::string& since, const std::string& until) {
   v1::RepriceUsageRequest request;
-  absl::Status bad = SetTime("--since", since, false, request.mutable_since());
+  absl::Status bad = SetTime("--since", since, "since", request.mutable_since());
   if (bad.ok() && !until.empty()) {
-    bad = SetTime("--until", until, false, request.mutable_until());
+    bad = SetTime("--until", until, "until", request.mutable_until());
   }
   if (!bad.ok()) {
     return session.Fail(kUsage, Std(bad.message()));

@@ -66,10 +66,10 @@ void WarnOfMissing(Session& session, const Response& response) {
 template <class Request>
 absl::Status Fill(Session& session, const TrafficFlags& flags, Request* request) {
   if (!flags.since.empty()) {
-    AURORA_RETURN_IF_ERROR(SetTime("--since", flags.since, false, request->mutable_since()));
+    AURORA_RETURN_IF_ERROR(SetTime("--since", flags.since, "since", request->mutable_since()));
   }
   if (!flags.until.empty()) {
-    AURORA_RETURN_IF_ERROR(SetTime("--until", flags.until, false, request->mutable_until()));
+    AURORA_RETURN_IF_ERROR(SetTime("--until", flags.until, "until", request->mutable_until()));
   }
   if (!flags.key.empty()) {
     AURORA_ASSIGN_OR_RETURN(const std::string id, UsedKeyId(session, flags.key));

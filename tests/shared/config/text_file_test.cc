@@ -1,9 +1,9 @@
 // Files as people save them.
-#include "shared/policyfile/text_file.h"
+#include "shared/config/text_file.h"
 
 #include "tests/support/test.h"
 
-namespace aurora::policyfile {
+namespace aurora::config {
 namespace {
 
 std::string Utf16(std::u16string_view text, bool big_endian) {
@@ -55,4 +55,4 @@ TEST_CASE("UTF-16 that is cut or malformed is refused with the place") {
   }
 }
 
-}  // namespace aurora::policyfile
+}  // namespace aurora::config

@@ -1,4 +1,4 @@
-#include "shared/policyfile/text_file.h"
+#include "shared/config/text_file.h"
 
 #include <algorithm>
 #include <cstddef>
@@ -6,8 +6,10 @@
 
 #include "shared/base/status.h"
 #include "shared/base/utf8.h"
+#include "shared/config/toml_file.h"
+#include "shared/config/value.h"
 
-namespace aurora::policyfile {
+namespace aurora::config {
 namespace {
 
 void Append(uint32_t point, std::string& out) {
@@ -80,4 +82,10 @@ absl::StatusOr<std::string> ToUtf8(std::string_view bytes) {
   return Checked(bytes);
 }
 
-}  // namespace aurora::policyfile
+absl::StatusOr<std::string> ReadSecret(const std::string& path, size_t max_bytes) {
+  AURORA_ASSIGN_OR_RETURN(const std::string bytes, ReadFile(path, max_bytes));
+  AURORA_ASSIGN_OR_RETURN(const std::string text, ToUtf8(bytes));
+  return std::string(Trim(text));
+}
+
+}  // namespace aurora::config

@@ -1,4 +1,4 @@
-#include "tools/aurora-ctl/dates.h"
+#include "shared/protojson/dates.h"
 
 #include <algorithm>
 #include <array>
@@ -7,13 +7,16 @@
 
 #include "shared/base/civil.h"
 #include "shared/base/status.h"
+#include "shared/config/value.h"
 
-namespace aurora::ctl {
+namespace aurora::protojson {
 namespace {
+
+constexpr int64_t kDaySeconds = 86'400;
 
 std::string IsoOf(const CivilDate& date) {
   std::string out;
-  AppendRfc3339(out, DaysFromCivil(date) * 86'400);
+  AppendRfc3339(out, DaysFromCivil(date) * kDaySeconds);
   return out.substr(0, out.find('T'));
 }
 
@@ -53,4 +56,19 @@ absl::StatusOr<std::optional<int64_t>> ReadDay(std::string_view text) {
   return DaysFromCivil(Exists(date) ? date : american);
 }
 
-}  // namespace aurora::ctl
+absl::StatusOr<Time> ReadTime(std::string_view name, std::string_view text) {
+  const std::string_view trimmed = config::Trim(text);
+  AURORA_ASSIGN_OR_RETURN(const std::optional<int64_t> day, ReadDay(trimmed));
+  if (day.has_value()) {
+    const bool ends = name == "expires_at" || name == "not_after" || name == "until";
+    constexpr int64_t kLastSecond = 253'402'300'799;  // of the year 9999, which people write for "never"
+    return Time{std::min((*day + (ends ? 1 : 0)) * kDaySeconds, kLastSecond), 0};
+  }
+  const absl::StatusOr<Time> time = ParseTime(trimmed);
+  return time.ok() ? time
+                   : InvalidArgument(config::Quoted(text) +
+                                     " is not allowed, want a date such as 2026-07-28 or an RFC 3339 time such as "
+                                     "2026-07-28T10:00:00Z");
+}
+
+}  // namespace aurora::protojson
