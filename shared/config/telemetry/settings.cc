@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "shared/base/status.h"
+#include "shared/config/convert.h"
 #include "shared/tls/context.h"
 
 namespace aurora::config {
@@ -167,6 +168,38 @@ bool AreHeaders(const std::optional<Pairs>& pairs) {
          });
 }
 
+// OTEL_EXPORTER_OTLP_HEADERS and its like have a twin for each signal, such as OTEL_EXPORTER_OTLP_TRACES_HEADERS. One
+// exporter sends both signals, so a twin counts only while the other signal is not sent.
+void TakeTwins(Loading& loading, std::string_view signal, bool alone) {
+  constexpr std::string_view kShared = "OTEL_EXPORTER_OTLP_";
+  for (const Setting& setting : kTelemetry) {
+    if (!setting.variable.starts_with(kShared) || setting.variable.ends_with("ENDPOINT")) {
+      continue;
+    }
+    const std::string twin = std::string(setting.variable).insert(kShared.size(), std::string(signal) + "_");
+    Raw raw;
+    if (!FromEnvironment(loading, setting.key, twin, IsSecret(setting.rule.kind), &raw)) {
+      continue;
+    }
+    if (!alone) {
+      loading.config.warnings.push_back(raw.source + " is ignored, because traces and metrics are both sent; set " +
+                                        std::string(setting.variable) + " for both");
+      continue;
+    }
+    std::string allowed;
+    std::optional<Value> value = Convert(setting.rule, raw, &allowed);
+    if (!value.has_value()) {
+      loading.mistakes.push_back(Mistake(setting.key, setting.rule, raw, allowed));
+      continue;
+    }
+    *std::find_if(loading.config.values.begin(), loading.config.values.end(), [&](const EffectiveValue& effective) {
+      return effective.key == setting.key;
+    }) = {std::string(setting.key), Display(setting.rule, *value), raw.source};
+    setting.store(loading.config, *value);
+    loading.raws.insert_or_assign(std::string(setting.key), std::move(raw));
+  }
+}
+
 void CheckFiles(Loading& loading) {
   const Telemetry& t = loading.config.telemetry;
   if (t.certificate_file.empty() != t.key_file.empty()) {
@@ -234,6 +267,12 @@ std::span<const Setting> TelemetrySettings() {
 
 void CheckTelemetry(Loading& loading) {
   const Telemetry& t = loading.config.telemetry;
+  if (!t.TracesUrl().empty()) {
+    TakeTwins(loading, "TRACES", t.MetricsUrl().empty());
+  }
+  if (!t.MetricsUrl().empty()) {
+    TakeTwins(loading, "METRICS", t.TracesUrl().empty());
+  }
   for (const auto& [key, url] : {std::pair("telemetry.endpoint", &t.endpoint),
                                  {"telemetry.traces_endpoint", &t.traces_endpoint},
                                  {"telemetry.metrics_endpoint", &t.metrics_endpoint}}) {

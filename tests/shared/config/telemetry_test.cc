@@ -28,6 +28,23 @@ TEST_CASE("one endpoint serves both signals, and each may have its own") {
   CHECK(urls({{kEndpoint, "http://c"}, {"OTEL_SDK_DISABLED", "true"}}) == Urls{"", ""});
 }
 
+TEST_CASE("the variable of one signal counts while that signal alone is sent, and is warned of otherwise") {
+  Environment environment = {{"OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", "http://t:4317"},
+                             {"OTEL_EXPORTER_OTLP_TRACES_PROTOCOL", "grpc"},
+                             {"OTEL_EXPORTER_OTLP_TRACES_HEADERS", "authorization=of-traces"},
+                             {"OTEL_EXPORTER_OTLP_HEADERS", "authorization=of-both"}};
+  const Config alone = LoadWith("", environment).value();
+  CHECK(alone.telemetry.protocol == OtlpProtocol::kGrpc);
+  CHECK(alone.telemetry.headers.Reveal() == "authorization=of-traces");
+  CHECK(Effective(alone, "telemetry.headers")->source == "environment OTEL_EXPORTER_OTLP_TRACES_HEADERS");
+  CHECK(PrintConfig(alone).find("of-traces") == std::string::npos);
+  CHECK(alone.warnings.empty());
+  environment[kEndpoint] = "http://c";
+  const Config both = LoadWith("", environment).value();
+  CHECK(both.telemetry.headers.Reveal() == "authorization=of-both");
+  CHECK(both.warnings.size() == 2);
+}
+
 TEST_CASE("a protocol that is not spoken is refused with those that are") {
   CHECK(MistakesOf("", {{kEndpoint, "http://c"}, {"OTEL_EXPORTER_OTLP_PROTOCOL", "http/json"}}) ==
         std::vector<std::string>{"telemetry.protocol: \"http/json\" is not allowed, want one of http/protobuf, grpc "
