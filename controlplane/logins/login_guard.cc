@@ -31,7 +31,7 @@ uint64_t LoginGuard::OnWrong(Instant now, std::string_view address) {
     }
     entry.free_at = now + std::min(wait, kLongestWait);
   }
-  if (!first && now - entry.told_at < kTellEvery) {
+  if (!first && entry.mistakes != kFreeMistakes + 1 && now - entry.told_at < kTellEvery) {
     return 0;
   }
   entry.told_at = now;

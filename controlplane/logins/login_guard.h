@@ -26,8 +26,8 @@ class LoginGuard {
  public:
   // How long no token of this address is looked at; 0: the next one is.
   Duration Wait(Instant now, std::string_view address) const;
-  // Returns how many wrong tokens came from the address if that is to be told now: at the first one and then once in
-  // kTellEvery. 0: not now.
+  // Returns how many wrong tokens came from the address if that is to be told now: at the first one, at the first that
+  // makes it wait, and else once in kTellEvery. 0: not now.
   uint64_t OnWrong(Instant now, std::string_view address);
   void OnRight(std::string_view address);
 

@@ -85,7 +85,8 @@ absl::Status LoginWatch::Check(Instant now, const admin::TokenCheck& token, std:
     told = guard_.OnWrong(now, source);
   }
   if (told > 0) {
-    log::Warn("wrong admin token", {{"peer", source}, {"count", told}});
+    log::Warn(told > kFreeMistakes ? "wrong admin token; its address has to wait" : "wrong admin token",
+              {{"peer", source}, {"count", told}});
   }
   return status;
 }

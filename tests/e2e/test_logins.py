@@ -47,7 +47,8 @@ def test_who_guesses_waits_and_nobody_else_does(node: Member) -> None:
     assert ask(node, GUESSER, "guess").status == 401
     assert node.metric("aurora_admin_wrong_tokens_total") == FREE + 2
     assert node.metric("aurora_admin_held_back_total") >= 1
-    until(lambda: len(wrong_lines(node, GUESSER)) == 2, "one line, and one after the right token cleared the count", 10)
+    until(lambda: len(wrong_lines(node, GUESSER)) == 3, "lines for the first, the wait and the next round")
+    assert [line["count"] for line in wrong_lines(node, GUESSER)] == [1, FREE + 1, 1]
     assert "guess" not in re.sub(r"guessed|guessing", "", node.log())
 
 

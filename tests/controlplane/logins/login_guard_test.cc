@@ -45,6 +45,15 @@ TEST_CASE("an address is told at its first mistake and then once a minute with t
   CHECK(guard.OnWrong(kStart + Duration::Seconds(61) + kForgetAfter + Duration::Millis(1), "a") == 1);
 }
 
+TEST_CASE("the mistake that first makes an address wait is told with the count") {
+  LoginGuard guard;
+  for (uint64_t i = 0; i < kFreeMistakes; ++i) {
+    guard.OnWrong(kStart, "a");
+  }
+  CHECK(guard.OnWrong(kStart, "a") == kFreeMistakes + 1);
+  CHECK(guard.OnWrong(kStart + kFirstWait, "a") == 0);
+}
+
 TEST_CASE("the memory is bounded, and the quietest address makes room") {
   LoginGuard guard;
   for (size_t i = 0; i < kAddressesMax + 10; ++i) {
