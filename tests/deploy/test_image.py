@@ -6,7 +6,7 @@ import pytest
 from chart import BIN, ROOT
 
 CONTAINERFILE = open(f"{ROOT}/deploy/images/Containerfile").read()
-BINARIES = ("aurora-dataplane", "aurora-controlplane", "aurora-ctl")
+BINARIES = ("aurora", "aurora-dataplane", "aurora-controlplane", "aurora-ctl")
 
 
 def instructions():
