@@ -1,6 +1,6 @@
 """From the release before to this version and back, node by node, under load through a load balancer.
 
-tests/e2e/upgrade.py [--mode active_active|active_passive] [--balancer haproxy|nginx]
+tests/e2e/upgrade.py [--mode active_active|active_passive] [--balancer haproxy|nginx] [--clear]
 A line for each direction. Exits 1 when a request failed, a stream was cut, a row or a served request is missing, or a
 key that was made meanwhile does not work on every node.
 """
@@ -15,7 +15,6 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import Callable
-from pathlib import Path
 
 from failover import ActivePassive
 from load import Load
@@ -100,10 +99,11 @@ def certificates(folder: str) -> dict[str, str]:
     return {**{f"CLUSTER_TLS_{name}": path for name, path in files.items()}, "CLUSTER_GOSSIP_KEYS": keys}
 
 
-def run(mode: str, kind: str) -> list[str]:
+def run(mode: str, kind: str, clear: bool) -> list[str]:
     old = programs()
+    folder = tempfile.mkdtemp(prefix="aurora-upgrade-")
+    sealed = {} if clear else certificates(folder)
     # A node that stops takes connections for longer than the load balancer needs to notice; 5 s by default.
-    sealed = certificates(tempfile.mkdtemp(prefix="aurora-upgrade-"))
     cluster = Cluster(mode=mode, make=Versioned, AURORA_SERVER_DRAIN_GRACE="1s", **sealed)
     for node in cluster.nodes:
         node.programs = old
@@ -126,17 +126,18 @@ def run(mode: str, kind: str) -> list[str]:
         if balancer:
             balancer.stop()
         cluster.stop()
-        shutil.rmtree(Path(sealed["CLUSTER_TLS_CERT"]).parent)
+        shutil.rmtree(folder)
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--mode", choices=["active_active", "active_passive"], default="active_passive")
     parser.add_argument("--balancer", choices=["haproxy", "nginx"], default="haproxy")
+    parser.add_argument("--clear", action="store_true", help="no certificates and gossip keys: old nodes prove nothing")
     args = parser.parse_args()
     if not shutil.which(args.balancer):
         parser.error(f"{args.balancer} is not installed: tools/install-deps test")
-    wrong = run(args.mode, args.balancer)
+    wrong = run(args.mode, args.balancer, args.clear)
     print("\n".join(wrong[:30]))
     return 1 if wrong else 0
 

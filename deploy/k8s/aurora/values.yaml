@@ -81,7 +81,7 @@ cluster:
   electionProfile: lan
   # active_passive: what a node that is not active does with a request: forward it, or reject it with 503.
   passiveBehavior: forward
-  # CLUSTER_REGION and CLUSTER_ZONE, shown in status.
+  # CLUSTER_REGION and CLUSTER_ZONE. Voters are spread over zones, and providers can be bound to regions.
   region: ""
   zone: ""
   # Take the zone from this label of the pod instead, e.g. topology.kubernetes.io/zone where the cluster copies it onto pods.
