@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "controlplane/admin_rest/routes.h"
-#include "shared/config/text_file.h"
+#include "shared/config/encoding/text_file.h"
 #include "shared/policyfile/form.h"
 #include "shared/policyfile/yaml.h"
 #include "shared/schema/kinds.h"

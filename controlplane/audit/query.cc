@@ -5,12 +5,16 @@
 namespace aurora::audit {
 namespace {
 
+// People know a key by its name, not by its id. So the name that it had stands in `detail`, and finds it too.
 constexpr std::string_view kList =
-    "SELECT a.seq, a.at_ms, a.actor, a.action, a.kind, a.id, a.detail, COALESCE(l.address, '') "
+    "SELECT a.seq, a.at_ms, a.actor, a.action, a.kind, a.id, CASE WHEN a.kind != 'AuthKey' OR a.detail != '' "
+    "THEN a.detail WHEN json_valid(l.value_after) THEN json_extract(l.value_after, '$.name') "
+    "WHEN json_valid(l.value_before) THEN json_extract(l.value_before, '$.name') ELSE '' END AS shown, "
+    "COALESCE(l.address, '') "
     "FROM audit_admin a LEFT JOIN audit_link l ON l.seq = a.seq "
     "WHERE a.at_ms >= ?1 AND a.at_ms < ?2 AND (a.at_ms, a.seq) < (?3, ?4) AND a.seq < ?5 "
     "AND (?6 = '' OR instr(lower(a.actor), lower(?6)) > 0) AND (?7 = '' OR a.kind = ?7 COLLATE NOCASE) "
-    "AND (?8 = '' OR a.id = ?8) ORDER BY a.at_ms DESC, a.seq DESC LIMIT ?9";
+    "AND (?8 = '' OR a.id = ?8 OR (a.kind = 'AuthKey' AND shown = ?8)) ORDER BY a.at_ms DESC, a.seq DESC LIMIT ?9";
 constexpr std::string_view kGet =
     "SELECT a.seq, a.at_ms, a.actor, a.action, a.kind, a.id, a.detail, l.address, l.value_before, l.value_after, "
     "l.hash, l.later FROM audit_admin a JOIN audit_link l ON l.seq = a.seq WHERE a.seq = ?1";

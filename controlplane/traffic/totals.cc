@@ -327,7 +327,7 @@ absl::Status Totals::Add(const Node& node, int64_t before_hour, const v1::GetUsa
             "COALESCE(SUM(cost_nano_usd), 0), COALESCE(SUM(unpriced), 0) FROM total WHERE node_uid = ?1 "
             "AND hour >= ?2 AND hour < ?3 AND (?4 = '' OR auth_key_id = ?4) AND (?5 = '' OR user_path = ?5 OR "
             "substr(user_path, 1, length(?5) + 1) = ?5 || '/') AND (?6 = '' OR provider = ?6) AND "
-            "(?7 = '' OR model = ?7) AND failed >= ?8" +
+            "(?7 = '' OR model = ?7 OR provider || '/' || model = ?7) AND failed >= ?8" +
             group));
     const v1::UsageFilter& filter = request.filter();
     const int64_t until = (MicrosOf(request.until()) + kHourUs - 1) / kHourUs;

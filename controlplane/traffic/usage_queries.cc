@@ -46,7 +46,7 @@ class Conditions {
     Add("(user_path = ? OR substr(user_path, 1, length(?) + 1) = ? || '/')",
         filter.user_path() == "/" ? "" : filter.user_path());
     Add("provider = ?", filter.provider());
-    Add("model = ?", filter.model());
+    Add("(model = ? OR provider || '/' || model = ?)", filter.model());
     sql_ += filter.errors() ? " AND " + std::string(kFailed) : "";
   }
   const std::string& sql() const { return sql_; }

@@ -71,6 +71,7 @@ struct Context {
   uint64_t term = 0;  // the role page's leader term
   const Gate* gate = nullptr;   // null: serving needs no lease (every mode except active_passive)
   uint64_t admitted_ns = 0;     // CLOCK_BOOTTIME of the latest Look() that let a request through to a provider
+  Instant next_refusal_row;     // before it, no request with a key that is refused gets a usage row
   Rng rng{1};
   memory::Arena* arena = nullptr;        // scratch memory of one step
   memory::BufferPool* buffers = nullptr;  // its buffers have the padding that simdjson needs

@@ -33,15 +33,16 @@ struct AttemptState {
   uint8_t blamed = 0;       // bit mask: candidates whose circuit breaker this call has counted against
   uint8_t writes = 0;       // requests written to a provider
   uint8_t redirects = 0;    // redirects followed
-  std::unique_ptr<translation::Translation> translation;  // null: client and provider speak the same protocol
-  std::unique_ptr<steps::Calls> calls;  // while phase is kFetch or kCalls
-  std::unique_ptr<std::string> location;  // path and query that the latest redirect named
   AttemptFailure last = AttemptFailure::kNone;
   bool active = false;      // a connection is being dialled or was taken for this request
   bool reused = false;
   bool stale_used = false;  // a stale pooled connection has been replaced; that happens once and counts as no retry
   bool interim = false;     // the response now being read is a 1xx
   bool resting = false;     // sent although the credential is in its cooldown, because no other was ready
+  uint32_t failures = 0;    // four bits for each candidate: the AttemptFailure after which the request went on
+  std::unique_ptr<translation::Translation> translation;  // null: client and provider speak the same protocol
+  std::unique_ptr<steps::Calls> calls;  // while phase is kFetch or kCalls
+  std::unique_ptr<std::string> location;  // path and query that the latest redirect named
 };
 
 }  // namespace aurora::exchange

@@ -12,6 +12,10 @@
 namespace aurora::exchange {
 namespace {
 
+// A request with a revoked or expired key gets a row, so that an operator finds why it failed. Such rows are rationed,
+// because whoever holds a leaked key could otherwise push all other rows out of the log.
+constexpr Duration kBetweenRefusalRows = Duration::Millis(100);
+
 // the part of an unwanted body that is read and dropped to keep the connection usable
 constexpr uint32_t kSwallowMax = 1u << 20;
 constexpr int64_t kBodyTimeoutsMax = 5;
@@ -107,6 +111,12 @@ bool Exchange::State::Admit(const http::Head& head, const heads::Match& match, O
       policy::Authenticate(head, *request.snapshot, ctx.tools->sha256, ctx.unix_us / 1000, ctx.tools->jwt);
   if (auth.error != policy::AuthError::kNone) {
     const int status = policy::StatusOf(auth.error);
+    if (auth.secret != nullptr && ctx.now >= ctx.next_refusal_row) {
+      ctx.next_refusal_row = ctx.now + kBetweenRefusalRows;
+      record.metered = true;
+      record.auth_key_id = auth.secret->key->id;
+      record.user_path = auth.secret->key->user_path;
+    }
     Fail({status, policy::CodeOf(auth.error), policy::MessageOf(auth), ""}, Outcome::kRejected, out,
          status == 503 ? "Retry-After: 1\r\n" : "WWW-Authenticate: Bearer\r\n");
     return false;

@@ -107,6 +107,7 @@ struct Exchange::State {
   void ContinueAttempt(Outbox& out);
   void AttemptFailed(AttemptFailure failure, std::string_view detail, Outbox& out);
   bool MayRetry(AttemptFailure failure);
+  void NoteEarlierFailures();
   bool PickNextTarget(AttemptFailure failure);
   void ScheduleRetry(Outbox& out);
   void AnswerFailure(AttemptFailure failure, std::string_view detail, Outbox& out);

@@ -21,8 +21,11 @@ void Latencies::Asked(model::Slot model, bool stream, Instant now) {
 }
 
 void Latencies::Answered(model::Slot model, bool stream, Duration took) {
-  if (model >= models_.size()) {
-    return;
+  if (model >= models_.size()) [[unlikely]] {
+    if (model == model::kNoSlot) {
+      return;
+    }
+    models_.resize(size_t{model} + 1);
   }
   Duration& mean = models_[model].mean[stream ? 1 : 0];
   took = std::max(took, Duration::Micros(1));

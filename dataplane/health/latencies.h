@@ -1,5 +1,5 @@
-// Latencies: how long models take until their answers begin, as one loop sees it. Aliases with the strategy "latency"
-// choose by it. Streams and whole answers are kept apart, because a whole answer begins when it is complete.
+// Latencies: how long models take until their answers begin, as one loop sees it. Operators see it, and aliases with
+// the strategy "latency" choose by it. Streams are kept apart, because a whole answer begins when it is complete.
 // Thread: one loop. Time: passed in, monotonic. Bounds: one small struct for each model slot.
 #pragma once
 

@@ -163,7 +163,7 @@ void LoopMetrics::Finish(model::Endpoint begun, http::Method method,
   if (record.status == 408 && record.metered) {  // without `metered` it was a late head, not a late body
     connection_errors[static_cast<size_t>(ConnectionError::kBodyTimeout)].Add();
   }
-  if (!record.auth_key_id.view().empty()) {
+  if (!record.auth_key_id.view().empty() && (record.status != 401 || record.outcome != model::Outcome::kRejected)) {
     auth[static_cast<size_t>(record.status == 403 ? AuthResult::kForbidden : AuthResult::kAccepted)]
         .Add();
   } else if (record.status == 401) {

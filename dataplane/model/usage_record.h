@@ -128,7 +128,7 @@ struct UsageRecord {
   Endpoint endpoint = Endpoint::kOther;
   Outcome outcome = Outcome::kSuccess;
   bool stream = false;
-  bool metered = false;  // a usage row is written only for requests with a valid key
+  bool metered = false;  // a usage row is written only for requests with a known key
   CostSource cost_source = CostSource::kNone;
   bool unread = false;   // the answer should have reported its tokens, but no report could be read
   Guarded guarded = Guarded::kNot;

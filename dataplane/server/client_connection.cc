@@ -258,7 +258,7 @@ void ClientConnection::FinishExchange(bool close) {
   } else {
     const model::UsageRecord& record = exchange_->record();
     loop_.metrics.Finish(begun_, method_, record);
-    if (record.status == 401 && !record.metered && !from_peer_) [[unlikely]] {
+    if (record.status == 401 && record.attempts == 0 && !from_peer_) [[unlikely]] {
       loop_.NoteRefused(wire_.PeerIp());
     }
     if (loop_.usage && !loop_.usage(record)) {

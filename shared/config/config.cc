@@ -6,9 +6,9 @@
 
 #include "shared/base/check.h"
 #include "shared/base/status.h"
+#include "shared/config/encoding/text_file.h"
 #include "shared/config/loading.h"
 #include "shared/config/registry.h"
-#include "shared/config/text_file.h"
 #include "shared/config/user_state.h"
 
 namespace aurora::config {

@@ -29,7 +29,7 @@ struct Loading {
 // Reads VARIABLE or, if `secret`, the file named by VARIABLE_FILE. False if neither is set.
 bool FromEnvironment(Loading& loading, std::string_view key, const std::string& variable,
                      bool secret, Raw* out);
-// The content of a secret's file without the line break at its end. False if there was a mistake, which is then
+// The content of a secret's file without spaces and line ends around it. False if there was a mistake, which is then
 // reported.
 bool ReadSecretFile(Loading& loading, std::string_view key, const std::string& path,
                     const std::string& source, Raw* out);

@@ -27,7 +27,7 @@
 #include <toml++/toml.h>
 
 #include "shared/base/status.h"
-#include "shared/config/text_file.h"
+#include "shared/config/encoding/text_file.h"
 
 namespace aurora::config {
 namespace {

@@ -159,6 +159,10 @@ class Node:
         until(lambda: self.models(made["value"]).status == 200, "the new key is accepted")
         return made["id"], made["value"]
 
+    def provider(self, name):
+        """Its row of `providers status`."""
+        return next(row for row in json.loads(self.ctl("providers", "status").stdout)["providers"] if row["name"] == name)
+
     def models(self, key):
         return self.request(self.proxy, "GET", "/v1/models", headers={"authorization": f"Bearer {key}"})
 

@@ -93,6 +93,16 @@ def test_the_old_secret_works_until_the_overlap_ends(nodes: list[Member]) -> Non
     last = json.loads(nodes[0].ctl("tokens", "rotate", "ci", "--wait", "local").stdout)["value"]
     everywhere(nodes, last)
     until(lambda: all(status(node, new) == 401 for node in nodes), "the replaced one is refused", 5)
+    assert nodes[0].ctl("tokens", "rotate", "ci", "--overlap", "3s", "--wait", "local").returncode == 0
+    assert status(nodes[0], last) == 200
+    until(lambda: all(status(node, last) == 401 for node in nodes), "the overlap runs out", 20)
+
+
+def test_a_token_is_refused_on_every_node_once_it_has_expired(nodes: list[Member]) -> None:
+    token = made(nodes[0], "brief", "viewer", "--expires", "4s")
+    assert status(nodes[0], token) == 200
+    until(lambda: all(status(node, token) == 401 for node in nodes), "it has expired", 20)
+    assert "expired" in as_token(nodes[1], token, "whoami").stderr
 
 
 def test_secrets_are_in_no_file_and_tokens_in_no_export(nodes: list[Member]) -> None:

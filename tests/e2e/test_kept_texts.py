@@ -7,6 +7,7 @@ import subprocess
 from collections.abc import Iterator
 
 import pytest
+from cluster import Cluster
 from node import BIN, Node, until
 
 POLICY = """
@@ -56,6 +57,20 @@ def test_texts_are_kept_for_the_workflow_that_says_so_and_for_no_other(node: Nod
     assert "I am [EMAIL]" in asked and "ann@example.org" not in asked
     assert "choices" in answered
     assert texts(node, other) == ("", "")  # it is older, so its texts would be there too
+
+
+def test_a_long_text_is_cut_and_read_from_another_node() -> None:
+    cluster = Cluster(names=("n1", "n2"), AURORA_SERVER_AUDIT_BODY_MAX_BYTES="1KiB")
+    try:
+        serving, other = cluster.start().nodes
+        workflow = {"kind": "Workflow", "name": "/#/kept", "spec": {"features": {"audit": True}}}
+        assert cluster.rest(serving, "POST", "apply?wait=all", {"documents": [workflow]}).status == 200
+        answer = serving.chat(serving.create_key("long", "--user-path", "/kept")[1], text="long " * 2000)
+        kept = str(answer.headers["x-request-id"])
+        until(lambda: texts(other, kept)[0] != "", "the texts are kept", 20)
+        assert all("long long" in text and len(text.encode()) < 1100 for text in texts(other, kept))
+    finally:
+        cluster.stop()
 
 
 def test_a_viewer_sees_that_texts_were_kept_not_what_they_say(node: Node) -> None:

@@ -28,11 +28,6 @@ def lines(node, part):
     return [line for line in node.log("dataplane").splitlines() if part in line]
 
 
-def status_of(node, name):
-    rows = json.loads(node.ctl("providers", "status").stdout)["providers"]
-    return next(row for row in rows if row["name"] == name)
-
-
 def test_a_key_without_an_endpoint_stops_neither_process_and_is_told_once(start):
     node = start(AZURE_OPENAI_API_KEY="k")
     for process in ("dataplane", "controlplane"):
@@ -52,16 +47,16 @@ def test_a_list_of_models_that_fails_is_told_once_and_again_when_it_works(start)
     try:
         node = start(f'[providers.together]\nbase_url = "{url}"\napi_key = "secret-key"\n')
         said = "a provider's list of models cannot be read"
-        until(lambda: status_of(node, "together").get("discovery_error"), "the status says why")
-        problem = status_of(node, "together")["discovery_error"]
+        until(lambda: node.provider("together").get("discovery_error"), "the status says why")
+        problem = node.provider("together")["discovery_error"]
         assert problem == f"GET 127.0.0.1:{provider.port}/v1/models: answered 500"
         assert len(until(lambda: lines(node, said), "the log says why")) == 1
         works.append(True)
         until(lambda: lines(node, "list of models can be read again"), "it works again", 30)
         assert len(lines(node, said)) == 1
         assert "secret-key" not in node.log("dataplane")
-        until(lambda: not status_of(node, "together").get("discovery_error"), "the status is clean")
-        assert status_of(node, "together")["discovered_models"] == 1
+        until(lambda: not node.provider("together").get("discovery_error"), "the status is clean")
+        assert node.provider("together")["discovered_models"] == 1
         _, key = node.create_key()
         assert "listed-alone" in node.models(key).body.decode()
     finally:

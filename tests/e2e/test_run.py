@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
-from node import BIN, free_address, until
+from node import BIN, Node, free_address, until
 
 SERVING = re.compile(r"aurora: serving on (http://\S+/v1)  key: (sk_aur_\S+)\n")
 
@@ -21,9 +21,9 @@ SERVING = re.compile(r"aurora: serving on (http://\S+/v1)  key: (sk_aur_\S+)\n")
 class Gateway:
     """One `aurora run` whose user has an empty home."""
 
-    def __init__(self, home: str, *flags: str) -> None:
+    def __init__(self, home: str, *flags: str, **variables: str) -> None:
         self.host = free_address()
-        self.environment = {"PATH": os.environ["PATH"], "HOME": home}
+        self.environment = {"PATH": os.environ["PATH"], "HOME": home, **variables}
         self.errors = Path(home, "errors")
         with self.errors.open("ab") as errors:
             self.process = subprocess.Popen(
@@ -77,8 +77,8 @@ def home() -> Iterator[str]:
 def run(home: str) -> Iterator[Callable[..., Gateway]]:
     started: list[Gateway] = []
 
-    def start(*flags: str) -> Gateway:
-        started.append(Gateway(home, *flags))
+    def start(*flags: str, **variables: str) -> Gateway:
+        started.append(Gateway(home, *flags, **variables))
         return started[-1]
 
     yield start
@@ -156,6 +156,12 @@ def test_a_gateway_without_a_provider_says_how_to_get_one(run: Callable[..., Gat
     gateway.serving()
     until(lambda: "providers set openai --type openai" in gateway.errors.read_text(), "it says what is missing")
     assert gateway.interrupt() == 0
+
+
+def test_a_provider_of_the_environment_is_served(run: Callable[..., Gateway], shared: Node) -> None:
+    gateway = run(OPENAI_API_KEY="sk-of-the-user\n", OPENAI_BASE_URL=f"http://{shared.host}:9400/v1")
+    url, key = gateway.serving()
+    until(lambda: answers(url, key), lambda: curl(url, key))
 
 
 def test_a_second_gateway_on_the_same_state_is_refused(run: Callable[..., Gateway]) -> None:

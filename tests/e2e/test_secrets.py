@@ -16,7 +16,7 @@ MARKS = {name: mark() for name in (
     "master key", "encryption key", "previous encryption key", "gossip key", "gossip key installed", "provider key in the file", "provider key in a file of its own",
     "provider key in the environment", "provider key over REST", "provider key over gRPC", "provider key refused", "provider key in bad JSON",
     "provider key of a wrong type", "password of the proxy", "wrong API key", "wrong admin token", "wrong API key in the query", "prompt", "streamed prompt",
-    "prompt of a refused request", "header of the client")}
+    "prompt of a refused request", "header of the client", "secret of the OpenID client", "header for the collector")}
 MASTER = f'mk-"{MARKS["master key"]}\\'  # what JSON has to escape
 PROVIDER = {name: f'sk-"{MARKS[name]}"' for name in MARKS if name.startswith("provider key")}
 
@@ -47,6 +47,9 @@ class Planted(Node):
         outbound = f"http://user:{MARKS['password of the proxy']}@{self.host}:9"
         keep.update({"AURORA_LOG_LEVEL": "debug", "HTTPS_PROXY": outbound, "CLUSTER_NODE_NAME": CANARY,
                      "OPENAI_EAST_API_KEY": PROVIDER["provider key in the environment"], "OPENAI_EAST_BASE_URL": f"http://{self.host}:9400/v1",
+                     "AURORA_ADMIN_OIDC_ISSUER": f"http://{self.host}:9", "AURORA_ADMIN_OIDC_CLIENT_ID": "aurora", "AURORA_ADMIN_OIDC_DEFAULT_ROLE": "viewer",
+                     "AURORA_ADMIN_OIDC_CLIENT_SECRET": MARKS["secret of the OpenID client"], "OTEL_BSP_SCHEDULE_DELAY": "200",
+                     "OTEL_EXPORTER_OTLP_ENDPOINT": f"http://{self.host}:9", "OTEL_EXPORTER_OTLP_HEADERS": f"x-key={MARKS['header for the collector']}",
                      "CLUSTER_GOSSIP_KEYS_FILE": self.file("gossip.key", b64("gossip key"))})
         if keep["CLUSTER_NODE_ID"] == CANARY:  # one node by files, one by variables
             del keep["AURORA_MASTER_KEY"], keep["AURORA_ENCRYPTION_KEY"]
@@ -85,6 +88,7 @@ def manage(node, secrets):
     url = f"http://{node.host}:9400/v1"
     made = json.loads(node.ctl("keys", "create", "--name", CANARY, "--wait", "all").stdout)
     secrets["API key"] = made["value"]
+    secrets["admin token"] = json.loads(node.ctl("tokens", "create", "--name", "marked", "--role", "admin").stdout)["value"]
     old = node.admin("POST", "auth-keys", {"name": "over REST"}).json()
     secrets["API key rotated away"] = old["value"]
     new = node.admin("POST", f"auth-keys/{old['id']}/rotate", {})
@@ -203,7 +207,10 @@ def own_places(node, name):
     out[f"bundle: {name}"] = open(bundle, "rb").read()
     answers = read_all(node, lambda path: node.admin("GET", path))
     out.update({f"rest: {path} of {name}": body for path, body in answers.items()})
-    for command in (("status",), ("keys", "list"), ("providers", "list"), ("config", "view"), ("nodes", "list"), ("keyring", "list")):
+    for entry in json.loads(answers["audit/log"])["entries"]:
+        change = f"{entry['node_id']}/{entry['seq']}"
+        out[f"ctl: audit get {change} of {name}"] = node.ctl("audit", "get", change).stdout.encode()
+    for command in (("export",), ("status",), ("keys", "list"), ("providers", "list"), ("config", "view"), ("nodes", "list"), ("keyring", "list")):
         r = node.ctl_over_tcp(*command, "-o", "wide")
         out[f"ctl: {' '.join(command)} of {name}"] = (r.stdout + r.stderr).encode()
     return out
@@ -221,7 +228,7 @@ def test_no_secret_is_in_what_a_node_writes_or_tells(used):
     seen = {place for _, place in leaks.found({"canary": CANARY}, places)}
     for kind in ("log: controlplane of n2", "log: dataplane of n1", "metrics: dataplane of n1", "config: controlplane of n1", "bundle: n1",
                  "rest: auth-keys of n1", "rest: providers of n2", "rest: audit/log of n1", "rest: usage/log of n1", "rest: config of n1",
-                 "rest: cluster/nodes of n2", "ctl: keys list of n1"):
+                 "rest: cluster/nodes of n2", "ctl: keys list of n1", "ctl: export of n1"):
         assert kind in seen, f"nothing would have been found in {kind}"
 
 

@@ -74,7 +74,8 @@ def test_usage_until_a_date_has_the_requests_of_that_day(shared: Node) -> None:
     day = entries[0]["started_at"][:10]
     assert entries[0] in listed("--since", day, "--until", day)
     path = f"/admin/api/v1/usage/log?auth_key_id={key_id}&since={day}&until={day}"
-    assert shared.request(shared.rest, "GET", path, headers={"authorization": f"Bearer {shared.token}"}).json()["entries"]
+    answer = shared.request(shared.rest, "GET", path, headers={"authorization": f"Bearer {shared.token}"})
+    assert entries[0] in answer.json()["entries"]
 
 
 def test_a_node_starts_with_settings_and_secrets_as_windows_saves_them(tmp_path: Path) -> None:

@@ -336,7 +336,8 @@ class Builder {
                              [this](Session& s) { return UsageSummary(s, f_.traffic, f_.group_by); });
     AddTrafficFlags(summary, f_.traffic);
     summary->add_option("--group-by", f_.group_by)
-        ->transform(CLI::IsMember({"model", "provider", "auth_key", "user_path", "hour", "day"}, CLI::ignore_case));
+        ->transform(
+            CLI::IsMember({"model", "provider", "key", "auth_key", "user_path", "hour", "day"}, CLI::ignore_case));
     const Action list = [this](Session& s) { return RequestsList(s, f_.traffic, f_.limit); };
     CLI::App* requests = Group("requests", "what the nodes have served, the latest first");
     for (CLI::App* const log : {Leaf(usage, "log", "the latest requests", list),

@@ -3,8 +3,8 @@
 #include <unistd.h>
 
 #include "shared/base/status.h"
+#include "shared/config/encoding/text_file.h"
 #include "shared/config/hostport.h"
-#include "shared/config/text_file.h"
 #include "shared/config/toml_file.h"
 #include "shared/config/user_state.h"
 #include "shared/config/value.h"

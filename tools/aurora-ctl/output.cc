@@ -151,7 +151,7 @@ std::string Shown(const Json& value) {
 }
 
 void Print(std::ostream& out, Format format, const Json& body, const Json& rows,
-           const std::vector<Column>& columns) {
+           const std::vector<Column>& columns, bool head) {
   if (format == Format::kJson) {
     out << Dump(body, 2) << "\n";
     return;
@@ -174,6 +174,9 @@ void Print(std::ostream& out, Format format, const Json& body, const Json& rows,
         line.push_back(CellOf(format, Find(row, column.member)));
       }
     }
+  }
+  if (!head && format == Format::kCsv) {
+    lines.erase(lines.begin());
   }
   PrintLines(out, format, lines);
 }

@@ -26,9 +26,9 @@ std::string Cell(const nlohmann::ordered_json& value);
 // The same for people: of an object only what it says, such as "model openai/gpt-4o, order 1".
 std::string Shown(const nlohmann::ordered_json& value);
 
-// JSON and YAML print all of `body`; tables print `rows` (an array).
+// JSON and YAML print all of `body`; tables print `rows` (an array). Without `head` CSV has no line of names.
 void Print(std::ostream& out, Format format, const nlohmann::ordered_json& body,
-           const nlohmann::ordered_json& rows, const std::vector<Column>& columns);
+           const nlohmann::ordered_json& rows, const std::vector<Column>& columns, bool head = true);
 
 // One entity: "NAME  value" lines in table form.
 void PrintEntity(std::ostream& out, Format format, const nlohmann::ordered_json& body);

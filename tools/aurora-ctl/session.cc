@@ -3,7 +3,7 @@
 #include <iterator>
 
 #include "shared/base/status.h"
-#include "shared/config/text_file.h"
+#include "shared/config/encoding/text_file.h"
 #include "shared/config/toml_file.h"
 #include "shared/protojson/protojson.h"
 #include "shared/policyfile/documents.h"

@@ -10,7 +10,7 @@
 
 #include "absl/strings/ascii.h"
 #include "shared/base/status.h"
-#include "shared/config/text_file.h"
+#include "shared/config/encoding/text_file.h"
 #include "shared/config/value.h"
 #include "tools/aurora-ctl/apply.h"
 

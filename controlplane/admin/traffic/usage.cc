@@ -68,7 +68,8 @@ absl::Status AddDisabled(store::Reader& reader, v1::ExplainResponse* out) {
 v1::ExplainResponse Explained(v1::UsageEntry entry) {
   constexpr std::string_view kBlocked = "blocked by ";
   const std::string provider = "provider " + entry.provider();
-  const std::string times = entry.attempts() < 2 ? "" : " " + std::to_string(entry.attempts()) + " times";
+  const std::string times =
+      entry.attempts() < 2 ? "" : " in the last of " + std::to_string(entry.attempts()) + " attempts";
   v1::ExplainResponse out;
   out.set_result(entry.cache_hit() ? "answered from the response cache"
                  : entry.guardrails().starts_with(kBlocked)

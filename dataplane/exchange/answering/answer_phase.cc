@@ -58,9 +58,8 @@ void Exchange::State::OnResponseHead(const http::Head& head, Outbox& out) {
     ctx.health->WakeCredential(attempt.credential->slot);
   }
   ReportHealth(failure);
-  if (attempt.route.by_latency && head.status < 400) {
-    ctx.health->latencies().Answered(TargetOf(attempt.current).model, request.stream,
-                                         ctx.now - attempt.written);
+  if (head.status < 400) {
+    ctx.health->latencies().Answered(TargetOf(attempt.current).model, request.stream, ctx.now - attempt.written);
   }
   attempt.last = failure;
   if (head.status < 400 ||

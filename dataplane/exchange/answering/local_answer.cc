@@ -117,6 +117,9 @@ void Exchange::State::Finish(model::Outcome outcome, Outbox& out) {
       request.snapshot->catalog != nullptr) {
     Price();
   }
+  if (attempt.failures != 0) [[unlikely]] {
+    NoteEarlierFailures();
+  }
   if (hold != nullptr) [[unlikely]] {
     SettleLimits();
   }

@@ -1,6 +1,7 @@
 // Dials a provider, and decides what follows a failed attempt: the next credential, the next candidate, the same
 // provider again, or an error answer.
 #include <algorithm>
+#include <array>
 
 #include "dataplane/exchange/state.h"
 
@@ -11,6 +12,16 @@ namespace {
 constexpr Duration kWorkMayStart = Duration::Millis(500);
 // The longest pause that a provider may ask for and still be tried again while the caller waits.
 constexpr Duration kPauseMax = Duration::Seconds(2);
+
+// Of AttemptState::failures.
+constexpr uint32_t kFailureBits = 4;
+constexpr uint32_t kFailureMask = (1U << kFailureBits) - 1;
+static_assert(routing::kCandidatesMax * kFailureBits <= 32);
+// In the order of AttemptFailure.
+constexpr std::array<std::string_view, 8> kFailureWords = {
+    "", "unreachable", "connection lost", "no connection in time", "no answer in time", "rate limited", "server error",
+    "bad answer"};
+static_assert(static_cast<size_t>(AttemptFailure::kBadResponse) + 1 == kFailureWords.size());
 
 }  // namespace
 
@@ -208,7 +219,29 @@ bool Exchange::State::MayRetry(AttemptFailure failure) {
     attempt.tried = tried;
     return false;
   }
+  const uint32_t shift = current * kFailureBits;
+  attempt.failures = (attempt.failures & ~(kFailureMask << shift)) | static_cast<uint32_t>(failure) << shift;
   return true;
+}
+
+// A row of the request log names the last target. Its error also names those that failed before, because nothing else
+// in the log would show that a fallback was needed.
+void Exchange::State::NoteEarlierFailures() {
+  std::string earlier;
+  for (uint32_t i = 0; i < attempt.route.count; ++i) {
+    const uint32_t failure = attempt.failures >> (i * kFailureBits) & kFailureMask;
+    if (failure == 0 || (i == attempt.current && !record.error.view().empty())) {
+      continue;
+    }
+    const routing::Candidate& candidate = attempt.route.candidates[i];
+    earlier += earlier.empty() ? "Failed before: " : ", ";
+    earlier += ProviderOf(candidate.provider).name;
+    earlier += candidate.model == routing::kNoModel ? "" : "/" + catalog().models[candidate.model].id;
+    earlier += Join({" (", kFailureWords[failure], ")"});
+  }
+  if (!earlier.empty()) {
+    record.error = Join({record.error.view(), record.error.view().empty() ? "" : " ", earlier});
+  }
 }
 
 Duration Exchange::State::Backoff() {

@@ -1,4 +1,4 @@
-#include "shared/config/text_file.h"
+#include "shared/config/encoding/text_file.h"
 
 #include <algorithm>
 #include <cstddef>

@@ -102,7 +102,7 @@ TEST_CASE("the audit log is pages of who changed what, newest first") {
   REQUIRE(newest["entries"].size() == 1);
   CHECK(newest["entries"][0].erase("at") == 1);
   CHECK(newest["entries"].dump() ==
-        R"([{"seq":2,"actor":"token","action":"create","kind":"AuthKey","id":"k2","detail":"","node_id":"local",)"
+        R"([{"seq":2,"actor":"token","action":"create","kind":"AuthKey","id":"k2","detail":"ci2","node_id":"local",)"
         R"("address":"127.0.0.1"}])");
   const HttpAnswer older = rest.Call("GET", "audit/log?before_seq=2");
   CHECK(nlohmann::json::parse(older.body)["entries"].size() == 1);

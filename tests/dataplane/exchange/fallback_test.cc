@@ -27,7 +27,7 @@ void AnswersAsGpt(Harness& h) {
   CHECK(h.finishes == 1);
   CHECK(h.exchange->record().attempts == 2);
   CHECK(h.exchange->record().outcome == model::Outcome::kSuccess);
-  CHECK(h.exchange->record().error.view().empty());
+  CHECK(h.exchange->record().error.view().starts_with("Failed before: anthropic/claude ("));
 }
 
 TEST_CASE("a stream that fails before its first event is answered by the next model") {

@@ -1,5 +1,5 @@
 // Files as people save them.
-#include "shared/config/text_file.h"
+#include "shared/config/encoding/text_file.h"
 
 #include "tests/support/test.h"
 

@@ -3,6 +3,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "absl/strings/ascii.h"
 #include "shared/base/status.h"
 #include "shared/config/value.h"
 #include "shared/protojson/protojson.h"
@@ -145,7 +146,8 @@ void AddAccess(CLI::App& app, std::function<int(Session&)>& action) {
       ->required();
   create
       ->add_option_function<std::string>(
-          "--role", [flags](const std::string& v) { flags->token.set_role(v); }, "viewer, operator, admin or team")
+          "--role", [flags](const std::string& v) { flags->token.set_role(absl::AsciiStrToLower(v)); },
+          "viewer, operator, admin or team")
       ->required();
   create->add_option_function<std::string>(
       "--user-path", [flags](const std::string& v) { flags->token.set_user_path(v); },

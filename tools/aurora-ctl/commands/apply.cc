@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "shared/base/status.h"
-#include "shared/config/text_file.h"
+#include "shared/config/encoding/text_file.h"
 #include "shared/config/value.h"
 #include "shared/policyfile/form.h"
 #include "shared/schema/kinds.h"

@@ -109,7 +109,7 @@ int AuditTail(Session& session, const AuditFlags& flags) {
     }
     if (first || !news.entries().empty()) {
       const Json body = protojson::ToJson(news);
-      Print(session.out, session.format, body, body["entries"], kAuditColumns);
+      Print(session.out, session.format, body, body["entries"], kAuditColumns, first);
       session.out.flush();
     }
     first = false;

@@ -186,6 +186,8 @@ struct TrafficFlags {
   bool errors = false;
 };
 int UsageSummary(Session& session, const TrafficFlags& flags, const std::string& group_by);
+// An entry of the request log with its cost in dollars, as tables and CSV show it.
+nlohmann::ordered_json ShownRequest(Format format, nlohmann::ordered_json entry);
 int RequestsList(Session& session, const TrafficFlags& flags, int limit);
 int RequestsTail(Session& session, const TrafficFlags& flags, const Watch& watch);
 // Computes the costs of that time anew, by the prices of now.

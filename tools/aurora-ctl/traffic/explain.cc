@@ -44,10 +44,15 @@ int Explain(Session& session, const ExplainedRequest& asked) {
   for (const char* const part : {"targets", "limits", "served", "request_text", "answer_text"}) {
     head.erase(part);
   }
+  if (response.has_served()) {  // the log does not keep these, so they would be wrongly empty
+    for (const char* const part : {"workflow", "guardrails", "input_tokens_estimate", "input_nano_usd_estimate"}) {
+      head.erase(part);
+    }
+  }
   PrintEntity(session.out, session.format, head);
   if (response.has_served()) {
     session.out << "\n";
-    PrintEntity(session.out, session.format, body["served"]);
+    PrintEntity(session.out, session.format, ShownRequest(session.format, body["served"]));
   }
   for (const char* const part : {"request_text", "answer_text"}) {
     if (body[part] != "") {  // only if the workflow of the request keeps texts

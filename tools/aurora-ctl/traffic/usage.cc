@@ -36,7 +36,9 @@ const std::vector<Column> kRequestColumns = {{"STARTED", "started_at"},
                                              {"MODEL", "model"},
                                              {"INPUT", "input_tokens"},
                                              {"OUTPUT", "output_tokens"},
+                                             {"COST-USD", "cost_usd"},
                                              {"LATENCY-US", "latency_us"},
+                                             {"ATTEMPTS", "attempts"},
                                              {"KEY", "auth_key_name"},
                                              {"ERROR", "error"},
                                              {"REQUEST", "request_id"},
@@ -47,7 +49,22 @@ const std::vector<Column> kRequestColumns = {{"STARTED", "started_at"},
                                              {"NODE", "node_id", true},
                                              {"USER-PATH", "user_path", true},
                                              {"COST-NANO-USD", "cost_nano_usd", true},
+                                             {"COST-SOURCE", "cost_source", true},
                                              {"GUARDRAILS", "guardrails", true}};
+
+// A cost that nobody knows must not look like 0. A spreadsheet gets an empty cell, so that the column can be summed.
+Json Unpriced(Format format) {
+  return format == Format::kCsv ? Json() : Json("unpriced");
+}
+
+// `head`: false if rows were printed before, because CSV has one line of names.
+void PrintRequests(Session& session, const Json& entries, bool head) {
+  Json rows = Json::array();
+  for (const Json& entry : entries) {
+    rows.push_back(ShownRequest(session.format, entry));
+  }
+  Print(session.out, session.format, Json{{"entries", entries}}, rows, kRequestColumns, head);
+}
 
 // Says which nodes are missing, and of which only an earlier state is known.
 template <class Response>
@@ -103,9 +120,19 @@ void WarnOfProvider(Session& session, const std::string& name) {
 
 }  // namespace
 
+Json ShownRequest(Format format, Json entry) {
+  const bool used = entry["input_tokens"] != 0 || entry["output_tokens"] != 0;
+  if (used && entry["cost_source"] == "" && entry["cache_hit"] == false) {
+    entry["cost_usd"] = entry["cost_nano_usd"] = Unpriced(format);
+  } else {
+    entry["cost_usd"] = entry["cost_nano_usd"].get<double>() / 1e9;
+  }
+  return entry;
+}
+
 int UsageSummary(Session& session, const TrafficFlags& flags, const std::string& group_by) {
   v1::GetUsageSummaryRequest request;
-  request.set_group_by(group_by);
+  request.set_group_by(group_by == "key" ? "auth_key" : group_by);
   if (const absl::Status bad = Fill(session, flags, &request); !bad.ok()) {
     return session.Fail(kUsage, Std(bad.message()));
   }
@@ -123,8 +150,13 @@ int UsageSummary(Session& session, const TrafficFlags& flags, const std::string&
     total["group"] = "TOTAL";
     rows.push_back(std::move(total));
   }
+  for (Json& row : rows) {
+    if (row["unpriced"] != 0 && row["cost_nano_usd"] == 0) {
+      row["cost_usd"] = Unpriced(session.format);
+    }
+  }
   std::vector<Column> columns = kGroupColumns;
-  columns[1].wide = group_by != "auth_key";  // people know their keys by name
+  columns[1].wide = request.group_by() != "auth_key";  // people know their keys by name
   Print(session.out, session.format, body, rows, columns);
   if (flags.since.empty() && response.has_since() && session.format == Format::kTable) {
     session.err << "since " << protojson::FormatTime(response.since().seconds(), 0) << "; --since 30d asks for more\n";
@@ -162,9 +194,7 @@ int RequestsList(Session& session, const TrafficFlags& flags, int limit) {
   if (rows.empty()) {
     WarnOfProvider(session, flags.provider);
   }
-  Json body;
-  body["entries"] = rows;
-  Print(session.out, session.format, body, rows, kRequestColumns);
+  PrintRequests(session, rows, true);
   page.clear_nodes();
   for (auto& [id, part] : missing) {
     *page.add_nodes() = std::move(part);
@@ -198,9 +228,7 @@ int RequestsTail(Session& session, const TrafficFlags& flags, const Watch& watch
       }
     }
     if (first || !rows.empty()) {
-      Json body;
-      body["entries"] = rows;
-      Print(session.out, session.format, body, rows, kRequestColumns);
+      PrintRequests(session, rows, first);
       session.out.flush();
     }
     first = false;
