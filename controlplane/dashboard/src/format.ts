@@ -46,3 +46,6 @@ export function span(seconds: number): string {
   if (seconds < 86_400) return `${Math.floor(seconds / 3600)} h ${Math.floor((seconds % 3600) / 60)} min`;
   return `${Math.floor(seconds / 86_400)} d ${Math.floor((seconds % 86_400) / 3600)} h`;
 }
+
+// Requests without a price add nothing to a sum. A sum of such requests alone is not known, which is not the same as 0.
+export const spent = (sum: { cost_usd: number; unpriced: number }) => (sum.cost_usd === 0 && sum.unpriced > 0 ? "unpriced" : usd(sum.cost_usd));

@@ -10,6 +10,7 @@ export interface Point {
   label: string; // under the bar
   title: string; // in full
   values: number[]; // one for each series, stacked from the bottom
+  said?: string; // in place of the value, where a number alone would mislead
 }
 
 interface Props {
@@ -17,6 +18,7 @@ interface Props {
   series: Series[];
   points: Point[];
   show: (value: number) => string;
+  note?: string; // what the bars leave out
   least?: number; // minimum of the top line; for counts, half of it should be a whole number
 }
 
@@ -43,7 +45,7 @@ function useWidth() {
   return [ref, width] as const;
 }
 
-export function BarChart({ title, series, points, show, least = 2 }: Props) {
+export function BarChart({ title, series, points, show, note, least = 2 }: Props) {
   const id = useId();
   const [ref, width] = useWidth();
   const top = ceiling(Math.max(least, ...points.map((point) => point.values.reduce((a, b) => a + b, 0))));
@@ -56,6 +58,7 @@ export function BarChart({ title, series, points, show, least = 2 }: Props) {
       <div className="section-head">
         <h2 id={id}>{title}</h2>
         <div className="legend" aria-hidden="true">
+          {note !== undefined && <span>{note}</span>}
           {series.map((each) => (
             <span key={each.label}>
               <i className={each.fill} />
@@ -79,7 +82,7 @@ export function BarChart({ title, series, points, show, least = 2 }: Props) {
             let below = 0;
             return (
               <g key={point.title}>
-                <title>{`${point.title}: ${series.map((each, k) => `${each.label} ${show(point.values[k] ?? 0)}`).join(", ")}`}</title>
+                <title>{`${point.title}: ${series.map((each, k) => `${each.label} ${point.said ?? show(point.values[k] ?? 0)}`).join(", ")}`}</title>
                 <rect x={kLeft + i * step} y={0} width={step} height={kHeight - kBottom + 6} fill="transparent" />
                 {point.values.map((value, k) => {
                   const from = below;
@@ -124,7 +127,7 @@ export function BarChart({ title, series, points, show, least = 2 }: Props) {
               <tr key={point.title}>
                 <th scope="row">{point.title}</th>
                 {series.map((each, k) => (
-                  <td key={each.label}>{show(point.values[k] ?? 0)}</td>
+                  <td key={each.label}>{point.said ?? show(point.values[k] ?? 0)}</td>
                 ))}
               </tr>
             ))}

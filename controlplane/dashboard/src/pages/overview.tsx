@@ -6,7 +6,7 @@ import { Empty, Skeleton, Tile, Trouble } from "../components/basics";
 import { BarChart, type Point } from "../components/chart";
 import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
 import { Link, PageHead } from "../components/shell";
-import { compact, count, millis, percent, usd } from "../format";
+import { compact, count, millis, percent, spent, usd } from "../format";
 import { useParam } from "../router";
 import { Missing } from "../traffic/missing";
 
@@ -50,6 +50,23 @@ function slots(summary: UsageSummary, by: "hour" | "day"): Slot[] {
 
 const points = (all: Slot[], values: (group: UsageGroup) => number[], zero: number[]): Point[] =>
   all.map((slot) => ({ label: slot.label, title: slot.title, values: slot.group === undefined ? zero : values(slot.group) }));
+
+const partlyPriced = (group: UsageGroup) => group.cost_usd > 0 && group.unpriced > 0;
+
+const costPoints = (all: Slot[]): Point[] =>
+  all.map(({ label, title, group }) => ({
+    label,
+    title,
+    values: [group?.cost_usd ?? 0],
+    said: group && `${spent(group)}${partlyPriced(group) ? ` + ${count(group.unpriced)} unpriced` : ""}`,
+  }));
+
+const withoutUnpriced = ({ unpriced }: UsageGroup) => `Without ${compact(unpriced)} unpriced ${unpriced === 1 ? "request" : "requests"}`;
+
+function costNote(total: UsageGroup): string {
+  if (total.unpriced === 0) return "By the prices in force";
+  return partlyPriced(total) ? withoutUnpriced(total) : `No price for ${compact(total.unpriced)} of the requests`;
+}
 
 function quantile(sorted: number[], q: number): number {
   return sorted.length === 0 ? 0 : (sorted[Math.min(sorted.length - 1, Math.floor(q * sorted.length))] ?? 0);
@@ -120,7 +137,10 @@ function Top({ title, groups, name, narrow }: TopProps) {
                   <td className="number">{compact(group.requests)}</td>
                   <td className="number roomy">{percent(group.errors, group.requests)}</td>
                   <td className="number roomy">{compact(group.total_tokens)}</td>
-                  <td className="number">{group.cost_usd === 0 && group.unpriced > 0 ? "unpriced" : usd(group.cost_usd)}</td>
+                  <td className="number">
+                    {spent(group)}
+                    {partlyPriced(group) && <div className="muted small-text">+ {compact(group.unpriced)} unpriced</div>}
+                  </td>
                 </tr>
               ))}
             </tbody>
@@ -166,8 +186,8 @@ function Tiles({ total, entries }: { total: UsageGroup; entries: UsageEntry[] })
       <Tile label="Tokens" note={`${compact(total.input_tokens)} in, ${compact(total.output_tokens)} out`}>
         {compact(total.total_tokens)}
       </Tile>
-      <Tile label="Cost" note={total.unpriced > 0 ? `Without ${compact(total.unpriced)} unpriced requests` : "By the prices in force"}>
-        {usd(total.cost_usd)}
+      <Tile label="Cost" note={costNote(total)}>
+        {spent(total)}
       </Tile>
       <Tile label="Time to first token" note={ttft.n === 0 ? "No streamed request yet" : `p95 ${millis(ttft.p95)} · last ${ttft.n}`}>
         {ttft.n === 0 ? "–" : millis(ttft.p50)}
@@ -247,7 +267,14 @@ export default function Overview() {
               points={points(all, (group) => [group.requests - group.errors, group.errors], [0, 0])}
               show={compact}
             />
-            <BarChart title="Cost" series={[{ label: "USD", fill: "fill-2" }]} points={points(all, (group) => [group.cost_usd], [0])} show={usd} least={0.0002} />
+            <BarChart
+              title="Cost"
+              series={[{ label: "USD", fill: "fill-2" }]}
+              points={costPoints(all)}
+              show={usd}
+              note={total.unpriced > 0 ? withoutUnpriced(total) : undefined}
+              least={0.0002}
+            />
           </section>
           <section className="two" aria-label="Spend">
             <Top title="Spend by model" groups={models} name={(group) => group.group || "none resolved"} narrow={(group) => setModel(group, true)} />

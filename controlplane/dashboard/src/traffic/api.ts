@@ -26,6 +26,7 @@ export interface LoggedRequest {
   stream: boolean;
   input_tokens: number;
   output_tokens: number;
+  tokens_unread: boolean; // the answer's report of its tokens could not be read
   latency_us: number;
   time_to_first_token_us: number;
   node_id: string;

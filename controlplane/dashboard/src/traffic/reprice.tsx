@@ -35,6 +35,12 @@ async function reprice(nodes: string[], days: number): Promise<Part> {
   return sum;
 }
 
+// A sum of 0 is not shown: its requests may have had no price, and then their cost was not known.
+function amounts({ before_nano_usd: before, after_nano_usd: after }: Part): string {
+  if (before > 0) return `: ${usd(before / 1e9)} became ${usd(after / 1e9)}`;
+  return after > 0 ? `: ${usd(after / 1e9)} together` : "";
+}
+
 export function Reprice() {
   const queries = useQueryClient();
   const list = useClusterNodes(kOnce, true).data?.data.nodes ?? [];
@@ -67,7 +73,7 @@ export function Reprice() {
       {run.error !== null && <Trouble error={run.error} />}
       {run.isSuccess && (
         <p role="status">
-          {count(run.data.changed)} of {count(run.data.requests)} requests have another cost now: {usd(run.data.before_nano_usd / 1e9)} became {usd(run.data.after_nano_usd / 1e9)}.
+          {count(run.data.changed)} of {count(run.data.requests)} requests have another cost now{amounts(run.data)}.
           {run.data.without_price > 0 && ` ${count(run.data.without_price)} still have no price.`}
         </p>
       )}

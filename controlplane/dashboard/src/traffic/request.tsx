@@ -7,9 +7,11 @@ import { absolute, count, millis, usd } from "../format";
 import { useServed, type LoggedRequest } from "./api";
 
 // A request with tokens and without a price has no known cost, which is not the same as none.
+export const unpriced = (request: LoggedRequest) => request.cost_source === "" && !request.cache_hit && request.input_tokens + request.output_tokens > 0;
+
 export function costOf(request: LoggedRequest): string {
-  const unpriced = request.cost_source === "" && !request.cache_hit && request.input_tokens + request.output_tokens > 0;
-  return unpriced ? "unpriced" : usd(request.cost_nano_usd / 1e9);
+  if (unpriced(request)) return "unpriced";
+  return request.tokens_unread && request.cost_nano_usd === 0 ? "unknown" : usd(request.cost_nano_usd / 1e9);
 }
 
 export const failed = (request: LoggedRequest) => request.status >= 400 || request.outcome !== "success";
