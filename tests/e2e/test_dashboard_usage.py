@@ -45,3 +45,24 @@ def test_usage_without_a_price_is_never_shown_as_free(browser: Browser, shared: 
     browser.see(".tile:has-text('Without 1 unpriced request') .tile-value:has-text('$')")
     browser.see("[aria-label='Spend by key'] td:has-text('$'):has-text('+ 1 unpriced')")
     quiet(browser)
+
+
+def test_kept_texts_are_shown_as_text_to_those_who_may_read_them(browser: Browser, shared: Node) -> None:
+    workflow = {"kind": "Workflow", "name": "/#/kept", "spec": {"features": {"audit": True}}}
+    rest(shared, "POST", "apply?wait=all", {"documents": [workflow]})
+    text = "<b>bold</b> <img src=none> " + "long" * 40
+    answer = shared.chat(shared.create_key("kept", "--user-path", "/kept")[1], text=text)
+    request = answer.headers["x-request-id"]
+    logged(shared, "user_path=/kept", 1)
+    until(lambda: rest(shared, "POST", "explain", {"request_id": request})["answer_text"], "the texts are kept", 20)
+    visit(browser, shared, f"requests?id={request}")
+    assert text in browser.text("[aria-label='What was asked'] pre")
+    assert "<b>bold</b>" in browser.text("[aria-label='What was answered'] pre")
+    assert browser.count("dialog b, dialog img") == 0
+    look(browser, "kept-texts")
+    quiet(browser)
+    viewer = rest(shared, "POST", "admin-tokens?wait=all", {"name": "looks", "role": "viewer"})["value"]
+    sign_in(browser, f"http://{shared.host}:7949", viewer, f"requests?id={request}")
+    browser.see("[aria-label='What was asked'] >> text=may not read it")
+    assert "bold" not in browser.text("dialog")
+    quiet(browser)

@@ -67,6 +67,8 @@ export interface Explained {
   cost_source: string;
   changed_body: string; // as guardrails leave the request; "" = unchanged
   served?: LoggedRequest;
+  request_text?: string; // "" unless the request's workflow keeps texts
+  answer_text?: string;
 }
 
 export interface ProviderState {

@@ -63,6 +63,20 @@ function Advice({ of }: { of: LoggedRequest }) {
   return null;
 }
 
+// Clients and models wrote it, so it is shown letter by letter and never as markup.
+function Kept({ title, text = "" }: { title: string; text?: string }) {
+  if (text === "") return null;
+  return (
+    <section className="kept" aria-label={title}>
+      <div className="card-top">
+        <h3>{title}</h3>
+        <Copy text={text} label={title.toLowerCase()} />
+      </div>
+      <pre className="mono said">{text}</pre>
+    </section>
+  );
+}
+
 export function RequestDrawer({ id, onClose }: { id: string; onClose: () => void }) {
   const query = useServed(id);
   const explained = query.data?.data;
@@ -83,6 +97,8 @@ export function RequestDrawer({ id, onClose }: { id: string; onClose: () => void
             </div>
           </div>
           <Facts of={served} />
+          <Kept title="What was asked" text={explained?.request_text} />
+          <Kept title="What was answered" text={explained?.answer_text} />
         </>
       )}
     </Dialog>
