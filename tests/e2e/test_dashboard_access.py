@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 from browser import Browser, why_none
-from node import Node
+from node import Node, until
 from test_dashboard import look, quiet, sign_in
 
 pytestmark = pytest.mark.skipif(bool(why_none()), reason=why_none())
@@ -84,4 +84,27 @@ def test_a_token_is_made_used_and_revoked(browser: Browser, shared: Node) -> Non
     browser.gone("li[data-token='search']")
     headers = {"authorization": f"Bearer {team}"}
     assert shared.request(shared.rest, "GET", "/admin/api/v1/auth-keys", headers=headers).status == 401
+    quiet(browser)
+
+
+def test_a_rotated_token_works_on_only_if_an_overlap_is_chosen(browser: Browser, shared: Node) -> None:
+    def rotate(old_secret: str) -> str:
+        browser.click("li[data-token='turns'] >> text=Rotate…")
+        browser.call("selectOption", "dialog select", {"label": old_secret})
+        browser.click("dialog button[type=submit]")
+        secret = str(browser.text("[data-testid=secret]"))
+        browser.click("text=Done")
+        until(lambda: status(secret) == 200, "the new secret works")
+        return secret
+
+    def status(secret: str) -> int:
+        headers = {"authorization": f"Bearer {secret}"}
+        return int(shared.request(shared.rest, "GET", "/admin/api/v1/auth-keys", headers=headers).status)
+
+    sign_in(browser, f"http://{shared.host}:7949", shared.token, "access")
+    first = make(browser, "turns", "viewer")
+    second = rotate("Works one more hour")
+    assert status(first) == 200
+    rotate("Stops at once")
+    assert status(second) == 401
     quiet(browser)

@@ -5,6 +5,7 @@ import { useState, type FormEvent } from "react";
 import { call, post, type Answer, type ApiError } from "../api/client";
 import type { AuthKey, WrittenKey } from "../api/types";
 import { Dialog, Field, Trouble } from "../components/basics";
+import { OverlapField } from "../components/overlap";
 import { bodyOf, changesOf, kKeyLabels, KeyFields, textOf, type Budget, type KeyText } from "./form";
 import { Actions, Done, type Written } from "./result";
 
@@ -107,7 +108,7 @@ export function ChangeDialog({ of, budget, onClose }: { of: AuthKey; budget: Bud
 }
 
 export function RotateDialog({ of, onClose }: { of: AuthKey; onClose: () => void }) {
-  const [overlap, setOverlap] = useState("0");
+  const [overlap, setOverlap] = useState(0);
   const run = useWrite(`auth-keys/${encodeURIComponent(of.id)}/rotate?${kWait}`);
   return (
     <Dialog title={run.isSuccess ? "Key rotated" : `Rotate ${of.name}`} onClose={onClose} sticky={run.isSuccess || run.isPending}>
@@ -118,22 +119,13 @@ export function RotateDialog({ of, onClose }: { of: AuthKey; onClose: () => void
           className="fields"
           onSubmit={(event) => {
             event.preventDefault();
-            run.mutate({ overlap_seconds: Number(overlap) });
+            run.mutate({ overlap_seconds: overlap });
           }}
         >
           <p>
             A new secret takes the place of <span className="mono">{of.redacted_value}</span>. Name, limits and usage stay.
           </p>
-          <Field label="The old secret">
-            {(id) => (
-              <select id={id} value={overlap} onChange={(event) => setOverlap(event.target.value)}>
-                <option value="0">Stops at once</option>
-                <option value="3600">Works one more hour</option>
-                <option value="86400">Works one more day</option>
-                <option value="604800">Works one more week</option>
-              </select>
-            )}
-          </Field>
+          <OverlapField seconds={overlap} onChange={setOverlap} />
           {run.error !== null && <Trouble error={run.error} />}
           <Actions onClose={onClose} busy={run.isPending} action="Rotate" />
         </form>

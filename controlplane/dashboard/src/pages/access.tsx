@@ -6,6 +6,7 @@ import { call, get, type Answer, type ApiError } from "../api/client";
 import type { Propagation } from "../api/types";
 import { ActionButton } from "../components/action";
 import { Badge, Dialog, Empty, Field, Skeleton, Time, Trouble } from "../components/basics";
+import { OverlapField } from "../components/overlap";
 import { PageHead } from "../components/shell";
 import { Actions, Done } from "../keys/result";
 import { useSession } from "../session";
@@ -99,6 +100,7 @@ function CreateToken({ onClose }: { onClose: () => void }) {
 function ChangeToken({ action, of, onClose }: { action: "rotate" | "revoke"; of: AdminToken; onClose: () => void }) {
   const path = `admin-tokens/${encodeURIComponent(of.id)}`;
   const rotates = action === "rotate";
+  const [overlap, setOverlap] = useState(0);
   const run = useWrite(rotates ? "POST" : "DELETE", rotates ? `${path}/rotate` : path);
   const title = rotates ? `Rotate ${of.name}?` : `Revoke ${of.name}?`;
   return (
@@ -110,10 +112,11 @@ function ChangeToken({ action, of, onClose }: { action: "rotate" | "revoke"; of:
           className="fields"
           onSubmit={(event) => {
             event.preventDefault();
-            run.mutate(rotates ? {} : undefined);
+            run.mutate(rotates ? { overlap_seconds: overlap } : undefined);
           }}
         >
-          <p>{rotates ? "A new secret takes the place of the old one, which stops at once." : "Every node refuses it, and its sessions here end. This cannot be undone."}</p>
+          <p>{rotates ? "A new secret takes the place of the old one. Name and role stay." : "Every node refuses it, and its sessions here end. This cannot be undone."}</p>
+          {rotates && <OverlapField seconds={overlap} onChange={setOverlap} />}
           {run.error !== null && <Trouble error={run.error} />}
           <Actions onClose={onClose} busy={run.isPending} action={rotates ? "Rotate" : "Revoke"} danger={!rotates} />
         </form>
