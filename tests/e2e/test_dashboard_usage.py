@@ -26,6 +26,13 @@ def visit(browser: Browser, node: Node, page: str) -> None:
     sign_in(browser, f"http://{node.host}:7949", node.token, page)
 
 
+def choose_times(browser: Browser, since: str, until: str) -> None:
+    browser.select("select[aria-label=Range]", "own")
+    browser.fill("input[name=since]", since)
+    browser.fill("input[name=until]", until)
+    browser.click("form.times button")
+
+
 def test_usage_without_a_price_is_never_shown_as_free(browser: Browser, shared: Node) -> None:
     key, secret = shared.create_key("mixed")
     assert shared.chat(secret).status == 200
@@ -65,4 +72,24 @@ def test_kept_texts_are_shown_as_text_to_those_who_may_read_them(browser: Browse
     sign_in(browser, f"http://{shared.host}:7949", viewer, f"requests?id={request}")
     browser.see("[aria-label='What was asked'] >> text=may not read it")
     assert "bold" not in browser.text("dialog")
+    quiet(browser)
+
+
+def test_older_changes_come_on_demand_and_a_time_narrows_them(browser: Browser, shared: Node) -> None:
+    rest(shared, "PUT", "aliases/oldest", {"targets": [{"model": "demo/demo"}]})
+    spec = {"targets": [{"model": "demo/demo"}]}
+    rest(shared, "POST", "apply", {"documents": [{"kind": "Alias", "name": f"a{i}", "spec": spec} for i in range(200)]})
+    visit(browser, shared, "changes?q=oldest")
+    browser.see("text=Only the latest 200 are searched")
+    browser.see("text=Nothing fits")
+    browser.click("text=Load older changes")
+    browser.see("ol.cards li:has-text('Alias oldest')")
+    browser.gone("text=Load older changes")
+    detail = next(entry["detail"] for entry in rest(shared, "GET", "audit/log?page_size=1000")["entries"] if entry["detail"])
+    browser.fill("input[type=search]", detail.upper())
+    until(lambda: detail in browser.text("main .card"), "the search looks at details")
+    choose_times(browser, "2020-01-01T00:00", "2020-01-02T00:00")
+    browser.see("text=Nothing was changed in this time")
+    choose_times(browser, "2020-01-01T00:00", "")
+    browser.see("text=Only the latest 200 are searched")
     quiet(browser)

@@ -23,6 +23,17 @@ export const usePath = () =>
 
 const useSearch = () => useSyncExternalStore(subscribe, () => window.location.search);
 
+// Changes several values of the query in one step of the history. Empty ones are left out.
+export function pushParams(values: Record<string, string>): void {
+  const query = new URLSearchParams(window.location.search);
+  for (const [name, value] of Object.entries(values)) {
+    if (value === "") query.delete(name);
+    else query.set(name, value);
+  }
+  const text = query.toString();
+  navigate(window.location.pathname + (text === "" ? "" : `?${text}`));
+}
+
 // One value of the query. The default value is left out of the URL.
 export function useParam(name: string, fallback: string): [string, (value: string, push?: boolean) => void] {
   const value = new URLSearchParams(useSearch()).get(name) ?? fallback;

@@ -4,6 +4,7 @@ import { useState } from "react";
 import { get, type ApiError, type Answer } from "../api/client";
 import { Badge, Empty, Skeleton, Time, Trouble } from "../components/basics";
 import { ChangedFields, type ChangedField } from "../components/changed";
+import { RangeChoice, useRange } from "../components/range";
 import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
 import { PageHead } from "../components/shell";
 import { count } from "../format";
@@ -83,12 +84,19 @@ function Check() {
   );
 }
 
+// The API has no search for words, so the page looks through what it has loaded.
+function fits(change: Change, words: string): boolean {
+  const { action, kind, id, actor, address, node_id, detail, at } = change;
+  return [action, kind, id, actor, address, node_id, detail, at].join(" ").toLowerCase().includes(words.trim().toLowerCase());
+}
+
 export default function Changes() {
   const refresh = useRefresh();
-  const log = useChanges(refresh);
+  const time = useRange("all");
+  const log = useChanges(time.range, refresh);
   const [filter, setFilter] = useParam("q", "");
   const all = log.data?.data.entries ?? [];
-  const shown = all.filter((change) => JSON.stringify(change).toLowerCase().includes(filter.toLowerCase()));
+  const shown = all.filter((change) => fits(change, filter));
   return (
     <>
       <PageHead title="Changes" about="Who changed what, on all nodes.">
@@ -97,8 +105,13 @@ export default function Changes() {
       <ChangeTabs current="/changes" />
       <StaleNotice refresh={refresh} query={log} />
       <div className="section-head">
-        <input type="search" placeholder="Filter" aria-label="Filter" value={filter} onChange={(event) => setFilter(event.target.value)} />
-        <Check />
+        <div className="toolbar">
+          <input type="search" placeholder="Filter" aria-label="Filter" value={filter} onChange={(event) => setFilter(event.target.value)} />
+          <RangeChoice of={time} />
+        </div>
+        <div className="toolbar">
+          <Check />
+        </div>
       </div>
       <Missing nodes={log.data?.data.nodes ?? []} />
       {log.data === undefined ? (
@@ -110,7 +123,7 @@ export default function Changes() {
       ) : (
         <div className="card">
           {shown.length === 0 ? (
-            <Empty title={all.length === 0 ? "Nothing was changed yet" : "Nothing fits"} />
+            <Empty title={all.length > 0 ? "Nothing fits" : time.chosen === "all" ? "Nothing was changed yet" : "Nothing was changed in this time"} />
           ) : (
             <ol className="cards">
               {shown.map((change) => (
@@ -135,6 +148,17 @@ export default function Changes() {
           )}
         </div>
       )}
+      {log.hasNextPage && (
+        <div className="pager">
+          <span className="muted" role="status">
+            Only the latest {count(all.length)} are {filter === "" ? "shown" : "searched"}.
+          </span>
+          <button type="button" onClick={() => void (log.isFetchingNextPage || log.fetchNextPage())}>
+            {log.isFetchingNextPage ? "Loading…" : "Load older changes"}
+          </button>
+        </div>
+      )}
+      {log.isFetchNextPageError && <Trouble error={log.error} />}
     </>
   );
 }

@@ -1,8 +1,9 @@
 // What the nodes have served, and what would become of a request.
-import { keepPreviousData, useQuery } from "@tanstack/react-query";
+import { keepPreviousData, useInfiniteQuery, useQuery } from "@tanstack/react-query";
 
 import { ApiError, get, post, type Answer } from "../api/client";
 import type { Refresh } from "../api/hooks";
+import { boundsOf, type Range } from "../api/range";
 
 export interface NodePart {
   node_id: string;
@@ -38,8 +39,9 @@ export interface LoggedRequest {
   upstream_request_id: string;
 }
 
-export interface RequestPage {
-  entries: LoggedRequest[];
+// A part of a log of all nodes, the latest first.
+export interface LogPage<Entry> {
+  entries: Entry[];
   next_page_token: string;
   nodes: NodePart[];
 }
@@ -114,9 +116,23 @@ function usePolled<T>(key: readonly unknown[], path: string, refresh: Refresh) {
   });
 }
 
-export const useRequests = (query: string, refresh: Refresh) => usePolled<RequestPage>(["requests", query], `usage/log?${query}`, refresh);
+export const useRequests = (query: string, refresh: Refresh) => usePolled<LogPage<LoggedRequest>>(["requests", query], `usage/log?${query}`, refresh);
 
-export const useChanges = (refresh: Refresh) => usePolled<{ entries: Change[]; nodes: NodePart[] }>(["audit"], "audit/log?page_size=200", refresh);
+// All pages that were asked for, as one. A refresh reads them anew from the top, so no entry falls between two of them.
+export const useChanges = (range: Range, refresh: Refresh) =>
+  useInfiniteQuery<Answer<LogPage<Change>>, ApiError, Answer<LogPage<Change>>, readonly unknown[], string>({
+    queryKey: ["audit", "log", range],
+    queryFn: ({ pageParam, signal }) => get(`audit/log?${queryOf({ ...boundsOf(range), page_size: "200", page_token: pageParam })}`, signal),
+    initialPageParam: "",
+    getNextPageParam: (last) => last.data.next_page_token || undefined,
+    select: ({ pages }) => {
+      const last = pages[pages.length - 1]!;
+      const lacking = pages.find(({ data }) => data.nodes.some((node) => node.trouble !== "")) ?? last;
+      return { ...last, data: { ...last.data, entries: pages.flatMap(({ data }) => data.entries), nodes: lacking.data.nodes } };
+    },
+    refetchInterval: refresh.paused ? false : refresh.seconds * 1000,
+    placeholderData: keepPreviousData,
+  });
 
 export const useLimits = (key: string, refresh: Refresh) =>
   usePolled<{ limits: LimitState[]; total: number }>(["limits", key], `limits${key === "" ? "" : `?${queryOf({ auth_key: key })}`}`, refresh);
