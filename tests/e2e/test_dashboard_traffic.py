@@ -37,8 +37,35 @@ def test_a_failed_request_is_found_and_explained(browser: Browser, balanced: Bal
     quiet(browser)
 
 
+def test_requests_are_narrowed_to_a_node_and_a_time(browser: Browser, balanced: Balancer, trio: Cluster) -> None:
+    def shows(requests: list[str]) -> None:
+        code = "[...document.querySelectorAll('[data-request]')].map(row => row.dataset.request)"
+        until(lambda: sorted(browser.evaluate(code)) == sorted(requests), f"the page shows {requests}", 15)
+
+    first = trio.nodes[0]
+    made = json.loads(first.ctl("keys", "create", "--name", "sifted", "--user-path", "/sifted", "--wait", "all").stdout)
+    served = [node.chat(made["value"]).headers["x-request-id"] for node in trio.nodes]
+    until(lambda: len(trio.rest(first, "GET", "usage/log?user_path=/sifted").json()["entries"]) == 3, "all are logged", 20)
+    team = {"name": "sifters", "role": "team", "user_path": "/sifted"}  # it may not list the nodes
+    token = trio.rest(first, "POST", "admin-tokens?wait=all", team).json()["value"]
+    sign_in(browser, balanced.url, token, "requests", timezoneId="Asia/Tokyo")
+    shows(served)
+    browser.select("select[aria-label=Node]", "n3")
+    shows(served[2:])
+    browser.select("select[aria-label=Range]", "own")
+    browser.fill("input[name=until]", "2020-01-01T09:00")
+    browser.click("form.times button")
+    browser.see("text=No request fits")
+    assert browser.evaluate("new URLSearchParams(location.search).get('until')") == "2020-01-01T00:00:00.000Z"
+    browser.call("reload")
+    assert browser.call("inputValue", "input[name=until]") == "2020-01-01T09:00"
+    browser.select("select[aria-label=Range]", "1h")
+    shows(served[2:])
+    quiet(browser)
+
+
 def test_providers_show_where_a_request_goes(browser: Browser, balanced: Balancer, trio: Cluster) -> None:
-    browser.goto(f"{balanced.url}/admin/dashboard/providers")
+    sign_in(browser, balanced.url, trio.nodes[0].token, "providers")
     browser.see("li[data-provider=demo]")
     browser.click("text=Where would a request go?")
     browser.fill("dialog input[name=model]", "demo/demo")

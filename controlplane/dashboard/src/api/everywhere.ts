@@ -9,7 +9,7 @@ import type { ClusterNode } from "./types";
 const kNodeAnswersWithinMs = 5000;
 
 // Guests are no Aurora nodes.
-const membersOf = (nodes: ClusterNode[]) =>
+export const membersOf = (nodes: ClusterNode[]) =>
   nodes
     .filter((node) => node.role !== "guest" && node.status !== "left")
     .sort((a, b) => a.node_id.localeCompare(b.node_id));

@@ -1,13 +1,15 @@
 import { useState } from "react";
 
 import { Badge, Empty, Skeleton, Time, Trouble } from "../components/basics";
+import { NodeFilter } from "../components/nodechoice";
+import { RangeChoice, useRange } from "../components/range";
 import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
 import { Link, PageHead } from "../components/shell";
 import { count, millis } from "../format";
 import { useNarrow } from "../media";
 import { useParam } from "../router";
 import { useSession } from "../session";
-import { queryOf, useRequests, type LoggedRequest } from "../traffic/api";
+import { useRequests, type LoggedRequest } from "../traffic/api";
 import { Missing } from "../traffic/missing";
 import { costOf, failed, RequestDrawer } from "../traffic/request";
 import { RequestTabs } from "../traffic/tabs";
@@ -73,19 +75,22 @@ export default function Requests() {
   const [model, setModel] = useParam("model", "");
   const [path, setPath] = useParam("path", "");
   const [key, setKey] = useParam("key", "");
-  const [tokens, setTokens] = useState<string[]>([""]);
+  const [node, setNode] = useParam("node", "");
+  const time = useRange("all");
   const [opened, setOpened] = useParam("id", "");
-  const filter = { errors, provider, model, user_path: path, auth_key_id: key };
+  const filter = { errors, provider, model, user_path: path, auth_key_id: key, node_id: node };
+  // Pages belong to the filter under which they were turned. Another filter begins with the latest requests.
+  const asked = JSON.stringify([filter, time.range]);
+  const [turned, setTurned] = useState({ asked, tokens: [""] });
+  if (turned.asked !== asked) setTurned({ asked, tokens: [""] });
+  const { tokens } = turned;
+  const setTokens = (next: string[]) => setTurned({ asked, tokens: next });
   const token = tokens[tokens.length - 1] ?? "";
-  const log = useRequests(queryOf({ ...filter, page_size: kPage, page_token: token }), refresh);
+  const log = useRequests({ ...filter, page_size: kPage, page_token: token }, time.range, refresh);
   const entries = log.data?.data.entries ?? [];
   const next = log.data?.data.next_page_token ?? "";
-  const change = (set: (value: string) => void) => (value: string) => {
-    setTokens([""]);
-    set(value);
-  };
   const text = (label: string, value: string, set: (value: string) => void) => (
-    <input type="search" placeholder={label} aria-label={label} value={value} onChange={(event) => change(set)(event.target.value.trim())} />
+    <input type="search" placeholder={label} aria-label={label} value={value} onChange={(event) => set(event.target.value.trim())} />
   );
   return (
     <>
@@ -96,15 +101,17 @@ export default function Requests() {
       <StaleNotice refresh={refresh} query={log} />
       <div className="section-head">
         <div className="toolbar">
-          <select aria-label="Outcome" value={errors} onChange={(event) => change(setErrors)(event.target.value)}>
+          <select aria-label="Outcome" value={errors} onChange={(event) => setErrors(event.target.value)}>
             <option value="">All</option>
             <option value="true">Failed</option>
           </select>
           {text("Provider", provider, setProvider)}
           {text("Model", model, setModel)}
           {text("Team or user", path, setPath)}
+          <NodeFilter node={node} choose={setNode} answered={log.data?.data.nodes ?? []} mayList={!team} />
+          <RangeChoice of={time} />
           {key !== "" && (
-            <button type="button" onClick={() => change(setKey)("")}>
+            <button type="button" onClick={() => setKey("")}>
               Of one key only ✕
             </button>
           )}
@@ -120,7 +127,7 @@ export default function Requests() {
       ) : (
         <div className="card">
           {entries.length === 0 ? (
-            <Empty title={Object.values(filter).every((value) => value === "") ? "No requests yet" : "No request fits"}>
+            <Empty title={time.chosen === "all" && Object.values(filter).every((value) => value === "") ? "No requests yet" : "No request fits"}>
               <p>
                 Requests appear here within a second after they end. <Link to="/playground">Send one in the playground</Link>
               </p>

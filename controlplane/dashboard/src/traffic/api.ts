@@ -107,16 +107,17 @@ export function queryOf(parameters: Record<string, string>): string {
   return query.toString();
 }
 
-function usePolled<T>(key: readonly unknown[], path: string, refresh: Refresh) {
+function usePolled<T>(key: readonly unknown[], path: () => string, refresh: Refresh) {
   return useQuery<Answer<T>, ApiError>({
     queryKey: key,
-    queryFn: ({ signal }) => get<T>(path, signal),
+    queryFn: ({ signal }) => get<T>(path(), signal),
     refetchInterval: refresh.paused ? false : refresh.seconds * 1000,
     placeholderData: keepPreviousData,
   });
 }
 
-export const useRequests = (query: string, refresh: Refresh) => usePolled<LogPage<LoggedRequest>>(["requests", query], `usage/log?${query}`, refresh);
+export const useRequests = (query: Record<string, string>, range: Range, refresh: Refresh) =>
+  usePolled<LogPage<LoggedRequest>>(["requests", query, range], () => `usage/log?${queryOf({ ...query, ...boundsOf(range) })}`, refresh);
 
 // All pages that were asked for, as one. A refresh reads them anew from the top, so no entry falls between two of them.
 export const useChanges = (range: Range, refresh: Refresh) =>
@@ -135,7 +136,7 @@ export const useChanges = (range: Range, refresh: Refresh) =>
   });
 
 export const useLimits = (key: string, refresh: Refresh) =>
-  usePolled<{ limits: LimitState[]; total: number }>(["limits", key], `limits${key === "" ? "" : `?${queryOf({ auth_key: key })}`}`, refresh);
+  usePolled<{ limits: LimitState[]; total: number }>(["limits", key], () => `limits${key === "" ? "" : `?${queryOf({ auth_key: key })}`}`, refresh);
 
 export const useServed = (id: string) =>
   useQuery<Answer<Explained>, ApiError>({ queryKey: ["served", id], queryFn: () => explain({ request_id: id }), enabled: id !== "" });
