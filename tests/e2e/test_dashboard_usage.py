@@ -75,6 +75,27 @@ def test_kept_texts_are_shown_as_text_to_those_who_may_read_them(browser: Browse
     quiet(browser)
 
 
+def test_the_overview_shows_every_spender_and_any_span_of_time(browser: Browser, shared: Node) -> None:
+    for i in range(9):
+        assert shared.chat(shared.create_key(f"many {i}", "--user-path", "/many")[1]).status == 200
+    logged(shared, "user_path=/many", 9)
+    visit(browser, shared, "overview?path=/many")
+    rows = "[aria-label='Spend by key'] tbody tr"
+    browser.see("text=Show all 9")
+    assert browser.count(rows) == 8
+    browser.click("text=Show all 9")
+    until(lambda: browser.count(rows) == 9, "all keys are listed")
+
+    requests = ".tile:has(dt:text-is('Requests')) .tile-value"
+    choose_times(browser, "2020-01-01T06:00", "2020-01-01T12:00")
+    browser.see(f"{requests}:text-is('0')")
+    assert browser.count("[aria-label='Over time'] figure:first-child tbody tr") == 6  # one bar for each hour
+    choose_times(browser, "1980-01-01T00:00", "9000-01-01T00:00")
+    browser.see(f"{requests}:text-is('9')")
+    browser.see("figure:has-text('Requests') rect.fill-1")
+    quiet(browser)
+
+
 def test_older_changes_come_on_demand_and_a_time_narrows_them(browser: Browser, shared: Node) -> None:
     rest(shared, "PUT", "aliases/oldest", {"targets": [{"model": "demo/demo"}]})
     spec = {"targets": [{"model": "demo/demo"}]}

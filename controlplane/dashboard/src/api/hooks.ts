@@ -2,6 +2,7 @@
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
 
 import { ApiError, get, type Answer } from "./client";
+import { boundsOf, type Range } from "./range";
 import type { AuthKey, ClusterNode, ClusterStatus, ConfigValue, FailoverStatus, NodeEvent, NodeStatus, UsageEntry, UsageSummary } from "./types";
 
 export interface Refresh {
@@ -47,23 +48,31 @@ export interface UsageFilter {
   user_path: string;
 }
 
-export const useUsage = (groupBy: string, hours: number, refresh: Refresh, filter?: UsageFilter) =>
+// A summary has at most so many groups: those with the most requests.
+export const kGroupsMax = 1000;
+
+function usageQuery(first: Record<string, string>, range: Range, filter?: UsageFilter): string {
+  return new URLSearchParams(Object.entries({ ...first, ...boundsOf(range), ...filter }).filter(([, value]) => value !== "")).toString();
+}
+
+export const getUsage = (groupBy: string, range: Range, filter?: UsageFilter, signal?: AbortSignal) =>
+  get<UsageSummary>(`usage/summary?${usageQuery({ group_by: groupBy }, range, filter)}`, signal);
+
+export const useUsage = (groupBy: string, range: Range, refresh: Refresh, filter?: UsageFilter) =>
   useQuery<Answer<UsageSummary>, ApiError>({
-    queryKey: ["usage", groupBy, hours, JSON.stringify(filter ?? {})],
-    queryFn: ({ signal }) => {
-      const since = new Date(Date.now() - hours * 3_600_000).toISOString();
-      const only = Object.entries(filter ?? {}).filter(([, value]) => value !== "");
-      return get<UsageSummary>(`usage/summary?${new URLSearchParams([["group_by", groupBy], ["since", since], ...only]).toString()}`, signal);
-    },
+    queryKey: ["usage", groupBy, range, filter],
+    queryFn: ({ signal }) => getUsage(groupBy, range, filter, signal),
     refetchInterval: refresh.paused ? false : refresh.seconds * 1000,
     placeholderData: keepPreviousData,
   });
 
-export const useUsageLog = (refresh: Refresh, filter: UsageFilter) => {
-  const only = Object.entries(filter).filter(([, value]) => value !== "");
-  const query = new URLSearchParams([["page_size", "500"], ...only]).toString();
-  return usePolled<{ entries: UsageEntry[] }>(["usage", "log", query], `usage/log?${query}`, refresh);
-};
+export const useUsageLog = (range: Range, refresh: Refresh, filter: UsageFilter) =>
+  useQuery<Answer<{ entries: UsageEntry[] }>, ApiError>({
+    queryKey: ["usage", "log", range, filter],
+    queryFn: ({ signal }) => get(`usage/log?${usageQuery({ page_size: "500" }, range, filter)}`, signal),
+    refetchInterval: refresh.paused ? false : refresh.seconds * 1000,
+    placeholderData: keepPreviousData,
+  });
 
 export const useKeysPage = (token: string) =>
   usePolled<{ auth_keys: AuthKey[]; next_page_token: string }>(

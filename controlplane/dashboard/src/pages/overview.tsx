@@ -1,9 +1,11 @@
-import { useMemo } from "react";
+import { useMemo, useState } from "react";
 
-import { useUsage, useUsageLog } from "../api/hooks";
+import { kGroupsMax, useUsage, useUsageLog } from "../api/hooks";
+import type { Range } from "../api/range";
 import type { UsageEntry, UsageGroup, UsageSummary } from "../api/types";
 import { Empty, Skeleton, Tile, Trouble } from "../components/basics";
 import { BarChart, type Point } from "../components/chart";
+import { RangeChoice, useRange } from "../components/range";
 import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
 import { Link, PageHead } from "../components/shell";
 import { compact, count, millis, percent, spent, usd } from "../format";
@@ -11,11 +13,14 @@ import { useParam } from "../router";
 import { Missing } from "../traffic/missing";
 
 const kKeys = [["usage"]];
-const kRanges: Record<string, { label: string; hours: number; by: "hour" | "day" }> = {
-  "24h": { label: "Last 24 hours", hours: 24, by: "hour" },
-  "7d": { label: "Last 7 days", hours: 7 * 24, by: "day" },
-  "30d": { label: "Last 30 days", hours: 30 * 24, by: "day" },
-};
+const kRowsAtFirst = 8;
+const kHourlyUpTo = 72; // hours
+const kSlotsMax = 400;
+
+function stepOf({ hours, since, until }: Range): "hour" | "day" {
+  const span = hours > 0 ? hours : ((until === "" ? Date.now() : Date.parse(until)) - Date.parse(since)) / 3_600_000;
+  return span <= kHourlyUpTo ? "hour" : "day";
+}
 
 interface Slot {
   label: string;
@@ -28,7 +33,13 @@ function slots(summary: UsageSummary, by: "hour" | "day"): Slot[] {
   const found = new Map(summary.groups.map((group) => [group.group, group]));
   const step = by === "hour" ? 3_600_000 : 86_400_000;
   const out: Slot[] = [];
-  for (let at = Math.floor(Date.parse(summary.since) / step) * step; at < Date.parse(summary.until); at += step) {
+  let [from, to] = [Math.floor(Date.parse(summary.since) / step) * step, Date.parse(summary.until)];
+  // Anybody can type a range of centuries. Of a long one, only the part with requests is drawn.
+  if (to - from > kSlotsMax * step) {
+    const used = summary.groups.map((group) => Date.parse(group.group));
+    [from, to] = [Math.min(...used), Math.max(...used) + step];
+  }
+  for (let at = from; at < to; at += step) {
     const iso = new Date(at).toISOString();
     const local = new Date(at);
     out.push(
@@ -90,6 +101,7 @@ interface TopProps {
 
 // A click on a name narrows the page to it.
 function Top({ title, groups, name, narrow }: TopProps) {
+  const [whole, setWhole] = useState(false);
   const sorted = [...groups].sort((a, b) => b.cost_nano_usd - a.cost_nano_usd || b.requests - a.requests);
   const most = Math.max(1, ...groups.map((group) => group.requests));
   return (
@@ -120,7 +132,7 @@ function Top({ title, groups, name, narrow }: TopProps) {
               </tr>
             </thead>
             <tbody>
-              {sorted.slice(0, 8).map((group) => (
+              {(whole ? sorted : sorted.slice(0, kRowsAtFirst)).map((group) => (
                 <tr key={group.group}>
                   <th scope="row" className="wrap-any named">
                     {group.group === "" ? (
@@ -145,6 +157,14 @@ function Top({ title, groups, name, narrow }: TopProps) {
               ))}
             </tbody>
           </table>
+        </div>
+      )}
+      {groups.length > kRowsAtFirst && (
+        <div className="section-head inset">
+          <button type="button" className="link" aria-expanded={whole} onClick={() => setWhole(!whole)}>
+            {whole ? `Show the first ${kRowsAtFirst}` : `Show all ${count(groups.length)}`}
+          </button>
+          {groups.length >= kGroupsMax && <span className="muted small-text">Only the {count(kGroupsMax)} with the most requests are listed.</span>}
         </div>
       )}
     </div>
@@ -205,19 +225,20 @@ const kNarrowed = [
 
 export default function Overview() {
   const refresh = useRefresh();
-  const [range, setRange] = useParam("range", "24h");
+  const choice = useRange("24h");
+  const { range } = choice;
   const [provider, setProvider] = useParam("provider", "");
   const [model, setModel] = useParam("model", "");
   const [key, setKey] = useParam("key", "");
   const [path, setPath] = useParam("path", "");
   const filter = { provider, model, auth_key_id: key, user_path: path };
-  const { hours, by } = kRanges[range] ?? kRanges["24h"]!;
-  const time = useUsage(by, hours, refresh, filter);
-  const providers = useUsage("provider", hours, refresh, filter).data?.data.groups ?? [];
-  const models = useUsage("model", hours, refresh, filter).data?.data.groups ?? [];
-  const keys = useUsage("auth_key", hours, refresh, filter).data?.data.groups ?? [];
-  const paths = useUsage("user_path", hours, refresh, filter).data?.data.groups ?? [];
-  const log = useUsageLog(refresh, filter);
+  const by = stepOf(range);
+  const time = useUsage(by, range, refresh, filter);
+  const providers = useUsage("provider", range, refresh, filter).data?.data.groups ?? [];
+  const models = useUsage("model", range, refresh, filter).data?.data.groups ?? [];
+  const keys = useUsage("auth_key", range, refresh, filter).data?.data.groups ?? [];
+  const paths = useUsage("user_path", range, refresh, filter).data?.data.groups ?? [];
+  const log = useUsageLog(range, refresh, filter);
   const all = useMemo(() => (time.data === undefined ? [] : slots(time.data.data, by)), [time.data, by]);
   const total = time.data?.data.total;
   const chosen = { provider, model, key: keys.find((group) => group.group === key)?.name ?? key, path };
@@ -231,13 +252,7 @@ export default function Overview() {
       <StaleNotice refresh={refresh} query={time} />
       <div className="section-head">
         <div className="toolbar">
-          <select aria-label="Range" value={range in kRanges ? range : "24h"} onChange={(event) => setRange(event.target.value)}>
-            {Object.entries(kRanges).map(([id, { label }]) => (
-              <option key={id} value={id}>
-                {label}
-              </option>
-            ))}
-          </select>
+          <RangeChoice of={choice} />
           {narrowed.map(({ param, label }) => (
             <button key={param} type="button" onClick={() => clear[param]("", true)} title={`Show every ${label.toLowerCase()} again`}>
               {label} {chosen[param]} ✕
@@ -255,7 +270,7 @@ export default function Overview() {
         )
       ) : (
         <>
-          {total.requests === 0 && narrowed.length === 0 && <FirstSteps />}
+          {total.requests === 0 && narrowed.length === 0 && range.hours >= 24 && <FirstSteps />}
           <Tiles total={total} entries={log.data?.data.entries ?? []} />
           <section className="two" aria-label="Over time">
             <BarChart

@@ -4,6 +4,7 @@ import { useState } from "react";
 import { post, type Answer, type ApiError } from "../api/client";
 import { useEverywhere } from "../api/everywhere";
 import { usePolicy, useUsage } from "../api/hooks";
+import { lastHours } from "../api/range";
 import type { UsageGroup } from "../api/types";
 import { ActionButton } from "../components/action";
 import { Badge, Empty, Skeleton, Time, Trouble, type Tone } from "../components/basics";
@@ -129,7 +130,7 @@ function Card({ provider, usage, stored, open }: { provider: SeenProvider; usage
 export default function Providers() {
   const refresh = useRefresh();
   const status = useEverywhere<{ providers: ProviderState[] }>("providers/status", refresh);
-  const usage = useUsage("provider", kHours, refresh);
+  const usage = useUsage("provider", lastHours(kHours), refresh);
   const stored = (usePolicy("providers").data?.data.providers ?? []) as Entity[];
   const [opened, setOpened] = useState<Opened>(null);
   const used = new Map((usage.data?.data.groups ?? []).map((group) => [group.group, group]));
