@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import csv
+import io
 from typing import Any
 
 import pytest
@@ -31,6 +33,19 @@ def choose_times(browser: Browser, since: str, until: str) -> None:
     browser.fill("input[name=since]", since)
     browser.fill("input[name=until]", until)
     browser.click("form.times button")
+
+
+def saved(browser: Browser, what: str) -> tuple[str, list[dict[str, str]]]:
+    """Clicks the button for a CSV. Returns the name and the rows of the file that the browser is given."""
+    browser.evaluate("""{
+      window.file = {};
+      URL.createObjectURL = (blob) => (file.blob = blob, "blob:none");
+      HTMLAnchorElement.prototype.click = function () { file.name = this.download; };
+      null;
+    }""")
+    browser.click(f"button[aria-label$='CSV: {what}']")
+    name = until(lambda: browser.evaluate("file.name"), "the file is made", 15)
+    return name, list(csv.DictReader(io.StringIO(browser.evaluate("file.blob.text()"), newline="")))
 
 
 def test_usage_without_a_price_is_never_shown_as_free(browser: Browser, shared: Node) -> None:
@@ -93,6 +108,39 @@ def test_the_overview_shows_every_spender_and_any_span_of_time(browser: Browser,
     choose_times(browser, "1980-01-01T00:00", "9000-01-01T00:00")
     browser.see(f"{requests}:text-is('9')")
     browser.see("figure:has-text('Requests') rect.fill-1")
+    quiet(browser)
+
+
+def test_files_for_spreadsheets_follow_the_filter_and_hold_no_formula(browser: Browser, shared: Node) -> None:
+    names = {'=SUM(1,"2")': '\'=SUM(1,"2")', "@ann": "'@ann", "-1+x": "'-1+x", "-12": "-12"}
+    for name in names:
+        made = rest(shared, "POST", "auth-keys?wait=all", {"name": name, "user_path": "/sheet"})
+        assert shared.chat(made["value"]).status == 200
+    logged(shared, "user_path=/sheet", len(names))
+    visit(browser, shared, "overview?path=/sheet")
+    file, rows = saved(browser, "usage by key")
+    assert file == "aurora-usage-by-key.csv"
+    assert {row["name"]: row["unpriced"] for row in rows} == dict.fromkeys(names.values(), "1")
+    assert sum(int(row["requests"]) for row in saved(browser, "usage by hour")[1]) == len(names)
+
+    browser.goto(f"http://{shared.host}:7949/admin/dashboard/requests?path=/sheet")
+    rows = saved(browser, "requests")[1]
+    assert {row["auth_key_name"]: row["unpriced"] for row in rows} == dict.fromkeys(names.values(), "true")
+    browser.see("text=The file has 4 rows.")
+
+    browser.goto(f"http://{shared.host}:7949/admin/dashboard/changes?q={made['id']}")
+    assert [(row["kind"], row["id"]) for row in saved(browser, "changes")[1]] == [("AuthKey", made["id"])]
+    quiet(browser)
+
+
+def test_a_file_that_is_cut_or_lacks_a_node_says_so(browser: Browser, shared: Node) -> None:
+    visit(browser, shared, "changes")
+    # A log without an end stands for one that is too long.
+    page = {"entries": [{"seq": 1}] * 1000, "nodes": [{"node_id": "n9", "trouble": "down"}], "next_page_token": "1"}
+    browser.send(fulfil={"url": "**/audit/log?page_size=1000*", "json": page})
+    file, rows = saved(browser, "changes")
+    assert (file, len(rows)) == ("aurora-changes-incomplete.csv", 10_000)
+    browser.see("text=/cut after the latest 10,000 entries.* n9 did not answer/")
     quiet(browser)
 
 

@@ -2,6 +2,7 @@ import { useMutation, useQuery } from "@tanstack/react-query";
 import { useState } from "react";
 
 import { get, type ApiError, type Answer } from "../api/client";
+import { boundsOf } from "../api/range";
 import { Badge, Empty, Skeleton, Time, Trouble } from "../components/basics";
 import { ChangedFields, type ChangedField } from "../components/changed";
 import { RangeChoice, useRange } from "../components/range";
@@ -10,10 +11,12 @@ import { PageHead } from "../components/shell";
 import { count } from "../format";
 import { useParam } from "../router";
 import { useChanges, type Change } from "../traffic/api";
+import { CsvButton, readLog } from "../traffic/csv";
 import { Missing } from "../traffic/missing";
 import { ChangeTabs } from "../traffic/tabs";
 
 const kKeys = [["audit"]];
+const kColumns = ["seq", "at", "actor", "action", "kind", "id", "address", "detail", "node_id"];
 
 interface Details {
   before: unknown;
@@ -96,7 +99,8 @@ export default function Changes() {
   const log = useChanges(time.range, refresh);
   const [filter, setFilter] = useParam("q", "");
   const all = log.data?.data.entries ?? [];
-  const shown = all.filter((change) => fits(change, filter));
+  const fitting = (changes: Change[]) => changes.filter((change) => fits(change, filter));
+  const shown = fitting(all);
   return (
     <>
       <PageHead title="Changes" about="Who changed what, on all nodes.">
@@ -110,6 +114,7 @@ export default function Changes() {
           <RangeChoice of={time} />
         </div>
         <div className="toolbar">
+          <CsvButton key={JSON.stringify([filter, time.range])} name="changes" columns={kColumns} read={() => readLog("audit/log", boundsOf(time.range), fitting)} />
           <Check />
         </div>
       </div>

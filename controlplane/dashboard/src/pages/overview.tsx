@@ -1,6 +1,6 @@
-import { useMemo, useState } from "react";
+import { useMemo, useState, type ReactNode } from "react";
 
-import { kGroupsMax, useUsage, useUsageLog } from "../api/hooks";
+import { getUsage, kGroupsMax, useUsage, useUsageLog, type UsageFilter } from "../api/hooks";
 import type { Range } from "../api/range";
 import type { UsageEntry, UsageGroup, UsageSummary } from "../api/types";
 import { Empty, Skeleton, Tile, Trouble } from "../components/basics";
@@ -10,6 +10,7 @@ import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
 import { Link, PageHead } from "../components/shell";
 import { compact, count, millis, percent, spent, usd } from "../format";
 import { useParam } from "../router";
+import { CsvButton, type Sheet } from "../traffic/csv";
 import { Missing } from "../traffic/missing";
 
 const kKeys = [["usage"]];
@@ -92,15 +93,29 @@ function firstTokens(entries: UsageEntry[]): { p50: number; p95: number; n: numb
   return { p50: quantile(sorted, 0.5), p95: quantile(sorted, 0.95), n: sorted.length };
 }
 
+// Those of `aurora-ctl usage summary -o csv`.
+const kColumns = [
+  ...["group", "name", "requests", "errors", "input_tokens", "output_tokens", "total_tokens", "cost_usd", "unpriced"],
+  ...["cached_input_tokens", "cache_creation_input_tokens", "reasoning_tokens"],
+];
+
+async function readUsage(groupBy: string, range: Range, filter: UsageFilter): Promise<Sheet> {
+  const { groups, nodes } = (await getUsage(groupBy, range, filter)).data;
+  // Without toFixed a small cost would get an exponent.
+  const rows = groups.map((group) => ({ ...group, cost_usd: group.cost_usd.toFixed(9) })).sort((a, b) => a.group.localeCompare(b.group));
+  return { rows, nodes, cut: groups.length < kGroupsMax ? "" : "It is cut: those with the fewest requests are left out." };
+}
+
 interface TopProps {
   title: string;
   groups: UsageGroup[];
   name: (group: UsageGroup) => string;
   narrow: (group: string) => void;
+  csv: ReactNode;
 }
 
 // A click on a name narrows the page to it.
-function Top({ title, groups, name, narrow }: TopProps) {
+function Top({ title, groups, name, narrow, csv }: TopProps) {
   const [whole, setWhole] = useState(false);
   const sorted = [...groups].sort((a, b) => b.cost_nano_usd - a.cost_nano_usd || b.requests - a.requests);
   const most = Math.max(1, ...groups.map((group) => group.requests));
@@ -108,6 +123,7 @@ function Top({ title, groups, name, narrow }: TopProps) {
     <div className="card">
       <div className="section-head inset">
         <h2>{title}</h2>
+        {groups.length > 0 && csv}
       </div>
       {groups.length === 0 ? (
         <Empty title="Nothing yet" />
@@ -244,6 +260,9 @@ export default function Overview() {
   const chosen = { provider, model, key: keys.find((group) => group.group === key)?.name ?? key, path };
   const clear = { provider: setProvider, model: setModel, key: setKey, path: setPath };
   const narrowed = kNarrowed.filter(({ param }) => chosen[param] !== "");
+  const csv = (groupBy: string, name: string, label?: string) => (
+    <CsvButton key={JSON.stringify([range, filter])} name={`usage-by-${name}`} columns={kColumns} read={() => readUsage(groupBy, range, filter)} label={label ?? "CSV"} small={label === undefined} />
+  );
   return (
     <>
       <PageHead title="Overview" about="What all nodes have served.">
@@ -260,6 +279,7 @@ export default function Overview() {
           ))}
           {narrowed.length === 0 && <span className="muted small-text">Choose a name below to see it alone.</span>}
         </div>
+        {csv(by, by, "Save as CSV")}
       </div>
       <Missing nodes={time.data?.data.nodes ?? []} />
       {total === undefined ? (
@@ -292,10 +312,10 @@ export default function Overview() {
             />
           </section>
           <section className="two" aria-label="Spend">
-            <Top title="Spend by model" groups={models} name={(group) => group.group || "none resolved"} narrow={(group) => setModel(group, true)} />
-            <Top title="Spend by key" groups={keys} name={(group) => group.name || group.group || "no key"} narrow={(group) => setKey(group, true)} />
-            <Top title="Spend by provider" groups={providers} name={(group) => group.group || "no provider"} narrow={(group) => setProvider(group, true)} />
-            <Top title="Spend by team or user" groups={paths} name={(group) => group.group || "no path"} narrow={(group) => setPath(group, true)} />
+            <Top title="Spend by model" groups={models} name={(group) => group.group || "none resolved"} narrow={(group) => setModel(group, true)} csv={csv("model", "model")} />
+            <Top title="Spend by key" groups={keys} name={(group) => group.name || group.group || "no key"} narrow={(group) => setKey(group, true)} csv={csv("auth_key", "key")} />
+            <Top title="Spend by provider" groups={providers} name={(group) => group.group || "no provider"} narrow={(group) => setProvider(group, true)} csv={csv("provider", "provider")} />
+            <Top title="Spend by team or user" groups={paths} name={(group) => group.group || "no path"} narrow={(group) => setPath(group, true)} csv={csv("user_path", "team")} />
           </section>
           <section aria-label="Tokens over time">
             <BarChart

@@ -1,5 +1,6 @@
 import { useState } from "react";
 
+import { boundsOf } from "../api/range";
 import { Badge, Empty, Skeleton, Time, Trouble } from "../components/basics";
 import { NodeFilter } from "../components/nodechoice";
 import { RangeChoice, useRange } from "../components/range";
@@ -10,12 +11,20 @@ import { useNarrow } from "../media";
 import { useParam } from "../router";
 import { useSession } from "../session";
 import { useRequests, type LoggedRequest } from "../traffic/api";
+import { CsvButton, readLog } from "../traffic/csv";
 import { Missing } from "../traffic/missing";
-import { costOf, failed, RequestDrawer } from "../traffic/request";
+import { costOf, failed, RequestDrawer, unpriced } from "../traffic/request";
 import { RequestTabs } from "../traffic/tabs";
 
 const kKeys = [["requests"]];
 const kPage = "50";
+// Those of `aurora-ctl requests list -o csv`, and whether a cost of 0 means that there was no price.
+const kColumns = [
+  ...["started_at", "status", "provider", "model", "input_tokens", "output_tokens", "latency_us", "auth_key_name", "error", "request_id"],
+  ...["auth_key_id", "outcome", "endpoint", "cache_hit", "node_id", "user_path", "cost_nano_usd", "guardrails", "unpriced"],
+];
+
+const rowsOf = (entries: LoggedRequest[]) => entries.map((entry) => ({ ...entry, unpriced: unpriced(entry) }));
 
 function Row({ of, open }: { of: LoggedRequest; open: () => void }) {
   return (
@@ -116,6 +125,7 @@ export default function Requests() {
             </button>
           )}
         </div>
+        <CsvButton key={asked} name="requests" columns={kColumns} read={() => readLog("usage/log", { ...filter, ...boundsOf(time.range) }, rowsOf)} />
       </div>
       <Missing nodes={log.data?.data.nodes ?? []} />
       {log.data === undefined ? (

@@ -1,0 +1,82 @@
+// Files for spreadsheets, made in the browser of the API's answers.
+import { useMutation } from "@tanstack/react-query";
+
+import { get, type ApiError } from "../api/client";
+import { count } from "../format";
+import { queryOf, type LogPage, type NodePart } from "./api";
+
+export interface Sheet {
+  rows: object[];
+  nodes: NodePart[];
+  cut: string; // what the file lacks because of a limit; "" = nothing
+}
+
+const kPageSize = "1000";
+const kEntriesMax = 10_000;
+
+// By the rules of tools/aurora-ctl/csv.cc. Clients choose some of these texts, and a spreadsheet must not run them.
+function cell(value: unknown): string {
+  const text = String(value ?? "");
+  const number = /^[-+.eE\d]*$/.test(text) && /\d/.test(text);
+  const safe = !number && /^[=+\-@\t\r]/.test(text) ? `'${text}` : text;
+  return /[,"\r\n]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;
+}
+
+function save(name: string, columns: string[], rows: object[]): void {
+  const lines = [columns, ...rows.map((row) => columns.map((column) => (row as Record<string, unknown>)[column]))];
+  const link = document.createElement("a");
+  link.href = URL.createObjectURL(new Blob(lines.map((line) => `${line.map(cell).join(",")}\r\n`), { type: "text/csv;charset=utf-8" }));
+  link.download = name;
+  link.click();
+  // Some browsers read the file only after the click has returned.
+  setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
+}
+
+// Reads a log from its latest entry on, as far as a page's memory should hold it. `pick` makes rows of the entries.
+export async function readLog<Entry>(path: string, query: Record<string, string>, pick: (entries: Entry[]) => object[]): Promise<Sheet> {
+  const entries: Entry[] = [];
+  const nodes: NodePart[] = [];
+  let token = "";
+  do {
+    const { data } = await get<LogPage<Entry>>(`${path}?${queryOf({ ...query, page_size: kPageSize, page_token: token })}`);
+    entries.push(...data.entries);
+    nodes.push(...data.nodes);
+    token = data.next_page_token;
+  } while (token !== "" && entries.length < kEntriesMax);
+  return { rows: pick(entries), nodes, cut: token === "" ? "" : `It is cut after the latest ${count(entries.length)} entries: choose a shorter time.` };
+}
+
+function lacks({ cut, nodes }: Sheet): string {
+  const silent = new Set(nodes.filter((node) => node.trouble !== "" || typeof node.as_of === "string").map((node) => node.node_id));
+  return `${cut}${silent.size === 0 ? "" : ` It may lack what ${[...silent].join(", ")} did not answer.`}`.trim();
+}
+
+interface Props {
+  name: string; // of the file, without its ending
+  columns: string[];
+  read: () => Promise<Sheet>;
+  label?: string;
+  small?: boolean;
+}
+
+export function CsvButton({ name, columns, read, label = "Save as CSV", small = false }: Props) {
+  const run = useMutation<{ rows: number; lacks: string }, ApiError>({
+    mutationFn: async () => {
+      const sheet = await read();
+      // The name says so too, because the file is passed on without the page.
+      save(`aurora-${name}${lacks(sheet) === "" ? "" : "-incomplete"}.csv`, columns, sheet.rows);
+      return { rows: sheet.rows.length, lacks: lacks(sheet) };
+    },
+  });
+  const said = run.error !== null ? `No file: ${run.error.message}` : run.data && `The file has ${count(run.data.rows)} ${run.data.rows === 1 ? "row" : "rows"}. ${run.data.lacks}`;
+  return (
+    <span className="names">
+      <button type="button" className={small ? "small" : undefined} aria-label={`${label}: ${name.replaceAll("-", " ")}`} onClick={() => run.isPending || run.mutate()}>
+        {run.isPending ? "Reading…" : label}
+      </button>
+      <span role="status" className={run.error !== null || run.data?.lacks ? "small-text lacking" : "small-text muted"}>
+        {said}
+      </span>
+    </span>
+  );
+}
