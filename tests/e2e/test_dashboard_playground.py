@@ -70,3 +70,28 @@ def test_guardrails_are_tried_without_a_provider(browser: Browser, shared: Node,
     browser.see("dialog >> text=refused")
     assert shared.demo_json("/stats")["requests"] == before
     quiet(browser)
+
+
+def test_the_pages_of_policy_and_access_are_accessible_in_the_dark(browser: Browser, shared: Node, secret: str) -> None:
+    admin = {"authorization": f"Bearer {shared.token}"}
+    alias = {"targets": [{"model": "demo/demo"}]}
+    assert shared.request(shared.rest, "PUT", "/admin/api/v1/aliases/at-night", alias, admin).status < 300
+    shared.ctl("tokens", "create", "--name", "owl", "--role", "viewer")
+    sign_in(browser, f"http://{shared.host}:7949", shared.token, "playground", dark=True)
+    browser.fill("input[name=key]", secret)
+    browser.fill("input[name=model]", "demo/demo")
+    browser.fill("textarea", "good night")
+    browser.click("text=Send")
+    browser.see("text=How it was served")
+    look(browser, "playground-dark")
+    pages = {
+        "Budgets and limits": "li[data-limit]",
+        "Access": "li[data-token=owl]",
+        "Models": "main >> text=at-night",
+        "Guardrails": "main >> text=no-mail",
+    }
+    for label, there in pages.items():
+        browser.click(f"nav#pages >> text='{label}'")
+        browser.see(there)
+        look(browser, f"{label.split()[0].lower()}-dark")
+    quiet(browser)
