@@ -45,7 +45,8 @@ def test_requests_are_narrowed_to_a_node_and_a_time(browser: Browser, balanced: 
     first = trio.nodes[0]
     made = json.loads(first.ctl("keys", "create", "--name", "sifted", "--user-path", "/sifted", "--wait", "all").stdout)
     served = [node.chat(made["value"]).headers["x-request-id"] for node in trio.nodes]
-    until(lambda: len(trio.rest(first, "GET", "usage/log?user_path=/sifted").json()["entries"]) == 3, "all are logged", 20)
+    log = "usage/log?user_path=/sifted"
+    until(lambda: len(trio.rest(first, "GET", log).json()["entries"]) == 3, "all are logged", 20)
     team = {"name": "sifters", "role": "team", "user_path": "/sifted"}  # it may not list the nodes
     token = trio.rest(first, "POST", "admin-tokens?wait=all", team).json()["value"]
     sign_in(browser, balanced.url, token, "requests", timezoneId="Asia/Tokyo")

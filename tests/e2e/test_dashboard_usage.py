@@ -20,6 +20,11 @@ def rest(node: Node, method: str, path: str, body: object = None) -> Any:
     return answer.json()
 
 
+def make_key(node: Node, name: str, user_path: str) -> str:
+    """Returns its secret. `Node.create_key` would try the key, and that request would be counted."""
+    return str(rest(node, "POST", "auth-keys?wait=all", {"name": name, "user_path": user_path})["value"])
+
+
 def logged(node: Node, query: str, requests: int) -> None:
     until(lambda: len(rest(node, "GET", f"usage/log?{query}")["entries"]) == requests, "all are logged", 20)
 
@@ -49,12 +54,12 @@ def saved(browser: Browser, what: str) -> tuple[str, list[dict[str, str]]]:
 
 
 def test_usage_without_a_price_is_never_shown_as_free(browser: Browser, shared: Node) -> None:
-    key, secret = shared.create_key("mixed")
+    secret = make_key(shared, "mixed", "/mixed")
     assert shared.chat(secret).status == 200
-    logged(shared, f"auth_key_id={key}", 1)
-    visit(browser, shared, f"requests?key={key}")
+    logged(shared, "user_path=/mixed", 1)
+    visit(browser, shared, "requests?path=/mixed")
     browser.see("[data-request] td:text-is('unpriced')")
-    browser.goto(f"http://{shared.host}:7949/admin/dashboard/overview?key={key}")
+    browser.goto(f"http://{shared.host}:7949/admin/dashboard/overview?path=/mixed")
     browser.see(".tile:has(dt:text-is('Cost')) .tile-value:text-is('unpriced')")
     browser.see("[aria-label='Spend by key'] td:text-is('unpriced')")
     browser.see("figure:has(h2:text-is('Cost')):has(td:text-is('unpriced')) >> text=Without 1 unpriced request")
@@ -62,7 +67,7 @@ def test_usage_without_a_price_is_never_shown_as_free(browser: Browser, shared: 
     price = {"selector": "demo-anthropic/", "input_per_mtok": 1000, "effective_from": "2020-01-01T00:00:00Z"}
     rest(shared, "POST", "model-pricing?wait=all", price)
     assert shared.chat(secret, "demo-anthropic/demo").status == 200
-    logged(shared, f"auth_key_id={key}", 2)
+    logged(shared, "user_path=/mixed", 2)
     browser.call("reload")
     browser.see(".tile:has-text('Without 1 unpriced request') .tile-value:has-text('$')")
     browser.see("[aria-label='Spend by key'] td:has-text('$'):has-text('+ 1 unpriced')")
@@ -73,7 +78,7 @@ def test_kept_texts_are_shown_as_text_to_those_who_may_read_them(browser: Browse
     workflow = {"kind": "Workflow", "name": "/#/kept", "spec": {"features": {"audit": True}}}
     rest(shared, "POST", "apply?wait=all", {"documents": [workflow]})
     text = "<b>bold</b> <img src=none> " + "long" * 40
-    answer = shared.chat(shared.create_key("kept", "--user-path", "/kept")[1], text=text)
+    answer = shared.chat(make_key(shared, "kept", "/kept"), text=text)
     request = answer.headers["x-request-id"]
     logged(shared, "user_path=/kept", 1)
     until(lambda: rest(shared, "POST", "explain", {"request_id": request})["answer_text"], "the texts are kept", 20)
@@ -92,7 +97,7 @@ def test_kept_texts_are_shown_as_text_to_those_who_may_read_them(browser: Browse
 
 def test_the_overview_shows_every_spender_and_any_span_of_time(browser: Browser, shared: Node) -> None:
     for i in range(9):
-        assert shared.chat(shared.create_key(f"many {i}", "--user-path", "/many")[1]).status == 200
+        assert shared.chat(make_key(shared, f"many {i}", "/many")).status == 200
     logged(shared, "user_path=/many", 9)
     visit(browser, shared, "overview?path=/many")
     rows = "[aria-label='Spend by key'] tbody tr"
@@ -145,8 +150,11 @@ def test_a_file_that_is_cut_or_lacks_a_node_says_so(browser: Browser, shared: No
 
 
 def test_older_changes_come_on_demand_and_a_time_narrows_them(browser: Browser, shared: Node) -> None:
-    rest(shared, "PUT", "aliases/oldest", {"targets": [{"model": "demo/demo"}]})
+    rest(shared, "POST", "usage/reprice", {"since": "2020-01-01T00:00:00Z"})  # its entry has a detail
+    detail = rest(shared, "GET", "audit/log?page_size=1")["entries"][0]["detail"]
+    assert detail
     spec = {"targets": [{"model": "demo/demo"}]}
+    rest(shared, "PUT", "aliases/oldest", spec)
     rest(shared, "POST", "apply", {"documents": [{"kind": "Alias", "name": f"a{i}", "spec": spec} for i in range(200)]})
     visit(browser, shared, "changes?q=oldest")
     browser.see("text=Only the latest 200 are searched")
@@ -154,9 +162,8 @@ def test_older_changes_come_on_demand_and_a_time_narrows_them(browser: Browser, 
     browser.click("text=Load older changes")
     browser.see("ol.cards li:has-text('Alias oldest')")
     browser.gone("text=Load older changes")
-    detail = next(entry["detail"] for entry in rest(shared, "GET", "audit/log?page_size=1000")["entries"] if entry["detail"])
     browser.fill("input[type=search]", detail.upper())
-    until(lambda: detail in browser.text("main .card"), "the search looks at details")
+    browser.see(f"ol.cards li:has-text('{detail}')")
     choose_times(browser, "2020-01-01T00:00", "2020-01-02T00:00")
     browser.see("text=Nothing was changed in this time")
     choose_times(browser, "2020-01-01T00:00", "")
