@@ -186,6 +186,7 @@ def test_past_costs_are_computed_anew_on_every_node(browser: Browser, entry: Bal
     sign_in(browser, entry.url, sealed.nodes[0].token, "policy?kind=model-pricing")
     browser.click("text=Compute anew")
     browser.see("text=/3 of [0-9]+ requests have another cost now/")
+    assert "$0.00 became" not in browser.text("main")  # they had no price before
     look(browser, "reprice")
     quiet(browser)
 

@@ -116,6 +116,19 @@ def test_the_overview_shows_every_spender_and_any_span_of_time(browser: Browser,
     quiet(browser)
 
 
+def test_another_filter_begins_with_the_latest_requests(browser: Browser, shared: Node) -> None:
+    secret = make_key(shared, "paged", "/paged")
+    for _ in range(51):
+        assert shared.chat(secret).status == 200
+    logged(shared, "user_path=/paged", 51)
+    visit(browser, shared, "requests?path=/paged")
+    browser.click("button:text-is('Older')")
+    until(lambda: browser.count("[data-request]") == 1, "the second page is shown")
+    browser.select("select[aria-label=Range]", "24h")
+    until(lambda: browser.count("[data-request]") == 50, "the first page is shown")
+    quiet(browser)
+
+
 def test_files_for_spreadsheets_follow_the_filter_and_hold_no_formula(browser: Browser, shared: Node) -> None:
     names = {'=SUM(1,"2")': '\'=SUM(1,"2")', "@ann": "'@ann", "-1+x": "'-1+x", "-12": "-12"}
     for name in names:
