@@ -58,6 +58,7 @@ function Advice({ of }: { of: LoggedRequest }) {
   if (of.outcome === "rate_limited") return <>The provider refuses more requests with this key for now. <Link to="/providers">See its keys</Link></>;
   if (of.outcome === "connect_error" || of.outcome === "timeout") return <>The provider did not answer. <Link to="/providers">Test it</Link></>;
   if (of.outcome === "server_error") return <>The provider had trouble of its own. An <Link to="/policy?kind=aliases">alias</Link> with a second model keeps clients away from it.</>;
+  if (of.status === 401 && of.outcome === "rejected") return <>The client needs a key that works. <Link to="/keys">See the keys</Link></>;
   if (of.status === 404) return <>No provider has this model. <Link to="/providers">See the providers</Link></>;
   if (of.outcome === "client_error") return <>The provider refused what the client had sent.</>;
   return null;
@@ -88,7 +89,7 @@ export function RequestDrawer({ id, onClose }: { id: string; onClose: () => void
           <div className={`notice tone-${failed(served) ? "bad" : "ok"}`}>
             <div>
               <strong>{failed(served) ? "It failed" : "It succeeded"}:</strong> {explained?.result}
-              {served.error !== "" && served.error !== served.outcome && <div className="wrap-any">The error: {served.error}</div>}
+              {served.error !== "" && served.error !== served.outcome && <div className="wrap-any">{failed(served) ? `The error: ${served.error}` : served.error}</div>}
               {failed(served) && (
                 <div>
                   <Advice of={served} />
