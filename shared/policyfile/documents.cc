@@ -66,6 +66,41 @@ absl::Status WrongKey(const YAML::Node& key, int depth) {
                          (next ? "; documents need a line --- between them" : ""));
 }
 
+// `<<: *anchor` or `<<: [*first, *second]` adds the fields that `out` does not have yet. False: it names no objects.
+bool Merge(Json merged, Json& out) {
+  for (Json& object : merged.is_array() ? std::move(merged) : Json::array({std::move(merged)})) {
+    if (!object.is_object()) {
+      return false;
+    }
+    for (auto& [name, value] : object.items()) {
+      out.emplace(name, std::move(value));
+    }
+  }
+  return true;
+}
+
+absl::StatusOr<Json> FromYaml(const YAML::Node& node, int depth, size_t* nodes);
+
+absl::StatusOr<Json> FromMap(const YAML::Node& node, int depth, size_t* nodes) {
+  Json out = Json::object();
+  Json merged = Json::array();
+  int merge_line = 0;
+  for (const auto& entry : node) {
+    const YAML::Node& key = entry.first;
+    const bool merges = key.IsScalar() && key.Scalar() == "<<" && key.Tag() != "!";  // in quotes it is a name
+    if (!key.IsScalar() || (merges ? merge_line > 0 : out.contains(key.Scalar()))) {
+      return WrongKey(key, depth);
+    }
+    AURORA_ASSIGN_OR_RETURN(Json value, FromYaml(entry.second, depth + 1, nodes));
+    (merges ? merged : out[key.Scalar()]) = std::move(value);
+    merge_line = merges ? key.Mark().line + 1 : merge_line;
+  }
+  if (!Merge(std::move(merged), out)) {
+    return InvalidArgument("line " + std::to_string(merge_line) + ": <<: want *ANCHOR of an object, or a list of them");
+  }
+  return out;
+}
+
 // Counts nodes, because with aliases a small text can describe a huge tree.
 absl::StatusOr<Json> FromYaml(const YAML::Node& node, int depth, size_t* nodes) {
   if (depth > kMaxDepth || ++*nodes > kMaxNodes) {
@@ -85,19 +120,8 @@ absl::StatusOr<Json> FromYaml(const YAML::Node& node, int depth, size_t* nodes) 
       }
       return out;
     }
-    case YAML::NodeType::Map: {
-      Json out = Json::object();
-      for (const auto& entry : node) {
-        const YAML::Node& key = entry.first;
-        const YAML::Node& inner = entry.second;
-        if (!key.IsScalar() || out.contains(key.Scalar())) {
-          return WrongKey(key, depth);
-        }
-        AURORA_ASSIGN_OR_RETURN(Json value, FromYaml(inner, depth + 1, nodes));
-        out[key.Scalar()] = std::move(value);
-      }
-      return out;
-    }
+    case YAML::NodeType::Map:
+      return FromMap(node, depth, nodes);
   }
   return InvalidArgument("not YAML");
 }

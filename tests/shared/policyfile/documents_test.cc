@@ -39,6 +39,32 @@ TEST_CASE("JSON objects may stand one behind the other, and the one that is none
   CHECK(Mistake(object + "}") == "document 2: not JSON at byte 1");
 }
 
+TEST_CASE("a merge key adds the fields of its anchors; own fields win, then those of the earlier anchor") {
+  const auto values = ParseValues(
+      "a: &a {x: 1, y: 1}\n"
+      "b: &b {<<: *a, y: 2, z: 2}\n"
+      "c: {x: 3, <<: [*b, *a]}\n"
+      "d: {\"<<\": *a}\n");
+  REQUIRE(values.ok());
+  CHECK(values->at(0)["b"].dump() == R"({"y":2,"z":2,"x":1})");
+  CHECK(values->at(0)["c"].dump() == R"({"x":3,"y":2,"z":2})");
+  CHECK(values->at(0)["d"].dump() == R"({"<<":{"x":1,"y":1}})");
+  for (const char* wrong : {"5", "", "[[]]", "anchor"}) {
+    CHECK(Mistake(absl::StrCat("a: 1\n<<: ", wrong, "\n")) ==
+          "line 2: <<: want *ANCHOR of an object, or a list of them");
+  }
+  CHECK(Mistake("<<: {a: 1}\n<<: {b: 1}\n") == "line 2: \"<<\" is given twice");
+}
+
+TEST_CASE("merge keys count towards the bounds on depth and size") {
+  CHECK(Mistake("a: &a {<<: *a}\n") == "nested too deep or too large");
+  std::string text = "a0: &a0 {x: 1}\n";
+  for (int i = 1; i < 14; ++i) {
+    absl::StrAppend(&text, "a", i, ": &a", i, " {<<: [*a", i - 1, ", *a", i - 1, ", *a", i - 1, "]}\n");
+  }
+  CHECK(Mistake(text) == "nested too deep or too large");
+}
+
 TEST_CASE("YAML scalars are typed and quoted ones are text") {
   const auto documents = ParseDocuments(
       "kind: K\nname: \"007\"\nspec: {a: 5, b: \"5\", c: true, d: null, e: 1.5, f: no, g: "
