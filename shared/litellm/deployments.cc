@@ -204,7 +204,9 @@ Connection& ConnectionOf(const Deployment& d, Draft& draft) {
                                                               {"vertex_location", "region"}}};
   for (const auto& [theirs, ours] : members) {
     if (const Json& value = Get(d.params, theirs); !value.is_null()) {
-      made.spec[ours] = TextOf(value, d.field + "." + theirs, draft);
+      // An empty address or region would mean the maker's own. The variable's name stays, which `apply` refuses.
+      const std::string text = TextOf(value, d.field + "." + theirs, draft);
+      made.spec[ours] = text.empty() && std::string_view(ours) != "api_version" ? value : Json(text);
     }
   }
   if (const std::string key = KeyOf(d, made.name, draft); !key.empty()) {
@@ -267,6 +269,10 @@ void ReadDeployment(const Json& entry, const std::string& field, Draft& draft) {
     return;
   }
   const std::string model = TextOf(Get(d.params, "model"), d.field + ".model", draft);
+  if (model.empty()) {
+    draft.Say(field, "is not taken: its litellm_params.model is empty");
+    return;
+  }
   const Json& provider = Get(d.params, "custom_llm_provider");
   if (!SetModel(model, provider.is_string() ? provider.get<std::string>() : "", d)) {
     draft.Say(d.field + ".model", "is not taken: no provider type here is " + model.substr(0, model.find('/')) +

@@ -63,6 +63,7 @@ struct Draft {
   std::map<std::string, size_t> group_at;
   std::vector<policyfile::Document> more;  // everything but providers and aliases
   std::string strategy;
+  std::set<std::string> teams;  // user paths that a note has named
 };
 
 // The member, or null.
@@ -79,7 +80,8 @@ int64_t Millis(const Json& seconds);
 int64_t Retries(const Json& count);
 
 void ReadModelList(const Json& list, Draft& draft);
-void ReadKeys(const Json& keys, Draft& draft);
+// `answer`: of /key/list.
+void ReadKeys(const Json& answer, Draft& draft);
 // router_settings, litellm_settings and general_settings. `section`: the name, for notes.
 void ReadSettings(const Json& settings, const std::string& section, Draft& draft);
 

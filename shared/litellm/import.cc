@@ -116,8 +116,9 @@ std::string TextOf(const Json& value, const std::string& field, Draft& draft) {
   }
   const std::string name = text.substr(kVariablePrefix.size());
   const auto found = draft.environment.find(name);
-  if (found == draft.environment.end()) {
-    draft.Say(field, "is empty: the environment variable " + name + " is not set here");
+  if (found == draft.environment.end() || found->second.empty()) {
+    draft.Say(field, "has no value: the environment variable " + name +
+                         " is not set here; set it or write the value out, and import again");
     return "";
   }
   return found->second;
@@ -170,7 +171,7 @@ Imported FromLiteLlm(const Json& typed, const Environment& environment) {
   for (const char* section : {"router_settings", "litellm_settings", "general_settings"}) {
     ReadSettings(Get(config, section), section, draft);
   }
-  ReadKeys(Get(config, "keys"), draft);
+  ReadKeys(config, draft);
   constexpr std::array<std::string_view, 9> kKnown = {
       "model_list",  "router_settings", "litellm_settings", "general_settings", "keys",
       "total_count", "current_page",    "total_pages",      "page_size"};

@@ -41,20 +41,28 @@ std::string_view WhyNotTaken(std::string_view name) {
   return "is not taken";
 }
 
-// Puts the targets of the fallbacks behind the group's own. `before`: the groups as they were without any fallback.
-void AddFallbacks(const Json& names, const std::string& field, const std::vector<Group>& before, Group& group,
-                  Draft& draft) {
-  for (const Json& name : names) {
+// The groups that `names` lead to, as indexes. A single name counts as a list.
+std::vector<size_t> FallbacksOf(const Json& names, const std::string& field, Draft& draft) {
+  std::vector<size_t> found;
+  for (const Json& name : names.is_array() ? names : Json::array({names})) {
     const auto fallback = draft.group_at.find(name.is_string() ? name.get<std::string>() : "");
     if (fallback == draft.group_at.end()) {
       draft.Say(field, "names " + name.dump() + ", which is no model_name");
-      continue;
+    } else {
+      found.push_back(fallback->second);
     }
+  }
+  return found;
+}
+
+// Puts the targets of the fallbacks behind the group's own. `before`: the groups as they were without any fallback.
+void AddFallbacks(const std::vector<size_t>& fallbacks, const std::vector<Group>& before, Group& group) {
+  for (const size_t fallback : fallbacks) {
     int64_t order = 0;
     for (const Target& target : group.targets) {
       order = std::max(order, target.order + 1);
     }
-    for (Target target : before[fallback->second].targets) {
+    for (Target target : before[fallback].targets) {
       target.order += order;
       const bool known = std::any_of(group.targets.begin(), group.targets.end(),
                                      [&](const Target& t) { return t.model == target.model; });
@@ -65,30 +73,44 @@ void AddFallbacks(const Json& names, const std::string& field, const std::vector
   }
 }
 
-// [{"gpt-4o": ["claude", "gemini"]}]
+// [{"gpt-4o": ["claude", "gemini"]}, {"*": ["claude"]}]. "*" stands for each model_name without an entry of its own.
 void ReadFallbacks(const Json& list, const std::string& field, Draft& draft) {
+  if (!list.is_array() && !list.is_null()) {
+    draft.Say(field, "is not taken: it is no list");
+    return;
+  }
   const std::vector<Group> before = draft.groups;
-  for (size_t i = 0; list.is_array() && i < list.size(); ++i) {
+  std::set<std::string> named;
+  std::vector<size_t> of_others;
+  for (size_t i = 0; i < list.size(); ++i) {
     const std::string at = field + "[" + std::to_string(i) + "]";
     if (!list[i].is_object()) {
       draft.Say(at, "is not taken: it is no object");
       continue;
     }
     for (const auto& [name, fallbacks] : list[i].items()) {
-      Group* const group = draft.FindGroup(name);
-      if (group == nullptr || !fallbacks.is_array()) {
-        draft.Say(at, "is not taken: \"" + name + "\" is no model_name with a list");
+      if (name == "*") {
+        of_others = FallbacksOf(fallbacks, at, draft);
+      } else if (Group* const group = draft.FindGroup(name); group != nullptr) {
+        named.insert(name);
+        AddFallbacks(FallbacksOf(fallbacks, at, draft), before, *group);
       } else {
-        AddFallbacks(fallbacks, at, before, *group, draft);
+        draft.Say(at, "is not taken: \"" + name + "\" is no model_name");
       }
+    }
+  }
+  for (Group& group : draft.groups) {
+    if (!named.contains(group.name)) {
+      AddFallbacks(of_others, before, group);
     }
   }
 }
 
 void ReadDefaultFallbacks(const Json& names, const std::string& field, Draft& draft) {
   const std::vector<Group> before = draft.groups;
+  const std::vector<size_t> fallbacks = FallbacksOf(names, field, draft);
   for (Group& group : draft.groups) {
-    AddFallbacks(names.is_array() ? names : Json::array({names}), field, before, group, draft);
+    AddFallbacks(fallbacks, before, group);
   }
 }
 
@@ -147,20 +169,32 @@ bool ReadSetting(const std::string& name, const Json& value, const std::string& 
   return true;
 }
 
+// The budget of the whole proxy.
+void ReadBudget(const Json& settings, const std::string& field, Draft& draft) {
+  const Json& budget = Get(settings, "max_budget");
+  const Json& duration = Get(settings, "budget_duration");
+  const std::string_view period = PeriodOf(duration.is_string() ? duration.get<std::string>() : "");
+  if (budget.is_null()) {
+    return;
+  }
+  if (!budget.is_number()) {
+    draft.Say(field, "is not taken: it is no number");
+  } else if (budget.get<double>() <= 0) {
+    draft.Say(field, "is " + budget.dump() + ", which LiteLLM takes for no budget: there is none here either");
+  } else if (period.empty()) {
+    draft.Say(field, "is not taken: budgets are for an hour, a day, a week or a month");
+  } else {
+    draft.Add("Budget", "path:/@" + std::string(period), Json{{"limit_usd", budget}});
+  }
+}
+
 }  // namespace
 
 void ReadSettings(const Json& settings, const std::string& section, Draft& draft) {
   if (!settings.is_object()) {
     return;
   }
-  const Json& budget = Get(settings, "max_budget");
-  const Json& duration = Get(settings, "budget_duration");
-  const std::string_view period = PeriodOf(duration.is_string() ? duration.get<std::string>() : "");
-  if (budget.is_number() && !period.empty()) {
-    draft.Add("Budget", "path:/@" + std::string(period), Json{{"limit_usd", budget}});
-  } else if (budget.is_number()) {
-    draft.Say(section + ".max_budget", "is not taken: budgets are for an hour, a day, a week or a month");
-  }
+  ReadBudget(settings, section + ".max_budget", draft);
   for (const auto& [name, value] : settings.items()) {
     const std::string field = absl::StrCat(section, ".", name);
     if (name != "max_budget" && name != "budget_duration" && !ReadSetting(name, value, field, draft)) {

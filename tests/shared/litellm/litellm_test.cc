@@ -143,5 +143,87 @@ TEST_CASE("keys keep their secrets, models, limits and budgets") {
   CHECK(Said(got, "keys[1]").find("return_full_object=true") != std::string::npos);
 }
 
+// One key, named k, with these fields.
+Imported Key(const std::string& fields) {
+  return Read(R"({"keys":[{"token":")" + std::string(64, 'a') + R"(","key_alias":"k",)" + fields + "}]}");
+}
+
+bool Has(const std::string& text, std::string_view part) {
+  return text.find(part) != std::string::npos;
+}
+
+TEST_CASE("a key whose limit or budget allows nothing is disabled, and that is said") {
+  const std::string name = GENERATE("rpm_limit", "tpm_limit", "max_parallel_requests", "max_budget");
+  const std::string zero = GENERATE("0", "0.0", "\"0\"", "-1");
+  CAPTURE(name, zero);
+  const Imported got = Key(R"("budget_duration":"1d",")" + name + "\":" + zero);
+  CHECK(got.documents.size() == 1);
+  CHECK(Spec(got, "AuthKey", "k").ends_with(R"(aaaa","enabled":false})"));
+  CHECK(Has(Said(got, "keys[0]." + name), "the key is taken as disabled"));
+}
+
+TEST_CASE("each field of a key that is set and not taken is said, and no other") {
+  const Imported got =
+      Key(R"("model_max_budget":{"a":1},"soft_budget":0,"spend":2.5,"user_id":"u","of_next_year":true,)"
+          R"("metadata":{"model_rpm_limit":{"a":1},"tags":[]},"rpm_limit":"many","expires":5,"max_budget":3)");
+  for (const char* name : {"model_max_budget", "soft_budget", "spend", "user_id", "of_next_year",
+                           "metadata.model_rpm_limit", "rpm_limit", "expires", "max_budget"}) {
+    CAPTURE(name);
+    CHECK(Said(got, std::string("keys[0].") + name).starts_with("is not taken"));
+  }
+  CHECK(got.notes.size() == 9);
+  CHECK(Key(R"("model_max_budget":{},"soft_budget":null,"spend":0.0,"metadata":{},"allowed_routes":[],"user_id":"",)"
+            R"("soft_budget_cooldown":false,"key_name":"sk-...abcd","created_at":"2026-01-01","blocked":false)")
+            .notes.empty());
+}
+
+TEST_CASE("a key gets no models for those of its team, and the team's own limits are asked for") {
+  const Imported got = Key(R"("models":["all-team-models"],"team_id":"t")");
+  CHECK(Has(Spec(got, "AuthKey", "k"), R"("allowed_models":[])"));
+  CHECK(Has(Said(got, "keys[0].models"), "add the team's models"));
+  CHECK(Has(Said(got, "keys[0].team_id"), "set them for that path"));
+  CHECK(Has(Spec(Key(R"("models":"a")"), "AuthKey", "k"), R"("allowed_models":["a"])"));
+  CHECK_FALSE(Has(Spec(Key(R"("models":["all-proxy-models"])"), "AuthKey", "k"), "allowed_models"));
+}
+
+TEST_CASE("further pages of keys are asked for") {
+  CHECK(Has(Said(Read(R"({"keys":[],"total_pages":3})"), "total_pages"), "&page=3"));
+  CHECK(Read(R"({"keys":[],"total_pages":1})").notes.empty());
+}
+
+TEST_CASE("a budget of 0 for the whole proxy is none") {
+  const Imported got = Read("litellm_settings: {max_budget: 0, budget_duration: 30d}\n");
+  CHECK(got.documents.empty());
+  CHECK(Has(Said(got, "litellm_settings.max_budget"), "no budget"));
+}
+
+TEST_CASE("the fallbacks of * go to each model without fallbacks of its own") {
+  const Imported got = Read(
+      "model_list:\n"
+      "- {model_name: a, litellm_params: {model: openai/a}}\n"
+      "- {model_name: b, litellm_params: {model: openai/b}}\n"
+      "- {model_name: c, litellm_params: {model: openai/c}}\n"
+      "router_settings: {fallbacks: [{\"*\": [c, gone]}, {b: [a]}, {d: [a]}]}\n");
+  CHECK(Spec(got, "Alias", "a") == R"({"targets":[{"model":"openai/a"},{"model":"openai/c","order":1}]})");
+  CHECK(Spec(got, "Alias", "b") == R"({"targets":[{"model":"openai/b"},{"model":"openai/a","order":1}]})");
+  CHECK(Spec(got, "Alias", "c") == R"({"targets":[{"model":"openai/c"}]})");
+  CHECK(Said(got, "router_settings.fallbacks[2]") == "is not taken: \"d\" is no model_name");
+  CHECK(got.notes.size() == 2);
+}
+
+TEST_CASE("an address from a variable that is not set never becomes the public one") {
+  const std::string config =
+      "model_list:\n"
+      "- {model_name: a, litellm_params: {model: openai/a, api_base: os.environ/URL}}\n"
+      "- {model_name: b, litellm_params: {model: os.environ/MODEL}}\n";
+  for (const Environment& environment : {Environment{}, Environment{{"URL", ""}}}) {
+    const Imported got = Read(config, environment);
+    CHECK(Has(Spec(got, "Provider", "openai"), R"("base_url":"os.environ/URL")"));
+    CHECK(Has(Said(got, "model_list[0].litellm_params.api_base"), "URL is not set here"));
+    CHECK(Has(Said(got, "model_list[1].litellm_params.model"), "MODEL is not set here"));
+    CHECK(got.documents.size() == 2);
+  }
+}
+
 }  // namespace
 }  // namespace aurora::litellm
