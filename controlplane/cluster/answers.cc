@@ -29,6 +29,10 @@ void ClusterImpl::Status(ClusterReply<v1::GetClusterStatusResponse> reply) {
     for (const std::string& reason : view.reasons) {
       out.add_reasons(reason);
     }
+    // Such a seed is why a fresh node waits. A member works without it.
+    for (const std::string& trouble : seed_troubles_) {
+      *(view.cluster_id.empty() ? out.add_reasons() : out.add_warnings()) = trouble;
+    }
     AddFailoverTo(&out);
     for (std::string& warning : JoinWarnings()) {
       out.add_warnings(std::move(warning));

@@ -219,6 +219,7 @@ gossip::GossipCallbacks ClusterImpl::GossipHooks() {
   gossip::GossipCallbacks callbacks;
   callbacks.on_events = [this](std::span<const membership::Event> events) { OnGossipEvents(events); };
   callbacks.on_refused = [this](const gossip::PeerRefused& refused) { OnGossipRefused(refused); };
+  callbacks.on_dropping_seeds = [this](const std::vector<std::string>& seeds) { OnDroppingSeeds(seeds); };
   callbacks.on_persist = [this](uint32_t incarnation) {
     deps_.election->Submit([incarnation](identity::ElectionDb& db) { return db.SetIncarnation(incarnation); });
   };
@@ -357,27 +358,6 @@ void ClusterImpl::MeetInGossip(const roster::NodeInfo& peer) {
   if (const auto address = gossipwire::ParseAddress(peer.gossip_addr); address && !known) {
     gossip_->Contact(*address);
   }
-}
-
-void ClusterImpl::OnGossipRefused(const gossip::PeerRefused& refused) {
-  const std::string who = (refused.node.empty() ? "" : refused.node + " at ") + gossipwire::FormatAddress(refused.from);
-  std::string what;
-  switch (refused.reason) {
-    case gossip::Reason::kLabel:
-      what = "uses another cluster.label: set the same one on every node, or it belongs to another cluster";
-      break;
-    case gossip::Reason::kKey:
-      what = "uses a gossip key that is not in this node's ring (or none): compare `keyring list` on both nodes";
-      break;
-    case gossip::Reason::kForeign:
-    case gossip::Reason::kConflict:
-      return;  // already reported as an event
-    default:
-      what = "sent what cannot be used";
-      break;
-  }
-  Tell(true, "gossip_refused_" + std::string(gossip::ReasonName(refused.reason)),
-       "gossip from " + who + " is refused: it " + what + (refused.detail.empty() ? "" : " (" + refused.detail + ")"));
 }
 
 // A node that founds a cluster alone must be the one behind the first seed entry. This matters only while the node is

@@ -126,7 +126,6 @@ class ClusterImpl final : public Cluster {
     TellAs(warning ? "warning" : "info", type, text);
   }
   void OnGossipEvents(std::span<const membership::Event> events);
-  void OnGossipRefused(const gossip::PeerRefused& refused);
   void SyncMembers();
   std::unique_ptr<sync::PolicySync> MakeSync(std::shared_ptr<const streams::ControlTls> tls);
   // Passes on the members that count for wait=all: all that have not left.
@@ -171,6 +170,8 @@ class ClusterImpl final : public Cluster {
   void MakeMembersKey();
   void KeepMembersKey();
   std::vector<std::string> JoinWarnings() const;
+  void OnGossipRefused(const gossip::PeerRefused& refused);
+  void OnDroppingSeeds(const std::vector<std::string>& seeds);
 
   // failover.cc
   // True if leadership has a meaning in this node's mode.
@@ -264,6 +265,7 @@ class ClusterImpl final : public Cluster {
   static constexpr int kNotStored = 2;
   std::shared_ptr<std::atomic<int>> late_answer_ = std::make_shared<std::atomic<int>>(kNoAnswer);
   std::set<std::string> seen_in_gossip_;
+  std::vector<std::string> seed_troubles_;  // a sentence for each seed that drops the exchange
   std::deque<roster::Outbox> outboxes_;
   bool carrying_ = false;
   bool leaving_ = false;

@@ -8,6 +8,7 @@
 #include "aurora/v1/sync.pb.h"
 #include "controlplane/cluster/frames.h"
 #include "controlplane/cluster/impl.h"
+#include "controlplane/gossipwire/address.h"
 #include "controlplane/identity/election_thread.h"
 #include "shared/crypto/encoding.h"
 #include "shared/crypto/join_token.h"
@@ -305,6 +306,42 @@ void ClusterImpl::RevokeToken(const std::string& actor, const std::string& id,
     *out.mutable_token() = InfoOf(*tokens_.Find(id), WallMs());
     return out;
   });
+}
+
+// ---- peers that gossip does not let in
+
+void ClusterImpl::OnGossipRefused(const gossip::PeerRefused& refused) {
+  const std::string who = (refused.node.empty() ? "" : refused.node + " at ") + gossipwire::FormatAddress(refused.from);
+  std::string what;
+  switch (refused.reason) {
+    case gossip::Reason::kLabel:
+      what = "uses another cluster.label: set the same one on every node, or it belongs to another cluster";
+      break;
+    case gossip::Reason::kKey:
+      what = "uses a gossip key that is not in this node's ring (or none): compare `keyring list` on both nodes";
+      break;
+    case gossip::Reason::kForeign:
+    case gossip::Reason::kConflict:
+      return;  // already reported as an event
+    default:
+      what = "sent what cannot be used";
+      break;
+  }
+  Tell(true, "gossip_refused_" + std::string(gossip::ReasonName(refused.reason)),
+       "gossip from " + who + " is refused: it " + what + (refused.detail.empty() ? "" : " (" + refused.detail + ")"));
+}
+
+void ClusterImpl::OnDroppingSeeds(const std::vector<std::string>& seeds) {
+  const std::vector<std::string> before = std::exchange(seed_troubles_, {});
+  for (const std::string& seed : seeds) {
+    const std::string& text = seed_troubles_.emplace_back(
+        "the seed " + seed +
+        " takes the connection but drops the exchange: set cluster.label and cluster.gossip_keys as they are there "
+        "(its log says which one differs), or correct cluster.seed_nodes");
+    if (std::find(before.begin(), before.end(), text) == before.end()) {
+      Tell(true, "gossip_seed_drops", text);
+    }
+  }
 }
 
 // ---- status

@@ -114,6 +114,7 @@ absl::Status GossipEngine::Bind() {
   seeds_ = std::make_unique<GossipSeeds>(loop_, bound_, address_,
                                          [this](const auto& addresses, bool join) {
                                            for (const Address& address : addresses) {
+                                             dropping_.Watch(uv::Loop::Now(), gossipwire::FormatAddress(address));
                                              core_->Contact(uv::Loop::Now(), address, join, out_);
                                            }
                                            Settle();
@@ -315,6 +316,7 @@ void GossipEngine::Housekeep() {
   }
   stalls_seen_ = core_->stats().stalls;
   members_changed_ = true;  // incarnations may rise without an event
+  TellDropping(now);
   Settle();
   PublishStats();
 }

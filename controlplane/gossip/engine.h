@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "controlplane/gossip/dropping_seeds.h"
 #include "controlplane/gossip/gossip.h"
 #include "controlplane/gossip/limits.h"
 #include "controlplane/gossip/outlet.h"
@@ -95,6 +96,7 @@ class GossipEngine final : public uv::UdpObserver,
   void TellNow();
   void PublishMembers();
   void PublishStats();
+  void TellDropping(Instant now);
   void LogEvent(const membership::Event& event);
   void Keep(const membership::Event& event);
 
@@ -118,6 +120,8 @@ class GossipEngine final : public uv::UdpObserver,
   size_t next_ping_ = 0;
   TokenBucket bucket_;
   Seldom reports_{Duration::Seconds(60)};
+  DroppingSeeds dropping_;
+  std::vector<std::string> told_dropping_;
   Throttle throttle_;
   uint64_t stalls_seen_ = 0;
 

@@ -81,6 +81,8 @@ struct UserMessage {
 struct GossipCallbacks {
   absl::AnyInvocable<void(std::span<const membership::Event>)> on_events;
   absl::AnyInvocable<void(const PeerRefused&)> on_refused;
+  // The addresses of all seeds that take connections and keep closing them without an answer. Called when they change.
+  absl::AnyInvocable<void(const std::vector<std::string>&)> on_dropping_seeds;
   // Store this incarnation. Nothing waits for the write.
   absl::AnyInvocable<void(uint32_t)> on_persist;
   // Messages of applications built on memberlist. Aurora nodes send none. Without this callback they are only counted.

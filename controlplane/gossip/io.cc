@@ -162,6 +162,11 @@ void GossipEngine::OnStreamEnd(const StreamRequest& request, absl::StatusOr<Mess
   CatchUp(now);
   const auto* state = answer.ok() ? std::get_if<gossipwire::PushPull>(&*answer) : nullptr;
   const auto* ack = answer.ok() ? std::get_if<gossipwire::Ack>(&*answer) : nullptr;
+  if (absl::IsAborted(answer.status())) {
+    dropping_.OnDropped(gossipwire::FormatAddress(request.to));
+  } else {
+    dropping_.Forget(gossipwire::FormatAddress(request.to));
+  }
   if (request.kind == StreamRequest::Kind::kPushPull && state != nullptr) {
     core_->OnStreamState(now, request.id, *state, out_);
   } else if (request.kind == StreamRequest::Kind::kPing && ack != nullptr &&

@@ -39,6 +39,9 @@ void GossipOutlet::Run(GossipBatch& batch) {
       callbacks_.on_refused(refused);
     }
   }
+  if (!closed_ && batch.dropping_seeds && callbacks_.on_dropping_seeds) {
+    callbacks_.on_dropping_seeds(*batch.dropping_seeds);
+  }
   for (const UserMessage& user : batch.users) {
     if (!closed_ && callbacks_.on_user) {
       callbacks_.on_user(user);

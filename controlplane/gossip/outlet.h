@@ -19,10 +19,11 @@ struct GossipBatch {
   std::vector<PeerRefused> refused;
   std::vector<UserMessage> users;
   std::optional<uint32_t> persist;
+  std::optional<std::vector<std::string>> dropping_seeds;
   std::vector<absl::AnyInvocable<void()>> done;
 
   bool empty() const {
-    return events.empty() && refused.empty() && users.empty() && !persist && done.empty();
+    return events.empty() && refused.empty() && users.empty() && !persist && !dropping_seeds && done.empty();
   }
 };
 

@@ -97,11 +97,14 @@ class GossipStreams::Conversation final : public uv::StreamObserver {
     if (done_) {
       Remove();
     } else {
-      Fail(Unavailable("the peer closed in the middle"));
+      Fail(Closed(Unavailable("the peer closed in the middle")));
     }
   }
 
-  void OnStreamError(int error) override { Fail(uv::UvError(error, "stream")); }
+  void OnStreamError(int error) override {
+    const absl::Status status = uv::UvError(error, "stream");
+    Fail(error == UV_ECONNRESET || error == UV_EPIPE ? Closed(status) : status);
+  }
 
   void OnDrained() override {
     if (refused_ || (!inbound_ && !request_)) {
@@ -113,6 +116,10 @@ class GossipStreams::Conversation final : public uv::StreamObserver {
   size_t read() const { return read_; }
 
  private:
+  absl::Status Closed(const absl::Status& otherwise) const {
+    return read_ == 0 ? absl::AbortedError("the peer closed without a word") : otherwise;
+  }
+
   Message Request() {
     if (!request_) {
       return gossipwire::User{std::move(payload_)};

@@ -37,6 +37,7 @@ class StreamHandler {
                                                              gossipwire::Message& message) = 0;
   // Our view, read at the moment a push/pull is written.
   virtual gossipwire::PushPull StateToSend(bool join) = 0;
+  // Aborted: the peer took the connection and closed it without a word.
   virtual void OnStreamEnd(const membership::StreamRequest& request,
                            absl::StatusOr<gossipwire::Message> answer) = 0;
   virtual void OnStreamRefused(gossipwire::Refusal refusal, const gossipwire::Address& from,

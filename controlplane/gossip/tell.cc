@@ -150,6 +150,21 @@ void GossipEngine::PublishMembers() {
   outlet_->PublishMembers(std::move(members));
 }
 
+void GossipEngine::TellDropping(Instant now) {
+  if (!told_dropping_.empty()) {
+    // A seed that was mended may have come to this node first.
+    core_->table().ForEach([&](const membership::Record& r) {
+      if (r.state == gossipwire::NodeState::kAlive) {
+        dropping_.Forget(gossipwire::FormatAddress(r.address));
+      }
+    });
+  }
+  if (std::vector<std::string> seeds = dropping_.List(now); seeds != told_dropping_) {
+    told_dropping_ = seeds;
+    batch_->dropping_seeds = std::move(seeds);
+  }
+}
+
 void GossipEngine::PublishStats() {
   stats_.core = core_->stats();
   stats_.health = core_->health();

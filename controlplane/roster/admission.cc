@@ -89,7 +89,7 @@ Admission Roster::Judge(Instant now, int64_t wall_ms, const PeerHello& hello) co
   if (node.label != self_.label) {
     return {Refuse::kLabel,
             "cluster.label is " + Quoted(node.label) + " on " + node.node_id + " and " + Quoted(self_.label) + " on " +
-                self_.node_id,
+                self_.node_id + ": set the same one on every node",
             ""};
   }
   if (!hello.cluster_id.empty() && !cluster_id().empty() && hello.cluster_id != cluster_id()) {
@@ -181,7 +181,9 @@ void Roster::OnRefused(Instant now, const Refusal& refusal, Outbox& out) {
 void Roster::OnGossipForeign(Instant now, std::string_view node_id, std::string_view detail, Outbox& out) {
   Complain(now, Refuse::kForeignCluster, node_id, "",
            "gossip met " + std::string(node_id.substr(0, kTextMax)) + " of another cluster: " +
-               std::string(detail.substr(0, kTextMax)),
+               std::string(detail.substr(0, kTextMax)) +
+               "; clusters that meet stay apart: correct cluster.seed_nodes, or wipe the state directory of the node "
+               "that is to move",
            out);
 }
 

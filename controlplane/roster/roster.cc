@@ -198,7 +198,8 @@ bool Roster::DropForeign(Instant now, const Peer& peer, Outbox& out) {
     return false;
   }
   const std::string text =
-      peer.node.node_id + " belongs to cluster " + peer.cluster_id + ", " + self_.node_id + " to " + cluster_id();
+      peer.node.node_id + " belongs to cluster " + peer.cluster_id + ", " + self_.node_id + " to " + cluster_id() +
+      ": clusters that meet stay apart; to move a node, wipe its state directory";
   Complain(now, Refuse::kForeignCluster, peer.node.node_id, peer.node.uid, text, out);
   if (peer.linked) {
     out.closes.push_back({peer.node.uid, Refuse::kForeignCluster, text});

@@ -65,6 +65,9 @@ def test_two_clusters_that_meet_stay_two_and_say_so(members):
     b.seeds = [a.host, b.host]
     b.start()
     until(lambda: "foreign_cluster" in a.events() and "foreign_cluster" in b.events(), "an event on both sides", 40)
+    for node in (a, b):
+        told = [event["message"] for event in node.told() if event["type"] == "foreign_cluster"]
+        assert all("wipe" in text and "state directory" in text for text in told), told
     assert (a.get("status")["node_count"], b.get("status")["node_count"]) == (1, 1)
 
 
@@ -75,7 +78,18 @@ def test_a_wrong_gossip_key_and_a_wrong_label_are_told_on_both_sides(members):
     c = members("c", [a.host], CLUSTER_GOSSIP_KEYS=key, CLUSTER_LABEL="y").start()
     until(lambda: {"gossip_refused_key", "gossip_refused_label"} <= set(a.events()), "a says what it refuses", 40)
     assert a.get("status")["node_count"] == 1
-    assert b.process.poll() is None and c.process.poll() is None
+    told = f"the seed {a.host}:7946 takes the connection but drops the exchange: set cluster.label and cluster.gossip_keys"
+    for node in (b, c):
+        until(lambda: told in " ".join(node.get("status").get("reasons", [])), f"the status of {node.id} says why it waits", 40)
+        until(lambda: told in node.log(), f"the log of {node.id} says it too")
+    sent = b.metric("aurora_cluster_gossip_messages_total")
+    until(lambda: b.metric("aurora_cluster_gossip_messages_total") >= sent + 2, "b goes on trying", 40)
+    assert b.log().count(told) == 1
+    a.stop()
+    a.extra["CLUSTER_LABEL"] = "y"
+    a.start()
+    until(lambda: whole([a, c]), "with the same label c joins", 60)
+    until(lambda: c.get("status").get("warnings") == [], "and says no more of its seed")
 
 
 def test_a_key_installed_at_run_time_reaches_all_outlives_restarts_and_can_be_used(members):

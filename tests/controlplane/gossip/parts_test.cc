@@ -7,6 +7,7 @@
 
 #include "controlplane/gossip/address.h"
 #include "controlplane/gossip/config.h"
+#include "controlplane/gossip/dropping_seeds.h"
 #include "controlplane/gossip/limits.h"
 #include "controlplane/gossip/seeds.h"
 #include "controlplane/gossip/stats.h"
@@ -26,6 +27,26 @@ std::string Advertised(std::string_view bind, std::string_view advertise,
                        const std::vector<std::string>& local) {
   auto ip = AdvertisedIp(bind, advertise, local);
   return ip.ok() ? gossipwire::FormatIp(*ip) : "error";
+}
+
+TEST_CASE("a seed is listed from its third dropped exchange in a row until it answers or is a seed no more",
+          "[gossip]") {
+  DroppingSeeds seeds;
+  const Instant now;
+  const auto drop = [&](int times) {
+    for (int i = 0; i < times; ++i) {
+      seeds.Watch(now, "seed");
+      seeds.OnDropped("seed");
+      seeds.OnDropped("no seed");
+    }
+    return seeds.List(now);
+  };
+  CHECK(drop(2).empty());
+  seeds.Forget("seed");
+  CHECK(drop(2).empty());
+  CHECK(drop(1) == std::vector<std::string>{"seed"});
+  CHECK(drop(5) == std::vector<std::string>{"seed"});
+  CHECK(seeds.List(now + DroppingSeeds::kKept).empty());
 }
 
 TEST_CASE("the bound and the advertised address of a node are no seeds for it, any other is") {
