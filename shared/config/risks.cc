@@ -7,7 +7,7 @@
 namespace aurora::config {
 namespace {
 
-// A listener by which others than this machine may try admin tokens; "": none.
+// A listener by which others than this machine may try the master key; "": none.
 std::string OpenToOthers(const Config& config) {
   const Admin& admin = config.admin;
   if (!IsLoopbackHost(admin.rest_listen.host)) {
@@ -18,6 +18,12 @@ std::string OpenToOthers(const Config& config) {
   }
   if (admin.ForwardOn(config.server.listen) && !IsLoopbackHost(config.server.listen.host)) {
     return "server.listen " + config.server.listen.ToString() + " (admin.on_proxy_port)";
+  }
+  // The master key lets a node join, unless a certificate is the proof.
+  const Cluster& cluster = config.cluster;
+  if (cluster.enabled && !cluster.tls.enabled() && !IsLoopbackHost(cluster.sync_bind_addr)) {
+    return "cluster.sync_bind_addr " + HostPort{cluster.sync_bind_addr, cluster.sync_bind_port}.ToString() +
+           ", where it lets a node join";
   }
   return "";
 }

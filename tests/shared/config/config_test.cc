@@ -71,6 +71,22 @@ TEST_CASE("an empty file and environment give the documented defaults") {
   CHECK(c.warnings.empty());
 }
 
+TEST_CASE("a weak master key is told if others reach the sync listener, because it lets a node join") {
+  const auto warnings = [](const std::string& cluster) {
+    const auto loaded = LoadWith("[admin]\nmaster_key = \"sk-1234\"\non_proxy_port = false\n[cluster]\n" + cluster, {},
+                                 Process::kControlPlane);
+    INFO(loaded.status().message());
+    REQUIRE(loaded.ok());
+    return loaded->warnings;
+  };
+  const std::vector<std::string> open = warnings("enabled = true\nnode_id = \"n1\"\n");
+  REQUIRE(open.size() == 1);
+  CHECK(open[0].starts_with("admin.master_key is easy to guess"));
+  CHECK(open[0].find("cluster.sync_bind_addr 0.0.0.0:7947") != std::string::npos);
+  CHECK(warnings("enabled = true\nnode_id = \"n1\"\nsync_bind_addr = \"127.0.0.1\"\n").empty());
+  CHECK(warnings("enabled = false\n").empty());
+}
+
 TEST_CASE("the structs' own defaults are the table's") {
   const Config loaded = *LoadWith("");
   const Config plain;
