@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import hashlib
 import json
 import subprocess
 from pathlib import Path
@@ -118,6 +119,36 @@ def test_a_name_that_leads_nowhere_is_told_until_it_is_mended_and_pages_nobody(s
     assert not [w for w in warnings(shared) if "dmeo" in w]
 
 
+def test_diff_apply_and_status_warn_of_the_same_rows(node: Node) -> None:
+    documents = [
+        {"kind": "ModelOverride", "name": "demo/demo", "spec": {"enabled": False}},
+        {"kind": "Alias", "name": "shut", "spec": {"targets": [{"model": "demo/demo"}]}},
+        {"kind": "Pricing", "name": "dmeo/demo", "spec": {"input_per_mtok": 1}},
+        {"kind": "Budget", "name": "key:nokey@day", "spec": {"limit_usd": 1}},
+        {"kind": "RateLimit", "name": "path:/nobody", "spec": {"requests_per_minute": 1}},
+    ]
+    told = {
+        "Alias shut": 'the model override "demo/demo" closes it to everybody',
+        "Pricing dmeo/demo": "did you mean demo?",
+        "Budget key:nokey@day": 'no API key "nokey" is here',
+        "RateLimit path:/nobody": "no API key has the user path /nobody",
+    }
+
+    def rows_in(lines: list[str]) -> list[str]:
+        return [row for row, why in told.items() if any(row in line and why in line for line in lines)]
+
+    for command in (("diff",), ("apply", "--dry-run"), ("apply",)):
+        said = ctl(node, *command, "-f", "-", text=json.dumps(documents)).stderr
+        assert rows_in(said.splitlines()) == list(told), said
+    until(lambda: rows_in(warnings(node)) == list(told), lambda: f"the status has them all: {warnings(node)}")
+    mended = [
+        {"kind": "ModelOverride", "name": "demo/demo", "spec": {"enabled": True}},
+        {"kind": "AuthKey", "name": "nokey", "spec": {"user_path": "/nobody"}},
+    ]
+    assert ctl(node, "apply", "-f", "-", text=json.dumps(mended)).returncode == 0
+    until(lambda: rows_in(warnings(node)) == ["Pricing dmeo/demo"], lambda: f"only the price is left: {warnings(node)}")
+
+
 def test_rest_applies_all_or_nothing_too(shared: Node) -> None:
     headers = {"authorization": f"Bearer {shared.token}"}
     alias = {"kind": "Alias", "name": "rest", "spec": {"targets": [{"model": "demo/demo"}]}}
@@ -155,11 +186,46 @@ general_settings:
 
 
 def test_a_key_of_litellm_goes_on_working(shared: Node) -> None:
-    import hashlib
-
     keys = {"keys": [{"token": hashlib.sha256(b"sk-of-a-client").hexdigest(), "key_alias": "moved", "models": []}]}
     assert ctl(shared, "import", "litellm", "-", "--apply", text=json.dumps(keys)).returncode == 0
     until(lambda: shared.models("sk-of-a-client").status == 200, "the old key is accepted")
+
+
+def test_a_key_of_litellm_gets_no_more_than_it_had(shared: Node) -> None:
+    limits: dict[str, dict[str, Any]] = {
+        "no-requests": {"rpm_limit": 0},
+        "no-money": {"max_budget": 0, "budget_duration": "30d"},
+        "of-a-team": {"models": ["all-team-models"], "team_id": "t"},
+        "free": {},
+    }
+    keys = [
+        {"token": hashlib.sha256(f"sk-{name}".encode()).hexdigest(), "key_alias": name, **limit}
+        for name, limit in limits.items()
+    ]
+    printed = ctl(shared, "import", "litellm", "-", text=json.dumps({"keys": keys}))
+    assert all(field in printed.stderr for field in ("keys[0].rpm_limit", "keys[1].max_budget", "keys[2].models"))
+    applied = ctl(shared, "apply", "-f", "-", text=printed.stdout)
+    assert applied.returncode == 0, applied.stderr
+    until(lambda: shared.chat("sk-free").status == 200, "the keys are in force")
+    assert [shared.chat(f"sk-{name}").status for name in limits] == [401, 401, 403, 200]
+
+
+def test_a_private_address_of_litellm_never_becomes_the_public_one(shared: Node) -> None:
+    config = """private: &private
+  api_base: os.environ/PRIVATE_URL
+  api_key: none
+model_list:
+  - model_name: inside
+    litellm_params:
+      <<: *private
+      model: openai/demo
+"""
+    url = f"http://{shared.host}:9400/v1"
+    assert url in ctl(shared, "import", "litellm", "-", text=config, PRIVATE_URL=url).stdout
+    printed = ctl(shared, "import", "litellm", "-", text=config)
+    assert "PRIVATE_URL is not set here" in printed.stderr
+    refused = ctl(shared, "apply", "--dry-run", "-f", "-", text=printed.stdout)
+    assert refused.returncode == 2 and "Provider openai: spec.base_url: " in refused.stderr, refused.stderr
 
 
 def test_every_node_enforces_a_file_and_any_of_them_prunes(trio: Cluster) -> None:

@@ -167,7 +167,8 @@ absl::Status ReferenceFinder::Load() {
   known_ = KnownPolicy();
   known_.AddSettings(settings_.providers);
   AURORA_ASSIGN_OR_RETURN(at_, reader_->Head());
-  for (const std::string_view kind : {schema::kProvider, schema::kModel, schema::kAlias, schema::kGuardrail}) {
+  for (const std::string_view kind :
+       {schema::kProvider, schema::kModel, schema::kAlias, schema::kGuardrail, schema::kModelOverride}) {
     std::string after;
     std::vector<store::Entry> page;
     do {
@@ -205,9 +206,35 @@ absl::Status ReferenceFinder::Collect(std::vector<std::string>& out) {
     AURORA_RETURN_IF_ERROR(CollectKind(kind, out));
   }
   AURORA_RETURN_IF_ERROR(CollectJwt(out));
+  AURORA_RETURN_IF_ERROR(CollectIdle(out));
+  AURORA_RETURN_IF_ERROR(CollectKind(schema::kPricing, out));  // last, because a list of prices can be long
   if (out.size() > kWarningsMax) {
     out.resize(kWarningsMax);
     out.emplace_back("and more");
+  }
+  return absl::OkStatus();
+}
+
+// Budgets and limits that cover no key.
+absl::Status ReferenceFinder::CollectIdle(std::vector<std::string>& out) {
+  std::vector<Row> rows;
+  for (const std::string_view kind : {schema::kBudget, schema::kRateLimit}) {
+    std::string after;
+    for (bool more = true; more;) {
+      AURORA_ASSIGN_OR_RETURN(std::vector<store::Entry> page, reader_->List(kind, after, kRowsAtOnce));
+      for (store::Entry& entry : page) {
+        after = entry.id;
+        rows.push_back({std::string(kind), entry.id, std::move(entry.resolved)});
+      }
+      more = page.size() == kRowsAtOnce;
+    }
+  }
+  KnownPolicy policy;
+  policy.idle = IdleScopes(rows, *reader_);
+  for (const Row& row : rows) {
+    for (const std::string& warning : WarningsOf(policy, row.kind, row.id, row.value.value_or(""))) {
+      out.push_back(absl::StrCat(row.kind, " ", row.id, ": ", warning));
+    }
   }
   return absl::OkStatus();
 }

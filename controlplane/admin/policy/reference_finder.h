@@ -56,6 +56,7 @@ class ReferenceFinder {
   absl::Status Load();
   absl::Status Follow();
   absl::Status Collect(std::vector<std::string>& out);
+  absl::Status CollectIdle(std::vector<std::string>& out);
   absl::Status CollectJwt(std::vector<std::string>& out);
   absl::Status CollectKind(std::string_view kind, std::vector<std::string>& out);
 

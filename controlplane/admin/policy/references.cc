@@ -1,9 +1,11 @@
 #include "controlplane/admin/policy/references.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
 #include "aurora/v1/policy.pb.h"
 #include "controlplane/kinds/field.h"
 #include "shared/config/value.h"
@@ -107,6 +109,51 @@ std::string WhyNoModel(const KnownPolicy& policy, std::string_view name, Want wa
                              : "no provider here has a model " + kinds::Quote(name) + Suggestion(name, all));
 }
 
+// The selector of the override that closes the model to everybody; "": none does. Only the most specific one counts, as
+// in dataplane/policy/access.h.
+std::string ClosedBy(const KnownPolicy& policy, const std::string& provider, const std::string& model) {
+  for (const std::string& selector : {absl::StrCat(provider, "/", model), model, provider + "/", std::string("/")}) {
+    if (const auto found = policy.overrides.find(selector); found != policy.overrides.end()) {
+      return found->second ? "" : selector;
+    }
+  }
+  return "";
+}
+
+// Why nobody may use `name`, at whichever provider it may be; "": somebody may.
+std::string WhyClosed(const KnownPolicy& policy, const std::string& name) {
+  const size_t slash = name.find('/');
+  const bool qualified = slash != std::string::npos && policy.providers.contains(name.substr(0, slash));
+  std::string selector;
+  for (const auto& [provider, known] : policy.providers) {
+    const bool named = qualified && name.substr(0, slash) == provider;
+    const bool has = known.models.contains(name) || policy.models.contains(absl::StrCat(provider, "/", name));
+    const bool may_have = !qualified && !known.closed && known.reports && known.models.empty();
+    if (known.enabled && (named || has || may_have)) {
+      selector = ClosedBy(policy, provider, named ? name.substr(slash + 1) : name);
+      if (selector.empty()) {
+        return "";
+      }
+    }
+  }
+  return selector.empty() ? "" : "the model override " + kinds::Quote(selector) + " closes it to everybody";
+}
+
+bool OpensToSomebody(const v1::ModelOverrideSpec& spec) {
+  return spec.enabled() && (!spec.has_user_paths() || !spec.user_paths().values().empty());
+}
+
+// Notes what `test` says of a row, or that the row is gone.
+template <class Spec, class Test>
+void KeepFlag(std::string_view id, std::optional<std::string_view> value, Test test,
+              std::map<std::string, bool, std::less<>>& flags) {
+  if (Spec spec; value.has_value() && ReadValue(*value, &spec)) {
+    flags.insert_or_assign(std::string(id), test(spec));
+  } else {
+    flags.erase(std::string(id));
+  }
+}
+
 class Collector {
  public:
   Collector(const KnownPolicy& policy, std::vector<std::string>& out) : policy_(policy), out_(out) {}
@@ -126,6 +173,9 @@ class Collector {
       Add(kinds::Indexed("targets", i) + ".model",
           alias ? kinds::Quote(model) + " is an alias, and a target must be a model" : why,
           ", so this target cannot serve");
+      if (why.empty()) {
+        Add(kinds::Indexed("targets", i) + ".model", WhyClosed(policy_, model), ", so this target cannot serve");
+      }
       Regions(kinds::Indexed("targets", i) + ".only_in_regions", spec.targets(i).only_in_regions(),
               ", so no node uses this target");
     }
@@ -204,7 +254,8 @@ class Collector {
     Add("provider", WhyNoProvider(policy_, spec.provider()), ", so this model cannot serve");
   }
 
-  void Override(const v1::ModelOverrideSpec& spec) {
+  template <class Spec>
+  void Selector(const Spec& spec) {
     if (spec.selector() != "/") {
       Pattern("selector", spec.selector());
     }
@@ -260,12 +311,9 @@ void KnownPolicy::Apply(std::string_view kind, std::string_view id, std::optiona
   } else if (kind == schema::kGuardrail) {
     keep(guardrails);
   } else if (kind == schema::kModel) {
-    v1::ModelSpec spec;
-    if (value.has_value() && ReadValue(*value, &spec)) {
-      models.insert_or_assign(std::string(id), spec.enabled());
-    } else {
-      models.erase(std::string(id));
-    }
+    KeepFlag<v1::ModelSpec>(id, value, std::mem_fn(&v1::ModelSpec::enabled), models);
+  } else if (kind == schema::kModelOverride) {
+    KeepFlag<v1::ModelOverrideSpec>(id, value, OpensToSomebody, overrides);
   } else if (kind == schema::kProvider) {
     const auto found = providers.find(id);
     if (found != providers.end() && found->second.from_settings) {
@@ -315,7 +363,7 @@ bool MayWarn(std::string_view kind, std::string_view value) {
   if (kind != schema::kAuthKey) {
     return kind == schema::kAlias || kind == schema::kModel || kind == schema::kModelOverride ||
            kind == schema::kGuardrail || kind == schema::kWorkflow || kind == schema::kBudget ||
-           kind == schema::kRateLimit;
+           kind == schema::kRateLimit || kind == schema::kPricing;
   }
   v1::AuthKeyResolved key;  // most keys name nothing, and there may be many
   return ReadValue(value, &key) && (key.spec().has_allowed_models() || key.spec().has_allowed_providers() ||
@@ -333,7 +381,9 @@ std::vector<std::string> WarningsOf(const KnownPolicy& policy, std::string_view 
   } else if (kind == schema::kModel) {
     collect.Read<v1::ModelSpec>(value, &Collector::Model);
   } else if (kind == schema::kModelOverride) {
-    collect.Read<v1::ModelOverrideSpec>(value, &Collector::Override);
+    collect.Read<v1::ModelOverrideSpec>(value, &Collector::Selector<v1::ModelOverrideSpec>);
+  } else if (kind == schema::kPricing) {
+    collect.Read<v1::PricingSpec>(value, &Collector::Selector<v1::PricingSpec>);
   } else if (kind == schema::kGuardrail) {
     collect.Read<v1::GuardrailSpec>(value, &Collector::Guardrail);
   } else if (kind == schema::kWorkflow) {

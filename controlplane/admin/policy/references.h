@@ -28,7 +28,8 @@ struct KnownProvider {
 // The part of the policy that rows can name.
 struct KnownPolicy {
   std::map<std::string, KnownProvider, std::less<>> providers;
-  std::map<std::string, bool, std::less<>> models;  // registered ones, "provider/model": whether it is enabled
+  std::map<std::string, bool, std::less<>> models;     // registered ones, "provider/model": whether it is enabled
+  std::map<std::string, bool, std::less<>> overrides;  // by selector: whether it is open to anybody
   NameSet aliases;
   NameSet guardrails;
   NameSet idle;     // scopes of limits and budgets that cover no key

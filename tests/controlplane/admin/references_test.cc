@@ -103,6 +103,52 @@ TEST_CASE("a registered model that is disabled serves nobody, and a deleted prov
   CHECK(Alias(policy, "openai/gpt-4o-mini").size() == 1);
 }
 
+void Override(KnownPolicy& policy, const std::string& selector, bool enabled) {
+  v1::ModelOverrideSpec spec;
+  spec.set_selector(selector);
+  spec.set_enabled(enabled);
+  policy.Apply(schema::kModelOverride, selector, spec.SerializeAsString());
+}
+
+TEST_CASE("an alias is warned of a target that an override closes to everybody") {
+  const std::string selector = GENERATE("/", "openai/", "gpt-4o", "openai/gpt-4o");
+  const std::string target = GENERATE("gpt-4o", "openai/gpt-4o");
+  KnownPolicy policy = Small();
+  Override(policy, selector, false);
+  CHECK(Alias(policy, target) == Lines{"targets[0].model: the model override \"" + selector +
+                                       "\" closes it to everybody, so this target cannot serve"});
+  policy.Apply(schema::kModelOverride, selector, std::nullopt);
+  CHECK(Alias(policy, target).empty());
+}
+
+TEST_CASE("a target is open if the most specific override opens it to somebody, at any provider") {
+  KnownPolicy policy = Small();
+  Override(policy, "openai/", false);
+  AddProvider(policy, "second", {"gpt-4o"}, true);
+  CHECK(Alias(policy, "gpt-4o").empty());
+  v1::ModelOverrideSpec spec;
+  spec.set_enabled(true);
+  spec.mutable_user_paths();
+  policy.Apply(schema::kModelOverride, "openai/gpt-4o", spec.SerializeAsString());
+  CHECK(Alias(policy, "openai/gpt-4o").size() == 1);
+  spec.mutable_user_paths()->add_values("/team");
+  policy.Apply(schema::kModelOverride, "openai/gpt-4o", spec.SerializeAsString());
+  CHECK(Alias(policy, "openai/gpt-4o").empty());
+}
+
+TEST_CASE("a price is warned of a selector that names nothing") {
+  const auto warnings = [](const char* selector) {
+    v1::PricingSpec spec;
+    spec.set_selector(selector);
+    const std::string value = spec.SerializeAsString();
+    return MayWarn(schema::kPricing, value) ? WarningsOf(Small(), schema::kPricing, "p", value) : Lines{};
+  };
+  CHECK(warnings("opeani/demo") == Lines{"selector: no provider \"opeani\" is here; did you mean openai?"});
+  for (const char* good : {"/", "openai/", "openai/gpt-4o", "gpt-4o", "old/m"}) {
+    CHECK(warnings(good).empty());
+  }
+}
+
 TEST_CASE("nobody is warned of a name that a provider may still report") {
   KnownPolicy policy = Small();
   AddProvider(policy, "new", {}, true);

@@ -26,6 +26,17 @@ std::string Title(const policyfile::Document& document) {
   return document.kind + " " + document.name;
 }
 
+// Of the row with this index in the node's answer. Behind the documents come the rows that are pruned.
+std::string TitleOf(const Source& source, const v1::ApplyResponse& response, int index) {
+  const auto at = static_cast<size_t>(index);
+  const v1::AppliedDocument& row = response.documents(index);
+  return at < source.documents.size() ? Title(source.documents[at]) : row.kind() + " " + row.name();
+}
+
+void PrintWarning(const Session& session, const std::string& title, const std::string& warning) {
+  session.err << "aurora-ctl: " << title << ": " << warning << "\n";
+}
+
 int FailAt(const Session& session, const Source& source, size_t index, const absl::Status& mistake) {
   const std::string message(Std(mistake.message()));
   return session.Fail(kUsage, Where(source, {index, message}) + message);
@@ -134,7 +145,7 @@ struct Applied {
       row["warnings"] = step.warnings;
     }
     for (const std::string& warning : step.warnings) {
-      session.err << "aurora-ctl: " << title << ": " << warning << "\n";
+      PrintWarning(session, title, warning);
     }
     rows.push_back(std::move(row));
   }
@@ -239,10 +250,7 @@ int ApplyDocuments(Session& session, Source source, const ApplyFlags& flags, con
     step.name = document.name();
     step.result = document.result();
     step.warnings.assign(document.warnings().begin(), document.warnings().end());
-    const auto at = static_cast<size_t>(i);
-    const std::string title =
-        at < source.documents.size() ? Title(source.documents[at]) : document.kind() + " " + document.name();
-    applied.Add(session, document.kind(), title, step);
+    applied.Add(session, document.kind(), TitleOf(source, response, i), step);
   }
   const v1::Propagation& propagation = response.propagation();
   if (write.wait == "all" && (!propagation.pending().empty() || !propagation.unreachable().empty())) {
@@ -277,7 +285,11 @@ int DiffFiles(Session& session, const std::vector<std::string>& paths, const App
                                                                   : FailCall(session, *source, status);
   }
   Json rows = Json::array();
-  for (const v1::AppliedDocument& document : response.documents()) {
+  for (int i = 0; i < response.documents_size(); ++i) {
+    const v1::AppliedDocument& document = response.documents(i);
+    for (const std::string& warning : document.warnings()) {
+      PrintWarning(session, TitleOf(*source, response, i), warning);
+    }
     if (document.result() != "unchanged") {
       Json row;
       row["kind"] = document.kind();
