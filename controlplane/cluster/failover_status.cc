@@ -28,6 +28,21 @@ std::string Budget(const election::Timers& t, size_t voters) {
          "out, " + Ms(t.promise) + " after its last renew";
 }
 
+// The nodes that can serve, if they are several and all name the same zone; otherwise none.
+std::vector<const roster::NodeView*> ServingInOneZone(const roster::ClusterView& members) {
+  std::vector<const roster::NodeView*> serving;
+  for (const roster::NodeView& node : members.nodes) {
+    const bool gone = node.status == roster::Status::kFailed || node.status == roster::Status::kLeft;
+    if (!gone && !node.guest && node.role != "witness") {
+      serving.push_back(&node);
+    }
+  }
+  const bool together = std::all_of(serving.begin(), serving.end(), [&](const roster::NodeView* node) {
+    return !node->zone.empty() && node->zone == serving.front()->zone && node->region == serving.front()->region;
+  });
+  return together && serving.size() > 1 ? serving : std::vector<const roster::NodeView*>();
+}
+
 }  // namespace
 
 size_t ClusterImpl::VotersReached(const election::Config& config) const {
@@ -101,14 +116,22 @@ std::vector<std::string> ClusterImpl::FailoverReasons(const failover::FailoverVi
 std::vector<std::string> ClusterImpl::ZoneWarnings(const failover::FailoverView& view) const {
   std::vector<std::string> warnings;
   const size_t voters = view.config.VoterCount();
-  if (!Exclusive() || voters < 3) {
-    return warnings;  // without a takeover, no zone matters more than a node
-  }
+  const roster::ClusterView members = roster_->View(uv::Loop::Now());
   std::map<election::Uid, std::string> zone_of;
-  for (const roster::NodeView& node : roster_->View(uv::Loop::Now()).nodes) {
+  for (const roster::NodeView& node : members.nodes) {
     zone_of[node.uid] = ZoneIn(node.region, node.zone);
   }
-  for (const std::string& zone : election::FatalZones(view.config, zone_of)) {
+  // Votes matter only where there is a takeover.
+  const std::vector<std::string> fatal =
+      Exclusive() && voters >= 3 ? election::FatalZones(view.config, zone_of) : std::vector<std::string>();
+  if (const std::vector<const roster::NodeView*> serving = ServingInOneZone(members); !serving.empty()) {
+    const std::string zone = ZoneIn(serving.front()->region, serving.front()->zone);
+    if (std::find(fatal.begin(), fatal.end(), zone) == fatal.end()) {
+      warnings.push_back("losing zone " + zone + " would stop the cluster: all " + std::to_string(serving.size()) +
+                         " nodes that serve are there; run one in another zone");
+    }
+  }
+  for (const std::string& zone : fatal) {
     std::string there;
     for (const Slot& slot : view.config.slots) {
       if (!slot.uid.empty() && zone_of[slot.uid] == zone) {

@@ -1,10 +1,11 @@
 """Voters in zones, on full nodes: where the votes are, and what the status says of a zone that all depends on."""
 
 import json
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 import pytest
 from cluster import Cluster
+from member import Member, whole
 from node import Node, free_address, until
 
 ZONES = {"n1": "a", "n2": "a", "n3": "b", "n4": "c"}
@@ -42,3 +43,25 @@ def test_a_vote_moves_to_a_third_zone_and_the_warning_goes(cluster: Cluster) -> 
         90,
     )
     until(lambda: cluster.status(first).get("warnings") == [], lambda: f"the warning is gone: {cluster.status(first)}")
+
+
+@pytest.mark.parametrize("mode", ["active_active", "active_passive"])
+def test_serving_nodes_in_one_zone_are_told_until_one_is_elsewhere(members: Callable[..., Member], mode: str) -> None:
+    first = members("n1", CLUSTER_FAILOVER_MODE=mode, CLUSTER_ZONE="a", CLUSTER_BOOTSTRAP_EXPECT="1").start()
+
+    def join(name: str, zone: str, **env: str) -> Member:
+        return members(name, [first.host], CLUSTER_FAILOVER_MODE=mode, CLUSTER_ZONE=zone, **env).start()
+
+    def told() -> list[str]:
+        return [text for text in first.get("status").get("warnings", []) if "nodes that serve" in text]
+
+    until(lambda: whole([first]), "founds alone", 40)
+    assert told() == []
+    join("n2", "a")
+    expected = ["losing zone a would stop the cluster: all 2 nodes that serve are there; run one in another zone"]
+    until(lambda: told() == expected, "the status warns", 40)
+    if mode == "active_active":
+        join("w", "b", CLUSTER_ROLE="witness")
+        until(lambda: whole([first], 3) and told() == expected, "a witness serves nobody", 40)
+    join("n3", "b")
+    until(lambda: first.status_of("n3") == "alive" and told() == [], "the warning is gone", 40)
