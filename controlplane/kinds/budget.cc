@@ -36,8 +36,10 @@ absl::Status Validate(const v1::BudgetSpec& spec) {
     return Bad("period", "is required; " + std::string(kPeriods));
   }
   AURORA_RETURN_IF_ERROR(CheckRange("alert_percent", spec.alert_percent(), 0, 100));
-  AURORA_RETURN_IF_ERROR(CheckUsd("limit_usd", spec.limit_usd(), kBudgetUsdMax));
-  return spec.limit_usd() > 0 ? absl::OkStatus() : Bad("limit_usd", "is required and must be more than 0");
+  if (spec.limit_usd() > 0 && spec.limit_usd() <= kBudgetUsdMax) {
+    return absl::OkStatus();
+  }
+  return Bad("limit_usd", "must be more than 0 and at most 1000000000 US dollars; for no limit, have no budget");
 }
 
 absl::Status BudgetRules::Complete(std::string_view name, int64_t, Spec* spec) {
