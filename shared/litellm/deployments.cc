@@ -273,6 +273,10 @@ void ReadDeployment(const Json& entry, const std::string& field, Draft& draft) {
     draft.Say(field, "is not taken: its litellm_params.model is empty");
     return;
   }
+  if (!Get(d.params, "litellm_credential_name").is_null()) {  // its address may be a private one
+    draft.Say(field, "is not taken: write the address and key of its litellm_credential_name into its litellm_params");
+    return;
+  }
   const Json& provider = Get(d.params, "custom_llm_provider");
   if (!SetModel(model, provider.is_string() ? provider.get<std::string>() : "", d)) {
     draft.Say(d.field + ".model", "is not taken: no provider type here is " + model.substr(0, model.find('/')) +

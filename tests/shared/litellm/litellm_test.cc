@@ -211,6 +211,13 @@ TEST_CASE("the fallbacks of * go to each model without fallbacks of its own") {
   CHECK(got.notes.size() == 2);
 }
 
+TEST_CASE("a deployment whose credentials stand elsewhere is not sent to the public address") {
+  const Imported got =
+      Read("model_list:\n- {model_name: a, litellm_params: {model: openai/a, litellm_credential_name: inside}}\n", {});
+  CHECK(got.documents.empty());
+  CHECK(Has(Said(got, "model_list[0]"), "litellm_credential_name"));
+}
+
 TEST_CASE("an address from a variable that is not set never becomes the public one") {
   const std::string config =
       "model_list:\n"
