@@ -93,7 +93,7 @@ class Forward {
   void UpstreamDrained(exchange::Outbox& out) { out.resume_client = true; }
   void Tick(exchange::Outbox& out);
   Instant NextDeadline() const { return deadline_; }
-  void CloseAfterResponse() { close_ = true; }
+  void CloseAfterResponse() { close_ = close_ || !writer_.begun(); }  // a head that is out keeps its promise
   void PolicyChanged(exchange::Outbox& out);
   void RoleChanged(exchange::Outbox& out);
   void ShutDown(exchange::Outbox& out);

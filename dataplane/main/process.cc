@@ -422,6 +422,9 @@ void Process::Stopping() {
             {{"grace", config_.server.drain_grace}, {"timeout", config_.server.drain_timeout}});
   ops_->SetDraining();
   page_->SetDraining(true);
+  for (const auto& worker : workers_) {
+    worker->RetireConnections();
+  }
   phase_ = Phase::kGrace;
   phase_ends_ = uv::Loop::Now() + config_.server.drain_grace;
 }
@@ -429,21 +432,18 @@ void Process::Stopping() {
 void Process::Advance() {
   const Instant now = uv::Loop::Now();
   if (phase_ == Phase::kGrace && now >= phase_ends_) {
+    constexpr Duration kIdleMax = Duration::Seconds(3);
     for (const auto& worker : workers_) {
-      worker->StopAccepting();
+      worker->StopAccepting(std::min(config_.server.drain_grace, kIdleMax));
     }
     phase_ = Phase::kDraining;
     phase_ends_ = now + config_.server.drain_timeout;
-    return;  // the loops must know of the shutdown before the count below is meaningful
   }
   if (phase_ != Phase::kDraining) {
     return;
   }
-  int64_t in_flight = 0;
-  for (const auto& worker : workers_) {
-    in_flight += worker->in_flight();
-  }
-  if (in_flight > 0 && now < phase_ends_) {
+  const bool drained = std::all_of(workers_.begin(), workers_.end(), [](const auto& one) { return one->drained(); });
+  if (!drained && now < phase_ends_) {
     return;
   }
   uint64_t cut = 0;

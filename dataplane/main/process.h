@@ -1,7 +1,7 @@
 // Process: the parts of aurora-dataplane, and the order in which they start and stop. Thread: the main thread, which
 // runs a loop for signals, the role page, health and metrics. The Workers have loops of their own for traffic.
-// Shutdown after the first SIGTERM: the node reports that it is not ready, and `draining` in the role page. After
-// drain_grace it accepts no further connections and answers with Connection: close. When no request is left or
+// Shutdown after the first SIGTERM: the node reports that it is not ready, and `draining` in the role page. It
+// answers with Connection: close. After drain_grace it accepts no further connections. When no connection is left or
 // drain_timeout is over, the rest is cut and reported; exit 0. A second SIGTERM ends the process at once.
 // Errors: Create says in one line what to change; main prints it and exits 2.
 #pragma once

@@ -42,7 +42,7 @@ class AdminForward {
   void UpstreamDrained(exchange::Outbox& out) { out.resume_client = true; }
   void Tick(exchange::Outbox& out);
   Instant NextDeadline() const { return deadline_; }
-  void CloseAfterResponse() { close_ = true; }
+  void CloseAfterResponse() { close_ = close_ || !writer_.begun(); }
   int status() const { return status_; }
 
  private:

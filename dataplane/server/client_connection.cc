@@ -268,7 +268,7 @@ void ClientConnection::FinishExchange(bool close) {
   }
   if (!wire_.open()) {
     Close();
-  } else if (close || loop_.draining || close_when_done_) {
+  } else if (close) {  // a head that went out before the drain has promised to keep the connection
     phase_ = Phase::kDiscard;
     CloseAfterFlush(!request_over_ || !pipelined_.empty());
   } else if (request_over_) {
@@ -287,7 +287,7 @@ void ClientConnection::NextRequest() {
   phase_ = Phase::kIdle;
   head_begun_ = false;
   wire_.Resume();
-  loop_.Arm(*this, loop_.context.now + loop_.options.idle_timeout);
+  loop_.Arm(*this, loop_.context.now + (close_when_done_ ? last_idle_ : loop_.options.idle_timeout));
 }
 
 void ClientConnection::CloseAfterFlush(bool linger) {
@@ -410,10 +410,11 @@ void ClientConnection::PolicyChanged() {
   }
 }
 
-void ClientConnection::CloseWhenDone() {
+void ClientConnection::CloseWhenDone(Duration idle) {
   close_when_done_ = true;
-  if (phase_ == Phase::kIdle && decoder_.idle()) {
-    CloseAfterFlush(false);
+  last_idle_ = from_peer_ ? Duration() : idle;  // other nodes keep spare connections, which would delay every end
+  if (phase_ == Phase::kIdle) {
+    loop_.Arm(*this, loop_.context.now + last_idle_);
   } else if (phase_ == Phase::kBusy) {
     Step([](auto& e) { e.CloseAfterResponse(); });
   }

@@ -43,8 +43,8 @@ class ClientConnection final : private loop::WireObserver, private upstream::Ups
   void RoleChanged();
   // The process ends. A running request gets an answer that says so, a stream an error event.
   void ShutDown();
-  // Accepts no further request on this connection. Closes it at once if it is idle.
-  void CloseWhenDone();
+  // The next answer whose head is not out yet is the last. Without one, the connection is closed after `idle`.
+  void CloseWhenDone(Duration idle);
   // Ends the running request; the client sees an abort.
   void Cut();
   size_t queued_bytes() const { return wire_.queued_bytes(); }
@@ -148,6 +148,7 @@ class ClientConnection final : private loop::WireObserver, private upstream::Ups
   upstream::UpstreamConnection* upstream_ = nullptr;
   std::string pipelined_;
   size_t discarded_ = 0;
+  Duration last_idle_;  // with close_when_done_: how long it still waits for a request
   Phase phase_ = Phase::kIdle;
   http::Method method_ = http::Method::kOther;
   model::Endpoint begun_ = model::Endpoint::kOther;

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include <poll.h>
 #include <pthread.h>
 
 #include "shared/log/log.h"
@@ -157,18 +158,30 @@ void Worker::SetPeerTls(std::shared_ptr<tls::ServerContext> server, std::shared_
   });
 }
 
-void Worker::StopAccepting() {
-  Post([this] {
-    state_.Refresh();
-    state_.draining = true;
-    listener_.reset();
-    peer_listener_.reset();
-    for (size_t i = connections_.size(); i-- > 0;) {
-      if (i < connections_.size()) {
-        connections_[i]->CloseWhenDone();
-      }
-    }
-  });
+void Worker::RetireConnections() {
+  Post([this] { state_.draining = true; });
+}
+
+void Worker::StopAccepting(Duration idle) {
+  constexpr int kTries = 100;
+  Post([this, idle] { ClosePorts(idle, kTries); });
+}
+
+void Worker::ClosePorts(Duration idle, int tries) {
+  state_.Refresh();
+  state_.draining = true;
+  // The kernel resets connections that wait in the backlog of a port that is closed. So the loop accepts them first.
+  pollfd port{listener_ == nullptr ? -1 : listener_->fd(), POLLIN, 0};
+  if (tries > 0 && ::poll(&port, 1, 0) > 0) {
+    Post([this, idle, tries] { ClosePorts(idle, tries - 1); });
+    return;
+  }
+  listener_.reset();
+  peer_listener_.reset();
+  for (const std::unique_ptr<ClientConnection>& connection : connections_) {
+    connection->CloseWhenDone(idle);
+  }
+  ports_closed_.store(true);
 }
 
 void Worker::Stop() {

@@ -93,7 +93,11 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
   void Publish(std::shared_ptr<const model::Snapshot> snapshot);
   void SetCertificate(std::shared_ptr<tls::ServerContext> context);
   void SetPeerTls(std::shared_ptr<tls::ServerContext> server, std::shared_ptr<tls::ClientContext> client);
-  void StopAccepting();  // answers then say Connection: close, and idle connections are closed
+  // Answers say Connection: close from now on, so that clients keep no connection that would be closed under them.
+  void RetireConnections();
+  // The same, and the ports are closed. A client's connection is closed once it has been idle for `idle`: closing it
+  // at once would lose a request that is on its way, and no balancer repeats a POST.
+  void StopAccepting(Duration idle);
   // Cuts running requests and ends the thread. Returns when it has ended.
   void Stop();
   // What another loop or another node says about a provider.
@@ -106,6 +110,8 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
   uint64_t applied_seq() const { return applied_seq_.load(std::memory_order_acquire); }
   uint64_t applied_epoch() const { return applied_epoch_.load(std::memory_order_acquire); }
   int64_t in_flight() const { return options_.metrics->InFlight(); }
+  // After StopAccepting: no port and no connection is open any more.
+  bool drained() const { return ports_closed_.load() && options_.metrics->connections.value() == 0; }
   uint64_t cut_count() const { return cut_count_; }
   // Call this on the loop's thread only.
   loop::LoopState& state() { return state_; }
@@ -130,6 +136,7 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
   void Gone(ClientConnection& connection) override;
   void Tick();
   void Adopt(std::shared_ptr<const model::Snapshot> snapshot);
+  void ClosePorts(Duration idle, int tries);
   void Shut();
   void ReportProviders(const model::Catalog& catalog);
   void ReportBreakers();
@@ -163,6 +170,7 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
       0};  // stored before the seq, so that a pair read during a change is too low, never too high
   std::atomic<uint64_t> applied_seq_{0};
   std::atomic<uint64_t> cut_count_{0};
+  std::atomic<bool> ports_closed_{false};
   std::thread thread_;
 };
 

@@ -11,7 +11,7 @@ EXAMPLES = os.path.join(os.path.dirname(__file__), "../../deploy/examples")
 
 @pytest.fixture(scope="module")
 def cluster():
-    made = ActivePassive()
+    made = ActivePassive(AURORA_SERVER_DRAIN_GRACE="2s")  # longer than the balancers need to let go of a node
     try:
         yield made.start()
     finally:
@@ -75,6 +75,21 @@ def test_a_takeover_through_a_load_balancer_is_a_pause(cluster, balancer):
     # What was on its way to the killed node is lost; nothing that came later.
     assert all(s.began < began + 0.5 for s in bad), bad
     assert len(bad) <= 15 and load.gap(began, ended) < 8
+
+
+@pytest.mark.parametrize("active", [True, False], ids=["served", "forwarded"])
+def test_a_connection_is_closed_only_after_an_answer_that_says_so(cluster, active):
+    """A balancer uses a connection again unless an answer said otherwise, and repeats no POST that is lost on it."""
+    cluster.revive()
+    node = next(n for n in cluster.nodes if (n is cluster.leader()) == active)
+    connection, stream = node.open_stream(cluster.key, words=80)  # outlasts the grace
+    node.children["dataplane"].terminate()
+    assert not stream.will_close and b"[DONE]" in stream.read()
+    connection.request("GET", "/v1/models", headers={"authorization": f"Bearer {cluster.key}"})
+    last = connection.getresponse()
+    assert (last.status, last.will_close) == (200, True)
+    last.close()
+    assert node.children.pop("dataplane").wait(30) == 0
 
 
 def test_a_rolling_restart_through_a_load_balancer_fails_nothing(cluster, balancer):

@@ -245,14 +245,42 @@ TEST_CASE("draining lets a request finish, says close, and takes no further conn
   REQUIRE(client.Send(ChatRequest()));
   REQUIRE(Eventually([&] { return asked.load(); }));
   CHECK(gateway.worker().in_flight() == 1);
-  gateway.worker().StopAccepting();
+  gateway.worker().StopAccepting(Duration());
   CHECK(idle.AtEnd());
   go_on = true;
   const Socket::Message answer = client.ReadResponse();
   CHECK(answer.status == 200);
   CHECK_FALSE(answer.keep_alive);
   CHECK(client.AtEnd());
-  CHECK(Eventually([&] { return gateway.worker().in_flight() == 0; }));
+  CHECK(Eventually([&] { return gateway.worker().in_flight() == 0 && gateway.worker().drained(); }));
+}
+
+TEST_CASE("draining answers a request on an idle connection and on one that waits to be accepted", "[server]") {
+  Provider provider([&](Socket& socket, int) {
+    socket.ReadRequest();
+    socket.Send(Response(kAnswer, "Connection: close\r\n"));
+  });
+  Gateway gateway(provider.port());
+  Socket idle = Socket::Connect(gateway.port());
+  std::atomic<bool> held{false};
+  std::atomic<bool> go_on{false};
+  gateway.worker().Post([&] {
+    held = true;
+    Eventually([&] { return go_on.load(); });
+  });
+  REQUIRE(Eventually([&] { return held.load(); }));
+  gateway.worker().StopAccepting(Duration::Seconds(60));
+  Socket waiting = Socket::Connect(gateway.port());
+  go_on = true;
+  for (Socket* const client : {&waiting, &idle}) {
+    CHECK_FALSE(gateway.worker().drained());
+    REQUIRE(client->Send(ChatRequest()));
+    const Socket::Message answer = client->ReadResponse();
+    CHECK(answer.status == 200);
+    CHECK_FALSE(answer.keep_alive);
+    CHECK(client->AtEnd());
+  }
+  CHECK(Eventually([&] { return gateway.worker().drained(); }));
 }
 
 TEST_CASE("an address that is taken is refused with what to do about it", "[server]") {
