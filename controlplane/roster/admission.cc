@@ -47,6 +47,9 @@ Admission Roster::OnHello(Instant now, int64_t wall_ms, const PeerHello& hello, 
   } else {
     if (answer.reason == Refuse::kUnproven) {
       NoteStranger(hello.node);
+      if (join_refusal_.empty() && !hello.cluster_id.empty()) {  // what a member says of it is more exact
+        join_refusal_ = answer.message;
+      }
     } else if (!hello.cluster_id.empty()) {
       NoteInitialised(now, answer.reason, answer.message);
     }
@@ -170,6 +173,7 @@ void Roster::OnRefused(Instant now, const Refusal& refusal, Outbox& out) {
       peer->second.refusal = why;
     }
     founding_.OnInitialisedSeen(now, why);
+    join_refusal_ = why;
   }
   NoteInitialised(now, refusal.reason, refusal.message.substr(0, kTextMax * 2));
   std::string text = "refused by " + (refusal.node_id.empty() ? refusal.address : refusal.node_id) + ": " +

@@ -277,7 +277,12 @@ NodeView Roster::ViewOf(Instant now, const Peer& peer) const {
 
 void Roster::AddReasons(Instant now, ClusterView& view) const {
   if (std::string waiting = founding_.Waiting(now); !waiting.empty()) {
+    // Founding names one peer, which need not be the one that has refused.
+    const bool told = waiting.find(join_refusal_) != std::string::npos;
     view.reasons.push_back(std::move(waiting));
+    if (!told) {
+      view.reasons.push_back(join_refusal_);
+    }
   }
   for (const auto& [id, peer] : peers_) {
     if (!IsMember(peer)) {

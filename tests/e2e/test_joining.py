@@ -38,7 +38,7 @@ def refused(member: Member, stranger: Member, *parts: str) -> None:
     for node, other in ((member, stranger), (stranger, member)):
         told = until(lambda node=node, other=other: refusals(node, other), f"{node.id} tells of {other.id}", 60)
         assert len(told) == 1 and all(part in told[0] for part in parts), told
-    until(lambda: parts[0] in " ".join(cluster_of(stranger)["reasons"]), "the stranger's status says why it waits", 20)
+    until(lambda: parts[0] in " ".join(cluster_of(stranger)["reasons"]), lambda: f"told in {cluster_of(stranger)}", 20)
     assert cluster_of(stranger)["cluster_id"] == ""
     seen = {row["node_id"]: row["role"] for row in json.loads(member.ctl("nodes", "list").stdout)["nodes"]}
     assert seen.get(stranger.id, "guest") == "guest", seen

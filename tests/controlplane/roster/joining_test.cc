@@ -1,4 +1,6 @@
 // Who is let in without a proof.
+#include <algorithm>
+
 #include "tests/controlplane/roster/roster_rig.h"
 #include "tests/support/test.h"
 
@@ -135,6 +137,30 @@ TEST_CASE("a fresh node that a cluster refuses waits and says why, and founds no
   REQUIRE_FALSE(view.reasons.empty());
   CHECK(view.reasons[0].find("x shares no secret with a") != std::string::npos);
   CHECK(rig.Count("x", Event::Kind::kUnproven) == 1);
+}
+
+TEST_CASE("a fresh node says why it is refused, whoever noticed it and whichever member gossip shows") {
+  Rig rig;
+  RigNode& x = rig.Add("x");
+  rig.Start("x");
+  if (GENERATE(true, false)) {
+    Refusal refusal;
+    refusal.reason = Refuse::kUnproven;
+    refusal.node_id = "b";
+    refusal.message = "b shares no secret with a";
+    x.core->OnRefused(rig.now, refusal, x.out);
+  } else {
+    CHECK_FALSE(x.core->OnHello(rig.now, rig.wall_ms, Unproven(rig, "b"), x.out).ok());
+  }
+  GossipNews news;
+  news.node_id = "c";
+  news.state = GossipState::kAlive;
+  news.uid = "uid-c";
+  news.cluster_id = "c1";
+  x.core->OnGossip(rig.now, rig.wall_ms, news, x.out);
+  rig.Run(Duration::Seconds(30));
+  const std::vector<std::string> reasons = rig.View("x").reasons;
+  CHECK(std::count(reasons.begin(), reasons.end(), "b shares no secret with a") == 1);
 }
 
 }  // namespace aurora::roster
