@@ -20,6 +20,7 @@ endif()
 # cmake --install BUILD --prefix DIR: the program, and links by which it is one of its parts.
 if(SKBUILD)  # a wheel has a folder for programs, and no links
   install(TARGETS aurora RUNTIME DESTINATION ${SKBUILD_SCRIPTS_DIR})
+  install(PROGRAMS ${PROJECT_SOURCE_DIR}/tools/packages/aurora-ctl DESTINATION ${SKBUILD_SCRIPTS_DIR})
 elseif(PROJECT_IS_TOP_LEVEL)
   include(GNUInstallDirs)
   install(TARGETS aurora RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})

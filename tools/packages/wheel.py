@@ -10,6 +10,7 @@ import hashlib
 import io
 import time
 import zipfile
+from pathlib import Path
 
 from packages.release import SUMMARY, Entry, Release
 
@@ -17,7 +18,7 @@ NAME = "aurora_gateway"
 # A program without shared libraries runs on every C library.
 PLATFORMS = ("manylinux2014", "manylinux_2_17", "musllinux_1_1")
 # Wheels have no links.
-CTL = b'#!/bin/sh\nexec "$(dirname "$(readlink -f "$0")")/aurora" ctl "$@"\n'
+CTL = Path(__file__).with_name("aurora-ctl").read_bytes()
 
 
 def digest(data: bytes) -> str:
