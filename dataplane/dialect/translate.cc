@@ -1,5 +1,7 @@
 #include "dataplane/dialect/translate.h"
 
+#include <algorithm>
+
 #include "dataplane/dialect/files.h"
 #include "dataplane/dialect/relay.h"
 #include "dataplane/neutral/json_writer.h"
@@ -84,13 +86,7 @@ void Relay(Json root, Protocol protocol, const Target& target, Workspace& worksp
   }
 }
 
-}  // namespace
-
-void ReadRequest(Json body, Protocol client, Request& request, memory::Arena& arena, Losses& losses) {
-  // Some editors send a body of the Responses API to the address of Chat Completions, and expect a Chat answer.
-  const bool misplaced = client == Protocol::kChat && !body["messages"] && body["input"];
-  request.Clear();
-  request.client = misplaced ? Protocol::kResponses : client;
+void ReadProtocol(Json body, Request& request, memory::Arena& arena, Losses& losses) {
   switch (request.client) {
     case Protocol::kChat:
       ReadChatRequest(body, request, arena, losses);
@@ -110,6 +106,33 @@ void ReadRequest(Json body, Protocol client, Request& request, memory::Arena& ar
     case Protocol::kCohere:
       ReadCohereRequest(body, request, arena, losses);
   }
+}
+
+// No provider accepts a tool result inside another one. A writer would also write the inner result once for each result
+// around it, so the output would double with every level.
+void RejectNestedResults(const Request& request, Losses& losses) {
+  const auto is_result = [](const Block& block) { return block.kind == BlockKind::kToolResult; };
+  for (const Message& message : request.messages) {
+    for (const Block* block = request.begin(message); block != request.end(message); block += 1 + block->inside) {
+      if (std::any_of(block + 1, block + 1 + block->inside, is_result)) {
+        losses.RefuseItem(ListName(request.client), message.index,
+                          "A tool result contains another tool result. It may contain only text, images and files.",
+                          "invalid_value");
+        return;
+      }
+    }
+  }
+}
+
+}  // namespace
+
+void ReadRequest(Json body, Protocol client, Request& request, memory::Arena& arena, Losses& losses) {
+  // Some editors send a body of the Responses API to the address of Chat Completions, and expect a Chat answer.
+  const bool misplaced = client == Protocol::kChat && !body["messages"] && body["input"];
+  request.Clear();
+  request.client = misplaced ? Protocol::kResponses : client;
+  ReadProtocol(body, request, arena, losses);
+  RejectNestedResults(request, losses);
 }
 
 void AppendGeminiPath(std::string_view model, std::string& out) {

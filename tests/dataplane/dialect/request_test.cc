@@ -257,5 +257,40 @@ TEST_CASE("a body that is no JSON object, or nested too deeply, is refused", "[d
   }
 }
 
+TEST_CASE("a tool result inside a tool result is rejected for every provider", "[dialect]") {
+  struct Nesting {
+    Protocol client;
+    std::string_view list, before, open, close, after;
+  };
+  const std::array<Nesting, 5> nestings = {{
+      {G, "contents", R"({"contents":[{"role":"user","parts":[)",
+       R"({"functionResponse":{"name":"f","response":{},"parts":[)", "]}}", "]}]}"},
+      {A, "messages", R"({"max_tokens":9,"messages":[{"role":"user","content":[)",
+       R"({"type":"tool_result","tool_use_id":"t","content":[)", "]}", "]}]}"},
+      {A, "messages", R"({"max_tokens":9,"messages":[{"role":"user","content":[)",
+       R"({"type":"tool_result","tool_use_id":"t","content":[{"type":"search_result","content":[)", "]}]}", "]}]}"},
+      {B, "messages", R"({"messages":[{"role":"user","content":[)", R"({"toolResult":{"toolUseId":"t","content":[)",
+       "]}}", "]}]}"},
+      {B, "messages", R"({"messages":[{"role":"user","content":[)",
+       R"({"toolResult":{"toolUseId":"t","content":[{"document":{"source":{"content":[)", "]}}}]}}", "]}]}"},
+  }};
+  for (const Nesting& nesting : nestings) {
+    for (const int depth : {2, 26}) {
+      std::string body(nesting.before);
+      for (int i = 0; i < 2 * depth; ++i) {
+        body += i < depth ? nesting.open : nesting.close;
+      }
+      body += nesting.after;
+      for (const Protocol provider : {C, R, A, G, B, H}) {
+        if (provider != nesting.client) {
+          Exchange exchange(nesting.client, provider, "m", "p");
+          CHECK(exchange.Ask(body) == "400 " + std::string(nesting.list) + "[0]");
+          CHECK(exchange.sent.refusal.code == "invalid_value");
+        }
+      }
+    }
+  }
+}
+
 }  // namespace
 }  // namespace aurora::dialect
