@@ -21,7 +21,7 @@ bool Exchange::State::TakeLimits(Outbox& out) {
     const model::Price* price =
         model::PriceOf(catalog(), known == nullptr ? nullptr : known->facts.get(), ProviderOf(first.provider).name,
                        name, record.started_unix_us / 1'000'000);
-    const bool costs = llm::ReportsUsage(record.endpoint) && record.cached != model::Cached::kHit;
+    const bool costs = ReportsUsage() && record.cached != model::Cached::kHit;
     ctx.charges->Estimate(*hold, key, known == nullptr ? 0 : known->slot, request.body_size, costs, price);
   }
   if (hold->admitted) {
@@ -66,7 +66,7 @@ void Exchange::State::SettleLimits() {
   charges::Hold* const ended = std::exchange(hold, nullptr);
   const int64_t tokens = record.tokens.input + record.tokens.output;
   const bool served = record.status >= 200 && record.status < 300;
-  if (tokens == 0 && served && llm::ReportsUsage(record.endpoint)) {
+  if (tokens == 0 && served && ReportsUsage()) {
     ctx.charges->EndUnknown(ended);  // the client left early, or the provider named no usage
   } else {
     ctx.charges->End(ended, {tokens, record.cost_nano_usd}, static_cast<uint64_t>(record.tokens.output));

@@ -87,6 +87,7 @@ bool Exchange::State::Admit(const http::Head& head, const heads::Match& match, O
   const heads::EndpointInfo& endpoint = *request.endpoint;
   request.dialect = endpoint.dialect;
   record.endpoint = endpoint.endpoint;
+  request.counts_only = match.method == ":countTokens";
   if (!MethodAllowed(endpoint, head.method)) {
     Fail({405, "method_not_allowed", Join({"Use ", endpoint.allow.empty() ? "GET or POST" : endpoint.allow, "."}), ""},
          Outcome::kClientError, out,

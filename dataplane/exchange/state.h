@@ -77,6 +77,7 @@ struct Exchange::State {
 
   // limit_phase.cc
   bool TakeLimits(Outbox& out);
+  bool ReportsUsage() const { return llm::ReportsUsage(record.endpoint) && !request.counts_only; }
   void TellLimits();
   void SettleRunning();
   void SettleLimits();

@@ -153,6 +153,7 @@ bool ReportsUsage(model::Endpoint endpoint) {
     case model::Endpoint::kResponses:
     case model::Endpoint::kCompletions:
     case model::Endpoint::kEmbeddings:
+    case model::Endpoint::kGenerateContent:
     case model::Endpoint::kConverse:
     case model::Endpoint::kCohereChat:
       return true;

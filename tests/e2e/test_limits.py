@@ -96,6 +96,24 @@ def test_parallel_calls_cannot_overspend_a_budget(alone: Node) -> None:
     assert ask(alone, new_key(alone, {}, user_path="/teams")).status == 200  # another path
 
 
+def test_a_spent_budget_stops_gemini_clients(alone: Node) -> None:
+    admin(alone, "PUT", "budgets/path:%2Fgemini@month", {"limit_usd": 1})
+    key = new_key(alone, {}, user_path="/gemini")
+    content = {"parts": [{"text": "hi"}]}
+
+    def gemini(method: str, body: object) -> int:
+        return request(alone.proxy, "POST", f"/v1beta/models/demo/demo:{method}", body, {"x-goog-api-key": key}).status
+
+    assert gemini("countTokens", {"contents": [content]}) == 200  # free, so both of the next two fit
+    assert [gemini("generateContent", {"contents": [content]}), ask(alone, key).status] == [200, 200]
+    assert ask(alone, key).status == 429
+    assert gemini("generateContent", {"contents": [content]}) == 429
+    assert gemini("streamGenerateContent?alt=sse", {"contents": [content]}) == 429
+    assert gemini("embedContent", {"content": content}) == 429
+    assert gemini("batchEmbedContents", {"requests": [{"content": content}]}) == 429
+    assert gemini("countTokens", {"contents": [content]}) == 200
+
+
 def test_what_a_day_s_limit_counted_outlives_the_data_plane(alone: Node) -> None:
     key = new_key(alone, {"requests_per_day": 3})
     assert [ask(alone, key).status for _ in range(2)] == [200, 200]

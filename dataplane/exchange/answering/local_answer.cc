@@ -106,7 +106,7 @@ void Exchange::State::Finish(model::Outcome outcome, Outbox& out) {
     answer.meter.End(answer.carry, record.tokens);
   }
   record.unread = attempt.count > 0 && record.status >= 200 && record.status < 300 && !answer.meter.reported() &&
-                  llm::ReportsUsage(record.endpoint);
+                  ReportsUsage();
   for (size_t i = 0; i < policy_steps; ++i) {
     steps[i].Settle(record);
   }
