@@ -2,9 +2,10 @@
 // make.
 #include <algorithm>
 #include <array>
-#include <cctype>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "shared/crypto/sha256.h"
 #include "shared/litellm/draft.h"
 
 namespace aurora::litellm {
@@ -118,12 +119,38 @@ bool SetModel(const std::string& text, const std::string& provider, Deployment& 
   return !Get(out.params, "api_base").is_null() || !Get(out.params, "base_url").is_null();
 }
 
+// The name of a new variable for `secret`. If anything else read or set it, a key would go to the wrong server. So the
+// name has neither the form of a provider's variable nor that of a setting, and neither the file nor the environment
+// uses it for something else.
+std::string NewVariable(const std::string& stem, const std::string& secret, const Draft& draft) {
+  for (int number = 1;; ++number) {
+    std::string name = stem + (number == 1 ? "" : "_" + std::to_string(number));
+    const auto set = draft.environment.find(name);
+    if (!draft.variables.contains(name) && (set == draft.environment.end() || set->second == secret)) {
+      return name;
+    }
+  }
+}
+
+// "IMPORTED_OPENAI_2_1A2B3C4D". The digits are a hash of the server's address, so that the imports of two files do not
+// share a variable between two servers.
+std::string VariableStem(const Deployment& d, const std::string& provider) {
+  std::string stem = "IMPORTED_" + provider;
+  if (const Json address = {Get(d.params, "api_base"), Get(d.params, "base_url")}; address != Json{nullptr, nullptr}) {
+    const crypto::Digest hash = crypto::Sha256Of(address.dump(-1, ' ', false, Json::error_handler_t::replace));
+    stem += "_" + absl::BytesToHexString({reinterpret_cast<const char*>(hash.data()), 4});
+  }
+  std::replace(stem.begin(), stem.end(), '-', '_');
+  return absl::AsciiStrToUpper(stem);
+}
+
 // "env:NAME" for a secret. One that is written out gets a variable of its own.
-std::string Reference(const Json& value, const std::string& field, const std::string& variable, Draft& draft) {
+std::string Reference(const Json& value, const std::string& field, const std::string& stem, Draft& draft) {
   const std::string text = value.is_string() ? value.get<std::string>() : value.dump();
   if (text.starts_with(kVariable)) {
     return "env:" + text.substr(kVariable.size());
   }
+  const std::string variable = NewVariable(stem, text, draft);
   draft.out.secrets[variable] = text;
   draft.Say(field, "is a secret that is written out; the document names the variable " + variable +
                        ", which must be set where it is applied");
@@ -140,9 +167,7 @@ bool IsNoKey(const Json& key, const Deployment& d) {
 }
 
 std::string KeyOf(const Deployment& d, const std::string& provider, Draft& draft) {
-  std::string variable = provider + "_API_KEY";
-  std::transform(variable.begin(), variable.end(), variable.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::isalnum(c) != 0 ? std::toupper(c) : '_'); });
+  const std::string variable = VariableStem(d, provider) + "_KEY";
   if (const Json& key = Get(d.params, "api_key"); !key.is_null()) {
     return IsNoKey(key, d) ? "" : Reference(key, d.field + ".api_key", variable, draft);
   }
@@ -150,7 +175,8 @@ std::string KeyOf(const Deployment& d, const std::string& provider, Draft& draft
     std::string joined = Reference(id, d.field + ".aws_access_key_id", variable + "_ID", draft);
     for (const char* name : {"aws_secret_access_key", "aws_session_token"}) {
       if (const Json& part = Get(d.params, name); !part.is_null()) {
-        joined += ":" + Reference(part, d.field + "." + name, variable + "_" + name, draft).substr(4);
+        const std::string stem = variable + "_" + absl::AsciiStrToUpper(name);
+        joined += ":" + Reference(part, d.field + "." + name, stem, draft).substr(4);
       }
     }
     return joined;
@@ -306,6 +332,16 @@ void ReadDeployment(const Json& entry, const std::string& field, Draft& draft) {
 }
 
 }  // namespace
+
+void FindVariables(const Json& value, Draft& draft) {
+  if (value.is_structured()) {
+    for (const Json& member : value) {
+      FindVariables(member, draft);
+    }
+  } else if (value.is_string() && value.get_ref<const std::string&>().starts_with(kVariable)) {
+    draft.variables.insert(value.get_ref<const std::string&>().substr(kVariable.size()));
+  }
+}
 
 void ReadModelList(const Json& list, Draft& draft) {
   // "openai/*" first: its provider gets the name that clients use already.

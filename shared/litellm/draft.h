@@ -63,7 +63,8 @@ struct Draft {
   std::map<std::string, size_t> group_at;
   std::vector<policyfile::Document> more;  // everything but providers and aliases
   std::string strategy;
-  std::set<std::string> teams;  // user paths that a note has named
+  std::set<std::string> teams;      // user paths that a note has named
+  std::set<std::string> variables;  // that the file refers to
 };
 
 // The member, or null.
@@ -79,6 +80,8 @@ int64_t Millis(const Json& seconds);
 // In Aurora's documents -1 means none, and 0 means the default.
 int64_t Retries(const Json& count);
 
+// Fills Draft::variables.
+void FindVariables(const Json& value, Draft& draft);
 void ReadModelList(const Json& list, Draft& draft);
 // `answer`: of /key/list.
 void ReadKeys(const Json& answer, Draft& draft);

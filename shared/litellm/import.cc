@@ -167,6 +167,7 @@ Imported FromLiteLlm(const Json& typed, const Environment& environment) {
   Json config = typed;
   ReadNumbers(config);
   Draft draft(environment);
+  FindVariables(config, draft);
   ReadModelList(Get(config, "model_list"), draft);
   for (const char* section : {"router_settings", "litellm_settings", "general_settings"}) {
     ReadSettings(Get(config, section), section, draft);

@@ -100,12 +100,34 @@ TEST_CASE("what is not taken is said at its place, and no document holds a secre
   CHECK(Said(got, "router_settings.fallbacks[0]") == "names \"gone\", which is no model_name");
   CHECK(Said(got, "router_settings.redis_host").find("without Redis") != std::string::npos);
   CHECK(Said(got, "general_settings.master_key") == "belongs to the nodes: AURORA_MASTER_KEY");
-  CHECK(got.secrets == Environment{{"OPENAI_2_API_KEY", "sk-written-out"}});
+  CHECK(got.secrets == Environment{{"IMPORTED_OPENAI_2_KEY", "sk-written-out"}});
   for (const policyfile::Document& document : got.documents) {
     CHECK(document.spec.dump().find("sk-") == std::string::npos);
   }
   CHECK(policyfile::Lines(kConfig).Of(0, "model_list[0].litellm_params.tpm") == 9);
   CHECK(policyfile::Lines(kConfig).Of(0, "router_settings.redis_host") == 28);
+}
+
+TEST_CASE("a key that is written out gets a variable that nothing else uses") {
+  const auto partner = [](const std::string& address) {
+    return "model_list:\n- {model_name: p, litellm_params: {model: openai/x, api_key: theirs, api_base: \"" + address +
+           "\"}}\n";
+  };
+  const auto variable_of = [](const Imported& got) {
+    REQUIRE(got.secrets.size() == 1);
+    const std::string& name = got.secrets.begin()->first;
+    CHECK(Spec(got, "Provider", "openai").find("\"env:" + name + "\"") != std::string::npos);
+    return name;
+  };
+  const std::string file = partner("http://127.0.0.1:9/a");
+  const std::string name = variable_of(Read(file));
+  CHECK(name.starts_with("IMPORTED_OPENAI_"));
+  CHECK(name.find("_API_KEY") == std::string::npos);  // a node would make a provider of it
+  CHECK(variable_of(Read(file, {{name, "theirs"}})) == name);
+  CHECK(variable_of(Read(file, {{name, "another"}})) != name);
+  CHECK(variable_of(Read(partner("http://127.0.0.1:9/b"))) != name);
+  CHECK(variable_of(Read(file + "- {model_name: q, litellm_params: {model: gpt-4o, api_key: os.environ/" + name +
+                         "}}\n")) != name);
 }
 
 TEST_CASE("one account is one provider, and a server that wants no key gets none") {
