@@ -1,15 +1,16 @@
 # These parts are separate because they link no gRPC and can be tested under TSan.
 aurora_module(main_parts
               SOURCES certificate_ends.cc ops.cc
-              DEPS aurora::backup aurora::base aurora::config aurora::httpd aurora::metrics aurora::rolepage
-                   aurora::store aurora::uv
+              DEPS aurora::policy_backup aurora::base aurora::config aurora::httpd aurora::metrics aurora::rolepage
+                   aurora::policy_store aurora::uv
               PRIVATE_DEPS nlohmann_json::nlohmann_json)
 if(AURORA_GRPC_FREE)
   return()
 endif()
 aurora_module(controlplane
   SOURCES entry.cc node.cc policy_rules.cc
-  DEPS aurora::admin aurora::admin_grpc aurora::admin_rest aurora::cluster aurora::identity aurora::kinds aurora::log
-       aurora::main_parts aurora::oidc aurora::process aurora::streams aurora::sync Threads::Threads)
+  DEPS aurora::admin_handlers aurora::admin_grpc aurora::admin_rest aurora::cluster_node aurora::cluster_node_db
+       aurora::policy_kinds aurora::log aurora::main_parts aurora::admin_oidc aurora::process aurora::cluster_transport
+       aurora::cluster_policy_sync Threads::Threads)
 target_compile_definitions(aurora_controlplane PRIVATE AURORA_VERSION="${AURORA_VERSION}")
 aurora_binary(aurora-controlplane SOURCES main.cc DEPS aurora::controlplane)

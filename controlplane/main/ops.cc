@@ -6,7 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "controlplane/store/store_metrics.h"
+#include "controlplane/policy/store/store_metrics.h"
 
 namespace aurora::node {
 namespace {

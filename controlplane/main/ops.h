@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "controlplane/backup/backup_thread.h"
-#include "controlplane/store/store.h"
+#include "controlplane/policy/backup/backup_thread.h"
+#include "controlplane/policy/store/store.h"
 #include "shared/base/status.h"
 #include "shared/config/hostport.h"
 #include "shared/httpd/server.h"

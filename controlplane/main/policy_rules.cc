@@ -2,9 +2,9 @@
 
 #include <string>
 
-#include "controlplane/admin/audit/teach.h"
-#include "controlplane/kinds/last_good.h"
-#include "controlplane/kinds/resolve.h"
+#include "controlplane/admin/handlers/audit/teach.h"
+#include "controlplane/policy/kinds/last_good.h"
+#include "controlplane/policy/kinds/resolve.h"
 #include "shared/log/log.h"
 #include "shared/schema/kinds.h"
 

@@ -2,7 +2,7 @@
 // it sets run on the store's thread.
 #pragma once
 
-#include "controlplane/store/store.h"
+#include "controlplane/policy/store/store.h"
 
 namespace aurora::node {
 

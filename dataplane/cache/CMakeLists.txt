@@ -1,2 +1,3 @@
-aurora_module(cache SOURCES lru.cc request.cc use.cc
-              DEPS aurora::answer aurora::base aurora::crypto aurora::http aurora::model aurora::neutral)
+aurora_module(cache
+  SOURCES lru.cc request.cc use.cc
+  DEPS aurora::http_response_writer aurora::base aurora::crypto aurora::http aurora::base_types aurora::translate_ir)

@@ -5,7 +5,7 @@
 #include <iterator>
 #include <string>
 
-#include "dataplane/neutral/json.h"
+#include "dataplane/translate/ir/json.h"
 #include "shared/http/message.h"
 
 namespace aurora::cache {

@@ -6,9 +6,9 @@
 #include <cstdint>
 #include <string_view>
 
+#include "dataplane/base/types/types.h"
+#include "dataplane/base/types/usage_record.h"
 #include "dataplane/cache/answers.h"
-#include "dataplane/model/types.h"
-#include "dataplane/model/usage_record.h"
 
 namespace aurora::cache {
 

@@ -9,9 +9,9 @@
 #include <string>
 #include <string_view>
 
-#include "dataplane/answer/answer_writer.h"
 #include "dataplane/cache/answers.h"
 #include "dataplane/cache/request.h"
+#include "dataplane/http/response_writer/answer_writer.h"
 
 namespace aurora::cache {
 

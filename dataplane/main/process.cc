@@ -10,9 +10,9 @@
 
 #include <sched.h>
 
-#include "dataplane/heads/cors.h"
-#include "dataplane/metering/earlier_run.h"
-#include "dataplane/upstream/outbound_proxy.h"
+#include "dataplane/http/headers/cors.h"
+#include "dataplane/telemetry/metering/earlier_run.h"
+#include "dataplane/server/upstream/outbound_proxy.h"
 #include "shared/crypto/random.h"
 #include "shared/log/log.h"
 #include "shared/rolepage/boottime.h"

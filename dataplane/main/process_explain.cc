@@ -1,10 +1,10 @@
 // Process, what operators ask of it through the control plane: what runs now, and what would become of a request.
 #include <mutex>
 
-#include "dataplane/explain/explain.h"
-#include "dataplane/explain/limits.h"
-#include "dataplane/explain/providers.h"
 #include "dataplane/main/process.h"
+#include "dataplane/proxy/explain/explain.h"
+#include "dataplane/proxy/explain/limits.h"
+#include "dataplane/proxy/explain/providers.h"
 #include "shared/config/hostport.h"
 
 namespace aurora::server {

@@ -8,9 +8,9 @@
 #include <mutex>
 #include <vector>
 
-#include "dataplane/limits/budget_watch.h"
-#include "dataplane/metering/writer.h"
-#include "dataplane/quota/report.h"
+#include "dataplane/limits/driver/budget_watch.h"
+#include "dataplane/telemetry/metering/writer.h"
+#include "dataplane/limits/ledger/report.h"
 #include "shared/metrics/metrics.h"
 #include "shared/rolepage/data_page.h"
 

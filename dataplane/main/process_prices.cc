@@ -4,8 +4,8 @@
 #include <ctime>
 #include <vector>
 
+#include "dataplane/base/types/charge.h"
 #include "dataplane/main/process.h"
-#include "dataplane/model/charge.h"
 #include "shared/config/hostport.h"
 #include "shared/log/log.h"
 

@@ -1,6 +1,6 @@
 // Process, the providers: what it tells operators about them, and how it asks them for their models.
 #include "dataplane/main/process.h"
-#include "dataplane/upstream/outbound_proxy.h"
+#include "dataplane/server/upstream/outbound_proxy.h"
 #include "shared/log/log.h"
 
 namespace aurora::server {

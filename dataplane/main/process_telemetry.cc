@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "dataplane/main/process.h"
-#include "dataplane/otlp/exporter.h"
+#include "dataplane/telemetry/otlp/exporter.h"
 #include "shared/crypto/random.h"
 #include "shared/log/log.h"
 

@@ -4,8 +4,8 @@
 #include <chrono>
 #include <utility>
 
-#include "dataplane/explain/providers.h"
-#include "dataplane/snapshot/discovery.h"
+#include "dataplane/proxy/explain/providers.h"
+#include "dataplane/snapshot/builder/discovery.h"
 #include "shared/base/status.h"
 
 namespace aurora::server {

@@ -13,8 +13,8 @@
 #include <string_view>
 #include <vector>
 
-#include "dataplane/model/snapshot.h"
-#include "dataplane/snapshot/discovery_http.h"
+#include "dataplane/base/types/snapshot.h"
+#include "dataplane/snapshot/builder/discovery_http.h"
 #include "shared/uv/side_thread.h"
 #include "shared/uv/timer.h"
 

@@ -186,7 +186,7 @@ constexpr Setting kSettings[] = {
      "PEM chain for `server.listen`; renewed files serve the next connections"},
     {"server.tls.key", Text(), "", TEXT(server.tls.key),
      "Its private key, PEM"},
-    // At most 2 GiB, because a request counts its body in 32 bits (dataplane/exchange).
+    // At most 2 GiB, because a request counts its body in 32 bits (dataplane/proxy/exchange).
     {"server.limits.body_max_bytes", Bytes(1024, 1LL << 31), "33554432",
      INT(server.limits.body_max_bytes),
      "A longer request body is answered 413"},

@@ -15,7 +15,7 @@ namespace {
 constexpr std::string_view kVariablePrefix = "os.environ/";
 constexpr int64_t kRetriesMax = 10;
 
-// Names of aliases have the letters of names everywhere (controlplane/kinds/field.h).
+// Names of aliases have the letters of names everywhere (controlplane/policy/kinds/field.h).
 bool IsName(std::string_view text) {
   return !text.empty() && text.size() <= 128 && std::isalnum(static_cast<unsigned char>(text.front())) != 0 &&
          std::all_of(text.begin(), text.end(), [](unsigned char c) {

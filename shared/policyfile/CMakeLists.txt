@@ -1,4 +1,5 @@
 aurora_module(policyfile
   SOURCES documents.cc form.cc yaml.cc
-  DEPS aurora::base aurora::config aurora::http aurora::proto aurora::protojson aurora::schema nlohmann_json::nlohmann_json
+  DEPS aurora::base aurora::config aurora::http aurora::proto aurora::protojson aurora::schema
+       nlohmann_json::nlohmann_json
   PRIVATE_DEPS yaml-cpp)

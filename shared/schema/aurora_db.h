@@ -8,7 +8,7 @@
 //    cursor(peer_uid, epoch, lane, seq)  how far the feeds of peers were read
 //    event, audit_admin, peer, meta(key, value)
 //    audit_link(seq, previous, hash, later, address, value_before, value_after)   the hash chain over audit_admin, and
-//                                  what its entries say besides (controlplane/audit)
+//                                  what its entries say besides (controlplane/policy/audit)
 //    audit_mark(node_uid, node_id, seq, hash, at_ms)   the newest entries of other nodes, as last seen
 // The data plane reads resolved, change (seq, kind, id) and meta, so these stay unchanged in every schema.
 // Always: a row, its value in force and its change entry are written in one transaction.

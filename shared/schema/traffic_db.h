@@ -9,7 +9,7 @@
 //    request_text(id, at_us, bytes, request_id, request, answer)   what workflows with `audit` keep
 // A row of request_audit without a request_id is an event of the data plane: `event` is its severity and type with a
 // space between, `detail` its text, `id` the Unix time in microseconds or slightly later. The control plane copies it
-// to its own events (controlplane/traffic/traffic_events.h).
+// to its own events (controlplane/admin/usage/traffic_events.h).
 // A new table may be added without a new version: an older program ignores it, and a reader expects that it is missing.
 // Connections opened here also have the virtual table usage(id, request_id, started_at_us, auth_key_id, ...). It shows
 // the rows of both usage tables (usage_table.h).

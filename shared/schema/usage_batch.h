@@ -43,7 +43,7 @@ struct UsageRow {
   int64_t audio_input_tokens = 0;
   int64_t audio_output_tokens = 0;
   int64_t charged_nano_usd = 0;  // the provider's own figure
-  int64_t service_tier = 0;      // dataplane/model/usage_record.h: ServiceTier
+  int64_t service_tier = 0;      // dataplane/base/types/usage_record.h: ServiceTier
   int64_t cost_source = 0;       // CostSource
   std::string_view guardrails;
   std::string_view error;

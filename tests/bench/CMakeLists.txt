@@ -7,7 +7,7 @@ if(NOT AURORA_SANITIZE)
 endif()
 
 if(NOT AURORA_SANITIZE)
-  aurora_binary(translation_cost SOURCES translation_cost.cc DEPS aurora::dialect)
+  aurora_binary(translation_cost SOURCES translation_cost.cc DEPS aurora::translate_translator)
   set_target_properties(translation_cost PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bench)
   add_test(NAME gate_translation COMMAND translation_cost)
   set_tests_properties(gate_translation PROPERTIES LABELS bench TIMEOUT 60 RUN_SERIAL ON)

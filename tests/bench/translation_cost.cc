@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "dataplane/dialect/translate.h"
-#include "dataplane/llm/frame.h"
+#include "dataplane/http/payload/frame.h"
+#include "dataplane/translate/translator/translate.h"
 
 namespace {
 

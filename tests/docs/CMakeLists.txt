@@ -1,10 +1,10 @@
 # The process sources without gRPC are compiled here once more, so that the page is checked in every preset.
 aurora_test(metrics_page_test
-  SOURCES metrics_page_test.cc metric_sources.cc ${PROJECT_SOURCE_DIR}/controlplane/admin_grpc/call_counts.cc
-          ${PROJECT_SOURCE_DIR}/dataplane/main/process_metrics.cc ${PROJECT_SOURCE_DIR}/dataplane/otlp/counts.cc
-  DEPS aurora::cluster_parts aurora::gossip aurora::logins aurora::loop aurora::main_parts aurora::metering aurora::metrics
-       aurora::rolepage OpenSSL::SSL OpenSSL::Crypto Threads::Threads)
+  SOURCES metrics_page_test.cc metric_sources.cc ${PROJECT_SOURCE_DIR}/controlplane/admin/grpc/call_counts.cc
+       ${PROJECT_SOURCE_DIR}/dataplane/main/process_metrics.cc ${PROJECT_SOURCE_DIR}/dataplane/telemetry/otlp/counts.cc
+  DEPS aurora::cluster_parts aurora::gossip_driver aurora::admin_login_throttle aurora::server_loop aurora::main_parts
+       aurora::telemetry_metering aurora::metrics aurora::rolepage OpenSSL::SSL OpenSSL::Crypto Threads::Threads)
 target_compile_definitions(metrics_page_test PRIVATE AURORA_METRICS_MD="${PROJECT_SOURCE_DIR}/docs/metrics.md")
 
-aurora_test(providers_page_test SOURCES providers_page_test.cc DEPS aurora::heads aurora::routing)
+aurora_test(providers_page_test SOURCES providers_page_test.cc DEPS aurora::http_headers aurora::routing_router)
 target_compile_definitions(providers_page_test PRIVATE AURORA_DOCS="${PROJECT_SOURCE_DIR}/docs")

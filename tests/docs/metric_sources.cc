@@ -4,16 +4,16 @@
 #include <memory>
 #include <utility>
 
-#include "controlplane/admin_grpc/call_counts.h"
-#include "controlplane/cluster/metrics.h"
-#include "controlplane/logins/login_watch.h"
+#include "controlplane/admin/grpc/call_counts.h"
+#include "controlplane/cluster/node/metrics.h"
+#include "controlplane/admin/login_throttle/login_watch.h"
 #include "controlplane/main/certificate_ends.h"
 #include "controlplane/main/ops.h"
-#include "dataplane/loop/failover_metrics.h"
-#include "dataplane/loop/metrics.h"
-#include "dataplane/loop/shared_answers.h"
+#include "dataplane/server/loop/failover_metrics.h"
+#include "dataplane/server/loop/metrics.h"
+#include "dataplane/server/loop/shared_answers.h"
 #include "dataplane/main/process_metrics.h"
-#include "dataplane/otlp/counts.h"
+#include "dataplane/telemetry/otlp/counts.h"
 #include "shared/base/check.h"
 #include "tests/support/certs.h"
 #include "tests/support/temp_dir.h"

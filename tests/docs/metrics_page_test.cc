@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "dataplane/loop/metrics.h"
+#include "dataplane/server/loop/metrics.h"
 #include "tests/docs/metric_sources.h"
 #include "tests/support/test.h"
 

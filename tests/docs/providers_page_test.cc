@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
-#include "dataplane/heads/endpoints.h"
-#include "dataplane/routing/route.h"
+#include "dataplane/http/headers/endpoints.h"
+#include "dataplane/routing/router/route.h"
 #include "shared/provider/types.h"
 #include "tests/support/test.h"
 

@@ -139,7 +139,7 @@ def ask(node, key):
 
 def routes():
     """Each thing that can be asked of the admin API, from the code's own tables."""
-    text = "".join(open(f).read() for f in glob.glob(f"{HERE}/../../controlplane/admin_rest/*.cc"))
+    text = "".join(open(f).read() for f in glob.glob(f"{HERE}/../../controlplane/admin/rest/*.cc"))
     found = sorted(set(re.findall(r'Route\{Method::kGet, "([^"]+)"', text)))
     assert len(found) > 20, "the tables have moved"
     return found

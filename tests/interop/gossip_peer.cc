@@ -13,8 +13,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "controlplane/gossip/gossip.h"
-#include "controlplane/gossipwire/address.h"
+#include "controlplane/gossip/driver/gossip.h"
+#include "controlplane/gossip/wire/address.h"
 #include "shared/uv/loop.h"
 #include "shared/uv/mailbox.h"
 

@@ -8,10 +8,10 @@ import tempfile
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 HEAD = "// A header.\n#pragma once\n"
 PLANTED = {
-    "dataplane/exchange/a.h": (HEAD + '#include "controlplane/store/store.h"\n', "may not use controlplane/store"),
-    "dataplane/policy/b.h": (HEAD + "#include <mutex>\n", "<mutex> in a pure module"),
-    "dataplane/llm/c.cc": ("int64_t t = std::chrono::steady_clock::now();\n", "a clock"),
-    "dataplane/server/d.cc": ("#include <sqlite3.h>\n", "<sqlite3.h> belongs to"),
+    "dataplane/proxy/exchange/a.h": (HEAD + '#include "controlplane/policy/store/store.h"\n', "may not use controlplane/policy/store"),
+    "dataplane/routing/auth/b.h": (HEAD + "#include <mutex>\n", "<mutex> in a pure module"),
+    "dataplane/http/payload/c.cc": ("int64_t t = std::chrono::steady_clock::now();\n", "a clock"),
+    "dataplane/server/downstream/d.cc": ("#include <sqlite3.h>\n", "<sqlite3.h> belongs to"),
     "shared/base/e.h": ("#pragma once\n", "no header comment"),
     "shared/base/f.h": ("// A header.\n", "no #pragma once"),
     "shared/base/g.cc": ("// " + "TO" + "DO later\n", "a promise for later"),

@@ -10,7 +10,7 @@ The mistakes stand in tests/mutants/*.txt, a file for each area:
                                   on the next line. Before the first mistake: of the whole area
 
   mistake one retry more than allowed is made
-  in dataplane/exchange           a file, or a folder whose files hold the text once
+  in dataplane/proxy/exchange           a file, or a folder whose files hold the text once
   after bool State::MayRetry      if the text occurs more than once: the first one behind this
   - attempt.count >= allowed      the right text, in as many lines as it takes; how it is spaced does not matter
   + attempt.count > allowed       the mistaken one; none: what was there is not done

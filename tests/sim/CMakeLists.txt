@@ -1,6 +1,6 @@
 aurora_module(membership_sim_world
   SOURCES faults.cc healing.cc invariants.cc spread.cc steady.cc table.cc world.cc
-  DEPS aurora::membership)
+  DEPS aurora::gossip_swim)
 aurora_test(membership_sim_test SOURCES sim_test.cc DEPS aurora::membership_sim_world LABELS unit)
 aurora_binary(membership-sim SOURCES main.cc DEPS aurora::membership_sim_world)
 set_target_properties(membership-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)

@@ -4,7 +4,7 @@
 #include <cstdio>
 #include <utility>
 
-#include "controlplane/membership/message_size.h"
+#include "controlplane/gossip/swim/message_size.h"
 #include "shared/base/check.h"
 
 namespace aurora::membership {

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "controlplane/membership/membership.h"
+#include "controlplane/gossip/swim/membership.h"
 #include "shared/base/rng.h"
 #include "shared/base/time.h"
 

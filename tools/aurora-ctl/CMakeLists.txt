@@ -2,16 +2,14 @@ if(AURORA_GRPC_FREE)
   return()
 endif()
 aurora_module(ctl
-              SOURCES app.cc client.cc completion.cc connect.cc contexts.cc csv.cc
-                      entry.cc exit_codes.cc flags.cc logins.cc mistakes.cc names.cc output.cc price.cc
-                      session.cc set.cc sources.cc times.cc
-                      access/admin_tokens.cc access/login.cc commands/apply.cc commands/audit.cc
-                      commands/backup.cc commands/cluster.cc commands/entities.cc traffic/explain.cc
-                      commands/export.cc commands/failover.cc commands/import.cc commands/join_tokens.cc commands/keys.cc
-                      commands/limits.cc commands/local.cc commands/prices.cc commands/shared.cc
-                      commands/status.cc
-                      traffic/usage.cc commands/workflow_test.cc
-              DEPS aurora::base aurora::config aurora::crypto aurora::policyfile aurora::httpclient aurora::guardspec aurora::litellm aurora::openid aurora::protojson aurora::proto_grpc
-              PRIVATE_DEPS CLI11::CLI11)
+  SOURCES app.cc client.cc completion.cc connect.cc contexts.cc csv.cc entry.cc exit_codes.cc flags.cc logins.cc
+       mistakes.cc names.cc output.cc price.cc session.cc set.cc sources.cc times.cc access/admin_tokens.cc
+       access/login.cc commands/apply.cc commands/audit.cc commands/backup.cc commands/cluster.cc commands/entities.cc
+       traffic/explain.cc commands/export.cc commands/failover.cc commands/import.cc commands/join_tokens.cc
+       commands/keys.cc commands/limits.cc commands/local.cc commands/prices.cc commands/shared.cc commands/status.cc
+       traffic/usage.cc commands/workflow_test.cc
+  DEPS aurora::base aurora::config aurora::crypto aurora::policyfile aurora::httpclient aurora::guardrails_config
+       aurora::litellm aurora::openid aurora::protojson aurora::proto_grpc
+  PRIVATE_DEPS CLI11::CLI11)
 target_compile_definitions(aurora_ctl PRIVATE AURORA_VERSION="${AURORA_VERSION}")
 aurora_binary(aurora-ctl SOURCES main.cc DEPS aurora::ctl)

@@ -1,3 +1,4 @@
+# aurora_add_modules()                                          adds every folder below with a CMakeLists.txt
 # aurora_module(name SOURCES a.cc ... DEPS aurora::base ...)   one CMake target per module, header-only if no SOURCES
 #               PCH name                                       compiles it with the headers of that aurora_pch
 # aurora_pch(name HEADERS <a.h> ... DEPS aurora::proto ...)     headers that are parsed once for all modules that name it
@@ -17,8 +18,9 @@ endif()
 
 # These modules pass calls on and compute little. Under a sanitizer, optimizing them takes longer than all their tests.
 set(AURORA_UNOPTIMIZED_WHEN_SANITIZED
-    accounts admin admin_grpc admin_rest backup cluster config controlplane ctl dataplane demo failover idprovider launcher
-    litellm oidc otlp playground process server snapshot streams traffic)
+    admin_grpc admin_handlers admin_oidc admin_playground admin_rest admin_usage cluster_failover cluster_node
+    cluster_transport config controlplane ctl dataplane demo idprovider launcher litellm policy_backup process
+    server_downstream snapshot_builder snapshot_cloud_auth telemetry_otlp)
 
 add_library(aurora_flags INTERFACE)
 target_compile_options(aurora_flags INTERFACE
@@ -57,6 +59,18 @@ function(aurora_pch name)
   target_precompile_headers(aurora_pch_${name} PRIVATE ${ARG_HEADERS})
 endfunction()
 
+# A folder without a CMakeLists.txt groups the modules of one feature.
+function(aurora_add_modules)
+  file(GLOB lists RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS */CMakeLists.txt */*/CMakeLists.txt)
+  foreach(list IN LISTS lists)
+    cmake_path(GET list PARENT_PATH module)
+    cmake_path(GET module PARENT_PATH group)
+    if(NOT group OR NOT EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${group}/CMakeLists.txt)
+      add_subdirectory(${module})
+    endif()
+  endforeach()
+endfunction()
+
 function(aurora_module name)
   cmake_parse_arguments(ARG "" "PCH" "SOURCES;DEPS;PRIVATE_DEPS" ${ARGN})
   if(ARG_SOURCES)
@@ -77,6 +91,7 @@ function(aurora_module name)
     target_link_libraries(aurora_${name} INTERFACE ${ARG_DEPS})
   endif()
   add_library(aurora::${name} ALIAS aurora_${name})
+  set_property(GLOBAL APPEND PROPERTY AURORA_MODULES aurora_${name})
 endfunction()
 
 function(aurora_binary name)

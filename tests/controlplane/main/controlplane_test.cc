@@ -11,7 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "tests/controlplane/admin/face_fixture.h"
+#include "tests/controlplane/admin/handlers/face_fixture.h"
 
 namespace aurora::node {
 namespace {

@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "dataplane/llm/frame.h"
-#include "dataplane/neutral/json_writer.h"
+#include "dataplane/http/payload/frame.h"
+#include "dataplane/translate/ir/json_writer.h"
 #include "tests/support/test.h"
 
 namespace aurora::cache {

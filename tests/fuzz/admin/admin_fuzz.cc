@@ -10,10 +10,10 @@
 #include <google/protobuf/message.h>
 
 #include "aurora/v1/admin.pb.h"
-#include "controlplane/admin_rest/call.h"
-#include "controlplane/kinds/field.h"
-#include "controlplane/kinds/resolve.h"
-#include "controlplane/kinds/validate.h"
+#include "controlplane/admin/rest/call.h"
+#include "controlplane/policy/kinds/field.h"
+#include "controlplane/policy/kinds/resolve.h"
+#include "controlplane/policy/kinds/validate.h"
 #include "shared/base/check.h"
 #include "shared/base/status.h"
 #include "shared/protojson/protojson.h"

@@ -1,1 +1,4 @@
-aurora_fuzz(dialect_fuzz SOURCES dialect_fuzz.cc DEPS aurora::dialect CORPUS ${CMAKE_CURRENT_SOURCE_DIR}/corpus)
+aurora_fuzz(dialect_fuzz
+  SOURCES dialect_fuzz.cc
+  DEPS aurora::translate_translator
+  CORPUS ${CMAKE_CURRENT_SOURCE_DIR}/corpus)

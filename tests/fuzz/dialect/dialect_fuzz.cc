@@ -8,9 +8,9 @@
 #include <string_view>
 #include <vector>
 
-#include "dataplane/dialect/count.h"
-#include "dataplane/dialect/embeddings.h"
-#include "dataplane/dialect/translate.h"
+#include "dataplane/translate/translator/count.h"
+#include "dataplane/translate/translator/embeddings.h"
+#include "dataplane/translate/translator/translate.h"
 #include "shared/base/check.h"
 
 namespace {

@@ -2,7 +2,7 @@
 #include <cstdint>
 #include <string>
 
-#include "controlplane/gossipwire/address.h"
+#include "controlplane/gossip/wire/address.h"
 #include "shared/base/check.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {

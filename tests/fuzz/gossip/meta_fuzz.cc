@@ -2,7 +2,7 @@
 #include <cstdint>
 #include <string>
 
-#include "controlplane/membership/meta.h"
+#include "controlplane/gossip/swim/meta.h"
 #include "shared/base/check.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {

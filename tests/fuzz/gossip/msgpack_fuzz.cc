@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "controlplane/gossipwire/msgpack.h"
+#include "controlplane/gossip/wire/msgpack.h"
 #include "shared/base/check.h"
 
 namespace {

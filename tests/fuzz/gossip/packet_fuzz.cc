@@ -4,8 +4,8 @@
 #include <string>
 #include <vector>
 
-#include "controlplane/gossipwire/codec.h"
-#include "controlplane/gossipwire/packet.h"
+#include "controlplane/gossip/wire/codec.h"
+#include "controlplane/gossip/wire/packet.h"
 #include "shared/base/check.h"
 
 namespace {

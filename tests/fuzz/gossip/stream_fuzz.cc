@@ -3,8 +3,8 @@
 #include <cstdint>
 #include <string>
 
-#include "controlplane/gossipwire/layers.h"
-#include "controlplane/gossipwire/stream.h"
+#include "controlplane/gossip/wire/layers.h"
+#include "controlplane/gossip/wire/stream.h"
 #include "shared/base/check.h"
 #include "shared/base/rng.h"
 

@@ -3,8 +3,8 @@
 #include <cstdint>
 #include <string>
 
-#include "dataplane/llm/conversation.h"
-#include "dataplane/llm/json_scan.h"
+#include "dataplane/http/payload/conversation.h"
+#include "dataplane/http/payload/json_scan.h"
 #include "shared/base/check.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {

@@ -1,2 +1,2 @@
-aurora_fuzz(replicate_fuzz SOURCES replicate_fuzz.cc DEPS aurora::sync_codec aurora::replication aurora::proto
+aurora_fuzz(replicate_fuzz SOURCES replicate_fuzz.cc DEPS aurora::sync_codec aurora::policy_replication aurora::proto
             CORPUS ${CMAKE_CURRENT_SOURCE_DIR}/corpus)

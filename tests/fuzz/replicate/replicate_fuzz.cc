@@ -4,8 +4,8 @@
 #include <string_view>
 
 #include "aurora/v1/sync.pb.h"
-#include "controlplane/replication/replicator.h"
-#include "controlplane/sync/replicate_codec.h"
+#include "controlplane/policy/replication/replicator.h"
+#include "controlplane/cluster/policy_sync/replicate_codec.h"
 #include "shared/base/check.h"
 
 namespace {

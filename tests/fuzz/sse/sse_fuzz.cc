@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "dataplane/llm/error_text.h"
-#include "dataplane/llm/sse.h"
-#include "dataplane/llm/usage.h"
+#include "dataplane/http/payload/error_text.h"
+#include "dataplane/http/payload/sse.h"
+#include "dataplane/http/payload/usage.h"
 #include "shared/base/check.h"
 
 namespace {

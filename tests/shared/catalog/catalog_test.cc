@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "controlplane/kinds/validate.h"
+#include "controlplane/policy/kinds/validate.h"
 #include "tests/support/test.h"
 
 namespace aurora::catalog {

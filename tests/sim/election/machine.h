@@ -12,7 +12,7 @@
 #include <optional>
 #include <string>
 
-#include "controlplane/election/election.h"
+#include "controlplane/cluster/election/election.h"
 #include "tests/sim/election/mutants.h"
 
 namespace aurora::elecsim {

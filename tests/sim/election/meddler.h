@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "controlplane/election/election.h"
+#include "controlplane/cluster/election/election.h"
 
 namespace aurora::election {
 

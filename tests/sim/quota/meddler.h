@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "dataplane/quota/keeper.h"
+#include "dataplane/limits/ledger/keeper.h"
 
 namespace aurora::quota {
 

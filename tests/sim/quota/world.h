@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "dataplane/quota/driver.h"
+#include "dataplane/limits/ledger/driver.h"
 #include "shared/base/rng.h"
 #include "tests/sim/quota/mutants.h"
 

@@ -1,6 +1,7 @@
 aurora_module(replication_sim_world
-  SOURCES by_hand.cc disk.cc invariants.cc node.cc scenarios.cc world.cc ${PROJECT_SOURCE_DIR}/tests/support/faulty_vfs.cc
-  DEPS aurora::replication aurora::store SQLite::SQLite3)
+  SOURCES by_hand.cc disk.cc invariants.cc node.cc scenarios.cc world.cc
+       ${PROJECT_SOURCE_DIR}/tests/support/faulty_vfs.cc
+  DEPS aurora::policy_replication aurora::policy_store SQLite::SQLite3)
 aurora_test(replication_sim_test
             SOURCES replication_sim_test.cc
             DEPS aurora::replication_sim_world

@@ -6,7 +6,7 @@
 #include <fstream>
 #include <sstream>
 
-#include "controlplane/store/row_codec.h"
+#include "controlplane/policy/store/row_codec.h"
 #include "shared/base/check.h"
 #include "shared/base/status.h"
 #include "shared/schema/sum.h"

@@ -13,9 +13,9 @@
 #include <variant>
 #include <vector>
 
-#include "controlplane/replication/replicator.h"
-#include "controlplane/store/guard.h"
-#include "controlplane/store/writer.h"
+#include "controlplane/policy/replication/replicator.h"
+#include "controlplane/policy/store/guard.h"
+#include "controlplane/policy/store/writer.h"
 #include "shared/base/rng.h"
 #include "tests/sim/replication/mutants.h"
 #include "tests/support/faulty_vfs.h"

@@ -4,10 +4,10 @@
 #include <memory>
 #include <utility>
 
-#include "dataplane/guard/policy.h"
-#include "dataplane/guard/source.h"
-#include "dataplane/guardspec/convert.h"
-#include "dataplane/heads/endpoints.h"
+#include "dataplane/guardrails/config/convert.h"
+#include "dataplane/guardrails/engine/policy.h"
+#include "dataplane/guardrails/engine/source.h"
+#include "dataplane/http/headers/endpoints.h"
 #include "shared/base/status.h"
 #include "shared/config/value.h"
 #include "shared/protojson/protojson.h"

@@ -1,1 +1,0 @@
-aurora_module(access SOURCES rights.cc DEPS aurora::base)

@@ -1,0 +1,196 @@
+#include "controlplane/admin/handlers/access/team.h"
+
+#include <array>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "aurora/v1/policy.pb.h"
+#include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/policy/kinds/field.h"
+#include "controlplane/policy/rbac/rights.h"
+#include "shared/schema/kinds.h"
+
+namespace aurora::admin::team {
+namespace {
+
+constexpr std::string_view kPathScope = "path:";
+constexpr std::string_view kKeyScope = "key:";
+
+bool IsTeam(const Caller& caller) {
+  return caller.role == access::kTeam;
+}
+
+bool IsTeamKind(std::string_view kind) {
+  return kind == schema::kAuthKey || kind == schema::kBudget || kind == schema::kRateLimit;
+}
+
+std::optional<std::string> PathOfKey(store::Reader& reader, const std::string& id) {
+  const absl::StatusOr<store::Entry> entry = reader.Get(schema::kAuthKey, id);
+  v1::AuthKeyResolved key;
+  if (!entry.ok() || !entry->resolved.has_value() || !key.ParseFromString(*entry->resolved)) {
+    return std::nullopt;
+  }
+  return key.spec().user_path();
+}
+
+// The user path that a budget or rate limit is about.
+std::optional<std::string> PathOfScope(store::Reader& reader, const std::string& scope) {
+  if (scope.starts_with(kPathScope)) {
+    return scope.substr(kPathScope.size());
+  }
+  return scope.starts_with(kKeyScope) ? PathOfKey(reader, scope.substr(kKeyScope.size())) : std::nullopt;
+}
+
+// `value`: a value in force, or with `written` the spec of a write. They differ for keys only.
+std::optional<std::string> PathOf(store::Reader& reader, std::string_view kind, const std::string& value,
+                                  bool written) {
+  if (kind == schema::kAuthKey) {
+    v1::AuthKeyResolved key;
+    const bool read = written ? key.mutable_spec()->ParseFromString(value) : key.ParseFromString(value);
+    return read ? std::optional(key.spec().user_path()) : std::nullopt;
+  }
+  v1::BudgetSpec budget;
+  v1::RateLimitSpec limit;
+  if (kind == schema::kBudget && budget.ParseFromString(value)) {
+    return PathOfScope(reader, budget.scope());
+  }
+  return kind == schema::kRateLimit && limit.ParseFromString(value) ? PathOfScope(reader, limit.scope()) : std::nullopt;
+}
+
+bool Loosens(const v1::BudgetSpec& before, const v1::BudgetSpec& after) {
+  return before.enabled() && (!after.enabled() || after.limit_usd() > before.limit_usd());
+}
+
+bool Loosens(const v1::RateLimitSpec& before, const v1::RateLimitSpec& after) {
+  const auto numbers = [](const v1::RateLimitSpec& s) {
+    return std::array{s.requests_per_minute(), s.requests_per_day(), s.tokens_per_minute(), s.tokens_per_day(),
+                      s.concurrent_requests()};
+  };
+  const auto old = numbers(before);
+  const auto now = numbers(after);
+  bool looser = !after.enabled();
+  for (size_t i = 0; i < old.size(); ++i) {
+    looser = looser || (old[i] != 0 && (now[i] == 0 || now[i] > old[i]));  // 0 = no limit
+  }
+  return before.enabled() && looser;
+}
+
+template <class Spec>
+bool LoosensAs(const std::string& before, const replication::Write& write) {
+  Spec old;
+  Spec now;
+  return write.deleted || !old.ParseFromString(before) || !now.ParseFromString(*write.spec) || Loosens(old, now);
+}
+
+// The limits of the team's own path are what others allow it.
+absl::Status CheckOwnLimits(const Caller& caller, const store::Entry& before, const replication::Write& write) {
+  const std::string own = std::string(kPathScope) + caller.user_path;
+  const bool budget = before.kind == schema::kBudget;
+  if (before.kind == schema::kAuthKey || !before.resolved.has_value() || !write.spec.has_value() ||
+      before.id.substr(0, before.id.find('@')) != own) {
+    return absl::OkStatus();
+  }
+  return (budget ? LoosensAs<v1::BudgetSpec>(*before.resolved, write)
+                 : LoosensAs<v1::RateLimitSpec>(*before.resolved, write))
+             ? PermissionDenied("a team can tighten the limits of its own path " + caller.user_path +
+                                ", not loosen or delete them; ask an administrator with the right \"write\"")
+             : absl::OkStatus();
+}
+
+absl::Status Outside(const Caller& caller, std::string_view field, std::string_view path) {
+  return PermissionDenied(std::string(field) + ": " + kinds::Quote(path) + " lies outside " + caller.user_path +
+                          ", which is all that this token administers; ask an administrator");
+}
+
+// The row as it is now must be the team's.
+absl::Status CheckCurrent(const Caller& caller, const store::EditContext& ctx) {
+  const store::Entry& now = ctx.current;
+  if (!now.resolved.has_value() || MayRead(caller, ctx.reader, now)) {
+    return absl::OkStatus();
+  }
+  return now.kind == schema::kAuthKey
+             ? NotFound("no AuthKey " + kinds::Quote(now.id) + " at or below " + caller.user_path)
+             : Outside(caller, "scope", now.id);
+}
+
+store::Edit BoundEdit(const Caller& caller, store::Edit edit) {
+  return [caller,
+          edit = std::move(edit)](const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
+    const store::Entry& now = ctx.current;
+    AURORA_RETURN_IF_ERROR(CheckCurrent(caller, ctx));
+    AURORA_ASSIGN_OR_RETURN(std::optional<replication::Write> write, edit(ctx));
+    if (!write.has_value()) {
+      return write;
+    }
+    AURORA_RETURN_IF_ERROR(CheckOwnLimits(caller, now, *write));
+    if (write->spec.has_value() && !write->deleted) {
+      const std::optional<std::string> path = PathOf(ctx.reader, now.kind, *write->spec, true);
+      if (!path.has_value() || !access::Covers(caller.user_path, *path)) {
+        return now.kind == schema::kAuthKey ? Outside(caller, "user_path", path.value_or(""))
+                                            : Outside(caller, "scope", now.id);
+      }
+    }
+    return write;
+  };
+}
+
+}  // namespace
+
+bool MayRead(const Caller& caller, store::Reader& reader, const store::Entry& entry) {
+  if (!IsTeam(caller)) {
+    return true;
+  }
+  const std::optional<std::string> path =
+      entry.resolved.has_value() ? PathOf(reader, entry.kind, *entry.resolved, false) : std::nullopt;
+  return path.has_value() && access::Covers(caller.user_path, *path);
+}
+
+store::WriteRequest BoundWrite(const Caller& caller, store::WriteRequest request) {
+  if (IsTeam(caller)) {
+    request.edit = BoundEdit(caller, std::move(request.edit));
+  }
+  return request;
+}
+
+absl::Status BoundFilter(const Caller& caller, v1::UsageFilter* filter) {
+  filter->set_user_path(filter->user_path().empty() ? caller.user_path : kinds::AskedUserPath(filter->user_path()));
+  return access::Covers(caller.user_path, filter->user_path()) ? absl::OkStatus()
+                                                               : Outside(caller, "user_path", filter->user_path());
+}
+
+absl::Status BoundKind(std::string_view kind) {
+  return IsTeamKind(kind) ? absl::OkStatus()
+                          : PermissionDenied("the role team has no right to " + kinds::Quote(kind) +
+                                             ", only to keys, budgets and rate limits; ask an administrator");
+}
+
+absl::Status BoundApply(const v1::ApplyRequest& request) {
+  if (!request.owner().empty()) {
+    return PermissionDenied(
+        "owner: the role team cannot apply files under a name, because that may delete what "
+        "others made; leave it out");
+  }
+  for (const v1::ApplyDocument& document : request.documents()) {
+    AURORA_RETURN_IF_ERROR(BoundKind(document.kind()));
+  }
+  return absl::OkStatus();
+}
+
+void BoundKey(const Caller& caller, v1::AuthKey* key) {
+  if (key->user_path().empty()) {
+    key->set_user_path(caller.user_path);
+  }
+}
+
+Reply<v1::ExplainResponse> OnlyOwn(const Caller& caller, Reply<v1::ExplainResponse> reply) {
+  return [path = caller.user_path, reply = std::move(reply)](absl::StatusOr<v1::ExplainResponse> answer) mutable {
+    if (answer.ok() && !access::Covers(path, answer->user_path())) {
+      answer = NotFound("no such request, and no key that would send it, at or below " + path);
+    }
+    reply(std::move(answer));
+  };
+}
+
+}  // namespace aurora::admin::team

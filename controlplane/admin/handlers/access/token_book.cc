@@ -1,0 +1,105 @@
+#include "controlplane/admin/handlers/access/token_book.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "aurora/v1/policy.pb.h"
+#include "controlplane/admin/handlers/handlers_impl.h"
+#include "shared/schema/kinds.h"
+
+namespace aurora::admin {
+
+void TokenBook::Follow(store::StoreOptions* options) {
+  // Every write and merge of a row computes its value in force.
+  store::Resolve& resolve = options->resolve[std::string(schema::kAdminToken)];
+  resolve = [this, next = std::move(resolve)](std::string_view kind, std::string_view id, const replication::Row& row) {
+    stale_ = true;
+    return next(kind, id, row);
+  };
+  options->on_head = [this, next = std::move(options->on_head)](uint64_t head, uint64_t urgent) {
+    if (next) {
+      next(head, urgent);
+    }
+    LoadIfStale();
+  };
+  options->on_state = [this, next = std::move(options->on_state)](const store::StoreState& state) {
+    if (next) {
+      next(state);
+    }
+    if (state.state == store::State::kOpen) {
+      LoadIfStale();
+    }
+  };
+}
+
+void TokenBook::Begin(store::Store* store) {
+  store_ = store;
+  LoadIfStale();
+}
+
+void TokenBook::LoadIfStale() {
+  store::Store* const store = store_;
+  if (store == nullptr || !stale_.exchange(false)) {
+    return;
+  }
+  store->Read([this](store::Reader& reader) { return Load(reader); },
+              [this](const absl::Status& status) {
+                if (!status.ok()) {
+                  stale_ = true;
+                }
+              });
+}
+
+absl::Status TokenBook::Load(store::Reader& reader) {
+  auto fresh = std::make_shared<Book>();
+  std::string after;
+  while (true) {
+    AURORA_ASSIGN_OR_RETURN(const auto entries, reader.List(schema::kAdminToken, after, store::kListMax));
+    for (const store::Entry& entry : entries) {
+      AURORA_ASSIGN_OR_RETURN(const auto spec, DecodeStored<v1::AdminTokenSpec>(*entry.resolved));
+      fresh->callers[entry.id] = {.actor = spec.name(),
+                                  .role = spec.role(),
+                                  .user_path = spec.user_path(),
+                                  .token_id = entry.id,
+                                  .expires_ms = spec.expires_at().seconds() * 1000};
+      for (const v1::KeySecret& s : spec.secrets()) {
+        crypto::Digest digest{};
+        std::copy_n(s.sha256().begin(), std::min(s.sha256().size(), digest.size()), digest.begin());
+        fresh->secrets[digest] = {entry.id, s.not_after().seconds() * 1000 + s.not_after().nanos() / 1'000'000};
+      }
+    }
+    if (entries.size() < store::kListMax) {
+      break;
+    }
+    after = entries.back().id;
+  }
+  const std::lock_guard lock(mutex_);
+  book_ = std::move(fresh);
+  return absl::OkStatus();
+}
+
+std::shared_ptr<const TokenBook::Book> TokenBook::book() const {
+  const std::lock_guard lock(mutex_);
+  return book_;
+}
+
+absl::StatusOr<std::optional<Caller>> TokenBook::Find(std::string_view secret) const {
+  const std::shared_ptr<const Book> now = book();
+  const auto found = now->secrets.find(crypto::Sha256Of(secret));
+  if (!secret.starts_with(kAdminTokenPrefix) || found == now->secrets.end() || Ended(found->second.not_after_ms)) {
+    return std::nullopt;
+  }
+  const Caller& caller = now->callers.find(found->second.token_id)->second;
+  if (Ended(caller.expires_ms)) {
+    return Unauthenticated("the admin token \"" + caller.actor + "\" has expired; an administrator can make a new one");
+  }
+  return caller;
+}
+
+std::optional<Caller> TokenBook::FindById(std::string_view id) const {
+  const std::shared_ptr<const Book> now = book();
+  const auto found = now->callers.find(id);
+  return found == now->callers.end() || Ended(found->second.expires_ms) ? std::nullopt : std::optional(found->second);
+}
+
+}  // namespace aurora::admin

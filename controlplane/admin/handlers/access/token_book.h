@@ -1,0 +1,62 @@
+// TokenBook: the admin tokens in force, kept in memory for the faces. It follows the store: a token that was revoked or
+// made here or on another node counts from the commit on.
+// Source: docs/operations/access.md. Thread: any; a lock is enough because admin calls are rare. It reads on the
+// store's thread. Bounds: kAdminTokensMax tokens can be made. Errors: Unauthenticated for an expired token.
+// Requires: the book outlives the store. Call Follow before the store is made, and Begin after it.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "controlplane/admin/handlers/access/caller.h"
+#include "controlplane/policy/store/store.h"
+#include "shared/crypto/sha256.h"
+
+namespace aurora::admin {
+
+inline constexpr std::string_view kAdminTokenPrefix = "sk_adm_";
+inline constexpr int64_t kAdminTokensMax = 1000;
+
+class TokenBook {
+ public:
+  explicit TokenBook(std::function<int64_t()> unix_ms) : unix_ms_(std::move(unix_ms)) {}
+
+  // Has the store tell of each change.
+  void Follow(store::StoreOptions* options);
+  void Begin(store::Store* store);
+
+  // Who has this secret; absent: nobody.
+  absl::StatusOr<std::optional<Caller>> Find(std::string_view secret) const;
+  // Who signed in with the token of this row; absent: it was revoked or has expired.
+  std::optional<Caller> FindById(std::string_view id) const;
+
+ private:
+  struct Secret {
+    std::string token_id;
+    int64_t not_after_ms = 0;  // 0 = as long as the token
+  };
+  struct Book {
+    std::map<std::string, Caller, std::less<>> callers;  // by the row's id
+    std::map<crypto::Digest, Secret> secrets;
+  };
+
+  void LoadIfStale();
+  absl::Status Load(store::Reader& reader);
+  std::shared_ptr<const Book> book() const;
+  bool Ended(int64_t at_ms) const { return at_ms != 0 && unix_ms_() >= at_ms; }
+
+  const std::function<int64_t()> unix_ms_;
+  std::atomic<store::Store*> store_ = nullptr;
+  std::atomic<bool> stale_ = true;
+  mutable std::mutex mutex_;
+  std::shared_ptr<const Book> book_ = std::make_shared<const Book>();  // guarded by mutex_
+};
+
+}  // namespace aurora::admin

@@ -1,0 +1,285 @@
+// Calls about the audit log. Each node has a log of its own: the asked node answers for itself and asks the others.
+#include <algorithm>
+#include <charconv>
+#include <memory>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "controlplane/admin/handlers/audit/marks.h"
+#include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/admin/handlers/on_worker.h"
+#include "controlplane/admin/handlers/traffic/everywhere.h"
+#include "controlplane/policy/audit/chain.h"
+#include "controlplane/policy/audit/query.h"
+
+namespace aurora::admin {
+namespace {
+
+int64_t MillisOf(const google::protobuf::Timestamp& t) {
+  return t.seconds() * 1000 + t.nanos() / 1'000'000;
+}
+
+// The last entry of the page before, "ms.seq.node". The entries of all nodes have one order: by time, the newest first,
+// then by node.
+struct PageStart {
+  int64_t at_ms = 0;
+  int64_t seq = 0;
+  std::string node_id;
+};
+
+std::string TokenOf(const v1::AuditRecord& last) {
+  return std::to_string(MillisOf(last.at())) + "." + std::to_string(last.seq()) + "." + last.node_id();
+}
+
+absl::StatusOr<PageStart> StartOf(const std::string& token) {
+  PageStart start;
+  const char* const end = token.data() + token.size();
+  const auto ms = std::from_chars(token.data(), end, start.at_ms);
+  if (ms.ec == std::errc() && ms.ptr != end && *ms.ptr == '.') {
+    const auto seq = std::from_chars(ms.ptr + 1, end, start.seq);
+    if (seq.ec == std::errc() && seq.ptr != end && *seq.ptr == '.') {
+      start.node_id.assign(seq.ptr + 1, end);
+      return start;
+    }
+  }
+  return InvalidArgument("page_token: is not one that this list gave out");
+}
+
+absl::StatusOr<audit::Filter> FilterOf(const v1::ListAuditRequest& r, const std::string& node_id) {
+  audit::Filter filter;
+  filter.actor = r.actor();
+  filter.kind = r.kind();
+  filter.id = r.id();
+  filter.since_ms = r.has_since() ? MillisOf(r.since()) : 0;
+  filter.until_ms = r.has_until() ? MillisOf(r.until()) : INT64_MAX;
+  filter.seq_below = r.before_seq() > 0 ? r.before_seq() : INT64_MAX;
+  if (!r.page_token().empty()) {
+    AURORA_ASSIGN_OR_RETURN(const PageStart start, StartOf(r.page_token()));
+    filter.before_ms = node_id > start.node_id ? start.at_ms + 1 : start.at_ms;
+    filter.before_seq = node_id == start.node_id ? start.seq : 0;
+  }
+  return filter;
+}
+
+void ToProto(const audit::Entry& entry, const std::string& node_id, v1::AuditRecord* out) {
+  out->set_seq(entry.seq);
+  SetMillis(entry.at_ms, out->mutable_at());
+  out->set_actor(entry.actor);
+  out->set_action(entry.action);
+  out->set_kind(entry.kind);
+  out->set_id(entry.id);
+  out->set_detail(entry.detail);
+  out->set_node_id(node_id);
+  out->set_address(entry.address);
+}
+
+void MergePage(v1::ListAuditResponse part, size_t size, v1::ListAuditResponse* all) {
+  auto* const entries = all->mutable_entries();
+  for (v1::AuditRecord& entry : *part.mutable_entries()) {
+    entries->Add(std::move(entry));
+  }
+  std::sort(entries->begin(), entries->end(), [](const v1::AuditRecord& a, const v1::AuditRecord& b) {
+    return std::tuple(-MillisOf(a.at()), a.node_id(), -a.seq()) < std::tuple(-MillisOf(b.at()), b.node_id(), -b.seq());
+  });
+  const int kept = std::min(entries->size(), static_cast<int>(size));
+  const bool more = entries->size() > kept || !all->next_page_token().empty() || !part.next_page_token().empty();
+  entries->DeleteSubrange(kept, entries->size() - kept);
+  all->set_next_page_token(more && kept > 0 ? TokenOf(entries->Get(kept - 1)) : "");
+}
+
+v1::VerifiedAudit LogOf(const std::string& node_id, audit::Report report, const std::vector<audit::Mark>& marks) {
+  v1::VerifiedAudit out;
+  out.set_node_id(node_id);
+  out.set_entries(report.entries);
+  out.set_first_seq(report.first_seq);
+  out.set_last_seq(report.last_seq);
+  out.set_last_hash(audit::ToHex(report.last_hash));
+  out.set_wrong(report.wrong);
+  out.set_witnesses(static_cast<int32_t>(marks.size()));
+  for (audit::Finding& finding : report.findings) {
+    v1::AuditFinding* const to = out.add_findings();
+    to->set_seq(finding.seq);
+    to->set_what(std::move(finding.what));
+  }
+  return out;
+}
+
+// Answers from the log on the worker's thread, once the store has written what it was given before. So whoever got an
+// answer finds the entry of that call. A log that can no longer be written can still be read.
+template <class Response, class Ask>
+void AfterWrites(store::Store& store, traffic::Worker& worker, Reply<Response> reply, Ask ask) {
+  auto shared = std::make_shared<Reply<Response>>(std::move(reply));
+  store.Read([](store::Reader&) { return absl::OkStatus(); },
+             [&worker, shared, ask = std::move(ask)](const absl::Status&) {
+               OnWorker<Response>(worker, std::move(*shared), ask);
+             });
+}
+
+}  // namespace
+
+void Handlers::Own(const v1::ListAuditRequest& r, Reply<v1::ListAuditResponse> reply) {
+  const std::string node_id = deps_.config->cluster.node_id;
+  const auto page = PageOf(r.page_size(), "");
+  auto filter = FilterOf(r, node_id);
+  if (!page.ok() || !filter.ok() || r.before_seq() < 0) {
+    reply(!page.ok() ? page.status() : !filter.ok() ? filter.status() : InvalidArgument("before_seq: is negative"));
+    return;
+  }
+  AfterWrites(
+      *deps_.store, *worker_, std::move(reply),
+      [this, node_id, size = page->size, filter = *std::move(filter)]() -> absl::StatusOr<v1::ListAuditResponse> {
+        AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenAudit(deps_));
+        AURORA_ASSIGN_OR_RETURN(const std::vector<audit::Entry> entries, audit::List(db, filter, size));
+        v1::ListAuditResponse out;
+        for (const audit::Entry& entry : entries) {
+          ToProto(entry, node_id, out.add_entries());
+        }
+        if (entries.size() == size) {
+          out.set_next_page_token(TokenOf(out.entries(out.entries_size() - 1)));
+        }
+        return out;
+      });
+}
+
+void Handlers::Handle(const Caller&, const v1::ListAuditRequest& r, Reply<v1::ListAuditResponse> reply) {
+  const auto page = PageOf(r.page_size(), "");
+  if (!page.ok()) {
+    reply(page.status());
+    return;
+  }
+  v1::ListAuditRequest request = r;
+  if (r.before_seq() != 0 && r.node_id().empty()) {
+    request.set_node_id(deps_.config->cluster.node_id);
+  }
+  Everywhere<v1::ListAuditRequest, v1::ListAuditResponse>(
+      {deps_, *worker_}, "ListAudit", request, [this](const auto& own, auto done) { Own(own, std::move(done)); },
+      [size = page->size](v1::ListAuditResponse part, v1::ListAuditResponse* all) {
+        MergePage(std::move(part), size, all);
+      },
+      std::move(reply));
+}
+
+void Handlers::Own(const v1::GetAuditRequest& r, Reply<v1::GetAuditResponse> reply) {
+  AfterWrites(*deps_.store, *worker_, std::move(reply),
+              [this, seq = r.seq()]() -> absl::StatusOr<v1::GetAuditResponse> {
+                AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenAudit(deps_));
+                AURORA_ASSIGN_OR_RETURN(const audit::Linked found, audit::Get(db, seq));
+                v1::GetAuditResponse out;
+                ToProto(found.entry, deps_.config->cluster.node_id, out.mutable_entry());
+                out.set_before(found.entry.before);
+                out.set_after(found.entry.after);
+                out.set_hash(audit::ToHex(found.hash));
+                out.set_linked_later(found.later);
+                return out;
+              });
+}
+
+void Handlers::Handle(const Caller&, const v1::GetAuditRequest& r, Reply<v1::GetAuditResponse> reply) {
+  if (r.node_id().empty() || r.node_id() == deps_.config->cluster.node_id) {
+    Own(r, std::move(reply));
+    return;
+  }
+  const absl::Status unknown = NotFound("node_id: \"" + r.node_id().substr(0, 100) + "\" is not a member");
+  if (deps_.cluster == nullptr) {
+    reply(unknown);
+    return;
+  }
+  deps_.cluster->AskPeers(
+      r.node_id(), "GetAudit", r.SerializeAsString(), kPeersAnswerWithin,
+      [unknown, node_id = r.node_id(), reply = std::move(reply)](const PeerAnswers& answers) mutable {
+        v1::GetAuditResponse out;
+        if (answers.empty()) {
+          reply(unknown);
+        } else if (const auto& answer = answers.front().second; !answer.ok()) {
+          reply(WithContext(node_id, answer.status()));
+        } else if (!out.ParseFromString(*answer)) {
+          reply(Internal(node_id + ": its answer cannot be read"));
+        } else {
+          reply(std::move(out));
+        }
+      });
+}
+
+void Handlers::Own(const v1::AuditMarksRequest& r, Reply<v1::AuditMarksResponse> reply) {
+  AfterWrites(*deps_.store, *worker_, std::move(reply), [this, r]() -> absl::StatusOr<v1::AuditMarksResponse> {
+    AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenAudit(deps_));
+    AURORA_ASSIGN_OR_RETURN(audit::Mark newest, audit::Newest(db));
+    newest.node_uid = deps_.store->origin().node_uid;
+    v1::AuditMarksResponse out;
+    admin::ToProto(newest, out.mutable_newest());
+    for (const v1::AuditMark& known : r.known()) {
+      if (known.node_uid() == newest.node_uid) {
+        AURORA_ASSIGN_OR_RETURN(*out.mutable_known_hash(), audit::HashAt(db, known.seq()));
+      }
+    }
+    AURORA_ASSIGN_OR_RETURN(const int64_t first, db.QueryInt64("SELECT COALESCE(MIN(seq), 0) FROM audit_link"));
+    out.set_first_seq(first);
+    AURORA_ASSIGN_OR_RETURN(std::vector<audit::Mark> marks, audit::Marks(db));
+    for (audit::Mark& mark : marks) {
+      mark.remembered_by = deps_.config->cluster.node_id;
+      admin::ToProto(mark, out.add_remembered());
+    }
+    return out;
+  });
+}
+
+void Handlers::Own(const v1::CheckAuditRequest& r, Reply<v1::VerifyAuditResponse> reply) {
+  AfterWrites(*deps_.store, *worker_, std::move(reply), [this, r]() -> absl::StatusOr<v1::VerifyAuditResponse> {
+    const std::string uid = deps_.store->origin().node_uid;
+    std::vector<audit::Mark> marks;
+    for (const v1::AuditMark& mark : r.marks()) {
+      if (mark.node_uid() == uid) {
+        marks.push_back(FromProto(mark));
+      }
+    }
+    AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenAudit(deps_));
+    AURORA_ASSIGN_OR_RETURN(audit::Report report, audit::Verify(db, marks));
+    v1::VerifyAuditResponse out;
+    *out.add_logs() = LogOf(deps_.config->cluster.node_id, std::move(report), marks);
+    return out;
+  });
+}
+
+// First collects what the nodes remember of each other, then lets each one check its own log.
+void Handlers::Handle(const Caller&, const v1::VerifyAuditRequest& r, Reply<v1::VerifyAuditResponse> reply) {
+  using Response = v1::VerifyAuditResponse;
+  auto finish = std::make_shared<Reply<Response>>([reply = std::move(reply)](absl::StatusOr<Response> answer) mutable {
+    if (answer.ok()) {
+      const auto& logs = answer->logs();
+      const auto& nodes = answer->nodes();
+      answer->set_good(std::all_of(logs.begin(), logs.end(), [](const auto& log) { return log.wrong() == 0; }));
+      answer->set_complete(std::all_of(nodes.begin(), nodes.end(), [](const auto& n) { return n.trouble().empty(); }));
+      std::sort(answer->mutable_logs()->begin(), answer->mutable_logs()->end(),
+                [](const auto& a, const auto& b) { return a.node_id() < b.node_id(); });
+    }
+    reply(std::move(answer));
+  });
+  auto request = std::make_shared<v1::CheckAuditRequest>();
+  request->set_node_id(r.node_id());
+  const auto check = [this, request, finish] {
+    Everywhere<v1::CheckAuditRequest, Response>(
+        {deps_, *worker_}, "CheckAudit", *request, [this](const auto& own, auto done) { Own(own, std::move(done)); },
+        [](const Response& part, Response* all) { all->mutable_logs()->MergeFrom(part.logs()); },
+        [finish](absl::StatusOr<Response> answer) { (*finish)(std::move(answer)); });
+  };
+  if (deps_.cluster == nullptr) {
+    check();
+    return;
+  }
+  Own(v1::AuditMarksRequest(), [this, request, check](absl::StatusOr<v1::AuditMarksResponse> own) {
+    if (own.ok()) {
+      request->mutable_marks()->MergeFrom(own->remembered());
+    }
+    deps_.cluster->AskPeers("", "AuditMarks", "", kPeersAnswerWithin, [request, check](const PeerAnswers& answers) {
+      for (const auto& [node_id, answer] : answers) {
+        if (v1::AuditMarksResponse marks; answer.ok() && marks.ParseFromString(*answer)) {
+          request->mutable_marks()->MergeFrom(marks.remembered());
+        }
+      }
+      check();
+    });
+  });
+}
+
+}  // namespace aurora::admin

@@ -1,0 +1,42 @@
+// Chores: what a node does now and then without being asked: it writes down sign-ins, asks others for the newest entry
+// of their audit logs and for their usage, and deletes old entries of both.
+// Thread: Tick on one; NoteSignIn on any. Bounds: those of SignIns and AuditMarks. Errors: what fails is done again
+// later.
+#pragma once
+
+#include <cstdint>
+#include <mutex>
+#include <string>
+
+#include "controlplane/admin/handlers/audit/marks.h"
+#include "controlplane/admin/handlers/audit/sign_ins.h"
+#include "controlplane/admin/handlers/handlers.h"
+#include "controlplane/admin/handlers/traffic/keeper.h"
+
+namespace aurora::admin {
+
+class Chores {
+ public:
+  Chores(const Deps& deps, traffic::Worker& worker) : deps_(deps), marks_(deps, worker), usage_(deps, worker) {}
+
+  void Tick(int64_t now_ms);
+  void NoteSignIn(const std::string& address, bool accepted, int64_t now_ms);
+  // Writes down what was counted so far.
+  void Stop(int64_t now_ms) { WriteSignIns(now_ms, true); }
+  UsageKeeper& usage() { return usage_; }
+
+ private:
+  void WriteSignIns(int64_t now_ms, bool all);
+  void PruneAudit(int64_t now_ms);
+
+  const Deps& deps_;
+  AuditMarks marks_;
+  UsageKeeper usage_;
+  int64_t ask_marks_at_ = 0;
+  int64_t ask_usage_at_ = 0;
+  int64_t prune_at_ = 0;
+  std::mutex mutex_;
+  SignIns sign_ins_;  // guarded by mutex_
+};
+
+}  // namespace aurora::admin

@@ -1,0 +1,73 @@
+// ClusterApi: what the admin API asks of the cluster: its members, the election, the gossip keyring.
+// controlplane/cluster/node implements it on the control loop; there is none while clustering is off.
+// Source: docs/protocols/founding.md#status-of-a-node, docs/protocols/failover.md. Thread: any. The reply runs exactly
+// once, on the control loop, and must only post its work elsewhere.
+// Errors: InvalidArgument "field: …", NotFound, FailedPrecondition (says what must be true first).
+#pragma once
+
+#include <string>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/statusor.h"
+#include "aurora/v1/admin.pb.h"
+#include "shared/base/time.h"
+
+namespace aurora::admin {
+
+struct Caller;
+
+using PeerAnswers = std::vector<std::pair<std::string, absl::StatusOr<std::string>>>;  // by node id
+using PeerAnswerer = std::function<void(const std::string& method, const std::string& request,
+                                        absl::AnyInvocable<void(absl::StatusOr<std::string>)> respond)>;
+
+inline constexpr Duration kPeersAnswerWithin = Duration::Seconds(6);  // one more than a query of usage rows may take
+
+class ClusterApi {
+ public:
+  template <class Response>
+  using ClusterReply = absl::AnyInvocable<void(absl::StatusOr<Response>)>;
+
+  virtual ~ClusterApi() = default;
+  // Asks other nodes for what only they know. `node_id`: "" = all. An error stands for each that does not answer.
+  virtual void AskPeers(const std::string& node_id, const std::string& method, const std::string& request,
+                        Duration within, absl::AnyInvocable<void(PeerAnswers)> done) = 0;
+  // Who answers such questions here. Call it once, before the first stream comes up.
+  virtual void SetAnswerer(PeerAnswerer answerer) = 0;
+  virtual void Status(ClusterReply<v1::GetClusterStatusResponse> reply) = 0;
+  virtual void Nodes(ClusterReply<v1::ListNodesResponse> reply) = 0;
+  virtual void SyncStatus(ClusterReply<v1::GetSyncStatusResponse> reply) = 0;
+  // The rows of a backup were merged. A mark then keeps this node from admitting requests at its next start. It is
+  // dropped once the node has caught up with all members in this start.
+  virtual void Restored() = 0;
+  virtual void VerifySync(bool repair, Duration timeout, ClusterReply<v1::VerifySyncResponse> reply) = 0;
+  virtual void Remove(const std::string& actor, const std::string& node_id,
+                      ClusterReply<v1::RemoveNodeResponse> reply) = 0;
+  virtual void Keys(ClusterReply<v1::ListGossipKeysResponse> reply) = 0;
+  virtual void InstallKey(const std::string& actor, const std::string& key_base64,
+                          ClusterReply<v1::InstallGossipKeyResponse> reply) = 0;
+  virtual void UseKey(const std::string& actor, const std::string& fingerprint,
+                      ClusterReply<v1::UseGossipKeyResponse> reply) = 0;
+  virtual void RemoveKey(const std::string& actor, const std::string& fingerprint,
+                         ClusterReply<v1::RemoveGossipKeyResponse> reply) = 0;
+  virtual void CreateToken(const std::string& actor, const v1::CreateJoinTokenRequest& request,
+                           ClusterReply<v1::CreateJoinTokenResponse> reply) = 0;
+  virtual void Tokens(ClusterReply<v1::ListJoinTokensResponse> reply) = 0;
+  virtual void RevokeToken(const std::string& actor, const std::string& id,
+                           ClusterReply<v1::RevokeJoinTokenResponse> reply) = 0;
+  virtual void FailoverStatus(ClusterReply<v1::GetFailoverStatusResponse> reply) = 0;
+  // The reply comes when another node is active or the request's timeout has passed.
+  virtual void Transfer(const std::string& actor, const v1::TransferLeadershipRequest& request,
+                        ClusterReply<v1::TransferLeadershipResponse> reply) = 0;
+  virtual void Drain(const std::string& actor, const std::string& node_id,
+                     ClusterReply<v1::DrainNodeResponse> reply) = 0;
+  virtual void Undrain(const std::string& actor, const std::string& node_id,
+                       ClusterReply<v1::UndrainNodeResponse> reply) = 0;
+  virtual void AddVoters(const std::string& actor, const v1::AddVotersRequest& request,
+                         ClusterReply<v1::AddVotersResponse> reply) = 0;
+  virtual void RemoveVoters(const std::string& actor, const v1::RemoveVotersRequest& request,
+                            ClusterReply<v1::RemoveVotersResponse> reply) = 0;
+  virtual void UnsafeRecover(const std::string& actor, const v1::UnsafeRecoverRequest& request,
+                             ClusterReply<v1::UnsafeRecoverResponse> reply) = 0;
+};
+
+}  // namespace aurora::admin

@@ -1,0 +1,196 @@
+#include "controlplane/admin/handlers/handlers.h"
+
+#include "absl/strings/str_cat.h"
+#include "controlplane/admin/handlers/chores.h"
+#include "controlplane/admin/handlers/cluster_api.h"
+#include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/admin/handlers/policy/reference_finder.h"
+#include "controlplane/admin/usage/worker.h"
+#include "shared/schema/kinds.h"
+
+namespace aurora::admin {
+
+namespace {
+
+constexpr size_t kQuestionsWaiting = 64;  // waiting queries of traffic.db
+constexpr size_t kTrialsAtOnce = 4;       // tests of providers; the data plane runs as many
+
+}  // namespace
+
+absl::StatusOr<Page> PageOf(int page_size, const std::string& page_token) {
+  if (page_size < 0) {
+    return InvalidArgument("page_size: " + std::to_string(page_size) +
+                           " is negative; allowed are 0 to " + std::to_string(kPageMax));
+  }
+  if (page_token.size() > 512) {
+    return InvalidArgument(
+        "page_token: is longer than 512 bytes; use next_page_token of the page before");
+  }
+  return Page{static_cast<size_t>(page_size == 0 ? kPageDefault : std::min(page_size, kPageMax)),
+              page_token};
+}
+
+Handlers::Handlers(Deps deps)
+    : deps_(std::move(deps)),
+      worker_(std::make_unique<traffic::Worker>(kQuestionsWaiting)),
+      trials_(std::make_unique<traffic::Worker>(kQuestionsWaiting, kTrialsAtOnce)) {
+  if (deps_.cluster != nullptr) {
+    deps_.cluster->SetAnswerer([this](const std::string& method, const std::string& request, auto respond) {
+      AnswerPeer(method, request, std::move(respond));
+    });
+  }
+  if (!deps_.policy_path.empty()) {
+    references_ = std::make_unique<ReferenceFinder>(
+        deps_.policy_path, deps_.traffic_path,
+        ReferenceFinder::Settings{deps_.config->providers, deps_.config->server.jwt},
+        [this](std::function<void(std::vector<std::string>)> done) { AskRegions(std::move(done)); });
+    deps_.references = references_.get();
+  }
+  chores_ = std::make_unique<Chores>(deps_, *worker_);
+}
+Handlers::~Handlers() = default;
+
+// Those of all members, also of nodes that are away.
+void Handlers::AskRegions(std::function<void(std::vector<std::string>)> done) const {
+  if (deps_.cluster == nullptr) {
+    done({deps_.config->cluster.region});
+    return;
+  }
+  deps_.cluster->Nodes([done = std::move(done)](const absl::StatusOr<v1::ListNodesResponse>& nodes) {
+    std::vector<std::string> regions;
+    if (nodes.ok()) {
+      regions.reserve(static_cast<size_t>(nodes->nodes_size()));
+      for (const v1::ClusterNode& node : nodes->nodes()) {
+        regions.push_back(node.region());
+      }
+    }
+    done(std::move(regions));
+  });
+}
+
+void Handlers::Tick() {
+  chores_->Tick(deps_.unix_ms());
+}
+
+void Handlers::NoteSignIn(const std::string& address, bool accepted) {
+  chores_->NoteSignIn(address, accepted, deps_.unix_ms());
+}
+
+void Handlers::Stop() {
+  chores_->Stop(deps_.unix_ms());
+  if (references_ != nullptr) {
+    references_->Stop();
+  }
+  worker_->Stop();
+  trials_->Stop();
+}
+
+void Handlers::Handle(const Caller&, const v1::GetNodeStatusRequest&,
+                      Reply<v1::GetNodeStatusResponse> reply) {
+  v1::GetNodeStatusResponse base;
+  const NodeFacts facts = deps_.facts();
+  base.set_node_id(deps_.config->cluster.node_id);
+  base.set_node_name(deps_.config->cluster.node_name);
+  base.set_version(facts.version);
+  base.set_data_plane(facts.data_plane);
+  base.set_applied_seq(facts.applied_seq);
+  base.set_uptime_seconds(facts.uptime_seconds);
+  base.set_cluster_enabled(deps_.config->cluster.enabled);
+  base.set_encryption_key(!deps_.config->storage.encryption_key.empty());
+  for (const std::string& warning : deps_.config->warnings) {
+    base.add_warnings(warning);
+  }
+  if (facts.data_plane != "up") {
+    base.add_reasons("data plane is " + facts.data_plane);
+  }
+  const store::StoreState state = deps_.store->state();
+  base.set_store_state(state.state == store::State::kOpen ? "ok" : state.reason);
+  if (state.state != store::State::kOpen) {
+    base.add_reasons("policy store: " + state.reason);
+    reply(std::move(base));  // the status is answered even when nothing can be read
+    return;
+  }
+  if (references_ != nullptr) {
+    reply = [references = references_.get(),
+             reply = std::make_shared<Reply<v1::GetNodeStatusResponse>>(std::move(reply))](
+                absl::StatusOr<v1::GetNodeStatusResponse> status) {
+      if (!status.ok()) {
+        (*reply)(std::move(status));
+        return;
+      }
+      references->LookAtAll([reply, status = *std::move(status)](const std::vector<std::string>& warnings) mutable {
+        status.mutable_warnings()->Add(warnings.begin(), warnings.end());
+        (*reply)(std::move(status));
+      });
+    };
+  }
+  std::vector<std::string> environment;
+  for (const config::ProviderConfig& p : deps_.config->providers) {
+    environment.push_back(p.name);
+  }
+  ReplyFromStore<v1::GetNodeStatusResponse>(
+      *deps_.store, std::move(reply),
+      [base, environment](store::Reader& reader, v1::GetNodeStatusResponse* out) -> absl::Status {
+        *out = base;
+        AURORA_ASSIGN_OR_RETURN(schema::Position head, reader.Head());
+        out->set_committed_seq(static_cast<int64_t>(head.seq));
+        if (head.seq > 0) {  // the same number as in aurora_config_revision_info; a fresh node has none
+          out->set_config_revision(absl::StrCat(absl::Hex(head.seq)));
+        }
+        const auto count = [&](std::string_view kind) -> absl::StatusOr<int32_t> {
+          AURORA_ASSIGN_OR_RETURN(const int64_t n, reader.CountLive(kind));
+          return static_cast<int32_t>(n);
+        };
+        AURORA_ASSIGN_OR_RETURN(int32_t keys, count(schema::kAuthKey));
+        AURORA_ASSIGN_OR_RETURN(int32_t providers, count(schema::kProvider));
+        // a stored provider that the environment shadows is in both lists
+        for (const std::string& name : environment) {
+          providers += reader.Get(schema::kProvider, name).ok() ? 0 : 1;
+        }
+        AURORA_ASSIGN_OR_RETURN(int32_t models, count(schema::kModel));
+        AURORA_ASSIGN_OR_RETURN(int32_t aliases, count(schema::kAlias));
+        out->set_auth_keys(keys);
+        out->set_providers(providers);
+        out->set_models(models);
+        out->set_aliases(aliases);
+        return absl::OkStatus();
+      });
+}
+
+void Handlers::Handle(const Caller&, const v1::GetEffectiveConfigRequest&,
+                      Reply<v1::GetEffectiveConfigResponse> reply) {
+  v1::GetEffectiveConfigResponse response;
+  for (const config::EffectiveValue& v : deps_.config->values) {
+    v1::ConfigValue* out = response.add_values();
+    out->set_key(v.key);
+    out->set_value(v.value);
+    out->set_source(v.source);
+  }
+  reply(std::move(response));
+}
+
+void Handlers::Handle(const Caller&, const v1::ListEventsRequest& r,
+                      Reply<v1::ListEventsResponse> reply) {
+  const auto page = PageOf(r.page_size(), "");
+  if (!page.ok() || r.after_seq() < -kPageMax) {
+    reply(page.ok() ? InvalidArgument("after_seq: is below -1000") : page.status());
+    return;
+  }
+  ReplyFromStore<v1::ListEventsResponse>(
+      *deps_.store, std::move(reply),
+      [size = page->size, after = r.after_seq()](store::Reader& reader,
+                                                 v1::ListEventsResponse* out) -> absl::Status {
+        AURORA_ASSIGN_OR_RETURN(auto events, reader.Events(after, size));
+        for (store::Event& e : events) {
+          v1::Event* event = out->add_events();
+          event->set_seq(e.seq);
+          SetMillis(e.at_ms, event->mutable_at());
+          event->set_severity(std::move(e.severity));
+          event->set_type(std::move(e.type));
+          event->set_message(std::move(e.message));
+        }
+        return absl::OkStatus();
+      });
+}
+
+}  // namespace aurora::admin

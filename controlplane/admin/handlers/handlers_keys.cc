@@ -1,0 +1,394 @@
+// Calls for AuthKeys: create, update, deactivate (final), rotate, delete.
+#include <algorithm>
+
+#include "controlplane/admin/handlers/access/new_secret.h"
+#include "controlplane/admin/handlers/access/team.h"
+#include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/admin/handlers/policy/plan.h"
+#include "controlplane/policy/kinds/field.h"
+#include "controlplane/policy/kinds/validate.h"
+#include "shared/crypto/encoding.h"
+#include "shared/crypto/random.h"
+#include "shared/crypto/sha256.h"
+#include "shared/protojson/protojson.h"
+#include "shared/schema/kinds.h"
+
+namespace aurora::admin {
+namespace {
+
+constexpr std::string_view kPrefix = "sk_aur_";
+using MaybeKeyWrite = absl::StatusOr<std::optional<replication::Write>>;
+
+absl::Status ToView(const store::Entry& entry, v1::AuthKey* out) {
+  AURORA_ASSIGN_OR_RETURN(auto resolved, DecodeStored<v1::AuthKeyResolved>(*entry.resolved));
+  v1::AuthKeySpec& spec = *resolved.mutable_spec();
+  out->set_id(entry.id);
+  out->set_name(spec.name());
+  out->set_description(spec.description());
+  out->set_user_path(spec.user_path());
+  if (spec.has_allowed_providers()) {
+    *out->mutable_allowed_providers() = spec.allowed_providers();
+  }
+  if (spec.has_allowed_models()) {
+    *out->mutable_allowed_models() = spec.allowed_models();
+  }
+  *out->mutable_denied_models() = spec.denied_models();
+  *out->mutable_rate_limits() = spec.rate_limits();
+  if (spec.has_expires_at()) {
+    *out->mutable_expires_at() = spec.expires_at();
+  }
+  out->set_enabled(resolved.enabled());
+  if (resolved.has_deactivated_at()) {
+    *out->mutable_deactivated_at() = resolved.deactivated_at();
+  }
+  out->set_redacted_value(RedactedOf(spec));
+  *out->mutable_created_at() = spec.created_at();
+  *out->mutable_updated_at() = spec.updated_at();
+  return absl::OkStatus();
+}
+
+// Copies the named fields (JSON names) from a request's key into a spec. Unknown names are refused.
+absl::Status ApplyFields(const v1::AuthKey& in,
+                         const google::protobuf::RepeatedPtrField<std::string>& fields,
+                         v1::AuthKeySpec* spec) {
+  for (const std::string& field : fields) {
+    if (field == "name") {
+      spec->set_name(in.name());
+    } else if (field == "description") {
+      spec->set_description(in.description());
+    } else if (field == "user_path") {
+      spec->set_user_path(in.user_path());
+    } else if (field == "allowed_providers") {
+      spec->clear_allowed_providers();
+      if (in.has_allowed_providers()) {
+        *spec->mutable_allowed_providers() = in.allowed_providers();
+      }
+    } else if (field == "allowed_models") {
+      spec->clear_allowed_models();
+      if (in.has_allowed_models()) {
+        *spec->mutable_allowed_models() = in.allowed_models();
+      }
+    } else if (field == "denied_models") {
+      *spec->mutable_denied_models() = in.denied_models();
+    } else if (field == "rate_limits") {
+      *spec->mutable_rate_limits() = in.rate_limits();
+      kinds::TakeNoLimit(spec->mutable_rate_limits());
+    } else if (field == "expires_at") {
+      spec->clear_expires_at();
+      if (in.has_expires_at()) {
+        *spec->mutable_expires_at() = in.expires_at();
+      }
+    } else if (field != "enabled" && field != "id") {
+      return kinds::Bad(
+          field,
+          "cannot be changed; allowed are name, description, user_path, allowed_providers, "
+          "allowed_models, denied_models, rate_limits, expires_at, enabled");
+    }
+  }
+  return absl::OkStatus();
+}
+
+google::protobuf::RepeatedPtrField<std::string> EveryField() {
+  google::protobuf::RepeatedPtrField<std::string> out;
+  for (const char* f : {"name", "description", "user_path", "allowed_providers", "allowed_models",
+                        "denied_models", "rate_limits", "expires_at", "enabled"}) {
+    out.Add(f);
+  }
+  return out;
+}
+
+// The present value. resolve has already merged concurrent edits into it.
+absl::StatusOr<v1::AuthKeyResolved> Current(const store::EditContext& ctx) {
+  if (ctx.current.row.empty() || !ctx.current.resolved) {
+    return NotFound("no AuthKey \"" + ctx.current.id.substr(0, 200) + "\"");
+  }
+  return DecodeStored<v1::AuthKeyResolved>(*ctx.current.resolved);
+}
+
+absl::Status RefuseEnded(const v1::AuthKeyResolved& resolved) {
+  return resolved.has_deactivated_at()
+             ? FailedPrecondition("this key was deactivated, which is final; create a new one")
+             : absl::OkStatus();
+}
+
+void SetEnabled(bool enabled, const store::EditContext& ctx, replication::Write* write) {
+  if (enabled) {
+    write->facts.undone = ctx.current.row.facts.disables;
+  } else {
+    write->facts.disables.Add(ctx.dot);
+  }
+}
+
+// Takes over a secret that clients already have, of which the document contains the hash.
+void TakeKnownSecret(const v1::AuthKey& in, v1::AuthKeySpec* spec) {
+  if (in.has_sha256() && spec->secrets().empty()) {
+    v1::KeySecret* const secret = spec->add_secrets();
+    secret->set_sha256(crypto::HexDecode(in.sha256()).value_or(""));
+    secret->set_redacted("as before");
+  }
+}
+
+MaybeKeyWrite UpdateEdit(const store::EditContext& ctx, const v1::AuthKey& in,
+                         const google::protobuf::RepeatedPtrField<std::string>& fields, int64_t now_ms) {
+  AURORA_ASSIGN_OR_RETURN(v1::AuthKeyResolved resolved, Current(ctx));
+  AURORA_RETURN_IF_ERROR(RefuseEnded(resolved));
+  v1::AuthKeySpec spec = resolved.spec();
+  AURORA_RETURN_IF_ERROR(ApplyFields(in, fields, &spec));
+  TakeKnownSecret(in, &spec);
+  AURORA_RETURN_IF_ERROR(kinds::Validate(spec));
+  replication::Write write;
+  const bool names_enabled = std::find(fields.begin(), fields.end(), "enabled") != fields.end();
+  // A PUT replaces every field. But one that leaves out `enabled` must not enable a disabled key.
+  const bool enabled = in.has_enabled() ? in.enabled() : resolved.enabled();
+  const bool toggles = names_enabled && enabled != resolved.enabled();
+  if (toggles) {
+    SetEnabled(enabled, ctx, &write);
+  }
+  const bool same = spec.SerializeAsString() == resolved.spec().SerializeAsString();
+  if (same && !toggles) {
+    return std::nullopt;
+  }
+  if (!same) {
+    SetMillis(now_ms, spec.mutable_updated_at());
+    write.spec = spec.SerializeAsString();
+  }
+  return write;
+}
+
+// The edit of a document. A new key gets no secret, because the answer to an apply is often kept in a log. A key that
+// was ended by hand stays ended, and does not keep the other documents from being applied.
+MaybeKeyWrite DocumentEdit(const store::EditContext& ctx, const v1::AuthKey& in, int64_t now_ms, PutState& state) {
+  if (ctx.current.row.empty()) {
+    v1::AuthKeySpec spec;
+    AURORA_RETURN_IF_ERROR(ApplyFields(in, EveryField(), &spec));
+    TakeKnownSecret(in, &spec);
+    SetMillis(now_ms, spec.mutable_created_at());
+    *spec.mutable_updated_at() = spec.created_at();
+    replication::Write write;
+    write.spec = spec.SerializeAsString();
+    if (in.has_enabled() && !in.enabled()) {
+      SetEnabled(false, ctx, &write);
+    }
+    return write;
+  }
+  const absl::StatusOr<v1::AuthKeyResolved> resolved = Current(ctx);
+  if (!resolved.ok() || resolved->has_deactivated_at()) {
+    state.warnings.emplace_back(std::string(resolved.ok() ? "was deactivated" : "was deleted") +
+                                ", which is final; take it out of the file, or give the new key another name");
+    return std::nullopt;
+  }
+  if (!resolved->enabled() && !in.has_enabled()) {
+    state.warnings.emplace_back("is disabled; enabled: true would enable it");
+  }
+  return UpdateEdit(ctx, in, EveryField(), now_ms);
+}
+
+store::WriteRequest Request(const Caller& caller, std::string_view action, const std::string& id,
+                            store::Edit edit) {
+  return team::BoundWrite(caller, {std::string(schema::kAuthKey), id, std::move(edit), AuditOf(caller, action)});
+}
+
+template <class Response>
+auto FillKey(std::string value = "") {
+  return [value](const store::WriteResult& result, Response* out) -> absl::Status {
+    AURORA_RETURN_IF_ERROR(ToView(result.entry, out->mutable_auth_key()));
+    if (!value.empty()) {
+      out->mutable_auth_key()->set_value(value);
+    }
+    return absl::OkStatus();
+  };
+}
+
+}  // namespace
+
+absl::StatusOr<Plan> PlanKey(const DocumentIn& in) {
+  v1::AuthKey key;
+  AURORA_RETURN_IF_ERROR(protojson::FromJsonText(in.spec, &key).status());
+  AURORA_RETURN_IF_ERROR(kinds::TakeName("id", in.name, key.mutable_id()));
+  AURORA_RETURN_IF_ERROR(kinds::CheckSegment("name", key.id()));
+  if (!key.value().empty()) {
+    return kinds::Bad("value", "cannot be chosen; `aurora-ctl keys rotate` makes one and shows it once");
+  }
+  if (key.has_sha256() && crypto::HexDecode(key.sha256()).value_or("").size() != sizeof(crypto::Digest)) {
+    return kinds::Bad("sha256", "is no hash; allowed are 64 hex digits");
+  }
+  if (key.name().empty()) {
+    key.set_name(key.id());
+  }
+  v1::AuthKeySpec spec;
+  AURORA_RETURN_IF_ERROR(ApplyFields(key, EveryField(), &spec));
+  AURORA_RETURN_IF_ERROR(kinds::Validate(spec));
+  auto state = std::make_shared<PutState>();
+  store::Edit edit = [key, state, now = in.now_ms](const store::EditContext& ctx) {
+    return DocumentEdit(ctx, key, now, *state);
+  };
+  return Plan{std::string(schema::kAuthKey), key.id(), Request(in.caller, "put", key.id(), std::move(edit)), state};
+}
+
+absl::StatusOr<std::string> ShowKey(const store::Entry& entry) {
+  v1::AuthKey key;
+  AURORA_RETURN_IF_ERROR(ToView(entry, &key));
+  return protojson::ToJsonText(key);
+}
+
+store::WriteRequest DisableKeyWrite(const Caller& caller, const std::string& id) {
+  return Request(caller, "update", id, [](const store::EditContext& ctx) -> MaybeKeyWrite {
+    AURORA_ASSIGN_OR_RETURN(const v1::AuthKeyResolved resolved, Current(ctx));
+    if (!resolved.enabled() || resolved.has_deactivated_at()) {
+      return std::nullopt;
+    }
+    replication::Write write;
+    SetEnabled(false, ctx, &write);
+    return write;
+  });
+}
+
+void Handlers::Handle(const Caller& c, const v1::ListAuthKeysRequest& r,
+                      Reply<v1::ListAuthKeysResponse> reply) {
+  const auto page = PageOf(r.page_size(), r.page_token());
+  if (!page.ok()) {
+    reply(page.status());
+    return;
+  }
+  ReplyFromStore<v1::ListAuthKeysResponse>(
+      *deps_.store, std::move(reply),
+      [page = *page, c](store::Reader& reader, v1::ListAuthKeysResponse* out) {
+        return ListInto(
+            reader, schema::kAuthKey, page, out,
+            [](const store::Entry& e, v1::ListAuthKeysResponse* o) { return ToView(e, o->add_auth_keys()); },
+            [&](const store::Entry& e) { return team::MayRead(c, reader, e); });
+      });
+}
+
+void Handlers::Handle(const Caller& c, const v1::GetAuthKeyRequest& r,
+                      Reply<v1::GetAuthKeyResponse> reply) {
+  ReplyFromStore<v1::GetAuthKeyResponse>(
+      *deps_.store, std::move(reply),
+      [id = r.id(), c](store::Reader& reader, v1::GetAuthKeyResponse* out) -> absl::Status {
+        AURORA_ASSIGN_OR_RETURN(store::Entry entry, GetLive(reader, schema::kAuthKey, id));
+        if (!team::MayRead(c, reader, entry)) {
+          return NotFound("no AuthKey " + kinds::Quote(id) + " at or below " + c.user_path);
+        }
+        return ToView(entry, out->mutable_auth_key());
+      });
+}
+
+void Handlers::Handle(const Caller& c, const v1::CreateAuthKeyRequest& r,
+                      Reply<v1::CreateAuthKeyResponse> reply) {
+  v1::AuthKeySpec spec;
+  absl::Status status = ApplyFields(r.auth_key(), EveryField(), &spec);
+  if (status.ok()) {
+    status = kinds::Validate(spec);
+  }
+  if (!status.ok()) {
+    reply(status);
+    return;
+  }
+  NewSecret secret = MakeSecret(kPrefix);
+  *spec.add_secrets() = secret.stored;
+  SetMillis(deps_.unix_ms(), spec.mutable_created_at());
+  *spec.mutable_updated_at() = spec.created_at();
+  const bool enabled = !r.auth_key().has_enabled() || r.auth_key().enabled();
+  const std::string id = r.auth_key().id().empty() ? crypto::UuidV4() : r.auth_key().id();
+  if (status = kinds::CheckSegment("id", id); !status.ok()) {
+    reply(status);
+    return;
+  }
+  store::Edit edit =
+      [spec, enabled](
+          const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
+    if (!ctx.current.row.empty()) {
+      return AlreadyExists("id \"" + ctx.current.id +
+                           "\" was used before; an id is never used again");
+    }
+    replication::Write write;
+    write.spec = spec.SerializeAsString();
+    if (!enabled) {
+      SetEnabled(false, ctx, &write);
+    }
+    return write;
+  };
+  ReplyToWrite<v1::CreateAuthKeyResponse>(deps_, Request(c, "create", id, std::move(edit)),
+                                          r.options(), v1::WAIT_FOR_LOCAL, std::move(reply),
+                                          FillKey<v1::CreateAuthKeyResponse>(secret.value));
+}
+
+void Handlers::Handle(const Caller& c, const v1::UpdateAuthKeyRequest& r,
+                      Reply<v1::UpdateAuthKeyResponse> reply) {
+  if (r.update_fields().empty()) {
+    reply(InvalidArgument("update_fields: names no field to change"));
+    return;
+  }
+  v1::AuthKey key = r.auth_key();
+  key.clear_sha256();  // of documents only
+  store::Edit edit = [key, fields = r.update_fields(), now = deps_.unix_ms()](const store::EditContext& ctx) {
+    return UpdateEdit(ctx, key, fields, now);
+  };
+  ReplyToWrite<v1::UpdateAuthKeyResponse>(
+      deps_, Request(c, "update", r.auth_key().id(), std::move(edit)), r.options(),
+      v1::WAIT_FOR_LOCAL, std::move(reply), FillKey<v1::UpdateAuthKeyResponse>());
+}
+
+void Handlers::Handle(const Caller& c, const v1::DeactivateAuthKeyRequest& r,
+                      Reply<v1::DeactivateAuthKeyResponse> reply) {
+  store::Edit edit =
+      [](const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
+    AURORA_ASSIGN_OR_RETURN(v1::AuthKeyResolved resolved, Current(ctx));
+    if (resolved.has_deactivated_at()) {
+      return std::nullopt;
+    }
+    replication::Write write;  // a write of facts only, so that no concurrent edit can undo it
+    write.facts.ended_at = ctx.hlc;
+    return write;
+  };
+  ReplyToWrite<v1::DeactivateAuthKeyResponse>(
+      deps_, Request(c, "deactivate", r.id(), std::move(edit)), r.options(), v1::WAIT_FOR_ALL,
+      std::move(reply), FillKey<v1::DeactivateAuthKeyResponse>());
+}
+
+void Handlers::Handle(const Caller& c, const v1::RotateAuthKeyRequest& r,
+                      Reply<v1::RotateAuthKeyResponse> reply) {
+  if (absl::Status s =
+          kinds::CheckRange("overlap_seconds", r.overlap_seconds(), 0, kOverlapMaxSeconds);
+      !s.ok()) {
+    reply(s);
+    return;
+  }
+  NewSecret secret = MakeSecret(kPrefix);
+  store::Edit edit =
+      [stored = secret.stored, overlap_ms = r.overlap_seconds() * 1000, now = deps_.unix_ms()](
+          const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
+    AURORA_ASSIGN_OR_RETURN(v1::AuthKeyResolved resolved, Current(ctx));
+    AURORA_RETURN_IF_ERROR(RefuseEnded(resolved));
+    v1::AuthKeySpec spec = resolved.spec();
+    replication::Write write;
+    ReplaceSecret(stored, overlap_ms, now, &spec, &write.facts);
+    write.spec = spec.SerializeAsString();
+    return write;
+  };
+  ReplyToWrite<v1::RotateAuthKeyResponse>(deps_, Request(c, "rotate", r.id(), std::move(edit)),
+                                          r.options(), v1::WAIT_FOR_ALL, std::move(reply),
+                                          FillKey<v1::RotateAuthKeyResponse>(secret.value));
+}
+
+void Handlers::Handle(const Caller& c, const v1::DeleteAuthKeyRequest& r,
+                      Reply<v1::DeleteAuthKeyResponse> reply) {
+  store::Edit edit =
+      [](const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
+    AURORA_ASSIGN_OR_RETURN(v1::AuthKeyResolved resolved, Current(ctx));
+    replication::Write write;
+    write.spec = "";
+    write.deleted = true;
+    write.facts.ended_at = ctx.hlc;
+    for (const v1::KeySecret& s : resolved.spec().secrets()) {
+      write.facts.revoked.insert(s.sha256());
+    }
+    return write;
+  };
+  ReplyToWrite<v1::DeleteAuthKeyResponse>(
+      deps_, Request(c, "delete", r.id(), std::move(edit)), r.options(), v1::WAIT_FOR_LOCAL,
+      std::move(reply),
+      [](const store::WriteResult&, v1::DeleteAuthKeyResponse*) { return absl::OkStatus(); });
+}
+
+}  // namespace aurora::admin

@@ -1,0 +1,194 @@
+// Apply: the documents of a file in one transaction, all or none. A dry run makes the same writes and undoes them, so
+// it says exactly what an apply would do.
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "controlplane/admin/handlers/policy/apply_set.h"
+#include "controlplane/admin/handlers/policy/plan.h"
+#include "controlplane/policy/kinds/field.h"
+#include "shared/schema/kinds.h"
+
+namespace aurora::admin {
+namespace {
+
+constexpr int kDocumentsMax = 2000;
+constexpr size_t kShownBytesMax = size_t{3} << 20;  // an answer may have 4 MiB
+
+struct Job {
+  v1::ApplyRequest request;
+  Caller caller;
+  int64_t now_ms = 0;
+  std::vector<Plan> plans;
+  v1::ApplyResponse response;
+  std::vector<ApplySet::Row> rows;
+  std::optional<store::Entry> last;  // the row whose enforcement the answer reports
+  size_t shown_bytes = 0;
+};
+
+// Puts the document before the message, "documents[6].spec.targets[0].model: …".
+absl::Status AtDocument(int index, const absl::Status& status) {
+  if (status.ok()) {
+    return status;
+  }
+  const std::string field = kinds::FieldOf(status);
+  const std::string within = field.empty() ? ": " : field == "kind" || field == "name" ? "." : ".spec.";
+  return absl::Status(status.code(),
+                      Absl(kinds::Indexed("documents", index) + within + std::string(Std(status.message()))));
+}
+
+absl::Status ShowInto(const Deps& deps, Job& job, std::string_view kind, store::Reader& reader,
+                      const store::Entry& entry, std::string* out) {
+  if (!job.request.dry_run() || job.shown_bytes > kShownBytesMax) {
+    return absl::OkStatus();
+  }
+  AURORA_ASSIGN_OR_RETURN(*out, ShowRow(deps.entity_kinds, kind, reader, entry));
+  job.shown_bytes += out->size();
+  return absl::OkStatus();
+}
+
+// Rows reach other nodes in the order of their writes, but urgent ones overtake the others. So the last one that is not
+// urgent tells when all are there.
+void NoteWritten(Job& job, const store::Entry& entry) {
+  if (!entry.row.Urgent() || !job.last.has_value()) {
+    job.last = entry;
+  }
+}
+
+// The row that is in force after the write of a document.
+store::Entry AfterWrite(const Plan& plan, const std::optional<store::Entry>& before, const store::WriteResult& result) {
+  if (plan.state != nullptr && plan.state->same.has_value()) {
+    return *plan.state->same;
+  }
+  return !result.changed && before.has_value() ? *before : result.entry;
+}
+
+absl::Status WriteDocument(const Deps& deps, const store::Transaction& tx, const Plan& plan, Job& job) {
+  AURORA_ASSIGN_OR_RETURN(std::optional<store::Entry> before, FindRow(tx.reader, plan.kind, plan.id));
+  v1::AppliedDocument* const out = job.response.add_documents();
+  if (before.has_value()) {
+    AURORA_RETURN_IF_ERROR(ShowInto(deps, job, plan.kind, tx.reader, *before, out->mutable_before()));
+  }
+  AURORA_ASSIGN_OR_RETURN(const store::WriteResult result, tx.write(plan.write));
+  const store::Entry after = AfterWrite(plan, before, result);
+  out->set_kind(plan.kind);
+  out->set_name(plan.kind == schema::kWorkflow && job.request.dry_run() ? plan.id : after.id);
+  out->set_result(!result.changed ? "unchanged" : before.has_value() ? "changed" : "created");
+  if (result.changed) {
+    AURORA_RETURN_IF_ERROR(ShowInto(deps, job, plan.kind, tx.reader, after, out->mutable_after()));
+    NoteWritten(job, result.followed.value_or(after));
+  } else {
+    out->clear_before();
+  }
+  if (plan.state != nullptr) {
+    out->mutable_warnings()->Assign(plan.state->warnings.begin(), plan.state->warnings.end());
+  }
+  const bool versions = plan.kind == schema::kWorkflow;
+  job.rows.push_back({plan.kind, versions ? plan.id : after.id, std::move(before), after});
+  return absl::OkStatus();
+}
+
+absl::Status UpdateSet(const Deps& deps, const store::Transaction& tx, Job& job) {
+  ApplySet set(job.caller, job.request.owner(), job.now_ms);
+  AURORA_ASSIGN_OR_RETURN(const std::vector<ApplySet::Pruned> pruned, set.Update(tx, job.rows, job.request.prune()));
+  for (const ApplySet::Pruned& row : pruned) {
+    v1::AppliedDocument* const out = job.response.add_documents();
+    out->set_kind(row.kind);
+    out->set_name(row.id);
+    out->set_result(row.disabled ? "disabled" : "deleted");
+    NoteWritten(job, row.after);
+    AURORA_RETURN_IF_ERROR(ShowInto(deps, job, row.kind, tx.reader, row.before, out->mutable_before()));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status WriteAll(const Deps& deps, const store::Transaction& tx, Job& job) {
+  for (size_t i = 0; i < job.plans.size(); ++i) {
+    AURORA_RETURN_IF_ERROR(AtDocument(static_cast<int>(i), WriteDocument(deps, tx, job.plans[i], job)));
+  }
+  if (!job.request.owner().empty()) {
+    AURORA_RETURN_IF_ERROR(UpdateSet(deps, tx, job));
+  }
+  return job.request.dry_run() ? absl::CancelledError("a dry run writes nothing") : absl::OkStatus();
+}
+
+absl::Status CheckApply(const v1::ApplyRequest& r) {
+  AURORA_RETURN_IF_ERROR(CheckOptions(r.options()));
+  if (r.documents_size() > kDocumentsMax) {
+    return kinds::Bad("documents", "are " + std::to_string(r.documents_size()) + "; at most " +
+                                       std::to_string(kDocumentsMax) + " are written in one step");
+  }
+  if (!r.owner().empty()) {
+    return kinds::CheckSegment("owner", r.owner());
+  }
+  if (r.prune()) {
+    return kinds::Bad("owner", "is required with prune: it says whose rows may be deleted");
+  }
+  return r.documents().empty() ? kinds::Bad("documents", "at least one is required") : absl::OkStatus();
+}
+
+// The rows as they would be, with their warnings.
+void Finish(const Deps& deps, const std::shared_ptr<Job>& job, const std::shared_ptr<Reply<v1::ApplyResponse>>& reply) {
+  if (job->request.dry_run() || !job->last.has_value()) {
+    (*reply)(std::move(job->response));
+    return;
+  }
+  ReplyEnforced(deps.enforcement, *job->last, job->request.options(), v1::WAIT_FOR_LOCAL, std::move(job->response),
+                reply);
+}
+
+}  // namespace
+
+void Handlers::Handle(const Caller& c, const v1::ApplyRequest& r, Reply<v1::ApplyResponse> reply) {
+  auto job = std::make_shared<Job>();
+  job->request = r;
+  job->caller = c;
+  job->now_ms = deps_.unix_ms();
+  absl::Status status = CheckApply(r);
+  job->plans.reserve(static_cast<size_t>(r.documents_size()));
+  for (int i = 0; i < r.documents_size() && status.ok(); ++i) {
+    const v1::ApplyDocument& document = r.documents(i);
+    absl::StatusOr<Plan> plan =
+        PlanOf({deps_, job->caller, document.name(), document.spec(), job->now_ms}, document.kind());
+    status = AtDocument(i, plan.status());
+    if (plan.ok()) {
+      job->plans.push_back(*std::move(plan));
+    }
+  }
+  if (!status.ok()) {
+    reply(std::move(status));
+    return;
+  }
+  auto shared = std::make_shared<Reply<v1::ApplyResponse>>(std::move(reply));
+  deps_.store->Transact(
+      [this, job](const store::Transaction& tx) { return WriteAll(deps_, tx, *job); },
+      [this, job, shared](absl::Status written) {
+        if (!written.ok() && !(job->request.dry_run() && absl::IsCancelled(written))) {
+          (*shared)(std::move(written));
+          return;
+        }
+        if (deps_.references == nullptr) {
+          Finish(deps_, job, shared);
+          return;
+        }
+        std::vector<ReferenceFinder::Row> rows;
+        rows.reserve(job->rows.size());
+        for (const ApplySet::Row& row : job->rows) {
+          rows.push_back({row.kind, row.after.id, row.after.resolved});
+        }
+        for (int i = static_cast<int>(job->rows.size()); i < job->response.documents_size(); ++i) {
+          rows.push_back({job->response.documents(i).kind(), job->response.documents(i).name(), std::nullopt});
+        }
+        deps_.references->Look(std::move(rows), [this, job, shared](const ReferenceFinder::Lists& lists) {
+          for (size_t i = 0; i < lists.size(); ++i) {
+            for (const std::string& warning : lists[i]) {
+              job->response.mutable_documents(static_cast<int>(i))->add_warnings(warning);
+            }
+          }
+          Finish(deps_, job, shared);
+        });
+      });
+}
+
+}  // namespace aurora::admin

@@ -1,0 +1,294 @@
+#include "controlplane/admin/handlers/policy/reference_finder.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "aurora/v1/policy.pb.h"
+#include "controlplane/admin/usage/usage_queries.h"
+#include "shared/base/status.h"
+#include "shared/schema/kinds.h"
+
+namespace aurora::admin {
+namespace {
+
+constexpr size_t kWaitingMax = 4096;
+constexpr size_t kRowsAtOnce = 1000;
+// A look at the whole policy takes long if there are many keys. Then the thread spends at most a twentieth of its time
+// on it.
+constexpr int64_t kRestFactor = 20;
+
+int64_t SteadyMicros() {
+  return std::chrono::duration_cast<std::chrono::microseconds>(std::chrono::steady_clock::now().time_since_epoch())
+      .count();
+}
+
+// Removes the scopes that cover the key.
+void Cover(std::string_view id, std::string_view value, NameSet& scopes) {
+  v1::AuthKeyResolved key;
+  if (!key.ParseFromArray(value.data(), static_cast<int>(value.size())) || key.has_deactivated_at()) {
+    return;
+  }
+  scopes.erase("key:" + std::string(id));
+  scopes.erase("path:/");  // of all keys
+  for (std::string path = key.spec().user_path(); path.size() > 1 && path.front() == '/';
+       path.resize(path.rfind('/'))) {
+    scopes.erase("path:" + path);
+  }
+}
+
+// The scopes of those limits and budgets among the rows that cover no key. Keys that the same rows write count too.
+NameSet IdleScopes(const std::vector<ReferenceFinder::Row>& rows, store::Reader& reader) {
+  NameSet scopes;
+  for (const ReferenceFinder::Row& row : rows) {
+    if (std::string scope = row.value.has_value() ? ScopeOf(row.kind, *row.value) : ""; !scope.empty()) {
+      scopes.insert(std::move(scope));
+    }
+  }
+  for (const ReferenceFinder::Row& row : rows) {
+    if (row.kind == schema::kAuthKey && row.value.has_value()) {
+      Cover(row.id, *row.value, scopes);
+    }
+  }
+  std::string after;
+  for (bool more = true; more && !scopes.empty();) {
+    const auto page = reader.List(schema::kAuthKey, after, kRowsAtOnce);
+    if (!page.ok()) {
+      return {};  // what cannot be read has no warnings
+    }
+    for (const store::Entry& entry : *page) {
+      Cover(entry.id, *entry.resolved, scopes);
+      after = entry.id;
+    }
+    more = page->size() == kRowsAtOnce;
+  }
+  return scopes;
+}
+
+}  // namespace
+
+ReferenceFinder::ReferenceFinder(std::string policy_path, std::string traffic_path, Settings settings,
+                                 AskRegions ask_regions)
+    : policy_path_(std::move(policy_path)),
+      traffic_path_(std::move(traffic_path)),
+      settings_(std::move(settings)),
+      ask_regions_(std::move(ask_regions)),
+      worker_(kWaitingMax) {}
+
+// Runs `task` on the worker's thread, once the members' regions are known. With false: there is no thread any more.
+void ReferenceFinder::Run(std::function<void(bool)> task) {
+  ask_regions_([this, task = std::move(task)](const std::vector<std::string>& regions) {
+    traffic::Worker::Task all = [this, task, regions](bool run) {
+      if (run) {
+        SetRegions(regions);
+      }
+      task(run);
+    };
+    if (!worker_.Post(all)) {
+      all(false);
+    }
+  });
+}
+
+void ReferenceFinder::SetRegions(const std::vector<std::string>& regions) {
+  NameSet now;
+  for (const std::string& region : regions) {
+    now.insert(absl::AsciiStrToLower(region));
+  }
+  if (now != regions_) {
+    regions_ = std::move(now);
+    ++version_;
+  }
+}
+
+void ReferenceFinder::Look(std::vector<Row> rows, std::function<void(Lists)> done) {
+  Run([this, rows = std::move(rows), done = std::move(done)](bool run) {
+    Lists lists(rows.size());
+    if (run && Refresh()) {
+      KnownPolicy policy = known_;
+      policy.idle = IdleScopes(rows, *reader_);
+      for (const Row& row : rows) {
+        policy.Apply(row.kind, row.id, row.value);
+      }
+      for (size_t i = 0; i < rows.size(); ++i) {
+        if (rows[i].value.has_value()) {
+          lists[i] = WarningsOf(policy, rows[i].kind, rows[i].id, *rows[i].value);
+        }
+      }
+    }
+    done(std::move(lists));
+  });
+}
+
+void ReferenceFinder::LookAtAll(std::function<void(std::vector<std::string>)> done) {
+  Run([this, done = std::move(done)](bool run) {
+    if (!run || !Refresh()) {
+      done({});
+      return;
+    }
+    const int64_t begin = SteadyMicros();
+    if (version_ != all_version_ && begin >= all_until_us_) {
+      std::vector<std::string> found;
+      if (const absl::Status status = Collect(found); !status.ok()) {
+        done({});
+        return;
+      }
+      all_ = std::move(found);
+      all_version_ = version_;
+      const int64_t end = SteadyMicros();
+      all_until_us_ = end - begin > 50'000 ? end + (end - begin) * kRestFactor : 0;
+    }
+    done(all_);
+  });
+}
+
+// False: aurora.db cannot be read now.
+bool ReferenceFinder::Refresh() {
+  const schema::Position before = at_;
+  const absl::Status status = reader_ == nullptr ? Load() : Follow();
+  if (!status.ok()) {
+    reader_.reset();
+    return false;
+  }
+  if (auto reported = traffic::ReportedModels(traffic_path_); reported.ok() && *reported != reported_) {
+    reported_ = *std::move(reported);
+    ++version_;
+  }
+  known_.SetReported(reported_);
+  known_.regions = regions_;
+  version_ += at_ == before ? 0U : 1U;
+  return true;
+}
+
+absl::Status ReferenceFinder::Load() {
+  AURORA_ASSIGN_OR_RETURN(reader_, store::Reader::Open(policy_path_));
+  known_ = KnownPolicy();
+  known_.AddSettings(settings_.providers);
+  AURORA_ASSIGN_OR_RETURN(at_, reader_->Head());
+  for (const std::string_view kind :
+       {schema::kProvider, schema::kModel, schema::kAlias, schema::kGuardrail, schema::kModelOverride}) {
+    std::string after;
+    std::vector<store::Entry> page;
+    do {
+      AURORA_ASSIGN_OR_RETURN(page, reader_->List(kind, after, kRowsAtOnce));
+      for (const store::Entry& entry : page) {
+        known_.Apply(kind, entry.id, entry.resolved);
+        after = entry.id;
+      }
+    } while (page.size() == kRowsAtOnce);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ReferenceFinder::Follow() {
+  AURORA_ASSIGN_OR_RETURN(const schema::Position head, reader_->Head());
+  if (head.epoch != at_.epoch || head.seq < at_.seq) {
+    return Load();
+  }
+  while (at_.seq < head.seq) {
+    AURORA_ASSIGN_OR_RETURN(const std::vector<store::Entry> changes, reader_->Changes(at_.seq, kRowsAtOnce));
+    for (const store::Entry& entry : changes) {
+      known_.Apply(entry.kind, entry.id, entry.resolved);
+      at_.seq = entry.seq;
+    }
+    if (changes.size() < kRowsAtOnce) {
+      at_.seq = std::max(at_.seq, head.seq);
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ReferenceFinder::Collect(std::vector<std::string>& out) {
+  for (const std::string_view kind : {schema::kProvider, schema::kModel, schema::kAlias, schema::kModelOverride,
+                                      schema::kGuardrail, schema::kWorkflowScope, schema::kAuthKey}) {
+    AURORA_RETURN_IF_ERROR(CollectKind(kind, out));
+  }
+  AURORA_RETURN_IF_ERROR(CollectJwt(out));
+  AURORA_RETURN_IF_ERROR(CollectIdle(out));
+  AURORA_RETURN_IF_ERROR(CollectKind(schema::kPricing, out));  // last, because a list of prices can be long
+  if (out.size() > kWarningsMax) {
+    out.resize(kWarningsMax);
+    out.emplace_back("and more");
+  }
+  return absl::OkStatus();
+}
+
+// Budgets and limits that cover no key.
+absl::Status ReferenceFinder::CollectIdle(std::vector<std::string>& out) {
+  std::vector<Row> rows;
+  for (const std::string_view kind : {schema::kBudget, schema::kRateLimit}) {
+    std::string after;
+    for (bool more = true; more;) {
+      AURORA_ASSIGN_OR_RETURN(std::vector<store::Entry> page, reader_->List(kind, after, kRowsAtOnce));
+      for (store::Entry& entry : page) {
+        after = entry.id;
+        rows.push_back({std::string(kind), entry.id, std::move(entry.resolved)});
+      }
+      more = page.size() == kRowsAtOnce;
+    }
+  }
+  KnownPolicy policy;
+  policy.idle = IdleScopes(rows, *reader_);
+  for (const Row& row : rows) {
+    for (const std::string& warning : WarningsOf(policy, row.kind, row.id, row.value.value_or(""))) {
+      out.push_back(absl::StrCat(row.kind, " ", row.id, ": ", warning));
+    }
+  }
+  return absl::OkStatus();
+}
+
+// Tokens of a group whose API key is missing are refused, so the operator is told before a client is.
+absl::Status ReferenceFinder::CollectJwt(std::vector<std::string>& out) {
+  if (!settings_.jwt.enabled()) {
+    return absl::OkStatus();
+  }
+  std::map<std::string, std::string, std::less<>> missing;  // by key: the setting that names it
+  for (const config::Jwt::Rule& rule : settings_.jwt.Rules()) {
+    missing.emplace(rule.key, "server.jwt.keys: " + rule.group + "=" + rule.key);
+  }
+  if (!settings_.jwt.default_key.empty()) {
+    missing.emplace(settings_.jwt.default_key, "server.jwt.default_key: " + settings_.jwt.default_key);
+  }
+  std::string after;
+  for (bool more = true; more && !missing.empty();) {
+    AURORA_ASSIGN_OR_RETURN(const std::vector<store::Entry> page, reader_->List(schema::kAuthKey, after, kRowsAtOnce));
+    for (const store::Entry& entry : page) {
+      v1::AuthKeyResolved key;
+      if (key.ParseFromString(*entry.resolved) && !key.has_deactivated_at()) {
+        missing.erase(key.spec().name());
+        missing.erase(entry.id);
+      }
+      after = entry.id;
+    }
+    more = page.size() == kRowsAtOnce;
+  }
+  for (const auto& [key, setting] : missing) {
+    out.push_back(absl::StrCat(setting, ": no usable API key \"", key, "\" is here, so these tokens are refused"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ReferenceFinder::CollectKind(std::string_view kind, std::vector<std::string>& out) {
+  std::string after;
+  std::vector<store::Entry> page;
+  do {
+    AURORA_ASSIGN_OR_RETURN(page, reader_->List(kind, after, kRowsAtOnce));
+    for (store::Entry& entry : page) {
+      after = entry.id;
+      std::string_view shown = kind;
+      if (v1::WorkflowScopeSpec scope; kind == schema::kWorkflowScope && scope.ParseFromString(*entry.resolved)) {
+        shown = schema::kWorkflow;
+        const auto version = reader_->Get(schema::kWorkflow, scope.active_id());
+        entry.resolved = version.ok() && version->resolved.has_value() ? *version->resolved : "";
+      }
+      for (const std::string& warning : WarningsOf(known_, shown, entry.id, *entry.resolved)) {
+        out.push_back(std::string(shown) + " " + entry.id + ": " + warning);
+      }
+    }
+  } while (page.size() == kRowsAtOnce && out.size() <= kWarningsMax);
+  return absl::OkStatus();
+}
+
+}  // namespace aurora::admin

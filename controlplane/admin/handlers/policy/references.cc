@@ -1,0 +1,403 @@
+#include "controlplane/admin/handlers/policy/references.h"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "aurora/v1/policy.pb.h"
+#include "controlplane/policy/kinds/field.h"
+#include "shared/config/value.h"
+#include "shared/provider/types.h"
+#include "shared/schema/kinds.h"
+
+namespace aurora::admin {
+namespace {
+
+// What a name must lead to.
+enum class Want {
+  kServing,  // something that can serve requests now
+  kThere,    // something that exists, enabled or not
+};
+
+template <class Proto>
+bool ReadValue(std::string_view value, Proto* out) {
+  return out->ParseFromArray(value.data(), static_cast<int>(value.size()));
+}
+
+template <class Names>
+std::string Suggestion(std::string_view name, const Names& names) {
+  std::vector<std::string> candidates;
+  candidates.reserve(names.size());
+  for (const auto& each : names) {
+    if constexpr (requires { each.first; }) {
+      candidates.push_back(each.first);
+    } else {
+      candidates.push_back(each);
+    }
+  }
+  const std::string nearest = config::Nearest(name, candidates);
+  return nearest.empty() ? "" : "; did you mean " + nearest + "?";
+}
+
+// A provider whose list of models is not known yet may have any model.
+bool ListsMissing(const KnownPolicy& policy) {
+  return std::any_of(policy.providers.begin(), policy.providers.end(), [](const auto& item) {
+    const KnownProvider& p = item.second;
+    return p.enabled && !p.closed && p.reports && p.models.empty();
+  });
+}
+
+// Whether a provider has a model of exactly this name. Such names may contain a slash.
+bool HasModel(const KnownPolicy& policy, std::string_view name, Want want) {
+  return std::any_of(policy.providers.begin(), policy.providers.end(), [&](const auto& item) {
+    const auto registered = policy.models.find(item.first + "/" + std::string(name));
+    const bool there = registered != policy.models.end();
+    return want == Want::kThere
+               ? there || item.second.models.contains(name)
+               : item.second.enabled && (there ? registered->second : item.second.models.contains(name));
+  });
+}
+
+std::string WhyNoProvider(const KnownPolicy& policy, std::string_view name) {
+  return policy.providers.contains(name)
+             ? ""
+             : "no provider " + kinds::Quote(name) + " is here" + Suggestion(name, policy.providers);
+}
+
+std::string WhyNotOf(const KnownPolicy& policy, std::string_view provider, std::string_view model, Want want) {
+  const KnownProvider& known = policy.providers.find(provider)->second;
+  const auto registered = policy.models.find(std::string(provider) + "/" + std::string(model));
+  if (want == Want::kServing && !known.enabled) {
+    return "provider " + std::string(provider) + " is disabled";
+  }
+  if (registered != policy.models.end()) {
+    return want == Want::kThere || registered->second ? "" : "model " + registered->first + " is disabled";
+  }
+  return !known.closed || known.models.contains(model) ? ""
+                                                       : "provider " + std::string(provider) + " does not list " +
+                                                             kinds::Quote(model) + Suggestion(model, known.models);
+}
+
+// Why `name`, "provider/model" or "model", leads to no model; "": it does, or nobody can know.
+std::string WhyNoModel(const KnownPolicy& policy, std::string_view name, Want want) {
+  if (HasModel(policy, name, want)) {
+    return "";
+  }
+  const size_t slash = name.find('/');
+  if (slash != std::string_view::npos) {
+    const std::string_view provider = name.substr(0, slash);
+    if (policy.providers.contains(provider)) {
+      return WhyNotOf(policy, provider, name.substr(slash + 1), want);
+    }
+    std::string why = WhyNoProvider(policy, provider);
+    // "maker/model" can be the whole name of a model that a provider has not reported yet.
+    return ListsMissing(policy) && !why.ends_with('?') ? "" : why;
+  }
+  if (ListsMissing(policy)) {
+    return "";
+  }
+  NameSet all;
+  for (const auto& [provider, known] : policy.providers) {
+    all.insert(known.models.begin(), known.models.end());
+  }
+  for (const auto& [qualified, enabled] : policy.models) {
+    all.insert(qualified.substr(qualified.find('/') + 1));
+  }
+  return (all.contains(name) ? "model " + std::string(name) + " is disabled"
+                             : "no provider here has a model " + kinds::Quote(name) + Suggestion(name, all));
+}
+
+// The selector of the override that closes the model to everybody; "": none does. Only the most specific one counts, as
+// in dataplane/routing/auth/access.h.
+std::string ClosedBy(const KnownPolicy& policy, const std::string& provider, const std::string& model) {
+  for (const std::string& selector : {absl::StrCat(provider, "/", model), model, provider + "/", std::string("/")}) {
+    if (const auto found = policy.overrides.find(selector); found != policy.overrides.end()) {
+      return found->second ? "" : selector;
+    }
+  }
+  return "";
+}
+
+// Why nobody may use `name`, at whichever provider it may be; "": somebody may.
+std::string WhyClosed(const KnownPolicy& policy, const std::string& name) {
+  const size_t slash = name.find('/');
+  const bool qualified = slash != std::string::npos && policy.providers.contains(name.substr(0, slash));
+  std::string selector;
+  for (const auto& [provider, known] : policy.providers) {
+    const bool named = qualified && name.substr(0, slash) == provider;
+    const bool has = known.models.contains(name) || policy.models.contains(absl::StrCat(provider, "/", name));
+    const bool may_have = !qualified && !known.closed && known.reports && known.models.empty();
+    if (known.enabled && (named || has || may_have)) {
+      selector = ClosedBy(policy, provider, named ? name.substr(slash + 1) : name);
+      if (selector.empty()) {
+        return "";
+      }
+    }
+  }
+  return selector.empty() ? "" : "the model override " + kinds::Quote(selector) + " closes it to everybody";
+}
+
+bool OpensToSomebody(const v1::ModelOverrideSpec& spec) {
+  return spec.enabled() && (!spec.has_user_paths() || !spec.user_paths().values().empty());
+}
+
+// Notes what `test` says of a row, or that the row is gone.
+template <class Spec, class Test>
+void KeepFlag(std::string_view id, std::optional<std::string_view> value, Test test,
+              std::map<std::string, bool, std::less<>>& flags) {
+  if (Spec spec; value.has_value() && ReadValue(*value, &spec)) {
+    flags.insert_or_assign(std::string(id), test(spec));
+  } else {
+    flags.erase(std::string(id));
+  }
+}
+
+class Collector {
+ public:
+  Collector(const KnownPolicy& policy, std::vector<std::string>& out) : policy_(policy), out_(out) {}
+
+  void Add(std::string_view field, const std::string& why, std::string_view consequence = "") {
+    if (!why.empty()) {
+      const std::string_view tail = why.ends_with('?') ? "" : consequence;  // the question is enough
+      out_.push_back(std::string(field) + ": " + why + std::string(tail));
+    }
+  }
+
+  void Alias(const v1::AliasSpec& spec) {
+    for (int i = 0; i < spec.targets_size(); ++i) {
+      const std::string& model = spec.targets(i).model();
+      const std::string why = WhyNoModel(policy_, model, Want::kServing);
+      const bool alias = !why.empty() && policy_.aliases.contains(model);
+      Add(kinds::Indexed("targets", i) + ".model",
+          alias ? kinds::Quote(model) + " is an alias, and a target must be a model" : why,
+          ", so this target cannot serve");
+      if (why.empty()) {
+        Add(kinds::Indexed("targets", i) + ".model", WhyClosed(policy_, model), ", so this target cannot serve");
+      }
+      Regions(kinds::Indexed("targets", i) + ".only_in_regions", spec.targets(i).only_in_regions(),
+              ", so no node uses this target");
+    }
+  }
+
+  // One node of such a region is enough.
+  template <class Names>
+  void Regions(const std::string& field, const Names& only_in, std::string_view consequence) {
+    const bool anywhere = std::any_of(only_in.begin(), only_in.end(), [this](const std::string& region) {
+      return policy_.regions.contains(absl::AsciiStrToLower(region));
+    });
+    if (!only_in.empty() && !policy_.regions.empty() && !anywhere) {
+      const std::string& region = only_in.Get(0);
+      const std::string meant = Suggestion(absl::AsciiStrToLower(region), policy_.regions);
+      Add(field, "no node is in the region " + kinds::Quote(region) + meant, consequence);
+    }
+  }
+
+  void Provider(const v1::ProviderSpec& spec) {
+    if (!spec.enabled()) {
+      return;
+    }
+    Regions("only_in_regions", spec.only_in_regions(), ", so no node uses this provider");
+    // A server at an address of its own may want no key. The makers' own servers all do.
+    const std::string_view home =
+        provider::Known(spec.type()) ? provider::InfoOf(static_cast<provider::Type>(spec.type())).base_url : "";
+    if (spec.credentials().empty() && spec.base_url().empty() && home.starts_with("https://")) {
+      Add("credentials", "there is no api_key, which " + spec.name() + " wants", ", so this provider cannot serve");
+    }
+  }
+
+  // `entry`: as in the lists of a key, see dataplane/routing/auth/access.h.
+  void Pattern(const std::string& field, std::string_view entry) {
+    const bool prefix = entry.ends_with('*');
+    entry.remove_suffix(prefix ? 1 : 0);
+    const size_t slash = entry.find('/');
+    if ((prefix && slash == std::string_view::npos) || policy_.aliases.contains(entry)) {
+      return;
+    }
+    if (prefix || slash == entry.size() - 1) {
+      const std::string why = WhyNoProvider(policy_, entry.substr(0, slash));
+      Add(field, prefix && ListsMissing(policy_) && !why.ends_with('?') ? "" : why, ", so this names nothing");
+    } else {
+      Add(field, WhyNoModel(policy_, entry, Want::kThere), ", so this names nothing");
+    }
+  }
+
+  void Key(std::string_view id, const v1::AuthKeyResolved& key) {
+    const v1::AuthKeySpec& spec = key.spec();
+    if (!key.enabled() || key.has_deactivated_at()) {
+      return;
+    }
+    if (spec.secrets().empty()) {
+      out_.push_back("has no secret yet; `aurora-ctl keys rotate " + std::string(id) + "` makes one and shows it once");
+    }
+    for (int i = 0; i < spec.allowed_providers().values_size(); ++i) {
+      const std::string& provider = spec.allowed_providers().values(i);
+      Add(kinds::Indexed("allowed_providers", i), provider == "*" ? "" : WhyNoProvider(policy_, provider));
+    }
+    for (int i = 0; i < spec.allowed_models().values_size(); ++i) {
+      Pattern(kinds::Indexed("allowed_models", i), spec.allowed_models().values(i));
+    }
+    for (int i = 0; i < spec.denied_models_size(); ++i) {
+      Pattern(kinds::Indexed("denied_models", i), spec.denied_models(i));
+    }
+  }
+
+  template <class Spec>
+  void Read(std::string_view value, void (Collector::*look)(const Spec&)) {
+    if (Spec spec; ReadValue(value, &spec)) {
+      (this->*look)(spec);
+    }
+  }
+
+  void Model(const v1::ModelSpec& spec) {
+    Add("provider", WhyNoProvider(policy_, spec.provider()), ", so this model cannot serve");
+  }
+
+  template <class Spec>
+  void Selector(const Spec& spec) {
+    if (spec.selector() != "/") {
+      Pattern("selector", spec.selector());
+    }
+  }
+
+  void Guardrail(const v1::GuardrailSpec& spec) {
+    if (const std::string& model = spec.llm_judge().model(); spec.has_llm_judge() && !policy_.aliases.contains(model)) {
+      Add("config.model", WhyNoModel(policy_, model, Want::kServing), ", so this judge cannot answer");
+    }
+  }
+
+  void Workflow(const v1::WorkflowSpec& spec) {
+    if (!spec.provider().empty()) {
+      Add("provider", WhyNoProvider(policy_, spec.provider()));
+    }
+    for (int i = 0; i < spec.guardrails_size(); ++i) {
+      const std::string& ref = spec.guardrails(i).ref();
+      if (!policy_.guardrails.contains(ref)) {
+        out_.push_back(kinds::Indexed("guardrails", i) + ".ref: no guardrail " + kinds::Quote(ref) +
+                       " here; a workflow whose guardrail is missing fails closed" +
+                       Suggestion(ref, policy_.guardrails));
+      }
+    }
+  }
+
+ private:
+  const KnownPolicy& policy_;
+  std::vector<std::string>& out_;
+};
+
+}  // namespace
+
+void KnownPolicy::AddSettings(std::span<const config::ProviderConfig> settings) {
+  for (const config::ProviderConfig& p : settings) {
+    KnownProvider& known = providers[p.name];
+    known.from_settings = true;
+    known.closed = !p.models.empty();
+    known.reports = !provider::InfoOf(p.type).models->path.empty();
+    known.models.insert(p.models.begin(), p.models.end());
+  }
+}
+
+void KnownPolicy::Apply(std::string_view kind, std::string_view id, std::optional<std::string_view> value) {
+  const auto keep = [&](NameSet& names) {
+    if (value.has_value()) {
+      names.emplace(id);
+    } else if (const auto found = names.find(id); found != names.end()) {
+      names.erase(found);
+    }
+  };
+  if (kind == schema::kAlias) {
+    keep(aliases);
+  } else if (kind == schema::kGuardrail) {
+    keep(guardrails);
+  } else if (kind == schema::kModel) {
+    KeepFlag<v1::ModelSpec>(id, value, std::mem_fn(&v1::ModelSpec::enabled), models);
+  } else if (kind == schema::kModelOverride) {
+    KeepFlag<v1::ModelOverrideSpec>(id, value, OpensToSomebody, overrides);
+  } else if (kind == schema::kProvider) {
+    const auto found = providers.find(id);
+    if (found != providers.end() && found->second.from_settings) {
+      return;
+    }
+    v1::ProviderSpec spec;
+    if (!value.has_value() || !ReadValue(*value, &spec)) {
+      providers.erase(std::string(id));
+      return;
+    }
+    KnownProvider& known = providers[std::string(id)];
+    known.enabled = spec.enabled();
+    if (known.closed || !spec.models().empty()) {
+      known.models = NameSet(spec.models().begin(), spec.models().end());
+    }
+    known.closed = !spec.models().empty();
+    known.reports = provider::Known(spec.type()) &&
+                    !provider::InfoOf(static_cast<provider::Type>(spec.type())).models->path.empty();
+  }
+}
+
+void KnownPolicy::SetReported(std::span<const std::pair<std::string, std::string>> provider_and_model) {
+  for (auto& [name, provider] : providers) {
+    if (!provider.closed) {
+      provider.models.clear();
+    }
+  }
+  for (const auto& [name, model] : provider_and_model) {
+    if (const auto found = providers.find(name); found != providers.end() && !found->second.closed) {
+      found->second.models.insert(model);
+    }
+  }
+}
+
+std::string ScopeOf(std::string_view kind, std::string_view value) {
+  v1::BudgetSpec budget;
+  v1::RateLimitSpec limit;
+  return kind == schema::kBudget && ReadValue(value, &budget)     ? budget.scope()
+         : kind == schema::kRateLimit && ReadValue(value, &limit) ? limit.scope()
+                                                                  : "";
+}
+
+bool MayWarn(std::string_view kind, std::string_view value) {
+  if (v1::ProviderSpec provider; kind == schema::kProvider) {
+    return ReadValue(value, &provider) && (!provider.only_in_regions().empty() || provider.credentials().empty());
+  }
+  if (kind != schema::kAuthKey) {
+    return kind == schema::kAlias || kind == schema::kModel || kind == schema::kModelOverride ||
+           kind == schema::kGuardrail || kind == schema::kWorkflow || kind == schema::kBudget ||
+           kind == schema::kRateLimit || kind == schema::kPricing;
+  }
+  v1::AuthKeyResolved key;  // most keys name nothing, and there may be many
+  return ReadValue(value, &key) && (key.spec().has_allowed_models() || key.spec().has_allowed_providers() ||
+                                    !key.spec().denied_models().empty() || key.spec().secrets().empty());
+}
+
+std::vector<std::string> WarningsOf(const KnownPolicy& policy, std::string_view kind, std::string_view id,
+                                    std::string_view value) {
+  std::vector<std::string> out;
+  Collector collect(policy, out);
+  if (kind == schema::kAlias) {
+    collect.Read<v1::AliasSpec>(value, &Collector::Alias);
+  } else if (kind == schema::kProvider) {
+    collect.Read<v1::ProviderSpec>(value, &Collector::Provider);
+  } else if (kind == schema::kModel) {
+    collect.Read<v1::ModelSpec>(value, &Collector::Model);
+  } else if (kind == schema::kModelOverride) {
+    collect.Read<v1::ModelOverrideSpec>(value, &Collector::Selector<v1::ModelOverrideSpec>);
+  } else if (kind == schema::kPricing) {
+    collect.Read<v1::PricingSpec>(value, &Collector::Selector<v1::PricingSpec>);
+  } else if (kind == schema::kGuardrail) {
+    collect.Read<v1::GuardrailSpec>(value, &Collector::Guardrail);
+  } else if (kind == schema::kWorkflow) {
+    collect.Read<v1::WorkflowSpec>(value, &Collector::Workflow);
+  } else if (v1::AuthKeyResolved key; kind == schema::kAuthKey && ReadValue(value, &key)) {
+    collect.Key(id, key);
+  } else if (const std::string scope = ScopeOf(kind, value); policy.idle.contains(scope)) {
+    const std::string name = scope.substr(scope.find(':') + 1);
+    collect.Add("scope",
+                scope.starts_with("key:") ? "no API key " + kinds::Quote(name) + " is here"
+                                          : "no API key has the user path " + name + " or one below it",
+                ", so this limits nothing yet");
+  }
+  return out;
+}
+
+}  // namespace aurora::admin

@@ -1,0 +1,130 @@
+// Calls whose answer is spread over the nodes, as each one logs what it serves itself. The asked node answers for
+// itself, asks the others, and joins the answers. Thread: `own` replies where it likes; so does this.
+// Errors: a node that does not answer is named in `nodes`; only an error of this node fails the call.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "controlplane/admin/handlers/cluster_api.h"
+#include "controlplane/admin/handlers/handlers.h"
+#include "controlplane/admin/usage/worker.h"
+#include "shared/base/status.h"
+#include "shared/protojson/valid_text.h"
+
+namespace aurora::admin {
+
+// Decodes a question of another node, has `own` answer it, and encodes the answer.
+template <class Request, class Response, class Own>
+void Decoded(const std::string& bytes, Own own, Reply<std::string> reply) {
+  Request request;
+  if (!request.ParseFromString(bytes)) {
+    reply(InvalidArgument("the question cannot be read"));
+    return;
+  }
+  own(request, Reply<Response>([reply = std::move(reply)](absl::StatusOr<Response> answer) mutable {
+        if (answer.ok()) {
+          protojson::MakeTextValid(*answer);
+          reply(answer->SerializeAsString());
+        } else {
+          reply(answer.status());
+        }
+      }));
+}
+
+template <class Response>
+void AddPart(const std::string& node_id, const absl::Status& status, Response* out) {
+  v1::NodePart* const part = out->add_nodes();
+  part->set_node_id(node_id);
+  part->set_trouble(std::string(Std(status.message())));
+}
+
+// Joins the answers of the other nodes to `all`. `merge`: void(Response part, Response* all).
+template <class Response, class Merge>
+void Join(const PeerAnswers& answers, const Merge& merge, Response* all) {
+  for (const auto& [node_id, answer] : answers) {
+    Response part;
+    absl::Status status = answer.status();
+    if (answer.ok() && !part.ParseFromString(*answer)) {
+      status = Internal("its answer cannot be read");
+    }
+    if (status.ok()) {
+      merge(std::move(part), all);
+    }
+    AddPart(node_id, status, all);
+  }
+}
+
+// Fills in the present names of the keys that the groups stand for. Replies on the store's thread.
+void NameKeys(store::Store& store, v1::GetUsageSummaryResponse answer, Reply<v1::GetUsageSummaryResponse> reply);
+
+// Who asks; both outlive the answers.
+struct Asker {
+  const Deps& deps;
+  traffic::Worker& worker;
+};
+
+// What is asked of the other nodes.
+struct Question {
+  std::string node_id;  // "" = all
+  std::string method;
+  std::string request;
+
+  absl::Status Unknown() const { return NotFound("node_id: \"" + node_id.substr(0, 100) + "\" is not a member"); }
+};
+
+// Joins the answers of the other nodes to `all`, on the worker's thread, as they may be large.
+template <class Response, class Merge>
+void AskOthers(const Asker& asker, const Question& question, Merge merge, Response all,
+               std::shared_ptr<Reply<Response>> reply) {
+  auto joined = std::make_shared<Response>(std::move(all));
+  asker.deps.cluster->AskPeers(
+      question.node_id, question.method, question.request, kPeersAnswerWithin, [=](PeerAnswers answers) {
+        if (answers.empty() && !question.node_id.empty()) {
+          (*reply)(question.Unknown());
+          return;
+        }
+        const auto kept = std::make_shared<PeerAnswers>(std::move(answers));
+        traffic::Worker::Task task = [=](bool run) {
+          if (run) {
+            Join(*kept, merge, joined.get());
+          }
+          (*reply)(run ? absl::StatusOr<Response>(std::move(*joined)) : Unavailable("this node is stopping"));
+        };
+        if (!asker.worker.Post(task)) {
+          (*reply)(ResourceExhausted("usage: too many questions wait for their answer; try again"));
+        }
+      });
+}
+
+// `own`: void(const Request&, Reply<Response>), answers for this node. The request's node_id chooses one node.
+template <class Request, class Response, class Own, class Merge>
+void Everywhere(const Asker& asker, const std::string& method, const Request& request, Own own, Merge merge,
+                Reply<Response> reply) {
+  const std::string self = asker.deps.config->cluster.node_id;
+  const Question question{request.node_id(), method, request.SerializeAsString()};
+  const bool here = question.node_id.empty() || question.node_id == self;
+  auto shared = std::make_shared<Reply<Response>>(std::move(reply));
+  if (!here && asker.deps.cluster == nullptr) {
+    (*shared)(question.Unknown());
+    return;
+  }
+  if (!here) {
+    AskOthers(asker, question, merge, Response(), shared);
+    return;
+  }
+  const bool alone = asker.deps.cluster == nullptr || !question.node_id.empty();
+  own(request, [=](absl::StatusOr<Response> answer) {
+    if (answer.ok()) {
+      AddPart(self, absl::OkStatus(), &*answer);
+    }
+    if (alone || !answer.ok()) {
+      (*shared)(std::move(answer));
+    } else {
+      AskOthers(asker, question, merge, *std::move(answer), shared);
+    }
+  });
+}
+
+}  // namespace aurora::admin

@@ -1,0 +1,81 @@
+// What is left of budgets and limits. The data plane counts them; this adds the names of keys, and leaves out what a
+// team may not see.
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "controlplane/admin/handlers/access/team.h"
+#include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/admin/handlers/on_worker.h"
+#include "controlplane/admin/usage/data_plane.h"
+#include "controlplane/policy/rbac/rights.h"
+#include "shared/protojson/protojson.h"
+#include "shared/schema/kinds.h"
+
+namespace aurora::admin {
+namespace {
+
+using Limits = v1::ListLimitsResponse;
+
+// False: the caller may not see it, or it is that of a key which works no more. Nothing is left to use there, so it is
+// told to those alone who ask for that key.
+bool NameKey(const Caller& caller, store::Reader& reader, bool of_all, v1::LimitState* limit) {
+  if (limit->auth_key_id().empty()) {
+    return caller.role != access::kTeam || access::Covers(caller.user_path, limit->user_path());
+  }
+  const absl::StatusOr<store::Entry> entry = reader.Get(schema::kAuthKey, limit->auth_key_id());
+  if (!entry.ok() || !entry->resolved.has_value()) {
+    return caller.role != access::kTeam && !(of_all && entry.ok());
+  }
+  const auto key = DecodeStored<v1::AuthKeyResolved>(*entry->resolved);
+  if (key.ok()) {
+    limit->set_auth_key_name(key->spec().name());
+  }
+  return team::MayRead(caller, reader, *entry) && !(of_all && key.ok() && key->has_deactivated_at());
+}
+
+absl::Status Finish(const Caller& caller, store::Reader& reader, bool of_all, Limits* limits) {
+  const int before = limits->limits_size();
+  auto* const all = limits->mutable_limits();
+  all->erase(std::remove_if(all->begin(), all->end(),
+                            [&](v1::LimitState& limit) { return !NameKey(caller, reader, of_all, &limit); }),
+             all->end());
+  limits->set_total(limits->total() - (before - limits->limits_size()));
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Limits> AskForLimits(const config::HostPort& listen, const std::string& key) {
+  const std::string lines = key.empty() ? "" : "x-aurora-key: " + key + "\r\n";
+  AURORA_ASSIGN_OR_RETURN(const std::string json, traffic::AskDataPlane(listen, "/limits", "GET", lines));
+  if (json.empty()) {
+    return NotFound("auth_key: no key, or more than one, is called \"" + key.substr(0, 100) + "\"");
+  }
+  Limits out;
+  AURORA_RETURN_IF_ERROR(protojson::FromJsonText(json, &out).status());
+  return out;
+}
+
+}  // namespace
+
+void Handlers::Handle(const Caller& c, const v1::ListLimitsRequest& r, Reply<Limits> reply) {
+  if (std::any_of(r.auth_key().begin(), r.auth_key().end(), [](unsigned char k) { return k < ' ' || k == 0x7f; })) {
+    reply(InvalidArgument("auth_key: must not hold control characters"));
+    return;
+  }
+  Reply<Limits> named = [store = deps_.store, c, of_all = r.auth_key().empty(),
+                         reply = std::make_shared<Reply<Limits>>(std::move(reply))](absl::StatusOr<Limits> answer) {
+    if (!answer.ok()) {
+      (*reply)(answer.status());
+      return;
+    }
+    auto limits = std::make_shared<Limits>(*std::move(answer));
+    store->Read(
+        [limits, c, of_all](store::Reader& reader) { return Finish(c, reader, of_all, limits.get()); },
+        [limits, reply](const absl::Status& status) { status.ok() ? (*reply)(std::move(*limits)) : (*reply)(status); });
+  };
+  OnWorker<Limits>(*worker_, std::move(named), [listen = deps_.config->metrics.dataplane_listen, key = r.auth_key()] {
+    return AskForLimits(listen, key);
+  });
+}
+
+}  // namespace aurora::admin

@@ -1,0 +1,101 @@
+// The state of the providers: what is configured, which models they have reported, and how the data plane finds them.
+#include <set>
+
+#include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/admin/handlers/on_worker.h"
+#include "controlplane/admin/usage/data_plane.h"
+#include "controlplane/admin/usage/usage_queries.h"
+#include "shared/protojson/protojson.h"
+#include "shared/schema/kinds.h"
+
+namespace aurora::admin {
+namespace {
+
+using Status = v1::GetProviderStatusResponse;
+
+absl::Status ListProviders(const config::Config& config, store::Reader& reader, Status* out) {
+  std::set<std::string> shadowing;
+  for (const config::ProviderConfig& p : config.providers) {
+    v1::ProviderStatus* s = out->add_providers();
+    s->set_name(p.name);
+    s->set_source("environment");
+    s->set_enabled(true);
+    s->set_credentials(p.api_key.empty() ? 0 : 1);
+    shadowing.insert(p.name);
+  }
+  AURORA_ASSIGN_OR_RETURN(auto entries, reader.List(schema::kProvider, "", store::kListMax));
+  for (const store::Entry& e : entries) {
+    if (shadowing.count(e.id) > 0) {
+      continue;
+    }
+    AURORA_ASSIGN_OR_RETURN(auto spec, DecodeStored<v1::ProviderSpec>(*e.resolved));
+    v1::ProviderStatus* s = out->add_providers();
+    s->set_name(spec.name());
+    s->set_source("stored");
+    s->set_enabled(spec.enabled());
+    s->set_credentials(spec.credentials_size());
+  }
+  return absl::OkStatus();
+}
+
+// Without an answer the fields stay empty: the rest is true all the same, and the node's status tells the trouble.
+void FillSeen(const config::HostPort& listen, bool models, Status* out) {
+  const auto json = traffic::AskDataPlane(listen, models ? "/providers?models=true" : "/providers");
+  Status seen;
+  if (!json.ok() || !protojson::FromJsonText(*json, &seen).ok()) {
+    return;
+  }
+  for (v1::ProviderStatus& provider : *out->mutable_providers()) {
+    for (v1::ProviderStatus& one : *seen.mutable_providers()) {
+      if (one.name() == provider.name()) {
+        provider.MergeFrom(one);
+      }
+    }
+  }
+}
+
+}  // namespace
+
+void Handlers::Handle(const Caller&, const v1::GetProviderStatusRequest& r, Reply<Status> reply) {
+  const auto shared = std::make_shared<Reply<Status>>(std::move(reply));
+  // Runs on the store's thread first, then on the worker's.
+  ReplyFromStore<Status>(
+      *deps_.store,
+      [this, shared, models = r.models()](absl::StatusOr<Status> stored) {
+        if (!stored.ok()) {
+          (*shared)(stored.status());
+          return;
+        }
+        OnWorker<Status>(*worker_, std::move(*shared),
+                         [path = deps_.traffic_path, listen = deps_.config->metrics.dataplane_listen, models,
+                          out = *std::move(stored)]() mutable -> absl::StatusOr<Status> {
+                           AURORA_RETURN_IF_ERROR(traffic::FillDiscovered(path, &out));
+                           FillSeen(listen, models, &out);
+                           return std::move(out);
+                         });
+      },
+      [config = deps_.config](store::Reader& reader, Status* out) { return ListProviders(*config, reader, out); });
+}
+
+void Handlers::Handle(const Caller&, const v1::TestProviderRequest& r, Reply<v1::TestProviderResponse> reply) {
+  using Response = v1::TestProviderResponse;
+  const std::string& name = r.name();
+  if (name.empty() || std::any_of(name.begin(), name.end(), [](unsigned char c) { return c < ' ' || c == 0x7f; })) {
+    reply(InvalidArgument("name: is required, without control characters"));
+    return;
+  }
+  OnWorker<Response>(
+      *trials_, std::move(reply),
+      [listen = deps_.config->metrics.dataplane_listen, name]() -> absl::StatusOr<Response> {
+        AURORA_ASSIGN_OR_RETURN(const std::string json, traffic::AskDataPlane(listen, "/providers/test", "POST",
+                                                                              "x-aurora-provider: " + name + "\r\n"));
+        Response out;
+        AURORA_RETURN_IF_ERROR(protojson::FromJsonText(json, &out).status());
+        return out.keys().empty()
+                   ? absl::StatusOr<Response>(NotFound("the data plane of this node uses no provider \"" +
+                                                       name.substr(0, 100) + "\"; is it disabled?"))
+                   : out;
+      });
+}
+
+}  // namespace aurora::admin

@@ -1,0 +1,261 @@
+// Calls that read traffic.db or ask the data plane. They run on the worker's thread, never on the control loop or the
+// store's thread. Each query opens the file, so that no connection stays open without need.
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "controlplane/admin/handlers/audit/audited.h"
+#include "controlplane/admin/handlers/chores.h"
+#include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/admin/handlers/on_worker.h"
+#include "controlplane/admin/handlers/traffic/everywhere.h"
+#include "controlplane/admin/usage/data_plane.h"
+#include "controlplane/admin/usage/usage_queries.h"
+#include "controlplane/admin/usage/worker.h"
+#include "shared/protojson/protojson.h"
+#include "shared/schema/kinds.h"
+
+namespace aurora::admin {
+namespace {
+
+using Names = std::map<std::string, std::string>;  // id -> name of auth keys
+
+// Looks up the names on the store thread and passes them to `then`. If the store cannot be read there are none.
+void FindKeyNames(store::Store& store, const std::set<std::string>& ids, std::function<void(const Names&)> then) {
+  auto names = std::make_shared<Names>();
+  store.Read(
+      [ids, names](store::Reader& reader) -> absl::Status {
+        for (const std::string& id : ids) {
+          const auto entry = reader.Get(schema::kAuthKey, id);
+          if (entry.ok() && entry->resolved.has_value()) {
+            AURORA_ASSIGN_OR_RETURN(const auto key, DecodeStored<v1::AuthKeyResolved>(*entry->resolved));
+            names->emplace(id, key.spec().name());
+          }
+        }
+        return absl::OkStatus();
+      },
+      [names, then = std::move(then)](const absl::Status&) { then(*names); });
+}
+
+std::string NameOf(const Names& names, const std::string& id) {
+  const auto found = names.find(id);
+  return found == names.end() ? "" : found->second;
+}
+
+bool IsPlain(const std::string& text) {
+  return std::none_of(text.begin(), text.end(), [](unsigned char c) { return c < ' ' || c == 0x7f; });
+}
+
+// The data plane does not know providers that are disabled. Those that would serve the model are added here.
+absl::Status AddDisabled(store::Reader& reader, v1::ExplainResponse* out) {
+  AURORA_ASSIGN_OR_RETURN(const auto entries, reader.List(schema::kProvider, "", store::kListMax));
+  for (const store::Entry& entry : entries) {
+    AURORA_ASSIGN_OR_RETURN(const auto spec, DecodeStored<v1::ProviderSpec>(*entry.resolved));
+    const std::string prefix = spec.name() + "/";
+    const bool named = out->model().starts_with(prefix);
+    if (!spec.enabled() &&
+        (named || std::find(spec.models().begin(), spec.models().end(), out->model()) != spec.models().end())) {
+      v1::ExplainedTarget* const target = out->add_targets();
+      target->set_provider(spec.name());
+      target->set_model(named ? out->model().substr(prefix.size()) : out->model());
+      target->set_reason("the provider is disabled");
+    }
+  }
+  return absl::OkStatus();
+}
+
+// What became of a request, as far as its usage row knows.
+v1::ExplainResponse Explained(v1::UsageEntry entry) {
+  constexpr std::string_view kBlocked = "blocked by ";
+  const std::string provider = "provider " + entry.provider();
+  const std::string times =
+      entry.attempts() < 2 ? "" : " in the last of " + std::to_string(entry.attempts()) + " attempts";
+  v1::ExplainResponse out;
+  out.set_result(entry.cache_hit() ? "answered from the response cache"
+                 : entry.guardrails().starts_with(kBlocked)
+                     ? "refused: guardrail " + entry.guardrails().substr(kBlocked.size()) + " blocked it"
+                 : entry.attempts() > 0              ? provider + " was asked" + times + ": " + entry.outcome()
+                 : entry.outcome() == "rate_limited" ? "refused: a limit or budget of its key or path was used up"
+                 : entry.status() >= 400 ? "refused by this node before a provider was asked: " + entry.outcome()
+                                         : "this node answered it itself");
+  out.set_status(entry.status());
+  out.set_auth_key_id(entry.auth_key_id());
+  out.set_user_path(entry.user_path());
+  out.set_model(entry.model());
+  out.set_cost_source(entry.cost_source());
+  *out.mutable_served() = std::move(entry);
+  return out;
+}
+
+}  // namespace
+
+void NameKeys(store::Store& store, v1::GetUsageSummaryResponse answer, Reply<v1::GetUsageSummaryResponse> reply) {
+  std::set<std::string> ids;
+  for (const v1::UsageGroup& group : answer.groups()) {
+    ids.insert(group.group());
+  }
+  auto both = std::make_shared<std::pair<v1::GetUsageSummaryResponse, Reply<v1::GetUsageSummaryResponse>>>(
+      std::move(answer), std::move(reply));
+  FindKeyNames(store, ids, [both](const Names& names) {
+    for (v1::UsageGroup& group : *both->first.mutable_groups()) {
+      group.set_name(NameOf(names, group.group()));
+    }
+    both->second(std::move(both->first));
+  });
+}
+
+// `then`: void(Response, Reply<Response>), on the worker's thread.
+template <class Response, class Ask, class Then>
+void Handlers::AskTraffic(Reply<Response> reply, Ask ask, Then then) {
+  Reply<Response> asked = [reply = std::move(reply), then = std::move(then)](absl::StatusOr<Response> answer) mutable {
+    answer.ok() ? then(*std::move(answer), std::move(reply)) : reply(answer.status());
+  };
+  OnWorker<Response>(*worker_, std::move(asked), std::move(ask));
+}
+
+void Handlers::Own(const v1::GetUsageSummaryRequest& r, Reply<v1::GetUsageSummaryResponse> reply) {
+  using Response = v1::GetUsageSummaryResponse;
+  AskTraffic<Response>(
+      std::move(reply),
+      [path = deps_.traffic_path, r, now = deps_.unix_ms()] { return traffic::UsageSummary(path, r, now); },
+      [store = deps_.store, by_key = r.group_by() == "auth_key"](Response answer, Reply<Response> done) {
+        if (by_key) {
+          NameKeys(*store, std::move(answer), std::move(done));
+        } else {
+          done(std::move(answer));
+        }
+      });
+}
+
+void Handlers::Own(const v1::ListUsageRequest& r, Reply<v1::ListUsageResponse> reply) {
+  using Response = v1::ListUsageResponse;
+  const auto page = PageOf(r.page_size(), r.page_token());
+  if (!page.ok()) {
+    reply(page.status());
+    return;
+  }
+  AskTraffic<Response>(
+      std::move(reply), [path = deps_.traffic_path, r, size = page->size] { return traffic::UsageLog(path, r, size); },
+      [store = deps_.store](Response answer, Reply<Response> done) {
+        std::set<std::string> ids;
+        for (const v1::UsageEntry& entry : answer.entries()) {
+          ids.insert(entry.auth_key_id());
+        }
+        if (ids.empty()) {
+          done(std::move(answer));
+          return;
+        }
+        auto both = std::make_shared<std::pair<Response, Reply<Response>>>(std::move(answer), std::move(done));
+        FindKeyNames(*store, ids, [both](const Names& names) {
+          for (v1::UsageEntry& entry : *both->first.mutable_entries()) {
+            entry.set_auth_key_name(NameOf(names, entry.auth_key_id()));
+          }
+          both->second(std::move(both->first));
+        });
+      });
+}
+
+void Handlers::Handle(const Caller& c, const v1::RepriceUsageRequest& r, Reply<v1::RepriceUsageResponse> reply) {
+  using Response = v1::RepriceUsageResponse;
+  const int64_t since = r.since().seconds() * 1'000'000 + r.since().nanos() / 1000;
+  const int64_t until =
+      r.has_until() ? r.until().seconds() * 1'000'000 + r.until().nanos() / 1000 : deps_.unix_ms() * 1000;
+  const bool numbers = r.page_token().find_first_not_of("0123456789") == std::string::npos;
+  if (!r.has_since() || since < 0 || until < since || !numbers || r.page_token().size() > 18) {
+    reply(InvalidArgument(!r.has_since()  ? "since: is required, such as 2026-07-28T10:00:00Z"
+                          : until < since ? "until: lies before since"
+                          : since < 0     ? "since: lies before 1970"
+                                          : "page_token: is not one that this call gave out"));
+    return;
+  }
+  if (r.page_token().empty()) {  // a long time is repriced in several calls
+    const std::string time =
+        protojson::FormatTime(since / 1'000'000, 0) + " to " + protojson::FormatTime(until / 1'000'000, 0);
+    reply = Audited(deps_, c, {"reprice", "Usage", "", time}, std::move(reply));
+  }
+  const std::string path = "/usage/reprice?since=" + std::to_string(since) + "&until=" + std::to_string(until) +
+                           "&after=" + (r.page_token().empty() ? "0" : r.page_token());
+  AskTraffic<Response>(
+      std::move(reply),
+      [listen = deps_.config->metrics.dataplane_listen, path]() -> absl::StatusOr<Response> {
+        AURORA_ASSIGN_OR_RETURN(const std::string json, traffic::AskDataPlane(listen, path, "POST"));
+        Response out;
+        AURORA_RETURN_IF_ERROR(protojson::FromJsonText(json, &out).status());
+        return out;
+      },
+      [this](Response answer, Reply<Response> done) {
+        if (answer.changed() > 0) {
+          chores_->usage().CountAnew();
+        }
+        done(std::move(answer));
+      });
+}
+
+void Handlers::Handle(const Caller&, const v1::ListExchangesRequest&, Reply<v1::ListExchangesResponse> reply) {
+  using Response = v1::ListExchangesResponse;
+  AskTraffic<Response>(
+      std::move(reply),
+      [listen = deps_.config->metrics.dataplane_listen]() -> absl::StatusOr<Response> {
+        AURORA_ASSIGN_OR_RETURN(const std::string json, traffic::AskDataPlane(listen, "/debug/exchanges"));
+        Response out;
+        AURORA_RETURN_IF_ERROR(protojson::FromJsonText(json, &out).status());
+        return out;
+      },
+      [](Response answer, Reply<Response> done) { done(std::move(answer)); });
+}
+
+void Handlers::Own(const v1::ExplainRequest& r, Reply<v1::ExplainResponse> reply) {
+  using Response = v1::ExplainResponse;
+  AskTraffic<Response>(
+      std::move(reply),
+      [path = deps_.traffic_path, id = r.request_id()]() -> absl::StatusOr<Response> {
+        AURORA_ASSIGN_OR_RETURN(v1::UsageEntry entry, traffic::FindUsage(path, id));
+        Response out = Explained(std::move(entry));
+        AURORA_RETURN_IF_ERROR(traffic::FindTexts(path, id, &out));
+        return out;
+      },
+      [store = deps_.store](Response answer, Reply<Response> done) {
+        auto both = std::make_shared<std::pair<Response, Reply<Response>>>(std::move(answer), std::move(done));
+        FindKeyNames(*store, {both->first.auth_key_id()}, [both](const Names& names) {
+          both->first.set_auth_key_name(NameOf(names, both->first.auth_key_id()));
+          both->first.mutable_served()->set_auth_key_name(both->first.auth_key_name());
+          both->second(std::move(both->first));
+        });
+      });
+}
+
+void Handlers::Handle(const Caller&, const v1::ExplainRequest& r, Reply<v1::ExplainResponse> reply) {
+  using Response = v1::ExplainResponse;
+  if (!r.request_id().empty()) {
+    FindEverywhere(r, std::move(reply));
+    return;
+  }
+  const std::string path = r.path().empty() ? "/v1/chat/completions" : r.path();
+  const bool plain = IsPlain(r.auth_key()) && IsPlain(path);
+  if (r.auth_key().empty() || !plain || path.front() != '/') {
+    reply(InvalidArgument(r.auth_key().empty() ? "auth_key: is required; give the id or the name of a key"
+                          : !plain             ? "auth_key and path: must not hold control characters"
+                                               : "path: \"" + path.substr(0, 100) + "\" does not begin with /"));
+    return;
+  }
+  const std::string lines = "x-aurora-key: " + r.auth_key() + "\r\nx-aurora-path: " + path + "\r\n";
+  AskTraffic<Response>(
+      std::move(reply),
+      [listen = deps_.config->metrics.dataplane_listen, lines, r]() -> absl::StatusOr<Response> {
+        AURORA_ASSIGN_OR_RETURN(const std::string json,
+                                traffic::AskDataPlane(listen, "/explain", "POST", lines, r.body()));
+        Response out;
+        AURORA_RETURN_IF_ERROR(protojson::FromJsonText(json, &out).status());
+        if (out.code() == "no_such_key") {  // dataplane/proxy/explain/explain.h
+          return NotFound("auth_key: no key, or more than one, is called \"" + r.auth_key().substr(0, 100) + "\"");
+        }
+        return out;
+      },
+      [store = deps_.store](Response answer, Reply<Response> done) {
+        auto both = std::make_shared<std::pair<Response, Reply<Response>>>(std::move(answer), std::move(done));
+        store->Read([both](store::Reader& reader) { return AddDisabled(reader, &both->first); },
+                    [both](const absl::Status&) { both->second(std::move(both->first)); });
+      });
+}
+
+}  // namespace aurora::admin

@@ -1,0 +1,47 @@
+// The routes of the keys that seal gossip.
+#include <array>
+#include <utility>
+
+#include "controlplane/admin/rest/routes.h"
+
+namespace aurora::admin::rest {
+namespace {
+
+using http::Method;
+
+void ListGossipKeys(Call call) {  // NOLINT(performance-unnecessary-value-param): the signature of the table
+  Show<v1::ListGossipKeysRequest, v1::ListGossipKeysResponse>(call, v1::ListGossipKeysRequest());
+}
+
+void InstallGossipKey(Call call) {  // NOLINT(performance-unnecessary-value-param)
+  if (v1::InstallGossipKeyRequest request; OptionalBody(call, &request)) {
+    Show<v1::InstallGossipKeyRequest, v1::InstallGossipKeyResponse>(call, request);
+  }
+}
+
+void UseGossipKey(Call call) {  // NOLINT(performance-unnecessary-value-param)
+  v1::UseGossipKeyRequest request;
+  request.set_fingerprint(call.id);
+  Show<v1::UseGossipKeyRequest, v1::UseGossipKeyResponse>(call, request);
+}
+
+void RemoveGossipKey(Call call) {  // NOLINT(performance-unnecessary-value-param)
+  v1::RemoveGossipKeyRequest request;
+  request.set_fingerprint(call.id);
+  Show<v1::RemoveGossipKeyRequest, v1::RemoveGossipKeyResponse>(call, request);
+}
+
+constexpr std::array kGossipKeyRoutes = {
+    Route{Method::kGet, "cluster/gossip-keys", "", ListGossipKeys},
+    Route{Method::kPost, "cluster/gossip-keys", "", InstallGossipKey},
+    Route{Method::kPost, "cluster/gossip-keys/:fingerprint/use", "", UseGossipKey},
+    Route{Method::kDelete, "cluster/gossip-keys/:fingerprint", "", RemoveGossipKey},
+};
+
+}  // namespace
+
+std::span<const Route> GossipKeyRoutes() {
+  return kGossipKeyRoutes;
+}
+
+}  // namespace aurora::admin::rest

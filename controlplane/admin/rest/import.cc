@@ -1,0 +1,67 @@
+// POST import/litellm: the policy as a file, from a LiteLLM proxy's configuration. Nothing is stored.
+#include "shared/litellm/import.h"
+
+#include <array>
+
+#include <nlohmann/json.hpp>
+
+#include "controlplane/admin/rest/routes.h"
+#include "shared/config/encoding/text_file.h"
+#include "shared/policyfile/form.h"
+#include "shared/policyfile/yaml.h"
+#include "shared/schema/kinds.h"
+
+namespace aurora::admin::rest {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+// The secrets that the configuration wrote out go back into their places, because the answer is applied from there.
+void PutSecrets(const litellm::Environment& secrets, policyfile::Document& document) {
+  if (document.kind != schema::kProvider || !document.spec.contains("credentials")) {
+    return;
+  }
+  constexpr std::string_view kVariable = "env:";
+  for (Json& credential : document.spec["credentials"]) {
+    const std::string key = credential.value("api_key", "");
+    const auto secret = secrets.find(key.starts_with(kVariable) ? key.substr(kVariable.size()) : "");
+    if (secret != secrets.end()) {
+      credential["api_key"] = secret->second;
+    }
+  }
+}
+
+absl::StatusOr<Json> ReadLiteLlm(const std::string& body) {
+  AURORA_ASSIGN_OR_RETURN(const std::string text, config::ToUtf8(body));
+  AURORA_ASSIGN_OR_RETURN(const auto values, policyfile::ParseValues(text));
+  if (values.size() != 1 || !values.front().is_object()) {
+    return InvalidArgument("want one object with model_list, or with keys");
+  }
+  litellm::Imported imported = litellm::FromLiteLlm(values.front(), {});
+  Json documents = Json::array();
+  for (policyfile::Document& document : imported.documents) {
+    PutSecrets(imported.secrets, document);
+    documents.push_back(policyfile::ToJson(document));
+  }
+  Json notes = Json::array();
+  const policyfile::Lines lines(text);
+  for (const litellm::Note& note : imported.notes) {
+    notes.push_back({{"line", lines.Of(0, note.field)}, {"field", note.field}, {"text", note.text}});
+  }
+  return Json{{"file", policyfile::FileOf(documents)}, {"notes", notes}};
+}
+
+void ImportLiteLlm(Call call) {  // NOLINT(performance-unnecessary-value-param): the signature of the table
+  const absl::StatusOr<Json> read = ReadLiteLlm(call.body);
+  call.finish(read.ok() ? JsonResponse(200, *read) : call.error(read.status()));
+}
+
+constexpr std::array kImportRoutes = {Route{http::Method::kPost, "import/litellm", "", ImportLiteLlm, nullptr, true}};
+
+}  // namespace
+
+std::span<const Route> ImportRoutes() {
+  return kImportRoutes;
+}
+
+}  // namespace aurora::admin::rest

@@ -1,0 +1,127 @@
+// Signing in to the dashboard at an OpenID provider. Between the two requests the browser keeps the attempt, sealed.
+// Source: docs/operations/access.md; shared/openid/flow.h.
+#include <utility>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "controlplane/admin/rest/sign_in.h"
+#include "shared/log/log.h"
+#include "shared/openid/flow.h"
+
+namespace aurora::admin::rest {
+namespace {
+
+constexpr int64_t kAttemptSeconds = 600;
+constexpr std::string_view kAttemptCookie = "aurora_sign_in";
+constexpr std::string_view kPages = "/admin/dashboard/";
+
+// The provider sends the browser back from another site, and browsers leave Strict cookies out then.
+std::string AttemptCookie(std::string_view sealed, int64_t max_age, bool secure) {
+  std::string out(kAttemptCookie);
+  out.append("=").append(sealed).append("; Path=/admin/oidc; HttpOnly; SameSite=Lax; Max-Age=");
+  return out + std::to_string(max_age) + (secure ? "; Secure" : "");
+}
+
+httpd::Response GoTo(std::string_view url) {
+  httpd::Response response;
+  response.status = 302;
+  response.headers = {
+      {"Location", std::string(url)}, {"Cache-Control", "no-store"}, {"Referrer-Policy", "no-referrer"}};
+  return response;
+}
+
+// A page for people. Plain text, so that nothing in it can be code.
+httpd::Response Say(const absl::Status& status) {
+  httpd::Response response;
+  response.status = FailureOf(status.code(), true).status;
+  response.headers = {{"Cache-Control", "no-store"}, {"X-Content-Type-Options", "nosniff"}};
+  response.body = "Signing in failed: " + std::string(Std(status.message())) + "\n\nTry again at /admin/\n";
+  return response;
+}
+
+std::string Written(const openid::Attempt& attempt, int64_t now) {
+  return absl::StrJoin({attempt.state, attempt.nonce, attempt.verifier, attempt.redirect_uri, std::to_string(now)},
+                       "\n");
+}
+
+// The attempt that this browser began; Unauthenticated if it is another one, or too old.
+absl::StatusOr<openid::Attempt> ReadAttempt(const std::optional<std::string>& written, std::string_view state,
+                                            int64_t now) {
+  const std::vector<std::string> parts = absl::StrSplit(written.value_or(""), '\n');
+  int64_t begun = 0;
+  if (parts.size() != 5 || state.empty() || parts[0] != state || !absl::SimpleAtoi(parts[4], &begun) ||
+      now - begun > kAttemptSeconds) {
+    return Unauthenticated("this browser has not begun it, or longer than ten minutes ago");
+  }
+  return openid::Attempt{parts[0], parts[1], parts[2], parts[3]};
+}
+
+}  // namespace
+
+void RestSessions::OpenId(const httpd::Request& request, int64_t now, std::function<void(httpd::Response)> send) const {
+  const std::string_view what = std::string_view(request.path).substr(kOpenIdPath.size());
+  if (request.method != http::Method::kGet || (what != "sign-in" && what != "callback")) {
+    send(Say(NotFound("there is no such page")));
+    return;
+  }
+  if (!token_->enabled()) {  // sessions are sealed with the master key
+    send(Say(token_->Check("")));
+    return;
+  }
+  if (what == "callback") {
+    Callback(request, now, std::move(send));
+    return;
+  }
+  const bool secure = Secure(request);
+  std::string redirect = (secure ? "https://" : "http://") + std::string(request.Header("host"));
+  redirect.append(kOpenIdPath).append("callback");
+  issuer_->Begin(
+      redirect, [sealer = sealer_, secure, now, send = std::move(send)](absl::StatusOr<oidc::Issuer::Begun> begun) {
+        if (!begun.ok()) {
+          send(Say(begun.status()));
+          return;
+        }
+        httpd::Response response = GoTo(begun->url);
+        response.headers.emplace_back(
+            "Set-Cookie", AttemptCookie(sealer.SealText(Written(begun->attempt, now)), kAttemptSeconds, secure));
+        send(std::move(response));
+      });
+}
+
+void RestSessions::Callback(const httpd::Request& request, int64_t now,
+                            std::function<void(httpd::Response)> send) const {
+  const absl::StatusOr<openid::Attempt> attempt =
+      ReadAttempt(sealer_.OpenText(CookieValue(request.Header("cookie"), kAttemptCookie)),
+                  openid::Parameter(request.query, "state"), now);
+  const std::string code = openid::Parameter(request.query, "code");
+  if (!attempt.ok() || code.empty()) {
+    const std::string reason = openid::Parameter(request.query, "error");
+    send(Say(attempt.ok()
+                 ? PermissionDenied("the provider says " + (reason.empty() ? "nothing" : reason.substr(0, 100)))
+                 : attempt.status()));
+    return;
+  }
+  const bool secure = Secure(request);
+  issuer_->Finish(
+      *attempt, code,
+      [sealer = sealer_, secure, now, peer = request.peer, send = std::move(send)](absl::StatusOr<Caller> caller) {
+        if (!caller.ok()) {
+          log::Warn("sign-in at the OpenID provider failed", {{"peer", peer}, {"error", caller.status()}});
+          send(Say(caller.status()));
+          return;
+        }
+        log::Info("dashboard sign-in", {{"peer", peer}, {"name", caller->actor}});
+        Session session = SessionSealer::Begin(now);
+        session.who = *std::move(caller);
+        session.who.expires_ms = 0;  // the provider's token ends within minutes; the session has its own end
+        httpd::Response response = GoTo(kPages);
+        response.headers.emplace_back("Set-Cookie",
+                                      SessionCookie(secure, sealer.Seal(session), session.expires() - now));
+        response.headers.emplace_back("Set-Cookie", AttemptCookie("", 0, secure));
+        send(std::move(response));
+      });
+}
+
+}  // namespace aurora::admin::rest

@@ -1,0 +1,126 @@
+// Shared by the files with REST routes: reading parameters and bodies, and answering in JSON. Internal to
+// controlplane/admin/rest. Source: docs/protocols/admin.md. Thread: call.h. Errors: InvalidArgument names the
+// parameter.
+#pragma once
+
+#include <deque>
+#include <span>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <vector>
+
+#include <nlohmann/json.hpp>
+
+#include "absl/strings/numbers.h"
+#include "controlplane/admin/rest/call.h"
+#include "shared/protojson/protojson.h"
+
+namespace aurora::admin::rest {
+
+inline constexpr std::string_view kPageParameters = "page_size page_token";
+inline constexpr std::string_view kWriteParameters = "wait timeout_ms";
+
+inline httpd::Response JsonResponse(int status, const nlohmann::ordered_json& body) {
+  httpd::Response response;
+  response.status = status;
+  response.content_type = "application/json";
+  response.body = body.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
+  return response;
+}
+
+// Leaves `out` unchanged if there is no such parameter.
+absl::Status Number(const Call& call, const std::string& name, int64_t most, int64_t* out);
+absl::Status Options(const Call& call, v1::WriteOptions* options);
+// An RFC 3339 time. The call must have the parameter.
+absl::Status Time(const Call& call, const std::string& name, google::protobuf::Timestamp* at);
+
+template <class Request>
+absl::Status Page(const Call& call, Request* request) {
+  int64_t size = 0;
+  AURORA_RETURN_IF_ERROR(Number(call, "page_size", 1000, &size));
+  request->set_page_size(static_cast<int32_t>(size));
+  if (const auto token = call.query.find("page_token"); token != call.query.end()) {
+    request->set_page_token(token->second);
+  }
+  return absl::OkStatus();
+}
+
+// Reads the body; an empty one has no fields. False: the body was invalid, and the error was answered.
+template <class Request>
+bool OptionalBody(const Call& call, Request* request) {
+  const absl::Status status =
+      call.body.empty() ? absl::OkStatus() : protojson::FromJsonText(call.body, request).status();
+  if (!status.ok()) {
+    Fail(call, status);
+  }
+  return status.ok();
+}
+
+// `show` turns the handler's answer into the response.
+template <class Request, class Response, class Shown>
+void Run(const Call& call, const Request& request, Shown show) {
+  Serve(*call.handlers, call.caller, request, Reply<Response>([call, show](absl::StatusOr<Response> answer) {
+          call.finish(answer.ok() ? show(*answer) : call.error(answer.status()));
+        }));
+}
+
+template <class Response>
+int WrittenStatus(const Response& response) {
+  if constexpr (requires { response.created(); }) {
+    return response.created() ? 201 : 200;
+  } else {
+    return std::is_same_v<Response, v1::CreateAuthKeyResponse> || std::is_same_v<Response, v1::CreateAdminTokenResponse>
+               ? 201
+               : 200;
+  }
+}
+
+// Shows an entity with "propagation" beside its own fields.
+template <class Request, class Response, auto entity>
+void Write(const Call& call, const Request& request) {
+  Run<Request, Response>(call, request, [](const Response& answer) {
+    nlohmann::ordered_json body = protojson::ToJson((answer.*entity)());
+    if constexpr (requires { answer.warnings(); }) {
+      if (!answer.warnings().empty()) {
+        body["warnings"] = std::vector<std::string>(answer.warnings().begin(), answer.warnings().end());
+      }
+    }
+    body["propagation"] = protojson::ToJson(answer.propagation());
+    return JsonResponse(WrittenStatus(answer), body);
+  });
+}
+
+// Shows the whole message.
+template <class Request, class Response>
+void Show(const Call& call, const Request& request) {
+  Run<Request, Response>(call, request, [](const Response& answer) {
+    return JsonResponse(200, protojson::ToJson(answer));
+  });
+}
+
+// For calls of the cluster. While clustering is off the body has only the field `enabled`.
+template <class Request, class Response>
+void ShowOrOff(Call call) {
+  Run<Request, Response>(call, Request(), [](const Response& answer) {
+    return JsonResponse(200, answer.enabled() ? protojson::ToJson(answer) : nlohmann::ordered_json{{"enabled", false}});
+  });
+}
+
+// One table for each face. `kinds` must outlive it. The routes never move in memory.
+class EntityRoutes {
+ public:
+  explicit EntityRoutes(std::span<const kinds::Kind> kinds);
+  std::span<const Route> routes() const { return routes_; }
+
+ private:
+  void Add(const kinds::Kind& kind);
+
+  std::deque<std::string> patterns_;
+  std::vector<Route> routes_;
+};
+
+// All tables of routes.
+std::vector<std::span<const Route>> Tables(const EntityRoutes& kinds);
+
+}  // namespace aurora::admin::rest

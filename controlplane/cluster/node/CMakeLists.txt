@@ -1,0 +1,15 @@
+# These parts are separate because they link no gRPC and can be tested under TSan.
+aurora_module(cluster_parts SOURCES gossip_ring.cc metrics.cc
+  DEPS aurora::base aurora::crypto aurora::cluster_election aurora::gossip_wire aurora::metrics aurora::cluster_roster
+  PRIVATE_DEPS aurora::gossip_driver)
+aurora_module(limits_relay SOURCES relay.cc
+              DEPS aurora::base aurora::uv absl::any_invocable PRIVATE_DEPS aurora::log aurora::proto)
+if(NOT AURORA_GRPC_FREE)
+  aurora_module(cluster_node PCH messages
+    SOURCES answers.cc cluster.cc failover.cc failover_status.cc frames.cc gossip_keys.cc joining.cc limits.cc
+         streams.cc
+    DEPS aurora::admin_handlers aurora::base aurora::config aurora::cluster_node_db
+    PRIVATE_DEPS aurora::cluster_parts aurora::crypto aurora::cluster_failover aurora::gossip_driver
+         aurora::cluster_join_auth aurora::limits_relay aurora::log aurora::gossip_swim aurora::cluster_roster
+         aurora::cluster_transport aurora::cluster_policy_sync)
+endif()

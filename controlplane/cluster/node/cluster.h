@@ -1,0 +1,72 @@
+// Cluster: this node as a member of a cluster. It drives gossip, Control streams, roster, election and policy
+// replication on the control loop, and answers the admin API's questions about them.
+// Source: docs/architecture.md, docs/protocols/founding.md. Thread: the control loop's; the methods of ClusterApi may
+// be called from any thread. Bounds: those of the parts.
+// Errors: Open names the setting; AlreadyExists when a port is taken. Order: step, store, send, re-arm.
+// Always: nothing of a founding record is announced before it is on disk.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "controlplane/admin/handlers/cluster_api.h"
+#include "controlplane/cluster/node_db/election_db.h"
+#include "controlplane/policy/replication/frame.h"
+#include "controlplane/cluster/roster/roster.h"
+#include "shared/base/status.h"
+#include "shared/config/config.h"
+#include "shared/metrics/metrics.h"
+#include "shared/uv/loop.h"
+#include "shared/uv/mailbox.h"
+
+namespace aurora::rolepage {
+class ControlPage;
+}  // namespace aurora::rolepage
+
+namespace aurora::identity {
+class ElectionThread;
+}  // namespace aurora::identity
+
+namespace aurora::store {
+class Store;
+}  // namespace aurora::store
+
+namespace aurora::cluster {
+
+// Everything pointed to must outlive the cluster. `election` must have finished its queue before `mailbox` is
+// destroyed.
+struct ClusterDeps {
+  uv::Loop* loop = nullptr;
+  uv::Mailbox* mailbox = nullptr;
+  const config::Config* config = nullptr;
+  store::Store* store = nullptr;              // policy, events and the cluster id
+  // shows what the data plane has loaded, and tells it whether it may admit requests
+  rolepage::ControlPage* page = nullptr;
+  bool rolled_back = false;                   // rollback found at this start; aurora.db may not say so yet
+  identity::ElectionThread* election = nullptr;  // stores founding, roster, incarnation and gossip keys
+  identity::ElectionState stored;                // content of election.db at the start
+  std::string node_uid;
+  std::string cluster_id;  // empty: a fresh node
+  std::string version;
+  uint64_t epoch = 0;
+  std::function<roster::LocalState()> local;  // state of the data plane and load; the cluster fills in the keys
+};
+
+class Cluster : public admin::ClusterApi {
+ public:
+  static absl::StatusOr<std::unique_ptr<Cluster>> Open(ClusterDeps deps);
+
+  // Tells every peer that this node leaves, then runs `done`, after 2 s at most. Destroy the cluster then.
+  virtual void Leave(std::function<void()> done) = 0;
+  // Hands leadership over if this node leads and another node can lead, then runs `done`, after half a second at most.
+  virtual void StepDown(std::function<void()> done) = 0;
+  virtual std::shared_ptr<metrics::Source> metrics() = 0;
+  // The store's feed moved. Any thread.
+  virtual void OnHead(uint64_t head, uint64_t urgent) = 0;
+  // See PolicySync::Report. Any thread.
+  virtual void Report(replication::RowRef row, Duration timeout, std::function<void(v1::Propagation)> done) = 0;
+};
+
+}  // namespace aurora::cluster

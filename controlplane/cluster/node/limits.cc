@@ -1,0 +1,43 @@
+// ClusterImpl, limits: which nodes admit requests, and the frames between their data planes.
+#include "aurora/v1/sync.pb.h"
+#include "controlplane/cluster/node/impl.h"
+
+namespace aurora::cluster {
+
+absl::Status ClusterImpl::OpenLimits() {
+  limits::LimitsRelay::Callbacks callbacks;
+  callbacks.send = [this](std::string_view uid, std::string frame) {
+    v1::ControlFrame out;
+    out.set_limits(std::move(frame));
+    (void)links_->Send(uid, out);  // the data planes notice a lost frame
+  };
+  callbacks.data_plane_started = [this] { TellLocal(); };  // others must not wait a second to hear of it
+  AURORA_ASSIGN_OR_RETURN(
+      limits_,
+      limits::LimitsRelay::Open(*deps_.loop, deps_.config->storage.runtime_dir + "/limits.sock", std::move(callbacks)));
+  return absl::OkStatus();
+}
+
+void ClusterImpl::TellLimits() {
+  if (limits_ == nullptr || roster_ == nullptr) {
+    return;
+  }
+  std::vector<limits::Member> members;
+  for (const roster::NodeView& node : roster_->View(uv::Loop::Now()).nodes) {
+    if (node.self || node.guest || node.uid.empty() || node.role == "witness" || node.status == roster::Status::kLeft ||
+        uncounted_.contains(node.uid)) {
+      continue;
+    }
+    limits::Member member{.uid = node.uid};
+    if (const streams::PeerState* peer = links_->Find(node.uid); peer != nullptr && peer->up) {
+      member.state = node.data_plane == "down" ? limits::MemberState::kDown : limits::MemberState::kLinked;
+      member.link = static_cast<uint64_t>(peer->since.micros());
+    } else if (node.status == roster::Status::kFailed) {
+      member.state = limits::MemberState::kFailed;
+    }
+    members.push_back(std::move(member));
+  }
+  limits_->SetMembers(members);
+}
+
+}  // namespace aurora::cluster

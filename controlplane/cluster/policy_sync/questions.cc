@@ -1,0 +1,167 @@
+#include "controlplane/cluster/policy_sync/questions.h"
+
+#include <memory>
+#include <utility>
+
+#include "aurora/v1/sync.pb.h"
+#include "shared/base/status.h"
+
+namespace aurora::sync {
+namespace {
+
+constexpr size_t kAnswerBytesMax = 1'000'000;  // what fits into a frame of 1 MiB, with its other fields
+
+}  // namespace
+
+void PeerQuestions::Ask(const std::string& node_id, const std::string& method, const std::string& request,
+                        Duration timeout, Done done) {
+  const uint64_t id = ++last_id_;
+  Asked& asked = asked_[id];
+  asked.until = deps_.now() + timeout;
+  asked.done = std::move(done);
+  for (const SyncVerify::Other& other : deps_.others()) {
+    if (!node_id.empty() && other.node_id != node_id) {
+      continue;
+    }
+    const bool answers = answering_.contains(other.uid);
+    if (!other.up || !answers || asked_.size() > kAskedMax) {
+      asked.answers.emplace_back(other.node_id, !other.up ? Unavailable("it is not connected")
+                                                : !answers
+                                                    ? Unavailable("its version answers no questions of others")
+                                                    : ResourceExhausted("too many questions wait for an answer"));
+      continue;
+    }
+    asked.waiting.emplace(other.uid, other.node_id);
+  }
+  const std::map<std::string, std::string> waiting = asked.waiting;
+  for (const auto& [uid, name] : waiting) {
+    v1::ReplicateFrame frame;
+    v1::PeerQuestion* const question = frame.mutable_question();
+    question->set_id(id);
+    question->set_method(method);
+    question->set_request(request);
+    if (!deps_.send(uid, std::move(frame))) {
+      Take(id, uid, Unavailable("its stream takes nothing more now"));
+    }
+  }
+  FinishIfComplete(id);
+}
+
+void PeerQuestions::OnUp(std::string_view uid, bool answers) {
+  if (answers) {
+    answering_.emplace(uid);
+  } else {
+    answering_.erase(std::string(uid));
+  }
+}
+
+void PeerQuestions::OnDown(std::string_view uid) {
+  // Runs later, because a stream may end inside the call that sends on it.
+  deps_.later([this, peer = std::string(uid)] {
+    std::vector<uint64_t> ids;
+    ids.reserve(asked_.size());
+    for (const auto& [id, asked] : asked_) {
+      ids.push_back(id);
+    }
+    for (const uint64_t id : ids) {
+      Take(id, peer, Unavailable("its stream ended meanwhile"));
+      FinishIfComplete(id);
+    }
+  });
+}
+
+bool PeerQuestions::OnFrame(std::string_view uid, v1::ReplicateFrame& frame) {
+  if (frame.has_question()) {
+    OnQuestion(std::string(uid), frame.question());
+    return true;
+  }
+  if (!frame.has_answer()) {
+    return false;
+  }
+  v1::PeerAnswer& answer = *frame.mutable_answer();
+  const auto code = static_cast<absl::StatusCode>(answer.code());
+  Take(answer.id(), std::string(uid),
+       answer.code() == 0 ? absl::StatusOr<std::string>(std::move(*answer.mutable_response()))
+                          : absl::Status(code, answer.message()));
+  FinishIfComplete(answer.id());
+  return true;
+}
+
+// Ignores answers that come late or twice.
+void PeerQuestions::Take(uint64_t id, const std::string& uid, absl::StatusOr<std::string> response) {
+  const auto asked = asked_.find(id);
+  if (asked == asked_.end()) {
+    return;
+  }
+  if (const auto waiting = asked->second.waiting.find(uid); waiting != asked->second.waiting.end()) {
+    asked->second.answers.emplace_back(std::move(waiting->second), std::move(response));
+    asked->second.waiting.erase(waiting);
+  }
+}
+
+void PeerQuestions::FinishIfComplete(uint64_t id) {
+  const auto found = asked_.find(id);
+  if (found == asked_.end() || !found->second.waiting.empty()) {
+    return;
+  }
+  Asked asked = std::move(found->second);
+  asked_.erase(found);
+  asked.done(std::move(asked.answers));
+}
+
+void PeerQuestions::OnQuestion(const std::string& uid, const v1::PeerQuestion& question) {
+  const uint64_t id = question.id();
+  if (!answerer_ || serving_[uid] >= kServedMax) {
+    SendAnswer(uid, id, ResourceExhausted("it answers too many questions of this node already"));
+    return;
+  }
+  ++serving_[uid];
+  answerer_(question.method(), question.request(),
+            [this, later = deps_.later, uid, id](absl::StatusOr<std::string> response) {
+              later([this, uid, id, kept = std::make_shared<absl::StatusOr<std::string>>(std::move(response))] {
+                if (--serving_[uid] == 0) {
+                  serving_.erase(uid);
+                }
+                SendAnswer(uid, id, std::move(*kept));
+              });
+            });
+}
+
+// If the link drops this answer, the peer's question times out.
+void PeerQuestions::SendAnswer(const std::string& uid, uint64_t id, absl::StatusOr<std::string> response) {
+  if (response.ok() && response->size() > kAnswerBytesMax) {
+    response = ResourceExhausted("its answer is above 1 MB; ask for less");
+  }
+  v1::ReplicateFrame frame;
+  v1::PeerAnswer* const answer = frame.mutable_answer();
+  answer->set_id(id);
+  if (response.ok()) {
+    answer->set_response(*std::move(response));
+  } else {
+    answer->set_code(static_cast<int32_t>(response.status().code()));
+    answer->set_message(std::string(Std(response.status().message())));
+  }
+  deps_.send(uid, std::move(frame));
+}
+
+void PeerQuestions::Tick(Instant now) {
+  std::vector<uint64_t> late;
+  for (auto& [id, asked] : asked_) {
+    if (now >= asked.until) {
+      for (auto& [uid, node_id] : asked.waiting) {
+        asked.answers.emplace_back(node_id, absl::DeadlineExceededError("it did not answer in time"));
+      }
+      asked.waiting.clear();
+      late.push_back(id);
+    }
+  }
+  for (const uint64_t id : late) {
+    FinishIfComplete(id);
+  }
+}
+
+void PeerQuestions::Stop() {
+  Tick(Instant::Never());
+}
+
+}  // namespace aurora::sync

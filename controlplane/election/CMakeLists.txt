@@ -1,4 +1,0 @@
-aurora_module(election
-  SOURCES campaign.cc change_voters.cc config.cc disk.cc durable.cc election.cc follow.cc lead.cc lease.cc peers.cc
-          release.cc timers.cc turn.cc vote.cc
-  DEPS aurora::base)

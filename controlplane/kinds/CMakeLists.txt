@@ -1,5 +1,0 @@
-aurora_module(kinds
-              SOURCES admin_token.cc budget.cc catalog.cc field.cc guardrail.cc last_good.cc pricing.cc rate_limit.cc resolve.cc
-                      validate.cc workflow.cc
-              DEPS aurora::base aurora::proto aurora::replication
-              PRIVATE_DEPS absl::time aurora::access aurora::http aurora::provider PkgConfig::RE2)

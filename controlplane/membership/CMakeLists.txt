@@ -1,4 +1,0 @@
-aurora_module(membership
-  SOURCES address_check.cc broadcast_queue.cc exchange.cc membership.cc message_size.cc meta.cc node_table.cc probe.cc
-          rules.cc suspicion.cc
-  DEPS aurora::base aurora::gossipwire)

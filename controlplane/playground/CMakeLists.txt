@@ -1,3 +1,0 @@
-aurora_module(playground SOURCES playground.cc
-              DEPS aurora::config aurora::httpd aurora::tls aurora::uv
-              PRIVATE_DEPS aurora::http)

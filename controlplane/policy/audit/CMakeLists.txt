@@ -1,0 +1,3 @@
+aurora_module(policy_audit SOURCES chain.cc log.cc query.cc verify.cc
+              DEPS aurora::base aurora::sqlite
+              PRIVATE_DEPS aurora::crypto)

@@ -1,0 +1,44 @@
+// BackupDir: the folder with the backups, each in a file NAME.backup, and the check whether there is room for another
+// one.
+// Thread: any. Units: bytes, Unix milliseconds.
+// Bounds: kBackupsMax files; a further backup is refused, because only an operator may delete one. kBackupReserveBytes
+// of the disk stay free for the policy database.
+// Errors: ResourceExhausted = too many backups or too little room, with the numbers; otherwise the system's. The caller
+// checks that names contain no '/'.
+// Always: unfinished files of a crash (*.backup.tmp) do not count as backups; making the next backup removes them.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "controlplane/policy/backup/backup.h"
+
+namespace aurora::backup {
+
+inline constexpr size_t kBackupsMax = 100;
+inline constexpr uint64_t kBackupReserveBytes = uint64_t{32} << 20;
+inline constexpr std::string_view kBackupSuffix = ".backup";
+
+std::string BackupPath(const std::string& dir, std::string_view name);
+// "20261126T095807.123Z-NODE", which sorts by time. A long `node_id` is cut, and characters that a name may not contain
+// become '-'.
+std::string DefaultBackupName(int64_t unix_ms, std::string_view node_id);
+
+struct BackupFile {
+  std::string name;
+  BackupInfo info;      // as described in the file, not verified; path and bytes are always set
+  std::string problem;  // why the file cannot be used, as far as a quick look tells
+};
+// Sorted by name, the last first. A missing folder has no backups.
+absl::StatusOr<std::vector<BackupFile>> ListBackups(const std::string& dir);
+
+// Call this before making a backup of `aurora_path` in `dir`, for one backup at a time. It creates the folder with
+// access for its owner only.
+absl::Status CheckBackupRoom(const std::string& dir, const std::string& aurora_path);
+// When the newest file of `dir` was written; 0: there is none.
+int64_t NewestBackupMs(const std::string& dir);
+
+}  // namespace aurora::backup

@@ -1,0 +1,207 @@
+#include "controlplane/policy/kinds/resolve.h"
+
+#include <algorithm>
+#include <set>
+#include <tuple>
+#include <vector>
+
+#include "aurora/v1/policy.pb.h"
+#include "controlplane/policy/kinds/kind_of.h"
+#include "controlplane/policy/kinds/rules.h"
+#include "controlplane/policy/kinds/secrets.h"
+#include "shared/base/status.h"
+#include "shared/schema/kinds.h"
+
+namespace aurora::kinds {
+namespace {
+
+// The sibling with the greatest (hlc, dot) among those that are no deletes.
+const replication::Sibling* NewestLive(const replication::Row& row) {
+  const replication::Sibling* newest = nullptr;
+  for (const replication::Sibling& s : row.siblings) {
+    if (!s.deleted && (newest == nullptr || std::tie(newest->hlc, newest->dot) < std::tie(s.hlc, s.dot))) {
+      newest = &s;
+    }
+  }
+  return newest;
+}
+
+int64_t Stricter(int64_t a, int64_t b) {
+  return a == 0 ? b : b == 0 ? a : std::min(a, b);
+}  // 0 = no limit
+
+void TakeStricterLimits(const v1::RateLimits& other, v1::RateLimits& limits) {
+  limits.set_requests_per_minute(
+      Stricter(limits.requests_per_minute(), other.requests_per_minute()));
+  limits.set_requests_per_day(Stricter(limits.requests_per_day(), other.requests_per_day()));
+  limits.set_tokens_per_minute(Stricter(limits.tokens_per_minute(), other.tokens_per_minute()));
+  limits.set_tokens_per_day(Stricter(limits.tokens_per_day(), other.tokens_per_day()));
+  limits.set_concurrent_requests(
+      Stricter(limits.concurrent_requests(), other.concurrent_requests()));
+}
+
+// An absent list allows everything, an empty one nothing; two lists are reduced to their intersection (rule A4,
+// docs/protocols/replication.md). The result is sorted, so it does not depend on the order in which siblings are
+// merged.
+void Intersect(const v1::StringList& other, bool present, v1::StringList* list) {
+  const std::set<std::string> theirs(other.values().begin(), other.values().end());
+  std::set<std::string> both = theirs;
+  if (present) {
+    both.clear();
+    for (const std::string& v : list->values()) {
+      if (theirs.contains(v)) {
+        both.insert(v);
+      }
+    }
+  }
+  list->clear_values();
+  for (const std::string& v : both) {
+    list->add_values(v);
+  }
+}
+
+template <class List>
+void Union(const List& other, List* list) {
+  std::set<std::string> all(list->begin(), list->end());
+  all.insert(other.begin(), other.end());
+  list->Clear();
+  for (const std::string& v : all) {
+    list->Add(std::string(v));
+  }
+}
+
+void MergeConcurrent(const v1::AuthKeySpec& other, v1::AuthKeySpec& spec) {
+  TakeStricterLimits(other.rate_limits(), *spec.mutable_rate_limits());
+  TakeEarlierExpiry(other, spec);
+  const bool had_providers = spec.has_allowed_providers();
+  if (other.has_allowed_providers()) {
+    Intersect(other.allowed_providers(), had_providers, spec.mutable_allowed_providers());
+  }
+  const bool had_models = spec.has_allowed_models();
+  if (other.has_allowed_models()) {
+    Intersect(other.allowed_models(), had_models, spec.mutable_allowed_models());
+  }
+  Union(other.denied_models(), spec.mutable_denied_models());
+  UniteSecrets(other, spec);
+}
+
+Value ResolveAuthKey(const replication::Row& row) {
+  const replication::Sibling* newest = row.Newest();
+  const bool deleted = std::any_of(row.siblings.begin(), row.siblings.end(),
+                                   [](const auto& s) { return s.deleted; });
+  if (newest == nullptr || deleted) {
+    return std::nullopt;  // a delete wins (rule A3)
+  }
+  AURORA_ASSIGN_OR_RETURN(v1::AuthKeySpec spec, Decode<v1::AuthKeySpec>(newest->spec));
+  for (const replication::Sibling& sibling : row.siblings) {
+    if (&sibling != newest) {
+      AURORA_ASSIGN_OR_RETURN(v1::AuthKeySpec other, Decode<v1::AuthKeySpec>(sibling.spec));
+      MergeConcurrent(other, spec);
+    }
+  }
+  KeepWorkingSecrets(row.facts.revoked, spec);  // rule A5
+  v1::AuthKeyResolved resolved;
+  *resolved.mutable_spec() = std::move(spec);
+  resolved.set_enabled(!row.facts.Disabled());
+  if (row.facts.ended_at) {
+    const auto ms = static_cast<int64_t>(row.facts.ended_at->unix_ms);
+    resolved.mutable_deactivated_at()->set_seconds(ms / 1000);
+    resolved.mutable_deactivated_at()->set_nanos(static_cast<int32_t>(ms % 1000) * 1'000'000);
+  }
+  return resolved.SerializeAsString();
+}
+
+// Enabled wins over disabled; a delete loses to a concurrent edit.
+Value ResolveGuardrail(const replication::Row& row) {
+  const replication::Sibling* newest = NewestLive(row);
+  if (newest == nullptr) {
+    return std::nullopt;
+  }
+  AURORA_ASSIGN_OR_RETURN(v1::GuardrailSpec spec, Decode<v1::GuardrailSpec>(newest->spec));
+  bool enabled = false;
+  for (const replication::Sibling& sibling : row.siblings) {
+    if (!sibling.deleted) {
+      AURORA_ASSIGN_OR_RETURN(const v1::GuardrailSpec one, Decode<v1::GuardrailSpec>(sibling.spec));
+      enabled = enabled || one.enabled();
+    }
+  }
+  if (spec.enabled() == enabled) {
+    return newest->spec;
+  }
+  spec.set_enabled(enabled);
+  return spec.SerializeAsString();
+}
+
+template <class Spec>
+Value Newest(const replication::Row& row) {
+  return ResolveNewest(row, CheckBytes<Spec>);
+}
+
+template <class Spec>
+Value Once(const replication::Row& row) {
+  return ResolveOnce(row, CheckBytes<Spec>);
+}
+
+Kind Own(std::string_view name, ResolveFunction resolve) {
+  Kind kind;
+  kind.name = name;
+  kind.resolve = resolve;
+  return kind;
+}
+
+std::vector<Kind> MakeAll() {
+  using namespace schema;
+  const auto& [guardrail, workflow, pricing, budget, catalog, rate_limit] = kShared;
+  std::vector<Kind> all = {
+      Own(kAuthKey, ResolveAuthKey),
+      Own(kAdminToken, ResolveAdminToken),
+      Own(kProvider, Newest<v1::ProviderSpec>),
+      Own(kModel, Newest<v1::ModelSpec>),
+      Own(kAlias, Newest<v1::AliasSpec>),
+      Own(kModelOverride, Newest<v1::ModelOverrideSpec>),
+      Own(kWorkflowScope, Newest<v1::WorkflowScopeSpec>),
+      Own(kApplySet, Newest<v1::ApplySetSpec>),
+      KindOf<GuardrailRules>(guardrail, ResolveGuardrail),
+      KindOf<BudgetRules>(budget, Newest<v1::BudgetSpec>),
+      KindOf<CatalogRules>(catalog, Newest<v1::CatalogSpec>),
+      KindOf<RateLimitRules>(rate_limit, Newest<v1::RateLimitSpec>),
+  };
+  Kind& prices = all.emplace_back(KindOf<PricingRules>(pricing, Once<v1::PricingSpec>));
+  prices.writes = Writes::kOnce;
+  Kind& workflows = all.emplace_back(KindOf<WorkflowRules>(workflow, Once<v1::WorkflowSpec>));
+  workflows.writes = Writes::kVersions;
+  workflows.pointer = kWorkflowScope;
+  return all;
+}
+
+}  // namespace
+
+Value ResolveNewest(const replication::Row& row, CheckFunction check) {
+  const replication::Sibling* newest = row.Newest();
+  if (newest == nullptr || newest->deleted) {
+    return std::nullopt;
+  }
+  AURORA_RETURN_IF_ERROR(check(newest->spec));
+  return newest->spec;
+}
+
+Value ResolveOnce(const replication::Row& row, CheckFunction check) {
+  const replication::Sibling* newest = NewestLive(row);
+  if (newest == nullptr) {
+    return std::nullopt;
+  }
+  AURORA_RETURN_IF_ERROR(check(newest->spec));
+  return newest->spec;
+}
+
+std::span<const Kind> All() {
+  static const std::vector<Kind> kAll = MakeAll();
+  return kAll;
+}
+
+const Kind* Find(std::span<const Kind> kinds, std::string_view name) {
+  const auto found = std::find_if(kinds.begin(), kinds.end(), [name](const Kind& k) { return k.name == name; });
+  return found == kinds.end() ? nullptr : &*found;
+}
+
+}  // namespace aurora::kinds

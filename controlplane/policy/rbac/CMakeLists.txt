@@ -1,0 +1,1 @@
+aurora_module(policy_rbac SOURCES rights.cc DEPS aurora::base)

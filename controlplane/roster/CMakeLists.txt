@@ -1,3 +1,0 @@
-aurora_module(roster
-  SOURCES admission.cc founding.cc founding_reasons.cc health.cc nearest.cc review.cc roster.cc types.cc
-  DEPS aurora::base)

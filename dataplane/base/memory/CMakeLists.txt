@@ -1,0 +1,1 @@
+aurora_module(base_memory DEPS aurora::base)

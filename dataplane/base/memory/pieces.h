@@ -1,0 +1,64 @@
+// Pieces: the output of one step to one side, as a list of spans that are written without copying.
+// Thread: one loop. Bounds: 24 pieces; AddJoining joins them in the arena before the list is full.
+// Lifetime: a piece is valid until the driver has drained the step's outbox.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstring>
+#include <string_view>
+
+#include "dataplane/base/memory/arena.h"
+#include "shared/base/check.h"
+
+namespace aurora::memory {
+
+class Pieces {
+ public:
+  void Add(std::string_view s) {
+    if (s.empty()) {
+      return;
+    }
+    bytes_ += s.size();
+    if (count_ > 0) {
+      std::string_view& last = pieces_[count_ - 1];
+      if (last.data() + last.size() == s.data()) {  // the two are adjacent in memory, so they become one piece
+        last = {last.data(), last.size() + s.size()};
+        return;
+      }
+    }
+    AURORA_CHECK(count_ < pieces_.size());
+    pieces_[count_++] = s;
+  }
+  void Clear() {
+    count_ = 0;
+    bytes_ = 0;
+  }
+  bool empty() const { return count_ == 0; }
+  size_t count() const { return count_; }
+  size_t bytes() const { return bytes_; }
+  std::string_view operator[](size_t i) const { return pieces_[i]; }
+
+ private:
+  std::array<std::string_view, 24> pieces_;
+  size_t count_ = 0;
+  size_t bytes_ = 0;
+};
+
+// Adds a piece. Use it where one step may write more pieces than the list can hold.
+inline void AddJoining(Pieces& pieces, Arena& arena, std::string_view bytes) {
+  constexpr size_t kFull = 22;
+  if (pieces.count() >= kFull) [[unlikely]] {
+    char* joined = arena.Allocate(pieces.bytes());
+    size_t size = 0;
+    for (size_t i = 0; i < pieces.count(); ++i) {
+      std::memcpy(joined + size, pieces[i].data(), pieces[i].size());
+      size += pieces[i].size();
+    }
+    pieces.Clear();
+    pieces.Add({joined, size});
+  }
+  pieces.Add(bytes);
+}
+
+}  // namespace aurora::memory

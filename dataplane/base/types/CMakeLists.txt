@@ -1,0 +1,1 @@
+aurora_module(base_types SOURCES charge.cc DEPS aurora::aws aurora::base aurora::crypto aurora::provider)

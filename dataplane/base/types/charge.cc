@@ -1,0 +1,41 @@
+#include "dataplane/base/types/charge.h"
+
+#include <string>
+
+namespace aurora::model {
+
+Charge ChargeOf(const Catalog& catalog, const Facts* facts, const Bill& bill) {
+  if (bill.failed && bill.tokens->input == 0 && bill.tokens->output == 0) {
+    return {};
+  }
+  if (const Price* stored = FindPrice(catalog.prices, bill.provider, bill.model, bill.began_s); stored != nullptr) {
+    return {CostSource::kStored, CostOf(*stored, *bill.tokens)};
+  }
+  if (bill.tokens->charged_nano_usd > 0) {
+    return {CostSource::kProvider, bill.tokens->charged_nano_usd};
+  }
+  const Price* listed = facts == nullptr ? nullptr : InForce(facts->prices, bill.began_s);
+  return listed == nullptr ? Charge{} : Charge{CostSource::kCatalog, CostOf(*listed, *bill.tokens)};
+}
+
+const Price* PriceOf(const Catalog& catalog, const Facts* facts, std::string_view provider, std::string_view model,
+                     int64_t unix_s) {
+  const Price* stored = FindPrice(catalog.prices, provider, model, unix_s);
+  return stored != nullptr || facts == nullptr ? stored : InForce(facts->prices, unix_s);
+}
+
+int64_t TypicalCost(const Price* price, ProviderType type) {
+  constexpr int64_t kInput = 3000;
+  constexpr int64_t kOutput = 1000;
+  if (price == nullptr) {
+    return IsOwnMachine(type) ? 0 : kCostMax;
+  }
+  return CostOf(*price, {.input = kInput, .output = kOutput});
+}
+
+const Facts* FactsOf(const Catalog& catalog, std::string_view provider, std::string_view name) {
+  const auto found = catalog.model_by_qualified_name.find(std::string(provider).append("/").append(name));
+  return found == catalog.model_by_qualified_name.end() ? nullptr : catalog.models[found->second].facts.get();
+}
+
+}  // namespace aurora::model

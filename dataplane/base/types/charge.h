@@ -1,0 +1,46 @@
+// Charge: what a request costs, and who says so (docs/pricing.md). The operator's price counts first, then the
+// provider's own figure, then the model catalog. Thread: pure. Errors: none; without a price a request costs 0.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "dataplane/base/types/facts.h"
+#include "dataplane/base/types/snapshot.h"
+#include "dataplane/base/types/usage_record.h"
+
+namespace aurora::model {
+
+struct Charge {
+  CostSource source = CostSource::kNone;
+  int64_t nano_usd = 0;
+};
+
+struct Bill {
+  std::string_view provider;
+  std::string_view model;
+  int64_t began_s = 0;  // Unix time
+  bool failed = false;  // a failed request that used no tokens costs nothing
+  const TokenCounts* tokens = nullptr;
+};
+
+// `facts`: those of the model; null: nothing is known of it.
+Charge ChargeOf(const Catalog& catalog, const Facts* facts, const Bill& bill);
+
+// The price of a model whose provider names none: the operator's, or else the catalog's. Null: it has none.
+const Price* PriceOf(const Catalog& catalog, const Facts* facts, std::string_view provider, std::string_view model,
+                     int64_t unix_s);
+
+// What a request costs that has three input tokens for each output token, in a unit of its own; for comparing models.
+// Models on the operator's own machines cost 0. Others without a price cost the most.
+int64_t TypicalCost(const Price* price, ProviderType type);
+
+// Whether models of this type run on the operator's own machines, so that nobody needs to store a price for them.
+constexpr bool IsOwnMachine(ProviderType type) {
+  return type == ProviderType::kOllama || type == ProviderType::kVllm;
+}
+
+// The facts of "provider/name"; null: there is no such model, or nothing is known of it.
+const Facts* FactsOf(const Catalog& catalog, std::string_view provider, std::string_view name);
+
+}  // namespace aurora::model

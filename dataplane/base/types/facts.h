@@ -1,0 +1,22 @@
+// Facts: what the model catalog knows of a model (docs/pricing.md). Source: aurora.v1.CatalogModel.
+// Thread: immutable. Snapshots share the facts of models that did not change.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "dataplane/base/types/price.h"
+
+namespace aurora::model {
+
+struct Facts {
+  int64_t context_window = 0;                 // tokens of the largest input; 0 = unknown
+  int64_t output_max = 0;                     // tokens of the largest answer; 0 = unknown
+  std::vector<std::string> input_modalities;  // "text", "image" and so on; empty = unknown
+  std::vector<std::string> output_modalities;
+  std::vector<std::string> reasoning_levels;  // "low", "medium" and so on; empty: it does not reason, or unknown
+  Versions prices;                            // of the provider; empty = unknown
+};
+
+}  // namespace aurora::model

@@ -1,0 +1,131 @@
+// Price: what a request costs. The most exact selector is used: "provider/model", then "model", "provider/" and "/". Of
+// its versions, the one in force when the request began applies. If none was in force, the next selector is tried.
+// Source: aurora.v1.PricingSpec. Thread: immutable. Units: pico-USD per token; one USD per million tokens is a million
+// of them. A cost is a whole number of nano-USD, so sums of costs are exact.
+// Bounds: no allocation; a cost is limited to kCostMax.
+// Always: the versions of a selector are sorted by time.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <cstring>
+#include <string_view>
+#include <vector>
+
+#include "absl/numeric/int128.h"
+#include "dataplane/base/types/usage_record.h"
+#include "shared/base/string_map.h"
+
+namespace aurora::model {
+
+// Pico-USD for one token of each kind.
+struct Rates {
+  int64_t input = 0;
+  int64_t output = 0;
+  int64_t cached_input = 0;
+  int64_t cache_write = 0;
+  int64_t cache_write_1h = 0;
+  int64_t reasoning = 0;
+  int64_t audio_input = 0;
+  int64_t audio_output = 0;
+};
+
+// What a request costs that was served in another tier, or that is longer than others.
+struct OtherRates {
+  ServiceTier tier = ServiceTier::kStandard;
+  int64_t above_input = 0;  // for requests with more input tokens than this
+  Rates rates;
+};
+
+struct Price {
+  int64_t effective_from_s = 0;
+  int64_t per_request = 0;  // nano-USD
+  Rates rates;
+  std::vector<OtherRates> others;
+};
+
+using Versions = std::vector<Price>;
+using Prices = StringMap<Versions>;  // by selector
+
+inline constexpr int64_t kCostMax = 9'000'000'000'000'000'000;
+
+// Null: no version is in force yet.
+inline const Price* InForce(const Versions& versions, int64_t unix_s) {
+  const auto after = std::upper_bound(versions.begin(), versions.end(), unix_s,
+                                      [](int64_t at, const Price& p) { return at < p.effective_from_s; });
+  return after == versions.begin() ? nullptr : &*(after - 1);
+}
+
+inline const Price* FindPrice(const Prices& prices, std::string_view provider, std::string_view name, int64_t unix_s) {
+  if (prices.empty()) {
+    return nullptr;
+  }
+  std::array<char, 256> text;
+  if (provider.size() + 1 + name.size() > text.size()) {
+    return nullptr;
+  }
+  std::copy(provider.begin(), provider.end(), text.begin());
+  text[provider.size()] = '/';
+  std::copy(name.begin(), name.end(), text.begin() + static_cast<std::ptrdiff_t>(provider.size()) + 1);
+  const std::string_view qualified(text.data(), provider.size() + 1 + name.size());
+  for (const std::string_view selector :
+       {qualified, name, qualified.substr(0, provider.size() + 1), std::string_view("/")}) {
+    const auto found = prices.find(selector);
+    const Price* price = found == prices.end() ? nullptr : InForce(found->second, unix_s);
+    if (price != nullptr) {
+      return price;
+    }
+  }
+  return nullptr;
+}
+
+// The rates of the request's tier, or the standard ones if the price does not know that tier. Of several, those for the
+// longest input that the request exceeds.
+inline const Rates& RatesFor(const Price& price, const TokenCounts& tokens) {
+  const OtherRates* best = nullptr;
+  for (const OtherRates& other : price.others) {
+    const bool fits = (other.tier == tokens.tier || other.tier == ServiceTier::kStandard) &&
+                      (other.above_input == 0 || tokens.input > other.above_input);
+    const bool better = best == nullptr ||
+                        (other.tier != best->tier ? other.tier == tokens.tier : other.above_input > best->above_input);
+    best = fits && better ? &other : best;
+  }
+  return best == nullptr ? price.rates : best->rates;
+}
+
+// In pico-USD. `Int` must hold the result.
+template <class Int>
+Int SumOf(const Rates& r, const TokenCounts& tokens) {
+  const auto count = [](int64_t n) { return Int(std::max<int64_t>(n, 0)); };
+  const Int cached = count(tokens.cached_input);
+  const Int written = count(tokens.cache_creation_input);
+  const Int long_written = std::min(count(tokens.cache_creation_1h_input), written);
+  const Int audio_in = count(tokens.audio_input);
+  const Int reasoning = count(tokens.reasoning);
+  const Int audio_out = count(tokens.audio_output);
+  const Int plain_input = std::max(count(tokens.input) - cached - written - audio_in, Int(0));
+  const Int plain_output = std::max(count(tokens.output) - reasoning - audio_out, Int(0));
+  return plain_input * r.input + cached * r.cached_input + (written - long_written) * r.cache_write +
+         long_written * r.cache_write_1h + audio_in * r.audio_input + plain_output * r.output +
+         reasoning * r.reasoning + audio_out * r.audio_output;
+}
+
+// A token costs up to 10^12 pico-USD, and an answer may report 10^15 tokens.
+inline int64_t CostOf(const Price& price, const TokenCounts& tokens) {
+  constexpr int64_t kFewTokens = 1 << 20;  // then 64 bits hold every sum
+  const Rates& rates = RatesFor(price, tokens);
+  const int64_t special = tokens.cached_input | tokens.cache_creation_input | tokens.audio_input |
+                          tokens.audio_output | tokens.reasoning;
+  const int64_t plain = tokens.input | tokens.output;
+  if (special == 0 && plain >= 0 && plain < kFewTokens) [[likely]] {
+    return (tokens.input * rates.input + tokens.output * rates.output + 500) / 1000 + price.per_request;
+  }
+  if (const int64_t all = special | plain; all >= 0 && all < kFewTokens) {
+    return (SumOf<int64_t>(rates, tokens) + 500) / 1000 + price.per_request;
+  }
+  const absl::int128 pico = SumOf<absl::int128>(rates, tokens);
+  return static_cast<int64_t>(std::min<absl::int128>((pico + 500) / 1000 + price.per_request, kCostMax));
+}
+
+}  // namespace aurora::model

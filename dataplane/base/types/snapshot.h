@@ -1,0 +1,77 @@
+// Snapshot: all policy that requests need; immutable and shared by all loops.
+// Source: docs/architecture.md. Thread: built on the reader thread, then read-only; each loop has its own pointer.
+// Memory: the keys are divided into 256 shards. Snapshots share unchanged shards, so a changed key copies only one
+// shard.
+// Always: `seq` never decreases from one published Snapshot to the next.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "dataplane/base/types/counted_limit.h"
+#include "dataplane/base/types/price.h"
+#include "dataplane/base/types/types.h"
+#include "shared/base/string_map.h"
+
+namespace aurora::guard {
+class Policy;  // guardrails and workflows (dataplane/guardrails/engine/policy.h)
+}
+
+namespace aurora::model {
+
+struct SecretHashHash {
+  size_t operator()(const SecretHash& h) const {
+    size_t v = 0;  // the hash is distributed evenly, so any part of it will do
+    __builtin_memcpy(&v, h.data() + 8, sizeof v);
+    return v;
+  }
+};
+
+using KeyShard = absl::flat_hash_map<SecretHash, KeySecret, SecretHashHash>;
+
+// The parts that change rarely. If any of them changes, the whole Catalog is replaced.
+struct Catalog {
+  // first those from the environment, then the stored ones, each by name; models resolve in this order
+  std::vector<Provider> providers;
+  StringMap<uint32_t> provider_by_name;
+  std::vector<Model> models;
+  StringMap<uint32_t> model_by_qualified_name;          // "provider/id"
+  StringMap<std::vector<uint32_t>> models_by_name;      // "id" -> indices, in provider order
+  StringMap<Alias> aliases;
+  StringMap<Override> overrides;
+  // What only nodes of other regions use: "provider/", the names of its models, aliases. The value says which regions.
+  StringMap<std::string> elsewhere;
+  Prices prices;  // those that the operator has stored
+  bool has_tiers = false;  // a price in `prices` or in a model's facts depends on the service tier
+  std::shared_ptr<const guard::Policy> guards;  // null: there are neither guardrails nor workflows
+  uint64_t guards_number = 0;  // another one for each change of `guards`
+};
+
+class Snapshot {
+ public:
+  uint64_t epoch = 0;  // epoch of the control plane's history in which `seq` counts
+  uint64_t seq = 0;  // the last change entry of aurora.db that this snapshot contains
+  std::string revision;
+  std::array<std::shared_ptr<const KeyShard>, 256> key_shards;
+  std::shared_ptr<const StringMap<SecretHash>> jwt_keys;  // for which JSON web tokens count (server.jwt.keys); or null
+  std::shared_ptr<const Catalog> catalog;
+  std::shared_ptr<const SharedLimits> shared_limits;  // null: there are none
+  uint32_t limits_generation = 0;  // of quota::Keeper::SetLimits
+  bool counts = false;  // some key has a limit or a budget, and this process counts them
+
+  // Null: there is no such secret. The caller must still check `enabled` and the expiry of key and secret.
+  const KeySecret* FindKey(const SecretHash& sha256) const {
+    const auto& shard = key_shards[sha256[0]];
+    if (shard == nullptr) {
+      return nullptr;
+    }
+    const auto it = shard->find(sha256);
+    return it == shard->end() ? nullptr : &it->second;
+  }
+};
+
+}  // namespace aurora::model

@@ -1,0 +1,157 @@
+// The policy for requests, as plain values. A Snapshot consists of them.
+// Thread: immutable once the Snapshot is published.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "dataplane/base/types/counted_limit.h"
+#include "shared/aws/sigv4.h"
+#include "shared/base/time.h"
+#include "shared/crypto/secret.h"
+#include "shared/provider/types.h"
+
+namespace aurora::model {
+
+using provider::Dialect;
+using ProviderType = provider::Type;
+
+// A slot is a small number for a provider, credential or model. It stays the same while the process runs, and is the
+// index of per-loop arrays (pools, breakers, metrics). So their state stays in place when the Snapshot changes
+// (docs/adr/0009-slots.md).
+using Slot = uint32_t;
+inline constexpr Slot kNoSlot = 0xffffffff;
+// Of the servers that clients name by the addresses of files. kNoSlot - 1 is another node
+// (dataplane/server/loop/failover.h).
+inline constexpr Slot kFileSlot = kNoSlot - 2;
+
+// What an access token is fetched with, for credentials that providers do not take themselves.
+struct TokenAccount {
+  std::string key;  // changes with everything below
+  provider::TokenSource source = provider::TokenSource::kNone;
+  std::string id;  // Google's client_email, or the application's client id
+  crypto::Secret secret;
+  std::string url;  // of the token server
+};
+
+struct Credential {
+  std::string id;
+  Slot slot = kNoSlot;
+  uint32_t weight = 1;
+  // The header lines that this credential adds, rendered once: "Authorization: Bearer …\r\n" (or x-api-key, api-key).
+  std::string header_lines;
+  std::shared_ptr<const aws::Signer> signer;  // null: requests are not signed
+  // Not null: header_lines hold its latest token, and nothing before the first one has come.
+  std::shared_ptr<const TokenAccount> account;
+};
+
+struct Timeouts {
+  Duration connect = Duration::Seconds(5);
+  // A model that reasons may stay silent for minutes.
+  Duration first_byte = Duration::Seconds(600);
+  Duration idle = Duration::Seconds(600);
+  Duration total = Duration::Seconds(1800);  // ends when a stream begins
+};
+
+struct Resilience {
+  int max_retries = 2;
+  int breaker_failures = 5;  // <= 0: the breaker never opens
+  Duration breaker_open = Duration::Seconds(10);
+  Duration cooldown = Duration::Seconds(30);
+  bool resend_unanswered = false;  // although the provider may have executed the request
+};
+
+inline constexpr std::string_view kNotPublic = "a private address, and admin.allow_private_networks is false";
+inline constexpr std::string_view kFileNotPublic = "a private address, and server.fetch_files allows none";
+
+struct Provider {
+  std::string name;
+  Slot slot = kNoSlot;
+  ProviderType type = ProviderType::kOpenAi;
+  Dialect dialect = Dialect::kOpenAi;
+  bool from_environment = false;
+  bool public_only = false;  // connect only to public addresses, whatever the name resolves to
+  bool stamp = false;
+  bool tls = false;
+  std::string host;       // name or address to connect to
+  uint16_t port = 0;
+  std::string authority;  // value of the Host header
+  std::string base_path;  // no trailing slash; "" or "/v1" or "/openai/v1"
+  std::string api_version;
+  std::string region;  // Amazon's; "" = the one that `host` names
+  std::string ca_file;
+  std::vector<Credential> credentials;  // empty: the provider needs none (Ollama)
+  std::vector<std::string> models;      // the configured list; if it is empty, the discovered models count
+  Timeouts timeouts;
+  Resilience resilience;
+  // "Host: …\r\n" and all other header lines that are the same for each request, without the credential.
+  std::string constant_lines;
+};
+
+// nullopt = any, empty = none. Sorted for binary search.
+using NameSet = std::optional<std::vector<std::string>>;
+
+struct AuthKey {
+  std::string id;
+  std::string name;
+  std::string user_path;
+  NameSet allowed_providers;
+  NameSet allowed_models;
+  std::vector<std::string> denied_models;  // sorted; a denial takes precedence over allowed_models
+  CountedLimits counted;  // of this key alone; budgets are in Snapshot::shared_limits
+  bool enabled = true;
+  bool ended = false;
+  int64_t expires_at_ms = 0;  // Unix ms; 0 = never
+};
+
+using SecretHash = std::array<uint8_t, 32>;
+
+// One valid secret of a key.
+struct KeySecret {
+  SecretHash sha256{};
+  int64_t not_after_ms = 0;  // Unix ms; 0 = valid as long as the key
+  std::shared_ptr<const AuthKey> key;
+};
+
+struct Facts;  // dataplane/base/types/facts.h
+
+// A model that a provider serves. It was registered by an operator or discovered.
+struct Model {
+  std::string id;           // the name that callers use, without the provider
+  std::string upstream_id;  // the name that the provider uses
+  Slot slot = kNoSlot;      // of provider/id
+  uint32_t provider_index = 0;
+  std::string display_name;
+  int64_t created_s = 0;
+  int64_t output_max = 0;  // the largest answer in tokens; 0 = unknown
+  bool enabled = true;
+  bool registered = false;
+  std::shared_ptr<const Facts> facts;  // null: the model catalog does not know it
+};
+
+struct AliasTarget {
+  std::string model;
+  uint32_t weight = 1;
+  uint32_t order = 0;
+};
+
+enum class Strategy : uint8_t { kWeighted, kLatency, kCost };  // v1::AliasStrategy
+
+struct Alias {
+  std::string name;
+  std::vector<AliasTarget> targets;  // sorted by `order`
+  Strategy strategy = Strategy::kWeighted;  // among targets of the same order
+};
+
+struct Override {
+  std::string selector;
+  bool enabled = true;
+  std::optional<std::vector<std::string>> user_paths;
+};
+
+}  // namespace aurora::model

@@ -1,0 +1,152 @@
+// UsageRecord: tokens, cost and times of one finished exchange. It becomes a row of traffic.db and updates the metrics.
+// Thread: a value. Bounds: strings are cut to the sizes below. So a record has a fixed size, and the ring of each loop
+// needs no allocation.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <cstring>
+#include <string_view>
+
+#include "dataplane/base/types/types.h"
+
+namespace aurora::model {
+
+template <size_t N>
+class FixedString {
+ public:
+  static constexpr size_t kBytesMax = N;
+
+  FixedString() = default;
+  FixedString& operator=(std::string_view s) {
+    size_ = static_cast<uint16_t>(std::min(s.size(), N));
+    if (size_ > 0) {
+      std::memcpy(data_.data(), s.data(), size_);
+    }
+    return *this;
+  }
+  std::string_view view() const { return {data_.data(), size_}; }
+
+ private:
+  uint16_t size_ = 0;
+  std::array<char, N> data_;
+};
+
+// The service tier that an answer names. Prices depend on it.
+enum class ServiceTier : uint8_t { kStandard, kFlex, kPriority, kBatch };
+
+// What a provider reports about the use of a request. Each number is 0 if the provider does not report it.
+struct TokenCounts {
+  int64_t input = 0;
+  int64_t output = 0;
+  int64_t cached_input = 0;             // part of `input`
+  int64_t cache_creation_input = 0;     // part of `input`
+  int64_t reasoning = 0;                // part of `output`
+  int64_t cache_creation_1h_input = 0;  // part of cache_creation_input: written for an hour instead of five minutes
+  int64_t audio_input = 0;              // part of `input`
+  int64_t audio_output = 0;             // part of `output`
+  int64_t charged_nano_usd = 0;         // the provider's own figure of the cost
+  ServiceTier tier = ServiceTier::kStandard;
+};
+
+// Where a cost comes from (docs/pricing.md).
+enum class CostSource : uint8_t { kNone, kStored, kProvider, kCatalog };
+
+enum class Outcome : uint8_t {
+  kSuccess, kClientError, kRateLimited, kServerError, kTimeout, kConnectError, kCancelled, kRejected,
+};
+inline constexpr std::array<std::string_view, 8> kOutcomeNames = {
+    "success", "client_error", "rate_limited", "server_error", "timeout", "connect_error", "cancelled", "rejected"};
+
+// What a provider's status means.
+constexpr Outcome OutcomeOf(int status) {
+  return status == 429   ? Outcome::kRateLimited
+         : status == 504 ? Outcome::kTimeout
+         : status >= 500 ? Outcome::kServerError
+         : status >= 400 ? Outcome::kClientError
+                         : Outcome::kSuccess;
+}
+
+// What the guardrails did with a request and its answer.
+enum class Guarded : uint8_t {
+  kNot,       // there were none
+  kPassed,    // all texts were checked, and none was changed
+  kRedacted,
+  kSkipped,   // a guardrail could not check a text, and lets such texts pass
+  kBlocked,
+};
+inline constexpr std::array<std::string_view, 5> kGuardedNames = {"", "passed", "redacted", "skipped", "blocked"};
+
+// Why a request was refused by a limit of its key or user path.
+enum class Limited : uint8_t { kNot, kLimit, kBudget, kUnconfirmed };
+inline constexpr std::array<std::string_view, 4> kLimitedNames = {"", "limit", "budget", "unconfirmed"};
+
+// What the response cache had to do with a request.
+enum class Cached : uint8_t {
+  kNot,   // it has no answers to such requests, or is off
+  kMiss,  // the provider was asked
+  kHit,   // it gave the answer, so the provider was not asked
+};
+inline constexpr std::array<std::string_view, 3> kCachedNames = {"", "miss", "hit"};
+
+enum class Endpoint : uint8_t {
+  kChatCompletions,
+  kMessages,
+  kCountTokens,
+  kResponses,
+  kCompletions,
+  kEmbeddings,
+  kModerations,
+  kRerank,
+  kImages,
+  kAudio,
+  kFiles,
+  kBatches,
+  kModels,
+  kModel,
+  kPassthrough,
+  kAdmin,
+  kHealth,
+  kOther,
+  kGenerateContent,
+  kConverse,
+  kCohereChat,
+  kInputTokens,
+};
+
+struct UsageRecord {
+  FixedString<64> request_id;
+  FixedString<64> upstream_request_id;  // the provider's
+  FixedString<40> auth_key_id;
+  FixedString<128> user_path;
+  FixedString<64> provider;
+  FixedString<128> model;
+  // why it failed: what the provider said (dataplane/http/payload/error_text.h), or what this node said
+  FixedString<174> error;
+  Slot provider_slot = kNoSlot;
+  Slot model_slot = kNoSlot;
+  Endpoint endpoint = Endpoint::kOther;
+  Outcome outcome = Outcome::kSuccess;
+  bool stream = false;
+  bool metered = false;  // a usage row is written only for requests with a known key
+  CostSource cost_source = CostSource::kNone;
+  bool unread = false;   // the answer should have reported its tokens, but no report could be read
+  Guarded guarded = Guarded::kNot;
+  Limited limited = Limited::kNot;
+  Cached cached = Cached::kNot;
+  uint16_t status = 0;
+  uint16_t attempts = 0;
+  uint64_t term = 0;  // the leader's term when the request was admitted; 0 = the cluster has no leader
+  int64_t started_unix_us = 0;
+  int64_t latency_us = 0;
+  int64_t upstream_us = 0;
+  int64_t time_to_first_token_us = 0;  // 0 = the provider sent nothing
+  std::string_view guardrail;  // with kSkipped and kBlocked: its name, which stays valid until the process ends
+  TokenCounts tokens;
+  int64_t cost_nano_usd = 0;  // by the prices in force when the request began
+  uint64_t request_bytes = 0;
+  uint64_t response_bytes = 0;
+};
+
+}  // namespace aurora::model

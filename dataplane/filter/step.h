@@ -1,0 +1,178 @@
+// Step: sees a request and its answer while they pass through the gateway, and may change them. Examples are a
+// guardrail, a translation and a cache. The steps of an exchange see the request in order and the answer in reverse
+// order, so the last step is the first to see the provider's answer.
+// Thread: one loop. Pure: a step has no socket, clock, thread or log. If it needs information from another server, it
+// asks a question (Verdict::kAsk), and the exchange continues when the reply has arrived.
+// Lifetime: text that a step returns must be valid until the next call of that step; allocate it in Work::arena.
+// Always: after kBlock a step is not called again.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <memory>
+#include <string_view>
+
+#include "dataplane/http/payload/errors.h"
+#include "dataplane/http/payload/json_scan.h"
+#include "dataplane/base/memory/arena.h"
+#include "dataplane/base/types/types.h"
+#include "dataplane/base/types/usage_record.h"
+#include "shared/base/time.h"
+#include "shared/http/message.h"
+
+namespace aurora::steps {
+
+enum class Verdict : uint8_t {
+  kPass,     // forward the text unchanged
+  kReplace,  // forward Work::text instead; "" drops the text
+  kHold,     // forward nothing yet: the step keeps the text, and returns it with a later event or at the end
+  kBlock,    // forward nothing more; the caller receives Work::error
+  kAsk,      // wait until Work::question is answered; then OnReply decides
+};
+
+// Work that would keep a loop busy for too long. Run is called on another thread. The step must not touch the job
+// before OnReply. A job may outlive its exchange, so it owns or shares all that it uses.
+class Job {
+ public:
+  virtual ~Job() = default;
+  virtual void Run() = 0;
+};
+
+// A request to another server, or a job for another thread.
+struct Question {
+  const model::Provider* server = nullptr;
+  std::string_view request = {};  // one HTTP/1.1 request, head and body
+  Duration timeout = Duration::Seconds(10);
+  std::shared_ptr<Job> job = nullptr;  // instead of a request; its reply is an empty 200
+};
+
+// One of several requests to other servers.
+struct Call {
+  const model::Provider* server = nullptr;
+  std::string_view request = {};  // one HTTP/1.1 request, head and body
+  size_t answer_bytes_max = 0;    // a longer answer is none
+  size_t id = 0;                  // chosen by the asker
+  bool fresh = false;             // on a connection of its own, which is closed afterwards
+  // only while this node may send requests to providers (dataplane/proxy/exchange/gate.h)
+  bool gated = false;
+};
+
+// Several requests of which the driver keeps kAtOnce running.
+// Lifetime: the exchange keeps the object until all is over, or until it drops the calls.
+class Calls {
+ public:
+  static constexpr size_t kAtOnce = 4;
+  static constexpr std::string_view kTooLong = "the answer is too long";
+  struct Reply {
+    const http::Head* head = nullptr;  // null: no whole answer came
+    std::string_view body = {};
+    std::string_view problem = {};  // why none came
+    bool connected = false;         // there was a connection, so the server may have got the request
+  };
+
+  virtual ~Calls() = default;
+  // Fills in the next request, whose parts must stay valid until its reply. False: nothing is left to send now.
+  virtual bool Next(Call& call) = 0;
+  // Takes the reply to a request; Next is asked again afterwards. False: the other requests are not needed any more.
+  virtual bool OnReply(size_t id, const Reply& reply) = 0;
+};
+
+// The memory that a step may use, and the fields in which it returns what its verdict needs.
+struct Work {
+  explicit Work(memory::Arena& a) : arena(a) {}
+  memory::Arena& arena;
+  std::string_view text;
+  llm::ApiError error;
+  model::Outcome outcome = model::Outcome::kRejected;  // with kBlock: how the request is counted
+  const Question* question = nullptr;  // owned by the step, which must keep it until OnReply
+};
+
+// The complete request.
+struct Request {
+  std::string_view body;
+  std::string_view model;  // the name that the caller used
+  model::Endpoint endpoint = model::Endpoint::kOther;
+  model::Dialect dialect = model::Dialect::kOpenAi;  // of the caller
+  const model::AuthKey* key = nullptr;
+  // The candidate that is tried first.
+  std::string_view provider;
+  std::string_view model_there;  // its name in the catalog
+  model::Dialect dialect_there = model::Dialect::kOpenAi;
+};
+
+// The request as it is about to be sent to one provider.
+struct Attempt {
+  std::string_view body;
+  std::string_view model;        // the name that the caller used
+  std::string_view model_there;  // the name that this provider uses
+  llm::ByteRange model_at;       // position in the body, with the quotes; empty: the body names no model
+  llm::UsageEdit usage_edit = llm::UsageEdit::kNone;
+  llm::ByteRange usage_at;
+  bool empty_object = false;
+  bool form = false;        // the body is multipart/form-data, so the name has no quotes
+  bool model_fits = true;   // the body contains `model`; false: the path named it
+};
+
+// Replacements of parts of the body. Bounds: at most kMax, which must not overlap.
+class Edits {
+ public:
+  static constexpr size_t kMax = 4;
+  struct Edit {
+    llm::ByteRange at;
+    std::string_view text;
+  };
+  void Replace(llm::ByteRange at, std::string_view text);
+  // Sorted by position.
+  const Edit* begin() const { return edits_.data(); }
+  const Edit* end() const { return edits_.data() + count_; }
+
+ private:
+  std::array<Edit, kMax> edits_;
+  size_t count_ = 0;
+};
+
+// One event of a stream.
+struct Event {
+  std::string_view raw;   // the original bytes, with the final blank line
+  std::string_view data;  // the data lines, joined; 64 readable bytes follow
+};
+
+class Step {
+ public:
+  // What a step wants to see. All other data passes without a call and costs nothing.
+  enum Sees : uint8_t {
+    kRequest = 1,      // OnRequest
+    kAttempt = 2,      // OnAttempt
+    kEvents = 4,       // OnEvent for every event, and OnEnd
+    kUsageEvents = 8,  // OnEvent for events that report usage
+    kAnswer = 16,      // OnAnswer; the whole answer is collected before the client receives its head
+  };
+
+  virtual ~Step() = default;
+  virtual uint8_t sees() const = 0;
+
+  // Called once, before the first attempt. kHold is not allowed, because there is no later text.
+  virtual Verdict OnRequest(const Request&, Work&) { return Verdict::kPass; }
+  // Called for each provider that is tried.
+  virtual void OnAttempt(const Attempt&, Edits&, Work&) {}
+  virtual Verdict OnEvent(const Event&, Work&) { return Verdict::kPass; }
+  // The stream has ended. This is the last chance to return text that was held (kReplace).
+  virtual Verdict OnEnd(Work&) { return Verdict::kPass; }
+  // Called with a complete answer that is not a stream. kHold is not allowed.
+  virtual Verdict OnAnswer(int status, std::string_view body, Work&) {
+    (void)status, (void)body;
+    return Verdict::kPass;
+  }
+  // The reply to a question; status 0: no reply came in time. The verdict applies to the text that the question was
+  // about.
+  virtual Verdict OnReply(int status, std::string_view body, Work&) {
+    (void)status, (void)body;
+    return Verdict::kPass;
+  }
+  // The exchange is over: the step writes into its record what it did.
+  virtual void Settle(model::UsageRecord& record) const { (void)record; }
+  // The exchange no longer needs this step. A step that belongs to a single exchange deletes itself here.
+  virtual void LetGo() {}
+};
+
+}  // namespace aurora::steps

@@ -1,0 +1,171 @@
+#include "dataplane/guardrails/config/convert.h"
+
+#include <algorithm>
+#include <mutex>
+#include <set>
+#include <vector>
+
+#include "aurora/v1/policy.pb.h"
+#include "dataplane/guardrails/engine/injection.h"
+#include "dataplane/guardrails/pii/pii.h"
+#include "shared/base/status.h"
+
+namespace aurora::guardspec {
+namespace {
+
+// A copy that stays valid until the process ends, because usage records outlive the policy. Bounds: grows with the
+// number of different names ever seen, like the slots.
+std::string_view Lasting(const std::string& name) {
+  static std::mutex mutex;
+  static auto* const names = new std::set<std::string>();  // NOLINT: never destroyed
+  const std::lock_guard<std::mutex> lock(mutex);
+  return *names->insert(name).first;
+}
+
+uint8_t EntitiesOf(const aurora::v1::PiiRedactConfig& config) {
+  uint8_t mask = 0;
+  for (const std::string& name : config.entities()) {
+    const auto* const entity = std::find_if(pii::kEntities.begin(), pii::kEntities.end(),
+                                            [&name](pii::Entity one) { return name == pii::NameOf(one); });
+    if (entity == pii::kEntities.end()) {
+      return pii::kAllEntities;  // a newer version knows more kinds
+    }
+    mask = static_cast<uint8_t>(mask | *entity);
+  }
+  return mask == 0 ? pii::kAllEntities : mask;
+}
+
+guard::PromptMode ModeOf(aurora::v1::SystemPromptMode mode) {
+  switch (mode) {
+    case aurora::v1::SYSTEM_PROMPT_MODE_PREPEND:
+      return guard::PromptMode::kPrepend;
+    case aurora::v1::SYSTEM_PROMPT_MODE_APPEND:
+      return guard::PromptMode::kAppend;
+    case aurora::v1::SYSTEM_PROMPT_MODE_REPLACE:
+      return guard::PromptMode::kReplace;
+    default:
+      return guard::PromptMode::kInject;
+  }
+}
+
+// Scopes are "/", "provider/" and "provider/model", each with "#/user/path" behind it or not.
+guard::Workflow ScopeOf(std::string_view scope) {
+  guard::Workflow out;
+  const size_t mark = std::min(scope.find('#'), scope.size());
+  const std::string_view selector = scope.substr(0, mark);
+  const size_t slash = std::min(selector.find('/'), selector.size());
+  out.provider = selector.substr(0, slash);
+  out.model = selector.substr(std::min(slash + 1, selector.size()));
+  out.user_path = scope.substr(std::min(mark + 1, scope.size()));
+  return out;
+}
+
+// Whoever is refused must know how much to take away.
+std::string WhatIsAllowed(int64_t characters, int64_t messages) {
+  const auto count = [](int64_t number, std::string_view what) {
+    return number <= 0 ? "" : std::to_string(number) + " " + std::string(what) + (number == 1 ? "" : "s");
+  };
+  const std::string text = count(characters, "character");
+  const std::string all = text + (characters > 0 && messages > 0 ? " and " : "") + count(messages, "message");
+  return "No more than " + all + " may be sent";
+}
+
+}  // namespace
+
+absl::StatusOr<guard::Guardrail> ConvertGuardrail(std::string_view spec) {
+  aurora::v1::GuardrailSpec proto;
+  if (!proto.ParseFromArray(spec.data(), static_cast<int>(spec.size()))) {
+    return InvalidArgument("Guardrail: the stored bytes do not parse");
+  }
+  guard::Guardrail out;
+  out.name = proto.name();
+  out.lasting_name = Lasting(out.name);
+  out.input = proto.direction() != aurora::v1::GUARDRAIL_DIRECTION_OUTPUT;
+  out.output = proto.direction() == aurora::v1::GUARDRAIL_DIRECTION_OUTPUT ||
+               proto.direction() == aurora::v1::GUARDRAIL_DIRECTION_BOTH;
+  out.enabled = !proto.has_enabled() || proto.enabled();
+  out.block_on_error = proto.on_error() != aurora::v1::GUARDRAIL_ON_ERROR_ALLOW;
+  out.order = proto.order();
+  out.user_path = proto.user_path();
+  switch (proto.config_case()) {
+    case aurora::v1::GuardrailSpec::kSystemPrompt:
+      out.type = guard::Type::kSystemPrompt;
+      out.text = proto.system_prompt().text();
+      out.mode = ModeOf(proto.system_prompt().mode());
+      return out;
+    case aurora::v1::GuardrailSpec::kRegexBlock:
+      out.type = guard::Type::kRegexBlock;
+      out.patterns.assign(proto.regex_block().patterns().begin(), proto.regex_block().patterns().end());
+      out.ignore_case = proto.regex_block().case_insensitive();
+      out.message = proto.regex_block().message();
+      return out;
+    case aurora::v1::GuardrailSpec::kPiiRedact:
+      out.type = guard::Type::kPiiRedact;
+      out.entities = EntitiesOf(proto.pii_redact());
+      out.replacement = proto.pii_redact().replacement();
+      out.restore = proto.pii_redact().restore();
+      return out;
+    case aurora::v1::GuardrailSpec::kLengthLimit:
+      out.type = guard::Type::kLengthLimit;
+      out.characters_max = proto.length_limit().max_characters();
+      out.messages_max = proto.length_limit().max_messages();
+      out.message = WhatIsAllowed(out.characters_max, out.messages_max);
+      return out;
+    case aurora::v1::GuardrailSpec::kLlmJudge:
+      out.type = guard::Type::kLlmJudge;
+      out.model = proto.llm_judge().model();
+      out.text = proto.llm_judge().prompt();
+      out.timeout = proto.llm_judge().timeout_ms() > 0 ? Duration::Millis(proto.llm_judge().timeout_ms()) : out.timeout;
+      return out;
+    case aurora::v1::GuardrailSpec::kPromptInjection:
+      out.type = guard::Type::kRegexBlock;
+      out.patterns =
+          guard::InjectionPatterns({proto.prompt_injection().rules().begin(), proto.prompt_injection().rules().end()});
+      out.ignore_case = out.spares_system = true;
+      out.message = proto.prompt_injection().message();
+      return out;
+    case aurora::v1::GuardrailSpec::kWebhook:
+      out.type = guard::Type::kWebhook;
+      out.url = proto.webhook().url();
+      out.timeout = proto.webhook().timeout_ms() > 0 ? Duration::Millis(proto.webhook().timeout_ms()) : out.timeout;
+      return out;
+    case aurora::v1::GuardrailSpec::CONFIG_NOT_SET:  // a type that this version does not know
+      break;
+  }
+  out.type = guard::Type::kUnknown;
+  return out;
+}
+
+absl::StatusOr<guard::Workflow> ConvertWorkflow(std::string_view scope, std::string_view spec,
+                                                const std::map<std::string, std::string, std::less<>>& versions) {
+  aurora::v1::WorkflowScopeSpec active;
+  if (!active.ParseFromArray(spec.data(), static_cast<int>(spec.size()))) {
+    return InvalidArgument("WorkflowScope: the stored bytes do not parse");
+  }
+  guard::Workflow out = ScopeOf(scope);
+  const auto found = versions.find(active.active_id());
+  aurora::v1::WorkflowSpec proto;
+  if (found == versions.end() || !proto.ParseFromArray(found->second.data(), static_cast<int>(found->second.size()))) {
+    out.refs = {"of version " + active.active_id()};
+    return out;
+  }
+  out.name = proto.name();
+  const aurora::v1::WorkflowFeatures& features = proto.features();
+  out.guardrails = features.has_guardrails() ? features.guardrails() : !proto.guardrails().empty();
+  out.usage = !features.has_usage() || features.usage();
+  out.fallback = !features.has_fallback() || features.fallback();
+  out.cache = !features.has_cache() || features.cache();
+  out.budget = !features.has_budget() || features.budget();
+  out.audit = features.keeps_texts();
+  std::vector<const aurora::v1::WorkflowGuardrail*> refs;
+  for (const aurora::v1::WorkflowGuardrail& ref : proto.guardrails()) {
+    refs.push_back(&ref);
+  }
+  std::stable_sort(refs.begin(), refs.end(), [](const auto* a, const auto* b) { return a->step() < b->step(); });
+  for (const aurora::v1::WorkflowGuardrail* ref : refs) {
+    out.refs.push_back(ref->ref());
+  }
+  return out;
+}
+
+}  // namespace aurora::guardspec

@@ -1,0 +1,107 @@
+#include "dataplane/guardrails/content/edits.h"
+
+#include <algorithm>
+
+#include "dataplane/translate/ir/json_writer.h"
+
+namespace aurora::guard {
+namespace {
+
+// Goes through a string's content with its escapes, one character after the other.
+struct Escaped {
+  std::string_view content;
+  size_t at = 0;     // in the content
+  size_t plain = 0;  // in the text without escapes
+
+  size_t CharacterSize() const {
+    if (content[at] != '\\') {
+      return 1;
+    }
+    if (content.substr(at, 2) != "\\u") {
+      return 2;
+    }
+    constexpr size_t kUnit = 6;  // \uD83D, which may be the first half of a character
+    const bool half = content.size() >= at + 2 * kUnit && (content[at + 2] == 'd' || content[at + 2] == 'D') &&
+                      std::string_view("89abAB").find(content[at + 3]) != std::string_view::npos &&
+                      content.substr(at + kUnit, 2) == "\\u";
+    return half ? 2 * kUnit : kUnit;
+  }
+  // Goes on while the character ends within the first `size` bytes of the text.
+  void To(size_t size) {
+    std::string character;
+    while (at < content.size()) {
+      const size_t bytes = CharacterSize();
+      character.clear();
+      dialect::AppendUnescaped(character, content.substr(at, bytes));
+      if (plain + character.size() > size) {
+        return;
+      }
+      at += bytes;
+      plain += character.size();
+    }
+  }
+};
+
+size_t Continued(std::string_view text, size_t at) {
+  return at < text.size() && (static_cast<unsigned char>(text[at]) & 0xC0) == 0x80 ? 1 : 0;
+}
+
+}  // namespace
+
+void Edits::Replace(const Text& text, std::string_view was, std::string_view now) {
+  std::string escaped;
+  if (text.plain) {
+    Replace(text.content, std::string(now));
+    return;
+  }
+  if (text.number) {
+    escaped += '"';
+    dialect::AppendEscaped(escaped, now);
+    escaped += '"';
+    Replace(text.content, std::move(escaped));
+    return;
+  }
+  if (!text.escaped) {
+    dialect::AppendEscaped(escaped, now);
+    Replace(text.content, std::move(escaped));
+    return;
+  }
+  // Only what lies between the first and the last difference is written anew, because it loses its escapes.
+  const auto differs = std::mismatch(was.begin(), was.end(), now.begin(), now.end());
+  Escaped front{text.content};
+  front.To(static_cast<size_t>(differs.first - was.begin()));
+  const size_t room = std::min(was.size(), now.size()) - front.plain;
+  size_t back = 0;
+  while (back < room && was[was.size() - 1 - back] == now[now.size() - 1 - back]) {
+    ++back;
+  }
+  while (back > 0 && Continued(was, was.size() - back) > 0) {
+    --back;
+  }
+  Escaped rest = front;
+  rest.To(was.size() - back);
+  if (rest.plain < was.size() - back) {  // the rest begins within a character that one escape stands for
+    rest.To(was.size());
+  }
+  back = was.size() - rest.plain;
+  dialect::AppendEscaped(escaped, now.substr(front.plain, now.size() - back - front.plain));
+  Replace(text.content.substr(front.at, rest.at - front.at), std::move(escaped));
+}
+
+void Edits::Apply(std::string_view body, std::string& out) {
+  std::stable_sort(edits_.begin(), edits_.end(), [](const Edit& a, const Edit& b) {
+    return a.old.data() != b.old.data() ? a.old.data() < b.old.data() : a.old.empty() && !b.old.empty();
+  });
+  const char* at = body.data();
+  for (const Edit& edit : edits_) {
+    if (edit.old.data() < at) {
+      continue;
+    }
+    out.append(at, edit.old.data());
+    out += edit.text;
+    at = edit.old.data() + edit.old.size();
+  }
+  out.append(at, body.data() + body.size());
+}
+
+}  // namespace aurora::guard

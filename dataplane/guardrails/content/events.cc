@@ -1,0 +1,219 @@
+#include "dataplane/guardrails/content/events.h"
+
+#include <algorithm>
+#include <iterator>
+
+namespace aurora::guard {
+namespace {
+
+using dialect::Json;
+
+// Adds what FindTextsBelow finds: whole texts to `texts`, parts of longer ones to `out`. `place`: what tells them from
+// other texts of the group.
+void AddParts(Json value, uint64_t group, uint64_t place, bool last, EventTexts& out, Texts& texts) {
+  Texts found;
+  FindTextsBelow(value, place, found);
+  for (const Text& text : found.list) {
+    if (text.stream == 0) {
+      texts.list.push_back(text);
+    } else {
+      out.parts.push_back({text, group, last});
+    }
+  }
+  texts.logprobs.insert(texts.logprobs.end(), found.logprobs.begin(), found.logprobs.end());
+}
+
+uint64_t GroupOf(Json index) {
+  return PlaceBelow(1, index.raw());
+}
+
+// OpenAI's chunks: choices with a delta, or with a text at /v1/completions.
+void ReadChoices(Json choices, EventTexts& out, Texts& texts) {
+  for (const Json choice : choices) {
+    const uint64_t group = GroupOf(choice["index"]);
+    const bool last = !choice["finish_reason"].text().empty();
+    for (const Json member : choice) {
+      if (member.name() == "delta" || member.name() == "text") {
+        AddParts(member, group, group, last, out, texts);
+      } else if (member.name() == "logprobs") {
+        texts.logprobs.push_back(member);
+      } else if (member.is_object()) {
+        FindTextsBelow(member, 0, texts);
+      }
+    }
+    if (last) {
+      out.ended.push_back(group);
+    }
+  }
+}
+
+// Google's chunks: candidates with parts.
+void ReadCandidates(Json candidates, EventTexts& out, Texts& texts) {
+  for (const Json candidate : candidates) {
+    const uint64_t group = GroupOf(candidate["index"]);
+    const bool last = !candidate["finishReason"].text().empty();
+    for (const Json part : candidate["content"]["parts"]) {
+      if (part["text"]) {
+        AddParts(part, group, PlaceBelow(group, part["thought"].raw()), last, out, texts);
+      } else {
+        FindTextsBelow(part, 0, texts);
+      }
+    }
+    if (candidate["logprobsResult"]) {
+      texts.logprobs.push_back(candidate["logprobsResult"]);
+    }
+    if (last) {
+      out.ended.push_back(group);
+    }
+  }
+}
+
+// The events of /v1/responses name their type: "response.output_text.delta", "response.output_text.done".
+void ReadTyped(Json event, std::string_view type, EventTexts& out, Texts& texts) {
+  const uint64_t group = GroupOf(event["output_index"]);
+  if (type.ends_with(".delta") && event["delta"].is_string()) {
+    uint64_t place = PlaceBelow(group, type);
+    for (const std::string_view name : {"item_id", "content_index", "summary_index"}) {
+      place = PlaceBelow(place, event[name].raw());
+    }
+    const Json delta = event["delta"];
+    out.parts.push_back({{.content = delta.text(),
+                          .escaped = delta.escaped(),
+                          .traits = {.json = type.find("arguments") != std::string_view::npos},
+                          .stream = place},
+                         group,
+                         false});
+    if (event["logprobs"]) {
+      texts.logprobs.push_back(event["logprobs"]);
+    }
+    return;
+  }
+  const Json response = event["response"];
+  if (type.ends_with(".done")) {
+    out.ended.push_back(group);
+  } else if (response && type != "response.created" && type != "response.in_progress") {
+    out.ended.push_back(kEverything);
+  }
+  FindTexts(response ? response : event, true, texts);
+}
+
+// Cohere's events name their type, and number contents and calls apart: "content-delta", "tool-call-end".
+void ReadCohere(Json event, std::string_view type, EventTexts& out, Texts& texts) {
+  const std::string_view kind = type.substr(0, type.rfind('-'));
+  const uint64_t group = PlaceBelow(GroupOf(event["index"]), kind);
+  if (type == "message-end") {
+    out.ended.push_back(kEverything);
+  } else if (type.ends_with("-end")) {
+    out.ended.push_back(group);
+  } else if (kind == "content" || kind == "tool-call" || kind == "tool-plan") {
+    AddParts(event["delta"], group, group, false, out, texts);
+    if (event["logprobs"]) {
+      texts.logprobs.push_back(event["logprobs"]);
+    }
+    return;
+  }
+  FindTexts(event, true, texts);
+}
+
+// The events of Converse. The type of one stands in its frame.
+void ReadConverse(Json event, std::string_view type, EventTexts& out, Texts& texts) {
+  const uint64_t group = GroupOf(event["contentBlockIndex"]);
+  if (type == "contentBlockDelta" && !event["delta"]["citation"]) {
+    AddParts(event["delta"], group, group, false, out, texts);
+    return;
+  }
+  if (type == "contentBlockStop") {
+    out.ended.push_back(group);
+  } else if (type == "messageStop" || type == "metadata") {
+    out.ended.push_back(kEverything);
+  }
+  texts.unreadable = type == "chunk";  // the answer of InvokeModelWithResponseStream, as base64
+  FindTexts(event, true, texts);
+}
+
+// Members that an event needs so that a client knows where its text belongs.
+constexpr std::string_view kAddress[] = {"contentBlockIndex", "content_index", "index",   "item_id", "output_index",
+                                         "sequence_number",   "summary_index", "thought", "type"};
+constexpr std::string_view kHead[] = {"created",           "id", "model", "modelVersion", "object", "responseId",
+                                      "system_fingerprint"};
+
+// The element or member that holds the text at `content`; null: there is none.
+Json Around(Json value, const char* content) {
+  for (const Json below : value) {
+    const std::string_view raw = below.raw();
+    if (content >= raw.data() && content < raw.data() + raw.size()) {
+      return below;
+    }
+  }
+  return {};
+}
+
+// Appends the members of an object that the event needs without its text, each with a comma. `top`: it is the event.
+void AppendAddress(Json object, bool top, std::string& out) {
+  const auto is_in = [](const auto& names, std::string_view name) {
+    return std::find(std::begin(names), std::end(names), name) != std::end(names);
+  };
+  for (const Json member : object) {
+    const std::string_view name = member.name();
+    const bool emptied = name == "finish_reason" || name == "logprobs";
+    if (emptied || is_in(kAddress, name) || (top && is_in(kHead, name)) ||
+        (name == "role" && member.text() == "model")) {
+      out += "\"" + std::string(name) + "\":";
+      out += !emptied ? member.raw() : member.is_array() ? "[]" : "null";
+      out += ',';
+    }
+  }
+}
+
+}  // namespace
+
+void ReadEvent(Json event, std::string_view frame, EventTexts& out, Texts& texts) {
+  const std::string_view type = event["type"].text();
+  if (!frame.empty()) {
+    ReadConverse(event, frame, out, texts);
+  } else if (event["choices"].is_array()) {
+    ReadChoices(event["choices"], out, texts);
+  } else if (event["candidates"].is_array()) {
+    ReadCandidates(event["candidates"], out, texts);
+  } else if (type == "content_block_start") {
+    FindTextsBelow(event["content_block"], 0, texts);
+  } else if (type == "content_block_delta") {
+    const uint64_t group = GroupOf(event["index"]);
+    if (event["delta"]["citation"]) {  // it comes whole
+      FindTextsBelow(event["delta"], 0, texts);
+    } else {
+      AddParts(event["delta"], group, group, false, out, texts);
+    }
+  } else if (type == "content_block_stop") {
+    out.ended.push_back(GroupOf(event["index"]));
+  } else if (type == "message_delta" || type == "message_stop") {
+    out.ended.push_back(kEverything);
+  } else if (type.find('-') != std::string_view::npos) {
+    ReadCohere(event, type, out, texts);
+  } else if (!type.empty()) {
+    ReadTyped(event, type, out, texts);
+  } else {
+    FindTexts(event, true, texts);
+  }
+}
+
+void WriteFrame(Json event, std::string_view content, std::string& front, std::string& back) {
+  Json value = event;
+  bool top = true;
+  while (const Json inner = Around(value, content.data())) {
+    if (value.is_object()) {
+      front += '{';
+      AppendAddress(value, top, front);
+      front += "\"" + std::string(inner.name()) + "\":";
+    } else {
+      front += '[';
+    }
+    back.insert(back.begin(), value.is_object() ? '}' : ']');
+    value = inner;
+    top = false;
+  }
+  front += '"';
+  back.insert(back.begin(), '"');
+}
+
+}  // namespace aurora::guard

@@ -1,0 +1,35 @@
+// ReadEvent: says which texts an event of a stream continues, and which it ends.
+// Thread: pure. Lifetime: as dataplane/translate/ir/json.h.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "dataplane/guardrails/content/texts.h"
+#include "dataplane/translate/ir/json.h"
+
+namespace aurora::guard {
+
+inline constexpr uint64_t kEverything = 0;
+
+struct EventTexts {
+  struct Part {
+    Text text;
+    uint64_t group = 0;  // texts that end together
+    bool last = false;   // the text ends with this event
+  };
+  std::vector<Part> parts;
+  std::vector<uint64_t> ended;  // groups whose texts have ended; kEverything = all
+};
+
+// `frame`: the type of Amazon's frame that holds the event; "" = it is a server-sent event. `texts` receives what is no
+// part of a longer text.
+void ReadEvent(dialect::Json event, std::string_view frame, EventTexts& out, Texts& texts);
+
+// Splits an event that holds only the text at `content` around that text: `front`, another text and `back` are together
+// the JSON of an event that continues it.
+void WriteFrame(dialect::Json event, std::string_view content, std::string& front, std::string& back);
+
+}  // namespace aurora::guard

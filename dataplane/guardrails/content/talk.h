@@ -1,0 +1,18 @@
+// TalkOf: whether a request is a conversation, so that it has a place for a system prompt. Thread: pure.
+#pragma once
+
+#include <cstdint>
+
+#include "dataplane/base/types/usage_record.h"
+#include "dataplane/translate/ir/json.h"
+#include "dataplane/translate/ir/message.h"
+#include "shared/provider/types.h"
+
+namespace aurora::guard {
+
+enum class Talk : uint8_t { kNone, kYes, kUnclear };
+
+// `there`: what the provider speaks. `protocol`: with kYes, that of the body.
+Talk TalkOf(model::Endpoint endpoint, model::Dialect there, dialect::Json body, dialect::Protocol& protocol);
+
+}  // namespace aurora::guard

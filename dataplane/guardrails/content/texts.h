@@ -1,0 +1,64 @@
+// FindTexts: finds what people and models wrote in a JSON body: system and user texts, tool results and the arguments
+// of tools, in the protocols of OpenAI, Anthropic, Google, Amazon and Cohere. Ids, keys, addresses and media are no
+// texts.
+// Thread: pure. Lifetime: as dataplane/translate/ir/json.h.
+// Always: a member that is not known here counts as text, so that no text passes unseen.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "dataplane/translate/ir/json.h"
+
+namespace aurora::guard {
+
+struct Traits {
+  bool json = false;      // JSON itself: the arguments of a tool call
+  bool system = false;    // a system prompt
+  bool thinking = false;  // what a model thought before its answer
+};
+
+struct Text {
+  std::string_view content;  // of a JSON string, with its escapes; of a number, its bytes
+  bool escaped = false;
+  bool number = false;
+  bool plain = false;   // a field of a form, without escapes
+  bool sealed = false;  // thinking that its provider has signed: a changed text would be refused
+  Traits traits = {};
+  uint64_t stream = 0;  // in an event: the text that this is the next part of; 0 = a whole text
+};
+
+struct Texts {
+  std::vector<Text> list;
+  std::vector<dialect::Json> logprobs;  // members that repeat a text token by token
+  bool unreadable = false;              // a text is given as tokens or as a stored file
+
+  void Clear() {
+    list.clear();
+    logprobs.clear();
+    unreadable = false;
+  }
+};
+
+// The texts of a request, or of a whole answer. An answer may repeat the request's instructions, which are not its own.
+void FindTexts(dialect::Json body, bool answer, Texts& out);
+// The texts of a form: its fields, but not its files. False: this is no form.
+bool FindFormTexts(std::string_view body, Texts& out);
+// The texts below one value. `stream`: the place of the value, from which its strings get theirs; 0 = all texts are
+// whole.
+void FindTextsBelow(dialect::Json value, uint64_t stream, Texts& out);
+
+// How many messages the request has.
+size_t CountMessages(dialect::Json body);
+
+// The id of the place that is called `part` within another place.
+constexpr uint64_t PlaceBelow(uint64_t place, std::string_view part) {
+  uint64_t hash = place ^ 0xcbf29ce484222325;
+  for (const char c : part) {
+    hash = (hash ^ static_cast<uint8_t>(c)) * 0x100000001b3;
+  }
+  return hash * 0x9e3779b97f4a7c15 | 1;
+}
+
+}  // namespace aurora::guard

@@ -1,0 +1,126 @@
+#include "dataplane/guardrails/engine/body_check.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "dataplane/http/payload/sse.h"
+
+namespace aurora::guard {
+namespace {
+
+bool TooManyMessages(const Checks& checks, dialect::Json body, Report& report) {
+  for (const Guardrail* guardrail : checks.lengths) {
+    if (guardrail->messages_max > 0 && CountMessages(body) > static_cast<size_t>(guardrail->messages_max)) {
+      report.blocked = guardrail;
+      return true;
+    }
+  }
+  return false;
+}
+
+// Checks one JSON body or form. Appends nothing if no text changes.
+bool CheckBody(const Plan& plan, bool output, std::string_view body, Workspace& work, std::string& out,
+               Report& report) {
+  const Checks& checks = output ? plan.output : plan.input;
+  work.texts.Clear();
+  const bool json = work.json.Parse(body);
+  if (json) {
+    FindTexts(work.json.root(), output, work.texts);
+  }
+  if ((!json && !FindFormTexts(body, work.texts)) || work.texts.unreadable) {
+    return Unreadable(plan, output, report);
+  }
+  report.checked = true;
+  if (!output && json && TooManyMessages(checks, work.json.root(), report)) {
+    return false;
+  }
+  Edits edits;
+  int64_t characters = 0;
+  for (const Text& text : work.texts.list) {
+    const std::string_view plain = PlainOf(text, work.plain);
+    if (!CheckLength(checks, plain, characters, report)) {
+      return false;
+    }
+    work.checked.clear();
+    if (!Filter(checks, text.traits).Push(plain, true, work.checked, report)) {
+      return false;
+    }
+    if (work.checked != plain && !(text.sealed && !output)) {
+      edits.Replace(text, plain, work.checked);
+    }
+  }
+  if (!edits.empty()) {
+    for (const dialect::Json logprobs : work.texts.logprobs) {
+      edits.Replace(logprobs.raw(), logprobs.is_array() ? "[]" : "null");
+    }
+    edits.Apply(body, out);
+  }
+  return true;
+}
+
+// An answer that is a JSON list of a stream's events, as Google sends it without alt=sse. Appends its new form.
+bool CheckList(const Plan& plan, std::string_view body, Workspace& work, std::string& out, Report& report) {
+  constexpr std::string_view kBegin = "data: ";
+  constexpr std::string_view kEnd = "\n\n";
+  if (!work.json.Parse(body) || !work.json.root().is_array()) {
+    const bool passes = Unreadable(plan, true, report);
+    out += passes ? body : "";
+    return passes;
+  }
+  std::vector<std::string> elements;  // the check needs the parser for itself
+  for (const dialect::Json element : work.json.root()) {
+    elements.emplace_back(element.raw());
+  }
+  StreamCheck check(plan, work);
+  std::string events;
+  for (const std::string& element : elements) {
+    const std::string raw = std::string(kBegin) + element + std::string(kEnd);
+    if (!check.Take(raw, std::string_view(raw).substr(kBegin.size(), element.size()), events, report)) {
+      return false;
+    }
+  }
+  if (!check.End(events, report)) {
+    return false;
+  }
+  out += '[';
+  std::string_view rest = events;
+  while (rest.starts_with(kBegin)) {
+    const size_t end = rest.find("\n\ndata: ");
+    const size_t size = end == std::string_view::npos ? rest.size() - kEnd.size() : end;
+    out += out.size() > 1 ? "," : "";
+    out += rest.substr(kBegin.size(), size - kBegin.size());
+    rest.remove_prefix(size + kEnd.size());
+  }
+  out += ']';
+  return true;
+}
+
+bool CheckStream(const Plan& plan, std::string_view events, Workspace& work, std::string& out, Report& report) {
+  StreamCheck check(plan, work);
+  llm::SseSplitter splitter;
+  std::string scratch;
+  while (!events.empty()) {
+    const std::string_view raw = events.substr(0, splitter.Next(events).bytes);
+    events.remove_prefix(raw.size());
+    scratch.resize(raw.size());
+    if (!check.Take(raw, llm::ParseSseEvent(raw, scratch.data()).data, out, report)) {
+      return false;
+    }
+  }
+  return check.End(out, report);
+}
+
+}  // namespace
+
+// NOLINTNEXTLINE(readability-function-size): its seven parameters have nothing in common
+bool CheckWhole(const Plan& plan, bool output, Form form, std::string_view content, Workspace& work, std::string& out,
+                Report& report) {
+  if (form == Form::kStream) {
+    return CheckStream(plan, content, work, out, report);
+  }
+  return output && content.find_first_not_of(" \t\r\n") == content.find('[')
+             ? CheckList(plan, content, work, out, report)
+             : CheckBody(plan, output, content, work, out, report);
+}
+
+}  // namespace aurora::guard

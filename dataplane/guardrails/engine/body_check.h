@@ -1,0 +1,22 @@
+// CheckWhole: checks a whole request or answer against a plan, and writes what changes. Thread: one at a time.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "dataplane/guardrails/engine/plan.h"
+#include "dataplane/guardrails/engine/stream_check.h"
+
+namespace aurora::guard {
+
+enum class Form : uint8_t {
+  kBody,    // JSON or a form
+  kStream,  // all events of an answer
+};
+
+// Appends the content with the texts that guardrails replace; nothing: all stays as it is. False: a guardrail blocks
+// the content, as `report` says.
+bool CheckWhole(const Plan& plan, bool output, Form form, std::string_view content, Workspace& work, std::string& out,
+                Report& report);
+
+}  // namespace aurora::guard

@@ -1,0 +1,180 @@
+#include "dataplane/guardrails/engine/guard_step.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+namespace aurora::guard {
+namespace {
+
+using steps::Verdict;
+
+// A stream that is larger than this cannot wait for its judges.
+constexpr size_t kStreamMax = size_t{16} << 20;
+// Large bodies wait for each other.
+constexpr Duration kAsideMax = Duration::Seconds(60);
+
+}  // namespace
+
+// A passage with all that it needs on another thread.
+class GuardStep::Aside final : public steps::Job {
+ public:
+  Aside(std::shared_ptr<const model::Catalog> catalog, const Plan& plan, const Passage::Subject& subject,
+        std::string_view content)
+      : passage(std::move(catalog), plan, subject, content), large(content.size() > kAsideBytes) {}
+
+  void Run() override {
+    state = reply ? passage.OnReply(reply->first, reply->second, work, report) : passage.Run(work, report);
+  }
+
+  Passage passage;
+  const bool large;
+  std::optional<std::pair<int, std::string>> reply;  // to the passage's question
+  Workspace work;
+  Report report;
+  Passage::State state = Passage::State::kDone;
+};
+
+uint8_t GuardStep::sees() const {
+  return static_cast<uint8_t>(kRequest | (answers_ && !plan_.output.empty() ? kEvents | kAnswer : 0));
+}
+
+Verdict GuardStep::Block(bool output, steps::Work& work) const {
+  const Guardrail& by = *report_.blocked;
+  const std::string what = output ? "answer" : "request";
+  std::string message = report_.reason.empty() ? by.message : report_.reason;
+  if (report_.failed) {
+    message = "Guardrail '" + by.name + "' cannot check this " + what + ", and its on_error is block.";
+  } else if (message.empty()) {
+    message = "Guardrail '" + by.name + "' blocked this " + what + ".";
+  } else {
+    message += " (guardrail '" + by.name + "')";
+  }
+  work.error = {400, "guardrail_violation", work.arena.Copy(message), ""};
+  return Verdict::kBlock;
+}
+
+Verdict GuardStep::Begin(const Passage::Subject& subject, std::string_view content, steps::Work& work) {
+  run_ = std::make_shared<Aside>(catalog_, plan_, subject, content);
+  if (run_->large) {
+    run_->passage.Keep();
+    return RunAside(work);
+  }
+  return Act(run_->passage.Run(work_, report_), work);
+}
+
+Verdict GuardStep::RunAside(steps::Work& work) {
+  run_->report = std::exchange(report_, {});
+  aside_ = true;
+  question_ = {.timeout = kAsideMax, .job = run_};
+  work.question = &question_;
+  return Verdict::kAsk;
+}
+
+Verdict GuardStep::Act(Passage::State state, steps::Work& work) {
+  Passage& passage = run_->passage;
+  switch (state) {
+    case Passage::State::kAsks:
+      passage.Keep();
+      work.question = passage.question();
+      return Verdict::kAsk;
+    case Passage::State::kBlocked:
+      return Block(passage.output(), work);
+    case Passage::State::kDone:
+      break;
+  }
+  work.text = passage.content();
+  return passage.changed() ? Verdict::kReplace : Verdict::kPass;
+}
+
+Verdict GuardStep::OnReply(int status, std::string_view body, steps::Work& work) {
+  if (!aside_) {
+    if (run_->large) {
+      run_->reply.emplace(status, body);
+      return RunAside(work);
+    }
+    return Act(run_->passage.OnReply(status, body, work_, report_), work);
+  }
+  aside_ = false;
+  question_.job = nullptr;
+  if (status == 0) {  // the other thread still has it, or has not begun
+    const bool output = run_->passage.output();
+    run_ = nullptr;
+    const bool passes = Unreadable(plan_, output, report_) &&
+                        (output || std::all_of(plan_.prompts.begin(), plan_.prompts.end(),
+                                               [this](const Guardrail* prompt) { return report_.Fail(*prompt); }));
+    work.text = text_;
+    return !passes ? Block(output, work) : text_.empty() ? Verdict::kPass : Verdict::kReplace;
+  }
+  report_ = std::move(run_->report);
+  return Act(run_->state, work);
+}
+
+Verdict GuardStep::OnRequest(const steps::Request& request, steps::Work& work) {
+  if (!plan_.missing.empty()) {
+    work.error = {503, "guardrail_missing",
+                  work.arena.Copy("The workflow of this request needs the guardrail '" + plan_.missing +
+                                  "', which does not exist."),
+                  ""};
+    return Verdict::kBlock;
+  }
+  if (request.body.empty()) {
+    return Verdict::kPass;
+  }
+  return Begin({.endpoint = request.endpoint, .dialect_there = request.dialect_there, .user_path = user_path_},
+               request.body, work);
+}
+
+Verdict GuardStep::OnEvent(const steps::Event& event, steps::Work& work) {
+  if (stream_ == nullptr) {
+    run_ = nullptr;  // the request has been sent
+    stream_ = std::make_unique<StreamCheck>(plan_, work_);
+  }
+  const bool judged = !plan_.output.judges.empty();  // nothing may go out before the judges have read all
+  if (!judged) {
+    text_.clear();
+  }
+  if (!stream_->Take(event.raw, event.data, text_, report_)) {
+    return Block(true, work);
+  }
+  if (judged) {
+    return text_.size() > kStreamMax && !Unreadable(plan_, true, report_) ? Block(true, work) : Verdict::kHold;
+  }
+  work.text = text_;
+  return text_ == event.raw ? Verdict::kPass : Verdict::kReplace;
+}
+
+Verdict GuardStep::OnEnd(steps::Work& work) {
+  const bool judged = !plan_.output.judges.empty();
+  if (!judged) {
+    text_.clear();
+  }
+  if (stream_ != nullptr && !stream_->End(text_, report_)) {
+    return Block(true, work);
+  }
+  if (judged && !text_.empty()) {
+    return Begin({.output = true, .form = Form::kStream, .checked = true, .user_path = user_path_}, text_, work);
+  }
+  work.text = text_;
+  return text_.empty() ? Verdict::kPass : Verdict::kReplace;
+}
+
+Verdict GuardStep::OnAnswer(int status, std::string_view body, steps::Work& work) {
+  if (status >= 300 || body.empty()) {
+    return Verdict::kPass;
+  }
+  return Begin({.output = true, .user_path = user_path_}, body, work);
+}
+
+void GuardStep::Settle(model::UsageRecord& record) const {
+  using model::Guarded;
+  const Guardrail* by = report_.blocked != nullptr ? report_.blocked : report_.skipped;
+  record.guarded = report_.blocked != nullptr || !plan_.missing.empty() ? Guarded::kBlocked
+                   : report_.skipped != nullptr                         ? Guarded::kSkipped
+                   : report_.redacted                                   ? Guarded::kRedacted
+                   : report_.checked                                    ? Guarded::kPassed
+                                                                        : Guarded::kNot;
+  record.guardrail = by == nullptr ? std::string_view() : by->lasting_name;
+}
+
+}  // namespace aurora::guard

@@ -1,0 +1,138 @@
+#include "dataplane/guardrails/engine/judge.h"
+
+#include <algorithm>
+#include <span>
+#include <vector>
+
+#include "dataplane/http/headers/endpoints.h"
+#include "dataplane/http/headers/target.h"
+#include "dataplane/translate/ir/json_writer.h"
+#include "shared/provider/types.h"
+
+namespace aurora::guard {
+namespace {
+
+constexpr std::string_view kPlace = "{{text}}";
+
+// Null: no provider has an enabled model of this name.
+const model::Model* FindServed(const model::Catalog& catalog, std::string_view name) {
+  const auto enabled = [&catalog](uint32_t index) { return catalog.models[index].enabled; };
+  if (const auto found = catalog.model_by_qualified_name.find(name); found != catalog.model_by_qualified_name.end()) {
+    return enabled(found->second) ? &catalog.models[found->second] : nullptr;
+  }
+  const auto named = catalog.models_by_name.find(name);
+  if (named == catalog.models_by_name.end()) {
+    return nullptr;
+  }
+  const auto first = std::find_if(named->second.begin(), named->second.end(), enabled);
+  return first == named->second.end() ? nullptr : &catalog.models[*first];
+}
+
+// The model by the name that a client would use. An alias means its first target.
+const model::Model* FindModel(const model::Catalog& catalog, std::string_view name) {
+  const auto alias = catalog.aliases.find(name);
+  return FindServed(catalog, alias == catalog.aliases.end() || alias->second.targets.empty()
+                                 ? name
+                                 : std::string_view(alias->second.targets.front().model));
+}
+
+// In small letters, without what stands around it: "**Yes.** It ..." begins with "yes".
+std::string FirstWord(std::string_view text) {
+  std::string word;
+  for (const char c : text) {
+    const char small = static_cast<char>(c | 0x20);
+    if (small >= 'a' && small <= 'z') {
+      word += small;
+    } else if (!word.empty()) {
+      break;
+    }
+  }
+  return word;
+}
+
+// The judge's request in the protocol of OpenAI.
+std::string BodyOf(std::string_view model, std::string_view prompt, std::string_view text) {
+  std::string content;
+  for (size_t at = prompt.find(kPlace); at != std::string_view::npos; at = prompt.find(kPlace)) {
+    dialect::AppendEscaped(content, prompt.substr(0, at));
+    dialect::AppendEscaped(content, text);
+    prompt.remove_prefix(at + kPlace.size());
+  }
+  dialect::AppendEscaped(content, prompt);
+  std::string name;
+  dialect::AppendEscaped(name, model);
+  return R"({"model":")" + name + R"(","messages":[{"role":"user","content":")" + content + "\"}]}";
+}
+
+}  // namespace
+
+const steps::Question* Judge::Ask(const Guardrail& guardrail, std::string_view text, const model::Catalog& catalog) {
+  const model::Model* model = FindModel(catalog, guardrail.model);
+  if (model == nullptr) {
+    return nullptr;
+  }
+  const model::Provider& provider = catalog.providers[model->provider_index];
+  const std::string body = BodyOf(model->upstream_id, guardrail.text, text);
+  const translation::Task task{.endpoint = model::Endpoint::kChatCompletions,
+                               .method = {},
+                               .query = {},
+                               .body = body,
+                               .model = model->id,
+                               .model_there = model->upstream_id,
+                               .provider = &provider,
+                               .output_max = model->output_max};
+  translation_.reset();
+  if (translation::Needed(task)) {
+    translation_.emplace(workspace_, task);
+    if (translation_->refusal() != nullptr) {
+      return nullptr;
+    }
+  }
+  WriteRequest(provider, model->upstream_id, translation_.has_value() ? translation_->body() : std::string_view(body));
+  question_ = {.server = &provider, .request = request_, .timeout = guardrail.timeout};
+  return &question_;
+}
+
+void Judge::WriteRequest(const model::Provider& provider, std::string_view model, std::string_view body) {
+  memory::Arena arena(0);
+  const heads::Target target{.provider = provider,
+                             .endpoint = *heads::FindEndpoint("/v1/chat/completions", arena).endpoint,
+                             .path = {},
+                             .model = model,
+                             .translated = translation_.has_value() ? translation_->operation() : std::string_view()};
+  std::vector<char> room(heads::TargetBytesMax(target));
+  http::Buffer path{std::span<char>(room)};
+  heads::AppendTarget(target, path);
+  request_ = "POST ";
+  request_ += path.view();
+  request_ += " HTTP/1.1\r\n";
+  request_ += provider.constant_lines;
+  request_ += provider.credentials.empty() ? "" : provider.credentials.front().header_lines;
+  request_ += provider::InfoOf(provider.type).version_header;
+  request_ += "Content-Type: application/json\r\nAccept-Encoding: identity\r\nContent-Length: ";
+  request_ += std::to_string(body.size()) + "\r\n\r\n";
+  request_ += body;
+}
+
+Opinion Judge::Read(int status, std::string_view body) {
+  if (status != 200) {
+    return Opinion::kNone;
+  }
+  memory::Arena arena(0);
+  steps::Work work(arena);
+  if (translation_.has_value()) {
+    const bool read = translation_->OnAnswer(status, body, work) == steps::Verdict::kReplace;
+    body = read ? work.text : std::string_view();
+  }
+  dialect::JsonTree json;
+  std::string text;
+  if (json.Parse(body)) {
+    for (const dialect::Json choice : json.root()["choices"]) {
+      dialect::AppendUnescaped(text, choice["message"]["content"].text());
+    }
+  }
+  const std::string word = FirstWord(text);
+  return word == "yes" ? Opinion::kBlock : word == "no" ? Opinion::kPass : Opinion::kNone;
+}
+
+}  // namespace aurora::guard

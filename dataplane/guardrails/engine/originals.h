@@ -1,0 +1,32 @@
+// Originals: what pii_redact took out of a request, so that the answer can get it back.
+// Thread: one at a time. Always: equal values of a request have the same placeholder, so a conversation that grows
+// keeps those that it has.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "dataplane/guardrails/pii/pii.h"
+
+namespace aurora::guard {
+
+class Originals {
+ public:
+  static constexpr size_t kPlaceholderMax = 32;
+
+  // "[EMAIL_1]". Valid as long as this object.
+  std::string_view Replace(pii::Entity entity, std::string_view value);
+  // "": nothing was replaced by this.
+  std::string_view ValueOf(std::string_view placeholder) const;
+  // The text with the placeholders instead of the values.
+  std::string TakenOutOf(std::string text) const;
+
+ private:
+  std::map<std::string, std::string, std::less<>> placeholders_;  // by value
+  std::map<std::string, std::string, std::less<>> values_;        // by placeholder
+  std::map<pii::Entity, size_t> counts_;
+};
+
+}  // namespace aurora::guard

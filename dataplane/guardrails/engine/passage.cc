@@ -1,0 +1,155 @@
+#include "dataplane/guardrails/engine/passage.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "dataplane/guardrails/content/talk.h"
+#include "dataplane/guardrails/engine/prompt.h"
+#include "dataplane/guardrails/engine/text_pass.h"
+
+namespace aurora::guard {
+namespace {
+
+std::string Lines(const std::vector<std::string>& texts) {
+  std::string out;
+  for (const std::string& text : texts) {
+    out += text;
+    out += text.ends_with('\n') ? "" : "\n";
+  }
+  return out;
+}
+
+// False: a guardrail must add its prompt, and there is no sure place for it.
+bool AddPromptsTo(const Plan& plan, const Passage::Subject& subject, dialect::Json body, Edits& edits, Report& report) {
+  dialect::Protocol protocol = dialect::Protocol::kChat;
+  const Talk talk = TalkOf(subject.endpoint, subject.dialect_there, body, protocol);
+  if (talk == Talk::kNone || (talk == Talk::kYes && AddPrompts(plan.prompts, protocol, body, edits))) {
+    report.checked = true;
+    return true;
+  }
+  return std::all_of(plan.prompts.begin(), plan.prompts.end(),
+                     [&report](const Guardrail* prompt) { return report.Fail(*prompt); });
+}
+
+}  // namespace
+
+void Passage::Become(std::string text) {
+  own_ = std::move(text);
+  content_ = own_;
+  changed_ = true;
+}
+
+void Passage::Keep() {
+  if (content_.data() != own_.data()) {
+    own_ = content_;
+    content_ = own_;
+  }
+}
+
+Passage::State Passage::Run(Workspace& work, Report& report) {
+  if (!subject_.checked && !checks().empty()) {
+    std::string out;
+    if (!CheckWhole(plan_, subject_.output, subject_.form, content_, work, out, report)) {
+      return State::kBlocked;
+    }
+    if (!out.empty()) {
+      Become(std::move(out));
+    }
+  }
+  if (!checks().judges.empty()) {
+    texts_ = TextsOf(subject_.output, subject_.form, content_, kJudgedMax, work, all_texts_);
+  }
+  return AskNext(work, report);
+}
+
+Passage::State Passage::AskNext(Workspace& work, Report& report) {
+  const std::vector<const Guardrail*>& judges = checks().judges;
+  for (; next_ < judges.size() && (!texts_.empty() || !all_texts_); ++next_) {
+    const Guardrail& guardrail = *judges[next_];
+    question_ = nullptr;
+    if (all_texts_ && guardrail.type == Type::kWebhook) {
+      question_ = webhook_.Ask(guardrail, subject_.output, subject_.user_path, texts_);
+    } else if (all_texts_) {
+      if (judge_ == nullptr) {
+        judge_ = std::make_unique<Judge>();
+      }
+      question_ = judge_->Ask(guardrail, Lines(texts_), *catalog_);
+    }
+    if (question_ != nullptr) {
+      return State::kAsks;
+    }
+    if (!report.Fail(guardrail)) {
+      return State::kBlocked;
+    }
+  }
+  return Finish(work, report);
+}
+
+void Passage::TakeTexts(std::vector<std::string> texts, Workspace& work) {
+  std::map<std::string, std::string, std::less<>> changes;
+  for (size_t i = 0; i < texts.size(); ++i) {
+    if (texts[i] != texts_[i]) {
+      changes.emplace(texts_[i], texts[i]);
+    }
+  }
+  if (changes.empty()) {
+    return;
+  }
+  std::string out;
+  ReplaceTexts(subject_.output, subject_.form, content_, changes, work, out);
+  if (!out.empty()) {
+    Become(std::move(out));
+  }
+  texts_ = std::move(texts);
+}
+
+Passage::State Passage::OnReply(int status, std::string_view body, Workspace& work, Report& report) {
+  const Guardrail& guardrail = *checks().judges[next_++];
+  const bool from_webhook = guardrail.type == Type::kWebhook;
+  switch (from_webhook ? webhook_.Read(status, body) : judge_->Read(status, body)) {
+    case Opinion::kPass:
+      report.checked = true;
+      break;
+    case Opinion::kBlock:
+      report.blocked = &guardrail;
+      report.reason = from_webhook ? webhook_.message : "";
+      return State::kBlocked;
+    case Opinion::kReplace:
+      report.checked = report.redacted = true;
+      TakeTexts(std::move(webhook_.texts), work);
+      break;
+    case Opinion::kNone:
+      if (!report.Fail(guardrail)) {
+        return State::kBlocked;
+      }
+      break;
+  }
+  return AskNext(work, report);
+}
+
+Passage::State Passage::Finish(Workspace& work, Report& report) {
+  if (subject_.output && plan_.restoring != nullptr) {
+    std::string out;
+    (void)CheckWhole(*plan_.restoring, true, subject_.form, content_, work, out, report);
+    if (!out.empty()) {
+      Become(std::move(out));
+    }
+  }
+  if (!subject_.output && !plan_.prompts.empty()) {
+    work.json.Parse(content_);
+    Edits edits;
+    if (!AddPromptsTo(plan_, subject_, work.json.root(), edits, report)) {
+      return State::kBlocked;
+    }
+    if (!edits.empty()) {
+      std::string out;
+      edits.Apply(content_, out);
+      Become(std::move(out));
+    }
+  }
+  work.json.Trim();
+  return State::kDone;
+}
+
+}  // namespace aurora::guard

@@ -1,0 +1,74 @@
+// Passage: takes a request or a whole answer through its plan: the texts are checked, judges are asked, and then system
+// prompts or the originals of redacted texts are put in.
+// Thread: one at a time, which may change between calls. Bounds: judges read kJudgedMax of texts.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "dataplane/base/types/snapshot.h"
+#include "dataplane/filter/step.h"
+#include "dataplane/guardrails/engine/body_check.h"
+#include "dataplane/guardrails/engine/judge.h"
+#include "dataplane/guardrails/engine/plan.h"
+#include "dataplane/guardrails/engine/webhook.h"
+
+namespace aurora::guard {
+
+inline constexpr size_t kJudgedMax = 256 * 1024;
+
+class Passage {
+ public:
+  struct Subject {
+    bool output = false;
+    Form form = Form::kBody;
+    bool checked = false;  // only judges and what follows them are missing
+    model::Endpoint endpoint = model::Endpoint::kOther;
+    model::Dialect dialect_there = model::Dialect::kOpenAi;
+    std::string_view user_path = {};
+  };
+  enum class State : uint8_t { kAsks, kBlocked, kDone };
+
+  // `content` must stay valid until Keep. The plan belongs to the catalog.
+  Passage(std::shared_ptr<const model::Catalog> catalog, const Plan& plan, const Subject& subject,
+          std::string_view content)
+      : catalog_(std::move(catalog)), plan_(plan), subject_(subject), content_(content) {}
+
+  State Run(Workspace& work, Report& report);
+  // Takes the reply to question().
+  State OnReply(int status, std::string_view body, Workspace& work, Report& report);
+  // Valid until the next call.
+  const steps::Question* question() const { return question_; }
+  // Copies the content, which the caller can then let go.
+  void Keep();
+
+  bool output() const { return subject_.output; }
+  std::string_view content() const { return content_; }
+  // A stream that was kept for its judges always goes out anew.
+  bool changed() const { return changed_ || subject_.form == Form::kStream; }
+
+ private:
+  const Checks& checks() const { return subject_.output ? plan_.output : plan_.input; }
+  State AskNext(Workspace& work, Report& report);
+  State Finish(Workspace& work, Report& report);
+  void Become(std::string text);
+  void TakeTexts(std::vector<std::string> texts, Workspace& work);
+
+  const std::shared_ptr<const model::Catalog> catalog_;
+  const Plan& plan_;
+  const Subject subject_;
+  std::string_view content_;
+  std::string own_;  // holds the content once it has changed or was kept
+  bool changed_ = false;
+  std::vector<std::string> texts_;  // for the judges
+  bool all_texts_ = true;           // false: there are more than judges read
+  size_t next_ = 0;                 // of the judges
+  std::unique_ptr<Judge> judge_;    // null until the first one is asked
+  Webhook webhook_;
+  const steps::Question* question_ = nullptr;
+};
+
+}  // namespace aurora::guard

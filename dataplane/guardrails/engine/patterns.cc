@@ -1,0 +1,164 @@
+#include "dataplane/guardrails/engine/patterns.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "dataplane/guardrails/regex/needed.h"
+#include "dataplane/guardrails/regex/rewrite.h"
+
+namespace aurora::guard {
+namespace {
+
+// A kept text of this size is searched again only once it has grown by a quarter. So the time stays linear.
+constexpr size_t kAlwaysSearched = 1024;
+
+RE2::Options PatternOptions() {
+  RE2::Options options;
+  options.set_log_errors(false);
+  options.set_max_mem(Patterns::kProgramBytes);
+  return options;
+}
+
+re2::StringPiece Piece(std::string_view text) {
+  return {text.data(), text.size()};
+}
+
+std::string AnyOf(const std::vector<const Guardrail*>& guardrails, std::string (*rewrite)(std::string_view, bool)) {
+  std::string all;
+  for (const Guardrail* guardrail : guardrails) {
+    for (const std::string& pattern : guardrail->patterns) {
+      all += (all.empty() ? "" : "|") + rewrite(pattern, guardrail->ignore_case);
+    }
+  }
+  return "(?:" + all + ")";
+}
+
+// Null: a pattern may match a text that has nothing to look for.
+std::unique_ptr<const regex::Prefilter> PrefilterOf(const std::vector<const Guardrail*>& guardrails) {
+  std::vector<regex::ByteRun> all;
+  for (const Guardrail* guardrail : guardrails) {
+    for (const std::string& pattern : guardrail->patterns) {
+      const std::vector<regex::ByteRun> runs = regex::Needed(pattern, guardrail->ignore_case);
+      if (runs.empty()) {
+        return nullptr;
+      }
+      all.insert(all.end(), runs.begin(), runs.end());
+    }
+  }
+  return regex::Prefilter::Build(all);
+}
+
+bool Matches(const RE2& pattern, const Flow& flow, re2::StringPiece* match = nullptr) {
+  return pattern.Match(Piece(flow.text), flow.context, flow.text.size(), RE2::UNANCHORED, match, match != nullptr);
+}
+
+}  // namespace
+
+Patterns::Patterns(std::vector<const Guardrail*> guardrails, const RE2::Options& options)
+    : guardrails_(std::move(guardrails)), whole_(options, RE2::UNANCHORED) {}
+
+std::unique_ptr<Patterns> Patterns::Compile(std::vector<const Guardrail*> guardrails, bool streams) {
+  const RE2::Options options = PatternOptions();
+  std::unique_ptr<Patterns> out(new Patterns(std::move(guardrails), options));
+  for (const Guardrail* guardrail : out->guardrails_) {
+    for (const std::string& pattern : guardrail->patterns) {
+      if (out->whole_.Add(Piece(regex::Grouped(pattern, guardrail->ignore_case)), nullptr) < 0) {
+        return nullptr;
+      }
+      out->owners_.push_back(guardrail);
+    }
+  }
+  if (!out->whole_.Compile()) {
+    return nullptr;
+  }
+  out->prefilter_ = PrefilterOf(out->guardrails_);
+  if (streams) {
+    const std::string any = AnyOf(out->guardrails_, regex::Grouped);
+    out->at_end_ = std::make_unique<RE2>(any, options);
+    out->before_end_ = std::make_unique<RE2>(any + "\\C", options);
+    out->unfinished_ = std::make_unique<RE2>(AnyOf(out->guardrails_, regex::Unfinished) + "\\z", options);
+    if (!out->at_end_->ok() || !out->before_end_->ok() || !out->unfinished_->ok()) {
+      out->at_end_ = nullptr;
+    }
+  }
+  return out;
+}
+
+// The strictest guardrail decides what becomes of a text that cannot be checked.
+Finding Patterns::Failure() const {
+  const auto strict = std::find_if(guardrails_.begin(), guardrails_.end(),
+                                   [](const Guardrail* guardrail) { return guardrail->block_on_error; });
+  return {Result::kFailed, strict == guardrails_.end() ? guardrails_.front() : *strict};
+}
+
+Finding Patterns::CheckWhole(std::string_view text) const {
+  if (prefilter_ != nullptr && !prefilter_->Finds(text)) {
+    return {};
+  }
+  RE2::Set::ErrorInfo error{RE2::Set::kNoError};
+  if (!whole_.Match(Piece(text), nullptr, &error)) {
+    return error.kind == RE2::Set::kNoError ? Finding{} : Failure();
+  }
+  std::vector<int> matched;
+  whole_.Match(Piece(text), &matched);
+  const auto first = std::min_element(matched.begin(), matched.end());
+  return {Result::kBlocked, first == matched.end() ? guardrails_.front() : owners_[static_cast<size_t>(*first)]};
+}
+
+// The first guardrail with a match. Its patterns are compiled anew, which only a blocked stream has to wait for.
+const Guardrail* Patterns::Culprit(const Flow& flow, bool last) const {
+  for (const Guardrail* guardrail : guardrails_) {
+    if (Matches(RE2(AnyOf({guardrail}, regex::Grouped) + (last ? "" : "\\C"), PatternOptions()), flow)) {
+      return guardrail;
+    }
+  }
+  return guardrails_.front();
+}
+
+Finding Patterns::Push(Flow& flow, std::string_view part, bool last, std::string& out) const {
+  if (last && !flow.begun) {
+    const Finding finding = CheckWhole(part);
+    if (finding.result == Result::kPassed || finding.result == Result::kFailed) {
+      out += part;
+    }
+    return finding;
+  }
+  flow.begun = true;
+  flow.text += part;
+  if (last) {
+    const Finding finding = at_end_ == nullptr        ? CheckWhole(flow.text)
+                            : Matches(*at_end_, flow) ? Finding{Result::kBlocked, Culprit(flow, true)}
+                                                      : Finding{};
+    if (finding.result != Result::kBlocked) {
+      out.append(flow.text, flow.context);
+      flow.text.clear();
+      flow.context = 0;
+    }
+    return finding;
+  }
+  if (flow.text.size() - flow.context > kHeldMax) {
+    out.append(flow.text, flow.context);
+    flow.text.erase(0, flow.text.size() - 1);
+    flow.context = 1;
+    flow.look_from = 0;
+    return Failure();
+  }
+  if (at_end_ == nullptr || flow.text.size() < flow.look_from) {
+    return {};
+  }
+  if (Matches(*before_end_, flow)) {
+    return {Result::kBlocked, Culprit(flow, false)};
+  }
+  re2::StringPiece open;
+  const size_t end = flow.text.size();
+  const size_t begin = Matches(*unfinished_, flow, &open) ? static_cast<size_t>(open.data() - flow.text.data()) : end;
+  out.append(flow.text, flow.context, begin - flow.context);
+  const size_t kept = begin > 0 ? begin - 1 : 0;
+  flow.text.erase(0, kept);
+  flow.context = begin - kept;
+  const size_t held = end - begin;
+  flow.look_from = held > kAlwaysSearched ? flow.text.size() + held / 4 : 0;
+  return {};
+}
+
+}  // namespace aurora::guard

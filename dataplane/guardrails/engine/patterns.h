@@ -1,0 +1,43 @@
+// Patterns: a Stage that blocks a text that matches a pattern. It holds the patterns of all regex_block guardrails that
+// run one after the other, so a text is read once for all of them.
+// Thread: immutable; RE2 locks its cache of states for itself. Bounds: kProgramBytes for each compiled form. The time
+// is linear in the text.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include <re2/re2.h>
+#include <re2/set.h>
+
+#include "dataplane/guardrails/engine/stage.h"
+#include "dataplane/guardrails/regex/prefilter.h"
+
+namespace aurora::guard {
+
+class Patterns final : public Stage {
+ public:
+  static constexpr int64_t kProgramBytes = 8 << 20;
+
+  // `streams`: texts may arrive in parts. Null: the patterns are too large together. The guardrails must outlive this.
+  static std::unique_ptr<Patterns> Compile(std::vector<const Guardrail*> guardrails, bool streams);
+  bool Spares(const Traits& traits) const override { return traits.system && guardrails_.front()->spares_system; }
+  Finding Push(Flow& flow, std::string_view part, bool last, std::string& out) const override;
+
+ private:
+  Patterns(std::vector<const Guardrail*> guardrails, const RE2::Options& options);
+  Finding CheckWhole(std::string_view text) const;
+  Finding Failure() const;
+  const Guardrail* Culprit(const Flow& flow, bool last) const;
+
+  std::vector<const Guardrail*> guardrails_;
+  std::unique_ptr<const regex::Prefilter> prefilter_;  // null: each text is searched
+  RE2::Set whole_;
+  std::vector<const Guardrail*> owners_;  // of each pattern in `whole_`
+  // For texts in parts.
+  std::unique_ptr<RE2> at_end_;      // a match anywhere, when the text has ended; null: texts are kept until they end
+  std::unique_ptr<RE2> before_end_;  // a match that is followed by another character, so that nothing can undo it
+  std::unique_ptr<RE2> unfinished_;  // the earliest place from which more text may complete a match
+};
+
+}  // namespace aurora::guard

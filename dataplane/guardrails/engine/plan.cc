@@ -1,0 +1,154 @@
+#include "dataplane/guardrails/engine/plan.h"
+
+#include <utility>
+
+#include "dataplane/guardrails/engine/patterns.h"
+#include "dataplane/guardrails/engine/redactor.h"
+#include "dataplane/guardrails/engine/restorer.h"
+
+namespace aurora::guard {
+namespace {
+
+// Stands for a guardrail that cannot run here: its patterns are too large, or a newer version has written it.
+class Unusable final : public Stage {
+ public:
+  explicit Unusable(const Guardrail& guardrail) : guardrail_(guardrail) {}
+  Finding Push(Flow&, std::string_view part, bool, std::string& out) const override {
+    out += part;
+    return {Result::kFailed, &guardrail_};
+  }
+
+ private:
+  const Guardrail& guardrail_;
+};
+
+}  // namespace
+
+void Compiler::AddPatterns(const Group& group, bool streams, Checks& checks) {
+  if (group.empty()) {
+    return;
+  }
+  std::shared_ptr<const Stage>& known = patterns_[{group, streams}];
+  if (known == nullptr) {
+    known = Patterns::Compile(group, streams);
+  }
+  if (known == nullptr && group.size() == 1) {
+    known = std::make_shared<Unusable>(*group[0]);
+  }
+  if (known != nullptr) {
+    checks.stages.push_back(known);
+    return;
+  }
+  for (const Guardrail* guardrail : group) {
+    AddPatterns({guardrail}, streams, checks);
+  }
+}
+
+void Compiler::AddChecks(const std::vector<GuardrailPtr>& guardrails, bool by_path, bool output, Checks& checks) {
+  Group group;  // patterns that run one after the other
+  for (const GuardrailPtr& guardrail : guardrails) {
+    if (output ? !guardrail->output : !guardrail->input) {
+      continue;
+    }
+    switch (guardrail->type) {
+      case Type::kRegexBlock:
+        if (!group.empty() && (group.back()->spares_system != guardrail->spares_system ||
+                               (by_path && group.back()->user_path != guardrail->user_path))) {
+          AddPatterns(std::exchange(group, {}), output, checks);
+        }
+        group.push_back(guardrail.get());
+        break;
+      case Type::kPiiRedact:
+        AddPatterns(std::exchange(group, {}), output, checks);
+        checks.stages.push_back(std::make_shared<Redactor>(*guardrail, !output && guardrail->restore));
+        break;
+      case Type::kLengthLimit:
+        checks.lengths.push_back(guardrail.get());
+        break;
+      case Type::kLlmJudge:
+      case Type::kWebhook:
+        checks.judges.push_back(guardrail.get());
+        break;
+      case Type::kUnknown:
+        checks.stages.push_back(std::make_shared<Unusable>(*guardrail));
+        break;
+      case Type::kSystemPrompt:
+        break;
+    }
+  }
+  AddPatterns(group, output, checks);
+}
+
+std::shared_ptr<const Plan> Compiler::Compile(std::vector<GuardrailPtr> guardrails, bool by_path, std::string missing) {
+  auto plan = std::make_shared<Plan>();
+  plan->missing = std::move(missing);
+  std::erase_if(guardrails, [](const GuardrailPtr& guardrail) { return !guardrail->enabled; });
+  plan->guardrails = std::move(guardrails);
+  AddChecks(plan->guardrails, by_path, false, plan->input);
+  AddChecks(plan->guardrails, by_path, true, plan->output);
+  bool restores = false;
+  for (const GuardrailPtr& guardrail : plan->guardrails) {
+    if (guardrail->type == Type::kSystemPrompt) {
+      plan->prompts.push_back(guardrail.get());
+    }
+    restores = restores || (guardrail->restore && guardrail->input);
+  }
+  if (restores && plan->output.judges.empty()) {
+    plan->output.stages.push_back(std::make_shared<Restorer>());
+  } else if (restores) {  // judges must not read the originals
+    auto last = std::make_shared<Plan>();
+    last->output.stages.push_back(std::make_shared<Restorer>());
+    plan->restoring = std::move(last);
+  }
+  return plan;
+}
+
+bool Report::Fail(const Guardrail& guardrail) {
+  if (!guardrail.block_on_error) {
+    skipped = &guardrail;
+    return true;
+  }
+  blocked = &guardrail;
+  failed = true;
+  return false;
+}
+
+Filter::Filter(const Checks& checks, const Traits& traits)
+    : checks_(checks), traits_(traits), flows_(checks.stages.size()) {
+  for (Flow& flow : flows_) {
+    flow.json = traits.json;
+  }
+}
+
+bool Filter::Push(std::string_view part, bool last, std::string& out, Report& report) {
+  std::string now(part);
+  std::string next;
+  for (size_t i = 0; i < flows_.size() && (last || !now.empty()); ++i) {
+    if (checks_.stages[i]->Spares(traits_)) {
+      continue;
+    }
+    flows_[i].originals = &report.originals;
+    next.clear();
+    const Finding finding = checks_.stages[i]->Push(flows_[i], now, last, next);
+    switch (finding.result) {
+      case Result::kPassed:
+        break;
+      case Result::kChanged:
+        report.redacted = true;
+        break;
+      case Result::kFailed:
+        if (!report.Fail(*finding.by)) {
+          return false;
+        }
+        break;
+      case Result::kBlocked:
+        report.blocked = finding.by;
+        return false;
+    }
+    now.swap(next);
+  }
+  out += now;
+  return true;
+}
+
+}  // namespace aurora::guard

@@ -1,0 +1,81 @@
+// Plan: the guardrails that apply to the requests of one workflow or user path, compiled once when the policy changes.
+// Source: docs/guardrails.md. Thread: immutable, shared by all loops.
+// Order: the texts are checked first, guardrail by guardrail. Then the judges are asked, and what pii_redact took out
+// of a request is put back into its answer. System prompts are put in last, so that no guardrail checks what another
+// one wrote.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "dataplane/guardrails/engine/guardrail.h"
+#include "dataplane/guardrails/engine/stage.h"
+
+namespace aurora::guard {
+
+using GuardrailPtr = std::shared_ptr<const Guardrail>;
+
+// What is done with the texts of one direction.
+struct Checks {
+  std::vector<std::shared_ptr<const Stage>> stages;
+  std::vector<const Guardrail*> lengths;
+  std::vector<const Guardrail*> judges;  // those that ask another server
+
+  bool empty() const { return stages.empty() && lengths.empty() && judges.empty(); }
+};
+
+struct Plan {
+  std::vector<GuardrailPtr> guardrails;  // those that are switched on, in order
+  Checks input;
+  Checks output;
+  std::vector<const Guardrail*> prompts;
+  std::shared_ptr<const Plan> restoring;  // gives answers their originals after the judges; null: `output` does
+  std::string missing;  // a guardrail that the workflow names and that does not exist: requests are refused
+};
+
+// Compiles plans, which share what they have in common. Thread: one. Lifetime: only while the policy is built.
+class Compiler {
+ public:
+  // Patterns of guardrails of one type that follow each other become one set. `by_path`: only if they have the same
+  // user path, so that the plans of all paths share the sets of the paths above.
+  std::shared_ptr<const Plan> Compile(std::vector<GuardrailPtr> guardrails, bool by_path, std::string missing = "");
+
+ private:
+  using Group = std::vector<const Guardrail*>;
+  void AddChecks(const std::vector<GuardrailPtr>& guardrails, bool by_path, bool output, Checks& checks);
+  void AddPatterns(const Group& group, bool streams, Checks& checks);
+
+  std::map<std::pair<Group, bool>, std::shared_ptr<const Stage>> patterns_;  // by guardrails and `streams`
+};
+
+// What the guardrails did with a request, for its usage record.
+struct Report {
+  bool checked = false;
+  bool redacted = false;
+  const Guardrail* skipped = nullptr;  // could not check, and lets such texts pass
+  const Guardrail* blocked = nullptr;
+  bool failed = false;  // with `blocked`: the text could not be checked
+  std::string reason;   // with `blocked`: what a webhook says to the caller; "" = nothing
+  Originals originals;
+
+  // A guardrail could not check a text. False: it blocks such texts.
+  bool Fail(const Guardrail& guardrail);
+};
+
+// Runs the stages over one text that may arrive in parts.
+class Filter {
+ public:
+  explicit Filter(const Checks& checks, const Traits& traits = {});
+  // Appends to `out` what may go on. False: the text is blocked, as `report` says.
+  bool Push(std::string_view part, bool last, std::string& out, Report& report);
+
+ private:
+  const Checks& checks_;
+  const Traits traits_;
+  std::vector<Flow> flows_;
+};
+
+}  // namespace aurora::guard

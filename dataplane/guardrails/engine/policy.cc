@@ -1,0 +1,121 @@
+#include "dataplane/guardrails/engine/policy.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace aurora::guard {
+namespace {
+
+std::string_view Normal(std::string_view path) {
+  return path == "/" ? std::string_view() : path;
+}
+
+// Calls `found` with the path and everything above it, down to "", until it returns true.
+template <class Found>
+void Upwards(std::string_view path, Found found) {
+  path = Normal(path);
+  while (!found(path) && !path.empty()) {
+    const size_t slash = path.rfind('/');
+    path = path.substr(0, slash == std::string_view::npos ? 0 : slash);
+  }
+}
+
+}  // namespace
+
+std::string ScopeOf(const Workflow& workflow) {
+  return workflow.provider + "/" + workflow.model + (workflow.user_path.empty() ? "" : "#" + workflow.user_path);
+}
+
+bool IsBelow(std::string_view path, std::string_view above) {
+  above = Normal(above);
+  return above.empty() || (path.starts_with(above) && (path.size() == above.size() || path[above.size()] == '/'));
+}
+
+Policy::Policy(std::vector<GuardrailPtr> guardrails, std::vector<Workflow> workflows) {
+  std::sort(guardrails.begin(), guardrails.end(), [](const GuardrailPtr& a, const GuardrailPtr& b) {
+    return a->order != b->order ? a->order < b->order : a->name < b->name;
+  });
+  StringMap<GuardrailPtr> by_name;
+  for (const GuardrailPtr& guardrail : guardrails) {
+    by_name.emplace(guardrail->name, guardrail);
+  }
+  Compiler compiler;
+  AddPathPlans(guardrails, compiler);
+  for (Workflow& workflow : workflows) {
+    Add(std::move(workflow), by_name, compiler);
+  }
+}
+
+// All guardrails above a path lie on the way to it. So a request obeys the plan of the deepest path above its own.
+void Policy::AddPathPlans(const std::vector<GuardrailPtr>& guardrails, Compiler& compiler) {
+  for (const GuardrailPtr& guardrail : guardrails) {
+    const std::string_view path = Normal(guardrail->user_path);
+    if (!guardrail->enabled || path_plans_.contains(path)) {
+      continue;
+    }
+    std::vector<GuardrailPtr> above;
+    std::copy_if(guardrails.begin(), guardrails.end(), std::back_inserter(above),
+                 [path](const GuardrailPtr& other) { return IsBelow(path, other->user_path); });
+    path_plans_.emplace(std::string(path), compiler.Compile(std::move(above), true));
+  }
+}
+
+void Policy::Add(Workflow workflow, const StringMap<GuardrailPtr>& by_name, Compiler& compiler) {
+  Rule rule;
+  if (workflow.guardrails && !workflow.refs.empty()) {
+    std::vector<GuardrailPtr> chosen;
+    std::string missing;
+    for (const std::string& ref : workflow.refs) {
+      if (const auto found = by_name.find(ref); found != by_name.end()) {
+        chosen.push_back(found->second);
+      } else {
+        missing = ref;
+      }
+    }
+    rule.plan = compiler.Compile(std::move(chosen), false, std::move(missing));
+  }
+  Providers& providers = workflows_[std::string(Normal(workflow.user_path))];
+  const std::string provider = workflow.provider;
+  const std::string model = workflow.model;
+  rule.workflow = std::move(workflow);
+  if (provider.empty()) {
+    providers.all = std::make_unique<Rule>(std::move(rule));
+  } else if (model.empty()) {
+    providers.by_name[provider].all = std::make_unique<Rule>(std::move(rule));
+  } else {
+    providers.by_name[provider].by_name.insert_or_assign(model, std::move(rule));
+  }
+}
+
+const Plan* Policy::PlanOf(std::string_view user_path) const {
+  const Plan* plan = nullptr;
+  Upwards(user_path, [&](std::string_view path) {
+    const auto found = path_plans_.find(path);
+    plan = found == path_plans_.end() ? nullptr : found->second.get();
+    return plan != nullptr;
+  });
+  return plan;
+}
+
+Choice Policy::Find(std::string_view user_path, std::string_view provider, std::string_view model) const {
+  const Rule* rule = nullptr;
+  Upwards(user_path, [&](std::string_view path) {
+    const auto providers = workflows_.find(path);
+    if (providers == workflows_.end()) {
+      return false;
+    }
+    if (const auto models = providers->second.by_name.find(provider); models != providers->second.by_name.end()) {
+      const auto named = models->second.by_name.find(model);
+      rule = named == models->second.by_name.end() ? models->second.all.get() : &named->second;
+    }
+    rule = rule == nullptr ? providers->second.all.get() : rule;
+    return rule != nullptr;
+  });
+  if (rule == nullptr) {
+    return {PlanOf(user_path), nullptr};
+  }
+  const Workflow& workflow = rule->workflow;
+  return {!workflow.guardrails ? nullptr : workflow.refs.empty() ? PlanOf(user_path) : rule->plan.get(), &workflow};
+}
+
+}  // namespace aurora::guard

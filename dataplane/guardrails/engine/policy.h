@@ -1,0 +1,59 @@
+// Policy: which guardrails and which workflow a request obeys. Part of the Snapshot.
+// Source: docs/guardrails.md. Thread: built when the policy changes, then immutable.
+// Order: exactly one workflow applies. The deepest user path wins, then provider and model, then the provider, then
+// all. A request without a workflow obeys the guardrails of its user path.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "dataplane/guardrails/engine/guardrail.h"
+#include "dataplane/guardrails/engine/plan.h"
+#include "shared/base/string_map.h"
+
+namespace aurora::guard {
+
+// What one request obeys.
+struct Choice {
+  const Plan* plan = nullptr;          // null: no guardrail
+  const Workflow* workflow = nullptr;  // null: none applies
+};
+
+class Policy {
+ public:
+  Policy(std::vector<GuardrailPtr> guardrails, std::vector<Workflow> workflows);
+
+  // `provider` and `model`: the first candidate's.
+  Choice Find(std::string_view user_path, std::string_view provider, std::string_view model) const;
+
+ private:
+  struct Rule {
+    Workflow workflow;
+    std::shared_ptr<const Plan> plan;  // null: none, or that of the user path
+  };
+  struct Models {
+    std::unique_ptr<Rule> all;
+    StringMap<Rule> by_name;
+  };
+  struct Providers {
+    std::unique_ptr<Rule> all;
+    StringMap<Models> by_name;
+  };
+
+  void Add(Workflow workflow, const StringMap<GuardrailPtr>& by_name, Compiler& compiler);
+  void AddPathPlans(const std::vector<GuardrailPtr>& guardrails, Compiler& compiler);
+  const Plan* PlanOf(std::string_view user_path) const;
+
+  StringMap<Providers> workflows_;                     // by user path
+  StringMap<std::shared_ptr<const Plan>> path_plans_;  // by user path
+};
+
+// The scope of a workflow as operators write it: "/", "openai/", "openai/gpt-4o#/team".
+std::string ScopeOf(const Workflow& workflow);
+
+// Whether `path` is `above` or lies below it. "" is above all.
+bool IsBelow(std::string_view path, std::string_view above);
+
+}  // namespace aurora::guard

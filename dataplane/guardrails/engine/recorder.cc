@@ -1,0 +1,78 @@
+#include "dataplane/guardrails/engine/recorder.h"
+
+#include <algorithm>
+
+#include "dataplane/guardrails/content/events.h"
+#include "dataplane/http/payload/frame.h"
+
+namespace aurora::guard {
+namespace {
+
+// So much more than is kept is collected, so that no original is cut in two before it is taken out.
+constexpr size_t kMargin = 1024;
+
+std::string CutText(std::string text, size_t bytes_max) {
+  if (text.size() > bytes_max) {
+    size_t end = bytes_max;
+    while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xC0U) == 0x80U) {
+      --end;
+    }
+    text.resize(end);
+  }
+  return text;
+}
+
+}  // namespace
+
+// Media and files are no text.
+void AnswerRecorder::SetRequest(std::string_view body) {
+  if (body.starts_with('{')) {
+    request_ = body.substr(0, keeper_.bytes_max + kMargin);
+  }
+}
+
+void AnswerRecorder::AddText(const Text& text) {
+  if (text.stream != stream_ && !answer_.empty()) {
+    answer_ += '\n';
+  }
+  stream_ = text.stream;
+  answer_ += PlainOf(text, work_.plain).substr(0, keeper_.bytes_max + kMargin);
+}
+
+steps::Verdict AnswerRecorder::OnEvent(const steps::Event& event, steps::Work&) {
+  if (answer_.size() >= keeper_.bytes_max + kMargin || event.data.empty() || !work_.json.Parse(event.data)) {
+    return steps::Verdict::kPass;
+  }
+  const llm::Frame frame = event.raw.starts_with('\0') ? llm::ReadFrame(event.raw) : llm::Frame();
+  work_.texts.Clear();
+  EventTexts read;
+  ReadEvent(work_.json.root(), frame.type, read, work_.texts);
+  for (const EventTexts::Part& part : read.parts) {
+    AddText(part.text);
+  }
+  return steps::Verdict::kPass;
+}
+
+steps::Verdict AnswerRecorder::OnAnswer(int, std::string_view body, steps::Work&) {
+  answer_ = body.substr(0, keeper_.bytes_max + kMargin);
+  return steps::Verdict::kPass;
+}
+
+void AnswerRecorder::Settle(model::UsageRecord& record) const {
+  if (!record.metered || (request_.empty() && answer_.empty())) {
+    return;  // without a row in the usage log nobody would find it
+  }
+  model::KeptText kept;
+  kept.at_us = record.started_unix_us;
+  kept.request_id = record.request_id.view();
+  kept.request = CutText(request_, keeper_.bytes_max);
+  kept.answer = CutText(guard_ == nullptr ? answer_ : guard_->WithoutOriginals(answer_), keeper_.bytes_max);
+  keeper_.keep(std::move(kept));
+}
+
+steps::Verdict RequestRecorder::OnRequest(const steps::Request& request, steps::Work&) {
+  recorder_.SetRequest(request.body);
+  return steps::Verdict::kPass;
+}
+
+}  // namespace aurora::guard

@@ -1,0 +1,20 @@
+// Redactor: a Stage that replaces personal data by placeholders (dataplane/guardrails/pii/pii.h). In JSON text a number
+// becomes a string, so that the text stays JSON. Thread: immutable. Bounds: keeps back at most kPiiBytesMax.
+#pragma once
+
+#include "dataplane/guardrails/engine/stage.h"
+
+namespace aurora::guard {
+
+class Redactor final : public Stage {
+ public:
+  // `numbered`: the placeholders are those of the request's Originals.
+  explicit Redactor(const Guardrail& guardrail, bool numbered = false) : guardrail_(guardrail), numbered_(numbered) {}
+  Finding Push(Flow& flow, std::string_view part, bool last, std::string& out) const override;
+
+ private:
+  const Guardrail& guardrail_;
+  const bool numbered_;
+};
+
+}  // namespace aurora::guard

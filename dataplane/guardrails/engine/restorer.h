@@ -1,0 +1,16 @@
+// Restorer: a Stage that puts the originals of a request back in place of their placeholders. Thinking keeps its
+// placeholders, because its provider may have signed it. Thread: immutable. Bounds: keeps back at most
+// Originals::kPlaceholderMax.
+#pragma once
+
+#include "dataplane/guardrails/engine/stage.h"
+
+namespace aurora::guard {
+
+class Restorer final : public Stage {
+ public:
+  bool Spares(const Traits& traits) const override { return traits.thinking; }
+  Finding Push(Flow& flow, std::string_view part, bool last, std::string& out) const override;
+};
+
+}  // namespace aurora::guard

@@ -1,0 +1,62 @@
+#include "dataplane/guardrails/engine/source.h"
+
+#include "dataplane/guardrails/engine/guard_step.h"
+#include "dataplane/guardrails/engine/policy.h"
+#include "dataplane/guardrails/engine/recorder.h"
+
+namespace aurora::guard {
+namespace {
+
+using model::Endpoint;
+
+// Whether the answer says what a model wrote. Media, vectors and lists do not.
+bool HasTextAnswer(Endpoint endpoint) {
+  switch (endpoint) {
+    case Endpoint::kChatCompletions:
+    case Endpoint::kMessages:
+    case Endpoint::kResponses:
+    case Endpoint::kCompletions:
+    case Endpoint::kGenerateContent:
+    case Endpoint::kPassthrough:
+    case Endpoint::kConverse:
+    case Endpoint::kCohereChat:
+      return true;
+    default:
+      return false;
+  }
+}
+
+}  // namespace
+
+void Source::StepsFor(const steps::Request& request, const model::Snapshot& snapshot, steps::StepList& steps) {
+  const Policy* policy = snapshot.catalog->guards.get();
+  if (policy == nullptr) {
+    return;
+  }
+  const Choice choice = policy->Find(request.key->user_path, request.provider, request.model_there);
+  if (choice.workflow != nullptr) {
+    steps.features.usage = choice.workflow->usage;
+    steps.features.fallback = choice.workflow->fallback;
+    steps.features.cache = choice.workflow->cache;
+    steps.features.budget = choice.workflow->budget;
+  }
+  steps.features.rules = choice.plan;
+  AnswerRecorder* recorder = nullptr;
+  if (keeper_.keep != nullptr && choice.workflow != nullptr && choice.workflow->audit) {
+    recorder = new AnswerRecorder(keeper_, HasTextAnswer(request.endpoint), work_);  // steps delete themselves in LetGo
+    steps.Add(*recorder);
+  }
+  if (choice.plan != nullptr) {
+    auto* const guard =
+        new GuardStep(snapshot.catalog, *choice.plan, HasTextAnswer(request.endpoint), request.key->user_path, work_);
+    steps.Add(*guard);
+    if (recorder != nullptr) {
+      recorder->SetGuard(guard);
+    }
+  }
+  if (recorder != nullptr) {
+    steps.Add(*new RequestRecorder(*recorder));
+  }
+}
+
+}  // namespace aurora::guard

@@ -1,0 +1,23 @@
+// Source: chooses the steps of a request by the guardrails and workflows of its snapshot. Thread: one loop.
+#pragma once
+
+#include <utility>
+
+#include "dataplane/base/types/kept_text.h"
+#include "dataplane/filter/step_list.h"
+#include "dataplane/guardrails/engine/stream_check.h"
+
+namespace aurora::guard {
+
+class Source final : public steps::StepSource {
+ public:
+  // `keeper`: takes the texts of requests whose workflow has `audit`.
+  explicit Source(model::TextKeeper keeper = {}) : keeper_(std::move(keeper)) {}
+  void StepsFor(const steps::Request& request, const model::Snapshot& snapshot, steps::StepList& steps) override;
+
+ private:
+  const model::TextKeeper keeper_;
+  Workspace work_;
+};
+
+}  // namespace aurora::guard

@@ -1,0 +1,53 @@
+// Stage: one check of a text that arrives in parts. It lets the text through, changes it, or blocks it, and keeps back
+// only the end that more text may turn into a find.
+// Thread: a stage is immutable and shared by all loops; a Flow belongs to one text. Bounds: kHeldMax bytes are kept
+// back for one text.
+// Always: what a stage lets through does not depend on how the text was cut into parts.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "dataplane/guardrails/content/texts.h"
+#include "dataplane/guardrails/engine/guardrail.h"
+#include "dataplane/guardrails/engine/originals.h"
+
+namespace aurora::guard {
+
+inline constexpr size_t kHeldMax = size_t{256} * 1024;
+
+// What a stage remembers of one text.
+struct Flow {
+  Originals* originals = nullptr;  // those of the request
+  std::string text;                // bytes that were let through already, then those that are kept back
+  size_t context = 0;              // how many of them were let through; they decide whether a word begins here
+  size_t look_from = 0;            // the kept text is searched again once it has this size
+  bool begun = false;
+  bool json = false;  // the text is JSON itself: the arguments of a tool call
+  bool in_string = false;
+  bool after_backslash = false;
+};
+
+enum class Result : uint8_t {
+  kPassed,
+  kChanged,
+  kBlocked,
+  kFailed,  // the text could not be checked
+};
+
+struct Finding {
+  Result result = Result::kPassed;
+  const Guardrail* by = nullptr;  // with kBlocked and kFailed
+};
+
+class Stage {
+ public:
+  virtual ~Stage() = default;
+  // Texts that the stage does not see.
+  virtual bool Spares(const Traits&) const { return false; }
+  // Takes the next part of a text, and appends to `out` what may go on. `last`: the text ends here.
+  virtual Finding Push(Flow& flow, std::string_view part, bool last, std::string& out) const = 0;
+};
+
+}  // namespace aurora::guard

@@ -1,0 +1,252 @@
+#include "dataplane/guardrails/engine/stream_check.h"
+
+#include <algorithm>
+
+#include "dataplane/guardrails/content/events.h"
+#include "dataplane/http/payload/frame.h"
+#include "dataplane/translate/ir/json_writer.h"
+
+namespace aurora::guard {
+namespace {
+
+constexpr std::string_view kDataField = "data: ";
+
+int64_t CountCharacters(std::string_view text) {
+  return std::count_if(text.begin(), text.end(), [](char c) { return (static_cast<unsigned char>(c) & 0xC0) != 0x80; });
+}
+
+// The line that names the event: "event: content_block_delta"; "": there is none. JSON has no line break in a string,
+// so no text looks like it.
+std::string_view NameLine(std::string_view raw) {
+  const size_t at = raw.starts_with("event:") ? 0 : raw.find("\nevent:") + 1;
+  return at == 0 && !raw.starts_with("event:") ? "" : raw.substr(at, raw.find_first_of("\r\n", at) - at);
+}
+
+// Cohere's first event of a text cannot be repeated: what is left of the text comes as one that continues it.
+void MakeContinue(std::string& front) {
+  constexpr std::string_view kStart = "-start";
+  for (size_t at = front.find(kStart); at != std::string::npos; at = front.find(kStart, at)) {
+    front.replace(at, kStart.size(), "-delta");
+  }
+}
+
+// The tokens would show what is kept back or replaced.
+void HideLogprobs(const Workspace& work, Edits& edits) {
+  for (const dialect::Json logprobs : work.texts.logprobs) {
+    if (logprobs) {
+      edits.Replace(logprobs.raw(), logprobs.is_array() ? "[]" : "null");
+    }
+  }
+}
+
+}  // namespace
+
+std::string_view PlainOf(const Text& text, std::string& memory) {
+  if (!text.escaped) {
+    return text.content;
+  }
+  memory.clear();
+  dialect::AppendUnescaped(memory, text.content);
+  return memory;
+}
+
+bool CheckLength(const Checks& checks, std::string_view plain, int64_t& characters, Report& report) {
+  if (checks.lengths.empty()) {
+    return true;
+  }
+  characters += CountCharacters(plain);
+  for (const Guardrail* guardrail : checks.lengths) {
+    if (guardrail->characters_max > 0 && characters > guardrail->characters_max) {
+      report.blocked = guardrail;
+      return false;
+    }
+  }
+  return true;
+}
+
+bool Unreadable(const Plan& plan, bool output, Report& report) {
+  for (const GuardrailPtr& guardrail : plan.guardrails) {
+    if (guardrail->type == Type::kSystemPrompt || !(output ? guardrail->output : guardrail->input)) {
+      continue;
+    }
+    if (!report.Fail(*guardrail)) {
+      return false;
+    }
+  }
+  return true;
+}
+
+struct StreamCheck::Event {
+  dialect::Json json;
+  uint64_t group;
+  bool last;
+  const Envelope& envelope;
+};
+
+StreamCheck::Envelope::Envelope(std::string_view raw, std::string_view data) : frame(raw.starts_with('\0')) {
+  if (frame) {
+    before = raw.substr(0, static_cast<size_t>(data.data() - raw.data()));
+  } else if (const std::string_view line = NameLine(raw); !line.empty()) {
+    before = std::string(line) + "\n" + std::string(kDataField);
+  } else {
+    before = kDataField;
+  }
+}
+
+void StreamCheck::Envelope::Close(size_t begin, std::string& out) const {
+  if (frame) {
+    llm::EndFrame(begin, out);
+  } else {
+    out += "\n\n";
+  }
+}
+
+// Null: too many texts are open.
+StreamCheck::Part* StreamCheck::PartOf(const Event& event, const Text& text) {
+  for (const auto& part : parts_) {
+    if (part->id == text.stream) {
+      return part.get();
+    }
+  }
+  if (parts_.size() == kPartsMax) {
+    return nullptr;
+  }
+  Part& part = *parts_.emplace_back(std::make_unique<Part>(
+      Part{text.stream, event.group, Filter(plan_.output, text.traits), event.envelope, {}, {}}));
+  if (!event.last) {
+    WriteFrame(event.json, text.content, part.front, part.back);
+    if (event.json["type"].text().ends_with("-start")) {
+      MakeContinue(part.envelope.before);
+      MakeContinue(part.front);
+    }
+  }
+  return &part;
+}
+
+// Checks one text of an event, and replaces it by what may go on.
+bool StreamCheck::Check(const Event& event, const Text& text, Edits& edits, Report& report) {
+  const std::string_view plain = PlainOf(text, work_.plain);
+  work_.checked.clear();
+  if (text.stream == 0) {
+    if (!Filter(plan_.output, text.traits).Push(plain, true, work_.checked, report)) {
+      return false;
+    }
+  } else {
+    Part* part = PartOf(event, text);
+    if (part == nullptr) {
+      return Unreadable(plan_, true, report);
+    }
+    if (!CheckLength(plan_.output, plain, characters_, report) ||
+        !part->filter.Push(plain, event.last, work_.checked, report)) {
+      return false;
+    }
+    if (event.last) {
+      std::erase_if(parts_, [part](const auto& one) { return one.get() == part; });
+    }
+  }
+  if (work_.checked != plain) {
+    edits.Replace(text, plain, work_.checked);
+  }
+  return true;
+}
+
+// Ends the texts of a group. What was kept of them goes out in events of its own.
+bool StreamCheck::Finish(uint64_t group, std::string& out, Report& report) {
+  for (const auto& part : parts_) {
+    if (group != kEverything && part->group != group) {
+      continue;
+    }
+    work_.checked.clear();
+    if (!part->filter.Push("", true, work_.checked, report)) {
+      return false;
+    }
+    if (!work_.checked.empty()) {
+      const size_t begin = out.size();
+      out += part->envelope.before;
+      out += part->front;
+      dialect::AppendEscaped(out, work_.checked);
+      out += part->back;
+      part->envelope.Close(begin, out);
+    }
+  }
+  std::erase_if(parts_, [group](const auto& part) { return group == kEverything || part->group == group; });
+  return true;
+}
+
+// An event that cannot be read goes on as it is, unless a guardrail blocks such texts.
+bool StreamCheck::TakeUnread(std::string_view raw, std::string& out, Report& report) const {
+  if (!Unreadable(plan_, true, report)) {
+    return false;
+  }
+  out += raw;
+  return true;
+}
+
+bool StreamCheck::Take(std::string_view raw, std::string_view data, std::string& out, Report& report) {
+  const bool framed = raw.starts_with('\0');
+  const llm::Frame frame = framed ? llm::ReadFrame(raw) : llm::Frame();
+  if (framed && !frame.valid) {
+    return TakeUnread(raw, out, report);
+  }
+  if (data.empty()) {
+    out += raw;
+    return true;
+  }
+  if (data.starts_with("[DONE]")) {
+    if (!Finish(kEverything, out, report)) {
+      return false;
+    }
+    out += raw;
+    return true;
+  }
+  if (!work_.json.Parse(data)) {
+    return TakeUnread(raw, out, report);
+  }
+  work_.texts.Clear();
+  EventTexts read;
+  const dialect::Json root = work_.json.root();
+  ReadEvent(root, frame.type, read, work_.texts);
+  if (work_.texts.unreadable) {
+    return TakeUnread(raw, out, report);
+  }
+  report.checked = true;
+  Edits edits;
+  const Envelope envelope(raw, data);
+  for (const EventTexts::Part& part : read.parts) {
+    if (!Check({root, part.group, part.last, envelope}, part.text, edits, report)) {
+      return false;
+    }
+  }
+  for (const uint64_t group : read.ended) {
+    if (!Finish(group, out, report)) {
+      return false;
+    }
+  }
+  for (const Text& text : work_.texts.list) {
+    if (!Check({root, 0, true, envelope}, text, edits, report)) {
+      return false;
+    }
+  }
+  if (!plan_.output.stages.empty()) {
+    HideLogprobs(work_, edits);
+  }
+  if (edits.empty()) {
+    out += raw;
+  } else if (!envelope.frame && data.data() >= raw.data() && data.data() < raw.data() + raw.size()) {
+    edits.Apply(raw, out);
+  } else {
+    const size_t begin = out.size();
+    out += envelope.before;
+    const size_t body = out.size();
+    edits.Apply(data, out);
+    std::replace(out.begin() + static_cast<ptrdiff_t>(body), out.end(), '\n', ' ');
+    envelope.Close(begin, out);
+  }
+  return true;
+}
+
+bool StreamCheck::End(std::string& out, Report& report) {
+  return Finish(kEverything, out, report);
+}
+
+}  // namespace aurora::guard

@@ -1,0 +1,78 @@
+// StreamCheck: checks the texts of an answer that comes event by event, in the protocols of all clients.
+// What may still become a find is kept back, and goes out with a later event. If its text ends before, it goes out in
+// an event of its own, in front of the event that ends the text. Thread: one loop. Bounds: kHeldMax for each text,
+// kPartsMax texts at a time.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "dataplane/guardrails/content/edits.h"
+#include "dataplane/guardrails/content/texts.h"
+#include "dataplane/guardrails/engine/plan.h"
+#include "dataplane/translate/ir/json.h"
+
+namespace aurora::guard {
+
+// Memory that the checks of one loop share.
+struct Workspace {
+  dialect::JsonTree json;
+  Texts texts;
+  std::string plain;
+  std::string checked;
+};
+
+// Adds the text to `characters`, those of the texts before it. False: a length limit blocks it, as `report` says.
+bool CheckLength(const Checks& checks, std::string_view plain, int64_t& characters, Report& report);
+// Reports that a text of this direction cannot be read. False: a guardrail blocks such texts.
+bool Unreadable(const Plan& plan, bool output, Report& report);
+// The text without escapes; `memory` holds it if it has some.
+std::string_view PlainOf(const Text& text, std::string& memory);
+
+class StreamCheck {
+ public:
+  static constexpr size_t kPartsMax = 256;
+
+  StreamCheck(const Plan& plan, Workspace& work) : plan_(plan), work_(work) {}
+
+  // Takes one event, and appends what its client gets instead. `raw`, `data`: as steps::Event. False: blocked.
+  bool Take(std::string_view raw, std::string_view data, std::string& out, Report& report);
+  // The stream has ended.
+  bool End(std::string& out, Report& report);
+
+ private:
+  // What stands around the data of an event: the lines of a server-sent event, or Amazon's frame.
+  struct Envelope {
+    Envelope(std::string_view raw, std::string_view data);
+    // Must be called when `out` holds from `begin` on what stands before the data, and the data.
+    void Close(size_t begin, std::string& out) const;
+
+    bool frame;
+    std::string before;
+  };
+  // A text that arrives in parts.
+  struct Part {
+    uint64_t id;
+    uint64_t group;  // texts that end together
+    Filter filter;
+    Envelope envelope;
+    std::string front;  // the data of an event of this text, up to the text and from there on
+    std::string back;
+  };
+
+  struct Event;
+  bool TakeUnread(std::string_view raw, std::string& out, Report& report) const;
+  bool Check(const Event& event, const Text& text, Edits& edits, Report& report);
+  Part* PartOf(const Event& event, const Text& text);
+  bool Finish(uint64_t group, std::string& out, Report& report);
+
+  const Plan& plan_;
+  Workspace& work_;
+  std::vector<std::unique_ptr<Part>> parts_;
+  int64_t characters_ = 0;
+};
+
+}  // namespace aurora::guard

@@ -1,0 +1,23 @@
+// Goes through the texts of a request or an answer. Each is given whole, also if it is spread over the events of a
+// stream. Thread: one at a time.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "dataplane/guardrails/engine/body_check.h"
+
+namespace aurora::guard {
+
+// The texts, each once, without empty ones. Bounds: it ends after `bytes_max` and says so in `all`.
+std::vector<std::string> TextsOf(bool output, Form form, std::string_view content, size_t bytes_max, Workspace& work,
+                                 bool& all);
+
+// Appends the content with these texts in place of those that they are named by.
+void ReplaceTexts(bool output, Form form, std::string_view content,
+                  const std::map<std::string, std::string, std::less<>>& changes, Workspace& work, std::string& out);
+
+}  // namespace aurora::guard

@@ -1,0 +1,1 @@
+aurora_module(guardrails_pii SOURCES net.cc numbers.cc pii.cc)

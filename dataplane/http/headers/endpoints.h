@@ -1,0 +1,47 @@
+// Endpoints: which endpoint of the client API a request path means. Clients build paths in several ways: with the
+// version twice or not at all, with a slash too many, and as Azure's and Google's SDKs do. All of them are understood.
+// Thread: constant tables. Errors: Match::endpoint is null for an unknown path.
+#pragma once
+
+#include <string_view>
+
+#include "dataplane/base/memory/arena.h"
+#include "dataplane/base/types/usage_record.h"
+#include "shared/http/message.h"
+
+namespace aurora::heads {
+
+enum class Handling : uint8_t {
+  kRelay,        // the request's model selects the provider
+  kModels,       // answered by this node
+  kPassthrough,  // the path names the provider
+  kAccount,      // files, batches and stored answers: they belong to an account at a provider
+  kUnsupported,
+};
+
+struct EndpointInfo {
+  std::string_view path;  // the whole path, or its prefix
+  bool prefix = false;
+  model::Endpoint endpoint = model::Endpoint::kOther;
+  Handling handling = Handling::kRelay;
+  std::string_view operation;                        // appended to the provider's base path
+  std::string_view allow;                            // the value of the Allow header; "" = any method
+  model::Dialect dialect = model::Dialect::kOpenAi;  // of the caller; errors are written in it
+  bool model_optional = false;                       // the provider has a default model
+};
+
+struct Match {
+  const EndpointInfo* endpoint = nullptr;
+  std::string_view path;    // the path as the table has it; a view of the given path or of the arena
+  std::string_view model;   // the model that the path names, decoded; "": the body names it
+  std::string_view method;  // what follows the model, with a colon: Google's method, ":converse" or ":stream"
+};
+
+Match FindEndpoint(std::string_view path, memory::Arena& arena);
+bool MethodAllowed(const EndpointInfo& info, http::Method method);
+// The dialect in which errors on this path are written, also if the path is unknown.
+model::Dialect DialectOfPath(std::string_view path);
+// The model that a passthrough path names: "…/models/{m}:verb", "…/deployments/{m}/…"; "" if it names none.
+std::string_view ModelInPath(std::string_view path);
+
+}  // namespace aurora::heads

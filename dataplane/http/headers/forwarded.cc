@@ -1,0 +1,140 @@
+#include "dataplane/http/headers/forwarded.h"
+
+#include <algorithm>
+
+namespace aurora::heads {
+namespace {
+
+// Copies `query` without the parameters for which `drop` is true.
+template <class Drop>
+std::string_view Without(std::string_view query, memory::Arena& arena, Drop drop) {
+  char* text = arena.Allocate(query.size());
+  char* end = text;
+  while (!query.empty()) {
+    const std::string_view parameter = query.substr(0, query.find('&'));
+    query.remove_prefix(std::min(parameter.size() + 1, query.size()));
+    if (!drop(parameter.substr(0, parameter.find('=')))) {
+      end = end == text ? end : std::copy_n("&", 1, end);
+      end = std::copy(parameter.begin(), parameter.end(), end);
+    }
+  }
+  return {text, static_cast<size_t>(end - text)};
+}
+
+// For a request header without an id. One letter rules out most names.
+bool StaysHere(std::string_view name) {
+  using http::EqualsIgnoreCase;
+  using http::StartsWithIgnoreCase;
+  switch (name.size() < 3 ? 0 : name[(name[0] | 0x20) == 'x' ? 2 : 0] | 0x20) {
+    case 'a':  // the second is of the caller's own signature
+      return StartsWithIgnoreCase(name, "x-aurora-") || StartsWithIgnoreCase(name, "x-amz-");
+    case 'f':
+      return StartsWithIgnoreCase(name, "x-forwarded-");
+    case 'o':
+      return EqualsIgnoreCase(name, "origin") || EqualsIgnoreCase(name, "openai-organization") ||
+             EqualsIgnoreCase(name, "openai-project");
+    case 'r':
+      return EqualsIgnoreCase(name, "referer") || EqualsIgnoreCase(name, "x-real-ip");
+    case 's':
+      return StartsWithIgnoreCase(name, "sec-");
+    default:
+      return false;
+  }
+}
+
+}  // namespace
+
+// Whether the provider may see this request header. What stays here belongs to the hop (`named`: those that Connection
+// names), to the body's framing, to the caller (credentials, cookies, addresses, the browser's origin) or to this
+// gateway. OpenAI-Organization and -Project go with a key that the caller does not use here.
+bool ToProvider(const http::Header& header, std::string_view named) {
+  switch (header.id) {
+    case http::HeaderId::kUserAgent:
+    case http::HeaderId::kAccept:
+    case http::HeaderId::kContentType:
+      return true;
+    case http::HeaderId::kHost:
+    case http::HeaderId::kContentLength:
+    case http::HeaderId::kContentEncoding:
+    case http::HeaderId::kExpect:
+    case http::HeaderId::kAcceptEncoding:
+    case http::HeaderId::kAuthorization:
+    case http::HeaderId::kXApiKey:
+    case http::HeaderId::kApiKey:
+    case http::HeaderId::kXGoogApiKey:
+    case http::HeaderId::kCookie:
+    case http::HeaderId::kXRequestId:
+    case http::HeaderId::kForwarded:
+    case http::HeaderId::kXForwardedFor:
+    case http::HeaderId::kXForwardedProto:
+    case http::HeaderId::kVia:
+      return false;
+    case http::HeaderId::kOther:
+      if (StaysHere(header.name)) {
+        return false;
+      }
+      break;
+    default:
+      if (http::IsHopByHop(header.id)) {
+        return false;
+      }
+  }
+  return named.empty() || !http::HasToken(named, header.name);
+}
+
+// Whether the client may see this header of a provider. Left out are headers that speak for the provider's own origin
+// (cookies, HSTS, alternative services, which web pages may call it), and the provider's request id, because the client
+// gets ours.
+bool ToClient(const http::Header& header) {
+  switch (header.id) {
+    case http::HeaderId::kSetCookie:
+    case http::HeaderId::kXRequestId:
+    case http::HeaderId::kServer:
+    case http::HeaderId::kVia:
+      return false;
+    case http::HeaderId::kOther:
+      switch (header.name.empty() ? '\0' : static_cast<char>(header.name.front() | 0x20)) {
+        case 'a':
+          return !http::EqualsIgnoreCase(header.name, "alt-svc") &&
+                 !http::StartsWithIgnoreCase(header.name, "access-control-");
+        case 'n':
+          return !http::EqualsIgnoreCase(header.name, "nel");
+        case 'r':
+          return !http::EqualsIgnoreCase(header.name, "report-to") &&
+                 !http::EqualsIgnoreCase(header.name, "request-id");
+        case 's':
+          return !http::EqualsIgnoreCase(header.name, "strict-transport-security");
+        case 'x':  // other Aurora nodes trust these headers
+          return !http::StartsWithIgnoreCase(header.name, "x-aurora-");
+        default:
+          return true;
+      }
+    default:
+      return true;
+  }
+}
+
+bool ToClientUnpacked(const http::Header& header) {
+  return header.id != http::HeaderId::kContentEncoding && ToClient(header);
+}
+
+// The limits that count for the caller are this node's, not those of the provider's account.
+bool ToCountedClient(const http::Header& header) {
+  return !http::StartsWithIgnoreCase(header.name, "x-ratelimit-") &&
+         !http::StartsWithIgnoreCase(header.name, "anthropic-ratelimit-") && ToClient(header);
+}
+
+bool ToCountedClientUnpacked(const http::Header& header) {
+  return header.id != http::HeaderId::kContentEncoding && ToCountedClient(header);
+}
+
+std::string_view QueryToProvider(std::string_view query, bool api_version, memory::Arena& arena) {
+  if (query.empty()) {
+    return query;
+  }
+  return Without(query, arena, [api_version](std::string_view name) {
+    return name == "key" || (api_version && name == "api-version");
+  });
+}
+
+}  // namespace aurora::heads

@@ -1,0 +1,26 @@
+// Which parts of a request's head a provider sees, and which headers of its answer the client sees.
+// Source: RFC 9110 section 7.6. Thread: pure.
+// Always: no credential, cookie or address of the caller reaches a provider.
+#pragma once
+
+#include <string_view>
+
+#include "dataplane/base/memory/arena.h"
+#include "shared/http/message.h"
+
+namespace aurora::heads {
+
+// `named`: http::NamedByConnection of the head.
+bool ToProvider(const http::Header& header, std::string_view named);
+bool ToClient(const http::Header& header);
+// The same for a body that this node unpacks.
+bool ToClientUnpacked(const http::Header& header);
+// The same for a caller whose limits this node counts.
+bool ToCountedClient(const http::Header& header);
+bool ToCountedClientUnpacked(const http::Header& header);
+
+// The query without the parameters that were meant for this gateway: `key`, in which Google's clients send their
+// credential. `api_version`: also without `api-version`, which Azure's clients send. A provider gets its own.
+std::string_view QueryToProvider(std::string_view query, bool api_version, memory::Arena& arena);
+
+}  // namespace aurora::heads

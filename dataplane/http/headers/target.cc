@@ -1,0 +1,89 @@
+#include "dataplane/http/headers/target.h"
+
+#include "shared/http/url.h"
+#include "shared/provider/types.h"
+
+namespace aurora::heads {
+namespace {
+
+void AppendPathSegment(http::Buffer& buffer, std::string_view text) {
+  http::PercentEncode(text, [&buffer](std::string_view part) { buffer.Append(part); });
+}
+
+// Azure's older API: the path names the model as a deployment. The newer one finds it by the model in the body.
+void AppendDeployment(const Target& target, std::string_view operation, http::Buffer& buffer) {
+  const model::Provider& provider = target.provider;
+  const provider::TypeInfo& type = provider::InfoOf(provider.type);
+  buffer.Append(provider.base_path);
+  if (provider.base_path.ends_with(type.version_path)) {
+    buffer.Append(operation);
+    return;
+  }
+  if (!provider.base_path.ends_with("/openai")) {
+    buffer.Append("/openai");
+  }
+  if (!operation.starts_with("/responses")) {  // the only operations whose path names no deployment
+    buffer.Append("/deployments/");
+    AppendPathSegment(buffer, target.model);
+  }
+  buffer.Append(operation);
+  buffer.Append("?api-version=");
+  buffer.Append(provider.api_version.empty() ? type.api_version : std::string_view(provider.api_version));
+}
+
+// "/p/PROVIDER/rest". "/p/openai/v1/models" and "/p/openai/models" mean the same.
+void AppendPassthrough(const Target& target, http::Buffer& buffer) {
+  std::string_view rest = target.path.substr(3 + target.provider.name.size());
+  if (target.provider.base_path.ends_with("/v1") && rest.starts_with("/v1/")) {
+    rest.remove_prefix(3);
+  }
+  buffer.Append(target.provider.base_path);
+  buffer.Append(rest.empty() || rest.front() != '/' ? "/" : "");
+  buffer.Append(rest);
+}
+
+}  // namespace
+
+size_t TargetBytesMax(const Target& target) {
+  return 256 + 3 * target.model.size() + target.path.size() + target.translated.size() +
+         target.provider.base_path.size() + target.provider.api_version.size();
+}
+
+void AppendTarget(const Target& target, http::Buffer& buffer) {
+  const model::Provider& provider = target.provider;
+  if (target.endpoint.handling == Handling::kPassthrough) {
+    AppendPassthrough(target, buffer);
+    return;
+  }
+  const provider::TypeInfo& type = provider::InfoOf(provider.type);
+  const std::string_view operation = target.translated.empty() ? target.endpoint.operation : target.translated;
+  if (type.deployments && target.endpoint.handling == Handling::kRelay) {
+    AppendDeployment(target, operation, buffer);
+    return;
+  }
+  buffer.Append(provider.base_path);
+  buffer.Append(provider::VersionPath(type, provider.base_path));
+  if (!target.translated.empty()) {
+    buffer.Append(operation);
+    return;
+  }
+  if (target.endpoint.handling == Handling::kAccount) {
+    buffer.Append(target.path.substr(3));  // without our own /v1
+    return;
+  }
+  if (target.endpoint.endpoint == model::Endpoint::kGenerateContent) {
+    buffer.Append("/models/");
+    AppendPathSegment(buffer, target.model);
+  }
+  if (target.endpoint.endpoint == model::Endpoint::kConverse) [[unlikely]] {
+    buffer.Append("/model/");
+    AppendPathSegment(buffer, target.model);
+    buffer.Append(target.path.starts_with(":stream") ? "/converse-stream" : "/converse");
+    return;
+  }
+  buffer.Append(operation);
+  buffer.Append(target.path.empty() || target.path_names_model ? "" : "?");
+  buffer.Append(target.path);
+}
+
+}  // namespace aurora::heads

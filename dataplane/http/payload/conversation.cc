@@ -1,0 +1,143 @@
+#include "dataplane/http/payload/conversation.h"
+
+#include <algorithm>
+#include <cstring>
+#include <iterator>
+
+#include "dataplane/http/payload/json_skip.h"
+
+namespace aurora::llm {
+namespace {
+
+constexpr int kSystemMessagesMax = 16;
+
+// Strings that say what a part is, and not what the user said. Clients add or move some of them on later turns.
+constexpr std::string_view kNoText[] = {"type", "role", "id", "status", "ttl"};
+
+// Reads one JSON text from a position on, without checking it.
+class Cursor {
+ public:
+  Cursor(std::string_view text, size_t at) : text_(text), at_(at) {}
+
+  size_t at() const { return at_; }
+  // The next character that is not white space; '\0' at the end.
+  char Peek() {
+    at_ = std::min(text_.find_first_not_of(" \t\r\n", at_), text_.size());
+    return at_ < text_.size() ? text_[at_] : '\0';
+  }
+  // Moves behind the character if it comes next.
+  bool Take(char c) {
+    if (Peek() != c) {
+      return false;
+    }
+    ++at_;
+    return true;
+  }
+  // The content of the string that comes next, with its escapes.
+  std::string_view String() {
+    const size_t begin = at_;
+    Skip();
+    return at_ - begin < 2 ? std::string_view() : text_.substr(begin + 1, at_ - begin - 2);
+  }
+  void Skip() {
+    const char c = Peek();
+    at_ = c == '"' || c == '[' || c == '{' ? SkipJson(text_, at_) : text_.find_first_of(",]}", at_);
+    at_ = std::min(at_, text_.size());
+  }
+  // Moves to the value of the next member. False: the object has no more.
+  bool Member(std::string_view& name) {
+    if (!Take('{')) {
+      Take(',');
+    }
+    if (Peek() != '"') {
+      return false;
+    }
+    name = String();
+    return Take(':');
+  }
+
+ private:
+  const std::string_view text_;
+  size_t at_;
+};
+
+class Hash {
+ public:
+  // False: it has enough.
+  bool Add(std::string_view text) {
+    text = text.substr(0, left_);
+    left_ -= text.size();
+    while (!text.empty()) {
+      uint64_t word = 0;
+      const size_t size = std::min(text.size(), sizeof word);
+      std::memcpy(&word, text.data(), size);
+      value_ = (value_ ^ word) * 0x9e3779b97f4a7c15;
+      value_ ^= value_ >> 32;
+      text.remove_prefix(size);
+    }
+    return left_ > 0;
+  }
+  uint64_t value() const { return std::max<uint64_t>(value_, 1); }
+
+ private:
+  uint64_t value_ = 0xcbf29ce484222325;
+  size_t left_ = kConversationTextMax;
+};
+
+bool IsSystem(std::string_view body, size_t message) {
+  Cursor cursor(body, message);
+  for (std::string_view name; cursor.Member(name); cursor.Skip()) {
+    if (name == "role" && cursor.Peek() == '"') {
+      const std::string_view role = cursor.String();
+      return role == "system" || role == "developer";
+    }
+  }
+  return false;
+}
+
+uint64_t HashOf(std::string_view body, size_t begin, size_t end) {
+  Hash hash;
+  std::string_view name;
+  for (size_t at = body.find('"', begin); at < end; at = body.find('"', at)) {
+    Cursor cursor(body, at);
+    const std::string_view text = cursor.String();
+    at = cursor.at();
+    if (cursor.Peek() == ':') {
+      name = text;
+    } else if (std::find(std::begin(kNoText), std::end(kNoText), name) == std::end(kNoText) && !hash.Add(text)) {
+      break;
+    }
+  }
+  return hash.value();
+}
+
+}  // namespace
+
+uint64_t ConversationOf(std::string_view body) {
+  if (body.size() < kCachedBytesMin || !CanSkipJson()) {
+    return 0;
+  }
+  Cursor cursor(body, 0);
+  for (std::string_view name; cursor.Member(name); cursor.Skip()) {
+    if (name != "messages" && name != "input" && name != "contents") {
+      continue;
+    }
+    size_t begin = cursor.at();
+    if (!cursor.Take('[')) {
+      cursor.Skip();
+      return HashOf(body, begin, cursor.at());
+    }
+    for (int i = 0; i < kSystemMessagesMax && cursor.Peek() == '{'; ++i) {
+      begin = cursor.at();
+      cursor.Skip();
+      if (!IsSystem(body, begin)) {
+        break;
+      }
+      cursor.Take(',');
+    }
+    return HashOf(body, begin, cursor.at());
+  }
+  return 0;
+}
+
+}  // namespace aurora::llm

@@ -1,0 +1,67 @@
+#include "dataplane/http/payload/json_outline.h"
+
+#include <algorithm>
+
+#include "dataplane/http/payload/json_skip.h"
+
+namespace aurora::llm {
+
+bool JsonOutline::Keep(std::string_view part) {
+  if (part.size() > kBytesMax - size_) {
+    return false;
+  }
+  std::copy(part.begin(), part.end(), bytes_.begin() + static_cast<std::ptrdiff_t>(size_));
+  size_ += part.size();
+  return true;
+}
+
+bool JsonOutline::Build(std::string_view body) {
+  size_ = cut_count_ = 0;
+  cut_a_string_ = false;
+  size_t at = body.find_first_not_of(" \t\r\n");
+  if (!CanSkipJson() || at == std::string_view::npos || body[at] != '{') {
+    return false;
+  }
+  size_t kept = 0;  // everything before is in the outline, or was cut
+  for (++at; at < body.size() && at - kept <= kBytesMax;) {
+    const char c = body[at];
+    if (c == '}') {  // what follows is for the parser to refuse
+      return Keep(body.substr(kept));
+    }
+    if (c != '"' && c != '[' && c != '{') {
+      ++at;
+      continue;
+    }
+    const size_t end = SkipJson(body, at);
+    if (end == kNoEnd) {
+      return false;
+    }
+    if (end - at > kShortBytes) {
+      if (cut_count_ == kCutsMax || !Keep(body.substr(kept, at + 1 - kept))) {
+        return false;
+      }
+      const auto removed = static_cast<uint32_t>(end - 1 - (at + 1));
+      const uint32_t before = cut_count_ == 0 ? 0 : cuts_[cut_count_ - 1].removed;
+      cuts_[cut_count_++] = {static_cast<uint32_t>(size_), before + removed};
+      cut_a_string_ = cut_a_string_ || c == '"';
+      kept = end - 1;
+    }
+    at = end;
+  }
+  return false;
+}
+
+uint32_t JsonOutline::InBody(uint32_t offset) const {
+  uint32_t removed = 0;
+  for (size_t i = 0; i < cut_count_ && cuts_[i].at < offset; ++i) {
+    removed = cuts_[i].removed;
+  }
+  return offset + removed;
+}
+
+bool JsonOutline::IsCut(uint32_t offset) const {
+  const auto* const end = cuts_.begin() + cut_count_;
+  return std::any_of(cuts_.begin(), end, [offset](const Cut& cut) { return cut.at == offset; });
+}
+
+}  // namespace aurora::llm

@@ -1,0 +1,22 @@
+// ScanMultipart: finds the field `model` in a multipart/form-data body, as SDKs send audio and images.
+// Source: RFC 7578. Thread: pure. Units: byte offsets into the text. Bounds: reads up to kPartsMax parts.
+// Errors: a body that is no multipart, or in which `model` stands twice, is not `valid`.
+#pragma once
+
+#include <string_view>
+
+#include "dataplane/http/payload/json_scan.h"
+
+namespace aurora::llm {
+
+inline constexpr size_t kPartsMax = 256;
+
+struct MultipartScan {
+  bool valid = false;
+  std::string_view model;  // "" when there is none
+  ByteRange model_at;
+};
+
+MultipartScan ScanMultipart(std::string_view text);
+
+}  // namespace aurora::llm

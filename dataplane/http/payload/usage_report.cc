@@ -1,0 +1,263 @@
+#include "dataplane/http/payload/usage_report.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cmath>
+#include <utility>
+
+#include "dataplane/http/payload/text_find.h"
+
+namespace aurora::llm {
+namespace {
+
+constexpr int kLevelsMax = 2;
+constexpr int kDigitsMax = 15;
+
+// Each of these functions reads one thing that begins at `at`, and returns the position after it. Null: it is
+// incomplete or malformed.
+const char* ReadObject(const char* at, const char* end, int level, UsageReport& report);
+
+inline const char* Take(char c, const char* at, const char* end) {
+  if (at != end && *at == c) [[likely]] {
+    return at + 1;
+  }
+  at = SkipJsonSpace(at, end);
+  return at != end && *at == c ? at + 1 : nullptr;
+}
+
+// Reads on to the quote that ends a string. Escapes are left as they are, because none of the known names contains one.
+inline const char* ReadToQuote(const char* at, const char* end) {
+  while ((at = FindQuoteOrEscape(at, end)) != end) {
+    if (*at == '"') [[likely]] {
+      return at;
+    }
+    at += end - at > 1 ? 2 : 1;
+  }
+  return nullptr;
+}
+
+const char* SkipValue(const char* at, const char* end) {
+  int depth = 0;
+  while (at != end) {
+    const char c = *at;
+    if (c == '"') {
+      at = ReadToQuote(at + 1, end);
+      if (at == nullptr) {
+        return nullptr;
+      }
+    } else if (c == '{' || c == '[') {
+      ++depth;
+    } else if (c == '}' || c == ']') {
+      if (depth == 0) {
+        return at;
+      }
+      --depth;
+    } else if (c == ',' && depth == 0) {
+      return at;
+    }
+    ++at;
+  }
+  return nullptr;
+}
+
+// If a field occurs under two names, the larger number counts, because gateways leave one of them at 0.
+const char* ReadNumber(const char* at, const char* end, UsageField field, UsageReport& report) {
+  const char* const begin = at;
+  uint64_t digits = 0;
+  while (at != end && static_cast<unsigned>(*at - '0') < 10) {
+    digits = digits * 10 + static_cast<unsigned>(*at - '0');
+    ++at;
+  }
+  if (at == begin || at == end || at - begin > kDigitsMax || (*at != ',' && *at != '}' && !IsJsonSpace(*at))) {
+    return SkipValue(at, end);
+  }
+  report.any = true;
+  const auto number = static_cast<int64_t>(digits);
+  int64_t& count = report[field];
+  count = field == UsageField::kWrittenPart ? count + number : std::max(count, number);
+  return at;
+}
+
+// The numbers beside the list leave out some of the runs, for example those that compacted the conversation or asked
+// another model. So the sum counts where it is larger. A run without output was declined, and is not billed.
+const char* ReadIterations(const char* at, const char* end, UsageReport& report) {
+  UsageReport sum;
+  if (const char* const empty = Take(']', at + 1, end); empty != nullptr) {
+    return empty;
+  }
+  do {
+    UsageReport run;
+    at = ReadObject(SkipJsonSpace(at + 1, end), end, 1, run);
+    if (at == nullptr) {
+      return nullptr;
+    }
+    if (run[UsageField::kOutput] > 0) {
+      run[UsageField::kCacheWrite] =
+          std::max(run[UsageField::kCacheWrite], run[UsageField::kWrittenPart] + run[UsageField::kWrittenHour]);
+      run[UsageField::kWrittenPart] = 0;
+      for (size_t i = 0; i < kUsageCounters; ++i) {
+        sum.counts[i] += run.counts[i];
+      }
+    }
+    at = SkipJsonSpace(at, end);
+  } while (at != end && *at == ',');
+  for (size_t i = 0; i < kUsageCounters; ++i) {
+    report.counts[i] = std::max(report.counts[i], sum.counts[i]);
+  }
+  return Take(']', at, end);
+}
+
+// "0.0123" or "5.1e-05". Numbers that are longer or larger than any bill count as missing.
+const char* ReadCost(const char* at, const char* end, double usd, UsageReport& report) {
+  constexpr double kUsdMax = 1e6;
+  const char* const after = SkipValue(at, end);
+  if (after == nullptr) {
+    return nullptr;
+  }
+  double value = 0;
+  if (const auto parsed = std::from_chars(at, after, value);
+      parsed.ec == std::errc() && value > 0 && value * usd <= kUsdMax) {
+    report.any = true;
+    int64_t& charged = report[UsageField::kCharged];
+    charged = std::max<int64_t>(charged, std::llround(value * usd * 1e9));
+  }
+  return after;
+}
+
+// Gemini's [{"modality":"TEXT","tokenCount":9},{"modality":"AUDIO","tokenCount":5}]
+const char* ReadModalities(const char* at, const char* end, UsageField audio, UsageReport& report) {
+  constexpr std::string_view kCount = "\"tokenCount\"";
+  const char* const after = SkipValue(at, end);
+  if (after == nullptr) {
+    return nullptr;
+  }
+  std::string_view rest(at, static_cast<size_t>(after - at));
+  rest.remove_prefix(std::min(rest.find("\"AUDIO\""), rest.size()));
+  rest = rest.substr(0, rest.find('}'));
+  if (const size_t name = rest.find(kCount); name != std::string_view::npos) {
+    const std::string_view value = rest.substr(name + kCount.size());
+    const size_t digit = value.find_first_not_of(": \n\r\t");
+    int64_t number = 0;
+    if (digit != std::string_view::npos && value.size() - digit <= kDigitsMax) {
+      std::from_chars(value.data() + digit, value.data() + value.size(), number);
+    }
+    report[audio] = std::max(report[audio], number);
+  }
+  return after;
+}
+
+// The fields that most answers do not have.
+const char* ReadOther(const char* at, const char* end, UsageField field, int level, UsageReport& report) {
+  switch (field) {
+    case UsageField::kOutputDetails: {
+      // Input and output have the same name for their audio.
+      const int64_t input = std::exchange(report[UsageField::kAudioInput], 0);
+      at = *at == '{' && level < kLevelsMax ? ReadObject(at, end, level + 1, report) : SkipValue(at, end);
+      report[UsageField::kAudioOutput] =
+          std::max(report[UsageField::kAudioOutput], std::exchange(report[UsageField::kAudioInput], input));
+      return at;
+    }
+    case UsageField::kIterations:
+      return *at == '[' && level == 0 ? ReadIterations(at, end, report) : SkipValue(at, end);
+    case UsageField::kModalities:
+      return ReadModalities(at, end, UsageField::kAudioInput, report);
+    case UsageField::kOutputModalities:
+      return ReadModalities(at, end, UsageField::kAudioOutput, report);
+    case UsageField::kCost:
+      return *at == '{' && level == 0 ? ReadObject(at, end, level + 1, report) : ReadCost(at, end, 1, report);
+    case UsageField::kTicks:
+      return ReadCost(at, end, 1e-10, report);
+    default:
+      return SkipValue(at, end);
+  }
+}
+
+const char* ReadValue(const char* at, const char* end, UsageField field, int level, UsageReport& report) {
+  if (at == end) {
+    return nullptr;
+  }
+  if (field <= UsageField::kCharged) [[likely]] {
+    return ReadNumber(at, end, field, report);
+  }
+  if (field == UsageField::kDetails && *at == '{' && level < kLevelsMax) {
+    return ReadObject(at, end, level + 1, report);
+  }
+  return field == UsageField::kNone ? SkipValue(at, end) : ReadOther(at, end, field, level, report);
+}
+
+const char* ReadObject(const char* at, const char* end, int level, UsageReport& report) {
+  if (at == end || *at != '{') {
+    return nullptr;
+  }
+  if (const char* const first = SkipJsonSpace(at + 1, end); first != end && *first == '}') {
+    return first + 1;
+  }
+  do {
+    const char* const name = Take('"', at + 1, end);
+    const char* const quote = name == nullptr ? nullptr : ReadToQuote(name, end);
+    at = quote == nullptr ? nullptr : Take(':', quote + 1, end);
+    if (at == nullptr) {
+      return nullptr;
+    }
+    const UsageField field = UsageFieldOf({name, static_cast<size_t>(quote - name)});
+    at = ReadValue(SkipJsonSpace(at, end), end, field, level, report);
+    if (at == nullptr) {
+      return nullptr;
+    }
+    at = SkipJsonSpace(at, end);
+  } while (at != end && *at == ',');
+  return at != end && *at == '}' ? at + 1 : nullptr;
+}
+
+}  // namespace
+
+size_t ReadUsageReport(std::string_view text, UsageReport& report) {
+  const char* const end = ReadObject(text.data(), text.data() + text.size(), 0, report);
+  return end == nullptr ? 0 : static_cast<size_t>(end - text.data());
+}
+
+void TakeUsageReport(const UsageReport& report, bool& apart, model::TokenCounts& tokens) {
+  using Field = UsageField;
+  const int64_t cached = std::max(report[Field::kCached], report[Field::kCacheRead]);
+  const int64_t written = std::max(
+      {report[Field::kWritten], report[Field::kCacheWrite], report[Field::kWrittenPart] + report[Field::kWrittenHour]});
+  const int64_t total = report[Field::kTotal];
+  int64_t input =
+      (report[Field::kPrompt] > 0 ? report[Field::kPrompt] : report[Field::kInput]) + report[Field::kToolInput];
+  int64_t output = report[Field::kOutput] + report[Field::kThoughts];
+  if (total > 0 && total == input + report[Field::kOutput]) {
+    output = report[Field::kOutput];  // some models count their thoughts in both numbers
+  }
+
+  const int64_t plain_before = tokens.input - (apart ? tokens.cached_input + tokens.cache_creation_input : 0);
+  if (cached + written > 0) {
+    const bool named_apart = report[Field::kPrompt] == 0 && report[Field::kCached] + report[Field::kWritten] == 0;
+    const int64_t missing = total - input - output;
+    apart = named_apart || input < cached + written ||
+            (missing == cached + written && missing != report[Field::kReasoning]);
+  }
+  if (total > 0) {
+    const int64_t all_input = input + (apart ? cached + written : 0);
+    if (input == 0) {
+      input = std::max<int64_t>(total - output - (all_input - input), 0);
+    } else {
+      output = std::max(output, total - all_input);  // what is missing is reasoning that `output` leaves out
+    }
+  }
+
+  const auto take = [](int64_t& count, int64_t reported) { count = reported > 0 ? reported : count; };
+  take(tokens.cached_input, cached);
+  take(tokens.cache_creation_input, written);
+  take(tokens.reasoning, std::max(report[Field::kReasoning], report[Field::kThoughts]));
+  take(tokens.output, output);
+  if ((report[Field::kWrittenHour] | report[Field::kAudioInput] | report[Field::kAudioOutput] |
+       report[Field::kCharged]) != 0) [[unlikely]] {
+    take(tokens.cache_creation_1h_input, report[Field::kWrittenHour]);
+    take(tokens.audio_input, report[Field::kAudioInput]);
+    take(tokens.audio_output, report[Field::kAudioOutput]);
+    take(tokens.charged_nano_usd, report[Field::kCharged]);
+  }
+  tokens.input = (input > 0 ? input : plain_before) + (apart ? tokens.cached_input + tokens.cache_creation_input : 0);
+}
+
+}  // namespace aurora::llm

@@ -1,0 +1,219 @@
+#include "dataplane/limits/admission/charges.h"
+
+#include <algorithm>
+#include <string_view>
+
+namespace aurora::charges {
+namespace {
+
+constexpr int64_t kNanoPerMicro = 1000;
+constexpr size_t kUnusedMax = 1024;
+constexpr int64_t kGuessPart = 8;
+
+int64_t Units(const model::CountedLimit& limit, const Cost& cost) {
+  switch (limit.unit) {
+    case model::LimitUnit::kTokens:
+      return cost.tokens;
+    case model::LimitUnit::kMicroUsd:
+      return (cost.nano_usd + kNanoPerMicro - 1) / kNanoPerMicro;
+    case model::LimitUnit::kRequests:
+    case model::LimitUnit::kRunning:
+      break;
+  }
+  return 1;
+}
+
+bool IsCost(const model::CountedLimit& limit) {
+  return limit.unit == model::LimitUnit::kTokens || limit.unit == model::LimitUnit::kMicroUsd;
+}
+
+void Add(const model::CountedLimits& limits, bool budgets, Hold& hold) {
+  for (const model::CountedLimit& limit : limits) {
+    if (budgets || limit.unit != model::LimitUnit::kMicroUsd) {
+      hold.limits.push_back(&limit);
+      hold.bookings.push_back({.limit = limit.place, .running = limit.unit == model::LimitUnit::kRunning});
+    }
+  }
+}
+
+}  // namespace
+
+Hold* Charges::Begin(const model::Snapshot& snapshot, const model::AuthKey& key, bool budgets) {
+  std::unique_ptr<Hold> hold;
+  if (unused_.empty()) {
+    hold = std::make_unique<Hold>();
+  } else {
+    hold = std::move(unused_.back());
+    unused_.pop_back();
+  }
+  Add(key.counted, budgets, *hold);
+  if (const model::SharedLimits* shared = snapshot.shared_limits.get(); shared != nullptr) {
+    if (const auto own = shared->by_key.find(key.id); own != shared->by_key.end()) {
+      Add(own->second, budgets, *hold);
+    }
+    // "/a/b" is covered by "/a/b", "/a" and "/".
+    for (std::string_view path = key.user_path; !path.empty();) {
+      if (const auto found = shared->by_path.find(path); found != shared->by_path.end()) {
+        Add(found->second, budgets, *hold);
+      }
+      const size_t slash = path.rfind('/');
+      path = path == "/" || slash == std::string_view::npos ? "" : slash == 0 ? "/" : path.substr(0, slash);
+    }
+  }
+  if (hold->bookings.empty()) {
+    unused_.push_back(std::move(hold));
+    return nullptr;
+  }
+  return hold.release();
+}
+
+void Charges::Estimate(Hold& hold, const model::AuthKey& key, uint32_t model_slot, uint64_t prompt_bytes,
+                       bool has_tokens, const model::Price* price) {
+  hold.booked = {};
+  hold.prompt_bytes = prompt_bytes;
+  Cost prompt;
+  if (has_tokens &&
+      std::any_of(hold.limits.begin(), hold.limits.end(), [](const auto* limit) { return IsCost(*limit); })) {
+    if (usual_ == nullptr) {
+      usual_ = std::make_unique<std::array<Usual, kEstimates>>();
+    }
+    hold.estimate =
+        static_cast<uint32_t>((std::hash<std::string_view>()(key.id) + model_slot * size_t{31}) % kEstimates);
+    const Usual& usual = (*usual_)[hold.estimate];
+    model::TokenCounts tokens;
+    tokens.input = static_cast<int64_t>(prompt_bytes * usual.tokens_per_kib / 1024);
+    tokens.output = static_cast<int64_t>(usual.answer.Mean());
+    hold.booked.tokens = tokens.input + tokens.output;
+    hold.booked.nano_usd = price == nullptr ? 0 : model::CostOf(*price, tokens);
+    tokens.output = 0;
+    prompt = {tokens.input, price == nullptr ? 0 : model::CostOf(*price, tokens)};
+  }
+  for (size_t i = 0; i < hold.bookings.size(); ++i) {
+    const model::CountedLimit& limit = *hold.limits[i];
+    hold.bookings[i].units = Units(limit, hold.booked);
+    if (IsCost(limit) && hold.bookings[i].units > limit.max) {
+      // What the answer costs is a guess. With one above the whole limit no request would ever be admitted, and no
+      // answer would put the guess right. A part of the limit leaves room for the next request, as what was booked too
+      // much comes back only a moment after the answer.
+      hold.bookings[i].units = std::max(limit.max / kGuessPart, Units(limit, prompt));
+    }
+  }
+}
+
+Refusal Charges::Admit(Hold& hold) {
+  if (!keeper_.ready()) {
+    return {.limit = hold.limits.front(), .unconfirmed = true, .retry_after = Duration::Millis(200)};
+  }
+  const quota::Verdict verdict = admission_.Admit(hold.bookings);
+  if (verdict.wake) {
+    keeper_.Wake();
+  }
+  if (verdict.kind == quota::Verdict::Kind::kAdmitted) {
+    hold.admitted = true;
+    return {};
+  }
+  Refusal refusal;
+  refusal.limit = hold.limits[verdict.booking];
+  refusal.unconfirmed = verdict.kind == quota::Verdict::Kind::kUnconfirmed;
+  if (refusal.unconfirmed) {
+    keeper_.Wake();  // its next frame asks the others for an answer at once
+    refusal.retry_after = Duration::Millis(200);
+  } else {
+    const quota::Booking& booking = hold.bookings[verdict.booking];
+    refusal.retry_after = keeper_.RetryAfter(booking.limit, booking.units);
+  }
+  return refusal;
+}
+
+Refusal Charges::Foresee(const Hold& hold) {
+  for (size_t i = 0; i < hold.bookings.size(); ++i) {
+    if (hold.bookings[i].units > Left(*hold.limits[i])) {
+      return {.limit = hold.limits[i],
+              .retry_after = keeper_.RetryAfter(hold.bookings[i].limit, hold.bookings[i].units)};
+    }
+  }
+  return {};
+}
+
+bool Charges::MayPark(Hold& hold, Instant now) const {
+  if (hold.parked_until == Instant::Never()) {
+    hold.parked_until = now + options_.park;
+  }
+  return now < hold.parked_until;
+}
+
+void Charges::Settle(Hold& hold, const Cost& cost) {
+  bool wake = false;
+  for (size_t i = 0; i < hold.bookings.size(); ++i) {
+    if (IsCost(*hold.limits[i])) {
+      wake |= admission_.Settle(hold.bookings[i], Units(*hold.limits[i], cost));
+    }
+  }
+  hold.booked = cost;
+  if (wake) {
+    keeper_.Wake();
+  }
+}
+
+void Charges::Progress(Hold& hold, const Cost& cost) {
+  if (hold.admitted && (cost.tokens > hold.booked.tokens || cost.nano_usd > hold.booked.nano_usd)) {
+    Settle(hold, {std::max(cost.tokens, hold.booked.tokens), std::max(cost.nano_usd, hold.booked.nano_usd)});
+  }
+}
+
+void Charges::End(Hold* hold, const Cost& cost, uint64_t answer_tokens) {
+  if (hold->admitted) {
+    Settle(*hold, cost);
+    if (usual_ != nullptr && answer_tokens > 0) {
+      Usual& usual = (*usual_)[hold->estimate];
+      usual.answer.Learn(answer_tokens);
+      const int64_t prompt = cost.tokens - static_cast<int64_t>(answer_tokens);
+      if (prompt > 0 && hold->prompt_bytes > 0) {
+        const uint64_t seen = static_cast<uint64_t>(prompt) * 1024 / hold->prompt_bytes;
+        usual.tokens_per_kib =
+            static_cast<uint32_t>((usual.tokens_per_kib * uint64_t{7} + std::min<uint64_t>(seen, 4096)) / 8);
+      }
+    }
+  }
+  Release(hold);
+}
+
+void Charges::EndUnknown(Hold* hold) {
+  Release(hold);
+}
+
+void Charges::Cancel(Hold* hold) {
+  if (hold->admitted) {
+    for (size_t i = 0; i < hold->bookings.size(); ++i) {
+      if (!hold->bookings[i].running) {
+        (void)admission_.Settle(hold->bookings[i], 0);
+      }
+    }
+  }
+  Release(hold);
+}
+
+void Charges::Release(Hold* hold) {
+  std::unique_ptr<Hold> owned(hold);
+  if (owned->admitted) {
+    for (quota::Booking& booking : owned->bookings) {
+      if (booking.running) {
+        admission_.Release(booking);
+      }
+    }
+  }
+  if (unused_.size() < kUnusedMax) {
+    owned->bookings.clear();
+    owned->limits.clear();
+    owned->admitted = false;
+    owned->parked_until = Instant::Never();
+    owned->settle_at = {};
+    unused_.push_back(std::move(owned));
+  }
+}
+
+int64_t Charges::Left(const model::CountedLimit& limit) const {
+  return std::max<int64_t>(0, words_[limit.place].LeftNow());
+}
+
+}  // namespace aurora::charges

@@ -1,0 +1,106 @@
+// Charges: what one loop's requests spend of the limits and budgets that cover them. A request takes its estimate when
+// it is admitted, and what it really cost when it ends. Source: docs/protocols/limits.md.
+// Thread: one loop; the counting words behind it are shared. Memory: a Hold is used again by later requests.
+// Always: a Hold that Begin gave is ended once. Running requests are given back however the exchange ends.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "dataplane/base/types/counted_limit.h"
+#include "dataplane/base/types/price.h"
+#include "dataplane/base/types/snapshot.h"
+#include "dataplane/limits/ledger/admission.h"
+#include "dataplane/limits/ledger/estimate.h"
+#include "shared/base/time.h"
+
+namespace aurora::charges {
+
+// What a request cost, or will cost.
+struct Cost {
+  int64_t tokens = 0;
+  int64_t nano_usd = 0;
+};
+
+// One request's part of its limits.
+struct Hold {
+  std::vector<quota::Booking> bookings;
+  std::vector<const model::CountedLimit*> limits;  // of `bookings`, in the same order; the exchange holds the snapshot
+  Cost booked;
+  uint64_t prompt_bytes = 0;
+  uint32_t estimate = 0;  // which estimate learns from this request
+  bool admitted = false;
+  Instant parked_until = Instant::Never();
+  Instant settle_at;
+  std::string lines;  // of the answer's head
+};
+
+struct Refusal {
+  const model::CountedLimit* limit = nullptr;  // null: admitted
+  bool unconfirmed = false;                    // it would fit; only confirmations by other nodes are missing
+  Duration retry_after;
+};
+
+// The keeper's side, which has a thread of its own. Any loop may call it.
+class Keeper {
+ public:
+  virtual ~Keeper() = default;
+  // False: this node does not know yet what the others have spent.
+  virtual bool ready() const = 0;
+  virtual void Wake() = 0;
+  virtual Duration RetryAfter(quota::Index limit, int64_t units) = 0;
+};
+
+class Charges {
+ public:
+  struct Options {
+    Duration park;  // how long a request waits when only confirmations are missing
+  };
+  Charges(quota::Words& words, size_t loop, Keeper& keeper, Options options)
+      : admission_(words, loop), words_(words), keeper_(keeper), options_(options) {}
+
+  // The limits that cover a request with this key; without `budgets`, those in USD do not. Null: none do.
+  Hold* Begin(const model::Snapshot& snapshot, const model::AuthKey& key, bool budgets);
+  // `model_slot`: requests for one model of one key cost about the same. `price`: null if the model has none.
+  void Estimate(Hold& hold, const model::AuthKey& key, uint32_t model_slot, uint64_t prompt_bytes, bool has_tokens,
+                const model::Price* price);
+  // The last check before the request is sent.
+  Refusal Admit(Hold& hold);
+  // What Admit would say by what is left over all nodes. Takes nothing.
+  Refusal Foresee(const Hold& hold);
+  bool MayPark(Hold& hold, Instant now) const;
+  // What a running request has cost so far; less than booked changes nothing.
+  void Progress(Hold& hold, const Cost& cost);
+  // The request has ended and cost this.
+  void End(Hold* hold, const Cost& cost, uint64_t answer_tokens);
+  // The request has ended, and what it cost is unknown: the estimate stays.
+  void EndUnknown(Hold* hold);
+  // It was never sent.
+  void Cancel(Hold* hold);
+
+  // What is left of a limit now, over all nodes.
+  int64_t Left(const model::CountedLimit& limit) const;
+
+ private:
+  struct Usual {
+    quota::Estimate answer;
+    uint32_t tokens_per_kib = 256;  // of the prompt; images have far fewer than text
+  };
+  static constexpr size_t kEstimates = 1024;  // keys and models with the same place share one
+
+  void Settle(Hold& hold, const Cost& cost);
+  void Release(Hold* hold);
+
+  quota::Admission admission_;
+  quota::Words& words_;
+  Keeper& keeper_;
+  const Options options_;
+  std::unique_ptr<std::array<Usual, kEstimates>> usual_;  // made for the first request that needs it
+  std::vector<std::unique_ptr<Hold>> unused_;
+};
+
+}  // namespace aurora::charges

@@ -1,0 +1,148 @@
+#include "dataplane/limits/admission/words.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+
+#include "shared/base/civil.h"
+
+namespace aurora::charges {
+namespace {
+
+using model::CountedLimit;
+using model::LimitUnit;
+using model::LimitWindow;
+
+// What is spent now comes back a minute after its second has ended.
+constexpr int64_t kMinuteSeconds = 60;
+
+void Append(std::string& out, std::string_view text) {
+  out += text;
+}
+void Append(std::string& out, int64_t number) {
+  std::array<char, 20> digits;
+  out.append(digits.data(), std::to_chars(digits.data(), digits.data() + digits.size(), number).ptr);
+}
+
+template <class... T>
+void Put(std::string& out, const T&... parts) {
+  (Append(out, parts), ...);
+}
+
+template <class... T>
+std::string Text(const T&... parts) {
+  std::string out;
+  Put(out, parts...);
+  return out;
+}
+
+std::string Count(int64_t number, std::string_view thing) {
+  return Text(number, thing, number == 1 ? "" : "s");
+}
+
+std::string WhatIsUsedUp(const CountedLimit& limit) {
+  switch (limit.unit) {
+    case LimitUnit::kRequests:
+      return Text(limit.Scope(), " may make ", Count(limit.max, " request"), " a ", NameOf(limit.window), ".");
+    case LimitUnit::kTokens:
+      return Text(limit.Scope(), " may use ", Count(limit.max, " token"), " a ", NameOf(limit.window), ".");
+    case LimitUnit::kRunning:
+      return Text(limit.Scope(), " may run ", Count(limit.max, " request"), " at the same time.");
+    case LimitUnit::kMicroUsd:
+      return Text(limit.Scope(), " may spend ", UsdText(limit.max), " USD ",
+                  limit.window == LimitWindow::kHour ? "an " : "a ", NameOf(limit.window),
+                  ", and too little of it is left for this request.");
+  }
+  return "";
+}
+
+std::string Wait(Duration wait) {
+  const int64_t seconds = std::max<int64_t>(1, (wait.millis() + 999) / 1000);
+  constexpr int64_t kHour = 3600;
+  constexpr int64_t kDay = 24 * kHour;
+  return seconds < 120         ? Text(seconds, " s")
+         : seconds < 2 * kHour ? Text((seconds + 59) / 60, " minutes")
+         : seconds < 2 * kDay  ? Text((seconds + kHour - 1) / kHour, " hours")
+                               : Text((seconds + kDay - 1) / kDay, " days");
+}
+
+}  // namespace
+
+std::string_view NameOf(LimitWindow window) {
+  switch (window) {
+    case LimitWindow::kRunning:
+      return "moment";
+    case LimitWindow::kMinute:
+      return "minute";
+    case LimitWindow::kHour:
+      return "hour";
+    case LimitWindow::kDay:
+      return "day";
+    case LimitWindow::kWeek:
+      return "week";
+    case LimitWindow::kMonth:
+      return "month";
+  }
+  return "";
+}
+
+std::string UsdText(int64_t micro_usd) {
+  constexpr int64_t kMillion = 1'000'000;
+  std::string text = std::to_string(micro_usd / kMillion);
+  if (const int64_t part = micro_usd % kMillion; part != 0) {
+    std::string digits = std::to_string(kMillion + part).substr(1);
+    digits.erase(std::max<size_t>(digits.find_last_not_of('0') + 1, 2));
+    text += "." + digits;
+  }
+  return text;
+}
+
+void AppendLimitLines(const Charges& charges, const Hold& hold, bool anthropic, int64_t unix_s, std::string& lines) {
+  for (const LimitUnit unit : {LimitUnit::kRequests, LimitUnit::kTokens}) {
+    const CountedLimit* tightest = nullptr;
+    int64_t left = 0;
+    for (const CountedLimit* limit : hold.limits) {
+      if (limit->unit == unit && limit->window == LimitWindow::kMinute &&
+          (tightest == nullptr || charges.Left(*limit) < left)) {
+        tightest = limit;
+        left = charges.Left(*limit);
+      }
+    }
+    if (tightest == nullptr) {
+      continue;
+    }
+    const std::string_view what = unit == LimitUnit::kRequests ? "requests" : "tokens";
+    if (anthropic) {
+      Put(lines, "anthropic-ratelimit-", what, "-limit: ", tightest->max, "\r\nanthropic-ratelimit-", what,
+          "-remaining: ", left, "\r\nanthropic-ratelimit-", what, "-reset: ");
+      AppendRfc3339(lines, unix_s + kMinuteSeconds);
+      lines += "\r\n";
+    } else {
+      Put(lines, "x-ratelimit-limit-", what, ": ", tightest->max, "\r\nx-ratelimit-remaining-", what, ": ", left,
+          "\r\nx-ratelimit-reset-", what, ": ", kMinuteSeconds, "s\r\n");
+    }
+  }
+}
+
+RefusalText TextOf(const Refusal& refusal) {
+  const CountedLimit& limit = *refusal.limit;
+  const int64_t wait_ms = std::max<int64_t>(1, refusal.retry_after.millis());
+  RefusalText text;
+  text.lines =
+      Text("Retry-After: ", std::max<int64_t>(1, (wait_ms + 999) / 1000), "\r\nretry-after-ms: ", wait_ms, "\r\n");
+  if (refusal.unconfirmed) {
+    text.code = "rate_limit_exceeded";
+    text.message = Text("Other nodes have not confirmed yet what is left of a limit. ", WhatIsUsedUp(limit),
+                        " Try again in ", wait_ms, " ms.");
+    return text;
+  }
+  const bool waits = limit.window == LimitWindow::kRunning || limit.window == LimitWindow::kMinute;
+  text.code = limit.unit == LimitUnit::kMicroUsd ? "insufficient_quota" : "rate_limit_exceeded";
+  text.message = Text(WhatIsUsedUp(limit), " Try again in ", Wait(refusal.retry_after), ".");
+  if (!waits) {
+    text.lines += "x-should-retry: false\r\n";
+  }
+  return text;
+}
+
+}  // namespace aurora::charges

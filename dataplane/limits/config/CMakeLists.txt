@@ -1,0 +1,3 @@
+aurora_module(limits_config SOURCES limits.cc
+  DEPS aurora::base aurora::base_types aurora::limits_ledger
+  PRIVATE_DEPS aurora::crypto aurora::proto aurora::schema)

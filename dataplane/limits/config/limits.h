@@ -1,0 +1,68 @@
+// Limits: the rate limits and budgets of a snapshot, and where they are counted. Source: aurora.v1.RateLimits,
+// aurora.v1.BudgetSpec, docs/protocols/limits.md. Thread: the reader thread.
+// Bounds: what changed is placed, not everything. Errors: ResourceExhausted if there are more limits than can be
+// counted; then the snapshot's new ones are not enforced, and problems() of the builder says so.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "dataplane/base/types/snapshot.h"
+#include "dataplane/limits/ledger/types.h"
+#include "shared/base/status.h"
+
+namespace aurora::v1 {
+class RateLimits;
+}
+
+namespace aurora::snapshot {
+
+// The keeper of limits, as the reader thread sees it.
+class LimitPlacer {
+ public:
+  virtual ~LimitPlacer() = default;
+  // This node's uid; called before the first Place.
+  virtual void Begin(std::string_view node_uid) = 0;
+  struct Placed {
+    uint32_t generation = 0;
+    std::vector<quota::Index> places;  // of `limits`, in the same order
+  };
+  // See quota::Keeper::SetLimits.
+  virtual absl::StatusOr<Placed> Place(std::span<const quota::Limit> limits, std::span<const quota::LimitId> gone) = 0;
+};
+
+model::CountedLimits LimitsOfKey(std::string_view key_id, const v1::RateLimits& limits);
+
+class Limits {
+ public:
+  explicit Limits(LimitPlacer* placer) : placer_(placer) {}
+
+  void Add(std::shared_ptr<model::AuthKey> key);
+  void Gone(const model::CountedLimits& limits);
+  // `kind`: schema::kBudget or schema::kRateLimit.
+  void ApplyShared(std::string_view kind, std::string_view id, std::optional<std::string_view> spec);
+  void Clear();  // after Gone() for every key
+  // Fills in the places of what was added since the last call, and the snapshot's own fields.
+  absl::Status PlaceIn(model::Snapshot& snapshot);
+
+ private:
+  std::shared_ptr<model::SharedLimits> ReadShared() const;
+
+  LimitPlacer* const placer_;
+  std::vector<std::shared_ptr<model::AuthKey>> added_;
+  std::vector<quota::LimitId> gone_;
+  std::map<std::string, std::string, std::less<>> budgets_;      // id -> spec
+  std::map<std::string, std::string, std::less<>> rate_limits_;  // of user paths, the same
+  std::shared_ptr<model::SharedLimits> shared_;
+  bool shared_stale_ = false;
+  uint32_t generation_ = 0;
+  int64_t limited_ = 0;  // limits of keys
+};
+
+}  // namespace aurora::snapshot

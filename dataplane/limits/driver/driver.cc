@@ -1,0 +1,298 @@
+#include "dataplane/limits/driver/driver.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "aurora/v1/limits.pb.h"
+#include "dataplane/limits/driver/frame_codec.h"
+#include "dataplane/limits/driver/hint_codec.h"
+#include "shared/base/node_number.h"
+#include "shared/crypto/random.h"
+#include "shared/log/log.h"
+
+namespace aurora::limits {
+namespace {
+
+using quota::Policy;
+
+constexpr size_t kMailboxMax = 1024;
+constexpr Duration kConnectEvery = Duration::Millis(200);
+constexpr Duration kSaveEvery = Duration::Seconds(10);
+// How long after its start a node that has heard of no other nodes counts alone. It waits less if there is no control
+// plane that could name them.
+constexpr Duration kAloneAfter = Duration::Seconds(10);
+constexpr Duration kAloneWithoutControlAfter = Duration::Seconds(3);
+constexpr Duration kBusyRetry = Duration::Seconds(1);
+
+}  // namespace
+
+Driver::Driver(DriverOptions options)
+    : options_(std::move(options)),
+      words_(options_.loops),
+      mailbox_(loop_, kMailboxMax),
+      step_(loop_, [this] { Step(); }),
+      connect_(loop_, [this] { Connect(); }),
+      save_(loop_, [this] { Save(false); }) {
+  thread_ = std::thread([this] { Run(); });
+}
+
+Driver::~Driver() {
+  while (!mailbox_.Post([this] { loop_.Stop(); })) {
+    std::this_thread::yield();
+  }
+  thread_.join();
+  Save(true);
+  control_.reset();
+  mailbox_.Close();
+}
+
+quota::Moment Driver::Now() {
+  const auto unix_time = std::chrono::system_clock::now().time_since_epoch();
+  return {uv::Loop::Now(), std::chrono::duration_cast<std::chrono::seconds>(unix_time).count()};
+}
+
+void Driver::Run() {
+  began_ = uv::Loop::Now();
+  save_.StartRepeating(kSaveEvery);
+  if (!options_.socket.empty()) {
+    connect_.StartRepeating(kConnectEvery);
+  }
+  loop_.Run();
+}
+
+void Driver::Begin(std::string_view node_uid) {
+  const std::lock_guard lock(mu_);
+  if (keeper_ != nullptr) {
+    return;
+  }
+  const quota::Moment now = Now();
+  std::vector<quota::Total> totals;
+  if (!options_.totals.empty()) {
+    absl::StatusOr<std::unique_ptr<TotalsFile>> file = TotalsFile::Open(options_.totals);
+    absl::StatusOr<std::vector<quota::Total>> loaded = file.ok() ? (*file)->Load() : file.status();
+    if (loaded.ok()) {
+      totals = *std::move(loaded);
+      file_ = *std::move(file);
+    } else {
+      log::Warn("what was spent of limits before this start is unknown", {{"why", Std(loaded.status().message())}});
+    }
+  }
+  quota::Keeper::Settings settings;
+  settings.node = NodeNumber(node_uid);
+  settings.life = crypto::RandomU64() | 1;
+  settings.first_number = static_cast<uint64_t>(now.unix_seconds) * 1000;
+  settings.rules = options_.rules;
+  settings.counted = !totals.empty();
+  own_ = settings.node;
+  keeper_ = std::make_unique<quota::Keeper>(settings, words_, now);
+  keeper_->Restore(now, totals);
+  if (options_.socket.empty()) {
+    quota::Outbox none;
+    keeper_->SetMembers(now, {}, none).IgnoreError();  // nobody is not too many
+    ready_ = keeper_->ready();
+  }
+  (void)mailbox_.Post([this] { Step(); });
+}
+
+absl::StatusOr<Driver::Placed> Driver::Place(std::span<const quota::Limit> limits,
+                                             std::span<const quota::LimitId> gone) {
+  const std::lock_guard lock(mu_);
+  if (keeper_ == nullptr) {
+    return FailedPrecondition("limits are placed before the node is known");
+  }
+  AURORA_ASSIGN_OR_RETURN(quota::Keeper::Placed placed, keeper_->SetLimits(Now(), limits, gone));
+  return Placed{placed.generation, std::move(placed.places)};
+}
+
+void Driver::Reclaim(uint32_t oldest) {
+  const std::lock_guard lock(mu_);
+  if (keeper_ != nullptr) {
+    keeper_->Reclaim(oldest);
+  }
+}
+
+void Driver::Wake() {
+  if (!woken_.exchange(true) && !mailbox_.Post([this] { Step(); })) {
+    woken_ = false;
+  }
+}
+
+Duration Driver::RetryAfter(quota::Index limit, int64_t units) {
+  // A loop does not wait for a long step of the keeper.
+  const std::unique_lock lock(mu_, std::try_to_lock);
+  return lock.owns_lock() && keeper_ != nullptr ? keeper_->RetryAfter(Now(), limit, units) : kBusyRetry;
+}
+
+quota::Counts Driver::counts() const {
+  const std::lock_guard lock(mu_);
+  return keeper_ == nullptr ? quota::Counts() : keeper_->counts();
+}
+
+template <class F>
+void Driver::With(F&& call) {
+  out_.Clear();
+  {
+    const std::lock_guard lock(mu_);
+    if (keeper_ == nullptr) {
+      return;
+    }
+    std::forward<F>(call)(*keeper_, Now(), out_);
+    ready_ = keeper_->ready();
+  }
+  Send(out_);
+  Arm();
+}
+
+void Driver::Step() {
+  woken_ = false;
+  With([](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox& out) { keeper.Step(now, out); });
+}
+
+void Driver::Arm() {
+  const std::lock_guard lock(mu_);
+  step_.StartAt(keeper_->NextDeadline());
+}
+
+void Driver::Send(const quota::Outbox& out) {
+  if (control_ == nullptr) {
+    return;
+  }
+  for (const quota::Envelope& envelope : out.envelopes) {
+    SendTo(envelope.to, Encode(envelope.head, std::span(out.entries).subspan(envelope.first, envelope.count)));
+  }
+}
+
+void Driver::SendTo(quota::NodeId node, std::string frame) {
+  v1::LimitsNote note;
+  note.mutable_envelope()->set_node(node);
+  note.mutable_envelope()->set_frame(std::move(frame));
+  (void)control_->Send(note.SerializeAsString());  // the receiver notices that a frame about limits is missing
+}
+
+void Driver::TellNodes(const health::Hint& hint) {
+  (void)mailbox_.Post([this, frame = EncodeHint(hint)] {
+    for (const auto& [node, known] : known_) {
+      if (control_ != nullptr && known.state == v1::LimitsMember::LINKED) {
+        SendTo(node, frame);
+      }
+    }
+  });
+}
+
+void Driver::Connect() {
+  if (control_ == nullptr) {
+    absl::StatusOr<std::unique_ptr<uv::PacketSocket>> socket = uv::PacketSocket::Connect(loop_, options_.socket, this);
+    if (socket.ok()) {
+      control_ = *std::move(socket);
+    }
+  }
+  if (!told_members_ && uv::Loop::Now() - began_ > (control_ == nullptr ? kAloneWithoutControlAfter : kAloneAfter)) {
+    CountAlone();
+  }
+}
+
+// The control plane is down, or of a version that does not pass on frames.
+void Driver::CountAlone() {
+  if (options_.rules.policy == Policy::kFailClosed) {
+    return;
+  }
+  told_members_ = true;
+  log::Warn("limits are counted on this node alone: its control plane names no other nodes", {});
+  With([](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox& out) {
+    keeper.SetMembers(now, {}, out).IgnoreError();
+  });
+}
+
+void Driver::Save(bool all) {
+  if (file_ == nullptr) {
+    return;
+  }
+  std::vector<quota::Total> totals;
+  {
+    const std::lock_guard lock(mu_);
+    keeper_->TakeTotals(all || !saved_, totals);
+  }
+  absl::Status saved = file_->Save(totals);
+  if (saved.ok()) {
+    saved = file_->Forget(Now().unix_seconds);
+  }
+  saved_ = saved.ok();
+  if (!saved_) {
+    log::Warn("what was spent of limits was not stored", {{"why", Std(saved.message())}});
+  }
+}
+
+void Driver::OnPacket(std::string_view packet) {
+  v1::LimitsNote note;
+  if (!note.ParseFromArray(packet.data(), static_cast<int>(packet.size()))) {
+    return;
+  }
+  if (note.has_members()) {
+    OnMembers(note.members());
+    return;
+  }
+  quota::Head head;
+  if (note.has_envelope() && Decode(note.envelope().frame(), head, entries_)) {
+    With([&](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox& out) {
+      keeper.Receive(now, note.envelope().node(), head, entries_, out);
+    });
+  } else if (const auto hint = DecodeHint(note.envelope().frame()); hint.has_value() && options_.on_hint) {
+    options_.on_hint(*hint);
+  }
+}
+
+void Driver::OnPacketsClosed() {
+  loop_.Retire(std::move(control_));
+  With([this](quota::Keeper& keeper, const quota::Moment&, quota::Outbox&) {
+    for (auto& [node, known] : known_) {
+      if (known.state == v1::LimitsMember::LINKED) {
+        keeper.Disconnected(node);
+        known.state = v1::LimitsMember::AWAY;
+      }
+    }
+  });
+}
+
+void Driver::OnMembers(const v1::LimitsMembers& members) {
+  std::vector<quota::NodeId> others;
+  for (const v1::LimitsMember& member : members.members()) {
+    others.push_back(member.node());
+  }
+  std::sort(others.begin(), others.end());
+  const bool same =
+      told_members_ && others.size() == known_.size() &&
+      std::all_of(others.begin(), others.end(), [&](quota::NodeId node) { return known_.contains(node); });
+  With([&](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox& out) {
+    if (!same) {
+      if (const absl::Status set = keeper.SetMembers(now, others, out); !set.ok()) {
+        log::Warn("limits are not shared with all nodes", {{"why", Std(set.message())}});
+        return;
+      }
+      told_members_ = true;
+      std::erase_if(known_,
+                    [&](const auto& each) { return !std::binary_search(others.begin(), others.end(), each.first); });
+    }
+    for (const v1::LimitsMember& member : members.members()) {
+      Known& known = known_[member.node()];
+      const bool linked = member.state() == v1::LimitsMember::LINKED;
+      const bool was_linked = known.state == v1::LimitsMember::LINKED;
+      if (was_linked && (!linked || known.link != member.link())) {
+        keeper.Disconnected(member.node());
+      }
+      if (linked && (!was_linked || known.link != member.link())) {
+        keeper.Connected(now, member.node(), out);
+      } else if (member.state() == v1::LimitsMember::FAILED && known.state != v1::LimitsMember::FAILED) {
+        keeper.Failed(now, member.node(), out);
+      } else if (member.state() == v1::LimitsMember::DOWN && known.state != v1::LimitsMember::DOWN) {
+        keeper.Down(now, member.node(), out);
+      }
+      known = {member.state(), member.link()};
+    }
+    speaks_ = std::none_of(known_.begin(), known_.end(), [this](const auto& each) {
+      return each.second.state == v1::LimitsMember::LINKED && each.first < own_;
+    });
+  });
+}
+
+}  // namespace aurora::limits

@@ -1,0 +1,113 @@
+// Driver: the thread that keeps this node's books of what all nodes have spent, and exchanges frames about it with the
+// other data planes. Source: dataplane/limits/ledger/driver.h, which says in which order things must happen.
+// Thread: its own, with a loop. Place and Begin are called by the reader of policy, the methods of charges::Keeper by
+// any loop; they share the keeper under a lock that is held for microseconds.
+// Bounds: those of dataplane/limits/ledger. Errors: without a totals file or a control plane it counts on its own and
+// logs why.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "dataplane/limits/admission/charges.h"
+#include "dataplane/limits/config/limits.h"
+#include "dataplane/limits/driver/totals_file.h"
+#include "dataplane/limits/ledger/driver.h"
+#include "dataplane/routing/health/hint.h"
+#include "shared/uv/mailbox.h"
+#include "shared/uv/packets.h"
+#include "shared/uv/timer.h"
+
+namespace aurora::v1 {
+class LimitsMembers;
+}
+
+namespace aurora::limits {
+
+struct DriverOptions {
+  size_t loops = 1;
+  quota::Rules rules;
+  std::string socket;  // of the control plane; "": this node is alone
+  std::string totals;  // path of the file; "": none
+  // Called on the driver's thread with what another node says about a provider. May be empty.
+  std::function<void(const health::Hint& hint)> on_hint;
+};
+
+class Driver final : public charges::Keeper, public snapshot::LimitPlacer, private uv::PacketObserver {
+ public:
+  explicit Driver(DriverOptions options);
+  ~Driver() override;
+
+  void Begin(std::string_view node_uid) override;
+  absl::StatusOr<Placed> Place(std::span<const quota::Limit> limits, std::span<const quota::LimitId> gone) override;
+  // No request and no snapshot of an older generation is left.
+  void Reclaim(uint32_t oldest);
+
+  bool ready() const override { return ready_.load(std::memory_order_relaxed); }
+  void Wake() override;
+  Duration RetryAfter(quota::Index limit, int64_t units) override;
+
+  // Tells all nodes that are connected now. From any thread. A hint that is lost is not repeated.
+  void TellNodes(const health::Hint& hint);
+
+  quota::Words& words() { return words_; }
+  // True on one of the nodes that reach each other: it tells operators what all of them see.
+  bool speaks() const { return speaks_.load(std::memory_order_relaxed); }
+  quota::Counts counts() const;
+
+ private:
+  struct Known {
+    int state = 0;  // v1::LimitsMember::State
+    uint64_t link = 0;
+  };
+  static quota::Moment Now();
+
+  void Run();
+  void Step();
+  // Calls the keeper, then sends what it wants sent.
+  template <class F>
+  void With(F&& call);
+  void Send(const quota::Outbox& out);
+  void SendTo(quota::NodeId node, std::string frame);
+  void Arm();
+  void Connect();
+  void CountAlone();
+  void Save(bool all);
+  void OnPacket(std::string_view packet) override;
+  void OnPacketsClosed() override;
+  void OnMembers(const v1::LimitsMembers& members);
+
+  const DriverOptions options_;
+  quota::Words words_;
+  uv::Loop loop_;
+  uv::Mailbox mailbox_;
+  std::atomic<bool> ready_{false};
+  std::atomic<bool> woken_{false};
+  std::atomic<bool> speaks_{true};
+
+  // Used on the thread only.
+  uv::Timer step_;
+  uv::Timer connect_;
+  uv::Timer save_;
+  std::unique_ptr<uv::PacketSocket> control_;
+  std::map<quota::NodeId, Known> known_;
+  bool told_members_ = false;
+  Instant began_;
+  std::unique_ptr<TotalsFile> file_;
+  bool saved_ = true;  // false: the last totals were not written, so all are taken again
+  quota::Outbox out_;
+  std::vector<quota::Entry> entries_;
+
+  mutable std::mutex mu_;
+  std::unique_ptr<quota::Keeper> keeper_;  // guarded by mu_; null until Begin
+  quota::NodeId own_ = 0;                  // guarded by mu_
+  std::thread thread_;
+};
+
+}  // namespace aurora::limits

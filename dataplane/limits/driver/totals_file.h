@@ -1,0 +1,31 @@
+// TotalsFile: what each node spent of the limits with a calendar period, on this node's disk, so that a restart does
+// not forget it. Minutes are not kept. Source: docs/protocols/limits.md. Thread: the keeper's.
+// Always: the file belongs to the data plane alone; a missing one counts as empty.
+#pragma once
+
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "dataplane/limits/ledger/report.h"
+#include "shared/base/status.h"
+#include "shared/sqlite/database.h"
+
+namespace aurora::limits {
+
+class TotalsFile {
+ public:
+  static absl::StatusOr<std::unique_ptr<TotalsFile>> Open(const std::string& path);
+
+  absl::StatusOr<std::vector<quota::Total>> Load();
+  absl::Status Save(std::span<const quota::Total> totals);
+  // Deletes the rows of periods that have ended.
+  absl::Status Forget(int64_t unix_seconds);
+
+ private:
+  explicit TotalsFile(sqlite::Database db) : db_(std::move(db)) {}
+  sqlite::Database db_;
+};
+
+}  // namespace aurora::limits

@@ -1,0 +1,300 @@
+// Keeper: frames, in and out.
+#include <algorithm>
+
+#include "dataplane/limits/ledger/keeper.h"
+#include "dataplane/limits/ledger/keeper_times.h"
+
+namespace aurora::quota {
+
+void Keeper::Receive(const Moment& now, NodeId from, const Head& head, std::span<const Entry> entries, Outbox& out) {
+  Member* member = Find(from);
+  if (member == nullptr || head.life == 0 || entries.size() > kFrameEntriesMax) {
+    return;
+  }
+  Advance(now);
+  // Before the frame is heard: it may replace what only this node knows of the sender's earlier lives.
+  if (!member->linked || (head.wants_table && at_ - member->table_at >= kTableGap)) {
+    SendTable(*member, out);
+  }
+  if (Follows(*member, head)) {
+    HearAll(*member, head, entries);
+    if (head.kind != Head::Kind::kTablePart) {  // a piece confirms nothing: the next one may hold what was collected
+      HearHead(*member, head);
+    }
+    if (head.kind == Head::Kind::kTable) {
+      TakeBackMembers();
+      SetAside();
+    }
+    if (head.urgent) {
+      PlanNow();
+    } else if (!entries.empty()) {
+      PlanLazily();
+    }
+    Release();
+    CheckReady();
+  }
+  TellIfDue(out);
+}
+
+void Keeper::HearAll(Member& from, const Head& head, std::span<const Entry> entries) {
+  if (head.kind != Head::Kind::kNews && from.heard != head.number) {
+    from.hears.clear();
+  }
+  for (const Entry& entry : entries) {
+    if (entry.limit == kMemberEntry) {
+      HearMember(from, entry);
+    } else {
+      Hear(from, head, entry);
+    }
+  }
+}
+
+// What a whole frame says about its sender.
+void Keeper::HearHead(Member& from, const Head& head) {
+  if (head.heard_life == life_) {
+    from.acked = std::max(from.acked, head.heard);
+    if (from.acked >= from.asked) {
+      from.knew_at = from.asked_at;
+      from.asked = number_;
+      from.asked_at = told_at_;
+    }
+  }
+  if (head.kind == Head::Kind::kTable) {
+    ForgetRunning(from, head.number);  // what the table does not name runs no more
+    from.tabled = true;
+    from.met = from.counts_us = true;
+    from.back_at = at_;
+    from.down = false;
+  }
+  from.heard = head.number;
+  from.contact = at_;
+  from.knows = head.nodes > 0 ? head.nodes : from.knows;
+  from.nodes = from.lost ? from.nodes : CommonNodes();
+}
+
+// Whether the frame is a table or the next one after the last. If one is missing, nothing counts until a table comes.
+bool Keeper::Follows(Member& from, const Head& head) {
+  if (head.life != from.life) {
+    if (from.life != 0) {
+      ForgetRunning(from, UINT64_MAX);
+      Share(from);
+    }
+    from.life = head.life;
+    from.heard = from.confirmed = 0;
+    from.tabled = false;
+  }
+  if (head.kind != Head::Kind::kNews || (from.tabled && head.number == from.heard + 1)) {
+    return true;
+  }
+  if (from.tabled) {
+    from.tabled = false;
+    PlanNow();
+  }
+  return false;
+}
+
+void Keeper::Hear(const Member& from, const Head& head, const Entry& entry) {
+  const uint64_t window_bits = entry.limit & 7;
+  if (window_bits >= kWindows || entry.units < 0 || entry.units > kUnitsMax) {
+    return;
+  }
+  const Window window = Window(window_bits);
+  const bool own = entry.owner == 0;  // the sender's
+  Cell heard;
+  heard.owner = own ? (IsCalendar(window) ? from.node : head.life) : entry.owner;
+  heard.version = own ? head.number : entry.version;
+  heard.units = entry.units;
+  heard.slot = entry.slot;
+  if (window == Window::kMinute) {
+    const int64_t left = own ? int64_t{entry.slot} * kSlotMs + kMinuteMs + kLateMs - static_cast<int64_t>(head.life_ms)
+                             : int64_t{entry.left_ms};
+    if (left <= 0 || heard.owner == life_) {
+      return;
+    }
+    heard.ends = static_cast<Tick>((LifeMs() + std::min(left, kSlotLeftMsMax) + kTickMs - 1) / kTickMs) & kEndsMask;
+  } else if (window == Window::kRunning) {
+    if (!own) {
+      return;
+    }
+    heard.slot = 0;
+  } else {
+    const uint32_t period = period_[size_t(window)];
+    if (entry.slot != period && entry.slot != period + 1) {
+      return;
+    }
+    if (heard.owner == node_) {
+      if (heard.version > earlier_until_ && ready_) {
+        return;  // this life said so itself
+      }
+      // If the clock was set back between two lives: what this one will say must be newer.
+      earlier_until_ = std::max(earlier_until_, heard.version);
+      number_ = std::max(number_, heard.version);
+      heard.owner = kEarlier;
+    }
+  }
+  HearCell(heard, entry.limit);
+}
+
+// First lowers what loops may admit, then collects what they admitted until then. The frame that confirms this one
+// carries it.
+void Keeper::HearCell(const Cell& heard, LimitId id) {
+  if (!place_of_.contains(id) && !HasRoom(1)) {
+    return;
+  }
+  const Index limit = PlaceOf(id);
+  Book& book = Open(limit);
+  Cell* cell = book.Find(heard.owner, heard.slot);
+  if (cell == nullptr) {
+    if (book.cells().size() >= Book::kCellsMax) {
+      return;
+    }
+    cell = &book.Add(heard.owner, heard.slot, heard.ends);
+  } else if (heard.version <= cell->version) {
+    return;
+  }
+  cell->version = heard.version;
+  if (cell->units != heard.units) {
+    book.BeginEra(era_);
+    book.Set(*cell, heard.units);
+    cell->unsaved = 1;
+    Publish(limit);
+    Collect(limit);
+    if (heard.owner == kEarlier && ready_) {
+      TellEarlier(limit);
+    }
+  }
+}
+
+void Keeper::HearMember(Member& from, const Entry& entry) {
+  Member* member = Find(entry.owner);
+  if (member != nullptr && entry.slot == 0 && from.hears.size() < kMembersMax) {
+    from.hears.push_back(entry.owner);
+  }
+  if (member != nullptr && member->contact == Instant() && entry.units > 0) {
+    member->nodes = std::min(member->nodes, entry.units);
+    member->counts_us = true;
+    SetAside();
+  }
+}
+
+void Keeper::TellIfDue(Outbox& out) {
+  if (at_ >= tell_at_) {
+    Tell(out);
+  }
+}
+
+// All that changed, to everybody who is linked, in frames of at most kFrameEntriesMax entries. Only the last one
+// confirms what was heard: by then everything that was collected has been told.
+void Keeper::Tell(Outbox& out) {
+  const size_t first = out.entries.size();
+  const uint64_t first_number = number_ + 1;
+  const auto number = [&] { return first_number + (out.entries.size() - first) / kFrameEntriesMax; };
+  out.entries.insert(out.entries.end(), ended_.begin(), ended_.end());
+  ended_.clear();
+  for (const Index limit : dirty_) {
+    const Place& place = places_[limit];
+    Book& book = *place.book;
+    book.dirty = false;
+    bool own = false;
+    uint64_t last = 0;
+    for (Cell& cell : book.cells()) {
+      if (cell.changed) {
+        cell.changed = 0;
+        last = number();
+        const Entry entry = EntryOf(place, cell);
+        own |= entry.owner == 0;
+        cell.version = entry.owner == 0 ? last : cell.version;
+        out.entries.push_back(entry);
+      }
+    }
+    if (own) {
+      book.Told(last, tick_);
+    }
+    if (book.Waiting() && !book.in_flight) {
+      book.in_flight = true;
+      in_flight_.push_back(limit);
+    }
+  }
+  dirty_.clear();
+  SendToAll(first, out);
+  urgent_ = false;
+  told_at_ = at_;
+  tell_at_ = at_ + kHeartbeat;
+  Release();
+}
+
+// Puts the entries from `first` on into frames. There is one at least.
+void Keeper::SendToAll(size_t first, Outbox& out) {
+  const size_t end = out.entries.size();
+  for (size_t from = first; from == first || from < end; from += kFrameEntriesMax) {
+    ++number_;
+    const bool last = from + kFrameEntriesMax >= end;
+    for (Member& member : members_) {
+      if (member.linked) {
+        member.confirmed = last ? member.heard : member.confirmed;
+        out.envelopes.push_back({member.node, HeadFor(member), from, std::min(end - from, kFrameEntriesMax)});
+      }
+    }
+  }
+}
+
+// All that this node knows, of every node. Whatever is sent later follows it.
+void Keeper::SendTable(Member& member, Outbox& out) {
+  Gather();
+  Tell(out);  // so that the table holds nothing newer than its number says
+  const size_t first = out.entries.size();
+  for (const Member& other : members_) {
+    if (other.node != member.node) {
+      out.entries.push_back(
+          {.limit = kMemberEntry, .slot = other.lost || other.down, .units = other.nodes, .owner = other.node});
+    }
+  }
+  for (const Active& active : active_) {
+    const Place& place = places_[active.limit];
+    for (const Cell& cell : place.book->cells()) {
+      const bool told = cell.owner == kEarlier && ready_;  // as a part of this node's own sum
+      if (!told && (WindowOf(place.id) != Window::kRunning || cell.owner == life_)) {
+        out.entries.push_back(EntryOf(place, cell));
+      }
+    }
+  }
+  member.linked = true;
+  member.table_at = at_;
+  member.confirmed = member.heard;
+  const size_t end = out.entries.size();
+  for (size_t from = first; from == first || from < end; from += kFrameEntriesMax) {
+    Head head = HeadFor(member);
+    head.urgent = !ready_;
+    head.kind = from + kFrameEntriesMax >= end ? Head::Kind::kTable : Head::Kind::kTablePart;
+    out.envelopes.push_back({member.node, head, from, std::min(end - from, kFrameEntriesMax)});
+  }
+}
+
+Head Keeper::HeadFor(const Member& member) const {
+  return {.kind = Head::Kind::kNews,
+          .life = life_,
+          .number = number_,
+          .life_ms = static_cast<uint64_t>(LifeMs()),
+          .heard_life = member.life,
+          .heard = member.confirmed,
+          .nodes = nodes(),
+          .urgent = urgent_,
+          .wants_table = !member.tabled};
+}
+
+Entry Keeper::EntryOf(const Place& place, const Cell& cell) const {
+  const Window window = WindowOf(place.id);
+  const bool own = cell.owner == (IsCalendar(window) ? node_ : life_);
+  Entry entry{.limit = place.id, .slot = cell.slot, .units = cell.units};
+  if (own && IsCalendar(window)) {
+    entry.units += place.book->Earlier(cell.slot);
+  } else if (!own) {
+    entry.owner = cell.owner == kEarlier ? node_ : cell.owner;
+    entry.version = cell.version;
+    const int64_t left = int64_t{cell.ends} * kTickMs - LifeMs();
+    entry.left_ms = window == Window::kMinute ? static_cast<uint32_t>(std::clamp<int64_t>(left, 0, kSlotLeftMsMax)) : 0;
+  }
+  return entry;
+}
+
+}  // namespace aurora::quota

@@ -1,0 +1,172 @@
+// Keeper: what it reports.
+#include <algorithm>
+
+#include "dataplane/limits/ledger/calendar.h"
+#include "dataplane/limits/ledger/keeper.h"
+#include "dataplane/limits/ledger/keeper_times.h"
+
+namespace aurora::quota {
+namespace {
+
+// When units come back, soonest first. Empty for running requests.
+std::vector<std::pair<Tick, int64_t>> Returns(const Book& book) {
+  std::vector<std::pair<Tick, int64_t>> returns;
+  for (const Cell& cell : book.cells()) {
+    if (cell.units > 0) {
+      returns.emplace_back(cell.ends, cell.units);
+    }
+  }
+  std::sort(returns.begin(), returns.end());
+  return returns;
+}
+
+}  // namespace
+
+void Keeper::TakeTotals(bool all, std::vector<Total>& out) {
+  for (const Active& active : active_) {
+    const Place& place = places_[active.limit];
+    if (IsCalendar(WindowOf(place.id))) {
+      for (Cell& cell : place.book->cells()) {
+        // This node's row is the sum of all its lives.
+        const bool in_sum = cell.owner == kEarlier && place.book->Find(node_, cell.slot) != nullptr;
+        if ((all || cell.unsaved) && !in_sum) {
+          const Entry entry = EntryOf(place, cell);
+          out.push_back({place.id, cell.slot, entry.owner == 0 ? node_ : entry.owner, entry.units, cell.version});
+        }
+        cell.unsaved = 0;
+      }
+    }
+  }
+}
+
+void Keeper::Restore(const Moment& now, std::span<const Total> totals) {
+  Advance(now);
+  const Member nobody;
+  const Head head;
+  for (const Total& total : totals) {
+    if ((total.limit & 7) < kWindows && IsCalendar(WindowOf(total.limit))) {
+      Hear(nobody, head, {total.limit, total.period, total.units, total.node, 0, total.version});
+    }
+  }
+}
+
+// Whoever was told to come back before takes units first: here, and by this node's part of the traffic on the others.
+Duration Keeper::RetryAfter(const Moment& now, Index limit, int64_t units) {
+  Advance(now);
+  Collect(limit);  // a burst may have used the limit up since the last look
+  Place& place = places_[limit];
+  const Word& word = words_[limit];
+  const Window window = WindowOf(place.id);
+  if (word.left.load() >= units) {
+    return kLazy * 2;  // only confirmations are missing
+  }
+  if (IsCalendar(window)) {
+    return Duration::Seconds(std::max<int64_t>(PeriodStart(window, period_[size_t(window)] + 1) - unix_, 1));
+  }
+  if (window == Window::kRunning || place.book == nullptr) {
+    return Duration::Seconds(1);
+  }
+  Book& book = *place.book;
+  if (book.promises == nullptr) {
+    book.promises = std::make_unique<Promises>();
+  }
+  auto& told = book.promises->told;
+  std::erase_if(told, [&](const auto& promise) { return promise.first <= at_; });
+  int64_t promised = 0;
+  for (const auto& [when, amount] : told) {
+    promised += amount;
+  }
+  int64_t own = 0;
+  for (const Cell& cell : book.cells()) {
+    own += cell.owner == life_ ? cell.units : 0;
+  }
+  const double fair = 1.0 / static_cast<double>(nodes());
+  const auto total = static_cast<double>(std::max<int64_t>(book.total(), 1));
+  const double part = std::max(fair, static_cast<double>(own) / total);
+  const int64_t max = std::max<int64_t>(word.max.load(), 1);
+  const auto before = static_cast<int64_t>(static_cast<double>(promised) / part);
+  int64_t need = std::max<int64_t>(units - word.free.load() + before, 0);
+  const int64_t laps = std::max<int64_t>(need - 1, 0) / max;  // those who come back fill the next minute like this one
+  need -= laps * max;
+  Tick ends = tick_ + kTicksPerSecond;
+  for (const auto& [when, amount] : Returns(book)) {
+    ends = when;
+    need -= amount;
+    if (need <= 0) {
+      break;
+    }
+  }
+  const Instant back = start_ + Duration::Millis(int64_t{ends} * kTickMs + laps * (kMinuteMs + kSlotMs));
+  if (told.size() < Promises::kMax) {
+    told.emplace_back(back, units);
+  } else {
+    told.back().second += units;
+  }
+  return std::max(back - at_, Duration::Millis(kTickMs));
+}
+
+// 0: nobody here knows the owner.
+NodeId Keeper::SpenderOf(const Cell& cell, Window window) const {
+  for (const Member& member : members_) {
+    if (cell.owner == member.life || cell.owner == member.node) {
+      return member.node;
+    }
+  }
+  const bool own = cell.owner == life_ || cell.owner == node_ || (IsCalendar(window) && cell.owner == kEarlier);
+  return own ? node_ : 0;
+}
+
+Explanation Keeper::Explain(const Moment& now, Index limit) const {
+  const Place& place = places_[limit];
+  const Word& word = words_[limit];
+  const Window window = WindowOf(place.id);
+  Explanation said{.id = place.id, .max = word.max.load(), .free = word.free.load()};
+  said.aside = said.max - word.left.load();
+  if (place.book != nullptr) {
+    const Book& book = *place.book;
+    said.spent = book.total();
+    said.aside -= said.spent;
+    said.unconfirmed = book.Unconfirmed();
+    for (const Cell& cell : book.cells()) {
+      const NodeId node = SpenderOf(cell, window);
+      const auto found = std::find_if(said.spenders.begin(), said.spenders.end(),
+                                      [&](const Explanation::Spender& spender) { return spender.node == node; });
+      if (found == said.spenders.end()) {
+        said.spenders.push_back({node, cell.units});
+      } else {
+        found->units += cell.units;
+      }
+    }
+    const auto returns = Returns(book);
+    if (IsCalendar(window)) {
+      said.next_back = Duration::Seconds(PeriodStart(window, period_[size_t(window)] + 1) - now.unix_seconds);
+      said.next_units = said.spent;
+    } else if (window == Window::kMinute && !returns.empty()) {
+      said.next_back = start_ + Duration::Millis(int64_t{returns.front().first} * kTickMs) - now.at;
+      said.next_units = returns.front().second;
+    }
+  }
+  for (const Member& member : members_) {
+    if (member.lost) {
+      said.cut_off.push_back(member.node);
+    } else if (said.unconfirmed > 0 && WaitsFor(member) && member.acked < number_) {
+      said.waiting_for.push_back(member.node);
+    }
+  }
+  return said;
+}
+
+Counts Keeper::counts() const {
+  Counts counts{.limits = place_of_.size(), .active = active_.size()};
+  for (const Member& member : members_) {
+    counts.down += member.down ? 1 : 0;
+    counts.cut_off += member.lost ? 1 : 0;
+    counts.heard += !member.down && !member.lost && member.tabled ? 1 : 0;
+  }
+  for (const RefundRing& ring : words_.rings()) {
+    counts.refunds_dropped += ring.dropped();
+  }
+  return counts;
+}
+
+}  // namespace aurora::quota

@@ -1,5 +1,0 @@
-aurora_module(llm
-              SOURCES conversation.cc echoes.cc error_text.cc errors.cc frame.cc json_outline.cc json_parser.cc json_scan.cc
-                      json_skip.cc multipart.cc service_tier.cc sse.cc usage.cc usage_report.cc usage_scan.cc
-              DEPS aurora::base aurora::http aurora::memory aurora::model
-              PRIVATE_DEPS simdjson::simdjson)

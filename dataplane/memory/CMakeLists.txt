@@ -1,1 +1,0 @@
-aurora_module(memory DEPS aurora::base)

@@ -1,1 +1,0 @@
-aurora_module(model SOURCES charge.cc DEPS aurora::aws aurora::base aurora::crypto aurora::provider)

@@ -1,4 +1,0 @@
-aurora_module(neutral
-  SOURCES answer.cc fields.cc json.cc json_writer.cc losses.cc models.cc names.cc schema.cc text.cc thinking.cc
-  DEPS aurora::base aurora::crypto aurora::memory aurora::provider
-  PRIVATE_DEPS simdjson::simdjson)

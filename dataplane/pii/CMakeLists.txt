@@ -1,1 +1,0 @@
-aurora_module(pii SOURCES net.cc numbers.cc pii.cc)

@@ -1,0 +1,105 @@
+// Exchange: one request and its response, from the parsed head until usage is recorded. It is a pure state machine over
+// both sides and a timer.
+// Source: docs/adr/0001-sans-io-cores.md. Thread: pure; owned by one loop. Time: `Context::now`, never a clock. Memory:
+// bounded by Options.
+// Borrowing: spans given to a call must live until the Outbox of that call is drained. The Exchange copies what it
+// needs longer into a pooled buffer.
+// Phases (dataplane/proxy/exchange/phase.h): before kRelay the client has received no byte of an answer, and another
+// provider may be tried. From kRelay on the answer comes from one provider. In kSwallow the answer has been written,
+// and the rest of the request is dropped. In kFinished the record is final. Steps (dataplane/filter) see the request
+// after kReadBody and the answer in kRelay. The driver parses with http::Decoder, calls one or more of the methods
+// below with the same Outbox, drains it, and sets its timer to NextDeadline(). After `finished` it may call Reset() and
+// reuse the object.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string_view>
+
+#include "dataplane/http/response_writer/answer_writer.h"
+#include "dataplane/proxy/exchange/context.h"
+#include "dataplane/proxy/exchange/outbox.h"
+#include "dataplane/proxy/exchange/phase.h"
+#include "dataplane/base/types/usage_record.h"
+#include "shared/base/time.h"
+#include "shared/http/message.h"
+
+namespace aurora::exchange {
+
+enum class UpstreamFailure : uint8_t { kResolve, kConnect, kTls, kProxy, kReset, kTimeout, kBadResponse, kShutdown };
+
+class Exchange {
+ public:
+  explicit Exchange(Context& context);
+  ~Exchange();
+  Exchange(const Exchange&) = delete;
+  Exchange& operator=(const Exchange&) = delete;
+
+  // Client side, as the request's decoder reports it.
+  void RequestHead(const http::Head& head, Outbox& out);
+  void RequestBody(std::string_view bytes, Outbox& out);
+  void RequestEnd(Outbox& out);
+  // Memory into which the next at most `left` bytes of the body may be read, so that RequestBody need not copy them.
+  // Empty if that would save little. Valid until the next call.
+  std::span<char> BodyRoom(uint64_t left);
+  void RequestError(int status, std::string_view code, std::string_view message, Outbox& out);  // framing error
+  void ClientClosed(Outbox& out);
+
+  // Upstream side. UpstreamReady: the dialled connection can be written to; `reused`: it came from the pool.
+  void UpstreamReady(bool reused, Outbox& out);
+  // The driver did not write the output of UpstreamReady: the loop had stalled, and the gate was closed by then.
+  void WriteRefused(Outbox& out);
+  // After Outbox::hand_over: the whole body, whether it was decompressed, the hash of the caller's key, and the dialect
+  // for errors.
+  std::string_view held_body() const;
+  bool inflated() const;
+  const model::SecretHash& key_hash() const;
+  model::Dialect dialect() const;
+  void UpstreamFailed(UpstreamFailure failure, std::string_view detail, Outbox& out);
+  void ResponseHead(const http::Head& head, Outbox& out);
+  void ResponseBody(std::string_view bytes, Outbox& out);
+  void ResponseEnd(bool reusable, Outbox& out);
+
+  // The complete reply to Outbox::ask. Status 0: there is none.
+  void Replied(int status, std::string_view body, Outbox& out);
+  // All of Outbox::calls have ended.
+  void CallsDone(Outbox& out);
+
+  // Backpressure: the bytes that the driver still holds for that side rose above the high watermark, or fell below the
+  // low one.
+  void ClientBlocked(Outbox& out);
+  void ClientDrained(Outbox& out);
+  void UpstreamBlocked(Outbox& out);
+  void UpstreamDrained(Outbox& out);
+
+  void Tick(Outbox& out);  // at or after NextDeadline(); an early call does nothing
+  Instant NextDeadline() const;
+
+  // The policy changed while the exchange runs. Ends the exchange if its key no longer works
+  // (docs/operations.md#revoking-a-key).
+  void PolicyChanged(const std::shared_ptr<const model::Snapshot>& latest, Outbox& out);
+
+  // The node is draining: the answer will say Connection: close.
+  void CloseAfterResponse();
+  // The process ends: a running request gets an error answer, a running stream an error event.
+  void ShutDown(Outbox& out);
+
+  bool finished() const;
+  // The state of a running request, for display to operators. It contains nothing of the request's content.
+  struct Running {
+    Phase phase = Phase::kIdle;
+    answer::Framing framing = answer::Framing::kNotBegun;
+    Duration age;
+    uint32_t attempts = 0;
+  };
+  Running running() const;
+  const model::UsageRecord& record() const;  // final once finished() is true
+  void Reset();
+
+ private:
+  struct State;
+  std::unique_ptr<State> state_;
+};
+
+}  // namespace aurora::exchange

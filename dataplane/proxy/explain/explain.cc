@@ -1,0 +1,288 @@
+#include "dataplane/proxy/explain/explain.h"
+
+#include <array>
+#include <memory>
+#include <utility>
+
+#include "dataplane/base/memory/arena.h"
+#include "dataplane/base/memory/buffer_pool.h"
+#include "dataplane/base/types/charge.h"
+#include "dataplane/base/types/facts.h"
+#include "dataplane/cache/answers.h"
+#include "dataplane/guardrails/engine/policy.h"
+#include "dataplane/http/headers/endpoints.h"
+#include "dataplane/limits/admission/charges.h"
+#include "dataplane/limits/admission/words.h"
+#include "dataplane/proxy/exchange/exchange.h"
+#include "dataplane/proxy/exchange/tools.h"
+#include "dataplane/proxy/explain/targets.h"
+#include "dataplane/translate/ir/json.h"
+#include "dataplane/translate/ir/json_writer.h"
+#include "shared/http/decoder.h"
+
+namespace aurora::explain {
+namespace {
+
+using dialect::Json;
+
+constexpr std::string_view kSecret = "explain";  // works only in the snapshot of the trial
+constexpr int64_t kBytesPerToken = 4;            // about, in English text
+
+// Says whether the cache has an answer, and gives none, so that the request goes on.
+class Peek final : public cache::Answers {
+ public:
+  explicit Peek(cache::Answers& answers) : answers_(answers) {}
+  const cache::Rules& rules() const override { return answers_.rules(); }
+  std::shared_ptr<const cache::Answer> Find(const cache::Key& key, Instant now, Duration age_max) override {
+    found_ = answers_.Find(key, now, age_max) != nullptr;
+    return nullptr;
+  }
+  void Keep(const cache::Key&, std::shared_ptr<const cache::Answer>) override {}
+  bool found() const { return found_; }
+
+ private:
+  cache::Answers& answers_;
+  bool found_ = false;
+};
+
+// The same policy with one more secret for the key, because nobody knows its real ones.
+std::shared_ptr<const model::Snapshot> WithSecret(const model::Snapshot& snapshot,
+                                                  std::shared_ptr<const model::AuthKey> key) {
+  auto out = std::make_shared<model::Snapshot>(snapshot);
+  out->counts = false;
+  const model::SecretHash hash = crypto::Sha256Of(kSecret);
+  auto shard = std::make_shared<model::KeyShard>();
+  shard->emplace(hash, model::KeySecret{.sha256 = hash, .not_after_ms = 0, .key = std::move(key)});
+  out->key_shards[hash[0]] = std::move(shard);
+  return out;
+}
+
+std::string ClientText(const exchange::Outbox& outbox) {
+  std::string text;
+  for (size_t i = 0; i < outbox.client.count(); ++i) {
+    text += outbox.client[i];
+  }
+  return text;
+}
+
+// Reads what this node would answer itself.
+void ReadAnswer(const exchange::Outbox& outbox, int status, Explanation& out) {
+  const std::string text = ClientText(outbox);
+  const size_t head = text.find("\r\n\r\n");
+  dialect::JsonTree tree;
+  out.status = status;
+  if (head == std::string::npos || !tree.Parse(std::string_view(text).substr(head + 4))) {
+    out.result = "this node answers it itself";
+    return;
+  }
+  const Json error = tree.root()["error"] ? tree.root()["error"] : tree.root();
+  if (const std::string_view message = error["message"].text(); !message.empty()) {
+    const std::string_view code = error["code"].text();
+    out.code = code.empty() ? error["type"].text() : code;
+    out.result = "refused: ";
+    dialect::AppendUnescaped(out.result, message);
+  } else {
+    out.result = "this node answers it itself";
+  }
+}
+
+// Serves the request up to the point where it would leave this node.
+void Try(exchange::Context& context, const Peek* peek, const Asked& asked, Explanation& out) {
+  constexpr size_t kPadding = 64;  // what the decoder may read behind the head
+  std::string head =
+      "POST " + asked.path + " HTTP/1.1\r\nHost: explain\r\nAuthorization: Bearer " + std::string(kSecret) +
+      "\r\nContent-Type: application/json\r\nContent-Length: " + std::to_string(asked.body.size()) + "\r\n\r\n";
+  std::string_view in(head.append(kPadding, ' '));
+  in.remove_suffix(kPadding);
+  const http::Limits limits;
+  http::HeadScratch scratch;
+  http::Decoder decoder(http::Decoder::Kind::kRequest, limits, &scratch);
+  if (decoder.Next(in) != http::Decoder::Event::kHead) {
+    out.status = decoder.error().status;
+    out.code = decoder.error().reason;
+    out.result = "refused: the path is malformed";
+    return;
+  }
+  exchange::Outbox outbox;
+  exchange::Exchange trial(context);
+  trial.RequestHead(decoder.head(), outbox);
+  trial.RequestBody(asked.body, outbox);
+  trial.RequestEnd(outbox);
+  if (peek != nullptr && peek->found() && outbox.dial != nullptr) {
+    out.result = "answered from the response cache";
+    out.status = 200;
+  } else if (outbox.dial != nullptr) {
+    out.result = "sent to provider " + outbox.dial->name;
+    if (trial.held_body() != asked.body) {
+      out.changed_body = trial.held_body();
+    }
+  } else if (outbox.calls != nullptr) {
+    const bool files = trial.running().phase == exchange::Phase::kFetch;
+    out.result = "sent to provider " + std::string(trial.record().provider.view()) +
+                 (files ? ", once the files that it names were fetched" : ", one request for each text");
+  } else if (outbox.ask != nullptr && outbox.ask->server == nullptr) {
+    out.result = "guardrails check it first, and decide what follows";
+  } else if (outbox.ask != nullptr) {
+    out.result = "a guardrail asks provider " + outbox.ask->server->name + " first, and decides by its answer";
+  } else {
+    ReadAnswer(outbox, trial.record().status, out);
+  }
+}
+
+// What the other rules say of the request.
+struct Judged {
+  bool budgets = true;  // false: the workflow switches them off
+  bool cached = false;  // the answer is in the cache
+  size_t body_size = 0;
+};
+
+// The limits that cover the request, and whether one of them refuses it. The trial itself is not counted, because what
+// it took would be missing for a moment.
+void JudgeLimits(const exchange::Context& loop, const model::AuthKey& key, const routing::Candidate* first,
+                 const Judged& judged, Explanation& out) {
+  charges::Hold* const hold = loop.charges == nullptr || !loop.snapshot->counts
+                                  ? nullptr
+                                  : loop.charges->Begin(*loop.snapshot, key, judged.budgets);
+  if (hold == nullptr) {
+    return;
+  }
+  const model::Catalog& catalog = *loop.snapshot->catalog;
+  const model::Price* price = nullptr;
+  uint32_t slot = 0;
+  if (first != nullptr) {
+    slot = first->model == routing::kNoModel ? 0 : catalog.models[first->model].slot;
+    const std::string& provider = catalog.providers[first->provider].name;
+    const std::string_view model = routing::ModelName(catalog, *first, out.model);
+    price =
+        model::PriceOf(catalog, model::FactsOf(catalog, provider, model), provider, model, loop.unix_us / 1'000'000);
+  }
+  loop.charges->Estimate(*hold, key, slot, judged.body_size, !judged.cached, price);
+  for (const model::CountedLimit* limit : hold->limits) {
+    out.limits.push_back({.scope = limit->Scope(),
+                          .unit = UnitName(limit->unit),
+                          .window = WindowName(limit->window),
+                          .max = limit->max,
+                          .left = loop.charges->Left(*limit)});
+  }
+  const charges::Refusal refusal = loop.charges->Foresee(*hold);
+  const bool admitted = out.status == 0 || judged.cached;  // by all other rules
+  if (refusal.limit != nullptr && admitted) {
+    const charges::RefusalText text = charges::TextOf(refusal);
+    out.status = 429;
+    out.code = text.code;
+    out.result = "refused: " + std::string(text.message);
+  }
+  loop.charges->Cancel(hold);
+}
+
+// What the request's first target brings with it: guardrails and a price. False: its workflow switches budgets off.
+bool AddRules(const exchange::Context& context, const routing::Candidate& first, const Asked& asked, Explanation& out) {
+  constexpr std::array<std::string_view, 4> kSources = {"", "stored", "provider", "catalog"};
+  const model::Catalog& catalog = *context.snapshot->catalog;
+  const std::string& provider = catalog.providers[first.provider].name;
+  const std::string_view model = routing::ModelName(catalog, first, out.model);
+  const guard::Choice choice =
+      catalog.guards == nullptr ? guard::Choice() : catalog.guards->Find(out.user_path, provider, model);
+  out.workflow = choice.workflow == nullptr ? "" : guard::ScopeOf(*choice.workflow);
+  for (size_t i = 0; choice.plan != nullptr && i < choice.plan->guardrails.size(); ++i) {
+    out.guardrails.push_back(choice.plan->guardrails[i]->name);
+  }
+  model::TokenCounts tokens;
+  tokens.input = static_cast<int64_t>(asked.body.size()) / kBytesPerToken;
+  const model::Charge charge = model::ChargeOf(
+      catalog, model::FactsOf(catalog, provider, model),
+      {.provider = provider, .model = model, .began_s = context.unix_us / 1'000'000, .tokens = &tokens});
+  out.cost_source = kSources[static_cast<size_t>(charge.source)];
+  out.input_tokens = tokens.input;
+  out.input_nano_usd = charge.nano_usd;
+  return choice.workflow == nullptr || choice.workflow->budget;
+}
+
+}  // namespace
+
+std::shared_ptr<const model::AuthKey> FindKey(const model::Snapshot& snapshot, std::string_view wanted) {
+  std::shared_ptr<const model::AuthKey> named;
+  bool several = false;
+  for (const auto& shard : snapshot.key_shards) {
+    if (shard == nullptr) {
+      continue;
+    }
+    for (const auto& [hash, secret] : *shard) {
+      if (secret.key != nullptr && secret.key->id == wanted) {
+        return secret.key;
+      }
+      if (secret.key != nullptr && secret.key->name == wanted) {
+        several = several || (named != nullptr && named->id != secret.key->id);
+        named = secret.key;
+      }
+    }
+  }
+  return several ? nullptr : named;
+}
+
+std::string_view UnitName(model::LimitUnit unit) {
+  constexpr std::array<std::string_view, 4> kUnits = {"requests", "tokens", "micro_usd", "running"};
+  return kUnits[static_cast<size_t>(unit)];
+}
+
+std::string_view WindowName(model::LimitWindow window) {
+  constexpr std::array<std::string_view, 6> kWindows = {"", "minute", "hour", "day", "week", "month"};
+  return kWindows[static_cast<size_t>(window)];
+}
+
+Explanation Explain(const exchange::Context& loop, const Asked& asked) {
+  Explanation out;
+  if (loop.snapshot == nullptr || loop.snapshot->catalog == nullptr) {
+    out.result = "refused: this node has no policy yet";
+    out.status = 503;
+    return out;
+  }
+  const std::shared_ptr<const model::AuthKey> key = FindKey(*loop.snapshot, asked.key);
+  if (key == nullptr) {
+    out.code = kNoKey;
+    return out;
+  }
+  out.auth_key_id = key->id;
+  out.auth_key_name = key->name;
+  out.user_path = key->user_path;
+  // Copies, so that the loop does not notice.
+  memory::Arena arena;
+  memory::BufferPool buffers;
+  health::Health health = *loop.health;
+  exchange::Context context = loop;
+  context.arena = &arena;
+  context.buffers = &buffers;
+  context.health = &health;
+  context.gate = nullptr;
+  context.charges = nullptr;
+  context.snapshot = WithSecret(*loop.snapshot, key);
+  std::unique_ptr<Peek> peek;
+  if (loop.cache != nullptr) {
+    peek = std::make_unique<Peek>(*loop.cache);
+    context.cache = peek.get();
+  }
+  const model::Catalog& catalog = *context.snapshot->catalog;
+  const heads::Match match = heads::FindEndpoint(std::string_view(asked.path).substr(0, asked.path.find('?')), arena);
+  dialect::JsonTree tree;
+  (void)tree.Parse(asked.body);  // else its root is null
+  out.model = match.model.empty() ? tree.root()["model"].text() : match.model;
+  routing::Route route;
+  bool budgets = true;
+  if (match.endpoint != nullptr && match.endpoint->handling == heads::Handling::kRelay && !out.model.empty()) {
+    routing::Question question{out.model, match.endpoint->endpoint, key.get(), context.now};
+    question.unix_us = context.unix_us;
+    question.stream = tree.root()["stream"].is_true() || asked.path.find("stream") != std::string::npos;
+    health::Health drawn = health;  // targets of one order are drawn at random: the trial draws the same ones
+    routing::Resolve(catalog, question, drawn, route);
+    out.targets = TargetsOf(catalog, question, route, health);
+    if (route.count > 0) {
+      budgets = AddRules(context, route.candidates[0], asked, out);
+    }
+  }
+  Try(context, peek.get(), asked, out);
+  const Judged judged{budgets, peek != nullptr && peek->found(), asked.body.size()};
+  JudgeLimits(loop, *key, route.count == 0 ? nullptr : &route.candidates[0], judged, out);
+  return out;
+}
+
+}  // namespace aurora::explain

@@ -1,0 +1,91 @@
+#include "dataplane/proxy/explain/limits.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "dataplane/limits/admission/charges.h"
+#include "dataplane/proxy/explain/explain.h"
+#include "dataplane/translate/ir/json_writer.h"
+
+namespace aurora::explain {
+namespace {
+
+struct State {
+  const model::CountedLimit* limit;
+  std::string_view key;  // its id; "" = it belongs to a path
+  int64_t left;
+
+  double LeftShare() const { return limit->max <= 0 ? 0 : static_cast<double>(left) / static_cast<double>(limit->max); }
+};
+
+std::vector<State> OfKey(const exchange::Context& loop, const model::AuthKey& key) {
+  std::vector<State> out;
+  if (charges::Hold* const hold = loop.charges->Begin(*loop.snapshot, key, true); hold != nullptr) {
+    for (const model::CountedLimit* limit : hold->limits) {
+      out.push_back({limit, limit->path == nullptr ? std::string_view(key.id) : "", loop.charges->Left(*limit)});
+    }
+    loop.charges->Cancel(hold);
+  }
+  return out;
+}
+
+std::vector<State> Shared(const exchange::Context& loop, const model::SharedLimits& shared) {
+  std::vector<State> out;
+  for (const auto& [key, limits] : shared.by_key) {
+    for (const model::CountedLimit& limit : limits) {
+      out.push_back({&limit, key, loop.charges->Left(limit)});
+    }
+  }
+  for (const auto& [path, limits] : shared.by_path) {
+    for (const model::CountedLimit& limit : limits) {
+      out.push_back({&limit, "", loop.charges->Left(limit)});
+    }
+  }
+  return out;
+}
+
+std::string JsonOfStates(const std::vector<State>& states) {
+  std::string out;
+  memory::Arena arena;
+  dialect::JsonWriter writer(out);
+  writer.Object().Array("limits");
+  for (size_t i = 0; i < std::min(states.size(), kLimitsMax); ++i) {
+    const State& state = states[i];
+    const model::CountedLimit& limit = *state.limit;
+    writer.Object();
+    writer.Text("user_path", dialect::Escape(limit.path == nullptr ? std::string_view() : *limit.path, arena));
+    writer.Text("auth_key_id", dialect::Escape(state.key, arena));
+    writer.Text("unit", UnitName(limit.unit));
+    writer.Text("window", WindowName(limit.window));
+    writer.Number("max", limit.max).Number("left", state.left).EndObject();
+  }
+  writer.EndArray().Number("total", static_cast<int64_t>(states.size())).EndObject();
+  return out;
+}
+
+}  // namespace
+
+std::string StateOfLimits(const exchange::Context& loop, std::string_view key) {
+  std::vector<State> states;
+  const model::Snapshot* const snapshot = loop.snapshot.get();
+  const std::shared_ptr<const model::AuthKey> found =
+      snapshot == nullptr || key.empty() ? nullptr : FindKey(*snapshot, key);
+  if (!key.empty() && found == nullptr) {
+    return "";
+  }
+  if (snapshot != nullptr && loop.charges != nullptr && snapshot->counts) {
+    if (found != nullptr) {
+      states = OfKey(loop, *found);
+    } else if (snapshot->shared_limits != nullptr) {
+      states = Shared(loop, *snapshot->shared_limits);
+    }
+  }
+  std::sort(states.begin(), states.end(), [](const State& a, const State& b) {
+    return std::pair(a.LeftShare(), a.limit->id) < std::pair(b.LeftShare(), b.limit->id);
+  });
+  return JsonOfStates(states);
+}
+
+}  // namespace aurora::explain

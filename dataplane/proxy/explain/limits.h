@@ -1,0 +1,19 @@
+// StateOfLimits: what is left of limits and budgets, over all nodes. Source: docs/limits.md. Thread: one loop, between
+// its callbacks. Bounds: kLimitsMax limits, the most used ones first.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include "dataplane/proxy/exchange/context.h"
+
+namespace aurora::explain {
+
+inline constexpr size_t kLimitsMax = 1000;
+
+// An aurora.v1.ListLimitsResponse in JSON. `key`: id or name; the limits that cover its requests. "" = those that
+// several keys share, and budgets of single keys. "" is returned for a key that does not exist, or a name of several.
+std::string StateOfLimits(const exchange::Context& loop, std::string_view key);
+
+}  // namespace aurora::explain

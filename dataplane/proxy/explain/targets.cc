@@ -1,0 +1,98 @@
+#include "dataplane/proxy/explain/targets.h"
+
+#include <algorithm>
+#include <string>
+
+#include "absl/strings/str_format.h"
+#include "dataplane/base/types/charge.h"
+#include "dataplane/routing/auth/access.h"
+#include "dataplane/routing/router/named.h"
+
+namespace aurora::explain {
+namespace {
+
+using routing::Candidate;
+
+std::string Resting(const model::Provider& provider, const health::Health& health, Instant now) {
+  const auto resting =
+      std::count_if(provider.credentials.begin(), provider.credentials.end(),
+                    [&](const model::Credential& one) { return !health.CredentialReady(one.slot, now); });
+  return resting == 0 ? ""
+                      : "; " + std::to_string(resting) + " of its " + std::to_string(provider.credentials.size()) +
+                            " credentials rest after a 429";
+}
+
+// What the alias's strategy has compared.
+std::string Compared(const model::Catalog& catalog, const routing::Question& question, const Candidate& candidate,
+                     std::string_view name, const health::Health& health) {
+  const auto alias = catalog.aliases.find(question.asked);
+  if (alias == catalog.aliases.end() || alias->second.strategy == model::Strategy::kWeighted) {
+    return "";
+  }
+  const model::Provider& provider = catalog.providers[candidate.provider];
+  if (alias->second.strategy == model::Strategy::kLatency) {
+    const model::Slot slot = routing::TargetOf(catalog, candidate).model;
+    const int64_t mean_ms = health.latencies().Mean(slot, question.stream).millis();
+    return mean_ms == 0 ? "; how soon it answers is unknown"
+                        : "; its answers begin after " + std::to_string(mean_ms) + " ms";
+  }
+  const model::Price* price = model::PriceOf(catalog, model::FactsOf(catalog, provider.name, name), provider.name, name,
+                                             question.unix_us / 1'000'000);
+  if (price == nullptr) {
+    return model::IsOwnMachine(provider.type) ? "; it runs on an own machine" : "; it has no price";
+  }
+  const auto usd = [](int64_t pico_usd) { return absl::StrFormat("$%g", static_cast<double>(pico_usd) / 1e6); };
+  return "; a million tokens cost " + usd(price->rates.input) + " in and " + usd(price->rates.output) + " out";
+}
+
+Target Chosen(const model::Catalog& catalog, const routing::Question& question, const routing::Route& route, uint32_t i,
+              const health::Health& health) {
+  const Candidate& candidate = route.candidates[i];
+  const model::Provider& provider = catalog.providers[candidate.provider];
+  Target out{.provider = provider.name,
+             .model = std::string(routing::ModelName(catalog, candidate, question.asked)),
+             .place = static_cast<int>(i) + 1,
+             .reason = i == 0 ? "asked first" : "asked if those before it fail"};
+  out.open = health.Breaker(routing::TargetOf(catalog, candidate), question.now) == health::BreakerState::kOpen;
+  out.reason += Compared(catalog, question, candidate, out.model, health);
+  out.reason += out.open ? "; its circuit is open, so it comes last" : "";
+  out.reason += Resting(provider, health, question.now);
+  out.reason += routing::Relays(provider, question.endpoint) ? "" : "; the request is translated for it";
+  return out;
+}
+
+std::string WhyLeftOut(const model::Catalog& catalog, const routing::Question& question, const routing::Named& named) {
+  const model::Provider& provider = catalog.providers[named.provider];
+  const model::Model& model = catalog.models[named.model];
+  if (!model.enabled) {
+    return "the model is disabled";
+  }
+  const policy::Target target{provider.name, model.id, named.by_alias ? question.asked : std::string_view()};
+  if (const std::string_view why = policy::WhyNot(*question.key, catalog, target); !why.empty()) {
+    return "the key may not use it: " + std::string(why);
+  }
+  return routing::Serves(provider, question.endpoint) ? "there are enough others before it"
+                                                      : "its provider does not serve this path";
+}
+
+}  // namespace
+
+std::vector<Target> TargetsOf(const model::Catalog& catalog, const routing::Question& question,
+                              const routing::Route& route, const health::Health& health) {
+  std::vector<Target> out;
+  for (uint32_t i = 0; i < route.count; ++i) {
+    out.push_back(Chosen(catalog, question, route, i, health));
+  }
+  for (const routing::Named& named : routing::ModelsNamed(catalog, question.asked)) {
+    const auto end = route.candidates.begin() + route.count;
+    if (std::none_of(route.candidates.begin(), end, [&](const Candidate& one) { return one.model == named.model; })) {
+      out.push_back({.provider = catalog.providers[named.provider].name,
+                     .model = catalog.models[named.model].id,
+                     .place = 0,
+                     .reason = WhyLeftOut(catalog, question, named)});
+    }
+  }
+  return out;
+}
+
+}  // namespace aurora::explain

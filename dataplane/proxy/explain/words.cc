@@ -1,0 +1,74 @@
+// An explanation as JSON.
+#include <algorithm>
+
+#include "dataplane/proxy/explain/explain.h"
+#include "dataplane/translate/ir/json_writer.h"
+
+namespace aurora::explain {
+namespace {
+
+// How many loops see an open circuit there.
+std::string OpenElsewhere(const std::vector<Explanation>& loops, const Target& target) {
+  const auto open = std::count_if(loops.begin(), loops.end(), [&target](const Explanation& loop) {
+    return std::any_of(loop.targets.begin(), loop.targets.end(), [&target](const Target& other) {
+      return other.open && other.provider == target.provider && other.model == target.model;
+    });
+  });
+  return open == 0 || open == std::ssize(loops)
+             ? ""
+             : "; its circuit is open on " + std::to_string(open) + " of " + std::to_string(loops.size()) + " loops";
+}
+
+}  // namespace
+
+std::string JsonOf(const std::vector<Explanation>& loops) {
+  if (loops.empty()) {
+    return "{}";
+  }
+  std::string out;
+  memory::Arena arena;
+  dialect::JsonWriter writer(out);
+  const auto text = [&](std::string_view name, std::string_view value) {
+    writer.Text(name, dialect::Escape(value, arena));
+  };
+  const Explanation& first = loops.front();
+  writer.Object();
+  text("result", first.result);
+  writer.Number("status", first.status);
+  text("code", first.code);
+  text("auth_key_id", first.auth_key_id);
+  text("auth_key_name", first.auth_key_name);
+  text("user_path", first.user_path);
+  text("model", first.model);
+  text("workflow", first.workflow);
+  writer.Array("guardrails");
+  for (const std::string& name : first.guardrails) {
+    writer.Text(dialect::Escape(name, arena));
+  }
+  writer.EndArray().Array("targets");
+  for (const Target& target : first.targets) {
+    writer.Object();
+    text("provider", target.provider);
+    text("model", target.model);
+    writer.Number("place", target.place);
+    text("reason", target.reason + OpenElsewhere(loops, target));
+    writer.EndObject();
+  }
+  writer.EndArray().Array("limits");
+  for (const Limit& limit : first.limits) {
+    writer.Object();
+    text("scope", limit.scope);
+    text("unit", limit.unit);
+    text("window", limit.window);
+    writer.Number("max", limit.max).Number("left", limit.left).EndObject();
+  }
+  writer.EndArray();
+  text("cost_source", first.cost_source);
+  writer.Number("input_tokens_estimate", first.input_tokens);
+  writer.Number("input_nano_usd_estimate", first.input_nano_usd);
+  text("changed_body", first.changed_body);
+  writer.EndObject();
+  return out;
+}
+
+}  // namespace aurora::explain

@@ -1,0 +1,34 @@
+// Judge: decides whether this node can refuse a request itself, before another node is asked to serve it: unknown
+// paths, invalid keys, policy that is not loaded. Source: docs/protocols/failover.md#traffic. Thread: pure.
+// Always: it refuses exactly the requests that exchange::Exchange refuses before it reads the body. So the exchange can
+// write those answers.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "dataplane/proxy/exchange/context.h"
+#include "dataplane/base/memory/arena.h"
+#include "dataplane/base/types/types.h"
+#include "dataplane/base/types/usage_record.h"
+#include "shared/http/message.h"
+
+namespace aurora::forward {
+
+// The caller, as far as a node needs to know that does not serve the request.
+struct Caller {
+  model::SecretHash sha256{};  // hash of the caller's key
+  bool authenticated = false;
+  model::FixedString<40> key_id;
+  model::Dialect dialect = model::Dialect::kOpenAi;
+  model::Endpoint endpoint = model::Endpoint::kOther;
+  std::string_view page_lines;  // what answers of this node tell the caller's web page (heads::Cors::LinesFor)
+};
+
+// Absent: the exchange will refuse the request. Not authenticated: this node has just started and knows no keys yet;
+// the node that serves the request checks the key.
+std::optional<Caller> Judge(const http::Head& head, const exchange::Context& context);
+// Sets only dialect and endpoint.
+Caller CallerOf(const http::Head& head, memory::Arena& arena);
+
+}  // namespace aurora::forward

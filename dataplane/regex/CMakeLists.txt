@@ -1,1 +1,0 @@
-aurora_module(regex SOURCES needed.cc parts.cc prefilter.cc rewrite.cc DEPS PkgConfig::RE2)

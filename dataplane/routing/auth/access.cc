@@ -1,0 +1,140 @@
+#include "dataplane/routing/auth/access.h"
+
+#include <algorithm>
+
+namespace aurora::policy {
+namespace {
+
+bool StartsWith(std::string_view s, std::string_view prefix) { return s.substr(0, prefix.size()) == prefix; }
+
+// Compares with "provider/model" without building that text.
+bool IsQualified(std::string_view entry, std::string_view provider, std::string_view model) {
+  return entry.size() == provider.size() + 1 + model.size() && StartsWith(entry, provider) &&
+         entry[provider.size()] == '/' && entry.substr(provider.size() + 1) == model;
+}
+
+// True if "provider/model" starts with prefix.
+bool QualifiedStartsWith(std::string_view prefix, std::string_view provider, std::string_view model) {
+  if (prefix.size() <= provider.size()) {
+    return StartsWith(provider, prefix);
+  }
+  return StartsWith(prefix, provider) && prefix[provider.size()] == '/' &&
+         StartsWith(model, prefix.substr(provider.size() + 1));
+}
+
+bool AnyMatches(const std::vector<std::string>& entries, const Target& target) {
+  return std::any_of(entries.begin(), entries.end(), [&target](const std::string& entry) {
+    return EntryMatches(entry, target.provider, target.model) ||
+           (!target.asked.empty() && EntryMatches(entry, "", target.asked));
+  });
+}
+
+const model::Override* FindOverride(const model::Catalog& catalog, const Target& target) {
+  char qualified[512];
+  const size_t size = target.provider.size() + 1 + target.model.size();
+  if (size <= sizeof qualified) {
+    target.provider.copy(qualified, target.provider.size());
+    qualified[target.provider.size()] = '/';
+    target.model.copy(qualified + target.provider.size() + 1, target.model.size());  // may be empty, without data
+    const auto exact = catalog.overrides.find(std::string_view(qualified, size));
+    if (exact != catalog.overrides.end()) {
+      return &exact->second;
+    }
+  }
+  const auto by_model = catalog.overrides.find(target.model);
+  if (by_model != catalog.overrides.end()) {
+    return &by_model->second;
+  }
+  if (size <= sizeof qualified) {
+    const auto by_provider = catalog.overrides.find(std::string_view(qualified, target.provider.size() + 1));
+    if (by_provider != catalog.overrides.end()) {
+      return &by_provider->second;
+    }
+  }
+  const auto root = catalog.overrides.find(std::string_view("/"));
+  return root == catalog.overrides.end() ? nullptr : &root->second;
+}
+
+bool Opens(const model::Override& rule, std::string_view user_path) {
+  const auto covers = [&](const std::string& path) { return PathCovers(path, user_path); };
+  return rule.enabled &&
+         (!rule.user_paths || std::any_of(rule.user_paths->begin(), rule.user_paths->end(), covers));
+}
+
+}  // namespace
+
+bool EntryMatches(std::string_view entry, std::string_view provider, std::string_view model) {
+  if (entry.empty()) {
+    return false;
+  }
+  if (entry.back() == '*') {
+    entry.remove_suffix(1);
+    return StartsWith(model, entry) || (!provider.empty() && QualifiedStartsWith(entry, provider, model));
+  }
+  if (entry == model) {
+    return true;
+  }
+  if (provider.empty()) {
+    return false;
+  }
+  if (entry.back() == '/') {
+    return entry.substr(0, entry.size() - 1) == provider;
+  }
+  return IsQualified(entry, provider, model);
+}
+
+bool PathCovers(std::string_view prefix, std::string_view path) {
+  while (!prefix.empty() && prefix.back() == '/') {
+    prefix.remove_suffix(1);
+  }
+  return StartsWith(path, prefix) && (path.size() == prefix.size() || path[prefix.size()] == '/' || prefix.empty());
+}
+
+bool ProviderAllowed(const model::AuthKey& key, std::string_view provider) {
+  if (!key.allowed_providers) {
+    return true;
+  }
+  const auto& allowed = *key.allowed_providers;
+  return std::binary_search(allowed.begin(), allowed.end(), provider, std::less<>()) ||
+         std::find(allowed.begin(), allowed.end(), "*") != allowed.end();
+}
+
+bool ModelDenied(const model::AuthKey& key, const Target& target) {
+  return !key.denied_models.empty() && AnyMatches(key.denied_models, target);
+}
+
+bool ModelAllowed(const model::AuthKey& key, const Target& target) {
+  return !ModelDenied(key, target) && (!key.allowed_models || AnyMatches(*key.allowed_models, target));
+}
+
+bool OverridesAllow(const model::Catalog& catalog, std::string_view user_path, const Target& target) {
+  if (catalog.overrides.empty()) {
+    return true;
+  }
+  const model::Override* found = FindOverride(catalog, target);
+  return found == nullptr || Opens(*found, user_path);
+}
+
+bool MayUse(const model::AuthKey& key, const model::Catalog& catalog, const Target& target) {
+  return ProviderAllowed(key, target.provider) && ModelAllowed(key, target) &&
+         OverridesAllow(catalog, key.user_path, target);
+}
+
+std::string_view WhyNot(const model::AuthKey& key, const model::Catalog& catalog, const Target& target) {
+  return !ProviderAllowed(key, target.provider)                  ? "its allowed_providers do not name the provider"
+         : ModelDenied(key, target)                              ? "its denied_models name it"
+         : !ModelAllowed(key, target)                            ? "its allowed_models do not name it"
+         : !OverridesAllow(catalog, key.user_path, target)       ? "a model override closes it to the key's user path"
+                                                                 : "";
+}
+
+bool RulesNeedModel(const model::AuthKey& key, const model::Catalog& catalog) {
+  if (key.allowed_models || !key.denied_models.empty()) {
+    return true;
+  }
+  return std::any_of(catalog.overrides.begin(), catalog.overrides.end(), [&key](const auto& item) {
+    return (item.first.empty() || item.first.back() != '/') && !Opens(item.second, key.user_path);
+  });
+}
+
+}  // namespace aurora::policy

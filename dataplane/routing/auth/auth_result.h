@@ -1,0 +1,39 @@
+// AuthResult: which API key a request uses, or why it has none. Thread: a value.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "dataplane/base/types/snapshot.h"
+
+namespace aurora::policy {
+
+enum class AuthError : uint8_t {
+  kNone,
+  kMissing,
+  kUnknown,
+  kDisabled,
+  kDeactivated,
+  kExpired,
+  kRotated,
+  // Of JSON web tokens:
+  kTokenRefused,
+  kTokenWithoutKey,    // it is valid, and no API key is meant for it
+  kTokenNotCheckable,  // its provider's keys are being read
+};
+
+struct AuthResult {
+  const model::KeySecret* secret = nullptr;  // valid as long as the snapshot
+  AuthError error = AuthError::kMissing;
+  std::string reason = {};     // of the last three errors: for the client, without anything of the token
+  std::string_view user = {};  // who it is, as the token says; valid until the next request. "" = unknown
+};
+
+int StatusOf(AuthError error);
+std::string_view CodeOf(AuthError error);
+// Valid as long as `result`.
+std::string_view MessageOf(const AuthResult& result);
+std::string_view MessageOf(AuthError error);
+
+}  // namespace aurora::policy

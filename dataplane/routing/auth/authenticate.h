@@ -1,0 +1,28 @@
+// Finds the key that a request uses, from its headers. Thread: pure. Time: Unix ms, passed in.
+// Errors: every refusal has its own code, so that an operator can distinguish an expired key from a mistyped one.
+// Always: the key itself is not stored; only its SHA-256 is looked up.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "dataplane/base/types/snapshot.h"
+#include "dataplane/routing/auth/auth_result.h"
+#include "dataplane/routing/auth/jwt_reader.h"
+#include "shared/crypto/sha256.h"
+#include "shared/http/message.h"
+
+namespace aurora::policy {
+
+// The key from Authorization: Bearer, else x-api-key, api-key, x-goog-api-key, else the query's `key`; "" if there is
+// none.
+std::string_view ExtractCredential(const http::Head& head);
+
+// Says whether this secret is valid now.
+AuthError CheckSecret(const model::KeySecret& secret, int64_t unix_ms);
+
+// `jwt`: null = JSON web tokens are not taken.
+AuthResult Authenticate(const http::Head& head, const model::Snapshot& snapshot, crypto::Sha256& sha256,
+                        int64_t unix_ms, JwtReader* jwt = nullptr);
+
+}  // namespace aurora::policy

@@ -1,0 +1,73 @@
+// JwtReader: finds the API key for which a client's JSON web token counts.
+// Source: docs/operations/client-jwt.md. Thread: pure; one for each loop. Time: Unix ms, passed in.
+// Bounds: it remembers kRememberedMax tokens, so that most requests need no signature check. It forgets them when the
+// provider's keys are read again.
+// Errors: those of tokens in AuthError. Always: a token is refused from its end on, and neither kept nor shown.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/container/flat_hash_map.h"
+#include "dataplane/base/types/snapshot.h"
+#include "dataplane/routing/auth/auth_result.h"
+#include "shared/openid/jwt.h"
+
+namespace aurora::policy {
+
+struct JwtRules {
+  struct Group {
+    std::string name;
+    std::string key;  // name or id of an API key
+  };
+  std::string issuer;
+  std::vector<std::string> audiences;
+  std::string groups_claim;
+  std::vector<Group> groups;  // the first that fits counts
+  std::string default_key;    // "" = none
+  std::string user_claim;     // "" = AuthResult::user stays empty
+};
+
+class JwtReader {
+ public:
+  static constexpr size_t kRememberedMax = 8192;
+
+  struct Source {
+    std::function<std::shared_ptr<const openid::KeySet>()> keys;  // null: not read yet
+    std::function<bool()> renew;                                  // openid::Provider::Renew
+  };
+
+  JwtReader(std::shared_ptr<const JwtRules> rules, Source source)
+      : rules_(std::move(rules)), source_(std::move(source)) {}
+
+  // `sha256`: the token's.
+  AuthResult Read(std::string_view token, const model::SecretHash& sha256, const model::Snapshot& snapshot,
+                  int64_t unix_ms);
+
+  size_t remembered() const { return recent_.size() + older_.size(); }
+
+ private:
+  struct Person {
+    int64_t ends_ms = 0;
+    std::string_view key;  // of the rules; "" = none
+    std::string user;
+  };
+  using People = absl::flat_hash_map<model::SecretHash, Person, model::SecretHashHash>;
+
+  const Person* Remembered(const model::SecretHash& sha256, int64_t unix_ms);
+  Person PersonOf(const openid::Claims& claims) const;
+  AuthResult Answer(const Person& person, const model::Snapshot& snapshot, int64_t unix_ms) const;
+
+  const std::shared_ptr<const JwtRules> rules_;
+  const Source source_;
+  std::shared_ptr<const openid::KeySet> keys_;  // by which all remembered tokens were checked
+  People recent_;
+  People older_;  // what was remembered before recent_ was full
+};
+
+}  // namespace aurora::policy

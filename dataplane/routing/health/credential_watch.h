@@ -1,0 +1,42 @@
+// CredentialWatch: what providers said of one loop's credentials since the last look: that they refuse one, that it is
+// over its limit, that it works again. Only for the log; who rests is decided in health.h.
+// Thread: one loop. Time: passed in. Memory: a small entry for each credential that is in trouble.
+// Always: a credential works again only after kSettled without another refusal, so that one which is refused for some
+// models alone is not told anew with every request.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "dataplane/base/types/types.h"
+#include "shared/base/time.h"
+
+namespace aurora::health {
+
+struct CredentialReport {
+  model::Slot slot = model::kNoSlot;
+  uint32_t refused = 0;  // answers 401 and 403
+  uint32_t limited = 0;  // answers 429
+  int status = 0;        // of the latest refusal
+  bool works = false;    // again
+};
+
+class CredentialWatch {
+ public:
+  static constexpr Duration kSettled = Duration::Seconds(60);
+
+  // Whether there is a credential that was refused or limited. While there is none, only such answers matter.
+  bool troubled() const { return !entries_.empty(); }
+  void Answered(model::Slot credential, int status, Instant now);
+  // What happened since the last call.
+  std::vector<CredentialReport> Take();
+
+ private:
+  struct Entry {
+    CredentialReport report;
+    Instant latest;  // time of the latest refusal
+  };
+  std::vector<Entry> entries_;
+};
+
+}  // namespace aurora::health

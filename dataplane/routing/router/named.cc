@@ -1,0 +1,68 @@
+#include "dataplane/routing/router/named.h"
+
+#include <algorithm>
+
+#include "dataplane/routing/auth/access.h"
+
+namespace aurora::routing {
+namespace {
+
+void Add(const model::Catalog& catalog, std::string_view name, bool by_alias, std::vector<Named>& out) {
+  const auto add = [&](uint32_t index) {
+    const uint32_t provider = catalog.models[index].provider_index;
+    const bool known =
+        std::any_of(out.begin(), out.end(), [index](const Named& other) { return other.model == index; });
+    if (!known && provider < catalog.providers.size()) {
+      out.push_back({provider, index, by_alias});
+    }
+  };
+  if (const auto bare = catalog.models_by_name.find(name); bare != catalog.models_by_name.end()) {
+    std::for_each(bare->second.begin(), bare->second.end(), add);
+  }
+  if (const auto found = catalog.model_by_qualified_name.find(name); found != catalog.model_by_qualified_name.end()) {
+    add(found->second);
+  }
+}
+
+}  // namespace
+
+std::vector<Named> ModelsNamed(const model::Catalog& catalog, std::string_view asked) {
+  std::vector<Named> out;
+  const auto alias = catalog.aliases.find(asked);
+  if (alias == catalog.aliases.end()) {
+    Add(catalog, asked, false, out);
+    return out;
+  }
+  for (const model::AliasTarget& target : alias->second.targets) {
+    Add(catalog, target.model, true, out);
+  }
+  return out;
+}
+
+std::string_view WhyForbidden(const model::Catalog& catalog, const model::AuthKey& key, std::string_view asked) {
+  for (const Named& named : ModelsNamed(catalog, asked)) {
+    const policy::Target target{catalog.providers[named.provider].name, catalog.models[named.model].id,
+                                named.by_alias ? asked : std::string_view()};
+    if (const std::string_view why = policy::WhyNot(key, catalog, target); !why.empty()) {
+      return why;
+    }
+  }
+  // The catalog need not list a model that is named with its provider.
+  const size_t slash = asked.find('/');
+  const std::string_view why =
+      slash == std::string_view::npos
+          ? std::string_view()
+          : policy::WhyNot(key, catalog, {asked.substr(0, slash), asked.substr(slash + 1), ""});
+  return why.empty() ? "its rules do not allow it" : why;
+}
+
+std::string_view RegionsOf(const model::Catalog& catalog, std::string_view asked) {
+  const size_t slash = asked.find('/');
+  auto found = catalog.elsewhere.find(asked);
+  if (found == catalog.elsewhere.end() && slash != std::string_view::npos) {
+    found = catalog.elsewhere.find(asked.substr(0, slash + 1));
+  }
+  return found == catalog.elsewhere.end() ? std::string_view() : std::string_view(found->second);
+}
+
+}  // namespace aurora::routing

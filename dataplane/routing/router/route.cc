@@ -1,0 +1,330 @@
+#include "dataplane/routing/router/route.h"
+
+#include <algorithm>
+
+#include "dataplane/routing/health/affinity.h"
+#include "dataplane/base/types/charge.h"
+#include "dataplane/routing/auth/access.h"
+#include "shared/base/check.h"
+#include "shared/provider/types.h"
+
+namespace aurora::routing {
+namespace {
+
+constexpr size_t kTargetsMax = 32;  // the largest number of targets that controlplane/policy/kinds allows in an alias
+
+class Resolver {
+ public:
+  Resolver(const model::Catalog& catalog, const Question& question, const health::Health& health, Route& out)
+      : catalog_(catalog), question_(question), health_(health), out_(out) {}
+
+  // The candidates that are added from now on are sorted by the strategy among themselves.
+  void BeginGroup(model::Strategy strategy) {
+    strategy_ = strategy;
+    group_ = out_.count;
+  }
+
+  // Adds the candidates for `name`. It is question.asked, or the name that the alias's target with index `target`
+  // contains.
+  void Name(std::string_view name, uint32_t target) {
+    const auto bare = catalog_.models_by_name.find(name);
+    if (bare != catalog_.models_by_name.end()) {
+      Bare(bare->second, target);
+    }
+    const auto qualified = catalog_.model_by_qualified_name.find(name);
+    if (qualified != catalog_.model_by_qualified_name.end()) {
+      Registered(qualified->second, target);
+      return;
+    }
+    Unlisted(name, target);
+  }
+
+  // The models of several providers that have one name. Providers that need no translation come first.
+  void Bare(const std::vector<uint32_t>& models, uint32_t target) {
+    if (models.size() == 1) {
+      Registered(models.front(), target);
+      return;
+    }
+    for (const bool relays : {true, false}) {
+      for (const uint32_t index : models) {
+        const uint32_t provider = catalog_.models[index].provider_index;
+        if (provider < catalog_.providers.size() &&
+            Relays(catalog_.providers[provider], question_.endpoint) == relays) {
+          Registered(index, target);
+        }
+      }
+    }
+  }
+
+  bool found() const { return found_; }
+  bool forbidden() const { return forbidden_; }
+
+ private:
+  void Registered(uint32_t index, uint32_t target) {
+    const model::Model& model = catalog_.models[index];
+    if (!model.enabled || model.provider_index >= catalog_.providers.size()) {
+      return;
+    }
+    Add({model.provider_index, index, 0, target}, model.id);
+  }
+
+  // "provider/model" for a provider whose models are not known. The provider decides whether the name is valid.
+  void Unlisted(std::string_view name, uint32_t target) {
+    const size_t slash = name.find('/');
+    if (slash == std::string_view::npos || slash + 1 == name.size()) {
+      return;
+    }
+    const auto provider = catalog_.provider_by_name.find(name.substr(0, slash));
+    if (provider == catalog_.provider_by_name.end()) {
+      return;
+    }
+    const std::string_view model = name.substr(slash + 1);
+    const auto& listed = catalog_.providers[provider->second].models;
+    if (!listed.empty() && std::find(listed.begin(), listed.end(), model) == listed.end()) {
+      return;
+    }
+    Add({provider->second, kNoModel, static_cast<uint32_t>(slash + 1), target}, model);
+  }
+
+  void Add(const Candidate& candidate, std::string_view model) {
+    const model::Provider& provider = catalog_.providers[candidate.provider];
+    found_ = true;
+    const bool from_alias = candidate.target != kNoModel;
+    const policy::Target target{provider.name, model, from_alias ? question_.asked : std::string_view()};
+    if (question_.key != nullptr && !policy::MayUse(*question_.key, catalog_, target)) {
+      forbidden_ = true;
+      return;
+    }
+    if (!Serves(provider, question_.endpoint)) {
+      out_.blocking_provider = candidate.provider;
+      return;
+    }
+    for (uint32_t i = 0; i < out_.count; ++i) {
+      const Candidate& other = out_.candidates[i];
+      if (other.provider == candidate.provider && other.model == candidate.model &&
+          (candidate.model != kNoModel || UpstreamName(catalog_, other, question_.asked) == model)) {
+        return;
+      }
+    }
+    if (strategy_ != model::Strategy::kWeighted) [[unlikely]] {
+      Insert(candidate, RankOf(candidate, model));
+    } else if (out_.count < kCandidatesMax) {
+      out_.candidates[out_.count++] = candidate;
+    }
+  }
+
+  int64_t RankOf(const Candidate& candidate, std::string_view model) const {
+    const model::Model* known = candidate.model == kNoModel ? nullptr : &catalog_.models[candidate.model];
+    if (strategy_ == model::Strategy::kLatency) {
+      return health_.latencies().Rank(known == nullptr ? model::kNoSlot : known->slot, question_.stream, question_.now);
+    }
+    const model::Provider& provider = catalog_.providers[candidate.provider];
+    const model::Facts* facts = known == nullptr ? nullptr : known->facts.get();
+    const int64_t unix_s = question_.unix_us / 1'000'000;
+    return model::TypicalCost(model::PriceOf(catalog_, facts, provider.name, model, unix_s), provider.type);
+  }
+
+  // Behind those of the group that have the same rank. If there is no room, the last one goes.
+  void Insert(const Candidate& candidate, int64_t rank) {
+    uint32_t at = out_.count;
+    while (at > group_ && ranks_[at - 1] > rank) {
+      --at;
+    }
+    if (at == kCandidatesMax) {
+      return;
+    }
+    out_.count = std::min<uint32_t>(out_.count + 1, kCandidatesMax);
+    for (uint32_t i = out_.count - 1; i > at; --i) {
+      out_.candidates[i] = out_.candidates[i - 1];
+      ranks_[i] = ranks_[i - 1];
+    }
+    out_.candidates[at] = candidate;
+    ranks_[at] = rank;
+  }
+
+  const model::Catalog& catalog_;
+  const Question& question_;
+  const health::Health& health_;
+  Route& out_;
+  model::Strategy strategy_ = model::Strategy::kWeighted;
+  uint32_t group_ = 0;                         // index of the group's first candidate
+  std::array<int64_t, kCandidatesMax> ranks_;  // of the group's candidates, ascending
+  bool found_ = false;
+  bool forbidden_ = false;
+};
+
+// The targets order[begin] to order[end - 1], those nearest to the conversation first.
+void SortByConversation(const model::Alias& alias, uint64_t conversation, uint8_t* begin, uint8_t* end) {
+  std::array<double, kTargetsMax> distances;
+  for (const uint8_t* at = begin; at != end; ++at) {
+    distances[*at] = health::DistanceOf(conversation, alias.targets[*at].model, alias.targets[*at].weight);
+  }
+  std::sort(begin, end, [&distances](uint8_t a, uint8_t b) { return distances[a] < distances[b]; });
+}
+
+// Draws order[begin] to order[end - 1] at random by weight, each once.
+void Draw(const model::Alias& alias, Rng& rng, uint8_t* begin, uint8_t* end) {
+  const auto weight = [&alias](uint8_t target) { return std::max<uint32_t>(alias.targets[target].weight, 1); };
+  for (uint8_t* at = begin; end - at > 1; ++at) {
+    uint64_t total = 0;
+    for (const uint8_t* each = at; each != end; ++each) {
+      total += weight(*each);
+    }
+    uint64_t pick = rng.Below(total);
+    uint8_t* drawn = at;
+    while (pick >= weight(*drawn)) {
+      pick -= weight(*drawn);
+      ++drawn;
+    }
+    std::swap(*at, *drawn);
+  }
+}
+
+void ResolveAlias(const model::Alias& alias, uint64_t conversation, health::Health& health, Resolver& resolver) {
+  std::array<uint8_t, kTargetsMax> order;
+  const size_t n = std::min(alias.targets.size(), kTargetsMax);
+  for (size_t i = 0; i < n; ++i) {
+    order[i] = static_cast<uint8_t>(i);
+  }
+  for (size_t begin = 0; begin < n;) {
+    size_t end = begin;
+    while (end < n && alias.targets[end].order == alias.targets[begin].order) {
+      ++end;
+    }
+    if (conversation != 0) {
+      SortByConversation(alias, conversation, order.data() + begin, order.data() + end);
+    } else {
+      Draw(alias, health.rng(), order.data() + begin, order.data() + end);
+    }
+    resolver.BeginGroup(alias.strategy);
+    for (; begin < end; ++begin) {
+      resolver.Name(alias.targets[order[begin]].model, order[begin]);
+    }
+  }
+}
+
+}  // namespace
+
+bool Relays(const model::Provider& provider, model::Endpoint endpoint) {
+  switch (endpoint) {
+    case model::Endpoint::kPassthrough:
+      return true;
+    case model::Endpoint::kMessages:
+    case model::Endpoint::kCountTokens:
+      return provider.dialect == model::Dialect::kAnthropic;
+    case model::Endpoint::kGenerateContent:
+      return provider.dialect == model::Dialect::kGemini;
+    case model::Endpoint::kConverse:
+      return provider.dialect == model::Dialect::kConverse;
+    case model::Endpoint::kCohereChat:
+      return provider.dialect == model::Dialect::kCohere;
+    case model::Endpoint::kResponses:
+      return provider.dialect == model::Dialect::kOpenAi && provider::InfoOf(provider.type).responses;
+    case model::Endpoint::kChatCompletions:
+    case model::Endpoint::kCompletions:
+    case model::Endpoint::kEmbeddings:
+    case model::Endpoint::kModerations:
+    case model::Endpoint::kImages:
+    case model::Endpoint::kAudio:
+    case model::Endpoint::kOther:
+      return provider.dialect == model::Dialect::kOpenAi;
+    case model::Endpoint::kRerank:  // compatible servers have taken over Cohere's
+      return provider.dialect == model::Dialect::kOpenAi || provider.dialect == model::Dialect::kCohere;
+    default:
+      return false;
+  }
+}
+
+bool Serves(const model::Provider& provider, model::Endpoint endpoint) {
+  switch (endpoint) {
+    case model::Endpoint::kChatCompletions:
+    case model::Endpoint::kMessages:
+    case model::Endpoint::kResponses:
+    case model::Endpoint::kGenerateContent:
+    case model::Endpoint::kConverse:
+    case model::Endpoint::kCohereChat:
+    case model::Endpoint::kCountTokens:
+    case model::Endpoint::kInputTokens:
+      return true;  // every dialect is translated into every other
+    case model::Endpoint::kEmbeddings:
+      return provider.dialect == model::Dialect::kOpenAi || provider.dialect == model::Dialect::kGemini ||
+             provider.dialect == model::Dialect::kCohere || provider.dialect == model::Dialect::kConverse;
+    default:
+      return Relays(provider, endpoint);
+  }
+}
+
+std::string_view WhoServes(model::Endpoint endpoint) {
+  switch (endpoint) {
+    case model::Endpoint::kMessages:
+    case model::Endpoint::kCountTokens:
+      return "a provider of type anthropic serves it, or /v1/chat/completions with this model";
+    case model::Endpoint::kChatCompletions:
+      return "an OpenAI-compatible or azure provider serves it, or /v1/messages with an anthropic model";
+    case model::Endpoint::kGenerateContent:
+      return "a provider of type gemini serves it";
+    default:
+      return "an OpenAI-compatible or azure provider serves it";
+  }
+}
+
+void Resolve(const model::Catalog& catalog, const Question& question, health::Health& health, Route& out) {
+  out.count = 0;
+  out.error = RouteError::kNone;
+  out.blocking_provider = kNoModel;
+  out.by_latency = false;
+  Resolver resolver(catalog, question, health, out);
+  const auto alias = catalog.aliases.find(question.asked);
+  if (alias != catalog.aliases.end()) {
+    out.by_latency = alias->second.strategy == model::Strategy::kLatency;
+    ResolveAlias(alias->second, question.conversation, health, resolver);
+  } else {
+    resolver.Name(question.asked, kNoModel);
+  }
+  if (out.count == 0) {
+    out.error = out.blocking_provider != kNoModel ? RouteError::kUnsupported
+                : resolver.forbidden()            ? RouteError::kForbidden
+                                                  : RouteError::kNotFound;
+    return;
+  }
+  if (out.count > 1) {
+    // A stable partition; std::stable_partition would allocate a temporary buffer.
+    std::array<Candidate, kCandidatesMax> last;
+    uint32_t kept = 0;
+    uint32_t moved = 0;
+    for (uint32_t i = 0; i < out.count; ++i) {
+      if (health.Breaker(TargetOf(catalog, out.candidates[i]), question.now) == health::BreakerState::kOpen) {
+        last[moved++] = out.candidates[i];
+      } else {
+        out.candidates[kept++] = out.candidates[i];
+      }
+    }
+    std::copy_n(last.begin(), moved, out.candidates.begin() + kept);
+  }
+}
+
+health::Target TargetOf(const model::Catalog& catalog, const Candidate& candidate) {
+  return {catalog.providers[candidate.provider],
+          candidate.model == kNoModel ? model::kNoSlot : catalog.models[candidate.model].slot};
+}
+
+std::string_view UpstreamName(const model::Catalog& catalog, const Candidate& candidate, std::string_view asked) {
+  if (candidate.model == kNoModel) {
+    std::string_view text = asked;
+    if (candidate.target != kNoModel) {
+      const auto alias = catalog.aliases.find(asked);
+      AURORA_CHECK(alias != catalog.aliases.end() && candidate.target < alias->second.targets.size());
+      text = alias->second.targets[candidate.target].model;
+    }
+    return text.substr(std::min<size_t>(candidate.name_begin, text.size()));
+  }
+  const model::Model& model = catalog.models[candidate.model];
+  return model.upstream_id.empty() ? std::string_view(model.id) : std::string_view(model.upstream_id);
+}
+
+std::string_view ModelName(const model::Catalog& catalog, const Candidate& candidate, std::string_view asked) {
+  return candidate.model == kNoModel ? UpstreamName(catalog, candidate, asked)
+                                     : std::string_view(catalog.models[candidate.model].id);
+}
+
+}  // namespace aurora::routing

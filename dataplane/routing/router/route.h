@@ -1,0 +1,80 @@
+// Route: turns the model name that a caller used into an ordered list of providers that may serve the request.
+// A name is looked up as an alias, then as a registered model, then as provider/model, then in the providers' own
+// lists.
+// Thread: pure. Bounds: at most kCandidatesMax, stored in place; nothing is allocated.
+// Order: an alias's targets by `order`. Those of one order by the alias's strategy, and at random by weight if they are
+// equal; a conversation always gets the same ones. Of a model's providers first those that need no translation.
+// Providers with an open circuit breaker come last.
+// Errors: kNotFound; kForbidden: the model exists, but the key may not use it; kUnsupported: no provider of the model
+// serves this endpoint.
+// Always: the key may use every candidate, and every candidate serves the endpoint. Views are valid as long as the
+// snapshot and `asked`.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string_view>
+
+#include "dataplane/routing/health/health.h"
+#include "dataplane/base/types/snapshot.h"
+#include "dataplane/base/types/usage_record.h"
+
+namespace aurora::routing {
+
+inline constexpr size_t kCandidatesMax = 8;
+inline constexpr uint32_t kNoModel = 0xffffffff;
+
+struct Candidate {
+  uint32_t provider = 0;       // index in Catalog::providers
+  uint32_t model = kNoModel;   // index in Catalog::models; kNoModel: the name is passed on unchanged
+  uint32_t name_begin = 0;     // with kNoModel: the model is substr(name_begin) of the text that `target` selects
+  uint32_t target = kNoModel;  // index of the alias's target that contains the text; kNoModel: the text is `asked`
+};
+
+enum class RouteError : uint8_t { kNone, kNotFound, kForbidden, kUnsupported };
+
+struct Route {
+  std::array<Candidate, kCandidatesMax> candidates;
+  uint32_t count = 0;
+  RouteError error = RouteError::kNotFound;
+  // with kUnsupported: a provider that has the model but does not serve the endpoint
+  uint32_t blocking_provider = kNoModel;
+  bool by_latency = false;  // report to Health::latencies what is asked and when its answer begins
+};
+
+struct Question {
+  std::string_view asked;
+  model::Endpoint endpoint = model::Endpoint::kChatCompletions;
+  const model::AuthKey* key = nullptr;
+  Instant now;
+  uint64_t conversation = 0;  // llm::ConversationOf; 0 = none
+  int64_t unix_us = 0;        // for prices
+  bool stream = false;
+};
+
+void Resolve(const model::Catalog& catalog, const Question& question, health::Health& health, Route& out);
+
+// What the circuit breakers know the candidate by.
+health::Target TargetOf(const model::Catalog& catalog, const Candidate& candidate);
+
+// The name that the provider uses, and the name that callers use.
+std::string_view UpstreamName(const model::Catalog& catalog, const Candidate& candidate, std::string_view asked);
+std::string_view ModelName(const model::Catalog& catalog, const Candidate& candidate, std::string_view asked);
+
+// Whether this provider accepts requests for this endpoint without translation.
+bool Relays(const model::Provider& provider, model::Endpoint endpoint);
+// Whether it accepts them at all.
+bool Serves(const model::Provider& provider, model::Endpoint endpoint);
+// The kind of provider that could serve the endpoint, for error messages.
+std::string_view WhoServes(model::Endpoint endpoint);
+
+// The name that is `asked` in another case: "GPT-4o" for "gpt-4o". Empty if there is none, or more than one.
+std::string_view NameInOtherCase(const model::Catalog& catalog, std::string_view asked);
+
+// Finds up to three names that are similar to `asked` and that the key may use. Returns how many. Compares at most
+// kNearestScanMax names.
+inline constexpr size_t kNearestScanMax = 4096;
+size_t NearestNames(const model::Catalog& catalog, const model::AuthKey& key, std::string_view asked,
+                    std::array<std::string_view, 3>& out);
+
+}  // namespace aurora::routing

@@ -1,0 +1,171 @@
+// ClientConnection: one client with its requests, one after another: bytes -> Decoder -> Exchange -> Outbox -> bytes.
+// Thread: the loop's.
+// Memory: the object, its stream and, while a request runs, an Exchange. Pipelined bytes are stored only if there are
+// any (at most kPipelinedMax, then reading stops). Lifetime: owned by the Worker; Gone() destroys it after the
+// callbacks of the iteration.
+// Always: there is one exchange at a time, and the loop's Outbox is carried out before any callback returns. A request
+// that this node may not serve runs as a Forward (client_failover.cc). A request changes between Exchange and Forward
+// only while nothing of it was executed.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "dataplane/proxy/peer_forward/forward.h"
+#include "dataplane/server/loop/state.h"
+#include "dataplane/server/loop/wire.h"
+#include "dataplane/server/downstream/admin_forward.h"
+#include "dataplane/server/downstream/side_call.h"
+#include "dataplane/server/downstream/side_calls.h"
+#include "dataplane/server/upstream/connection.h"
+
+namespace aurora::server {
+
+class ClientConnection;
+
+class ClientOwner {
+ public:
+  virtual ~ClientOwner() = default;
+  virtual void Gone(ClientConnection& connection) = 0;
+};
+
+class ClientConnection final : private loop::WireObserver, private upstream::UpstreamUser, private loop::TimerEntry {
+ public:
+  // `from_peer`: the connection arrived on cluster.peer_listen.
+  ClientConnection(loop::LoopState& loop, ClientOwner& owner, bool from_peer = false);
+
+  void Start(std::unique_ptr<uv::TcpStream> stream, std::unique_ptr<tls::Session> session);
+  // The loop has a newer policy. A running request ends if its key is no longer valid.
+  void PolicyChanged();
+  // Another node leads, or our own gate has opened or closed.
+  void RoleChanged();
+  // The process ends. A running request gets an answer that says so, a stream an error event.
+  void ShutDown();
+  // The next answer whose head is not out yet is the last. Without one, the connection is closed after `idle`.
+  void CloseWhenDone(Duration idle);
+  // Ends the running request; the client sees an abort.
+  void Cut();
+  size_t queued_bytes() const { return wire_.queued_bytes(); }
+  bool busy() const { return phase_ == Phase::kBusy; }
+  // The exchange that runs; null between requests, and while a request runs as a Forward.
+  const exchange::Exchange* running() const { return busy() ? exchange_.get() : nullptr; }
+
+  size_t owner_index = 0;  // used by the Worker
+
+ private:
+  enum class Phase : uint8_t {
+    kIdle,       // between requests, or while a head arrives
+    kBusy,       // an exchange runs
+    kDiscard,    // answered; the rest of the request's body is dropped
+    kFlushing,   // the last bytes are being sent, then the connection closes
+    kLingering,  // FIN was sent. Further input is dropped, because an RST would destroy the answer
+    kClosed,
+  };
+  static constexpr size_t kPipelinedMax = 64 * 1024;
+  // Size of the first read of a request. The rest of a longer body is read directly into its final place, without a
+  // copy.
+  static constexpr size_t kFirstReadBytes = 16 * 1024;
+  static constexpr size_t kDiscardMax = 1024 * 1024;
+
+  std::span<char> WireRoom() override;
+  void OnWireOpen() override {}
+  void OnWireData(std::span<char> bytes) override;
+  void OnWireEof() override;
+  void OnWireFailed(exchange::UpstreamFailure failure, std::string_view detail) override;
+  void OnWireDrained() override;
+  void OnWireFlushed() override;
+  void OnUpstreamReady() override;
+  void OnUpstreamFailed(exchange::UpstreamFailure failure, std::string_view detail) override;
+  void OnUpstreamHead(const http::Head& head) override;
+  void OnUpstreamBody(std::string_view bytes) override;
+  void OnUpstreamEnd(bool reusable) override;
+  void OnUpstreamBatch() override;
+  void OnUpstreamDrained() override;
+  void OnDeadline() override;
+
+  template <class F>
+  void Step(F&& f) {
+    if (exchange_ != nullptr) [[likely]] {
+      f(*exchange_);
+    } else if (forward_ != nullptr) {
+      f(*forward_);
+    } else {
+      f(*admin_);
+    }
+  }
+
+  void Process(std::string_view in);
+  void ProcessPipelined();
+  void OnHead();
+  bool MayServe(const http::Head& head);
+  // This node has not caught up with its cluster, and another one may serve meanwhile.
+  bool PassesOn() const {
+    return loop_.failover != nullptr && loop_.context.admission != exchange::Admission::kOpen;
+  }
+  void HandOver();
+  void HandOverToPeer();
+  void ServeAfterAll();
+  void LookAtGate();
+  forward::Forward::Deps ForwardDeps();
+  forward::Arrival DecideClosed() const;
+  void AnswerLocally(const http::Head& head, std::string_view path);
+  // The header lines that let the caller's web page read an answer of this node.
+  std::string_view PageLines(const http::Head& head) const;
+  void ReplyStarting(const http::Head& head);
+  void Reply(const http::Head& head, int status, std::string_view json, std::string_view lines = {});
+  void OnFramingError(const http::Error& error);
+  void DrainIfLong();
+  void Drain();
+  struct Delivery {
+    bool client_lost = false;
+    bool upstream_lost = false;
+    bool client_blocked = false;    // became true during this step
+    bool upstream_blocked = false;  // became true during this step
+  };
+  Delivery Deliver();
+  void Dial(const model::Provider& provider, bool fresh);
+  void Ask(const steps::Question& question);
+  void RunCalls(steps::Calls* calls);
+  void FinishExchange(bool close);
+  void NextRequest();
+  void CloseAfterFlush(bool linger);
+  void FlushDone();
+  void Close();
+
+  loop::LoopState& loop_;
+  ClientOwner& owner_;
+  loop::Wire wire_;
+  http::Decoder decoder_;
+  std::unique_ptr<exchange::Exchange> exchange_;
+  std::unique_ptr<AdminForward> admin_;
+  std::unique_ptr<SideCall> side_call_;  // while a step of exchange_ waits for a reply
+  std::unique_ptr<SideCalls> side_calls_;  // while exchange_ waits for several
+  std::unique_ptr<forward::Forward> forward_;
+  forward::SavedHead saved_;      // head of an admitted request; active_passive only
+  std::string_view page_lines_;   // of its caller; active_passive only
+  upstream::UpstreamConnection* upstream_ = nullptr;
+  std::string pipelined_;
+  size_t discarded_ = 0;
+  Duration last_idle_;  // with close_when_done_: how long it still waits for a request
+  Phase phase_ = Phase::kIdle;
+  http::Method method_ = http::Method::kOther;
+  model::Endpoint begun_ = model::Endpoint::kOther;
+  const model::Provider* dialled_ = nullptr;  // the provider dialled last, in the exchange's snapshot
+  uint8_t dial_count_ = 0;
+  uint8_t last_failure_ =
+      loop::kFailures;               // why the next dial is a retry; kFailures = because of the answer's status
+  bool request_over_ = false;  // the end of the request was reported
+  bool head_begun_ = false;    // the head timeout is running
+  bool client_blocked_ = false;
+  bool upstream_blocked_ = false;
+  bool processing_ = false;  // Process is on the stack
+  bool asking_ = false;      // Ask or RunCalls is running; its caller drains the outbox
+  bool close_when_done_ = false;
+  bool linger_ = false;
+  forward::Arrival arrival_ = forward::Arrival::kServe;  // set together with forward_
+  const bool from_peer_;
+};
+
+}  // namespace aurora::server

@@ -1,0 +1,117 @@
+#include "dataplane/server/downstream/side_call.h"
+
+#include <utility>
+
+#include "dataplane/proxy/exchange/gate.h"
+#include "dataplane/server/upstream/pool.h"
+
+namespace aurora::server {
+
+SideCall::SideCall(loop::LoopState& loop, const steps::Question& question, Done done)
+    : loop_(loop),
+      call_{.server = question.server, .request = question.request, .answer_bytes_max = kAnswerBytesMax},
+      work_(question.job),
+      done_(std::move(done)),
+      keeps_head_(false) {}
+
+SideCall::SideCall(loop::LoopState& loop, const steps::Call& call, Done done)
+    : loop_(loop), call_(call), done_(std::move(done)), keeps_head_(true) {}
+
+SideCall::~SideCall() {
+  if (job_ != 0) {
+    loop_.SideThread().Cancel(job_);
+  }
+  if (upstream_ != nullptr) {
+    loop_.pool->Close(*upstream_);
+  }
+}
+
+void SideCall::Start() {
+  if (work_ == nullptr) {
+    Dial(call_.fresh);
+    return;
+  }
+  job_ = loop_.SideThread().Run([job = work_] { job->Run(); },
+                                [this] {
+                                  loop_.Refresh();
+                                  job_ = 0;
+                                  Finish(200);
+                                });
+}
+
+void SideCall::Dial(bool fresh) {
+  std::string problem;
+  upstream_ = loop_.pool->Take(*call_.server, fresh, *this, &reused_, &problem);
+  if (upstream_ == nullptr) {
+    Fail(problem);
+  } else if (reused_) {
+    OnUpstreamReady();
+  }
+}
+
+void SideCall::OnUpstreamReady() {
+  connected_ = true;
+  if (call_.gated && loop_.context.gate != nullptr && !loop_.context.gate->Look().open) {
+    loop_.pool->Close(*std::exchange(upstream_, nullptr));
+    Fail("this node stopped being the active one");
+    return;
+  }
+  exchange::Pieces request;
+  request.Add(call_.request);
+  if (!upstream_->Write(request)) {
+    loop_.pool->Close(*std::exchange(upstream_, nullptr));
+    std::exchange(reused_, false) ? Dial(true) : Fail("connection reset");
+  }
+}
+
+void SideCall::OnUpstreamFailed(exchange::UpstreamFailure, std::string_view detail) {
+  upstream_ = nullptr;
+  if (std::exchange(reused_, false) && status_ == 0) {
+    Dial(true);
+  } else {
+    Fail(detail);
+  }
+}
+
+void SideCall::OnUpstreamHead(const http::Head& head) {
+  status_ = head.status;
+  if (keeps_head_) {
+    head_ = std::make_unique<http::KeptHead>(head);
+  }
+}
+
+void SideCall::OnUpstreamBody(std::string_view bytes) {
+  if (body_.size() + bytes.size() <= call_.answer_bytes_max) {
+    body_.append(bytes);
+  } else {
+    status_ = 0;  // half an answer is none
+    problem_ = steps::Calls::kTooLong;
+  }
+}
+
+void SideCall::OnUpstreamEnd(bool reusable) {
+  ended_ = status_ == 0 || status_ >= 200;
+  reusable_ = reusable;
+}
+
+void SideCall::OnUpstreamBatch() {
+  const bool too_long = !problem_.empty();  // the rest is not waited for
+  if ((ended_ || too_long) && upstream_ != nullptr) {
+    upstream::UpstreamConnection& done = *std::exchange(upstream_, nullptr);
+    ended_ && reusable_ && !call_.fresh ? loop_.pool->Release(done) : loop_.pool->Close(done);
+    Finish(status_);
+  }
+}
+
+void SideCall::Fail(std::string_view problem) {
+  problem_ = problem;
+  Finish(0);
+}
+
+void SideCall::Finish(int status) {
+  if (done_) {
+    std::exchange(done_, nullptr)(status, status == 0 ? std::string_view() : std::string_view(body_));
+  }
+}
+
+}  // namespace aurora::server

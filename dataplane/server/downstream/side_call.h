@@ -1,0 +1,65 @@
+// SideCall: one request to another server and its whole answer, or a job on the loop's side thread. It answers a
+// question that a step of an exchange asks (steps::Question), or is one of several steps::Calls.
+// Thread: the loop's. Bounds: kAnswerBytesMax of answer, or what the call says. The exchange keeps the time; it drops
+// the call by deleting it.
+// Errors: status 0 when no whole answer came; problem() says why.
+// Invariant: `done` runs at most once, never from inside the constructor.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "dataplane/filter/step.h"
+#include "dataplane/server/upstream/connection.h"
+#include "shared/http/kept_head.h"
+
+namespace aurora::server {
+
+class SideCall final : private upstream::UpstreamUser {
+ public:
+  using Done = std::function<void(int status, std::string_view body)>;
+  static constexpr size_t kAnswerBytesMax = size_t{1} << 20;
+
+  SideCall(loop::LoopState& loop, const steps::Question& question, Done done);
+  // Keeps the answer's head too.
+  SideCall(loop::LoopState& loop, const steps::Call& call, Done done);
+  ~SideCall() override;
+  // The server may have to be connected to first, or cannot be.
+  void Start();
+
+  const http::Head* head() const { return head_ == nullptr ? nullptr : &head_->head(); }
+  std::string_view problem() const { return problem_; }
+  bool connected() const { return connected_; }
+
+ private:
+  void OnUpstreamReady() override;
+  void OnUpstreamFailed(exchange::UpstreamFailure failure, std::string_view detail) override;
+  void OnUpstreamHead(const http::Head& head) override;
+  void OnUpstreamBody(std::string_view bytes) override;
+  void OnUpstreamEnd(bool reusable) override;
+  void OnUpstreamBatch() override;
+  void OnUpstreamDrained() override {}
+  void Dial(bool fresh);
+  void Fail(std::string_view problem);
+  void Finish(int status);
+
+  loop::LoopState& loop_;
+  const steps::Call call_;
+  const std::shared_ptr<steps::Job> work_;  // instead of a request
+  Done done_;
+  upstream::UpstreamConnection* upstream_ = nullptr;
+  std::unique_ptr<http::KeptHead> head_;
+  std::string body_;
+  std::string problem_;
+  uint64_t job_ = 0;  // on the side thread; 0 = none
+  int status_ = 0;
+  const bool keeps_head_;
+  bool connected_ = false;
+  bool reused_ = false;  // an idle connection may have ended just as it was taken
+  bool ended_ = false;
+  bool reusable_ = false;
+};
+
+}  // namespace aurora::server

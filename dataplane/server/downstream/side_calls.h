@@ -1,0 +1,38 @@
+// SideCalls: runs the steps::Calls of an exchange, a few at a time.
+// Thread: the loop's. Bounds: steps::Calls::kAtOnce requests at once. The exchange keeps the time. Deleting this object
+// drops the calls, and closes their connections.
+// Invariant: `done` runs at most once, never from inside the constructor, and no call is running then.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "dataplane/server/downstream/side_call.h"
+
+namespace aurora::server {
+
+class SideCalls {
+ public:
+  SideCalls(loop::LoopState& loop, steps::Calls& calls, std::function<void()> done)
+      : loop_(loop), calls_(calls), done_(std::move(done)) {}
+  // All calls may end within this one.
+  void Start() { Fill(); }
+
+ private:
+  void Fill();
+  void OnReply(size_t id, int status, std::string_view body);
+
+  loop::LoopState& loop_;
+  steps::Calls& calls_;
+  std::function<void()> done_;
+  struct Running {
+    size_t id = 0;
+    std::unique_ptr<SideCall> call;
+  };
+  std::vector<Running> running_;
+  bool filling_ = false;  // Fill is on the stack
+  bool enough_ = false;   // no further request is needed
+};
+
+}  // namespace aurora::server

@@ -1,0 +1,411 @@
+#include "dataplane/server/downstream/worker.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include <poll.h>
+#include <pthread.h>
+
+#include "shared/log/log.h"
+
+namespace aurora::server {
+namespace {
+constexpr size_t kMailboxCapacity = 1024;
+constexpr int kBacklog = 4096;
+constexpr uint64_t kTicksPerSecond = 50;
+}  // namespace
+
+Worker::Worker(Options options)
+    : options_(std::move(options)),
+      state_(loop_, options_.server, *options_.metrics, *options_.ops, options_.usage, options_.seed),
+      pool_(state_),
+      warmth_(state_, pool_),
+      peer_port_(*this),
+      mailbox_(loop_, kMailboxCapacity),
+      tick_(loop_, [this] { Tick(); }) {
+  state_.pool = &pool_;
+  state_.limits = {};
+  state_.context.cache = options_.cache;
+  state_.context.recorder = options_.recorder;
+  state_.tools.jwt = options_.jwt;
+  pool_.SetPeerTrust(options_.peer_trust);
+  if (options_.words != nullptr) {
+    charges_ = std::make_unique<charges::Charges>(*options_.words, options_.index, *options_.keeper,
+                                                  charges::Charges::Options{options_.park});
+    state_.context.charges = charges_.get();
+  }
+  if (options_.responses != nullptr) {
+    responses_ = std::make_unique<responses::Source>(*options_.responses, state_.context.now);
+  }
+  if (options_.failover.has_value()) {
+    loop::FailoverOptions failover = *options_.failover;
+    failover.admission = options_.every_node_serves ? &state_.context.admission : nullptr;
+    failover_ = std::make_unique<loop::LoopFailover>(std::move(failover));
+    state_.failover = failover_.get();
+    state_.context.gate = options_.every_node_serves ? nullptr : failover_.get();
+  }
+}
+
+Worker::~Worker() {
+  Stop();
+}
+
+absl::Status Worker::Listen(Fd fd) {
+  auto listener = uv::TcpListener::AdoptFd(loop_, fd.get(), kBacklog, this);
+  if (!listener.ok()) {
+    return listener.status();
+  }
+  fd.Release();
+  listener_ = *std::move(listener);
+  return absl::OkStatus();
+}
+
+absl::Status Worker::ListenForPeers(Fd fd) {
+  auto listener = uv::TcpListener::AdoptFd(loop_, fd.get(), kBacklog, &peer_port_);
+  if (!listener.ok()) {
+    return listener.status();
+  }
+  fd.Release();
+  peer_listener_ = *std::move(listener);
+  return absl::OkStatus();
+}
+
+void Worker::Start() {
+  tick_due_ = uv::Loop::Now() + kTick;
+  tick_.StartRepeating(kTick);
+  thread_ = std::thread([this] {
+    pthread_setname_np(pthread_self(), ("aurora-loop-" + std::to_string(options_.index)).c_str());
+    loop_.Run();
+  });
+}
+
+void Worker::Post(uv::Mailbox::Task task) {
+  if (!mailbox_.Post(std::move(task))) {
+    log::Error("a loop's mailbox is full", {{"loop", options_.index}});
+  }
+}
+
+void Worker::AddTo(std::shared_ptr<RunningReport> report) {
+  Post([this, report = std::move(report)] {
+    state_.Refresh();
+    size_t total = 0;
+    std::vector<std::string> entries;
+    for (const auto& connection : connections_) {
+      if (const exchange::Exchange* running = connection->running(); running != nullptr) {
+        ++total;
+        if (entries.size() < RunningReport::kEntriesMax) {
+          entries.push_back(RunningReport::EntryOf(*running));
+        }
+      }
+    }
+    report->Add(total, std::move(entries));
+  });
+}
+
+void Worker::Publish(std::shared_ptr<const model::Snapshot> snapshot) {
+  Post([this, snapshot = std::move(snapshot)]() mutable { Adopt(std::move(snapshot)); });
+}
+
+void Worker::Adopt(std::shared_ptr<const model::Snapshot> snapshot) {
+  state_.Refresh();
+  state_.context.snapshot = std::move(snapshot);
+  const uint64_t seq = state_.context.snapshot->seq;
+  if (state_.context.snapshot->catalog != nullptr) {
+    pool_.Prepare(*state_.context.snapshot->catalog);
+    steps::StepSource*& steps = state_.context.steps;  // null while there is nothing to obey: requests pay nothing then
+    if (steps == nullptr || steps == &guards_ || steps == responses_.get()) {  // a source that a test has set stays
+      steps = state_.context.snapshot->catalog->guards == nullptr ? nullptr : &guards_;
+      if (responses_ != nullptr) {
+        responses_->SetNext(steps);
+        steps = responses_.get();
+      }
+    }
+    if (!std::exchange(recalled_, true)) {
+      RecallFailures(*state_.context.snapshot->catalog);
+    }
+  }
+  // Backwards, because a connection that ends moves the last one into its place.
+  for (size_t i = connections_.size(); i-- > 0;) {
+    if (i < connections_.size()) {
+      connections_[i]->PolicyChanged();
+    }
+  }
+  applied_epoch_.store(state_.context.snapshot->epoch, std::memory_order_release);
+  applied_seq_.store(seq, std::memory_order_release);
+  if (options_.on_applied) {
+    options_.on_applied();
+  }
+}
+
+void Worker::SetCertificate(std::shared_ptr<tls::ServerContext> context) {
+  if (!thread_.joinable()) {  // must be called before the first connection
+    certificate_ = std::move(context);
+    return;
+  }
+  Post([this, context = std::move(context)]() mutable { certificate_ = std::move(context); });
+}
+
+void Worker::SetPeerTls(std::shared_ptr<tls::ServerContext> server, std::shared_ptr<tls::ClientContext> client) {
+  if (!thread_.joinable()) {
+    peer_certificate_ = std::move(server);
+    pool_.SetPeerTrust(std::move(client));
+    return;
+  }
+  Post([this, server = std::move(server), client = std::move(client)]() mutable {
+    peer_certificate_ = std::move(server);
+    pool_.SetPeerTrust(std::move(client));
+  });
+}
+
+void Worker::RetireConnections() {
+  Post([this] { state_.draining = true; });
+}
+
+void Worker::StopAccepting(Duration idle) {
+  constexpr int kTries = 100;
+  Post([this, idle] { ClosePorts(idle, kTries); });
+}
+
+void Worker::ClosePorts(Duration idle, int tries) {
+  state_.Refresh();
+  state_.draining = true;
+  // The kernel resets connections that wait in the backlog of a port that is closed. So the loop accepts them first.
+  pollfd port{listener_ == nullptr ? -1 : listener_->fd(), POLLIN, 0};
+  if (tries > 0 && ::poll(&port, 1, 0) > 0) {
+    Post([this, idle, tries] { ClosePorts(idle, tries - 1); });
+    return;
+  }
+  listener_.reset();
+  peer_listener_.reset();
+  for (const std::unique_ptr<ClientConnection>& connection : connections_) {
+    connection->CloseWhenDone(idle);
+  }
+  ports_closed_.store(true);
+}
+
+void Worker::Stop() {
+  if (!thread_.joinable()) {
+    return;
+  }
+  Post([this] {
+    Shut();
+    loop_.Stop();
+  });
+  thread_.join();
+  mailbox_.Close();
+}
+
+void Worker::Shut() {
+  state_.Refresh();
+  state_.draining = true;
+  listener_.reset();
+  peer_listener_.reset();
+  uint64_t cut = 0;
+  while (!connections_.empty()) {
+    cut += connections_.back()->busy() ? uint64_t{1} : uint64_t{0};
+    connections_.back()->ShutDown();
+  }
+  cut_count_ = cut;
+}
+
+void Worker::Accept(std::unique_ptr<uv::TcpStream> stream, const std::shared_ptr<tls::ServerContext>& certificate,
+                    bool from_peer) {
+  state_.Refresh();
+  if (connections_.size() >= options_.server.connections_max) {
+    state_.metrics.connection_errors[static_cast<size_t>(loop::ConnectionError::kOverLimit)].Add();
+    return;
+  }
+  std::unique_ptr<tls::Session> session;
+  if (certificate != nullptr) {
+    auto made = tls::Session::Server(certificate);
+    if (!made.ok()) {
+      state_.metrics.connection_errors[static_cast<size_t>(loop::ConnectionError::kTls)].Add();
+      return;
+    }
+    session = *std::move(made);
+  }
+  state_.metrics.connections.Add(1);
+  state_.metrics.connections_total.Add();
+  connections_.push_back(std::make_unique<ClientConnection>(state_, static_cast<ClientOwner&>(*this), from_peer));
+  connections_.back()->owner_index = connections_.size() - 1;
+  connections_.back()->Start(std::move(stream), std::move(session));
+}
+
+void Worker::Gone(ClientConnection& connection) {
+  const size_t hole = connection.owner_index;
+  std::unique_ptr<ClientConnection> gone = std::move(connections_[hole]);
+  if (hole + 1 != connections_.size()) {
+    connections_[hole] = std::move(connections_.back());
+    connections_[hole]->owner_index = hole;
+  }
+  connections_.pop_back();
+  state_.metrics.connections.Add(-1);
+  loop_.Retire(std::move(gone));
+}
+
+size_t Worker::client_queued_bytes() const {
+  size_t sum = 0;
+  for (const auto& connection : connections_) {
+    sum += connection->queued_bytes();
+  }
+  return sum;
+}
+
+void Worker::Tick() {
+  state_.Refresh();
+  const Instant now = state_.context.now;
+  state_.metrics.lag.Observe(now > tick_due_ ? (now - tick_due_).seconds() : 0);
+  tick_due_ = now + kTick;
+  options_.ops->LoopTicked(options_.index, now);
+  if (options_.on_tick) {
+    options_.on_tick(options_.index);
+  }
+  if (options_.term) {
+    state_.context.term = options_.term();
+  }
+  if (failover_ != nullptr && failover_->Refresh()) {
+    for (size_t i = connections_.size(); i-- > 0;) {
+      if (i < connections_.size()) {
+        connections_[i]->RoleChanged();
+      }
+    }
+    warmth_.Tend();
+  }
+  if (state_.health.changed()) {
+    ReportBreakers();
+  }
+  if (++tick_count_ % kTicksPerSecond != 0) {
+    return;
+  }
+  pool_.Sweep();
+  warmth_.Tend();
+  if (state_.context.snapshot != nullptr && state_.context.snapshot->catalog != nullptr) {
+    ReportProviders(*state_.context.snapshot->catalog);
+    ReportTrouble(*state_.context.snapshot->catalog);
+  }
+}
+
+void Worker::RecallFailures(const model::Catalog& catalog) {
+  if (!options_.failed_before) {
+    return;
+  }
+  for (const model::Provider& provider : catalog.providers) {
+    if (options_.failed_before(provider, "")) {
+      state_.health.FailedBefore({provider});
+    }
+  }
+  for (const model::Model& m : catalog.models) {
+    if (m.provider_index < catalog.providers.size() &&
+        options_.failed_before(catalog.providers[m.provider_index], m.id)) {
+      state_.health.FailedBefore({catalog.providers[m.provider_index], m.slot});
+    }
+  }
+}
+
+void Worker::Hear(health::Hint hint) {
+  (void)mailbox_.Post([this, hint = std::move(hint)] {
+    state_.Refresh();
+    const model::Snapshot* const snapshot = state_.context.snapshot.get();
+    if (snapshot == nullptr || snapshot->catalog == nullptr) {
+      return;
+    }
+    const model::Catalog& catalog = *snapshot->catalog;
+    const auto provider = catalog.provider_by_name.find(hint.provider);
+    const auto model = catalog.model_by_qualified_name.find(hint.provider + "/" + hint.model);
+    if (provider == catalog.provider_by_name.end() ||
+        (!hint.model.empty() && model == catalog.model_by_qualified_name.end())) {
+      return;
+    }
+    const health::Target target{catalog.providers[provider->second],
+                                hint.model.empty() ? model::kNoSlot : catalog.models[model->second].slot};
+    hint.failing ? state_.health.FailsElsewhere(target, state_.context.now) : state_.health.WorksElsewhere(target);
+  });
+}
+
+void Worker::ReportBreakers() {
+  const auto snapshot = state_.context.snapshot;
+  for (const health::BreakerChange& change : state_.health.TakeChanges()) {
+    if (snapshot != nullptr && snapshot->catalog != nullptr) {
+      ReportBreaker(*snapshot->catalog, change);
+    }
+  }
+}
+
+void Worker::ReportBreaker(const model::Catalog& catalog, const health::BreakerChange& change) {
+  const auto report = [&](const model::Provider& provider, std::string_view model) {
+    if (change.failures > 0 && options_.on_failures) {
+      options_.on_failures(provider, model, change.failures);
+    } else if (change.failures == 0 && options_.on_breaker) {
+      options_.on_breaker(provider, model, change.open);
+    }
+  };
+  if (change.of_model) {
+    for (const model::Model& m : catalog.models) {
+      if (m.slot == change.slot && m.provider_index < catalog.providers.size()) {
+        report(catalog.providers[m.provider_index], m.id);
+      }
+    }
+    return;
+  }
+  for (const model::Provider& provider : catalog.providers) {
+    if (provider.slot == change.slot) {
+      report(provider, "");
+    }
+  }
+}
+
+// What happened in the last second.
+void Worker::ReportTrouble(const model::Catalog& catalog) {
+  for (const health::BreakerChange& failures : state_.health.TakeFailures()) {
+    ReportBreaker(catalog, failures);
+  }
+  if (state_.health.credentials().troubled()) {
+    for (const health::CredentialReport& report : state_.health.credentials().Take()) {
+      for (const model::Provider& provider : catalog.providers) {
+        for (const model::Credential& credential : provider.credentials) {
+          if (credential.slot == report.slot && options_.on_credential) {
+            options_.on_credential(provider, credential.id, report);
+          }
+        }
+      }
+    }
+  }
+  for (const auto& [address, requests] : std::exchange(state_.refused, {})) {
+    if (options_.on_refused) {
+      options_.on_refused(address, requests);
+    }
+  }
+}
+
+// A provider counts as open when it cannot be reached or none of its models works, and as half-open when some do not.
+void Worker::ReportProviders(const model::Catalog& catalog) {
+  const Instant now = state_.context.now;
+  models_.assign(catalog.providers.size(), 0);
+  failing_.assign(catalog.providers.size(), 0);
+  for (const model::Model& m : catalog.models) {
+    if (m.provider_index < catalog.providers.size()) {
+      const health::Target target{catalog.providers[m.provider_index], m.slot};
+      ++models_[m.provider_index];
+      failing_[m.provider_index] += state_.health.Breaker(target, now) == health::BreakerState::kClosed ? size_t{0} : 1;
+    }
+  }
+  for (size_t p = 0; p < catalog.providers.size(); ++p) {
+    const model::Provider& provider = catalog.providers[p];
+    health::BreakerState breaker = state_.health.Breaker({provider}, now);
+    if (breaker == health::BreakerState::kClosed && failing_[p] > 0) {
+      breaker = failing_[p] == models_[p] ? health::BreakerState::kOpen : health::BreakerState::kHalfOpen;
+    }
+    loop::ProviderMetrics& metrics = state_.metrics.Provider(provider);
+    int64_t resting = 0;
+    for (size_t i = 0; i < std::min<size_t>(provider.credentials.size(), 32); ++i) {
+      resting |= state_.health.CredentialReady(provider.credentials[i].slot, now) ? 0 : 1LL << i;
+    }
+    metrics.resting.Set(resting);
+    metrics.circuit_state.Set(breaker == health::BreakerState::kClosed     ? 0
+                              : breaker == health::BreakerState::kHalfOpen ? 1
+                                                                           : 2);
+  }
+}
+
+}  // namespace aurora::server

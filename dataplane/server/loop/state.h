@@ -1,0 +1,179 @@
+// LoopState: everything that the connections of one loop share. Thread: the loop's. Always: `outbox` is empty between
+// callbacks: a connection that fills it carries it out before it returns to the loop.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include <time.h>
+
+#include "dataplane/base/memory/arena.h"
+#include "dataplane/base/memory/buffer_pool.h"
+#include "dataplane/proxy/exchange/context.h"
+#include "dataplane/proxy/exchange/exchange.h"
+#include "dataplane/proxy/exchange/outbox.h"
+#include "dataplane/proxy/exchange/tools.h"
+#include "dataplane/routing/health/health.h"
+#include "dataplane/server/loop/spill_file.h"
+#include "dataplane/server/loop/metrics.h"
+#include "dataplane/server/loop/timer_heap.h"
+#include "dataplane/server/loop/wire.h"
+#include "dataplane/server/probes/ops.h"
+#include "shared/http/decoder.h"
+#include "shared/uv/side_thread.h"
+#include "shared/uv/timer.h"
+
+namespace aurora::upstream {
+class OutboundProxy;
+class UpstreamPool;
+}  // namespace aurora::upstream
+
+namespace aurora::loop {
+
+class LoopFailover;
+
+struct ServerOptions {
+  exchange::Options exchange;
+  Duration head_timeout = Duration::Seconds(10);
+  Duration idle_timeout = Duration::Seconds(75);
+  Duration flush_timeout =
+      Duration::Seconds(30);  // limit for a closing connection whose client does not read
+  Duration linger_timeout = Duration::Seconds(2);
+  size_t connections_max = 100000;  // per loop
+  size_t high_watermark_bytes = 256 * 1024;
+  size_t low_watermark_bytes = 64 * 1024;
+  Duration upstream_idle_timeout = Duration::Seconds(50);
+  size_t upstream_idle_max = 256;  // per provider
+  std::string spill_directory;  // for large bodies beyond exchange.kept_bytes_max; "" = they stay in memory
+  std::shared_ptr<const upstream::OutboundProxy> proxy;  // null: every provider is reached directly
+  // The control plane's address for /admin; absent = /admin is an unknown path.
+  std::optional<model::Provider> admin;
+};
+
+// Takes the record of a finished exchange; false = the record was dropped. Called on the loop. May be empty.
+using UsageSink = std::function<bool(const model::UsageRecord&)>;
+
+struct LoopState {
+  LoopState(uv::Loop& uv_loop, const ServerOptions& server_options, LoopMetrics& loop_metrics,
+            probes::Ops& loop_ops, UsageSink usage_sink, uint64_t seed)
+      : loop(uv_loop),
+        options(server_options),
+        metrics(loop_metrics),
+        ops(loop_ops),
+        usage(std::move(usage_sink)),
+        wires{uv_loop,
+              server_options.high_watermark_bytes,
+              server_options.low_watermark_bytes,
+              {},
+              {}},
+        spill(server_options.spill_directory),
+        health(Rng(seed)),
+        timer(uv_loop, [this] { RunTimers(); }) {
+    if (!server_options.spill_directory.empty()) {
+      buffers.SpillAbove(server_options.exchange.kept_bytes_max, &spill);
+    }
+    context.options = server_options.exchange;
+    context.rng = Rng(seed ^ 0x6c6f6f70);
+    context.arena = &arena;
+    context.buffers = &buffers;
+    context.health = &health;
+    context.tools = &tools;
+    timer.Unref();
+    Refresh();
+  }
+
+  // Call this at the start of every callback. It sets the time that the exchanges see.
+  void Refresh() {
+    context.now = uv::Loop::Now();
+    context.admission = ops.admission();
+    timespec t{};
+    clock_gettime(CLOCK_REALTIME, &t);
+    context.unix_us = static_cast<int64_t>(t.tv_sec) * 1'000'000 + t.tv_nsec / 1000;
+    clock_gettime(CLOCK_BOOTTIME, &t);
+    context.boottime_ns = static_cast<int64_t>(t.tv_sec) * 1'000'000'000 + t.tv_nsec;
+  }
+
+  void Arm(TimerEntry& entry, Instant at) {
+    timers.Arm(entry, at);
+    if (timers.Next() < timer_at) {
+      timer_at = timers.Next();
+      timer.StartAt(timer_at);
+    }
+  }
+
+  uv::SideThread& SideThread() {
+    if (side_thread == nullptr) {
+      side_thread = std::make_unique<uv::SideThread>(loop);
+    }
+    return *side_thread;
+  }
+
+  void RunTimers() {
+    Refresh();
+    timer_at = Instant::Never();
+    while (TimerEntry* entry = timers.PopDue(context.now)) {
+      entry->OnDeadline();
+    }
+    if (timers.Next() < timer_at) {
+      timer_at = timers.Next();
+      timer.StartAt(timer_at);
+    }
+  }
+
+  std::unique_ptr<exchange::Exchange> TakeExchange() {
+    if (exchanges.empty()) {
+      return std::make_unique<exchange::Exchange>(context);
+    }
+    auto result = std::move(exchanges.back());
+    exchanges.pop_back();
+    return result;
+  }
+  void GiveExchange(std::unique_ptr<exchange::Exchange> used) {
+    used->Reset();
+    if (exchanges.size() < kSpareExchanges) {
+      exchanges.push_back(std::move(used));
+    }
+  }
+
+  // A request from `address` had no valid API key. The worker tells of it each second.
+  void NoteRefused(std::string address) {
+    constexpr size_t kAddressesMax = 1000;
+    if (refused.size() < kAddressesMax || refused.contains(address)) {
+      ++refused[std::move(address)];
+    }
+  }
+
+  static constexpr size_t kSpareExchanges = 1024;
+
+  uv::Loop& loop;
+  const ServerOptions& options;
+  LoopMetrics& metrics;
+  probes::Ops& ops;
+  const UsageSink usage;
+  WireScratch wires;
+  http::HeadScratch head;
+  http::Limits limits;
+  memory::Arena arena;
+  SpillFile spill;  // before `buffers`, which use it
+  memory::BufferPool buffers;
+  exchange::Tools tools;
+  health::Health health;
+  exchange::Context context;
+  exchange::Outbox outbox;
+  std::vector<std::unique_ptr<exchange::Exchange>> exchanges;  // unused ones, to be reused
+  TimerHeap timers;
+  Instant timer_at = Instant::Never();
+  uv::Timer timer;
+  std::unique_ptr<uv::SideThread> side_thread;  // for the jobs of steps; null: there was none
+  upstream::UpstreamPool* pool = nullptr;
+  // Who may serve instead of this node; null unless there is a cluster. If a lease decides who serves, it is equal to
+  // context.gate.
+  LoopFailover* failover = nullptr;
+  std::map<std::string, uint64_t> refused;  // requests without a valid API key in this second, by address
+  bool draining = false;  // answers say Connection: close
+};
+
+}  // namespace aurora::loop

@@ -1,0 +1,4 @@
+aurora_module(server_probes
+  SOURCES ops.cc sync_gate.cc
+  DEPS aurora::base aurora::proxy_exchange
+  PRIVATE_DEPS aurora::log)

@@ -1,0 +1,86 @@
+// Ops: the health of this data plane, as probes and load balancers see it on the client port and the metrics port.
+// Source: docs/operations.md. Thread: any; it uses atomics, and a lock only for the reasons.
+// /livez never depends on policy, leadership or other nodes. /readyz names every reason why the node is not ready.
+// Always: /active answers 200 only if requests are admitted at that instant: the word in the role page is read for each
+// answer.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "dataplane/proxy/exchange/context.h"
+#include "shared/base/time.h"
+
+namespace aurora::probes {
+
+struct OpsAnswer {
+  int status = 200;
+  std::string body;  // JSON
+};
+
+// Which node serves, as the role page says now.
+struct Role {
+  bool clustered = false;
+  bool gated = false;  // active_passive: this node may serve only with a lease
+  bool open = true;    // this node may serve now
+  uint64_t term = 0;
+  std::string leader_id;  // "" = there is no leader
+  std::string leader_address;
+};
+
+class Ops {
+ public:
+  explicit Ops(size_t loop_count);
+
+  // True for "/livez" and the other health paths.
+  static bool IsOpsPath(std::string_view path);
+  OpsAnswer Answer(std::string_view path, Instant now) const;
+
+  void LoopTicked(size_t loop, Instant now) {
+    ticks_[loop].store(now.micros(), std::memory_order_relaxed);
+  }
+  void SetDraining() { draining_ = true; }
+  bool draining() const { return draining_; }
+  // Why there is no policy to serve with, in the reader's words; "" = there is one.
+  void SetPolicyProblem(std::string_view problem);
+  // What is wrong with the policy file while the last good policy is still used; "" = nothing. /readyz answers 200 and
+  // mentions it.
+  void SetPolicyWarning(std::string_view warning);
+  void SetDiscovering(bool discovering) { discovering_ = discovering; }
+  // False: other nodes have not told yet what they spent of limits and budgets.
+  void SetCounting(bool counting) { counting_ = counting; }
+  // Sets whether requests are admitted. `stale`: the policy may be old; if requests are admitted, /readyz answers 200
+  // and mentions it.
+  void SetAdmission(exchange::Admission admission, bool stale) {
+    admission_.store(admission, std::memory_order_relaxed);
+    stale_ = stale;
+  }
+  exchange::Admission admission() const { return admission_.load(std::memory_order_relaxed); }
+  // `role` is called for every answer that depends on it, from any thread. Set it before the loops start. Without it
+  // the node counts as a single node.
+  void SetRoleSource(std::function<Role()> source) { role_ = std::move(source); }
+
+ private:
+  std::vector<std::string> Reasons() const;
+  Role RoleNow() const { return role_ ? role_() : Role{}; }
+
+  const size_t loop_count_;
+  std::unique_ptr<std::atomic<int64_t>[]> ticks_;
+  std::atomic<bool> draining_{false};
+  std::atomic<bool> discovering_{false};
+  std::atomic<bool> counting_{true};
+  std::atomic<bool> stale_{false};
+  std::atomic<exchange::Admission> admission_{exchange::Admission::kOpen};
+  mutable std::mutex mutex_;
+  std::string policy_problem_ = "starting: policy is not loaded yet";  // guarded by mutex_
+  std::string policy_warning_;  // guarded by mutex_
+  std::function<Role()> role_;
+};
+
+}  // namespace aurora::probes

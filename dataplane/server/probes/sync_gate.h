@@ -1,0 +1,45 @@
+// SyncGate: whether this data plane may admit requests, judged by what its control plane reports about the cluster: it
+// has caught up since the start, and has heard from other nodes within max_staleness. Source: rule A12
+// (docs/protocols/replication.md); the fields `synced` and `sync_ok_until_ns` of shared/rolepage/layout.h.
+// Thread: one. Pure; ns on CLOCK_BOOTTIME. Always: a data plane that has caught up counts as caught up for the rest of
+// its life, also if the page becomes invalid. With clustering off the gate is open.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "dataplane/proxy/exchange/context.h"
+
+namespace aurora::probes {
+
+struct SyncSays {
+  bool present = false;  // the header of the role page matches
+  bool synced = false;
+  uint64_t ok_until_ns = 0;  // 0: not set yet
+};
+
+class SyncGate {
+ public:
+  struct Settings {
+    bool clustered = false;
+    bool refuse_when_stale = false;
+  };
+
+  explicit SyncGate(Settings settings) : settings_(settings) {}
+
+  exchange::Admission Look(const SyncSays& says, uint64_t now_ns);
+  // At the last Look, no other node had been heard from for too long. The node may still serve, depending on
+  // stale_policy.
+  bool stale() const { return stale_; }
+
+ private:
+  const Settings settings_;
+  bool synced_ = false;
+  bool stale_ = false;
+  uint64_t ok_until_ns_ = 0;
+};
+
+// Why no request is admitted, for people; "" if requests are admitted.
+std::string_view WhyNot(exchange::Admission admission);
+
+}  // namespace aurora::probes

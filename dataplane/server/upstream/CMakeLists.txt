@@ -1,0 +1,2 @@
+aurora_module(server_upstream SOURCES connection.cc dns_cache.cc outbound_proxy.cc peer_warmth.cc pool.cc
+  DEPS aurora::base aurora::config aurora::http aurora::server_loop aurora::base_types aurora::tls aurora::uv)

@@ -1,0 +1,384 @@
+#include "dataplane/snapshot/builder/builder.h"
+
+#include <algorithm>
+
+#include "dataplane/guardrails/config/convert.h"
+#include "dataplane/snapshot/builder/regions.h"
+#include "shared/base/status.h"
+#include "shared/schema/kinds.h"
+
+namespace aurora::snapshot {
+namespace {
+
+// Whether the tier that served a request matters for its price.
+bool HasTiers(const model::Versions& versions) {
+  return std::any_of(versions.begin(), versions.end(), [](const model::Price& price) {
+    return std::any_of(price.others.begin(), price.others.end(), [](const model::OtherRates& other) {
+      return other.tier != model::ServiceTier::kStandard;
+    });
+  });
+}
+
+}  // namespace
+
+Builder::Builder(const std::vector<config::ProviderConfig>& environment,
+                 crypto::SealKeys keys, bool stored_public_only, LimitPlacer* placer, std::string region)
+    : keys_(std::move(keys)),
+      stored_public_only_(stored_public_only),
+      region_(std::move(region)),
+      limits_(placer),
+      environment_(environment) {
+  std::sort(environment_.begin(), environment_.end(),
+            [](const auto& a, const auto& b) { return a.name < b.name; });
+}
+
+void Builder::Apply(std::string_view kind, std::string_view id,
+                    std::optional<std::string_view> resolved) {
+  if (kind == schema::kAuthKey) {
+    ApplyKey(id, resolved);
+    return;
+  }
+  if (kind == schema::kBudget || kind == schema::kRateLimit) {
+    limits_.ApplyShared(kind, id, resolved);
+    return;
+  }
+  if (kind == schema::kCatalog) {
+    facts_.Apply(id, resolved);
+    catalog_stale_ = true;
+    return;
+  }
+  auto* table = kind == schema::kProvider        ? &providers_
+                : kind == schema::kModel         ? &models_
+                : kind == schema::kAlias         ? &aliases_
+                : kind == schema::kModelOverride ? &overrides_
+                : kind == schema::kPricing       ? &prices_
+                : kind == schema::kGuardrail     ? &guardrails_
+                : kind == schema::kWorkflow      ? &workflows_
+                : kind == schema::kWorkflowScope ? &workflow_scopes_
+                                                 : nullptr;
+  if (table == nullptr) {
+    return;
+  }
+  if (resolved) {
+    table->insert_or_assign(std::string(id), std::string(*resolved));
+  } else if (const auto it = table->find(id); it != table->end()) {
+    table->erase(it);
+  }
+  catalog_stale_ = true;
+  guards_stale_ = guards_stale_ || table == &guardrails_ || table == &workflows_ || table == &workflow_scopes_;
+}
+
+model::KeyShard& Builder::MutableShard(uint8_t index) {
+  auto& shard = shards_[index];
+  if (shard == nullptr) {
+    shard = std::make_shared<model::KeyShard>();
+  } else if (!shard_private_[index]) {
+    shard = std::make_shared<model::KeyShard>(*shard);  // copied, because the published shard must not change
+  }
+  shard_private_[index] = true;
+  return *shard;
+}
+
+void Builder::ApplyKey(std::string_view id, std::optional<std::string_view> resolved) {
+  const auto old = secrets_of_key_.find(id);
+  if (old != secrets_of_key_.end()) {
+    std::shared_ptr<const model::AuthKey> key;  // one for all its secrets
+    for (const model::SecretHash& hash : old->second) {
+      model::KeyShard& shard = MutableShard(hash[0]);
+      if (const auto secret = shard.find(hash); secret != shard.end()) {
+        key = std::move(secret->second.key);
+        shard.erase(secret);
+      }
+    }
+    if (key != nullptr) {
+      jwt_keys_.Remove(*key);
+      limits_.Gone(key->counted);
+    }
+    secrets_of_key_.erase(old);
+  }
+  if (!problems_.empty()) {
+    problems_.erase("key " + std::string(id));
+  }
+  if (!resolved) {
+    return;
+  }
+  auto converted = ConvertAuthKey(id, *resolved);
+  if (!converted.ok()) {
+    problems_["key " + std::string(id)] = Std(converted.status().message());
+    return;
+  }
+  jwt_keys_.Add(converted->key, converted->secrets);
+  if (!converted->secrets.empty()) {  // a key is found again by its secrets only, and so are its limits
+    limits_.Add(converted->key);
+  }
+  auto& hashes = secrets_of_key_[std::string(id)];
+  for (model::KeySecret& secret : converted->secrets) {
+    hashes.push_back(secret.sha256);
+    MutableShard(secret.sha256[0]).insert_or_assign(secret.sha256, std::move(secret));
+  }
+}
+
+void Builder::Reserve(size_t keys) {
+  secrets_of_key_.reserve(keys);
+  // The hashes are uniform, so the mean plus a few standard deviations is enough for every shard.
+  const size_t mean = keys / shards_.size();
+  for (size_t i = 0; i < shards_.size(); ++i) {
+    MutableShard(static_cast<uint8_t>(i)).reserve(mean + mean / 4 + 1);
+  }
+}
+
+void Builder::Clear() {
+  for (auto& shard : shards_) {
+    if (shard != nullptr) {
+      for (const auto& [hash, secret] : *shard) {
+        limits_.Gone(secret.key->counted);
+      }
+    }
+    shard = nullptr;
+  }
+  jwt_keys_.Clear();
+  limits_.Clear();
+  shard_private_.fill(false);
+  secrets_of_key_.clear();
+  for (auto* table : {&providers_, &models_, &aliases_, &overrides_, &prices_, &guardrails_, &workflows_,
+                      &workflow_scopes_}) {
+    table->clear();
+  }
+  facts_.Clear();
+  problems_.clear();
+  catalog_stale_ = guards_stale_ = true;
+}
+
+void Builder::SetDiscovered(std::string_view provider, std::vector<DiscoveredModel> models) {
+  discovered_.insert_or_assign(std::string(provider), std::move(models));
+  catalog_stale_ = true;
+}
+
+void Builder::SetToken(std::string_view account, std::string_view token) {
+  std::string& known = tokens_[std::string(account)];
+  catalog_stale_ = catalog_stale_ || known != token;
+  known = token;
+}
+
+std::shared_ptr<const model::Snapshot> Builder::Build(uint64_t seq, std::string revision,
+                                                       uint64_t epoch) {
+  if (catalog_stale_) {
+    catalog_ = BuildCatalog();
+    catalog_stale_ = false;
+  }
+  auto snapshot = std::make_shared<model::Snapshot>();
+  snapshot->seq = seq;
+  snapshot->epoch = epoch;
+  snapshot->revision = std::move(revision);
+  for (size_t i = 0; i < shards_.size(); ++i) {
+    snapshot->key_shards[i] = shards_[i];
+  }
+  snapshot->jwt_keys = jwt_keys_.Found();
+  snapshot->catalog = catalog_;
+  if (const absl::Status placed = limits_.PlaceIn(*snapshot); !placed.ok()) {
+    problems_["limits"] = Std(placed.message());
+  } else {
+    problems_.erase("limits");
+  }
+  shard_private_.fill(false);
+  return snapshot;
+}
+
+std::shared_ptr<const model::Catalog> Builder::BuildCatalog() {
+  std::erase_if(problems_, [](const auto& p) {
+    return !p.first.starts_with("key ") && !p.first.starts_with("guardrail ") && !p.first.starts_with("workflow ");
+  });
+  auto catalog = std::make_shared<model::Catalog>();
+  AddProviders(*catalog);
+  AddModels(*catalog);
+  AddAliases(*catalog);
+  for (const auto& [id, bytes] : overrides_) {
+    if (auto o = ConvertOverride(bytes); o.ok()) {
+      catalog->overrides.emplace(id, *std::move(o));
+    } else {
+      problems_["override " + id] = Std(o.status().message());
+    }
+  }
+  AddPrices(*catalog);
+  if (guards_stale_) {
+    BuildGuards();
+    ++guards_number_;
+    guards_stale_ = false;
+  }
+  catalog->guards = guards_;
+  catalog->guards_number = guards_number_;
+  return catalog;
+}
+
+void Builder::AddAliases(model::Catalog& catalog) {
+  for (const auto& [id, bytes] : aliases_) {
+    std::string elsewhere;
+    if (auto alias = ConvertAlias(bytes, region_, &elsewhere); alias.ok()) {
+      // Without a target it stays an alias, so that its name never leads to a model of the same name.
+      catalog.aliases.emplace(id, *std::move(alias));
+      if (!elsewhere.empty()) {
+        catalog.elsewhere.insert_or_assign(id, std::move(elsewhere));
+      }
+    } else {
+      problems_["alias " + id] = Std(alias.status().message());
+    }
+  }
+}
+
+// Compiles all patterns, so this runs only when a guardrail or workflow has changed.
+void Builder::BuildGuards() {
+  std::erase_if(problems_,
+                [](const auto& p) { return p.first.starts_with("guardrail ") || p.first.starts_with("workflow "); });
+  std::vector<guard::GuardrailPtr> guardrails;
+  for (const auto& [id, bytes] : guardrails_) {
+    if (auto guardrail = guardspec::ConvertGuardrail(bytes); guardrail.ok()) {
+      if (guardrail->type == guard::Type::kWebhook) {
+        if (auto server = ConvertWebhook(id, guardrail->url, slots_); server.ok()) {
+          server->public_only = stored_public_only_;
+          guardrail->server = std::make_shared<const model::Provider>(*std::move(server));
+        } else {
+          problems_["guardrail " + id] = Std(server.status().message());
+        }
+      }
+      guardrails.push_back(std::make_shared<const guard::Guardrail>(*std::move(guardrail)));
+    } else {
+      problems_["guardrail " + id] = Std(guardrail.status().message());
+    }
+  }
+  std::vector<guard::Workflow> workflows;
+  for (const auto& [scope, bytes] : workflow_scopes_) {
+    if (auto workflow = guardspec::ConvertWorkflow(scope, bytes, workflows_); workflow.ok()) {
+      workflows.push_back(*std::move(workflow));
+    } else {
+      problems_["workflow " + scope] = Std(workflow.status().message());
+    }
+  }
+  guards_ = guardrails.empty() && workflows.empty()
+                ? nullptr
+                : std::make_shared<const guard::Policy>(std::move(guardrails), std::move(workflows));
+}
+
+void Builder::AddPrices(model::Catalog& catalog) {
+  for (const auto& [id, bytes] : prices_) {
+    if (auto price = ConvertPrice(bytes); price.ok()) {
+      catalog.prices[price->selector].push_back(price->price);
+    } else {
+      problems_["price " + id] = Std(price.status().message());
+    }
+  }
+  for (auto& [selector, versions] : catalog.prices) {
+    std::sort(versions.begin(), versions.end(), [](const model::Price& a, const model::Price& b) {
+      return a.effective_from_s < b.effective_from_s;
+    });
+    catalog.has_tiers = catalog.has_tiers || HasTiers(versions);
+  }
+}
+
+void Builder::AddProviders(model::Catalog& catalog) {
+  const auto add = [&](std::string_view name, absl::StatusOr<model::Provider> provider) {
+    if (provider.ok()) {
+      for (model::Credential& credential : provider->credentials) {
+        if (credential.account != nullptr) {
+          const auto token = tokens_.find(credential.account->key);
+          UseToken(token == tokens_.end() ? "" : token->second, *provider, credential);
+        }
+      }
+      catalog.provider_by_name.emplace(provider->name,
+                                       static_cast<uint32_t>(catalog.providers.size()));
+      catalog.providers.push_back(*std::move(provider));
+    } else if (!absl::IsNotFound(provider.status())) {  // NotFound: the provider is disabled on purpose
+      problems_["provider " + std::string(name)] = Std(provider.status().message());
+      decrypt_errors_ += absl::IsFailedPrecondition(provider.status()) ? 1U : 0U;
+    }
+  };
+  StringSet shadowed;
+  for (const config::ProviderConfig& config : environment_) {
+    shadowed.insert(config.name);
+    add(config.name, ConvertProvider(config, slots_));
+  }
+  sealed_with_other_ = 0;
+  for (const auto& [name, bytes] : providers_) {
+    sealed_with_other_ += CountSealedWithOther(bytes, keys_.current.Reveal());
+    if (!shadowed.contains(name) && !IsElsewhere(bytes, region_, catalog.elsewhere)) {
+      absl::StatusOr<model::Provider> provider = ConvertProvider(bytes, keys_, slots_);
+      if (provider.ok()) {
+        provider->public_only = stored_public_only_;
+      }
+      add(name, std::move(provider));
+    }
+  }
+}
+
+// What the operator has registered counts before the catalog.
+void Builder::AddFacts(model::Catalog& catalog, model::Model& m) {
+  const std::shared_ptr<const model::Facts> registered = std::move(m.facts);
+  m.facts = facts_.Find(catalog.providers[m.provider_index], m);
+  if (registered != nullptr) {
+    auto both = std::make_shared<model::Facts>(m.facts == nullptr ? model::Facts{} : *m.facts);
+    both->context_window = registered->context_window > 0 ? registered->context_window : both->context_window;
+    both->output_max = registered->output_max > 0 ? registered->output_max : both->output_max;
+    both->input_modalities =
+        registered->input_modalities.empty() ? both->input_modalities : registered->input_modalities;
+    m.facts = std::move(both);
+  }
+  if (m.facts != nullptr) {
+    m.output_max = m.facts->output_max;
+    catalog.has_tiers = catalog.has_tiers || HasTiers(m.facts->prices);
+  }
+}
+
+void Builder::AddModel(model::Catalog& catalog, uint32_t provider_index, model::Model m) {
+  const std::string qualified = catalog.providers[provider_index].name + "/" + m.id;
+  const auto index = static_cast<uint32_t>(catalog.models.size());
+  if (!catalog.model_by_qualified_name.emplace(qualified, index).second) {
+    return;  // registered models come first and take precedence over discovered ones
+  }
+  m.slot = slots_.models.Of(qualified);
+  m.provider_index = provider_index;
+  AddFacts(catalog, m);
+  catalog.models_by_name[m.id].push_back(index);
+  catalog.models.push_back(std::move(m));
+}
+
+void Builder::AddModels(model::Catalog& catalog) {
+  for (const auto& [id, bytes] : models_) {
+    auto registered = ConvertModel(bytes);
+    if (!registered.ok()) {
+      problems_["model " + id] = Std(registered.status().message());
+      continue;
+    }
+    const auto provider = catalog.provider_by_name.find(registered->provider);
+    if (provider == catalog.provider_by_name.end()) {
+      if (const auto region = catalog.elsewhere.find(registered->provider + "/"); region != catalog.elsewhere.end()) {
+        catalog.elsewhere.emplace(registered->model.id, std::string(region->second));
+      }
+      continue;  // disabled, misspelt or not there yet: the control plane warns of it, and nothing here is damaged
+    }
+    AddModel(catalog, provider->second, std::move(registered->model));
+  }
+  for (uint32_t i = 0; i < catalog.providers.size(); ++i) {
+    const model::Provider& provider = catalog.providers[i];
+    for (const std::string& id : provider.models) {
+      model::Model m;
+      m.id = m.upstream_id = id;
+      AddModel(catalog, i, std::move(m));
+    }
+    const auto discovered = discovered_.find(provider.name);
+    if (provider.models.empty() && discovered != discovered_.end()) {
+      for (const DiscoveredModel& d : discovered->second) {
+        model::Model m;
+        m.id = m.upstream_id = d.id;
+        m.created_s = d.created_s;
+        AddModel(catalog, i, std::move(m));
+      }
+    }
+  }
+  // Candidates for a model name are in the order of providers: those from the environment first, then stored ones.
+  for (auto& [name, indices] : catalog.models_by_name) {
+    std::stable_sort(indices.begin(), indices.end(), [&](uint32_t a, uint32_t b) {
+      return catalog.models[a].provider_index < catalog.models[b].provider_index;
+    });
+  }
+}
+
+}  // namespace aurora::snapshot

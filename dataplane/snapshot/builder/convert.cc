@@ -1,0 +1,339 @@
+#include "dataplane/snapshot/builder/convert.h"
+
+#include "dataplane/limits/config/limits.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "aurora/v1/policy.pb.h"
+#include "dataplane/snapshot/cloud_auth/token.h"
+#include "dataplane/snapshot/builder/regions.h"
+#include "shared/base/status.h"
+#include "shared/config/value.h"
+#include "shared/crypto/encoding.h"
+#include "shared/crypto/seal.h"
+#include "shared/crypto/sha256.h"
+#include "shared/http/url.h"
+#include "shared/provider/identity.h"
+
+namespace aurora::snapshot {
+namespace {
+
+template <class Proto>
+absl::StatusOr<Proto> Parse(std::string_view bytes, std::string_view kind) {
+  Proto proto;
+  if (!proto.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
+    return InvalidArgument(std::string(kind) + ": the stored bytes do not parse");
+  }
+  return proto;
+}
+
+int64_t Millis(const google::protobuf::Timestamp& t) {
+  return t.seconds() * 1000 + t.nanos() / 1'000'000;
+}
+
+model::NameSet Names(bool present, const aurora::v1::StringList& list) {
+  if (!present) {
+    return std::nullopt;
+  }
+  std::vector<std::string> names(list.values().begin(), list.values().end());
+  std::sort(names.begin(), names.end());
+  return names;
+}
+
+std::string CredentialLines(model::ProviderType type, std::string_view secret) {
+  return secret.empty() ? "" : std::string(provider::InfoOf(type).key_header) + std::string(secret) + "\r\n";
+}
+
+// A credential becomes part of a header line. A line break in it would add headers.
+bool PrintableAscii(std::string_view s) {
+  return std::all_of(s.begin(), s.end(), [](char c) { return c > 0x20 && c < 0x7f; });
+}
+
+// Vertex AI's paths name the project, which only the account knows.
+void SetVertexPath(std::string_view project, model::Provider& p) {
+  if (p.type == model::ProviderType::kVertex && p.base_path.empty()) {
+    p.base_path = "/v1/projects/" + std::string(project) + "/locations/" + (p.region.empty() ? "global" : p.region);
+  }
+}
+
+std::string RegionOf(const model::Provider& p) {
+  return std::string(p.region.empty() ? aws::RegionOfHost(p.host) : std::string_view(p.region));
+}
+
+absl::StatusOr<std::shared_ptr<const model::TokenAccount>> AccountOf(std::string_view id, std::string_view secret,
+                                                                     std::string_view token_url, model::Provider& p) {
+  auto parsed = accounts::ParseAccount(provider::InfoOf(p.type).tokens, secret, token_url);
+  if (!parsed.ok()) {
+    return FailedPrecondition("provider " + p.name + ": credential " + std::string(id) + ": " +
+                              std::string(Std(parsed.status().message())));
+  }
+  if (!parsed->project.empty()) {
+    SetVertexPath(parsed->project, p);
+  }
+  if (parsed->account.id == provider::kWebIdentity && parsed->account.url.empty()) {
+    parsed->account.url = "https://sts." + RegionOf(p) + ".amazonaws.com";
+  }
+  const crypto::Digest digest = crypto::Sha256Of(std::string(secret) + "\n" + parsed->account.url);
+  parsed->account.key = p.name + "/" + std::string(id) + "/" +
+                        crypto::HexLower({reinterpret_cast<const char*>(digest.data()), digest.size()});
+  return std::make_shared<const model::TokenAccount>(std::move(parsed->account));
+}
+
+absl::Status AddCredential(std::string_view id, std::string_view secret, std::string_view token_url, uint32_t weight,
+                           Slots& slots, model::Provider& p) {
+  const bool account = accounts::IsAccount(provider::InfoOf(p.type).tokens, secret);
+  if (!account && !PrintableAscii(secret)) {
+    return FailedPrecondition("provider " + p.name + ": credential " + std::string(id) +
+                              " holds a character that no header may carry");
+  }
+  model::Credential c;
+  c.id = id;
+  c.slot = slots.credentials.Of(p.name + "/" + c.id);
+  c.weight = weight == 0 ? 1 : weight;
+  const std::string_view service = provider::InfoOf(p.type).signing_name;
+  if (!account && !service.empty() && secret.find(':') != std::string_view::npos) {
+    std::optional<aws::Keys> keys = aws::ParseKeys(secret);
+    const std::string region = RegionOf(p);
+    if (!keys.has_value() || region.empty()) {
+      return FailedPrecondition("provider " + p.name + ": credential " + std::string(id) + " " +
+                                (keys.has_value() ? "needs a region to sign for" : std::string(aws::kKeysWanted)));
+    }
+    c.signer = std::make_shared<const aws::Signer>(*std::move(keys), region, std::string(service));
+  } else if (account) {
+    AURORA_ASSIGN_OR_RETURN(c.account, AccountOf(id, secret, token_url, p));
+  } else {
+    c.header_lines = CredentialLines(p.type, secret);
+  }
+  p.credentials.push_back(std::move(c));
+  return absl::OkStatus();
+}
+
+Duration Or(int64_t ms, Duration fallback) {
+  return ms > 0 ? Duration::Millis(ms) : fallback;
+}
+
+model::Timeouts TimeoutsOf(const aurora::v1::ProviderTimeouts& t) {
+  const model::Timeouts d;
+  return {Or(t.connect_ms(), d.connect), Or(t.first_byte_ms(), d.first_byte),
+          Or(t.idle_ms(), d.idle), Or(t.total_ms(), d.total)};
+}
+
+model::Resilience ResilienceOf(const aurora::v1::ProviderResilience& r) {
+  model::Resilience out;
+  if (r.max_retries() != 0) {
+    out.max_retries = std::max(r.max_retries(), 0);
+  }
+  if (r.breaker_failures() != 0) {
+    out.breaker_failures = std::max(r.breaker_failures(), 0);
+  }
+  out.breaker_open = Or(r.breaker_open_ms(), out.breaker_open);
+  out.cooldown = Or(r.cooldown_ms(), out.cooldown);
+  out.resend_unanswered = r.resend_unanswered();
+  return out;
+}
+
+}  // namespace
+
+absl::Status SetUrl(std::string_view base_url, model::Provider& p) {
+  AURORA_ASSIGN_OR_RETURN(http::Url url, http::ParseBaseUrl(base_url));
+  p.tls = url.tls;
+  p.host = url.host;
+  p.port = url.port;
+  p.authority = url.authority;
+  p.base_path = url.path;
+  p.constant_lines = "Host: " + p.authority + "\r\n";
+  return absl::OkStatus();
+}
+
+void UseToken(std::string_view token, const model::Provider& provider, model::Credential& credential) {
+  credential.header_lines.clear();
+  credential.signer = nullptr;
+  if (credential.account->source != provider::TokenSource::kAmazon) {
+    credential.header_lines = token.empty() ? "" : "Authorization: Bearer " + std::string(token) + "\r\n";
+  } else if (std::optional<aws::Keys> keys = aws::ParseKeys(token); keys.has_value()) {
+    credential.signer = std::make_shared<const aws::Signer>(*std::move(keys), RegionOf(provider),
+                                                            std::string(provider::InfoOf(provider.type).signing_name));
+  }
+}
+
+absl::StatusOr<KeyAndSecrets> ConvertAuthKey(std::string_view id, std::string_view resolved) {
+  // One message for all keys of a thread: parsing into it again allocates almost nothing.
+  static thread_local aurora::v1::AuthKeyResolved proto;
+  if (!proto.ParseFromArray(resolved.data(), static_cast<int>(resolved.size()))) {
+    return InvalidArgument("AuthKey: the stored bytes do not parse");
+  }
+  const aurora::v1::AuthKeySpec& spec = proto.spec();
+  auto key = std::make_shared<model::AuthKey>();
+  key->id = id;
+  key->name = spec.name();
+  key->user_path = spec.user_path();
+  key->allowed_providers = Names(spec.has_allowed_providers(), spec.allowed_providers());
+  key->allowed_models = Names(spec.has_allowed_models(), spec.allowed_models());
+  key->denied_models.assign(spec.denied_models().begin(), spec.denied_models().end());
+  std::sort(key->denied_models.begin(), key->denied_models.end());
+  key->counted = LimitsOfKey(id, spec.rate_limits());
+  key->enabled = proto.enabled();
+  key->ended = proto.has_deactivated_at();
+  key->expires_at_ms = spec.has_expires_at() ? Millis(spec.expires_at()) : 0;
+  KeyAndSecrets out;
+  out.key = key;
+  for (const aurora::v1::KeySecret& s : spec.secrets()) {
+    if (s.sha256().size() != sizeof(model::SecretHash)) {
+      return InvalidArgument("AuthKey: a secret hash is not 32 bytes");
+    }
+    model::KeySecret secret;
+    std::copy(s.sha256().begin(), s.sha256().end(), reinterpret_cast<char*>(secret.sha256.data()));
+    secret.not_after_ms = s.has_not_after() ? Millis(s.not_after()) : 0;
+    secret.key = key;
+    out.secrets.push_back(std::move(secret));
+  }
+  return out;
+}
+
+absl::StatusOr<model::Provider> ConvertProvider(std::string_view spec,
+                                                const crypto::SealKeys& keys, Slots& slots) {
+  AURORA_ASSIGN_OR_RETURN(auto proto, Parse<aurora::v1::ProviderSpec>(spec, "Provider"));
+  if (!proto.enabled()) {
+    return NotFound("provider " + proto.name() + " is disabled");
+  }
+  if (!provider::Known(proto.type())) {
+    return InvalidArgument("provider " + proto.name() + ": a type this version does not know");
+  }
+  model::Provider p;
+  p.name = proto.name();
+  p.slot = slots.providers.Of(p.name);
+  p.type = static_cast<model::ProviderType>(proto.type());
+  p.dialect = provider::InfoOf(p.type).dialect;
+  p.stamp = proto.stamp();
+  p.api_version = proto.api_version();
+  p.region = proto.region();
+  p.ca_file = proto.ca_file();
+  p.models.assign(proto.models().begin(), proto.models().end());
+  p.timeouts = TimeoutsOf(proto.timeouts());
+  p.resilience = ResilienceOf(proto.resilience());
+  AURORA_RETURN_IF_ERROR(SetUrl(
+      proto.base_url().empty() ? provider::DefaultUrl(provider::InfoOf(p.type), p.region) : proto.base_url(), p));
+  for (const aurora::v1::SealedCredential& c : proto.credentials()) {
+    if (keys.current.empty()) {
+      return FailedPrecondition(
+          "provider " + p.name +
+          " has sealed credentials, but this node has no AURORA_ENCRYPTION_KEY");
+    }
+    auto secret = crypto::Open(keys, c.sealed(), "provider/" + p.name + "/" + c.id());
+    if (!secret.ok()) {
+      return WithContext("provider " + p.name + ": credential " + c.id(), secret.status());
+    }
+    const std::string_view text = config::Trim(secret->Reveal());  // earlier versions stored the key as it was typed
+    if (provider::IsIdentity(provider::InfoOf(p.type).tokens, text)) {
+      return FailedPrecondition("provider " + p.name + ": credential " + c.id() + " " +
+                                std::string(provider::kIdentityRefused));
+    }
+    AURORA_RETURN_IF_ERROR(AddCredential(c.id(), text, proto.token_url(), c.weight(), slots, p));
+  }
+  return p;
+}
+
+size_t CountSealedWithOther(std::string_view spec, std::string_view key32) {
+  const auto proto = Parse<aurora::v1::ProviderSpec>(spec, "Provider");
+  return !proto.ok() ? 0
+                     : static_cast<size_t>(std::count_if(
+                           proto->credentials().begin(), proto->credentials().end(),
+                           [&](const auto& c) { return crypto::SealedWithOther(key32, c.sealed()); }));
+}
+
+absl::StatusOr<model::Provider> ConvertProvider(const config::ProviderConfig& config,
+                                                Slots& slots) {
+  model::Provider p;
+  p.name = config.name;
+  p.slot = slots.providers.Of(p.name);
+  p.type = config.type;
+  p.dialect = provider::InfoOf(p.type).dialect;
+  p.from_environment = true;
+  p.stamp = config.stamp;
+  p.api_version = config.api_version;
+  p.region = config.region;
+  p.ca_file = config.ca_file;
+  p.models = config.models;
+  p.timeouts = {config.timeouts.connect, config.timeouts.first_byte, config.timeouts.idle,
+                config.timeouts.total};
+  p.resilience = {std::max(config.resilience.max_retries, 0), std::max(config.resilience.breaker_failures, 0),
+                  config.resilience.breaker_open, config.resilience.cooldown,
+                  config.resilience.resend_unanswered};
+  AURORA_RETURN_IF_ERROR(SetUrl(config.base_url, p));
+  if (!config.project.empty()) {
+    SetVertexPath(config.project, p);
+  }
+  if (!config.api_key.empty()) {
+    AURORA_RETURN_IF_ERROR(AddCredential("environment", config.api_key.Reveal(), config.token_url, 1, slots, p));
+    std::string& lines = p.credentials.back().header_lines;
+    if (config.bearer) {
+      lines = "Authorization: Bearer " + std::string(config.api_key.Reveal()) + "\r\n";
+    }
+    if (p.type == model::ProviderType::kOpenAi) {
+      lines += config.organization.empty() ? "" : "OpenAI-Organization: " + config.organization + "\r\n";
+      lines += config.project.empty() ? "" : "OpenAI-Project: " + config.project + "\r\n";
+    }
+  }
+  return p;
+}
+
+absl::StatusOr<model::Provider> ConvertWebhook(std::string_view guardrail, std::string_view url, Slots& slots) {
+  model::Provider p;
+  p.name = "webhook/" + std::string(guardrail);
+  AURORA_RETURN_IF_ERROR(SetUrl(url, p));
+  p.slot = slots.providers.Of(p.name);
+  return p;
+}
+
+absl::StatusOr<RegisteredModel> ConvertModel(std::string_view spec) {
+  AURORA_ASSIGN_OR_RETURN(auto proto, Parse<aurora::v1::ModelSpec>(spec, "Model"));
+  RegisteredModel out;
+  out.provider = proto.provider();
+  out.model.id = proto.id();
+  out.model.upstream_id = proto.upstream_id().empty() ? proto.id() : proto.upstream_id();
+  out.model.display_name = proto.display_name();
+  if (proto.context_window() > 0 || proto.max_output_tokens() > 0 || !proto.modalities().empty()) {
+    auto facts = std::make_shared<model::Facts>();
+    facts->context_window = proto.context_window();
+    facts->output_max = proto.max_output_tokens();
+    facts->input_modalities.assign(proto.modalities().begin(), proto.modalities().end());
+    out.model.facts = std::move(facts);
+  }
+  out.model.created_s = proto.created_at().seconds();
+  out.model.enabled = proto.enabled();
+  out.model.registered = true;
+  return out;
+}
+
+absl::StatusOr<model::Alias> ConvertAlias(std::string_view spec, std::string_view region, std::string* elsewhere) {
+  AURORA_ASSIGN_OR_RETURN(auto proto, Parse<aurora::v1::AliasSpec>(spec, "Alias"));
+  model::Alias out;
+  out.name = proto.name();
+  out.strategy = proto.strategy() == aurora::v1::ALIAS_STRATEGY_LATENCY ? model::Strategy::kLatency
+                 : proto.strategy() == aurora::v1::ALIAS_STRATEGY_COST  ? model::Strategy::kCost
+                                                                        : model::Strategy::kWeighted;
+  for (const aurora::v1::AliasTarget& t : proto.targets()) {
+    if (UsedIn(t.only_in_regions(), region)) {
+      out.targets.push_back({t.model(), t.weight() == 0 ? 1 : t.weight(), t.order()});
+    } else {
+      AddRegions(t.only_in_regions(), elsewhere);
+    }
+  }
+  std::stable_sort(out.targets.begin(), out.targets.end(),
+                   [](const auto& a, const auto& b) { return a.order < b.order; });
+  return out;
+}
+
+absl::StatusOr<model::Override> ConvertOverride(std::string_view spec) {
+  AURORA_ASSIGN_OR_RETURN(auto proto, Parse<aurora::v1::ModelOverrideSpec>(spec, "ModelOverride"));
+  model::Override out;
+  out.selector = proto.selector();
+  out.enabled = proto.enabled();
+  if (proto.has_user_paths()) {
+    out.user_paths.emplace(proto.user_paths().values().begin(), proto.user_paths().values().end());
+  }
+  return out;
+}
+
+}  // namespace aurora::snapshot

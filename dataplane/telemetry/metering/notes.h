@@ -1,0 +1,37 @@
+// Notes: what the data plane stores in traffic.db for the control plane to read, besides usage. Thread: values.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "dataplane/base/types/kept_text.h"
+
+namespace aurora::metering {
+
+// A list of models that cannot be read.
+struct ListError {
+  std::string provider;
+  std::string error;  // address and reason, without credentials
+};
+
+struct DataPlaneEvent {
+  int64_t at_us = 0;     // Unix time
+  std::string severity;  // info, warning or critical
+  std::string type;
+  std::string text;
+};
+
+// What waits to be written.
+struct Notes {
+  std::map<std::string, std::vector<std::string>> lists;  // the models of each provider
+  std::optional<std::vector<ListError>> errors;           // of all providers
+  std::deque<DataPlaneEvent> events;
+  std::deque<model::KeptText> texts;
+  bool empty() const { return lists.empty() && !errors.has_value() && events.empty() && texts.empty(); }
+};
+
+}  // namespace aurora::metering

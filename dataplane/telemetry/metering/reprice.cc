@@ -1,0 +1,108 @@
+#include "dataplane/telemetry/metering/reprice.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "dataplane/telemetry/metering/names.h"
+#include "shared/base/status.h"
+#include "shared/schema/usage_batch.h"
+
+namespace aurora::metering {
+namespace {
+
+// Batches are sorted by the time at which their requests ended. None is expected to have begun longer before that.
+constexpr int64_t kLongestUs = int64_t{24} * 3600 * 1'000'000;
+
+model::TokenCounts TokensOf(const schema::UsageRow& row) {
+  return {.input = row.input_tokens,
+          .output = row.output_tokens,
+          .cached_input = row.cached_input_tokens,
+          .cache_creation_input = row.cache_creation_input_tokens,
+          .reasoning = row.reasoning_tokens,
+          .cache_creation_1h_input = row.cache_creation_1h_input_tokens,
+          .audio_input = row.audio_input_tokens,
+          .audio_output = row.audio_output_tokens,
+          .charged_nano_usd = row.charged_nano_usd,
+          .tier = static_cast<model::ServiceTier>(std::clamp<int64_t>(row.service_tier, 0, 3))};
+}
+
+// True if a row has another cost now.
+bool RepriceRows(const RepriceRange& range, const ChargeFunction& charge, std::vector<schema::UsageRow>& rows,
+                 Repriced& out) {
+  const int64_t changed_before = out.changed;
+  for (schema::UsageRow& row : rows) {
+    if (row.started_at_us < range.since_us || row.started_at_us >= range.until_us ||
+        row.cost_source == schema::kCostOfCacheHit) {
+      continue;
+    }
+    const model::TokenCounts tokens = TokensOf(row);
+    const model::Charge now = charge({.provider = row.provider,
+                                      .model = row.model,
+                                      .began_s = row.started_at_us / 1'000'000,
+                                      .failed = row.outcome != Name(model::Outcome::kSuccess),
+                                      .tokens = &tokens});
+    const auto source = static_cast<int64_t>(now.source);
+    ++out.requests;
+    out.before_nano_usd += row.cost_nano_usd;
+    out.after_nano_usd += now.nano_usd;
+    out.without_price += now.source == model::CostSource::kNone && row.input_tokens + row.output_tokens > 0 ? 1 : 0;
+    out.changed += row.cost_nano_usd != now.nano_usd || row.cost_source != source ? 1 : 0;
+    row.cost_nano_usd = now.nano_usd;
+    row.cost_source = source;
+  }
+  return out.changed > changed_before;
+}
+
+// Computes the next batch behind `last` anew, and moves `last` to it. Returns the number of its rows; 0 = there is
+// none.
+absl::StatusOr<int64_t> RepriceBatch(sqlite::Database& db, const RepriceRange& range, const ChargeFunction& charge,
+                                     int64_t& last, Repriced& out) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Transaction tx, sqlite::Transaction::Begin(db));
+  std::string blob;  // the rows' texts point into it
+  {
+    AURORA_ASSIGN_OR_RETURN(sqlite::Statement select,
+                            db.Prepare("SELECT last_id, data FROM usage_batch WHERE last_id > ?1 AND last_id >= ?2 AND "
+                                       "first_id < ?3 ORDER BY last_id LIMIT 1"));
+    select.Bind(1, last).Bind(2, range.since_us).Bind(3, range.until_us + kLongestUs);
+    AURORA_ASSIGN_OR_RETURN(const bool more, select.Step());
+    if (!more) {
+      return 0;
+    }
+    last = select.Int64(0);
+    blob = select.Blob(1);
+  }
+  std::vector<schema::UsageRow> rows;
+  AURORA_RETURN_IF_ERROR(schema::DecodeUsageBatch(blob, &rows));
+  if (RepriceRows(range, charge, rows, out)) {
+    schema::UsageBatchEncoder encoder;
+    for (const schema::UsageRow& row : rows) {
+      encoder.Add(row);
+    }
+    AURORA_ASSIGN_OR_RETURN(sqlite::Statement update,
+                            db.Prepare("UPDATE usage_batch SET data = ?2 WHERE last_id = ?1"));
+    AURORA_RETURN_IF_ERROR(update.Bind(1, last).BindBlob(2, encoder.Finish()).Run());
+  }
+  AURORA_RETURN_IF_ERROR(std::move(tx).Commit());
+  return std::ssize(rows);
+}
+
+}  // namespace
+
+absl::StatusOr<Repriced> Reprice(sqlite::Database& db, const RepriceRange& range, const ChargeFunction& charge,
+                                 const std::function<absl::Status()>& pause) {
+  Repriced out;
+  int64_t last = range.after;
+  for (int64_t read = 0; read < kRepriceRows;) {
+    AURORA_ASSIGN_OR_RETURN(const int64_t rows, RepriceBatch(db, range, charge, last, out));
+    if (rows == 0) {
+      return out;
+    }
+    read += rows;
+    AURORA_RETURN_IF_ERROR(pause());
+  }
+  out.next = last;
+  return out;
+}
+
+}  // namespace aurora::metering

@@ -1,0 +1,38 @@
+// Reprice: computes the cost of stored requests anew. Source: shared/schema/usage_batch.h.
+// Thread: that of the file. Bounds: one call reads at most kRepriceRows requests, and the next one goes on behind them.
+// Errors: SQLite's, as Status; what was changed before stays. Rows from before version 3 of the file have no cost.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+
+#include "absl/status/statusor.h"
+#include "dataplane/base/types/charge.h"
+#include "shared/sqlite/database.h"
+
+namespace aurora::metering {
+
+inline constexpr int64_t kRepriceRows = 100'000;
+
+struct RepriceRange {
+  int64_t since_us = 0;  // the requests that began in this time
+  int64_t until_us = 0;
+  int64_t after = 0;  // Repriced::next of the call before; 0 = from the beginning
+};
+
+struct Repriced {
+  int64_t requests = 0;
+  int64_t changed = 0;
+  int64_t without_price = 0;  // those that used tokens and cost nothing
+  int64_t before_nano_usd = 0;
+  int64_t after_nano_usd = 0;
+  int64_t next = 0;  // 0 = there are no more
+};
+
+using ChargeFunction = std::function<model::Charge(const model::Bill& bill)>;
+
+// Each batch is a transaction of its own. `pause` is called between two of them.
+absl::StatusOr<Repriced> Reprice(sqlite::Database& db, const RepriceRange& range, const ChargeFunction& charge,
+                                 const std::function<absl::Status()>& pause);
+
+}  // namespace aurora::metering

@@ -1,0 +1,469 @@
+#include "dataplane/telemetry/metering/writer.h"
+
+#include <pthread.h>
+#include <sys/statvfs.h>
+
+#include <algorithm>
+#include <atomic>
+#include <cerrno>
+#include <chrono>
+#include <condition_variable>
+#include <filesystem>
+#include <mutex>
+#include <optional>
+#include <system_error>
+#include <thread>
+
+#include "dataplane/telemetry/metering/texts.h"
+#include "dataplane/telemetry/metering/traffic_file.h"
+#include "shared/base/status.h"
+#include "shared/schema/traffic_db.h"
+
+namespace aurora::metering {
+namespace {
+
+constexpr int64_t kDeleteBatch = 2000;
+constexpr int64_t kVacuumPages = 4000;
+// When writer and loop share a core, the writer must never run for long: the scheduler lets it use up its time slice
+// while requests wait. So it yields after some rows, which costs nothing if nobody waits. A lower priority would not
+// help: with all cores busy the writer would get no time, and rows would be lost.
+constexpr size_t kHurryFrom = UsageRing::kCapacity / 4;
+// Records of one ring in one transaction, about 40 us of work. Committed records free their places in the ring.
+constexpr size_t kBatch = 256;
+constexpr size_t kKeepWhileFailing = UsageRing::kCapacity / 2;
+
+using Clock = std::chrono::steady_clock;
+
+std::chrono::microseconds Chrono(Duration d) {
+  return std::chrono::microseconds(d.micros());
+}
+
+int64_t UnixMicros() {
+  return std::chrono::duration_cast<std::chrono::microseconds>(
+             std::chrono::system_clock::now().time_since_epoch())
+      .count();
+}
+
+absl::StatusOr<uint64_t> FreeBytes(const std::string& path) {
+  const std::filesystem::path parent = std::filesystem::path(path).parent_path();
+  const std::string directory = parent.empty() ? "." : parent.string();
+  struct statvfs stats = {};
+  if (::statvfs(directory.c_str(), &stats) != 0) {
+    return Unavailable(directory + ": " + std::generic_category().message(errno));
+  }
+  return uint64_t{stats.f_bavail} * uint64_t{stats.f_frsize};
+}
+
+struct RepriceOrder {
+  RepriceRange range;
+  ChargeFunction charge;
+  std::function<void(absl::StatusOr<Repriced>)> done;
+};
+
+}  // namespace
+
+class Writer::Thread {
+ public:
+  Thread(Options options, std::vector<UsageRing*> rings)
+      : options_(std::move(options)), rings_(std::move(rings)) {
+    if (!options_.free_bytes) {
+      options_.free_bytes = FreeBytes;
+    }
+    const absl::Status opened = OpenIfClosed();
+    if (!opened.ok()) {
+      Fail(opened);
+    }
+    next_upkeep_ = Clock::now() + Chrono(options_.upkeep_every);
+    thread_ = std::thread([this] { Run(); });
+  }
+
+  ~Thread() { Stop(); }
+
+  void Stop() {
+    {
+      const std::lock_guard lock(mu_);
+      stop_ = true;
+    }
+    wake_.notify_all();
+    if (thread_.joinable()) {
+      thread_.join();
+    }
+  }
+
+  void SaveDiscovered(std::string provider, std::vector<std::string> models) {
+    {
+      const std::lock_guard lock(mu_);
+      notes_.lists.insert_or_assign(std::move(provider), std::move(models));
+    }
+    wake_.notify_all();
+  }
+
+  void SaveListErrors(std::vector<ListError> errors) {
+    {
+      const std::lock_guard lock(mu_);
+      notes_.errors = std::move(errors);
+    }
+    wake_.notify_all();
+  }
+
+  void SaveEvent(std::string severity, std::string type, std::string text) {
+    {
+      const std::lock_guard lock(mu_);
+      notes_.events.push_back({UnixMicros(), std::move(severity), std::move(type), std::move(text)});
+      TrimEvents();
+    }
+    wake_.notify_all();
+  }
+
+  // The thread takes the text with its next cycle.
+  void SaveText(model::KeptText text) {
+    const std::lock_guard lock(mu_);
+    notes_.texts.push_back(std::move(text));
+    TrimEvents();
+  }
+
+  void Reprice(RepriceOrder order) {
+    {
+      const std::lock_guard lock(mu_);
+      if (!stop_ && !order_.has_value()) {
+        order_ = std::move(order);
+      }
+    }
+    if (order.done) {
+      order.done(Unavailable("other costs are being computed; try again"));
+    }
+    wake_.notify_all();
+  }
+
+  Counters counters() const {
+    Counters c;
+    c.written = written_.load(std::memory_order_relaxed);
+    c.dropped_disk = dropped_disk_.load(std::memory_order_relaxed);
+    c.errors = errors_.load(std::memory_order_relaxed);
+    c.alarm = alarm_.load(std::memory_order_relaxed);
+    for (const UsageRing* ring : rings_) {
+      c.dropped_ring += ring->dropped();
+    }
+    return c;
+  }
+
+ private:
+  void Run() {
+    ::pthread_setname_np(::pthread_self(), "aurora-metering");
+    while (true) {
+      bool stop = false;
+      {
+        std::unique_lock lock(mu_);
+        // A new note alone does not wake a failing writer early, because it would then run without pause.
+        wake_.wait_for(lock, Chrono(options_.flush_every),
+                       [&] { return stop_ || order_.has_value() || (!notes_.empty() && file_ != nullptr); });
+        stop = stop_;
+      }
+      Cycle(stop);
+      RunReprice();
+      if (stop) {
+        DropOldest(0);
+        file_ = nullptr;
+        return;
+      }
+    }
+  }
+
+  void Cycle(bool last) {
+    if (file_ == nullptr && !last && Clock::now() < next_open_) {
+      DropOldest(kKeepWhileFailing);
+      return;
+    }
+    const absl::Status status = WriteAll();
+    if (!status.ok()) {
+      Fail(status);
+      DropOldest(kKeepWhileFailing);
+      return;
+    }
+    SetAlarm("");
+    if (!last && Clock::now() >= next_upkeep_) {
+      const absl::Status kept = Upkeep();
+      next_upkeep_ = Clock::now() + Chrono(options_.upkeep_every);
+      if (!kept.ok()) {
+        Fail(kept);
+      }
+    }
+  }
+
+  absl::Status WriteAll() {
+    AURORA_RETURN_IF_ERROR(CheckSpace());
+    AURORA_RETURN_IF_ERROR(OpenIfClosed());
+    if (Clock::now() >= next_watch_) {
+      next_watch_ = Clock::now() + Chrono(options_.retry_every);
+      const absl::Status in_place = file_->db().CheckInPlace();
+      if (!in_place.ok()) {
+        file_->db().SetCheckpointOnClose(false);
+        return in_place;
+      }
+    }
+    AURORA_RETURN_IF_ERROR(Drain());
+    return WriteNotes();  // last, because the records may lead to notes
+  }
+
+  absl::Status CheckSpace() {
+    AURORA_ASSIGN_OR_RETURN(uint64_t free, options_.free_bytes(options_.path));
+    if (free < options_.min_free_bytes) {
+      return ResourceExhausted("only " + std::to_string(free) + " bytes free for traffic.db, " +
+                               std::to_string(options_.min_free_bytes) +
+                               " needed; free some space, rows are not being written");
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status OpenIfClosed() {
+    if (file_ == nullptr) {
+      AURORA_ASSIGN_OR_RETURN(file_, TrafficFile::Open(options_.path, [this] { Pause(); }));
+    }
+    return absl::OkStatus();
+  }
+
+  // Yields between rows, unless a ring is filling up or the writer is to stop.
+  void Pause() const {
+    for (const UsageRing* ring : rings_) {
+      if (ring->Readable() >= kHurryFrom) {
+        return;
+      }
+    }
+    if (!stopping()) {
+      std::this_thread::yield();
+    }
+  }
+
+  // Writes until the rings hold only records that arrived meanwhile.
+  absl::Status Drain() {
+    for (size_t left = UsageRing::kCapacity / kBatch; left > 0; --left) {
+      AURORA_ASSIGN_OR_RETURN(const bool all, DrainBatch());
+      if (all) {
+        break;
+      }
+      Pause();
+    }
+    return absl::OkStatus();
+  }
+
+  // Writes one transaction over all rings. Records leave the rings after the commit. True if no ring held more than the
+  // transaction took.
+  absl::StatusOr<bool> DrainBatch() {
+    std::vector<size_t> counts;
+    size_t rows = 0;
+    bool all = true;
+    for (const UsageRing* ring : rings_) {
+      const size_t n = std::min(ring->Readable(), kBatch);
+      all = all && n < kBatch;
+      counts.push_back(n);
+      for (size_t i = 0; i < n; ++i) {
+        rows += ring->At(i).metered ? 1U : 0U;
+        TellIfUnpriced(ring->At(i));
+      }
+    }
+    const Counters lost = counters();
+    const bool news = lost.dropped_ring != saved_ring_ || lost.dropped_disk != saved_disk_;
+    if (rows > 0 || news) {
+      AURORA_ASSIGN_OR_RETURN(sqlite::Transaction tx, sqlite::Transaction::Begin(file_->db()));
+      for (size_t r = 0; r < rings_.size(); ++r) {
+        if (counts[r] > 0) {
+          AURORA_RETURN_IF_ERROR(file_->Add(*rings_[r], counts[r], options_.node_id));
+        }
+      }
+      AURORA_RETURN_IF_ERROR(file_->Flush());
+      if (news) {
+        AURORA_RETURN_IF_ERROR(file_->AddToCounter(kLostRing, lost.dropped_ring - saved_ring_));
+        AURORA_RETURN_IF_ERROR(file_->AddToCounter(kLostDisk, lost.dropped_disk - saved_disk_));
+      }
+      AURORA_RETURN_IF_ERROR(std::move(tx).Commit());
+      saved_ring_ = lost.dropped_ring;
+      saved_disk_ = lost.dropped_disk;
+    }
+    for (size_t r = 0; r < rings_.size(); ++r) {
+      rings_[r]->Consume(counts[r]);
+    }
+    written_.fetch_add(rows, std::memory_order_relaxed);
+    return all;
+  }
+
+  void TellIfUnpriced(const model::UsageRecord& record) const {
+    if (record.metered && record.cost_source == model::CostSource::kNone &&
+        record.tokens.input + record.tokens.output > 0 && options_.on_unpriced) {
+      options_.on_unpriced(record);
+    }
+  }
+
+  void RunReprice() {
+    std::optional<RepriceOrder> order;
+    {
+      const std::lock_guard lock(mu_);
+      order.swap(order_);
+    }
+    if (order.has_value()) {
+      order->done(file_ == nullptr || stopping()
+                      ? absl::StatusOr<Repriced>(Unavailable("traffic.db cannot be written now"))
+                      : metering::Reprice(file_->db(), order->range, order->charge, [this] { return Drain(); }));
+    }
+  }
+
+  absl::Status WriteNotes() {
+    Notes notes;
+    {
+      const std::lock_guard lock(mu_);
+      std::swap(notes, notes_);
+    }
+    if (notes.empty()) {
+      return absl::OkStatus();
+    }
+    const absl::Status status = [&]() -> absl::Status {
+      AURORA_ASSIGN_OR_RETURN(sqlite::Transaction tx, sqlite::Transaction::Begin(file_->db()));
+      for (const auto& [provider, models] : notes.lists) {
+        AURORA_RETURN_IF_ERROR(file_->ReplaceDiscovered(provider, models, UnixMicros() / 1000));
+      }
+      if (notes.errors.has_value()) {
+        AURORA_RETURN_IF_ERROR(file_->ReplaceListErrors(*notes.errors));
+      }
+      for (const DataPlaneEvent& event : notes.events) {
+        AURORA_RETURN_IF_ERROR(file_->AddEvent(event));
+      }
+      AURORA_RETURN_IF_ERROR(AddTexts(file_->db(), notes.texts));
+      return std::move(tx).Commit();
+    }();
+    if (!status.ok()) {
+      const std::lock_guard lock(mu_);
+      notes_.lists.merge(notes.lists);  // if a newer list of the same provider exists, that one stays
+      notes_.errors = notes_.errors.has_value() ? std::move(notes_.errors) : std::move(notes.errors);
+      notes_.events.insert(notes_.events.begin(), notes.events.begin(), notes.events.end());
+      notes_.texts.insert(notes_.texts.begin(), notes.texts.begin(), notes.texts.end());
+      TrimEvents();
+    }
+    return status;
+  }
+
+  // Requires mu_.
+  void TrimEvents() {
+    while (notes_.events.size() > kEventsWaiting) {
+      notes_.events.pop_front();
+    }
+    while (notes_.texts.size() > kTextsWaiting) {
+      notes_.texts.pop_front();
+    }
+  }
+
+  absl::Status Upkeep() {
+    if (options_.max_age < Duration::Max()) {
+      const int64_t limit = UnixMicros() - options_.max_age.micros();
+      while (!stopping()) {
+        AURORA_ASSIGN_OR_RETURN(int64_t deleted, file_->DeleteBefore(limit, kDeleteBatch));
+        if (deleted < kDeleteBatch) {
+          break;
+        }
+        AURORA_RETURN_IF_ERROR(Drain());  // the rings must not fill up during the other work
+      }
+    }
+    const int64_t oldest_text =
+        options_.texts_max_age < Duration::Max() ? UnixMicros() - options_.texts_max_age.micros() : 0;
+    AURORA_ASSIGN_OR_RETURN(const uint64_t texts, TrimTexts(file_->db(), oldest_text, options_.texts_max_bytes));
+    while (options_.max_bytes > 0 && !stopping()) {
+      AURORA_ASSIGN_OR_RETURN(uint64_t used, file_->UsedBytes());
+      if (used <= options_.max_bytes + texts) {
+        break;
+      }
+      AURORA_ASSIGN_OR_RETURN(int64_t deleted, file_->DeleteOldest(kDeleteBatch));
+      if (deleted == 0) {
+        break;
+      }
+      AURORA_RETURN_IF_ERROR(Drain());
+    }
+    return file_->Vacuum(kVacuumPages);
+  }
+
+  // After a failure the file is opened again later, because SQLite handles do not recover.
+  void Fail(const absl::Status& status) {
+    errors_.fetch_add(1, std::memory_order_relaxed);
+    file_ = nullptr;
+    next_open_ = Clock::now() + Chrono(options_.retry_every);
+    SetAlarm("traffic.db: " + std::string(Std(status.message())));
+  }
+
+  void DropOldest(size_t keep) {
+    for (UsageRing* ring : rings_) {
+      const size_t n = ring->Readable();
+      const size_t drop = n > keep ? n - keep : 0;
+      uint64_t rows = 0;
+      for (size_t i = 0; i < drop; ++i) {
+        rows += ring->At(i).metered ? 1U : 0U;
+      }
+      ring->Consume(drop);
+      dropped_disk_.fetch_add(rows, std::memory_order_relaxed);
+    }
+  }
+
+  void SetAlarm(const std::string& why) {
+    if (why == why_) {
+      return;
+    }
+    why_ = why;
+    alarm_.store(!why.empty(), std::memory_order_relaxed);
+    if (options_.on_alarm) {
+      options_.on_alarm(why);
+    }
+  }
+
+  bool stopping() const {
+    const std::lock_guard lock(mu_);
+    return stop_;
+  }
+
+  Options options_;
+  const std::vector<UsageRing*> rings_;
+
+  // Used on the thread only, once it runs.
+  std::unique_ptr<TrafficFile> file_;
+  Clock::time_point next_open_{};
+  Clock::time_point next_watch_{};
+  Clock::time_point next_upkeep_{};
+  std::string why_;
+  uint64_t saved_ring_ = 0;  // the number of lost rows that the file already contains
+  uint64_t saved_disk_ = 0;
+
+  std::atomic<uint64_t> written_{0};
+  std::atomic<uint64_t> dropped_disk_{0};
+  std::atomic<uint64_t> errors_{0};
+  std::atomic<bool> alarm_{false};
+
+  mutable std::mutex mu_;
+  std::condition_variable wake_;
+  bool stop_ = false;   // guarded by mu_
+  Notes notes_;         // guarded by mu_
+  std::optional<RepriceOrder> order_;  // guarded by mu_
+  std::thread thread_;
+};
+
+Writer::Writer(Options options, std::vector<UsageRing*> rings)
+    : thread_(std::make_unique<Thread>(std::move(options), std::move(rings))) {}
+Writer::~Writer() = default;
+
+void Writer::Stop() {
+  thread_->Stop();
+}
+void Writer::SaveDiscovered(std::string provider, std::vector<std::string> models) {
+  thread_->SaveDiscovered(std::move(provider), std::move(models));
+}
+void Writer::SaveListErrors(std::vector<ListError> errors) {
+  thread_->SaveListErrors(std::move(errors));
+}
+void Writer::SaveEvent(std::string severity, std::string type, std::string text) {
+  thread_->SaveEvent(std::move(severity), std::move(type), std::move(text));
+}
+void Writer::SaveText(model::KeptText text) {
+  thread_->SaveText(std::move(text));
+}
+void Writer::Reprice(RepriceRange range, ChargeFunction charge, std::function<void(absl::StatusOr<Repriced>)> done) {
+  thread_->Reprice({range, std::move(charge), std::move(done)});
+}
+Counters Writer::counters() const {
+  return thread_->counters();
+}
+
+}  // namespace aurora::metering

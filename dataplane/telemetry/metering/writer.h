@@ -1,0 +1,91 @@
+// Writer: writes finished requests to traffic.db, on a thread of its own. Source: shared/schema/traffic_db.h.
+// Thread: the constructor opens the file on the caller's thread; everything later runs on the writer's, including
+// on_alarm. The Save functions and counters may be called from any thread.
+// Units: every 50 ms a transaction of at most 2048 records of each ring, with pauses so that no request waits for it.
+// Every 60 s old rows are deleted in batches of 2000.
+// Errors: never fatal. While the file cannot be written (error, disk nearly full, directory missing), the alarm is on
+// and the file is opened again each second. Each ring then keeps its newest 2048 records; older ones are dropped and
+// counted.
+// Lifetime: the rings must outlive the writer. Always: a metered record becomes exactly one row, or one count in
+// dropped_*.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "dataplane/telemetry/metering/notes.h"
+#include "dataplane/telemetry/metering/reprice.h"
+#include "dataplane/telemetry/metering/usage_ring.h"
+#include "shared/base/time.h"
+
+namespace aurora::metering {
+
+struct Options {
+  std::string path;
+  std::string node_id;
+  uint64_t min_free_bytes = uint64_t{64} << 20;
+  Duration max_age = Duration::Max();  // age of rows, measured from the start of the request
+  uint64_t max_bytes = 0;              // size of the file without its free pages and kept texts; 0 = no limit
+  Duration texts_max_age = Duration::Max();
+  uint64_t texts_max_bytes = UINT64_MAX;
+  Duration flush_every = Duration::Millis(50);
+  Duration upkeep_every = Duration::Seconds(60);
+  Duration retry_every = Duration::Seconds(1);
+  // Called at each change. `why`: the reason why rows are not written; empty when they are written again.
+  std::function<void(std::string_view why)> on_alarm;
+  // Called for each metered request that used tokens and has no price. May be empty.
+  std::function<void(const model::UsageRecord& record)> on_unpriced;
+  // Free bytes of the file system at `path`; empty = ask the system.
+  std::function<absl::StatusOr<uint64_t>(const std::string& path)> free_bytes;
+};
+
+// Rows of `counter` in traffic.db: the number of usage rows lost in all runs, by reason.
+inline constexpr std::string_view kLostRing = "usage_lost_ring";
+inline constexpr std::string_view kLostDisk = "usage_lost_disk";
+
+struct Counters {
+  uint64_t written = 0;
+  uint64_t dropped_ring = 0;  // a ring was full
+  uint64_t dropped_disk = 0;  // the file could not be written
+  uint64_t errors = 0;        // failed opens, drains and upkeeps
+  bool alarm = false;
+};
+
+class Writer {
+ public:
+  Writer(Options options, std::vector<UsageRing*> rings);
+  ~Writer();  // calls Stop
+  Writer(const Writer&) = delete;
+  Writer& operator=(const Writer&) = delete;
+
+  // Writes the records in the rings and ends the thread. Records pushed later are not written. May be called
+  // repeatedly.
+  void Stop();
+
+  // Replaces the stored list of `provider`. The list is kept in memory until it is written.
+  void SaveDiscovered(std::string provider, std::vector<std::string> models);
+  // Replaces the stored errors of lists that cannot be read.
+  void SaveListErrors(std::vector<ListError> errors);
+  // Stores an event for the control plane. If the file cannot be written for long, the newest kEventsWaiting are kept.
+  static constexpr size_t kEventsWaiting = 1000;
+  void SaveEvent(std::string severity, std::string type, std::string text);
+  // Stores what was asked and answered. If the file cannot be written for long, the newest kTextsWaiting are kept.
+  static constexpr size_t kTextsWaiting = 500;
+  void SaveText(model::KeptText text);
+  // Computes the costs of stored requests anew. `done` is called on the writer's thread, or at once if another order
+  // waits. Unavailable: the file cannot be written now.
+  void Reprice(RepriceRange range, ChargeFunction charge, std::function<void(absl::StatusOr<Repriced>)> done);
+
+  Counters counters() const;
+
+ private:
+  class Thread;
+  std::unique_ptr<Thread> thread_;
+};
+
+}  // namespace aurora::metering

@@ -1,0 +1,12 @@
+# Without gRPC (TSan, fuzzing) only the protocol over HTTP is there.
+if(AURORA_GRPC_FREE)
+  set(grpc_sources grpc_none.cc)
+  set(grpc_deps)
+else()
+  set(grpc_sources grpc_sender.cc)
+  set(grpc_deps gRPC::grpc++)
+endif()
+aurora_module(telemetry_otlp
+              SOURCES counts.cc delivery.cc encode.cc exporter.cc http_sender.cc ${grpc_sources}
+              DEPS aurora::base aurora::metrics aurora::telemetry_tracing aurora::uv Threads::Threads
+              PRIVATE_DEPS aurora::http aurora::httpclient aurora::log aurora::otlp_proto ${grpc_deps})

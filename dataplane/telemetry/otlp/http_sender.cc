@@ -1,0 +1,103 @@
+#include <utility>
+
+#include "dataplane/telemetry/otlp/encode.h"
+#include "dataplane/telemetry/otlp/sender.h"
+#include "shared/http/deflate.h"
+#include "shared/http/encoder.h"
+#include "shared/http/url.h"
+#include "shared/httpclient/connection.h"
+
+namespace aurora::otlp {
+namespace {
+
+class HttpSender final : public Sender {
+ public:
+  HttpSender(httpclient::Server server, std::string head, bool gzip)
+      : server_(std::move(server)), head_(std::move(head)), gzip_(gzip) {}
+
+  telemetry::Reply Send(std::string_view message, Duration timeout, const std::atomic<bool>& cancel) override {
+    constexpr size_t kBodyMax = 64 << 10;
+    const std::string packed = gzip_ ? http::Gzip(message) : std::string();
+    const std::string_view body = gzip_ ? std::string_view(packed) : message;
+    std::string request = head_;
+    http::AppendHeader(request, "Content-Length", body.size());
+    request += "\r\n";
+    request += body;
+    const bool kept = connection_ != nullptr;
+    absl::StatusOr<httpclient::Answer> answer = Exchange(request, kBodyMax, timeout, cancel);
+    if (!answer.ok() && kept && !cancel.load()) {  // the collector may have closed the kept connection
+      connection_.reset();
+      answer = Exchange(request, kBodyMax, timeout, cancel);
+    }
+    if (!answer.ok() || !answer->reusable) {
+      connection_.reset();
+    }
+    if (!answer.ok()) {
+      return {.kind = telemetry::Reply::Kind::kLater,
+              .pause = {},
+              .rejected = 0,
+              .why = std::string(Std(answer.status().message()))};
+    }
+    if (answer->status / 100 == 2) {
+      return ReadTaken(answer->body);
+    }
+    return {.kind = telemetry::KindOfStatus(answer->status),
+            .pause = PauseOf(answer->retry_after),
+            .rejected = 0,
+            .why = "it answered " + std::to_string(answer->status)};
+  }
+
+ private:
+  // Retry-After in seconds. A date would need this machine's clock to agree with the collector's.
+  static Duration PauseOf(std::string_view retry_after) {
+    constexpr size_t kDigitsMax = 6;
+    int64_t seconds = 0;
+    for (const char c : retry_after) {
+      if (c < '0' || c > '9' || retry_after.size() > kDigitsMax) {
+        return {};
+      }
+      seconds = seconds * 10 + (c - '0');
+    }
+    return Duration::Seconds(seconds);
+  }
+
+  absl::StatusOr<httpclient::Answer> Exchange(std::string_view request, size_t body_max, Duration timeout,
+                                              const std::atomic<bool>& cancel) {
+    if (connection_ == nullptr) {
+      AURORA_ASSIGN_OR_RETURN(
+          connection_, httpclient::Connection::Open(
+                           server_, {.connect = timeout, .total = timeout, .proxy = nullptr, .cancel = &cancel}));
+    }
+    return connection_->Send(request, body_max, timeout);
+  }
+
+  const httpclient::Server server_;
+  const std::string head_;  // without Content-Length and the blank line
+  const bool gzip_;
+  std::unique_ptr<httpclient::Connection> connection_;  // kept between messages
+};
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<Sender>> MakeHttpSender(const Collector& collector) {
+  AURORA_ASSIGN_OR_RETURN(const http::Url url, http::ParseBaseUrl(collector.url));
+  std::string head = "POST " + (url.path.empty() ? "/" : url.path) + " HTTP/1.1\r\n";
+  http::AppendHeader(head, "Host", url.authority);
+  http::AppendHeader(head, "User-Agent", "aurora/" + collector.version);
+  http::AppendHeader(head, "Content-Type", "application/x-protobuf");
+  if (collector.gzip) {
+    http::AppendHeader(head, "Content-Encoding", "gzip");
+  }
+  for (const auto& [name, value] : collector.headers) {
+    http::AppendHeader(head, name, value);
+  }
+  httpclient::Server server{.host = url.host,
+                            .port = url.port,
+                            .tls = url.tls,
+                            .ca_file = collector.ca_file,
+                            .certificate_file = collector.certificate_file,
+                            .key_file = collector.key_file};
+  return std::make_unique<HttpSender>(std::move(server), std::move(head), collector.gzip);
+}
+
+}  // namespace aurora::otlp

@@ -1,0 +1,167 @@
+#include <iterator>
+
+#include "dataplane/translate/anthropic/messages.h"
+#include "dataplane/translate/ir/json_writer.h"
+
+namespace aurora::dialect {
+namespace {
+
+struct MessagesError {
+  std::string_view type;
+  int status;
+  std::string_view code;  // OpenAI's
+};
+constexpr MessagesError kMessagesErrors[] = {
+    {"invalid_request_error", 400, ""},
+    {"authentication_error", 401, "invalid_api_key"},
+    {"billing_error", 402, "insufficient_quota"},
+    {"permission_error", 403, ""},
+    {"not_found_error", 404, "model_not_found"},
+    {"request_too_large", 413, ""},
+    {"rate_limit_error", 429, "rate_limit_exceeded"},
+    {"api_error", 500, ""},
+    {"timeout_error", 504, ""},
+    {"overloaded_error", 529, "server_is_overloaded"},
+};
+
+Stop StopOf(std::string_view reason) {
+  if (reason == "stop_sequence") {
+    return Stop::kStopString;
+  }
+  if (reason == "max_tokens") {
+    return Stop::kLimit;
+  }
+  if (reason == "model_context_window_exceeded") {
+    return Stop::kContext;
+  }
+  if (reason == "tool_use") {
+    return Stop::kToolCalls;
+  }
+  if (reason == "pause_turn") {
+    return Stop::kPaused;
+  }
+  return reason == "refusal" ? Stop::kFiltered : Stop::kEnd;
+}
+
+// The counts of an event replace those before it.
+void ReadMessagesUsage(Json usage, Usage& out) {
+  if (!usage) {
+    return;
+  }
+  out.known = true;
+  if (const std::optional<int64_t> input = usage["input_tokens"].Int()) {
+    out.cache_read = usage["cache_read_input_tokens"].Int().value_or(0);
+    out.cache_write = usage["cache_creation_input_tokens"].Int().value_or(0);
+    out.input = *input + out.cache_read + out.cache_write;
+  }
+  out.output = usage["output_tokens"].Int().value_or(out.output);
+  out.reasoning = usage["output_tokens_details"]["thinking_tokens"].Int().value_or(out.reasoning);
+}
+
+void OpenBlock(uint32_t key, Json block, AnswerSink& sink) {
+  const std::string_view type = block["type"].text();
+  if (type == "text") {
+    sink.Open(key, BlockKind::kText);
+    sink.Delta(key, block["text"].text());
+  } else if (type == "thinking") {
+    sink.Open(key, BlockKind::kThinking);
+    sink.Delta(key, block["thinking"].text());
+    sink.Signature(block["signature"].text());
+  } else if (type == "redacted_thinking") {
+    sink.Open(key, BlockKind::kThinking, {}, {}, AnswerSink::Form::kHidden);
+    sink.Signature(block["data"].text());
+  } else if (type == "tool_use") {
+    sink.Open(key, BlockKind::kToolCall, Plain(block["id"].text(), sink.arena()),
+              Plain(block["name"].text(), sink.arena()));
+    if (!block["input"].empty()) {
+      sink.Delta(key, Escape(block["input"].raw(), sink.arena()));
+    }
+  }
+}
+
+void ReadDelta(uint32_t key, Json delta, AnswerSink& sink) {
+  const std::string_view type = delta["type"].text();
+  if (type == "text_delta") {
+    sink.Delta(key, delta["text"].text());
+  } else if (type == "input_json_delta") {
+    sink.Delta(key, delta["partial_json"].text());
+  } else if (type == "thinking_delta") {
+    sink.Delta(key, delta["thinking"].text());
+  } else if (type == "signature_delta") {
+    sink.Signature(delta["signature"].text());
+  }
+}
+
+void ReadStop(Json holder, AnswerSink& sink) {
+  if (!holder["stop_reason"].text().empty()) {
+    sink.StopFor(StopOf(holder["stop_reason"].text()));
+    sink.answer().stop_string = holder["stop_sequence"].text();
+  }
+}
+
+void ReadWholeMessage(Json message, AnswerSink& sink) {
+  uint32_t key = 0;
+  for (const Json block : message["content"]) {
+    OpenBlock(key, block, sink);
+    sink.Close(key++);
+  }
+  ReadMessagesUsage(message["usage"], sink.answer().usage);
+  ReadStop(message, sink);
+  sink.End();
+}
+
+}  // namespace
+
+void ReadMessagesAnswer(Json document, AnswerSink& sink) {
+  const std::string_view type = document["type"].text();
+  const auto key = static_cast<uint32_t>(document["index"].Int().value_or(0) & 0xffffff);
+  if (type == "content_block_delta") {
+    ReadDelta(key, document["delta"], sink);
+  } else if (type == "content_block_start") {
+    OpenBlock(key, document["content_block"], sink);
+  } else if (type == "content_block_stop") {
+    sink.Close(key);
+  } else if (type == "message_start") {
+    sink.answer().begun = true;
+    ReadMessagesUsage(document["message"]["usage"], sink.answer().usage);
+  } else if (type == "message_delta") {
+    ReadMessagesUsage(document["usage"], sink.answer().usage);
+    ReadStop(document["delta"], sink);
+  } else if (type == "message_stop") {
+    sink.End();
+  } else if (type == "message") {
+    sink.answer().begun = true;
+    ReadWholeMessage(document, sink);
+  } else if (type == "error" || document["error"]) {
+    const Failure failure = ReadMessagesError(0, document);
+    sink.Fail(failure.status, failure.code, Escape(failure.message, sink.arena()));
+  }
+}
+
+Failure ReadMessagesError(int status, Json document) {
+  const Json error = document["error"];
+  Failure failure;
+  failure.status = status;
+  AppendUnescaped(failure.message, error["message"].text());
+  for (const MessagesError& row : kMessagesErrors) {
+    if (row.type == error["type"].text()) {
+      failure.status = status > 0 ? status : row.status;
+      failure.code = row.code;
+    }
+  }
+  if (failure.status == 0) {
+    failure.status = 500;
+  }
+  return failure;
+}
+
+std::string_view MessagesErrorType(int status) {
+  for (const MessagesError& row : kMessagesErrors) {
+    if (row.status == status) {
+      return row.type;
+    }
+  }
+  return status == 503 ? "overloaded_error" : status < 500 ? "invalid_request_error" : "api_error";
+}
+
+}  // namespace aurora::dialect

@@ -1,0 +1,205 @@
+#include <algorithm>
+
+#include "dataplane/translate/anthropic/messages.h"
+#include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/translate/ir/thinking.h"
+
+namespace aurora::dialect {
+namespace {
+
+std::string_view ReasonOf(Stop stop) {
+  switch (stop) {
+    case Stop::kStopString:
+      return "stop_sequence";
+    case Stop::kLimit:
+      return "max_tokens";
+    case Stop::kContext:
+      return "model_context_window_exceeded";
+    case Stop::kToolCalls:
+      return "tool_use";
+    case Stop::kPaused:
+      return "pause_turn";
+    case Stop::kFiltered:
+      return "refusal";
+    case Stop::kNone:
+    case Stop::kEnd:
+      return "end_turn";
+  }
+  return "end_turn";
+}
+
+void WriteMessagesUsage(const Usage& usage, JsonWriter& writer) {
+  writer.Object("usage")
+      .Number("input_tokens", std::max<int64_t>(0, usage.input - usage.cache_read - usage.cache_write))
+      .Number("cache_creation_input_tokens", usage.cache_write)
+      .Number("cache_read_input_tokens", usage.cache_read)
+      .Number("output_tokens", usage.output)
+      .EndObject();
+}
+
+void WriteReason(const Answer& answer, JsonWriter& writer) {
+  // A stop string that the provider did not name cannot be reported as one.
+  const bool named = answer.stop == Stop::kStopString && !answer.stop_string.empty();
+  writer.Text("stop_reason", answer.stop == Stop::kStopString && !named ? "end_turn" : ReasonOf(answer.stop));
+  writer.Name("stop_sequence");
+  if (named) {
+    writer.Text(answer.stop_string);
+  } else {
+    writer.Raw("null");
+  }
+}
+
+void WriteMessageHead(const AnswerHead& head, JsonWriter& writer) {
+  writer.Text("id", "msg_" + head.id).Text("type", "message").Text("role", "assistant").Text("model", head.model);
+}
+
+JsonWriter BeginMessagesEvent(std::string_view type, std::string& out) {
+  out += "event: ";
+  out += type;
+  out += "\ndata: ";
+  JsonWriter writer(out);
+  writer.Object().Text("type", type);
+  return writer;
+}
+
+void EndMessagesEvent(JsonWriter& writer) {
+  writer.EndObject();
+  writer.out() += "\n\n";
+}
+
+// Writes what an event adds to the content of a whole answer. `arguments` collects those of a call.
+void WriteBlockPart(const AnswerHead& head, const Event& event, std::string& arguments, JsonWriter& writer,
+                    std::string& out) {
+  const bool call = event.block == BlockKind::kToolCall;
+  const bool thinking = event.block == BlockKind::kThinking;
+  if (event.kind == Event::Kind::kOpen) {
+    writer.Object();
+    if (call) {
+      writer.Text("type", "tool_use").Text("id", event.id).Text("name", event.name).Name("input");
+      arguments.clear();
+    } else {
+      writer.Text("type", thinking ? "thinking" : "text").Name(thinking ? "thinking" : "text");
+      out += '"';
+    }
+  } else if (event.kind == Event::Kind::kDelta) {
+    (call ? arguments : out) += event.text;
+  } else {
+    if (call) {
+      AppendArguments(out, arguments);
+    } else {
+      out += '"';
+    }
+    if (thinking) {
+      writer.Text("signature", WrapThinking(head.provider, event.signature, event.hidden, {}));
+    }
+    writer.EndObject();
+  }
+}
+
+}  // namespace
+
+void MessagesAnswerWriter::Start(const AnswerHead& head, const Answer& answer, std::string& out) {
+  JsonWriter writer = BeginMessagesEvent("message_start", out);
+  writer.Object("message");
+  WriteMessageHead(head, writer);
+  writer.Raw("content", "[]").Raw("stop_reason", "null").Raw("stop_sequence", "null");
+  WriteMessagesUsage(answer.usage, writer);
+  writer.EndObject();
+  EndMessagesEvent(writer);
+}
+
+void MessagesAnswerWriter::Write(const AnswerHead& head, const Event& event, std::string& out) {
+  switch (event.kind) {
+    case Event::Kind::kOpen: {
+      JsonWriter writer = BeginMessagesEvent("content_block_start", out);
+      writer.Number("index", event.index).Object("content_block");
+      if (event.block == BlockKind::kToolCall) {
+        writer.Text("type", "tool_use").Text("id", event.id).Text("name", event.name).Raw("input", "{}");
+      } else if (event.block == BlockKind::kThinking) {
+        writer.Text("type", "thinking").Text("thinking", "").Text("signature", "");
+      } else {
+        writer.Text("type", "text").Text("text", "");
+      }
+      writer.EndObject();
+      EndMessagesEvent(writer);
+      return;
+    }
+    case Event::Kind::kDelta: {
+      JsonWriter writer = BeginMessagesEvent("content_block_delta", out);
+      writer.Number("index", event.index).Object("delta");
+      if (event.block == BlockKind::kToolCall) {
+        writer.Text("type", "input_json_delta").Text("partial_json", event.text);
+      } else if (event.block == BlockKind::kThinking) {
+        writer.Text("type", "thinking_delta").Text("thinking", event.text);
+      } else {
+        writer.Text("type", "text_delta").Text("text", event.text);
+      }
+      writer.EndObject();
+      EndMessagesEvent(writer);
+      return;
+    }
+    case Event::Kind::kClose: {
+      if (event.block == BlockKind::kThinking) {
+        JsonWriter writer = BeginMessagesEvent("content_block_delta", out);
+        writer.Number("index", event.index)
+            .Object("delta")
+            .Text("type", "signature_delta")
+            .Text("signature", WrapThinking(head.provider, event.signature, event.hidden, {}))
+            .EndObject();
+        EndMessagesEvent(writer);
+      }
+      JsonWriter writer = BeginMessagesEvent("content_block_stop", out);
+      writer.Number("index", event.index);
+      EndMessagesEvent(writer);
+    }
+  }
+}
+
+void MessagesAnswerWriter::Finish(const AnswerHead&, const Answer& answer, std::string& out) {
+  JsonWriter writer = BeginMessagesEvent("message_delta", out);
+  writer.Object("delta");
+  WriteReason(answer, writer);
+  writer.EndObject();
+  WriteMessagesUsage(answer.usage, writer);
+  EndMessagesEvent(writer);
+  JsonWriter last = BeginMessagesEvent("message_stop", out);
+  EndMessagesEvent(last);
+}
+
+void MessagesAnswerWriter::Fail(const AnswerHead&, const Answer& answer, std::string& out) {
+  out += "event: error\ndata: ";
+  WriteMessagesError(answer.failure, out);
+  out += "\n\n";
+}
+
+void MessagesAnswerWriter::WriteWhole(const AnswerHead& head, const Answer& answer, std::span<const Event> events,
+                                      std::string& out) {
+  JsonWriter writer(out);
+  writer.Object();
+  WriteMessageHead(head, writer);
+  writer.Array("content");
+  std::string arguments;
+  for (const Event& event : events) {
+    WriteBlockPart(head, event, arguments, writer, out);
+  }
+  writer.EndArray();
+  WriteReason(answer, writer);
+  WriteMessagesUsage(answer.usage, writer);
+  writer.EndObject();
+}
+
+void WriteMessagesError(const Failure& failure, std::string& out) {
+  JsonWriter writer(out);
+  writer.Object().Text("type", "error").Object("error").Text("type", MessagesErrorType(failure.status));
+  writer.Name("message");
+  out += '"';
+  if (!failure.param.empty()) {  // the protocol has no field for it
+    AppendEscaped(out, failure.param);
+    out += ": ";
+  }
+  AppendEscaped(out, failure.message);
+  out += "\"";
+  writer.EndObject().EndObject();
+}
+
+}  // namespace aurora::dialect

@@ -1,0 +1,53 @@
+// Anthropic's Messages API: requests, answers and streams, to and from the neutral message.
+// Source: https://docs.anthropic.com/en/api/messages and the types of Anthropic's SDKs (python 2.23, typescript 1.23).
+// Thread: pure. Errors: requests that cannot be carried over are refused in Losses; malformed answers fail the sink.
+// Bounds: those of dataplane/translate/ir/message.h and dataplane/translate/ir/answer.h.
+#pragma once
+
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "dataplane/base/memory/arena.h"
+#include "dataplane/translate/ir/answer.h"
+#include "dataplane/translate/ir/answer_head.h"
+#include "dataplane/translate/ir/json.h"
+#include "dataplane/translate/ir/losses.h"
+#include "dataplane/translate/ir/message.h"
+#include "dataplane/translate/ir/models.h"
+
+namespace aurora::dialect {
+
+void ReadMessagesRequest(Json body, Request& request, memory::Arena& arena, Losses& losses);
+// Reads the member `thinking`, which Converse passes on, too.
+void ReadMessagesThinking(Json thinking, Thinking& out);
+
+// Appends the body. `names` receives the tools whose names the answer must translate back.
+void WriteMessagesRequest(const Request& request, const Target& target, memory::Arena& arena, Losses& losses,
+                          std::vector<ToolName>& names, std::string& out);
+
+// Reads a whole answer, or the data of one event.
+void ReadMessagesAnswer(Json document, AnswerSink& sink);
+
+// Writes the answer for a client. Thread: one loop. Always: a signature goes out whole, because clients keep only the
+// last piece.
+class MessagesAnswerWriter {
+ public:
+  // The first event.
+  void Start(const AnswerHead& head, const Answer& answer, std::string& out);
+  void Write(const AnswerHead& head, const Event& event, std::string& out);
+  void Finish(const AnswerHead& head, const Answer& answer, std::string& out);
+  // The stream broke off.
+  void Fail(const AnswerHead& head, const Answer& answer, std::string& out);
+
+  static void WriteWhole(const AnswerHead& head, const Answer& answer, std::span<const Event> events, std::string& out);
+};
+
+// Reads an error. `status` is that of the answer; 0 = the error came inside a stream.
+Failure ReadMessagesError(int status, Json document);
+// The error type of a status: "overloaded_error".
+std::string_view MessagesErrorType(int status);
+void WriteMessagesError(const Failure& failure, std::string& out);
+
+}  // namespace aurora::dialect

@@ -1,0 +1,228 @@
+#include "dataplane/translate/anthropic/messages.h"
+#include "dataplane/translate/ir/fields.h"
+#include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/translate/ir/request_base.h"
+#include "dataplane/translate/ir/text.h"
+#include "dataplane/translate/ir/thinking.h"
+
+namespace aurora::dialect {
+namespace {
+
+// Claude Code puts a text in front that changes with every request, and would make prompt caches useless.
+constexpr std::string_view kBillingText = "x-anthropic-billing-header:";
+
+class RequestReader : RequestReaderBase {
+ public:
+  using RequestReaderBase::RequestReaderBase;
+
+  void System(Json system) {
+    if (!system) {
+      return;
+    }
+    request_.Add(Role::kSystem, 0);
+    if (system.is_string()) {
+      request_.Add(BlockKind::kText).text = system.text();
+    }
+    for (const Json block : system) {
+      if (!block["text"].text().starts_with(kBillingText)) {
+        Content(block);
+      }
+    }
+  }
+
+  void Messages(Json messages) {
+    size_t index = 0;
+    for (const Json message : messages) {
+      const std::string_view role = message["role"].text();
+      if (request_.full() || (role != "user" && role != "assistant" && role != "system")) {
+        losses_.RefuseItem("messages", index, "This message has an unknown role, or there are too many.",
+                           "invalid_value");
+        return;
+      }
+      index_ = index;
+      request_.Add(role == "user" ? Role::kUser : role == "system" ? Role::kSystem : Role::kAssistant, index++);
+      Contents(message["content"]);
+    }
+  }
+
+  void Tools(Json tools) {
+    for (const Json tool : tools) {
+      const Json type = tool["type"];
+      if (type.text().starts_with("web_search")) {
+        request_.search = type.text();
+        continue;
+      }
+      if (type && type.text() != "custom") {
+        losses_.Drop(type.text());  // a tool that only Anthropic's models know
+        continue;
+      }
+      Tool& out = request_.tools.emplace_back();
+      out.name = Plain(tool["name"].text(), arena_);
+      out.description = tool["description"].text();
+      out.schema = {tool["input_schema"], false};
+      out.strict = tool["strict"].is_true();
+      out.cache = CacheOf(tool);
+    }
+  }
+
+  void Choose(Json choice) {
+    const std::string_view type = choice["type"].text();
+    request_.choice.one_call = choice["disable_parallel_tool_use"].is_true();
+    request_.choice.choice = type == "auto"                    ? Choice::kAuto
+                             : type == "none"                  ? Choice::kNone
+                             : type == "any" || type == "tool" ? Choice::kAny
+                                                               : Choice::kUnset;
+    if (type == "tool") {
+      request_.choice.only.push_back(Plain(choice["name"].text(), arena_));
+    }
+  }
+
+  void ReadFormat(Json format) {
+    if (format["type"].text() == "json_schema") {
+      request_.format = {.format = Format::kSchema, .name = {}, .schema = {format["schema"], false}, .strict = true};
+    }
+  }
+
+  void OutputConfig(Json config) {
+    ReadFormat(config["format"]);
+    if (!request_.thinking.off()) {
+      request_.thinking.effort = EffortOf(config["effort"].text());
+    }
+  }
+
+ private:
+  static std::string_view CacheOf(Json block) {
+    const Json cache = block["cache_control"];
+    return cache ? cache.raw() : std::string_view();
+  }
+
+  void Contents(Json content) {
+    if (content.is_string()) {
+      request_.Add(BlockKind::kText).text = content.text();
+    }
+    for (const Json block : content) {
+      Content(block);
+    }
+  }
+
+  void Content(Json block) {
+    const std::string_view type = block["type"].text();
+    if (type == "text") {
+      Block& out = request_.Add(BlockKind::kText);
+      out.text = block["text"].text();
+      out.cache = CacheOf(block);
+    } else if (type == "image" || type == "document") {
+      Media(block, type == "image" ? BlockKind::kImage : BlockKind::kDocument);
+    } else if (type == "tool_use") {
+      Block& out = request_.Add(BlockKind::kToolCall);
+      out.id = Plain(block["id"].text(), arena_);
+      out.name = Plain(block["name"].text(), arena_);
+      out.json = block["input"].is_object() ? block["input"].raw() : "{}";
+      out.cache = CacheOf(block);
+    } else if (type == "tool_result") {
+      Result(block);
+    } else if (type == "thinking") {
+      ReadThinking(Plain(block["signature"].text(), arena_), block["thinking"].text(), {}, arena_, request_);
+    } else if (type == "redacted_thinking") {
+      ReadThinking(Plain(block["data"].text(), arena_), {}, {}, arena_, request_);
+    } else if (type == "search_result") {
+      request_.Add(BlockKind::kText).text = Join(block["title"].text(), "\\n", arena_, block["source"].text());
+      Contents(block["content"]);
+    } else if (type == "tool_reference") {
+      request_.Add(BlockKind::kText).text = block["tool_name"].text();
+    } else {
+      losses_.Drop(type);  // what tools of the provider have left in the conversation
+    }
+  }
+
+  void Result(Json block) {
+    const size_t at = request_.blocks.size();
+    Block& out = request_.Add(BlockKind::kToolResult);
+    out.id = Plain(block["tool_use_id"].text(), arena_);
+    out.failed = block["is_error"].is_true();
+    out.cache = CacheOf(block);
+    Contents(block["content"]);
+    request_.blocks[at].inside = static_cast<uint32_t>(request_.blocks.size() - at - 1);
+  }
+
+  void Media(Json block, BlockKind kind) {
+    const Json source = block["source"];
+    const std::string_view type = source["type"].text();
+    if (type == "file") {
+      losses_.RefuseItem("messages", index_, "A file that is stored at Anthropic cannot reach this model's provider.");
+      return;
+    }
+    if (type == "content") {
+      Contents(source["content"]);
+      return;
+    }
+    Block& out = request_.Add(kind);
+    out.name = block["title"].text();
+    out.cache = CacheOf(block);
+    if (type == "url") {
+      out.url = Plain(source["url"].text(), arena_);
+    } else if (type == "text") {
+      out.text = source["data"].text();
+    } else {
+      out.data = Plain(source["data"].text(), arena_);
+      out.media_type = Plain(source["media_type"].text(), arena_);
+    }
+  }
+};
+
+}  // namespace
+
+void ReadMessagesThinking(Json thinking, Thinking& out) {
+  const std::string_view type = thinking["type"].text();
+  const bool enabled = type == "enabled";
+  out.adaptive = type == "adaptive";
+  out.show = (enabled || out.adaptive) && thinking["display"].text() != "omitted";
+  if (type == "disabled") {
+    out.budget = 0;
+  } else if (enabled) {
+    out.budget = thinking["budget_tokens"].Int().value_or(BudgetOf(Effort::kHigh));
+  }
+}
+
+void ReadMessagesRequest(Json body, Request& request, memory::Arena& arena, Losses& losses) {
+  RequestReader reader(request, arena, losses);
+  reader.System(body["system"]);
+  reader.Messages(body["messages"]);
+  ReadMessagesThinking(body["thinking"], request.thinking);
+  for (const Json member : body) {
+    const std::string_view name = member.name();
+    if (name == "model" || name == "system" || name == "messages" || name == "thinking") {
+      continue;
+    }
+    if (name == "max_tokens") {
+      request.output_max = member.Int().value_or(0);
+    } else if (name == "stop_sequences") {
+      for (const Json stop : member) {
+        request.stop.push_back(stop.text());
+      }
+    } else if (name == "temperature") {
+      request.temperature = member;
+    } else if (name == "top_p") {
+      request.top_p = member;
+    } else if (name == "top_k") {
+      request.top_k = member;
+    } else if (name == "stream") {
+      request.stream = member.is_true();
+    } else if (name == "tools") {
+      reader.Tools(member);
+    } else if (name == "tool_choice") {
+      reader.Choose(member);
+    } else if (name == "output_config") {
+      reader.OutputConfig(member);
+    } else if (name == "output_format") {
+      reader.ReadFormat(member);
+    } else if (name == "metadata") {
+      request.user = Plain(member["user_id"].text(), arena);
+    } else {
+      ReadPlain(member, request);
+    }
+  }
+  CheckChoice(request, losses);
+}
+
+}  // namespace aurora::dialect

@@ -1,0 +1,336 @@
+#include <algorithm>
+#include <utility>
+
+#include "dataplane/translate/anthropic/messages.h"
+#include "dataplane/translate/anthropic/plan.h"
+#include "dataplane/translate/ir/fields.h"
+#include "dataplane/translate/ir/names.h"
+#include "dataplane/translate/ir/request_base.h"
+#include "dataplane/translate/ir/text.h"
+
+namespace aurora::dialect {
+namespace {
+
+constexpr size_t kCacheMarksMax = 4;
+constexpr size_t kIdMax = 64;
+constexpr size_t kStrictToolsMax = 20;
+// The tool that stands for a JSON schema at models without structured outputs.
+constexpr std::string_view kFormatTool = "answer";
+
+class MessagesRequestWriter : RequestWriterBase {
+ public:
+  using RequestWriterBase::RequestWriterBase;
+
+  void Write() {
+    CountCacheMarks();
+    writer_.Object();
+    WriteModel(target_, writer_);
+    writer_.Number("max_tokens", plan_.output_max);
+    Tools();
+    System();
+    Messages();
+    Sampling();
+    Thinking();
+    if (!request_.user.empty()) {
+      writer_.Object("metadata").Text("user_id", request_.user).EndObject();
+    }
+    if (!request_.verbosity.empty()) {
+      losses_.Drop("verbosity");
+    }
+    WritePlain(request_, Protocol::kMessages, writer_, losses_);
+    if (request_.stream) {
+      writer_.Bool("stream", true);
+    }
+    writer_.EndObject();
+  }
+
+ private:
+  bool Written(const Block& block) const { return Carries(block, target_.provider); }
+
+  void Thinking() {
+    const Effort effort = EffortAsked(request_.thinking);
+    const bool writes_effort = facts_.effort && plan_.thinks && effort > Effort::kNone;
+    if (plan_.thinks && facts_.effort) {
+      writer_.Object("thinking").Text("type", "adaptive");
+      if (request_.thinking.show) {
+        writer_.Text("display", "summarized");
+      }
+      writer_.EndObject();
+    } else if (plan_.thinks) {
+      writer_.Object("thinking").Text("type", "enabled").Number("budget_tokens", plan_.budget).EndObject();
+    } else if (request_.thinking.off() && facts_.always_thinks) {
+      losses_.Drop(ThinkingField(request_.client));
+    } else if (request_.thinking.off() && facts_.effort) {
+      writer_.Object("thinking").Text("type", "disabled").EndObject();
+    }
+    const bool schema = request_.format.format == Format::kSchema && !plan_.format_tool;
+    if (!writes_effort && !schema) {
+      return;
+    }
+    writer_.Object("output_config");
+    if (writes_effort) {
+      const Effort lowest = std::max(effort, Effort::kLow);
+      writer_.Text("effort", EffortWord(lowest == Effort::kXhigh && !facts_.xhigh ? Effort::kHigh : lowest));
+    }
+    if (schema) {
+      writer_.Object("format").Text("type", "json_schema").Name("schema");
+      WriteSchema(request_.format.schema, SchemaForm::kStrict, writer_);
+      writer_.EndObject();
+    }
+    writer_.EndObject();
+  }
+
+  void CountCacheMarks() {
+    for (const Block& block : request_.blocks) {
+      cache_marks_ += block.cache.empty() ? 0u : 1u;
+    }
+    for (const Tool& tool : request_.tools) {
+      cache_marks_ += tool.cache.empty() ? 0u : 1u;
+    }
+  }
+  // Anthropic takes four marks, and the last ones cover the longest prefixes.
+  void Cache(std::string_view mark) {
+    if (!mark.empty() && cache_marks_-- <= kCacheMarksMax) {
+      writer_.Raw("cache_control", mark);
+    }
+  }
+
+  void Tools() {
+    if (request_.tools.empty() && !plan_.format_tool) {
+      return;
+    }
+    const ToolChoice& choice = request_.choice;
+    writer_.Array("tools");
+    for (const Tool& tool : request_.tools) {
+      if (choice.only.size() > 1 && !MayCall(choice, tool)) {
+        continue;
+      }
+      writer_.Object().Text("name", NameTool(tool, names_, arena_));
+      if (!tool.description.empty() || !tool.grammar.empty()) {
+        writer_.Text("description", Description(tool, arena_, losses_));
+      }
+      const bool strict = tool.strict && facts_.schema && !tool.free_text && request_.tools.size() <= kStrictToolsMax;
+      if (tool.strict && !strict) {
+        losses_.Drop("tools.strict");
+      }
+      writer_.Name("input_schema");
+      WriteParameters(tool, strict ? SchemaForm::kStrict : SchemaForm::kPlain, writer_);
+      if (strict) {
+        writer_.Bool("strict", true);
+      }
+      Cache(tool.cache);
+      writer_.EndObject();
+    }
+    if (plan_.format_tool) {
+      FormatTool();
+    }
+    writer_.EndArray();
+    if (plan_.format_tool) {
+      writer_.Object("tool_choice").Text("type", "tool").Text("name", kFormatTool).EndObject();
+    } else if (choice.choice != Choice::kUnset || choice.one_call) {
+      Choose(choice);
+    }
+  }
+  void FormatTool() {
+    names_.push_back({.sent = std::string(kFormatTool), .name = {}, .space = {}, .is_format = true});
+    writer_.Object().Text("name", kFormatTool).Text("description", "Gives the answer.").Name("input_schema");
+    WriteParameters(request_.format.schema, SchemaForm::kPlain, writer_);
+    writer_.EndObject();
+  }
+  void Choose(const ToolChoice& choice) {
+    writer_.Object("tool_choice");
+    if (const Tool* tool = ChosenTool(request_); tool != nullptr) {
+      writer_.Text("type", "tool").Text("name", SentName(tool->space, tool->name, arena_));
+    } else {
+      writer_.Text("type", choice.choice == Choice::kAny ? "any" : choice.choice == Choice::kNone ? "none" : "auto");
+    }
+    if (choice.one_call && choice.choice != Choice::kNone) {
+      writer_.Bool("disable_parallel_tool_use", true);
+    }
+    writer_.EndObject();
+  }
+
+  void System() {
+    const bool json = request_.format.format == Format::kJson;
+    const bool any =
+        std::any_of(request_.messages.begin(), request_.messages.begin() + static_cast<long>(plan_.system),
+                    [this](const Message& message) { return Carries(request_, message, target_.provider); });
+    if (!any && !json) {
+      return;
+    }
+    writer_.Array("system");
+    for (size_t i = 0; i < plan_.system; ++i) {
+      Contents(request_.messages[i], false, false);
+    }
+    if (json) {
+      losses_.Drop(FormatField(request_.client));
+      writer_.Object().Text("type", "text").Text("text", "Answer with one JSON object and nothing else.").EndObject();
+    }
+    writer_.EndArray();
+  }
+
+  void Messages() {
+    writer_.Array("messages");
+    if (!plan_.turns.empty() && plan_.turns.front().assistant) {
+      losses_.Drop(ListName(request_.client));
+      writer_.Raw(R"({"role":"user","content":[{"type":"text","text":"Continue."}]})");
+    }
+    for (const Turn& turn : plan_.turns) {
+      writer_.Object().Text("role", turn.assistant ? "assistant" : "user").Array("content");
+      // The results of tools stand before everything else of their turn.
+      for (const bool results : {true, false}) {
+        for (size_t i = turn.first; i <= turn.last; ++i) {
+          if (!results || !turn.assistant) {
+            Contents(request_.messages[i], results, &turn == &plan_.turns.back() && i == turn.last);
+          }
+        }
+      }
+      writer_.EndArray().EndObject();
+    }
+    writer_.EndArray();
+  }
+
+  void Contents(const Message& message, bool results, bool last) {
+    const bool later_system =
+        message.role == Role::kSystem && static_cast<size_t>(&message - request_.messages.data()) >= plan_.system;
+    for (const Block* block = request_.begin(message); block != request_.end(message); block += 1 + block->inside) {
+      if (!Written(*block) || (block->kind == BlockKind::kToolResult) != results) {
+        continue;
+      }
+      if (later_system) {
+        Text(Join("[System message]\\n", block->text, arena_), block->cache);
+      } else if (last && message.role == Role::kAssistant && block->kind == BlockKind::kText &&
+                 block + 1 == request_.end(message)) {
+        Text(TrimEnd(block->text), block->cache);  // a text to continue must not end in white space
+      } else {
+        Content(message, *block);
+      }
+    }
+  }
+
+  void Text(std::string_view text, std::string_view cache) {
+    writer_.Object().Text("type", "text").Text("text", text);
+    Cache(cache);
+    writer_.EndObject();
+  }
+
+  void Content(const Message& message, const Block& block) {
+    switch (block.kind) {
+      case BlockKind::kText:
+      case BlockKind::kRefusal:
+        Text(message.name.empty() ? block.text : Join(message.name, ": ", arena_, block.text), block.cache);
+        return;
+      case BlockKind::kThinking:
+        writer_.Object().Text("type", block.hidden ? "redacted_thinking" : "thinking");
+        if (block.hidden) {
+          writer_.Text("data", block.signature);
+        } else {
+          writer_.Text("thinking", block.text).Text("signature", block.signature);
+        }
+        writer_.EndObject();
+        return;
+      case BlockKind::kImage:
+      case BlockKind::kDocument:
+        Media(message, block);
+        return;
+      case BlockKind::kAudio:
+        losses_.RefuseItem(ListName(request_.client), message.index, "This model does not listen to audio.");
+        return;
+      case BlockKind::kToolCall:
+        writer_.Object()
+            .Text("type", "tool_use")
+            .Text("id", SentId(block.id, kIdMax, arena_))
+            .Text("name", SentName(block.space, block.name, arena_))
+            .Raw("input", CallArguments(block, arena_));
+        Cache(block.cache);
+        writer_.EndObject();
+        return;
+      case BlockKind::kToolResult:
+        Result(message, block);
+    }
+  }
+
+  void Result(const Message& message, const Block& result) {
+    writer_.Object().Text("type", "tool_result").Text("tool_use_id", SentId(result.id, kIdMax, arena_));
+    const Block* inside = &result + 1;
+    if (result.inside == 1 && inside->kind == BlockKind::kText && inside->cache.empty()) {
+      writer_.Text("content", inside->text);
+    } else if (result.inside > 0) {
+      writer_.Array("content");
+      for (const Block* block = inside; block != inside + result.inside; ++block) {
+        if (Written(*block)) {
+          Content(message, *block);
+        }
+      }
+      writer_.EndArray();
+    }
+    if (result.failed) {
+      writer_.Bool("is_error", true);
+    }
+    Cache(result.cache);
+    writer_.EndObject();
+  }
+
+  void Media(const Message& message, const Block& block) {
+    if (!block.url.empty() && target_.type == provider::Type::kVertex) {
+      losses_.RefuseItem(ListName(request_.client), message.index,
+                         "This provider takes no files by address. Send the bytes as base64.");
+    }
+    const std::string_view type = MediaTypeOf(block.data, block.media_type);
+    std::string_view text = block.text;
+    if (block.url.empty() && text.empty() && (type.starts_with("text/") || type == "application/json")) {
+      text = TextIn(block.data, arena_);  // of documents, Anthropic takes only PDF as base64
+      if (text.empty()) {
+        losses_.RefuseItem(ListName(request_.client), message.index, "This model reads text files in UTF-8 only.");
+      }
+    }
+    writer_.Object().Text("type", block.kind == BlockKind::kImage ? "image" : "document").Object("source");
+    if (!block.url.empty()) {
+      writer_.Text("type", "url").Text("url", block.url);
+    } else if (!text.empty()) {
+      writer_.Text("type", "text").Text("media_type", "text/plain").Text("data", text);
+    } else {
+      writer_.Text("type", "base64").Text("media_type", type).Text("data", block.data);
+    }
+    writer_.EndObject();
+    if (block.kind == BlockKind::kDocument && !block.name.empty()) {
+      writer_.Text("title", block.name);
+    }
+    Cache(block.cache);
+    writer_.EndObject();
+  }
+
+  void Sampling() {
+    for (const auto& [name, value] : {std::pair("temperature", plan_.temperature), std::pair("top_p", plan_.top_p),
+                                      std::pair("top_k", plan_.top_k)}) {
+      if (!value.empty()) {
+        writer_.Raw(name, value);
+      }
+    }
+    if (std::any_of(request_.stop.begin(), request_.stop.end(), Blank)) {
+      losses_.Drop(StopField(request_.client));  // Anthropic refuses white space
+    }
+    if (!std::all_of(request_.stop.begin(), request_.stop.end(), Blank)) {
+      writer_.Array("stop_sequences");
+      for (const std::string_view stop : request_.stop) {
+        if (!Blank(stop)) {
+          writer_.Text(stop);
+        }
+      }
+      writer_.EndArray();
+    }
+  }
+
+  const ClaudePlan plan_ = PlanClaude(request_, target_, losses_);
+  const ClaudeFacts& facts_ = plan_.facts;
+  size_t cache_marks_ = 0;
+};
+
+}  // namespace
+
+void WriteMessagesRequest(const Request& request, const Target& target, memory::Arena& arena, Losses& losses,
+                          std::vector<ToolName>& names, std::string& out) {
+  MessagesRequestWriter(request, target, arena, losses, names, out).Write();
+}
+
+}  // namespace aurora::dialect

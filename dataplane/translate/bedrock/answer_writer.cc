@@ -1,0 +1,167 @@
+#include <algorithm>
+
+#include "dataplane/http/payload/errors.h"
+#include "dataplane/translate/bedrock/converse.h"
+#include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/translate/ir/thinking.h"
+
+namespace aurora::dialect {
+namespace {
+
+std::string_view StopReasonOf(Stop stop) {
+  switch (stop) {
+    case Stop::kStopString:
+      return "stop_sequence";
+    case Stop::kLimit:
+    case Stop::kPaused:
+      return "max_tokens";
+    case Stop::kContext:
+      return "model_context_window_exceeded";
+    case Stop::kToolCalls:
+      return "tool_use";
+    case Stop::kFiltered:
+      return "content_filtered";
+    case Stop::kNone:
+    case Stop::kEnd:
+      return "end_turn";
+  }
+  return "end_turn";
+}
+
+// The SDKs demand `metrics`. Nobody here has measured the model alone, so its latency is 0.
+void WriteConverseUsage(const Usage& usage, JsonWriter& writer) {
+  writer.Object("usage")
+      .Number("inputTokens", std::max<int64_t>(0, usage.input - usage.cache_read - usage.cache_write))
+      .Number("outputTokens", usage.output)
+      .Number("totalTokens", usage.input + usage.output)
+      .Number("cacheReadInputTokens", usage.cache_read)
+      .Number("cacheWriteInputTokens", usage.cache_write)
+      .EndObject();
+  writer.Raw("metrics", R"({"latencyMs":0})");
+}
+
+// One frame, whose payload `write` completes.
+template <class Write>
+void ConverseFrame(std::string_view type, std::string& out, Write write, bool exception = false) {
+  const size_t begin = llm::BeginFrame(type, exception, out);
+  out += '{';
+  JsonWriter writer(out);
+  write(writer);
+  out += '}';
+  llm::EndFrame(begin, out);
+}
+
+// What an event adds to the content of a whole answer. `arguments` collects those of a call.
+void WriteContentPart(const AnswerHead& head, const Event& event, std::string& arguments, JsonWriter& writer) {
+  const bool call = event.block == BlockKind::kToolCall;
+  const bool thinking = event.block == BlockKind::kThinking;
+  if (event.kind == Event::Kind::kOpen) {
+    writer.Object();
+    if (call) {
+      writer.Object("toolUse").Text("toolUseId", event.id).Text("name", event.name).Name("input");
+      arguments.clear();
+      return;
+    }
+    if (thinking) {
+      writer.Object("reasoningContent").Object("reasoningText");
+    }
+    writer.Name("text").out() += '"';
+  } else if (event.kind == Event::Kind::kDelta) {
+    (call ? arguments : writer.out()) += event.text;
+  } else if (call) {
+    AppendArguments(writer.out(), arguments);
+    writer.EndObject().EndObject();
+  } else {
+    writer.out() += '"';
+    if (thinking) {
+      writer.Text("signature", WrapThinking(head.provider, event.signature, event.hidden, {}));
+      writer.EndObject().EndObject();
+    }
+    writer.EndObject();
+  }
+}
+
+}  // namespace
+
+void ConverseAnswerWriter::Start(const AnswerHead&, const Answer&, std::string& out) {
+  ConverseFrame("messageStart", out, [](JsonWriter& writer) { writer.Text("role", "assistant"); });
+}
+
+void ConverseAnswerWriter::Write(const AnswerHead& head, const Event& event, std::string& out) {
+  const bool call = event.block == BlockKind::kToolCall;
+  const bool thinking = event.block == BlockKind::kThinking;
+  const auto delta = [&](auto write) {
+    ConverseFrame("contentBlockDelta", out, [&](JsonWriter& writer) {
+      writer.Number("contentBlockIndex", event.index).Object("delta");
+      write(writer);
+      writer.EndObject();
+    });
+  };
+  switch (event.kind) {
+    case Event::Kind::kOpen:
+      if (call) {  // text and thinking begin with their first delta
+        ConverseFrame("contentBlockStart", out, [&](JsonWriter& writer) {
+          writer.Number("contentBlockIndex", event.index).Object("start").Object("toolUse");
+          writer.Text("toolUseId", event.id).Text("name", event.name).EndObject().EndObject();
+        });
+      }
+      return;
+    case Event::Kind::kDelta:
+      delta([&](JsonWriter& writer) {
+        if (call || thinking) {
+          writer.Object(call ? "toolUse" : "reasoningContent").Text(call ? "input" : "text", event.text).EndObject();
+        } else {
+          writer.Text("text", event.text);
+        }
+      });
+      return;
+    case Event::Kind::kClose:
+      if (thinking) {
+        delta([&](JsonWriter& writer) {
+          writer.Object("reasoningContent");
+          writer.Text("signature", WrapThinking(head.provider, event.signature, event.hidden, {})).EndObject();
+        });
+      }
+      ConverseFrame("contentBlockStop", out,
+                    [&](JsonWriter& writer) { writer.Number("contentBlockIndex", event.index); });
+  }
+}
+
+void ConverseAnswerWriter::Finish(const AnswerHead&, const Answer& answer, std::string& out) {
+  ConverseFrame("messageStop", out, [&](JsonWriter& writer) { writer.Text("stopReason", StopReasonOf(answer.stop)); });
+  ConverseFrame("metadata", out, [&](JsonWriter& writer) { WriteConverseUsage(answer.usage, writer); });
+}
+
+void ConverseAnswerWriter::Fail(const AnswerHead&, const Answer& answer, std::string& out) {
+  std::string message;
+  AppendEscaped(message, answer.failure.message);
+  std::string type(llm::ErrorType(model::Dialect::kConverse, answer.failure.status));
+  type[0] = static_cast<char>(type[0] | 0x20);  // the members of a stream begin with a small letter
+  ConverseFrame(
+      type, out, [&](JsonWriter& writer) { writer.Text("message", message); }, true);
+}
+
+void ConverseAnswerWriter::WriteWhole(const AnswerHead& head, const Answer& answer, std::span<const Event> events,
+                                      std::string& out) {
+  JsonWriter writer(out);
+  writer.Object().Object("output").Object("message").Text("role", "assistant").Array("content");
+  std::string arguments;
+  for (const Event& event : events) {
+    WriteContentPart(head, event, arguments, writer);
+  }
+  writer.EndArray().EndObject().EndObject().Text("stopReason", StopReasonOf(answer.stop));
+  WriteConverseUsage(answer.usage, writer);
+  writer.EndObject();
+}
+
+void WriteConverseError(const Failure& failure, std::string& out) {
+  std::string message;
+  AppendEscaped(message, failure.message);
+  JsonWriter writer(out);
+  writer.Object()
+      .Text("__type", llm::ErrorType(model::Dialect::kConverse, failure.status))
+      .Text("message", message)
+      .EndObject();
+}
+
+}  // namespace aurora::dialect

@@ -1,0 +1,201 @@
+#include "dataplane/translate/anthropic/messages.h"
+#include "dataplane/translate/bedrock/converse.h"
+#include "dataplane/translate/bedrock/formats.h"
+#include "dataplane/translate/ir/fields.h"
+#include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/translate/ir/request_base.h"
+#include "dataplane/translate/ir/text.h"
+#include "dataplane/translate/ir/thinking.h"
+
+namespace aurora::dialect {
+namespace {
+
+class ConverseRequestReader : RequestReaderBase {
+ public:
+  using RequestReaderBase::RequestReaderBase;
+
+  void System(Json system) {
+    if (system.empty()) {
+      return;
+    }
+    request_.Add(Role::kSystem, 0);
+    Contents(system);
+  }
+
+  void Messages(Json messages) {
+    for (const Json message : messages) {
+      const std::string_view role = message["role"].text();
+      if (request_.full() || (role != "user" && role != "assistant" && role != "system")) {
+        losses_.RefuseItem("messages", index_, "This message has an unknown role, or there are too many.",
+                           "invalid_value");
+        return;
+      }
+      request_.Add(role == "user" ? Role::kUser : role == "system" ? Role::kSystem : Role::kAssistant, index_);
+      Contents(message["content"]);
+      ++index_;
+    }
+  }
+
+  void Tools(Json config) {
+    for (const Json tool : config["tools"]) {
+      const Json spec = tool["toolSpec"];
+      if (spec) {
+        Tool& out = request_.tools.emplace_back();
+        out.name = Plain(spec["name"].text(), arena_);
+        out.description = spec["description"].text();
+        out.schema = {spec["inputSchema"]["json"], false};
+        out.strict = spec["strict"].is_true();
+      } else if (tool["cachePoint"]) {
+        if (!request_.tools.empty()) {
+          request_.tools.back().cache = kCacheMark;
+        }
+      } else {
+        losses_.Drop("toolConfig.tools");  // a tool of the provider
+      }
+    }
+    const Json choice = config["toolChoice"];
+    request_.choice.choice = choice["auto"]                    ? Choice::kAuto
+                             : choice["any"] || choice["tool"] ? Choice::kAny
+                                                               : Choice::kUnset;
+    if (choice["tool"]) {
+      request_.choice.only.push_back(Plain(choice["tool"]["name"].text(), arena_));
+    }
+  }
+
+  void Inference(Json config) {
+    request_.output_max = config["maxTokens"].Int().value_or(0);
+    request_.temperature = config["temperature"];
+    request_.top_p = config["topP"];
+    for (const Json stop : config["stopSequences"]) {
+      request_.stop.push_back(stop.text());
+    }
+  }
+
+  // The fields of Claude's own protocol that Converse passes on.
+  void More(Json fields) {
+    for (const Json field : fields) {
+      const std::string_view name = field.name();
+      if (name == "thinking") {
+        ReadMessagesThinking(field, request_.thinking);
+      } else if (name == "top_k") {
+        request_.top_k = field;
+      } else if (name == "tool_choice") {
+        request_.choice.one_call = field["disable_parallel_tool_use"].is_true();
+      } else if (name != "anthropic_beta") {
+        losses_.Drop(name);
+      }
+    }
+  }
+
+  // Requires: More was read, which may turn thinking off.
+  void Output(Json config) {
+    if (!request_.thinking.off()) {
+      request_.thinking.effort = EffortOf(config["effort"].text());
+    }
+    const std::string_view schema = config["textFormat"]["structure"]["jsonSchema"]["schema"].text();
+    if (schema.empty()) {
+      return;
+    }
+    // The schema is a text, so it is a document of its own.
+    if (!request_.schema_text.Parse(Unescape(schema, arena_)) || !request_.schema_text.root().is_object()) {
+      losses_.Refuse("outputConfig.textFormat", "The schema is not a JSON object.", "invalid_value");
+      return;
+    }
+    request_.format.format = Format::kSchema;
+    request_.format.schema = {request_.schema_text.root(), false};
+    request_.format.strict = true;
+  }
+
+ private:
+  static constexpr std::string_view kCacheMark = R"({"type":"ephemeral"})";
+
+  void Contents(Json contents) {
+    for (const Json block : contents) {
+      Content(block);
+    }
+  }
+
+  void Content(Json block) {
+    if (const Json text = block["text"]) {
+      request_.Add(BlockKind::kText).text = text.text();
+    } else if (const Json call = block["toolUse"]) {
+      Block& out = request_.Add(BlockKind::kToolCall);
+      out.id = Plain(call["toolUseId"].text(), arena_);
+      out.name = Plain(call["name"].text(), arena_);
+      out.json = call["input"].is_object() ? call["input"].raw() : "{}";
+    } else if (const Json result = block["toolResult"]) {
+      Result(result);
+    } else if (const Json reasoning = block["reasoningContent"]) {
+      const Json hidden = reasoning["redactedContent"];
+      const Json text_of = reasoning["reasoningText"];
+      ReadThinking(Plain(hidden ? hidden.text() : text_of["signature"].text(), arena_), text_of["text"].text(), {},
+                   arena_, request_);
+      request_.blocks.back().hidden = request_.blocks.back().hidden || hidden;
+    } else if (const Json json = block["json"]) {
+      request_.Add(BlockKind::kText).text = Escape(json.raw(), arena_);
+    } else if (block["cachePoint"]) {
+      if (request_.messages.back().count > 0) {
+        request_.blocks.back().cache = kCacheMark;
+      }
+    } else if (block["image"]) {
+      Media(BlockKind::kImage, block["image"]);
+    } else if (block["document"]) {
+      Media(BlockKind::kDocument, block["document"]);
+    } else {
+      losses_.RefuseItem("messages", index_, "The model's provider does not take this kind of content.");
+    }
+  }
+
+  void Result(Json result) {
+    const size_t at = request_.blocks.size();
+    Block& out = request_.Add(BlockKind::kToolResult);
+    out.id = Plain(result["toolUseId"].text(), arena_);
+    out.failed = result["status"].text() == "error";
+    Contents(result["content"]);
+    request_.blocks[at].inside = static_cast<uint32_t>(request_.blocks.size() - at - 1);
+  }
+
+  void Media(BlockKind kind, Json media) {
+    const Json source = media["source"];
+    if (source["s3Location"]) {
+      losses_.RefuseItem("messages", index_, "A file in S3 cannot reach this model's provider.");
+      return;
+    }
+    if (source["content"]) {
+      Contents(source["content"]);
+      return;
+    }
+    Block& out = request_.Add(kind);
+    const std::string_view format = Plain(media["format"].text(), arena_);
+    out.name = media["name"].text();
+    out.text = source["text"].text();
+    out.data = Plain(source["bytes"].text(), arena_);
+    out.media_type =
+        MediaTypeOf(out.data, kind == BlockKind::kImage ? Join("image/", format, arena_) : MediaTypeOfFormat(format));
+  }
+};
+
+}  // namespace
+
+void ReadConverseRequest(Json body, Request& request, memory::Arena& arena, Losses& losses) {
+  ConverseRequestReader reader(request, arena, losses);
+  reader.System(body["system"]);
+  reader.More(body["additionalModelRequestFields"]);
+  for (const Json member : body) {
+    const std::string_view name = member.name();
+    if (name == "messages") {
+      reader.Messages(member);
+    } else if (name == "inferenceConfig") {
+      reader.Inference(member);
+    } else if (name == "toolConfig") {
+      reader.Tools(member);
+    } else if (name == "outputConfig") {
+      reader.Output(member);
+    } else if (name != "system" && name != "modelId" && name != "additionalModelRequestFields") {
+      ReadPlain(member, request);
+    }
+  }
+  CheckChoice(request, losses);
+}
+
+}  // namespace aurora::dialect

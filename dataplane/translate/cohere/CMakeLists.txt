@@ -1,0 +1,2 @@
+aurora_module(translate_cohere SOURCES answer_reader.cc answer_writer.cc request_reader.cc request_writer.cc
+              DEPS aurora::base_memory aurora::translate_ir aurora::translate_openai)

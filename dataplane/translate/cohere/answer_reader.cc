@@ -1,0 +1,105 @@
+#include "dataplane/translate/cohere/cohere.h"
+#include "dataplane/translate/ir/json_writer.h"
+
+namespace aurora::dialect {
+namespace {
+
+// Calls and contents are numbered apart.
+constexpr uint32_t kCallKeys = 0x1000000;
+
+void ReadCohereStop(std::string_view reason, std::string_view error, AnswerSink& sink) {
+  if (reason == "ERROR" || reason == "TIMEOUT") {
+    sink.Fail(reason == "ERROR" ? 502 : 504, "", error.empty() ? "The provider's model failed." : error);
+  } else if (!reason.empty()) {
+    sink.CloseAll();
+    sink.StopFor(reason == "MAX_TOKENS"      ? Stop::kLimit
+                 : reason == "STOP_SEQUENCE" ? Stop::kStopString
+                 : reason == "TOOL_CALL"     ? Stop::kToolCalls
+                                             : Stop::kEnd);
+  }
+}
+
+void ReadCohereUsage(Json usage, Usage& out) {
+  const Json tokens = usage["tokens"] ? usage["tokens"] : usage["billed_units"];
+  if (!tokens) {
+    return;
+  }
+  out.known = true;
+  out.input = tokens["input_tokens"].Int().value_or(0);
+  out.output = tokens["output_tokens"].Int().value_or(0);
+  out.cache_read = usage["cached_tokens"].Int().value_or(0);
+}
+
+void OpenCall(uint32_t key, Json call, AnswerSink& sink) {
+  sink.Open(key, BlockKind::kToolCall, Plain(call["id"].text(), sink.arena()),
+            Plain(call["function"]["name"].text(), sink.arena()));
+  sink.Delta(key, call["function"]["arguments"].text());
+}
+
+void ReadContent(uint32_t key, Json content, AnswerSink& sink) {
+  const bool thinking = content["type"].text() == "thinking" || content["thinking"];
+  if (!sink.Has(key)) {
+    sink.Open(key, thinking ? BlockKind::kThinking : BlockKind::kText);
+  }
+  sink.Delta(key, content[thinking ? "thinking" : "text"].text());
+}
+
+void ReadWholeMessage(Json document, AnswerSink& sink) {
+  const Json message = document["message"];
+  sink.answer().begun = true;
+  sink.Run(BlockKind::kThinking, message["tool_plan"].text());
+  uint32_t key = 0;
+  for (const Json content : message["content"]) {
+    ReadContent(key, content, sink);
+    sink.Close(key++);
+  }
+  for (const Json call : message["tool_calls"]) {
+    OpenCall(kCallKeys + key, call, sink);
+    sink.Close(kCallKeys + key++);
+  }
+  ReadCohereUsage(document["usage"], sink.answer().usage);
+  ReadCohereStop(document["finish_reason"].text(), {}, sink);
+}
+
+}  // namespace
+
+void ReadCohereAnswer(Json document, AnswerSink& sink) {
+  const std::string_view type = document["type"].text();
+  if (type.empty()) {
+    if (document["message"].is_object()) {
+      ReadWholeMessage(document, sink);
+    }
+    return;
+  }
+  const auto key = static_cast<uint32_t>(document["index"].Int().value_or(0) & 0xffffff);
+  const Json delta = document["delta"];
+  const Json message = delta["message"];
+  if (type == "content-start" || type == "content-delta") {
+    ReadContent(key, message["content"], sink);
+  } else if (type == "content-end") {
+    sink.Close(key);
+  } else if (type == "tool-plan-delta") {
+    sink.Run(BlockKind::kThinking, message["tool_plan"].text());
+  } else if (type == "tool-call-start") {
+    OpenCall(kCallKeys + key, message["tool_calls"], sink);
+  } else if (type == "tool-call-delta") {
+    sink.Delta(kCallKeys + key, message["tool_calls"]["function"]["arguments"].text());
+  } else if (type == "tool-call-end") {
+    sink.Close(kCallKeys + key);
+  } else if (type == "message-start") {
+    sink.answer().begun = true;
+  } else if (type == "message-end") {
+    ReadCohereUsage(delta["usage"], sink.answer().usage);
+    ReadCohereStop(delta["finish_reason"].text(), delta["error"].text(), sink);
+    sink.End();
+  }
+}
+
+Failure ReadCohereError(int status, Json document) {
+  Failure failure;
+  failure.status = status == 498 ? 401 : status;
+  AppendUnescaped(failure.message, document["message"].text());
+  return failure;
+}
+
+}  // namespace aurora::dialect

@@ -1,0 +1,50 @@
+// Cohere's chat API, version 2: requests, answers and streams, to and from the neutral message.
+// Source: https://docs.cohere.com/v2/reference/chat and the types of its SDK (python 7.4). Its messages and tools have
+// the form of OpenAI's Chat Completions, so dataplane/translate/openai reads them.
+// Thread: pure. Errors: requests that cannot be carried over are refused in Losses; malformed answers fail the sink.
+// Bounds: those of dataplane/translate/ir/message.h and dataplane/translate/ir/answer.h.
+#pragma once
+
+#include <span>
+#include <string>
+#include <vector>
+
+#include "dataplane/base/memory/arena.h"
+#include "dataplane/translate/ir/answer.h"
+#include "dataplane/translate/ir/answer_head.h"
+#include "dataplane/translate/ir/json.h"
+#include "dataplane/translate/ir/losses.h"
+#include "dataplane/translate/ir/message.h"
+#include "dataplane/translate/ir/models.h"
+
+namespace aurora::dialect {
+
+void ReadCohereRequest(Json body, Request& request, memory::Arena& arena, Losses& losses);
+
+// Appends the body. `names` receives the tools whose names the answer must translate back.
+void WriteCohereRequest(const Request& request, const Target& target, memory::Arena& arena, Losses& losses,
+                        std::vector<ToolName>& names, std::string& out);
+
+// Reads a whole answer, or the data of one event.
+void ReadCohereAnswer(Json document, AnswerSink& sink);
+
+Failure ReadCohereError(int status, Json document);
+void WriteCohereError(const Failure& failure, std::string& out);
+
+// Writes the answer for a client. Thread: one loop. Memory: a number for each block.
+class CohereAnswerWriter {
+ public:
+  void Start(const AnswerHead& head, const Answer& answer, std::string& out);
+  void Write(const AnswerHead& head, const Event& event, std::string& out);
+  void Finish(const AnswerHead& head, const Answer& answer, std::string& out);
+  void Fail(const AnswerHead& head, const Answer& answer, std::string& out);
+
+  static void WriteWhole(const AnswerHead& head, const Answer& answer, std::span<const Event> events, std::string& out);
+
+ private:
+  // Calls and contents are numbered apart. The position of a block is its number.
+  std::vector<uint32_t> calls_;
+  std::vector<uint32_t> contents_;
+};
+
+}  // namespace aurora::dialect

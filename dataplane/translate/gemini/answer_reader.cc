@@ -1,0 +1,212 @@
+#include <algorithm>
+#include <charconv>
+#include <iterator>
+#include <vector>
+
+#include "dataplane/translate/gemini/gemini.h"
+
+namespace aurora::dialect {
+namespace {
+
+constexpr std::string_view kFiltered[] = {
+    "SAFETY",   "RECITATION",  "BLOCKLIST",    "PROHIBITED_CONTENT",       "SPII",
+    "LANGUAGE", "MODEL_ARMOR", "IMAGE_SAFETY", "IMAGE_PROHIBITED_CONTENT", "IMAGE_RECITATION"};
+// The model wrote a call that Google could not read. A retry often helps.
+constexpr std::string_view kBroken[] = {"MALFORMED_FUNCTION_CALL", "UNEXPECTED_TOOL_CALL", "TOO_MANY_TOOL_CALLS",
+                                        "MISSING_THOUGHT_SIGNATURE", "MALFORMED_RESPONSE"};
+
+template <size_t N>
+bool IsOneOf(const std::string_view (&list)[N], std::string_view word) {
+  return std::find(std::begin(list), std::end(list), word) != std::end(list);
+}
+
+void ReadGeminiUsage(Json usage, Usage& out) {
+  if (!usage) {
+    return;
+  }
+  const auto count = [usage](std::string_view name) { return usage[name].Int().value_or(0); };
+  const int64_t thoughts = count("thoughtsTokenCount");
+  const int64_t candidates = count("candidatesTokenCount");
+  out.known = true;
+  out.input = count("promptTokenCount") + count("toolUsePromptTokenCount");
+  out.cache_read = count("cachedContentTokenCount");
+  out.reasoning = thoughts;
+  // Some answers count the thoughts among the candidates, which the total shows.
+  const bool inside = out.input + candidates == count("totalTokenCount");
+  out.output = inside ? std::max(candidates, thoughts) : candidates + thoughts;
+}
+
+void ReadPart(Json part, AnswerSink& sink) {
+  const std::string_view signature = Plain(part["thoughtSignature"].text(), sink.arena());
+  if (part["thought"].is_true()) {
+    sink.Run(BlockKind::kThinking, part["text"].text());
+    sink.Sign(signature);
+    return;
+  }
+  sink.Sign(signature);
+  sink.Run(BlockKind::kText, part["text"].text());
+  if (Answer& answer = sink.answer(); answer.searches && answer.text.size() < Answer::kTextMax) {
+    AppendUnescaped(answer.text, part["text"].text());
+  }
+  if (const Json call = part["functionCall"]) {
+    sink.Call(Plain(call["id"].text(), sink.arena()), Plain(call["name"].text(), sink.arena()),
+              call["args"].is_object() ? call["args"].raw() : "{}");
+  }
+}
+
+// Google counts the bytes of the text, everybody else its characters.
+class CharacterCount {
+ public:
+  explicit CharacterCount(std::string_view text) : text_(text) {}
+  size_t Before(int64_t byte) {
+    const size_t end = std::min(static_cast<size_t>(std::max<int64_t>(byte, 0)), text_.size());
+    if (end < at_) {
+      at_ = count_ = 0;
+    }
+    for (; at_ < end; ++at_) {
+      count_ += (static_cast<unsigned char>(text_[at_]) & 0xc0) == 0x80 ? 0u : 1u;
+    }
+    return count_;
+  }
+
+ private:
+  const std::string_view text_;
+  size_t at_ = 0;
+  size_t count_ = 0;
+};
+
+// Which pages say what the answer says.
+void ReadGrounding(Json grounding, Answer& answer) {
+  std::vector<Json> pages;
+  for (const Json chunk : grounding["groundingChunks"]) {
+    pages.push_back(chunk["web"]);
+  }
+  CharacterCount characters(answer.text);
+  for (const Json support : grounding["groundingSupports"]) {
+    const Json segment = support["segment"];
+    const size_t begin = characters.Before(segment["startIndex"].Int().value_or(0));
+    const size_t end = characters.Before(segment["endIndex"].Int().value_or(0));
+    // A list of numbers is one value: "[0,2]".
+    std::string_view indices = support["groundingChunkIndices"].raw();
+    while (!indices.empty() && answer.citations.size() < Citation::kMax) {
+      size_t index = 0;
+      const auto [rest, error] = std::from_chars(indices.data(), indices.data() + indices.size(), index);
+      if (error == std::errc() && index < pages.size() && pages[index]["uri"]) {
+        answer.citations.push_back({.begin = begin,
+                                    .end = end,
+                                    .url = std::string(pages[index]["uri"].text()),
+                                    .title = std::string(pages[index]["title"].text())});
+      }
+      const auto read = static_cast<size_t>(rest - indices.data());
+      indices.remove_prefix(std::max<size_t>(read, 1));
+    }
+  }
+}
+
+struct GeminiErrorStatus {
+  std::string_view name;
+  int status;
+  std::string_view code;  // OpenAI's
+};
+constexpr GeminiErrorStatus kGeminiErrors[] = {
+    {"INVALID_ARGUMENT", 400, ""},
+    {"FAILED_PRECONDITION", 400, ""},
+    {"UNAUTHENTICATED", 401, "invalid_api_key"},
+    {"PERMISSION_DENIED", 403, ""},
+    {"NOT_FOUND", 404, "model_not_found"},
+    {"RESOURCE_EXHAUSTED", 429, "rate_limit_exceeded"},
+    {"INTERNAL", 500, ""},
+    {"UNAVAILABLE", 503, "server_is_overloaded"},
+    {"DEADLINE_EXCEEDED", 504, ""},
+};
+
+// The seconds of "7s" or "7.5s", rounded up.
+int64_t SecondsOf(std::string_view duration) {
+  int64_t seconds = 0;
+  size_t at = 0;
+  for (; at < duration.size() && duration[at] >= '0' && duration[at] <= '9' && seconds < 1'000'000; ++at) {
+    seconds = seconds * 10 + (duration[at] - '0');
+  }
+  const bool more = duration.substr(at).find_first_of("123456789") != std::string_view::npos;
+  return at == 0 ? -1 : seconds + (more ? 1 : 0);
+}
+
+}  // namespace
+
+void ReadGeminiAnswer(Json document, AnswerSink& sink) {
+  if (document["error"]) {
+    const Failure failure = ReadGeminiError(0, document);
+    sink.Fail(failure.status, failure.code, Escape(failure.message, sink.arena()));
+    return;
+  }
+  ReadGeminiUsage(document["usageMetadata"], sink.answer().usage);
+  if (document["promptFeedback"]["blockReason"]) {
+    sink.answer().begun = true;
+    sink.StopFor(Stop::kFiltered);
+  }
+  for (const Json candidate : document["candidates"]) {
+    if (candidate["index"].Int().value_or(0) != 0) {
+      continue;
+    }
+    sink.answer().begun = true;
+    for (const Json part : candidate["content"]["parts"]) {
+      ReadPart(part, sink);
+    }
+    if (sink.answer().searches) {
+      ReadGrounding(candidate["groundingMetadata"], sink.answer());
+    }
+    const std::string_view reason = candidate["finishReason"].text();
+    if (IsOneOf(kBroken, reason)) {
+      sink.Fail(502, "", Join("The model wrote a tool call that its provider could not read: ", reason, sink.arena()));
+    } else if (!reason.empty()) {
+      sink.StopFor(IsOneOf(kFiltered, reason) ? Stop::kFiltered : reason == "MAX_TOKENS" ? Stop::kLimit : Stop::kEnd);
+    }
+  }
+}
+
+Failure ReadGeminiError(int status, Json document) {
+  // Some endpoints wrap the error in an array.
+  const Json holder = document.is_array() && !document.empty() ? *document.begin() : document;
+  const Json error = holder["error"];
+  Failure failure;
+  const int64_t code = std::clamp<int64_t>(error["code"].Int().value_or(500), 400, 599);
+  failure.status = status > 0 ? status : static_cast<int>(code);
+  AppendUnescaped(failure.message, error["message"].text());
+  for (const GeminiErrorStatus& row : kGeminiErrors) {
+    if (row.name == error["status"].text()) {
+      failure.code = row.code;
+    }
+  }
+  for (const Json detail : error["details"]) {
+    if (detail["retryDelay"]) {
+      failure.retry_after_s = SecondsOf(detail["retryDelay"].text());
+    }
+    if (detail["reason"].text() == "API_KEY_INVALID") {
+      failure.status = 401;  // Google answers 400 to a wrong key
+      failure.code = "invalid_api_key";
+    }
+  }
+  return failure;
+}
+
+void WriteGeminiError(const Failure& failure, std::string& out) {
+  std::string_view name = failure.status < 500 ? "INVALID_ARGUMENT" : "INTERNAL";
+  for (const GeminiErrorStatus& row : kGeminiErrors) {
+    if (row.status == failure.status) {
+      name = row.name;
+      break;
+    }
+  }
+  JsonWriter writer(out);
+  writer.Object().Object("error").Number("code", failure.status).Name("message");
+  out += '"';
+  if (!failure.param.empty()) {  // the protocol has no field for it
+    AppendEscaped(out, failure.param);
+    out += ": ";
+  }
+  AppendEscaped(out, failure.message);
+  out += '"';
+  writer.Text("status", name).EndObject().EndObject();
+}
+
+}  // namespace aurora::dialect

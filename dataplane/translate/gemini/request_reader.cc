@@ -1,0 +1,300 @@
+#include <algorithm>
+
+#include "dataplane/translate/gemini/gemini.h"
+#include "dataplane/translate/ir/fields.h"
+#include "dataplane/translate/ir/request_base.h"
+#include "dataplane/translate/ir/text.h"
+
+namespace aurora::dialect {
+namespace {
+
+class GeminiRequestReader : RequestReaderBase {
+ public:
+  using RequestReaderBase::RequestReaderBase;
+
+  void System(Json instruction) {
+    if (instruction) {
+      request_.Add(Role::kSystem, 0);
+      Parts(instruction);
+    }
+  }
+
+  void Contents(Json contents) {
+    for (const Json content : contents) {
+      const bool model = content["role"].text() == "model";
+      if (request_.full()) {
+        losses_.Refuse("contents", "There are too many contents.", "invalid_value");
+        return;
+      }
+      request_.Add(model ? Role::kAssistant : Role::kUser, index_);
+      if (model) {
+        calls_.clear();
+      }
+      Parts(content);
+      ++index_;
+    }
+  }
+
+  void Tools(Json tools) {
+    for (const Json group : tools) {
+      for (const Json kind : group) {
+        if (SameName(kind.name(), "googleSearch")) {
+          request_.search = kind.name();
+          continue;
+        }
+        if (!SameName(kind.name(), "functionDeclarations")) {
+          losses_.Drop(kind.name());  // a tool of the provider
+          continue;
+        }
+        for (const Json function : kind) {
+          Tool& out = request_.tools.emplace_back();
+          const Json schema = GeminiMember(function, "parametersJsonSchema");
+          out.name = Plain(function["name"].text(), arena_);
+          out.description = function["description"].text();
+          out.schema = schema ? Schema{schema, false} : Schema{function["parameters"], true};
+        }
+      }
+    }
+  }
+
+  void Choose(Json config) {
+    const Json calling = GeminiMember(config, "functionCallingConfig");
+    const std::string_view mode = calling["mode"].text();
+    request_.choice.choice = mode == "ANY"                           ? Choice::kAny
+                             : mode == "NONE"                        ? Choice::kNone
+                             : mode == "AUTO" || mode == "VALIDATED" ? Choice::kAuto
+                                                                     : Choice::kUnset;
+    for (const Json name : GeminiMember(calling, "allowedFunctionNames")) {
+      request_.choice.only.push_back(Plain(name.text(), arena_));
+    }
+  }
+
+  void Config(Json config) {
+    for (const Json member : config) {
+      const std::string_view name = member.name();
+      if (SameName(name, "temperature")) {
+        request_.temperature = member;
+      } else if (SameName(name, "topP")) {
+        request_.top_p = member;
+      } else if (SameName(name, "topK")) {
+        request_.top_k = member;
+      } else if (SameName(name, "maxOutputTokens")) {
+        request_.output_max = member.Int().value_or(0);
+      } else if (SameName(name, "stopSequences")) {
+        for (const Json stop : member) {
+          request_.stop.push_back(stop.text());
+        }
+      } else if (SameName(name, "responseMimeType")) {
+        if (member.text() == "application/json" && request_.format.format == Format::kText) {
+          request_.format.format = Format::kJson;
+        }
+      } else if (SameName(name, "responseSchema") || SameName(name, "responseJsonSchema")) {
+        request_.format.format = Format::kSchema;
+        request_.format.schema = {member, SameName(name, "responseSchema")};
+      } else if (SameName(name, "responseModalities")) {
+        Modalities(member);
+      } else if (SameName(name, "thinkingConfig")) {
+        Think(member);
+      } else {
+        ReadPlain(member, request_);
+      }
+    }
+  }
+
+  void Safety(Json settings) {
+    for (const Json setting : settings) {
+      const std::string_view threshold = setting["threshold"].text();
+      if (threshold != "BLOCK_NONE" && threshold != "OFF" && threshold != "HARM_BLOCK_THRESHOLD_UNSPECIFIED") {
+        losses_.Refuse("safetySettings", "The model's provider does not support these safety settings.");
+      }
+    }
+  }
+
+ private:
+  struct NamedCall {
+    std::string_view name;
+    std::string_view id;
+  };
+
+  void Modalities(Json modalities) {
+    for (const Json modality : modalities) {
+      if (modality.text() != "TEXT") {
+        losses_.Refuse("responseModalities", "This model answers only with text.");
+      }
+    }
+  }
+
+  void Think(Json config) {
+    std::string level(GeminiMember(config, "thinkingLevel").text());
+    std::transform(level.begin(), level.end(), level.begin(),
+                   [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c; });
+    Thinking& out = request_.thinking;
+    out.effort = EffortOf(level);
+    out.show = GeminiMember(config, "includeThoughts").is_true();
+    const int64_t budget = GeminiMember(config, "thinkingBudget").Int().value_or(-2);
+    if (budget == -1) {
+      out.adaptive = true;
+    } else if (budget >= 0) {
+      out.budget = budget;
+    }
+  }
+
+  void Parts(Json content) {
+    if (content.is_string()) {
+      request_.Add(BlockKind::kText).text = content.text();
+    }
+    position_ = 0;
+    for (const Json part : content["parts"]) {
+      Part(part);
+      ++position_;
+    }
+    if (!thinking_.empty()) {
+      AddThinking({});
+    }
+  }
+
+  // Streams deliver thinking in many parts, and its signature with the part that follows.
+  void AddThinking(std::string_view signature) {
+    const std::string_view text = arena_.Copy(thinking_);
+    thinking_.clear();
+    ReadThinking(signature, text, {}, arena_, request_);
+  }
+
+  void Part(Json part) {
+    const Json signature = GeminiMember(part, "thoughtSignature");
+    const Json text = part["text"];
+    if (part["thought"].is_true()) {
+      thinking_ += text.text();
+    }
+    if (signature) {
+      AddThinking(Plain(signature.text(), arena_));
+    }
+    if (part["thought"].is_true()) {
+      return;
+    }
+    if (!thinking_.empty()) {
+      AddThinking({});
+    }
+    if (text) {
+      request_.Add(BlockKind::kText).text = text.text();
+    } else if (const Json inline_data = GeminiMember(part, "inlineData")) {
+      Media(Plain(GeminiMember(inline_data, "mimeType").text(), arena_)).data =
+          CommonBase64(Plain(inline_data["data"].text(), arena_), arena_);
+    } else if (const Json file = GeminiMember(part, "fileData")) {
+      File(file);
+    } else if (const Json call = GeminiMember(part, "functionCall")) {
+      Call(call);
+    } else if (const Json response = GeminiMember(part, "functionResponse")) {
+      Response(response);
+    } else {
+      for (const Json member : part) {
+        losses_.Drop(member.name());  // what tools of the provider have left in the conversation
+      }
+    }
+  }
+
+  Block& Media(std::string_view type) {
+    Block& out = request_.Add(type.starts_with("image/")   ? BlockKind::kImage
+                              : type.starts_with("audio/") ? BlockKind::kAudio
+                                                           : BlockKind::kDocument);
+    out.media_type = type;
+    if (type.starts_with("video/")) {
+      losses_.RefuseItem("contents", index_, "This model does not watch videos.");
+    }
+    return out;
+  }
+
+  void File(Json file) {
+    const std::string_view uri = Plain(GeminiMember(file, "fileUri").text(), arena_);
+    if (!uri.starts_with("https://") || uri.starts_with("https://generativelanguage.googleapis.com/")) {
+      losses_.RefuseItem("contents", index_, "A file that is stored at Google cannot reach this model's provider.");
+      return;
+    }
+    Media(Plain(GeminiMember(file, "mimeType").text(), arena_)).url = uri;
+  }
+
+  // Older models give calls no id. It is made from the call's place, so it is the same on every turn.
+  void Call(Json call) {
+    Block& out = request_.Add(BlockKind::kToolCall);
+    out.name = Plain(call["name"].text(), arena_);
+    out.json = call["args"].is_object() ? call["args"].raw() : "{}";
+    out.id = Plain(call["id"].text(), arena_);
+    if (out.id.empty()) {
+      out.id = arena_.Copy("call_" + std::to_string(index_) + "_" + std::to_string(position_));
+    }
+    if (calls_.size() > kToolsMax) {
+      losses_.RefuseItem("contents", index_, "There are too many tool calls.", "invalid_value");
+    } else {
+      calls_.push_back({out.name, out.id});
+    }
+  }
+
+  void Response(Json response) {
+    const std::string_view name = Plain(response["name"].text(), arena_);
+    const size_t at = request_.blocks.size();
+    Block& out = request_.Add(BlockKind::kToolResult);
+    out.name = name;
+    out.id = Plain(response["id"].text(), arena_);
+    const auto call = std::find_if(calls_.begin(), calls_.end(), [&out, name](const NamedCall& c) {
+      return out.id.empty() ? c.name == name : c.id == out.id;
+    });
+    if (call != calls_.end()) {
+      out.id = call->id;
+      calls_.erase(call);
+    }
+    const Json body = response["response"];
+    out.failed = static_cast<bool>(body["error"]);
+    const Json value = out.failed ? body["error"] : body["output"] ? body["output"] : body["result"];
+    request_.Add(BlockKind::kText).text = value.is_string() ? value.text()
+                                          : value           ? Escape(value.raw(), arena_)
+                                                            : Escape(body.raw(), arena_);
+    for (const Json part : response["parts"]) {
+      Part(part);
+    }
+    request_.blocks[at].inside = static_cast<uint32_t>(request_.blocks.size() - at - 1);
+  }
+
+  size_t position_ = 0;
+  std::string thinking_;
+  std::vector<NamedCall> calls_;  // of the latest model content, without a response yet
+};
+
+}  // namespace
+
+Json GeminiMember(Json object, std::string_view name) {
+  if (object.is_object()) {
+    for (const Json member : object) {
+      if (SameName(member.name(), name)) {
+        return member;
+      }
+    }
+  }
+  return {};
+}
+
+void ReadGeminiRequest(Json body, Request& request, memory::Arena& arena, Losses& losses) {
+  GeminiRequestReader reader(request, arena, losses);
+  reader.System(GeminiMember(body, "systemInstruction"));
+  for (const Json member : body) {
+    const std::string_view name = member.name();
+    if (name == "model" || SameName(name, "systemInstruction")) {
+      continue;
+    }
+    if (name == "contents") {
+      reader.Contents(member);
+    } else if (name == "tools") {
+      reader.Tools(member);
+    } else if (SameName(name, "toolConfig")) {
+      reader.Choose(member);
+    } else if (SameName(name, "generationConfig")) {
+      reader.Config(member);
+    } else if (SameName(name, "safetySettings")) {
+      reader.Safety(member);
+    } else {
+      ReadPlain(member, request);
+    }
+  }
+  CheckChoice(request, losses);
+}
+
+}  // namespace aurora::dialect

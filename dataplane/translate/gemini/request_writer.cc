@@ -1,0 +1,375 @@
+#include <algorithm>
+
+#include "dataplane/translate/gemini/gemini.h"
+#include "dataplane/translate/ir/fields.h"
+#include "dataplane/translate/ir/names.h"
+#include "dataplane/translate/ir/request_base.h"
+#include "dataplane/translate/ir/text.h"
+
+namespace aurora::dialect {
+namespace {
+
+// Gemini accepts this in place of a signature that a client did not return: base64 of
+// "skip_thought_signature_validator".
+constexpr std::string_view kNoSignature = "c2tpcF90aG91Z2h0X3NpZ25hdHVyZV92YWxpZGF0b3I=";
+
+class GeminiRequestWriter : RequestWriterBase {
+ public:
+  using RequestWriterBase::RequestWriterBase;
+
+  void Write() {
+    writer_.Object();
+    System();
+    Contents();
+    Tools();
+    Config();
+    writer_.EndObject();
+  }
+
+ private:
+  using Blocks = std::vector<const Block*>;
+
+  static bool Media(const Block& block) {
+    return block.kind == BlockKind::kImage || block.kind == BlockKind::kDocument || block.kind == BlockKind::kAudio;
+  }
+
+  void System() {
+    const std::vector<Message>& messages = request_.messages;
+    system_ = LeadingSystem(request_);
+    bool any = false;
+    for (size_t i = 0; i < system_; ++i) {
+      for (const Block* block = request_.begin(messages[i]); block != request_.end(messages[i]); ++block) {
+        if (!block->text.empty()) {
+          if (!any) {
+            writer_.Object("systemInstruction").Array("parts");
+          }
+          any = true;
+          Text(block->text);
+        }
+      }
+    }
+    if (any) {
+      writer_.EndArray().EndObject();
+    }
+  }
+
+  void Contents() {
+    writer_.Array("contents");
+    const std::vector<Message>& messages = request_.messages;
+    for (size_t i = system_; i < messages.size();) {
+      const size_t first = i;
+      const bool model = messages[i].role == Role::kAssistant;
+      while (i < messages.size() && (messages[i].role == Role::kAssistant) == model) {
+        ++i;
+      }
+      if (model) {
+        Model(first, i);
+      } else {
+        User(first, i);
+      }
+    }
+    if (writer_.out().back() == '[') {
+      losses_.Refuse(ListName(request_.client), "The request has no message.", "invalid_value");
+    }
+    writer_.EndArray();
+  }
+
+  void Text(std::string_view text) { writer_.Object().Text("text", text).EndObject(); }
+
+  void Model(size_t first, size_t last) {
+    const Block* begin = request_.begin(request_.messages[first]);
+    const Block* end = request_.end(request_.messages[last - 1]);
+    calls_.clear();
+    size_t left = static_cast<size_t>(
+        std::count_if(begin, end, [](const Block& block) { return block.kind == BlockKind::kToolCall; }));
+    std::string_view signature;
+    bool open = false;
+    const auto part = [this, &open]() -> JsonWriter& {
+      if (!open) {
+        writer_.Object().Text("role", "model").Array("parts");
+      }
+      open = true;
+      return writer_.Object();
+    };
+    for (const Block* block = begin; block != end; ++block) {
+      if (block->kind == BlockKind::kThinking) {
+        if (block->maker == target_.provider || block->maker == kGoogleMaker) {
+          signature = block->signature;
+        }
+      } else if (block->kind == BlockKind::kToolCall) {
+        part().Object("functionCall").Text("name", SentName(block->space, block->name, arena_));
+        writer_.Raw("args", CallArguments(*block, arena_)).EndObject();
+        // Only the first call of a step has a signature.
+        Signature(signature.empty() && calls_.empty() && facts_.signatures ? kNoSignature : signature);
+        signature = {};
+        writer_.EndObject();
+        calls_.push_back(block);
+        --left;
+      } else if (!block->text.empty()) {
+        part().Text("text", block->text);
+        if (left == 0) {
+          Signature(signature);
+          signature = {};
+        }
+        writer_.EndObject();
+      }
+    }
+    if (!signature.empty()) {
+      part().Text("text", "");
+      Signature(signature);
+      writer_.EndObject();
+    }
+    if (open) {
+      writer_.EndArray().EndObject();
+    }
+  }
+  void Signature(std::string_view signature) {
+    if (!signature.empty()) {
+      writer_.Text("thoughtSignature", signature);
+    }
+  }
+
+  void User(size_t first, size_t last) {
+    Blocks results;
+    bool media = false;
+    for (size_t i = first; i < last; ++i) {
+      const Message& message = request_.messages[i];
+      for (const Block* block = request_.begin(message); block != request_.end(message); block += 1 + block->inside) {
+        if (block->kind == BlockKind::kToolResult) {
+          results.push_back(block);
+        }
+        media = media || Media(*block) || (!facts_.media_results && block->inside > 0 && HoldsMedia(*block));
+      }
+    }
+    if (results.size() > kToolsMax || calls_.size() > kToolsMax) {
+      losses_.RefuseItem(ListName(request_.client), request_.messages[first].index, "There are too many tool calls.",
+                         "invalid_value");
+      return;
+    }
+    bool open = !results.empty();
+    if (open) {
+      Results(results, request_.messages[first]);
+      if (media) {  // older models refuse media beside the results
+        writer_.EndArray().EndObject();
+        open = false;
+      }
+    }
+    for (size_t i = first; i < last; ++i) {
+      Said(request_.messages[i], open);
+    }
+    if (open) {
+      writer_.EndArray().EndObject();
+    }
+  }
+
+  static bool HoldsMedia(const Block& result) { return std::any_of(&result + 1, &result + 1 + result.inside, Media); }
+
+  // Writes the results in the order of the calls.
+  void Results(Blocks& results, const Message& message) {
+    writer_.Object().Text("role", "user").Array("parts");
+    const auto place = [this](const Block* result) {
+      return std::find_if(calls_.begin(), calls_.end(), [result](const Block* call) { return call->id == result->id; });
+    };
+    std::stable_sort(results.begin(), results.end(),
+                     [&place](const Block* a, const Block* b) { return place(a) < place(b); });
+    for (const Block* result : results) {
+      const auto call = place(result);
+      if (call == calls_.end() && result->name.empty()) {
+        losses_.RefuseItem(ListName(request_.client), message.index, "This result belongs to no tool call before it.",
+                           "invalid_value");
+        return;
+      }
+      writer_.Object()
+          .Object("functionResponse")
+          .Text("name", call == calls_.end() ? result->name : SentName((*call)->space, (*call)->name, arena_));
+      writer_.Object("response").Text(result->failed ? "error" : "output", ResultText(*result)).EndObject();
+      if (facts_.media_results && HoldsMedia(*result)) {
+        writer_.Array("parts");
+        for (const Block* block = result + 1; block != result + 1 + result->inside; ++block) {
+          if (Media(*block)) {
+            Data(message, *block);
+          }
+        }
+        writer_.EndArray();
+      }
+      writer_.EndObject().EndObject();
+    }
+  }
+
+  std::string_view ResultText(const Block& result) {
+    if (result.inside == 1 && (&result + 1)->kind == BlockKind::kText) {
+      return (&result + 1)->text;
+    }
+    std::string text;
+    for (const Block* block = &result + 1; block != &result + 1 + result.inside; ++block) {
+      if (block->kind == BlockKind::kText) {
+        text += text.empty() ? "" : "\\n";
+        text += block->text;
+      }
+    }
+    return arena_.Copy(text);
+  }
+
+  // Everything but the results. `open` says whether a content is open, before and after.
+  void Said(const Message& message, bool& open) {
+    const auto begin = [this, &open] {
+      if (!open) {
+        writer_.Object().Text("role", "user").Array("parts");
+      }
+      open = true;
+    };
+    for (const Block* block = request_.begin(message); block != request_.end(message); block += 1 + block->inside) {
+      if (block->kind == BlockKind::kToolResult) {
+        for (const Block* part = block + 1; !facts_.media_results && part != block + 1 + block->inside; ++part) {
+          if (Media(*part)) {
+            begin();
+            Data(message, *part);
+          }
+        }
+      } else if (Media(*block)) {
+        begin();
+        Data(message, *block);
+      } else if (!block->text.empty()) {
+        begin();
+        Text(message.role == Role::kSystem ? Join("[System message]\\n", block->text, arena_)
+             : message.name.empty()        ? block->text
+                                           : Join(message.name, ": ", arena_, block->text));
+      }
+    }
+  }
+
+  void Data(const Message& message, const Block& block) {
+    if (!block.text.empty()) {
+      Text(block.name.empty() ? block.text : Join(block.name, "\\n\\n", arena_, block.text));
+    } else if (!block.url.empty()) {
+      if (!facts_.fetches || !block.url.starts_with("https://")) {
+        losses_.RefuseItem(ListName(request_.client), message.index,
+                           "This model takes files only by public https addresses or as base64.");
+      }
+      const std::string_view usual = block.kind == BlockKind::kImage ? "image/jpeg" : "application/pdf";
+      writer_.Object().Object("fileData");
+      writer_.Text("mimeType", block.media_type.empty() ? MediaTypeOfAddress(block.url, usual) : block.media_type);
+      writer_.Text("fileUri", block.url).EndObject().EndObject();
+    } else {
+      writer_.Object().Object("inlineData").Text("mimeType", MediaTypeOf(block.data, block.media_type));
+      writer_.Text("data", block.data).EndObject().EndObject();
+    }
+  }
+
+  void Tools() {
+    if (request_.tools.empty()) {
+      if (!request_.search.empty()) {
+        writer_.Raw("tools", R"([{"googleSearch":{}}])");
+      }
+      return;
+    }
+    const ToolChoice& choice = request_.choice;
+    writer_.Array("tools").Object().Array("functionDeclarations");
+    for (const Tool& tool : request_.tools) {
+      if (choice.choice != Choice::kAny && !MayCall(choice, tool)) {
+        continue;
+      }
+      writer_.Object().Text("name", NameTool(tool, names_, arena_));
+      writer_.Text("description", Description(tool, arena_, losses_));
+      if (tool.free_text) {
+        writer_.Raw("parametersJsonSchema", kFreeTextSchema);
+      } else if (tool.schema && !tool.schema.json.empty()) {
+        writer_.Name("parametersJsonSchema");
+        WriteParameters(tool.schema, SchemaForm::kGemini, writer_);
+      }
+      if (tool.strict) {
+        losses_.Drop("tools.strict");
+      }
+      writer_.EndObject();
+    }
+    writer_.EndArray().EndObject().EndArray();
+    if (choice.one_call) {
+      losses_.Drop("parallel_tool_calls");
+    }
+    if (choice.choice == Choice::kUnset || choice.choice == Choice::kAuto) {
+      return;
+    }
+    writer_.Object("toolConfig").Object("functionCallingConfig");
+    writer_.Text("mode", choice.choice == Choice::kAny ? "ANY" : "NONE");
+    if (choice.choice == Choice::kAny && !choice.only.empty()) {
+      writer_.Array("allowedFunctionNames");
+      for (const Tool& tool : request_.tools) {
+        if (MayCall(choice, tool)) {
+          writer_.Text(SentName(tool.space, tool.name, arena_));
+        }
+      }
+      writer_.EndArray();
+    }
+    writer_.EndObject().EndObject();
+  }
+
+  void Config() {
+    writer_.Object("generationConfig");
+    if (const int64_t limit = OutputLimit(request_.output_max, target_, facts_.output_max); limit > 0) {
+      writer_.Number("maxOutputTokens", limit);
+    }
+    if (request_.temperature) {
+      writer_.Raw("temperature", request_.temperature.raw());
+    }
+    if (request_.top_p) {
+      writer_.Raw("topP", request_.top_p.raw());
+    }
+    if (request_.top_k) {
+      writer_.Raw("topK", request_.top_k.raw());
+    }
+    constexpr size_t kStopsMax = 5;
+    Stops("stopSequences", kStopsMax);
+    if (request_.format.format != Format::kText) {
+      writer_.Text("responseMimeType", "application/json");
+    }
+    if (request_.format.format == Format::kSchema) {
+      writer_.Name("responseJsonSchema");
+      WriteSchema(request_.format.schema, SchemaForm::kGemini, writer_);
+    }
+    WriteThinking();
+    if (!request_.verbosity.empty()) {
+      losses_.Drop("verbosity");
+    }
+    WritePlain(request_, Protocol::kGemini, writer_, losses_, facts_.penalties);
+    writer_.EndObject();
+  }
+
+  void WriteThinking() {
+    const Thinking& thinking = request_.thinking;
+    const Effort effort = EffortAsked(thinking);
+    if (!thinking.asked() && !thinking.off() && !thinking.show) {
+      return;
+    }
+    if (!facts_.thinking) {
+      if (thinking.asked()) {
+        losses_.Drop(ThinkingField(request_.client));
+      }
+      return;
+    }
+    writer_.Object("thinkingConfig");
+    if (facts_.levels && effort != Effort::kUnset) {
+      const Effort level = std::clamp(effort, Effort::kMinimal, Effort::kHigh);
+      // Only the smaller models know "minimal".
+      const bool minimal = target_.model.find("flash") != std::string_view::npos;
+      writer_.Text("thinkingLevel", EffortWord(level == Effort::kMinimal && !minimal ? Effort::kLow : level));
+    } else if (!facts_.levels) {
+      writer_.Number("thinkingBudget", thinking.budget >= 0       ? thinking.budget
+                                       : effort != Effort::kUnset ? BudgetOf(effort)
+                                                                  : -1);
+    }
+    writer_.Bool("includeThoughts", thinking.show && !thinking.off()).EndObject();
+  }
+
+  const GeminiFacts facts_ = GeminiFactsOf(target_.model);
+  size_t system_ = 0;  // how many messages at the start are the system's
+  Blocks calls_;       // of the latest model content
+};
+
+}  // namespace
+
+void WriteGeminiRequest(const Request& request, const Target& target, memory::Arena& arena, Losses& losses,
+                        std::vector<ToolName>& names, std::string& out) {
+  GeminiRequestWriter(request, target, arena, losses, names, out).Write();
+}
+
+}  // namespace aurora::dialect

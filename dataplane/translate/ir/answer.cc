@@ -1,0 +1,277 @@
+#include "dataplane/translate/ir/answer.h"
+
+#include <algorithm>
+
+#include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/translate/ir/text.h"
+
+namespace aurora::dialect {
+
+namespace {
+
+uint32_t HashOf(std::string_view id) {
+  uint32_t hash = 0x811c9dc5;
+  for (const char c : id) {
+    hash = (hash ^ static_cast<unsigned char>(c)) * 0x01000193;
+  }
+  return hash;
+}
+
+}  // namespace
+
+size_t WholeCharacters(std::string_view content) {
+  const size_t size = content.size();
+  if (size == 0) {
+    return 0;
+  }
+  if (static_cast<unsigned char>(content[size - 1]) < 0x80) {
+    // An escaped pair of surrogates may be cut in its middle: "\ud83d".
+    const bool half = size >= 6 && content[size - 6] == '\\' && content[size - 5] == 'u' &&
+                      (content[size - 4] | 0x20) == 'd' &&
+                      std::string_view("89abAB").find(content[size - 3]) != std::string_view::npos;
+    size_t slashes = 0;
+    while (half && slashes < size - 5 && content[size - 6 - slashes] == '\\') {
+      ++slashes;
+    }
+    return slashes % 2 == 1 ? size - 6 : size;
+  }
+  for (size_t back = 1; back <= std::min<size_t>(size, 3); ++back) {
+    const auto byte = static_cast<unsigned char>(content[size - back]);
+    if (byte >= 0xc0) {
+      const size_t needed = byte >= 0xf0 ? 4 : byte >= 0xe0 ? 3 : 2;
+      return needed > back ? size - back : size;
+    }
+  }
+  return size;
+}
+
+OpenBlocks::Entry* AnswerSink::Find(uint32_t key) {
+  for (OpenBlocks::Entry& entry : open_.list) {
+    if (entry.key == key) {
+      return &entry;
+    }
+  }
+  return nullptr;
+}
+
+bool AnswerSink::Calls(uint32_t key, std::string_view id) const {
+  const OpenBlocks::Entry* entry = const_cast<AnswerSink*>(this)->Find(key);
+  return entry != nullptr && entry->id_hash == HashOf(id);
+}
+
+bool AnswerSink::Has(uint32_t key) const {
+  return const_cast<AnswerSink*>(this)->Find(key) != nullptr;
+}
+
+bool AnswerSink::Empty(uint32_t key) const {
+  const OpenBlocks::Entry* entry = const_cast<AnswerSink*>(this)->Find(key);
+  return entry == nullptr || (entry->empty && (!entry->wrapped || open_.input.empty()));
+}
+
+void AnswerSink::Run(BlockKind kind, std::string_view text) {
+  if (text.empty()) {
+    return;
+  }
+  const OpenBlocks::Entry* running = Find(kRunning);
+  if (running == nullptr || running->kind != kind) {
+    Open(kRunning, kind);
+  }
+  Delta(kRunning, text);
+}
+
+void AnswerSink::Sign(std::string_view signature) {
+  if (signature.empty()) {
+    return;
+  }
+  const OpenBlocks::Entry* running = Find(kRunning);
+  if (running == nullptr || running->kind != BlockKind::kThinking) {
+    Open(kRunning, BlockKind::kThinking);
+  }
+  Close(kRunning, signature);
+}
+
+void AnswerSink::Call(std::string_view id, std::string_view name, std::string_view arguments_json) {
+  constexpr uint32_t kKey = kRunning - 1;
+  if (id.empty()) {
+    id = Join(Join("call_", answer_id_, arena_, "_"), arena_.Copy(std::to_string(open_.next)), arena_);
+  }
+  Open(kKey, BlockKind::kToolCall, id, name);
+  Delta(kKey, Escape(arguments_json, arena_));
+  Close(kKey);
+}
+
+void AnswerSink::Open(uint32_t key, BlockKind kind, std::string_view id, std::string_view name, Form form) {
+  Close(kRunning);
+  Close(key);
+  if (open_.list.size() >= OpenBlocks::kMax || open_.next >= kBlocksMax) {
+    Fail(502, "", "The provider's answer has too many blocks.");
+    return;
+  }
+  Event event;
+  event.kind = Event::Kind::kOpen;
+  event.block = kind;
+  event.hidden = form == Form::kHidden;
+  event.free_text = form == Form::kFreeText;
+  event.id = id;
+  event.name = name;
+  if (kind == BlockKind::kToolCall) {
+    const auto tool = std::find_if(tools_.begin(), tools_.end(), [name](const ToolName& t) { return t.sent == name; });
+    if (tool != tools_.end() && tool->is_format) {
+      event = Event();
+    } else {
+      open_.called = true;
+      if (tool != tools_.end()) {
+        event.name = tool->name;
+        event.space = tool->space;
+        event.free_text = event.free_text || tool->free_text;
+      }
+    }
+  }
+  event.index = open_.next++;
+  OpenBlocks::Entry entry;
+  entry.key = key;
+  entry.index = event.index;
+  entry.kind = event.block;
+  entry.free_text = event.free_text;
+  entry.hidden = event.hidden;
+  entry.wrapped = event.free_text && form != Form::kFreeText;
+  entry.id_hash = HashOf(id);
+  open_.list.push_back(entry);
+  events_.push_back(event);
+}
+
+void AnswerSink::Emit(const OpenBlocks::Entry& entry, std::string_view text) {
+  Event event;
+  event.kind = Event::Kind::kDelta;
+  event.block = entry.kind;
+  event.free_text = entry.free_text;
+  event.index = entry.index;
+  event.text = text;
+  events_.push_back(event);
+}
+
+void AnswerSink::Delta(uint32_t key, std::string_view text) {
+  OpenBlocks::Entry* entry = Find(key);
+  if (entry == nullptr || text.empty()) {
+    return;
+  }
+  if (entry->wrapped) {
+    if (open_.input.size() + text.size() > kInputMax) {
+      Fail(502, "", "The input of a tool call is too long.");
+      return;
+    }
+    open_.input += text;
+    return;
+  }
+  if (entry->held > 0) {
+    text = Join({entry->half.data(), entry->held}, text, arena_);
+    entry->held = 0;
+  }
+  const size_t whole = WholeCharacters(text);
+  const std::string_view half = text.substr(whole);
+  std::copy(half.begin(), half.end(), entry->half.begin());
+  entry->held = static_cast<uint8_t>(half.size());
+  if (whole > 0) {
+    entry->empty = false;
+    Emit(*entry, text.substr(0, whole));
+  }
+}
+
+// The provider was given a function with one field `input` instead of the free text tool.
+void AnswerSink::Unwrap(OpenBlocks::Entry& entry) {
+  const std::string_view json = arena_.Copy(Unescape(open_.input, arena_));
+  JsonTree tree;
+  const bool read = tree.Parse(json) && tree.root().is_object();
+  const std::string_view text = read ? tree.root()["input"].text() : arena_.Copy(open_.input);
+  open_.input = {};
+  if (!text.empty()) {
+    Emit(entry, text);
+  }
+}
+
+void AnswerSink::Signature(std::string_view piece) {
+  if (open_.signature.size() + piece.size() > kInputMax) {
+    Fail(502, "", "The signature of the thinking is too long.");
+  } else {
+    open_.signature += piece;
+  }
+}
+
+void AnswerSink::Close(uint32_t key, std::string_view signature) {
+  OpenBlocks::Entry* entry = Find(key);
+  if (entry == nullptr) {
+    return;
+  }
+  if (entry->wrapped) {
+    Unwrap(*entry);
+  } else if (entry->empty && entry->kind == BlockKind::kToolCall && !entry->free_text) {
+    Emit(*entry, "{}");
+  }
+  Event event;
+  event.kind = Event::Kind::kClose;
+  event.block = entry->kind;
+  event.free_text = entry->free_text;
+  event.index = entry->index;
+  event.signature = signature;
+  event.hidden = entry->hidden;
+  if (entry->kind == BlockKind::kThinking && signature.empty() && !open_.signature.empty()) {
+    event.signature = arena_.Copy(open_.signature);
+    open_.signature.clear();
+  }
+  if (entry->kind == BlockKind::kText && !answer_.citations.empty()) {
+    event.citations = &answer_.citations;
+  }
+  events_.push_back(event);
+  open_.list.erase(open_.list.begin() + (entry - open_.list.data()));
+}
+
+void AnswerSink::CloseAll() {
+  while (!open_.list.empty()) {
+    Close(open_.list.front().key);
+  }
+}
+
+void AnswerSink::StopFor(Stop stop) {
+  if (stop == Stop::kEnd || stop == Stop::kToolCalls) {
+    // Some providers report a normal end although the answer calls a tool, and agents would then do nothing.
+    stop = open_.called ? Stop::kToolCalls : Stop::kEnd;
+  }
+  answer_.stop = stop;
+}
+
+void AnswerSink::End() {
+  CloseAll();
+  if (answer_.stop == Stop::kNone) {
+    StopFor(Stop::kEnd);
+  }
+  answer_.ended = true;
+}
+
+void AnswerSink::Fail(int status, std::string_view code, std::string_view message_content) {
+  if (answer_.failure.status != 0) {
+    return;
+  }
+  answer_.failure.status = status;
+  answer_.failure.code = code;
+  answer_.failure.message.clear();
+  AppendUnescaped(answer_.failure.message, message_content.substr(0, 8192));
+}
+
+void AppendArguments(std::string& out, std::string_view content) {
+  const size_t before = out.size();
+  AppendUnescaped(out, content);
+  JsonTree tree;
+  if (tree.Parse(std::string_view(out).substr(before)) && tree.root().is_object()) {
+    return;
+  }
+  out.resize(before);
+  if (Blank(content)) {
+    out += "{}";
+  } else {
+    out += R"({"raw":")";
+    out += content;
+    out += "\"}";
+  }
+}
+
+}  // namespace aurora::dialect

@@ -1,0 +1,332 @@
+#include "dataplane/translate/ir/json.h"
+
+#include <bit>
+#include <charconv>
+#include <cmath>
+
+#if defined(__SSE2__)
+#include <emmintrin.h>
+#endif
+
+namespace aurora::dialect {
+namespace {
+
+constexpr size_t kNodesKept = 4096;
+
+class JsonReader {
+ public:
+  JsonReader(std::string_view text, std::vector<JsonNode>& nodes)
+      : at_(text.data()), end_(text.data() + text.size()), nodes_(nodes) {}
+
+  bool Document() {
+    SkipSpace();
+    if (!Value("", 0, 0)) {
+      return false;
+    }
+    SkipSpace();
+    return at_ == end_;
+  }
+
+ private:
+  void SkipSpace() {
+    while (at_ != end_ && (*at_ == ' ' || *at_ == '\n' || *at_ == '\r' || *at_ == '\t')) {
+      ++at_;
+    }
+  }
+  bool Take(char c) {
+    if (at_ == end_ || *at_ != c) {
+      return false;
+    }
+    ++at_;
+    return true;
+  }
+  bool Word(std::string_view word) {
+    if (static_cast<size_t>(end_ - at_) < word.size() || std::string_view(at_, word.size()) != word) {
+      return false;
+    }
+    at_ += word.size();
+    return true;
+  }
+  bool Digits() {
+    const char* from = at_;
+    while (at_ != end_ && *at_ >= '0' && *at_ <= '9') {
+      ++at_;
+    }
+    return at_ != from;
+  }
+  bool Number() {
+    Take('-');
+    if (!Take('0') && !Digits()) {
+      return false;
+    }
+    if (Take('.') && !Digits()) {
+      return false;
+    }
+    if (Take('e') || Take('E')) {
+      if (!Take('+')) {
+        Take('-');
+      }
+      return Digits();
+    }
+    return true;
+  }
+  bool Escape() {
+    if (at_ == end_) {
+      return false;
+    }
+    const char c = *at_++;
+    if (c != 'u') {
+      return std::string_view("\"\\/bfnrt").find(c) != std::string_view::npos;
+    }
+    for (int i = 0; i < 4; ++i, ++at_) {
+      if (at_ == end_ || !((*at_ >= '0' && *at_ <= '9') || ((*at_ | 0x20) >= 'a' && (*at_ | 0x20) <= 'f'))) {
+        return false;
+      }
+    }
+    return true;
+  }
+  // Reads a string with its quotes.
+  bool String(bool& escaped) {
+    if (!Take('"')) {
+      return false;
+    }
+    while (true) {
+      at_ = FindStringStop(at_, end_);
+      if (at_ == end_) {
+        return false;
+      }
+      const char c = *at_++;
+      if (c == '"') {
+        return true;
+      }
+      if (c != '\\' || !Escape()) {
+        return false;
+      }
+      escaped = true;
+    }
+  }
+
+  bool Value(const char* name, uint32_t name_size, int depth) {
+    if (at_ == end_ || depth > kJsonDepthMax || nodes_.size() >= kJsonValuesMax) {
+      return false;
+    }
+    const size_t index = nodes_.size();
+    const char* from = at_;
+    JsonNode& node = nodes_.emplace_back();
+    node.name = name;
+    node.name_size = name_size;
+    node.text = from;
+    bool good = false;
+    switch (*at_) {
+      case '{':
+        node.kind = JsonKind::kObject;
+        good = Members(depth);
+        break;
+      case '[':
+        node.kind = JsonKind::kArray;
+        good = Elements(depth, index);
+        break;
+      case '"':
+        node.kind = JsonKind::kString;
+        good = String(node.escaped);
+        break;
+      case 't':
+        node.kind = JsonKind::kTrue;
+        good = Word("true");
+        break;
+      case 'f':
+        node.kind = JsonKind::kFalse;
+        good = Word("false");
+        break;
+      case 'n':
+        good = Word("null");
+        break;
+      default:
+        node.kind = JsonKind::kNumber;
+        good = Number();
+    }
+    // The list may have moved since.
+    nodes_[index].size = static_cast<uint32_t>(at_ - from);
+    nodes_[index].span = static_cast<uint32_t>(nodes_.size() - index);
+    return good;
+  }
+
+  bool Members(int depth) {
+    ++at_;
+    SkipSpace();
+    if (Take('}')) {
+      return true;
+    }
+    while (true) {
+      const char* name = at_;
+      bool escaped = false;
+      if (!String(escaped)) {
+        return false;
+      }
+      const auto size = static_cast<uint32_t>(at_ - name - 2);
+      SkipSpace();
+      if (!Take(':')) {
+        return false;
+      }
+      SkipSpace();
+      if (!Value(name + 1, size, depth + 1)) {
+        return false;
+      }
+      SkipSpace();
+      if (Take('}')) {
+        return true;
+      }
+      if (!Take(',')) {
+        return false;
+      }
+      SkipSpace();
+    }
+  }
+
+  bool Elements(int depth, size_t index) {
+    ++at_;
+    SkipSpace();
+    if (Take(']')) {
+      return true;
+    }
+    bool numbers = true;
+    while (true) {
+      if (at_ != end_ && numbers && (*at_ == '-' || (*at_ >= '0' && *at_ <= '9'))) {
+        if (!Number()) {
+          return false;
+        }
+      } else if (numbers && nodes_.size() == index + 1 && nodes_[index].text + 1 != at_ && !OnlySpaceBefore(index)) {
+        return Again(depth, index);  // numbers and other values: read them again as children
+      } else {
+        numbers = false;
+        if (!Value("", 0, depth + 1)) {
+          return false;
+        }
+      }
+      SkipSpace();
+      if (Take(']')) {
+        return true;
+      }
+      if (!Take(',')) {
+        return false;
+      }
+      SkipSpace();
+    }
+  }
+  bool OnlySpaceBefore(size_t index) const {
+    for (const char* p = nodes_[index].text + 1; p != at_; ++p) {
+      if (static_cast<unsigned char>(*p) > ' ') {
+        return false;
+      }
+    }
+    return true;
+  }
+  bool Again(int depth, size_t index) {
+    at_ = nodes_[index].text + 1;
+    while (true) {
+      SkipSpace();
+      if (!Value("", 0, depth + 1)) {
+        return false;
+      }
+      SkipSpace();
+      if (Take(']')) {
+        return true;
+      }
+      if (!Take(',')) {
+        return false;
+      }
+    }
+  }
+
+  const char* at_;
+  const char* end_;
+  std::vector<JsonNode>& nodes_;
+};
+
+}  // namespace
+
+const char* FindStringStop(const char* at, const char* end) {
+#if defined(__SSE2__)
+  const __m128i quote = _mm_set1_epi8('"');
+  const __m128i escape = _mm_set1_epi8('\\');
+  const __m128i control = _mm_set1_epi8(0x1f);
+  while (end - at >= 16) {
+    const __m128i bytes = _mm_loadu_si128(reinterpret_cast<const __m128i*>(at));
+    const __m128i hit = _mm_or_si128(_mm_or_si128(_mm_cmpeq_epi8(bytes, quote), _mm_cmpeq_epi8(bytes, escape)),
+                                     _mm_cmpeq_epi8(_mm_min_epu8(bytes, control), bytes));
+    const auto hits = static_cast<uint32_t>(_mm_movemask_epi8(hit));
+    if (hits != 0) {
+      return at + std::countr_zero(hits);
+    }
+    at += 16;
+  }
+#endif
+  while (at != end && *at != '"' && *at != '\\' && static_cast<unsigned char>(*at) >= 0x20) {
+    ++at;
+  }
+  return at;
+}
+
+bool JsonTree::Parse(std::string_view text) {
+  nodes_.clear();
+  if (text.size() < UINT32_MAX && JsonReader(text, nodes_).Document()) {
+    return true;
+  }
+  nodes_.clear();
+  return false;
+}
+
+void JsonTree::Trim() {
+  if (nodes_.capacity() > kNodesKept) {
+    nodes_ = {};
+  }
+}
+
+Json Json::operator[](std::string_view name) const {
+  if (is_object()) {
+    for (const Json member : *this) {
+      if (member.name() == name) {
+        return member;
+      }
+    }
+  }
+  return {};
+}
+
+bool Json::empty() const {
+  if (!is_array() && !is_object()) {
+    return true;
+  }
+  for (const char c : raw().substr(1)) {
+    if (static_cast<unsigned char>(c) > ' ') {
+      return c == ']' || c == '}';
+    }
+  }
+  return true;
+}
+
+std::optional<double> Json::Number() const {
+  double value = 0;
+  if (kind() != JsonKind::kNumber || std::from_chars(node_->text, node_->text + node_->size, value).ec != std::errc()) {
+    return std::nullopt;
+  }
+  return value;
+}
+
+std::optional<int64_t> Json::Int() const {
+  int64_t value = 0;
+  const char* end = node_->text + node_->size;
+  if (kind() == JsonKind::kNumber) {
+    const auto [stop, error] = std::from_chars(node_->text, end, value);
+    if (error == std::errc() && stop == end) {
+      return value;
+    }
+  }
+  const std::optional<double> number = Number();
+  if (!number || std::abs(*number) > 9e15) {
+    return std::nullopt;
+  }
+  return static_cast<int64_t>(std::floor(*number));
+}
+
+}  // namespace aurora::dialect

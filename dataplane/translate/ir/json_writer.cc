@@ -1,0 +1,154 @@
+#include "dataplane/translate/ir/json_writer.h"
+
+#include <cstring>
+
+#include "dataplane/translate/ir/json.h"
+
+namespace aurora::dialect {
+namespace {
+
+uint32_t HexOf(std::string_view digits) {
+  uint32_t value = 0;
+  std::from_chars(digits.data(), digits.data() + digits.size(), value, 16);
+  return value;
+}
+
+// Writes a code point as UTF-8 and returns the end.
+char* PutUtf8(char* to, uint32_t code) {
+  const auto put = [&to](uint32_t byte) { *to++ = static_cast<char>(byte); };
+  if (code < 0x80) {
+    put(code);
+  } else if (code < 0x800) {
+    put(0xc0 | (code >> 6));
+    put(0x80 | (code & 0x3f));
+  } else if (code < 0x10000) {
+    put(0xe0 | (code >> 12));
+    put(0x80 | ((code >> 6) & 0x3f));
+    put(0x80 | (code & 0x3f));
+  } else {
+    put(0xf0 | (code >> 18));
+    put(0x80 | ((code >> 12) & 0x3f));
+    put(0x80 | ((code >> 6) & 0x3f));
+    put(0x80 | (code & 0x3f));
+  }
+  return to;
+}
+
+char PlainEscape(char c) {
+  switch (c) {
+    case 'b':
+      return '\b';
+    case 'f':
+      return '\f';
+    case 'n':
+      return '\n';
+    case 'r':
+      return '\r';
+    case 't':
+      return '\t';
+    default:
+      return c;
+  }
+}
+
+// Writes the text of `content` to `to`, which has room for content.size() bytes, and returns the end.
+char* UnescapeTo(char* to, std::string_view content) {
+  for (size_t i = 0; i < content.size();) {
+    const size_t stop = std::min(content.find('\\', i), content.size());
+    std::memcpy(to, content.data() + i, stop - i);
+    to += stop - i;
+    i = stop;
+    if (i + 1 >= content.size()) {
+      break;
+    }
+    if (content[i + 1] != 'u' || i + 6 > content.size()) {
+      *to++ = PlainEscape(content[i + 1]);
+      i += 2;
+      continue;
+    }
+    uint32_t code = HexOf(content.substr(i + 2, 4));
+    i += 6;
+    if (code >= 0xd800 && code < 0xdc00 && i + 6 <= content.size() && content[i] == '\\' && content[i + 1] == 'u') {
+      const uint32_t low = HexOf(content.substr(i + 2, 4));
+      if (low >= 0xdc00 && low < 0xe000) {
+        code = 0x10000 + ((code - 0xd800) << 10) + (low - 0xdc00);
+        i += 6;
+      }
+    }
+    to = PutUtf8(to, code >= 0xd800 && code < 0xe000 ? 0xfffd : code);
+  }
+  return to;
+}
+
+}  // namespace
+
+void AppendEscaped(std::string& out, std::string_view text) {
+  constexpr std::string_view kHex = "0123456789abcdef";
+  const char* at = text.data();
+  const char* const end = at + text.size();
+  while (at != end) {
+    const char* stop = FindStringStop(at, end);
+    out.append(at, static_cast<size_t>(stop - at));
+    if (stop == end) {
+      return;
+    }
+    const char c = *stop;
+    if (c == '"' || c == '\\') {
+      out += '\\';
+      out += c;
+    } else if (c == '\n') {
+      out += "\\n";
+    } else {
+      out += "\\u00";
+      out += kHex[static_cast<size_t>(c) >> 4];
+      out += kHex[static_cast<size_t>(c) & 15];
+    }
+    at = stop + 1;
+  }
+}
+
+void AppendUnescaped(std::string& out, std::string_view content) {
+  if (content.empty()) {
+    return;
+  }
+  const size_t before = out.size();
+  out.resize(before + content.size());
+  out.resize(static_cast<size_t>(UnescapeTo(out.data() + before, content) - out.data()));
+}
+
+std::string_view Unescape(std::string_view content, memory::Arena& arena) {
+  if (content.find('\\') == std::string_view::npos) {
+    return content;
+  }
+  char* text = arena.Allocate(content.size());
+  char* end = UnescapeTo(text, content);
+  arena.ShrinkTo(end);
+  return {text, static_cast<size_t>(end - text)};
+}
+
+std::string_view Escape(std::string_view text, memory::Arena& arena) {
+  if (FindStringStop(text.data(), text.data() + text.size()) == text.data() + text.size()) {
+    return text;
+  }
+  std::string escaped;
+  AppendEscaped(escaped, text);
+  return arena.Copy(escaped);
+}
+
+std::string_view Plain(std::string_view content, memory::Arena& arena) {
+  return content.find('\\') == std::string_view::npos ? content : Escape(Unescape(content, arena), arena);
+}
+
+std::string_view Join(std::string_view a, std::string_view b, memory::Arena& arena, std::string_view c) {
+  char* text = arena.Allocate(a.size() + b.size() + c.size());
+  char* to = text;
+  for (const std::string_view part : {a, b, c}) {
+    if (!part.empty()) {
+      std::memcpy(to, part.data(), part.size());
+      to += part.size();
+    }
+  }
+  return {text, static_cast<size_t>(to - text)};
+}
+
+}  // namespace aurora::dialect

@@ -1,0 +1,105 @@
+#include "dataplane/translate/ir/names.h"
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+
+#include "dataplane/translate/ir/json_writer.h"
+
+namespace aurora::dialect {
+namespace {
+
+bool NameCharacter(char c) {
+  return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || c == '-';
+}
+
+// FNV-1a, in 16 hexadecimal digits.
+std::array<char, 16> HashDigits(std::string_view text) {
+  uint64_t hash = 0xcbf29ce484222325;
+  for (const char c : text) {
+    hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3;
+  }
+  std::array<char, 16> digits;
+  for (char& digit : digits) {
+    digit = "0123456789abcdef"[hash & 15];
+    hash >>= 4;
+  }
+  return digits;
+}
+
+bool Fits(std::string_view text, size_t size_max) {
+  return !text.empty() && text.size() <= size_max && std::all_of(text.begin(), text.end(), NameCharacter);
+}
+
+}  // namespace
+
+std::string_view SentName(std::string_view space, std::string_view name, memory::Arena& arena) {
+  const std::string_view whole = space.empty() ? name : Join(space, "__", arena, name);
+  if (Fits(whole, kToolNameMax)) {
+    return whole;
+  }
+  const std::array<char, 16> digits = HashDigits(whole);
+  std::string readable;
+  for (const char c : whole.substr(0, kToolNameMax - digits.size() - 1)) {
+    readable += NameCharacter(c) ? c : '_';
+  }
+  return Join(readable, "_", arena, {digits.data(), digits.size()});
+}
+
+std::string_view SentId(std::string_view id, size_t size_max, memory::Arena& arena) {
+  if (Fits(id, size_max)) {
+    return id;
+  }
+  const std::array<char, 16> digits = HashDigits(id);
+  return Join("call_", {digits.data(), digits.size()}, arena);
+}
+
+std::string_view NameTool(const Tool& tool, std::vector<ToolName>& names, memory::Arena& arena) {
+  const std::string_view sent = SentName(tool.space, tool.name, arena);
+  if (sent != tool.name || tool.free_text) {
+    names.push_back({.sent = std::string(sent),
+                     .name = std::string(tool.name),
+                     .space = std::string(tool.space),
+                     .free_text = tool.free_text,
+                     .is_format = false});
+  }
+  return sent;
+}
+
+bool MayCall(const ToolChoice& choice, const Tool& tool) {
+  return choice.only.empty() || std::find(choice.only.begin(), choice.only.end(), tool.name) != choice.only.end();
+}
+
+const Tool* ChosenTool(const Request& request) {
+  const ToolChoice& choice = request.choice;
+  if (choice.choice != Choice::kAny || choice.only.size() != 1) {
+    return nullptr;
+  }
+  return &*std::find_if(request.tools.begin(), request.tools.end(),
+                        [&choice](const Tool& tool) { return tool.name == choice.only[0]; });
+}
+
+void WriteParameters(const Tool& tool, SchemaForm form, JsonWriter& writer) {
+  if (tool.free_text) {
+    writer.Raw(kFreeTextSchema);
+  } else {
+    WriteParameters(tool.schema, form, writer);
+  }
+}
+
+std::string_view Description(const Tool& tool, memory::Arena& arena, Losses& losses) {
+  if (tool.grammar.empty()) {
+    return tool.description;
+  }
+  losses.Drop("tools.format");
+  return Join(tool.description, R"(\n\nThe field `input` must follow this grammar:\n)", arena, tool.grammar);
+}
+
+std::string_view CallArguments(const Block& call, memory::Arena& arena) {
+  if (!call.free_text) {
+    return call.json.empty() ? "{}" : call.json;
+  }
+  return Join(R"({"input":")", call.text, arena, "\"}");
+}
+
+}  // namespace aurora::dialect

@@ -1,0 +1,32 @@
+// JSON schemas in the form that a protocol accepts.
+// Source: Anthropic's structured outputs and the transformation that its SDKs make; Google's list of keywords for
+// parametersJsonSchema and responseJsonSchema; the OpenAPI subset of Gemini's `parameters`.
+// Thread: pure. Errors: none. A keyword that only restricts values is left out where it would be refused.
+#pragma once
+
+#include "dataplane/translate/ir/json.h"
+#include "dataplane/translate/ir/json_writer.h"
+
+namespace aurora::dialect {
+
+enum class SchemaForm : uint8_t {
+  kPlain,   // JSON schema, copied
+  kStrict,  // Anthropic's structured outputs: closed objects; other limits move into the description
+  kGemini,  // the keywords that Gemini takes
+};
+
+// A schema as the client wrote it.
+struct Schema {
+  Json json;
+  bool open_api = false;  // Gemini's older form: types in capitals, `nullable`
+  explicit operator bool() const { return static_cast<bool>(json); }
+};
+
+void WriteSchema(const Schema& schema, SchemaForm form, JsonWriter& writer);
+// The same for the parameters of a tool, which must be an object.
+void WriteParameters(const Schema& schema, SchemaForm form, JsonWriter& writer);
+
+// Whether OpenAI takes the schema with `strict`: every object is closed and requires all its properties.
+bool FitsStrict(Json schema);
+
+}  // namespace aurora::dialect

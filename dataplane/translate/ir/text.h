@@ -1,0 +1,52 @@
+// Small questions about text and media that several writers ask.
+// Thread: pure. Text is the content of a JSON string, with its escapes.
+#pragma once
+
+#include <string_view>
+
+#include "dataplane/base/memory/arena.h"
+#include "dataplane/translate/ir/message.h"
+
+namespace aurora::dialect {
+
+class Losses;
+
+// Without a character that is not white space.
+bool Blank(std::string_view content);
+std::string_view TrimEnd(std::string_view content);
+
+// Reads the address of an image or file into a block: a data URI becomes `data` and `media_type`.
+void ReadAddress(std::string_view address, Block& block);
+// The media type that the first bytes of base64 data show; `claimed` if they show none. Clients often claim a wrong
+// one, and some providers compare.
+std::string_view MediaTypeOf(std::string_view base64, std::string_view claimed);
+
+// The text that is written as base64. Empty: it is not in UTF-8.
+std::string_view TextIn(std::string_view base64, memory::Arena& arena);
+
+// Google's SDKs write base64 with '-' and '_', which only Google takes. Returns it in the common alphabet.
+std::string_view CommonBase64(std::string_view base64, memory::Arena& arena);
+
+// The media type that the end of an address shows; `otherwise` if it shows none.
+std::string_view MediaTypeOfAddress(std::string_view url, std::string_view otherwise);
+
+// How many messages at the start are the system's. At least one message is left for the conversation, because some
+// clients send nothing but a system message.
+size_t LeadingSystem(const Request& request);
+
+// Whether a member is the field `name`. Gemini takes both "topK" and "top_k".
+bool SameName(std::string_view written, std::string_view name);
+
+// Requires: the parts of a request were read. Refuses more than kToolsMax tools. Also refuses a choice of a tool that
+// the request does not define, because the client relies on the call.
+void CheckChoice(const Request& request, Losses& losses);
+
+// The client's name of a field, for the list of dropped fields.
+std::string_view ThinkingField(Protocol client);
+std::string_view TopPField(Protocol client);
+std::string_view TopKField(Protocol client);
+std::string_view StopField(Protocol client);
+std::string_view FormatField(Protocol client);
+std::string_view ChoiceField(Protocol client);
+
+}  // namespace aurora::dialect

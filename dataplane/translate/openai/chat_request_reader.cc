@@ -1,0 +1,288 @@
+#include "dataplane/translate/ir/fields.h"
+#include "dataplane/translate/ir/request_base.h"
+#include "dataplane/translate/ir/text.h"
+#include "dataplane/translate/ir/thinking.h"
+#include "dataplane/translate/openai/chat.h"
+
+namespace aurora::dialect {
+namespace {
+
+class ChatRequestReader : RequestReaderBase {
+ public:
+  using RequestReaderBase::RequestReaderBase;
+
+  void Messages(Json messages) {
+    for (const Json message : messages) {
+      const std::string_view role = message["role"].text();
+      if (request_.full()) {
+        losses_.Refuse("messages", "There are too many messages.", "invalid_value");
+        return;
+      }
+      if (role == "system" || role == "developer" || role == "user") {
+        Add(role == "user" ? Role::kUser : Role::kSystem, message);
+        Contents(message["content"]);
+      } else if (role == "assistant") {
+        Add(Role::kAssistant, message);
+        Assistant(message);
+      } else if (role == "tool" || role == "function") {
+        request_.Add(Role::kUser, index_);
+        Result(message, role == "tool" ? "tool_call_id" : "name");
+      } else {
+        losses_.RefuseItem("messages", index_, "This message has an unknown role.", "invalid_value");
+      }
+      ++index_;
+    }
+    ForgetSingleName();
+  }
+
+  void Tools(Json tools) {
+    for (const Json tool : tools) {
+      const std::string_view type = tool["type"].text();
+      const bool custom = type == "custom";
+      if (!custom && type != "function") {
+        losses_.Drop(type);  // a tool of the provider
+        continue;
+      }
+      const Json body = tool[type];
+      Tool& out = request_.tools.emplace_back();
+      out.name = Plain(body["name"].text(), arena_);
+      out.description = body["description"].text();
+      out.schema = {body["parameters"], false};
+      out.strict = body["strict"].is_true();
+      out.free_text = custom;
+      out.grammar = body["format"]["grammar"]["definition"].text();
+      out.syntax = body["format"]["grammar"]["syntax"].text();
+      const Json cache = tool["cache_control"];
+      out.cache = cache ? cache.raw() : std::string_view();
+    }
+  }
+
+  void Choose(Json choice) {
+    const std::string_view word = choice.text();
+    ToolChoice& out = request_.choice;
+    if (word == "none") {
+      out.choice = Choice::kNone;
+    } else if (word == "auto") {
+      out.choice = Choice::kAuto;
+    } else if (word == "required") {
+      out.choice = Choice::kAny;
+    } else if (choice.is_object()) {
+      const std::string_view type = choice["type"].text();
+      out.choice = Choice::kAny;
+      if (type == "allowed_tools") {
+        const Json allowed = choice["allowed_tools"];
+        out.choice = allowed["mode"].text() == "required" ? Choice::kAny : Choice::kAuto;
+        for (const Json tool : allowed["tools"]) {
+          out.only.push_back(Plain(tool[tool["type"].text()]["name"].text(), arena_));
+        }
+      } else {
+        out.only.push_back(Plain(choice[type]["name"].text(), arena_));
+      }
+    }
+  }
+
+  void ReadFormat(Json format) {
+    const std::string_view type = format["type"].text();
+    if (type == "json_object") {
+      request_.format.format = Format::kJson;
+    } else if (type == "json_schema") {
+      const Json schema = format["json_schema"];
+      request_.format = {.format = Format::kSchema,
+                         .name = schema["name"].text(),
+                         .schema = {schema["schema"], false},
+                         .strict = schema["strict"].is_true()};
+    }
+  }
+
+ private:
+  void Add(Role role, Json message) { request_.Add(role, index_).name = Plain(message["name"].text(), arena_); }
+
+  // A name tells speakers apart. A single one is not worth a text that providers would have to repeat.
+  void ForgetSingleName() {
+    std::string_view first;
+    for (const Message& message : request_.messages) {
+      if (!message.name.empty() && !first.empty() && message.name != first) {
+        return;
+      }
+      first = message.name.empty() ? first : message.name;
+    }
+    for (Message& message : request_.messages) {
+      message.name = {};
+    }
+  }
+
+  void Contents(Json content) {
+    if (content.is_string()) {
+      request_.Add(BlockKind::kText).text = content.text();
+    }
+    for (const Json part : content) {
+      Content(part);
+    }
+  }
+
+  void Content(Json part) {
+    const std::string_view type = part["type"].text();
+    if (type == "text" || type == "refusal") {
+      Block& out = request_.Add(type == "text" ? BlockKind::kText : BlockKind::kRefusal);
+      out.text = part[type].text();
+      const Json cache = part["cache_control"];
+      out.cache = cache ? cache.raw() : std::string_view();
+    } else if (type == "image_url") {
+      const Json image = part["image_url"];
+      ReadAddress(Plain(image.is_string() ? image.text() : image["url"].text(), arena_),
+                  request_.Add(BlockKind::kImage));
+    } else if (type == "input_audio") {
+      Block& out = request_.Add(BlockKind::kAudio);
+      out.data = Plain(part["input_audio"]["data"].text(), arena_);
+      out.media_type = Join("audio/", Plain(part["input_audio"]["format"].text(), arena_), arena_);
+    } else if (type == "file") {
+      File(part["file"]);
+    } else if (type == "thinking" && part["thinking"].is_string()) {  // Cohere's, as is the next
+      request_.Add(BlockKind::kThinking).text = part["thinking"].text();
+    } else if (type == "document") {
+      const Json data = part["document"]["data"];
+      request_.Add(BlockKind::kText).text = data.is_string() ? data.text() : Escape(data.raw(), arena_);
+    } else {
+      losses_.RefuseItem("messages", index_, "This kind of content is unknown.");
+    }
+  }
+
+  void File(Json file) {
+    if (file["file_id"]) {
+      losses_.RefuseItem("messages", index_, "A file that is stored at OpenAI cannot reach this model's provider.");
+      return;
+    }
+    Block& out = request_.Add(BlockKind::kDocument);
+    const std::string_view data = Plain(file["file_data"].text(), arena_);
+    out.name = file["filename"].text();
+    if (data.starts_with("data:")) {
+      ReadAddress(data, out);
+    } else {
+      out.data = data;
+      out.media_type = MediaTypeOf(data, "application/pdf");
+    }
+  }
+
+  void Assistant(Json message) {
+    // The signatures stand at the calls, but the thinking came before everything else.
+    for (const Json call : message["tool_calls"]) {
+      const Json signature = call["extra_content"]["google"]["thought_signature"];
+      if (signature) {
+        ReadThinking(Plain(signature.text(), arena_), {}, kGoogleMaker, arena_, request_);
+      }
+    }
+    const Json thinking = message["tool_plan"] ? message["tool_plan"] : message["reasoning_content"];
+    if (!thinking.text().empty()) {
+      request_.Add(BlockKind::kThinking).text = thinking.text();
+    }
+    Contents(message["content"]);
+    if (!message["refusal"].text().empty()) {
+      request_.Add(BlockKind::kRefusal).text = message["refusal"].text();
+    }
+    for (const Json call : message["tool_calls"]) {
+      const bool custom = call["type"].text() == "custom";
+      const Json body = call[custom ? "custom" : "function"];
+      Block& out = request_.Add(BlockKind::kToolCall);
+      out.id = Plain(call["id"].text(), arena_);
+      out.name = Plain(body["name"].text(), arena_);
+      out.free_text = custom;
+      if (custom) {
+        out.text = body["input"].text();
+      } else {
+        std::string arguments;
+        AppendArguments(arguments, body["arguments"].text());
+        out.json = arena_.Copy(arguments);
+      }
+    }
+  }
+
+  void Result(Json message, std::string_view id) {
+    const size_t at = request_.blocks.size();
+    request_.Add(BlockKind::kToolResult).id = Plain(message[id].text(), arena_);
+    Contents(message["content"]);
+    request_.blocks[at].inside = static_cast<uint32_t>(request_.blocks.size() - at - 1);
+  }
+};
+
+bool OnlyText(Json modalities) {
+  for (const Json modality : modalities) {
+    if (modality.text() != "text") {
+      return false;
+    }
+  }
+  return true;
+}
+
+// Reads a member that says how tokens are chosen and when they end. False: it is another one.
+bool ReadChatSampling(Json member, Request& request) {
+  const std::string_view name = member.name();
+  if (name == "max_completion_tokens" || name == "max_tokens") {
+    request.output_max = member.Int().value_or(request.output_max);
+  } else if (name == "temperature") {
+    request.temperature = member;
+  } else if (name == "top_p") {
+    request.top_p = member;
+  } else if (name == "top_k") {
+    request.top_k = member;
+  } else if (name == "stop") {
+    if (!member.text().empty()) {
+      request.stop.push_back(member.text());
+    }
+    for (const Json stop : member) {
+      request.stop.push_back(stop.text());
+    }
+  } else {
+    return false;
+  }
+  return true;
+}
+
+}  // namespace
+
+void ReadChatMessages(Json messages, Request& request, memory::Arena& arena, Losses& losses) {
+  ChatRequestReader(request, arena, losses).Messages(messages);
+}
+
+void ReadChatTools(Json tools, Request& request, memory::Arena& arena, Losses& losses) {
+  ChatRequestReader(request, arena, losses).Tools(tools);
+}
+
+void ReadChatRequest(Json body, Request& request, memory::Arena& arena, Losses& losses) {
+  ChatRequestReader reader(request, arena, losses);
+  for (const Json member : body) {
+    const std::string_view name = member.name();
+    if (name == "model" || (name == "modalities" && OnlyText(member))) {
+      continue;
+    }
+    if (name == "messages") {
+      reader.Messages(member);
+    } else if (name == "stream") {
+      request.stream = member.is_true();
+    } else if (name == "stream_options") {
+      request.stream_usage = member["include_usage"].is_true();
+    } else if (name == "tools") {
+      reader.Tools(member);
+    } else if (name == "tool_choice") {
+      reader.Choose(member);
+    } else if (name == "parallel_tool_calls") {
+      request.choice.one_call = member.is_false();
+    } else if (name == "response_format") {
+      reader.ReadFormat(member);
+    } else if (name == "reasoning_effort") {
+      request.thinking.effort = EffortOf(member.text());
+    } else if (name == "verbosity") {
+      request.verbosity = Plain(member.text(), arena);
+    } else if (name == "user" || name == "safety_identifier") {
+      request.user = Plain(member.text(), arena);
+    } else if (name == "web_search_options") {
+      request.search = member ? name : std::string_view();
+    } else if (name == "modalities" || name == "functions" || name == "function_call") {
+      losses.Refuse(name, "The model's provider does not support this field.");
+    } else if (!ReadChatSampling(member, request)) {
+      ReadPlain(member, request);
+    }
+  }
+  CheckChoice(request, losses);
+}
+
+}  // namespace aurora::dialect

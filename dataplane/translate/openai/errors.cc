@@ -1,0 +1,76 @@
+#include "dataplane/translate/openai/errors.h"
+
+#include "dataplane/translate/ir/json_writer.h"
+
+namespace aurora::dialect {
+namespace {
+
+struct OpenAiCode {
+  std::string_view code;
+  int status;
+};
+// What a code or type inside a stream means.
+constexpr OpenAiCode kOpenAiCodes[] = {
+    {"context_length_exceeded", 400}, {"invalid_request_error", 400}, {"invalid_prompt", 400},
+    {"invalid_api_key", 401},         {"authentication_error", 401},  {"permission_error", 403},
+    {"model_not_found", 404},         {"insufficient_quota", 429},    {"rate_limit_exceeded", 429},
+    {"rate_limit_error", 429},        {"server_is_overloaded", 503},  {"overloaded_error", 503},
+};
+
+void WriteNullable(std::string_view name, std::string_view text, JsonWriter& writer) {
+  writer.Name(name);
+  if (text.empty()) {
+    writer.Raw("null");
+    return;
+  }
+  writer.Text("");
+  writer.out().pop_back();
+  AppendEscaped(writer.out(), text);
+  writer.out() += '"';
+}
+
+}  // namespace
+
+Failure ReadOpenAiError(int status, Json document) {
+  const Json error = document["error"] ? document["error"] : document;
+  Failure failure;
+  failure.status = status;
+  AppendUnescaped(failure.message, error.is_string() ? error.text() : error["message"].text());
+  AppendUnescaped(failure.code, error["code"].text());
+  AppendUnescaped(failure.param, error["param"].text());
+  if (status == 0) {
+    const int64_t number = error["code"].Int().value_or(0);  // some servers write the status there
+    failure.status = number >= 400 && number < 600 ? static_cast<int>(number) : 500;
+    for (const OpenAiCode& row : kOpenAiCodes) {
+      if (row.code == failure.code || row.code == error["type"].text()) {
+        failure.status = row.status;
+      }
+    }
+  }
+  return failure;
+}
+
+std::string_view OpenAiErrorType(int status) {
+  switch (status) {
+    case 401:
+      return "authentication_error";
+    case 403:
+      return "permission_error";
+    case 429:
+      return "rate_limit_error";
+    default:
+      return status < 500 ? "invalid_request_error" : "server_error";
+  }
+}
+
+void WriteOpenAiError(const Failure& failure, std::string& out) {
+  JsonWriter writer(out);
+  writer.Object().Object("error");
+  WriteNullable("message", failure.message.empty() ? "The provider reported an error." : failure.message, writer);
+  writer.Text("type", failure.code == "insufficient_quota" ? "insufficient_quota" : OpenAiErrorType(failure.status));
+  WriteNullable("param", failure.param, writer);
+  WriteNullable("code", failure.code, writer);
+  writer.EndObject().EndObject();
+}
+
+}  // namespace aurora::dialect

@@ -1,0 +1,17 @@
+// Errors of OpenAI's protocols: {"error":{"message","type","param","code"}}.
+// Source: https://platform.openai.com/docs/guides/error-codes. Thread: pure.
+#pragma once
+
+#include <string>
+
+#include "dataplane/translate/ir/answer.h"
+
+namespace aurora::dialect {
+
+// `status` is that of the answer; 0 = the error came inside a stream.
+Failure ReadOpenAiError(int status, Json document);
+// "rate_limit_error"
+std::string_view OpenAiErrorType(int status);
+void WriteOpenAiError(const Failure& failure, std::string& out);
+
+}  // namespace aurora::dialect

@@ -1,0 +1,36 @@
+// What the writers of requests in OpenAI's two protocols share.
+// Source: the API descriptions of OpenAI and of compatible providers. Thread: pure.
+#pragma once
+
+#include "dataplane/base/memory/arena.h"
+#include "dataplane/translate/ir/answer.h"
+#include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/translate/ir/losses.h"
+#include "dataplane/translate/ir/message.h"
+#include "dataplane/translate/ir/models.h"
+
+namespace aurora::dialect {
+
+inline constexpr size_t kCallIdMax = 40;
+inline constexpr size_t kUserMax = 64;
+
+bool IsOpenAi(provider::Type type);
+// Whether the provider knows max_completion_tokens; others take max_tokens.
+bool TakesNewLimit(provider::Type type);
+
+// temperature and top_p, which models refuse while they reason.
+void WriteSampling(const Request& request, const OpenAiFacts& facts, JsonWriter& writer, Losses& losses);
+
+// "auto", "none" or "required".
+std::string_view ChoiceWord(Choice choice);
+
+// The text of a tool's result. Neither protocol can say that a tool failed, so the text must.
+std::string_view ResultText(const Block& result, memory::Arena& arena);
+
+// Writes the address of an image or file as a member, as a data URI if its bytes are known.
+void WriteAddress(std::string_view name, const Block& block, JsonWriter& writer);
+
+// The members of a citation, in OpenAI's form.
+void WriteCitation(const Citation& citation, JsonWriter& writer);
+
+}  // namespace aurora::dialect

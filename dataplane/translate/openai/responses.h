@@ -1,0 +1,70 @@
+// OpenAI's Responses API: requests, answers and streams, to and from the neutral message.
+// Source: OpenAI's API description, the types of its SDKs (python 3.72, node 7.5) and codex-cli 0.177.
+// Thread: pure. Errors: requests that cannot be carried over are refused in Losses; malformed answers fail the sink.
+// Bounds: those of dataplane/translate/ir/message.h and dataplane/translate/ir/answer.h.
+#pragma once
+
+#include <span>
+#include <string>
+#include <vector>
+
+#include "dataplane/base/memory/arena.h"
+#include "dataplane/translate/ir/answer.h"
+#include "dataplane/translate/ir/answer_head.h"
+#include "dataplane/translate/ir/json.h"
+#include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/translate/ir/losses.h"
+#include "dataplane/translate/ir/message.h"
+#include "dataplane/translate/ir/models.h"
+
+namespace aurora::dialect {
+
+// The ids of answers that this gateway has translated begin like this. Those of providers do not.
+inline constexpr std::string_view kOwnResponse = "resp_aurora_";
+
+void ReadResponsesRequest(Json body, Request& request, memory::Arena& arena, Losses& losses);
+
+// Appends the body. `names` receives the tools whose names the answer must translate back.
+void WriteResponsesRequest(const Request& request, const Target& target, memory::Arena& arena, Losses& losses,
+                           std::vector<ToolName>& names, std::string& out);
+
+// Reads a whole answer, or the data of one event.
+void ReadResponsesAnswer(Json document, AnswerSink& sink);
+
+// Writes the answer for a client. Thread: one loop. Memory: the whole answer, because its last event repeats it.
+// Always: events are numbered from 0 without gaps. An item has the same id in all of them.
+class ResponsesAnswerWriter {
+ public:
+  void Start(const AnswerHead& head, const Answer& answer, std::string& out);
+  void Write(const AnswerHead& head, const Event& event, std::string& out);
+  void Finish(const AnswerHead& head, const Answer& answer, std::string& out);
+  void Fail(const AnswerHead& head, const Answer& answer, std::string& out);
+
+  static void WriteWhole(const AnswerHead& head, const Answer& answer, std::span<const Event> events, std::string& out);
+
+ private:
+  // An output item. Each block of the answer is one.
+  struct Item {
+    BlockKind kind = BlockKind::kText;
+    bool free_text = false;
+    std::string id;
+    std::string call_id;
+    std::string name;
+    std::string space;
+    std::string annotations = "[]";  // of a text
+    std::string text;                // while it is open; then the JSON of the whole item
+  };
+  JsonWriter Begin(std::string_view type, std::string& out);
+  JsonWriter BeginPart(std::string_view type, const Item& item, uint32_t index, std::string& out);
+  void Open(const AnswerHead& head, const Event& event, std::string& out);
+  void Delta(const Event& event, std::string& out);
+  void Annotate(const std::vector<Citation>& citations, Item& item, uint32_t index, std::string& out);
+  void Close(const AnswerHead& head, const Event& event, std::string& out);
+  static void WriteItem(const Item& item, bool complete, std::string_view envelope, JsonWriter& writer);
+  void WriteResponse(const AnswerHead& head, const Answer& answer, std::string_view status, JsonWriter& writer) const;
+
+  int64_t sequence_ = 0;
+  std::vector<Item> items_;
+};
+
+}  // namespace aurora::dialect

@@ -1,0 +1,106 @@
+#include "dataplane/translate/openai/errors.h"
+#include "dataplane/translate/openai/responses.h"
+
+namespace aurora::dialect {
+namespace {
+
+void ReadResponsesUsage(Json usage, Usage& out) {
+  if (!usage) {
+    return;
+  }
+  const Json details = usage["input_tokens_details"];
+  out.known = true;
+  out.input = usage["input_tokens"].Int().value_or(0);
+  out.output = usage["output_tokens"].Int().value_or(0);
+  out.cache_read = details["cached_tokens"].Int().value_or(0);
+  out.cache_write = details["cache_write_tokens"].Int().value_or(0);
+  out.reasoning = usage["output_tokens_details"]["reasoning_tokens"].Int().value_or(0);
+}
+
+void OpenCall(uint32_t key, Json item, AnswerSink& sink) {
+  const bool custom = item["type"].text() == "custom_tool_call";
+  sink.Open(key, BlockKind::kToolCall, Plain(item["call_id"].text(), sink.arena()),
+            Plain(item["name"].text(), sink.arena()), custom ? AnswerSink::Form::kFreeText : AnswerSink::Form::kPlain);
+}
+
+// Reads what is known only when an item is complete. `whole` = there were no events about it.
+void EndItem(uint32_t key, Json item, bool whole, AnswerSink& sink) {
+  const std::string_view type = item["type"].text();
+  if (type == "function_call" || type == "custom_tool_call") {
+    if (!sink.Has(key)) {
+      OpenCall(key, item, sink);
+    }
+    if (sink.Empty(key)) {
+      sink.Delta(key, item[type == "function_call" ? "arguments" : "input"].text());
+    }
+    sink.Close(key);
+  } else if (type == "reasoning") {
+    for (const Json part : item["summary"]) {
+      if (whole) {
+        sink.Run(BlockKind::kThinking, part["text"].text());
+      }
+    }
+    sink.Sign(Plain(item["encrypted_content"].text(), sink.arena()));
+  } else if (type == "message" && whole) {
+    for (const Json part : item["content"]) {
+      sink.Run(BlockKind::kText, part["text"].text());
+      sink.Run(BlockKind::kRefusal, part["refusal"].text());
+    }
+  }
+}
+
+void EndResponse(Json response, AnswerSink& sink) {
+  ReadResponsesUsage(response["usage"], sink.answer().usage);
+  const std::string_view status = response["status"].text();
+  if (status == "failed" || response["error"]) {
+    const Failure failure = ReadOpenAiError(0, response);
+    sink.Fail(failure.status, failure.code, Escape(failure.message, sink.arena()));
+    return;
+  }
+  if (status == "incomplete") {
+    const bool filtered = response["incomplete_details"]["reason"].text() == "content_filter";
+    sink.StopFor(filtered ? Stop::kFiltered : Stop::kLimit);
+  } else {
+    sink.StopFor(Stop::kEnd);
+  }
+  sink.End();
+}
+
+}  // namespace
+
+void ReadResponsesAnswer(Json document, AnswerSink& sink) {
+  const std::string_view type = document["type"].text();
+  const auto key = static_cast<uint32_t>(document["output_index"].Int().value_or(0) & 0xffffff);
+  if (type == "response.output_text.delta") {
+    sink.Run(BlockKind::kText, document["delta"].text());
+  } else if (type == "response.function_call_arguments.delta" || type == "response.custom_tool_call_input.delta") {
+    sink.Delta(key, document["delta"].text());
+  } else if (type == "response.reasoning_summary_text.delta" || type == "response.reasoning_text.delta") {
+    sink.Run(BlockKind::kThinking, document["delta"].text());
+  } else if (type == "response.refusal.delta") {
+    sink.Run(BlockKind::kRefusal, document["delta"].text());
+  } else if (type == "response.created") {
+    sink.answer().begun = true;
+  } else if (type == "response.output_item.added") {
+    const std::string_view item = document["item"]["type"].text();
+    if (item == "function_call" || item == "custom_tool_call") {
+      OpenCall(key, document["item"], sink);
+    }
+  } else if (type == "response.output_item.done") {
+    EndItem(key, document["item"], false, sink);
+  } else if (type == "response.completed" || type == "response.incomplete" || type == "response.failed") {
+    EndResponse(document["response"], sink);
+  } else if (type == "error" || (type.empty() && document["error"])) {
+    const Failure failure = ReadOpenAiError(0, document);
+    sink.Fail(failure.status, failure.code, Escape(failure.message, sink.arena()));
+  } else if (document["object"].text() == "response") {
+    sink.answer().begun = true;
+    uint32_t index = 0;
+    for (const Json item : document["output"]) {
+      EndItem(index++, item, true, sink);
+    }
+    EndResponse(document, sink);
+  }
+}
+
+}  // namespace aurora::dialect

@@ -1,0 +1,258 @@
+#include <algorithm>
+
+#include "dataplane/translate/ir/fields.h"
+#include "dataplane/translate/ir/request_base.h"
+#include "dataplane/translate/ir/text.h"
+#include "dataplane/translate/ir/thinking.h"
+#include "dataplane/translate/openai/responses.h"
+
+namespace aurora::dialect {
+namespace {
+
+class ResponsesRequestReader : RequestReaderBase {
+ public:
+  using RequestReaderBase::RequestReaderBase;
+
+  void Instructions(Json text) {
+    if (!text.text().empty()) {
+      request_.Add(Role::kSystem, 0);
+      request_.Add(BlockKind::kText).text = text.text();
+    }
+  }
+
+  void Input(Json input) {
+    if (input.is_string()) {
+      request_.Add(Role::kUser, 0);
+      request_.Add(BlockKind::kText).text = input.text();
+    }
+    for (const Json item : input) {
+      if (request_.full()) {
+        losses_.Refuse("input", "There are too many items.", "invalid_value");
+        return;
+      }
+      Item(item);
+      ++index_;
+    }
+  }
+
+  void Tools(Json tools, std::string_view space) {
+    for (const Json tool : tools) {
+      const std::string_view type = tool["type"].text();
+      if (type == "namespace" && space.empty()) {
+        Tools(tool["tools"], Plain(tool["name"].text(), arena_));
+        continue;
+      }
+      if (type.starts_with("web_search")) {
+        request_.search = type;
+        continue;
+      }
+      if (type != "function" && type != "custom") {
+        losses_.Drop(type);  // a tool of the provider; coding agents send some always
+        continue;
+      }
+      Tool& out = request_.tools.emplace_back();
+      out.space = space;
+      out.name = Plain(tool["name"].text(), arena_);
+      out.description = tool["description"].text();
+      out.schema = {tool["parameters"], false};
+      out.strict = tool["strict"].is_true();
+      out.free_text = type == "custom";
+      out.grammar = tool["format"]["definition"].text();
+      out.syntax = tool["format"]["syntax"].text();
+    }
+  }
+
+  void Choose(Json choice) {
+    const std::string_view word = choice.text();
+    ToolChoice& out = request_.choice;
+    if (!choice.is_object()) {
+      out.choice = word == "none"       ? Choice::kNone
+                   : word == "auto"     ? Choice::kAuto
+                   : word == "required" ? Choice::kAny
+                                        : Choice::kUnset;
+      return;
+    }
+    const std::string_view type = choice["type"].text();
+    out.choice = type == "allowed_tools" && choice["mode"].text() != "required" ? Choice::kAuto : Choice::kAny;
+    for (const Json tool : choice["tools"]) {
+      out.only.push_back(Plain(tool["name"].text(), arena_));
+    }
+    if (type != "allowed_tools") {
+      // The choice of a provider's tool names only its type, which no function has.
+      out.only.push_back(choice["name"] ? Plain(choice["name"].text(), arena_) : type);
+    }
+  }
+
+  void Text(Json text) {
+    request_.verbosity = Plain(text["verbosity"].text(), arena_);
+    const Json format = text["format"];
+    const std::string_view type = format["type"].text();
+    if (type == "json_object") {
+      request_.format.format = Format::kJson;
+    } else if (type == "json_schema") {
+      request_.format = {.format = Format::kSchema,
+                         .name = format["name"].text(),
+                         .schema = {format["schema"], false},
+                         .strict = format["strict"].is_true()};
+    }
+  }
+
+ private:
+  // The items of a turn of the model are one message: its thinking, text and calls.
+  void Assistant() {
+    if (request_.messages.empty() || request_.messages.back().role != Role::kAssistant) {
+      request_.Add(Role::kAssistant, index_);
+    }
+  }
+
+  void Item(Json item) {
+    const std::string_view type = item["type"].text();
+    if (type == "message" || (type.empty() && item["role"])) {
+      const std::string_view role = item["role"].text();
+      if (role == "assistant") {
+        Assistant();
+      } else {
+        request_.Add(role == "user" ? Role::kUser : Role::kSystem, index_);
+      }
+      Contents(item["content"]);
+    } else if (type == "function_call" || type == "custom_tool_call") {
+      Call(item, type == "custom_tool_call");
+    } else if (type == "function_call_output" || type == "custom_tool_call_output") {
+      Result(item, type == "custom_tool_call_output");
+    } else if (type == "reasoning") {
+      Assistant();
+      Reasoning(item);
+    } else if (type == "additional_tools") {
+      Tools(item["tools"], {});
+    } else if (type == "item_reference" || type.empty()) {
+      // Reasoning is useful only to the provider that keeps it. Anything else would be missing in the conversation.
+      if (!item["id"].text().starts_with("rs_")) {
+        losses_.RefuseItem("input", index_,
+                           "The gateway does not have this item. Send the item itself, or set store to false.");
+      }
+    } else if (type == "compaction") {
+      losses_.RefuseItem("input", index_, "Only the provider that has compacted the conversation can read it.");
+    } else {
+      losses_.Drop(type);  // what tools of the provider have left in the conversation
+    }
+  }
+
+  void Call(Json item, bool free_text) {
+    Assistant();
+    Block& out = request_.Add(BlockKind::kToolCall);
+    out.id = Plain(item["call_id"].text(), arena_);
+    out.name = Plain(item["name"].text(), arena_);
+    out.space = Plain(item["namespace"].text(), arena_);
+    out.free_text = free_text;
+    if (free_text) {
+      out.text = item["input"].text();
+    } else {
+      std::string arguments;
+      AppendArguments(arguments, item["arguments"].text());
+      out.json = arena_.Copy(arguments);
+    }
+  }
+
+  void Result(Json item, bool free_text) {
+    request_.Add(Role::kUser, index_);
+    const size_t at = request_.blocks.size();
+    Block& out = request_.Add(BlockKind::kToolResult);
+    out.id = Plain(item["call_id"].text(), arena_);
+    out.free_text = free_text;
+    Contents(item["output"]);
+    request_.blocks[at].inside = static_cast<uint32_t>(request_.blocks.size() - at - 1);
+  }
+
+  void Reasoning(Json item) {
+    std::string text;
+    for (const std::string_view list : {std::string_view("summary"), std::string_view("content")}) {
+      for (const Json part : item[list]) {
+        text += part["text"].text();
+      }
+      if (!text.empty()) {
+        break;
+      }
+    }
+    ReadThinking(Plain(item["encrypted_content"].text(), arena_), arena_.Copy(text), {}, arena_, request_);
+  }
+
+  void Contents(Json content) {
+    if (content.is_string()) {
+      request_.Add(BlockKind::kText).text = content.text();
+    }
+    for (const Json part : content) {
+      Content(part);
+    }
+  }
+
+  void Content(Json part) {
+    const std::string_view type = part["type"].text();
+    if (type == "input_text" || type == "output_text" || type == "text") {
+      request_.Add(BlockKind::kText).text = part["text"].text();
+    } else if (type == "refusal") {
+      request_.Add(BlockKind::kRefusal).text = part["refusal"].text();
+    } else if (part["file_id"]) {
+      losses_.RefuseItem("input", index_, "A file that is stored at OpenAI cannot reach this model's provider.");
+    } else if (type == "input_image") {
+      ReadAddress(Plain(part["image_url"].text(), arena_), request_.Add(BlockKind::kImage));
+    } else if (type == "input_file") {
+      Block& out = request_.Add(BlockKind::kDocument);
+      const Json data = part["file_data"];
+      ReadAddress(Plain(data ? data.text() : part["file_url"].text(), arena_), out);
+      if (data && out.data.empty()) {  // base64 without the head of a data URI
+        out.data = std::exchange(out.url, {});
+        out.media_type = MediaTypeOf(out.data, "application/pdf");
+      }
+      out.name = part["filename"].text();
+    } else {
+      losses_.RefuseItem("input", index_, "This kind of content is unknown.");
+    }
+  }
+};
+
+}  // namespace
+
+void ReadResponsesRequest(Json body, Request& request, memory::Arena& arena, Losses& losses) {
+  ResponsesRequestReader reader(request, arena, losses);
+  reader.Instructions(body["instructions"]);
+  for (const Json member : body) {
+    const std::string_view name = member.name();
+    if (name == "model" || name == "instructions") {
+      continue;
+    }
+    if (name == "input") {
+      reader.Input(member);
+    } else if (name == "tools") {
+      reader.Tools(member, {});
+    } else if (name == "tool_choice") {
+      reader.Choose(member);
+    } else if (name == "parallel_tool_calls") {
+      request.choice.one_call = member.is_false();
+    } else if (name == "text") {
+      reader.Text(member);
+    } else if (name == "reasoning") {
+      request.thinking.effort = EffortOf(member["effort"].text());
+      request.thinking.show = static_cast<bool>(member["summary"]);
+    } else if (name == "max_output_tokens") {
+      request.output_max = member.Int().value_or(0);
+    } else if (name == "temperature") {
+      request.temperature = member;
+    } else if (name == "top_p") {
+      request.top_p = member;
+    } else if (name == "stream") {
+      request.stream = member.is_true();
+    } else if (name == "user" || name == "safety_identifier") {
+      request.user = Plain(member.text(), arena);
+    } else if (name == "previous_response_id" && member) {
+      losses.Refuse(name, member.text().starts_with(kOwnResponse)
+                              ? "Only /v1/responses can continue a response that the gateway has kept. Send "
+                                "the whole conversation."
+                              : "Only the provider that gave this response can continue it.");
+    } else {
+      ReadPlain(member, request);
+    }
+  }
+  CheckChoice(request, losses);
+}
+
+}  // namespace aurora::dialect

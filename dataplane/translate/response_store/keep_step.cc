@@ -1,0 +1,160 @@
+#include "dataplane/translate/response_store/keep_step.h"
+
+#include <algorithm>
+
+#include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/translate/openai/responses.h"
+
+namespace aurora::responses {
+namespace {
+
+using dialect::Json;
+using dialect::JsonTree;
+using dialect::kOwnResponse;
+using steps::Verdict;
+
+// What a translated answer says before it is kept.
+constexpr std::string_view kNotKept = R"("previous_response_id":null,"store":false)";
+
+// "msg_ID_0" is an item of the answer "resp_aurora_ID".
+std::string ResponseOf(std::string_view item) {
+  const size_t begin = item.find('_');
+  const size_t end = item.rfind('_');
+  return begin >= end || end == std::string_view::npos
+             ? std::string()
+             : std::string(kOwnResponse) + std::string(item.substr(begin + 1, end - begin - 1));
+}
+
+}  // namespace
+
+std::string KeepStep::ItemOf(std::string_view id) {
+  std::string items = "[";
+  std::string output;
+  if (!store_.Output(owner_, ResponseOf(id), now_, output)) {
+    return {};
+  }
+  items += output;
+  items += ']';
+  JsonTree tree;
+  tree.Parse(items);
+  for (const Json item : tree.root()) {
+    if (item["id"].text() == id) {
+      return std::string(item.raw());
+    }
+  }
+  return {};
+}
+
+// Copies the request's items into `input_`, and kept ones in place of their references. True: there was a reference.
+bool KeepStep::ReadInput(Json input) {
+  dialect::JsonWriter writer(input_);
+  if (input.is_string()) {
+    writer.Object().Text("type", "message").Text("role", "user").Text("content", input.text()).EndObject();
+    return false;
+  }
+  bool any = false;
+  for (const Json item : input) {
+    const std::string_view type = item["type"].text();
+    const bool reference = type == "item_reference" || (type.empty() && !item["role"] && item["id"]);
+    const std::string kept = reference ? ItemOf(item["id"].text()) : std::string();
+    any = any || !kept.empty();
+    writer.Raw(kept.empty() ? item.raw() : std::string_view(kept));
+  }
+  return any;
+}
+
+Verdict KeepStep::OnRequest(const steps::Request& request, steps::Work& work) {
+  JsonTree tree;
+  if (!tree.Parse(request.body) || !tree.root().is_object()) {
+    return Verdict::kPass;
+  }
+  const Json root = tree.root();
+  const std::string_view previous = root["previous_response_id"].text();
+  keeps_ = !root["store"].is_false() && (previous.empty() || previous.starts_with(kOwnResponse));
+  std::string items;
+  if (previous.starts_with(kOwnResponse)) {
+    previous_ = previous;
+    if (!store_.Recall(owner_, previous, now_, items)) {
+      work.error = {
+          400, "previous_response_not_found",
+          "This node does not have this response: it keeps one for an hour, for the key that got it. Send the "
+          "whole conversation instead.",
+          "previous_response_id"};
+      work.outcome = model::Outcome::kClientError;
+      return Verdict::kBlock;
+    }
+  }
+  const bool references = ReadInput(root["input"]);
+  // `store` is true by itself. A translation would report it as dropped, although the answer is kept.
+  const bool asked_to_keep = keeps_ && root["store"].is_true();
+  if (previous_.empty() && !references && !asked_to_keep) {
+    return Verdict::kPass;
+  }
+  std::string body;
+  dialect::JsonWriter writer(body);
+  writer.Object();
+  for (const Json member : root) {
+    if (member.name() != "input" && (member.name() != "previous_response_id" || previous_.empty()) &&
+        (member.name() != "store" || !asked_to_keep)) {
+      writer.Raw(member.name(), member.raw());
+    }
+  }
+  writer.Array("input");
+  for (const std::string_view part : {std::string_view(items), std::string_view(input_)}) {
+    if (!part.empty()) {
+      writer.Raw(part);
+    }
+  }
+  writer.EndArray().EndObject();
+  work.text = work.arena.Copy(body);
+  return Verdict::kReplace;
+}
+
+// `text` holds the JSON object `response` of a translated answer, which may be complete.
+Verdict KeepStep::KeepAnswer(std::string_view text, std::string_view response, steps::Work& work) {
+  const size_t at = text.find(kNotKept);
+  JsonTree tree;
+  if (at == std::string_view::npos || !tree.Parse(response)) {
+    return Verdict::kPass;
+  }
+  const Json root = tree.root()["response"] ? tree.root()["response"] : tree.root();
+  const std::string_view status = root["status"].text();
+  if (status == "completed" || status == "incomplete") {
+    const std::string_view output = root["output"].raw();
+    store_.Keep({.owner = owner_,
+                 .id = root["id"].text(),
+                 .previous = previous_,
+                 .input = input_,
+                 .output = output.substr(1, output.size() - 2)},
+                now_);
+  }
+  std::string out(text.substr(0, at));
+  out += previous_.empty() ? R"("previous_response_id":null)" : R"("previous_response_id":")" + previous_ + "\"";
+  out += R"(,"store":true)";
+  out += text.substr(at + kNotKept.size());
+  work.text = work.arena.Copy(out);
+  return Verdict::kReplace;
+}
+
+Verdict KeepStep::OnEvent(const steps::Event& event, steps::Work& work) {
+  // Only the first two events and the last one hold the whole response. Within a text the quotes would be escaped.
+  const std::string begin = R"("response":{"id":")" + std::string(kOwnResponse);
+  return keeps_ && event.data.find(begin) != std::string_view::npos ? KeepAnswer(event.raw, event.data, work)
+                                                                    : Verdict::kPass;
+}
+
+Verdict KeepStep::OnAnswer(int status, std::string_view body, steps::Work& work) {
+  const std::string begin = R"({"id":")" + std::string(kOwnResponse);
+  return keeps_ && status == 200 && body.starts_with(begin) ? KeepAnswer(body, body, work) : Verdict::kPass;
+}
+
+void Source::StepsFor(const steps::Request& request, const model::Snapshot& snapshot, steps::StepList& steps) {
+  if (request.endpoint == model::Endpoint::kResponses && !request.body.empty()) {
+    steps.Add(*new KeepStep(store_, now_, request.key->id));  // deletes itself in LetGo
+  }
+  if (next_ != nullptr) {
+    next_->StepsFor(request, snapshot, steps);
+  }
+}
+
+}  // namespace aurora::responses

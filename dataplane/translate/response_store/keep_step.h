@@ -1,0 +1,57 @@
+// KeepStep: lets clients of the Responses API continue a translated answer by its id. It writes the conversation into
+// the request that names one, so any provider can serve it, and keeps the answer for the next request.
+// Answers of providers that have the Responses API themselves are kept there. Their ids pass unchanged.
+// Thread: one loop. Lifetime: the step deletes itself. Memory: the items of its request until the answer ends.
+// Errors: an id of this gateway's that the store does not have is refused by name, because the model would miss the
+// conversation.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "dataplane/filter/step_list.h"
+#include "dataplane/translate/ir/json.h"
+#include "dataplane/translate/response_store/store.h"
+
+namespace aurora::responses {
+
+class KeepStep final : public steps::Step {
+ public:
+  // `now` is the loop's time, and outlives the step.
+  KeepStep(Store& store, const Instant& now, std::string_view owner) : store_(store), now_(now), owner_(owner) {}
+
+  uint8_t sees() const override { return kRequest | kEvents | kAnswer; }
+  steps::Verdict OnRequest(const steps::Request& request, steps::Work& work) override;
+  steps::Verdict OnEvent(const steps::Event& event, steps::Work& work) override;
+  steps::Verdict OnAnswer(int status, std::string_view body, steps::Work& work) override;
+  void LetGo() override { delete this; }
+
+ private:
+  bool ReadInput(dialect::Json input);
+  std::string ItemOf(std::string_view id);
+  steps::Verdict KeepAnswer(std::string_view text, std::string_view response, steps::Work& work);
+
+  Store& store_;
+  const Instant& now_;
+  const std::string owner_;
+  std::string previous_;  // the answer that the request continues
+  std::string input_;     // the request's own items
+  bool keeps_ = false;    // the client has not declined it
+};
+
+// Adds the step to requests for the Responses API. Thread: one loop.
+class Source final : public steps::StepSource {
+ public:
+  Source(Store& store, const Instant& now) : store_(store), now_(now) {}
+
+  // Chooses the steps after this one; null: there are none.
+  void SetNext(steps::StepSource* next) { next_ = next; }
+  void StepsFor(const steps::Request& request, const model::Snapshot& snapshot, steps::StepList& steps) override;
+
+ private:
+  Store& store_;
+  const Instant& now_;
+  steps::StepSource* next_ = nullptr;
+};
+
+}  // namespace aurora::responses

@@ -1,0 +1,114 @@
+#include "dataplane/translate/openai/errors.h"
+
+#include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/translate/translator/translate.h"
+
+namespace aurora::dialect {
+namespace {
+
+constexpr size_t kMessageMax = 4096;
+constexpr std::string_view kContextCode = "context_length_exceeded";
+// Coding agents shorten the conversation when they read this.
+constexpr std::string_view kContextText = "prompt is too long";
+
+bool SaysContextIsFull(const Failure& failure) {
+  if (failure.code == kContextCode) {
+    return true;
+  }
+  for (const std::string_view text : {kContextText, std::string_view("maximum context length"),
+                                      std::string_view("exceeds the maximum number of tokens")}) {
+    if (failure.message.find(text) != std::string::npos) {
+      return true;
+    }
+  }
+  return false;
+}
+
+// Hides what looks like a key, because providers repeat it.
+void HideKeys(std::string& message) {
+  for (const std::string_view start :
+       {std::string_view("sk-"), std::string_view("AIza"), std::string_view("xai-"), std::string_view("gsk_")}) {
+    for (size_t at = message.find(start); at != std::string::npos; at = message.find(start, at + 3)) {
+      const size_t end = message.find_first_of(" \"'`,;)]}\n", at);
+      if (at == 0 || message.find_first_of(" \"'`:=([{\n", at - 1) == at - 1) {
+        message.replace(at, std::min(end, message.size()) - at, "***");
+      }
+    }
+  }
+}
+
+}  // namespace
+
+int ClientStatus(Protocol client, int status) {
+  if (status == 529 || status == 503) {
+    return client == Protocol::kMessages ? 529 : 503;
+  }
+  return status == 402 && client != Protocol::kMessages ? 429 : status;
+}
+
+Failure TranslateError(Workspace& workspace, Protocol provider, Protocol client, int status, std::string_view body,
+                       std::string_view kind) {
+  workspace.Reset();
+  Failure failure;
+  if (workspace.tree.Parse(body)) {
+    const Json document = workspace.tree.root();
+    failure = provider == Protocol::kGemini     ? ReadGeminiError(status, document)
+              : provider == Protocol::kMessages ? ReadMessagesError(status, document)
+              : provider == Protocol::kConverse ? ReadConverseError(status, kind, document)
+              : provider == Protocol::kCohere   ? ReadCohereError(status, document)
+                                                : ReadOpenAiError(status, document);
+  } else if (provider == Protocol::kConverse) {
+    failure = ReadConverseError(status, kind, Json());
+  } else {
+    failure.status = status;
+  }
+  failure.message.resize(WholeCharacters(std::string_view(failure.message).substr(0, kMessageMax)));
+  if (status < 400) {
+    failure.status = 502;  // a redirection is no answer
+  }
+  if (failure.status == 401) {
+    // The client's own key was accepted, and retrying with another one would not help.
+    failure.status = 502;
+    failure.code = "provider_authentication_failed";
+    failure.message = "The provider refused the gateway's key.";
+    return failure;
+  }
+  if (failure.status == 400 && SaysContextIsFull(failure)) {
+    failure.code = kContextCode;
+    if (client == Protocol::kMessages && failure.message.find(kContextText) == std::string::npos) {
+      failure.message.insert(0, std::string(kContextText) + ": ");
+    }
+  }
+  if (failure.message.empty()) {
+    failure.message = "The provider answered with status " + std::to_string(status) + ".";
+  }
+  HideKeys(failure.message);
+  failure.status = ClientStatus(client, failure.status);
+  return failure;
+}
+
+void WriteError(Protocol client, const Failure& failure, std::string& out) {
+  switch (client) {
+    case Protocol::kChat:
+    case Protocol::kResponses:
+      WriteOpenAiError(failure, out);
+      return;
+    case Protocol::kMessages:
+      WriteMessagesError(failure, out);
+      return;
+    case Protocol::kGemini:
+      WriteGeminiError(failure, out);
+      return;
+    case Protocol::kConverse:
+      WriteConverseError(failure, out);
+      return;
+    case Protocol::kCohere:
+      WriteCohereError(failure, out);
+  }
+}
+
+llm::ApiError ToApiError(const Failure& failure) {
+  return {.status = failure.status, .code = failure.code, .message = failure.message, .param = failure.param};
+}
+
+}  // namespace aurora::dialect

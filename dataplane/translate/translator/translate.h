@@ -1,0 +1,189 @@
+// Translates between the protocols of clients and providers, so that any client reaches any model. This header is all
+// that a caller needs.
+// A request is translated once for each provider that is tried. An AnswerTranslator then translates the answer: either
+// the whole body, or one event after another.
+// Source: the protocols that the headers of the readers and writers name.
+// Thread: pure; one loop. A Workspace belongs to one loop, and every call may use the same one.
+// Memory: an AnswerTranslator keeps text only where the client's protocol repeats it at the end of a stream.
+// Bounds: kStreamBytesMax, and those of the headers that are included here.
+// Errors: a request that cannot be carried over is refused with status 400 and the name of the field. A malformed
+// answer becomes an error with status 502.
+// Always: no client sees a normal end of an answer that broke off. The same request gives the same bytes.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "dataplane/base/memory/arena.h"
+#include "dataplane/http/payload/errors.h"
+#include "dataplane/translate/anthropic/messages.h"
+#include "dataplane/translate/bedrock/converse.h"
+#include "dataplane/translate/cohere/cohere.h"
+#include "dataplane/translate/gemini/gemini.h"
+#include "dataplane/translate/ir/answer.h"
+#include "dataplane/translate/ir/answer_head.h"
+#include "dataplane/translate/ir/files.h"
+#include "dataplane/translate/ir/message.h"
+#include "dataplane/translate/openai/chat.h"
+#include "dataplane/translate/openai/responses.h"
+#include "shared/provider/types.h"
+
+namespace aurora::dialect {
+
+// Memory that translations reuse. Bounds: what an unusually large document needed is freed after it.
+struct Workspace {
+  JsonTree tree;
+  memory::Arena arena;
+  Request request;
+  std::vector<Event> events;
+
+  // Must be called before each use of the parts.
+  void Reset() {
+    tree.Trim();
+    arena.Reset();
+    events.clear();
+  }
+};
+
+// A longer stream fails.
+inline constexpr size_t kStreamBytesMax = 256u << 20;
+
+struct RequestFacts {
+  std::string_view model;     // the provider's name of the model
+  std::string_view provider;  // the name of the provider in this gateway; it tags the signatures of thinking
+  provider::Type type = provider::Type::kOpenAi;
+  int64_t output_max = 0;  // the model's largest output in tokens; 0 = unknown
+  bool stream = false;     // for clients of Gemini and Converse, whose URL says whether they want a stream
+  // What was fetched for this request, and what must be fetched (TranslatedRequest::waits). Null: nothing is fetched.
+  // Then files by address are refused if the provider takes only bytes.
+  Files* files = nullptr;
+};
+
+// What the answer's translation must know about the request.
+struct AnswerPlan {
+  std::vector<ToolName> tools;
+  bool stream = false;        // the client wants a stream
+  bool stream_usage = false;  // a Chat client wants usage in the stream
+  bool searches = false;      // the model may search the web, and cite what it finds
+};
+
+struct TranslatedRequest {
+  std::string body;
+  // Of an embeddings request whose model takes one text at a time: the bodies for the other texts, in order.
+  std::vector<std::string> more;
+  bool waits = false;  // RequestFacts::files lists files that must be fetched first; there is no body yet
+  // To append to the provider's base path with its version: "/chat/completions". Converse has no version.
+  std::string operation;
+  std::string dropped;  // fields that were left out: "seed, top_k"; "" = none
+  AnswerPlan plan;
+  Failure refusal;  // if the request was refused
+};
+
+// False: the request is refused, and `out.refusal` says why. `body` needs no readable bytes after it.
+// If client and provider speak the same protocol, the body is copied with the provider's name of the model and without
+// thinking that was signed for another protocol (HoldsForeignThinking). Everything else stays a matter of the relay,
+// such as asking for usage, and the answer needs no translation.
+bool TranslateRequest(Workspace& workspace, Protocol client, Protocol provider, std::string_view body,
+                      const RequestFacts& facts, TranslatedRequest& out);
+
+// Reads a client's request into the neutral message.
+void ReadRequest(Json body, Protocol client, Request& request, memory::Arena& arena, Losses& losses);
+
+// Appends "/models/NAME", percent-encoded.
+void AppendGeminiPath(std::string_view model, std::string& out);
+// Appends "/model/NAME", percent-encoded.
+void AppendBedrockPath(std::string_view model, std::string& out);
+
+// Requires: losses.refused().
+Failure RefusalOf(const Losses& losses);
+
+// Whether a conversation contains thinking that this gateway translated from another protocol. A provider of the
+// client's own protocol would refuse it, so such a request must pass through TranslateRequest.
+bool HoldsForeignThinking(std::string_view body);
+
+struct AnswerFacts {
+  Protocol client = Protocol::kChat;
+  Protocol provider = Protocol::kChat;
+  std::string_view model;          // the name that the client asked for
+  std::string_view provider_name;  // as in RequestFacts
+  int64_t unix_time_s = 0;
+  uint64_t random = 0;  // for ids
+  AnswerPlan plan;
+};
+
+class AnswerTranslator {
+ public:
+  enum class State : uint8_t {
+    kOpen,      // more is expected
+    kComplete,  // everything was written; the rest of the provider's answer has no meaning
+    // The answer failed before anything was written: failure() says how. The caller may try another provider, or write
+    // the error with WriteError.
+    kFailed,
+  };
+
+  explicit AnswerTranslator(AnswerFacts facts);
+
+  // That of a stream or "application/json", as the client expects it. Valid once something was read, because an
+  // error that comes before a stream is JSON.
+  std::string_view content_type() const;
+
+  // The value of the header x-amzn-ErrorType, which says what Bedrock's errors mean.
+  void SetErrorKind(std::string_view kind) { error_kind_ = kind; }
+  // Translates a whole answer of any status, and appends it to `out`. Returns the client's status. If the client wants
+  // a stream, a successful answer is written as one.
+  int ReadWhole(Workspace& workspace, int status, std::string_view body, std::string& out);
+
+  // Translates one server-sent event, given with its final blank line, or one frame of Converse (llm::FrameBytes).
+  // Appends nothing if the event has no meaning for the client.
+  State ReadEvent(Workspace& workspace, std::string_view event, std::string& out);
+  // The provider's body has ended. Must be called once for a stream, also if the connection broke.
+  State End(Workspace& workspace, std::string& out);
+
+  const Failure& failure() const { return answer_.failure; }
+  // The tokens that the provider has reported so far.
+  const Usage& usage() const { return answer_.usage; }
+
+ private:
+  using Writer = std::variant<ChatAnswerWriter, ResponsesAnswerWriter, MessagesAnswerWriter, GeminiAnswerWriter,
+                              ConverseAnswerWriter, CohereAnswerWriter>;
+
+  AnswerSink Sink(Workspace& workspace);
+  void ReadFrameOrEvent(Workspace& workspace, std::string_view event, AnswerSink& sink);
+  void Read(Json document, AnswerSink& sink) const;
+  State Write(Workspace& workspace, std::string& out);
+
+  const Protocol client_;
+  const Protocol provider_;
+  const bool stream_;
+  bool started_ = false;   // the writer has begun
+  bool sent_ = false;      // something was written
+  bool finished_ = false;  // the last event was written
+  size_t bytes_ = 0;       // of all events
+  std::vector<ToolName> tools_;
+  std::string error_kind_;
+  AnswerHead head_;
+  Answer answer_;
+  OpenBlocks open_;
+  Writer writer_;
+};
+
+// Translates a provider's error. The result has the status and the code for the client; a provider's complaint about
+// the gateway's own key becomes 502.
+Failure TranslateError(Workspace& workspace, Protocol provider, Protocol client, int status, std::string_view body,
+                       std::string_view kind = {});
+
+// The status that a client of this protocol knows for an error: an overloaded provider is 529 for Messages, and 503 for
+// the others.
+int ClientStatus(Protocol client, int status);
+
+// Appends an error in the form of the client's protocol.
+void WriteError(Protocol client, const Failure& failure, std::string& out);
+
+// The views are valid as long as the failure.
+llm::ApiError ToApiError(const Failure& failure);
+
+}  // namespace aurora::dialect

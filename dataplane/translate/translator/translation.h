@@ -1,0 +1,115 @@
+// Translation: carries one attempt of a request to a provider that speaks another protocol than the client, and carries
+// the answer back. It is the last step of its exchange, so the policy's steps see the client's protocol on both ways.
+// Thread: one loop. Pure. Memory: one object for each translated attempt; relayed requests have none.
+// Errors: refusal() says why this provider cannot serve the request; another one may.
+// Always: a stream that breaks off ends with an error in the client's protocol.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "dataplane/base/types/types.h"
+#include "dataplane/base/types/usage_record.h"
+#include "dataplane/filter/step.h"
+#include "dataplane/translate/translator/count.h"
+#include "dataplane/translate/translator/embeddings.h"
+#include "dataplane/translate/translator/translate.h"
+
+namespace aurora::translation {
+
+struct Task {
+  model::Endpoint endpoint = model::Endpoint::kChatCompletions;  // of the client
+  std::string_view method;  // Google's method, with its colon; "" for other clients
+  std::string_view query;   // of the client's path
+  std::string_view body;
+  std::string_view model;        // the name that the client used
+  std::string_view model_there;  // the name that the provider uses
+  const model::Provider* provider = nullptr;
+  int64_t output_max = 0;  // the model's largest output in tokens; 0 = unknown
+  bool stream = false;
+  int64_t unix_s = 0;
+  uint64_t random = 0;
+  dialect::Files* files = nullptr;  // see dialect::RequestFacts
+};
+
+// Whether a request for this endpoint must be translated for this provider. The body decides too: thinking that another
+// protocol's provider has signed must be taken out.
+bool Needed(const Task& task);
+
+class Translation final : public steps::Step {
+ public:
+  // `workspace` is the loop's, and must outlive the object.
+  Translation(dialect::Workspace& workspace, const Task& task);
+
+  // Null: the provider can serve the request.
+  const dialect::Failure* refusal() const { return served_ ? nullptr : &request_.refusal; }
+  std::string_view body() const { return request_.body; }
+  std::string_view operation() const { return request_.operation; }
+  std::string_view dropped() const { return request_.dropped; }
+  // Task::files lists files that must be fetched first. Then the request is translated anew.
+  bool waits() const { return served_ && request_.waits; }
+  // The bodies of further requests to the provider. Join makes one answer of all their answers; false: it cannot.
+  const std::vector<std::string>& more() const { return request_.more; }
+  bool Join(const std::vector<std::string>& answers, std::string& out) {
+    return dialect::JoinEmbeddings(workspace_, answers, out);
+  }
+  void ReleaseBody() {
+    std::string().swap(request_.body);
+    std::vector<std::string>().swap(request_.more);
+  }
+
+  // The answer's own protocol is that of the client already.
+  bool relays_answer() const { return !answer_.has_value() && !embeddings_ && !counts_; }
+  // The whole answer to a request that only counts tokens, where the provider has no counter. "" = ask the provider.
+  std::string_view Estimate();
+  // Whether the answer, once it is there, is an estimate.
+  bool estimated() const { return count_.estimated; }
+  // Must be called before OnAnswer with the provider's x-amzn-ErrorType; "" = it sent none.
+  void SetErrorKind(std::string_view kind) {
+    if (answer_.has_value()) {
+      answer_->SetErrorKind(kind);
+    }
+  }
+  std::string_view content_type() const;
+  // The content type of a stream for this client.
+  std::string_view stream_type() const {
+    return client_ == dialect::Protocol::kConverse ? "application/vnd.amazon.eventstream"
+                                                   : "text/event-stream; charset=utf-8";
+  }
+  int status() const { return status_; }  // of a whole answer, after OnAnswer
+  // The pause that the body of an error asks for, in seconds; -1: none.
+  int64_t retry_after_s() const { return answer_.has_value() ? answer_->failure().retry_after_s : -1; }
+  // The tokens of embeddings, for which some providers have names that only the translation knows; 0 = none.
+  int64_t embedded_tokens() const { return plan_.tokens; }
+  // What a client receives instead of the rest of a stream that broke off.
+  std::string_view Break();
+
+  uint8_t sees() const override { return relays_answer() ? 0 : kEvents | kAnswer; }
+  steps::Verdict OnEvent(const steps::Event& event, steps::Work& work) override;
+  steps::Verdict OnEnd(steps::Work& work) override;
+  steps::Verdict OnAnswer(int status, std::string_view body, steps::Work& work) override;
+
+ private:
+  steps::Verdict Take(dialect::AnswerTranslator::State state, steps::Work& work);
+
+  dialect::Workspace& workspace_;
+  const dialect::Protocol client_;
+  dialect::TranslatedRequest request_;
+  std::optional<dialect::AnswerTranslator> answer_;
+  dialect::EmbeddingPlan plan_;
+  dialect::CountPlan count_;
+  std::string model_;  // the name that the client used
+  std::string provider_name_;
+  std::string text_;  // memory that the calls reuse
+  int status_ = 200;
+  bool embeddings_ = false;
+  bool counts_ = false;
+  bool array_ = false;  // see WantsArray
+  bool served_ = false;
+};
+
+}  // namespace aurora::translation

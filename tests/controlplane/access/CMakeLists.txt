@@ -1,1 +1,0 @@
-aurora_test(access_test SOURCES rights_test.cc DEPS aurora::access aurora::proto)

@@ -1,4 +1,0 @@
-aurora_test(admin_test
-            SOURCES access_test.cc apply_test.cc audit_log_test.cc conflicts_test.cc handlers_test.cc
-                    references_test.cc sign_ins_test.cc
-            DEPS aurora::admin aurora::kinds aurora::crypto aurora::proto aurora::schema)

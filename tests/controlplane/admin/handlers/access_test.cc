@@ -1,0 +1,160 @@
+// What a team's token may read and write: only what lies at or below its user path.
+#include <future>
+
+#include <nlohmann/json.hpp>
+
+#include "controlplane/admin/handlers/access/serve.h"
+#include "tests/controlplane/admin/handlers/face_fixture.h"
+
+namespace aurora::admin {
+namespace {
+
+struct OwnBackend : testing::Backend {
+  ~OwnBackend() { End(); }
+};
+
+const Caller kTeamA{.actor = "a", .role = "team", .user_path = "/a"};
+const Caller kMaster{"token"};
+
+template <class Response, class Request>
+absl::StatusOr<Response> CallAs(OwnBackend& backend, const Caller& caller, const Request& request) {
+  std::promise<absl::StatusOr<Response>> answer;
+  Serve(backend.handlers(), caller, request,
+        Reply<Response>([&](absl::StatusOr<Response> r) { answer.set_value(std::move(r)); }));
+  return answer.get_future().get();
+}
+
+absl::Status MakeKey(OwnBackend& backend, const Caller& caller, const std::string& id, const std::string& path) {
+  v1::CreateAuthKeyRequest request;
+  request.mutable_auth_key()->set_id(id);
+  request.mutable_auth_key()->set_name(id);
+  request.mutable_auth_key()->set_user_path(path);
+  return CallAs<v1::CreateAuthKeyResponse>(backend, caller, request).status();
+}
+
+absl::Status PutLimit(OwnBackend& backend, const Caller& caller, const std::string& kind, const std::string& entity) {
+  v1::PutEntityRequest request;
+  request.set_kind(kind);
+  request.set_entity(entity);
+  return CallAs<v1::PutEntityResponse>(backend, caller, request).status();
+}
+
+std::vector<std::string> KeysOf(OwnBackend& backend, const Caller& caller) {
+  const auto answer = CallAs<v1::ListAuthKeysResponse>(backend, caller, v1::ListAuthKeysRequest());
+  REQUIRE(answer.ok());
+  std::vector<std::string> out;
+  for (const v1::AuthKey& key : answer->auth_keys()) {
+    out.push_back(key.id());
+  }
+  return out;
+}
+
+TEST_CASE("a team sees and changes the keys at or below its path, and no others") {
+  OwnBackend backend;
+  REQUIRE(MakeKey(backend, kMaster, "a1", "/a/x").ok());
+  REQUIRE(MakeKey(backend, kMaster, "b1", "/b").ok());
+  REQUIRE(MakeKey(backend, kMaster, "free", "").ok());
+  CHECK(MakeKey(backend, kTeamA, "a2", "").ok());
+  CHECK(absl::IsPermissionDenied(MakeKey(backend, kTeamA, "a3", "/ab")));
+  CHECK(KeysOf(backend, kTeamA) == std::vector<std::string>{"a1", "a2"});
+  CHECK(KeysOf(backend, kMaster).size() == 4);
+
+  v1::GetAuthKeyRequest get;
+  get.set_id("b1");
+  CHECK(absl::IsNotFound(CallAs<v1::GetAuthKeyResponse>(backend, kTeamA, get).status()));
+  v1::RotateAuthKeyRequest rotate;
+  rotate.set_id("b1");
+  CHECK(absl::IsNotFound(CallAs<v1::RotateAuthKeyResponse>(backend, kTeamA, rotate).status()));
+  v1::DeleteAuthKeyRequest remove;
+  remove.set_id("free");
+  CHECK(absl::IsNotFound(CallAs<v1::DeleteAuthKeyResponse>(backend, kTeamA, remove).status()));
+  v1::DeactivateAuthKeyRequest end;
+  end.set_id("b1");
+  CHECK(absl::IsNotFound(CallAs<v1::DeactivateAuthKeyResponse>(backend, kTeamA, end).status()));
+
+  v1::UpdateAuthKeyRequest move;
+  move.mutable_auth_key()->set_id("a1");
+  move.mutable_auth_key()->set_user_path("/b");
+  move.add_update_fields("user_path");
+  CHECK(absl::IsPermissionDenied(CallAs<v1::UpdateAuthKeyResponse>(backend, kTeamA, move).status()));
+  move.mutable_auth_key()->set_user_path("/a/y");
+  CHECK(CallAs<v1::UpdateAuthKeyResponse>(backend, kTeamA, move).ok());
+  rotate.set_id("a1");
+  CHECK(CallAs<v1::RotateAuthKeyResponse>(backend, kTeamA, rotate).ok());
+}
+
+TEST_CASE("a team sets limits below its path and for its keys, and can only tighten those of the path itself") {
+  OwnBackend backend;
+  REQUIRE(MakeKey(backend, kMaster, "a1", "/a").ok());
+  REQUIRE(MakeKey(backend, kMaster, "b1", "/b").ok());
+  const auto budget = [&](const Caller& caller, const std::string& scope, int usd, const std::string& more = "") {
+    return PutLimit(backend, caller, "Budget",
+                    R"({"scope":")" + scope + R"(","period":"month","limit_usd":)" + std::to_string(usd) + more + "}");
+  };
+  CHECK(budget(kTeamA, "path:/a/x", 5).ok());
+  CHECK(budget(kTeamA, "path:/a/x", 500).ok());
+  CHECK(budget(kTeamA, "key:a1", 5).ok());
+  CHECK(absl::IsPermissionDenied(budget(kTeamA, "key:b1", 5)));
+  CHECK(absl::IsPermissionDenied(budget(kTeamA, "path:/b", 5)));
+  CHECK(absl::IsPermissionDenied(budget(kTeamA, "path:/", 5)));
+  REQUIRE(budget(kMaster, "path:/a", 100).ok());
+  REQUIRE(budget(kMaster, "path:/b", 100).ok());
+  CHECK(budget(kTeamA, "path:/a", 50).ok());
+  CHECK(absl::IsPermissionDenied(budget(kTeamA, "path:/a", 60)));
+  CHECK(absl::IsPermissionDenied(budget(kTeamA, "path:/a", 50, R"(,"enabled":false)")));
+  v1::DeleteEntityRequest remove;
+  remove.set_kind("Budget");
+  remove.set_name("path:/a@month");
+  CHECK(absl::IsPermissionDenied(CallAs<v1::DeleteEntityResponse>(backend, kTeamA, remove).status()));
+  remove.set_name("path:/a/x@month");
+  CHECK(CallAs<v1::DeleteEntityResponse>(backend, kTeamA, remove).ok());
+
+  v1::ListEntitiesRequest list;
+  list.set_kind("Budget");
+  const auto seen = CallAs<v1::ListEntitiesResponse>(backend, kTeamA, list);
+  REQUIRE(seen.ok());
+  CHECK(seen->entities_size() == 2);  // key:a1 and path:/a
+
+  REQUIRE(PutLimit(backend, kMaster, "RateLimit", R"({"scope":"path:/a","requests_per_minute":10})").ok());
+  CHECK(PutLimit(backend, kTeamA, "RateLimit", R"({"scope":"path:/a","requests_per_minute":5})").ok());
+  CHECK(
+      absl::IsPermissionDenied(PutLimit(backend, kTeamA, "RateLimit", R"({"scope":"path:/a","tokens_per_minute":5})")));
+}
+
+TEST_CASE("the same bounds hold for files, of which a team applies only keys and limits") {
+  OwnBackend backend;
+  REQUIRE(MakeKey(backend, kMaster, "b1", "/b").ok());
+  const auto apply = [&](const std::string& kind, const std::string& name, const std::string& spec,
+                         const std::string& owner = "") {
+    v1::ApplyRequest request;
+    v1::ApplyDocument* const document = request.add_documents();
+    document->set_kind(kind);
+    document->set_name(name);
+    document->set_spec(spec);
+    request.set_owner(owner);
+    return CallAs<v1::ApplyResponse>(backend, kTeamA, request).status();
+  };
+  CHECK(apply("AuthKey", "a1", R"({"user_path":"/a"})").ok());
+  CHECK(absl::IsPermissionDenied(apply("AuthKey", "a2", R"({"user_path":"/b"})")));
+  CHECK(absl::IsNotFound(apply("AuthKey", "b1", R"({"user_path":"/a"})")));
+  CHECK(absl::IsPermissionDenied(apply("Alias", "fast", R"({"targets":[{"model":"m"}]})")));
+  CHECK(absl::IsPermissionDenied(apply("AuthKey", "a1", R"({"user_path":"/a"})", "team-a")));
+  CHECK(apply("RateLimit", "path:/a/x", R"({"requests_per_minute":5})").ok());
+}
+
+TEST_CASE("a team asks only about its own usage") {
+  OwnBackend backend;
+  v1::GetUsageSummaryRequest summary;
+  CHECK_FALSE(absl::IsPermissionDenied(CallAs<v1::GetUsageSummaryResponse>(backend, kTeamA, summary).status()));
+  summary.mutable_filter()->set_user_path("/b");
+  CHECK(absl::IsPermissionDenied(CallAs<v1::GetUsageSummaryResponse>(backend, kTeamA, summary).status()));
+  v1::ListUsageRequest log;
+  log.mutable_filter()->set_user_path("/");
+  CHECK(absl::IsPermissionDenied(CallAs<v1::ListUsageResponse>(backend, kTeamA, log).status()));
+  v1::UsageFilter filter;
+  CHECK(team::BoundFilter(kTeamA, &filter).ok());
+  CHECK(filter.user_path() == "/a");
+}
+
+}  // namespace
+}  // namespace aurora::admin

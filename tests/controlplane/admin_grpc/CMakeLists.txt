@@ -1,6 +1,0 @@
-if(NOT AURORA_GRPC_FREE)
-  aurora_test(admin_grpc_test
-              SOURCES face_test.cc
-              DEPS aurora::access aurora::admin_grpc aurora::kinds aurora::metrics aurora::proto_grpc aurora::uv OpenSSL::SSL
-                   OpenSSL::Crypto Threads::Threads)
-endif()

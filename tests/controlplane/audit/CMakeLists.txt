@@ -1,1 +1,0 @@
-aurora_test(audit_test SOURCES log_test.cc DEPS aurora::audit aurora::schema)

@@ -1,1 +1,0 @@
-aurora_test(backup_test SOURCES backup_test.cc DEPS aurora::backup SQLite::SQLite3 Threads::Threads)

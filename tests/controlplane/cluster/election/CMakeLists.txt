@@ -1,0 +1,3 @@
+aurora_test(election_core_test
+  SOURCES campaign_test.cc disk_test.cc lease_test.cc release_test.cc timers_test.cc voters_test.cc
+  DEPS aurora::cluster_election)

@@ -1,0 +1,1 @@
+aurora_test(joining_test SOURCES exchange_test.cc tokens_test.cc DEPS aurora::cluster_join_auth)

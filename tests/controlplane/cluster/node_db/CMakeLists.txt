@@ -1,0 +1,3 @@
+aurora_test(identity_test
+            SOURCES election_db_test.cc ${PROJECT_SOURCE_DIR}/tests/support/faulty_vfs.cc
+            DEPS aurora::cluster_node_db aurora::policy_store aurora::schema SQLite::SQLite3 Threads::Threads)

@@ -1,0 +1,166 @@
+// Who is let in without a proof.
+#include <algorithm>
+
+#include "tests/controlplane/cluster/roster/roster_rig.h"
+#include "tests/support/test.h"
+
+namespace aurora::roster {
+namespace {
+
+constexpr int64_t kDay = 24LL * 3600 * 1000;
+
+PeerHello Unproven(const Rig& rig, const std::string& id, const std::string& cluster = "c1") {
+  PeerHello hello;
+  hello.node = Rig::Info(id);
+  hello.cluster_id = cluster;
+  hello.wall_ms = rig.wall_ms;
+  hello.proven = false;
+  hello.unproven = id + " shares no secret with a";
+  return hello;
+}
+
+// Node a of cluster c1, with b in its stored membership.
+RigNode& Member(Rig& rig, int64_t unproven_ms) {
+  RigNode& a = rig.Add("a", 0, "c1");
+  KnownPeer b;
+  b.node = Rig::Info("b");
+  b.last_seen_ms = rig.wall_ms;
+  b.unproven_ms = unproven_ms;
+  a.roster.peers.push_back(b);
+  rig.Start("a");
+  return a;
+}
+
+Admission Ask(Rig& rig, const PeerHello& hello) {
+  RigNode& a = rig.nodes["a"];
+  Admission answer = a.core->OnHello(rig.now, rig.wall_ms, hello, a.out);
+  rig.Pump();
+  return answer;
+}
+
+}  // namespace
+
+TEST_CASE("a stranger without a proof is refused, told once, and neither counted nor dialled") {
+  Rig rig;
+  RigNode& a = Member(rig, 0);
+  rig.Gossip("a", "x", GossipState::kAlive);
+  const int before = rig.View("a").node_count;
+  for (int i = 0; i < 3; ++i) {
+    const Admission answer = Ask(rig, Unproven(rig, "x", ""));
+    CHECK(answer.reason == Refuse::kUnproven);
+    CHECK(answer.message == "x shares no secret with a");
+  }
+  CHECK(rig.Count("a", Event::Kind::kUnproven) == 1);
+  rig.Gossip("a", "x", GossipState::kAlive);
+  CHECK(rig.View("a").node_count == before - 1);
+  for (const DialTarget& target : a.core->Targets()) {
+    CHECK(target.node_id != "x");
+  }
+}
+
+TEST_CASE("without secrets in the cluster nobody has to prove anything") {
+  Rig rig;
+  Member(rig, 0);
+  PeerHello hello = Unproven(rig, "x", "");
+  hello.unproven.clear();
+  CHECK(Ask(rig, hello).ok());
+}
+
+TEST_CASE("a member that was connected without a proof may come back without one for a week") {
+  const int64_t days = GENERATE(0, 6, 8);
+  Rig rig;
+  Member(rig, rig.wall_ms - days * kDay);
+  CHECK(Ask(rig, Unproven(rig, "b")).ok() == (days < 7));
+}
+
+TEST_CASE("a member that has always proved itself cannot be replaced by a node that only knows its ids") {
+  Rig rig;
+  Member(rig, 0);
+  CHECK(Ask(rig, Unproven(rig, "b")).reason == Refuse::kUnproven);
+}
+
+TEST_CASE("nobody takes the place of a member that is connected with a proof, not even in the week") {
+  Rig rig;
+  RigNode& a = Member(rig, rig.wall_ms);
+  PeerHello proven = Unproven(rig, "b");
+  proven.proven = true;
+  REQUIRE(Ask(rig, proven).ok());
+  a.core->OnLinkUp(rig.now, rig.wall_ms, proven, a.out);
+  PeerHello thief = Unproven(rig, "b");
+  thief.node.epoch = 99;
+  CHECK(Ask(rig, thief).reason == Refuse::kUnproven);
+  a.core->OnLinkClosed(rig.now, rig.wall_ms, proven.node.uid, false, a.out);
+  CHECK(Ask(rig, thief).ok());  // b went back to version 0.1
+}
+
+TEST_CASE("another uid under a member's id is a stranger") {
+  Rig rig;
+  Member(rig, rig.wall_ms);
+  PeerHello other = Unproven(rig, "b");
+  other.node.uid = "uid-other";
+  CHECK(Ask(rig, other).reason == Refuse::kUnproven);
+}
+
+TEST_CASE("the roster stores when a member was last connected without a proof") {
+  Rig rig;
+  RigNode& a = Member(rig, 0);
+  PeerHello hello = Unproven(rig, "b");
+  hello.unproven.clear();
+  REQUIRE(Ask(rig, hello).ok());
+  a.core->OnLinkUp(rig.now, rig.wall_ms, hello, a.out);
+  rig.Run(Duration::Seconds(2 * 3600));
+  REQUIRE(a.roster.peers.size() == 1);
+  CHECK(rig.wall_ms - a.roster.peers[0].unproven_ms <= 3'600'000);
+}
+
+TEST_CASE("a fresh node that a cluster refuses waits and says why, and founds none of its own") {
+  Rig rig;
+  RigNode& x = rig.Add("x");
+  rig.Start("x");
+  x.core->OnSeed(rig.now, rig.wall_ms, {"x:7946", 1, true}, x.out);
+  Refusal refusal;
+  refusal.reason = Refuse::kUnproven;
+  refusal.node_id = "a";
+  refusal.message = "x shares no secret with a";
+  GossipNews news;
+  news.node_id = "a";
+  news.state = GossipState::kAlive;
+  news.uid = "uid-a";
+  news.cluster_id = "c1";
+  x.core->OnGossip(rig.now, rig.wall_ms, news, x.out);
+  for (int i = 0; i < 6; ++i) {
+    x.core->OnRefused(rig.now, refusal, x.out);
+    rig.Run(Duration::Seconds(5));
+  }
+  const ClusterView view = rig.View("x");
+  CHECK(view.cluster_id.empty());
+  REQUIRE_FALSE(view.reasons.empty());
+  CHECK(view.reasons[0].find("x shares no secret with a") != std::string::npos);
+  CHECK(rig.Count("x", Event::Kind::kUnproven) == 1);
+}
+
+TEST_CASE("a fresh node says why it is refused, whoever noticed it and whichever member gossip shows") {
+  Rig rig;
+  RigNode& x = rig.Add("x");
+  rig.Start("x");
+  if (GENERATE(true, false)) {
+    Refusal refusal;
+    refusal.reason = Refuse::kUnproven;
+    refusal.node_id = "b";
+    refusal.message = "b shares no secret with a";
+    x.core->OnRefused(rig.now, refusal, x.out);
+  } else {
+    CHECK_FALSE(x.core->OnHello(rig.now, rig.wall_ms, Unproven(rig, "b"), x.out).ok());
+  }
+  GossipNews news;
+  news.node_id = "c";
+  news.state = GossipState::kAlive;
+  news.uid = "uid-c";
+  news.cluster_id = "c1";
+  x.core->OnGossip(rig.now, rig.wall_ms, news, x.out);
+  rig.Run(Duration::Seconds(30));
+  const std::vector<std::string> reasons = rig.View("x").reasons;
+  CHECK(std::count(reasons.begin(), reasons.end(), "b shares no secret with a") == 1);
+}
+
+}  // namespace aurora::roster

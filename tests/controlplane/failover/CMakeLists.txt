@@ -1,2 +1,0 @@
-aurora_test(failover_test SOURCES command_relay_test.cc failover_test.cc frames_test.cc LABELS integration
-            DEPS aurora::crypto aurora::failover aurora::identity aurora::rolepage Threads::Threads)

@@ -1,7 +1,0 @@
-aurora_test(gossip_parts_test SOURCES parts_test.cc DEPS aurora::gossip)
-aurora_test(gossip_test
-            SOURCES gossip_test.cc refusal_test.cc
-            DEPS aurora::gossip
-            LABELS integration
-            TIMEOUT 600
-            COST 45)

@@ -1,0 +1,7 @@
+aurora_test(gossip_parts_test SOURCES parts_test.cc DEPS aurora::gossip_driver)
+aurora_test(gossip_test
+            SOURCES gossip_test.cc refusal_test.cc
+            DEPS aurora::gossip_driver
+            LABELS integration
+            TIMEOUT 600
+            COST 45)

@@ -1,3 +1,0 @@
-aurora_test(identity_test
-            SOURCES election_db_test.cc ${PROJECT_SOURCE_DIR}/tests/support/faulty_vfs.cc
-            DEPS aurora::identity aurora::store aurora::schema SQLite::SQLite3 Threads::Threads)

@@ -1,1 +1,0 @@
-aurora_test(joining_test SOURCES exchange_test.cc tokens_test.cc DEPS aurora::joining)

@@ -1,1 +1,0 @@
-aurora_test(logins_test SOURCES login_guard_test.cc login_watch_test.cc DEPS aurora::logins)

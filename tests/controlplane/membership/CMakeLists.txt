@@ -1,1 +1,0 @@
-aurora_test(membership_test SOURCES exchange_test.cc probe_test.cc rules_test.cc DEPS aurora::membership)

@@ -1,0 +1,187 @@
+// The audit log in a real aurora.db, and what Verify says after somebody has changed the file.
+#include "controlplane/policy/audit/log.h"
+
+#include "controlplane/policy/audit/chain.h"
+#include "controlplane/policy/audit/query.h"
+#include "controlplane/policy/audit/verify.h"
+#include "shared/schema/aurora_db.h"
+#include "tests/support/temp_dir.h"
+#include "tests/support/test.h"
+
+namespace aurora::audit {
+namespace {
+
+class File {
+ public:
+  File() : db_(*schema::OpenAuroraForWrite(dir_.Path("aurora.db"))), log_(*Log::Open(&db_)) {}
+
+  // Entry n is made at n seconds.
+  void Add(int count) {
+    for (int i = 0; i < count; ++i) {
+      ++made_;
+      Entry entry;
+      entry.actor = made_ % 2 == 0 ? "token ci" : "socket uid 0";
+      entry.action = "put";
+      entry.kind = "Alias";
+      entry.id = "a" + std::to_string(made_);
+      entry.address = "192.0.2.1";
+      entry.after = "{}";
+      REQUIRE(log_.Append(entry, made_ * 1000).ok());
+    }
+  }
+  // The numbers and the texts of what is wrong.
+  std::string Wrong(const std::vector<Mark>& marks = {}) {
+    const auto report = Verify(db_, marks);
+    REQUIRE(report.ok());
+    std::string out;
+    for (const Finding& finding : report->findings) {
+      out += std::to_string(finding.seq) + " " + finding.what + "\n";
+    }
+    return out;
+  }
+  Mark MarkNow() {
+    Mark mark = *Newest(db_);
+    mark.remembered_by = "n2";
+    return mark;
+  }
+  void Sql(const std::string& sql) { REQUIRE(db_.Execute(sql).ok()); }
+  void Remove(int seq) {
+    Sql("DELETE FROM audit_admin WHERE seq = " + std::to_string(seq));
+    Sql("DELETE FROM audit_link WHERE seq = " + std::to_string(seq));
+  }
+  void Reopen() { log_ = *Log::Open(&db_); }
+
+  sqlite::Database& db() { return db_; }
+  Log& log() { return log_; }
+
+ private:
+  aurora::testing::TempDir dir_;
+  sqlite::Database db_;
+  Log log_;
+  int made_ = 0;
+};
+
+TEST_CASE("an untouched log is whole, and stays so when its old entries are pruned") {
+  File file;
+  CHECK(file.Wrong().empty());
+  file.Add(20);
+  const Mark old = file.MarkNow();
+  CHECK(file.Wrong({old}).empty());
+  CHECK(*file.log().Prune(10'000, 21'000) == 9);
+  file.Add(3);
+  const auto report = Verify(file.db(), {old});
+  REQUIRE(report.ok());
+  CHECK(report->wrong == 0);
+  CHECK(report->first_seq == 10);
+  CHECK(report->entries == 15);  // with the one that the prune wrote
+  CHECK(*file.log().Prune(15'000, 24'000) == 5);
+  CHECK(file.Wrong({old}).empty());
+  CHECK(*file.log().Prune(15'000, 25'000) == 0);
+}
+
+TEST_CASE("the newest entry is never pruned") {
+  File file;
+  file.Add(3);
+  CHECK(*file.log().Prune(1'000'000, 2'000'000) == 2);
+  CHECK(file.Wrong().empty());
+  CHECK(List(file.db(), {}, 10)->size() == 2);
+}
+
+TEST_CASE("a changed entry is named, whatever was changed") {
+  for (const char* const change :
+       {"UPDATE audit_admin SET actor = 'somebody' WHERE seq = 5", "UPDATE audit_admin SET at_ms = 1 WHERE seq = 5",
+        "UPDATE audit_link SET value_after = '{\"x\":1}' WHERE seq = 5",
+        "UPDATE audit_link SET address = '' WHERE seq = 5"}) {
+    INFO(change);
+    File file;
+    file.Add(8);
+    file.Sql(change);
+    CHECK(file.Wrong() == "5 was changed: it does not have the content that its hash covers\n");
+  }
+}
+
+TEST_CASE("a removed entry is named") {
+  File file;
+  file.Add(8);
+  file.Remove(5);
+  CHECK(file.Wrong() == "5 is missing\n");
+  file.Remove(4);
+  CHECK(file.Wrong() == "5 is missing, and so are those since 4\n");
+  file.Remove(1);
+  CHECK(file.Wrong().starts_with("1 and all entries before it are missing, and no prune is logged\n"));
+}
+
+TEST_CASE("an end that was cut off is noticed by those who remember it, also when the log goes on") {
+  File file;
+  file.Add(8);
+  const Mark mark = file.MarkNow();
+  file.Remove(7);
+  file.Remove(8);
+  CHECK(file.Wrong().empty());
+  CHECK(file.Wrong({mark}) == "8 was cut off: n2 remembers it, but the log ends at 6\n");
+  file.Add(1);
+  CHECK(file.Wrong({mark}) == "8 is missing: n2 remembers it\n");
+}
+
+TEST_CASE("a log whose hashes were all computed anew differs from what others remember") {
+  File file;
+  file.Add(3);
+  const Mark mark = file.MarkNow();
+  file.Sql("UPDATE audit_admin SET actor = 'somebody' WHERE seq = 2; DELETE FROM audit_link");
+  file.Reopen();
+  CHECK(file.Wrong().empty());
+  CHECK(file.Wrong({mark}) == "3 was written anew: n2 remembers another hash\n");
+}
+
+TEST_CASE("entries of a program that knows no chain are linked when the log is opened, and marked") {
+  File file;
+  file.Add(2);
+  file.Sql(
+      "INSERT INTO audit_admin (at_ms, actor, action, kind, id, detail) VALUES (3000, 'old', 'put', 'Alias', 'x', '')");
+  CHECK(file.Wrong() == "3 was added without a place in the chain\n");
+  file.Reopen();
+  file.Add(1);
+  CHECK(file.Wrong().empty());
+  CHECK(Get(file.db(), 3)->later);
+  CHECK(!Get(file.db(), 4)->later);
+}
+
+TEST_CASE("the list is filtered, and sorted by time") {
+  File file;
+  file.Add(6);
+  const auto ids = [&](const Filter& filter, size_t limit = 10) {
+    std::string out;
+    const auto entries = List(file.db(), filter, limit);
+    REQUIRE(entries.ok());
+    for (const Entry& entry : *entries) {
+      out += entry.id + " ";
+    }
+    return out;
+  };
+  CHECK(ids({}) == "a6 a5 a4 a3 a2 a1 ");
+  CHECK(ids({}, 2) == "a6 a5 ");
+  CHECK(ids({.actor = "CI"}) == "a6 a4 a2 ");
+  CHECK(ids({.kind = "alias", .id = "a3"}) == "a3 ");
+  CHECK(ids({.kind = "AuthKey"}).empty());
+  CHECK(ids({.since_ms = 2000, .until_ms = 4000}) == "a3 a2 ");
+  CHECK(ids({.before_ms = 3000, .before_seq = 3}) == "a2 a1 ");
+  CHECK(ids({.before_ms = 3000, .before_seq = 0}) == "a2 a1 ");
+  CHECK(ids({.seq_below = 3}) == "a2 a1 ");
+}
+
+TEST_CASE("a long value is cut between two characters") {
+  File file;
+  Entry entry;
+  for (size_t i = 0; i < kValueMax; ++i) {
+    entry.after += "é";
+  }
+  entry.after.insert(0, "x");
+  REQUIRE(file.log().Append(entry, 1000).ok());
+  const auto kept = Get(file.db(), 1);
+  REQUIRE(kept.ok());
+  CHECK(kept->entry.after.size() == kValueMax - 1);
+  CHECK(file.Wrong().empty());
+}
+
+}  // namespace
+}  // namespace aurora::audit

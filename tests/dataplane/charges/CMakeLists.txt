@@ -1,1 +1,0 @@
-aurora_test(charges_test SOURCES charges_test.cc DEPS aurora::charges)

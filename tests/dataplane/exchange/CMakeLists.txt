@@ -1,7 +1,0 @@
-aurora_test(exchange_test
-            SOURCES admission_test.cc bedrock_test.cc cache_test.cc calls_test.cc endpoints_test.cc fallback_test.cc
-                    gate_test.cc golden_player.cc golden_test.cc limits_test.cc metering_test.cc relay_test.cc
-                    retry_test.cc robustness_test.cc silence_test.cc split_test.cc steps_test.cc stream_test.cc trace_test.cc
-                    translation_test.cc why_failed_test.cc
-            DEPS aurora::exchange ZLIB::ZLIB)
-target_compile_definitions(exchange_test PRIVATE AURORA_GOLDEN_DIR="${CMAKE_CURRENT_SOURCE_DIR}/golden")

@@ -1,1 +1,0 @@
-aurora_test(explain_test SOURCES explain_test.cc providers_test.cc DEPS aurora::explain)

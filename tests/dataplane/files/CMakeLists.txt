@@ -1,1 +1,0 @@
-aurora_test(files_test SOURCES fetch_test.cc DEPS aurora::files)

@@ -1,1 +1,0 @@
-aurora_test(forward_test SOURCES forward_test.cc DEPS aurora::forward)

@@ -1,0 +1,121 @@
+// Personal data by kind: tables of texts, with the finds in double angle brackets
+// (tests/dataplane/guardrails/pii/tables).
+#include "dataplane/guardrails/pii/pii.h"
+
+#include <fstream>
+#include <string>
+#include <vector>
+
+#include "dataplane/guardrails/engine/redactor.h"
+#include "tests/support/test.h"
+
+namespace aurora::pii {
+namespace {
+
+// The text with each find as "<<find>>".
+std::string Marked(std::string_view text, uint8_t entities) {
+  std::string out;
+  size_t at = 0;
+  for (Pii pii = FindPii(text, 0, entities, true); pii.match == Match::kYes; pii = FindPii(text, at, entities, true)) {
+    out.append(text, at, pii.begin - at);
+    out += "<<" + std::string(text.substr(pii.begin, pii.end - pii.begin)) + ">>";
+    at = pii.end;
+  }
+  return out + std::string(text.substr(at));
+}
+
+std::string Without(std::string text, std::string_view part) {
+  for (size_t at = text.find(part); at != std::string::npos; at = text.find(part, at)) {
+    text.erase(at, part.size());
+  }
+  return text;
+}
+
+// The redacted text, if it arrives in two parts and the first one has `cut` bytes; 0: if it arrives byte by byte.
+std::string Redacted(const guard::Guardrail& guardrail, std::string_view text, size_t cut, bool json = false) {
+  const guard::Redactor redactor(guardrail);
+  guard::Flow flow;
+  flow.json = json;
+  std::string out;
+  if (cut == 0) {
+    for (const char c : text) {
+      redactor.Push(flow, {&c, 1}, false, out);
+    }
+  } else {
+    redactor.Push(flow, text.substr(0, cut), false, out);
+    redactor.Push(flow, text.substr(std::min(cut, text.size())), false, out);
+  }
+  redactor.Push(flow, "", true, out);
+  return out;
+}
+
+std::vector<std::string> Table(std::string_view name) {
+  std::ifstream file(AURORA_PII_DIR "/" + std::string(name) + ".txt");
+  std::vector<std::string> lines;
+  for (std::string line; std::getline(file, line);) {
+    if (!line.empty() && line[0] != '#') {
+      lines.push_back(line);
+    }
+  }
+  return lines;
+}
+
+}  // namespace
+
+TEST_CASE("each kind of personal data is found by the rules of its format, and nothing else is") {
+  for (const Entity entity : kEntities) {
+    size_t with = 0;
+    size_t without = 0;
+    for (const std::string& line : Table(NameOf(entity))) {
+      const std::string text = Without(Without(line, "<<"), ">>");
+      INFO(NameOf(entity));
+      CHECK(Marked(text, entity) == line);
+      ++(text == line ? without : with);
+    }
+    INFO(NameOf(entity));
+    CHECK(with >= 200);
+    CHECK(without >= 200);
+  }
+}
+
+TEST_CASE("a find does not depend on where the text was cut") {
+  guard::Guardrail guardrail;
+  guardrail.type = guard::Type::kPiiRedact;
+  guardrail.replacement = "#";
+  for (const Entity entity : kEntities) {
+    for (const uint8_t entities : {static_cast<uint8_t>(entity), kAllEntities}) {
+      guardrail.entities = entities;
+      for (const std::string& line : Table(NameOf(entity))) {
+        const std::string text = Without(Without(line, "<<"), ">>");
+        const std::string whole = Redacted(guardrail, text, text.size());
+        for (size_t cut = 0; cut < text.size(); ++cut) {
+          if (const std::string parts = Redacted(guardrail, text, cut); parts != whole) {
+            INFO(text << " cut at " << cut);
+            REQUIRE(parts == whole);
+          }
+        }
+      }
+    }
+  }
+}
+
+TEST_CASE("a number in the arguments of a tool becomes a string, so that they stay JSON") {
+  guard::Guardrail guardrail;
+  CHECK(Redacted(guardrail, R"({"card":4111111111111111,"note":"4111111111111111, a@b.org"})", 0, true) ==
+        R"({"card":"[CREDIT_CARD]","note":"[CREDIT_CARD], [EMAIL]"})");
+  guardrail.replacement = "\"x\"";
+  CHECK(Redacted(guardrail, R"(["a\"b",4111111111111111])", 5, true) == R"(["a\"b","\"x\""])");
+}
+
+TEST_CASE("text without personal data is kept back for one word at most") {
+  const guard::Guardrail guardrail;
+  const guard::Redactor redactor(guardrail);
+  guard::Flow flow;
+  std::string out;
+  redactor.Push(flow, "The quick brown fo", false, out);
+  CHECK(out == "The quick brown ");
+  redactor.Push(flow, "x jumps. ", false, out);
+  CHECK(out == "The quick brown fox jumps. ");
+}
+
+}  // namespace aurora::pii

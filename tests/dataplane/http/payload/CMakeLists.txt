@@ -1,0 +1,3 @@
+aurora_test(llm_test
+  SOURCES conversation_test.cc error_text_test.cc json_outline_test.cc llm_test.cc usage_test.cc
+  DEPS aurora::http_payload)

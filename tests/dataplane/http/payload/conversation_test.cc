@@ -1,0 +1,51 @@
+#include "dataplane/http/payload/conversation.h"
+
+#include <string>
+
+#include "dataplane/http/payload/json_parser.h"
+#include "dataplane/http/payload/json_skip.h"
+#include "tests/support/test.h"
+
+namespace aurora::llm {
+namespace {
+
+uint64_t Of(std::string body) {
+  const size_t size = body.size();
+  body.append(kJsonPadding, '"');
+  return ConversationOf(std::string_view(body).substr(0, size));
+}
+
+const std::string kLong(kCachedBytesMin, 'x');
+
+TEST_CASE("all turns of a conversation have one number, and another conversation has another", "[conversation]") {
+  if (!CanSkipJson()) {
+    return;
+  }
+  const std::string first = R"({"role":"user","content":"Hi )" + kLong + "\"}";
+  const uint64_t number = Of(R"({"model":"m","messages":[)" + first + "]}");
+  CHECK(number != 0);
+  // A later turn, with another system text, and with the parts that a client has marked for the cache.
+  CHECK(Of(R"({"tools":[{"a":"]}"}],"messages":[{"role":"system","content":"12:01"},{"role":"developer"},)" + first +
+           R"(,{"role":"assistant","content":"Yes?"},{"role":"user","content":"Go"}]})") == number);
+  CHECK(Of(R"({"system":"S","messages":[{"role":"user","content":[{"type":"text","text":"Hi )" + kLong +
+           R"(","cache_control":{"type":"ephemeral","ttl":"1h"}}]}]})") == number);
+  CHECK(Of(R"({"contents": [ {"role": "user", "parts": [{"text": "Hi )" + kLong + R"("}]}]})") == number);
+  CHECK(Of(R"({"input":"Hi )" + kLong + "\"}") == number);
+  CHECK(Of(R"({"messages":[{"role":"user","content":"Ho )" + kLong + "\"}]}") != number);
+}
+
+TEST_CASE("what is too short for a prompt cache, or no conversation, has no number", "[conversation]") {
+  CHECK(Of(R"({"messages":[{"role":"user","content":"Hi"}]})") == 0);
+  CHECK(Of(R"({"prompt":")" + kLong + "\"}") == 0);
+  CHECK(Of("[\"" + kLong + "\"]") == 0);
+}
+
+TEST_CASE("a damaged body ends the search", "[conversation]") {
+  for (const std::string body : {"{\"messages\":[{\"role\":\"", "{\"messages\":[{", "{\"messages\":", "{\"a\":\""}) {
+    Of(body + kLong);
+  }
+  CHECK(Of(std::string(kCachedBytesMin, ' ')) == 0);
+}
+
+}  // namespace
+}  // namespace aurora::llm

@@ -1,0 +1,19 @@
+#include "dataplane/limits/driver/hint_codec.h"
+
+#include "dataplane/limits/driver/frame_codec.h"
+#include "tests/support/test.h"
+
+namespace aurora::limits {
+
+TEST_CASE("a hint arrives as it was sent, and is no frame about limits") {
+  const health::Hint hint{"openai", "gpt-4o", true};
+  const std::string bytes = EncodeHint(hint);
+  CHECK(DecodeHint(bytes) == hint);
+  quota::Head head;
+  std::vector<quota::Entry> entries;
+  CHECK(!Decode(bytes, head, entries));
+  CHECK(!DecodeHint(Encode(head, entries)).has_value());
+  CHECK(!DecodeHint("\xff").has_value());
+}
+
+}  // namespace aurora::limits

@@ -1,0 +1,131 @@
+#include "tests/dataplane/limits/ledger/cluster.h"
+#include "tests/support/test.h"
+
+namespace aurora::quota {
+namespace {
+
+using Kind = Verdict::Kind;
+
+// Three nodes spend 150 of 600; then node 2 is cut off from the others.
+Cluster Cut(Policy policy) {
+  Cluster cluster(3, {{Id(1, Window::kMinute), 600}, {Id(2, Window::kMonth), 600}, {Id(3, Window::kDay), 900}},
+                  {.policy = policy});
+  for (size_t limit = 0; limit < 2; ++limit) {
+    for (size_t i = 0; i < 3; ++i) {
+      REQUIRE(cluster[i].Admit(limit, 50) == Kind::kAdmitted);
+    }
+  }
+  cluster.Run(20'000);
+  cluster.SetLinked(false);
+  cluster.Run(5'000);
+  cluster.Fail(0, 2);
+  cluster.Fail(1, 2);
+  cluster.Fail(2, 0);
+  cluster.Fail(2, 1);
+  return cluster;
+}
+
+TEST_CASE("fair_share: each side may use its part of what was free") {
+  Cluster cluster = Cut(Policy::kFairShare);
+  for (size_t limit = 0; limit < 2; ++limit) {
+    CHECK(cluster[0].Left(limit) == 300);
+    CHECK(cluster[2].Left(limit) == 150);
+  }
+  CHECK(cluster[0].Left(2) == 600);  // nobody has used this one
+  CHECK(cluster[2].Left(2) == 300);
+  CHECK(cluster[2].Admit(0, 200) == Kind::kAside);
+}
+
+TEST_CASE("fair_share: what comes back is shared in the same proportion") {
+  Cluster cluster = Cut(Policy::kFairShare);
+  cluster.Run(60'000);
+  CHECK(cluster[0].Left(0) == 400);
+  CHECK(cluster[2].Left(0) == 200);
+}
+
+TEST_CASE("fail_closed: the smaller side uses nothing, the larger one everything from the next window on") {
+  Cluster cluster = Cut(Policy::kFailClosed);
+  CHECK(cluster[2].Free(0) <= 0);
+  CHECK(cluster[2].Free(2) <= 0);
+  CHECK(cluster[0].Left(0) == 300);
+  cluster.Run(75'000);
+  CHECK(cluster[0].Left(0) == 600);
+  CHECK(cluster[2].Free(0) <= 0);
+}
+
+TEST_CASE("fail_open: each side may use everything") {
+  Cluster cluster = Cut(Policy::kFailOpen);
+  CHECK(cluster[0].Left(0) == 450);
+  CHECK(cluster[2].Left(0) == 450);
+}
+
+TEST_CASE("when a member is back, everybody knows what it spent, and nothing is set aside") {
+  Cluster cluster = Cut(Policy::kFairShare);
+  REQUIRE(cluster[2].Admit(1, 40) == Kind::kAdmitted);
+  cluster.Run(100);
+  cluster.SetLinked(true);
+  for (size_t i = 0; i < 3; ++i) {
+    for (size_t j = 0; j < 3; ++j) {
+      if (i != j) {
+        cluster.Connect(i, j);
+      }
+    }
+  }
+  cluster.Run(2'000);
+  for (size_t i = 0; i < 3; ++i) {
+    CHECK(cluster[i].Free(1) == 600 - 150 - 40);
+  }
+}
+
+TEST_CASE("a restart forgets nothing that another node knows") {
+  Cluster cluster(3, {{Id(1, Window::kMinute), 600}, {Id(2, Window::kMonth), 600}});
+  REQUIRE(cluster[1].Admit(0, 100) == Kind::kAdmitted);
+  REQUIRE(cluster[1].Admit(1, 100) == Kind::kAdmitted);
+  cluster.Run(1'000);
+  cluster.Start(1);
+  CHECK_FALSE(cluster[1].keeper->ready());
+  cluster.Run(1'500);
+  REQUIRE(cluster[1].keeper->ready());
+  REQUIRE(cluster[1].Admit(1, 10) == Kind::kAdmitted);
+  cluster.Run(1'000);
+  for (size_t i = 0; i < 3; ++i) {
+    CHECK(cluster[i].Free(0) == 500);
+    CHECK(cluster[i].Free(1) == 490);
+  }
+  cluster.Run(65'000);
+  CHECK(cluster[1].Free(0) == 600);
+}
+
+TEST_CASE("running requests of a data plane that is known to be down count no more, and nothing is kept for it") {
+  Cluster cluster(2, {{Id(3, Window::kRunning), 10}});
+  REQUIRE(cluster[1].Admit(0, 5) == Kind::kAdmitted);
+  cluster.Run(500);
+  CHECK(cluster[0].Free() == 5);
+  cluster[1].up = false;
+  Outbox out;
+  cluster[0].keeper->Down(cluster.now(), cluster[1].id, out);
+  CHECK(cluster[0].Free() == 10);
+}
+
+TEST_CASE("a member that is removed is not waited for, and nothing is kept for it") {
+  Cluster cluster = Cut(Policy::kFairShare);
+  Outbox out;
+  const NodeId other = cluster[1].id;
+  REQUIRE(cluster[0].keeper->SetMembers(cluster.now(), {&other, 1}, out).ok());
+  CHECK(cluster[0].Left(0) == 450);
+  CHECK(cluster[0].words->weight.load() == 2);
+}
+
+TEST_CASE("in active_passive a unit counts once, and nothing is set aside") {
+  Cluster cluster(3, {{Id(1, Window::kMinute), 600}}, {.one_admits = true});
+  REQUIRE(cluster[0].Admit(0, 600) == Kind::kAdmitted);
+  CHECK(cluster[0].Free() == 0);
+  cluster.Run(200);
+  CHECK(cluster[1].Free() == 0);  // a new active node would know
+  cluster.Run(62'000);
+  cluster.Fail(0, 1);
+  CHECK(cluster[0].Free() == 600);
+}
+
+}  // namespace
+}  // namespace aurora::quota

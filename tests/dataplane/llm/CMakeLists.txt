@@ -1,1 +1,0 @@
-aurora_test(llm_test SOURCES conversation_test.cc error_text_test.cc json_outline_test.cc llm_test.cc usage_test.cc DEPS aurora::llm)

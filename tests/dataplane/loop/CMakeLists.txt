@@ -1,1 +1,0 @@
-aurora_test(loop_test SOURCES spill_file_test.cc timer_heap_test.cc DEPS aurora::loop)

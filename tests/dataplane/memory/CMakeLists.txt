@@ -1,1 +1,0 @@
-aurora_test(memory_test SOURCES buffer_test.cc DEPS aurora::memory)

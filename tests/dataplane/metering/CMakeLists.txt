@@ -1,3 +1,0 @@
-aurora_test(metering_test
-  SOURCES reprice_test.cc ring_test.cc texts_test.cc writer_test.cc
-  DEPS aurora::metering aurora::schema aurora::sqlite Threads::Threads)

@@ -1,1 +1,0 @@
-aurora_test(model_test SOURCES model_test.cc price_test.cc DEPS aurora::model)

@@ -1,2 +1,0 @@
-aurora_test(otlp_test SOURCES exporter_test.cc http_sender_test.cc
-            DEPS aurora::http aurora::otlp aurora::otlp_proto Threads::Threads)

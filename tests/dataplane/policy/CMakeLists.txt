@@ -1,2 +1,0 @@
-aurora_test(policy_test SOURCES jwt_reader_test.cc policy_test.cc
-            DEPS aurora::policy OpenSSL::Crypto nlohmann_json::nlohmann_json)

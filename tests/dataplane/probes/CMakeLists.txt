@@ -1,1 +1,0 @@
-aurora_test(probes_test SOURCES ops_test.cc sync_gate_test.cc DEPS aurora::probes)

@@ -1,0 +1,144 @@
+// What keeps a translated request with its provider, and what makes it leave.
+#include <map>
+
+#include "tests/dataplane/proxy/exchange/harness.h"
+#include "tests/support/test.h"
+
+namespace aurora::exchange {
+namespace {
+
+constexpr std::string_view kStreamed = R"({"model":"any","stream":true,"messages":[{"role":"user","content":"hi"}]})";
+constexpr std::string_view kOverloaded =
+    "event: error\ndata: {\"type\":\"error\",\"error\":{\"type\":\"overloaded_error\",\"message\":\"Busy\"}}\n\n";
+
+// Claude first, then GPT.
+void AddAlias(Harness& h) {
+  h.catalog->aliases["any"] = {"any", {{"anthropic/claude", 1, 0}, {"openai/gpt-4o", 1, 1}}};
+}
+
+void AnswersAsGpt(Harness& h) {
+  CHECK(h.TakeLog() == "close;dial openai;");
+  CHECK(h.client.empty());
+  h.Ready();
+  const std::string events =
+      "data: {\"choices\":[{\"index\":0,\"delta\":{\"content\":\"Hello\"}}]}\n\ndata: [DONE]\n\n";
+  h.Respond(std::string(kSseHead) + Chunk(events) + "0\r\n\r\n");
+  CHECK(BodyOf(h.client) == events);
+  CHECK(h.finishes == 1);
+  CHECK(h.exchange->record().attempts == 2);
+  CHECK(h.exchange->record().outcome == model::Outcome::kSuccess);
+  CHECK(h.exchange->record().error.view().starts_with("Failed before: anthropic/claude ("));
+}
+
+TEST_CASE("a stream that fails before its first event is answered by the next model") {
+  Harness h;
+  AddAlias(h);
+  h.Send(Post("/v1/chat/completions", kStreamed));
+  h.Ready();
+  h.TakeLog();
+  h.Respond(std::string(kSseHead));
+  CHECK(h.client.empty());
+  h.Respond(Chunk(kOverloaded));
+  AnswersAsGpt(h);
+}
+
+TEST_CASE("so is one whose first token does not come in time, if requests may be sent twice") {
+  for (const bool resend : {true, false}) {
+    Harness h;
+    AddAlias(h);
+    h.catalog->providers[1].timeouts.first_byte = Duration::Seconds(3);
+    h.catalog->providers[1].resilience.resend_unanswered = resend;
+    h.Send(Post("/v1/chat/completions", kStreamed));
+    h.Ready();
+    h.TakeLog();
+    h.Respond(std::string(kSseHead));
+    h.Advance(Duration::Seconds(4));
+    if (resend) {
+      AnswersAsGpt(h);
+    } else {
+      CHECK(h.client.starts_with("HTTP/1.1 504 "));
+    }
+  }
+}
+
+TEST_CASE("with no other model the client gets the error as a status") {
+  Harness h;
+  h.catalog->providers[1].resilience.max_retries = 0;
+  h.Send(
+      Post("/v1/chat/completions", R"({"model":"claude","stream":true,"messages":[{"role":"user","content":"hi"}]})"));
+  h.Ready();
+  h.Respond(std::string(kSseHead) + Chunk(kOverloaded));
+  CHECK(h.client.starts_with("HTTP/1.1 503 "));
+  CHECK(Has(BodyOf(h.client), R"("message":"Busy")"));
+  CHECK(h.finishes == 1);
+}
+
+TEST_CASE("after the first event no other model is asked") {
+  Harness h;
+  AddAlias(h);
+  h.Send(Post("/v1/chat/completions", kStreamed));
+  h.Ready();
+  h.TakeLog();
+  h.Respond(std::string(kSseHead) + Chunk("data: {\"type\":\"message_start\",\"message\":{}}\n\n") +
+            Chunk(kOverloaded));
+  CHECK_FALSE(Has(h.log, "dial"));
+  CHECK(Has(BodyOf(h.client), R"(data: {"error":{"message":"Busy")"));
+}
+
+TEST_CASE("a client is told when to come back, in whatever form its provider says it") {
+  const std::tuple<std::string, std::string, std::string_view, std::string_view> cases[] = {
+      {"gpt-4o", "x-ratelimit-remaining-tokens: 0\r\nx-ratelimit-reset-tokens: 6m0s\r\n", "{}", "Retry-After: 360\r\n"},
+      {"gpt-4o",
+       "x-ratelimit-remaining-tokens: 9\r\nx-ratelimit-reset-tokens: 6m0s\r\nx-ratelimit-reset-requests: 1ms\r\n", "{}",
+       "Retry-After: 1\r\n"},
+      {"flash", "", R"({"error":{"code":429,"status":"RESOURCE_EXHAUSTED","details":[{"retryDelay":"7s"}]}})",
+       "Retry-After: 7\r\n"}};
+  for (const auto& [model, headers, body, line] : cases) {
+    INFO(line);
+    Harness h;
+    h.AddProvider("google", model::ProviderType::kGemini, model::Dialect::kGemini, "", {"flash"});
+    for (model::Provider& provider : h.catalog->providers) {
+      provider.resilience.max_retries = 0;
+    }
+    h.Send(Post("/v1/messages",
+                R"({"model":")" + model + R"(","max_tokens":9,"messages":[{"role":"user","content":"hi"}]})"));
+    h.Ready();
+    h.Respond(Reply(429, body, headers));
+    CHECK(h.client.starts_with("HTTP/1.1 429 "));
+    CHECK(Has(h.client, line));
+  }
+}
+
+TEST_CASE("the turns of a long conversation reach one credential, those of many reach all") {
+  std::map<std::string, int> used;
+  for (int conversation = 0; conversation < 40; ++conversation) {
+    std::string kept;
+    for (int turn = 0; turn < 3; ++turn) {
+      Harness h;
+      h.health = health::Health(Rng(static_cast<uint64_t>(conversation * 3 + turn)));
+      for (int i = 1; i < 4; ++i) {
+        model::Credential next = h.catalog->providers[0].credentials[0];
+        next.id = "key" + std::to_string(i);
+        next.slot = static_cast<model::Slot>(100 + i);
+        next.header_lines = "Authorization: Bearer up-" + std::to_string(i) + "\r\n";
+        h.catalog->providers[0].credentials.push_back(next);
+      }
+      std::string body = R"({"model":"gpt-4o","messages":[{"role":"user","content":")" + std::to_string(conversation) +
+                         std::string(4000, 'x') + "\"}";
+      for (int i = 0; i < turn; ++i) {
+        body += R"(,{"role":"assistant","content":"Yes?"},{"role":"user","content":"Go"})";
+      }
+      h.Send(Post("/v1/chat/completions", body + "]}"));
+      h.Ready();
+      const size_t at = h.upstream.find("Bearer ");
+      const std::string credential = h.upstream.substr(at, h.upstream.find('\r', at) - at);
+      CHECK((turn == 0 || credential == kept));
+      kept = credential;
+    }
+    ++used[kept];
+  }
+  CHECK(used.size() == 4);
+}
+
+}  // namespace
+}  // namespace aurora::exchange

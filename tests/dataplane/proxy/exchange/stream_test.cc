@@ -1,0 +1,94 @@
+// Laws of an event stream on its way through one exchange.
+#include "tests/dataplane/proxy/exchange/harness.h"
+#include "tests/support/test.h"
+
+namespace aurora::exchange {
+namespace {
+
+constexpr std::string_view kUsage = R"({"choices":[],"usage":{"prompt_tokens":7,"completion_tokens":3}})";
+
+std::string EventOf(std::string_view data, std::string_view line_end = "\n") {
+  return "data: " + std::string(data) + std::string(line_end) + std::string(line_end);
+}
+
+// A stream that was asked for and whose head has come.
+struct Streaming : Harness {
+  Streaming() { Begin(); }
+  explicit Streaming(const model::Price& price) {
+    catalog->prices["gpt-4o"] = {price};
+    Begin();
+  }
+  void Begin() {
+    catalog->providers[0].resilience.breaker_failures = 1;
+    Send(Post("/v1/chat/completions", R"({"model":"gpt-4o","stream":true})"));
+    Ready();
+    Respond(kSseHead);
+  }
+};
+
+}  // namespace
+
+TEST_CASE("a stream cut at any two places passes whole, less the usage event only we asked for", "[long]") {
+  for (const std::string_view line_end : {"\r\n", "\n", "\r"}) {
+    const std::string first = EventOf(R"({"choices":[{}]})", line_end);
+    const std::string done = EventOf("[DONE]", line_end);
+    const std::string all = first + EventOf(kUsage, line_end) + done;
+    size_t wrong = 0;
+    for (size_t i = 1; i < all.size(); ++i) {
+      for (size_t j = i + 1; j < all.size(); ++j) {
+        Streaming h;
+        h.Respond(Chunk(all.substr(0, i)));
+        h.Respond(Chunk(all.substr(i, j - i)));
+        h.Respond(Chunk(all.substr(j)) + "0\r\n\r\n");
+        wrong += BodyOf(h.client) == first + done ? size_t{0} : size_t{1};
+      }
+    }
+    INFO("line end of " << line_end.size() << " bytes, the first is " << int{line_end.front()});
+    CHECK(wrong == 0);
+  }
+}
+
+TEST_CASE("a stream with a Content-Length stays framed when our usage event is cut out of it") {
+  Harness h;
+  h.Send(Post("/v1/chat/completions", R"({"model":"gpt-4o","stream":true})"));
+  h.Ready();
+  const std::string kept = EventOf(R"({"choices":[{}]})");
+  const std::string body = kept + EventOf(kUsage);
+  h.Respond("HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\nContent-Length: " + std::to_string(body.size()) +
+            "\r\n\r\n" + body);
+  CHECK_FALSE(Has(h.client, "Content-Length"));
+  CHECK(BodyOf(h.client) == kept);
+}
+
+TEST_CASE("a provider that breaks off a stream opens its breaker") {
+  Streaming h;
+  h.Respond(Chunk(EventOf("x")));
+  h.UpstreamFails(UpstreamFailure::kReset);
+  CHECK(h.health.Breaker({h.catalog->providers[0], 0}, h.context.now) == health::BreakerState::kOpen);
+}
+
+TEST_CASE("an override that takes the model away ends its running stream") {
+  Streaming h;
+  h.Respond(Chunk(EventOf("x")));
+  h.catalog->overrides["gpt-4o"] = {"gpt-4o", false, std::nullopt};
+  h.Policy();
+  CHECK(h.exchange->finished());
+  CHECK(Has(h.client, "model_not_allowed"));
+}
+
+TEST_CASE("a stream that is silent from its start wakes for its keep-alive comment") {
+  Streaming h;
+  h.AdvanceToDeadline();
+  CHECK(BodyOf(h.client) == ": keep-alive\n\n<cut>");
+}
+
+TEST_CASE("a stream that the client left costs what it had used") {
+  model::Price price;
+  price.rates.input = price.rates.output = 1'000'000;
+  Streaming h(price);
+  h.Respond(Chunk(EventOf(R"({"choices":[{}],"usage":{"prompt_tokens":7,"completion_tokens":3}})")));
+  h.ClientLeaves();
+  CHECK(h.exchange->record().cost_nano_usd == 10'000);
+}
+
+}  // namespace aurora::exchange

@@ -1,0 +1,1 @@
+aurora_test(forward_test SOURCES forward_test.cc DEPS aurora::proxy_peer_forward)

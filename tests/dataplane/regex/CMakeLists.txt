@@ -1,1 +1,0 @@
-aurora_test(regex_test SOURCES prefilter_test.cc DEPS aurora::regex)

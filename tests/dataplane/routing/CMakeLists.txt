@@ -1,1 +1,0 @@
-aurora_test(routing_test SOURCES route_test.cc DEPS aurora::routing)
