@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "shared/base/check.h"
+#include "shared/provider/protocol.h"
 
 namespace aurora::provider {
 
@@ -33,16 +34,6 @@ enum class Type : uint8_t {
   kBedrock = 14,
   kCohere = 15,
   kVertex = 16,
-};
-
-// The protocol that a provider or a client speaks.
-enum class Dialect : uint8_t {
-  kOpenAi,
-  kAnthropic,
-  kGemini,
-  kConverse,
-  kCohere,
-  kVertex,  // of a provider only: Gemini, or Anthropic's protocol for models named "claude"
 };
 
 // How a credential becomes the token that requests carry; tokens are fetched before they are needed.

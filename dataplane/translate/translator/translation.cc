@@ -46,6 +46,7 @@ Protocol ProviderProtocol(const Task& task, Protocol client) {
     case model::Dialect::kConverse:
       return Protocol::kConverse;
     case model::Dialect::kOpenAi:
+    case model::Dialect::kResponses:
       break;
   }
   return client == Protocol::kResponses && provider::InfoOf(provider.type).responses ? Protocol::kResponses
