@@ -92,6 +92,7 @@ std::string Endpoints() {
 std::string_view ProtocolOf(const provider::TypeInfo& type) {
   switch (type.dialect) {
     case provider::Dialect::kOpenAi:
+    case provider::Dialect::kResponses:
       return "OpenAI's";
     case provider::Dialect::kAnthropic:
       return "Anthropic's Messages";

@@ -25,7 +25,7 @@ constexpr std::array kOutcomeNames = {"success", "client_error",  "rate_limited"
                                       "timeout", "connect_error", "cancelled",    "rejected"};
 constexpr std::array kFailureNames = {"resolve", "connect", "tls", "proxy", "reset", "timeout", "bad_response",
                                       "shutdown"};
-constexpr std::array kDialectNames = {"openai", "anthropic", "gemini", "converse", "cohere", "vertex"};
+constexpr std::array kDialectNames = {"openai", "openai", "anthropic", "gemini", "converse", "cohere", "vertex"};
 
 template <class Names>
 size_t IndexOfName(const Names& names, std::string_view name) {
