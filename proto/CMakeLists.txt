@@ -1,8 +1,6 @@
 # aurora::proto       messages only (both processes, no gRPC)
 # aurora::proto_grpc  service stubs (control plane, aurora-ctl)
-if(AURORA_SANITIZE)
-  add_compile_options(-O0)  # saves minutes; generated code needs no optimization here
-endif()
+add_compile_options(${AURORA_LIGHT_FLAGS})
 set(GEN ${CMAKE_CURRENT_BINARY_DIR})
 set(protos policy row admin sync limits kept forwarded)
 set(sources)
@@ -18,6 +16,9 @@ target_include_directories(aurora_proto SYSTEM PUBLIC ${GEN})
 target_link_libraries(aurora_proto PUBLIC protobuf::libprotobuf)
 set_target_properties(aurora_proto PROPERTIES UNITY_BUILD OFF)  # generated files share static names
 add_library(aurora::proto ALIAS aurora_proto)
+if(AURORA_QUICK_BUILD AND NOT AURORA_SANITIZE)  # these are parsed once per row of a policy
+  set_source_files_properties(${GEN}/aurora/v1/policy.pb.cc ${GEN}/aurora/v1/row.pb.cc PROPERTIES COMPILE_OPTIONS -O2)
+endif()
 
 # aurora::otlp_proto  OpenTelemetry's messages (data plane)
 set(otlp_sources)
@@ -51,9 +52,3 @@ if(NOT AURORA_GRPC_FREE)
   set_target_properties(aurora_proto_grpc PROPERTIES UNITY_BUILD OFF)
   add_library(aurora::proto_grpc ALIAS aurora_proto_grpc)
 endif()
-
-# What nearly every file of the admin API, the cluster and the synchronisation includes.
-aurora_pch(messages
-  HEADERS <functional> <map> <memory> <string> <vector> <absl/functional/any_invocable.h> <absl/status/statusor.h>
-          <nlohmann/json.hpp> <aurora/v1/admin.pb.h> <aurora/v1/sync.pb.h>
-  DEPS aurora::proto nlohmann_json::nlohmann_json absl::any_invocable absl::statusor)

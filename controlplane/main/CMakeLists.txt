@@ -7,7 +7,7 @@ aurora_module(main_parts
 if(AURORA_GRPC_FREE)
   return()
 endif()
-aurora_module(controlplane
+aurora_module(controlplane PCH messages
   SOURCES entry.cc node.cc policy_rules.cc
   DEPS aurora::admin_handlers aurora::admin_grpc aurora::admin_rest aurora::cluster_node aurora::cluster_node_db
        aurora::policy_kinds aurora::log aurora::main_parts aurora::admin_oidc aurora::process aurora::cluster_transport

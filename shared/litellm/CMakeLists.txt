@@ -1,2 +1,2 @@
-aurora_module(litellm SOURCES deployments.cc import.cc keys.cc settings.cc
+aurora_module(litellm PCH messages SOURCES deployments.cc import.cc keys.cc settings.cc
               DEPS aurora::policyfile PRIVATE_DEPS aurora::crypto aurora::protojson)

@@ -1,4 +1,4 @@
-aurora_module(policyfile
+aurora_module(policyfile PCH messages
   SOURCES documents.cc form.cc yaml.cc
   DEPS aurora::base aurora::config aurora::http aurora::proto aurora::protojson aurora::schema
        nlohmann_json::nlohmann_json

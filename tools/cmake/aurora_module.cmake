@@ -1,7 +1,6 @@
 # aurora_add_modules()                                          adds every folder below with a CMakeLists.txt
 # aurora_module(name SOURCES a.cc ... DEPS aurora::base ...)   one CMake target per module, header-only if no SOURCES
-#               PCH name                                       compiles it with the headers of that aurora_pch
-# aurora_pch(name HEADERS <a.h> ... DEPS aurora::proto ...)     headers that are parsed once for all modules that name it
+#               PCH messages                                   it includes the admin API's messages (compile_time.cmake)
 # aurora_binary(name SOURCES ... DEPS ...)                      an executable in build/<preset>/bin
 # aurora_test(name SOURCES ... DEPS ... LABELS unit)            one Catch2 binary = one CTest
 # aurora_fuzz(name SOURCES ... DEPS ... CORPUS dir)             libFuzzer target, run over its corpus and then 20 s
@@ -15,12 +14,6 @@ if(PROJECT_IS_TOP_LEVEL)  # else the flags are the project's that uses this one
   set(CMAKE_CXX_FLAGS_SANITIZE "-O1 -g1 -fno-omit-frame-pointer" CACHE STRING "" FORCE)
   set(CMAKE_C_FLAGS_SANITIZE "-O1 -g1 -fno-omit-frame-pointer" CACHE STRING "" FORCE)
 endif()
-
-# These modules pass calls on and compute little. Under a sanitizer, optimizing them takes longer than all their tests.
-set(AURORA_UNOPTIMIZED_WHEN_SANITIZED
-    admin_grpc admin_handlers admin_oidc admin_playground admin_rest admin_usage cluster_failover cluster_node
-    cluster_transport config controlplane ctl dataplane demo idprovider launcher litellm policy_backup process
-    server_downstream snapshot_builder snapshot_cloud_auth telemetry_otlp)
 
 add_library(aurora_flags INTERFACE)
 target_compile_options(aurora_flags INTERFACE
@@ -45,19 +38,7 @@ if(LLD)
   add_link_options(-fuse-ld=lld)
 endif()
 
-# A unit of a unity build parses such headers once anyway, so these presets do without. So does clang: it is the build that
-# finds an include which a precompiled header hides.
-function(aurora_pch name)
-  cmake_parse_arguments(ARG "" "" "HEADERS;DEPS" ${ARGN})
-  if(CMAKE_UNITY_BUILD OR NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    return()
-  endif()
-  set(empty ${CMAKE_CURRENT_BINARY_DIR}/pch_${name}.cc)
-  file(CONFIGURE OUTPUT ${empty} CONTENT "// CMake makes a precompiled header only for a target with a source.\n")
-  add_library(aurora_pch_${name} OBJECT ${empty})
-  target_link_libraries(aurora_pch_${name} PRIVATE aurora_flags ${ARG_DEPS})
-  target_precompile_headers(aurora_pch_${name} PRIVATE ${ARG_HEADERS})
-endfunction()
+include(compile_time)
 
 # A folder without a CMakeLists.txt groups the modules of one feature.
 function(aurora_add_modules)
@@ -78,12 +59,7 @@ function(aurora_module name)
     target_include_directories(aurora_${name} PUBLIC ${PROJECT_SOURCE_DIR})
     target_compile_features(aurora_${name} PUBLIC cxx_std_20)  # for projects that use a library of this one
     target_link_libraries(aurora_${name} PUBLIC ${ARG_DEPS} PRIVATE aurora_flags ${ARG_PRIVATE_DEPS})
-    if(AURORA_SANITIZE AND name IN_LIST AURORA_UNOPTIMIZED_WHEN_SANITIZED)
-      target_compile_options(aurora_${name} PRIVATE -O0)
-    endif()
-    if(TARGET aurora_pch_${ARG_PCH})
-      target_precompile_headers(aurora_${name} REUSE_FROM aurora_pch_${ARG_PCH})
-    endif()
+    aurora_tune_module(${name} "${ARG_PCH}")
   else()
     add_library(aurora_${name} INTERFACE)
     target_include_directories(aurora_${name} INTERFACE ${PROJECT_SOURCE_DIR})
@@ -113,7 +89,7 @@ function(aurora_test name)
   endif()
   add_executable(${name} ${ARG_SOURCES})
   target_link_libraries(${name} PRIVATE aurora_flags ${ARG_DEPS} Catch2::Catch2WithMain)
-  target_compile_options(${name} PRIVATE -O0)  # optimizing Catch's macros takes minutes, and only the modules need it
+  aurora_tune_test(${name})
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
   add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   set_tests_properties(${name} PROPERTIES LABELS "${ARG_LABELS}" TIMEOUT ${ARG_TIMEOUT})

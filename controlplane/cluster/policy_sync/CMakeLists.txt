@@ -3,10 +3,10 @@ aurora_module(sync_codec
   SOURCES replicate_codec.cc
   DEPS aurora::base aurora::policy_replication
   PRIVATE_DEPS aurora::proto)
-aurora_module(sync_parts SOURCES propagation.cc questions.cc revocation_watch.cc verify.cc
+aurora_module(sync_parts PCH messages SOURCES propagation.cc questions.cc revocation_watch.cc verify.cc
   DEPS aurora::base aurora::metrics aurora::proto aurora::rolepage aurora::policy_store aurora::uv)
 if(NOT AURORA_GRPC_FREE)
-  aurora_module(cluster_policy_sync
+  aurora_module(cluster_policy_sync PCH messages
     SOURCES policy_sync.cc policy_sync_report.cc policy_sync_streams.cc replicate_links.cc
     DEPS aurora::policy_replication aurora::cluster_transport aurora::sync_parts
     PRIVATE_DEPS aurora::crypto aurora::cluster_join_auth aurora::log aurora::proto_grpc aurora::sync_codec)

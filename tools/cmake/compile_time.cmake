@@ -1,0 +1,87 @@
+# What keeps the build short: which modules are optimized, and which headers are precompiled. ADR 0015 has the reasons.
+include_guard()
+
+# With AURORA_QUICK_BUILD or a sanitizer these modules get AURORA_LIGHT_FLAGS. None of them runs on the request path or
+# in a simulator. A module that is not listed is fully optimized.
+set(AURORA_LIGHT_MODULES
+    admin_grpc admin_handlers admin_login_throttle admin_oidc admin_playground admin_rest admin_usage catalog
+    cluster_failover cluster_join_auth cluster_node cluster_node_db cluster_parts cluster_policy_sync cluster_transport
+    config controlplane ctl dashboard dataplane demo gossip_driver guardrails_config httpclient idprovider launcher
+    limits_config limits_relay litellm main_parts policy_audit policy_backup policy_rbac policyfile process protojson
+    proxy_explain server_harness snapshot_cloud_auth streams_mesh sync_parts)
+
+if(AURORA_SANITIZE)
+  set(AURORA_LIGHT_FLAGS -O0)
+elseif(AURORA_QUICK_BUILD)
+  set(AURORA_LIGHT_FLAGS -Og -g0)  # g++ compiles -Og as fast as -O0
+endif()
+
+# g++ otherwise collects its garbage from 128 MiB on, which nearly every unit reaches. The code is the same.
+target_compile_options(aurora_flags INTERFACE
+  $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=524288 -Wno-error=invalid-pch>)
+# Some dependencies add it, and a precompiled header fits only units that agree on it.
+target_compile_options(aurora_flags INTERFACE -pthread)
+
+set(AURORA_STANDARD_HEADERS
+    <algorithm> <array> <atomic> <charconv> <chrono> <deque> <functional> <map> <memory> <mutex> <optional> <set> <span>
+    <string> <thread> <vector> <absl/container/flat_hash_map.h> <absl/functional/any_invocable.h>
+    <absl/status/statusor.h> <absl/strings/str_cat.h>)
+
+# aurora_precompile(TARGET NAME FLAGS ... HEADERS ... DEPS ...)   compiles TARGET with FLAGS and with the precompiled
+# header NAME, which the first call defines. Plain clang does without: that build finds the includes that they hide.
+function(aurora_precompile target name)
+  cmake_parse_arguments(ARG "" "" "FLAGS;HEADERS;DEPS" ${ARGN})
+  target_compile_options(${target} PRIVATE ${ARG_FLAGS})
+  if(NOT PROJECT_IS_TOP_LEVEL OR NOT (CMAKE_CXX_COMPILER_ID STREQUAL "GNU" OR AURORA_SANITIZE))
+    return()
+  endif()
+  set(pch aurora_pch_${name})
+  if(NOT TARGET ${pch})
+    set(empty ${PROJECT_BINARY_DIR}/${pch}.cc)
+    file(CONFIGURE OUTPUT ${empty} CONTENT "// CMake makes a precompiled header only for a target with a source.\n")
+    add_library(${pch} OBJECT EXCLUDE_FROM_ALL ${empty})
+    target_link_libraries(${pch} PRIVATE aurora_flags absl::statusor ${ARG_DEPS})
+    target_precompile_headers(${pch} PRIVATE ${AURORA_STANDARD_HEADERS} ${ARG_HEADERS})
+    # With a time stamp in it, ccache could not reuse the header.
+    target_compile_options(${pch} PRIVATE ${ARG_FLAGS} "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
+    set_target_properties(${pch} PROPERTIES POSITION_INDEPENDENT_CODE ON)
+  endif()
+  target_precompile_headers(${target} REUSE_FROM ${pch})
+endfunction()
+
+function(aurora_tune_module name headers)
+  if(NOT name IN_LIST AURORA_LIGHT_MODULES)
+    aurora_precompile(aurora_${name} optimized)
+    file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
+    if(folder MATCHES "^(dataplane|shared)/")
+      set_property(GLOBAL APPEND PROPERTY AURORA_REQUEST_PATH_OBJECTS $<TARGET_OBJECTS:aurora_${name}>)
+    endif()
+  elseif(headers STREQUAL "messages")
+    aurora_precompile(aurora_${name} messages FLAGS ${AURORA_LIGHT_FLAGS}
+                      HEADERS <nlohmann/json.hpp> <aurora/v1/admin.pb.h> <aurora/v1/sync.pb.h>
+                      DEPS aurora::proto nlohmann_json::nlohmann_json)
+  else()
+    aurora_precompile(aurora_${name} light FLAGS ${AURORA_LIGHT_FLAGS})
+  endif()
+endfunction()
+
+# Optimizing Catch's macros takes minutes, and only the modules need it.
+function(aurora_tune_test name)
+  set(flags -O0 -fPIC)  # a precompiled header fits only code that is position-independent in the same way
+  if(AURORA_QUICK_BUILD)
+    list(APPEND flags -g0)
+  endif()
+  set_target_properties(${name} PROPERTIES POSITION_INDEPENDENT_CODE OFF)
+  aurora_precompile(${name} tests FLAGS ${flags} HEADERS <filesystem> <fstream> <catch2/catch.hpp>)
+endfunction()
+
+# Of the copies of a template or an inline function, the linker keeps the first. In these programs that must be the
+# optimized one, or the request path would call the copy of a light module.
+function(aurora_link_optimized_first)
+  get_property(objects GLOBAL PROPERTY AURORA_REQUEST_PATH_OBJECTS)
+  foreach(program IN LISTS ARGN)
+    if(AURORA_QUICK_BUILD AND TARGET ${program})
+      target_sources(${program} PRIVATE ${objects})
+    endif()
+  endforeach()
+endfunction()
