@@ -44,7 +44,8 @@ function(aurora_precompile target name)
     target_precompile_headers(${pch} PRIVATE ${AURORA_STANDARD_HEADERS} ${ARG_HEADERS})
     # With a time stamp in it, ccache could not reuse the header.
     target_compile_options(${pch} PRIVATE ${ARG_FLAGS} "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
-    set_target_properties(${pch} PROPERTIES POSITION_INDEPENDENT_CODE ON)
+    set_target_properties(${pch} PROPERTIES
+      CXX_COMPILER_LAUNCHER "${PROJECT_SOURCE_DIR}/tools/cmake/remove-old-pch;${CMAKE_CXX_COMPILER_LAUNCHER}")
   endif()
   target_precompile_headers(${target} REUSE_FROM ${pch})
 endfunction()
