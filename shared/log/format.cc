@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <ctime>
 
+#include "shared/base/json_string.h"
 #include "shared/base/utf8.h"
 #include "shared/log/log.h"
 
@@ -27,26 +28,25 @@ std::string_view Name(Level level) {
   return "";
 }
 
+// DEL is escaped as well, because logs are read in terminals.
 void AppendQuoted(std::string& out, std::string_view text) {
+  constexpr char kDelete = 0x7f;
   out += '"';
   while (!text.empty()) {
-    const char c = text[0];
-    if (c == '"' || c == '\\') {
-      out += '\\';
-      out += c;
-      text.remove_prefix(1);
-    } else if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) {
-      std::array<char, 8> escaped{};
-      std::snprintf(escaped.data(), escaped.size(), "\\u%04x", static_cast<unsigned>(c));
-      out += c == '\n' ? "\\n" : escaped.data();
-      text.remove_prefix(1);
-    } else if (const size_t length = Utf8SequenceLength(text); length > 0) {
-      out += text.substr(0, length);
-      text.remove_prefix(length);
-    } else {
-      out += kReplacement;
-      text.remove_prefix(1);
+    size_t valid = 0;
+    while (valid < text.size() && text[valid] != kDelete) {
+      const size_t length = Utf8SequenceLength(text.substr(valid));
+      if (length == 0) {
+        break;
+      }
+      valid += length;
     }
+    EscapeJson(text.substr(0, valid), JsonNewline::kShort, [&out](std::string_view part) { out += part; });
+    if (valid == text.size()) {
+      break;
+    }
+    out += text[valid] == kDelete ? "\\u007f" : kReplacement;
+    text.remove_prefix(valid + 1);
   }
   out += '"';
 }

@@ -1,52 +1,10 @@
 #include "dataplane/http/payload/errors.h"
 
-#include <algorithm>
-#include <array>
-
 #include "dataplane/http/payload/frame.h"
+#include "shared/base/json_string.h"
 
 namespace aurora::llm {
 namespace {
-
-constexpr std::string_view kHex = "0123456789abcdef";
-
-// The characters that a JSON string may hold as they are.
-constexpr std::array<bool, 256> kPlain = [] {
-  std::array<bool, 256> table{};
-  for (size_t c = 0x20; c < table.size(); ++c) {
-    table[c] = c != '"' && c != '\\';
-  }
-  return table;
-}();
-
-template <class Append>
-void Escape(std::string_view s, Append append) {
-  append("\"");
-  if (std::all_of(s.begin(), s.end(), [](char c) { return kPlain[static_cast<unsigned char>(c)]; })) [[likely]] {
-    append(s);
-    append("\"");
-    return;
-  }
-  size_t plain = 0;
-  for (size_t i = 0; i < s.size(); ++i) {
-    const auto c = static_cast<unsigned char>(s[i]);
-    if (kPlain[c]) [[likely]] {
-      continue;
-    }
-    append(s.substr(plain, i - plain));
-    plain = i + 1;
-    if (c == '"') {
-      append("\\\"");
-    } else if (c == '\\') {
-      append("\\\\");
-    } else {
-      const char code[6] = {'\\', 'u', '0', '0', kHex[c >> 4], kHex[c & 15]};
-      append(std::string_view(code, sizeof code));
-    }
-  }
-  append(s.substr(plain));
-  append("\"");
-}
 
 void AppendOrNull(http::Buffer& out, std::string_view s) {
   if (s.empty()) {
@@ -59,11 +17,15 @@ void AppendOrNull(http::Buffer& out, std::string_view s) {
 }  // namespace
 
 void AppendJsonString(http::Buffer& out, std::string_view s) {
-  Escape(s, [&out](std::string_view part) { out.Append(part); });
+  out.Append("\"");
+  EscapeJson(s, JsonNewline::kUnicode, [&out](std::string_view part) { out.Append(part); });
+  out.Append("\"");
 }
 
 void AppendJsonString(std::string& out, std::string_view s) {
-  Escape(s, [&out](std::string_view part) { out.append(part); });
+  out.append("\"");
+  EscapeJson(s, JsonNewline::kUnicode, [&out](std::string_view part) { out.append(part); });
+  out.append("\"");
 }
 
 size_t ErrorBytesMax(const ApiError& error) {

@@ -3,6 +3,7 @@
 #include <array>
 
 #include "dataplane/server/probes/sync_gate.h"
+#include "shared/base/json_string.h"
 
 namespace aurora::probes {
 namespace {
@@ -11,21 +12,8 @@ namespace {
 constexpr Duration kStuck = Duration::Seconds(10);
 
 void AppendQuoted(std::string& out, std::string_view text) {
-  static constexpr char kHex[] = "0123456789abcdef";
   out += '"';
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (c == '"' || c == '\\') {
-      out += '\\';
-      out += c;
-    } else if (byte < 0x20) {
-      out += "\\u00";
-      out += kHex[byte >> 4];
-      out += kHex[byte & 15];
-    } else {
-      out += c;
-    }
-  }
+  EscapeJson(text, JsonNewline::kUnicode, [&out](std::string_view part) { out += part; });
   out += '"';
 }
 

@@ -1,12 +1,9 @@
 #include "dataplane/translate/ir/json.h"
 
-#include <bit>
 #include <charconv>
 #include <cmath>
 
-#if defined(__SSE2__)
-#include <emmintrin.h>
-#endif
+#include "shared/base/json_string.h"
 
 namespace aurora::dialect {
 namespace {
@@ -91,7 +88,7 @@ class JsonReader {
       return false;
     }
     while (true) {
-      at_ = FindStringStop(at_, end_);
+      at_ = FindJsonSpecial(at_, end_);
       if (at_ == end_) {
         return false;
       }
@@ -244,28 +241,6 @@ class JsonReader {
 };
 
 }  // namespace
-
-const char* FindStringStop(const char* at, const char* end) {
-#if defined(__SSE2__)
-  const __m128i quote = _mm_set1_epi8('"');
-  const __m128i escape = _mm_set1_epi8('\\');
-  const __m128i control = _mm_set1_epi8(0x1f);
-  while (end - at >= 16) {
-    const __m128i bytes = _mm_loadu_si128(reinterpret_cast<const __m128i*>(at));
-    const __m128i hit = _mm_or_si128(_mm_or_si128(_mm_cmpeq_epi8(bytes, quote), _mm_cmpeq_epi8(bytes, escape)),
-                                     _mm_cmpeq_epi8(_mm_min_epu8(bytes, control), bytes));
-    const auto hits = static_cast<uint32_t>(_mm_movemask_epi8(hit));
-    if (hits != 0) {
-      return at + std::countr_zero(hits);
-    }
-    at += 16;
-  }
-#endif
-  while (at != end && *at != '"' && *at != '\\' && static_cast<unsigned char>(*at) >= 0x20) {
-    ++at;
-  }
-  return at;
-}
 
 bool JsonTree::Parse(std::string_view text) {
   nodes_.clear();

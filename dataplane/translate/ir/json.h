@@ -93,7 +93,4 @@ class JsonTree {
   std::vector<JsonNode> nodes_;
 };
 
-// The next quote, backslash or control character.
-const char* FindStringStop(const char* at, const char* end);
-
 }  // namespace aurora::dialect

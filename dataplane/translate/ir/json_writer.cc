@@ -2,7 +2,7 @@
 
 #include <cstring>
 
-#include "dataplane/translate/ir/json.h"
+#include "shared/base/json_string.h"
 
 namespace aurora::dialect {
 namespace {
@@ -83,28 +83,7 @@ char* UnescapeTo(char* to, std::string_view content) {
 }  // namespace
 
 void AppendEscaped(std::string& out, std::string_view text) {
-  constexpr std::string_view kHex = "0123456789abcdef";
-  const char* at = text.data();
-  const char* const end = at + text.size();
-  while (at != end) {
-    const char* stop = FindStringStop(at, end);
-    out.append(at, static_cast<size_t>(stop - at));
-    if (stop == end) {
-      return;
-    }
-    const char c = *stop;
-    if (c == '"' || c == '\\') {
-      out += '\\';
-      out += c;
-    } else if (c == '\n') {
-      out += "\\n";
-    } else {
-      out += "\\u00";
-      out += kHex[static_cast<size_t>(c) >> 4];
-      out += kHex[static_cast<size_t>(c) & 15];
-    }
-    at = stop + 1;
-  }
+  EscapeJson(text, JsonNewline::kShort, [&out](std::string_view part) { out += part; });
 }
 
 void AppendUnescaped(std::string& out, std::string_view content) {
@@ -127,7 +106,7 @@ std::string_view Unescape(std::string_view content, memory::Arena& arena) {
 }
 
 std::string_view Escape(std::string_view text, memory::Arena& arena) {
-  if (FindStringStop(text.data(), text.data() + text.size()) == text.data() + text.size()) {
+  if (FindJsonSpecial(text.data(), text.data() + text.size()) == text.data() + text.size()) {
     return text;
   }
   std::string escaped;
