@@ -12,6 +12,7 @@
 #include "controlplane/policy/replication/row.h"
 #include "shared/crypto/encoding.h"
 #include "shared/crypto/random.h"
+#include "shared/crypto/secret.h"
 #include "shared/crypto/sha256.h"
 
 namespace aurora::admin {
@@ -28,7 +29,7 @@ inline NewSecret MakeSecret(std::string_view prefix) {
   s.value = std::string(prefix) + crypto::Base64UrlEncode(crypto::RandomBytes(32));
   const crypto::Digest digest = crypto::Sha256Of(s.value);
   s.stored.set_sha256(std::string(reinterpret_cast<const char*>(digest.data()), digest.size()));
-  s.stored.set_redacted(std::string(prefix) + "…" + s.value.substr(s.value.size() - 4));
+  s.stored.set_redacted(crypto::Secret(s.value).Redacted(prefix.size()));
   return s;
 }
 
