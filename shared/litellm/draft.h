@@ -38,7 +38,7 @@ struct Connection {
 };
 
 struct Draft {
-  explicit Draft(const Environment& variables) : environment(variables) {}
+  explicit Draft(const Environment& given) : environment(given) {}
 
   void Say(std::string field, std::string text) { out.notes.push_back({std::move(field), std::move(text)}); }
   void Add(std::string kind, std::string name, Json spec) {
