@@ -52,7 +52,9 @@ endfunction()
 
 function(aurora_tune_module name headers)
   if(NOT name IN_LIST AURORA_LIGHT_MODULES)
-    aurora_precompile(aurora_${name} optimized)
+    # With a precompiled <string>, g++ 12 reports impossible lengths in the code that it inlines from there.
+    aurora_precompile(aurora_${name} optimized
+                      FLAGS "$<$<CXX_COMPILER_ID:GNU>:SHELL:-Wno-stringop-overflow -Wno-stringop-overread -Wno-array-bounds>")
     file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
     if(folder MATCHES "^(dataplane|shared)/")
       set_property(GLOBAL APPEND PROPERTY AURORA_REQUEST_PATH_OBJECTS $<TARGET_OBJECTS:aurora_${name}>)
