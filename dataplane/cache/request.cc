@@ -12,7 +12,6 @@ namespace aurora::cache {
 namespace {
 
 using dialect::Json;
-using model::Endpoint;
 
 // Members that tie a request to something that its provider stores or runs.
 constexpr std::string_view kTies[] = {"background",         "cachedContent",        "cached_content",
@@ -105,21 +104,9 @@ Control ControlOf(std::string_view lines) {
   return control;
 }
 
-bool IsRepeatable(Endpoint endpoint, std::string_view body) {
-  switch (endpoint) {
-    case Endpoint::kChatCompletions:
-    case Endpoint::kMessages:
-    case Endpoint::kResponses:
-    case Endpoint::kCompletions:
-    case Endpoint::kEmbeddings:
-    case Endpoint::kModerations:
-    case Endpoint::kRerank:
-    case Endpoint::kGenerateContent:
-    case Endpoint::kConverse:
-    case Endpoint::kCohereChat:
-      break;
-    default:
-      return false;
+bool IsRepeatable(const routes::RouteInfo& route, std::string_view body) {
+  if (route.caching == routes::Caching::kNever) {
+    return false;
   }
   dialect::JsonTree tree;
   if (!tree.Parse(body)) {
@@ -132,7 +119,7 @@ bool IsRepeatable(Endpoint endpoint, std::string_view body) {
     }
   }
   // OpenAI stores a response unless it is told not to, and a stored prompt may change.
-  if (endpoint == Endpoint::kResponses && (!root["store"].is_false() || root["prompt"])) {
+  if (route.caching == routes::Caching::kIfNotStored && (!root["store"].is_false() || root["prompt"])) {
     return false;
   }
   return AllRunAtClient(root["tools"]) && AllRunAtClient(root["toolConfig"]["tools"]) &&
@@ -165,36 +152,40 @@ Key KeyOf(const Question& question, Readers readers, crypto::Sha256& sha256) {
   return sha256.Finish();
 }
 
-bool IsWhole(Endpoint endpoint, bool events, std::string_view body) {
+bool IsWhole(const routes::RouteInfo& route, bool events, std::string_view body) {
   // A text of the answer cannot contain what is looked for here: JSON escapes its quotes, line breaks and zeros.
   const auto has = [body](std::string_view bytes) { return body.find(bytes) != std::string_view::npos; };
   const auto has_line = [&](const std::string& begin) { return body.starts_with(begin) || has("\n" + begin); };
   if (body.empty() || has("\"error\":{") || has("\"error\": {")) {
     return false;
   }
-  if (endpoint == Endpoint::kCohereChat && (has("\"ERROR\"") || has("\"TIMEOUT\""))) {  // its finish_reason
+  if (route.dialect == model::Dialect::kCohere && route.action == routes::Action::kGenerate &&
+      (has("\"ERROR\"") || has("\"TIMEOUT\""))) {  // its finish_reason
     return false;
   }
   if (!events) {
     return body.find_first_of("{[") != std::string_view::npos;
   }
-  switch (endpoint) {
-    case Endpoint::kChatCompletions:
-    case Endpoint::kCompletions:
-      return has_line("data: [DONE]") || has_line("data:[DONE]");
-    case Endpoint::kMessages:
-      return has_line("event: message_stop");
-    case Endpoint::kResponses:
-      return has_line("event: response.completed");
-    case Endpoint::kGenerateContent:
-      return has("\"finishReason\"");
-    case Endpoint::kConverse:
-      return has(std::string_view("\0\x0bmessageStop", 13));  // the type in its frame, with its size before it
-    case Endpoint::kCohereChat:
-      return has("\"message-end\"");
-    default:
-      return false;
+  if (route.streaming == routes::Streaming::kNever) {
+    return false;
   }
+  switch (route.dialect) {
+    case model::Dialect::kChat:
+      return has_line("data: [DONE]") || has_line("data:[DONE]");
+    case model::Dialect::kMessages:
+      return has_line("event: message_stop");
+    case model::Dialect::kResponses:
+      return has_line("event: response.completed");
+    case model::Dialect::kGemini:
+      return has("\"finishReason\"");
+    case model::Dialect::kConverse:
+      return has(std::string_view("\0\x0bmessageStop", 13));  // the type in its frame, with its size before it
+    case model::Dialect::kCohere:
+      return has("\"message-end\"");
+    case model::Dialect::kVertex:
+      break;
+  }
+  return false;
 }
 
 }  // namespace aurora::cache

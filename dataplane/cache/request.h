@@ -7,13 +7,13 @@
 #include <string_view>
 
 #include "dataplane/base/types/types.h"
-#include "dataplane/base/types/usage_record.h"
 #include "dataplane/cache/answers.h"
+#include "dataplane/http/routes/route_info.h"
 
 namespace aurora::cache {
 
 struct Question {
-  model::Endpoint endpoint = model::Endpoint::kOther;
+  const routes::RouteInfo* route = nullptr;
   std::string_view path;         // of the endpoint
   std::string_view target;       // the query, or what follows the model in a path that names it
   std::string_view lines;        // the headers that the provider will see, each with CRLF
@@ -36,12 +36,12 @@ Control ControlOf(std::string_view lines);
 
 // Whether the same request may be answered by an earlier answer. Not if it makes or uses something that is stored at
 // the provider, or lets the provider run tools: such an answer has effects, or depends on more than the request.
-bool IsRepeatable(model::Endpoint endpoint, std::string_view body);
+bool IsRepeatable(const routes::RouteInfo& route, std::string_view body);
 
 Key KeyOf(const Question& question, Readers readers, crypto::Sha256& sha256);
 
 // Whether the body of an answer with status 200 is complete and holds no error. A stream may end early without any
 // other sign than its missing last event.
-bool IsWhole(model::Endpoint endpoint, bool events, std::string_view body);
+bool IsWhole(const routes::RouteInfo& route, bool events, std::string_view body);
 
 }  // namespace aurora::cache

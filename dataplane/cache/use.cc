@@ -6,7 +6,7 @@ namespace aurora::cache {
 
 std::unique_ptr<Use> Use::Begin(Answers& answers, const Question& question, Instant now, crypto::Sha256& sha256) {
   const Control control = ControlOf(question.lines);
-  const bool repeatable = IsRepeatable(question.endpoint, question.body);
+  const bool repeatable = IsRepeatable(*question.route, question.body);
   if (!repeatable && !control.only_cached) {
     return nullptr;
   }
@@ -36,8 +36,9 @@ void Use::Copy(std::string_view type, answer::AnswerWriter& writer) {
   }
 }
 
-void Use::Keep(model::Endpoint endpoint, bool events, std::string_view type, std::string_view lines, Instant now) {
-  if (!copies_ || copy_.cut || !IsWhole(endpoint, events, copy_.text)) {
+void Use::Keep(const routes::RouteInfo& route, bool events, std::string_view type, std::string_view lines,
+               Instant now) {
+  if (!copies_ || copy_.cut || !IsWhole(route, events, copy_.text)) {
     return;
   }
   auto answer = std::make_shared<Answer>();

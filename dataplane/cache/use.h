@@ -31,7 +31,7 @@ class Use {
   // The answer that may be kept begins. Its body is copied from now on; `type` is its Content-Type.
   void Copy(std::string_view type, answer::AnswerWriter& writer);
   // It has ended well. `type` "": as above.
-  void Keep(model::Endpoint endpoint, bool events, std::string_view type, std::string_view lines, Instant now);
+  void Keep(const routes::RouteInfo& route, bool events, std::string_view type, std::string_view lines, Instant now);
 
  private:
   Use(Answers& answers, const Key& key, const Control& control) : answers_(answers), key_(key), control_(control) {}

@@ -17,6 +17,7 @@
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/base/types/types.h"
 #include "dataplane/base/types/usage_record.h"
+#include "dataplane/http/routes/route_info.h"
 #include "shared/base/time.h"
 #include "shared/http/message.h"
 
@@ -91,7 +92,7 @@ struct Work {
 struct Request {
   std::string_view body;
   std::string_view model;  // the name that the caller used
-  model::Endpoint endpoint = model::Endpoint::kOther;
+  const routes::RouteInfo* route = nullptr;
   model::Dialect dialect = model::Dialect::kOpenAi;  // of the caller
   const model::AuthKey* key = nullptr;
   // The candidate that is tried first.

@@ -47,9 +47,9 @@ std::string Cell(const provider::TypeInfo& type, std::string_view path) {
   model::Provider provider;
   provider.type = type.type;
   provider.dialect = type.dialect;
-  return routing::Relays(provider, match.endpoint->endpoint)   ? "relayed"
-         : routing::Serves(provider, match.endpoint->endpoint) ? "translated"
-                                                               : "";
+  return routing::Relays(provider, *match.endpoint)   ? "relayed"
+         : routing::Serves(provider, *match.endpoint) ? "translated"
+                                                      : "";
 }
 
 // Types that serve the same share a column.

@@ -9,6 +9,7 @@
 #include <cstring>
 #include <string_view>
 
+#include "dataplane/base/types/endpoint.h"
 #include "dataplane/base/types/types.h"
 
 namespace aurora::model {
@@ -89,31 +90,6 @@ enum class Cached : uint8_t {
   kHit,   // it gave the answer, so the provider was not asked
 };
 inline constexpr std::array<std::string_view, 3> kCachedNames = {"", "miss", "hit"};
-
-enum class Endpoint : uint8_t {
-  kChatCompletions,
-  kMessages,
-  kCountTokens,
-  kResponses,
-  kCompletions,
-  kEmbeddings,
-  kModerations,
-  kRerank,
-  kImages,
-  kAudio,
-  kFiles,
-  kBatches,
-  kModels,
-  kModel,
-  kPassthrough,
-  kAdmin,
-  kHealth,
-  kOther,
-  kGenerateContent,
-  kConverse,
-  kCohereChat,
-  kInputTokens,
-};
 
 struct UsageRecord {
   FixedString<64> request_id;

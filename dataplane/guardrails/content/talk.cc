@@ -4,7 +4,7 @@ namespace aurora::guard {
 namespace {
 
 using dialect::Protocol;
-using model::Endpoint;
+using routes::RequestText;
 
 // A passthrough request shows its protocol by its body. Amazon and Google also serve Anthropic's, with a version in it.
 Talk TalkOfPassthrough(model::Dialect there, dialect::Json body, Protocol& protocol) {
@@ -31,36 +31,21 @@ Talk TalkOfPassthrough(model::Dialect there, dialect::Json body, Protocol& proto
 
 }  // namespace
 
-Talk TalkOf(model::Endpoint endpoint, model::Dialect there, dialect::Json body, Protocol& protocol) {
-  switch (endpoint) {
-    case Endpoint::kChatCompletions:
-      protocol = Protocol::kChat;
+Talk TalkOf(const routes::RouteInfo& route, model::Dialect there, dialect::Json body, Protocol& protocol) {
+  protocol = static_cast<Protocol>(route.dialect);
+  switch (route.request_text) {
+    case RequestText::kConversation:
       return Talk::kYes;
-    case Endpoint::kMessages:
-    case Endpoint::kCountTokens:
-      protocol = Protocol::kMessages;
-      return Talk::kYes;
-    case Endpoint::kResponses:
-    case Endpoint::kInputTokens:
-      protocol = Protocol::kResponses;
-      return Talk::kYes;
-    case Endpoint::kConverse:
-      protocol = Protocol::kConverse;
-      return Talk::kYes;
-    case Endpoint::kCohereChat:
-      protocol = Protocol::kCohere;
-      return Talk::kYes;
-    case Endpoint::kGenerateContent:
-      protocol = Protocol::kGemini;
-      return body["contents"] ? Talk::kYes : Talk::kNone;
-    case Endpoint::kCompletions:
-    case Endpoint::kBatches:
-      return Talk::kUnclear;
-    case Endpoint::kPassthrough:
+    case RequestText::kConversationIfListed:
+      return body[dialect::ListName(protocol)] ? Talk::kYes : Talk::kNone;
+    case RequestText::kAnyProtocol:
       return TalkOfPassthrough(there, body, protocol);
-    default:
-      return Talk::kNone;
+    case RequestText::kPromptWithoutPlace:
+      return Talk::kUnclear;
+    case RequestText::kNoPrompt:
+      break;
   }
+  return Talk::kNone;
 }
 
 }  // namespace aurora::guard

@@ -3,7 +3,8 @@
 
 #include <cstdint>
 
-#include "dataplane/base/types/usage_record.h"
+#include "dataplane/base/types/types.h"
+#include "dataplane/http/routes/route_info.h"
 #include "dataplane/translate/ir/json.h"
 #include "dataplane/translate/ir/message.h"
 #include "shared/provider/types.h"
@@ -13,6 +14,6 @@ namespace aurora::guard {
 enum class Talk : uint8_t { kNone, kYes, kUnclear };
 
 // `there`: what the provider speaks. `protocol`: with kYes, that of the body.
-Talk TalkOf(model::Endpoint endpoint, model::Dialect there, dialect::Json body, dialect::Protocol& protocol);
+Talk TalkOf(const routes::RouteInfo& route, model::Dialect there, dialect::Json body, dialect::Protocol& protocol);
 
 }  // namespace aurora::guard

@@ -121,8 +121,8 @@ Verdict GuardStep::OnRequest(const steps::Request& request, steps::Work& work) {
   if (request.body.empty()) {
     return Verdict::kPass;
   }
-  return Begin({.endpoint = request.endpoint, .dialect_there = request.dialect_there, .user_path = user_path_},
-               request.body, work);
+  return Begin({.route = request.route, .dialect_there = request.dialect_there, .user_path = user_path_}, request.body,
+               work);
 }
 
 Verdict GuardStep::OnEvent(const steps::Event& event, steps::Work& work) {

@@ -4,8 +4,8 @@
 #include <span>
 #include <vector>
 
-#include "dataplane/http/headers/endpoints.h"
 #include "dataplane/http/headers/target.h"
+#include "dataplane/http/routes/route_info.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "shared/provider/types.h"
 
@@ -73,8 +73,7 @@ const steps::Question* Judge::Ask(const Guardrail& guardrail, std::string_view t
   }
   const model::Provider& provider = catalog.providers[model->provider_index];
   const std::string body = BodyOf(model->upstream_id, guardrail.text, text);
-  const translation::Task task{.endpoint = model::Endpoint::kChatCompletions,
-                               .method = {},
+  const translation::Task task{.route = &routes::kChatCompletions,
                                .query = {},
                                .body = body,
                                .model = model->id,
@@ -94,9 +93,8 @@ const steps::Question* Judge::Ask(const Guardrail& guardrail, std::string_view t
 }
 
 void Judge::WriteRequest(const model::Provider& provider, std::string_view model, std::string_view body) {
-  memory::Arena arena(0);
   const heads::Target target{.provider = provider,
-                             .endpoint = *heads::FindEndpoint("/v1/chat/completions", arena).endpoint,
+                             .endpoint = routes::kChatCompletions,
                              .path = {},
                              .model = model,
                              .translated = translation_.has_value() ? translation_->operation() : std::string_view()};

@@ -23,7 +23,7 @@ std::string Lines(const std::vector<std::string>& texts) {
 // False: a guardrail must add its prompt, and there is no sure place for it.
 bool AddPromptsTo(const Plan& plan, const Passage::Subject& subject, dialect::Json body, Edits& edits, Report& report) {
   dialect::Protocol protocol = dialect::Protocol::kChat;
-  const Talk talk = TalkOf(subject.endpoint, subject.dialect_there, body, protocol);
+  const Talk talk = TalkOf(*subject.route, subject.dialect_there, body, protocol);
   if (talk == Talk::kNone || (talk == Talk::kYes && AddPrompts(plan.prompts, protocol, body, edits))) {
     report.checked = true;
     return true;

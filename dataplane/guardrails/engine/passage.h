@@ -15,6 +15,7 @@
 #include "dataplane/guardrails/engine/judge.h"
 #include "dataplane/guardrails/engine/plan.h"
 #include "dataplane/guardrails/engine/webhook.h"
+#include "dataplane/http/routes/route_info.h"
 
 namespace aurora::guard {
 
@@ -25,8 +26,8 @@ class Passage {
   struct Subject {
     bool output = false;
     Form form = Form::kBody;
-    bool checked = false;  // only judges and what follows them are missing
-    model::Endpoint endpoint = model::Endpoint::kOther;
+    bool checked = false;                      // only judges and what follows them are missing
+    const routes::RouteInfo* route = nullptr;  // of a request
     model::Dialect dialect_there = model::Dialect::kOpenAi;
     std::string_view user_path = {};
   };

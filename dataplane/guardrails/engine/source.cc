@@ -5,28 +5,6 @@
 #include "dataplane/guardrails/engine/recorder.h"
 
 namespace aurora::guard {
-namespace {
-
-using model::Endpoint;
-
-// Whether the answer says what a model wrote. Media, vectors and lists do not.
-bool HasTextAnswer(Endpoint endpoint) {
-  switch (endpoint) {
-    case Endpoint::kChatCompletions:
-    case Endpoint::kMessages:
-    case Endpoint::kResponses:
-    case Endpoint::kCompletions:
-    case Endpoint::kGenerateContent:
-    case Endpoint::kPassthrough:
-    case Endpoint::kConverse:
-    case Endpoint::kCohereChat:
-      return true;
-    default:
-      return false;
-  }
-}
-
-}  // namespace
 
 void Source::StepsFor(const steps::Request& request, const model::Snapshot& snapshot, steps::StepList& steps) {
   const Policy* policy = snapshot.catalog->guards.get();
@@ -41,14 +19,14 @@ void Source::StepsFor(const steps::Request& request, const model::Snapshot& snap
     steps.features.budget = choice.workflow->budget;
   }
   steps.features.rules = choice.plan;
+  const bool reads_response = request.route->response_text == routes::ResponseText::kRead;
   AnswerRecorder* recorder = nullptr;
   if (keeper_.keep != nullptr && choice.workflow != nullptr && choice.workflow->audit) {
-    recorder = new AnswerRecorder(keeper_, HasTextAnswer(request.endpoint), work_);  // steps delete themselves in LetGo
+    recorder = new AnswerRecorder(keeper_, reads_response, work_);  // steps delete themselves in LetGo
     steps.Add(*recorder);
   }
   if (choice.plan != nullptr) {
-    auto* const guard =
-        new GuardStep(snapshot.catalog, *choice.plan, HasTextAnswer(request.endpoint), request.key->user_path, work_);
+    auto* const guard = new GuardStep(snapshot.catalog, *choice.plan, reads_response, request.key->user_path, work_);
     steps.Add(*guard);
     if (recorder != nullptr) {
       recorder->SetGuard(guard);

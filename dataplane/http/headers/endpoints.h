@@ -7,34 +7,18 @@
 
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/base/types/usage_record.h"
+#include "dataplane/http/routes/route_info.h"
 #include "shared/http/message.h"
 
 namespace aurora::heads {
 
-enum class Handling : uint8_t {
-  kRelay,        // the request's model selects the provider
-  kModels,       // answered by this node
-  kPassthrough,  // the path names the provider
-  kAccount,      // files, batches and stored answers: they belong to an account at a provider
-  kUnsupported,
-};
-
-struct EndpointInfo {
-  std::string_view path;  // the whole path, or its prefix
-  bool prefix = false;
-  model::Endpoint endpoint = model::Endpoint::kOther;
-  Handling handling = Handling::kRelay;
-  std::string_view operation;                        // appended to the provider's base path
-  std::string_view allow;                            // the value of the Allow header; "" = any method
-  model::Dialect dialect = model::Dialect::kOpenAi;  // of the caller; errors are written in it
-  bool model_optional = false;                       // the provider has a default model
-};
+using routes::Handling;
+using EndpointInfo = routes::RouteInfo;
 
 struct Match {
   const EndpointInfo* endpoint = nullptr;
-  std::string_view path;    // the path as the table has it; a view of the given path or of the arena
-  std::string_view model;   // the model that the path names, decoded; "": the body names it
-  std::string_view method;  // what follows the model, with a colon: Google's method, ":converse" or ":stream"
+  std::string_view path;   // the path as the table has it; a view of the given path or of the arena
+  std::string_view model;  // the model that the path names, decoded; "": the body names it
 };
 
 Match FindEndpoint(std::string_view path, memory::Arena& arena);

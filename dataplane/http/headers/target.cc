@@ -71,17 +71,14 @@ void AppendTarget(const Target& target, http::Buffer& buffer) {
     buffer.Append(target.path.substr(3));  // without our own /v1
     return;
   }
-  if (target.endpoint.endpoint == model::Endpoint::kGenerateContent) {
-    buffer.Append("/models/");
-    AppendPathSegment(buffer, target.model);
-  }
-  if (target.endpoint.endpoint == model::Endpoint::kConverse) [[unlikely]] {
-    buffer.Append("/model/");
-    AppendPathSegment(buffer, target.model);
-    buffer.Append(target.path.starts_with(":stream") ? "/converse-stream" : "/converse");
-    return;
-  }
   buffer.Append(operation);
+  if (target.endpoint.model_in == routes::ModelIn::kPath) {
+    AppendPathSegment(buffer, target.model);
+    if (target.endpoint.matching == routes::Matching::kAroundModel) {
+      buffer.Append(target.endpoint.suffix);
+      return;
+    }
+  }
   buffer.Append(target.path.empty() || target.path_names_model ? "" : "?");
   buffer.Append(target.path);
 }

@@ -146,22 +146,6 @@ bool IsUsageOnlyChunk(std::string_view data) {
   return ReadUsageReport(FromLastUsage(data), report) > 0;
 }
 
-bool ReportsUsage(model::Endpoint endpoint) {
-  switch (endpoint) {
-    case model::Endpoint::kChatCompletions:
-    case model::Endpoint::kMessages:
-    case model::Endpoint::kResponses:
-    case model::Endpoint::kCompletions:
-    case model::Endpoint::kEmbeddings:
-    case model::Endpoint::kGenerateContent:
-    case model::Endpoint::kConverse:
-    case model::Endpoint::kCohereChat:
-      return true;
-    default:
-      return false;
-  }
-}
-
 void UsageMeter::TakeObject(std::string_view object, Place& place, model::TokenCounts& tokens) {
   if (place.scan.first_of_document()) {
     place.before = tokens;

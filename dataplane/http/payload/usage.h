@@ -30,9 +30,6 @@ bool MayReportUsage(std::string_view text);
 // Whether the data of a stream event is the chunk that include_usage adds: usage with `"choices":[]`.
 bool IsUsageOnlyChunk(std::string_view data);
 
-// Whether a complete answer of this endpoint reports usage.
-bool ReportsUsage(model::Endpoint endpoint);
-
 class UsageMeter {
  public:
   // Looks for the answer's service tier too.

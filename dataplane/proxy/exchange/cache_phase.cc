@@ -9,7 +9,7 @@ bool Exchange::State::AskCache(Outbox& out) {
     return true;
   }
   const routing::Candidate& first = attempt.route.candidates[0];
-  const cache::Question question{.endpoint = record.endpoint,
+  const cache::Question question{.route = request.endpoint,
                                  .path = request.endpoint->path,
                                  .target = request.target().substr(request.path_model_size),
                                  .lines = request.lines(),
@@ -59,9 +59,9 @@ void Exchange::State::KeepAnswer() {
   const translation::Translation* const translated = attempt.translation.get();
   const bool events = answer.writer.events();
   if (translated == nullptr || translated->relays_answer()) {
-    cached->Keep(record.endpoint, events, "", "", ctx.now);
+    cached->Keep(*request.endpoint, events, "", "", ctx.now);
   } else {
-    cached->Keep(record.endpoint, events, events ? translated->stream_type() : translated->content_type(),
+    cached->Keep(*request.endpoint, events, events ? translated->stream_type() : translated->content_type(),
                  DroppedLine(), ctx.now);
   }
 }

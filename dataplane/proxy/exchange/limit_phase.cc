@@ -21,7 +21,7 @@ bool Exchange::State::TakeLimits(Outbox& out) {
     const model::Price* price =
         model::PriceOf(catalog(), known == nullptr ? nullptr : known->facts.get(), ProviderOf(first.provider).name,
                        name, record.started_unix_us / 1'000'000);
-    const bool costs = ReportsUsage() && record.cached != model::Cached::kHit;
+    const bool costs = request.endpoint->reserves_estimate() && record.cached != model::Cached::kHit;
     ctx.charges->Estimate(*hold, key, known == nullptr ? 0 : known->slot, request.body_size, costs, price);
   }
   if (hold->admitted) {

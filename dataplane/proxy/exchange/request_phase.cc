@@ -87,8 +87,7 @@ bool Exchange::State::Admit(const http::Head& head, const heads::Match& match, O
   const heads::EndpointInfo& endpoint = *request.endpoint;
   request.dialect = endpoint.dialect;
   record.endpoint = endpoint.endpoint;
-  request.counts_only = match.method == ":countTokens";
-  if (!MethodAllowed(endpoint, head.method)) {
+  if (!heads::MethodAllowed(endpoint, head.method)) {
     Fail({405, "method_not_allowed", Join({"Use ", endpoint.allow.empty() ? "GET or POST" : endpoint.allow, "."}), ""},
          Outcome::kClientError, out,
          endpoint.allow.empty() ? std::string_view() : Join({"Allow: ", endpoint.allow, "\r\n"}));
@@ -145,7 +144,7 @@ bool Exchange::State::Admit(const http::Head& head, const heads::Match& match, O
          Outcome::kClientError, out);
     return false;
   }
-  if (endpoint.handling == heads::Handling::kAccount || endpoint.model_optional) {
+  if (endpoint.handling == heads::Handling::kAccount || endpoint.model_in == routes::ModelIn::kBodyOrDefault) {
     if (const http::Header* named = head.Find("x-aurora-provider"); named != nullptr) {
       const auto found = catalog().provider_by_name.find(named->value);
       if (found == catalog().provider_by_name.end()) {
@@ -196,7 +195,7 @@ void Exchange::State::SaveHead(const http::Head& head, const heads::Match& match
   std::string_view target = query;
   if (!match.model.empty()) {
     request.path_model_size = static_cast<uint32_t>(match.model.size());
-    target = Join({match.model, match.method, query.empty() ? "" : "?", query});
+    target = Join({match.model, match.endpoint->suffix, query.empty() ? "" : "?", query});
   } else if (!relay) {
     target = query.empty() ? match.path : Join({match.path, "?", query});
   }

@@ -55,7 +55,6 @@ struct RequestState {
   bool awaits_continue = false;
   Packing packing = Packing::kNone;
   bool empty_object = false;
-  bool counts_only = false;  // Gemini's :countTokens, which is free
   bool stream = false;
   bool release_next = false;  // the driver is writing `keep`, which is too large to be kept for a retry
   bool model_fits = true;     // the body contains asked(); false: the path named it

@@ -39,8 +39,11 @@ void Exchange::State::RouteRequest(Outbox& out) {
     case heads::Handling::kAccount:
       RouteAccount(out);
       return;
-    default:
+    case heads::Handling::kRelay:
       RouteModel(out);
+      return;
+    case heads::Handling::kModels:  // answered at the head
+    case heads::Handling::kUnsupported:
       return;
   }
 }
@@ -74,8 +77,7 @@ bool Exchange::State::ScanBody(Outbox& out) {
   request.usage_at = scan.usage_at;
   request.usage_edit = scan.usage_edit;
   request.empty_object = scan.empty_object;
-  constexpr std::string_view kStreamed = ":stream";  // Google's clients ask for a stream in the path
-  request.stream = scan.stream || request.target().substr(request.path_model_size, kStreamed.size()) == kStreamed;
+  request.stream = scan.stream || request.endpoint->streaming == routes::Streaming::kAlways;
   record.stream = request.stream;
   const bool named = KeepModel(scan.model, out);
   ctx.tools->json.Trim();
@@ -101,7 +103,7 @@ bool Exchange::State::KeepModel(std::string_view in_body, Outbox& out) {
   const std::string_view model = in_path.empty() ? in_body : in_path;
   request.model_fits = model == in_body;
   if (model.empty()) {
-    if (request.endpoint->model_optional) {
+    if (request.endpoint->model_in == routes::ModelIn::kBodyOrDefault) {
       return true;
     }
     Fail({400, "missing_model", "The body must name a model.", "model"}, model::Outcome::kClientError, out);
@@ -126,17 +128,7 @@ void Exchange::State::RouteModel(Outbox& out) {
 
 // What the conversation is known by, on every node; 0: the request is none, or is too short for a prompt cache.
 uint64_t Exchange::State::Conversation() const {
-  switch (record.endpoint) {
-    case model::Endpoint::kChatCompletions:
-    case model::Endpoint::kResponses:
-    case model::Endpoint::kMessages:
-    case model::Endpoint::kGenerateContent:
-    case model::Endpoint::kConverse:
-    case model::Endpoint::kCohereChat:
-      return request.endpoint->handling == heads::Handling::kRelay ? llm::ConversationOf(request.body()) : 0;
-    default:
-      return 0;
-  }
+  return request.endpoint->affinity == routes::Affinity::kByConversation ? llm::ConversationOf(request.body()) : 0;
 }
 
 // False: the request has been answered.
@@ -144,7 +136,7 @@ bool Exchange::State::ResolveModel(Outbox& out) {
   if (request.asked().empty()) {
     return FindAccounts(false, out) && MayUseWithoutModel(attempt.route.candidates[0].provider, out);
   }
-  routing::Question question{request.asked(), request.endpoint->endpoint, request.secret->key.get(), ctx.now};
+  routing::Question question{request.asked(), request.endpoint, request.secret->key.get(), ctx.now};
   question.unix_us = ctx.unix_us;
   question.stream = request.stream;
   if (request.body_size >= llm::kCachedBytesMin && catalog().aliases.contains(request.asked())) {
@@ -177,7 +169,7 @@ void Exchange::State::AnswerRouteError(Outbox& out) {
       record.provider = provider.name;
       Fail({400, "unsupported_operation",
             Join({"Provider '", provider.name, "' does not serve ", request.endpoint->path, "; ",
-                  routing::WhoServes(request.endpoint->endpoint), "."}),
+                  routing::WhoServes(*request.endpoint), "."}),
             "model"},
            model::Outcome::kClientError, out);
       return;

@@ -76,7 +76,7 @@ struct Exchange::State {
 
   // limit_phase.cc
   bool TakeLimits(Outbox& out);
-  bool ReportsUsage() const { return llm::ReportsUsage(record.endpoint) && !request.counts_only; }
+  bool ReportsUsage() const { return request.endpoint->metering == routes::Metering::kReported; }
   void TellLimits();
   void SettleRunning();
   void SettleLimits();

@@ -33,7 +33,7 @@ steps::Request Exchange::State::ShownRequest() const {
   const model::Provider& provider = ProviderOf(first.provider);
   return {.body = request.body(),
           .model = request.asked(),
-          .endpoint = record.endpoint,
+          .route = request.endpoint,
           .dialect = request.dialect,
           .key = request.secret->key.get(),
           .provider = provider.name,

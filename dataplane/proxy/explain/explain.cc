@@ -269,7 +269,7 @@ Explanation Explain(const exchange::Context& loop, const Asked& asked) {
   routing::Route route;
   bool budgets = true;
   if (match.endpoint != nullptr && match.endpoint->handling == heads::Handling::kRelay && !out.model.empty()) {
-    routing::Question question{out.model, match.endpoint->endpoint, key.get(), context.now};
+    routing::Question question{out.model, match.endpoint, key.get(), context.now};
     question.unix_us = context.unix_us;
     question.stream = tree.root()["stream"].is_true() || asked.path.find("stream") != std::string::npos;
     health::Health drawn = health;  // targets of one order are drawn at random: the trial draws the same ones

@@ -57,7 +57,7 @@ Target Chosen(const model::Catalog& catalog, const routing::Question& question, 
   out.reason += Compared(catalog, question, candidate, out.model, health);
   out.reason += out.open ? "; its circuit is open, so it comes last" : "";
   out.reason += Resting(provider, health, question.now);
-  out.reason += routing::Relays(provider, question.endpoint) ? "" : "; the request is translated for it";
+  out.reason += routing::Relays(provider, *question.endpoint) ? "" : "; the request is translated for it";
   return out;
 }
 
@@ -71,8 +71,8 @@ std::string WhyLeftOut(const model::Catalog& catalog, const routing::Question& q
   if (const std::string_view why = policy::WhyNot(*question.key, catalog, target); !why.empty()) {
     return "the key may not use it: " + std::string(why);
   }
-  return routing::Serves(provider, question.endpoint) ? "there are enough others before it"
-                                                      : "its provider does not serve this path";
+  return routing::Serves(provider, *question.endpoint) ? "there are enough others before it"
+                                                       : "its provider does not serve this path";
 }
 
 }  // namespace

@@ -112,7 +112,7 @@ void ForEachModel(const model::Catalog& catalog, const model::AuthKey& key, heal
   for (const std::string_view name : aliases) {
     routing::Route route;
     bool usable = false;
-    for (const model::Endpoint endpoint : {model::Endpoint::kChatCompletions, model::Endpoint::kMessages}) {
+    for (const routes::RouteInfo* endpoint : {&routes::kChatCompletions, &routes::kMessages}) {
       routing::Resolve(catalog, {name, endpoint, &key, now}, health, route);
       usable = usable || route.count > 0;
     }

@@ -49,7 +49,7 @@ class Resolver {
       for (const uint32_t index : models) {
         const uint32_t provider = catalog_.models[index].provider_index;
         if (provider < catalog_.providers.size() &&
-            Relays(catalog_.providers[provider], question_.endpoint) == relays) {
+            Relays(catalog_.providers[provider], *question_.endpoint) == relays) {
           Registered(index, target);
         }
       }
@@ -95,7 +95,7 @@ class Resolver {
       forbidden_ = true;
       return;
     }
-    if (!Serves(provider, question_.endpoint)) {
+    if (!Serves(provider, *question_.endpoint)) {
       out_.blocking_provider = candidate.provider;
       return;
     }
@@ -205,67 +205,39 @@ void ResolveAlias(const model::Alias& alias, uint64_t conversation, health::Heal
 
 }  // namespace
 
-bool Relays(const model::Provider& provider, model::Endpoint endpoint) {
-  switch (endpoint) {
-    case model::Endpoint::kPassthrough:
-      return true;
-    case model::Endpoint::kMessages:
-    case model::Endpoint::kCountTokens:
-      return provider.dialect == model::Dialect::kAnthropic;
-    case model::Endpoint::kGenerateContent:
-      return provider.dialect == model::Dialect::kGemini;
-    case model::Endpoint::kConverse:
-      return provider.dialect == model::Dialect::kConverse;
-    case model::Endpoint::kCohereChat:
-      return provider.dialect == model::Dialect::kCohere;
-    case model::Endpoint::kResponses:
-      return provider.dialect == model::Dialect::kOpenAi && provider::InfoOf(provider.type).responses;
-    case model::Endpoint::kChatCompletions:
-    case model::Endpoint::kCompletions:
-    case model::Endpoint::kEmbeddings:
-    case model::Endpoint::kModerations:
-    case model::Endpoint::kImages:
-    case model::Endpoint::kAudio:
-    case model::Endpoint::kOther:
-      return provider.dialect == model::Dialect::kOpenAi;
-    case model::Endpoint::kRerank:  // compatible servers have taken over Cohere's
+bool Relays(const model::Provider& provider, const routes::RouteInfo& endpoint) {
+  switch (endpoint.relayed_by) {
+    case routes::RelayedBy::kOwnProtocol:
+      return endpoint.dialect == model::Dialect::kResponses
+                 ? provider.dialect == model::Dialect::kOpenAi && provider::InfoOf(provider.type).responses
+                 : provider.dialect == endpoint.dialect;
+    case routes::RelayedBy::kOpenAiAndCohere:
       return provider.dialect == model::Dialect::kOpenAi || provider.dialect == model::Dialect::kCohere;
-    default:
-      return false;
+    case routes::RelayedBy::kAll:
+      return true;
+    case routes::RelayedBy::kNone:
+      break;
   }
+  return false;
 }
 
-bool Serves(const model::Provider& provider, model::Endpoint endpoint) {
-  switch (endpoint) {
-    case model::Endpoint::kChatCompletions:
-    case model::Endpoint::kMessages:
-    case model::Endpoint::kResponses:
-    case model::Endpoint::kGenerateContent:
-    case model::Endpoint::kConverse:
-    case model::Endpoint::kCohereChat:
-    case model::Endpoint::kCountTokens:
-    case model::Endpoint::kInputTokens:
-      return true;  // every dialect is translated into every other
-    case model::Endpoint::kEmbeddings:
+bool Serves(const model::Provider& provider, const routes::RouteInfo& endpoint) {
+  switch (endpoint.translated_for) {
+    case routes::TranslatedFor::kAll:
+      return true;
+    case routes::TranslatedFor::kEmbeddingProviders:
       return provider.dialect == model::Dialect::kOpenAi || provider.dialect == model::Dialect::kGemini ||
              provider.dialect == model::Dialect::kCohere || provider.dialect == model::Dialect::kConverse;
-    default:
-      return Relays(provider, endpoint);
+    case routes::TranslatedFor::kNone:
+      break;
   }
+  return Relays(provider, endpoint);
 }
 
-std::string_view WhoServes(model::Endpoint endpoint) {
-  switch (endpoint) {
-    case model::Endpoint::kMessages:
-    case model::Endpoint::kCountTokens:
-      return "a provider of type anthropic serves it, or /v1/chat/completions with this model";
-    case model::Endpoint::kChatCompletions:
-      return "an OpenAI-compatible or azure provider serves it, or /v1/messages with an anthropic model";
-    case model::Endpoint::kGenerateContent:
-      return "a provider of type gemini serves it";
-    default:
-      return "an OpenAI-compatible or azure provider serves it";
-  }
+std::string_view WhoServes(const routes::RouteInfo& endpoint) {
+  const bool openai = provider::FamilyOf(endpoint.dialect) == model::Dialect::kOpenAi ||
+                      endpoint.relayed_by == routes::RelayedBy::kOpenAiAndCohere;
+  return openai ? "an OpenAI-compatible or azure provider serves it" : "a provider of the same protocol serves it";
 }
 
 void Resolve(const model::Catalog& catalog, const Question& question, health::Health& health, Route& out) {

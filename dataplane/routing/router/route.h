@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "dataplane/http/routes/route_info.h"
 #include "dataplane/routing/health/health.h"
 #include "dataplane/base/types/snapshot.h"
 #include "dataplane/base/types/usage_record.h"
@@ -44,7 +45,7 @@ struct Route {
 
 struct Question {
   std::string_view asked;
-  model::Endpoint endpoint = model::Endpoint::kChatCompletions;
+  const routes::RouteInfo* endpoint = &routes::kChatCompletions;
   const model::AuthKey* key = nullptr;
   Instant now;
   uint64_t conversation = 0;  // llm::ConversationOf; 0 = none
@@ -62,11 +63,11 @@ std::string_view UpstreamName(const model::Catalog& catalog, const Candidate& ca
 std::string_view ModelName(const model::Catalog& catalog, const Candidate& candidate, std::string_view asked);
 
 // Whether this provider accepts requests for this endpoint without translation.
-bool Relays(const model::Provider& provider, model::Endpoint endpoint);
+bool Relays(const model::Provider& provider, const routes::RouteInfo& endpoint);
 // Whether it accepts them at all.
-bool Serves(const model::Provider& provider, model::Endpoint endpoint);
+bool Serves(const model::Provider& provider, const routes::RouteInfo& endpoint);
 // The kind of provider that could serve the endpoint, for error messages.
-std::string_view WhoServes(model::Endpoint endpoint);
+std::string_view WhoServes(const routes::RouteInfo& endpoint);
 
 // The name that is `asked` in another case: "GPT-4o" for "gpt-4o". Empty if there is none, or more than one.
 std::string_view NameInOtherCase(const model::Catalog& catalog, std::string_view asked);

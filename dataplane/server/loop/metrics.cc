@@ -70,30 +70,7 @@ metrics::Histogram& DurationOf(ModelMetrics& m, model::Endpoint endpoint) {
 }  // namespace
 
 std::string_view RouteName(model::Endpoint endpoint) {
-  static constexpr std::array<std::string_view, kEndpoints> kNames = {"/v1/chat/completions",
-                                                                      "/v1/messages",
-                                                                      "/v1/messages/count_tokens",
-                                                                      "/v1/responses",
-                                                                      "/v1/completions",
-                                                                      "/v1/embeddings",
-                                                                      "/v1/moderations",
-                                                                      "/v1/rerank",
-                                                                      "/v1/images",
-                                                                      "/v1/audio",
-                                                                      "/v1/files",
-                                                                      "/v1/batches",
-                                                                      "/v1/models",
-                                                                      "/v1/models/{id}",
-                                                                      "/p/{provider}",
-                                                                      "/admin",
-                                                                      "health",
-                                                                      "other",
-                                                                      "/v1beta/models/{id}",
-                                                                      "/model/{id}/converse",
-                                                                      "/v2/chat",
-                                                                      "/v1/responses/input_tokens"};
-  static_assert(!kNames.back().empty(), "every endpoint has a name");
-  return kNames[static_cast<size_t>(endpoint)];
+  return model::NamesOf(endpoint).metric;
 }
 
 std::string_view FailureName(exchange::UpstreamFailure failure) {

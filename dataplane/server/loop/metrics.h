@@ -22,7 +22,7 @@ namespace aurora::loop {
 inline constexpr size_t kProvidersMax = 64;
 inline constexpr size_t kModelsMax = 500;
 inline constexpr size_t kFallbacksMax = 64;
-inline constexpr size_t kEndpoints = static_cast<size_t>(model::Endpoint::kInputTokens) + 1;
+using model::kEndpoints;
 inline constexpr size_t kOutcomes = static_cast<size_t>(model::Outcome::kRejected) + 1;
 inline constexpr size_t kFailures = static_cast<size_t>(exchange::UpstreamFailure::kShutdown) + 1;
 inline constexpr size_t kMethods = static_cast<size_t>(http::Method::kOther) + 1;

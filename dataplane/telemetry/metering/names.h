@@ -9,34 +9,7 @@
 namespace aurora::metering {
 
 constexpr std::string_view Name(model::Endpoint endpoint) {
-  switch (endpoint) {
-    case model::Endpoint::kChatCompletions: return "chat_completions";
-    case model::Endpoint::kMessages: return "messages";
-    case model::Endpoint::kCountTokens: return "count_tokens";
-    case model::Endpoint::kResponses: return "responses";
-    case model::Endpoint::kCompletions: return "completions";
-    case model::Endpoint::kEmbeddings: return "embeddings";
-    case model::Endpoint::kModerations: return "moderations";
-    case model::Endpoint::kRerank: return "rerank";
-    case model::Endpoint::kImages: return "images";
-    case model::Endpoint::kAudio: return "audio";
-    case model::Endpoint::kFiles: return "files";
-    case model::Endpoint::kBatches: return "batches";
-    case model::Endpoint::kModels: return "models";
-    case model::Endpoint::kModel: return "model";
-    case model::Endpoint::kPassthrough: return "passthrough";
-    case model::Endpoint::kAdmin: return "admin";
-    case model::Endpoint::kHealth: return "health";
-    case model::Endpoint::kOther: return "other";
-    case model::Endpoint::kGenerateContent: return "generate_content";
-    case model::Endpoint::kConverse:
-      return "converse";
-    case model::Endpoint::kCohereChat:
-      return "cohere_chat";
-    case model::Endpoint::kInputTokens:
-      return "input_tokens";
-  }
-  return "other";
+  return model::NamesOf(endpoint).usage;
 }
 
 constexpr std::string_view Name(model::Outcome outcome) {

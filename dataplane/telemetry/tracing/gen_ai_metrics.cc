@@ -108,7 +108,7 @@ void GenAiMetrics::ObserveInference(const Attempt& attempt, bool stream, const m
 }
 
 void GenAiMetrics::Observe(const Trace& trace) {
-  const std::string_view operation = OperationOf(trace.record.endpoint);
+  const std::string_view operation = model::NamesOf(trace.record.endpoint).trace;
   if (operation.empty()) {
     return;
   }

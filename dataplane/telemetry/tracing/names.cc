@@ -4,37 +4,6 @@
 
 namespace aurora::telemetry {
 
-std::string_view OperationOf(model::Endpoint endpoint) {
-  switch (endpoint) {
-    case model::Endpoint::kChatCompletions:
-    case model::Endpoint::kMessages:
-    case model::Endpoint::kResponses:
-    case model::Endpoint::kConverse:
-    case model::Endpoint::kCohereChat:
-      return "chat";
-    case model::Endpoint::kGenerateContent:
-      return "generate_content";
-    case model::Endpoint::kCompletions:
-      return "text_completion";
-    case model::Endpoint::kEmbeddings:
-      return "embeddings";
-    // The conventions leave names for these to us.
-    case model::Endpoint::kCountTokens:
-    case model::Endpoint::kInputTokens:
-      return "count_tokens";
-    case model::Endpoint::kModerations:
-      return "moderation";
-    case model::Endpoint::kRerank:
-      return "rerank";
-    case model::Endpoint::kImages:
-      return "image";
-    case model::Endpoint::kAudio:
-      return "audio";
-    default:
-      return "";
-  }
-}
-
 std::string_view ProviderNameOf(provider::Type type, Conventions conventions) {
   switch (type) {
     case provider::Type::kGemini:

@@ -16,9 +16,6 @@ enum class Conventions : uint8_t {
   kLatest,  // of semantic-conventions-genai 0.1, which continues them
 };
 
-// gen_ai.operation.name; "": the request is none, as with files.
-std::string_view OperationOf(model::Endpoint endpoint);
-
 // gen_ai.provider.name.
 std::string_view ProviderNameOf(provider::Type type, Conventions conventions);
 

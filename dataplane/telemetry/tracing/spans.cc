@@ -98,7 +98,7 @@ void AddUsage(const Trace& trace, Conventions conventions, Attributes& attribute
 
 Span AttemptSpan(const Trace& trace, size_t index, const SpanOptions& options) {
   const Attempt& attempt = trace.attempts[index];
-  const std::string_view operation = OperationOf(trace.record.endpoint);
+  const std::string_view operation = model::NamesOf(trace.record.endpoint).trace;
   Span span;
   span.client = true;
   span.name = operation.empty() ? trace.method : operation;

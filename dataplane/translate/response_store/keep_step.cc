@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "dataplane/http/routes/route_info.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/openai/responses.h"
 
@@ -149,7 +150,7 @@ Verdict KeepStep::OnAnswer(int status, std::string_view body, steps::Work& work)
 }
 
 void Source::StepsFor(const steps::Request& request, const model::Snapshot& snapshot, steps::StepList& steps) {
-  if (request.endpoint == model::Endpoint::kResponses && !request.body.empty()) {
+  if (request.route->response_store == routes::ResponseStore::kUsed && !request.body.empty()) {
     steps.Add(*new KeepStep(store_, now_, request.key->id));  // deletes itself in LetGo
   }
   if (next_ != nullptr) {

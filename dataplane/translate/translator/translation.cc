@@ -9,27 +9,10 @@ namespace aurora::translation {
 namespace {
 
 using dialect::Protocol;
-using model::Endpoint;
+using routes::Action;
 
-std::optional<Protocol> ClientProtocol(Endpoint endpoint) {
-  switch (endpoint) {
-    case Endpoint::kChatCompletions:
-      return Protocol::kChat;
-    case Endpoint::kResponses:
-    case Endpoint::kInputTokens:
-      return Protocol::kResponses;
-    case Endpoint::kMessages:
-    case Endpoint::kCountTokens:
-      return Protocol::kMessages;
-    case Endpoint::kGenerateContent:
-      return Protocol::kGemini;
-    case Endpoint::kConverse:
-      return Protocol::kConverse;
-    case Endpoint::kCohereChat:
-      return Protocol::kCohere;
-    default:
-      return std::nullopt;
-  }
+Protocol ClientProtocol(const Task& task) {
+  return static_cast<Protocol>(task.route->dialect);
 }
 
 Protocol ProviderProtocol(const Task& task, Protocol client) {
@@ -54,8 +37,7 @@ Protocol ProviderProtocol(const Task& task, Protocol client) {
 }
 
 bool IsEmbedding(const Task& task) {
-  return task.endpoint == Endpoint::kEmbeddings || task.method == ":embedContent" ||
-         task.method == ":batchEmbedContents";
+  return task.route->action == Action::kEmbed || task.route->action == Action::kEmbedOne;
 }
 
 bool HasEmbeddings(const model::Provider& provider) {
@@ -71,19 +53,15 @@ Protocol EmbeddingsProtocol(const model::Provider& provider) {
 }
 
 bool SameEmbeddings(const Task& task) {
-  return HasEmbeddings(*task.provider) &&
-         EmbeddingsProtocol(*task.provider) ==
-             (task.endpoint == Endpoint::kEmbeddings ? Protocol::kChat : Protocol::kGemini);
+  return HasEmbeddings(*task.provider) && EmbeddingsProtocol(*task.provider) == ClientProtocol(task);
 }
 
-// Google's method that is no request to a model for an answer.
 bool IsOther(const Task& task) {
-  return task.method == ":predict";
+  return task.route->action == Action::kUntranslatable;
 }
 
 bool IsCount(const Task& task) {
-  return task.endpoint == Endpoint::kCountTokens || task.endpoint == Endpoint::kInputTokens ||
-         task.method == ":countTokens";
+  return task.route->action == Action::kCountTokens;
 }
 
 // Only OpenAI and Azure have a counter among those that speak OpenAI's protocol.
@@ -96,7 +74,7 @@ Protocol CounterProtocol(const Task& task) {
 
 // Without alt=sse Google streams an array of answers. Such a client gets an array of one, when the answer is complete.
 bool WantsArray(const Task& task) {
-  if (task.method != ":streamGenerateContent") {
+  if (task.route->matching != routes::Matching::kGoogleMethod || task.route->streaming != routes::Streaming::kAlways) {
     return false;
   }
   for (std::string_view query = task.query; !query.empty();) {
@@ -115,21 +93,21 @@ bool Needed(const Task& task) {
   if (IsEmbedding(task)) {
     return !SameEmbeddings(task);
   }
-  const std::optional<Protocol> client = ClientProtocol(task.endpoint);
-  if (!client.has_value()) {
+  const Protocol client = ClientProtocol(task);
+  if (task.route->action == Action::kNone) {
     return false;
   }
   if (IsCount(task)) {
-    return *client == Protocol::kResponses || CounterProtocol(task) != *client ||
+    return client == Protocol::kResponses || CounterProtocol(task) != client ||
            task.provider->dialect == model::Dialect::kVertex;
   }
-  return ProviderProtocol(task, *client) != *client || task.provider->dialect == model::Dialect::kVertex ||
+  return ProviderProtocol(task, client) != client || task.provider->dialect == model::Dialect::kVertex ||
          (!IsOther(task) && dialect::HoldsForeignThinking(task.body));
 }
 
 Translation::Translation(dialect::Workspace& workspace, const Task& task)
     : workspace_(workspace),
-      client_(ClientProtocol(task.endpoint).value_or(Protocol::kChat)),
+      client_(ClientProtocol(task)),
       model_(task.model),
       provider_name_(task.provider->name),
       embeddings_(IsEmbedding(task)),
@@ -147,7 +125,7 @@ Translation::Translation(dialect::Workspace& workspace, const Task& task)
                                     .stream = task.stream && !array_,
                                     .files = task.files};
   if (embeddings_) {
-    plan_.single = task.method == ":embedContent";
+    plan_.single = task.route->action == Action::kEmbedOne;
     plan_.provider = EmbeddingsProtocol(*task.provider);
     served_ = dialect::TranslateEmbeddings(workspace_, client_, task.body, facts, plan_, request_);
     return;
@@ -163,7 +141,7 @@ Translation::Translation(dialect::Workspace& workspace, const Task& task)
   const Protocol provider = ProviderProtocol(task, client_);
   served_ = dialect::TranslateRequest(workspace_, client_, provider, task.body, facts, request_);
   if (served_ && provider == client_ && array_) {  // the provider's own array is relayed
-    request_.operation.replace(request_.operation.rfind(':'), std::string::npos, task.method);
+    request_.operation.replace(request_.operation.rfind(':'), std::string::npos, task.route->suffix);
   }
   if (served_ && provider != client_) {
     answer_.emplace(dialect::AnswerFacts{.client = client_,

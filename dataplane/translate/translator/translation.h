@@ -15,6 +15,7 @@
 #include "dataplane/base/types/types.h"
 #include "dataplane/base/types/usage_record.h"
 #include "dataplane/filter/step.h"
+#include "dataplane/http/routes/route_info.h"
 #include "dataplane/translate/translator/count.h"
 #include "dataplane/translate/translator/embeddings.h"
 #include "dataplane/translate/translator/translate.h"
@@ -22,9 +23,8 @@
 namespace aurora::translation {
 
 struct Task {
-  model::Endpoint endpoint = model::Endpoint::kChatCompletions;  // of the client
-  std::string_view method;  // Google's method, with its colon; "" for other clients
-  std::string_view query;   // of the client's path
+  const routes::RouteInfo* route = nullptr;  // of the client
+  std::string_view query;                    // of the client's path
   std::string_view body;
   std::string_view model;        // the name that the client used
   std::string_view model_there;  // the name that the provider uses

@@ -7,11 +7,12 @@
 
 #include "dataplane/http/payload/frame.h"
 #include "dataplane/translate/ir/json_writer.h"
+#include "tests/dataplane/http/routes/route_at.h"
 #include "tests/support/test.h"
 
 namespace aurora::cache {
 
-using model::Endpoint;
+using routes::RouteAt;
 
 TEST_CASE("the caller's Cache-Control is understood") {
   CHECK(ControlOf("Accept: */*\r\n").find);
@@ -27,7 +28,7 @@ TEST_CASE("the caller's Cache-Control is understood") {
 }
 
 TEST_CASE("a request with effects, or that depends on more than itself, is not answered from the cache") {
-  const auto chat = [](std::string_view body) { return IsRepeatable(Endpoint::kChatCompletions, body); };
+  const auto chat = [](std::string_view body) { return IsRepeatable(routes::kChatCompletions, body); };
   CHECK(chat(R"({"model":"m","messages":[],"temperature":1,"n":2})"));
   CHECK(chat(R"({"model":"m","store":false,"tools":[{"type":"function","function":{"name":"container"}}]})"));
   CHECK_FALSE(chat(R"({"model":"m","store":true})"));
@@ -35,21 +36,21 @@ TEST_CASE("a request with effects, or that depends on more than itself, is not a
   CHECK_FALSE(chat(R"({"messages":[{"content":[{"type":"file","file":{"file_id":"file-1"}}]}]})"));
   CHECK_FALSE(chat("no json"));
 
-  CHECK(IsRepeatable(Endpoint::kMessages, R"({"tools":[{"name":"f"},{"type":"text_editor_20250728","name":"e"}]})"));
-  CHECK_FALSE(IsRepeatable(Endpoint::kMessages, R"({"tools":[{"type":"web_search_20250305","name":"web_search"}]})"));
-  CHECK_FALSE(IsRepeatable(Endpoint::kMessages, R"({"mcp_servers":[{"url":"https://a"}]})"));
+  CHECK(IsRepeatable(routes::kMessages, R"({"tools":[{"name":"f"},{"type":"text_editor_20250728","name":"e"}]})"));
+  CHECK_FALSE(IsRepeatable(routes::kMessages, R"({"tools":[{"type":"web_search_20250305","name":"web_search"}]})"));
+  CHECK_FALSE(IsRepeatable(routes::kMessages, R"({"mcp_servers":[{"url":"https://a"}]})"));
 
-  CHECK(IsRepeatable(Endpoint::kResponses, R"({"input":"a","store":false})"));
-  CHECK_FALSE(IsRepeatable(Endpoint::kResponses, R"({"input":"a"})"));  // it is stored, and its id can be used
-  CHECK_FALSE(IsRepeatable(Endpoint::kResponses, R"({"store":false,"previous_response_id":"r"})"));
+  CHECK(IsRepeatable(RouteAt("/v1/responses"), R"({"input":"a","store":false})"));
+  CHECK_FALSE(IsRepeatable(RouteAt("/v1/responses"), R"({"input":"a"})"));  // it is stored, and its id can be used
+  CHECK_FALSE(IsRepeatable(RouteAt("/v1/responses"), R"({"store":false,"previous_response_id":"r"})"));
 
-  CHECK(IsRepeatable(Endpoint::kGenerateContent, R"({"tools":[{"functionDeclarations":[]}]})"));
-  CHECK_FALSE(IsRepeatable(Endpoint::kGenerateContent, R"({"tools":[{"googleSearch":{}}]})"));
-  CHECK(IsRepeatable(Endpoint::kConverse, R"({"toolConfig":{"tools":[{"toolSpec":{"name":"f"}}]}})"));
-  CHECK_FALSE(IsRepeatable(Endpoint::kConverse, R"({"toolConfig":{"tools":[{"systemTool":{"name":"f"}}]}})"));
+  CHECK(IsRepeatable(RouteAt("/v1beta/models/m:generateContent"), R"({"tools":[{"functionDeclarations":[]}]})"));
+  CHECK_FALSE(IsRepeatable(RouteAt("/v1beta/models/m:generateContent"), R"({"tools":[{"googleSearch":{}}]})"));
+  CHECK(IsRepeatable(RouteAt("/model/m/converse"), R"({"toolConfig":{"tools":[{"toolSpec":{"name":"f"}}]}})"));
+  CHECK_FALSE(IsRepeatable(RouteAt("/model/m/converse"), R"({"toolConfig":{"tools":[{"systemTool":{"name":"f"}}]}})"));
 
-  for (const Endpoint endpoint : {Endpoint::kImages, Endpoint::kAudio, Endpoint::kFiles, Endpoint::kPassthrough}) {
-    CHECK_FALSE(IsRepeatable(endpoint, "{}"));
+  for (const char* path : {"/v1/images/generations", "/v1/audio/speech", "/v1/files", "/p/a/b"}) {
+    CHECK_FALSE(IsRepeatable(RouteAt(path), "{}"));
   }
 }
 
@@ -67,7 +68,7 @@ TEST_CASE("everything that an answer depends on is in its key, and who calls onl
   model::AuthKey stranger = colleague;
   stranger.user_path = "/other";
   const int rules = 0;
-  const Question first{.endpoint = Endpoint::kChatCompletions,
+  const Question first{.route = &routes::kChatCompletions,
                        .path = "/v1/chat/completions",
                        .target = "",
                        .lines = "User-Agent: a\r\n",
@@ -98,36 +99,36 @@ TEST_CASE("everything that an answer depends on is in its key, and who calls onl
 }
 
 TEST_CASE("an answer that ended early or reports an error is not whole") {
-  CHECK(IsWhole(Endpoint::kChatCompletions, false, R"({"choices":[]})"));
-  CHECK_FALSE(IsWhole(Endpoint::kChatCompletions, false, R"({"error":{"message":"busy"}})"));
-  CHECK(IsWhole(Endpoint::kResponses, false, R"({"error":null,"output":[]})"));
-  CHECK_FALSE(IsWhole(Endpoint::kChatCompletions, false, ""));
-  CHECK(IsWhole(Endpoint::kChatCompletions, true, "data: {}\n\ndata: [DONE]\n\n"));
-  CHECK_FALSE(IsWhole(Endpoint::kChatCompletions, true, "data: {}\n\n"));
-  CHECK(IsWhole(Endpoint::kMessages, true, "event: message_stop\ndata: {}\n\n"));
-  CHECK_FALSE(IsWhole(Endpoint::kMessages, true, "event: message_start\ndata: {}\n\n"));
-  CHECK_FALSE(IsWhole(Endpoint::kResponses, true, "event: response.incomplete\ndata: {}\n\n"));
-  CHECK_FALSE(IsWhole(Endpoint::kCohereChat, false, R"({"finish_reason":"ERROR","message":{}})"));
+  CHECK(IsWhole(routes::kChatCompletions, false, R"({"choices":[]})"));
+  CHECK_FALSE(IsWhole(routes::kChatCompletions, false, R"({"error":{"message":"busy"}})"));
+  CHECK(IsWhole(RouteAt("/v1/responses"), false, R"({"error":null,"output":[]})"));
+  CHECK_FALSE(IsWhole(routes::kChatCompletions, false, ""));
+  CHECK(IsWhole(routes::kChatCompletions, true, "data: {}\n\ndata: [DONE]\n\n"));
+  CHECK_FALSE(IsWhole(routes::kChatCompletions, true, "data: {}\n\n"));
+  CHECK(IsWhole(routes::kMessages, true, "event: message_stop\ndata: {}\n\n"));
+  CHECK_FALSE(IsWhole(routes::kMessages, true, "event: message_start\ndata: {}\n\n"));
+  CHECK_FALSE(IsWhole(RouteAt("/v1/responses"), true, "event: response.incomplete\ndata: {}\n\n"));
+  CHECK_FALSE(IsWhole(RouteAt("/v2/chat"), false, R"({"finish_reason":"ERROR","message":{}})"));
 }
 
 TEST_CASE("a text that speaks of the end of a stream does not end it") {
   std::string converse;
   const size_t begin = llm::BeginFrame("messageStop", false, converse);
   llm::EndFrame(begin, converse);
-  const std::vector<std::pair<Endpoint, std::string>> ends = {
-      {Endpoint::kChatCompletions, "data: [DONE]\n\n"},
-      {Endpoint::kMessages, "event: message_stop\ndata: {}\n\n"},
-      {Endpoint::kResponses, "event: response.completed\ndata: {}\n\n"},
-      {Endpoint::kGenerateContent, R"(data: {"candidates":[{"finishReason":"STOP"}]})"},
-      {Endpoint::kConverse, converse},
-      {Endpoint::kCohereChat, "event: message-end\ndata: {\"type\":\"message-end\"}\n\n"}};
-  for (const auto& [endpoint, end] : ends) {
+  const std::vector<std::pair<std::string, std::string>> ends = {
+      {"/v1/chat/completions", "data: [DONE]\n\n"},
+      {"/v1/messages", "event: message_stop\ndata: {}\n\n"},
+      {"/v1/responses", "event: response.completed\ndata: {}\n\n"},
+      {"/v1beta/models/m:generateContent", R"(data: {"candidates":[{"finishReason":"STOP"}]})"},
+      {"/model/m/converse", converse},
+      {"/v2/chat", "event: message-end\ndata: {\"type\":\"message-end\"}\n\n"}};
+  for (const auto& [path, end] : ends) {
     INFO(end);
     std::string text = "data: {\"text\":\"";
     dialect::AppendEscaped(text, "messageStop, message-end, " + end);
     text += "\"}\n\n";
-    CHECK_FALSE(IsWhole(endpoint, true, text));
-    CHECK(IsWhole(endpoint, true, text + end));
+    CHECK_FALSE(IsWhole(RouteAt(path), true, text));
+    CHECK(IsWhole(RouteAt(path), true, text + end));
   }
 }
 

@@ -21,7 +21,7 @@ TEST_CASE("a request that the cache cannot answer passes it by, unless its calle
   model::Provider provider;
   model::AuthKey key;
   Question question;
-  question.endpoint = model::Endpoint::kChatCompletions;
+  question.route = &routes::kChatCompletions;
   question.provider = &provider;
   question.key = &key;
   const auto begin = [&](std::string_view lines, std::string_view body) {

@@ -170,7 +170,7 @@ int WorkflowTest(Session& session, const TestedRequest& tested) {
   key.user_path = tested.user_path;
   const steps::Request request{.body = *body,
                                .model = model,
-                               .endpoint = match.endpoint->endpoint,
+                               .route = match.endpoint,
                                .dialect = match.endpoint->dialect,
                                .key = &key,
                                .provider = place.provider,

@@ -3,18 +3,8 @@
 
 namespace aurora::exchange {
 
-// Whether comments may be added to the stream that the client gets. Passthrough stays as the provider sends it, and
-// Google's clients fail on comments.
 bool Exchange::State::TakesComments() const {
-  switch (record.endpoint) {
-    case model::Endpoint::kChatCompletions:
-    case model::Endpoint::kCompletions:
-    case model::Endpoint::kMessages:
-    case model::Endpoint::kResponses:
-      return request.endpoint->handling == heads::Handling::kRelay;
-    default:
-      return false;
-  }
+  return request.endpoint->keep_alive == routes::KeepAlive::kComments;
 }
 
 // Sends a comment, so that neither the client nor a proxy between gives up. If the provider has not answered yet, the
@@ -48,7 +38,8 @@ void Exchange::State::AnswerAsEvent(std::string_view body, Outbox& out) {
     body.remove_prefix(end + 1);
   }
   Emit(body, out);
-  Emit(error || record.endpoint != model::Endpoint::kChatCompletions ? "\n\n" : "\n\ndata: [DONE]\n\n", out);
+  const bool chat = request.dialect == model::Dialect::kChat && request.endpoint->action == routes::Action::kGenerate;
+  Emit(error || !chat ? "\n\n" : "\n\ndata: [DONE]\n\n", out);
   request.close = request.close || error;
   EndAnswer(out);
 }

@@ -53,7 +53,8 @@ void Exchange::State::RouteAccount(Outbox& out) {
 // been answered.
 bool Exchange::State::FindAccounts(bool any, Outbox& out) {
   const model::AuthKey& key = *request.secret->key;
-  const model::Dialect wanted = request.names_version ? model::Dialect::kAnthropic : request.dialect;
+  const model::Dialect wanted =
+      request.names_version ? model::Dialect::kAnthropic : provider::FamilyOf(request.dialect);
   routing::Route& route = attempt.route;
   route.count = 0;
   route.error = routing::RouteError::kNone;
@@ -88,7 +89,7 @@ bool Exchange::State::MayUseWithoutModel(uint32_t index, Outbox& out) {
          model::Outcome::kRejected, out);
     return false;
   }
-  if (provider::InfoOf(provider.type).deployments && request.endpoint->endpoint != model::Endpoint::kResponses) {
+  if (provider::InfoOf(provider.type).deployments && request.endpoint->dialect != model::Dialect::kResponses) {
     Fail({400, "missing_model", Join({"Provider '", provider.name, "' needs a model for this."}), "model"},
          model::Outcome::kClientError, out);
     return false;
@@ -109,9 +110,9 @@ bool Exchange::State::FindNextAccount(int status) {
   if ((status != 404 && status != 400) || !request.keep.holds_memory() || attempt.provider == nullptr) {
     return false;
   }
-  if (request.endpoint->handling != heads::Handling::kAccount) {
+  if (request.endpoint->objects != routes::Objects::kInPathOrBody) {
     // Another credential may belong to that account. After a 429 they are tried in the same way.
-    return request.endpoint->handling == heads::Handling::kRelay && RefersToAccount(request.body()) &&
+    return request.endpoint->objects == routes::Objects::kInBody && RefersToAccount(request.body()) &&
            PickNextTarget(AttemptFailure::kRateLimited);
   }
   if (!(status == 404 && NamesId(*request.endpoint, http::PathOf(request.target()))) &&

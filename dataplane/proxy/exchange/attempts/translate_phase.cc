@@ -12,24 +12,21 @@ bool Exchange::State::Translate(Outbox& out) {
     steps.Keep(policy_steps);
     attempt.translation.reset();
   }
-  if (routing::Relays(*attempt.provider, record.endpoint) && !dialect::HoldsForeignThinking(request.body()))
+  if (routing::Relays(*attempt.provider, *request.endpoint) && !dialect::HoldsForeignThinking(request.body()))
       [[likely]] {
     return true;
   }
   const routing::Candidate& candidate = attempt.route.candidates[attempt.current];
-  translation::Task task{.endpoint = record.endpoint,
-                         .method = {},
+  translation::Task task{.route = request.endpoint,
                          .query = {},
                          .body = request.body(),
                          .model = request.asked(),
                          .model_there = routing::UpstreamName(catalog(), candidate, request.asked()),
                          .provider = attempt.provider,
                          .stream = request.stream};
-  if (record.endpoint == model::Endpoint::kGenerateContent) {
-    const std::string_view rest = request.target().substr(request.path_model_size);
-    task.method = http::PathOf(rest);
-    task.query = http::QueryOf(rest);
-  } else if (record.endpoint == model::Endpoint::kInputTokens) {
+  if (request.endpoint->matching == routes::Matching::kGoogleMethod) {
+    task.query = http::QueryOf(request.target().substr(request.path_model_size));
+  } else if (request.endpoint->relayed_by == routes::RelayedBy::kNone) {  // the translator relays it, with its query
     task.query = request.target();
   }
   if (!translation::Needed(task)) [[likely]] {

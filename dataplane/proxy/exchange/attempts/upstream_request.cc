@@ -42,7 +42,7 @@ void Exchange::State::AppendHeaders(http::Buffer& buffer) const {
 
 bool Exchange::State::AsksForUsage() const {
   return request.stream && attempt.translation == nullptr && request.usage_edit != llm::UsageEdit::kNone &&
-         (record.endpoint == model::Endpoint::kChatCompletions || record.endpoint == model::Endpoint::kCompletions) &&
+         request.endpoint->stream_options == routes::StreamOptions::kIncludeUsage &&
          provider::InfoOf(attempt.provider->type).takes_stream_options &&
          !ctx.health->RefusesStreamOptions(attempt.provider->slot);
 }
@@ -59,9 +59,8 @@ std::span<const std::string_view> Exchange::State::BodyPieces(std::span<std::str
   const std::string_view body = request.body();
   steps::Edits edits;
   steps.Keep(policy_steps);
-  if (request.endpoint->handling == heads::Handling::kRelay &&
-      request.endpoint->endpoint != model::Endpoint::kGenerateContent &&
-      request.endpoint->endpoint != model::Endpoint::kConverse) {  // their paths name the model
+  if (request.endpoint->model_in == routes::ModelIn::kBody ||
+      request.endpoint->model_in == routes::ModelIn::kBodyOrDefault) {
     steps.Add(steps::ModelName::Instance());
     if (AsksForUsage()) {
       steps.Add(steps::StreamUsage::Instance());

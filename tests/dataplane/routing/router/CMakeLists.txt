@@ -1,1 +1,1 @@
-aurora_test(routing_test SOURCES route_test.cc DEPS aurora::routing_router)
+aurora_test(routing_test SOURCES route_test.cc DEPS aurora::http_headers aurora::routing_router)

@@ -3,6 +3,7 @@
 #include <map>
 #include <string>
 
+#include "tests/dataplane/http/routes/route_at.h"
 #include "tests/support/test.h"
 
 namespace aurora::routing {
@@ -34,7 +35,7 @@ struct World {
     catalog.providers.push_back(p);
   }
 
-  std::string Ask(std::string_view asked, model::Endpoint endpoint = model::Endpoint::kChatCompletions) {
+  std::string Ask(std::string_view asked, const routes::RouteInfo* endpoint = &routes::kChatCompletions) {
     Route route;
     Resolve(catalog, {asked, endpoint, &key, Instant::FromMicros(1)}, health, route);
     switch (route.error) {
@@ -86,7 +87,7 @@ TEST_CASE("an alias leads where its targets lead: also to a model that the provi
       "fast", {{"local/a/b", 1, 0}, {"local/c", 1, 1}, {"local/a/b", 1, 2}, {"openai/x", 1, 3}}};
   CHECK(w.Ask("fast") == "local:a/b local:c");
   Route route;
-  Resolve(w.catalog, {"fast", model::Endpoint::kChatCompletions, &w.key, Instant::FromMicros(1)}, w.health, route);
+  Resolve(w.catalog, {"fast", &routes::kChatCompletions, &w.key, Instant::FromMicros(1)}, w.health, route);
   CHECK(ModelName(w.catalog, route.candidates[1], "fast") == "c");
   w.key.denied_models = {"local/c"};
   CHECK(w.Ask("fast") == "local:a/b");
@@ -106,17 +107,17 @@ TEST_CASE("every target of an alias with as many as it may have is reached") {
 
 TEST_CASE("a provider that cannot serve the endpoint is no candidate, and alone it is a 501 that names it") {
   World w = Make();
-  CHECK(w.Ask("claude", model::Endpoint::kCompletions) == "501 anthropic");
+  CHECK(w.Ask("claude", &routes::RouteAt("/v1/completions")) == "501 anthropic");
   w.catalog.aliases["both"] = {"both", {{"claude", 1, 0}, {"gpt-4o-mini", 1, 1}}};
-  CHECK(w.Ask("both", model::Endpoint::kCompletions) == "openai:gpt-4o-mini");
-  CHECK(w.Ask("both", model::Endpoint::kChatCompletions) == "anthropic:claude openai:gpt-4o-mini");
+  CHECK(w.Ask("both", &routes::RouteAt("/v1/completions")) == "openai:gpt-4o-mini");
+  CHECK(w.Ask("both", &routes::kChatCompletions) == "anthropic:claude openai:gpt-4o-mini");
 }
 
 TEST_CASE("of a model's providers those come first that need no translation") {
   World w = Make();
   w.Provider("proxy", model::Dialect::kAnthropic, {"gpt-4o"});
-  CHECK(w.Ask("gpt-4o", model::Endpoint::kChatCompletions) == "openai:gpt-4o azure:gpt-4o proxy:gpt-4o");
-  CHECK(w.Ask("gpt-4o", model::Endpoint::kMessages) == "proxy:gpt-4o openai:gpt-4o azure:gpt-4o");
+  CHECK(w.Ask("gpt-4o", &routes::kChatCompletions) == "openai:gpt-4o azure:gpt-4o proxy:gpt-4o");
+  CHECK(w.Ask("gpt-4o", &routes::kMessages) == "proxy:gpt-4o openai:gpt-4o azure:gpt-4o");
 }
 
 TEST_CASE("what a key may not use is no candidate; when nothing else is left it is a 403") {
@@ -159,7 +160,7 @@ TEST_CASE("a conversation keeps its target, and many of them share by weight") {
     Route route;
     Route again;
     for (Route* out : {&route, &again}) {
-      Resolve(w.catalog, {"mix", model::Endpoint::kChatCompletions, &w.key, Instant::FromMicros(1), conversation},
+      Resolve(w.catalog, {"mix", &routes::kChatCompletions, &w.key, Instant::FromMicros(1), conversation},
               w.health, *out);
     }
     REQUIRE(route.count == 3);
@@ -190,7 +191,7 @@ TEST_CASE("targets of one order are sorted by cost, and models on own machines c
       model::Strategy::kCost};
   const auto ask = [&w](int64_t unix_s) {
     Route route;
-    Question question{"mix", model::Endpoint::kChatCompletions, &w.key, Instant::FromMicros(1)};
+    Question question{"mix", &routes::kChatCompletions, &w.key, Instant::FromMicros(1)};
     question.unix_us = unix_s * 1'000'000;
     Resolve(w.catalog, question, w.health, route);
     std::string text;
@@ -235,9 +236,9 @@ TEST_CASE("targets of one order are sorted by how soon they answer") {
   seen.Answered(3, false, Duration::Millis(300));
   CHECK(w.Ask("fast") == "azure:gpt-4o openai:gpt-4o");
   Route route;
-  Resolve(w.catalog, {"fast", model::Endpoint::kChatCompletions, &w.key, now}, w.health, route);
+  Resolve(w.catalog, {"fast", &routes::kChatCompletions, &w.key, now}, w.health, route);
   CHECK(route.by_latency);
-  Resolve(w.catalog, {"gpt-4o", model::Endpoint::kChatCompletions, &w.key, now}, w.health, route);
+  Resolve(w.catalog, {"gpt-4o", &routes::kChatCompletions, &w.key, now}, w.health, route);
   CHECK(!route.by_latency);
 }
 

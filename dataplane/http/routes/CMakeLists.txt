@@ -1,0 +1,1 @@
+aurora_module(http_routes SOURCES table.cc DEPS aurora::base_types aurora::provider)

@@ -1,0 +1,162 @@
+// RouteInfo: one route of the client API, and how each rule applies to it. Features read the row and keep no list of
+// routes. No column has a default, so a row that omits one does not compile. The rows are in table.cc.
+// Thread: constants.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string_view>
+
+#include "dataplane/base/types/endpoint.h"
+#include "dataplane/base/types/required.h"
+#include "shared/provider/protocol.h"
+
+namespace aurora::routes {
+
+using model::kRequired;
+
+// Who responds.
+enum class Handling : uint8_t {
+  kRelay,        // a provider of the request's model
+  kModels,       // this node, with its list of models
+  kPassthrough,  // the provider that the path names
+  kAccount,      // the provider account that stores the object: files, batches, stored responses
+  kUnsupported,  // this node, with an error
+};
+
+// Where a request names its model.
+enum class ModelIn : uint8_t {
+  kBody,           // Azure's deployment path may replace it
+  kBodyOrDefault,  // the same, but the provider has a default model
+  kPath,
+  kPathOrBody,  // both are checked, and neither is required
+  kNowhere,
+};
+
+// What a request reserves of token limits and budgets, and how it is settled.
+enum class Metering : uint8_t {
+  kFree,        // costs nothing
+  kReported,    // reserves an estimate. A response without usage keeps the estimate and is logged as `unread`.
+  kEstimated,   // reserves an estimate. The response need not report usage, and is settled at what it reports.
+  kUnreserved,  // can cost, but reserves nothing. It is settled at what the response reports.
+};
+
+// Guardrails read the texts of every request body. This says whether it also has a place for a system prompt.
+enum class RequestText : uint8_t {
+  kConversation,          // it has, in the route's protocol
+  kConversationIfListed,  // it has if the body contains the protocol's list of messages
+  kAnyProtocol,           // the provider and the body decide
+  kPromptWithoutPlace,    // a model reads a prompt, but a guardrail cannot add to it and fails
+  kNoPrompt,              // system prompts do not apply
+};
+
+// Whether guardrails and the request log read the response.
+enum class ResponseText : uint8_t {
+  kRead,
+  kNotRead,  // media, vectors and lists
+};
+
+enum class Caching : uint8_t {
+  kNever,
+  kIfRepeatable,  // see cache::IsRepeatable
+  kIfNotStored,   // the same, but the provider stores the response unless the request has `"store":false`
+};
+
+// Where a request can name objects that are stored at a provider.
+enum class Objects : uint8_t {
+  kNone,
+  kInBody,
+  kInPathOrBody,
+  kUnknown,
+};
+
+// Whether this node's store of translated responses resolves `previous_response_id` and stores the response.
+enum class ResponseStore : uint8_t { kUnused, kUsed };
+
+// Whether the requests of one conversation stay with one target of an alias, for the provider's prompt cache.
+enum class Affinity : uint8_t { kNone, kByConversation };
+
+// The providers that take the request as it is.
+enum class RelayedBy : uint8_t { kNone, kOwnProtocol, kOpenAiAndCohere, kAll };
+
+// The other providers that the router may choose. The request is translated for them.
+enum class TranslatedFor : uint8_t { kNone, kEmbeddingProviders, kAll };
+
+// What the request is to the translator.
+enum class Action : uint8_t {
+  kNone,  // never given to it
+  kGenerate,
+  kCountTokens,
+  kEmbed,
+  kEmbedOne,        // the protocol's form for a single text
+  kUntranslatable,  // rejected for a provider that does not relay it
+};
+
+// When the response is a stream of the protocol's events.
+enum class Streaming : uint8_t { kNever, kOnRequest, kAlways };
+
+// Whether comments may be added to a stream while the provider is silent. Google's clients fail on them.
+enum class KeepAlive : uint8_t { kNone, kComments };
+
+// Whether `stream_options.include_usage` is added to a request for a stream.
+enum class StreamOptions : uint8_t { kUnchanged, kIncludeUsage };
+
+// Similar routes share one complete set.
+struct Rules {
+  std::string_view allow = kRequired;  // the value of the Allow header; "" = any method
+  Handling handling = kRequired;
+  ModelIn model_in = kRequired;
+  Metering metering = kRequired;
+  RequestText request_text = kRequired;
+  ResponseText response_text = kRequired;
+  Caching caching = kRequired;
+  Objects objects = kRequired;
+  ResponseStore response_store = kRequired;
+  Affinity affinity = kRequired;
+  RelayedBy relayed_by = kRequired;
+  TranslatedFor translated_for = kRequired;
+  Action action = kRequired;
+  Streaming streaming = kRequired;
+  KeepAlive keep_alive = kRequired;
+  StreamOptions stream_options = kRequired;
+
+  constexpr bool reserves_estimate() const {
+    return metering == Metering::kReported || metering == Metering::kEstimated;
+  }
+};
+
+enum class Matching : uint8_t {
+  kWhole,
+  kPrefix,        // the path and those below it
+  kAroundModel,   // `path` up to "{model}", a model's name, and `suffix`. The provider does not get the query.
+  kGoogleMethod,  // any path that Google's SDKs build for a model, and `suffix`
+};
+
+struct Pattern {
+  Matching matching = kRequired;
+  std::string_view path = kRequired;    // also names the route in messages and traces
+  std::string_view suffix = kRequired;  // what follows the model in the path
+};
+
+struct RouteInfo : Pattern, Rules {
+  constexpr RouteInfo(const Pattern& pattern, std::string_view path_there, provider::Protocol protocol,
+                      model::Endpoint names, const Rules& rules)
+      : Pattern(pattern), Rules(rules), operation(path_there), dialect(protocol), endpoint(names) {}
+
+  // Appended to the provider's base path; with ModelIn::kPath, the model and the suffix follow it. "": the client's
+  // path.
+  std::string_view operation;
+  provider::Protocol dialect;  // of the client's body and of the errors that it gets
+  model::Endpoint endpoint;
+};
+
+// The routes whose path names no model. The first one that matches applies.
+extern const std::span<const RouteInfo> kFixedRoutes;
+// The routes whose path names the model.
+extern const std::span<const RouteInfo> kModelRoutes;
+
+// For requests that this node makes or simulates.
+extern const RouteInfo& kChatCompletions;
+extern const RouteInfo& kMessages;
+
+}  // namespace aurora::routes

@@ -1,0 +1,196 @@
+// The sets of rules that the rows of table.cc use. Each one answers every column. Thread: constants.
+#pragma once
+
+#include "dataplane/http/routes/route_info.h"
+
+namespace aurora::routes::rules {
+
+// clang-format off
+inline constexpr Rules kChat{
+    "POST", Handling::kRelay, ModelIn::kBody, Metering::kReported,
+    RequestText::kConversation, ResponseText::kRead,
+    Caching::kIfRepeatable, Objects::kInBody, ResponseStore::kUnused, Affinity::kByConversation,
+    RelayedBy::kOwnProtocol, TranslatedFor::kAll, Action::kGenerate,
+    Streaming::kOnRequest, KeepAlive::kComments, StreamOptions::kIncludeUsage};
+
+inline constexpr Rules kMessages{
+    "POST", Handling::kRelay, ModelIn::kBody, Metering::kReported,
+    RequestText::kConversation, ResponseText::kRead,
+    Caching::kIfRepeatable, Objects::kInBody, ResponseStore::kUnused, Affinity::kByConversation,
+    RelayedBy::kOwnProtocol, TranslatedFor::kAll, Action::kGenerate,
+    Streaming::kOnRequest, KeepAlive::kComments, StreamOptions::kUnchanged};
+
+inline constexpr Rules kResponses{
+    "POST", Handling::kRelay, ModelIn::kBodyOrDefault, Metering::kReported,
+    RequestText::kConversation, ResponseText::kRead,
+    Caching::kIfNotStored, Objects::kInBody, ResponseStore::kUsed, Affinity::kByConversation,
+    RelayedBy::kOwnProtocol, TranslatedFor::kAll, Action::kGenerate,
+    Streaming::kOnRequest, KeepAlive::kComments, StreamOptions::kUnchanged};
+
+inline constexpr Rules kCohereChat{
+    "POST", Handling::kRelay, ModelIn::kBody, Metering::kReported,
+    RequestText::kConversation, ResponseText::kRead,
+    Caching::kIfRepeatable, Objects::kInBody, ResponseStore::kUnused, Affinity::kByConversation,
+    RelayedBy::kOwnProtocol, TranslatedFor::kAll, Action::kGenerate,
+    Streaming::kOnRequest, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+inline constexpr Rules kCompletion{
+    "POST", Handling::kRelay, ModelIn::kBody, Metering::kReported,
+    RequestText::kPromptWithoutPlace, ResponseText::kRead,
+    Caching::kIfRepeatable, Objects::kInBody, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
+    Streaming::kOnRequest, KeepAlive::kComments, StreamOptions::kIncludeUsage};
+
+inline constexpr Rules kCountTokens{
+    "POST", Handling::kRelay, ModelIn::kBody, Metering::kFree,
+    RequestText::kConversation, ResponseText::kNotRead,
+    Caching::kNever, Objects::kInBody, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kOwnProtocol, TranslatedFor::kAll, Action::kCountTokens,
+    Streaming::kNever, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+// Most providers of Responses have no counter, so the translator decides.
+inline constexpr Rules kInputTokens{
+    "POST", Handling::kRelay, ModelIn::kBody, Metering::kFree,
+    RequestText::kConversation, ResponseText::kNotRead,
+    Caching::kNever, Objects::kInBody, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kNone, TranslatedFor::kAll, Action::kCountTokens,
+    Streaming::kNever, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+inline constexpr Rules kEmbedding{
+    "POST", Handling::kRelay, ModelIn::kBody, Metering::kReported,
+    RequestText::kNoPrompt, ResponseText::kNotRead,
+    Caching::kIfRepeatable, Objects::kInBody, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kOwnProtocol, TranslatedFor::kEmbeddingProviders, Action::kEmbed,
+    Streaming::kNever, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+inline constexpr Rules kModeration{
+    "POST", Handling::kRelay, ModelIn::kBodyOrDefault, Metering::kUnreserved,
+    RequestText::kNoPrompt, ResponseText::kNotRead,
+    Caching::kIfRepeatable, Objects::kInBody, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
+    Streaming::kNever, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+// OpenAI-compatible servers have adopted Cohere's route.
+inline constexpr Rules kRerank{
+    "POST", Handling::kRelay, ModelIn::kBody, Metering::kUnreserved,
+    RequestText::kNoPrompt, ResponseText::kNotRead,
+    Caching::kIfRepeatable, Objects::kInBody, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kOpenAiAndCohere, TranslatedFor::kNone, Action::kNone,
+    Streaming::kNever, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+inline constexpr Rules kImage{
+    "POST", Handling::kRelay, ModelIn::kBodyOrDefault, Metering::kUnreserved,
+    RequestText::kNoPrompt, ResponseText::kNotRead,
+    Caching::kNever, Objects::kInBody, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
+    Streaming::kOnRequest, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+// A call of a model whose request and response this node does not interpret.
+inline constexpr Rules kOpaque{
+    "POST", Handling::kRelay, ModelIn::kBody, Metering::kUnreserved,
+    RequestText::kNoPrompt, ResponseText::kNotRead,
+    Caching::kNever, Objects::kInBody, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
+    Streaming::kOnRequest, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+inline constexpr Rules kGoogleGenerate{
+    "POST", Handling::kRelay, ModelIn::kPath, Metering::kReported,
+    RequestText::kConversationIfListed, ResponseText::kRead,
+    Caching::kIfRepeatable, Objects::kInBody, ResponseStore::kUnused, Affinity::kByConversation,
+    RelayedBy::kOwnProtocol, TranslatedFor::kAll, Action::kGenerate,
+    Streaming::kOnRequest, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+inline constexpr Rules kGoogleStream{
+    "POST", Handling::kRelay, ModelIn::kPath, Metering::kReported,
+    RequestText::kConversationIfListed, ResponseText::kRead,
+    Caching::kIfRepeatable, Objects::kInBody, ResponseStore::kUnused, Affinity::kByConversation,
+    RelayedBy::kOwnProtocol, TranslatedFor::kAll, Action::kGenerate,
+    Streaming::kAlways, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+inline constexpr Rules kGoogleCount{
+    "POST", Handling::kRelay, ModelIn::kPath, Metering::kFree,
+    RequestText::kConversationIfListed, ResponseText::kRead,
+    Caching::kIfRepeatable, Objects::kInBody, ResponseStore::kUnused, Affinity::kByConversation,
+    RelayedBy::kOwnProtocol, TranslatedFor::kAll, Action::kCountTokens,
+    Streaming::kNever, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+inline constexpr Rules kGoogleEmbedOne{
+    "POST", Handling::kRelay, ModelIn::kPath, Metering::kEstimated,
+    RequestText::kConversationIfListed, ResponseText::kRead,
+    Caching::kIfRepeatable, Objects::kInBody, ResponseStore::kUnused, Affinity::kByConversation,
+    RelayedBy::kOwnProtocol, TranslatedFor::kAll, Action::kEmbedOne,
+    Streaming::kNever, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+inline constexpr Rules kGoogleEmbed{
+    "POST", Handling::kRelay, ModelIn::kPath, Metering::kEstimated,
+    RequestText::kConversationIfListed, ResponseText::kRead,
+    Caching::kIfRepeatable, Objects::kInBody, ResponseStore::kUnused, Affinity::kByConversation,
+    RelayedBy::kOwnProtocol, TranslatedFor::kAll, Action::kEmbed,
+    Streaming::kNever, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+inline constexpr Rules kGooglePredict{
+    "POST", Handling::kRelay, ModelIn::kPath, Metering::kEstimated,
+    RequestText::kConversationIfListed, ResponseText::kRead,
+    Caching::kIfRepeatable, Objects::kInBody, ResponseStore::kUnused, Affinity::kByConversation,
+    RelayedBy::kOwnProtocol, TranslatedFor::kAll, Action::kUntranslatable,
+    Streaming::kNever, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+inline constexpr Rules kConverse{
+    "POST", Handling::kRelay, ModelIn::kPath, Metering::kReported,
+    RequestText::kConversation, ResponseText::kRead,
+    Caching::kIfRepeatable, Objects::kInBody, ResponseStore::kUnused, Affinity::kByConversation,
+    RelayedBy::kOwnProtocol, TranslatedFor::kAll, Action::kGenerate,
+    Streaming::kOnRequest, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+inline constexpr Rules kConverseStream{
+    "POST", Handling::kRelay, ModelIn::kPath, Metering::kReported,
+    RequestText::kConversation, ResponseText::kRead,
+    Caching::kIfRepeatable, Objects::kInBody, ResponseStore::kUnused, Affinity::kByConversation,
+    RelayedBy::kOwnProtocol, TranslatedFor::kAll, Action::kGenerate,
+    Streaming::kAlways, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+inline constexpr Rules kPassthrough{
+    "", Handling::kPassthrough, ModelIn::kPathOrBody, Metering::kUnreserved,
+    RequestText::kAnyProtocol, ResponseText::kRead,
+    Caching::kNever, Objects::kUnknown, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kAll, TranslatedFor::kNone, Action::kNone,
+    Streaming::kOnRequest, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+inline constexpr Rules kAccount{
+    "", Handling::kAccount, ModelIn::kPathOrBody, Metering::kUnreserved,
+    RequestText::kNoPrompt, ResponseText::kNotRead,
+    Caching::kNever, Objects::kInPathOrBody, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
+    Streaming::kOnRequest, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+inline constexpr Rules kBatch{
+    "", Handling::kAccount, ModelIn::kPathOrBody, Metering::kUnreserved,
+    RequestText::kPromptWithoutPlace, ResponseText::kNotRead,
+    Caching::kNever, Objects::kInPathOrBody, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
+    Streaming::kOnRequest, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+inline constexpr Rules kStoredResponse{
+    "", Handling::kAccount, ModelIn::kPathOrBody, Metering::kReported,
+    RequestText::kConversation, ResponseText::kRead,
+    Caching::kNever, Objects::kInPathOrBody, ResponseStore::kUsed, Affinity::kNone,
+    RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
+    Streaming::kOnRequest, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+inline constexpr Rules kModelList{
+    "GET, HEAD", Handling::kModels, ModelIn::kNowhere, Metering::kFree,
+    RequestText::kNoPrompt, ResponseText::kNotRead,
+    Caching::kNever, Objects::kNone, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kNone, TranslatedFor::kNone, Action::kNone,
+    Streaming::kNever, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+inline constexpr Rules kUnsupported{
+    "", Handling::kUnsupported, ModelIn::kNowhere, Metering::kFree,
+    RequestText::kNoPrompt, ResponseText::kNotRead,
+    Caching::kNever, Objects::kNone, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kNone, TranslatedFor::kNone, Action::kNone,
+    Streaming::kNever, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+// clang-format on
+
+}  // namespace aurora::routes::rules
