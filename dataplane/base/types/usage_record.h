@@ -123,6 +123,13 @@ struct UsageRecord {
   int64_t cost_nano_usd = 0;  // by the prices in force when the request began
   uint64_t request_bytes = 0;
   uint64_t response_bytes = 0;
+
+  // Keeps the first error, because it is the cause of later ones.
+  void NoteError(std::string_view text) {
+    if (error.view().empty()) {
+      error = text;
+    }
+  }
 };
 
 }  // namespace aurora::model

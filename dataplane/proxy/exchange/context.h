@@ -6,20 +6,12 @@
 #include <memory>
 #include <string>
 
-#include "dataplane/base/types/snapshot.h"
+#include "dataplane/proxy/admission/environment.h"
 #include "shared/base/rng.h"
 #include "shared/base/time.h"
 
-namespace aurora::health {
-class Health;  // circuit breakers and credential cooldowns of one loop (dataplane/routing/health/health.h)
-}
-
 namespace aurora::cache {
 class Answers;  // the response cache of all loops (dataplane/cache/answers.h)
-}
-
-namespace aurora::charges {
-class Charges;  // what this loop's requests spend of limits and budgets (dataplane/limits/admission/charges.h)
 }
 
 namespace aurora::heads {
@@ -27,12 +19,7 @@ class Cors;  // which web pages may call (dataplane/http/headers/cors.h)
 }
 
 namespace aurora::memory {
-class Arena;
 class BufferPool;
-}  // namespace aurora::memory
-
-namespace aurora::steps {
-class StepSource;  // dataplane/filter/step_list.h
 }
 
 namespace aurora::telemetry {
@@ -44,9 +31,7 @@ namespace aurora::exchange {
 class Gate;        // the lease of this node (dataplane/proxy/exchange/gate.h)
 struct Tools;      // per-loop parsers and digests, built once (dataplane/proxy/exchange/tools.h)
 
-// Whether new requests are admitted, judged by how current this node's policy is
-// (docs/protocols/replication.md#when-a-node-admits-requests).
-enum class Admission : uint8_t { kOpen, kUnsynced, kStale };
+using Admission = admission::Readiness;
 
 struct Options {
   uint64_t body_bytes_max = 32u << 20;
@@ -61,26 +46,17 @@ struct Options {
   std::shared_ptr<const heads::Cors> cors;  // null: no web page may call
 };
 
-struct Context {
+struct Context : admission::Environment {
   Options options;
-  std::shared_ptr<const model::Snapshot> snapshot;
-  Instant now;                 // monotonic
-  int64_t unix_us = 0;
   int64_t boottime_ns = 0;
-  Admission admission = Admission::kOpen;
   uint64_t term = 0;  // the role page's leader term
   const Gate* gate = nullptr;   // null: serving needs no lease (every mode except active_passive)
   uint64_t admitted_ns = 0;     // CLOCK_BOOTTIME of the latest Look() that let a request through to a provider
-  Instant next_refusal_row;     // before it, no request with a key that is refused gets a usage row
   Rng rng{1};
-  memory::Arena* arena = nullptr;        // scratch memory of one step
   memory::BufferPool* buffers = nullptr;  // its buffers have the padding that simdjson needs
-  health::Health* health = nullptr;
   Tools* tools = nullptr;
-  charges::Charges* charges = nullptr;  // null: limits and budgets are not counted here
   cache::Answers* cache = nullptr;  // null: no answer is kept for later requests
   const telemetry::Recorder* recorder = nullptr;  // null: requests are not traced
-  steps::StepSource* steps = nullptr;  // null: only the exchange's own steps run
 };
 
 }  // namespace aurora::exchange

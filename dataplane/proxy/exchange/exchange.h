@@ -98,8 +98,8 @@ class Exchange {
   void Reset();
 
  private:
-  struct State;
-  std::unique_ptr<State> state_;
+  class Coordinator;
+  std::unique_ptr<Coordinator> coordinator_;
 };
 
 }  // namespace aurora::exchange

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "dataplane/base/memory/arena.h"
-#include "dataplane/routing/auth/authenticate.h"
+#include "dataplane/proxy/admission/admission.h"
 #include "shared/base/check.h"
 #include "shared/http/encoder.h"
 
@@ -251,21 +251,14 @@ void Forward::LeaveHold(HoldEnd how) {
 
 // False: the request was refused. If this node could not check the key, the node that serves the request does.
 bool Forward::KeyWorks(Outbox& out) {
-  if (!authenticated_) {
-    return true;
-  }
-  const model::KeySecret* secret =
-      deps_.context.snapshot == nullptr ? nullptr : deps_.context.snapshot->FindKey(sha256_);
-  const policy::AuthError error = secret == nullptr || secret->key == nullptr
-                                      ? policy::AuthError::kDeactivated
-                                      : policy::CheckSecret(*secret, deps_.context.unix_us / 1000);
-  if (error == policy::AuthError::kNone) {
+  const admission::Rejected rejected =
+      authenticated_ ? admission::CheckKey(deps_.context.snapshot.get(), sha256_, deps_.context.unix_us) : std::nullopt;
+  if (!rejected) {
     return true;
   }
   LeaveHold(HoldEnd::kKeyRefused);
   DropUpstream(out);
-  Fail({401, policy::CodeOf(error), policy::MessageOf(error), ""}, "WWW-Authenticate: Bearer\r\n", Ending::kKeyRefused,
-       out);
+  Fail(rejected->error, rejected->headers, Ending::kKeyRefused, out);
   return false;
 }
 

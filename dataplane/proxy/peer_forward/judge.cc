@@ -1,5 +1,7 @@
 #include "dataplane/proxy/peer_forward/judge.h"
 
+#include "dataplane/proxy/admission/admission.h"
+#include "dataplane/proxy/exchange/request/client_request.h"
 #include "dataplane/proxy/exchange/tools.h"
 #include "dataplane/http/headers/endpoints.h"
 #include "dataplane/routing/auth/authenticate.h"
@@ -17,26 +19,21 @@ Caller CallerOf(const http::Head& head, memory::Arena& arena) {
 }
 
 std::optional<Caller> Judge(const http::Head& head, const exchange::Context& context) {
-  const heads::EndpointInfo* info = heads::FindEndpoint(http::PathOf(head.target), *context.arena).endpoint;
-  if (info == nullptr || !heads::MethodAllowed(*info, head.method) ||
-      context.admission == exchange::Admission::kStale) {
-    return std::nullopt;
-  }
-  if (context.admission == exchange::Admission::kUnsynced) {
-    return CallerOf(head, *context.arena);
-  }
-  if (context.snapshot == nullptr || context.snapshot->catalog == nullptr) {
-    return std::nullopt;
-  }
-  const policy::AuthResult auth =
-      policy::Authenticate(head, *context.snapshot, context.tools->sha256, context.unix_us / 1000, context.tools->jwt);
-  if (auth.error != policy::AuthError::kNone) {
+  if (exchange::CheckRoute(head, heads::FindEndpoint(http::PathOf(head.target), *context.arena), *context.arena)) {
     return std::nullopt;
   }
   Caller caller = CallerOf(head, *context.arena);
-  caller.sha256 = auth.secret->sha256;
+  if (context.admission != admission::Readiness::kOpen) {
+    return context.admission == admission::Readiness::kUnsynced ? std::optional(caller) : std::nullopt;
+  }
+  admission::Admission admission(context);
+  admission::Caller known;
+  if (admission.Authenticate(policy::ExtractCredential(head), context.tools->sha256, context.tools->jwt, known)) {
+    return std::nullopt;
+  }
+  caller.sha256 = admission.key_hash();
   caller.authenticated = true;
-  caller.key_id = auth.secret->key->id;
+  caller.key_id = admission.key().id;
   return caller;
 }
 

@@ -93,9 +93,8 @@ AuthError CheckSecret(const model::KeySecret& secret, int64_t unix_ms) {
   return AuthError::kNone;
 }
 
-AuthResult Authenticate(const http::Head& head, const model::Snapshot& snapshot, crypto::Sha256& sha256,
+AuthResult Authenticate(std::string_view credential, const model::Snapshot& snapshot, crypto::Sha256& sha256,
                         int64_t unix_ms, JwtReader* jwt) {
-  const std::string_view credential = ExtractCredential(head);
   if (credential.empty()) {
     return {nullptr, AuthError::kMissing};
   }

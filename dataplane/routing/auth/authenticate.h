@@ -22,7 +22,11 @@ std::string_view ExtractCredential(const http::Head& head);
 AuthError CheckSecret(const model::KeySecret& secret, int64_t unix_ms);
 
 // `jwt`: null = JSON web tokens are not taken.
-AuthResult Authenticate(const http::Head& head, const model::Snapshot& snapshot, crypto::Sha256& sha256,
+AuthResult Authenticate(std::string_view credential, const model::Snapshot& snapshot, crypto::Sha256& sha256,
                         int64_t unix_ms, JwtReader* jwt = nullptr);
+inline AuthResult Authenticate(const http::Head& head, const model::Snapshot& snapshot, crypto::Sha256& sha256,
+                               int64_t unix_ms, JwtReader* jwt = nullptr) {
+  return Authenticate(ExtractCredential(head), snapshot, sha256, unix_ms, jwt);
+}
 
 }  // namespace aurora::policy

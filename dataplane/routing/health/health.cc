@@ -228,6 +228,15 @@ int Health::SoonestCredential(const model::Provider& provider, Instant now, Inst
   return soonest;
 }
 
+bool Health::HasCredential(const model::Provider& provider, uint32_t tried, Instant now) const {
+  for (size_t i = 0; i < std::min<size_t>(provider.credentials.size(), kCredentialsMax); ++i) {
+    if ((tried >> i & 1u) == 0 && CredentialReady(provider.credentials[i].slot, now)) {
+      return true;
+    }
+  }
+  return false;
+}
+
 int Health::ChooseCredential(const model::Provider& provider, uint32_t tried, Instant now, uint64_t conversation) {
   const size_t n = std::min<size_t>(provider.credentials.size(), kCredentialsMax);
   if (conversation != 0) [[unlikely]] {

@@ -79,6 +79,8 @@ class Health {
   // The credential that is ready first. `ready` is set to that time, or to `now` if it is ready already. -1: the
   // provider has no credentials.
   int SoonestCredential(const model::Provider& provider, Instant now, Instant& ready) const;
+  // Whether ChooseCredential would find one.
+  bool HasCredential(const model::Provider& provider, uint32_t tried, Instant now) const;
   // A weighted choice among the credentials that are ready and not in `tried` (bit i = index i). -1: there is none.
   // It is random for `conversation` 0. Any other always gets the same credential (dataplane/routing/health/affinity.h).
   int ChooseCredential(const model::Provider& provider, uint32_t tried, Instant now, uint64_t conversation = 0);

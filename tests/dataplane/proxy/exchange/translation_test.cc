@@ -1,5 +1,6 @@
 // Requests whose client and provider speak different protocols.
 #include "tests/dataplane/proxy/exchange/harness.h"
+#include "tests/support/gzip.h"
 #include "tests/support/test.h"
 
 namespace aurora::exchange {
@@ -11,6 +12,10 @@ constexpr std::string_view kStreamedAsk =
 constexpr std::string_view kAnthropicAnswer =
     R"({"id":"msg_1","type":"message","role":"assistant","model":"claude","content":[{"type":"text","text":"Hello"}],)"
     R"("stop_reason":"end_turn","stop_sequence":null,"usage":{"input_tokens":3,"output_tokens":2}})";
+
+constexpr std::string_view kGzipSseHead =
+    "HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\nContent-Encoding: gzip\r\nTransfer-Encoding: "
+    "chunked\r\n\r\n";
 
 std::string EventNamed(std::string_view type, std::string_view rest) {
   return "event: " + std::string(type) + "\ndata: {\"type\":\"" + std::string(type) + "\"" + std::string(rest) +
@@ -223,6 +228,41 @@ TEST_CASE("dropped fields are named, and every client protocol reaches every pro
     one.Ready();
     CHECK(one.upstream.substr(0, pair.line.size()) == pair.line);
   }
+}
+
+TEST_CASE("a provider that falls silent in a response that is being collected causes 504") {
+  Harness h;
+  h.Send(Post("/v1/chat/completions", kAsk));
+  h.Ready();
+  const std::string reply = Reply(200, kAnthropicAnswer);
+  h.Respond(reply.substr(0, reply.size() - 1));
+  h.AdvanceToDeadline();
+  CHECK(h.client.starts_with("HTTP/1.1 504"));
+  CHECK(Has(h.client, "x-should-retry: false"));
+  CHECK(h.exchange->record().outcome == model::Outcome::kTimeout);
+}
+
+TEST_CASE("a compressed stream is translated event by event") {
+  Harness h;
+  h.Send(Post("/v1/chat/completions", kStreamedAsk));
+  h.Ready();
+  h.Respond(std::string(kGzipSseHead) + Chunk(testing::Gzip(AnthropicStart() + AnthropicEnd())) + "0\r\n\r\n");
+  CHECK(Has(BodyOf(h.client), R"("content":"Hello")"));
+  CHECK(BodyOf(h.client).ends_with("data: [DONE]\n\n"));
+}
+
+TEST_CASE("a compressed stream that fails before its first event can be followed by a plain one") {
+  Harness h;
+  h.Send(Post("/v1/chat/completions", kStreamedAsk));
+  h.Ready();
+  h.Respond(std::string(kGzipSseHead) + Chunk(testing::Gzip(AnthropicStart()).substr(0, 5)));
+  REQUIRE(h.client.empty());
+  h.UpstreamFails(UpstreamFailure::kReset);
+  h.AdvanceToDeadline();
+  h.Ready();
+  h.Respond(std::string(kSseHead) + Chunk(AnthropicStart() + AnthropicEnd()) + "0\r\n\r\n");
+  CHECK(Has(BodyOf(h.client), "Hello"));
+  CHECK(h.exchange->record().outcome == model::Outcome::kSuccess);
 }
 
 }  // namespace aurora::exchange

@@ -1,0 +1,135 @@
+// The key, the workflow and the limits. Provider and model rules are in dataplane/proxy/admission/targets.cc.
+#include "dataplane/proxy/admission/admission.h"
+
+#include "dataplane/base/memory/arena.h"
+#include "dataplane/base/types/charge.h"
+#include "dataplane/limits/admission/words.h"
+#include "dataplane/routing/auth/authenticate.h"
+
+namespace aurora::admission {
+namespace {
+
+constexpr std::string_view kChallenge = "WWW-Authenticate: Bearer\r\n";
+
+Rejection Unavailable(std::string_view code, std::string_view message) {
+  return {{503, code, message, ""}, model::Outcome::kServerError, kRetrySoon};
+}
+
+model::Limited LimitedBy(const charges::Refusal& refusal) {
+  if (refusal.unconfirmed) {
+    return model::Limited::kUnconfirmed;
+  }
+  return refusal.limit->unit == model::LimitUnit::kMicroUsd ? model::Limited::kBudget : model::Limited::kLimit;
+}
+
+}  // namespace
+
+Rejected CheckKey(const model::Snapshot* snapshot, const model::SecretHash& hash, int64_t unix_us) {
+  const model::KeySecret* secret = snapshot == nullptr ? nullptr : snapshot->FindKey(hash);
+  const policy::AuthError error = secret == nullptr || secret->key == nullptr
+                                      ? policy::AuthError::kDeactivated
+                                      : policy::CheckSecret(*secret, unix_us / 1000);
+  if (error == policy::AuthError::kNone) {
+    return std::nullopt;
+  }
+  return Rejection{{401, policy::CodeOf(error), policy::MessageOf(error), ""}, model::Outcome::kRejected, kChallenge};
+}
+
+Rejected Admission::Authenticate(std::string_view credential, crypto::Sha256& sha256, policy::JwtReader* jwt,
+                                 Caller& caller) {
+  snapshot_ = environment_.snapshot;
+  if (snapshot_ == nullptr || snapshot_->catalog == nullptr) {
+    return Unavailable("not_ready", "This node has not loaded its policy yet.");
+  }
+  switch (environment_.admission) {
+    case Readiness::kOpen:
+      break;
+    case Readiness::kUnsynced:
+      return Unavailable("not_synced", "This node has not caught up with its cluster yet.");
+    case Readiness::kStale:
+      return Unavailable("stale_policy", "This node has lost touch with its cluster and does not serve by old policy.");
+  }
+  const policy::AuthResult auth =
+      policy::Authenticate(credential, *snapshot_, sha256, environment_.unix_us / 1000, jwt);
+  caller.key = auth.secret == nullptr ? nullptr : auth.secret->key.get();
+  if (auth.error != policy::AuthError::kNone) {
+    const int status = policy::StatusOf(auth.error);
+    return Rejection{{status, policy::CodeOf(auth.error), environment_.arena->Copy(policy::MessageOf(auth)), ""},
+                     model::Outcome::kRejected,
+                     status == 503 ? kRetrySoon : kChallenge};
+  }
+  secret_ = auth.secret;
+  caller.user = auth.user;
+  return std::nullopt;
+}
+
+void Admission::ApplyWorkflow(const steps::Request& request, steps::StepList& filters,
+                              model::UsageRecord& record) const {
+  environment_.steps->StepsFor(request, *snapshot_, filters);
+  record.metered = record.metered && filters.features.usage;
+}
+
+Rejected Admission::Reserve(const Demand& demand, Reservation& reservation, model::UsageRecord& record) const {
+  charges::Charges& charges = *environment_.charges;
+  if (!reservation.held()) {
+    reservation.charges_ = &charges;
+    reservation.hold_ = charges.Begin(*snapshot_, key(), demand.budgets);
+    if (!reservation.held()) {
+      return std::nullopt;
+    }
+    const routing::Candidate& target = demand.target;
+    const model::Model* known = target.model == routing::kNoModel ? nullptr : &catalog().models[target.model];
+    const model::Price* price = model::PriceOf(
+        catalog(), known == nullptr ? nullptr : known->facts.get(), catalog().providers[target.provider].name,
+        routing::ModelName(catalog(), target, demand.model), record.started_unix_us / 1'000'000);
+    charges.Estimate(*reservation.hold_, key(), known == nullptr ? 0 : known->slot, demand.prompt_bytes,
+                     demand.has_tokens, price);
+  }
+  const charges::Refusal refusal = charges.Admit(*reservation.hold_);
+  if (refusal.limit == nullptr) {
+    reservation.hold_->settle_at = environment_.now + Reservation::kGrowEvery;
+    return std::nullopt;
+  }
+  if (refusal.unconfirmed && charges.MayPark(*reservation.hold_, environment_.now)) {
+    return std::nullopt;
+  }
+  record.limited = LimitedBy(refusal);
+  const charges::RefusalText text = charges::TextOf(refusal);
+  return Rejection{{429, text.code, environment_.arena->Copy(text.message), ""},
+                   model::Outcome::kRateLimited,
+                   environment_.arena->Copy(text.lines)};
+}
+
+// The name that the caller used is no longer known once the response has begun. So if the key may use the model only
+// through an alias, the request ends only when the model is denied.
+bool Admission::StillAllowed(const model::AuthKey& latest_key, const model::Catalog& latest,
+                             const policy::Target& target) const {
+  if (!policy::ProviderAllowed(latest_key, target.provider) || policy::ModelDenied(latest_key, target)) {
+    return false;
+  }
+  if (target.model.empty()) {
+    return true;
+  }
+  const bool by_alias = !policy::ModelAllowed(key(), target);
+  return (by_alias || policy::ModelAllowed(latest_key, target)) &&
+         policy::OverridesAllow(latest, latest_key.user_path, target);
+}
+
+Rejected Admission::Recheck(const model::Snapshot& latest, const policy::Target* target) const {
+  const uint8_t shard = key_hash()[0];
+  if (latest.catalog == snapshot_->catalog && latest.key_shards[shard] == snapshot_->key_shards[shard]) {
+    return std::nullopt;  // most changes concern other keys
+  }
+  if (const Rejected rejected = CheckKey(&latest, key_hash(), environment_.unix_us)) {
+    return Rejection{rejected->error, model::Outcome::kCancelled};
+  }
+  const model::AuthKey& latest_key = *latest.FindKey(key_hash())->key;
+  if (target == nullptr || latest.catalog == nullptr || StillAllowed(latest_key, *latest.catalog, *target)) {
+    return std::nullopt;
+  }
+  const std::string_view why = policy::WhyNot(latest_key, *latest.catalog, *target);
+  const std::string_view message = environment_.arena->Join({"This API key may no longer use this model: ", why, "."});
+  return Rejection{{403, "model_not_allowed", message, "model"}, model::Outcome::kCancelled};
+}
+
+}  // namespace aurora::admission

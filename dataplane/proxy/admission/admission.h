@@ -1,0 +1,113 @@
+// Admission: decides whether a caller may do a thing. Every request passes it, on the node that receives it and on the
+// node that serves it. It sees values and no HTTP messages, so any transport can use it.
+//   early stage  with the headers alone: this node's policy is current, and the key is valid
+//   full stage   with the body: provider and model rules, the workflow, rate limits and budgets
+// Thread: one loop. Pure. Errors: a Rejection that names the rule.
+// Always: both stages use the snapshot that was current at Authenticate; Recheck applies a later one.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string_view>
+
+#include "dataplane/filter/step_list.h"
+#include "dataplane/proxy/admission/environment.h"
+#include "dataplane/proxy/admission/rejection.h"
+#include "dataplane/proxy/admission/reservation.h"
+#include "dataplane/routing/auth/access.h"
+#include "dataplane/routing/router/route.h"
+#include "shared/crypto/sha256.h"
+
+namespace aurora::policy {
+class JwtReader;
+}
+
+namespace aurora::admission {
+
+// Who sent a request. It is also known if the key is revoked or expired.
+struct Caller {
+  const model::AuthKey* key = nullptr;  // null: unknown
+  std::string_view user = {};           // from a JWT; valid until the next request of this loop
+};
+
+// A request whose model selects the provider.
+struct ModelCall {
+  std::string_view model;  // "": the provider's default. RouteByModel corrects a name that is in the wrong case.
+  const routes::RouteInfo* route = nullptr;
+  std::string_view conversation;  // the JSON body, if it is a turn of a conversation
+  model::Dialect dialect = model::Dialect::kOpenAi;
+  bool stream = false;
+};
+
+// The models that a request names although they do not select its provider.
+struct NamedModels {
+  std::string_view in_path;
+  std::string_view in_body;
+  bool readable = true;  // false: the request may name another one
+
+  std::string_view first() const { return in_path.empty() ? in_body : in_path; }
+};
+
+// What a request is expected to cost.
+struct Demand {
+  routing::Candidate target;
+  std::string_view model;  // the name that the caller used
+  uint64_t prompt_bytes = 0;
+  bool has_tokens = false;
+  bool budgets = true;  // false: the workflow switches them off
+};
+
+// Checks a key that was valid earlier against a snapshot, which may be null.
+Rejected CheckKey(const model::Snapshot* snapshot, const model::SecretHash& hash, int64_t unix_us);
+
+class Admission {
+ public:
+  explicit Admission(const Environment& environment) : environment_(environment) {}
+
+  // Early stage. `jwt` is null if only API keys are accepted. All other methods require that this one succeeded.
+  Rejected Authenticate(std::string_view credential, crypto::Sha256& sha256, policy::JwtReader* jwt, Caller& caller);
+  // The caller names the provider of a request that has no model.
+  Rejected PinProvider(std::string_view name);
+
+  // Full stage, first the targets. One of these methods fills `route` with those that the key may use. `record` gets
+  // the provider that a rejection concerns.
+  Rejected RouteByModel(ModelCall& call, routing::Route& route, model::UsageRecord& record) const;
+  Rejected RouteToProvider(std::string_view name, routing::Route& route, model::UsageRecord& record) const;
+  // For objects that are stored at a provider. Only a request with an id may mean several providers.
+  Rejected RouteToAccounts(model::Dialect dialect, bool has_id, routing::Route& route,
+                           model::UsageRecord& record) const;
+  // Must follow the last two, because their routes do not depend on a model.
+  Rejected CheckModels(const routing::Route& route, const NamedModels& models) const;
+
+  // Then the workflow: adds its filters to `filters`, and switches off the features that it disables.
+  void ApplyWorkflow(const steps::Request& request, steps::StepList& filters, model::UsageRecord& record) const;
+
+  // Last the limits. If the result is empty and `reservation` is held but not granted, other nodes have yet to confirm
+  // their counts; call it again after kReserveAgain.
+  static constexpr Duration kReserveAgain = Duration::Millis(3);
+  Rejected Reserve(const Demand& demand, Reservation& reservation, model::UsageRecord& record) const;
+
+  // Applies a later policy to a running request. `target` is null before the first attempt.
+  Rejected Recheck(const model::Snapshot& latest, const policy::Target* target) const;
+
+  bool authenticated() const { return secret_ != nullptr; }
+  const model::SecretHash& key_hash() const { return secret_->sha256; }
+  const model::AuthKey& key() const { return *secret_->key; }
+  const model::Catalog& catalog() const { return *snapshot_->catalog; }
+  bool has_limits() const { return snapshot_->counts; }
+
+ private:
+  Rejected FindProviders(model::Dialect dialect, bool several, routing::Route& route) const;
+  Rejected CheckProvider(const model::Provider& provider, model::UsageRecord& record) const;
+  Rejected RouteWithoutModel(const ModelCall& call, routing::Route& route) const;
+  Rejection RouteError(const ModelCall& call, const routing::Route& route, model::UsageRecord& record) const;
+  Rejection ModelNotFound(std::string_view name) const;
+  bool StillAllowed(const model::AuthKey& latest_key, const model::Catalog& latest, const policy::Target& target) const;
+
+  const Environment& environment_;
+  std::shared_ptr<const model::Snapshot> snapshot_;
+  const model::KeySecret* secret_ = nullptr;  // points into snapshot_
+  uint32_t pinned_ = routing::kNoModel;       // index of a provider in the catalog
+};
+
+}  // namespace aurora::admission

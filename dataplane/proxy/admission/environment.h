@@ -1,0 +1,45 @@
+// Environment: what admission and settlement need of their loop: the policy, the time, memory and the counters.
+// Thread: one loop. The driver updates the times and `snapshot` only between callbacks.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+
+#include "dataplane/base/types/snapshot.h"
+#include "shared/base/time.h"
+
+namespace aurora::charges {
+class Charges;  // dataplane/limits/admission/charges.h
+}
+
+namespace aurora::health {
+class Health;  // dataplane/routing/health/health.h
+}
+
+namespace aurora::memory {
+class Arena;  // dataplane/base/memory/arena.h
+}
+
+namespace aurora::steps {
+class StepSource;  // dataplane/filter/step_list.h
+}
+
+namespace aurora::admission {
+
+// Whether this node's policy is current enough to admit requests
+// (docs/protocols/replication.md#when-a-node-admits-requests).
+enum class Readiness : uint8_t { kOpen, kUnsynced, kStale };
+
+struct Environment {
+  std::shared_ptr<const model::Snapshot> snapshot;
+  Instant now;  // monotonic
+  int64_t unix_us = 0;
+  Readiness admission = Readiness::kOpen;
+  Instant next_refusal_row;             // before it, no request with a revoked or expired key gets a usage row
+  memory::Arena* arena = nullptr;       // scratch memory of one callback
+  health::Health* health = nullptr;     // circuit breakers and credential cooldowns
+  charges::Charges* charges = nullptr;  // null: limits and budgets are not counted here
+  steps::StepSource* steps = nullptr;   // null: the policy has no filters
+};
+
+}  // namespace aurora::admission

@@ -1,0 +1,34 @@
+// Rejection: the error that ends a request, and how the request is counted.
+// Thread: a value. Lifetime: the texts are constants, or lie in the loop's arena.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "dataplane/base/types/usage_record.h"
+#include "dataplane/http/payload/errors.h"
+
+namespace aurora::admission {
+
+struct Rejection {
+  llm::ApiError error;
+  model::Outcome outcome = model::Outcome::kClientError;
+  std::string_view headers = {};  // such as Retry-After, each with CRLF; a transport without headers ignores them
+};
+
+// The result of a check. Empty: the request may proceed.
+using Rejected = std::optional<Rejection>;
+
+// The request itself is wrong.
+inline Rejection ClientError(int status, std::string_view code, std::string_view message, std::string_view param = {}) {
+  return {{status, code, message, param}, model::Outcome::kClientError};
+}
+
+// The policy does not allow the request.
+inline Rejection Forbidden(std::string_view code, std::string_view message, std::string_view param = {}) {
+  return {{403, code, message, param}, model::Outcome::kRejected};
+}
+
+inline constexpr std::string_view kRetrySoon = "Retry-After: 1\r\n";
+
+}  // namespace aurora::admission

@@ -1,0 +1,47 @@
+// Reservation: what one request holds of the rate limits and budgets that cover it. Admission makes it, and Settlement
+// turns it into a charge. Source: docs/protocols/limits.md.
+// Thread: one loop. Always: it ends once. One that is destroyed without a charge is given back in full.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "dataplane/limits/admission/charges.h"
+
+namespace aurora::admission {
+
+class Reservation {
+ public:
+  Reservation() = default;
+  ~Reservation() {
+    if (hold_ != nullptr) {
+      charges_->Cancel(hold_);
+    }
+  }
+  Reservation(const Reservation&) = delete;
+  Reservation& operator=(const Reservation&) = delete;
+
+  // False: no limit covers the request, or it has been charged.
+  bool held() const { return hold_ != nullptr; }
+  // False: the request was rejected, or waits for confirmations by other nodes.
+  bool granted() const { return hold_ != nullptr && hold_->admitted; }
+
+  // The following methods require held().
+
+  // `headers`, followed by those that report what is left of the limits. Valid until the charge.
+  std::string_view AppendHeaders(std::string_view headers, bool anthropic, int64_t unix_s);
+  // Raises the reservation to what a running stream has cost so far, at most once a second.
+  void Grow(uint64_t response_bytes, Instant now);
+  void Charge(const charges::Cost& cost, uint64_t output_tokens);
+  // For a request whose cost is unknown.
+  void ChargeEstimate();
+
+ private:
+  friend class Admission;
+  static constexpr Duration kGrowEvery = Duration::Seconds(1);
+
+  charges::Charges* charges_ = nullptr;
+  charges::Hold* hold_ = nullptr;
+};
+
+}  // namespace aurora::admission

@@ -1,0 +1,190 @@
+// The providers and models that a request may be sent to.
+#include <array>
+
+#include "dataplane/base/memory/arena.h"
+#include "dataplane/http/payload/conversation.h"
+#include "dataplane/proxy/admission/admission.h"
+#include "dataplane/routing/router/named.h"
+
+namespace aurora::admission {
+namespace {
+
+constexpr std::string_view kModelNotReadable = "This API key's rules need the model, and the request does not show it.";
+
+// Whether neither the key nor an override closes the whole provider to the key.
+bool ProviderOpen(const model::AuthKey& key, const model::Catalog& catalog, std::string_view provider) {
+  return policy::ProviderAllowed(key, provider) && policy::OverridesAllow(catalog, key.user_path, {provider, "", ""});
+}
+
+}  // namespace
+
+Rejected Admission::PinProvider(std::string_view name) {
+  const auto found = catalog().provider_by_name.find(name);
+  if (found == catalog().provider_by_name.end()) {
+    return ClientError(
+        400, "provider_not_found",
+        environment_.arena->Join({"x-aurora-provider: there is no provider '", name.substr(0, 64), "'."}));
+  }
+  pinned_ = found->second;
+  return std::nullopt;
+}
+
+Rejected Admission::RouteByModel(ModelCall& call, routing::Route& route, model::UsageRecord& record) const {
+  if (call.model.empty()) {
+    return RouteWithoutModel(call, route);
+  }
+  routing::Question question{call.model, call.route, &key(), environment_.now};
+  question.unix_us = environment_.unix_us;
+  question.stream = call.stream;
+  if (call.conversation.size() >= llm::kCachedBytesMin && catalog().aliases.contains(call.model)) {
+    question.conversation = llm::ConversationOf(call.conversation);
+  }
+  routing::Resolve(catalog(), question, *environment_.health, route);
+  if (route.error == routing::RouteError::kNotFound) [[unlikely]] {
+    if (const std::string_view name = routing::NameInOtherCase(catalog(), call.model); !name.empty()) {
+      call.model = question.asked = name;
+      routing::Resolve(catalog(), question, *environment_.health, route);
+    }
+  }
+  if (route.error != routing::RouteError::kNone) {
+    return RouteError(call, route, record);
+  }
+  return std::nullopt;
+}
+
+// Neither the key's rules nor the provider's path may need a model.
+Rejected Admission::RouteWithoutModel(const ModelCall& call, routing::Route& route) const {
+  if (Rejected rejected = FindProviders(call.dialect, false, route)) {
+    return rejected;
+  }
+  const model::Provider& provider = catalog().providers[route.candidates[0].provider];
+  if (!ProviderOpen(key(), catalog(), provider.name) || policy::RulesNeedModel(key(), catalog())) {
+    return Forbidden("model_not_readable", kModelNotReadable, "model");
+  }
+  if (provider::InfoOf(provider.type).deployments && call.route->dialect != model::Dialect::kResponses) {
+    return ClientError(400, "missing_model",
+                       environment_.arena->Join({"Provider '", provider.name, "' needs a model for this."}), "model");
+  }
+  return std::nullopt;
+}
+
+Rejection Admission::RouteError(const ModelCall& call, const routing::Route& route, model::UsageRecord& record) const {
+  memory::Arena& arena = *environment_.arena;
+  if (route.error == routing::RouteError::kUnsupported) {
+    const model::Provider& provider = catalog().providers[route.blocking_provider];
+    record.provider = provider.name;
+    return ClientError(400, "unsupported_operation",
+                       arena.Join({"Provider '", provider.name, "' does not serve ", call.route->path, "; ",
+                                   routing::WhoServes(*call.route), "."}),
+                       "model");
+  }
+  if (route.error == routing::RouteError::kForbidden) {
+    return Forbidden("model_not_allowed",
+                     arena.Join({"This API key may not use the model '", call.model,
+                                 "': ", routing::WhyForbidden(catalog(), key(), call.model), "."}),
+                     "model");
+  }
+  return ModelNotFound(call.model);
+}
+
+Rejection Admission::ModelNotFound(std::string_view name) const {
+  const auto not_found = [this](std::initializer_list<std::string_view> message) {
+    return ClientError(404, "model_not_found", environment_.arena->Join(message), "model");
+  };
+  if (const std::string_view regions = routing::RegionsOf(catalog(), name); !regions.empty()) {
+    return not_found({"Only nodes in the region ", regions, " serve the model '", name, "', not this one."});
+  }
+  if (catalog().aliases.contains(name)) {
+    return not_found(
+        {"The alias '", name, "' leads to no model that is served here; its targets are models, not aliases."});
+  }
+  std::array<std::string_view, 3> similar;
+  const size_t count = routing::NearestNames(catalog(), key(), name, similar);
+  if (count == 0) {
+    return not_found({"There is no model '", name, "' here; GET /v1/models lists those there are."});
+  }
+  return not_found({"There is no model '", name, "' here. Did you mean '", similar[0], count > 1 ? "', '" : "",
+                    count > 1 ? similar[1] : "", count > 2 ? "', '" : "", count > 2 ? similar[2] : "", "'?"});
+}
+
+Rejected Admission::RouteToProvider(std::string_view name, routing::Route& route, model::UsageRecord& record) const {
+  const auto found = catalog().provider_by_name.find(name);
+  if (found == catalog().provider_by_name.end()) {
+    memory::Arena& arena = *environment_.arena;
+    const std::string_view regions = routing::RegionsOf(catalog(), arena.Join({name.substr(0, 128), "/"}));
+    return ClientError(404, "provider_not_found",
+                       regions.empty() ? arena.Join({"There is no provider '", name.substr(0, 64), "'."})
+                                       : arena.Join({"Only nodes in the region ", regions, " use the provider '", name,
+                                                     "', not this one."}));
+  }
+  route.count = 1;
+  route.error = routing::RouteError::kNone;
+  route.candidates[0] = {found->second, routing::kNoModel, 0};
+  return CheckProvider(catalog().providers[found->second], record);
+}
+
+Rejected Admission::RouteToAccounts(model::Dialect dialect, bool has_id, routing::Route& route,
+                                    model::UsageRecord& record) const {
+  if (Rejected rejected = FindProviders(dialect, has_id, route)) {
+    return rejected;
+  }
+  return CheckProvider(catalog().providers[route.candidates[0].provider], record);
+}
+
+// A request without a model means the pinned provider, or those of the caller's protocol that the key may use.
+Rejected Admission::FindProviders(model::Dialect dialect, bool several, routing::Route& route) const {
+  memory::Arena& arena = *environment_.arena;
+  route.count = 0;
+  route.error = routing::RouteError::kNone;
+  std::string_view names;
+  for (uint32_t i = 0; i < catalog().providers.size() && route.count < routing::kCandidatesMax; ++i) {
+    const model::Provider& provider = catalog().providers[i];
+    if (pinned_ == routing::kNoModel
+            ? provider.dialect == provider::FamilyOf(dialect) && ProviderOpen(key(), catalog(), provider.name)
+            : pinned_ == i) {
+      names = names.empty() ? std::string_view(provider.name) : arena.Join({names, ", ", provider.name});
+      route.candidates[route.count++] = {i, routing::kNoModel, 0};
+    }
+  }
+  if (route.count == 0) {
+    return ClientError(400, "unsupported_operation", "No provider of this key serves this path.");
+  }
+  if (route.count > 1 && !several) {
+    return ClientError(400, "provider_needed",
+                       arena.Join({"Several providers can be meant; name one in the header x-aurora-provider: ",
+                                   names.substr(0, 512), "."}));
+  }
+  return std::nullopt;
+}
+
+Rejected Admission::CheckProvider(const model::Provider& provider, model::UsageRecord& record) const {
+  record.provider = provider.name;
+  record.provider_slot = provider.slot;
+  if (policy::ProviderAllowed(key(), provider.name)) {
+    return std::nullopt;
+  }
+  return Forbidden("provider_not_allowed",
+                   environment_.arena->Join({"This API key may not use the provider '", provider.name,
+                                             "': its allowed_providers do not name it."}));
+}
+
+Rejected Admission::CheckModels(const routing::Route& route, const NamedModels& models) const {
+  const model::Provider& provider = catalog().providers[route.candidates[0].provider];
+  const std::string_view asked = models.first();
+  if (policy::RulesNeedModel(key(), catalog()) && (!models.readable || asked.empty())) {
+    return Forbidden("model_not_readable", kModelNotReadable);
+  }
+  // If body and path name different models, the key must allow both, because the provider decides which one it uses.
+  for (const std::string_view model : {models.in_path, models.in_body}) {
+    const std::string_view why = policy::WhyNot(key(), catalog(), {provider.name, model, ""});
+    if ((!model.empty() || asked.empty()) && !why.empty()) {
+      return Forbidden(
+          "model_not_allowed",
+          environment_.arena->Join({"This API key may not use the model '", model.substr(0, 128), "': ", why, "."}),
+          "model");
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace aurora::admission

@@ -1,0 +1,308 @@
+// Chooses targets and reports their results. The texts are in dataplane/proxy/exchange/attempts/errors.cc.
+#include "dataplane/proxy/exchange/attempts/attempts.h"
+
+#include <algorithm>
+
+#include "dataplane/http/payload/conversation.h"
+#include "shared/http/url.h"
+
+namespace aurora::exchange {
+namespace {
+
+// How long a limit of the provider's account stays used up, by OpenAI's headers; 0: they do not say.
+Duration ResetOf(const http::Head& head) {
+  const auto of = [&head](std::string_view left, std::string_view reset) {
+    const std::string_view count = head.Value(left);
+    return count.empty() || count == "0" ? health::ParseReset(head.Value(reset)) : Duration();
+  };
+  return std::max(of("x-ratelimit-remaining-requests", "x-ratelimit-reset-requests"),
+                  of("x-ratelimit-remaining-tokens", "x-ratelimit-reset-tokens"));
+}
+
+AttemptFailure FailureOf(int status) {
+  return status == 429   ? AttemptFailure::kRateLimited
+         : status >= 500 ? AttemptFailure::kServerError
+                         : AttemptFailure::kNone;
+}
+
+}  // namespace
+
+Duration PauseOf(const http::Head& head, int64_t unix_us, Duration fallback) {
+  if (const Duration reset = head.status == 429 ? ResetOf(head) : Duration(); reset > Duration()) {
+    fallback = reset;
+  }
+  return health::ParsePause(head.Value("retry-after-ms"), head.Value(http::HeaderId::kRetryAfter), unix_us / 1'000'000,
+                            fallback);
+}
+
+void Attempts::Start(bool stream, std::string_view conversation) {
+  in_cooldown_ = false;
+  const int credential = by_account_ ? PickAccount() : PickHealthy(conversation);
+  provider_ = &ProviderAt(current_);
+  credential_ = credential < 0 ? nullptr : &provider_->credentials[static_cast<size_t>(credential)];
+  location_.reset();
+  connection_ = Connection::kPending;
+  stream_ = stream;
+  if (++count_ == 1) {
+    first_start_ = context_.now;
+    deadline_ = context_.now + provider_->timeouts.total;
+  }
+  if (route_.by_latency) {
+    context_.health->latencies().Asked(TargetAt(current_).model, stream, context_.now);
+  }
+}
+
+// The Pick methods set current_ and return the index of a credential, or -1.
+// This one takes the first target whose breaker lets the request pass and that has a credential which is ready.
+int Attempts::PickHealthy(std::string_view conversation) {
+  health::Health& health = *context_.health;
+  const uint32_t first = current_;
+  for (; current_ < route_.count; ++current_, tried_ = 0) {
+    const model::Provider& provider = ProviderAt(current_);
+    const size_t credentials = provider.credentials.size();
+    const uint64_t affinity = credentials > 1 ? llm::ConversationOf(conversation) : 0;
+    const int index = credentials == 0 ? -1 : health.ChooseCredential(provider, tried_, context_.now, affinity);
+    if ((index >= 0 || credentials == 0) && health.TryTarget(TargetAt(current_), context_.now)) {
+      return index;
+    }
+  }
+  return PickLeastBad(first);
+}
+
+// The provider's own error helps a client more than ours. So the request is sent all the same: to a target whose
+// breaker is closed if there is one, and with the credential whose cooldown ends first.
+int Attempts::PickLeastBad(uint32_t first) {
+  health::Health& health = *context_.health;
+  Instant soonest = Instant::Never();
+  bool chosen_open = true;
+  int credential = -1;
+  uint32_t chosen = first;
+  for (uint32_t i = first; i < route_.count; ++i) {
+    Instant ready;
+    const int index = health.SoonestCredential(ProviderAt(i), context_.now, ready);
+    const bool open = health.Breaker(TargetAt(i), context_.now) == health::BreakerState::kOpen;
+    if (index >= 0 && (chosen_open == open ? ready < soonest : chosen_open)) {
+      chosen_open = open;
+      soonest = ready;
+      chosen = i;
+      credential = index;
+    }
+  }
+  current_ = static_cast<uint8_t>(chosen);
+  in_cooldown_ = soonest != Instant::Never() && soonest > context_.now;
+  (void)health.TryTarget(TargetAt(current_), context_.now);  // its result counts whatever the breaker says
+  return credential;
+}
+
+// The order is fixed, so that every node finds an account's objects again.
+int Attempts::PickAccount() {
+  (void)context_.health->TryTarget(TargetAt(current_), context_.now);  // no other target can take its place
+  return ProviderAt(current_).credentials.empty() ? -1 : account_;
+}
+
+void Attempts::Withdraw() {
+  context_.health->Unknown(TargetAt(current_));
+  connection_ = Connection::kNone;
+}
+
+void Attempts::Cancel() {
+  Withdraw();
+  --count_;
+}
+
+bool Attempts::SkipTarget() {
+  if (current_ + 1U >= route_.count) {
+    Withdraw();
+    return false;
+  }
+  Cancel();
+  ++current_;
+  tried_ = 0;
+  return true;
+}
+
+void Attempts::Drop(Outbox& out) {
+  if (connection_ == Connection::kNone) {
+    return;
+  }
+  if (connection_ == Connection::kPending) {
+    context_.health->Unknown(TargetAt(current_));
+  }
+  connection_ = Connection::kNone;
+  if (out.dial != nullptr) {
+    out.dial = nullptr;  // the driver has not acted on it yet
+  } else {
+    out.close_upstream = true;
+  }
+}
+
+bool Attempts::OnResponse(const http::Head& head, bool replayable, bool maybe_other_account) {
+  health::Health& health = *context_.health;
+  connection_ = Connection::kResponding;
+  last_ = FailureOf(head.status);
+  if (credential_ != nullptr) {
+    if (head.status >= 400 || health.credentials().troubled()) [[unlikely]] {
+      health.credentials().Answered(credential_->slot, head.status, context_.now);
+    }
+    if (last_ == AttemptFailure::kNone && in_cooldown_) {
+      health.WakeCredential(credential_->slot);
+    }
+  }
+  ReportHealth(last_);
+  if (head.status < 400) {
+    health.latencies().Answered(TargetAt(current_).model, stream_, context_.now - written_);
+    return false;
+  }
+  return (maybe_other_account && Retry(AttemptFailure::kWrongAccount, replayable)) ||
+         (ResponseAllowsRetry(head, last_) &&
+          Retry(last_ == AttemptFailure::kNone ? AttemptFailure::kServerError : last_, replayable));
+}
+
+// Also passes on the pause that the response asks for: to the credential after 429, to the model after 503 and 529.
+bool Attempts::ResponseAllowsRetry(const http::Head& head, AttemptFailure failure) {
+  pause_ = {};
+  if (failure == AttemptFailure::kRateLimited && credential_ != nullptr) {
+    const Duration cooldown = PauseOf(head, context_.unix_us, provider_->resilience.cooldown);
+    context_.health->CoolCredential(credential_->slot, context_.now + cooldown);
+  } else if (head.status == 503 || head.status == 529) {
+    pause_ = PauseOf(head, context_.unix_us, Duration());
+    if (pause_ > Duration()) {
+      context_.health->Rest(TargetAt(current_), context_.now + pause_);
+    }
+  }
+  const std::string_view should = head.Value("x-should-retry");
+  return failure == AttemptFailure::kNone ? should == "true" : should != "false";
+}
+
+bool Attempts::OnFailure(AttemptFailure failure, bool replayable) {
+  connection_ = Connection::kNone;
+  last_ = failure;
+  ReportHealth(failure);
+  return failure != AttemptFailure::kNone && Retry(failure, replayable);
+}
+
+void Attempts::OnBrokenResponse() {
+  context_.health->AnswerFailed(TargetAt(current_), context_.now);
+}
+
+void Attempts::ReportHealth(AttemptFailure failure) {
+  const health::Target target = TargetAt(current_);
+  if (failure == AttemptFailure::kNone || failure == AttemptFailure::kRateLimited) {
+    context_.health->Succeeded(target);  // after 429 only the credential needs a cooldown
+    return;
+  }
+  const auto bit = static_cast<uint8_t>(1U << current_);
+  if ((blamed_ & bit) != 0) {
+    return;
+  }
+  blamed_ |= bit;
+  if (failure == AttemptFailure::kConnect || failure == AttemptFailure::kConnectTimeout) {
+    context_.health->ConnectFailed(target.provider, context_.now);
+  } else {
+    context_.health->AnswerFailed(target, context_.now);
+  }
+}
+
+uint32_t Attempts::CredentialBit() const {
+  return 1U << ((credential_ - provider_->credentials.data()) & 31);
+}
+
+bool Attempts::HasOtherCredential(AttemptFailure failure) const {
+  if (by_account_ && failure == AttemptFailure::kWrongAccount) {
+    return account_ + 1U < provider_->credentials.size();
+  }
+  return credential_ != nullptr && context_.health->HasCredential(*provider_, tried_ | CredentialBit(), context_.now);
+}
+
+// route_.count: there is none.
+uint32_t Attempts::NextTarget(AttemptFailure failure) const {
+  uint32_t next = current_ + 1U;
+  if (by_account_) {
+    return failure == AttemptFailure::kWrongAccount ? next : route_.count;
+  }
+  for (; next < route_.count; ++next) {
+    const model::Provider& other = ProviderAt(next);
+    if (context_.health->Breaker(TargetAt(next), context_.now) != health::BreakerState::kOpen &&
+        (other.credentials.empty() || context_.health->HasCredential(other, 0, context_.now))) {
+      break;
+    }
+  }
+  return next;
+}
+
+bool Attempts::Retry(AttemptFailure failure, bool replayable) {
+  const uint32_t next = NextTarget(failure);
+  const RetryAction action = DecideRetry(
+      failure,
+      {.replayable = replayable,
+       .resend_unanswered = provider_->resilience.resend_unanswered,
+       .since_write = context_.now - written_,
+       .attempts = count_,
+       .max_retries = provider_->resilience.max_retries,
+       .time_left = context_.now < deadline_,
+       .other_credential = HasOtherCredential(failure),
+       .other_target = next < route_.count,
+       .breaker_open = context_.health->Breaker(TargetAt(current_), context_.now) == health::BreakerState::kOpen,
+       .pause = pause_});
+  if (action == RetryAction::kGiveUp) {
+    return false;
+  }
+  // Looking for an object in the next account is no sign of a fault, so it is neither limited nor logged as one.
+  if (failure != AttemptFailure::kWrongAccount) {
+    if (!context_.health->TryRetry(context_.now)) {
+      return false;
+    }
+    const uint32_t shift = current_ * kFailureBits;
+    failures_ = (failures_ & ~(kFailureMask << shift)) | static_cast<uint32_t>(failure) << shift;
+  }
+  if (action == RetryAction::kNextTarget) {
+    current_ = static_cast<uint8_t>(next);
+    account_ = 0;
+    tried_ = 0;
+  } else if (action == RetryAction::kNextCredential && by_account_ && failure == AttemptFailure::kWrongAccount) {
+    ++account_;
+  } else if (action == RetryAction::kNextCredential) {
+    tried_ |= CredentialBit();
+  }
+  return true;
+}
+
+std::optional<Duration> Attempts::RetryDelay() {
+  if (&ProviderAt(current_) != provider_ || last_ == AttemptFailure::kRateLimited) {
+    return std::nullopt;
+  }
+  const int64_t half = (int64_t{25'000} << std::min<int>(count_, 4)) / 2;
+  const auto jitter = static_cast<int64_t>(context_.rng.Below(static_cast<uint64_t>(half)));
+  return std::max(Duration::Micros(half + jitter), pause_);
+}
+
+// A redirect is followed on the provider's own host, with the method and the body. The client never sees one: it would
+// send its request, and its key for this gateway, to another server.
+bool Attempts::FollowRedirect(const http::Head& head, bool replayable) {
+  constexpr int kRedirectsMax = 3;
+  std::string_view path = head.Value(http::HeaderId::kLocation).substr(0, 2048);
+  const std::string origin = (provider_->tls ? "https://" : "http://") + provider_->authority;
+  if (path.starts_with(origin)) {
+    path.remove_prefix(origin.size());
+  }
+  if (path.size() > 1 && path[0] == '/' && path[1] != '/' && redirects_ < kRedirectsMax && replayable &&
+      http::IsSafePath(http::PathOf(path))) {
+    ++redirects_;
+    location_ = std::make_unique<std::string>(path);
+    return true;
+  }
+  connection_ = Connection::kNone;
+  context_.health->Succeeded(TargetAt(current_));
+  return false;
+}
+
+// The provider closed an idle connection just as it was taken. It processed nothing, and this is no sign of a fault.
+bool Attempts::ReplaceStaleConnection(bool replayable) {
+  if (!reused_ || stale_replaced_ || !replayable || MayHaveRun(AttemptFailure::kReset, context_.now - written_)) {
+    return false;
+  }
+  stale_replaced_ = true;
+  return true;
+}
+
+}  // namespace aurora::exchange

@@ -1,0 +1,96 @@
+// What the client and the request log are told about failed attempts.
+#include <array>
+
+#include "dataplane/base/memory/arena.h"
+#include "dataplane/proxy/exchange/attempts/attempts.h"
+
+namespace aurora::exchange {
+namespace {
+
+// In the order of AttemptFailure.
+constexpr std::array<std::string_view, 9> kFailureWords = {"",
+                                                           "unreachable",
+                                                           "connection lost",
+                                                           "no connection in time",
+                                                           "no answer in time",
+                                                           "rate limited",
+                                                           "server error",
+                                                           "bad answer",
+                                                           "wrong account"};
+static_assert(static_cast<size_t>(AttemptFailure::kWrongAccount) + 1 == kFailureWords.size());
+
+// Whether a provider's error says that a later attempt may succeed, or whether there should be one.
+bool AdvisesOnRetry(const http::Head& head) {
+  return head.status == 503 || head.status == 529 || head.Find(http::HeaderId::kRetryAfter) != nullptr ||
+         head.Find("retry-after-ms") != nullptr || head.Find("x-should-retry") != nullptr;
+}
+
+}  // namespace
+
+admission::Rejection Attempts::ErrorOf(AttemptFailure failure, std::string_view detail) const {
+  const std::string_view name = provider_ == nullptr ? std::string_view("?") : provider_->name;
+  const auto message = [&](std::string_view what, std::string_view why) {
+    return context_.arena->Join({"Provider '", name, "' ", what, why.empty() ? "" : ": ", why, "."});
+  };
+  if (failure == AttemptFailure::kConnectTimeout) {
+    return {{504, "provider_timeout", message("did not accept a connection in time", ""), ""},
+            model::Outcome::kTimeout};
+  }
+  if (failure == AttemptFailure::kFirstByteTimeout) {
+    return {{504, "provider_timeout", message("did not answer in time", ""), ""}, model::Outcome::kTimeout};
+  }
+  if (failure == AttemptFailure::kConnect) {
+    return {{502, "provider_unreachable", message("cannot be reached", detail), ""}, model::Outcome::kConnectError};
+  }
+  return {{502, "provider_error", message("broke off its answer", detail), ""}, model::Outcome::kServerError};
+}
+
+llm::ApiError Attempts::StreamError(bool late) const {
+  return {late ? 504 : 502, late ? "provider_timeout" : "provider_error",
+          context_.arena->Join({"Provider '", provider_->name, "' broke off the stream."}), ""};
+}
+
+admission::Rejection Attempts::RedirectError(const http::Head& head) const {
+  const std::string_view message = context_.arena->Join({"Provider '", provider_->name, "' redirects to ",
+                                                         head.Value(http::HeaderId::kLocation).substr(0, 256),
+                                                         "; set its base_url to the address that it redirects to."});
+  return {{502, "provider_redirects", message, ""}, model::Outcome::kServerError};
+}
+
+bool Attempts::ForbidsClientRetry(AttemptFailure failure) const {
+  return count_ > 1 || (provider_ != nullptr && MayHaveRun(failure, context_.now - written_) &&
+                        !provider_->resilience.resend_unanswered);
+}
+
+bool Attempts::ForbidsClientRetry(const http::Head& head) const {
+  return head.status >= 500 && count_ > 1 && !AdvisesOnRetry(head);
+}
+
+void Attempts::Summarize(model::UsageRecord& record) const {
+  record.attempts = count_;
+  if (count_ > 0) {
+    record.upstream_us = (context_.now - first_start_).micros();
+  }
+  if (failures_ == 0) [[likely]] {
+    return;
+  }
+  // A row of the request log names only the last target, so nothing else would show that a fallback was needed.
+  const std::string_view error = record.error.view();
+  std::string earlier;
+  for (uint32_t i = 0; i < route_.count; ++i) {
+    const uint32_t failure = failures_ >> (i * kFailureBits) & kFailureMask;
+    if (failure == 0 || (i == current_ && !error.empty())) {
+      continue;
+    }
+    const uint32_t model = route_.candidates[i].model;
+    earlier += earlier.empty() ? "Failed before: " : ", ";
+    earlier += ProviderAt(i).name;
+    earlier += model == routing::kNoModel ? "" : "/" + catalog_->models[model].id;
+    earlier.append(" (").append(kFailureWords[failure]).append(")");
+  }
+  if (!earlier.empty()) {
+    record.error = context_.arena->Join({error, error.empty() ? "" : " ", earlier});
+  }
+}
+
+}  // namespace aurora::exchange

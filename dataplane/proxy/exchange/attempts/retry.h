@@ -1,0 +1,43 @@
+// The retry decision: what follows a failed attempt. Source: docs/request.md#retries. Thread: pure.
+#pragma once
+
+#include <cstdint>
+
+#include "shared/base/time.h"
+
+namespace aurora::exchange {
+
+// Why an attempt failed.
+enum class AttemptFailure : uint8_t {
+  kNone,
+  kConnect,
+  kReset,
+  kConnectTimeout,
+  kFirstByteTimeout,
+  kRateLimited,
+  kServerError,
+  kBadResponse,
+  kWrongAccount,  // the request names a stored object that this account does not have
+};
+
+struct RetryState {
+  bool replayable = false;  // the request is still held, and the client has received nothing of a provider's response
+  bool resend_unanswered = false;  // the provider's setting
+  Duration since_write;
+  int attempts = 0;  // so far
+  int max_retries = 0;
+  bool time_left = false;
+  bool other_credential = false;  // of this provider: one that is not in cooldown and has not been tried
+  bool other_target = false;      // a later candidate can take the request now
+  bool breaker_open = false;      // of this target
+  Duration pause;                 // that the provider asked for
+};
+
+enum class RetryAction : uint8_t { kGiveUp, kNextCredential, kNextTarget, kSameTarget };
+
+RetryAction DecideRetry(AttemptFailure failure, const RetryState& state);
+
+// Whether the provider may have begun to work on the request, so that sending it again could be billed twice.
+bool MayHaveRun(AttemptFailure failure, Duration since_write);
+
+}  // namespace aurora::exchange

@@ -1,0 +1,64 @@
+// UpstreamRequest: the client's request as one attempt sends it: translated if the provider speaks another protocol,
+// with the provider's path, credential and model name.
+// Thread: one loop. Pure. Lifetime: one callback; it only refers to the parts of an exchange.
+// Memory: the headers are rendered in the arena. A large body is sent from where it lies.
+#pragma once
+
+#include <memory>
+#include <span>
+#include <string_view>
+
+#include "dataplane/base/memory/pieces.h"
+#include "dataplane/proxy/exchange/filter_chain.h"
+#include "dataplane/proxy/exchange/request/client_request.h"
+#include "dataplane/proxy/exchange/tracer.h"
+#include "shared/http/encoder.h"
+
+namespace aurora::exchange {
+
+// Where an attempt goes.
+struct Destination {
+  const model::Provider& provider;
+  const model::Credential* credential;  // null: the provider needs none
+  std::string_view model;               // the provider's name of it
+  std::string_view location;            // the path and query that a redirect named; "": none did
+};
+
+// A quick check that spares most requests the call of Translate.
+bool MayNeedTranslation(const ClientRequest& request, const model::Provider& provider);
+// Null: the provider takes the request as it is. `output_max` is the model's largest output in tokens; 0: unknown.
+std::unique_ptr<translation::Translation> Translate(Context& context, ClientRequest& request,
+                                                    const Destination& destination, int64_t output_max);
+
+// Whether this gateway adds `stream_options` to the request, to learn the usage of a stream.
+bool AddsStreamOptions(const Context& context, const ClientRequest& request, const model::Provider& provider,
+                       const FilterChain& filters);
+
+class UpstreamRequest {
+ public:
+  UpstreamRequest(const Context& context, const ClientRequest& request, const Destination& destination,
+                  FilterChain& filters, const model::UsageRecord& record, const Tracer& tracer)
+      : context_(context), request_(request), to_(destination), filters_(filters), record_(record), tracer_(tracer) {}
+
+  // Also adds the filters of this attempt to the chain.
+  void Write(memory::Pieces& upstream);
+  // The whole request with another body.
+  std::string_view WithBody(std::string_view body) const { return Render({&body, 1}, body.size(), true); }
+
+ private:
+  // Every edit splits the body once more.
+  static constexpr size_t kBodyPieces = 2 * steps::Edits::kMax + 1;
+
+  std::span<const std::string_view> BodyPieces(std::span<std::string_view, kBodyPieces> room);
+  std::string_view Render(std::span<const std::string_view> body, size_t body_size, bool with_body) const;
+  void AppendHeaders(http::Buffer& buffer) const;
+
+  const Context& context_;
+  const ClientRequest& request_;
+  const Destination to_;
+  FilterChain& filters_;
+  const model::UsageRecord& record_;
+  const Tracer& tracer_;
+};
+
+}  // namespace aurora::exchange

@@ -1,0 +1,121 @@
+// Exchange::Coordinator: the state machine behind an Exchange. It knows the phase and passes each event to the part
+// that handles it. The parts have private state and do not know the coordinator:
+// ClientRequest, Admission, FilterChain, CacheLookup, Attempts, ResponseRelay, ClientResponse and Settlement, in the
+// order in which a request meets them.
+// Thread: one loop. Bounds: at most 1.7 KiB, so that an idle stream needs no more than 4 KiB in total.
+// Always: every way out leads through Finish, which settles the request, or through the hand-over in GateClosed.
+#pragma once
+
+#include <memory>
+#include <string_view>
+
+#include "dataplane/proxy/admission/admission.h"
+#include "dataplane/proxy/exchange/attempts/attempts.h"
+#include "dataplane/proxy/exchange/attempts/upstream_request.h"
+#include "dataplane/proxy/exchange/exchange.h"
+#include "dataplane/proxy/exchange/response/cache_lookup.h"
+#include "dataplane/proxy/exchange/response/response_relay.h"
+#include "dataplane/proxy/settlement/settlement.h"
+
+namespace aurora::exchange {
+
+class Exchange::Coordinator {
+ public:
+  explicit Coordinator(Context& context) : context_(context) {}
+
+  // The events, as described in dataplane/proxy/exchange/exchange.h.
+  void OnRequestHead(const http::Head& head, Outbox& out);
+  void OnRequestBody(std::string_view bytes, Outbox& out);
+  void OnRequestEnd(Outbox& out);
+  void OnRequestError(const llm::ApiError& error, Outbox& out);
+  void OnClientClosed(Outbox& out);
+  void OnUpstreamReady(bool reused, Outbox& out);
+  void OnWriteRefused(Outbox& out);
+  void OnUpstreamFailed(UpstreamFailure failure, std::string_view detail, Outbox& out);
+  void OnResponseHead(const http::Head& head, Outbox& out);
+  void OnResponseBody(std::string_view bytes, Outbox& out);
+  void OnResponseEnd(bool reusable, Outbox& out);
+  void OnReplied(int status, std::string_view body, Outbox& out);
+  void OnCallsDone(Outbox& out);
+  void OnTick(Outbox& out);
+  void OnPolicyChanged(const model::Snapshot& latest, Outbox& out);
+  void OnShutDown(Outbox& out);
+  Instant NextDeadline() const;
+
+  // Frees what the previous event lent to the driver.
+  Coordinator& Enter(const Outbox& out) {
+    request_.ReleaseIfDue(!out.upstream.empty());
+    return *this;
+  }
+
+ private:
+  friend class Exchange;  // passes the calls that concern a single part directly to it
+
+  // dataplane/proxy/exchange/request_flow.cc
+  bool AnswerPreflight(const http::Head& head, Outbox& out);
+  void AnswerModels(std::string_view path, Outbox& out);
+  Rejected AdmitEarly(const http::Head& head, const heads::Match& match);
+  Rejected RouteByModel();
+  Rejected RouteByPath();
+  steps::Request FilterInput() const;
+  void OnRequestFiltered(Filtered filtered, Outbox& out);
+  void Proceed(Outbox& out);
+  bool Reserve(Outbox& out);
+
+  // dataplane/proxy/exchange/upstream_flow.cc
+  void StartAttempt(Outbox& out);
+  void RecordTarget();
+  void ContinueAttempt(Outbox& out);
+  bool OnTranslated(translation::Translation& translation, Outbox& out);
+  void Dial(Outbox& out);
+  bool PassGate(Outbox& out);
+  void GateClosed(Outbox& out);
+  void BeginRelay(const http::Head& head, Outbox& out);
+  void OnRelayed(ResponseRelay::Result result, Outbox& out);
+  void OnStreamBlocked(const Rejection& rejection, Outbox& out);
+  void OnBroken(std::string_view detail, model::Outcome outcome, Outbox& out);
+  void AttemptFailed(AttemptFailure failure, std::string_view detail, Outbox& out);
+  void StreamFailedEarly(AttemptFailure failure, const Rejection& rejection, Outbox& out);
+  void ScheduleRetry(Outbox& out);
+  Destination destination() const;
+
+  // dataplane/proxy/exchange/ending.cc
+  void OnTimeout(Outbox& out);
+  void OnRelayTimeout(Outbox& out);
+  void StopReading();
+  void Hangup(Outbox& out);
+  void GiveUp(AttemptFailure failure, std::string_view detail, Outbox& out);
+  void Reject(const Rejection& rejection, Outbox& out);
+  void Interrupt(const Rejection& rejection, Outbox& out);
+  void Respond(int status, std::string_view body, std::string_view headers, Outbox& out);
+  void Responded(model::Outcome outcome, Outbox& out);
+  void Finish(model::Outcome outcome, Outbox& out);
+
+  void Await(Phase phase, Duration timeout) {
+    phase_ = phase;
+    deadline_ = context_.now + timeout;
+  }
+  Instant phase_deadline() const { return phase_ == Phase::kRelay ? relay_.deadline() : deadline_; }
+  Instant total_deadline() const { return relay_.streaming() ? Instant::Never() : attempts_.deadline(); }
+  bool running() const { return phase_ != Phase::kIdle && phase_ != Phase::kHandedOver && phase_ != Phase::kFinished; }
+  bool replayable() const { return request_.held() && !client_.committed(); }
+  UpstreamRequest upstream() { return {context_, request_, destination(), filters_, record(), tracer_}; }
+  model::UsageRecord& record() { return settlement_.record(); }
+
+  Context& context_;
+  Phase phase_ = Phase::kIdle;
+  uint32_t discard_left_ = 0;  // bytes, in kDiscard
+  Instant deadline_ = Instant::Never();
+  admission::Admission admission_{context_};  // first, because the others point into its snapshot
+  settlement::Settlement settlement_{context_};
+  ClientRequest request_{context_};
+  Attempts attempts_{context_};
+  FilterChain filters_{context_};
+  CacheLookup cache_;
+  Tracer tracer_;
+  ClientResponse client_{context_, record()};
+  ResponseRelay relay_{context_, request_, filters_, client_, record(), tracer_};
+  std::unique_ptr<steps::Calls> calls_;  // in kFetch and kCalls
+};
+
+}  // namespace aurora::exchange

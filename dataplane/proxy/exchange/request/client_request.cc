@@ -1,0 +1,193 @@
+// Receives the request. What reads its body is in dataplane/proxy/exchange/request/scan.cc.
+#include "dataplane/proxy/exchange/request/client_request.h"
+
+#include <algorithm>
+
+#include "dataplane/base/memory/arena.h"
+#include "dataplane/http/headers/forwarded.h"
+#include "shared/http/encoder.h"
+#include "shared/http/inflate.h"
+#include "shared/http/url.h"
+
+namespace aurora::exchange {
+namespace {
+
+// The connection is kept if the unwanted rest of a body is no longer than this.
+constexpr uint32_t kSkipMax = 1U << 20;
+// The whole body must arrive within this many body timeouts, even if it keeps arriving.
+constexpr int64_t kBodyTimeoutsMax = 5;
+
+Rejection TooLarge() {
+  return admission::ClientError(413, "request_too_large", "The body is larger than this gateway accepts.");
+}
+
+}  // namespace
+
+Rejected CheckRoute(const http::Head& head, const heads::Match& match, memory::Arena& arena) {
+  if (match.endpoint == nullptr) {
+    return admission::ClientError(404, "not_found",
+                                  arena.Join({"There is no ", http::PathOf(head.target).substr(0, 128),
+                                              " here; the base URL is this server's address with /v1."}));
+  }
+  if (!heads::MethodAllowed(*match.endpoint, head.method)) {
+    const std::string_view allow = match.endpoint->allow;
+    return Rejection{{405, "method_not_allowed", arena.Join({"Use ", allow.empty() ? "GET or POST" : allow, "."}), ""},
+                     model::Outcome::kClientError,
+                     allow.empty() ? std::string_view() : arena.Join({"Allow: ", allow, "\r\n"})};
+  }
+  return std::nullopt;
+}
+
+void ClientRequest::Open(const http::Head& head, const routes::RouteInfo* route) {
+  started_ = context_.now;
+  route_ = route;
+  method_ = head.method;
+  awaits_continue_ = head.expect_continue && head.minor_version != 0;
+  if (head.body == http::Head::Body::kLength && head.content_length > kSkipMax) {
+    skipped_ = kSkipMax;
+  }
+  std::string_view content_type;
+  std::string_view encoding;
+  for (const http::Header& header : head.all()) {  // one pass for all three, because every request comes here
+    if (header.id == http::HeaderId::kContentType) {
+      content_type = content_type.empty() ? header.value : content_type;
+    } else if (header.id == http::HeaderId::kContentEncoding) {
+      encoding = encoding.empty() ? header.value : encoding;
+    } else if (header.id == http::HeaderId::kAnthropicVersion) {
+      names_version_ = true;
+    }
+  }
+  multipart_ = http::StartsWithIgnoreCase(content_type, "multipart/form-data");
+  if (!encoding.empty() && !http::EqualsIgnoreCase(encoding, "identity")) {
+    encoding_ = http::EqualsIgnoreCase(encoding, "gzip")   ? Encoding::kGzip
+                : http::EqualsIgnoreCase(encoding, "zstd") ? Encoding::kZstd
+                                                           : Encoding::kUnknown;
+  }
+}
+
+Rejected ClientRequest::Accept(const http::Head& head, const heads::Match& match, bool own_trace) {
+  if (head.body == http::Head::Body::kLength && head.content_length > context_.options.body_bytes_max) {
+    return TooLarge();
+  }
+  if (encoding_ == Encoding::kUnknown) {
+    return admission::ClientError(415, "unsupported_encoding", "Content-Encoding must be gzip, zstd or identity.");
+  }
+  SaveHeaders(head, match, own_trace);
+  return std::nullopt;
+}
+
+void ClientRequest::SaveHeaders(const http::Head& head, const heads::Match& match, bool own_trace) {
+  constexpr std::string_view kJson = "Content-Type: application/json\r\n";
+  memory::Arena& arena = *context_.arena;
+  memory::BufferPool& pool = *context_.buffers;
+  std::string_view hop_by_hop = http::NamedByConnection(head);
+  if (own_trace) [[unlikely]] {
+    hop_by_hop = arena.Join({"traceparent,tracestate,", hop_by_hop});
+  }
+  size_t lines = 0;
+  for (const http::Header& header : head.all()) {
+    lines += header.name.size() + header.value.size() + 4;
+  }
+  const std::string_view query =
+      heads::QueryToProvider(http::QueryOf(head.target), route_->handling != routes::Handling::kPassthrough, arena);
+  std::string_view target = query;
+  if (!match.model.empty()) {
+    path_model_size_ = static_cast<uint32_t>(match.model.size());
+    target = arena.Join({match.model, route_->suffix, query.empty() ? "" : "?", query});
+  } else if (!by_model()) {
+    target = query.empty() ? match.path : arena.Join({match.path, "?", query});
+  }
+  const size_t body = head.body == http::Head::Body::kLength ? static_cast<size_t>(head.content_length) : 0;
+  buffer_.Reserve(pool, target.size() + lines + kJson.size() + body + kModelNameMax);
+  buffer_.Append(pool, target);
+  target_size_ = static_cast<uint32_t>(target.size());
+  char* scratch = arena.Allocate(lines);
+  http::Buffer forwarded(std::span<char>(scratch, lines));
+  bool content_type = false;
+  for (const http::Header& header : head.all()) {
+    if (heads::ToProvider(header, hop_by_hop)) {
+      forwarded.Header(header.name, header.value);
+      content_type = content_type || header.id == http::HeaderId::kContentType;
+    }
+  }
+  buffer_.Append(pool, forwarded.view());
+  arena.ShrinkTo(scratch);
+  if (by_model() && !content_type) {
+    buffer_.Append(pool, kJson);
+  }
+  headers_size_ = static_cast<uint32_t>(buffer_.size()) - target_size_;
+}
+
+std::span<char> ClientRequest::Room(uint64_t left) {
+  constexpr size_t kWorthIt = 8 * 1024;
+  const std::span<char> room = buffer_.Room();
+  return left < kWorthIt || room.size() < left ? std::span<char>() : room.first(static_cast<size_t>(left));
+}
+
+Rejected ClientRequest::Append(std::string_view bytes) {
+  if (bytes.size() > context_.options.body_bytes_max - body_size_) {
+    return TooLarge();
+  }
+  buffer_.Append(*context_.buffers, bytes);
+  body_size_ += static_cast<uint32_t>(bytes.size());
+  return std::nullopt;
+}
+
+Instant ClientRequest::BodyDeadline() const {
+  const Duration timeout = context_.options.body_timeout;
+  return std::min(started_ + timeout * kBodyTimeoutsMax, context_.now + timeout);
+}
+
+Rejected ClientRequest::Decompress() {
+  const bool zstd = encoding_ == Encoding::kZstd;
+  const auto plain =
+      (zstd ? http::InflateZstd : http::Inflate)(body(), static_cast<size_t>(context_.options.body_bytes_max));
+  if (plain.status().code() == absl::StatusCode::kResourceExhausted) {
+    return admission::ClientError(413, "request_too_large", "The inflated body is larger than this gateway accepts.");
+  }
+  if (!plain.ok()) {
+    return admission::ClientError(400, "invalid_encoding",
+                                  zstd ? "The body is not valid zstd." : "The body is not valid gzip.");
+  }
+  SetBody(*plain);
+  return std::nullopt;
+}
+
+void ClientRequest::ReplaceBody(std::string_view body) {
+  SetBody(context_.arena->Copy(body));  // it may lie in the buffer
+}
+
+void ClientRequest::SetBody(std::string_view body) {
+  buffer_.Shorten(buffer_.size() - body_begin());
+  buffer_.Reserve(*context_.buffers, buffer_.size() + body.size() + kModelNameMax);
+  buffer_.Append(*context_.buffers, body);
+  body_size_ = static_cast<uint32_t>(body.size());
+  model_size_ = 0;
+}
+
+bool ClientRequest::skippable() const {
+  return ended_ || (!awaits_continue_ && skipped_ < kSkipMax);
+}
+
+bool ClientRequest::Skip(size_t bytes) {
+  skipped_ += static_cast<uint32_t>(std::min<size_t>(bytes, kSkipMax));
+  return skipped_ <= 8 * kSkipMax;
+}
+
+void ClientRequest::Release(bool lent) {
+  release_due_ = lent;
+  if (!lent) {
+    buffer_.Release();
+    files_.reset();
+    path_model_size_ = target_size_ = headers_size_ = body_size_ = model_size_ = 0;
+  }
+}
+
+dialect::Files& ClientRequest::files() {
+  if (files_ == nullptr) {
+    files_ = std::make_unique<Files>();
+  }
+  return files_->list;
+}
+
+}  // namespace aurora::exchange

@@ -1,0 +1,155 @@
+// ClientRequest: the client's request, from its headers until no attempt needs it any more. It collects, decompresses
+// and scans the body, and keeps the headers that the provider will see.
+// Thread: one loop. Pure. Memory: one pooled buffer. Bounds: Options::body_bytes_max, also after decompression.
+// Errors: a Rejection for a request that is malformed or too large. Policy is checked by admission::Admission.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string_view>
+#include <utility>
+
+#include "dataplane/base/memory/buffer_pool.h"
+#include "dataplane/filter/step.h"
+#include "dataplane/http/headers/endpoints.h"
+#include "dataplane/http/payload/json_scan.h"
+#include "dataplane/proxy/admission/admission.h"
+#include "dataplane/proxy/exchange/context.h"
+#include "dataplane/translate/ir/files.h"
+#include "shared/http/message.h"
+
+namespace aurora::exchange {
+
+using admission::Rejected;
+using admission::Rejection;
+
+// Rejects a path that is no route, and a method that the route does not allow.
+Rejected CheckRoute(const http::Head& head, const heads::Match& match, memory::Arena& arena);
+
+class ClientRequest {
+ public:
+  explicit ClientRequest(Context& context) : context_(context) {}
+
+  // The headers have arrived. `route` is null if the path is unknown.
+  void Open(const http::Head& head, const routes::RouteInfo* route);
+  // Keeps what is needed of the headers. `own_trace`: each attempt sends a trace context of its own.
+  Rejected Accept(const http::Head& head, const heads::Match& match, bool own_trace);
+  // True once, if the client waits for 100 Continue.
+  bool TakeContinue() { return std::exchange(awaits_continue_, false); }
+
+  // See Exchange::BodyRoom.
+  std::span<char> Room(uint64_t left);
+  Rejected Append(std::string_view bytes);
+  // When the next bytes of the body are due.
+  Instant BodyDeadline() const;
+  // No more bytes are expected.
+  void End() { ended_ = true; }
+  Rejected Decompress();
+
+  // For a request that gets its response before its body has arrived.
+  bool expects_more() const { return !ended_ && !awaits_continue_; }
+  // Whether the rest can be skipped to keep the connection. It may be too long, or may never be sent.
+  bool skippable() const;
+  // False: too much has been skipped.
+  bool Skip(size_t bytes);
+
+  // Reads the model and `stream` of a request whose model selects the provider, also into `record`.
+  Rejected Scan(model::UsageRecord& record);
+  // The same for any other request. `path` is the provider's.
+  admission::NamedModels FindModels(std::string_view path, model::UsageRecord& record);
+  // `name` differs from model() only in case.
+  void RenameModel(std::string_view name);
+  // The request must be scanned again afterwards.
+  void ReplaceBody(std::string_view body);
+
+  // Whether this status may only mean that the request names an object of another account at the provider.
+  bool MayBelongToOtherAccount(int status) const;
+  // Whether the path continues after a collection: "/v1/files/{id}", but not "/v1/files".
+  bool HasObjectId() const;
+
+  // Frees the request. While `lent`, the driver is about to write it, so it is freed by the next ReleaseIfDue.
+  void Release(bool lent);
+  void CancelRelease() { release_due_ = false; }
+  void ReleaseIfDue(bool lent) {
+    if (release_due_ && !lent) {
+      Release(false);
+    }
+  }
+  // False: it has been freed, so it cannot be sent again.
+  bool held() const { return buffer_.holds_memory(); }
+
+  bool has_route() const { return route_ != nullptr; }
+  const routes::RouteInfo& route() const { return *route_; }
+  bool by_model() const { return route_->handling == routes::Handling::kRelay; }
+  http::Method method() const { return method_; }
+  Duration age() const { return context_.now - started_; }
+  bool stream() const { return stream_; }
+  bool compressed() const { return encoding_ != Encoding::kIdentity; }
+  // The client sent anthropic-version, so it speaks that protocol on every route.
+  bool names_version() const { return names_version_; }
+  model::Dialect dialect() const { return names_version_ ? model::Dialect::kAnthropic : route_->dialect; }
+  bool path_names_model() const { return path_model_size_ > 0; }
+  bool takes_comments() const { return route_->keep_alive == routes::KeepAlive::kComments; }
+  // Whether `stream_options` would make the provider report usage that the client has not asked for.
+  bool lacks_stream_usage() const {
+    return stream_ && usage_edit_ != llm::UsageEdit::kNone &&
+           route_->stream_options == routes::StreamOptions::kIncludeUsage;
+  }
+
+  std::string_view all() const { return buffer_.view(); }
+  // A query, or a path with its query, or what follows the model in a path that names it.
+  std::string_view target() const { return all().substr(path_model_size_, target_size_ - path_model_size_); }
+  std::string_view headers() const { return all().substr(target_size_, headers_size_); }
+  std::string_view body() const { return all().substr(body_begin(), body_size_); }
+  // The name that the client used.
+  std::string_view model() const { return all().substr(body_begin() + body_size_, model_size_); }
+  // The body, if it is a turn of a conversation.
+  std::string_view conversation() const {
+    return route_->affinity == routes::Affinity::kByConversation && !multipart_ ? body() : std::string_view();
+  }
+  steps::Attempt ForAttempt(std::string_view upstream_model) const;
+  // The files that the request names by URL.
+  dialect::Files& files();
+
+ private:
+  static constexpr size_t kModelNameMax = 256;
+  enum class Encoding : uint8_t { kIdentity, kGzip, kZstd, kUnknown };
+  struct Files {
+    dialect::Files list;
+    [[gnu::noinline]] ~Files() {}  // inlined, it would lengthen the end of every request
+  };
+
+  void SaveHeaders(const http::Head& head, const heads::Match& match, bool own_trace);
+  Rejected ScanForm(model::UsageRecord& record);
+  Rejected SaveModel(std::string_view in_body, model::UsageRecord& record);
+  void SetBody(std::string_view body);
+  size_t body_begin() const { return size_t{target_size_} + headers_size_; }
+
+  Context& context_;
+  const routes::RouteInfo* route_ = nullptr;
+  memory::BodyBuffer buffer_;  // [model in the path][target][headers][body][model]
+  std::unique_ptr<Files> files_;
+  Instant started_;
+  uint32_t path_model_size_ = 0;
+  uint32_t target_size_ = 0;  // with the model in the path
+  uint32_t headers_size_ = 0;
+  uint32_t body_size_ = 0;
+  uint32_t model_size_ = 0;
+  uint32_t skipped_ = 0;
+  llm::ByteRange model_at_;  // positions in the body
+  llm::ByteRange usage_at_;
+  llm::UsageEdit usage_edit_ = llm::UsageEdit::kNone;
+  http::Method method_ = http::Method::kPost;
+  Encoding encoding_ = Encoding::kIdentity;
+  bool ended_ = false;
+  bool awaits_continue_ = false;
+  bool names_version_ = false;
+  bool multipart_ = false;
+  bool empty_object_ = false;
+  bool stream_ = false;
+  bool model_in_body_ = true;
+  bool release_due_ = false;
+};
+
+}  // namespace aurora::exchange

@@ -1,0 +1,99 @@
+// ClientResponse: everything that one exchange writes to its client. It counts the bytes into the usage record, knows
+// whether the connection can be kept, and keeps a waiting stream alive with comments.
+// Thread: one loop. Pure. Lifetime: the output is valid until the arena is reset.
+// Always: the client gets one set of headers, and at most the body that they announce.
+#pragma once
+
+#include <string_view>
+
+#include "dataplane/base/types/usage_record.h"
+#include "dataplane/http/response_writer/answer_writer.h"
+#include "dataplane/proxy/exchange/context.h"
+#include "dataplane/proxy/exchange/outbox.h"
+#include "shared/http/message.h"
+
+namespace aurora::exchange {
+
+class ClientResponse {
+ public:
+  ClientResponse(const Context& context, model::UsageRecord& record) : context_(context), record_(record) {}
+
+  void Open(const http::Head& request) {
+    head_request_ = request.method == http::Method::kHead;
+    old_client_ = request.minor_version == 0;
+    close_ = !request.keep_alive || old_client_;
+  }
+  // The protocol in which errors are written.
+  model::Dialect dialect() const { return dialect_; }
+  void set_dialect(model::Dialect dialect) { dialect_ = dialect; }
+
+  // Headers that any response of this exchange gets, each with CRLF. They must outlive this object.
+  std::string_view common_headers() const { return writer_.lines(); }
+  void set_common_headers(std::string_view headers) { writer_.AddLines(headers); }
+  // Tells the client's SDK not to repeat the request.
+  void ForbidRetry() { writer_.ForbidRetry(); }
+  // For the response cache, which copies the body.
+  answer::AnswerWriter& writer() { return writer_; }
+
+  // The connection is closed after this response.
+  void CloseConnection() { close_ = true; }
+  // The same, unless the headers have already promised to keep it.
+  void Drain() { draining_ = true; }
+  bool keeps_connection() const { return !close_ && !draining_; }
+
+  // A complete response.
+  void Send(int status, std::string_view content_type, std::string_view body, std::string_view headers, Outbox& out);
+  void SendError(const llm::ApiError& error, std::string_view headers, Outbox& out);
+  // The provider's, whose headers were saved by RelayedHeaders.
+  void SendRelayed(std::string_view headers, std::string_view body, Outbox& out);
+  std::string_view RelayedHeaders(const http::Head& head, answer::Passes passes) const;
+
+  // A response in parts.
+  void BeginRelayed(const http::Head& head, answer::Passes passes, bool length_may_change, Outbox& out);
+  void BeginStream(std::string_view content_type, std::string_view headers, Outbox& out);
+  void Write(std::string_view bytes, Outbox& out) {
+    record_.response_bytes += writer_.Body(bytes, *context_.arena, out.client);
+  }
+  void End(Outbox& out);
+  // Ends a response that cannot be completed. `inside_event`: the bytes so far end within an event.
+  void Break(const llm::ApiError& error, bool inside_event, Outbox& out);
+
+  // Comments are due whenever nothing else was received for Options::keepalive_comment.
+  void EnableKeepAlive(bool on) {
+    keepalive_at_ = on ? context_.now + context_.options.keepalive_comment : Instant::Never();
+  }
+  void PostponeKeepAlive() { EnableKeepAlive(keepalive_at_ != Instant::Never()); }
+  Instant keepalive_at() const { return keepalive_at_; }
+  // Sends a comment if `may_write`. A client that has no headers yet first gets those of a stream.
+  void KeepAlive(bool may_write, Outbox& out);
+  // The client has received headers and comments of this node only, so any provider can still respond.
+  bool provisional() const { return provisional_; }
+  // A provider's events continue the provisional stream.
+  void Confirm() { provisional_ = false; }
+
+  bool begun() const { return writer_.begun(); }
+  bool committed() const { return begun() && !provisional_; }
+  bool events() const { return writer_.events(); }
+  bool old_client() const { return old_client_; }
+  answer::Framing framing() const { return writer_.framing(); }
+
+ private:
+  answer::RequestIds ids() const {
+    return {record_.request_id.view(), record_.upstream_request_id.view(), dialect_ == model::Dialect::kAnthropic};
+  }
+  answer::Asker asker() const { return {head_request_, old_client_, keeps_connection()}; }
+  void HeadersSent() { close_ = close_ || !writer_.keeps_connection(); }
+
+  const Context& context_;
+  model::UsageRecord& record_;
+  answer::AnswerWriter writer_;
+  Instant keepalive_at_ = Instant::Never();
+  model::Dialect dialect_ = model::Dialect::kOpenAi;
+  bool head_request_ = false;
+  bool old_client_ = false;  // HTTP/1.0, which has no chunked framing
+  bool close_ = false;
+  bool draining_ = false;
+  bool provisional_ = false;
+};
+
+}  // namespace aurora::exchange

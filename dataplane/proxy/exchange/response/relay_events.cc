@@ -1,0 +1,205 @@
+// Streams: each complete event is forwarded at once, byte for byte unless a filter changes it.
+#include <string>
+
+#include "dataplane/http/payload/error_text.h"
+#include "dataplane/proxy/exchange/response/response_relay.h"
+
+namespace aurora::exchange {
+
+ResponseRelay::Result ResponseRelay::ReadEvents(std::string_view bytes, Outbox& out) {
+  size_t run = 0;  // start of the bytes that pass unchanged and have not been written yet
+  size_t pos = 0;
+  while (pos < bytes.size()) {
+    const llm::SseSplitter::Step step = splitter_.Next(bytes.substr(pos));
+    const std::string_view before = bytes.substr(run, pos - run);
+    std::string_view event = bytes.substr(pos, step.bytes);
+    pos += step.bytes;
+    if (reading_ == Reading::kLongEvent) {
+      ReadLongEvent(event, step.complete);
+      continue;
+    }
+    if (step.belated) [[unlikely]] {  // the LF of a CRLF goes where its event went
+      run = event_dropped_ ? pos : run;
+      continue;
+    }
+    if (!step.complete) {
+      client_.Write(before, out);
+      return HoldPart(event, out);
+    }
+    const bool in_place = carry_.empty();
+    if (!in_place) {
+      carry_.Append(*context_.buffers, event);
+      event = context_.arena->Copy(carry_.view());
+      carry_.Release();
+    }
+    const Filtered filtered = FilterEvent(event);
+    event_dropped_ = filtered.kind != Filtered::kPass;
+    if (!event_dropped_ && in_place) [[likely]] {
+      continue;
+    }
+    run = pos;
+    client_.Write(event_dropped_ ? before : event, out);
+    const Result result = OnEvents(filtered, out);
+    if (filters_.waiting()) {
+      held().body.Append(*context_.buffers, bytes.substr(pos));
+    }
+    if (result.kind != Result::kRunning || filters_.waiting()) {
+      return result;
+    }
+  }
+  client_.Write(bytes.substr(run), out);
+  return {};
+}
+
+// Reads the usage and the error that an event reports, and shows it to the filters that want it.
+Filtered ResponseRelay::FilterEvent(std::string_view raw) {
+  if (llm::IsErrorEvent(raw)) [[unlikely]] {
+    NoteError(raw);
+  }
+  const bool reports = record_.status < 300 && llm::MayReportUsage(raw);
+  const auto wanted =
+      static_cast<uint8_t>(filters_.sees() & (steps::Step::kEvents | (reports ? steps::Step::kUsageEvents : 0)));
+  if (!reports && wanted == 0) [[likely]] {
+    return {};
+  }
+  char* scratch = context_.arena->Allocate(raw.size());
+  const llm::SseEvent event = llm::ParseSseEvent(raw, scratch);
+  if (event.data.data() < scratch || event.data.data() >= scratch + raw.size()) {
+    context_.arena->ShrinkTo(scratch);  // the event has one data line, which was read in place
+  }
+  if (reports) {
+    meter_.ReadWhole(event.data, record_.tokens);
+  }
+  return wanted == 0 ? Filtered() : filters_.OnEvent({raw, event.data}, wanted);
+}
+
+// Acts on what the filters made of some events.
+ResponseRelay::Result ResponseRelay::OnEvents(const Filtered& filtered, Outbox& out) {
+  if (!filtered.text.empty()) {
+    if (undecided_) {
+      Decide(out);
+    }
+    client_.Write(filtered.text, out);
+  }
+  if (filtered.kind == Filtered::kAsk) {
+    out.pause_upstream = !provider_done_;
+    Ask(*filtered.question, out);
+  }
+  if (filtered.kind != Filtered::kBlock) {
+    return {};
+  }
+  // The error of a translation has the provider's own words, which may quote the request.
+  const std::string_view message = filters_.rejection().error.message;
+  record_.NoteError(filters_.blocked_by_policy() ? std::string(message) : llm::WithoutEchoes(message, sent()));
+  return {Result::kStreamBlocked};
+}
+
+// A translated stream has produced its first event. From here on no other provider can be tried.
+void ResponseRelay::Decide(Outbox& out) {
+  undecided_ = false;
+  streaming_ = true;
+  client_.Confirm();
+  if (!client_.begun()) {
+    const translation::Translation& translation = *filters_.translation();
+    client_.BeginStream(translation.stream_type(), TranslationHeaders(translation, *context_.arena), out);
+  }
+  request_.Release(!out.upstream.empty());
+}
+
+// Keeps the start of an event until the rest arrives.
+ResponseRelay::Result ResponseRelay::HoldPart(std::string_view part, Outbox& out) {
+  carry_.Append(*context_.buffers, part);
+  if ((filters_.sees() & steps::Step::kEvents) != 0) [[unlikely]] {
+    if (carry_.size() > context_.options.body_bytes_max) {
+      return {Result::kBroken, "an event is larger than this gateway can check"};
+    }
+    return {};
+  }
+  if (carry_.view().front() == ':') {
+    ForwardComments(out);
+  }
+  if (carry_.size() > kEventBytesMax) {
+    const std::string_view event = context_.arena->Copy(carry_.view());
+    carry_.Release();
+    client_.Write(event, out);
+    ReadLongEvent(event, false);
+    event_dropped_ = false;
+  }
+  return {};
+}
+
+// Complete comment lines before an event are forwarded at once, because they keep the client's connection alive.
+void ResponseRelay::ForwardComments(Outbox& out) {
+  const std::string_view kept = context_.arena->Copy(carry_.view());
+  size_t size = 0;
+  while (size < kept.size() && kept[size] == ':') {
+    const size_t end = kept.find('\n', size);
+    if (end == std::string_view::npos) {
+      break;
+    }
+    size = end + 1;
+  }
+  if (size > 0) {
+    client_.Write(kept.substr(0, size), out);
+    carry_.Release();
+    carry_.Append(*context_.buffers, kept.substr(size));
+  }
+}
+
+void ResponseRelay::ReadLongEvent(std::string_view part, bool last) {
+  reading_ = last ? Reading::kEvents : Reading::kLongEvent;
+  if (record_.status < 300) {
+    meter_.ReadPart(part, carry_, *context_.buffers, record_.tokens);
+    if (last) {
+      meter_.End(carry_, record_.tokens);
+    }
+  }
+}
+
+// The bytes that are still held are a last event without its blank line.
+ResponseRelay::Result ResponseRelay::EndStream(Outbox& out) {
+  if (reading_ == Reading::kLongEvent) {
+    ReadLongEvent({}, true);
+  }
+  const std::string_view rest = context_.arena->Copy(carry_.view());
+  carry_.Release();
+  if ((filters_.sees() & steps::Step::kEvents) != 0) [[unlikely]] {
+    const Result result = OnEvents(filters_.OnStreamEnd(rest), out);
+    if (result.kind != Result::kRunning || filters_.waiting()) {
+      return result;
+    }
+  } else if (!rest.empty() && FilterEvent(rest).kind == Filtered::kPass) {
+    client_.Write(rest, out);
+  }
+  if (undecided_) [[unlikely]] {
+    Decide(out);  // a filter has dropped every event
+  }
+  return End(out);
+}
+
+// A filter has got its reply. The bytes that arrived in the meantime follow its events.
+ResponseRelay::Result ResponseRelay::ResumeStream(const Filtered& filtered, Outbox& out) {
+  Result result = OnEvents(filtered, out);
+  if (result.kind != Result::kRunning || filters_.waiting()) {
+    return result;
+  }
+  if (filters_.stream_ended()) {
+    if (undecided_) {
+      Decide(out);
+    }
+    return End(out);
+  }
+  const std::string_view later = context_.arena->Copy(held().body.view());
+  held_->body.Clear();
+  result = ReadEvents(later, out);
+  if (result.kind != Result::kRunning || filters_.waiting()) {
+    return result;
+  }
+  if (provider_done_) {
+    return EndStream(out);
+  }
+  out.resume_upstream = !client_blocked_;
+  return {};
+}
+
+}  // namespace aurora::exchange

@@ -1,0 +1,362 @@
+// The headers of a response, and bodies that are no stream.
+#include "dataplane/proxy/exchange/response/response_relay.h"
+
+#include <algorithm>
+#include <string>
+
+#include "dataplane/http/headers/forwarded.h"
+#include "dataplane/http/payload/error_text.h"
+
+namespace aurora::exchange {
+namespace {
+
+answer::Passes PassesOf(bool decompressed, bool limited) {
+  if (decompressed) {
+    return limited ? heads::ToCountedClientUnpacked : heads::ToClientUnpacked;
+  }
+  return limited ? heads::ToCountedClient : heads::ToClient;
+}
+
+bool TranslatesResponse(const FilterChain& filters) {
+  return filters.translation() != nullptr && !filters.translation()->relays_answer();
+}
+
+constexpr uint8_t kAnyEvents = steps::Step::kEvents | steps::Step::kUsageEvents;
+
+}  // namespace
+
+std::string_view TranslationHeaders(const translation::Translation& translation, memory::Arena& arena) {
+  const std::string_view dropped = translation.dropped();
+  return arena.Join({dropped.empty() ? "" : "x-aurora-dropped: ", dropped, dropped.empty() ? "" : "\r\n",
+                     translation.estimated() ? "x-aurora-estimated: tokens\r\n" : ""});
+}
+
+ResponseRelay::Held& ResponseRelay::held() {
+  if (held_ == nullptr) {
+    held_ = std::make_unique<Held>();
+  }
+  return *held_;
+}
+
+// A byte was transferred.
+void ResponseRelay::Touch() {
+  if (!client_blocked_) {
+    deadline_ = context_.now + provider_->timeouts.idle;
+  }
+}
+
+void ResponseRelay::Ask(const steps::Question& question, Outbox& out) {
+  out.ask = &question;
+  deadline_ = context_.now + question.timeout;
+}
+
+bool ResponseRelay::StartInflater(const http::Head& head) {
+  if (!http::Inflater::Knows(head.Value(http::HeaderId::kContentEncoding))) {
+    return false;
+  }
+  inflater_ = std::make_unique<http::Inflater>();
+  return true;
+}
+
+ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source& source, Outbox& out) {
+  provider_ = source.provider;
+  credential_ = source.credential;
+  content_length_ = head.content_length;
+  deadline_ = context_.now + provider_->timeouts.first_byte;
+  record_.status = static_cast<uint16_t>(head.status);
+  const std::string_view id_header = provider::InfoOf(provider_->type).request_id_header;
+  record_.upstream_request_id = id_header.empty() ? head.Value(http::HeaderId::kXRequestId) : head.Value(id_header);
+  if (source.priced_by_tier) {
+    meter_.WatchTier();
+  }
+  const bool identity = answer::IsIdentity(head);
+  if (!identity) [[unlikely]] {
+    const bool filtered = (filters_.sees() & (answer::HasEvents(head) ? kAnyEvents : +steps::Step::kAnswer)) != 0;
+    decompresses_ = (filtered || client_.provisional() || TranslatesResponse(filters_)) && StartInflater(head);
+  }
+  return ChooseReading(head, source, identity || decompresses_, out);
+}
+
+// `plain`: the body can be read here.
+ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const Source& source, bool plain,
+                                                   Outbox& out) {
+  const bool events = plain && answer::HasEvents(head);
+  record_.stream = record_.stream || events;
+  suspect_options_ = (head.status == 400 || head.status == 422) && source.added_stream_options && plain;
+  const bool whole =
+      !events && ((filters_.sees() & steps::Step::kAnswer) != 0 || client_.provisional() || suspect_options_);
+  const answer::Passes passes = PassesOf(decompresses_, source.limited);
+  if (TranslatesResponse(filters_) && plain) [[unlikely]] {
+    BeginTranslated(head, source.pause);
+  } else if (whole && !plain) [[unlikely]] {
+    return {Result::kUnusable, "it is packed although nobody asked for that"};
+  } else if (whole && head.body != http::Head::Body::kNone) [[unlikely]] {
+    reading_ = Reading::kWhole;
+    held().headers.Append(*context_.buffers, client_.RelayedHeaders(head, passes));
+  } else if (client_.provisional()) {
+    client_.Confirm();
+    reading_ = Reading::kEvents;
+  } else {
+    client_.BeginRelayed(head, passes, events && (filters_.sees() & kAnyEvents) != 0, out);
+    if (events) {
+      reading_ = Reading::kEvents;
+    } else if (head.status < 300 && (plain || StartInflater(head))) {
+      reading_ = plain ? Reading::kJson : Reading::kCompressed;
+    }
+  }
+  if (head.status < 400 && !undecided_) {  // otherwise the request may be sent again, or be quoted in the error
+    request_.Release(!out.upstream.empty());
+  }
+  client_.EnableKeepAlive(events && request_.takes_comments());
+  streaming_ = events && !undecided_;
+  return {};
+}
+
+// The provider's headers belong to its own protocol, so the client gets new ones.
+void ResponseRelay::BeginTranslated(const http::Head& head, Duration pause) {
+  translation::Translation& translation = *filters_.translation();
+  translation.ReleaseBody();
+  if (answer::HasEvents(head) && head.status < 300) {
+    reading_ = Reading::kEvents;
+    undecided_ = true;
+    return;
+  }
+  reading_ = Reading::kWhole;
+  translation.SetErrorKind(head.Value("x-amzn-errortype"));
+  held().headers.Append(*context_.buffers, head.Value(http::HeaderId::kRetryAfter));
+  if (held_->headers.empty() && pause > Duration()) {
+    constexpr int64_t kSecond = 1'000'000;
+    held_->headers.Append(*context_.buffers, std::to_string((pause.micros() + kSecond - 1) / kSecond));
+  }
+}
+
+ResponseRelay::Result ResponseRelay::OnBody(std::string_view bytes, Outbox& out) {
+  client_.PostponeKeepAlive();
+  if (record_.time_to_first_token_us == 0) {
+    record_.time_to_first_token_us = std::max<int64_t>(request_.age().micros(), 1);
+  }
+  return decompresses_ ? Decompress(bytes, out) : Read(bytes, out);
+}
+
+ResponseRelay::Result ResponseRelay::Decompress(std::string_view bytes, Outbox& out) {
+  Result result;
+  size_t size = 0;
+  do {
+    char* const room = context_.arena->Allocate(kInflateRoom);
+    const absl::StatusOr<size_t> written = inflater_->Next(bytes, {room, kInflateRoom});
+    if (!written.ok()) {
+      return {Result::kBroken, "its answer cannot be unpacked"};
+    }
+    size = *written;
+    context_.arena->ShrinkTo(room + size);
+    if (size > 0) {
+      result = Read({room, size}, out);
+    }
+  } while (result.kind == Result::kRunning && (!bytes.empty() || size == kInflateRoom));
+  return result;
+}
+
+ResponseRelay::Result ResponseRelay::Read(std::string_view bytes, Outbox& out) {
+  if (filters_.waiting()) [[unlikely]] {
+    held().body.Append(*context_.buffers, bytes);  // the provider is paused, but these bytes were on their way
+    return {};
+  }
+  Touch();
+  if (tracer_.active() && reading_ != Reading::kCompressed && record_.status < 300) [[unlikely]] {
+    tracer_.OnChunk(bytes, request_.age());
+  }
+  if (record_.status >= 400) [[unlikely]] {
+    NoteError(bytes);
+  }
+  switch (reading_) {
+    case Reading::kEvents:
+    case Reading::kLongEvent:
+      return ReadEvents(bytes, out);
+    case Reading::kWhole:
+      if (held_->body.size() + bytes.size() > context_.options.body_bytes_max) {
+        return {Result::kUnusable, "it is larger than this gateway can check"};
+      }
+      held_->body.Append(*context_.buffers, bytes);
+      return {};
+    case Reading::kJson:
+    case Reading::kCompressed:
+      ReadUsage(bytes);
+      break;
+    case Reading::kBytes:
+      break;
+  }
+  client_.Write(bytes, out);
+  return {};
+}
+
+void ResponseRelay::ReadUsage(std::string_view bytes) {
+  if (reading_ == Reading::kCompressed) [[unlikely]] {
+    char* const room = context_.arena->Allocate(kInflateRoom);
+    if (!meter_.ReadPacked(bytes, *inflater_, {room, kInflateRoom}, carry_, *context_.buffers, record_.tokens)) {
+      meter_.End(carry_, record_.tokens);
+      reading_ = Reading::kBytes;
+    }
+    context_.arena->ShrinkTo(room);
+  } else if (client_.framing() == answer::Framing::kLength && carry_.empty() && bytes.size() == content_length_) {
+    meter_.ReadWhole(bytes, record_.tokens);  // in place, because it arrived in one read
+  } else {
+    meter_.ReadPart(bytes, carry_, *context_.buffers, record_.tokens);
+  }
+}
+
+bool ResponseRelay::FinishUsage() {
+  if (reading_ == Reading::kJson || reading_ == Reading::kCompressed) {
+    meter_.End(carry_, record_.tokens);
+  }
+  return meter_.reported();
+}
+
+// Keeps for the request log what the provider says of its failure.
+void ResponseRelay::NoteError(std::string_view said) {
+  if (record_.error.view().empty()) {
+    const std::string text = llm::ErrorText(said, sent());
+    record_.error = text.empty() ? context_.arena->Join({"Provider '", provider_->name, "' reported an error."}) : text;
+  }
+}
+
+llm::Sent ResponseRelay::sent() const {
+  return {.request = request_.all(),
+          .credential = credential_ == nullptr ? std::string_view() : credential_->header_lines,
+          .model = record_.model.view()};
+}
+
+ResponseRelay::Result ResponseRelay::OnEnd(Outbox& out) {
+  provider_done_ = true;
+  if (client_blocked_ || filters_.waiting()) {
+    out.resume_upstream = true;  // the connection returns to the pool unpaused
+  }
+  return filters_.waiting() ? Result() : Complete(out);
+}
+
+ResponseRelay::Result ResponseRelay::Complete(Outbox& out) {
+  if (reading_ == Reading::kEvents || reading_ == Reading::kLongEvent) {
+    return EndStream(out);
+  }
+  if (reading_ != Reading::kWhole) [[likely]] {
+    return End(out);
+  }
+  const std::string_view body = context_.arena->Copy(held_->body.view());
+  held_->body.Release();
+  if (suspect_options_ && body.find("stream_options") != std::string_view::npos) {
+    return {Result::kResendPlain};
+  }
+  meter_.ReadWhole(body, record_.tokens);
+  return OnWhole(filters_.OnResponse(record_.status, body), out);
+}
+
+ResponseRelay::Result ResponseRelay::OnReply(int status, std::string_view body, Outbox& out) {
+  Touch();
+  return reading_ == Reading::kWhole ? OnWhole(filters_.OnResponseReply(status, body, record_.status), out)
+                                     : ResumeStream(filters_.OnEventReply(status, body), out);
+}
+
+ResponseRelay::Result ResponseRelay::OnWhole(const Filtered& filtered, Outbox& out) {
+  if (filtered.kind == Filtered::kAsk) {
+    Ask(*filtered.question, out);
+    return {};
+  }
+  if (filtered.kind == Filtered::kBlock) {
+    return {Result::kResponseBlocked};
+  }
+  if (client_.provisional()) {
+    return SendAsEvent(filtered.text, out);
+  }
+  if (filters_.translation() != nullptr) {
+    SendTranslated(filtered.text, out);
+  } else {
+    client_.SendRelayed(context_.arena->Copy(held_->headers.view()), filtered.text, out);
+  }
+  return End(out);
+}
+
+// The provider responded without a stream after this node had begun one. The body becomes an event: an error if the
+// status says so, otherwise the whole response.
+ResponseRelay::Result ResponseRelay::SendAsEvent(std::string_view body, Outbox& out) {
+  memory::Arena& arena = *context_.arena;
+  const bool error = record_.status >= 400;
+  if (error && !body.starts_with('{')) {
+    Break({record_.status, "provider_error", arena.Join({"Provider '", provider_->name, "' refused the request."}), ""},
+          out);
+    return {Result::kCutShort};
+  }
+  client_.Write(error && client_.dialect() == model::Dialect::kAnthropic ? "event: error\ndata: " : "data: ", out);
+  for (size_t end = body.find('\n'); end != std::string_view::npos; end = body.find('\n')) {
+    client_.Write(arena.Join({body.substr(0, end), "\ndata: "}), out);
+    body.remove_prefix(end + 1);
+  }
+  client_.Write(body, out);
+  const bool chat = client_.dialect() == model::Dialect::kChat && request_.route().action == routes::Action::kGenerate;
+  client_.Write(error || !chat ? "\n\n" : "\n\ndata: [DONE]\n\n", out);
+  if (error) {
+    client_.CloseConnection();
+  }
+  return End(out);
+}
+
+void ResponseRelay::SendTranslated(std::string_view body, Outbox& out) {
+  memory::Arena& arena = *context_.arena;
+  const translation::Translation& translation = *filters_.translation();
+  if (!meter_.reported() && translation.embedded_tokens() > 0) {
+    meter_.ReadWhole(body, record_.tokens);  // the meter knows the client's name for them
+  }
+  std::string_view pause = held_->headers.view();
+  if (pause.empty() && translation.retry_after_s() >= 0) {  // Google says it in the body
+    pause = arena.Copy(std::to_string(translation.retry_after_s()));
+  }
+  const std::string_view headers =
+      arena.Join({TranslationHeaders(translation, arena), pause.empty() ? "" : "Retry-After: ", pause,
+                  pause.empty() ? "" : "\r\n"});
+  client_.Send(translation.status(), translation.content_type(), body, headers, out);
+}
+
+ResponseRelay::Result ResponseRelay::End(Outbox& out) {
+  client_.End(out);
+  return {Result::kComplete};
+}
+
+void ResponseRelay::Break(const llm::ApiError& error, Outbox& out) {
+  record_.NoteError(error.message);
+  const std::string_view end =
+      filters_.translation() != nullptr && client_.events() ? filters_.translation()->Break() : std::string_view();
+  if (end.empty()) {
+    client_.Break(error, reading_ == Reading::kLongEvent, out);
+    return;
+  }
+  client_.Write(context_.arena->Copy(end), out);
+  client_.CloseConnection();
+  client_.End(out);
+}
+
+void ResponseRelay::Abandon() {
+  reading_ = Reading::kBytes;
+  undecided_ = decompresses_ = provider_done_ = false;
+  carry_.Release();
+  splitter_ = {};
+  held_.reset();
+  inflater_.reset();
+  filters_.DropResponse();
+  record_.time_to_first_token_us = 0;
+}
+
+void ResponseRelay::OnClientBlocked(Outbox& out) {
+  if (!client_blocked_) {
+    client_blocked_ = true;
+    out.pause_upstream = true;
+    deadline_ = context_.now + context_.options.body_timeout;  // from now on the client must make progress
+  }
+}
+
+void ResponseRelay::OnClientDrained(Outbox& out) {
+  if (client_blocked_) {
+    client_blocked_ = false;
+    out.resume_upstream = !filters_.waiting();
+    Touch();
+  }
+}
+
+}  // namespace aurora::exchange

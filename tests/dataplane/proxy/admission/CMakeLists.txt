@@ -1,0 +1,1 @@
+aurora_test(admission_test SOURCES admission_test.cc DEPS aurora::proxy_admission)

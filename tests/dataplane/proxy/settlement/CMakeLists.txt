@@ -1,0 +1,1 @@
+aurora_test(settlement_test SOURCES settlement_test.cc DEPS aurora::proxy_settlement)

@@ -1,0 +1,116 @@
+// Settlement alone: what was seen goes in, and one record and one charge come out.
+#include "dataplane/proxy/settlement/settlement.h"
+
+#include <optional>
+
+#include "dataplane/base/types/facts.h"
+#include "tests/dataplane/proxy/admission/policy_rig.h"
+#include "tests/support/test.h"
+
+namespace aurora::settlement {
+namespace {
+
+using admission::PolicyRig;
+
+// A request that holds 525 of 10 000 tokens, and whose provider has begun to respond.
+struct Running {
+  Running() {
+    rig.LimitTokens(10'000);
+    rig.Publish();
+    REQUIRE_FALSE(rig.Authenticate(admitted).has_value());
+    settlement.emplace(rig.environment);
+    settlement->Begin();
+    settlement->Attribute(rig.caller, true);
+    REQUIRE_FALSE(admitted.Reserve(PolicyRig::SmallDemand(), settlement->reservation(), record()).has_value());
+    record().provider = "east";
+    record().model = "small";
+    record().attempts = 1;
+    record().status = 200;
+  }
+  model::UsageRecord& record() { return settlement->record(); }
+  void Settle(model::Outcome outcome, bool usage_reported, const model::Model* listed = nullptr) {
+    settlement->Settle({outcome, &admitted.catalog(), listed, true, usage_reported});
+  }
+  int64_t Spent() { return 10'000 - rig.TokensLeft(); }
+
+  PolicyRig rig;
+  admission::Admission admitted{rig.environment};
+  std::optional<Settlement> settlement;
+};
+
+TEST_CASE("the reported usage replaces the estimate, and is priced") {
+  Running request;
+  auto facts = std::make_shared<model::Facts>();
+  facts->prices.emplace_back().rates = {.input = 1'000'000, .output = 2'000'000};
+  model::Model listed;
+  listed.facts = facts;
+  request.record().tokens = {.input = 600, .output = 100};
+  request.rig.environment.now = request.rig.environment.now + Duration::Millis(7);
+  request.Settle(model::Outcome::kSuccess, true, &listed);
+  CHECK(request.Spent() == 700);
+  CHECK(request.record().cost_nano_usd == 800'000);
+  CHECK(request.record().cost_source == model::CostSource::kCatalog);
+  CHECK(request.record().latency_us == 7000);
+  CHECK_FALSE(request.record().unread);
+  request.settlement.reset();
+  CHECK(request.Spent() == 700);
+}
+
+TEST_CASE("a response without usage costs its estimate") {
+  Running request;
+  request.Settle(model::Outcome::kCancelled, false);
+  CHECK(request.record().unread);
+  CHECK(request.record().outcome == model::Outcome::kCancelled);
+  request.settlement.reset();
+  CHECK(request.Spent() == 525);
+}
+
+TEST_CASE("a provider's error costs nothing") {
+  Running request;
+  request.record().status = 500;
+  request.Settle(model::Outcome::kServerError, false);
+  CHECK_FALSE(request.record().unread);
+  CHECK(request.Spent() == 0);
+}
+
+TEST_CASE("a request that is never settled gives its reservation back") {
+  Running request;
+  CHECK(request.Spent() == 525);
+  request.settlement.reset();
+  CHECK(request.Spent() == 0);
+}
+
+TEST_CASE("a long stream raises its reservation once a second") {
+  Running request;
+  request.record().response_bytes = 8000;
+  request.settlement->Progress();
+  CHECK(request.Spent() == 525);
+  request.rig.environment.now = request.rig.environment.now + Duration::Seconds(1);
+  request.settlement->Progress();
+  CHECK(request.Spent() == 2000);
+}
+
+TEST_CASE("a user is appended to the key's path") {
+  PolicyRig rig;
+  Settlement settlement(rig.environment);
+  settlement.Attribute({&rig.key, "ann"}, true);
+  CHECK(settlement.record().user_path.view() == "/team/ann");
+  CHECK(settlement.record().auth_key_id.view() == "key-1");
+}
+
+TEST_CASE("a rejected key gets at most ten rows a second, and an unknown one gets none") {
+  PolicyRig rig;
+  const auto gets_row = [&rig](const model::AuthKey* key) {
+    Settlement settlement(rig.environment);
+    settlement.Attribute({key}, false);
+    return settlement.record().metered;
+  };
+  CHECK_FALSE(gets_row(nullptr));
+  CHECK(gets_row(&rig.key));
+  CHECK_FALSE(gets_row(&rig.key));
+  rig.environment.now = rig.environment.now + Duration::Millis(100);
+  CHECK(gets_row(&rig.key));
+}
+
+}  // namespace
+}  // namespace aurora::settlement
