@@ -102,10 +102,13 @@ class ActivePassive(Cluster):
                    f"{node.get_status(node.proxy, '/readyz')}, {view.get('reasons')}"
         return lambda: what + "\n" + "\n".join(one(n) for n in self.nodes)
 
+    def events(self, node):
+        """The types of its events. They are written a moment after what they report."""
+        return [e["type"] for e in self.rest(node, "GET", "events?last=1000").json()["events"]]
+
     def handovers(self):
         """How often a node gave up leadership by itself. Terms count more: a busy machine may lose a lease as well."""
-        events = [e for n in self.nodes for e in self.rest(n, "GET", "events?last=1000").json()["events"]]
-        return sum(e["type"] == "failover_released" for e in events)
+        return sum(self.events(n).count("failover_released") for n in self.nodes)
 
     def revive(self):
         """Starts what does not run and waits until it counts again."""

@@ -5,22 +5,40 @@ Nothing sleeps to let something happen: until() waits on the condition, with a d
 import base64, http.client, json, os, shutil, signal, socket, subprocess, tempfile, time
 
 BIN = os.environ.get("AURORA_BIN", os.path.join(os.path.dirname(__file__), "../../build/release/bin"))
-# Each process that runs tests starts at a place of its own.
-_addresses = (f"127.{net}.{(os.getpid() * 101 + k) % 256}.{host}" for net in range(80, 120) for k in range(256) for host in range(2, 250))
 
 
+def _own_addresses():
+    """Those of /24 networks that this process has reserved. The kernel ends a reservation with the process."""
+    reservations = []
+    for net in range(80, 120):
+        for k in range(256):
+            prefix = f"127.{net}.{(os.getpid() * 101 + k) % 256}"  # not where the last run may have left a process
+            reservation = socket.socket(socket.AF_UNIX)
+            try:
+                reservation.bind(f"\0aurora-e2e-{prefix}")
+            except OSError:
+                reservation.close()
+                continue
+            reservations.append(reservation)
+            yield from (f"{prefix}.{host}" for host in range(2, 250))
+
+
+_addresses = _own_addresses()
 spawned = []  # every process of a Node; a test that failed while it started one may have left it running
 
 
 def until(condition, what, seconds=10):
-    deadline = time.monotonic() + seconds
+    began = time.monotonic()
+    deadline = began + seconds
     while True:
+        looked = time.monotonic()
         value = condition()
         if value:
             return value
-        if time.monotonic() > deadline:
+        if looked > deadline:  # only a look that began after the deadline shows that it was missed
             raise AssertionError(f"after {seconds} s still not: {what() if callable(what) else what}")
-        time.sleep(0.005)
+        # A look often starts a process. At a fixed short interval, waiting tests would starve the nodes that they wait for.
+        time.sleep(min(max((time.monotonic() - began) / 20, 0.005), 0.1))
 
 
 def free_address():
@@ -53,6 +71,8 @@ def request(url_host, method, path, body=None, headers=None, timeout=30):
         connection.request(method, path, data, headers)
         r = connection.getresponse()
         return Response(r.status, {k.lower(): v for k, v in r.getheaders()}, r.read())
+    except (http.client.IncompleteRead, http.client.BadStatusLine) as e:
+        raise ConnectionResetError(repr(e)) from e  # callers that kill a server expect OSError, wherever the response was cut
     finally:
         connection.close()
 

@@ -86,7 +86,7 @@ def test_a_restore_brings_back_what_is_gone_and_leaves_what_is_newer(node):
     assert (restored["rows"], restored["changed"], restored["conflicts"]) == (made["rows"], 0, 0)
     assert rest(node, "GET", "aliases/a").json()["targets"][0]["model"] == "demo/demo-slow"
     assert [node.models(s).status for s in (secret, revoked_secret, later)] == [200, 401, 200]
-    assert {"backup_created", "backup_restored"} <= set(events(node))
+    until(lambda: {"backup_created", "backup_restored"} <= set(events(node)), "the event is written")
     audit = [(e["action"], e["id"]) for e in shown(node, "audit", "tail")["entries"] if e["kind"] == "Backup"]
     assert sorted(audit) == [("create", "before"), ("restore", "before")]
     metrics = request(node.controlplane_ops, "GET", "/metrics").body.decode()
@@ -125,7 +125,8 @@ def test_a_damaged_backup_and_a_name_that_is_none_are_refused_in_one_line(node):
     for verb in ("verify", "restore"):
         answer = node.ctl("backup", verb, "bad", check=False)
         assert answer.returncode == 1 and "bad.backup" in answer.stderr and answer.stderr.count("\n") == 1, answer.stderr
-    assert rows(node.state) == before and {"backup_damaged", "backup_restore_failed"} <= set(events(node))
+    assert rows(node.state) == before
+    until(lambda: {"backup_damaged", "backup_restore_failed"} <= set(events(node)), "the event is written")
     for name in ("../aurora", "a/b", "..", "/etc/passwd", "-x-", ""):
         for verb in ("verify", "restore", "create"):
             if name or verb != "create":
@@ -150,7 +151,7 @@ def test_a_backup_restored_on_one_node_of_three_undoes_nothing_anywhere():
         for n in (n1, n2, n3):
             assert [n.models(s).status for s in secrets] == [401, 200, 200], n.host
         until(lambda: same(n1.state, n2.state, n3.state), "three equal nodes", 20)
-        assert "backup_restored" in events(n3)
+        until(lambda: "backup_restored" in events(n3), "the event is written")
 
         # The same backup put in the place of the database: this disk has gone back.
         for name in ("controlplane", "dataplane"):
@@ -173,7 +174,7 @@ def test_a_backup_restored_on_one_node_of_three_undoes_nothing_anywhere():
         until(lambda: same(n1.state, n2.state, n3.state), "three equal nodes", 20)
         for n in (n1, n2, n3):
             until(lambda: [n.models(s).status for s in secrets] == [401, 200, 200], f"{n.host} enforces", 10)
-        assert {"aurora_db_rolled_back", "disk_rolled_back"} & set(events(n3))
+        until(lambda: {"aurora_db_rolled_back", "disk_rolled_back"} & set(events(n3)), "the event is written")
     finally:
         cluster.stop()
 
@@ -190,7 +191,7 @@ def test_a_node_with_a_wiped_disk_gets_everything_again_and_says_so(members):
     until(lambda: whole(nodes), "n1 is back", 60)
     until(lambda: same(*map(state, nodes)), "equal again", 20)
     assert revoked(nodes[0], gone) and not revoked(nodes[0], kept)
-    assert {"node_disk_lost", "node_superseded"} & (set(nodes[1].events()) | set(nodes[2].events()))
+    until(lambda: {"node_disk_lost", "node_superseded"} & (set(nodes[1].events()) | set(nodes[2].events())), "the event is written")
 
 
 def test_a_lost_aurora_db_beside_an_election_db_is_filled_again_before_the_node_counts_as_caught_up(members):
@@ -206,7 +207,8 @@ def test_a_lost_aurora_db_beside_an_election_db_is_filled_again_before_the_node_
     nodes[2].start()
     until(lambda: whole(nodes), "n3 is back", 60)
     until(lambda: same(*map(state, nodes)), "equal again", 20)
-    assert revoked(nodes[2], gone) and "aurora_db_missing" in nodes[2].events()
+    assert revoked(nodes[2], gone)
+    until(lambda: "aurora_db_missing" in nodes[2].events(), "the event is written")
 
 
 def test_a_state_directory_copied_twice_is_refused_until_the_copies_are_made_nodes_of_their_own(members):
@@ -238,7 +240,7 @@ def test_a_state_directory_copied_twice_is_refused_until_the_copies_are_made_nod
         clone.start()
     everyone = nodes + clones
     assert until(lambda: whole(everyone, 5), "five nodes in one cluster", 60) == cluster_id
-    assert all("election_db_missing" in clone.events() for clone in clones)
+    until(lambda: all("election_db_missing" in clone.events() for clone in clones), "the event is written")
     late = [late, make_key(clones[0], "from a former copy")]
     until(lambda: same(*map(state, everyone)), "five equal nodes", 30)
     assert all(rest(n, "GET", f"auth-keys/{k}").status == 200 for n in everyone for k in (key, *late))
@@ -261,9 +263,8 @@ def test_one_node_that_is_left_of_three_keeps_everything_and_two_fresh_ones_get_
     assert until(lambda: whole(nodes), "three nodes again", 60) == cluster_id
     until(lambda: same(*map(state, nodes)), "equal again", 30)
     assert all(revoked(n, gone) and not revoked(n, kept) for n in nodes)
-    told = nodes[survivor].events()
-    assert {"node_disk_lost", "node_superseded"} & set(told), told
-    assert all("cluster_joined" in n.events() for n in others)
+    until(lambda: {"node_disk_lost", "node_superseded"} & set(nodes[survivor].events()), "the event is written")
+    until(lambda: all("cluster_joined" in n.events() for n in others), "the event is written")
 
 
 def test_clustering_is_turned_on_and_off_and_on_again_without_losing_policy(members):
@@ -279,7 +280,7 @@ def test_clustering_is_turned_on_and_off_and_on_again_without_losing_policy(memb
     second.start()
     cluster_id = until(lambda: whole([first, second], 2), "two nodes in one cluster", 60)
     until(lambda: same(state(first), state(second)), "equal", 20)
-    assert "cluster_founded" in first.events() and "cluster_joined" in second.events()
+    until(lambda: "cluster_founded" in first.events() and "cluster_joined" in second.events(), "the event is written")
     assert revoked(second, gone) and not revoked(second, kept)
     restored = shown(first, "backup", "restore", "alone")  # its own, of before it had a cluster
     assert restored["changed"] == 0
@@ -312,7 +313,7 @@ def test_when_all_nodes_are_gone_a_new_cluster_takes_the_backup_of_the_old_one(m
     shutil.copy(f"{state(old)}/backups/last.backup", f"{state(first)}/backups/")
     answer = first.ctl("backup", "restore", "last")
     assert answer.returncode == 6 and "--new-cluster" in answer.stderr and old_id in answer.stderr, answer.stderr
-    assert "backup_restore_failed" in first.events()
+    until(lambda: "backup_restore_failed" in first.events(), "the event is written")
     assert shown(first, "backup", "restore", "last", "--new-cluster")["changed"] > 0
     until(lambda: same(state(first), state(second)), "both have it", 20)
     assert all(revoked(n, gone) and not revoked(n, kept) for n in (first, second))

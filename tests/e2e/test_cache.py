@@ -151,8 +151,8 @@ def test_a_hit_costs_nothing_but_counts_as_a_request(caching: Node) -> None:
     assert dear["cost_nano_usd"] >= 500_000_000
     assert dear["input_tokens"] == 7
     assert [ask(caching, key, "cost").status for _ in range(2)] == [200, 429]
-    metrics = request(caching.dataplane_ops, "GET", "/metrics").body.decode()
-    assert 'aurora_cache_requests_total{result="hit"}' in metrics
+    hits = b'aurora_cache_requests_total{result="hit"}'
+    until(lambda: hits in request(caching.dataplane_ops, "GET", "/metrics").body, "the hit is counted")
 
 
 def test_a_workflow_switches_the_cache_off(caching: Node) -> None:

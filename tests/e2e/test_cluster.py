@@ -46,7 +46,7 @@ def test_a_node_with_a_wiped_disk_joins_its_cluster_again(members):
     nodes[0].start()
     assert until(lambda: whole(nodes), "n1 is back", 60) == cluster_id
     # A new uid under the id: which of the two is said depends on what was heard of it first.
-    assert {"node_disk_lost", "node_superseded"} & set(nodes[1].events() + nodes[2].events())
+    until(lambda: {"node_disk_lost", "node_superseded"} & set(nodes[1].events() + nodes[2].events()), "the event is written")
 
 
 def test_a_node_that_is_stopped_has_left_and_degrades_nothing(members):

@@ -69,7 +69,7 @@ def test_a_planned_switch_is_not_noticed(well):
     assert load.bad() == [] and load.cut == [] and load.refused == 0
     assert row["terms"] == 1 and row["gap_s"] < 1.5  # 0.15 on an idle machine: tests/e2e/failover.py --fault switch
     assert well.leader() is not active
-    assert "failover_released" in [e["type"] for e in well.rest(active, "GET", "events?page_size=1000").json()["events"]]
+    until(lambda: "failover_released" in well.events(active), "the event is written")
 
 
 @pytest.mark.parametrize("fault,bound", [("kill", 8.0), ("controlplane", 5.0), ("proxy", 8.0)])
@@ -99,7 +99,7 @@ def test_who_stood_still_admits_nothing_on_an_old_lease(well, what, leases):
                         {"authorization": f"Bearer {well.key}"}, timeout=1)
             except OSError:
                 pass
-    knockers = [threading.Thread(target=knock) for _ in range(4)]
+    knockers = [threading.Thread(target=knock, daemon=True) for _ in range(4)]
     for name in what:
         active.children[name].send_signal(signal.SIGSTOP)
     for t in knockers:
@@ -181,17 +181,17 @@ def test_a_wrong_target_is_refused_in_words(well):
 def test_a_node_with_a_lost_disk_gets_its_place_back_and_takes_over(well):
     active = well.leader()
     victim = next(n for n in well.nodes if n is not active)
+    old_uid = well.voters(active)[well.id(victim)]
     well.lose(victim)
     victim.spawn("controlplane"), victim.spawn("dataplane")
 
     def back():
         voters = json.loads(active.ctl("failover", "status").stdout)["voters"]
-        return len(voters) == 3 and all(v["member"] and v["connected"] and v["node_uid"] for v in voters)
-    until(lambda: not back(), "the old uid counts no more", 20)
+        return len(voters) == 3 and all(v["member"] and v["connected"] and v["node_uid"] not in ("", old_uid) for v in voters)
     until(back, "the new uid has the old one's place", 90)
     until(lambda: active.ctl("failover", "to", well.id(victim), check=False).returncode == 0, "the node with the new disk leads", 20)
     assert well.leader() is victim
-    assert "voters_changed" in [e["type"] for e in well.rest(active, "GET", "events?page_size=1000").json()["events"]]
+    until(lambda: "voters_changed" in well.events(active), "the event is written")
 
 
 def test_rolling_restart_under_load_fails_nothing(well):

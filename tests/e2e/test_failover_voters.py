@@ -74,8 +74,7 @@ def test_nodes_then_voters_from_three_to_five_and_back_fail_nothing(build):
         until(lambda: active.ctl("voters", "remove", "n4", "n5", check=False).returncode == 0, "the pair goes", 60)
         until(lambda: sorted(cluster.voters(active)) == ["n1", "n2", "n3"], "three voters", 120)
     assert load.bad() == [] and cluster.status(active)["term"] == term
-    kinds = [e["type"] for e in cluster.rest(active, "GET", "events?page_size=1000").json()["events"]]
-    assert kinds.count("voters_changed") >= 4
+    until(lambda: cluster.events(active).count("voters_changed") >= 4, "each change has its event")
 
 
 def test_all_disks_but_one_lost_nobody_serves_until_an_operator_says_so(build):

@@ -299,8 +299,7 @@ spec: {{guardrails: [{{ref: hook}}]}}
     assert asked == [
         {"guardrail": "hook", "direction": "input", "user_path": "/hooked/x", "texts": ["a colour"]},
         {"guardrail": "hook", "direction": "output", "user_path": "/hooked/x", "texts": ["a color"]}]
-    metrics = request(guarded.dataplane_ops, "GET", "/metrics").body.decode()
-    assert 'provider="webhook/hook"' in metrics
+    until(lambda: b'provider="webhook/hook"' in request(guarded.dataplane_ops, "GET", "/metrics").body, "it is counted")
     seen = len(provider.bodies)
     refused = guarded.chat(key, "oai/echo", "forbidden")
     assert refused.status == 400 and refused.json()["error"]["message"] == "Ask your manager. (guardrail 'hook')"

@@ -47,8 +47,7 @@ def test_a_credential_in_trouble_is_told_once_however_many_requests_fail(noisy: 
     (line,) = until(lambda: lines(noisy, event), event)
     assert line["level"] == "warn" and "provider up" in line["msg"]
     assert "up-secret" not in noisy.log("dataplane")
-    events = json.loads(noisy.ctl("events", "tail").stdout)["events"]
-    until(lambda: json.loads(noisy.ctl("events", "tail").stdout)["events"], "events")
+    events = until(lambda: json.loads(noisy.ctl("events", "tail").stdout)["events"], "events")
     assert len([e for e in events if e["type"] == event]) <= 1
 
 

@@ -70,10 +70,8 @@ def test_a_clustered_control_plane_with_every_range_at_one_end_serves_and_stops(
 
 def test_listeners_on_the_wildcard_of_ipv6_take_callers_over_ipv4_too():
     """The chart's listenAddress "::" is for IPv6 and dual stack."""
-    held = [socket.create_server(("::", 0), family=socket.AF_INET6, dualstack_ipv6=True) for _ in range(3)]
-    proxy, dataplane, controlplane = ports = [s.getsockname()[1] for s in held]
-    for s in held:
-        s.close()
+    first = 20000 + os.getpid() % 4000 * 3  # below the ports that the kernel hands out to other tests meanwhile
+    proxy, dataplane, controlplane = ports = range(first, first + 3)
     node = Node(AURORA_SERVER_LISTEN=f"[::]:{proxy}", AURORA_METRICS_DATAPLANE_LISTEN=f"[::]:{dataplane}",
                 AURORA_METRICS_CONTROLPLANE_LISTEN=f"[::]:{controlplane}")
     node.proxy, node.controlplane_ops = ("127.0.0.1", proxy), ("127.0.0.1", controlplane)

@@ -272,8 +272,8 @@ def test_what_is_kept_beside_the_rows_is_verified_and_repaired_on_every_node(own
         code, said, told = verify_all(node)
         assert code == 0, (said, told)
     until(lambda: n2.models(made["value"]).status == 200, "n2's data plane has the key again", 10)
-    events = json.loads(n2.ctl("events", "tail").stdout)["events"]
-    assert {"policy_check_failed", "policy_repaired"} <= {e["type"] for e in events}
+    until(lambda: {"policy_check_failed", "policy_repaired"} <= {e["type"] for e in json.loads(n2.ctl("events", "tail").stdout)["events"]},
+          "both events are written")
 
 
 def test_rows_that_a_node_has_lost_are_named_and_exchanged_again(own):
