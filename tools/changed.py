@@ -14,7 +14,7 @@ from collections import defaultdict
 from dataclasses import dataclass, field
 
 INCLUDE = re.compile(r'^\s*#\s*include\s*"([^"]+)"', re.M)
-NOT_HERE = {"bench", "models"}  # measure a release build; take minutes
+NOT_HERE = {"bench", "tidy"}  # measure a release build; takes minutes
 SERVED = ["bin/aurora", "bin/aurora-controlplane", "bin/aurora-ctl", "bin/aurora-dataplane", "bin/demo-provider"]
 
 

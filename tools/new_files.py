@@ -21,6 +21,7 @@ from dataclasses import dataclass
 
 OLDER = "tools/lint-older.txt"
 TIDY_SECONDS = 90  # for all files together; those that had no turn are named
+NOT_FOR_TIDY = re.compile(r" (-Xclang \S+|-include \S+cmake_pch\S+|--param=\S+|-W\S+)")
 
 
 def listed(root: str) -> list[str]:
@@ -77,12 +78,17 @@ def check(root: str) -> bool:
     return all(good)
 
 
+def is_typed(path: str) -> bool:
+    """Whether mypy checks it. Tests and their support code are left to ruff."""
+    return not path.startswith("tests/")
+
+
 def check_python(root: str, files: list[str]) -> Iterable[bool]:
     made = subprocess.run([f"{root}/tests/e2e/venv"], stdout=subprocess.PIPE, text=True, check=True)
     tools = made.stdout.strip() + "/bin"
     yield ran("ruff", [f"{tools}/ruff", "check", "--no-cache", *files], root)
     folders = defaultdict(list)
-    for path in files:
+    for path in filter(is_typed, files):
         folders[os.path.dirname(path)].append(os.path.basename(path))
     # Each folder on its own: a script imports its neighbours, and two folders have a conftest.py.
     for folder, names in folders.items():
@@ -114,10 +120,10 @@ def check_dashboard(root: str, files: list[str]) -> Iterable[bool]:
 
 
 def tidy(root: str, build_folder: str, everything: bool = False) -> bool:
-    """clang-tidy with the compile commands of a clang build, whose generated headers are there.
+    """clang-tidy with the compile commands of a build, whose generated headers are there.
 
-    Without `everything` there is no time for all files, so the ones that changed last come first. Files that are
-    compiled as one unit are checked as one, because most of the time goes into their common headers.
+    Without `everything` there is no time for all files, so the ones that changed last come first. New files that
+    are compiled as one unit are checked as one, because most of the time goes into their common headers.
     """
     files = latest_first(root, new_files(root))
     place = f"{build_folder}/tidy"
@@ -132,7 +138,7 @@ def tidy(root: str, build_folder: str, everything: bool = False) -> bool:
 
     def one(unit: Unit) -> bool:
         left = until - time.monotonic()
-        command = ["timeout", str(max(left, 0.1)), "clang-tidy", "-p", place, "--quiet"]
+        command = ["timeout", str(max(left, 0.01)), "clang-tidy", "-p", place, "--quiet"]
         command += ["--checks=-bugprone-suspicious-include", f"--header-filter=({reported})$", unit.command["file"]]
         p = subprocess.run(command, cwd=root, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, check=False)
         if p.returncode == 124:
@@ -145,16 +151,28 @@ def tidy(root: str, build_folder: str, everything: bool = False) -> bool:
     with ThreadPoolExecutor(os.cpu_count()) as pool:
         good = list(pool.map(one, units))
     print(f"lint: clang-tidy had no time for {len(unseen)} of {sum(len(unit.files) for unit in units)} new files")
+    print("".join(f"  not reached: {path}\n" for path in files if path in unseen), end="")
     return all(good)
 
 
 def latest_first(root: str, files: list[str]) -> list[str]:
-    """By the commits that touched them. In a clone without history the order stays."""
-    log = subprocess.run(
-        ["git", "log", "--format=", "--name-only", "-300"], cwd=root, capture_output=True, text=True, check=False
-    )
-    place = {path: i for i, path in reversed(list(enumerate(log.stdout.split("\n"))))}
-    return sorted(files, key=lambda path: place.get(path, len(place)))
+    """By the last change of their content, uncommitted changes first. In a clone without history the order stays."""
+
+    def git(*arguments: str) -> list[str]:
+        out = subprocess.run(["git", *arguments], cwd=root, capture_output=True, text=True, check=False).stdout
+        return [line for line in out.split("\n") if line]
+
+    order = git("ls-files", "-o", "--exclude-standard") + git("diff", "--name-only", "HEAD")
+    now: dict[str, str] = {}  # the present path of a file that was moved
+    for line in git("log", "--format=", "--name-status", "--find-renames", "-l0", "-300"):
+        status, *paths = line.split("\t")
+        path = now.get(paths[-1], paths[-1])
+        if status.startswith("R"):
+            now[paths[0]] = path  # a move changes include paths too, so even one below 100 % is no change
+        else:
+            order.append(path)
+    place = {path: i for i, path in reversed(list(enumerate(order)))}
+    return sorted(files, key=lambda path: place.get(path, len(order)))
 
 
 @dataclass(frozen=True)
@@ -175,5 +193,16 @@ def units_of(root: str, build_folder: str, wanted: list[str]) -> list[Unit]:
                 sources = re.findall(r'#include "([^"]+)"', f.read())
         files = [path for path in (os.path.relpath(source, root) for source in sources) if path in wanted]
         if files:
-            found.append(Unit(files, entry))
+            found.append(Unit(files, command_for(root, entry, files)))
     return sorted(found, key=lambda unit: min(wanted.index(path) for path in unit.files))
+
+
+def command_for(root: str, entry: dict[str, str], files: list[str]) -> dict[str, str]:
+    """`entry` for clang and for `files` alone. Without the precompiled header it also finds a missing include."""
+    command = NOT_FOR_TIDY.sub("", entry["command"]) + " -w"
+    source = entry["file"]
+    if "/Unity/" in source:
+        source = source.removesuffix(".cxx") + "_new.cxx"
+        with open(source, "w", encoding="utf-8") as f:
+            f.writelines(f'#include "{root}/{path}"\n' for path in files)
+    return {"directory": entry["directory"], "file": source, "command": command.replace(entry["file"], source)}

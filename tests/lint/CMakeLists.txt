@@ -6,11 +6,9 @@ add_test(NAME lint_finds_planted_violations
   COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 set_tests_properties(lint_finds_planted_violations PROPERTIES LABELS lint TIMEOUT 60)
 
-# Files that are newer than the check; clang-tidy needs the commands and the generated headers of a clang build.
+# Files that are newer than the check; clang-tidy needs the commands and the generated headers of a build.
 add_test(NAME lint_new_files COMMAND Python3::Interpreter ${PROJECT_SOURCE_DIR}/tools/lint --new)
 set_tests_properties(lint_new_files PROPERTIES LABELS lint TIMEOUT 600)  # the first one fetches packages
-if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-  get_filename_component(preset ${PROJECT_BINARY_DIR} NAME)
-  add_test(NAME lint_new_files_tidy COMMAND Python3::Interpreter ${PROJECT_SOURCE_DIR}/tools/lint --new --tidy ${preset})
-  set_tests_properties(lint_new_files_tidy PROPERTIES LABELS tidy TIMEOUT 150)
-endif()
+get_filename_component(preset ${PROJECT_BINARY_DIR} NAME)
+add_test(NAME lint_new_files_tidy COMMAND Python3::Interpreter ${PROJECT_SOURCE_DIR}/tools/lint --new --tidy ${preset})
+set_tests_properties(lint_new_files_tidy PROPERTIES LABELS tidy TIMEOUT 300)
