@@ -160,7 +160,8 @@ def apply(mistakes: list[Mistake], sources: dict[str, str]) -> tuple[dict[str, s
         limit[path] = begin
         changed[path] = text[:begin] + switched(text[begin:end], here) + text[end:]
     for path, text in changed.items():
-        changed[path] = f'#include "tests/mutants/mutant.h"\n#line 1 "{path}"\n{text}'
+        # A mistake may cause a warning, which the release preset makes an error. A system header has no warnings.
+        changed[path] = f'#pragma GCC system_header\n#include "tests/mutants/mutant.h"\n#line 1 "{path}"\n{text}'
     return changed, stale
 
 
@@ -187,10 +188,9 @@ def copy_tree(changed: dict[str, str]) -> None:
 
 
 def build(targets: list[str], jobs: int) -> None:
-    """A module as one unit, as the release has it: from nothing that is several times faster."""
-    units = ["-DCMAKE_UNITY_BUILD=ON", "-DCMAKE_UNITY_BUILD_BATCH_SIZE=12"]
-    for command in (["cmake", "--preset", "dev", *units],
-                    ["cmake", "--build", "build/dev", "--parallel", str(jobs), "--target", *targets]):
+    """With the flags of the release preset, so that ccache has every unit without a mistake from that build."""
+    for command in (["cmake", "--preset", "release"],
+                    ["cmake", "--build", "build/release", "--parallel", str(jobs), "--target", *targets]):
         done = subprocess.run(command, cwd=TREE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         if done.returncode:
             errors = [line for line in done.stdout.split("\n") if "error" in line]
@@ -199,7 +199,7 @@ def build(targets: list[str], jobs: int) -> None:
 
 def run(test: str, number: int, limit_s: float) -> End:
     name, _, cases = test.partition(" ")
-    command = [f"build/dev/tests/{name}", "--abort", "--filenames-as-tags", "--warn", "NoTests"]
+    command = [f"build/release/tests/{name}", "--abort", "--filenames-as-tags", "--warn", "NoTests"]
     env = {k: v for k, v in os.environ.items() if k != "AURORA_REWRITE"} | {"AURORA_MUTANT": str(number)}
     process = subprocess.Popen(command + [cases] * bool(cases), cwd=TREE, env=env, stdin=subprocess.DEVNULL,
                                stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True)
