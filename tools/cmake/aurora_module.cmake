@@ -3,7 +3,7 @@
 #               PCH messages                                   it includes the admin API's messages (compile_time.cmake)
 # aurora_binary(name SOURCES ... DEPS ...)                      an executable in build/<preset>/bin
 # aurora_test(name SOURCES ... DEPS ... LABELS unit)            one Catch2 binary = one CTest
-# aurora_fuzz(name SOURCES ... DEPS ... CORPUS dir)             libFuzzer target, run over its corpus and then 20 s
+# aurora_fuzz(name SOURCES ... DEPS ... CORPUS dir)             libFuzzer target, run over its corpus and then 3 s; 60 s with ctest -C soak
 include_guard()
 
 if(PROJECT_IS_TOP_LEVEL)  # else the flags are the project's that uses this one
@@ -39,6 +39,7 @@ if(LLD)
 endif()
 
 include(compile_time)
+include(core_tests)
 
 # A folder without a CMakeLists.txt groups the modules of one feature.
 function(aurora_add_modules)
@@ -91,6 +92,11 @@ function(aurora_test name)
   target_link_libraries(${name} PRIVATE aurora_flags ${ARG_DEPS} Catch2::Catch2WithMain)
   aurora_tune_test(${name})
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
+  aurora_is_core_test(${name} core)
+  if(core)
+    list(APPEND ARG_LABELS core)
+    add_dependencies(core_tests ${name})
+  endif()
   add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   set_tests_properties(${name} PROPERTIES LABELS "${ARG_LABELS}" TIMEOUT ${ARG_TIMEOUT})
   if(ARG_COST)
@@ -110,10 +116,14 @@ function(aurora_fuzz name)
     add_custom_target(fuzzers)
   endif()
   add_dependencies(fuzzers ${name})
+  add_dependencies(core_tests ${name})
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/fuzz)
   # New inputs go to the build tree; the committed corpus is read only.
   file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/fuzz/${name}.corpus)
-  add_test(NAME ${name} COMMAND ${name} -max_total_time=20 -timeout=10 -rss_limit_mb=2048 -print_final_stats=1
-           ${PROJECT_BINARY_DIR}/fuzz/${name}.corpus ${ARG_CORPUS})
-  set_tests_properties(${name} PROPERTIES LABELS fuzz TIMEOUT 120)
+  set(arguments -timeout=30 -rss_limit_mb=2048 -print_final_stats=1 ${PROJECT_BINARY_DIR}/fuzz/${name}.corpus
+                ${ARG_CORPUS})
+  add_test(NAME ${name} COMMAND ${name} -max_total_time=3 ${arguments})
+  set_tests_properties(${name} PROPERTIES LABELS "fuzz;core" TIMEOUT 300)
+  add_test(NAME ${name}_long CONFIGURATIONS soak COMMAND ${name} -max_total_time=60 ${arguments})
+  set_tests_properties(${name}_long PROPERTIES LABELS long TIMEOUT 300)
 endfunction()

@@ -10,6 +10,12 @@ set(AURORA_LIGHT_MODULES
     limits_config limits_relay litellm main_parts policy_audit policy_backup policy_rbac policyfile process protojson
     proxy_explain server_harness snapshot_cloud_auth streams_mesh sync_parts)
 
+# With AURORA_QUICK_BUILD and a sanitizer only these are optimized: their tests loop over megabytes or over thousands of
+# histories. For all others, optimizing sanitized code takes longer than running their tests.
+set(AURORA_OPTIMIZED_WHEN_SANITIZED
+    cluster_election election_sim_world gossip_swim guardrails_pii guardrails_regex http http_payload limits_ledger
+    membership_sim_world policy_replication policy_store quota_sim_world replication_sim_world)
+
 if(AURORA_SANITIZE)
   set(AURORA_LIGHT_FLAGS -O0)
 elseif(AURORA_QUICK_BUILD)
@@ -51,7 +57,12 @@ function(aurora_precompile target name)
 endfunction()
 
 function(aurora_tune_module name headers)
-  if(NOT name IN_LIST AURORA_LIGHT_MODULES)
+  set(optimized ON)
+  if(name IN_LIST AURORA_LIGHT_MODULES OR
+     (AURORA_SANITIZE AND AURORA_QUICK_BUILD AND NOT name IN_LIST AURORA_OPTIMIZED_WHEN_SANITIZED))
+    set(optimized OFF)
+  endif()
+  if(optimized)
     # With a precompiled <string>, g++ 12 reports impossible lengths in the code that it inlines from there.
     aurora_precompile(aurora_${name} optimized
                       FLAGS "$<$<CXX_COMPILER_ID:GNU>:SHELL:-Wno-stringop-overflow -Wno-stringop-overread -Wno-array-bounds>")
@@ -71,7 +82,9 @@ endfunction()
 # Optimizing Catch's macros takes minutes, and only the modules need it.
 function(aurora_tune_test name)
   set(flags -O0 -fPIC)  # a precompiled header fits only code that is position-independent in the same way
-  if(AURORA_QUICK_BUILD)
+  if(AURORA_FUZZ)
+    list(APPEND flags -fno-sanitize=fuzzer-no-link)
+  elseif(AURORA_QUICK_BUILD AND NOT AURORA_SANITIZE)
     list(APPEND flags -g0)
   endif()
   set_target_properties(${name} PROPERTIES POSITION_INDEPENDENT_CODE OFF)

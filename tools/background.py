@@ -1,0 +1,50 @@
+"""Runs commands beside the phases of tools/test, so that both cores have work while tests wait."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import tempfile
+import threading
+import time
+from dataclasses import dataclass
+
+IDLE = ["chrt", "--idle", "0"]  # prefix: the command gets only the time that no other process wants
+
+
+@dataclass(frozen=True)
+class Result:
+    name: str
+    code: int
+    output: str
+    seconds: float
+    cpu_seconds: float
+
+
+def reap(process: subprocess.Popen[str]) -> tuple[int, float]:
+    """Waits for the process. Returns its exit code and the CPU seconds that it and its children used."""
+    _, status, usage = os.wait4(process.pid, 0)
+    process.returncode = os.waitstatus_to_exitcode(status)
+    return process.returncode, usage.ru_utime + usage.ru_stime
+
+
+class Background:
+    """Runs named commands one after the other, and collects their output."""
+
+    def __init__(self, commands: dict[str, list[str]]) -> None:
+        self._results: list[Result] = []
+        self._thread = threading.Thread(target=self._run, args=(commands,), daemon=True)
+        self._thread.start()
+
+    def _run(self, commands: dict[str, list[str]]) -> None:
+        for name, command in commands.items():
+            started = time.monotonic()
+            with tempfile.TemporaryFile("w+", errors="replace") as output:
+                process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output, text=True)
+                code, cpu_seconds = reap(process)
+                output.seek(0)
+                self._results.append(Result(name, code, output.read(), time.monotonic() - started, cpu_seconds))
+
+    def wait(self) -> list[Result]:
+        self._thread.join()
+        return self._results

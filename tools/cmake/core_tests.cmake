@@ -1,0 +1,27 @@
+# The tests that every tools/test runs under a sanitizer: label `core`, target `core_tests`. tools/test --soak runs all
+# tests under each sanitizer, so a test that is not selected here still runs there.
+include_guard()
+
+# ASan and UBSan: the code that reads bytes from clients, providers and peers, and the pure cores.
+set(AURORA_ASAN_CORE_FOLDERS
+    "^tests/(shared|dataplane|controlplane/(gossip/(wire|swim)|cluster/election|policy/(kinds|replication)))(/|$)")
+set(AURORA_ASAN_SLOW_TESTS server_swap_test snapshot_test)  # they load 100 000 keys
+# TSan: the modules that hand data from one thread to another.
+set(AURORA_TSAN_CORE_TESTS backup_test log_test metering_test otlp_test quota_test rolepage_test uv_test)
+
+if(AURORA_SANITIZE AND AURORA_TESTS)
+  add_custom_target(core_tests)
+endif()
+
+function(aurora_is_core_test name out)
+  file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
+  set(core OFF)
+  if(AURORA_SANITIZE STREQUAL "thread")
+    if(name IN_LIST AURORA_TSAN_CORE_TESTS)
+      set(core ON)
+    endif()
+  elseif(AURORA_SANITIZE AND folder MATCHES "${AURORA_ASAN_CORE_FOLDERS}" AND NOT name IN_LIST AURORA_ASAN_SLOW_TESTS)
+    set(core ON)
+  endif()
+  set(${out} ${core} PARENT_SCOPE)
+endfunction()
