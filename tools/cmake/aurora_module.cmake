@@ -97,7 +97,9 @@ function(aurora_test name)
     list(APPEND ARG_LABELS core)
     add_dependencies(core_tests ${name})
   endif()
-  add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+  # The preset asan runs the cases tagged [long]; unoptimized and with coverage counters they would take minutes.
+  add_test(NAME ${name} COMMAND ${name} $<$<BOOL:${AURORA_FUZZ}>:~[long]> COMMAND_EXPAND_LISTS
+           WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   set_tests_properties(${name} PROPERTIES LABELS "${ARG_LABELS}" TIMEOUT ${ARG_TIMEOUT})
   if(ARG_COST)
     set_tests_properties(${name} PROPERTIES COST ${ARG_COST})  # its approximate duration in seconds, so that CTest starts long tests first

@@ -5,7 +5,7 @@ include_guard()
 # ASan and UBSan: the code that reads bytes from clients, providers and peers, and the pure cores.
 set(AURORA_ASAN_CORE_FOLDERS
     "^tests/(shared|dataplane|controlplane/(gossip/(wire|swim)|cluster/election|policy/(kinds|replication)))(/|$)")
-set(AURORA_ASAN_SLOW_TESTS server_swap_test snapshot_test)  # they load 100 000 keys
+set(AURORA_ASAN_SLOW_TESTS gossipwire_bounds_test server_swap_test snapshot_test)
 # TSan: the modules that hand data from one thread to another.
 set(AURORA_TSAN_CORE_TESTS backup_test log_test metering_test otlp_test quota_test rolepage_test uv_test)
 
