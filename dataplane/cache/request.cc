@@ -6,6 +6,7 @@
 #include <string>
 
 #include "dataplane/translate/ir/json.h"
+#include "dataplane/translate/protocols/table.h"
 #include "shared/http/message.h"
 
 namespace aurora::cache {
@@ -155,37 +156,18 @@ Key KeyOf(const Question& question, Readers readers, crypto::Sha256& sha256) {
 bool IsWhole(const routes::RouteInfo& route, bool events, std::string_view body) {
   // A text of the answer cannot contain what is looked for here: JSON escapes its quotes, line breaks and zeros.
   const auto has = [body](std::string_view bytes) { return body.find(bytes) != std::string_view::npos; };
-  const auto has_line = [&](const std::string& begin) { return body.starts_with(begin) || has("\n" + begin); };
   if (body.empty() || has("\"error\":{") || has("\"error\": {")) {
     return false;
   }
-  if (route.dialect == model::Dialect::kCohere && route.action == routes::Action::kGenerate &&
-      (has("\"ERROR\"") || has("\"TIMEOUT\""))) {  // its finish_reason
+  const dialect::ResponseFormat& format = dialect::InfoOf(route.dialect).response;
+  if (route.action == routes::Action::kGenerate &&
+      std::any_of(format.failure_marks.begin(), format.failure_marks.end(), has)) {
     return false;
   }
   if (!events) {
     return body.find_first_of("{[") != std::string_view::npos;
   }
-  if (route.streaming == routes::Streaming::kNever) {
-    return false;
-  }
-  switch (route.dialect) {
-    case model::Dialect::kChat:
-      return has_line("data: [DONE]") || has_line("data:[DONE]");
-    case model::Dialect::kMessages:
-      return has_line("event: message_stop");
-    case model::Dialect::kResponses:
-      return has_line("event: response.completed");
-    case model::Dialect::kGemini:
-      return has("\"finishReason\"");
-    case model::Dialect::kConverse:
-      return has(std::string_view("\0\x0bmessageStop", 13));  // the type in its frame, with its size before it
-    case model::Dialect::kCohere:
-      return has("\"message-end\"");
-    case model::Dialect::kVertex:
-      break;
-  }
-  return false;
+  return route.streaming != routes::Streaming::kNever && format.has_end(body);
 }
 
 }  // namespace aurora::cache

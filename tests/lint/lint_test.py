@@ -19,6 +19,8 @@ PLANTED = {
     "shared/base/i.cc": ("// " + "y" * 130 + "\n", "133 columns"),
     "shared/base/j.cc": ("  throw 1;\n", "no throw"),
     "shared/base/k.cc": ("  co_await x;\n", "no coroutines"),
+    "dataplane/cache/a.cc": ("switch (p) {\n  case model::Dialect::kChat: {\n    f('{');\n  }\n  default:\n    g();\n}\n", "has a default"),
+    "dataplane/cache/b.cc": ("switch (r) {\n  default:\n  case routes::Action::kNone:\n    g();\n}\n", "has a default"),
     "docs/m.md": ("# A\n[gone](n.md)\n", "links to n.md"),
     "docs/o.md": ("# A\n[a](#a) [web](https://example.net) [b](m.md#b)\n", "links to #b, which is no heading of docs/m.md"),
     "shared/base/q.h": (HEAD + "// Source: docs/gone.md.\n", "cites docs/gone.md"),
@@ -33,6 +35,7 @@ PLANTED = {
 }
 # Nothing is found here.
 CLEAN = {
+    "dataplane/cache/c.cc": "switch (p) {\n  case Protocol::kChat:\n    switch (status) {\n      default:\n        g();\n    }\n}\n",
     "docs/rules.md": "# The rules\n- **A11. One.** `e.h`, [A](m.md#a)\n\n| I3 | two |\n",
     "shared/base/y.h": HEAD + "// Source: docs/rules.md#the-rules, rule A11; e.h, shared/base/e.h. I3 holds. https://a.example/b.md\n",
 }

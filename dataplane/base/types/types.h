@@ -91,6 +91,12 @@ struct Provider {
   Resilience resilience;
   // "Host: …\r\n" and all other header lines that are the same for each request, without the credential.
   std::string constant_lines;
+
+  // Whether it takes a body in this protocol as it is.
+  bool Speaks(Dialect protocol) const {
+    return protocol == Dialect::kResponses ? dialect == Dialect::kChat && provider::InfoOf(type).responses
+                                           : dialect == protocol;
+  }
 };
 
 // nullopt = any, empty = none. Sorted for binary search.

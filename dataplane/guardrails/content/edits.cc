@@ -88,20 +88,4 @@ void Edits::Replace(const Text& text, std::string_view was, std::string_view now
   Replace(text.content.substr(front.at, rest.at - front.at), std::move(escaped));
 }
 
-void Edits::Apply(std::string_view body, std::string& out) {
-  std::stable_sort(edits_.begin(), edits_.end(), [](const Edit& a, const Edit& b) {
-    return a.old.data() != b.old.data() ? a.old.data() < b.old.data() : a.old.empty() && !b.old.empty();
-  });
-  const char* at = body.data();
-  for (const Edit& edit : edits_) {
-    if (edit.old.data() < at) {
-      continue;
-    }
-    out.append(at, edit.old.data());
-    out += edit.text;
-    at = edit.old.data() + edit.old.size();
-  }
-  out.append(at, body.data() + body.size());
-}
-
 }  // namespace aurora::guard

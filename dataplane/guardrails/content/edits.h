@@ -1,42 +1,19 @@
-// Edits: replacements in a JSON body. All other bytes stay as they came.
+// Edits: replacements of the texts in a JSON body. All other bytes stay as they came.
 // Thread: pure. Lifetime: the body must stay until Apply.
 #pragma once
 
-#include <string>
 #include <string_view>
-#include <vector>
 
 #include "dataplane/guardrails/content/texts.h"
+#include "dataplane/translate/ir/json_edits.h"
 
 namespace aurora::guard {
 
-class Edits {
+class Edits : public dialect::JsonEdits {
  public:
-  bool empty() const { return edits_.empty(); }
-  void Clear() { edits_.clear(); }
-
-  // Replaces bytes of the body, or inserts text before `old` if that is empty. What is inserted at one place keeps its
-  // order. An edit inside of replaced bytes is left out.
-  void Replace(std::string_view old, std::string text) { edits_.push_back({old, std::move(text)}); }
+  using JsonEdits::Replace;
   // Replaces what differs between a text and its new form. `was`: the text without its escapes.
   void Replace(const Text& text, std::string_view was, std::string_view now);
-
-  // Adds the edits of another list.
-  void Take(Edits&& other) {
-    for (Edit& edit : other.edits_) {
-      edits_.push_back(std::move(edit));
-    }
-  }
-
-  // Appends the changed body.
-  void Apply(std::string_view body, std::string& out);
-
- private:
-  struct Edit {
-    std::string_view old;
-    std::string text;
-  };
-  std::vector<Edit> edits_;
 };
 
 }  // namespace aurora::guard

@@ -1,5 +1,7 @@
 #include "dataplane/guardrails/content/talk.h"
 
+#include "dataplane/translate/protocols/table.h"
+
 namespace aurora::guard {
 namespace {
 
@@ -15,10 +17,8 @@ Talk TalkOfPassthrough(model::Dialect there, dialect::Json body, Protocol& proto
   if (!body["messages"]) {
     return Talk::kUnclear;
   }
-  protocol = there == model::Dialect::kAnthropic || body["anthropic_version"] ? Protocol::kMessages
-             : there == model::Dialect::kCohere                               ? Protocol::kCohere
-             : there == model::Dialect::kConverse                             ? Protocol::kConverse
-                                                                              : Protocol::kChat;
+  const bool has_messages = there != Protocol::kVertex && dialect::InfoOf(there).request.fields.list == "messages";
+  protocol = body["anthropic_version"] ? Protocol::kMessages : has_messages ? there : Protocol::kChat;
   if (protocol == Protocol::kConverse) {  // models of others that Amazon serves have other messages
     for (const dialect::Json message : body["messages"]) {
       if (!message["content"].is_array()) {
@@ -32,12 +32,12 @@ Talk TalkOfPassthrough(model::Dialect there, dialect::Json body, Protocol& proto
 }  // namespace
 
 Talk TalkOf(const routes::RouteInfo& route, model::Dialect there, dialect::Json body, Protocol& protocol) {
-  protocol = static_cast<Protocol>(route.dialect);
+  protocol = route.dialect;
   switch (route.request_text) {
     case RequestText::kConversation:
       return Talk::kYes;
     case RequestText::kConversationIfListed:
-      return body[dialect::ListName(protocol)] ? Talk::kYes : Talk::kNone;
+      return body[dialect::InfoOf(protocol).request.fields.list] ? Talk::kYes : Talk::kNone;
     case RequestText::kAnyProtocol:
       return TalkOfPassthrough(there, body, protocol);
     case RequestText::kPromptWithoutPlace:

@@ -3,4 +3,4 @@ aurora_module(guardrails_engine
        prompt.cc recorder.cc redactor.cc restorer.cc source.cc stream_check.cc text_pass.cc webhook.cc
   DEPS aurora::base aurora::http_headers aurora::http_payload aurora::base_types aurora::translate_ir
        aurora::guardrails_pii aurora::provider aurora::guardrails_regex aurora::filter aurora::guardrails_content
-       aurora::translate_translator PkgConfig::RE2 aurora::http_routes)
+       aurora::translate_translator PkgConfig::RE2 aurora::http_routes aurora::translate_protocols)

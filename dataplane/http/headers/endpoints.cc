@@ -8,7 +8,6 @@
 namespace aurora::heads {
 namespace {
 
-using model::Dialect;
 using routes::Matching;
 
 // Matches "/v1/files" and the paths below it, but not "/v1/filesystem".
@@ -147,11 +146,12 @@ bool MethodAllowed(const EndpointInfo& info, http::Method method) {
 }
 
 model::Dialect DialectOfPath(std::string_view path) {
-  return path.starts_with("/v1/messages") || path.starts_with("/messages") ? Dialect::kAnthropic
-         : path.starts_with("/v1beta")                                     ? Dialect::kGemini
-         : path.starts_with("/model/")                                     ? Dialect::kConverse
-         : path.starts_with("/v2/")                                        ? Dialect::kCohere
-                                                                           : Dialect::kOpenAi;
+  for (const routes::PathSpace& space : routes::kPathSpaces) {
+    if (path.starts_with(space.prefix)) {
+      return space.protocol;
+    }
+  }
+  return model::Dialect::kOpenAi;
 }
 
 std::string_view ModelInPath(std::string_view path) {

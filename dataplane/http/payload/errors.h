@@ -1,14 +1,11 @@
-// Errors in the form that the caller's SDK expects.
-// OpenAI: {"error":{"type","message","param","code"}}. Anthropic: {"type":"error","error":{"type","message"}}.
-// Gemini: {"error":{"code","message","status"}}, where code is the HTTP status.
-// Thread: pure. Bounds: writes at most ErrorBytesMax() into the caller's buffer. Every value is JSON-escaped.
+// ApiError: an error that this node returns. dataplane/translate/protocols/errors.h writes it in a client's protocol.
+// Thread: a value.
 #pragma once
 
 #include <cstddef>
 #include <string>
 #include <string_view>
 
-#include "dataplane/base/types/types.h"
 #include "shared/http/encoder.h"
 
 namespace aurora::llm {
@@ -20,15 +17,10 @@ struct ApiError {
   std::string_view param;    // "" = null
 };
 
-// An upper bound for the output of RenderError and RenderErrorEvent.
+// An upper bound for the output of an ErrorRenderer.
 size_t ErrorBytesMax(const ApiError& error);
 
-// The dialect's error type for a status: "invalid_request_error", "authentication_error", …
-std::string_view ErrorType(model::Dialect dialect, int status);
-
-void RenderError(model::Dialect dialect, const ApiError& error, http::Buffer& out);
-// Writes the error as one server-sent event, with its final blank line.
-void RenderErrorEvent(model::Dialect dialect, const ApiError& error, http::Buffer& out);
+using ErrorRenderer = void (*)(const ApiError& error, http::Buffer& out);
 
 // Appends `s` as a JSON string with quotes. Bytes >= 0x80 are not escaped.
 void AppendJsonString(http::Buffer& out, std::string_view s);

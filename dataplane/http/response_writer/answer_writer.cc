@@ -258,8 +258,8 @@ void AnswerWriter::End(memory::Arena& arena, memory::Pieces& client) {
   }
 }
 
-size_t AnswerWriter::Break(model::Dialect dialect, const llm::ApiError& error, bool inside_event, memory::Arena& arena,
-                           memory::Pieces& client) {
+size_t AnswerWriter::Break(llm::ErrorRenderer render_event, const llm::ApiError& error, bool inside_event,
+                           memory::Arena& arena, memory::Pieces& client) {
   keep_ = false;
   if (!events_ || framing_ == Framing::kLength) {
     return 0;
@@ -268,7 +268,7 @@ size_t AnswerWriter::Break(model::Dialect dialect, const llm::ApiError& error, b
   const size_t bound = llm::ErrorBytesMax(error) + 64;
   char* text = arena.Allocate(bound);
   http::Buffer event(std::span<char>(text, bound));
-  llm::RenderErrorEvent(dialect, error, event);
+  render_event(error, event);
   const size_t all = sent + Body(event.view(), arena, client);
   End(arena, client);
   return all;

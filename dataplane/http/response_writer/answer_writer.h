@@ -93,7 +93,7 @@ class AnswerWriter {
   // Ends an answer that cannot be completed. A stream gets an error event. The caller must close the connection of any
   // other answer, so that no client takes it for complete. `inside_event`: the bytes so far end within an event.
   // Returns what Body() returns.
-  size_t Break(model::Dialect dialect, const llm::ApiError& error, bool inside_event, memory::Arena& arena,
+  size_t Break(llm::ErrorRenderer render_event, const llm::ApiError& error, bool inside_event, memory::Arena& arena,
                memory::Pieces& client);
 
   bool begun() const { return framing_ != Framing::kNotBegun; }

@@ -155,6 +155,13 @@ extern const std::span<const RouteInfo> kFixedRoutes;
 // The routes whose path names the model.
 extern const std::span<const RouteInfo> kModelRoutes;
 
+// Paths that begin like this get their errors in this protocol if they match no route. Others get OpenAI's.
+struct PathSpace {
+  std::string_view prefix = kRequired;
+  provider::Protocol protocol = kRequired;
+};
+extern const std::span<const PathSpace> kPathSpaces;
+
 // For requests that this node makes or simulates.
 extern const RouteInfo& kChatCompletions;
 extern const RouteInfo& kMessages;

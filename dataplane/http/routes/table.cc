@@ -97,6 +97,11 @@ constexpr RouteInfo kModelRows[] = {
      rules::kConverseStream},
 };
 
+constexpr PathSpace kSpaces[] = {
+    {"/v1/messages", Protocol::kMessages}, {"/messages", Protocol::kMessages}, {"/v1beta", Protocol::kGemini},
+    {"/model/", Protocol::kConverse},      {"/v2/", Protocol::kCohere},
+};
+
 // A path without a row does not compile.
 consteval const RouteInfo& RowOf(std::string_view path) {
   const RouteInfo* row = kFixedRows;
@@ -110,6 +115,7 @@ consteval const RouteInfo& RowOf(std::string_view path) {
 
 constinit const std::span<const RouteInfo> kFixedRoutes = kFixedRows;
 constinit const std::span<const RouteInfo> kModelRoutes = kModelRows;
+constinit const std::span<const PathSpace> kPathSpaces = kSpaces;
 constinit const RouteInfo& kChatCompletions = RowOf("/v1/chat/completions");
 constinit const RouteInfo& kMessages = RowOf("/v1/messages");
 

@@ -6,4 +6,4 @@ aurora_module(proxy_exchange
   DEPS aurora::base aurora::base_memory aurora::base_types aurora::cache aurora::crypto aurora::filter aurora::http
        aurora::http_headers aurora::http_payload aurora::http_response_writer aurora::proxy_admission
        aurora::proxy_settlement aurora::routing_auth aurora::routing_health aurora::routing_router
-       aurora::telemetry_tracing aurora::translate_file_fetch aurora::translate_translator)
+       aurora::telemetry_tracing aurora::translate_file_fetch aurora::translate_translator aurora::translate_protocols)

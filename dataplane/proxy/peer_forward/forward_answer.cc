@@ -5,6 +5,7 @@
 
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/proxy/peer_forward/forward.h"
+#include "dataplane/translate/protocols/errors.h"
 #include "shared/http/encoder.h"
 
 namespace aurora::forward {
@@ -175,7 +176,7 @@ void Forward::Fail(const llm::ApiError& error, std::string_view extra_lines, End
   const size_t bound = llm::ErrorBytesMax(error);
   char* space = deps_.context.arena->Allocate(bound);
   http::Buffer body(std::span<char>(space, bound));
-  llm::RenderError(dialect_, error, body);
+  dialect::RenderError(dialect_, error, body);
   deps_.context.arena->ShrinkTo(space + body.size());
   const bool endless = head_.body() == http::Head::Body::kLength && head_.content_length() > kSwallowMax;
   close_ = close_ || (!request_over_ && endless);
@@ -201,7 +202,8 @@ void Forward::Fail(const llm::ApiError& error, std::string_view extra_lines, End
 void Forward::Break(const llm::ApiError& error, Outbox& out) {
   out.close_client = true;
   const bool inside_event = last_[0] != '\n' || last_[1] != '\n';
-  record_.response_bytes += writer_.Break(dialect_, error, inside_event, *deps_.context.arena, out.client);
+  record_.response_bytes +=
+      writer_.Break(dialect::ErrorEventOf(dialect_), error, inside_event, *deps_.context.arena, out.client);
 }
 
 void Forward::DropUpstream(Outbox& out) {

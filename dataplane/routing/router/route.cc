@@ -5,6 +5,7 @@
 #include "dataplane/routing/health/affinity.h"
 #include "dataplane/base/types/charge.h"
 #include "dataplane/routing/auth/access.h"
+#include "dataplane/translate/protocols/table.h"
 #include "shared/base/check.h"
 #include "shared/provider/types.h"
 
@@ -208,9 +209,7 @@ void ResolveAlias(const model::Alias& alias, uint64_t conversation, health::Heal
 bool Relays(const model::Provider& provider, const routes::RouteInfo& endpoint) {
   switch (endpoint.relayed_by) {
     case routes::RelayedBy::kOwnProtocol:
-      return endpoint.dialect == model::Dialect::kResponses
-                 ? provider.dialect == model::Dialect::kOpenAi && provider::InfoOf(provider.type).responses
-                 : provider.dialect == endpoint.dialect;
+      return provider.Speaks(endpoint.dialect);
     case routes::RelayedBy::kOpenAiAndCohere:
       return provider.dialect == model::Dialect::kOpenAi || provider.dialect == model::Dialect::kCohere;
     case routes::RelayedBy::kAll:
@@ -226,8 +225,7 @@ bool Serves(const model::Provider& provider, const routes::RouteInfo& endpoint) 
     case routes::TranslatedFor::kAll:
       return true;
     case routes::TranslatedFor::kEmbeddingProviders:
-      return provider.dialect == model::Dialect::kOpenAi || provider.dialect == model::Dialect::kGemini ||
-             provider.dialect == model::Dialect::kCohere || provider.dialect == model::Dialect::kConverse;
+      return dialect::HasEmbeddings(provider.dialect);
     case routes::TranslatedFor::kNone:
       break;
   }

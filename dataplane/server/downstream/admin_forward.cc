@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "dataplane/base/memory/arena.h"
+#include "dataplane/translate/protocols/errors.h"
 #include "shared/http/encoder.h"
 
 namespace aurora::server {
@@ -186,7 +187,7 @@ void AdminForward::Fail(int status, std::string_view code, std::string_view mess
     const llm::ApiError error{status, code, message, ""};
     const size_t bound = llm::ErrorBytesMax(error);
     http::Buffer body(std::span<char>(context_.arena->Allocate(bound), bound));
-    llm::RenderError(model::Dialect::kOpenAi, error, body);
+    dialect::RenderError(model::Dialect::kOpenAi, error, body);
     writer_.Own(status, "application/json", body.view(), {}, "", AskerNow(), *context_.arena, out.client);
   }
   out.close_client = true;

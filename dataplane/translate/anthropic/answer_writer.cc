@@ -188,18 +188,4 @@ void MessagesAnswerWriter::WriteWhole(const AnswerHead& head, const Answer& answ
   writer.EndObject();
 }
 
-void WriteMessagesError(const Failure& failure, std::string& out) {
-  JsonWriter writer(out);
-  writer.Object().Text("type", "error").Object("error").Text("type", MessagesErrorType(failure.status));
-  writer.Name("message");
-  out += '"';
-  if (!failure.param.empty()) {  // the protocol has no field for it
-    AppendEscaped(out, failure.param);
-    out += ": ";
-  }
-  AppendEscaped(out, failure.message);
-  out += "\"";
-  writer.EndObject().EndObject();
-}
-
 }  // namespace aurora::dialect

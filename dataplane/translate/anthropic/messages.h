@@ -16,8 +16,12 @@
 #include "dataplane/translate/ir/losses.h"
 #include "dataplane/translate/ir/message.h"
 #include "dataplane/translate/ir/models.h"
+#include "dataplane/translate/ir/protocol_info.h"
 
 namespace aurora::dialect {
+
+extern const ProtocolInfo kMessagesProtocol;
+extern const ErrorFormat kMessagesErrorFormat;
 
 void ReadMessagesRequest(Json body, Request& request, memory::Arena& arena, Losses& losses);
 // Reads the member `thinking`, which Converse passes on, too.
@@ -32,16 +36,17 @@ void ReadMessagesAnswer(Json document, AnswerSink& sink);
 
 // Writes the answer for a client. Thread: one loop. Always: a signature goes out whole, because clients keep only the
 // last piece.
-class MessagesAnswerWriter {
+class MessagesAnswerWriter final : public ResponseWriter {
  public:
   // The first event.
-  void Start(const AnswerHead& head, const Answer& answer, std::string& out);
-  void Write(const AnswerHead& head, const Event& event, std::string& out);
-  void Finish(const AnswerHead& head, const Answer& answer, std::string& out);
+  void Start(const AnswerHead& head, const Answer& answer, std::string& out) override;
+  void Write(const AnswerHead& head, const Event& event, std::string& out) override;
+  void Finish(const AnswerHead& head, const Answer& answer, std::string& out) override;
   // The stream broke off.
-  void Fail(const AnswerHead& head, const Answer& answer, std::string& out);
+  void Fail(const AnswerHead& head, const Answer& answer, std::string& out) override;
 
-  static void WriteWhole(const AnswerHead& head, const Answer& answer, std::span<const Event> events, std::string& out);
+  void WriteWhole(const AnswerHead& head, const Answer& answer, std::span<const Event> events,
+                  std::string& out) override;
 };
 
 // Reads an error. `status` is that of the answer; 0 = the error came inside a stream.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "dataplane/translate/ir/fields.h"
 #include "dataplane/translate/ir/text.h"
 
 namespace aurora::dialect {
@@ -32,8 +33,7 @@ class Planner {
       const bool assistant = messages[i].role == Role::kAssistant;
       if (!Carries(request_, messages[i], target_.provider)) {
         if (i + 1 == messages.size() && !assistant) {
-          losses_.RefuseItem(ListName(request_.client), messages[i].index, "The last message is empty.",
-                             "invalid_value");
+          losses_.RefuseItem(request_.fields->list, messages[i].index, "The last message is empty.", "invalid_value");
         }
         continue;
       }
@@ -43,9 +43,9 @@ class Planner {
       plan_.turns.back().last = i;
     }
     if (plan_.turns.empty()) {
-      losses_.Refuse(ListName(request_.client), "The request has no message.", "invalid_value");
+      losses_.Refuse(request_.fields->list, "The request has no message.", "invalid_value");
     } else if (plan_.turns.back().assistant && !plan_.facts.continues && plan_.facts.known) {
-      losses_.RefuseItem(ListName(request_.client), messages[plan_.turns.back().last].index,
+      losses_.RefuseItem(request_.fields->list, messages[plan_.turns.back().last].index,
                          "This model does not continue a message of the assistant. The last one must be the user's.");
     }
   }
@@ -76,7 +76,7 @@ class Planner {
       }
     }
     if (request_.choice.choice == Choice::kAny && (plan_.thinks || !facts.forced_tool)) {
-      losses_.Refuse(ChoiceField(request_.client), "This model cannot be forced to call a tool while it thinks.");
+      losses_.Refuse(request_.fields->choice, "This model cannot be forced to call a tool while it thinks.");
     }
     plan_.format_tool = request_.format.format == Format::kSchema && facts.known && !facts.schema;
     if (plan_.format_tool && plan_.thinks) {
@@ -85,7 +85,7 @@ class Planner {
   }
   void DropThinking() {
     plan_.thinks = false;
-    losses_.Drop(ThinkingField(request_.client));
+    losses_.Drop(request_.fields->thinking);
   }
 
   // With a fixed budget, the turn that calls tools must start with its thinking. If a client did not return it, this
@@ -119,14 +119,14 @@ class Planner {
       const bool both = facts.one_of_sampling && request_.temperature;
       const bool too_low = plan_.thinks && facts.known && request_.top_p.Number().value_or(0) < 0.95;
       if (!facts.sampling || both || too_low) {
-        losses_.Drop(TopPField(request_.client));
+        losses_.Drop(request_.fields->top_p);
       } else {
         plan_.top_p = request_.top_p.raw();
       }
     }
     if (request_.top_k) {
       if (!facts.sampling || plan_.thinks) {
-        losses_.Drop(TopKField(request_.client));
+        losses_.Drop(request_.fields->top_k);
       } else {
         plan_.top_k = request_.top_k.raw();
       }

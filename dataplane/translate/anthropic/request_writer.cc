@@ -59,7 +59,7 @@ class MessagesRequestWriter : RequestWriterBase {
     } else if (plan_.thinks) {
       writer_.Object("thinking").Text("type", "enabled").Number("budget_tokens", plan_.budget).EndObject();
     } else if (request_.thinking.off() && facts_.always_thinks) {
-      losses_.Drop(ThinkingField(request_.client));
+      losses_.Drop(request_.fields->thinking);
     } else if (request_.thinking.off() && facts_.effort) {
       writer_.Object("thinking").Text("type", "disabled").EndObject();
     }
@@ -163,7 +163,7 @@ class MessagesRequestWriter : RequestWriterBase {
       Contents(request_.messages[i], false, false);
     }
     if (json) {
-      losses_.Drop(FormatField(request_.client));
+      losses_.Drop(request_.fields->format);
       writer_.Object().Text("type", "text").Text("text", "Answer with one JSON object and nothing else.").EndObject();
     }
     writer_.EndArray();
@@ -172,7 +172,7 @@ class MessagesRequestWriter : RequestWriterBase {
   void Messages() {
     writer_.Array("messages");
     if (!plan_.turns.empty() && plan_.turns.front().assistant) {
-      losses_.Drop(ListName(request_.client));
+      losses_.Drop(request_.fields->list);
       writer_.Raw(R"({"role":"user","content":[{"type":"text","text":"Continue."}]})");
     }
     for (const Turn& turn : plan_.turns) {
@@ -234,7 +234,7 @@ class MessagesRequestWriter : RequestWriterBase {
         Media(message, block);
         return;
       case BlockKind::kAudio:
-        losses_.RefuseItem(ListName(request_.client), message.index, "This model does not listen to audio.");
+        losses_.RefuseItem(request_.fields->list, message.index, "This model does not listen to audio.");
         return;
       case BlockKind::kToolCall:
         writer_.Object()
@@ -273,7 +273,7 @@ class MessagesRequestWriter : RequestWriterBase {
 
   void Media(const Message& message, const Block& block) {
     if (!block.url.empty() && target_.type == provider::Type::kVertex) {
-      losses_.RefuseItem(ListName(request_.client), message.index,
+      losses_.RefuseItem(request_.fields->list, message.index,
                          "This provider takes no files by address. Send the bytes as base64.");
     }
     const std::string_view type = MediaTypeOf(block.data, block.media_type);
@@ -281,7 +281,7 @@ class MessagesRequestWriter : RequestWriterBase {
     if (block.url.empty() && text.empty() && (type.starts_with("text/") || type == "application/json")) {
       text = TextIn(block.data, arena_);  // of documents, Anthropic takes only PDF as base64
       if (text.empty()) {
-        losses_.RefuseItem(ListName(request_.client), message.index, "This model reads text files in UTF-8 only.");
+        losses_.RefuseItem(request_.fields->list, message.index, "This model reads text files in UTF-8 only.");
       }
     }
     writer_.Object().Text("type", block.kind == BlockKind::kImage ? "image" : "document").Object("source");
@@ -308,7 +308,7 @@ class MessagesRequestWriter : RequestWriterBase {
       }
     }
     if (std::any_of(request_.stop.begin(), request_.stop.end(), Blank)) {
-      losses_.Drop(StopField(request_.client));  // Anthropic refuses white space
+      losses_.Drop(request_.fields->stop);  // Anthropic refuses white space
     }
     if (!std::all_of(request_.stop.begin(), request_.stop.end(), Blank)) {
       writer_.Array("stop_sequences");

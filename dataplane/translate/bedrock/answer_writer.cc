@@ -1,6 +1,5 @@
 #include <algorithm>
 
-#include "dataplane/http/payload/errors.h"
 #include "dataplane/translate/bedrock/converse.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/ir/thinking.h"
@@ -135,7 +134,7 @@ void ConverseAnswerWriter::Finish(const AnswerHead&, const Answer& answer, std::
 void ConverseAnswerWriter::Fail(const AnswerHead&, const Answer& answer, std::string& out) {
   std::string message;
   AppendEscaped(message, answer.failure.message);
-  std::string type(llm::ErrorType(model::Dialect::kConverse, answer.failure.status));
+  std::string type(ConverseErrorType(answer.failure.status));
   type[0] = static_cast<char>(type[0] | 0x20);  // the members of a stream begin with a small letter
   ConverseFrame(
       type, out, [&](JsonWriter& writer) { writer.Text("message", message); }, true);
@@ -152,16 +151,6 @@ void ConverseAnswerWriter::WriteWhole(const AnswerHead& head, const Answer& answ
   writer.EndArray().EndObject().EndObject().Text("stopReason", StopReasonOf(answer.stop));
   WriteConverseUsage(answer.usage, writer);
   writer.EndObject();
-}
-
-void WriteConverseError(const Failure& failure, std::string& out) {
-  std::string message;
-  AppendEscaped(message, failure.message);
-  JsonWriter writer(out);
-  writer.Object()
-      .Text("__type", llm::ErrorType(model::Dialect::kConverse, failure.status))
-      .Text("message", message)
-      .EndObject();
 }
 
 }  // namespace aurora::dialect

@@ -16,8 +16,18 @@
 #include "dataplane/translate/ir/losses.h"
 #include "dataplane/translate/ir/message.h"
 #include "dataplane/translate/ir/models.h"
+#include "dataplane/translate/ir/protocol_info.h"
 
 namespace aurora::dialect {
+
+extern const ProtocolInfo kConverseProtocol;
+extern const ErrorFormat kConverseErrorFormat;
+extern const EmbeddingProvider kConverseEmbeddingProvider;
+
+// Appends "/model/NAME", percent-encoded.
+void AppendBedrockPath(std::string_view model, std::string& out);
+// "ThrottlingException"
+std::string_view ConverseErrorType(int status);
 
 void ReadConverseRequest(Json body, Request& request, memory::Arena& arena, Losses& losses);
 
@@ -35,14 +45,15 @@ Failure ReadConverseError(int status, std::string_view kind, Json document);
 void WriteConverseError(const Failure& failure, std::string& out);
 
 // Writes the answer for a client, a stream in frames. Thread: one loop. Memory: none of its own.
-class ConverseAnswerWriter {
+class ConverseAnswerWriter final : public ResponseWriter {
  public:
-  static void Start(const AnswerHead& head, const Answer& answer, std::string& out);
-  static void Write(const AnswerHead& head, const Event& event, std::string& out);
-  static void Finish(const AnswerHead& head, const Answer& answer, std::string& out);
-  static void Fail(const AnswerHead& head, const Answer& answer, std::string& out);
+  void Start(const AnswerHead& head, const Answer& answer, std::string& out) override;
+  void Write(const AnswerHead& head, const Event& event, std::string& out) override;
+  void Finish(const AnswerHead& head, const Answer& answer, std::string& out) override;
+  void Fail(const AnswerHead& head, const Answer& answer, std::string& out) override;
 
-  static void WriteWhole(const AnswerHead& head, const Answer& answer, std::span<const Event> events, std::string& out);
+  void WriteWhole(const AnswerHead& head, const Answer& answer, std::span<const Event> events,
+                  std::string& out) override;
 };
 
 }  // namespace aurora::dialect

@@ -60,7 +60,7 @@ class ConverseRequestWriter : RequestWriterBase {
   void Messages() {
     writer_.Array("messages");
     if (!plan_.turns.empty() && plan_.turns.front().assistant) {
-      losses_.Drop(ListName(request_.client));
+      losses_.Drop(request_.fields->list);
       writer_.Raw(R"({"role":"user","content":[{"text":"Continue."}]})");
     }
     for (const Turn& turn : plan_.turns) {
@@ -105,7 +105,7 @@ class ConverseRequestWriter : RequestWriterBase {
         Media(message, block);
         return;
       case BlockKind::kAudio:
-        losses_.RefuseItem(ListName(request_.client), message.index, "This model does not listen to audio.");
+        losses_.RefuseItem(request_.fields->list, message.index, "This model does not listen to audio.");
         return;
       case BlockKind::kToolCall:
         Call(block);
@@ -157,7 +157,7 @@ class ConverseRequestWriter : RequestWriterBase {
 
   void Media(const Message& message, const Block& block) {
     if (!block.url.empty()) {
-      losses_.RefuseItem(ListName(request_.client), message.index,
+      losses_.RefuseItem(request_.fields->list, message.index,
                          "This provider takes no files by address. Send the bytes as base64.");
       return;
     }
@@ -240,10 +240,10 @@ class ConverseRequestWriter : RequestWriterBase {
     const bool one_call = tools_ && request_.choice.one_call;
     if (!plan_.facts.known) {
       if (plan_.thinks) {
-        losses_.Drop(ThinkingField(request_.client));
+        losses_.Drop(request_.fields->thinking);
       }
       if (!plan_.top_k.empty()) {
-        losses_.Drop(TopKField(request_.client));
+        losses_.Drop(request_.fields->top_k);
       }
       if (one_call) {
         losses_.Drop("parallel_tool_calls");
@@ -275,10 +275,10 @@ class ConverseRequestWriter : RequestWriterBase {
 
   void AnswerFormat() {
     if (request_.format.format == Format::kJson) {
-      losses_.Drop(FormatField(request_.client));
+      losses_.Drop(request_.fields->format);
     }
     if (plan_.format_tool) {
-      losses_.Refuse(FormatField(request_.client), "This model takes no schema for its answer.");
+      losses_.Refuse(request_.fields->format, "This model takes no schema for its answer.");
     }
     const Effort effort = EffortAsked(request_.thinking);
     const bool writes_effort = plan_.thinks && plan_.facts.known && plan_.facts.effort && effort > Effort::kNone;

@@ -97,7 +97,7 @@ void ReadCohereAnswer(Json document, AnswerSink& sink) {
 
 Failure ReadCohereError(int status, Json document) {
   Failure failure;
-  failure.status = status == 498 ? 401 : status;
+  failure.status = status == 498 && document ? 401 : status;
   AppendUnescaped(failure.message, document["message"].text());
   return failure;
 }

@@ -158,11 +158,4 @@ void CohereAnswerWriter::WriteWhole(const AnswerHead& head, const Answer& answer
   writer.EndObject();
 }
 
-void WriteCohereError(const Failure& failure, std::string& out) {
-  JsonWriter writer(out);
-  std::string message;
-  AppendEscaped(message, failure.message);
-  writer.Object().Text("message", message).EndObject();
-}
-
 }  // namespace aurora::dialect

@@ -16,8 +16,17 @@
 #include "dataplane/translate/ir/losses.h"
 #include "dataplane/translate/ir/message.h"
 #include "dataplane/translate/ir/models.h"
+#include "dataplane/translate/ir/protocol_info.h"
 
 namespace aurora::dialect {
+
+extern const ProtocolInfo kCohereProtocol;
+extern const ErrorFormat kCohereErrorFormat;
+extern const EmbeddingProvider kCohereEmbeddingProvider;
+
+inline constexpr size_t kCohereTextsMax = 96;
+// The members of a request for embeddings that Amazon passes on too.
+void WriteCohereInput(const EmbeddingRequest& request, JsonWriter& writer);
 
 void ReadCohereRequest(Json body, Request& request, memory::Arena& arena, Losses& losses);
 
@@ -32,14 +41,15 @@ Failure ReadCohereError(int status, Json document);
 void WriteCohereError(const Failure& failure, std::string& out);
 
 // Writes the answer for a client. Thread: one loop. Memory: a number for each block.
-class CohereAnswerWriter {
+class CohereAnswerWriter final : public ResponseWriter {
  public:
-  void Start(const AnswerHead& head, const Answer& answer, std::string& out);
-  void Write(const AnswerHead& head, const Event& event, std::string& out);
-  void Finish(const AnswerHead& head, const Answer& answer, std::string& out);
-  void Fail(const AnswerHead& head, const Answer& answer, std::string& out);
+  void Start(const AnswerHead& head, const Answer& answer, std::string& out) override;
+  void Write(const AnswerHead& head, const Event& event, std::string& out) override;
+  void Finish(const AnswerHead& head, const Answer& answer, std::string& out) override;
+  void Fail(const AnswerHead& head, const Answer& answer, std::string& out) override;
 
-  static void WriteWhole(const AnswerHead& head, const Answer& answer, std::span<const Event> events, std::string& out);
+  void WriteWhole(const AnswerHead& head, const Answer& answer, std::span<const Event> events,
+                  std::string& out) override;
 
  private:
   // Calls and contents are numbered apart. The position of a block is its number.

@@ -1,2 +1,3 @@
-aurora_module(translate_gemini SOURCES answer_reader.cc answer_writer.cc request_reader.cc request_writer.cc
-              DEPS aurora::base_memory aurora::translate_ir)
+aurora_module(translate_gemini
+  SOURCES answer_reader.cc answer_writer.cc embeddings.cc errors.cc protocol.cc request_reader.cc request_writer.cc
+  DEPS aurora::base_memory aurora::translate_ir aurora::http_payload)

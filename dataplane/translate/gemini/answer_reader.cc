@@ -103,34 +103,6 @@ void ReadGrounding(Json grounding, Answer& answer) {
   }
 }
 
-struct GeminiErrorStatus {
-  std::string_view name;
-  int status;
-  std::string_view code;  // OpenAI's
-};
-constexpr GeminiErrorStatus kGeminiErrors[] = {
-    {"INVALID_ARGUMENT", 400, ""},
-    {"FAILED_PRECONDITION", 400, ""},
-    {"UNAUTHENTICATED", 401, "invalid_api_key"},
-    {"PERMISSION_DENIED", 403, ""},
-    {"NOT_FOUND", 404, "model_not_found"},
-    {"RESOURCE_EXHAUSTED", 429, "rate_limit_exceeded"},
-    {"INTERNAL", 500, ""},
-    {"UNAVAILABLE", 503, "server_is_overloaded"},
-    {"DEADLINE_EXCEEDED", 504, ""},
-};
-
-// The seconds of "7s" or "7.5s", rounded up.
-int64_t SecondsOf(std::string_view duration) {
-  int64_t seconds = 0;
-  size_t at = 0;
-  for (; at < duration.size() && duration[at] >= '0' && duration[at] <= '9' && seconds < 1'000'000; ++at) {
-    seconds = seconds * 10 + (duration[at] - '0');
-  }
-  const bool more = duration.substr(at).find_first_of("123456789") != std::string_view::npos;
-  return at == 0 ? -1 : seconds + (more ? 1 : 0);
-}
-
 }  // namespace
 
 void ReadGeminiAnswer(Json document, AnswerSink& sink) {
@@ -162,51 +134,6 @@ void ReadGeminiAnswer(Json document, AnswerSink& sink) {
       sink.StopFor(IsOneOf(kFiltered, reason) ? Stop::kFiltered : reason == "MAX_TOKENS" ? Stop::kLimit : Stop::kEnd);
     }
   }
-}
-
-Failure ReadGeminiError(int status, Json document) {
-  // Some endpoints wrap the error in an array.
-  const Json holder = document.is_array() && !document.empty() ? *document.begin() : document;
-  const Json error = holder["error"];
-  Failure failure;
-  const int64_t code = std::clamp<int64_t>(error["code"].Int().value_or(500), 400, 599);
-  failure.status = status > 0 ? status : static_cast<int>(code);
-  AppendUnescaped(failure.message, error["message"].text());
-  for (const GeminiErrorStatus& row : kGeminiErrors) {
-    if (row.name == error["status"].text()) {
-      failure.code = row.code;
-    }
-  }
-  for (const Json detail : error["details"]) {
-    if (detail["retryDelay"]) {
-      failure.retry_after_s = SecondsOf(detail["retryDelay"].text());
-    }
-    if (detail["reason"].text() == "API_KEY_INVALID") {
-      failure.status = 401;  // Google answers 400 to a wrong key
-      failure.code = "invalid_api_key";
-    }
-  }
-  return failure;
-}
-
-void WriteGeminiError(const Failure& failure, std::string& out) {
-  std::string_view name = failure.status < 500 ? "INVALID_ARGUMENT" : "INTERNAL";
-  for (const GeminiErrorStatus& row : kGeminiErrors) {
-    if (row.status == failure.status) {
-      name = row.name;
-      break;
-    }
-  }
-  JsonWriter writer(out);
-  writer.Object().Object("error").Number("code", failure.status).Name("message");
-  out += '"';
-  if (!failure.param.empty()) {  // the protocol has no field for it
-    AppendEscaped(out, failure.param);
-    out += ": ";
-  }
-  AppendEscaped(out, failure.message);
-  out += '"';
-  writer.Text("status", name).EndObject().EndObject();
 }
 
 }  // namespace aurora::dialect

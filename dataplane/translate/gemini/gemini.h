@@ -16,9 +16,18 @@
 #include "dataplane/translate/ir/losses.h"
 #include "dataplane/translate/ir/message.h"
 #include "dataplane/translate/ir/models.h"
+#include "dataplane/translate/ir/protocol_info.h"
 #include "dataplane/translate/ir/thinking.h"
 
 namespace aurora::dialect {
+
+extern const ProtocolInfo kGeminiProtocol;
+extern const ErrorFormat kGeminiErrorFormat;
+extern const EmbeddingClient kGeminiEmbeddingClient;
+extern const EmbeddingProvider kGeminiEmbeddingProvider;
+
+// Appends "/models/NAME", percent-encoded.
+void AppendGeminiPath(std::string_view model, std::string& out);
 
 // The member of this name, also if it was written with underscores: "inlineData" or "inline_data".
 Json GeminiMember(Json object, std::string_view name);
@@ -35,16 +44,17 @@ void ReadGeminiAnswer(Json document, AnswerSink& sink);
 
 // Writes the answer for a client. Thread: one loop. Bounds: keeps the arguments of open calls, because the protocol has
 // only whole calls: up to kArgumentsMax bytes.
-class GeminiAnswerWriter {
+class GeminiAnswerWriter final : public ResponseWriter {
  public:
   static constexpr size_t kArgumentsMax = 16u << 20;
 
-  void Start(const AnswerHead&, const Answer&, std::string&) {}  // the protocol has no first event
-  void Write(const AnswerHead& head, const Event& event, std::string& out);
-  void Finish(const AnswerHead& head, const Answer& answer, std::string& out);
-  void Fail(const AnswerHead& head, const Answer& answer, std::string& out);
+  void Start(const AnswerHead&, const Answer&, std::string&) override {}  // the protocol has no first event
+  void Write(const AnswerHead& head, const Event& event, std::string& out) override;
+  void Finish(const AnswerHead& head, const Answer& answer, std::string& out) override;
+  void Fail(const AnswerHead& head, const Answer& answer, std::string& out) override;
 
-  static void WriteWhole(const AnswerHead& head, const Answer& answer, std::span<const Event> events, std::string& out);
+  void WriteWhole(const AnswerHead& head, const Answer& answer, std::span<const Event> events,
+                  std::string& out) override;
 
  private:
   struct OpenCall {

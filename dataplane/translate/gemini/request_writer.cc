@@ -69,7 +69,7 @@ class GeminiRequestWriter : RequestWriterBase {
       }
     }
     if (writer_.out().back() == '[') {
-      losses_.Refuse(ListName(request_.client), "The request has no message.", "invalid_value");
+      losses_.Refuse(request_.fields->list, "The request has no message.", "invalid_value");
     }
     writer_.EndArray();
   }
@@ -142,7 +142,7 @@ class GeminiRequestWriter : RequestWriterBase {
       }
     }
     if (results.size() > kToolsMax || calls_.size() > kToolsMax) {
-      losses_.RefuseItem(ListName(request_.client), request_.messages[first].index, "There are too many tool calls.",
+      losses_.RefuseItem(request_.fields->list, request_.messages[first].index, "There are too many tool calls.",
                          "invalid_value");
       return;
     }
@@ -175,7 +175,7 @@ class GeminiRequestWriter : RequestWriterBase {
     for (const Block* result : results) {
       const auto call = place(result);
       if (call == calls_.end() && result->name.empty()) {
-        losses_.RefuseItem(ListName(request_.client), message.index, "This result belongs to no tool call before it.",
+        losses_.RefuseItem(request_.fields->list, message.index, "This result belongs to no tool call before it.",
                            "invalid_value");
         return;
       }
@@ -243,7 +243,7 @@ class GeminiRequestWriter : RequestWriterBase {
       Text(block.name.empty() ? block.text : Join(block.name, "\\n\\n", arena_, block.text));
     } else if (!block.url.empty()) {
       if (!facts_.fetches || !block.url.starts_with("https://")) {
-        losses_.RefuseItem(ListName(request_.client), message.index,
+        losses_.RefuseItem(request_.fields->list, message.index,
                            "This model takes files only by public https addresses or as base64.");
       }
       const std::string_view usual = block.kind == BlockKind::kImage ? "image/jpeg" : "application/pdf";
@@ -342,7 +342,7 @@ class GeminiRequestWriter : RequestWriterBase {
     }
     if (!facts_.thinking) {
       if (thinking.asked()) {
-        losses_.Drop(ThinkingField(request_.client));
+        losses_.Drop(request_.fields->thinking);
       }
       return;
     }

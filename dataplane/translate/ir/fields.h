@@ -1,26 +1,53 @@
 // The fields of requests that no writer needs to understand, and what becomes of each one at another protocol.
-// To treat a new field differently, change its row in dataplane/translate/ir/fields.cc. A field without a row is
+// To treat a new field differently, change its row in the folder of the client's protocol. A field without a row is
 // dropped and named. Thread: constant data.
 #pragma once
 
-#include <array>
+#include <span>
 #include <string_view>
 
+#include "dataplane/base/types/required.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/ir/losses.h"
 #include "dataplane/translate/ir/message.h"
 
 namespace aurora::dialect {
 
-// A cell of the table: the field's name at that protocol, or one of these.
+using model::kRequired;
+
+// What becomes of a field at a protocol that does not have it.
 inline constexpr std::string_view kDrop = "-";    // named in the list of dropped fields
 inline constexpr std::string_view kRefuse = "!";  // status 400
 inline constexpr std::string_view kSilent = "";   // the answer stays the same without it
 
 struct FieldRule {
-  std::string_view name;                        // at the client's protocol
-  std::string_view unused;                      // a value that has no effect, beside null, false, "", [] and {}
-  std::array<std::string_view, kProtocols> to;  // by Protocol
+  struct Known {
+    Protocol protocol = Protocol::kVertex;  // the default matches no body
+    std::string_view name = {};
+  };
+
+  std::string_view name;       // at the client's protocol
+  std::string_view unused;     // a value that has no effect, beside null, false, "", [] and {}
+  std::string_view elsewhere;  // kDrop, kRefuse or kSilent
+  Known known[kProtocols];     // the other protocols that have the field
+};
+
+enum class Spelling : uint8_t { kExact, kAlsoSnakeCase };
+// What becomes of a field without a rule when a request is written in the protocol that it was read from.
+enum class UnknownFields : uint8_t { kKept, kDropped };
+
+// A protocol's names of the fields of a request, for errors and for the list of dropped fields.
+struct RequestFields {
+  std::string_view list = kRequired;  // of the messages
+  std::string_view thinking = kRequired;
+  std::string_view top_p = kRequired;
+  std::string_view top_k = kRequired;
+  std::string_view stop = kRequired;
+  std::string_view format = kRequired;
+  std::string_view choice = kRequired;
+  std::span<const FieldRule> plain = kRequired;
+  Spelling spelling = kRequired;
+  UnknownFields unknown = kRequired;
 };
 
 // Adds a member of the client's request to `request.plain`, unless it has no effect.

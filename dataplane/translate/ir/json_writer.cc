@@ -1,5 +1,6 @@
 #include "dataplane/translate/ir/json_writer.h"
 
+#include <algorithm>
 #include <cstring>
 
 #include "shared/base/json_string.h"
@@ -128,6 +129,15 @@ std::string_view Join(std::string_view a, std::string_view b, memory::Arena& are
     }
   }
   return {text, static_cast<size_t>(to - text)};
+}
+
+JsonWriter& JsonWriter::Members(Json object, std::initializer_list<std::string_view> names) {
+  for (const Json member : object) {
+    if (std::find(names.begin(), names.end(), member.name()) != names.end()) {
+      Raw(member.name(), member.raw());
+    }
+  }
+  return *this;
 }
 
 }  // namespace aurora::dialect

@@ -5,10 +5,12 @@
 
 #include <charconv>
 #include <cstdint>
+#include <initializer_list>
 #include <string>
 #include <string_view>
 
 #include "dataplane/base/memory/arena.h"
+#include "dataplane/translate/ir/json.h"
 
 namespace aurora::dialect {
 
@@ -68,6 +70,9 @@ class JsonWriter {
   JsonWriter& Bool(std::string_view name, bool value) { return Name(name).Bool(value); }
   JsonWriter& Object(std::string_view name) { return Name(name).Object(); }
   JsonWriter& Array(std::string_view name) { return Name(name).Array(); }
+
+  // Copies the members of an object that have one of these names.
+  JsonWriter& Members(Json object, std::initializer_list<std::string_view> names);
 
   std::string& out() { return out_; }
 

@@ -13,12 +13,12 @@
 
 #include "dataplane/translate/ir/json.h"
 #include "dataplane/translate/ir/schema.h"
+#include "shared/provider/protocol.h"
 
 namespace aurora::dialect {
 
-// Clients and providers speak all of them. Converse is Amazon Bedrock's.
-enum class Protocol : uint8_t { kChat, kResponses, kMessages, kGemini, kConverse, kCohere };
-inline constexpr size_t kProtocols = 6;
+using provider::kProtocols;
+using provider::Protocol;
 
 inline constexpr size_t kMessagesMax = 20'000;
 inline constexpr size_t kBlocksMax = 100'000;
@@ -103,6 +103,7 @@ struct Thinking {
 
 // A field that no writer needs to understand. dataplane/translate/ir/fields.h says what becomes of it.
 struct FieldRule;
+struct RequestFields;
 struct PlainField {
   const FieldRule* rule = nullptr;
   Json value;
@@ -110,6 +111,7 @@ struct PlainField {
 
 struct Request {
   Protocol client = Protocol::kChat;
+  const RequestFields* fields = nullptr;  // of `client`
   std::vector<Message> messages;
   std::vector<Block> blocks;
   std::vector<Tool> tools;
@@ -131,11 +133,9 @@ struct Request {
 
   // Empties the request, and keeps the memory of one with a common size.
   void Clear() {
-    const Protocol protocol = client;
     std::vector<Message> kept_messages = std::move(messages);
     std::vector<Block> kept_blocks = std::move(blocks);
     *this = Request();
-    client = protocol;
     if (kept_blocks.capacity() <= kBlocksKept && kept_messages.capacity() <= kBlocksKept) {
       kept_messages.clear();
       kept_blocks.clear();
@@ -162,10 +162,5 @@ struct Request {
   const Block* end(const Message& message) const { return begin(message) + message.count; }
   bool full() const { return messages.size() > kMessagesMax || blocks.size() > kBlocksMax; }
 };
-
-// The name of the client's list of messages, for error messages.
-constexpr std::string_view ListName(Protocol protocol) {
-  return protocol == Protocol::kResponses ? "input" : protocol == Protocol::kGemini ? "contents" : "messages";
-}
 
 }  // namespace aurora::dialect

@@ -8,6 +8,7 @@
 
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/translate/ir/answer.h"
+#include "dataplane/translate/ir/fields.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/ir/losses.h"
 #include "dataplane/translate/ir/message.h"
@@ -39,7 +40,7 @@ class RequestWriterBase {
   // Writes the stop strings as the member `name`, and refuses more than `most`.
   void Stops(std::string_view name, size_t most) {
     if (request_.stop.size() > most) {
-      losses_.Refuse(StopField(request_.client),
+      losses_.Refuse(request_.fields->stop,
                      "The model's provider takes at most " + std::to_string(most) + " stop strings.");
     }
     if (!request_.stop.empty()) {

@@ -6,10 +6,12 @@
 
 #include <simdjson.h>
 
+#include "dataplane/translate/ir/fields.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/ir/losses.h"
 #include "dataplane/translate/ir/names.h"
 #include "shared/crypto/encoding.h"
+#include "shared/http/url.h"
 
 namespace aurora::dialect {
 namespace {
@@ -139,7 +141,7 @@ void CheckChoice(const Request& request, Losses& losses) {
   const bool found = std::any_of(request.tools.begin(), request.tools.end(),
                                  [&choice](const Tool& tool) { return MayCall(choice, tool); });
   if (!found) {
-    losses.Refuse(ChoiceField(request.client), "The model's provider does not know the tool that must be called.");
+    losses.Refuse(request.fields->choice, "The model's provider does not know the tool that must be called.");
   }
 }
 
@@ -157,34 +159,12 @@ bool SameName(std::string_view written, std::string_view name) {
   return at == name.size();
 }
 
-// In the order of Protocol.
-std::string_view ThinkingField(Protocol client) {
-  constexpr std::string_view kNames[kProtocols] = {"reasoning_effort", "reasoning", "thinking",
-                                                   "thinkingConfig",   "thinking",  "thinking"};
-  return kNames[static_cast<size_t>(client)];
+void AppendPathSegment(std::string_view text, std::string& out) {
+  http::PercentEncode(text, [&out](std::string_view part) { out += part; });
 }
-std::string_view TopPField(Protocol client) {
-  constexpr std::string_view kNames[kProtocols] = {"top_p", "top_p", "top_p", "topP", "topP", "p"};
-  return kNames[static_cast<size_t>(client)];
-}
-std::string_view TopKField(Protocol client) {
-  constexpr std::string_view kNames[kProtocols] = {"top_k", "top_k", "top_k", "topK", "top_k", "k"};
-  return kNames[static_cast<size_t>(client)];
-}
-std::string_view StopField(Protocol client) {
-  constexpr std::string_view kNames[kProtocols] = {"stop",          "stop",          "stop_sequences",
-                                                   "stopSequences", "stopSequences", "stop_sequences"};
-  return kNames[static_cast<size_t>(client)];
-}
-std::string_view FormatField(Protocol client) {
-  constexpr std::string_view kNames[kProtocols] = {"response_format", "text.format",  "output_config.format",
-                                                   "responseSchema",  "outputConfig", "response_format"};
-  return kNames[static_cast<size_t>(client)];
-}
-std::string_view ChoiceField(Protocol client) {
-  constexpr std::string_view kNames[kProtocols] = {"tool_choice", "tool_choice", "tool_choice",
-                                                   "toolConfig",  "toolConfig",  "tool_choice"};
-  return kNames[static_cast<size_t>(client)];
+
+bool HasLine(std::string_view stream, std::string_view begin) {
+  return stream.starts_with(begin) || stream.find("\n" + std::string(begin)) != std::string_view::npos;
 }
 
 }  // namespace aurora::dialect

@@ -2,6 +2,7 @@
 // Thread: pure. Text is the content of a JSON string, with its escapes.
 #pragma once
 
+#include <string>
 #include <string_view>
 
 #include "dataplane/base/memory/arena.h"
@@ -41,12 +42,10 @@ bool SameName(std::string_view written, std::string_view name);
 // the request does not define, because the client relies on the call.
 void CheckChoice(const Request& request, Losses& losses);
 
-// The client's name of a field, for the list of dropped fields.
-std::string_view ThinkingField(Protocol client);
-std::string_view TopPField(Protocol client);
-std::string_view TopKField(Protocol client);
-std::string_view StopField(Protocol client);
-std::string_view FormatField(Protocol client);
-std::string_view ChoiceField(Protocol client);
+// Appends plain text, percent-encoded.
+void AppendPathSegment(std::string_view text, std::string& out);
+
+// Whether a line of a stream begins like this.
+bool HasLine(std::string_view stream, std::string_view begin);
 
 }  // namespace aurora::dialect

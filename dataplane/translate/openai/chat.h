@@ -16,14 +16,22 @@
 #include "dataplane/translate/ir/losses.h"
 #include "dataplane/translate/ir/message.h"
 #include "dataplane/translate/ir/models.h"
+#include "dataplane/translate/ir/protocol_info.h"
 #include "dataplane/translate/ir/thinking.h"
 
 namespace aurora::dialect {
+
+extern const ProtocolInfo kChatProtocol;
+extern const EmbeddingClient kOpenAiEmbeddingClient;
+extern const EmbeddingProvider kOpenAiEmbeddingProvider;
 
 void ReadChatRequest(Json body, Request& request, memory::Arena& arena, Losses& losses);
 // The parts that other protocols have taken over.
 void ReadChatMessages(Json messages, Request& request, memory::Arena& arena, Losses& losses);
 void ReadChatTools(Json tools, Request& request, memory::Arena& arena, Losses& losses);
+
+// See RequestFormat::add_prompt.
+bool AddChatPrompt(PromptFor prompt_for, Json body, JsonEdits& edits);
 
 // Appends the body. `names` receives the tools whose names the answer must translate back.
 void WriteChatRequest(const Request& request, const Target& target, memory::Arena& arena, Losses& losses,
@@ -35,14 +43,15 @@ void ReadChatAnswer(Json document, AnswerSink& sink);
 // Writes the answer for a client. Thread: one loop. Bounds: those of KeptThinking; a number for each tool call.
 // Always: the signatures of thinking stand at the next tool call, because clients return nothing else that could hold
 // them.
-class ChatAnswerWriter {
+class ChatAnswerWriter final : public ResponseWriter {
  public:
-  void Start(const AnswerHead& head, const Answer& answer, std::string& out);
-  void Write(const AnswerHead& head, const Event& event, std::string& out);
-  void Finish(const AnswerHead& head, const Answer& answer, std::string& out);
-  void Fail(const AnswerHead& head, const Answer& answer, std::string& out);
+  void Start(const AnswerHead& head, const Answer& answer, std::string& out) override;
+  void Write(const AnswerHead& head, const Event& event, std::string& out) override;
+  void Finish(const AnswerHead& head, const Answer& answer, std::string& out) override;
+  void Fail(const AnswerHead& head, const Answer& answer, std::string& out) override;
 
-  static void WriteWhole(const AnswerHead& head, const Answer& answer, std::span<const Event> events, std::string& out);
+  void WriteWhole(const AnswerHead& head, const Answer& answer, std::span<const Event> events,
+                  std::string& out) override;
 
  private:
   void WriteCall(const Event& event, std::string& out);

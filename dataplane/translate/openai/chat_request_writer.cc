@@ -30,7 +30,7 @@ class ChatRequestWriter : RequestWriterBase {
     if (!effort.empty()) {
       writer_.Text("reasoning_effort", effort);
     } else if (EffortAsked(request_.thinking) > Effort::kNone) {
-      losses_.Drop(ThinkingField(request_.client));
+      losses_.Drop(request_.fields->thinking);
     }
     if (!request_.verbosity.empty()) {
       writer_.Text("verbosity", request_.verbosity);
@@ -165,7 +165,7 @@ class ChatRequestWriter : RequestWriterBase {
     if (!block.text.empty()) {
       Text(block.name.empty() ? block.text : Join(block.name, "\\n\\n", arena_, block.text));
     } else if (!block.url.empty()) {
-      losses_.RefuseItem(ListName(request_.client), message.index, "This provider takes no documents by address.");
+      losses_.RefuseItem(request_.fields->list, message.index, "This provider takes no documents by address.");
     } else {
       writer_.Object().Text("type", "file").Object("file");
       writer_.Text("filename", block.name.empty() ? "document.pdf" : block.name);

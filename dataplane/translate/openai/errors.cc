@@ -1,5 +1,6 @@
 #include "dataplane/translate/openai/errors.h"
 
+#include "dataplane/http/payload/errors.h"
 #include "dataplane/translate/ir/json_writer.h"
 
 namespace aurora::dialect {
@@ -72,5 +73,47 @@ void WriteOpenAiError(const Failure& failure, std::string& out) {
   WriteNullable("code", failure.code, writer);
   writer.EndObject().EndObject();
 }
+
+namespace {
+
+void AppendStringOrNull(http::Buffer& out, std::string_view s) {
+  if (s.empty()) {
+    out.Append("null");
+  } else {
+    llm::AppendJsonString(out, s);
+  }
+}
+
+std::string_view OwnOpenAiErrorType(int status) {
+  return status < 500 ? OpenAiErrorType(status) : status == 501 ? "invalid_request_error" : "api_error";
+}
+
+void WriteOwnOpenAiError(const llm::ApiError& error, http::Buffer& out) {
+  out.Append(R"({"error":{"type":)");
+  llm::AppendJsonString(out, OwnOpenAiErrorType(error.status));
+  out.Append(R"(,"message":)");
+  llm::AppendJsonString(out, error.message);
+  out.Append(R"(,"param":)");
+  AppendStringOrNull(out, error.param);
+  out.Append(R"(,"code":)");
+  AppendStringOrNull(out, error.code);
+  out.Append("}}");
+}
+
+void WriteOwnOpenAiEvent(const llm::ApiError& error, http::Buffer& out) {
+  out.Append("data: ");
+  WriteOwnOpenAiError(error, out);
+  out.Append("\n\n");
+}
+
+}  // namespace
+
+constinit const ErrorFormat kOpenAiErrorFormat{
+    .read = [](int status, std::string_view /*kind*/, Json document) { return ReadOpenAiError(status, document); },
+    .write_translated = WriteOpenAiError,
+    .write_own = WriteOwnOpenAiError,
+    .write_own_event = WriteOwnOpenAiEvent,
+    .overloaded_status = 503,
+    .unpaid_status = 429};
 
 }  // namespace aurora::dialect

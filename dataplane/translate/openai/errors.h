@@ -5,8 +5,11 @@
 #include <string>
 
 #include "dataplane/translate/ir/answer.h"
+#include "dataplane/translate/ir/protocol_info.h"
 
 namespace aurora::dialect {
+
+extern const ErrorFormat kOpenAiErrorFormat;
 
 // `status` is that of the answer; 0 = the error came inside a stream.
 Failure ReadOpenAiError(int status, Json document);

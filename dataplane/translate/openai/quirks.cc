@@ -1,5 +1,6 @@
 #include "dataplane/translate/openai/quirks.h"
 
+#include "dataplane/translate/ir/fields.h"
 #include "dataplane/translate/ir/text.h"
 
 namespace aurora::dialect {
@@ -32,10 +33,10 @@ void WriteSampling(const Request& request, const OpenAiFacts& facts, JsonWriter&
   if (request.top_p && (!fixed || request.top_p.Number() == 1.0)) {
     writer.Raw("top_p", request.top_p.raw());
   } else if (request.top_p) {
-    losses.Drop(TopPField(request.client));
+    losses.Drop(request.fields->top_p);
   }
   if (request.top_k) {
-    losses.Drop(TopKField(request.client));
+    losses.Drop(request.fields->top_k);
   }
 }
 

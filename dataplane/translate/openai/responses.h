@@ -16,8 +16,11 @@
 #include "dataplane/translate/ir/losses.h"
 #include "dataplane/translate/ir/message.h"
 #include "dataplane/translate/ir/models.h"
+#include "dataplane/translate/ir/protocol_info.h"
 
 namespace aurora::dialect {
+
+extern const ProtocolInfo kResponsesProtocol;
 
 // The ids of answers that this gateway has translated begin like this. Those of providers do not.
 inline constexpr std::string_view kOwnResponse = "resp_aurora_";
@@ -33,14 +36,15 @@ void ReadResponsesAnswer(Json document, AnswerSink& sink);
 
 // Writes the answer for a client. Thread: one loop. Memory: the whole answer, because its last event repeats it.
 // Always: events are numbered from 0 without gaps. An item has the same id in all of them.
-class ResponsesAnswerWriter {
+class ResponsesAnswerWriter final : public ResponseWriter {
  public:
-  void Start(const AnswerHead& head, const Answer& answer, std::string& out);
-  void Write(const AnswerHead& head, const Event& event, std::string& out);
-  void Finish(const AnswerHead& head, const Answer& answer, std::string& out);
-  void Fail(const AnswerHead& head, const Answer& answer, std::string& out);
+  void Start(const AnswerHead& head, const Answer& answer, std::string& out) override;
+  void Write(const AnswerHead& head, const Event& event, std::string& out) override;
+  void Finish(const AnswerHead& head, const Answer& answer, std::string& out) override;
+  void Fail(const AnswerHead& head, const Answer& answer, std::string& out) override;
 
-  static void WriteWhole(const AnswerHead& head, const Answer& answer, std::span<const Event> events, std::string& out);
+  void WriteWhole(const AnswerHead& head, const Answer& answer, std::span<const Event> events,
+                  std::string& out) override;
 
  private:
   // An output item. Each block of the answer is one.

@@ -27,7 +27,7 @@ class ResponsesRequestWriter : RequestWriterBase {
     }
     WriteSampling(request_, facts_, writer_, losses_);
     if (!request_.stop.empty()) {
-      losses_.Refuse(StopField(request_.client), "The model's provider takes no stop strings.");
+      losses_.Refuse(request_.fields->stop, "The model's provider takes no stop strings.");
     }
     Text();
     Reasoning();
@@ -120,7 +120,7 @@ class ResponsesRequestWriter : RequestWriterBase {
         Document(block);
         break;
       case BlockKind::kAudio:
-        losses_.RefuseItem(ListName(request_.client), message.index, "This model does not listen to audio.");
+        losses_.RefuseItem(request_.fields->list, message.index, "This model does not listen to audio.");
         break;
       default:
         writer_.Text("type", assistant ? "output_text" : "input_text").Text("text", block.text);
@@ -202,7 +202,7 @@ class ResponsesRequestWriter : RequestWriterBase {
     const std::string_view effort = OpenAiEffort(facts_, EffortAsked(request_.thinking));
     if (!facts_.reasons) {
       if (request_.thinking.asked()) {
-        losses_.Drop(ThinkingField(request_.client));
+        losses_.Drop(request_.fields->thinking);
       }
       return;
     }

@@ -24,30 +24,11 @@ std::string IdOf(uint64_t random) {
 }  // namespace
 
 AnswerTranslator::AnswerTranslator(AnswerFacts facts)
-    : client_(facts.client),
-      provider_(facts.provider),
+    : client_(InfoOf(facts.client)),
+      provider_(InfoOf(facts.provider)),
       stream_(facts.plan.stream),
-      tools_(std::move(facts.plan.tools)) {
-  switch (client_) {
-    case Protocol::kChat:
-      writer_.emplace<ChatAnswerWriter>();
-      break;
-    case Protocol::kResponses:
-      writer_.emplace<ResponsesAnswerWriter>();
-      break;
-    case Protocol::kMessages:
-      writer_.emplace<MessagesAnswerWriter>();
-      break;
-    case Protocol::kGemini:
-      writer_.emplace<GeminiAnswerWriter>();
-      break;
-    case Protocol::kConverse:
-      writer_.emplace<ConverseAnswerWriter>();
-      break;
-    case Protocol::kCohere:
-      writer_.emplace<CohereAnswerWriter>();
-      break;
-  }
+      tools_(std::move(facts.plan.tools)),
+      writer_(client_.response.create_writer) {
   AppendEscaped(head_.model, facts.model);
   AppendEscaped(head_.provider, facts.provider_name);
   head_.id = IdOf(facts.random);
@@ -58,9 +39,8 @@ AnswerTranslator::AnswerTranslator(AnswerFacts facts)
 
 std::string_view AnswerTranslator::content_type() const {
   const bool refused = answer_.failure.status != 0 && !sent_;
-  return !stream_ || refused              ? "application/json"
-         : client_ == Protocol::kConverse ? "application/vnd.amazon.eventstream"
-                                          : "text/event-stream";
+  const std::string_view stream_type = client_.response.stream_type;
+  return !stream_ || refused ? "application/json" : stream_type.substr(0, stream_type.find(';'));
 }
 
 AnswerSink AnswerTranslator::Sink(Workspace& workspace) {
@@ -68,44 +48,22 @@ AnswerSink AnswerTranslator::Sink(Workspace& workspace) {
   return AnswerSink(answer_, open_, tools_, workspace.events, workspace.arena, head_.id);
 }
 
-void AnswerTranslator::Read(Json document, AnswerSink& sink) const {
-  switch (provider_) {
-    case Protocol::kChat:
-      ReadChatAnswer(document, sink);
-      return;
-    case Protocol::kResponses:
-      ReadResponsesAnswer(document, sink);
-      return;
-    case Protocol::kMessages:
-      ReadMessagesAnswer(document, sink);
-      return;
-    case Protocol::kGemini:
-      ReadGeminiAnswer(document, sink);
-      return;
-    case Protocol::kConverse:
-      ReadConverseAnswer(document, sink);
-      return;
-    case Protocol::kCohere:
-      ReadCohereAnswer(document, sink);
-  }
-}
-
 int AnswerTranslator::ReadWhole(Workspace& workspace, int status, std::string_view body, std::string& out) {
   if (status >= 300) {
-    answer_.failure = TranslateError(workspace, provider_, client_, status, body, error_kind_);
-    WriteError(client_, answer_.failure, out);
+    answer_.failure = TranslateError(workspace, provider_.protocol, client_.protocol, status, body, error_kind_);
+    WriteError(client_.protocol, answer_.failure, out);
     return answer_.failure.status;
   }
   AnswerSink sink = Sink(workspace);
   if (workspace.tree.Parse(body)) {
-    Read(workspace.tree.root(), sink);
+    provider_.response.read(workspace.tree.root(), sink);
   }
   if (answer_.failure.status == 0 && !answer_.begun) {
     sink.Fail(502, "", "The provider's answer could not be read.");
   }
   if (answer_.failure.status != 0) {
-    answer_.failure.status = ClientStatus(client_, answer_.failure.status);
-    WriteError(client_, answer_.failure, out);
+    answer_.failure.status = ClientStatus(client_.protocol, answer_.failure.status);
+    WriteError(client_.protocol, answer_.failure, out);
     return answer_.failure.status;
   }
   sink.End();
@@ -116,7 +74,7 @@ int AnswerTranslator::ReadWhole(Workspace& workspace, int status, std::string_vi
     Write(workspace, out);
   } else {
     finished_ = true;
-    std::visit([&](auto& writer) { writer.WriteWhole(head_, answer_, workspace.events, out); }, writer_);
+    writer_->WriteWhole(head_, answer_, workspace.events, out);
   }
   return 200;
 }
@@ -136,10 +94,10 @@ AnswerTranslator::State AnswerTranslator::ReadEvent(Workspace& workspace, std::s
 }
 
 void AnswerTranslator::ReadFrameOrEvent(Workspace& workspace, std::string_view event, AnswerSink& sink) {
-  if (provider_ == Protocol::kConverse) {
+  if (provider_.response.read_frame != nullptr) {
     const llm::Frame frame = llm::ReadFrame(event);
     if (frame.valid && workspace.tree.Parse(frame.payload)) {
-      ReadConverseEvent(frame, workspace.tree.root(), sink);
+      provider_.response.read_frame(frame, workspace.tree.root(), sink);
     } else {
       sink.Fail(502, "", "A frame of the provider's answer is damaged.");
     }
@@ -154,7 +112,7 @@ void AnswerTranslator::ReadFrameOrEvent(Workspace& workspace, std::string_view e
       sink.End();
     }
   } else if (workspace.tree.Parse(parsed.data)) {
-    Read(workspace.tree.root(), sink);
+    provider_.response.read(workspace.tree.root(), sink);
   } else {
     sink.Fail(502, "", "An event of the provider's answer is not valid JSON.");
   }
@@ -165,10 +123,7 @@ AnswerTranslator::State AnswerTranslator::End(Workspace& workspace, std::string&
     return State::kComplete;
   }
   AnswerSink sink = Sink(workspace);
-  // These protocols have no event that must come last.
-  const bool open_end =
-      provider_ == Protocol::kGemini || provider_ == Protocol::kChat || provider_ == Protocol::kConverse;
-  if (open_end && answer_.stop != Stop::kNone) {
+  if (provider_.response.stream_end == StreamEnd::kStopReason && answer_.stop != Stop::kNone) {
     sink.End();
   } else {
     sink.Fail(502, "", "The provider's answer broke off.");
@@ -180,25 +135,21 @@ AnswerTranslator::State AnswerTranslator::Write(Workspace& workspace, std::strin
   const bool failed = answer_.failure.status != 0;
   const size_t before = out.size();
   if (failed && !sent_) {
-    answer_.failure.status = ClientStatus(client_, answer_.failure.status);
+    answer_.failure.status = ClientStatus(client_.protocol, answer_.failure.status);
     return State::kFailed;
   }
-  std::visit(
-      [&](auto& writer) {
-        if (!started_ && (answer_.begun || !workspace.events.empty())) {
-          started_ = true;
-          writer.Start(head_, answer_, out);
-        }
-        for (const Event& event : workspace.events) {
-          writer.Write(head_, event, out);
-        }
-        if (failed) {
-          writer.Fail(head_, answer_, out);
-        } else if (answer_.ended) {
-          writer.Finish(head_, answer_, out);
-        }
-      },
-      writer_);
+  if (!started_ && (answer_.begun || !workspace.events.empty())) {
+    started_ = true;
+    writer_->Start(head_, answer_, out);
+  }
+  for (const Event& event : workspace.events) {
+    writer_->Write(head_, event, out);
+  }
+  if (failed) {
+    writer_->Fail(head_, answer_, out);
+  } else if (answer_.ended) {
+    writer_->Finish(head_, answer_, out);
+  }
   sent_ = sent_ || out.size() > before;
   finished_ = failed || answer_.ended;
   return finished_ ? State::kComplete : State::kOpen;

@@ -1,7 +1,6 @@
 #include "dataplane/translate/translator/count.h"
 
 #include <algorithm>
-#include <initializer_list>
 
 #include "dataplane/translate/ir/json_writer.h"
 
@@ -19,53 +18,6 @@ int64_t EstimateOf(const Request& request) {
   return std::max<int64_t>(static_cast<int64_t>(bytes / 4), 1);
 }
 
-// Counters refuse what only the answer needs, such as its largest size.
-void CopyMembers(Json body, std::initializer_list<std::string_view> names, JsonWriter& writer) {
-  for (const Json member : body) {
-    if (std::find(names.begin(), names.end(), member.name()) != names.end()) {
-      writer.Raw(member.name(), member.raw());
-    }
-  }
-}
-
-void WriteCounterBody(Protocol provider, Json body, const RequestFacts& facts, memory::Arena& arena, std::string& out) {
-  JsonWriter writer(out);
-  writer.Object();
-  if (provider == Protocol::kConverse) {
-    writer.Object("input").Object("converse");
-    CopyMembers(body, {"messages", "system", "toolConfig", "additionalModelRequestFields"}, writer);
-    writer.EndObject().EndObject();
-  } else if (provider == Protocol::kGemini && facts.type == provider::Type::kVertex) {
-    CopyMembers(body, {"contents", "systemInstruction", "tools"}, writer);
-  } else if (provider == Protocol::kGemini) {
-    writer.Object("generateContentRequest").Text("model", Join("models/", Escape(facts.model, arena), arena));
-    CopyMembers(body, {"contents", "systemInstruction", "tools", "toolConfig"}, writer);
-    writer.EndObject();
-  } else {
-    CopyMembers(body,
-                {"model", "messages", "system", "tools", "tool_choice", "thinking", "input", "instructions", "text",
-                 "reasoning", "parallel_tool_calls"},
-                writer);
-  }
-  writer.EndObject();
-}
-
-void WriteCounterPath(Protocol provider, const RequestFacts& facts, std::string& out) {
-  out.clear();
-  if (provider == Protocol::kMessages) {
-    out = "/messages/count_tokens";
-  } else if (provider == Protocol::kResponses) {
-    out = "/responses/input_tokens";
-  } else if (provider == Protocol::kGemini) {
-    out = facts.type == provider::Type::kVertex ? "/publishers/google" : "";
-    AppendGeminiPath(facts.model, out);
-    out += ":countTokens";
-  } else {
-    AppendBedrockPath(facts.model, out);
-    out += "/count-tokens";
-  }
-}
-
 }  // namespace
 
 bool TranslateCount(Workspace& workspace, Protocol client, std::string_view body, const RequestFacts& facts,
@@ -73,8 +25,9 @@ bool TranslateCount(Workspace& workspace, Protocol client, std::string_view body
   out = TranslatedRequest();
   workspace.Reset();
   JsonTree outer;  // must outlive `body`, which may become a part of it
-  if (client == Protocol::kGemini && outer.Parse(body) && outer.root()["generateContentRequest"].is_object()) {
-    body = outer.root()["generateContentRequest"].raw();
+  const TokenCounter* const own = InfoOf(client).counter;
+  if (own != nullptr && !own->wrapper.empty() && outer.Parse(body) && outer.root()[own->wrapper].is_object()) {
+    body = outer.root()[own->wrapper].raw();
   }
   Losses losses;
   if (!workspace.tree.Parse(body) || !workspace.tree.root().is_object()) {
@@ -88,7 +41,8 @@ bool TranslateCount(Workspace& workspace, Protocol client, std::string_view body
   }
   plan.estimate = EstimateOf(workspace.request);
   const bool claude_on_vertex = facts.type == provider::Type::kVertex && plan.provider == Protocol::kMessages;
-  if (plan.provider == Protocol::kChat || plan.provider == Protocol::kCohere || claude_on_vertex) {
+  const TokenCounter* const counter = InfoOf(plan.provider).counter;
+  if (counter == nullptr || claude_on_vertex) {
     plan.estimated = true;
     return true;
   }
@@ -101,10 +55,14 @@ bool TranslateCount(Workspace& workspace, Protocol client, std::string_view body
   const std::string whole = std::move(out.body);
   out.body.clear();
   workspace.Reset();
+  const Call call{.model = facts.model, .type = facts.type, .stream = false};
   if (workspace.tree.Parse(whole)) {
-    WriteCounterBody(plan.provider, workspace.tree.root(), facts, workspace.arena, out.body);
+    JsonWriter writer(out.body);
+    counter->write(workspace.tree.root(), call, workspace.arena, writer.Object());
+    writer.EndObject();
   }
-  WriteCounterPath(plan.provider, facts, out.operation);
+  out.operation.clear();
+  counter->append_path(call, out.operation);
   return true;
 }
 
@@ -123,10 +81,7 @@ int TranslateCountAnswer(Workspace& workspace, Protocol client, CountPlan& plan,
   int64_t tokens = plan.estimate;
   workspace.Reset();
   if (!plan.estimated && workspace.tree.Parse(body)) {
-    const Json document = workspace.tree.root();
-    const Json count = plan.provider == Protocol::kGemini     ? document["totalTokens"]
-                       : plan.provider == Protocol::kConverse ? document["inputTokens"]
-                                                              : document["input_tokens"];
+    const Json count = workspace.tree.root()[InfoOf(plan.provider).counter->count];
     plan.estimated = !count.Int().has_value();
     tokens = count.Int().value_or(tokens);
   }
@@ -137,10 +92,11 @@ int TranslateCountAnswer(Workspace& workspace, Protocol client, CountPlan& plan,
 void WriteCount(Protocol client, int64_t tokens, std::string& out) {
   JsonWriter writer(out);
   writer.Object();
-  if (client == Protocol::kResponses) {
-    writer.Text("object", "response.input_tokens");
+  const TokenCounter& counter = *InfoOf(client).counter;
+  if (!counter.object.empty()) {
+    writer.Text("object", counter.object);
   }
-  writer.Number(client == Protocol::kGemini ? "totalTokens" : "input_tokens", tokens).EndObject();
+  writer.Number(counter.count, tokens).EndObject();
 }
 
 }  // namespace aurora::dialect

@@ -14,12 +14,12 @@
 namespace aurora::dialect {
 
 struct CountPlan {
-  Protocol provider = Protocol::kChat;  // kChat and kCohere have no counter
+  Protocol provider = Protocol::kChat;
   int64_t estimate = 0;
   bool estimated = false;  // the answer is the estimate
 };
 
-// `client` is kMessages, kResponses or kGemini. Fills in `plan.estimate`. Writes the request for the provider's counter
+// `client` has a TokenCounter. Fills in `plan.estimate`. Writes the request for the provider's counter
 // to `out`; its body stays empty if there is none. False: the request is refused.
 bool TranslateCount(Workspace& workspace, Protocol client, std::string_view body, const RequestFacts& facts,
                     CountPlan& plan, TranslatedRequest& out);

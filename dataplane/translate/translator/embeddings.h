@@ -13,22 +13,13 @@
 #include <string_view>
 #include <vector>
 
+#include "dataplane/translate/ir/embeddings.h"
 #include "dataplane/translate/translator/translate.h"
 
 namespace aurora::dialect {
 
-inline constexpr size_t kEmbeddingTextsMax = 100;
-
-// What the answer's translation must know about the request.
-struct EmbeddingPlan {
-  bool base64 = false;                    // an OpenAI client wants the numbers as base64 of little-endian floats
-  bool single = false;                    // a Gemini client has used embedContent, which gives one embedding
-  Protocol provider = Protocol::kGemini;  // kChat stands for OpenAI
-  int64_t tokens = 0;                     // that the answer reports; 0 = none
-};
-
-// `client` is kGemini or stands for OpenAI. `plan.provider` must be set, and `plan.single` for Gemini clients, whose
-// URL says it. False: the request is refused.
+// `plan.provider` must be set, and `plan.single` for Gemini clients, whose URL says it.
+// False: the request is refused.
 bool TranslateEmbeddings(Workspace& workspace, Protocol client, std::string_view body, const RequestFacts& facts,
                          EmbeddingPlan& plan, TranslatedRequest& out);
 

@@ -1,5 +1,3 @@
-#include "dataplane/translate/openai/errors.h"
-
 #include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/translator/translate.h"
 
@@ -41,27 +39,16 @@ void HideKeys(std::string& message) {
 
 int ClientStatus(Protocol client, int status) {
   if (status == 529 || status == 503) {
-    return client == Protocol::kMessages ? 529 : 503;
+    return InfoOf(client).errors->overloaded_status;
   }
-  return status == 402 && client != Protocol::kMessages ? 429 : status;
+  return status == 402 ? InfoOf(client).errors->unpaid_status : status;
 }
 
 Failure TranslateError(Workspace& workspace, Protocol provider, Protocol client, int status, std::string_view body,
                        std::string_view kind) {
   workspace.Reset();
-  Failure failure;
-  if (workspace.tree.Parse(body)) {
-    const Json document = workspace.tree.root();
-    failure = provider == Protocol::kGemini     ? ReadGeminiError(status, document)
-              : provider == Protocol::kMessages ? ReadMessagesError(status, document)
-              : provider == Protocol::kConverse ? ReadConverseError(status, kind, document)
-              : provider == Protocol::kCohere   ? ReadCohereError(status, document)
-                                                : ReadOpenAiError(status, document);
-  } else if (provider == Protocol::kConverse) {
-    failure = ReadConverseError(status, kind, Json());
-  } else {
-    failure.status = status;
-  }
+  const Json document = workspace.tree.Parse(body) ? workspace.tree.root() : Json();
+  Failure failure = InfoOf(provider).errors->read(status, kind, document);
   failure.message.resize(WholeCharacters(std::string_view(failure.message).substr(0, kMessageMax)));
   if (status < 400) {
     failure.status = 502;  // a redirection is no answer
@@ -85,26 +72,6 @@ Failure TranslateError(Workspace& workspace, Protocol provider, Protocol client,
   HideKeys(failure.message);
   failure.status = ClientStatus(client, failure.status);
   return failure;
-}
-
-void WriteError(Protocol client, const Failure& failure, std::string& out) {
-  switch (client) {
-    case Protocol::kChat:
-    case Protocol::kResponses:
-      WriteOpenAiError(failure, out);
-      return;
-    case Protocol::kMessages:
-      WriteMessagesError(failure, out);
-      return;
-    case Protocol::kGemini:
-      WriteGeminiError(failure, out);
-      return;
-    case Protocol::kConverse:
-      WriteConverseError(failure, out);
-      return;
-    case Protocol::kCohere:
-      WriteCohereError(failure, out);
-  }
 }
 
 llm::ApiError ToApiError(const Failure& failure) {

@@ -2,28 +2,16 @@
 
 #include <algorithm>
 
+#include "dataplane/translate/ir/fields.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/ir/text.h"
+#include "dataplane/translate/protocols/table.h"
 
 namespace aurora::dialect {
 namespace {
 
 bool IsWebAddress(std::string_view address) {
   return address.starts_with("http://") || address.starts_with("https://");
-}
-
-// Whether this provider wants the bytes of what stands at the address.
-bool NeedsBytes(Protocol provider, const Target& target, std::string_view address) {
-  switch (provider) {
-    case Protocol::kConverse:
-      return true;
-    case Protocol::kMessages:
-      return target.type == provider::Type::kVertex;
-    case Protocol::kGemini:
-      return !GeminiFactsOf(target.model).fetches || !address.starts_with("https://");
-    default:
-      return false;
-  }
 }
 
 // Looks up the files of one message after the other.
@@ -78,11 +66,11 @@ void FindInBlocks(Json content, size_t message, Finder& finder, memory::Arena& a
 }  // namespace
 
 bool PutFiles(Request& request, Protocol provider, const Target& target, Files& files, Losses& losses) {
-  Finder finder(files, ListName(request.client), losses);
+  Finder finder(files, request.fields->list, losses);
   for (const Message& message : request.messages) {
     for (size_t i = message.first; i < message.first + message.count; ++i) {
       Block& block = request.blocks[i];
-      if (!IsWebAddress(block.url) || !NeedsBytes(provider, target, block.url)) {
+      if (!IsWebAddress(block.url) || !InfoOf(provider).request.needs_bytes(target, block.url)) {
         continue;
       }
       if (const File* file = finder.Find(block.url, block.kind == BlockKind::kImage, message.index); file != nullptr) {

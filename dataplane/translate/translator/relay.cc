@@ -3,6 +3,7 @@
 #include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/ir/text.h"
 #include "dataplane/translate/ir/thinking.h"
+#include "dataplane/translate/protocols/table.h"
 #include "dataplane/translate/translator/files.h"
 #include "dataplane/translate/translator/translate.h"
 
@@ -94,7 +95,7 @@ void CopyRequest(Json body, Protocol protocol, const Target& target, const Files
   writer.Object();
   for (const Json member : body) {
     if (member.name() == "model") {
-      if (protocol != Protocol::kGemini) {  // there the path has the name
+      if (InfoOf(protocol).request.model_member == ModelMember::kReplaced) {
         WriteModel(target, writer);
       }
     } else {

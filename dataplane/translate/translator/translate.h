@@ -15,21 +15,16 @@
 #include <memory>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/http/payload/errors.h"
-#include "dataplane/translate/anthropic/messages.h"
-#include "dataplane/translate/bedrock/converse.h"
-#include "dataplane/translate/cohere/cohere.h"
-#include "dataplane/translate/gemini/gemini.h"
 #include "dataplane/translate/ir/answer.h"
 #include "dataplane/translate/ir/answer_head.h"
 #include "dataplane/translate/ir/files.h"
 #include "dataplane/translate/ir/message.h"
-#include "dataplane/translate/openai/chat.h"
-#include "dataplane/translate/openai/responses.h"
+#include "dataplane/translate/protocols/errors.h"
+#include "dataplane/translate/protocols/table.h"
 #include "shared/provider/types.h"
 
 namespace aurora::dialect {
@@ -93,11 +88,6 @@ bool TranslateRequest(Workspace& workspace, Protocol client, Protocol provider, 
 // Reads a client's request into the neutral message.
 void ReadRequest(Json body, Protocol client, Request& request, memory::Arena& arena, Losses& losses);
 
-// Appends "/models/NAME", percent-encoded.
-void AppendGeminiPath(std::string_view model, std::string& out);
-// Appends "/model/NAME", percent-encoded.
-void AppendBedrockPath(std::string_view model, std::string& out);
-
 // Requires: losses.refused().
 Failure RefusalOf(const Losses& losses);
 
@@ -148,16 +138,12 @@ class AnswerTranslator {
   const Usage& usage() const { return answer_.usage; }
 
  private:
-  using Writer = std::variant<ChatAnswerWriter, ResponsesAnswerWriter, MessagesAnswerWriter, GeminiAnswerWriter,
-                              ConverseAnswerWriter, CohereAnswerWriter>;
-
   AnswerSink Sink(Workspace& workspace);
   void ReadFrameOrEvent(Workspace& workspace, std::string_view event, AnswerSink& sink);
-  void Read(Json document, AnswerSink& sink) const;
   State Write(Workspace& workspace, std::string& out);
 
-  const Protocol client_;
-  const Protocol provider_;
+  const ProtocolInfo& client_;
+  const ProtocolInfo& provider_;
   const bool stream_;
   bool started_ = false;   // the writer has begun
   bool sent_ = false;      // something was written
@@ -168,7 +154,7 @@ class AnswerTranslator {
   AnswerHead head_;
   Answer answer_;
   OpenBlocks open_;
-  Writer writer_;
+  WriterSlot writer_;
 };
 
 // Translates a provider's error. The result has the status and the code for the client; a provider's complaint about
@@ -179,9 +165,6 @@ Failure TranslateError(Workspace& workspace, Protocol provider, Protocol client,
 // The status that a client of this protocol knows for an error: an overloaded provider is 529 for Messages, and 503 for
 // the others.
 int ClientStatus(Protocol client, int status);
-
-// Appends an error in the form of the client's protocol.
-void WriteError(Protocol client, const Failure& failure, std::string& out);
 
 // The views are valid as long as the failure.
 llm::ApiError ToApiError(const Failure& failure);

@@ -11,49 +11,16 @@ namespace {
 using dialect::Protocol;
 using routes::Action;
 
-Protocol ClientProtocol(const Task& task) {
-  return static_cast<Protocol>(task.route->dialect);
-}
-
 Protocol ProviderProtocol(const Task& task, Protocol client) {
   const model::Provider& provider = *task.provider;
-  switch (provider.dialect) {
-    case model::Dialect::kVertex:
-      return task.model_there.starts_with("claude") ? Protocol::kMessages : Protocol::kGemini;
-    case model::Dialect::kCohere:
-      return Protocol::kCohere;
-    case model::Dialect::kAnthropic:
-      return Protocol::kMessages;
-    case model::Dialect::kGemini:
-      return Protocol::kGemini;
-    case model::Dialect::kConverse:
-      return Protocol::kConverse;
-    case model::Dialect::kOpenAi:
-    case model::Dialect::kResponses:
-      break;
+  if (provider.dialect == Protocol::kVertex) {
+    return task.model_there.starts_with("claude") ? Protocol::kMessages : Protocol::kGemini;
   }
-  return client == Protocol::kResponses && provider::InfoOf(provider.type).responses ? Protocol::kResponses
-                                                                                     : Protocol::kChat;
+  return provider.Speaks(client) ? client : provider.dialect;
 }
 
 bool IsEmbedding(const Task& task) {
   return task.route->action == Action::kEmbed || task.route->action == Action::kEmbedOne;
-}
-
-bool HasEmbeddings(const model::Provider& provider) {
-  return provider.dialect == model::Dialect::kOpenAi || provider.dialect == model::Dialect::kGemini ||
-         provider.dialect == model::Dialect::kCohere || provider.dialect == model::Dialect::kConverse;
-}
-
-Protocol EmbeddingsProtocol(const model::Provider& provider) {
-  return provider.dialect == model::Dialect::kGemini     ? Protocol::kGemini
-         : provider.dialect == model::Dialect::kCohere   ? Protocol::kCohere
-         : provider.dialect == model::Dialect::kConverse ? Protocol::kConverse
-                                                         : Protocol::kChat;
-}
-
-bool SameEmbeddings(const Task& task) {
-  return HasEmbeddings(*task.provider) && EmbeddingsProtocol(*task.provider) == ClientProtocol(task);
 }
 
 bool IsOther(const Task& task) {
@@ -91,9 +58,9 @@ bool WantsArray(const Task& task) {
 
 bool Needed(const Task& task) {
   if (IsEmbedding(task)) {
-    return !SameEmbeddings(task);
+    return task.provider->dialect != task.route->dialect;
   }
-  const Protocol client = ClientProtocol(task);
+  const Protocol client = task.route->dialect;
   if (task.route->action == Action::kNone) {
     return false;
   }
@@ -107,14 +74,14 @@ bool Needed(const Task& task) {
 
 Translation::Translation(dialect::Workspace& workspace, const Task& task)
     : workspace_(workspace),
-      client_(ClientProtocol(task)),
+      client_(task.route->dialect),
       model_(task.model),
       provider_name_(task.provider->name),
       embeddings_(IsEmbedding(task)),
       counts_(IsCount(task)),
       array_(WantsArray(task)) {
   workspace_.Reset();
-  if (IsOther(task) || (embeddings_ && !HasEmbeddings(*task.provider))) {
+  if (IsOther(task) || (embeddings_ && !dialect::HasEmbeddings(task.provider->dialect))) {
     request_.refusal = {400, "unsupported_operation", "Provider '" + provider_name_ + "' does not serve this.", "", -1};
     return;
   }
@@ -126,7 +93,7 @@ Translation::Translation(dialect::Workspace& workspace, const Task& task)
                                     .files = task.files};
   if (embeddings_) {
     plan_.single = task.route->action == Action::kEmbedOne;
-    plan_.provider = EmbeddingsProtocol(*task.provider);
+    plan_.provider = task.provider->dialect;
     served_ = dialect::TranslateEmbeddings(workspace_, client_, task.body, facts, plan_, request_);
     return;
   }

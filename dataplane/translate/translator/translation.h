@@ -76,10 +76,7 @@ class Translation final : public steps::Step {
   }
   std::string_view content_type() const;
   // The content type of a stream for this client.
-  std::string_view stream_type() const {
-    return client_ == dialect::Protocol::kConverse ? "application/vnd.amazon.eventstream"
-                                                   : "text/event-stream; charset=utf-8";
-  }
+  std::string_view stream_type() const { return dialect::InfoOf(client_).response.stream_type; }
   int status() const { return status_; }  // of a whole answer, after OnAnswer
   // The pause that the body of an error asks for, in seconds; -1: none.
   int64_t retry_after_s() const { return answer_.has_value() ? answer_->failure().retry_after_s : -1; }

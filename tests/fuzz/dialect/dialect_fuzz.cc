@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "dataplane/translate/bedrock/converse.h"
 #include "dataplane/translate/translator/count.h"
 #include "dataplane/translate/translator/embeddings.h"
 #include "dataplane/translate/translator/translate.h"

@@ -2,6 +2,8 @@
 
 #include <span>
 
+#include "dataplane/translate/protocols/errors.h"
+
 namespace aurora::exchange {
 
 void ClientResponse::Send(int status, std::string_view content_type, std::string_view body, std::string_view headers,
@@ -15,7 +17,7 @@ void ClientResponse::Send(int status, std::string_view content_type, std::string
 void ClientResponse::SendError(const llm::ApiError& error, std::string_view headers, Outbox& out) {
   const size_t bound = llm::ErrorBytesMax(error);
   http::Buffer body(std::span<char>(context_.arena->Allocate(bound), bound));
-  llm::RenderError(dialect_, error, body);
+  dialect::RenderError(dialect_, error, body);
   Send(error.status, "application/json", body.view(), headers, out);
 }
 
@@ -45,7 +47,8 @@ void ClientResponse::End(Outbox& out) {
 
 void ClientResponse::Break(const llm::ApiError& error, bool inside_event, Outbox& out) {
   out.close_client = true;
-  record_.response_bytes += writer_.Break(dialect_, error, inside_event, *context_.arena, out.client);
+  record_.response_bytes +=
+      writer_.Break(dialect::ErrorEventOf(dialect_), error, inside_event, *context_.arena, out.client);
 }
 
 void ClientResponse::KeepAlive(bool may_write, Outbox& out) {

@@ -215,23 +215,4 @@ TEST_CASE("a zero byte begins a frame only in a stream of frames") {
   }
 }
 
-TEST_CASE("errors have the shape of the caller's dialect and escape what they quote") {
-  const ApiError error{404, "model_not_found", "no \"x\"\n\\", "model"};
-  std::string memory(ErrorBytesMax(error) + 64, '\0');
-  http::Buffer openai{std::span<char>(memory)};
-  RenderError(model::Dialect::kOpenAi, error, openai);
-  CHECK(openai.view() == R"({"error":{"type":"invalid_request_error","message":"no \"x\"\u000a\\","param":"model",)"
-                         R"("code":"model_not_found"}})");
-  http::Buffer anthropic{std::span<char>(memory)};
-  RenderErrorEvent(model::Dialect::kAnthropic, {529, "", "busy", ""}, anthropic);
-  CHECK(anthropic.view() ==
-        "event: error\ndata: {\"type\":\"error\",\"error\":{\"type\":\"overloaded_error\",\"message\":\"busy\"}}\n\n");
-  http::Buffer cohere{std::span<char>(memory)};
-  RenderErrorEvent(model::Dialect::kCohere, {529, "", "busy", ""}, cohere);
-  CHECK(cohere.view() ==
-        "event: message-end\ndata: "
-        R"({"type":"message-end","delta":{"error":"busy","finish_reason":"ERROR"}})"
-        "\n\n");
-}
-
 }  // namespace aurora::llm

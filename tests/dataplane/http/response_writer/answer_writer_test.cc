@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "dataplane/translate/protocols/errors.h"
 #include "shared/http/decoder.h"
 #include "tests/support/test.h"
 
@@ -84,7 +85,7 @@ TEST_CASE("a broken stream ends with an event that says why; anything else is cu
   Relayed stream(kStream, {}, false, "");
   const size_t head = stream.Text().size();
   CHECK(stream.writer.events());
-  stream.writer.Break(model::Dialect::kOpenAi, error, true, stream.arena, stream.pieces);
+  stream.writer.Break(dialect::ErrorEventOf(dialect::Protocol::kChat), error, true, stream.arena, stream.pieces);
   const std::string text = stream.Text().substr(head);
   CHECK(text.substr(0, 7) == "2\r\n\n\n\r\n");  // first the unfinished event is ended
   CHECK(text.find("data: {\"error\":{\"type\":\"api_error\",\"message\":\"It broke off.\"") != std::string::npos);
@@ -93,7 +94,7 @@ TEST_CASE("a broken stream ends with an event that says why; anything else is cu
 
   Relayed plain(kLength, {});
   const std::string before = plain.Text();
-  plain.writer.Break(model::Dialect::kOpenAi, error, false, plain.arena, plain.pieces);
+  plain.writer.Break(dialect::ErrorEventOf(dialect::Protocol::kChat), error, false, plain.arena, plain.pieces);
   CHECK(plain.Text() == before);
   CHECK_FALSE(plain.writer.keeps_connection());
 }

@@ -1,1 +1,2 @@
-aurora_test(routes_test SOURCES table_test.cc DEPS aurora::http_headers aurora::http_routes)
+aurora_test(routes_test SOURCES metering_test.cc table_test.cc
+            DEPS aurora::http_headers aurora::http_routes aurora::proxy_exchange)

@@ -1,5 +1,6 @@
 // Bedrock's Converse as a provider.
 #include "dataplane/http/payload/frame.h"
+#include "dataplane/translate/ir/thinking.h"
 #include "tests/dataplane/translate/translator/exchange.h"
 #include "tests/support/test.h"
 

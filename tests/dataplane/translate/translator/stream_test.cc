@@ -24,6 +24,8 @@ std::string FrameWith(std::string_view type, std::string_view payload) {
 // The same answer in each protocol: thinking, text and two calls.
 Data SampleStream(Protocol protocol) {
   switch (protocol) {
+    case Protocol::kVertex:
+      return {};
     case C:
       return {R"({"choices":[{"index":0,"delta":{"role":"assistant","content":""},"finish_reason":null}]})",
               R"({"choices":[{"index":0,"delta":{"reasoning_content":"Hm"},"finish_reason":null}]})",
@@ -146,13 +148,8 @@ std::string Understood(Protocol protocol, const Data& data) {
     const llm::Frame frame = IsFrame(document) ? llm::ReadFrame(document) : llm::Frame();
     REQUIRE(tree.Parse(IsFrame(document) ? frame.payload : std::string_view(document)));
     AnswerSink sink(answer, open, tools, events, arena, "x");
-    frame.valid     ? ReadConverseEvent(frame, tree.root(), sink)
-    : protocol == B ? ReadConverseAnswer(tree.root(), sink)
-    : protocol == C ? ReadChatAnswer(tree.root(), sink)
-    : protocol == R ? ReadResponsesAnswer(tree.root(), sink)
-    : protocol == A ? ReadMessagesAnswer(tree.root(), sink)
-    : protocol == H ? ReadCohereAnswer(tree.root(), sink)
-                    : ReadGeminiAnswer(tree.root(), sink);
+    const ResponseFormat& format = InfoOf(protocol).response;
+    frame.valid ? format.read_frame(frame, tree.root(), sink) : format.read(tree.root(), sink);
     for (const Event& event : events) {
       if (event.kind == Event::Kind::kOpen) {
         REQUIRE(event.index == blocks.size());
@@ -232,19 +229,14 @@ TEST_CASE("a whole answer says the same as its stream, and can be sent as one", 
       trees.push_back(std::make_unique<JsonTree>());
       if (trees.back()->Parse(document)) {
         AnswerSink sink(state, open, tools, events, arena, "x");
-        other == A ? ReadMessagesAnswer(trees.back()->root(), sink) : ReadChatAnswer(trees.back()->root(), sink);
+        InfoOf(other == A ? A : C).response.read(trees.back()->root(), sink);
       }
     }
     std::stable_sort(events.begin(), events.end(), [](const Event& a, const Event& b) { return a.index < b.index; });
     AnswerHead head;
     head.model = "m";
     std::string whole;
-    provider == C   ? ChatAnswerWriter::WriteWhole(head, state, events, whole)
-    : provider == R ? ResponsesAnswerWriter::WriteWhole(head, state, events, whole)
-    : provider == A ? MessagesAnswerWriter::WriteWhole(head, state, events, whole)
-    : provider == B ? ConverseAnswerWriter::WriteWhole(head, state, events, whole)
-    : provider == H ? CohereAnswerWriter::WriteWhole(head, state, events, whole)
-                    : GeminiAnswerWriter::WriteWhole(head, state, events, whole);
+    WriterSlot(InfoOf(provider).response.create_writer)->WriteWhole(head, state, events, whole);
     CHECK(Understood(provider, {whole}) == answer);
     for (const Protocol client : kAll) {
       if (client == provider) {

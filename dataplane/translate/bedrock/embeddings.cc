@@ -1,0 +1,56 @@
+// Embeddings of Titan and of Cohere's models on Amazon Bedrock.
+
+#include "dataplane/translate/bedrock/converse.h"
+#include "dataplane/translate/cohere/cohere.h"
+#include "dataplane/translate/ir/json_writer.h"
+
+namespace aurora::dialect {
+namespace {
+
+// Amazon passes a body on as it is, so each maker's models have their own.
+bool IsCohereOnBedrock(std::string_view model) {
+  return model.find("cohere.") != std::string_view::npos;
+}
+
+// Titan takes one text at a time.
+void WriteConverseTexts(const EmbeddingRequest& request, const EmbeddingCall& call, Losses& /*losses*/) {
+  AppendBedrockPath(call.model, call.operation);
+  call.operation += "/invoke";
+  if (IsCohereOnBedrock(call.model)) {
+    JsonWriter writer(call.body);
+    writer.Object();
+    WriteCohereInput(request, writer);
+    writer.EndObject();
+    return;
+  }
+  for (const std::string_view text : request.texts) {
+    JsonWriter writer(call.body.empty() ? call.body : call.more.emplace_back());
+    writer.Object().Text("inputText", text);
+    if (request.dimensions) {
+      writer.Raw("dimensions", request.dimensions.raw());
+    }
+    writer.EndObject();
+  }
+}
+
+Embeddings ReadConverseVectors(Json document) {
+  Embeddings out;
+  const Json several = document["embeddings"];
+  for (const Json values : several.is_object() ? several["float"] : several) {
+    out.values.push_back(values.raw());
+  }
+  if (document["embedding"]) {
+    out.values.push_back(document["embedding"].raw());
+  }
+  out.tokens = document["inputTextTokenCount"].Int().value_or(0);
+  return out;
+}
+
+}  // namespace
+
+constinit const EmbeddingProvider kConverseEmbeddingProvider{
+    .texts_max = [](std::string_view model) { return IsCohereOnBedrock(model) ? kCohereTextsMax : kEmbeddingTextsMax; },
+    .write = WriteConverseTexts,
+    .read = ReadConverseVectors};
+
+}  // namespace aurora::dialect

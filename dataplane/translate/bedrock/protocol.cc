@@ -1,0 +1,108 @@
+// The row of Converse in the table of protocols.
+
+#include "dataplane/translate/bedrock/converse.h"
+#include "dataplane/translate/ir/text.h"
+
+namespace aurora::dialect {
+namespace {
+
+constexpr FieldRule kConverseFields[] = {
+    {"guardrailConfig", "", kRefuse, {}},
+    {"promptVariables", "", kRefuse, {}},
+    {"additionalModelResponseFieldPaths", "", kDrop, {}},
+    {"performanceConfig", "", kDrop, {}},
+    {"serviceTier", "", kDrop, {}},
+    {"requestMetadata", "", kSilent, {}},
+};
+
+constexpr std::string_view kConversePromptMembers[] = {"messages", "system"};
+
+bool AddConversePrompt(PromptFor prompt_for, Json body, JsonEdits& edits) {
+  const Json system = body["system"];
+  const MessageList messages(body["messages"]);  // this gateway takes system messages between the others as well
+  if (system && !system.is_array()) {
+    return false;
+  }
+  const SystemPrompt wanted = prompt_for(!system.empty() || messages.own > 0);
+  if (wanted.replace) {
+    messages.RemoveOwn(edits);
+  }
+  if (wanted.nothing()) {
+    return true;
+  }
+  if (!system.empty() && !wanted.replace) {
+    return ExtendText(system, wanted, R"({"text":)", edits);
+  }
+  SetMember(body, "system", R"([{"text":)" + QuotedText(wanted.all()) + "}]", edits);
+  return true;
+}
+
+void AppendConverseCall(const Call& call, std::string& out) {
+  AppendBedrockPath(call.model, out);
+  out += call.stream ? "/converse-stream" : "/converse";
+}
+
+void WriteConverseCounter(Json request, const Call& /*call*/, memory::Arena& /*arena*/, JsonWriter& writer) {
+  writer.Object("input").Object("converse");
+  writer.Members(request, {"messages", "system", "toolConfig", "additionalModelRequestFields"}).EndObject().EndObject();
+}
+
+void AppendConverseCounterPath(const Call& call, std::string& out) {
+  AppendBedrockPath(call.model, out);
+  out += "/count-tokens";
+}
+
+constexpr TokenCounter kConverseCounter{.write = WriteConverseCounter,
+                                        .append_path = AppendConverseCounterPath,
+                                        .wrapper = "",
+                                        .count = "inputTokens",
+                                        .object = ""};
+
+bool HasConverseEnd(std::string_view stream) {
+  // The type in its frame, with its size before it.
+  return stream.find(std::string_view("\0\x0bmessageStop", 13)) != std::string_view::npos;
+}
+
+}  // namespace
+
+void AppendBedrockPath(std::string_view model, std::string& out) {
+  out += "/model/";
+  AppendPathSegment(model, out);
+}
+
+constinit const ProtocolInfo kConverseProtocol{
+    .protocol = Protocol::kConverse,
+    .request = {.fields = {.list = "messages",
+                           .thinking = "thinking",
+                           .top_p = "topP",
+                           .top_k = "top_k",
+                           .stop = "stopSequences",
+                           .format = "outputConfig",
+                           .choice = "toolConfig",
+                           .plain = kConverseFields,
+                           .spelling = Spelling::kExact,
+                           .unknown = UnknownFields::kKept},
+                .read = ReadConverseRequest,
+                .write = WriteConverseRequest,
+                .append_path = AppendConverseCall,
+                .needs_bytes = [](const Target&, std::string_view) { return true; },
+                .add_prompt = AddConversePrompt,
+                .prompt_members = kConversePromptMembers,
+                .model_member = ModelMember::kReplaced,
+                .stream_flag = StreamFlag::kInPath,
+                .web_search = WebSearch::kDropped},
+    .response = {.read = ReadConverseAnswer,
+                 .read_frame = ReadConverseEvent,
+                 .create_writer = WriterSlot::CreateAs<ConverseAnswerWriter>,
+                 .stream_type = "application/vnd.amazon.eventstream",
+                 .stream_end = StreamEnd::kStopReason,
+                 .has_end = HasConverseEnd,
+                 .failure_marks = {}},
+    .errors = &kConverseErrorFormat,
+    .counter = &kConverseCounter,
+    .embedding_client = nullptr,
+    .embedding_provider = &kConverseEmbeddingProvider,
+    .model_list = nullptr,
+};
+
+}  // namespace aurora::dialect

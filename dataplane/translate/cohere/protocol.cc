@@ -1,0 +1,73 @@
+// The row of Cohere's chat in the table of protocols.
+
+#include "dataplane/translate/cohere/cohere.h"
+#include "dataplane/translate/ir/text.h"
+#include "dataplane/translate/openai/chat.h"
+
+namespace aurora::dialect {
+namespace {
+
+constexpr FieldRule kCohereFields[] = {
+    {"seed", "", kDrop, {{Protocol::kChat, "seed"}, {Protocol::kGemini, "seed"}}},
+    {"frequency_penalty",
+     "0",
+     kDrop,
+     {{Protocol::kChat, "frequency_penalty"}, {Protocol::kGemini, "frequencyPenalty"}}},
+    {"presence_penalty", "0", kDrop, {{Protocol::kChat, "presence_penalty"}, {Protocol::kGemini, "presencePenalty"}}},
+    {"logprobs", "", kRefuse, {}},
+    {"safety_mode", "", kRefuse, {}},
+    {"citation_options", "", kDrop, {}},
+    {"priority", "0", kDrop, {}},
+};
+
+constexpr std::string_view kCoherePromptMembers[] = {"messages"};
+
+// Values of finish_reason.
+constexpr std::string_view kCohereFailureMarks[] = {"\"ERROR\"", "\"TIMEOUT\""};
+
+void AppendCohereCall(const Call& /*call*/, std::string& out) {
+  out += "/chat";
+}
+
+bool HasCohereEnd(std::string_view stream) {
+  return stream.find("\"message-end\"") != std::string_view::npos;
+}
+
+}  // namespace
+
+constinit const ProtocolInfo kCohereProtocol{
+    .protocol = Protocol::kCohere,
+    .request = {.fields = {.list = "messages",
+                           .thinking = "thinking",
+                           .top_p = "p",
+                           .top_k = "k",
+                           .stop = "stop_sequences",
+                           .format = "response_format",
+                           .choice = "tool_choice",
+                           .plain = kCohereFields,
+                           .spelling = Spelling::kExact,
+                           .unknown = UnknownFields::kKept},
+                .read = ReadCohereRequest,
+                .write = WriteCohereRequest,
+                .append_path = AppendCohereCall,
+                .needs_bytes = [](const Target&, std::string_view) { return false; },
+                .add_prompt = AddChatPrompt,
+                .prompt_members = kCoherePromptMembers,
+                .model_member = ModelMember::kReplaced,
+                .stream_flag = StreamFlag::kInBody,
+                .web_search = WebSearch::kDropped},
+    .response = {.read = ReadCohereAnswer,
+                 .read_frame = nullptr,
+                 .create_writer = WriterSlot::CreateAs<CohereAnswerWriter>,
+                 .stream_type = kServerSentEvents,
+                 .stream_end = StreamEnd::kLastEvent,
+                 .has_end = HasCohereEnd,
+                 .failure_marks = kCohereFailureMarks},
+    .errors = &kCohereErrorFormat,
+    .counter = nullptr,
+    .embedding_client = nullptr,
+    .embedding_provider = &kCohereEmbeddingProvider,
+    .model_list = nullptr,
+};
+
+}  // namespace aurora::dialect

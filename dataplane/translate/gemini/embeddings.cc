@@ -1,0 +1,108 @@
+// Google's embedContent and batchEmbedContents.
+
+#include "dataplane/translate/gemini/gemini.h"
+#include "dataplane/translate/ir/json_writer.h"
+
+namespace aurora::dialect {
+namespace {
+
+void ReadGeminiText(Json body, EmbeddingRequest& request, Losses& losses, memory::Arena& arena) {
+  std::string text;
+  for (const Json part : GeminiMember(body, "content")["parts"]) {
+    if (!part["text"]) {
+      losses.Refuse("content", "This model takes only text.");
+    }
+    text += part["text"].text();
+  }
+  request.texts.push_back(arena.Copy(text));
+  request.dimensions = GeminiMember(body, "outputDimensionality");
+  const Json task = GeminiMember(body, "taskType");
+  for (const Purpose& purpose : kPurposes) {
+    if (purpose.task == task.text()) {
+      request.purpose = &purpose;
+    }
+  }
+  if (task && request.purpose == nullptr) {
+    losses.Drop("taskType");
+  }
+  if (GeminiMember(body, "title")) {
+    losses.Drop("title");
+  }
+}
+
+void ReadGeminiTexts(Json body, EmbeddingPlan& plan, EmbeddingRequest& request, memory::Arena& arena, Losses& losses) {
+  if (plan.single) {
+    ReadGeminiText(body, request, losses, arena);
+    return;
+  }
+  for (const Json one : body["requests"]) {
+    ReadGeminiText(one, request, losses, arena);
+  }
+}
+
+void WriteGeminiTexts(const EmbeddingRequest& request, const EmbeddingCall& call, Losses& /*losses*/) {
+  AppendGeminiPath(call.model, call.operation);
+  call.operation += ":batchEmbedContents";
+  JsonWriter writer(call.body);
+  writer.Object().Array("requests");
+  for (const std::string_view text : request.texts) {
+    writer.Object()
+        .Text("model", "models/" + std::string(call.escaped_model))
+        .Object("content")
+        .Array("parts")
+        .Object();
+    writer.Text("text", text).EndObject().EndArray().EndObject();
+    if (request.dimensions) {
+      writer.Raw("outputDimensionality", request.dimensions.raw());
+    }
+    if (request.purpose != nullptr) {
+      writer.Text("taskType", request.purpose->task);
+    }
+    writer.EndObject();
+  }
+  writer.EndArray().EndObject();
+}
+
+Embeddings ReadGeminiVectors(Json document) {
+  Embeddings out;
+  for (const Json embedding : document["embeddings"]) {
+    out.values.push_back(embedding["values"].raw());
+  }
+  if (document["embedding"]) {
+    out.values.push_back(document["embedding"]["values"].raw());
+  }
+  out.tokens = document["usageMetadata"]["promptTokenCount"].Int().value_or(0);
+  return out;
+}
+
+void WriteGeminiVectors(const Embeddings& answer, const EmbeddingPlan& plan, std::string_view /*model*/,
+                        JsonWriter& writer) {
+  writer.Object();
+  if (!plan.single) {
+    writer.Array("embeddings");
+  }
+  for (const std::string_view values : answer.values) {
+    if (plan.single) {
+      writer.Name("embedding");
+    }
+    writer.Object().Raw("values", values).EndObject();
+    if (plan.single) {
+      break;
+    }
+  }
+  if (!plan.single) {
+    writer.EndArray();
+  }
+  writer.Object("usageMetadata").Number("promptTokenCount", answer.tokens).EndObject().EndObject();
+}
+
+}  // namespace
+
+constinit const EmbeddingClient kGeminiEmbeddingClient{
+    .list = "requests", .read = ReadGeminiTexts, .write = WriteGeminiVectors};
+constinit const EmbeddingProvider kGeminiEmbeddingProvider{
+    .texts_max = [](std::string_view) { return kEmbeddingTextsMax; },
+    .write = WriteGeminiTexts,
+    .read = ReadGeminiVectors};
+
+}  // namespace aurora::dialect

@@ -1,0 +1,23 @@
+#include "dataplane/translate/ir/json_edits.h"
+
+#include <algorithm>
+
+namespace aurora::dialect {
+
+void JsonEdits::Apply(std::string_view body, std::string& out) {
+  std::stable_sort(edits_.begin(), edits_.end(), [](const Edit& a, const Edit& b) {
+    return a.old.data() != b.old.data() ? a.old.data() < b.old.data() : a.old.empty() && !b.old.empty();
+  });
+  const char* at = body.data();
+  for (const Edit& edit : edits_) {
+    if (edit.old.data() < at) {
+      continue;
+    }
+    out.append(at, edit.old.data());
+    out += edit.text;
+    at = edit.old.data() + edit.old.size();
+  }
+  out.append(at, body.data() + body.size());
+}
+
+}  // namespace aurora::dialect

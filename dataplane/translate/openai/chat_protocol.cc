@@ -1,0 +1,151 @@
+// The row of Chat Completions in the table of protocols.
+#include <algorithm>
+#include <utility>
+
+#include "dataplane/http/payload/errors.h"
+#include "dataplane/translate/ir/text.h"
+#include "dataplane/translate/openai/chat.h"
+#include "dataplane/translate/openai/errors.h"
+
+namespace aurora::dialect {
+namespace {
+
+constexpr FieldRule kChatFields[] = {
+    {"seed", "", kDrop, {{Protocol::kGemini, "seed"}, {Protocol::kCohere, "seed"}}},
+    {"frequency_penalty",
+     "0",
+     kDrop,
+     {{Protocol::kGemini, "frequencyPenalty"}, {Protocol::kCohere, "frequency_penalty"}}},
+    {"presence_penalty", "0", kDrop, {{Protocol::kGemini, "presencePenalty"}, {Protocol::kCohere, "presence_penalty"}}},
+    {"logit_bias", "", kRefuse, {}},
+    {"logprobs", "", kRefuse, {}},
+    {"top_logprobs", "0", kRefuse, {}},
+    {"n", "1", kRefuse, {}},
+    {"audio", "", kRefuse, {}},
+    {"moderation", "", kRefuse, {{Protocol::kResponses, "moderation"}}},
+    {"prediction", "", kDrop, {}},
+    {"service_tier", "\"auto\"", kDrop, {{Protocol::kResponses, "service_tier"}}},
+    {"store", "", kDrop, {}},
+    {"metadata", "", kSilent, {{Protocol::kResponses, "metadata"}}},
+    {"prompt_cache_key", "", kSilent, {{Protocol::kResponses, "prompt_cache_key"}}},
+    {"prompt_cache_retention", "", kSilent, {{Protocol::kResponses, "prompt_cache_retention"}}},
+    {"prompt_cache_options", "", kSilent, {{Protocol::kResponses, "prompt_cache_options"}}},
+};
+
+constexpr std::string_view kChatPromptMembers[] = {"messages"};
+
+void AppendChatCall(const Call& /*call*/, std::string& out) {
+  out += "/chat/completions";
+}
+
+void AppendWords(std::string& out, std::string_view name, const std::vector<std::string>& words) {
+  if (words.empty()) {
+    return;
+  }
+  out.append(",\"").append(name).append("\":[");
+  for (size_t i = 0; i < words.size(); ++i) {
+    out += i == 0 ? "" : ",";
+    llm::AppendJsonString(out, words[i]);
+  }
+  out += ']';
+}
+
+void AppendChatModel(const ListedModel& model, std::string& out) {
+  out += R"({"id":)";
+  llm::AppendJsonString(out, model.id);
+  out += R"(,"object":"model","created":)";
+  http::AppendDecimal(out, static_cast<uint64_t>(std::max<int64_t>(model.created_s, 0)));
+  out += R"(,"owned_by":)";
+  llm::AppendJsonString(out, model.owner);
+  // OpenAI's own list has no names for what follows.
+  AppendTokenLimits(model, "context_window", "max_output_tokens", out);
+  if (model.facts != nullptr) {
+    AppendWords(out, "input_modalities", model.facts->input_modalities);
+    AppendWords(out, "output_modalities", model.facts->output_modalities);
+    AppendWords(out, "reasoning_levels", model.facts->reasoning_levels);
+  }
+  out += '}';
+}
+
+constexpr ModelListFormat kChatModelList{.begin = R"({"object":"list","data":[)",
+                                         .append_model = AppendChatModel,
+                                         .append_paging = [](std::string_view, std::string_view, std::string&) {}};
+
+bool HasChatEnd(std::string_view stream) {
+  return HasLine(stream, "data: [DONE]") || HasLine(stream, "data:[DONE]");
+}
+
+}  // namespace
+
+bool AddChatPrompt(PromptFor prompt_for, Json body, JsonEdits& edits) {
+  const Json list = body["messages"];
+  if (!list.is_array()) {
+    return false;
+  }
+  const MessageList messages(list);
+  SystemPrompt wanted = prompt_for(messages.own > 0);
+  if (wanted.nothing()) {
+    return true;
+  }
+  const std::string_view role = messages.own > 0 ? messages.all[messages.first_own]["role"].text() : "system";
+  const auto insert = [&](std::string_view text, bool alone) {
+    edits.Replace(FrontOf(list),
+                  "{\"role\":\"" + std::string(role) + "\",\"content\":" + QuotedText(text) + "}" + (alone ? "" : ","));
+  };
+  if (messages.own == 0 || wanted.replace) {
+    insert(wanted.all(), messages.all.size() == messages.own);
+    if (wanted.replace) {
+      messages.RemoveOwn(edits);
+    }
+    return true;
+  }
+  constexpr std::string_view kPart = R"({"type":"text","text":)";
+  if (messages.first_own > 0 && !wanted.front.empty()) {
+    insert(std::exchange(wanted.front, {}), false);
+  }
+  SystemPrompt front = wanted;
+  front.back.clear();
+  wanted.front.clear();
+  if (messages.first_own == messages.last_own) {
+    front.back.swap(wanted.back);
+  }
+  return ExtendText(messages.all[messages.first_own]["content"], front, kPart, edits) &&
+         (wanted.back.empty() || ExtendText(messages.all[messages.last_own]["content"], wanted, kPart, edits));
+}
+
+constinit const ProtocolInfo kChatProtocol{
+    .protocol = Protocol::kChat,
+    .request = {.fields = {.list = "messages",
+                           .thinking = "reasoning_effort",
+                           .top_p = "top_p",
+                           .top_k = "top_k",
+                           .stop = "stop",
+                           .format = "response_format",
+                           .choice = "tool_choice",
+                           .plain = kChatFields,
+                           .spelling = Spelling::kExact,
+                           .unknown = UnknownFields::kKept},
+                .read = ReadChatRequest,
+                .write = WriteChatRequest,
+                .append_path = AppendChatCall,
+                .needs_bytes = [](const Target&, std::string_view) { return false; },
+                .add_prompt = AddChatPrompt,
+                .prompt_members = kChatPromptMembers,
+                .model_member = ModelMember::kReplaced,
+                .stream_flag = StreamFlag::kInBody,
+                .web_search = WebSearch::kDropped},
+    .response = {.read = ReadChatAnswer,
+                 .read_frame = nullptr,
+                 .create_writer = WriterSlot::CreateAs<ChatAnswerWriter>,
+                 .stream_type = kServerSentEvents,
+                 .stream_end = StreamEnd::kStopReason,
+                 .has_end = HasChatEnd,
+                 .failure_marks = {}},
+    .errors = &kOpenAiErrorFormat,
+    .counter = nullptr,
+    .embedding_client = &kOpenAiEmbeddingClient,
+    .embedding_provider = &kOpenAiEmbeddingProvider,
+    .model_list = &kChatModelList,
+};
+
+}  // namespace aurora::dialect

@@ -1,0 +1,121 @@
+// The row of Responses in the table of protocols.
+
+#include "dataplane/translate/ir/text.h"
+#include "dataplane/translate/openai/errors.h"
+#include "dataplane/translate/openai/responses.h"
+
+namespace aurora::dialect {
+namespace {
+
+constexpr FieldRule kResponsesFields[] = {
+    {"conversation", "", kRefuse, {}},
+    {"prompt", "", kRefuse, {}},
+    {"background", "", kRefuse, {}},
+    {"moderation", "", kRefuse, {{Protocol::kChat, "moderation"}}},
+    {"top_logprobs", "0", kRefuse, {}},
+    {"store", "", kDrop, {}},
+    {"truncation", "\"disabled\"", kDrop, {}},
+    {"max_tool_calls", "", kDrop, {}},
+    {"context_management", "", kDrop, {}},
+    {"service_tier", "\"auto\"", kDrop, {{Protocol::kChat, "service_tier"}}},
+    {"metadata", "", kSilent, {}},
+    {"prompt_cache_key", "", kSilent, {{Protocol::kChat, "prompt_cache_key"}}},
+    {"prompt_cache_retention", "", kSilent, {{Protocol::kChat, "prompt_cache_retention"}}},
+    {"prompt_cache_options", "", kSilent, {{Protocol::kChat, "prompt_cache_options"}}},
+    {"include", "", kSilent, {}},
+    {"client_metadata", "", kSilent, {{Protocol::kResponses, kSilent}}},
+    {"stream_options", "", kSilent, {}},
+};
+
+constexpr std::string_view kResponsesPromptMembers[] = {"input", "instructions"};
+
+bool AddResponsesPrompt(PromptFor prompt_for, Json body, JsonEdits& edits) {
+  const Json instructions = body["instructions"];
+  const Json list = body["input"];
+  if (instructions && !instructions.is_string()) {
+    return false;
+  }
+  const MessageList messages(list.is_array() ? list : Json());
+  const bool instructed = !instructions.text().empty();
+  SystemPrompt wanted = prompt_for(instructed || messages.own > 0);
+  if (wanted.replace) {
+    messages.RemoveOwn(edits);
+  } else if (messages.own > 0 && !wanted.back.empty()) {
+    SystemPrompt back = wanted;
+    back.front.clear();
+    wanted.back.clear();
+    if (!ExtendText(messages.all[messages.last_own]["content"], back, R"({"type":"input_text","text":)", edits)) {
+      return false;
+    }
+  }
+  if (wanted.nothing()) {
+    return true;
+  }
+  if (instructed && !wanted.replace) {
+    return ExtendText(instructions, wanted, "", edits);
+  }
+  SetMember(body, "instructions", QuotedText(wanted.all()), edits);
+  return true;
+}
+
+void AppendResponsesCall(const Call& /*call*/, std::string& out) {
+  out += "/responses";
+}
+
+void WriteResponsesCounter(Json request, const Call& /*call*/, memory::Arena& /*arena*/, JsonWriter& writer) {
+  writer.Members(request, {"model", "messages", "system", "tools", "tool_choice", "thinking", "input", "instructions",
+                           "text", "reasoning", "parallel_tool_calls"});
+}
+
+void AppendResponsesCounterPath(const Call& /*call*/, std::string& out) {
+  out += "/responses/input_tokens";
+}
+
+constexpr TokenCounter kResponsesCounter{.write = WriteResponsesCounter,
+                                         .append_path = AppendResponsesCounterPath,
+                                         .wrapper = "",
+                                         .count = "input_tokens",
+                                         .object = "response.input_tokens"};
+
+bool HasResponsesEnd(std::string_view stream) {
+  return HasLine(stream, "event: response.completed");
+}
+
+}  // namespace
+
+constinit const ProtocolInfo kResponsesProtocol{
+    .protocol = Protocol::kResponses,
+    .request = {.fields = {.list = "input",
+                           .thinking = "reasoning",
+                           .top_p = "top_p",
+                           .top_k = "top_k",
+                           .stop = "stop",
+                           .format = "text.format",
+                           .choice = "tool_choice",
+                           .plain = kResponsesFields,
+                           .spelling = Spelling::kExact,
+                           .unknown = UnknownFields::kKept},
+                .read = ReadResponsesRequest,
+                .write = WriteResponsesRequest,
+                .append_path = AppendResponsesCall,
+                .needs_bytes = [](const Target&, std::string_view) { return false; },
+                .add_prompt = AddResponsesPrompt,
+                .prompt_members = kResponsesPromptMembers,
+                .model_member = ModelMember::kReplaced,
+                .stream_flag = StreamFlag::kInBody,
+                .web_search = WebSearch::kDropped},
+    .response = {.read = ReadResponsesAnswer,
+                 .read_frame = nullptr,
+                 .create_writer = WriterSlot::CreateAs<ResponsesAnswerWriter>,
+                 .stream_type = kServerSentEvents,
+                 .stream_end = StreamEnd::kLastEvent,
+                 .has_end = HasResponsesEnd,
+                 .failure_marks = {}},
+    .errors = &kOpenAiErrorFormat,
+    .counter = &kResponsesCounter,
+    .embedding_client = nullptr,
+    .embedding_provider = nullptr,
+    .model_list = nullptr,
+};
+
+}  // namespace aurora::dialect

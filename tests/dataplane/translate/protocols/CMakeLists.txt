@@ -1,0 +1,1 @@
+aurora_test(protocols_test SOURCES table_test.cc DEPS aurora::http_routes aurora::translate_protocols)
