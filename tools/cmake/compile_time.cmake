@@ -57,6 +57,9 @@ function(aurora_precompile target name)
 endfunction()
 
 function(aurora_tune_module name headers)
+  if(headers STREQUAL "messages")  # each further unit would instantiate the same templates for the messages again
+    set_target_properties(aurora_${name} PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
+  endif()
   set(optimized ON)
   if(name IN_LIST AURORA_LIGHT_MODULES OR
      (AURORA_SANITIZE AND AURORA_QUICK_BUILD AND NOT name IN_LIST AURORA_OPTIMIZED_WHEN_SANITIZED))
