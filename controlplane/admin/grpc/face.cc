@@ -12,13 +12,16 @@
 #include <grpcpp/ext/proto_server_reflection_plugin.h>
 #include <grpcpp/grpcpp.h>
 #include <grpcpp/health_check_service_interface.h>
+#include <grpcpp/impl/codegen/proto_utils.h>
+#include <grpcpp/impl/codegen/server_callback_handlers.h>
+#include <grpcpp/impl/codegen/service_type.h>
 #include <grpcpp/resource_quota.h>
 #include <grpcpp/security/tls_certificate_provider.h>
 #include <grpcpp/security/tls_credentials_options.h>
 #include <grpcpp/server_posix.h>
 
 #include "absl/strings/str_join.h"
-#include "aurora/v1/admin.grpc.pb.h"
+#include "aurora/v1/admin.pb.h"
 #include "controlplane/admin/handlers/access/serve.h"
 #include "controlplane/admin/grpc/own_socket.h"
 #include "shared/log/log.h"
@@ -27,7 +30,7 @@
 #include "shared/uv/loop.h"
 #include "shared/uv/tcp.h"
 
-// Every unary method of the service. One line defines both the override and the name in metrics.
+// Every unary method of the service. One name defines both the method and its label in metrics.
 #define AURORA_ADMIN_METHODS(X)                                                                   \
   X(ListAuthKeys)                                                                                 \
   X(GetAuthKey) X(CreateAuthKey) X(UpdateAuthKey) X(DeactivateAuthKey) X(RotateAuthKey)           \
@@ -115,7 +118,9 @@ class Peers {
   std::map<int, uid_t> uid_of_;
 };
 
-class Service final : public v1::AdminService::CallbackService {
+// Registers its methods as the generated service does, but for byte buffers. The generated one instantiates gRPC's
+// handler templates once per method, which made this file the slowest of the build.
+class Service final : public grpc::Service {
  public:
   // `token` null: calls come over the unix socket, and `peers` identifies the caller.
   Service(Handlers* handlers, const TokenCheck* token, logins::LoginWatch* logins, CallCounts* counts,
@@ -125,18 +130,35 @@ class Service final : public v1::AdminService::CallbackService {
         logins_(logins),
         counts_(counts),
         peers_(peers),
-        oidc_(std::move(oidc)) {}
-
-#define AURORA_OVERRIDE(name)                                                                    \
-  grpc::ServerUnaryReactor* name(grpc::CallbackServerContext* context,                           \
-                                 const v1::name##Request* request, v1::name##Response* response) \
-      override {                                                                                 \
-    return Serve(#name, context, *request, response);                                            \
+        oidc_(std::move(oidc)) {
+#define AURORA_ADD(name) \
+  Add("/aurora.v1.AdminService/" #name, #name, &Service::Serve<v1::name##Request, v1::name##Response>);
+    AURORA_ADMIN_METHODS(AURORA_ADD)
+#undef AURORA_ADD
   }
-  AURORA_ADMIN_METHODS(AURORA_OVERRIDE)
-#undef AURORA_OVERRIDE
 
  private:
+  using Message = google::protobuf::Message;
+  using Codec = grpc::SerializationTraits<Message>;
+
+  // gRPC owns what it points to, until the call is finished.
+  struct Call {
+    const char* method;
+    grpc::CallbackServerContext* context;
+    const grpc::ByteBuffer* request;
+    grpc::ByteBuffer* response;
+  };
+
+  void Add(const char* path, const char* method, grpc::ServerUnaryReactor* (Service::*serve)(const Call&)) {
+    AddMethod(new grpc::internal::RpcServiceMethod(path, grpc::internal::RpcMethod::NORMAL_RPC, nullptr));
+    MarkMethodRawCallback(added_++, new grpc::internal::CallbackUnaryHandler<grpc::ByteBuffer, grpc::ByteBuffer>(
+                                        [this, method, serve](grpc::CallbackServerContext* context,
+                                                              const grpc::ByteBuffer* request,
+                                                              grpc::ByteBuffer* response) {
+                                          return (this->*serve)({method, context, request, response});
+                                        }));
+  }
+
   absl::Status Admit(const grpc::CallbackServerContext& context, Caller* caller) const {
     if (token_ == nullptr) {
       const std::optional<uid_t> uid = peers_->Find(context.peer());
@@ -188,30 +210,48 @@ class Service final : public v1::AdminService::CallbackService {
     }
   }
 
-  template <class Request, class Response>
-  grpc::ServerUnaryReactor* Serve(const char* method, grpc::CallbackServerContext* context,
-                                  const Request& request, Response* response) {
-    Caller caller;
-    if (absl::Status admitted = Admit(*context, &caller); !admitted.ok()) {
-      if (context->client_metadata().count("authorization") > 0) {
-        handlers_->NoteSignIn(caller.address, false);
+  // Fills in `caller`, or returns the reactor that rejects the call.
+  grpc::ServerUnaryReactor* Identify(const Call& call, Caller* caller) {
+    const auto& metadata = call.context->client_metadata();
+    if (absl::Status admitted = Admit(*call.context, caller); !admitted.ok()) {
+      if (metadata.count("authorization") > 0) {
+        handlers_->NoteSignIn(caller->address, false);
       }
-      return Refuse(method, context, std::move(admitted));
+      return Refuse(call.method, call.context, std::move(admitted));
     }
-    if (const auto node = context->client_metadata().find("x-aurora-node"); node != context->client_metadata().end()) {
-      caller.node_id.assign(node->second.data(), node->second.size());
+    if (const auto node = metadata.find("x-aurora-node"); node != metadata.end()) {
+      caller->node_id.assign(node->second.data(), node->second.size());
     }
-    grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+    return nullptr;
+  }
+
+  // `response` is null unless `status` is OK.
+  static void Finish(const Call& call, grpc::ServerUnaryReactor* reactor, CallCounts* counts,
+                     const absl::Status& status, Message* response) {
+    counts->Count(call.method, status.code());
+    if (!status.ok()) {
+      reactor->Finish(ToGrpc(status));
+      return;
+    }
+    protojson::MakeTextValid(*response);
+    bool own_buffer = false;
+    reactor->Finish(Codec::Serialize(*response, call.response, &own_buffer));
+  }
+
+  template <class Request, class Response>
+  grpc::ServerUnaryReactor* Serve(const Call& call) {
+    Request request;
+    if (grpc::ByteBuffer bytes = *call.request; !Codec::Deserialize(&bytes, &request).ok()) {
+      return nullptr;  // gRPC then responds as it does when a generated service cannot parse a request
+    }
+    Caller caller;
+    if (grpc::ServerUnaryReactor* rejection = Identify(call, &caller)) {
+      return rejection;
+    }
+    grpc::ServerUnaryReactor* reactor = call.context->DefaultReactor();
     admin::Serve(*handlers_, caller, request,
-                 Reply<Response>([counts = counts_, method, reactor, response](absl::StatusOr<Response> answer) {
-                   counts->Count(method, answer.status().code());
-                   if (!answer.ok()) {
-                     reactor->Finish(ToGrpc(answer.status()));
-                     return;
-                   }
-                   *response = *std::move(answer);
-                   protojson::MakeTextValid(*response);
-                   reactor->Finish(grpc::Status::OK);
+                 Reply<Response>([call, reactor, counts = counts_](absl::StatusOr<Response> response) {
+                   Finish(call, reactor, counts, response.status(), response.ok() ? &*response : nullptr);
                  }));
     return reactor;
   }
@@ -222,6 +262,7 @@ class Service final : public v1::AdminService::CallbackService {
   CallCounts* const counts_;
   const Peers* const peers_;
   const config::Oidc oidc_;
+  int added_ = 0;                   // methods
   std::atomic<size_t> delayed_{0};  // refusals whose delayed answer is still due
 };
 
