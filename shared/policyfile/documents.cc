@@ -390,20 +390,17 @@ int LineIn(YAML::Node node, std::string_view field) {
 }  // namespace
 
 std::string KindOf(const std::string& text) {
-  // the groups of commands that are not called like their kind
-  constexpr std::array<std::pair<std::string_view, std::string_view>, 2> kGroups = {
-      {{"keys", schema::kAuthKey}, {"overrides", schema::kModelOverride}}};
   std::string word = text;
   std::erase(word, '-');
-  for (const std::string_view kind : schema::kKinds) {
+  for (const schema::KindInfo& info : schema::kKindTable) {
+    const std::string_view kind = info.names.kind;
     const std::string plural = std::string(kind) + (kind.ends_with('s') ? "es" : "s");
-    if (http::EqualsIgnoreCase(word, kind) || http::EqualsIgnoreCase(word, plural)) {
+    if (http::EqualsIgnoreCase(word, kind) || http::EqualsIgnoreCase(word, plural) ||
+        (schema::IsInFiles(info) && http::EqualsIgnoreCase(word, info.names.group))) {
       return std::string(kind);
     }
   }
-  const auto* const group = std::find_if(kGroups.begin(), kGroups.end(),
-                                         [&](const auto& one) { return http::EqualsIgnoreCase(word, one.first); });
-  return group == kGroups.end() ? text : std::string(group->second);
+  return text;
 }
 
 struct Lines::Place {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <iterator>
+#include <map>
 #include <memory>
 #include <set>
 
@@ -22,27 +23,6 @@ namespace {
 using Json = nlohmann::ordered_json;
 using google::protobuf::Message;
 
-// What a document's name says, and how the name is made of it.
-struct Naming {
-  std::string_view kind;
-  std::string_view first;
-  std::string_view between = {};
-  std::string_view second = {};
-};
-constexpr std::array kNamings = {Naming{schema::kModel, "provider", "/", "id"},
-                                 Naming{schema::kModelOverride, "selector"},
-                                 Naming{schema::kAuthKey, "id"},
-                                 Naming{schema::kBudget, "scope", "@", "period"},
-                                 Naming{schema::kPricing, "selector", "@", "effective_from"},
-                                 Naming{schema::kRateLimit, "scope"},
-                                 Naming{schema::kWorkflow, "scope"},
-                                 Naming{"", "name"}};
-
-const Naming& NamingOf(std::string_view kind) {
-  return *std::find_if(kNamings.begin(), kNamings.end(),
-                       [kind](const Naming& n) { return n.kind == kind || n.kind.empty(); });
-}
-
 std::string Member(const Json& entity, std::string_view name) {
   const auto found = entity.find(std::string(name));
   return found != entity.end() && found->is_string() ? found->get<std::string>() : "";
@@ -60,8 +40,7 @@ bool BelongsIntoFiles(const std::string& kind, const Json& entity) {
 // The message that the API shows for this kind.
 std::unique_ptr<Message> NewMessage(const std::string& kind) {
   const auto* pool = v1::Provider::descriptor()->file()->pool();
-  const bool shared = std::any_of(schema::kShared.begin(), schema::kShared.end(),
-                                  [&](const schema::KindNames& names) { return names.kind == kind; });
+  const bool shared = schema::HasSharedCalls(schema::InfoOfKind(kind));
   const auto* type = pool->FindMessageTypeByName("aurora.v1." + kind + (shared ? "Spec" : ""));
   return type == nullptr ? nullptr
                          : std::unique_ptr<Message>(
@@ -107,19 +86,31 @@ Json WithoutNodeFields(Json entity) {
   return entity;
 }
 
-constexpr std::array kInFiles = {schema::kProvider,      schema::kModel,   schema::kAlias,     schema::kGuardrail,
-                                 schema::kWorkflow,      schema::kAuthKey, schema::kRateLimit, schema::kBudget,
-                                 schema::kModelOverride, schema::kPricing, schema::kCatalog};
+std::vector<std::string_view> ExportOrder() {
+  std::multimap<int, std::string_view> sorted;
+  for (const schema::KindInfo& info : schema::kKindTable) {
+    if (schema::IsInFiles(info)) {
+      sorted.emplace(info.export_order, info.names.kind);
+    }
+  }
+  std::vector<std::string_view> kinds;
+  kinds.reserve(sorted.size());
+  for (const auto& [order, kind] : sorted) {
+    kinds.push_back(kind);
+  }
+  return kinds;
+}
 
 }  // namespace
 
 absl::StatusOr<std::vector<std::string_view>> KindsInFiles(const std::vector<std::string>& typed) {
+  const std::vector<std::string_view> in_files = ExportOrder();
   std::set<std::string> wanted;
   for (const std::string& text : typed) {
     const std::string kind = KindOf(text);
-    if (std::find(kInFiles.begin(), kInFiles.end(), kind) == kInFiles.end()) {
+    if (std::find(in_files.begin(), in_files.end(), kind) == in_files.end()) {
       std::string known;
-      for (const std::string_view one : kInFiles) {
+      for (const std::string_view one : in_files) {
         known += (known.empty() ? "" : ", ") + std::string(one);
       }
       return InvalidArgument("kind: " + config::Quoted(text) + " is unknown, want one of " + known);
@@ -127,7 +118,7 @@ absl::StatusOr<std::vector<std::string_view>> KindsInFiles(const std::vector<std
     wanted.insert(kind);
   }
   std::vector<std::string_view> out;
-  std::copy_if(kInFiles.begin(), kInFiles.end(), std::back_inserter(out),
+  std::copy_if(in_files.begin(), in_files.end(), std::back_inserter(out),
                [&](std::string_view kind) { return wanted.empty() || wanted.contains(std::string(kind)); });
   return out;
 }
@@ -144,7 +135,7 @@ absl::StatusOr<std::optional<Document>> DocumentOf(const std::string& kind, cons
   Document document;
   document.kind = kind;
   document.spec = protojson::ToShortJson(*message);
-  const Naming& naming = NamingOf(kind);
+  const schema::DocumentName naming = schema::InfoOfKind(kind).document_name;
   document.name = Member(entity, naming.first);
   document.spec.erase(std::string(naming.first));
   if (!naming.second.empty()) {

@@ -8,3 +8,7 @@ target_compile_definitions(metrics_page_test PRIVATE AURORA_METRICS_MD="${PROJEC
 
 aurora_test(providers_page_test SOURCES providers_page_test.cc DEPS aurora::http_headers aurora::routing_router)
 target_compile_definitions(providers_page_test PRIVATE AURORA_DOCS="${PROJECT_SOURCE_DIR}/docs")
+
+aurora_test(kind_table_test SOURCES kinds_test.cc DEPS aurora::base)
+target_compile_definitions(kind_table_test
+  PRIVATE AURORA_DASHBOARD_KINDS="${PROJECT_SOURCE_DIR}/controlplane/dashboard/src/policy/kinds.ts")

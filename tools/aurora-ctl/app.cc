@@ -15,6 +15,7 @@
 #include "tools/aurora-ctl/contexts.h"
 #include "tools/aurora-ctl/flags.h"
 #include "tools/aurora-ctl/mistakes.h"
+#include "tools/aurora-ctl/kinds.h"
 #include "tools/aurora-ctl/set.h"
 
 #ifndef AURORA_VERSION
@@ -80,18 +81,18 @@ class Builder {
     Watched(status, "--watch,-w", "again and again");
     Keys();
     AddAccess(app_, action_);
-    CLI::App* providers = Entity("providers", "Provider");
+    CLI::App* providers = Entity(schema::kProvider);
     Leaf(providers, "status", "which ones work, as this node finds them", ProvidersStatus);
     WithName(Leaf(providers, "test", "ask one for its models with each key",
                   [this](Session& s) { return ProvidersTest(s, f_.id); }));
     AddWriteFlags(Leaf(providers, "reseal", "seal stored credentials with the encryption key of now",
                        [this](Session& s) { return ProvidersReseal(s, f_.write); }),
                   f_.write);
-    Entity("models", "Model");
-    Entity("aliases", "Alias");
-    Entity("overrides", "ModelOverride");
+    Entity(schema::kModel);
+    Entity(schema::kAlias);
+    Entity(schema::kModelOverride);
     for (const schema::KindNames& names : schema::kShared) {
-      CLI::App* group = Entity(std::string(names.group), std::string(names.kind));
+      CLI::App* group = Entity(names.kind);
       if (names.kind == schema::kWorkflow) {
         CLI::App* test = Leaf(group, "test", "which workflow applies to a request, and what it would do",
                               [this](Session& s) { return WorkflowTest(s, f_.tested); });
@@ -192,8 +193,9 @@ class Builder {
                   f_.write);
   }
 
-  CLI::App* Entity(const std::string& group, const std::string& kind) {
-    CLI::App* app = Group(group, AboutKind(kind));
+  CLI::App* Entity(std::string_view name) {
+    const std::string kind(name);
+    CLI::App* app = Group(std::string(schema::InfoOfKind(kind).names.group), std::string(CommandsOf(kind).about));
     Leaf(app, "list", "all of them", [kind](Session& s) { return EntityList(s, kind); });
     WithId(Leaf(app, "get", "one of them",
                 [this, kind](Session& s) { return EntityGet(s, kind, f_.id); }));

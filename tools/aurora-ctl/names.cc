@@ -87,12 +87,12 @@ absl::StatusOr<std::string> ScopeOf(Session& session, const std::string& kind, c
 }
 
 absl::StatusOr<std::string> StoredName(Session& session, const std::string& kind, const std::string& typed) {
-  if (kind != schema::kBudget && kind != schema::kRateLimit) {
+  if (schema::InfoOfKind(kind).references != schema::References::kScope) {
     return typed;
   }
   const size_t at = typed.rfind('@');
   AURORA_ASSIGN_OR_RETURN(const std::string scope, ScopeOf(session, kind, typed.substr(0, at)));
-  if (kind == schema::kRateLimit || at != std::string::npos) {
+  if (kind != schema::kBudget || at != std::string::npos) {
     return at == std::string::npos ? scope : scope + typed.substr(at);
   }
   std::vector<std::string> names;

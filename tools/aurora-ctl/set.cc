@@ -1,7 +1,6 @@
 // `set`: creates or changes one entity by flags, without a file. What no flag names stays as it is.
 #include "tools/aurora-ctl/set.h"
 
-#include <array>
 #include <cmath>
 #include <map>
 #include <memory>
@@ -15,10 +14,10 @@
 #include "shared/config/value.h"
 #include "shared/policyfile/form.h"
 #include "shared/protojson/typed.h"
-#include "shared/provider/types.h"
 #include "shared/schema/kinds.h"
 #include "tools/aurora-ctl/apply.h"
 #include "tools/aurora-ctl/flags.h"
+#include "tools/aurora-ctl/kinds.h"
 
 namespace aurora::ctl {
 namespace {
@@ -26,71 +25,6 @@ namespace {
 using Json = nlohmann::ordered_json;
 
 constexpr double kWholeMax = 9007199254740992;  // 2^53
-
-enum class Form { kText, kNumber, kList, kBoolean };
-
-struct FieldFlag {
-  std::string_view kind;
-  std::string_view flag;
-  std::string_view field;  // of the entity; "" = it has a meaning of its own, see Overlay
-  Form form;
-  std::string_view help;
-};
-
-constexpr std::string_view kPerMtok = "US dollars for a million tokens";
-constexpr std::array kFieldFlags = {
-    FieldFlag{schema::kProvider, "--type", "type", Form::kText, provider::kTypeNames},
-    FieldFlag{schema::kProvider, "--base-url", "base_url", Form::kText, "default: the address of the type"},
-    FieldFlag{schema::kProvider, "--api-key-file", "", Form::kText, "file with the provider's key, - = stdin"},
-    FieldFlag{schema::kProvider, "--models", "models", Form::kList,
-              "with commas; default: those that the provider lists"},
-    FieldFlag{schema::kProvider, "--enabled", "enabled", Form::kBoolean, "true or false"},
-    FieldFlag{schema::kAlias, "--models", "", Form::kList,
-              "with commas: the first is asked, the next ones when it fails"},
-    FieldFlag{schema::kAlias, "--strategy", "strategy", Form::kText,
-              "choose between them for each request: weighted, latency or cost"},
-    FieldFlag{schema::kModelOverride, "--user-paths", "user_paths", Form::kList, "with commas: who alone may use it"},
-    FieldFlag{schema::kModelOverride, "--enabled", "enabled", Form::kBoolean, "true or false"},
-    FieldFlag{schema::kBudget, "--usd", "limit_usd", Form::kNumber, "what may be spent in a period"},
-    FieldFlag{schema::kBudget, "--period", "", Form::kText, "hour, day, week or month (default)"},
-    FieldFlag{schema::kRateLimit, "--rpm", "requests_per_minute", Form::kNumber, "requests per minute, 0 = no limit"},
-    FieldFlag{schema::kRateLimit, "--rpd", "requests_per_day", Form::kNumber, "requests per day"},
-    FieldFlag{schema::kRateLimit, "--tpm", "tokens_per_minute", Form::kNumber, "tokens per minute"},
-    FieldFlag{schema::kRateLimit, "--tpd", "tokens_per_day", Form::kNumber, "tokens per day"},
-    FieldFlag{schema::kRateLimit, "--concurrent", "concurrent_requests", Form::kNumber, "concurrent requests"},
-    FieldFlag{schema::kPricing, "--input", "input_per_mtok", Form::kNumber, kPerMtok},
-    FieldFlag{schema::kPricing, "--output", "output_per_mtok", Form::kNumber, kPerMtok},
-    FieldFlag{schema::kPricing, "--cached-input", "cached_input_per_mtok", Form::kNumber, "default: --input"},
-};
-
-struct KindWords {
-  std::string_view kind;
-  std::string_view about;  // of the group of commands
-  std::string_view name;   // what the argument of `set` is
-  std::string_view takes;  // ""= this kind has no `set`
-};
-constexpr std::array kKindWords = {
-    KindWords{schema::kProvider, "where requests go: addresses, keys, health", "NAME", "such as openai"},
-    KindWords{schema::kModel, "what models are called, and what they can do", "", ""},
-    KindWords{schema::kAlias, "one name for several models", "NAME", "what clients ask for"},
-    KindWords{schema::kModelOverride, "who may use a model or a provider", "MODEL", "provider/model, or provider/"},
-    KindWords{schema::kGuardrail, "what is checked, replaced or blocked", "", ""},
-    KindWords{schema::kWorkflow, "which guardrails and features apply to whose requests", "", ""},
-    KindWords{schema::kPricing, "what models cost, where the catalog is not right", "MODEL", "provider/model"},
-    KindWords{schema::kBudget, "what a team or a key may spend", "WHOSE", "a user path such as /team, or a key"},
-    KindWords{schema::kCatalog, "sizes, abilities and prices that are known of models", "", ""},
-    KindWords{schema::kRateLimit, "how much the keys of a user path may ask together", "PATH", "such as /team"},
-};
-
-const KindWords& WordsOf(std::string_view kind) {
-  for (const KindWords& words : kKindWords) {
-    if (words.kind == kind) {
-      return words;
-    }
-  }
-  static constexpr KindWords kNone{"", "", "", ""};
-  return kNone;
-}
 
 struct Typed {
   std::string name;
@@ -104,7 +38,7 @@ struct Typed {
 };
 
 absl::StatusOr<Json> ValueOf(const FieldFlag& flag, const std::string& text) {
-  if (flag.form == Form::kNumber) {
+  if (flag.form == FlagForm::kNumber) {
     const absl::StatusOr<double> number = protojson::ReadNumber(text);
     if (!number.ok()) {
       return WithContext(flag.flag, number.status());
@@ -112,14 +46,14 @@ absl::StatusOr<Json> ValueOf(const FieldFlag& flag, const std::string& text) {
     return *number == std::trunc(*number) && std::abs(*number) < kWholeMax ? Json(static_cast<int64_t>(*number))
                                                                            : Json(*number);
   }
-  if (flag.form == Form::kList) {
+  if (flag.form == FlagForm::kList) {
     Json list = Json::array();
     for (std::string& item : config::SplitList(text)) {
       list.push_back(std::move(item));
     }
     return list;
   }
-  return flag.form == Form::kBoolean ? Json(text == "true") : Json(text);
+  return flag.form == FlagForm::kBoolean ? Json(text == "true") : Json(text);
 }
 
 // One after another, or as equals where a strategy chooses between them.
@@ -165,8 +99,8 @@ absl::Status SetKey(const Session& session, const std::string& path, Json& spec)
 }
 
 absl::Status Overlay(const Session& session, const std::string& kind, const Typed& typed, Json& spec) {
-  for (const FieldFlag& flag : kFieldFlags) {
-    const auto found = flag.kind == kind ? typed.values.find(flag.flag) : typed.values.end();
+  for (const FieldFlag& flag : CommandsOf(kind).set.flags) {
+    const auto found = typed.values.find(flag.flag);
     if (found == typed.values.end()) {
       continue;
     }
@@ -200,7 +134,7 @@ absl::Status CompletePrice(Session& session, const Typed& typed, Json& spec) {
 
 // The name of the document that this entity has.
 absl::StatusOr<std::string> DocumentName(Session& session, const std::string& kind, const Typed& typed) {
-  if (kind == schema::kRateLimit || kind == schema::kBudget) {
+  if (schema::InfoOfKind(kind).references == schema::References::kScope) {
     AURORA_ASSIGN_OR_RETURN(const std::string scope, ScopeOf(session, kind, typed.name));
     return kind == schema::kBudget ? scope + "@" + typed.ValueOf("--period", "month") : scope;
   }
@@ -238,26 +172,19 @@ int SetEntity(Session& session, const std::string& kind, const Typed& typed) {
 
 }  // namespace
 
-std::string AboutKind(std::string_view kind) {
-  return std::string(WordsOf(kind).about);
-}
-
 void AddSet(CLI::App& group, const std::string& kind, std::function<int(Session&)>& action) {
-  const KindWords& words = WordsOf(kind);
-  if (words.takes.empty()) {
+  const SetCommand& command = CommandsOf(kind).set;
+  if (command.flags.empty()) {
     return;
   }
   const auto typed = std::make_shared<Typed>();
   CLI::App* set = group.add_subcommand("set", "create or change one by flags; what no flag names stays");
-  set->add_option(std::string(words.name), typed->name, std::string(words.takes))->required();
-  for (const FieldFlag& flag : kFieldFlags) {
-    if (flag.kind != kind) {
-      continue;
-    }
+  set->add_option(std::string(command.argument), typed->name, std::string(command.argument_help))->required();
+  for (const FieldFlag& flag : command.flags) {
     CLI::Option* option = set->add_option_function<std::string>(
         std::string(flag.flag), [typed, name = flag.flag](const std::string& v) { typed->values[name] = v; },
         std::string(flag.help));
-    if (flag.form == Form::kBoolean) {
+    if (flag.form == FlagForm::kBoolean) {
       option->transform(CLI::IsMember({"true", "false"}, CLI::ignore_case));
     } else if (flag.flag == "--period") {
       option->transform(CLI::IsMember({"hour", "day", "week", "month"}, CLI::ignore_case));

@@ -1,10 +1,8 @@
-// The commands that write one entity by flags, and what the kinds of entities are for. Thread: one. Errors: as all
-// commands, one line on stderr.
+// The commands that write one entity by flags. Thread: one. Errors: as all commands, one line on stderr.
 #pragma once
 
 #include <functional>
 #include <string>
-#include <string_view>
 
 #include "tools/aurora-ctl/session.h"
 
@@ -13,9 +11,6 @@ class App;
 }  // namespace CLI
 
 namespace aurora::ctl {
-
-// What the group of commands for this kind is for.
-std::string AboutKind(std::string_view kind);
 
 // Adds `set` to the commands of a kind that can be written by flags. A parsed command puts its work into `action`.
 void AddSet(CLI::App& group, const std::string& kind, std::function<int(Session&)>& action);

@@ -69,4 +69,8 @@ std::string BudgetRules::Id(const Spec& spec) {
   return spec.scope();
 }
 
+bool BudgetRules::Loosens(const Spec& before, const Spec& after) {
+  return before.enabled() && (!after.enabled() || after.limit_usd() > before.limit_usd());
+}
+
 }  // namespace aurora::kinds

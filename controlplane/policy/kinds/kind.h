@@ -38,6 +38,10 @@ struct Kind {
   absl::Status (*validate)(const google::protobuf::Message& entity) = nullptr;
   // The row id of a valid entity; for kVersions the id of the row that names the active version.
   std::string (*id)(const google::protobuf::Message& entity) = nullptr;
+  // "path:/team" or "key:ID". Only for kinds with schema::TeamAccess::kByScope or schema::References::kScope.
+  std::string (*scope)(const google::protobuf::Message& entity) = nullptr;
+  // Whether `after` allows something that `before` does not. Only for kinds with schema::TeamAccess::kByScope.
+  bool (*loosens)(const google::protobuf::Message& before, const google::protobuf::Message& after) = nullptr;
   Writes writes = Writes::kReplace;
   std::string_view pointer = {};
   std::string_view rest = {};  // the collection below /admin/api/v1/

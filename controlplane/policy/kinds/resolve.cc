@@ -1,9 +1,10 @@
 #include "controlplane/policy/kinds/resolve.h"
 
 #include <algorithm>
+#include <array>
+#include <memory>
 #include <set>
 #include <tuple>
-#include <vector>
 
 #include "aurora/v1/policy.pb.h"
 #include "controlplane/policy/kinds/kind_of.h"
@@ -137,41 +138,49 @@ Value Newest(const replication::Row& row) {
   return ResolveNewest(row, CheckBytes<Spec>);
 }
 
-template <class Spec>
-Value Once(const replication::Row& row) {
-  return ResolveOnce(row, CheckBytes<Spec>);
+template <class Rules>
+Value NewestWith(const replication::Row& row) {
+  return ResolveNewest(row, CheckBytesWith<Rules>);
 }
 
-Kind Own(std::string_view name, ResolveFunction resolve) {
+template <class Rules>
+Value OnceWith(const replication::Row& row) {
+  return ResolveOnce(row, CheckBytesWith<Rules>);
+}
+
+constexpr Kind Own(std::string_view name, ResolveFunction resolve) {
   Kind kind;
   kind.name = name;
   kind.resolve = resolve;
   return kind;
 }
 
-std::vector<Kind> MakeAll() {
-  using namespace schema;
-  const auto& [guardrail, workflow, pricing, budget, catalog, rate_limit] = kShared;
-  std::vector<Kind> all = {
-      Own(kAuthKey, ResolveAuthKey),
-      Own(kAdminToken, ResolveAdminToken),
-      Own(kProvider, Newest<v1::ProviderSpec>),
-      Own(kModel, Newest<v1::ModelSpec>),
-      Own(kAlias, Newest<v1::AliasSpec>),
-      Own(kModelOverride, Newest<v1::ModelOverrideSpec>),
-      Own(kWorkflowScope, Newest<v1::WorkflowScopeSpec>),
-      Own(kApplySet, Newest<v1::ApplySetSpec>),
-      KindOf<GuardrailRules>(guardrail, ResolveGuardrail),
-      KindOf<BudgetRules>(budget, Newest<v1::BudgetSpec>),
-      KindOf<CatalogRules>(catalog, Newest<v1::CatalogSpec>),
-      KindOf<RateLimitRules>(rate_limit, Newest<v1::RateLimitSpec>),
-  };
-  Kind& prices = all.emplace_back(KindOf<PricingRules>(pricing, Once<v1::PricingSpec>));
-  prices.writes = Writes::kOnce;
-  Kind& workflows = all.emplace_back(KindOf<WorkflowRules>(workflow, Once<v1::WorkflowSpec>));
-  workflows.writes = Writes::kVersions;
-  workflows.pointer = kWorkflowScope;
-  return all;
+constexpr std::array kAllKinds = {
+    Own(schema::kAuthKey, ResolveAuthKey),
+    Own(schema::kAdminToken, ResolveAdminToken),
+    Own(schema::kProvider, Newest<v1::ProviderSpec>),
+    Own(schema::kModel, Newest<v1::ModelSpec>),
+    Own(schema::kAlias, Newest<v1::AliasSpec>),
+    Own(schema::kModelOverride, Newest<v1::ModelOverrideSpec>),
+    Own(schema::kWorkflowScope, Newest<v1::WorkflowScopeSpec>),
+    Own(schema::kApplySet, Newest<v1::ApplySetSpec>),
+    KindOf<GuardrailRules>(ResolveGuardrail),
+    KindOf<BudgetRules>(NewestWith<BudgetRules>),
+    KindOf<CatalogRules>(NewestWith<CatalogRules>),
+    KindOf<RateLimitRules>(NewestWith<RateLimitRules>),
+    KindOf<PricingRules>(OnceWith<PricingRules>),
+    KindOf<WorkflowRules>(OnceWith<WorkflowRules>),
+};
+static_assert(schema::HasRowPerKind(kAllKinds, &Kind::name, schema::AnyKind), "every kind needs a resolve rule");
+static_assert(std::all_of(kAllKinds.begin(), kAllKinds.end(),
+                          [](const Kind& kind) {
+                            return kind.rest.empty() != schema::HasSharedCalls(schema::InfoOfKind(kind.name));
+                          }),
+              "a kind with shared calls needs KindOf");
+
+std::unique_ptr<google::protobuf::Message> ParseEntity(const Kind& kind, std::string_view value) {
+  std::unique_ptr<google::protobuf::Message> entity(kind.prototype()->New());
+  return entity->ParseFromArray(value.data(), static_cast<int>(value.size())) ? std::move(entity) : nullptr;
 }
 
 }  // namespace
@@ -195,13 +204,28 @@ Value ResolveOnce(const replication::Row& row, CheckFunction check) {
 }
 
 std::span<const Kind> All() {
-  static const std::vector<Kind> kAll = MakeAll();
-  return kAll;
+  return kAllKinds;
 }
 
 const Kind* Find(std::span<const Kind> kinds, std::string_view name) {
   const auto found = std::find_if(kinds.begin(), kinds.end(), [name](const Kind& k) { return k.name == name; });
   return found == kinds.end() ? nullptr : &*found;
+}
+
+std::optional<std::string> ScopeOf(std::string_view name, std::string_view value) {
+  const Kind* const kind = Find(All(), name);
+  const auto entity = kind == nullptr || kind->scope == nullptr ? nullptr : ParseEntity(*kind, value);
+  return entity == nullptr ? std::nullopt : std::optional(kind->scope(*entity));
+}
+
+bool Loosens(std::string_view name, std::string_view before, std::string_view after) {
+  const Kind* const kind = Find(All(), name);
+  if (kind == nullptr || kind->loosens == nullptr) {
+    return true;
+  }
+  const auto old = ParseEntity(*kind, before);
+  const auto now = ParseEntity(*kind, after);
+  return old == nullptr || now == nullptr || kind->loosens(*old, *now);
 }
 
 }  // namespace aurora::kinds

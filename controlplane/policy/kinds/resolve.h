@@ -5,7 +5,9 @@
 // parks a remote row.
 #pragma once
 
+#include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 
 #include "controlplane/policy/kinds/kind.h"
@@ -15,6 +17,11 @@ namespace aurora::kinds {
 std::span<const Kind> All();
 // Null if there is no kind of that name.
 const Kind* Find(std::span<const Kind> kinds, std::string_view name);
+
+// The scope of a stored value, such as that of a budget. Absent: the kind has no scope, or the value does not parse.
+std::optional<std::string> ScopeOf(std::string_view name, std::string_view value);
+// Whether the stored value `after` allows something that `before` does not. True if they cannot be compared.
+bool Loosens(std::string_view name, std::string_view before, std::string_view after);
 
 // The two rules that most kinds use. `check`: whether a spec parses and is valid.
 using CheckFunction = absl::Status (*)(std::string_view spec);

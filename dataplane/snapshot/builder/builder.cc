@@ -19,6 +19,40 @@ bool HasTiers(const model::Versions& versions) {
   });
 }
 
+// The part of the snapshot that a changed row affects.
+enum class Part : uint8_t {
+  kKeys,
+  kLimits,
+  kModelFacts,
+  kCatalog,  // the row is kept in rows_, where BuildCatalog reads it
+  kGuards,   // the same, and the guardrails are compiled again
+  kNone,     // only the control plane uses the kind
+};
+
+struct KindPart {
+  std::string_view kind;
+  Part part;
+};
+
+constexpr std::array kKindParts = {
+    KindPart{schema::kAuthKey, Part::kKeys},
+    KindPart{schema::kProvider, Part::kCatalog},
+    KindPart{schema::kModel, Part::kCatalog},
+    KindPart{schema::kAlias, Part::kCatalog},
+    KindPart{schema::kModelOverride, Part::kCatalog},
+    KindPart{schema::kGuardrail, Part::kGuards},
+    KindPart{schema::kWorkflow, Part::kGuards},
+    KindPart{schema::kWorkflowScope, Part::kGuards},
+    KindPart{schema::kPricing, Part::kCatalog},
+    KindPart{schema::kBudget, Part::kLimits},
+    KindPart{schema::kCatalog, Part::kModelFacts},
+    KindPart{schema::kRateLimit, Part::kLimits},
+    KindPart{schema::kApplySet, Part::kNone},
+    KindPart{schema::kAdminToken, Part::kNone},
+};
+static_assert(schema::HasRowPerKind(kKindParts, &KindPart::kind, schema::AnyKind),
+              "every kind must say which part of the snapshot it affects");
+
 }  // namespace
 
 Builder::Builder(const std::vector<config::ProviderConfig>& environment,
@@ -34,38 +68,33 @@ Builder::Builder(const std::vector<config::ProviderConfig>& environment,
 
 void Builder::Apply(std::string_view kind, std::string_view id,
                     std::optional<std::string_view> resolved) {
-  if (kind == schema::kAuthKey) {
-    ApplyKey(id, resolved);
-    return;
+  const auto* const row =
+      std::find_if(kKindParts.begin(), kKindParts.end(), [kind](const KindPart& one) { return one.kind == kind; });
+  switch (row == kKindParts.end() ? Part::kNone : row->part) {
+    case Part::kKeys:
+      ApplyKey(id, resolved);
+      return;
+    case Part::kLimits:
+      limits_.ApplyShared(kind, id, resolved);
+      return;
+    case Part::kModelFacts:
+      facts_.Apply(id, resolved);
+      catalog_stale_ = true;
+      return;
+    case Part::kGuards:
+      guards_stale_ = true;
+      [[fallthrough]];
+    case Part::kCatalog:
+      if (resolved) {
+        rows_[row->kind].insert_or_assign(std::string(id), std::string(*resolved));
+      } else {
+        rows_[row->kind].erase(std::string(id));
+      }
+      catalog_stale_ = true;
+      return;
+    case Part::kNone:
+      return;
   }
-  if (kind == schema::kBudget || kind == schema::kRateLimit) {
-    limits_.ApplyShared(kind, id, resolved);
-    return;
-  }
-  if (kind == schema::kCatalog) {
-    facts_.Apply(id, resolved);
-    catalog_stale_ = true;
-    return;
-  }
-  auto* table = kind == schema::kProvider        ? &providers_
-                : kind == schema::kModel         ? &models_
-                : kind == schema::kAlias         ? &aliases_
-                : kind == schema::kModelOverride ? &overrides_
-                : kind == schema::kPricing       ? &prices_
-                : kind == schema::kGuardrail     ? &guardrails_
-                : kind == schema::kWorkflow      ? &workflows_
-                : kind == schema::kWorkflowScope ? &workflow_scopes_
-                                                 : nullptr;
-  if (table == nullptr) {
-    return;
-  }
-  if (resolved) {
-    table->insert_or_assign(std::string(id), std::string(*resolved));
-  } else if (const auto it = table->find(id); it != table->end()) {
-    table->erase(it);
-  }
-  catalog_stale_ = true;
-  guards_stale_ = guards_stale_ || table == &guardrails_ || table == &workflows_ || table == &workflow_scopes_;
 }
 
 model::KeyShard& Builder::MutableShard(uint8_t index) {
@@ -140,10 +169,7 @@ void Builder::Clear() {
   limits_.Clear();
   shard_private_.fill(false);
   secrets_of_key_.clear();
-  for (auto* table : {&providers_, &models_, &aliases_, &overrides_, &prices_, &guardrails_, &workflows_,
-                      &workflow_scopes_}) {
-    table->clear();
-  }
+  rows_.clear();
   facts_.Clear();
   problems_.clear();
   catalog_stale_ = guards_stale_ = true;
@@ -192,7 +218,7 @@ std::shared_ptr<const model::Catalog> Builder::BuildCatalog() {
   AddProviders(*catalog);
   AddModels(*catalog);
   AddAliases(*catalog);
-  for (const auto& [id, bytes] : overrides_) {
+  for (const auto& [id, bytes] : rows_[schema::kModelOverride]) {
     if (auto o = ConvertOverride(bytes); o.ok()) {
       catalog->overrides.emplace(id, *std::move(o));
     } else {
@@ -211,7 +237,7 @@ std::shared_ptr<const model::Catalog> Builder::BuildCatalog() {
 }
 
 void Builder::AddAliases(model::Catalog& catalog) {
-  for (const auto& [id, bytes] : aliases_) {
+  for (const auto& [id, bytes] : rows_[schema::kAlias]) {
     std::string elsewhere;
     if (auto alias = ConvertAlias(bytes, region_, &elsewhere); alias.ok()) {
       // Without a target it stays an alias, so that its name never leads to a model of the same name.
@@ -230,7 +256,7 @@ void Builder::BuildGuards() {
   std::erase_if(problems_,
                 [](const auto& p) { return p.first.starts_with("guardrail ") || p.first.starts_with("workflow "); });
   std::vector<guard::GuardrailPtr> guardrails;
-  for (const auto& [id, bytes] : guardrails_) {
+  for (const auto& [id, bytes] : rows_[schema::kGuardrail]) {
     if (auto guardrail = guardspec::ConvertGuardrail(bytes); guardrail.ok()) {
       if (guardrail->type == guard::Type::kWebhook) {
         if (auto server = ConvertWebhook(id, guardrail->url, slots_); server.ok()) {
@@ -246,8 +272,8 @@ void Builder::BuildGuards() {
     }
   }
   std::vector<guard::Workflow> workflows;
-  for (const auto& [scope, bytes] : workflow_scopes_) {
-    if (auto workflow = guardspec::ConvertWorkflow(scope, bytes, workflows_); workflow.ok()) {
+  for (const auto& [scope, bytes] : rows_[schema::kWorkflowScope]) {
+    if (auto workflow = guardspec::ConvertWorkflow(scope, bytes, rows_[schema::kWorkflow]); workflow.ok()) {
       workflows.push_back(*std::move(workflow));
     } else {
       problems_["workflow " + scope] = Std(workflow.status().message());
@@ -259,7 +285,7 @@ void Builder::BuildGuards() {
 }
 
 void Builder::AddPrices(model::Catalog& catalog) {
-  for (const auto& [id, bytes] : prices_) {
+  for (const auto& [id, bytes] : rows_[schema::kPricing]) {
     if (auto price = ConvertPrice(bytes); price.ok()) {
       catalog.prices[price->selector].push_back(price->price);
     } else {
@@ -297,7 +323,7 @@ void Builder::AddProviders(model::Catalog& catalog) {
     add(config.name, ConvertProvider(config, slots_));
   }
   sealed_with_other_ = 0;
-  for (const auto& [name, bytes] : providers_) {
+  for (const auto& [name, bytes] : rows_[schema::kProvider]) {
     sealed_with_other_ += CountSealedWithOther(bytes, keys_.current.Reveal());
     if (!shadowed.contains(name) && !IsElsewhere(bytes, region_, catalog.elsewhere)) {
       absl::StatusOr<model::Provider> provider = ConvertProvider(bytes, keys_, slots_);
@@ -341,7 +367,7 @@ void Builder::AddModel(model::Catalog& catalog, uint32_t provider_index, model::
 }
 
 void Builder::AddModels(model::Catalog& catalog) {
-  for (const auto& [id, bytes] : models_) {
+  for (const auto& [id, bytes] : rows_[schema::kModel]) {
     auto registered = ConvertModel(bytes);
     if (!registered.ok()) {
       problems_["model " + id] = Std(registered.status().message());

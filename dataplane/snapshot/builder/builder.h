@@ -92,14 +92,8 @@ class Builder {
   std::array<std::shared_ptr<model::KeyShard>, 256> shards_;
   std::array<bool, 256> shard_private_{};  // the shard was copied since the last Build
 
-  std::map<std::string, std::string, std::less<>> providers_;  // kind by kind: id -> resolved bytes
-  std::map<std::string, std::string, std::less<>> models_;
-  std::map<std::string, std::string, std::less<>> aliases_;
-  std::map<std::string, std::string, std::less<>> overrides_;
-  std::map<std::string, std::string, std::less<>> prices_;
-  std::map<std::string, std::string, std::less<>> guardrails_;
-  std::map<std::string, std::string, std::less<>> workflows_;        // all versions
-  std::map<std::string, std::string, std::less<>> workflow_scopes_;  // which versions are active
+  // By kind, then id: the resolved bytes. The outer keys are the constants of shared/schema/kinds.h.
+  std::map<std::string_view, std::map<std::string, std::string, std::less<>>> rows_;
   std::shared_ptr<const guard::Policy> guards_;
   bool guards_stale_ = false;
   uint64_t guards_number_ = 0;

@@ -8,6 +8,7 @@
 #include "shared/schema/kinds.h"
 #include "tools/aurora-ctl/apply.h"
 #include "tools/aurora-ctl/commands/commands.h"
+#include "tools/aurora-ctl/kinds.h"
 #include "shared/policyfile/documents.h"
 
 namespace aurora::ctl {
@@ -68,35 +69,6 @@ void NameStoredCredentials(Session& session, const policyfile::Document& documen
     kept->set_id(credential.id());
     kept->set_weight(credential.weight());
   }
-}
-
-std::vector<Column> Columns(std::string_view kind) {
-  if (kind == "Provider") {
-    return {{"NAME", "name"},
-            {"TYPE", "type"},
-            {"BASE-URL", "base_url"},
-            {"ENABLED", "enabled"},
-            {"SOURCE", "source"},
-            {"MODELS", "models", true},
-            {"UPDATED", "updated_at", true}};
-  }
-  if (kind == "Model") {
-    return {{"PROVIDER", "provider"},
-            {"ID", "id"},
-            {"UPSTREAM", "upstream_id"},
-            {"ENABLED", "enabled"},
-            {"CONTEXT", "context_window"},
-            {"MAX-OUTPUT", "max_output_tokens", true},
-            {"CAPABILITIES", "capabilities", true},
-            {"UPDATED", "updated_at", true}};
-  }
-  if (kind == "Alias") {
-    return {{"NAME", "name"}, {"STRATEGY", "strategy"}, {"TARGETS", "targets"}, {"UPDATED", "updated_at", true}};
-  }
-  return {{"SELECTOR", "selector"},
-          {"ENABLED", "enabled"},
-          {"USER-PATHS", "user_paths"},
-          {"UPDATED", "updated_at", true}};
 }
 
 // The fields that name the entity come from the document's name, unless the spec repeats them.
@@ -186,7 +158,8 @@ int List(Session& session, const std::string& kind) {
   }
   Json body;
   body[std::string(T::kListName)] = rows;
-  Print(session.out, session.format, body, rows, Columns(kind));
+  const std::span<const Column> columns = CommandsOf(kind).columns;
+  Print(session.out, session.format, body, rows, {columns.begin(), columns.end()});
   return kOk;
 }
 

@@ -1,54 +1,16 @@
 // Commands for the kinds that share their calls. Their entities are JSON here and in the protocol, so a new kind works
-// at once; columns for its table are optional.
-#include <algorithm>
-
+// at once.
 #include "shared/base/status.h"
 #include "shared/schema/kinds.h"
 #include "tools/aurora-ctl/apply.h"
 #include "tools/aurora-ctl/commands/commands.h"
+#include "tools/aurora-ctl/kinds.h"
 
 namespace aurora::ctl {
 namespace {
 
 using Stub = Client::Stub;
 using Json = nlohmann::ordered_json;
-
-std::vector<Column> SharedColumns(std::string_view kind) {
-  if (kind == schema::kGuardrail) {
-    return {{"NAME", "name"},         {"TYPE", "type"},           {"DIRECTION", "direction"},
-            {"ENABLED", "enabled"},   {"ORDER", "order"},         {"ON-ERROR", "on_error"},
-            {"PATH", "user_path", true}, {"UPDATED", "updated_at", true}};
-  }
-  if (kind == schema::kWorkflow) {
-    return {{"SCOPE", "scope"}, {"ACTIVE", "active"}, {"NAME", "name"}, {"ID", "id"},
-            {"CREATED", "created_at", true}};
-  }
-  if (kind == schema::kPricing) {
-    return {{"SELECTOR", "selector"},
-            {"FROM", "effective_from"},
-            {"INPUT", "input_per_mtok"},
-            {"OUTPUT", "output_per_mtok"},
-            {"CACHED", "cached_input_per_mtok"},
-            {"CACHE-WRITE", "cache_write_per_mtok", true},
-            {"REASONING", "reasoning_output_per_mtok", true},
-            {"REQUEST", "per_request", true}};
-  }
-  if (kind == schema::kBudget) {
-    return {{"SCOPE", "scope"}, {"PERIOD", "period"}, {"LIMIT-USD", "limit_usd"}, {"ENABLED", "enabled"},
-            {"UPDATED", "updated_at", true}};
-  }
-  if (kind == schema::kRateLimit) {
-    return {{"SCOPE", "scope"},
-            {"REQUESTS/MIN", "requests_per_minute"},
-            {"REQUESTS/DAY", "requests_per_day"},
-            {"TOKENS/MIN", "tokens_per_minute"},
-            {"TOKENS/DAY", "tokens_per_day"},
-            {"CONCURRENT", "concurrent_requests"},
-            {"ENABLED", "enabled"},
-            {"UPDATED", "updated_at", true}};
-  }
-  return {{"NAME", "name"}, {"UPDATED", "updated_at"}};
-}
 
 Json Parsed(const std::string& entity) {
   Json json = Json::parse(entity, nullptr, false);
@@ -58,8 +20,7 @@ Json Parsed(const std::string& entity) {
 }  // namespace
 
 bool IsShared(const std::string& kind) {
-  return std::any_of(schema::kShared.begin(), schema::kShared.end(),
-                     [&](const schema::KindNames& names) { return names.kind == kind; });
+  return schema::HasSharedCalls(schema::InfoOfKind(kind));
 }
 
 Step SharedPut(Session& session, const policyfile::Document& document, const WriteFlags& write, bool send) {
@@ -108,12 +69,9 @@ int SharedList(Session& session, const std::string& kind) {
     return session.Fail(status);
   }
   Json body;
-  for (const schema::KindNames& names : schema::kShared) {
-    if (names.kind == kind) {
-      body[std::string(names.list)] = rows;
-    }
-  }
-  Print(session.out, session.format, body, rows, SharedColumns(kind));
+  body[std::string(schema::InfoOfKind(kind).names.list)] = rows;
+  const std::span<const Column> columns = CommandsOf(kind).columns;
+  Print(session.out, session.format, body, rows, {columns.begin(), columns.end()});
   return kOk;
 }
 

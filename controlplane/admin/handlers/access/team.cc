@@ -1,14 +1,17 @@
 #include "controlplane/admin/handlers/access/team.h"
 
-#include <array>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "aurora/v1/policy.pb.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/policy/kinds/field.h"
+#include "controlplane/policy/kinds/resolve.h"
 #include "controlplane/policy/rbac/rights.h"
 #include "shared/schema/kinds.h"
 
@@ -22,8 +25,15 @@ bool IsTeam(const Caller& caller) {
   return caller.role == access::kTeam;
 }
 
-bool IsTeamKind(std::string_view kind) {
-  return kind == schema::kAuthKey || kind == schema::kBudget || kind == schema::kRateLimit;
+// "keys, budgets and rate limits"
+std::string TeamKinds() {
+  std::vector<std::string> groups;
+  for (const schema::KindInfo& info : schema::kKindTable) {
+    if (info.team != schema::TeamAccess::kDenied) {
+      groups.push_back(absl::StrReplaceAll(std::string(info.names.group), {{"-", " "}}));
+    }
+  }
+  return absl::StrJoin(groups.begin(), groups.end() - 1, ", ") + " and " + groups.back();
 }
 
 std::optional<std::string> PathOfKey(store::Reader& reader, const std::string& id) {
@@ -46,54 +56,28 @@ std::optional<std::string> PathOfScope(store::Reader& reader, const std::string&
 // `value`: a value in force, or with `written` the spec of a write. They differ for keys only.
 std::optional<std::string> PathOf(store::Reader& reader, std::string_view kind, const std::string& value,
                                   bool written) {
-  if (kind == schema::kAuthKey) {
-    v1::AuthKeyResolved key;
-    const bool read = written ? key.mutable_spec()->ParseFromString(value) : key.ParseFromString(value);
-    return read ? std::optional(key.spec().user_path()) : std::nullopt;
+  switch (schema::InfoOfKind(kind).team) {
+    case schema::TeamAccess::kByUserPath: {
+      v1::AuthKeyResolved key;
+      const bool read = written ? key.mutable_spec()->ParseFromString(value) : key.ParseFromString(value);
+      return read ? std::optional(key.spec().user_path()) : std::nullopt;
+    }
+    case schema::TeamAccess::kByScope:
+      return PathOfScope(reader, kinds::ScopeOf(kind, value).value_or(""));
+    case schema::TeamAccess::kDenied:
+      break;
   }
-  v1::BudgetSpec budget;
-  v1::RateLimitSpec limit;
-  if (kind == schema::kBudget && budget.ParseFromString(value)) {
-    return PathOfScope(reader, budget.scope());
-  }
-  return kind == schema::kRateLimit && limit.ParseFromString(value) ? PathOfScope(reader, limit.scope()) : std::nullopt;
-}
-
-bool Loosens(const v1::BudgetSpec& before, const v1::BudgetSpec& after) {
-  return before.enabled() && (!after.enabled() || after.limit_usd() > before.limit_usd());
-}
-
-bool Loosens(const v1::RateLimitSpec& before, const v1::RateLimitSpec& after) {
-  const auto numbers = [](const v1::RateLimitSpec& s) {
-    return std::array{s.requests_per_minute(), s.requests_per_day(), s.tokens_per_minute(), s.tokens_per_day(),
-                      s.concurrent_requests()};
-  };
-  const auto old = numbers(before);
-  const auto now = numbers(after);
-  bool looser = !after.enabled();
-  for (size_t i = 0; i < old.size(); ++i) {
-    looser = looser || (old[i] != 0 && (now[i] == 0 || now[i] > old[i]));  // 0 = no limit
-  }
-  return before.enabled() && looser;
-}
-
-template <class Spec>
-bool LoosensAs(const std::string& before, const replication::Write& write) {
-  Spec old;
-  Spec now;
-  return write.deleted || !old.ParseFromString(before) || !now.ParseFromString(*write.spec) || Loosens(old, now);
+  return std::nullopt;
 }
 
 // The limits of the team's own path are what others allow it.
 absl::Status CheckOwnLimits(const Caller& caller, const store::Entry& before, const replication::Write& write) {
   const std::string own = std::string(kPathScope) + caller.user_path;
-  const bool budget = before.kind == schema::kBudget;
   if (before.kind == schema::kAuthKey || !before.resolved.has_value() || !write.spec.has_value() ||
       before.id.substr(0, before.id.find('@')) != own) {
     return absl::OkStatus();
   }
-  return (budget ? LoosensAs<v1::BudgetSpec>(*before.resolved, write)
-                 : LoosensAs<v1::RateLimitSpec>(*before.resolved, write))
+  return write.deleted || kinds::Loosens(before.kind, *before.resolved, *write.spec)
              ? PermissionDenied("a team can tighten the limits of its own path " + caller.user_path +
                                 ", not loosen or delete them; ask an administrator with the right \"write\"")
              : absl::OkStatus();
@@ -161,9 +145,10 @@ absl::Status BoundFilter(const Caller& caller, v1::UsageFilter* filter) {
 }
 
 absl::Status BoundKind(std::string_view kind) {
-  return IsTeamKind(kind) ? absl::OkStatus()
-                          : PermissionDenied("the role team has no right to " + kinds::Quote(kind) +
-                                             ", only to keys, budgets and rate limits; ask an administrator");
+  return schema::InfoOfKind(kind).team != schema::TeamAccess::kDenied
+             ? absl::OkStatus()
+             : PermissionDenied("the role team has no right to " + kinds::Quote(kind) + ", only to " + TeamKinds() +
+                                "; ask an administrator");
 }
 
 absl::Status BoundApply(const v1::ApplyRequest& request) {

@@ -8,6 +8,7 @@
 #include <google/protobuf/message.h>
 
 #include "controlplane/admin/handlers/policy/plan.h"
+#include "controlplane/policy/kinds/resolve.h"
 #include "shared/schema/kinds.h"
 
 namespace aurora::admin {
@@ -37,9 +38,15 @@ std::string MadeAt(const store::Entry& entry) {
   return std::to_string(at.seconds() * 1000 + at.nanos() / 1'000'000);
 }
 
-// A price is "selector@time". An older one of the same selector still counts for past requests.
-std::string_view Subject(const std::string& kind, const std::string& id) {
-  return kind == schema::kPricing ? std::string_view(id).substr(0, id.rfind('@')) : std::string_view(id);
+// Whether the ids of the kind are "name@time", like those of prices.
+bool HasTimedIds(std::string_view name) {
+  const kinds::Kind* const kind = kinds::Find(kinds::All(), name);
+  return kind != nullptr && kind->writes == kinds::Writes::kOnce;
+}
+
+// An older row of the same name still counts for past requests.
+std::string_view Subject(bool timed, std::string_view id) {
+  return timed ? id.substr(0, id.rfind('@')) : id;
 }
 
 template <class Rows>
@@ -120,8 +127,9 @@ absl::StatusOr<std::vector<ApplySet::Pruned>> ApplySet::Update(const store::Tran
   }
   std::vector<Pruned> pruned;
   for (const v1::ApplySetRow& row : old.rows()) {
+    const bool timed = HasTimedIds(row.kind());
     const bool kept = std::any_of(rows.begin(), rows.end(), [&](const Row& now) {
-      return now.kind == row.kind() && Subject(now.kind, now.id) == Subject(row.kind(), row.id());
+      return now.kind == row.kind() && Subject(timed, now.id) == Subject(timed, row.id());
     });
     if (!kept) {
       AURORA_RETURN_IF_ERROR(Leave(tx, row, prune, pruned));

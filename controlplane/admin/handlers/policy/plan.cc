@@ -19,6 +19,9 @@ constexpr std::array kOwnKinds = {
     OwnKind{schema::kProvider, PlanProvider, ShowProvider}, OwnKind{schema::kModel, PlanModel, ShowModel},
     OwnKind{schema::kAlias, PlanAlias, ShowAlias}, OwnKind{schema::kModelOverride, PlanOverride, ShowOverride},
     OwnKind{schema::kAuthKey, PlanKey, ShowKey}};
+static_assert(schema::HasRowPerKind(kOwnKinds, &OwnKind::name,
+                                    [](const schema::KindInfo& info) { return info.calls == schema::KindCalls::kOwn; }),
+              "every kind with KindCalls::kOwn needs a row");
 
 const OwnKind* FindOwn(std::string_view name) {
   for (const OwnKind& kind : kOwnKinds) {

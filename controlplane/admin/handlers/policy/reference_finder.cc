@@ -167,8 +167,7 @@ absl::Status ReferenceFinder::Load() {
   known_ = KnownPolicy();
   known_.AddSettings(settings_.providers);
   AURORA_ASSIGN_OR_RETURN(at_, reader_->Head());
-  for (const std::string_view kind :
-       {schema::kProvider, schema::kModel, schema::kAlias, schema::kGuardrail, schema::kModelOverride}) {
+  for (const std::string_view kind : KnownPolicy::kKinds) {
     std::string after;
     std::vector<store::Entry> page;
     do {
@@ -201,9 +200,10 @@ absl::Status ReferenceFinder::Follow() {
 }
 
 absl::Status ReferenceFinder::Collect(std::vector<std::string>& out) {
-  for (const std::string_view kind : {schema::kProvider, schema::kModel, schema::kAlias, schema::kModelOverride,
-                                      schema::kGuardrail, schema::kWorkflowScope, schema::kAuthKey}) {
-    AURORA_RETURN_IF_ERROR(CollectKind(kind, out));
+  for (const std::string_view kind : KindsWithNames()) {
+    if (kind != schema::kPricing) {
+      AURORA_RETURN_IF_ERROR(CollectKind(kind == schema::kWorkflow ? schema::kWorkflowScope : kind, out));
+    }
   }
   AURORA_RETURN_IF_ERROR(CollectJwt(out));
   AURORA_RETURN_IF_ERROR(CollectIdle(out));
@@ -218,7 +218,11 @@ absl::Status ReferenceFinder::Collect(std::vector<std::string>& out) {
 // Budgets and limits that cover no key.
 absl::Status ReferenceFinder::CollectIdle(std::vector<std::string>& out) {
   std::vector<Row> rows;
-  for (const std::string_view kind : {schema::kBudget, schema::kRateLimit}) {
+  for (const schema::KindInfo& info : schema::kKindTable) {
+    if (info.references != schema::References::kScope) {
+      continue;
+    }
+    const std::string_view kind = info.names.kind;
     std::string after;
     for (bool more = true; more;) {
       AURORA_ASSIGN_OR_RETURN(std::vector<store::Entry> page, reader_->List(kind, after, kRowsAtOnce));

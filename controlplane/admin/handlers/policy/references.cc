@@ -1,6 +1,7 @@
 #include "controlplane/admin/handlers/policy/references.h"
 
 #include <algorithm>
+#include <array>
 #include <functional>
 #include <utility>
 
@@ -8,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "aurora/v1/policy.pb.h"
 #include "controlplane/policy/kinds/field.h"
+#include "controlplane/policy/kinds/resolve.h"
 #include "shared/config/value.h"
 #include "shared/provider/types.h"
 #include "shared/schema/kinds.h"
@@ -156,7 +158,9 @@ void KeepFlag(std::string_view id, std::optional<std::string_view> value, Test t
 
 class Collector {
  public:
-  Collector(const KnownPolicy& policy, std::vector<std::string>& out) : policy_(policy), out_(out) {}
+  // `id`: of the row that is checked.
+  Collector(const KnownPolicy& policy, std::string_view id, std::vector<std::string>& out)
+      : policy_(policy), id_(id), out_(out) {}
 
   void Add(std::string_view field, const std::string& why, std::string_view consequence = "") {
     if (!why.empty()) {
@@ -223,13 +227,14 @@ class Collector {
     }
   }
 
-  void Key(std::string_view id, const v1::AuthKeyResolved& key) {
+  void Key(const v1::AuthKeyResolved& key) {
     const v1::AuthKeySpec& spec = key.spec();
     if (!key.enabled() || key.has_deactivated_at()) {
       return;
     }
     if (spec.secrets().empty()) {
-      out_.push_back("has no secret yet; `aurora-ctl keys rotate " + std::string(id) + "` makes one and shows it once");
+      out_.push_back("has no secret yet; `aurora-ctl keys rotate " + std::string(id_) +
+                     "` makes one and shows it once");
     }
     for (int i = 0; i < spec.allowed_providers().values_size(); ++i) {
       const std::string& provider = spec.allowed_providers().values(i);
@@ -240,13 +245,6 @@ class Collector {
     }
     for (int i = 0; i < spec.denied_models_size(); ++i) {
       Pattern(kinds::Indexed("denied_models", i), spec.denied_models(i));
-    }
-  }
-
-  template <class Spec>
-  void Read(std::string_view value, void (Collector::*look)(const Spec&)) {
-    if (Spec spec; ReadValue(value, &spec)) {
-      (this->*look)(spec);
     }
   }
 
@@ -283,8 +281,66 @@ class Collector {
 
  private:
   const KnownPolicy& policy_;
+  std::string_view id_;
   std::vector<std::string>& out_;
 };
+
+template <class Spec, void (Collector::*kCheck)(const Spec&)>
+void CheckAs(Collector& collector, std::string_view value) {
+  if (Spec spec; ReadValue(value, &spec)) {
+    (collector.*kCheck)(spec);
+  }
+}
+
+bool AlwaysMayWarn(std::string_view /*value*/) {
+  return true;
+}
+
+bool ProviderMayWarn(std::string_view value) {
+  v1::ProviderSpec provider;
+  return ReadValue(value, &provider) && (!provider.only_in_regions().empty() || provider.credentials().empty());
+}
+
+// Most keys name nothing, and there may be many.
+bool KeyMayWarn(std::string_view value) {
+  v1::AuthKeyResolved key;
+  return ReadValue(value, &key) && (key.spec().has_allowed_models() || key.spec().has_allowed_providers() ||
+                                    !key.spec().denied_models().empty() || key.spec().secrets().empty());
+}
+
+struct NameCheck {
+  std::string_view kind;
+  bool (*may_warn)(std::string_view value);  // false saves a write the trip to the ReferenceFinder's thread
+  void (*check)(Collector& collector, std::string_view value);
+};
+
+// In the order in which the warnings of the whole policy are listed.
+constexpr std::array kNameChecks = {
+    NameCheck{schema::kProvider, ProviderMayWarn, CheckAs<v1::ProviderSpec, &Collector::Provider>},
+    NameCheck{schema::kModel, AlwaysMayWarn, CheckAs<v1::ModelSpec, &Collector::Model>},
+    NameCheck{schema::kAlias, AlwaysMayWarn, CheckAs<v1::AliasSpec, &Collector::Alias>},
+    NameCheck{schema::kModelOverride, AlwaysMayWarn,
+              CheckAs<v1::ModelOverrideSpec, &Collector::Selector<v1::ModelOverrideSpec>>},
+    NameCheck{schema::kGuardrail, AlwaysMayWarn, CheckAs<v1::GuardrailSpec, &Collector::Guardrail>},
+    NameCheck{schema::kWorkflow, AlwaysMayWarn, CheckAs<v1::WorkflowSpec, &Collector::Workflow>},
+    NameCheck{schema::kAuthKey, KeyMayWarn, CheckAs<v1::AuthKeyResolved, &Collector::Key>},
+    NameCheck{schema::kPricing, AlwaysMayWarn, CheckAs<v1::PricingSpec, &Collector::Selector<v1::PricingSpec>>},
+};
+static_assert(schema::HasRowPerKind(kNameChecks, &NameCheck::kind,
+                                    [](const schema::KindInfo& info) {
+                                      return info.references == schema::References::kNames;
+                                    }),
+              "every kind with References::kNames needs a check");
+
+const NameCheck* FindNameCheck(std::string_view kind) {
+  const auto* const found =
+      std::find_if(kNameChecks.begin(), kNameChecks.end(), [kind](const NameCheck& row) { return row.kind == kind; });
+  return found == kNameChecks.end() ? nullptr : found;
+}
+
+bool RefersToScope(std::string_view kind) {
+  return schema::InfoOfKind(kind).references == schema::References::kScope;
+}
 
 }  // namespace
 
@@ -348,48 +404,30 @@ void KnownPolicy::SetReported(std::span<const std::pair<std::string, std::string
   }
 }
 
+std::vector<std::string_view> KindsWithNames() {
+  std::vector<std::string_view> out;
+  out.reserve(kNameChecks.size());
+  for (const NameCheck& row : kNameChecks) {
+    out.push_back(row.kind);
+  }
+  return out;
+}
+
 std::string ScopeOf(std::string_view kind, std::string_view value) {
-  v1::BudgetSpec budget;
-  v1::RateLimitSpec limit;
-  return kind == schema::kBudget && ReadValue(value, &budget)     ? budget.scope()
-         : kind == schema::kRateLimit && ReadValue(value, &limit) ? limit.scope()
-                                                                  : "";
+  return RefersToScope(kind) ? kinds::ScopeOf(kind, value).value_or("") : "";
 }
 
 bool MayWarn(std::string_view kind, std::string_view value) {
-  if (v1::ProviderSpec provider; kind == schema::kProvider) {
-    return ReadValue(value, &provider) && (!provider.only_in_regions().empty() || provider.credentials().empty());
-  }
-  if (kind != schema::kAuthKey) {
-    return kind == schema::kAlias || kind == schema::kModel || kind == schema::kModelOverride ||
-           kind == schema::kGuardrail || kind == schema::kWorkflow || kind == schema::kBudget ||
-           kind == schema::kRateLimit || kind == schema::kPricing;
-  }
-  v1::AuthKeyResolved key;  // most keys name nothing, and there may be many
-  return ReadValue(value, &key) && (key.spec().has_allowed_models() || key.spec().has_allowed_providers() ||
-                                    !key.spec().denied_models().empty() || key.spec().secrets().empty());
+  const NameCheck* const names = FindNameCheck(kind);
+  return names != nullptr ? names->may_warn(value) : RefersToScope(kind);
 }
 
 std::vector<std::string> WarningsOf(const KnownPolicy& policy, std::string_view kind, std::string_view id,
                                     std::string_view value) {
   std::vector<std::string> out;
-  Collector collect(policy, out);
-  if (kind == schema::kAlias) {
-    collect.Read<v1::AliasSpec>(value, &Collector::Alias);
-  } else if (kind == schema::kProvider) {
-    collect.Read<v1::ProviderSpec>(value, &Collector::Provider);
-  } else if (kind == schema::kModel) {
-    collect.Read<v1::ModelSpec>(value, &Collector::Model);
-  } else if (kind == schema::kModelOverride) {
-    collect.Read<v1::ModelOverrideSpec>(value, &Collector::Selector<v1::ModelOverrideSpec>);
-  } else if (kind == schema::kPricing) {
-    collect.Read<v1::PricingSpec>(value, &Collector::Selector<v1::PricingSpec>);
-  } else if (kind == schema::kGuardrail) {
-    collect.Read<v1::GuardrailSpec>(value, &Collector::Guardrail);
-  } else if (kind == schema::kWorkflow) {
-    collect.Read<v1::WorkflowSpec>(value, &Collector::Workflow);
-  } else if (v1::AuthKeyResolved key; kind == schema::kAuthKey && ReadValue(value, &key)) {
-    collect.Key(id, key);
+  Collector collect(policy, id, out);
+  if (const NameCheck* const names = FindNameCheck(kind); names != nullptr) {
+    names->check(collect, value);
   } else if (const std::string scope = ScopeOf(kind, value); policy.idle.contains(scope)) {
     const std::string name = scope.substr(scope.find(':') + 1);
     collect.Add("scope",

@@ -3,6 +3,7 @@
 // Thread: pure. Errors: a value that does not parse has no warnings.
 #pragma once
 
+#include <array>
 #include <map>
 #include <optional>
 #include <set>
@@ -12,6 +13,7 @@
 #include <vector>
 
 #include "shared/config/provider.h"
+#include "shared/schema/kinds.h"
 
 namespace aurora::admin {
 
@@ -27,6 +29,10 @@ struct KnownProvider {
 
 // The part of the policy that rows can name.
 struct KnownPolicy {
+  // The kinds that Apply keeps.
+  static constexpr std::array kKinds = {schema::kProvider, schema::kModel, schema::kAlias, schema::kGuardrail,
+                                        schema::kModelOverride};
+
   std::map<std::string, KnownProvider, std::less<>> providers;
   std::map<std::string, bool, std::less<>> models;     // registered ones, "provider/model": whether it is enabled
   std::map<std::string, bool, std::less<>> overrides;  // by selector: whether it is open to anybody
@@ -41,6 +47,9 @@ struct KnownPolicy {
   // Replaces what providers have reported.
   void SetReported(std::span<const std::pair<std::string, std::string>> provider_and_model);
 };
+
+// The kinds with schema::References::kNames, in the order in which their warnings are listed.
+std::vector<std::string_view> KindsWithNames();
 
 // Whose limit or budget the row is; "" = it is neither.
 std::string ScopeOf(std::string_view kind, std::string_view value);

@@ -1,6 +1,7 @@
 // The frame around every page: navigation, theme, signing out.
 import { useEffect, useState, type MouseEvent, type ReactNode } from "react";
 
+import { sectionOf } from "../policy/kinds";
 import { setPrefs, usePrefs, type Theme } from "../prefs";
 import { kBase, navigate, useParam, usePath } from "../router";
 import { useSession } from "../session";
@@ -17,10 +18,10 @@ const kPages: readonly Page[] = [
   { path: "/requests", label: "Requests", icon: "M3 4.5h12M3 9h12M3 13.5h7", also: ["/running"] },
   { path: "/playground", label: "Playground", icon: "M3 4h12v8H8.5L5.5 15v-3H3z" },
   { path: "/providers", label: "Providers", icon: "M3 4h12v4H3zM3 10h12v4H3zM5.5 6h.1M5.5 12h.1", also: ["providers"] },
-  { path: "/policy?kind=aliases", label: "Models", icon: "M9 2.5l6 3.2v6.6l-6 3.2-6-3.2V5.7zM3 5.7l6 3.2 6-3.2M9 8.9v6.6", also: ["models", "model-overrides", "model-pricing"] },
+  { path: "/policy?kind=aliases", label: "Models", icon: "M9 2.5l6 3.2v6.6l-6 3.2-6-3.2V5.7zM3 5.7l6 3.2 6-3.2M9 8.9v6.6", also: sectionOf("aliases").kinds },
   { path: "/keys", label: "API keys", icon: "M10.4 7.6l5-5M13 5l2 2M6.5 15a3.5 3.5 0 1 0 0-7 3.5 3.5 0 0 0 0 7z" },
-  { path: "/limits", label: "Budgets and limits", icon: "M3.5 13.5a6.5 6.5 0 1 1 11 0M9 11.5l3-4", also: ["budgets", "rate-limits"] },
-  { path: "/policy?kind=guardrails", label: "Guardrails", icon: "M9 2.5l5.5 2v4.2c0 3.3-2.3 5.6-5.5 6.8-3.2-1.2-5.5-3.5-5.5-6.8V4.5zM6.5 8.8l1.9 1.9 3.2-3.6", also: ["workflows"] },
+  { path: "/limits", label: "Budgets and limits", icon: "M3.5 13.5a6.5 6.5 0 1 1 11 0M9 11.5l3-4", also: sectionOf("budgets").kinds },
+  { path: "/policy?kind=guardrails", label: "Guardrails", icon: "M9 2.5l5.5 2v4.2c0 3.3-2.3 5.6-5.5 6.8-3.2-1.2-5.5-3.5-5.5-6.8V4.5zM6.5 8.8l1.9 1.9 3.2-3.6", also: sectionOf("guardrails").kinds },
   { path: "/cluster", label: "Cluster", icon: "M9 6.6a2.1 2.1 0 1 0 0-4.2 2.1 2.1 0 0 0 0 4.2zM4.4 15.6a2.1 2.1 0 1 0 0-4.2 2.1 2.1 0 0 0 0 4.2zM13.6 15.6a2.1 2.1 0 1 0 0-4.2 2.1 2.1 0 0 0 0 4.2zM8 6.4l-2.6 5.2M10 6.4l2.6 5.2M6.5 13.5h5", also: ["/events", "/sync", "/joining", "/backups"] },
   { path: "/changes", label: "Changes", icon: "M9 4.5V9l3 2M15 9a6 6 0 1 1-12 0 6 6 0 0 1 12 0z", also: ["/files"] },
   { path: "/access", label: "Access", icon: "M9 8.5a3 3 0 1 0 0-6 3 3 0 0 0 0 6zM3.5 15.5c0-3 2.4-4.5 5.5-4.5s5.5 1.5 5.5 4.5" },

@@ -9,6 +9,7 @@ import { Badge, Field, Trouble, type Tone } from "../components/basics";
 import { ChangedFields, type ChangedField } from "../components/changed";
 import { PageHead } from "../components/shell";
 import { PropagationResult, Warnings } from "../keys/result";
+import { kFileKinds } from "../policy/kinds";
 import { ChangeTabs } from "../traffic/tabs";
 import { queryOf } from "../traffic/api";
 
@@ -170,8 +171,6 @@ function Apply() {
   );
 }
 
-const kKinds = ["Provider", "Model", "Alias", "Guardrail", "Workflow", "AuthKey", "RateLimit", "Budget", "ModelOverride", "Pricing", "Catalog"];
-
 export default function Files() {
   const [kind, setKind] = useState("");
   return (
@@ -187,7 +186,7 @@ export default function Files() {
           <span className="toolbar">
             <select aria-label="Kind" value={kind} onChange={(event) => setKind(event.target.value)}>
               <option value="">Everything</option>
-              {kKinds.map((each) => (
+              {kFileKinds.map((each) => (
                 <option key={each}>{each}</option>
               ))}
             </select>

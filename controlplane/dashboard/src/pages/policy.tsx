@@ -4,7 +4,7 @@ import { useKeysPage, usePolicy } from "../api/hooks";
 import { ActionButton } from "../components/action";
 import { Empty, Skeleton, Time, Trouble } from "../components/basics";
 import { DeleteDialog, EditDialog } from "../policy/dialogs";
-import { kFields, readField } from "../policy/fields";
+import { readField } from "../policy/fields";
 import { addOf, kKinds, sectionOf, type Entity, type Kind } from "../policy/kinds";
 import { SectionHead } from "../policy/section";
 import { PolicyWarnings } from "../policy/warnings";
@@ -20,7 +20,7 @@ const kSummaryMax = 240;
 
 // What the form would show, as one line.
 function summaryOf(kind: Kind, entity: Entity): string {
-  const said = (kFields[kind.path] ?? [])
+  const said = kind.fields
     .filter((field) => field.fixed !== true && field.as !== "secret" && (field.when === undefined || field.when(entity)))
     .map((field) => ({ label: field.label, value: readField(field, entity), choices: field.choices ?? {} }))
     .filter(({ label, value }) => value !== "" && value !== "0" && !(label === "In use" && value === "true"))
@@ -29,14 +29,10 @@ function summaryOf(kind: Kind, entity: Entity): string {
   return said.length > kSummaryMax ? `${said.slice(0, kSummaryMax)}…` : said;
 }
 
-function isLimit(kind: Kind): boolean {
-  return kind.path === "budgets" || kind.path === "rate-limits";
-}
-
 // "path:/team@month" as people say it.
 function titleOf(kind: Kind, entity: Entity, keys: Map<string, string>): string {
   const scope = String(entity.scope ?? "");
-  if (!isLimit(kind)) return typeof entity.name === "string" && entity.name !== "" ? entity.name : kind.name(entity);
+  if (!kind.scoped) return typeof entity.name === "string" && entity.name !== "" ? entity.name : kind.name(entity);
   const whose = scope.startsWith("key:") ? `key ${keys.get(scope.slice(4)) ?? scope.slice(4)}` : scope.replace("path:", "");
   return entity.period === undefined ? whose : `${whose}, a ${String(entity.period)}`;
 }
@@ -57,10 +53,10 @@ function Rows({ kind, entities, open }: { kind: Kind; entities: Entity[]; open: 
                 <span className="muted small-text">From the node's own configuration</span>
               ) : (
                 <span className="row-actions">
-                  <ActionButton needs="write" team={isLimit(kind)} className="small" onClick={() => open({ action: "edit", of: entity })} aria-label={`Edit ${shown}`}>
+                  <ActionButton needs="write" team={kind.scoped} className="small" onClick={() => open({ action: "edit", of: entity })} aria-label={`Edit ${shown}`}>
                     Edit…
                   </ActionButton>
-                  <ActionButton needs="write" team={isLimit(kind)} className="small" onClick={() => open({ action: "delete", of: entity })} aria-label={`Delete ${shown}`}>
+                  <ActionButton needs="write" team={kind.scoped} className="small" onClick={() => open({ action: "delete", of: entity })} aria-label={`Delete ${shown}`}>
                     Delete…
                   </ActionButton>
                 </span>
@@ -91,7 +87,7 @@ export default function Policy() {
   return (
     <>
       <SectionHead section={sectionOf(kind.path)} current={kind.path}>
-        <ActionButton needs="write" team={isLimit(kind)} className="primary" onClick={() => setOpened({ action: "edit", of: null })}>
+        <ActionButton needs="write" team={kind.scoped} className="primary" onClick={() => setOpened({ action: "edit", of: null })}>
           {addOf(kind)}
         </ActionButton>
       </SectionHead>

@@ -5,7 +5,7 @@ import { useState, type FormEvent } from "react";
 import { ApiError, call, type Answer } from "../api/client";
 import { Dialog, Field, Trouble } from "../components/basics";
 import { Actions, Done, type Written } from "../keys/result";
-import { kFields, labelsOf } from "./fields";
+import { labelsOf } from "./fields";
 import { EntityForm } from "./form";
 import { addOf, complete, editable, type Entity, type Kind } from "./kinds";
 
@@ -70,7 +70,7 @@ export function EditDialog({ kind, of, onClose }: { kind: Kind; of: Entity | nul
       ) : (
         <form className="fields" onSubmit={submit}>
           {text === null ? (
-            <EntityForm fields={kFields[kind.path]!} entity={entity} isNew={of === null} onChange={setEntity} />
+            <EntityForm fields={kind.fields} entity={entity} isNew={of === null} onChange={setEntity} />
           ) : (
             <Field label="JSON" hint={kind.about}>
               {(id, hint) => (
@@ -87,7 +87,7 @@ export function EditDialog({ kind, of, onClose }: { kind: Kind; of: Entity | nul
               )}
             </Field>
           )}
-          {error !== null && <Trouble error={error} labels={text === null ? labelsOf(kFields[kind.path]!, entity) : undefined} />}
+          {error !== null && <Trouble error={error} labels={text === null ? labelsOf(kind.fields, entity) : undefined} />}
           <Actions onClose={onClose} busy={run.isPending} action="Save">
             <button type="button" className="ghost" onClick={change}>
               {text === null ? "Edit as JSON" : "Back to the form"}

@@ -106,7 +106,7 @@ const kProviderTypes = {
   xai: "xAI",
 };
 
-export const kFields: Record<string, readonly FieldSpec[]> = {
+export const kFields = {
   providers: [
     { label: "Type", at: "type", as: "choice", choices: kProviderTypes },
     { label: "Name", at: "name", required: true, fixed: true, placeholder: "openai", hint: "Clients can ask for its models as name/model" },
@@ -228,4 +228,4 @@ export const kFields: Record<string, readonly FieldSpec[]> = {
     { label: "Output", at: "output_per_mtok", as: "number", required: true },
     { label: "Cached input", at: "cached_input_per_mtok", as: "number", hint: "Empty: as other input" },
   ],
-};
+} satisfies Record<string, readonly FieldSpec[]>;

@@ -1,4 +1,6 @@
 // The kinds of policy that the page shows: where the admin API has them, and how an entity is named there.
+// tests/docs/kinds_test.cc compares the lists of this file with shared/schema/kinds.h.
+import { kFields, type FieldSpec } from "./fields";
 
 export type Entity = Record<string, unknown>;
 
@@ -10,6 +12,8 @@ export interface Kind {
   about: string;
   name: (entity: Entity) => string; // in the path
   versions?: boolean; // each save adds a version, so the name is in the body
+  scoped: boolean; // it limits a user path or a key, and teams may edit it
+  fields: readonly FieldSpec[];
   sample: Entity;
 }
 
@@ -23,6 +27,8 @@ export const kKinds: readonly Kind[] = [
     one: "provider",
     about: "Where requests go. In JSON, a credential without an api_key keeps the stored one.",
     name: (e) => text(e.name),
+    scoped: false,
+    fields: kFields.providers,
     sample: { name: "", type: "openai", base_url: "", models: [], enabled: true },
   },
   {
@@ -32,6 +38,8 @@ export const kKinds: readonly Kind[] = [
     one: "alias",
     about: "One name for several models. If one fails, the next one is asked.",
     name: (e) => text(e.name),
+    scoped: false,
+    fields: kFields.aliases,
     sample: { name: "", strategy: "weighted", targets: [] },
   },
   {
@@ -41,6 +49,8 @@ export const kKinds: readonly Kind[] = [
     one: "model",
     about: "Providers list their models by themselves. Add one that is missing, or that clients know by another name.",
     name: (e) => `${text(e.provider)}/${text(e.id)}`,
+    scoped: false,
+    fields: kFields.models,
     sample: { provider: "", id: "", upstream_id: "", enabled: true },
   },
   {
@@ -50,6 +60,8 @@ export const kKinds: readonly Kind[] = [
     one: "rule",
     about: "Who may use a provider or a model. Without a rule everybody may.",
     name: (e) => text(e.selector),
+    scoped: false,
+    fields: kFields["model-overrides"],
     sample: { selector: "", enabled: true, user_paths: [] },
   },
   {
@@ -59,6 +71,8 @@ export const kKinds: readonly Kind[] = [
     one: "guardrail",
     about: "What is checked, replaced or blocked in requests and answers.",
     name: (e) => text(e.name),
+    scoped: false,
+    fields: kFields.guardrails,
     sample: { name: "", type: "regex_block", direction: "input", user_path: "/", config: { patterns: [] } },
   },
   {
@@ -69,6 +83,8 @@ export const kKinds: readonly Kind[] = [
     about: "Which guardrails and features apply to whose requests. A save adds a version and makes it the active one.",
     name: (e) => text(e.id),
     versions: true,
+    scoped: false,
+    fields: kFields.workflows,
     sample: { name: "", provider: "", model: "", user_path: "", features: { guardrails: true }, guardrails: [] },
   },
   {
@@ -78,6 +94,8 @@ export const kKinds: readonly Kind[] = [
     one: "rate limit",
     about: "How much the keys of a user path may ask, together with all below it.",
     name: (e) => text(e.scope),
+    scoped: true,
+    fields: kFields["rate-limits"],
     sample: { scope: "" },
   },
   {
@@ -87,6 +105,8 @@ export const kKinds: readonly Kind[] = [
     one: "budget",
     about: "What a key or a user path may spend in an hour, a day, a week or a month.",
     name: (e) => `${text(e.scope)}@${text(e.period)}`,
+    scoped: true,
+    fields: kFields.budgets,
     sample: { scope: "", period: "month" },
   },
   {
@@ -97,9 +117,14 @@ export const kKinds: readonly Kind[] = [
     about: "Most models have a price by themselves. One that is stored here counts instead, from now on.",
     name: (e) => `${text(e.selector)}@${text(e.effective_from)}`,
     versions: true,
+    scoped: false,
+    fields: kFields["model-pricing"],
     sample: { selector: "" },
   },
 ];
+
+// The kinds that a policy file can hold, in the order of an export.
+export const kFileKinds = ["Provider", "Model", "Alias", "Guardrail", "Workflow", "AuthKey", "RateLimit", "Budget", "ModelOverride", "Pricing", "Catalog"];
 
 // The pages on which the kinds stand together. `first`: a page of its own that comes before them.
 export interface Section {

@@ -1,0 +1,150 @@
+#include "tools/aurora-ctl/kinds.h"
+
+#include <algorithm>
+#include <array>
+
+#include "shared/base/check.h"
+#include "shared/provider/types.h"
+#include "shared/schema/kinds.h"
+
+namespace aurora::ctl {
+namespace {
+
+constexpr std::array kProviderColumns = {Column{"NAME", "name"},
+                                         Column{"TYPE", "type"},
+                                         Column{"BASE-URL", "base_url"},
+                                         Column{"ENABLED", "enabled"},
+                                         Column{"SOURCE", "source"},
+                                         Column{"MODELS", "models", true},
+                                         Column{"UPDATED", "updated_at", true}};
+constexpr std::array kProviderFlags = {
+    FieldFlag{"--type", "type", FlagForm::kText, provider::kTypeNames},
+    FieldFlag{"--base-url", "base_url", FlagForm::kText, "default: the address of the type"},
+    FieldFlag{"--api-key-file", "", FlagForm::kText, "file with the provider's key, - = stdin"},
+    FieldFlag{"--models", "models", FlagForm::kList, "with commas; default: those that the provider lists"},
+    FieldFlag{"--enabled", "enabled", FlagForm::kBoolean, "true or false"},
+};
+
+constexpr std::array kModelColumns = {Column{"PROVIDER", "provider"},
+                                      Column{"ID", "id"},
+                                      Column{"UPSTREAM", "upstream_id"},
+                                      Column{"ENABLED", "enabled"},
+                                      Column{"CONTEXT", "context_window"},
+                                      Column{"MAX-OUTPUT", "max_output_tokens", true},
+                                      Column{"CAPABILITIES", "capabilities", true},
+                                      Column{"UPDATED", "updated_at", true}};
+
+constexpr std::array kAliasColumns = {Column{"NAME", "name"}, Column{"STRATEGY", "strategy"},
+                                      Column{"TARGETS", "targets"}, Column{"UPDATED", "updated_at", true}};
+constexpr std::array kAliasFlags = {
+    FieldFlag{"--models", "", FlagForm::kList, "with commas: the first is asked, the next ones when it fails"},
+    FieldFlag{"--strategy", "strategy", FlagForm::kText,
+              "choose between them for each request: weighted, latency or cost"},
+};
+
+constexpr std::array kModelOverrideColumns = {Column{"SELECTOR", "selector"}, Column{"ENABLED", "enabled"},
+                                              Column{"USER-PATHS", "user_paths"},
+                                              Column{"UPDATED", "updated_at", true}};
+constexpr std::array kModelOverrideFlags = {
+    FieldFlag{"--user-paths", "user_paths", FlagForm::kList, "with commas: who alone may use it"},
+    FieldFlag{"--enabled", "enabled", FlagForm::kBoolean, "true or false"},
+};
+
+constexpr std::array kGuardrailColumns = {Column{"NAME", "name"},
+                                          Column{"TYPE", "type"},
+                                          Column{"DIRECTION", "direction"},
+                                          Column{"ENABLED", "enabled"},
+                                          Column{"ORDER", "order"},
+                                          Column{"ON-ERROR", "on_error"},
+                                          Column{"PATH", "user_path", true},
+                                          Column{"UPDATED", "updated_at", true}};
+
+constexpr std::array kWorkflowColumns = {Column{"SCOPE", "scope"}, Column{"ACTIVE", "active"}, Column{"NAME", "name"},
+                                         Column{"ID", "id"}, Column{"CREATED", "created_at", true}};
+
+constexpr std::array kPricingColumns = {Column{"SELECTOR", "selector"},
+                                        Column{"FROM", "effective_from"},
+                                        Column{"INPUT", "input_per_mtok"},
+                                        Column{"OUTPUT", "output_per_mtok"},
+                                        Column{"CACHED", "cached_input_per_mtok"},
+                                        Column{"CACHE-WRITE", "cache_write_per_mtok", true},
+                                        Column{"REASONING", "reasoning_output_per_mtok", true},
+                                        Column{"REQUEST", "per_request", true}};
+constexpr std::array kPricingFlags = {
+    FieldFlag{"--input", "input_per_mtok", FlagForm::kNumber, kPerMtok},
+    FieldFlag{"--output", "output_per_mtok", FlagForm::kNumber, kPerMtok},
+    FieldFlag{"--cached-input", "cached_input_per_mtok", FlagForm::kNumber, "default: --input"},
+};
+
+constexpr std::array kBudgetColumns = {Column{"SCOPE", "scope"}, Column{"PERIOD", "period"},
+                                       Column{"LIMIT-USD", "limit_usd"}, Column{"ENABLED", "enabled"},
+                                       Column{"UPDATED", "updated_at", true}};
+constexpr std::array kBudgetFlags = {
+    FieldFlag{"--usd", "limit_usd", FlagForm::kNumber, "what may be spent in a period"},
+    FieldFlag{"--period", "", FlagForm::kText, "hour, day, week or month (default)"},
+};
+
+constexpr std::array kCatalogColumns = {Column{"NAME", "name"}, Column{"UPDATED", "updated_at"}};
+
+constexpr std::array kRateLimitColumns = {Column{"SCOPE", "scope"},
+                                          Column{"REQUESTS/MIN", "requests_per_minute"},
+                                          Column{"REQUESTS/DAY", "requests_per_day"},
+                                          Column{"TOKENS/MIN", "tokens_per_minute"},
+                                          Column{"TOKENS/DAY", "tokens_per_day"},
+                                          Column{"CONCURRENT", "concurrent_requests"},
+                                          Column{"ENABLED", "enabled"},
+                                          Column{"UPDATED", "updated_at", true}};
+constexpr std::array kRateLimitFlags = {
+    FieldFlag{"--rpm", "requests_per_minute", FlagForm::kNumber, "requests per minute, 0 = no limit"},
+    FieldFlag{"--rpd", "requests_per_day", FlagForm::kNumber, "requests per day"},
+    FieldFlag{"--tpm", "tokens_per_minute", FlagForm::kNumber, "tokens per minute"},
+    FieldFlag{"--tpd", "tokens_per_day", FlagForm::kNumber, "tokens per day"},
+    FieldFlag{"--concurrent", "concurrent_requests", FlagForm::kNumber, "concurrent requests"},
+};
+
+constexpr SetCommand kNoSet = {"", "", {}};
+
+constexpr std::array kKindCommands = {
+    KindCommands{schema::kProvider,
+                 "where requests go: addresses, keys, health",
+                 kProviderColumns,
+                 {"NAME", "such as openai", kProviderFlags}},
+    KindCommands{schema::kModel, "what models are called, and what they can do", kModelColumns, kNoSet},
+    KindCommands{
+        schema::kAlias, "one name for several models", kAliasColumns, {"NAME", "what clients ask for", kAliasFlags}},
+    KindCommands{schema::kModelOverride,
+                 "who may use a model or a provider",
+                 kModelOverrideColumns,
+                 {"MODEL", "provider/model, or provider/", kModelOverrideFlags}},
+    KindCommands{schema::kGuardrail, "what is checked, replaced or blocked", kGuardrailColumns, kNoSet},
+    KindCommands{schema::kWorkflow, "which guardrails and features apply to whose requests", kWorkflowColumns, kNoSet},
+    KindCommands{schema::kPricing,
+                 "what models cost, where the catalog is not right",
+                 kPricingColumns,
+                 {"MODEL", "provider/model", kPricingFlags}},
+    KindCommands{schema::kBudget,
+                 "what a team or a key may spend",
+                 kBudgetColumns,
+                 {"WHOSE", "a user path such as /team, or a key", kBudgetFlags}},
+    KindCommands{schema::kCatalog, "sizes, abilities and prices that are known of models", kCatalogColumns, kNoSet},
+    KindCommands{schema::kRateLimit,
+                 "how much the keys of a user path may ask together",
+                 kRateLimitColumns,
+                 {"PATH", "such as /team", kRateLimitFlags}},
+};
+static_assert(schema::HasRowPerKind(kKindCommands, &KindCommands::kind,
+                                    [](const schema::KindInfo& info) {
+                                      return schema::IsInFiles(info) && info.names.kind != schema::kAuthKey;
+                                    }),
+              "every kind of policy files needs a row; only API keys have commands of their own");
+
+}  // namespace
+
+const KindCommands& CommandsOf(std::string_view kind) {
+  const auto* const found = std::find_if(kKindCommands.begin(), kKindCommands.end(),
+                                         [kind](const KindCommands& row) { return row.kind == kind; });
+  AURORA_CHECK(found != kKindCommands.end());
+  return *found;
+}
+
+}  // namespace aurora::ctl
