@@ -74,7 +74,7 @@ set(aurora_moved
 
 set(links ${PROJECT_BINARY_DIR}/old_paths)
 foreach(row IN LISTS aurora_moved)
-  separate_arguments(row)
+  separate_arguments(row UNIX_COMMAND "${row}")
   list(POP_FRONT row old_target old_folder folder)
   file(GLOB_RECURSE headers RELATIVE ${PROJECT_SOURCE_DIR}/${folder} ${PROJECT_SOURCE_DIR}/${folder}/*.h)
   foreach(header IN LISTS headers)
