@@ -1,5 +1,7 @@
 #include "dataplane/http/payload/json_scan.h"
 
+#include <algorithm>
+
 #include "dataplane/http/payload/json_impl.h"
 
 namespace aurora::llm {
@@ -71,19 +73,26 @@ class Scanner {
       case 6:
         return key != "stream" || Stream(value);
       case 10:
-        out_.has_max_tokens = out_.has_max_tokens || key == "max_tokens";
-        return true;
+        return key != "max_tokens" || MaxTokens(value);
       case 14:
         return key != "stream_options" || Options(value);
       case 17:
-        out_.has_max_tokens = out_.has_max_tokens || key == "max_output_tokens";
-        return true;
+        return key != "max_output_tokens" || MaxTokens(value);
       case 21:
-        out_.has_max_tokens = out_.has_max_tokens || key == "max_completion_tokens";
-        return true;
+        return key != "max_completion_tokens" || MaxTokens(value);
       default:
         return true;
     }
+  }
+
+  // If there are several, the provider may obey any of them. It also checks the type.
+  bool MaxTokens(Value& value) {
+    uint64_t tokens = 0;
+    const bool known = value.get_uint64().get(tokens) == kOk && tokens > 0 && tokens < UINT32_MAX;
+    const bool others_known = !out_.has_max_tokens || out_.max_tokens > 0;
+    out_.max_tokens = known && others_known ? std::max(out_.max_tokens, static_cast<uint32_t>(tokens)) : 0;
+    out_.has_max_tokens = true;
+    return true;
   }
 
   // A `user` of another type is ignored here. The provider may refuse it.

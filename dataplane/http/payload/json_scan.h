@@ -39,6 +39,7 @@ struct RequestScan {
   bool stream = false;
   bool has_max_tokens = false;
   bool empty_object = false;
+  uint32_t max_tokens = 0;  // the largest output that the client allows; 0 = not known
   std::string_view model;
   std::string_view user;
   ByteRange model_at;  // position of the value, with its quotes

@@ -1,0 +1,118 @@
+#include "dataplane/http/payload/token_estimate.h"
+
+#include <algorithm>
+
+#include "dataplane/http/payload/text_find.h"
+
+namespace aurora::llm {
+namespace {
+
+constexpr size_t kProbeEvery = 4096;
+constexpr size_t kProbeBytes = 32;
+
+// Some encoders escape the slash, or break lines with an escaped line feed.
+bool IsBase64Probe(std::string_view probe) {
+  return std::all_of(probe.begin(), probe.end(), [](char c) {
+    return (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || c == '+' || c == '/' || c == '-' ||
+           c == '_' || c == '=' || c == '\\';
+  });
+}
+
+// The name of the member whose string value opens at `quote`; "" if it is an element or a name itself.
+std::string_view MemberOf(std::string_view text, size_t quote) {
+  size_t at = quote;
+  for (const char wanted : {':', '"'}) {
+    while (at > 0 && IsJsonSpace(text[at - 1])) {
+      --at;
+    }
+    if (at == 0 || text[--at] != wanted) {
+      return {};
+    }
+  }
+  constexpr size_t kNameMax = 24;
+  const size_t from = at - std::min(at, kNameMax);
+  const std::string_view before = text.substr(from, at - from);
+  const size_t open = before.rfind('"');
+  return open == std::string_view::npos ? std::string_view() : before.substr(open + 1);
+}
+
+// Base64 in any other string is text to the model.
+bool OpensMedia(std::string_view body, size_t quote) {
+  const std::string_view member = MemberOf(body, quote);
+  if (member == "data" || member == "bytes" || member == "file_data" || member == "bytesBase64Encoded") {
+    return true;
+  }
+  return (member == "url" || member == "image_url") && body.substr(quote + 1).starts_with("data:");
+}
+
+bool IsOutputMember(std::string_view name) {
+  return name == "content" || name == "text" || name == "delta" || name == "arguments" || name == "partial_json" ||
+         name == "thinking" || name == "reasoning" || name == "reasoning_content" || name == "refusal" ||
+         name == "input" || name == "tool_plan";
+}
+
+// Reads the string that begins at `at`, and leaves `at` at its closing quote. A character outside ASCII is about a
+// token.
+uint64_t StringQuarters(std::string_view text, size_t& at) {
+  uint64_t quarters = 0;
+  for (; at < text.size() && text[at] != '"'; ++at) {
+    const auto byte = static_cast<unsigned char>(text[at]);
+    const bool unicode = byte == '\\' && text.substr(at + 1).starts_with('u');
+    const bool wide = byte >= 0xc0 || (unicode && !text.substr(at + 2).starts_with("00"));
+    quarters += wide ? kQuartersPerToken : byte < 0x80 ? 1 : 0;
+    at += unicode ? 5 : byte == '\\' ? 1 : 0;
+  }
+  return quarters;
+}
+
+}  // namespace
+
+// Providers scale an image down to between 250 and 1600 tokens. Audio and documents grow with their size.
+uint64_t MediaQuarters(uint64_t bytes) {
+  constexpr uint64_t kItemTokens = 800;
+  constexpr uint64_t kBytesPerToken = 1000;
+  return std::min(bytes, (kItemTokens + bytes / kBytesPerToken) * kQuartersPerToken);
+}
+
+uint64_t PromptQuarters(std::string_view body) {
+  uint64_t quarters = body.size();
+  bool in_run = false;  // the previous probe looked like base64, but was text
+  for (size_t at = kProbeEvery; at + kProbeBytes <= body.size(); at += kProbeEvery) {
+    const bool starts_run = !in_run;
+    in_run = IsBase64Probe(body.substr(at, kProbeBytes));
+    if (!in_run || !starts_run) {
+      continue;
+    }
+    const size_t from = at - std::min(at, 2 * kProbeEvery);
+    const size_t back = body.substr(from, at - from).rfind('"');
+    if (back != std::string_view::npos && OpensMedia(body, from + back)) {
+      const size_t end = std::min(body.find('"', at), body.size());
+      const size_t size = end - (from + back);
+      quarters -= size - MediaQuarters(size);
+      at = end;
+      in_run = false;
+    }
+  }
+  return quarters;
+}
+
+uint64_t EventQuarters(std::string_view event) {
+  uint64_t quarters = 0;
+  // A string value follows a colon. Looking for that also works in Amazon's frames, whose other bytes may be quotes.
+  for (size_t at = event.find(':'); at < event.size(); at = event.find(':', at + 1)) {
+    const size_t quote = at + 1 + (event.substr(at + 1).starts_with(' ') ? 1 : 0);
+    if (quote >= event.size() || event[quote] != '"') {
+      continue;
+    }
+    const std::string_view member = MemberOf(event, quote);
+    at = quote + 1;
+    if (IsOutputMember(member)) {
+      quarters += StringQuarters(event, at);
+    } else if (member == "type" && event.substr(at, event.find('"', at) - at).ends_with(".done")) {
+      return 0;  // the Responses API repeats what its deltas have delivered
+    }
+  }
+  return quarters == 0 ? 0 : std::max(quarters, kQuartersPerToken);
+}
+
+}  // namespace aurora::llm
