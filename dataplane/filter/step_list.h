@@ -62,6 +62,13 @@ class StepSource {
  public:
   virtual ~StepSource() = default;
   virtual void StepsFor(const Request& request, const model::Snapshot& snapshot, StepList& steps) = 0;
+
+  // What StepsFor would choose for this target, without making the steps.
+  struct Workflow {
+    const void* id = nullptr;  // equal for targets of one request that get the same steps
+    bool budget = true;        // Features::budget
+  };
+  virtual Workflow WorkflowOf(const Request& /*request*/, const model::Snapshot& /*snapshot*/) const { return {}; }
 };
 
 }  // namespace aurora::steps

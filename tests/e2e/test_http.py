@@ -205,7 +205,7 @@ def test_passthrough_holds_to_the_key_s_rules(rig):
     one = json.loads(node.ctl("keys", "create", "--name", "one", "--providers", "up").stdout)["value"]
     until(lambda: node.models(one).status == 200, "the key works")
     before = upstream.seen()
-    refused = [("GET", "/p/up/files", None), ("POST", "/p/up/chat/completions", b"not json"), ("POST", "/p/up/chat/completions", b"{}"),
+    refused = [("GET", "/p/up/unknown", None), ("POST", "/p/up/chat/completions", b"not json"), ("POST", "/p/up/chat/completions", b"{}"),
                ("POST", "/p/up/chat/completions", b'{"model":"denied"}'), ("POST", "/p/up/models/denied:generate", b'{"model":"m"}'),
                ("POST", "/p/up/chat/completions", b'{"model":"m","model":"denied"}'), ("POST", "/p/other/chat/completions", b'{"model":"m"}'),
                ("POST", "/p/up/models/%64enied:generate", b'{"model":"m"}')]

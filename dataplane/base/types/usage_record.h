@@ -107,7 +107,7 @@ struct UsageRecord {
   bool stream = false;
   bool metered = false;  // a usage row is written only for requests with a known key
   CostSource cost_source = CostSource::kNone;
-  bool unread = false;   // the answer should have reported its tokens, but no report could be read
+  bool unread = false;   // the provider did not report all tokens; those below are an estimate, or 0
   Guarded guarded = Guarded::kNot;
   Limited limited = Limited::kNot;
   Cached cached = Cached::kNot;

@@ -25,7 +25,7 @@ class Policy {
  public:
   Policy(std::vector<GuardrailPtr> guardrails, std::vector<Workflow> workflows);
 
-  // `provider` and `model`: the first candidate's.
+  // `provider` and `model`: those of the target that is tried.
   Choice Find(std::string_view user_path, std::string_view provider, std::string_view model) const;
 
  private:

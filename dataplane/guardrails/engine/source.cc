@@ -6,6 +6,13 @@
 
 namespace aurora::guard {
 
+steps::StepSource::Workflow Source::WorkflowOf(const steps::Request& request, const model::Snapshot& snapshot) const {
+  const Policy* policy = snapshot.catalog->guards.get();
+  const Choice choice =
+      policy == nullptr ? Choice() : policy->Find(request.key->user_path, request.provider, request.model_there);
+  return {choice.workflow, choice.workflow == nullptr || choice.workflow->budget};
+}
+
 void Source::StepsFor(const steps::Request& request, const model::Snapshot& snapshot, steps::StepList& steps) {
   const Policy* policy = snapshot.catalog->guards.get();
   if (policy == nullptr) {

@@ -14,6 +14,7 @@ class Source final : public steps::StepSource {
   // `keeper`: takes the texts of requests whose workflow has `audit`.
   explicit Source(model::TextKeeper keeper = {}) : keeper_(std::move(keeper)) {}
   void StepsFor(const steps::Request& request, const model::Snapshot& snapshot, steps::StepList& steps) override;
+  StepSource::Workflow WorkflowOf(const steps::Request& request, const model::Snapshot& snapshot) const override;
 
  private:
   const model::TextKeeper keeper_;

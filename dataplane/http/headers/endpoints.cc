@@ -155,6 +155,10 @@ model::Dialect DialectOfPath(std::string_view path) {
 }
 
 std::string_view ModelInPath(std::string_view path) {
+  // Amazon's names contain a colon, so they end only at a slash.
+  if (constexpr std::string_view kModel = "/model/"; path.starts_with(kModel)) {
+    return path.substr(kModel.size(), path.find('/', kModel.size()) - kModel.size());
+  }
   for (const std::string_view marker : {std::string_view("/deployments/"), std::string_view("/models/")}) {
     const size_t at = path.find(marker);
     if (at != std::string_view::npos) {

@@ -29,16 +29,19 @@ enum class ModelIn : uint8_t {
   kBody,           // Azure's deployment path may replace it
   kBodyOrDefault,  // the same, but the provider has a default model
   kPath,
-  kPathOrBody,  // both are checked, and neither is required
+  kPathOrBody,  // both are checked. A key with model rules must name one.
+  kOptional,    // the same, but the request runs no model unless it names one
   kNowhere,
 };
 
 // What a request reserves of token limits and budgets, and how it is settled.
 enum class Metering : uint8_t {
-  kFree,        // costs nothing
-  kReported,    // reserves an estimate. A response without usage keeps the estimate and is logged as `unread`.
-  kEstimated,   // reserves an estimate. The response need not report usage, and is settled at what it reports.
-  kUnreserved,  // can cost, but reserves nothing. It is settled at what the response reports.
+  kFree,       // costs nothing
+  kReported,   // reserves an estimate. A response without usage keeps the estimate and is logged as `unread`.
+  kEstimated,  // reserves an estimate. The response need not report usage, and is settled at what it reports.
+  // Can cost an amount that the request does not show, so a spent budget stops it even without a price. It is settled
+  // at what the response reports.
+  kOpaque,
 };
 
 // Guardrails read the texts of every request body. This says whether it also has a place for a system prompt.
@@ -119,10 +122,6 @@ struct Rules {
   Streaming streaming = kRequired;
   KeepAlive keep_alive = kRequired;
   StreamOptions stream_options = kRequired;
-
-  constexpr bool reserves_estimate() const {
-    return metering == Metering::kReported || metering == Metering::kEstimated;
-  }
 };
 
 enum class Matching : uint8_t {

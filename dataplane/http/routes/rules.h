@@ -64,7 +64,7 @@ inline constexpr Rules kEmbedding{
     Streaming::kNever, KeepAlive::kNone, StreamOptions::kUnchanged};
 
 inline constexpr Rules kModeration{
-    "POST", Handling::kRelay, ModelIn::kBodyOrDefault, Metering::kUnreserved,
+    "POST", Handling::kRelay, ModelIn::kBodyOrDefault, Metering::kOpaque,
     RequestText::kNoPrompt, ResponseText::kNotRead,
     Caching::kIfRepeatable, Objects::kInBody, ResponseStore::kUnused, Affinity::kNone,
     RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
@@ -72,14 +72,14 @@ inline constexpr Rules kModeration{
 
 // OpenAI-compatible servers have adopted Cohere's route.
 inline constexpr Rules kRerank{
-    "POST", Handling::kRelay, ModelIn::kBody, Metering::kUnreserved,
+    "POST", Handling::kRelay, ModelIn::kBody, Metering::kOpaque,
     RequestText::kNoPrompt, ResponseText::kNotRead,
     Caching::kIfRepeatable, Objects::kInBody, ResponseStore::kUnused, Affinity::kNone,
     RelayedBy::kOpenAiAndCohere, TranslatedFor::kNone, Action::kNone,
     Streaming::kNever, KeepAlive::kNone, StreamOptions::kUnchanged};
 
 inline constexpr Rules kImage{
-    "POST", Handling::kRelay, ModelIn::kBodyOrDefault, Metering::kUnreserved,
+    "POST", Handling::kRelay, ModelIn::kBodyOrDefault, Metering::kOpaque,
     RequestText::kNoPrompt, ResponseText::kNotRead,
     Caching::kNever, Objects::kInBody, ResponseStore::kUnused, Affinity::kNone,
     RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
@@ -87,7 +87,7 @@ inline constexpr Rules kImage{
 
 // A call of a model whose request and response this node does not interpret.
 inline constexpr Rules kOpaque{
-    "POST", Handling::kRelay, ModelIn::kBody, Metering::kUnreserved,
+    "POST", Handling::kRelay, ModelIn::kBody, Metering::kOpaque,
     RequestText::kNoPrompt, ResponseText::kNotRead,
     Caching::kNever, Objects::kInBody, ResponseStore::kUnused, Affinity::kNone,
     RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
@@ -129,7 +129,7 @@ inline constexpr Rules kGoogleEmbed{
     Streaming::kNever, KeepAlive::kNone, StreamOptions::kUnchanged};
 
 inline constexpr Rules kGooglePredict{
-    "POST", Handling::kRelay, ModelIn::kPath, Metering::kEstimated,
+    "POST", Handling::kRelay, ModelIn::kPath, Metering::kOpaque,
     RequestText::kConversationIfListed, ResponseText::kRead,
     Caching::kIfRepeatable, Objects::kInBody, ResponseStore::kUnused, Affinity::kByConversation,
     RelayedBy::kOwnProtocol, TranslatedFor::kAll, Action::kUntranslatable,
@@ -150,28 +150,44 @@ inline constexpr Rules kConverseStream{
     Streaming::kAlways, KeepAlive::kNone, StreamOptions::kUnchanged};
 
 inline constexpr Rules kPassthrough{
-    "", Handling::kPassthrough, ModelIn::kPathOrBody, Metering::kUnreserved,
+    "", Handling::kPassthrough, ModelIn::kPathOrBody, Metering::kOpaque,
     RequestText::kAnyProtocol, ResponseText::kRead,
     Caching::kNever, Objects::kUnknown, ResponseStore::kUnused, Affinity::kNone,
     RelayedBy::kAll, TranslatedFor::kNone, Action::kNone,
     Streaming::kOnRequest, KeepAlive::kNone, StreamOptions::kUnchanged};
 
+// On the routes of an account, only a POST that cancels nothing can cost or run a model.
 inline constexpr Rules kAccount{
-    "", Handling::kAccount, ModelIn::kPathOrBody, Metering::kUnreserved,
+    "", Handling::kAccount, ModelIn::kPathOrBody, Metering::kOpaque,
+    RequestText::kNoPrompt, ResponseText::kNotRead,
+    Caching::kNever, Objects::kInPathOrBody, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
+    Streaming::kOnRequest, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+// Objects that cost money but run no model.
+inline constexpr Rules kPaidStorage{
+    "", Handling::kAccount, ModelIn::kOptional, Metering::kOpaque,
+    RequestText::kNoPrompt, ResponseText::kNotRead,
+    Caching::kNever, Objects::kInPathOrBody, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
+    Streaming::kOnRequest, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+inline constexpr Rules kFreeStorage{
+    "", Handling::kAccount, ModelIn::kOptional, Metering::kFree,
     RequestText::kNoPrompt, ResponseText::kNotRead,
     Caching::kNever, Objects::kInPathOrBody, ResponseStore::kUnused, Affinity::kNone,
     RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
     Streaming::kOnRequest, KeepAlive::kNone, StreamOptions::kUnchanged};
 
 inline constexpr Rules kBatch{
-    "", Handling::kAccount, ModelIn::kPathOrBody, Metering::kUnreserved,
+    "", Handling::kAccount, ModelIn::kPathOrBody, Metering::kOpaque,
     RequestText::kPromptWithoutPlace, ResponseText::kNotRead,
     Caching::kNever, Objects::kInPathOrBody, ResponseStore::kUnused, Affinity::kNone,
     RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
     Streaming::kOnRequest, KeepAlive::kNone, StreamOptions::kUnchanged};
 
 inline constexpr Rules kStoredResponse{
-    "", Handling::kAccount, ModelIn::kPathOrBody, Metering::kReported,
+    "", Handling::kAccount, ModelIn::kOptional, Metering::kFree,
     RequestText::kConversation, ResponseText::kRead,
     Caching::kNever, Objects::kInPathOrBody, ResponseStore::kUsed, Affinity::kNone,
     RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,

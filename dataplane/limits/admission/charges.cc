@@ -76,15 +76,19 @@ void Charges::Estimate(Hold& hold, const model::AuthKey& key, uint32_t model_slo
       std::any_of(hold.limits.begin(), hold.limits.end(), [](const auto* limit) { return IsCost(*limit); })) {
     if (usual_ == nullptr) {
       usual_ = std::make_unique<std::array<Usual, kEstimates>>();
+      last_costs_ = std::make_unique<std::array<LastCost, kEstimates>>();
     }
-    hold.estimate =
-        static_cast<uint32_t>((std::hash<std::string_view>()(key.id) + model_slot * size_t{31}) % kEstimates);
+    const size_t key_hash = std::hash<std::string_view>()(key.id);
+    hold.estimate = static_cast<uint32_t>((key_hash + model_slot * size_t{31}) % kEstimates);
     const Usual& usual = (*usual_)[hold.estimate];
     model::TokenCounts tokens;
     tokens.input = static_cast<int64_t>(prompt_bytes * usual.tokens_per_kib / 1024);
     tokens.output = static_cast<int64_t>(usual.answer.Mean());
     hold.booked.tokens = tokens.input + tokens.output;
     hold.booked.nano_usd = price == nullptr ? 0 : model::CostOf(*price, tokens);
+    if (hold.booked.nano_usd > 0) {
+      (*last_costs_)[key_hash % kEstimates] = {key_hash, hold.booked.nano_usd};
+    }
     tokens.output = 0;
     prompt = {tokens.input, price == nullptr ? 0 : model::CostOf(*price, tokens)};
   }
@@ -96,6 +100,21 @@ void Charges::Estimate(Hold& hold, const model::AuthKey& key, uint32_t model_slo
       // answer would put the guess right. A part of the limit leaves room for the next request, as what was booked too
       // much comes back only a moment after the answer.
       hold.bookings[i].units = std::max(limit.max / kGuessPart, Units(limit, prompt));
+    }
+  }
+}
+
+void Charges::EstimateUnpriced(Hold& hold, const model::AuthKey& key) {
+  if (hold.booked.nano_usd > 0 || last_costs_ == nullptr) {
+    return;
+  }
+  const size_t key_hash = std::hash<std::string_view>()(key.id);
+  const LastCost& last = (*last_costs_)[key_hash % kEstimates];
+  hold.booked.nano_usd = last.key == key_hash ? last.nano_usd : 1;
+  for (size_t i = 0; i < hold.bookings.size(); ++i) {
+    if (const model::CountedLimit& limit = *hold.limits[i]; limit.unit == model::LimitUnit::kMicroUsd) {
+      const int64_t units = Units(limit, hold.booked);
+      hold.bookings[i].units = units > limit.max ? std::max<int64_t>(limit.max / kGuessPart, 1) : units;
     }
   }
 }
@@ -175,10 +194,6 @@ void Charges::End(Hold* hold, const Cost& cost, uint64_t answer_tokens) {
       }
     }
   }
-  Release(hold);
-}
-
-void Charges::EndUnknown(Hold* hold) {
   Release(hold);
 }
 

@@ -68,6 +68,9 @@ class Charges {
   // `model_slot`: requests for one model of one key cost about the same. `price`: null if the model has none.
   void Estimate(Hold& hold, const model::AuthKey& key, uint32_t model_slot, uint64_t prompt_bytes, bool has_tokens,
                 const model::Price* price);
+  // Follows Estimate for a request that can cost although its price is not known. It reserves what the key's latest
+  // priced request did, and at least one unit, so that a spent budget stops it.
+  void EstimateUnpriced(Hold& hold, const model::AuthKey& key);
   // The last check before the request is sent.
   Refusal Admit(Hold& hold);
   // What Admit would say by what is left over all nodes. Takes nothing.
@@ -77,8 +80,8 @@ class Charges {
   void Progress(Hold& hold, const Cost& cost);
   // The request has ended and cost this.
   void End(Hold* hold, const Cost& cost, uint64_t answer_tokens);
-  // The request has ended, and what it cost is unknown: the estimate stays.
-  void EndUnknown(Hold* hold);
+  // False: this node does not know yet what the others have spent.
+  bool ready() const { return keeper_.ready(); }
   // It was never sent.
   void Cancel(Hold* hold);
 
@@ -90,6 +93,10 @@ class Charges {
     quota::Estimate answer;
     uint32_t tokens_per_kib = 256;  // of the prompt; images have far fewer than text
   };
+  struct LastCost {
+    size_t key = 0;  // the hash of its id
+    int64_t nano_usd = 0;
+  };
   static constexpr size_t kEstimates = 1024;  // keys and models with the same place share one
 
   void Settle(Hold& hold, const Cost& cost);
@@ -99,7 +106,8 @@ class Charges {
   quota::Words& words_;
   Keeper& keeper_;
   const Options options_;
-  std::unique_ptr<std::array<Usual, kEstimates>> usual_;  // made for the first request that needs it
+  std::unique_ptr<std::array<Usual, kEstimates>> usual_;          // made for the first request that needs it
+  std::unique_ptr<std::array<LastCost, kEstimates>> last_costs_;  // made with usual_
   std::vector<std::unique_ptr<Hold>> unused_;
 };
 

@@ -1,6 +1,8 @@
 // The key, the workflow and the limits. Provider and model rules are in dataplane/proxy/admission/targets.cc.
 #include "dataplane/proxy/admission/admission.h"
 
+#include <algorithm>
+
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/base/types/charge.h"
 #include "dataplane/limits/admission/words.h"
@@ -66,25 +68,71 @@ Rejected Admission::Authenticate(std::string_view credential, crypto::Sha256& sh
 void Admission::ApplyWorkflow(const steps::Request& request, steps::StepList& filters,
                               model::UsageRecord& record) const {
   environment_.steps->StepsFor(request, *snapshot_, filters);
-  record.metered = record.metered && filters.features.usage;
+  record.metered = filters.features.usage;
+}
+
+// False: no limit covers the request.
+bool Admission::Estimate(const Demand& demand, Reservation& reservation, int64_t unix_us) const {
+  // The size of an opaque request says little about its tokens.
+  constexpr uint64_t kOpaqueBytesMax = 16 * 1024;
+  charges::Charges& charges = *environment_.charges;
+  if (!reservation.Open(charges, *snapshot_, key(), demand.budgets)) {
+    return false;
+  }
+  const routing::Candidate& target = demand.target;
+  const model::Model* known = target.model == routing::kNoModel ? nullptr : &catalog().models[target.model];
+  const std::string& provider = catalog().providers[target.provider].name;
+  const std::string_view name = routing::ModelName(catalog(), target, demand.model);
+  const model::Facts* facts = known != nullptr ? known->facts.get() : model::FactsOf(catalog(), provider, name);
+  const bool opaque = demand.metering == routes::Metering::kOpaque;
+  charges.Estimate(*reservation.hold_, key(), known == nullptr ? 0 : known->slot,
+                   opaque ? std::min(demand.prompt_bytes, kOpaqueBytesMax) : demand.prompt_bytes,
+                   demand.metering != routes::Metering::kFree,
+                   model::PriceOf(catalog(), facts, provider, name, unix_us / 1'000'000));
+  if (opaque) {
+    charges.EstimateUnpriced(*reservation.hold_, key());
+  }
+  return true;
+}
+
+Rejection Admission::OverLimit(const charges::Refusal& refusal, model::UsageRecord& record) const {
+  record.limited = LimitedBy(refusal);
+  const charges::RefusalText text = charges::TextOf(refusal);
+  return {{429, text.code, environment_.arena->Copy(text.message), ""},
+          model::Outcome::kRateLimited,
+          environment_.arena->Copy(text.lines)};
+}
+
+Rejected Admission::Foresee(Reservation& reservation, model::UsageRecord& record) const {
+  charges::Charges& charges = *environment_.charges;
+  const charges::Refusal refusal = charges.ready() ? charges.Foresee(*reservation.hold_) : charges::Refusal();
+  if (refusal.limit != nullptr) {
+    return OverLimit(refusal, record);
+  }
+  reservation.Cancel();
+  return std::nullopt;
+}
+
+Rejected Admission::PrecheckEarly(bool spends_tokens, Reservation& reservation, model::UsageRecord& record) const {
+  if (!reservation.Open(*environment_.charges, *snapshot_, key(), false)) {
+    return std::nullopt;
+  }
+  charges::Hold& hold = *reservation.hold_;
+  for (size_t i = 0; i < hold.bookings.size(); ++i) {
+    hold.bookings[i].units = spends_tokens || hold.limits[i]->unit != model::LimitUnit::kTokens ? 1 : 0;
+  }
+  return Foresee(reservation, record);
+}
+
+Rejected Admission::Precheck(const Demand& demand, Reservation& reservation, model::UsageRecord& record) const {
+  return Estimate(demand, reservation, record.started_unix_us) ? Foresee(reservation, record) : std::nullopt;
 }
 
 Rejected Admission::Reserve(const Demand& demand, Reservation& reservation, model::UsageRecord& record) const {
-  charges::Charges& charges = *environment_.charges;
-  if (!reservation.held()) {
-    reservation.charges_ = &charges;
-    reservation.hold_ = charges.Begin(*snapshot_, key(), demand.budgets);
-    if (!reservation.held()) {
-      return std::nullopt;
-    }
-    const routing::Candidate& target = demand.target;
-    const model::Model* known = target.model == routing::kNoModel ? nullptr : &catalog().models[target.model];
-    const model::Price* price = model::PriceOf(
-        catalog(), known == nullptr ? nullptr : known->facts.get(), catalog().providers[target.provider].name,
-        routing::ModelName(catalog(), target, demand.model), record.started_unix_us / 1'000'000);
-    charges.Estimate(*reservation.hold_, key(), known == nullptr ? 0 : known->slot, demand.prompt_bytes,
-                     demand.has_tokens, price);
+  if (!reservation.held() && !Estimate(demand, reservation, record.started_unix_us)) {
+    return std::nullopt;
   }
+  charges::Charges& charges = *environment_.charges;
   const charges::Refusal refusal = charges.Admit(*reservation.hold_);
   if (refusal.limit == nullptr) {
     reservation.hold_->settle_at = environment_.now + Reservation::kGrowEvery;
@@ -93,11 +141,7 @@ Rejected Admission::Reserve(const Demand& demand, Reservation& reservation, mode
   if (refusal.unconfirmed && charges.MayPark(*reservation.hold_, environment_.now)) {
     return std::nullopt;
   }
-  record.limited = LimitedBy(refusal);
-  const charges::RefusalText text = charges::TextOf(refusal);
-  return Rejection{{429, text.code, environment_.arena->Copy(text.message), ""},
-                   model::Outcome::kRateLimited,
-                   environment_.arena->Copy(text.lines)};
+  return OverLimit(refusal, record);
 }
 
 // The name that the caller used is no longer known once the response has begun. So if the key may use the model only

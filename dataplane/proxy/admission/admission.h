@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "dataplane/filter/step_list.h"
+#include "dataplane/http/routes/route_info.h"
 #include "dataplane/proxy/admission/environment.h"
 #include "dataplane/proxy/admission/rejection.h"
 #include "dataplane/proxy/admission/reservation.h"
@@ -44,6 +45,7 @@ struct NamedModels {
   std::string_view in_path;
   std::string_view in_body;
   bool readable = true;  // false: the request may name another one
+  bool required = true;  // false: it runs no model unless it names one
 
   std::string_view first() const { return in_path.empty() ? in_body : in_path; }
 };
@@ -51,9 +53,9 @@ struct NamedModels {
 // What a request is expected to cost.
 struct Demand {
   routing::Candidate target;
-  std::string_view model;  // the name that the caller used
-  uint64_t prompt_bytes = 0;
-  bool has_tokens = false;
+  std::string_view model;     // the name that the caller used
+  uint64_t prompt_bytes = 0;  // with media counted as the text that costs the same
+  routes::Metering metering = routes::Metering::kFree;
   bool budgets = true;  // false: the workflow switches them off
 };
 
@@ -79,9 +81,23 @@ class Admission {
   // Must follow the last two, because their routes do not depend on a model.
   Rejected CheckModels(const routing::Route& route, const NamedModels& models) const;
 
+  // A body may name more models: fallbacks, the models of tools, the requests of a batch. If the key has model rules,
+  // each one must be allowed at every provider of the route. `asked` has been checked; `has_model`: the body has a
+  // top-level `model`.
+  Rejected CheckOtherModels(const routing::Route& route, std::string_view json_body, std::string_view asked,
+                            bool has_model) const;
+
   // Then the workflow: adds its filters to `filters`, and switches off the features that it disables.
   void ApplyWorkflow(const steps::Request& request, steps::StepList& filters, model::UsageRecord& record) const;
 
+  steps::StepSource::Workflow WorkflowOf(const steps::Request& request) const {
+    return environment_.steps->WorkflowOf(request, *snapshot_);
+  }
+
+  // These two reject what Reserve would certainly reject now, to spare the request the work before it. They take
+  // nothing. The early one needs no body; it leaves out budgets, which depend on the model and the workflow.
+  Rejected PrecheckEarly(bool spends_tokens, Reservation& reservation, model::UsageRecord& record) const;
+  Rejected Precheck(const Demand& demand, Reservation& reservation, model::UsageRecord& record) const;
   // Last the limits. If the result is empty and `reservation` is held but not granted, other nodes have yet to confirm
   // their counts; call it again after kReserveAgain.
   static constexpr Duration kReserveAgain = Duration::Millis(3);
@@ -97,6 +113,10 @@ class Admission {
   bool has_limits() const { return snapshot_->counts; }
 
  private:
+  bool Estimate(const Demand& demand, Reservation& reservation, int64_t unix_us) const;
+  Rejected Foresee(Reservation& reservation, model::UsageRecord& record) const;
+  Rejection OverLimit(const charges::Refusal& refusal, model::UsageRecord& record) const;
+  Rejected CheckModel(const model::Provider& provider, std::string_view model) const;
   Rejected FindProviders(model::Dialect dialect, bool several, routing::Route& route) const;
   Rejected CheckProvider(const model::Provider& provider, model::UsageRecord& record) const;
   Rejected RouteWithoutModel(const ModelCall& call, routing::Route& route) const;

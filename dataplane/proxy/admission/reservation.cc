@@ -6,16 +6,23 @@
 
 namespace aurora::admission {
 
+bool Reservation::Open(charges::Charges& charges, const model::Snapshot& snapshot, const model::AuthKey& key,
+                       bool budgets) {
+  charges_ = &charges;
+  hold_ = charges.Begin(snapshot, key, budgets);
+  return held();
+}
+
 std::string_view Reservation::AppendHeaders(std::string_view headers, bool anthropic, int64_t unix_s) {
   hold_->lines = headers;
   charges::AppendLimitLines(*charges_, *hold_, anthropic, unix_s, hold_->lines);
   return hold_->lines;
 }
 
-void Reservation::Grow(uint64_t response_bytes, Instant now) {
+void Reservation::Grow(int64_t tokens, Instant now) {
   if (now >= hold_->settle_at) {
     hold_->settle_at = now + kGrowEvery;
-    charges_->Progress(*hold_, {static_cast<int64_t>(quota::Estimate::FromBytes(response_bytes)), 0});
+    charges_->Progress(*hold_, {tokens, 0});
   }
 }
 
@@ -23,8 +30,8 @@ void Reservation::Charge(const charges::Cost& cost, uint64_t output_tokens) {
   charges_->End(std::exchange(hold_, nullptr), cost, output_tokens);
 }
 
-void Reservation::ChargeEstimate() {
-  charges_->EndUnknown(std::exchange(hold_, nullptr));
+void Reservation::Cancel() {
+  charges_->Cancel(std::exchange(hold_, nullptr));
 }
 
 }  // namespace aurora::admission

@@ -15,7 +15,7 @@ class Reservation {
   Reservation() = default;
   ~Reservation() {
     if (hold_ != nullptr) {
-      charges_->Cancel(hold_);
+      Cancel();
     }
   }
   Reservation(const Reservation&) = delete;
@@ -31,14 +31,16 @@ class Reservation {
   // `headers`, followed by those that report what is left of the limits. Valid until the charge.
   std::string_view AppendHeaders(std::string_view headers, bool anthropic, int64_t unix_s);
   // Raises the reservation to what a running stream has cost so far, at most once a second.
-  void Grow(uint64_t response_bytes, Instant now);
+  void Grow(int64_t tokens, Instant now);
   void Charge(const charges::Cost& cost, uint64_t output_tokens);
-  // For a request whose cost is unknown.
-  void ChargeEstimate();
 
  private:
   friend class Admission;
   static constexpr Duration kGrowEvery = Duration::Seconds(1);
+
+  // False: no limit covers the key.
+  bool Open(charges::Charges& charges, const model::Snapshot& snapshot, const model::AuthKey& key, bool budgets);
+  void Cancel();
 
   charges::Charges* charges_ = nullptr;
   charges::Hold* hold_ = nullptr;

@@ -4,6 +4,7 @@
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/http/payload/conversation.h"
 #include "dataplane/proxy/admission/admission.h"
+#include "dataplane/proxy/admission/other_models.h"
 #include "dataplane/routing/router/named.h"
 
 namespace aurora::admission {
@@ -168,20 +169,52 @@ Rejected Admission::CheckProvider(const model::Provider& provider, model::UsageR
                                              "': its allowed_providers do not name it."}));
 }
 
+Rejected Admission::CheckModel(const model::Provider& provider, std::string_view model) const {
+  const std::string_view why = policy::WhyNot(key(), catalog(), {provider.name, model, ""});
+  if (why.empty()) {
+    return std::nullopt;
+  }
+  return Forbidden(
+      "model_not_allowed",
+      environment_.arena->Join({"This API key may not use the model '", model.substr(0, 128), "': ", why, "."}),
+      "model");
+}
+
 Rejected Admission::CheckModels(const routing::Route& route, const NamedModels& models) const {
   const model::Provider& provider = catalog().providers[route.candidates[0].provider];
   const std::string_view asked = models.first();
+  if (asked.empty() && !models.required && ProviderOpen(key(), catalog(), provider.name)) {
+    return std::nullopt;
+  }
   if (policy::RulesNeedModel(key(), catalog()) && (!models.readable || asked.empty())) {
     return Forbidden("model_not_readable", kModelNotReadable);
   }
   // If body and path name different models, the key must allow both, because the provider decides which one it uses.
   for (const std::string_view model : {models.in_path, models.in_body}) {
-    const std::string_view why = policy::WhyNot(key(), catalog(), {provider.name, model, ""});
-    if ((!model.empty() || asked.empty()) && !why.empty()) {
-      return Forbidden(
-          "model_not_allowed",
-          environment_.arena->Join({"This API key may not use the model '", model.substr(0, 128), "': ", why, "."}),
-          "model");
+    if (Rejected rejected = !model.empty() || asked.empty() ? CheckModel(provider, model) : std::nullopt) {
+      return rejected;
+    }
+  }
+  return std::nullopt;
+}
+
+Rejected Admission::CheckOtherModels(const routing::Route& route, std::string_view json_body, std::string_view asked,
+                                     bool has_model) const {
+  if ((!key().allowed_models && key().denied_models.empty() && catalog().overrides.empty()) ||
+      !MayNameOtherModels(json_body, has_model) || !policy::RulesNeedModel(key(), catalog())) [[likely]] {
+    return std::nullopt;
+  }
+  const OtherModels others = FindOtherModels(json_body);
+  if (!others.readable) {
+    return Forbidden("model_not_readable", kModelNotReadable);
+  }
+  for (const std::string& model : others.names) {
+    // Google's clients repeat the model of the path in each request of a batch.
+    const bool checked = model == asked || (model.starts_with("models/") && model.substr(7) == asked);
+    for (uint32_t i = 0; !checked && i < route.count; ++i) {
+      if (Rejected rejected = CheckModel(catalog().providers[route.candidates[i].provider], model)) {
+        return rejected;
+      }
     }
   }
   return std::nullopt;

@@ -1,5 +1,5 @@
 aurora_module(proxy_exchange
-  SOURCES ending.cc exchange.cc filter_chain.cc request_flow.cc tracer.cc upstream_flow.cc
+  SOURCES ending.cc exchange.cc filter_chain.cc policy_flow.cc request_flow.cc tracer.cc upstream_flow.cc
           attempts/attempts.cc attempts/errors.cc attempts/retry.cc attempts/text_calls.cc attempts/upstream_request.cc
           request/client_request.cc request/model_list.cc request/scan.cc
           response/cache_lookup.cc response/client_response.cc response/relay_events.cc response/response_relay.cc

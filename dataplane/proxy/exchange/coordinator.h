@@ -2,7 +2,7 @@
 // that handles it. The parts have private state and do not know the coordinator:
 // ClientRequest, Admission, FilterChain, CacheLookup, Attempts, ResponseRelay, ClientResponse and Settlement, in the
 // order in which a request meets them.
-// Thread: one loop. Bounds: at most 1.7 KiB, so that an idle stream needs no more than 4 KiB in total.
+// Thread: one loop. Bounds: at most 1.75 KiB, so that an idle stream needs no more than 4 KiB in total.
 // Always: every way out leads through Finish, which settles the request, or through the hand-over in GateClosed.
 #pragma once
 
@@ -51,16 +51,34 @@ class Exchange::Coordinator {
  private:
   friend class Exchange;  // passes the calls that concern a single part directly to it
 
+  // Kept if the targets of a request have different workflows.
+  struct Workflows {
+    memory::BodyBuffer body;        // as the client sent it
+    const void* applied = nullptr;  // the workflow whose filters have run
+    bool budget = false;            // at least one of them has budgets on
+    bool switched = false;          // the first one has been replaced
+  };
+
   // dataplane/proxy/exchange/request_flow.cc
   bool AnswerPreflight(const http::Head& head, Outbox& out);
   void AnswerModels(std::string_view path, Outbox& out);
   Rejected AdmitEarly(const http::Head& head, const heads::Match& match);
+  Rejected Route();
   Rejected RouteByModel();
   Rejected RouteByPath();
-  steps::Request FilterInput() const;
+
+  // dataplane/proxy/exchange/policy_flow.cc
+  steps::Request FilterInput(const routing::Candidate& target) const;
+  void BeginWorkflow(Outbox& out);
+  void RunWorkflow(Outbox& out);
+  bool SwitchWorkflow(Outbox& out);
+  Rejected ReplaceBody(std::string_view body);
   void OnRequestFiltered(Filtered filtered, Outbox& out);
   void Proceed(Outbox& out);
+  Rejected PrecheckHeaders(const http::Head& head);
+  admission::Demand Demand(bool cached) const;
   bool Reserve(Outbox& out);
+  void AddLimitHeaders();
 
   // dataplane/proxy/exchange/upstream_flow.cc
   void StartAttempt(Outbox& out);
@@ -115,7 +133,8 @@ class Exchange::Coordinator {
   Tracer tracer_;
   ClientResponse client_{context_, record()};
   ResponseRelay relay_{context_, request_, filters_, client_, record(), tracer_};
-  std::unique_ptr<steps::Calls> calls_;  // in kFetch and kCalls
+  std::unique_ptr<Workflows> workflows_;  // null: all targets have the same one
+  std::unique_ptr<steps::Calls> calls_;   // in kFetch and kCalls
 };
 
 }  // namespace aurora::exchange

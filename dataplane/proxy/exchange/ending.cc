@@ -200,14 +200,19 @@ void Exchange::Coordinator::Responded(model::Outcome outcome, Outbox& out) {
 }
 
 void Exchange::Coordinator::Finish(model::Outcome outcome, Outbox& out) {
+  const bool in_flight = phase_ == Phase::kAwaitHead || phase_ == Phase::kCalls;
+  const bool executed =
+      phase_ == Phase::kRelay ? relay_.accepted() : in_flight && outcome == model::Outcome::kCancelled;
+  const bool usage_reported = relay_.FinishUsage();
   phase_ = Phase::kFinished;
   attempts_.Summarize(record());
-  settlement_.Settle(
-      {.outcome = outcome,
-       .catalog = admission_.authenticated() ? &admission_.catalog() : nullptr,
-       .model = attempts_.model(),
-       .usage_expected = request_.has_route() && request_.route().metering == routes::Metering::kReported,
-       .usage_reported = relay_.FinishUsage()});
+  settlement_.Settle({.outcome = outcome,
+                      .catalog = admission_.authenticated() ? &admission_.catalog() : nullptr,
+                      .model = attempts_.model(),
+                      .metering = cache_.hit() ? routes::Metering::kFree : request_.metering(),
+                      .executed = executed,
+                      .usage_reported = usage_reported,
+                      .unreported_output = relay_.unreported_output()});
   filters_.Settle(record());
   if (cache_.active()) [[unlikely]] {
     cache_.Store(context_, request_.route(), record(), filters_.translation(), client_);

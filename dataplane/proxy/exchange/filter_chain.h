@@ -36,6 +36,13 @@ class FilterChain {
 
   // For Admission::ApplyWorkflow, before BeginRequest.
   steps::StepList& policy() { return list_; }
+  // Removes all filters, because another workflow applies.
+  void Clear() {
+    list_.Keep(0);
+    list_.features = {};
+    policy_count_ = next_ = 0;
+    pending_.reset();
+  }
   const steps::StepList::Features& features() const { return list_.features; }
   // A mask of Step::Sees.
   uint8_t sees() const { return list_.sees(); }

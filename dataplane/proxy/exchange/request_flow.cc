@@ -1,6 +1,4 @@
-// From the request's headers to the point where it may be sent.
-#include <algorithm>
-
+// From the request's headers to its targets.
 #include "dataplane/http/headers/cors.h"
 #include "dataplane/http/headers/request_id.h"
 #include "dataplane/proxy/exchange/coordinator.h"
@@ -32,6 +30,8 @@ void Exchange::Coordinator::OnRequestHead(const http::Head& head, Outbox& out) {
     Reject(*rejected, out);
   } else if (request_.route().handling == routes::Handling::kModels) {
     AnswerModels(match.path, out);
+  } else if (const Rejected over = admission_.has_limits() ? PrecheckHeaders(head) : std::nullopt) {
+    Reject(*over, out);
   } else if (const Rejected malformed = request_.Accept(head, match, tracer_.sends_own_context())) {
     Reject(*malformed, out);
   } else {
@@ -120,15 +120,20 @@ void Exchange::Coordinator::OnRequestEnd(Outbox& out) {
     }
   }
   context_.health->RequestStarted(context_.now);
-  if (const Rejected rejected = request_.by_model() ? RouteByModel() : RouteByPath()) {
+  if (const Rejected rejected = Route()) {
     Reject(*rejected, out);
   } else if (context_.steps == nullptr) [[likely]] {
     Proceed(out);
   } else {
-    const steps::Request input = FilterInput();
-    admission_.ApplyWorkflow(input, filters_.policy(), record());
-    OnRequestFiltered(filters_.BeginRequest(input), out);
+    BeginWorkflow(out);
   }
+}
+
+Rejected Exchange::Coordinator::Route() {
+  if (Rejected rejected = request_.by_model() ? RouteByModel() : RouteByPath()) {
+    return rejected;
+  }
+  return admission_.CheckOtherModels(attempts_.route(), request_.json(), request_.model(), request_.body_has_model());
 }
 
 Rejected Exchange::Coordinator::RouteByModel() {
@@ -149,7 +154,7 @@ Rejected Exchange::Coordinator::RouteByModel() {
 
 // "/p/{provider}/rest", and the routes of stored objects.
 Rejected Exchange::Coordinator::RouteByPath() {
-  std::string_view path = http::PathOf(request_.target());
+  const std::string_view path = http::PathOf(request_.target());
   if (!http::IsSafePath(path)) {
     return admission::ClientError(400, "invalid_path", "The path must not hold dot segments or encoded slashes.");
   }
@@ -159,91 +164,10 @@ Rejected Exchange::Coordinator::RouteByPath() {
   if (by_account) {
     rejected = admission_.RouteToAccounts(request_.dialect(), request_.HasObjectId(), route, record());
   } else {
-    const size_t name_end = std::min(path.find('/', 3), path.size());
+    const size_t name_end = path.size() - request_.upstream_path().size();
     rejected = admission_.RouteToProvider(path.substr(3, name_end - 3), route, record());
-    path.remove_prefix(name_end);
   }
-  return rejected ? rejected : admission_.CheckModels(route, request_.FindModels(path, record()));
-}
-
-steps::Request Exchange::Coordinator::FilterInput() const {
-  const model::Provider& provider = admission_.catalog().providers[attempts_.target().provider];
-  return {.body = request_.body(),
-          .model = request_.model(),
-          .route = &request_.route(),
-          .dialect = request_.route().dialect,
-          .key = &admission_.key(),
-          .provider = provider.name,
-          .model_there = attempts_.model() == nullptr ? request_.model() : attempts_.model()->id,
-          .dialect_there = provider.dialect};
-}
-
-void Exchange::Coordinator::OnRequestFiltered(Filtered filtered, Outbox& out) {
-  for (; filtered.kind == Filtered::kReplace; filtered = filters_.ContinueRequest(FilterInput())) {
-    request_.ReplaceBody(filtered.text);
-    // The new body may name another model.
-    if (const Rejected rejected = request_.by_model() ? RouteByModel() : std::nullopt) {
-      Reject(*rejected, out);
-      return;
-    }
-  }
-  if (filtered.kind == Filtered::kBlock) {
-    Reject(filters_.rejection(), out);
-  } else if (filtered.kind == Filtered::kAsk) {
-    Await(Phase::kAsk, filtered.question->timeout);
-    out.ask = filtered.question;
-  } else {
-    if (!filters_.features().fallback && request_.by_model()) {
-      attempts_.DisableFallback();
-    }
-    Proceed(out);
-  }
-}
-
-// The filters have let the request pass.
-void Exchange::Coordinator::Proceed(Outbox& out) {
-  if (context_.cache != nullptr && filters_.features().cache && request_.by_model()) [[unlikely]] {
-    const model::Catalog& catalog = admission_.catalog();
-    const cache::Question question{.route = &request_.route(),
-                                   .path = request_.route().path,
-                                   .target = request_.target(),
-                                   .lines = request_.headers(),
-                                   .body = request_.body(),
-                                   .model_there = routing::UpstreamName(catalog, attempts_.target(), request_.model()),
-                                   .provider = &catalog.providers[attempts_.target().provider],
-                                   .key = &admission_.key(),
-                                   .guards_number = catalog.guards_number,
-                                   .rules = filters_.features().rules};
-    if (const Rejected rejected = cache_.Find(context_, question, client_, record())) {
-      Reject(*rejected, out);
-      return;
-    }
-  }
-  StartAttempt(out);
-}
-
-// False: the request has been rejected, or waits for other nodes.
-bool Exchange::Coordinator::Reserve(Outbox& out) {
-  admission::Reservation& reservation = settlement_.reservation();
-  const Rejected rejected = admission_.Reserve({.target = attempts_.target(),
-                                                .model = request_.model(),
-                                                .prompt_bytes = request_.body().size(),
-                                                .has_tokens = request_.route().reserves_estimate() && !cache_.hit(),
-                                                .budgets = filters_.features().budget},
-                                               reservation, record());
-  if (!reservation.held()) {
-    return true;
-  }
-  if (!rejected && !reservation.granted()) {
-    Await(Phase::kBackoff, admission::Admission::kReserveAgain);
-    return false;
-  }
-  client_.set_common_headers(reservation.AppendHeaders(
-      client_.common_headers(), client_.dialect() == model::Dialect::kAnthropic, context_.unix_us / 1'000'000));
-  if (rejected) {
-    Reject(*rejected, out);
-  }
-  return !rejected;
+  return rejected ? rejected : admission_.CheckModels(route, request_.FindModels(record()));
 }
 
 }  // namespace aurora::exchange

@@ -45,6 +45,9 @@ void Exchange::Coordinator::StartAttempt(Outbox& out) {
     return;
   }
   attempts_.Start(request_.stream(), request_.conversation());
+  if (workflows_ != nullptr && SwitchWorkflow(out)) [[unlikely]] {
+    return;
+  }
   RecordTarget();
   if (attempts_.count() == 1 && request_.stream() && !client_.old_client() && request_.takes_comments()) {
     client_.EnableKeepAlive(true);
@@ -264,7 +267,7 @@ void Exchange::Coordinator::BeginRelay(const http::Head& head, Outbox& out) {
 void Exchange::Coordinator::OnResponseBody(std::string_view bytes, Outbox& out) {
   if (phase_ == Phase::kRelay && !bytes.empty()) [[likely]] {
     const ResponseRelay::Result result = relay_.OnBody(bytes, out);
-    settlement_.Progress();
+    settlement_.Progress(relay_.unreported_output());
     OnRelayed(result, out);
   } else if (phase_ == Phase::kDiscard) {
     discard_left_ -= static_cast<uint32_t>(std::min<size_t>(discard_left_, bytes.size()));
@@ -292,7 +295,7 @@ void Exchange::Coordinator::OnResponseEnd(bool reusable, Outbox& out) {
 void Exchange::Coordinator::OnReplied(int status, std::string_view body, Outbox& out) {
   if (phase_ == Phase::kAsk) {
     phase_ = Phase::kReadBody;
-    OnRequestFiltered(filters_.OnRequestReply(status, body, FilterInput()), out);
+    OnRequestFiltered(filters_.OnRequestReply(status, body, FilterInput(attempts_.target())), out);
   } else if (phase_ == Phase::kRelay && filters_.waiting()) {
     OnRelayed(relay_.OnReply(status, body, out), out);
   }

@@ -11,6 +11,7 @@
 #include "dataplane/cache/answers.h"
 #include "dataplane/guardrails/engine/policy.h"
 #include "dataplane/http/headers/endpoints.h"
+#include "dataplane/http/payload/token_estimate.h"
 #include "dataplane/limits/admission/charges.h"
 #include "dataplane/limits/admission/words.h"
 #include "dataplane/proxy/exchange/exchange.h"
@@ -280,7 +281,7 @@ Explanation Explain(const exchange::Context& loop, const Asked& asked) {
     }
   }
   Try(context, peek.get(), asked, out);
-  const Judged judged{budgets, peek != nullptr && peek->found(), asked.body.size()};
+  const Judged judged{budgets, peek != nullptr && peek->found(), llm::PromptQuarters(asked.body)};
   JudgeLimits(loop, *key, route.count == 0 ? nullptr : &route.candidates[0], judged, out);
   return out;
 }

@@ -1,5 +1,6 @@
 #include "dataplane/proxy/settlement/settlement.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "dataplane/base/memory/arena.h"
@@ -39,13 +40,49 @@ void Settlement::Settle(const Ending& ending) {
   AURORA_CHECK(started_ != Instant::Never());
   record_.latency_us = (environment_.now - std::exchange(started_, Instant::Never())).micros();
   record_.outcome = ending.outcome;
-  record_.unread = record_.attempts > 0 && served() && ending.usage_expected && !ending.usage_reported;
-  if (record_.metered && record_.cached != model::Cached::kHit && ending.catalog != nullptr) {
-    Price(ending);
+  const bool served = record_.status >= 200 && record_.status < 300;
+  record_.unread =
+      ending.executed && served && ending.metering == routes::Metering::kReported && !ending.usage_reported;
+  if (ending.metering == routes::Metering::kFree) [[unlikely]] {
+    record_.tokens = {};  // a stored object reports the usage of the request that created it
+  } else {
+    if (NeedsEstimate(ending)) [[unlikely]] {
+      Estimate(ending);
+    }
+    // A workflow may switch the usage row off, but the budget still needs the price.
+    if ((record_.metered || reservation_.held()) && ending.catalog != nullptr) {
+      Price(ending);
+    }
   }
   if (reservation_.held()) [[unlikely]] {
-    Charge(ending);
+    const model::TokenCounts& tokens = record_.tokens;
+    // Later estimates learn only from what a provider reported.
+    reservation_.Charge({tokens.input + tokens.output, record_.cost_nano_usd},
+                        record_.unread ? 0 : static_cast<uint64_t>(tokens.output));
   }
+}
+
+// Whether the provider bills more than it has reported.
+bool Settlement::NeedsEstimate(const Ending& ending) const {
+  if (!ending.executed) {
+    return false;
+  }
+  if (ending.outcome == model::Outcome::kSuccess) {
+    // Without a limit that needs a number, the row says that the usage is unknown.
+    return !ending.usage_reported && reservation_.held() && ending.metering != routes::Metering::kOpaque;
+  }
+  const bool ended_here = ending.outcome == model::Outcome::kCancelled || ending.outcome == model::Outcome::kRejected;
+  return ending.unreported_output > 0 || (ended_here && !ending.usage_reported);
+}
+
+void Settlement::Estimate(const Ending& ending) {
+  model::TokenCounts& tokens = record_.tokens;
+  if (tokens.input == 0) {
+    tokens.input = prompt_tokens_;
+  }
+  const int64_t output = tokens.output + static_cast<int64_t>(ending.unreported_output);
+  tokens.output = output_max_ == 0 ? output : std::max(tokens.output, std::min<int64_t>(output, output_max_));
+  record_.unread = true;
 }
 
 void Settlement::Price(const Ending& ending) {
@@ -67,15 +104,6 @@ void Settlement::Price(const Ending& ending) {
                                                 .tokens = &record_.tokens});
   record_.cost_source = charge.source;
   record_.cost_nano_usd = charge.nano_usd;
-}
-
-void Settlement::Charge(const Ending& ending) {
-  const int64_t tokens = record_.tokens.input + record_.tokens.output;
-  if (tokens == 0 && served() && ending.usage_expected) {
-    reservation_.ChargeEstimate();  // the client left early, or the provider reported no usage
-  } else {
-    reservation_.Charge({tokens, record_.cost_nano_usd}, static_cast<uint64_t>(record_.tokens.output));
-  }
 }
 
 }  // namespace aurora::settlement

@@ -1,8 +1,9 @@
 // Settlement: turns what was seen of a request into one usage record and one charge, however the request ends. It sees
 // no HTTP messages, so any transport can use it. Source: docs/pricing.md, docs/protocols/limits.md.
 // Thread: one loop. Pure. Memory: no allocation.
-// Always: Settle is called at most once, and the record is final afterwards. Without it nothing is charged and the
-// reservation is given back, as for a request that another node takes over.
+// Always: the limits are charged exactly the tokens and the cost of the record. Settle is called at most once, and the
+// record is final afterwards. Without it nothing is charged and the reservation is given back, as for a request that
+// another node takes over.
 #pragma once
 
 #include <cstdint>
@@ -17,8 +18,10 @@ struct Ending {
   model::Outcome outcome = model::Outcome::kSuccess;
   const model::Catalog* catalog = nullptr;  // that the request was admitted by; null: it was not admitted
   const model::Model* model = nullptr;      // of the last attempt; null: the catalog does not list it
-  bool usage_expected = false;              // a successful response of this route reports its tokens
+  routes::Metering metering = routes::Metering::kFree;
+  bool executed = false;  // a provider has accepted the request, or had received it when it was cancelled
   bool usage_reported = false;
+  uint64_t unreported_output = 0;  // estimated tokens of the text that passed after the last report
 };
 
 class Settlement {
@@ -39,21 +42,28 @@ class Settlement {
   // For Admission::Reserve.
   admission::Reservation& reservation() { return reservation_; }
 
+  // What an estimate starts from. `output_max` is the client's limit; 0: it set none.
+  void Expect(uint64_t prompt_tokens, uint32_t output_max) {
+    prompt_tokens_ = static_cast<uint32_t>(prompt_tokens);
+    output_max_ = output_max;
+  }
   // More of the response has passed.
-  void Progress() {
+  void Progress(uint64_t unreported_output) {
     if (reservation_.held()) [[unlikely]] {
-      reservation_.Grow(record_.response_bytes, environment_.now);
+      reservation_.Grow(record_.tokens.output + static_cast<int64_t>(unreported_output), environment_.now);
     }
   }
   void Settle(const Ending& ending);
 
  private:
   void Price(const Ending& ending);
-  void Charge(const Ending& ending);
-  bool served() const { return record_.status >= 200 && record_.status < 300; }
+  bool NeedsEstimate(const Ending& ending) const;
+  void Estimate(const Ending& ending);
 
   admission::Environment& environment_;
   Instant started_;  // Never: settled
+  uint32_t prompt_tokens_ = 0;
+  uint32_t output_max_ = 0;
   admission::Reservation reservation_;
   model::UsageRecord record_;
 };

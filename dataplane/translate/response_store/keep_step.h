@@ -47,6 +47,9 @@ class Source final : public steps::StepSource {
   // Chooses the steps after this one; null: there are none.
   void SetNext(steps::StepSource* next) { next_ = next; }
   void StepsFor(const steps::Request& request, const model::Snapshot& snapshot, steps::StepList& steps) override;
+  Workflow WorkflowOf(const steps::Request& request, const model::Snapshot& snapshot) const override {
+    return next_ == nullptr ? Workflow() : next_->WorkflowOf(request, snapshot);
+  }
 
  private:
   Store& store_;

@@ -11,7 +11,9 @@ export const unpriced = (request: LoggedRequest) => request.cost_source === "" &
 
 export function costOf(request: LoggedRequest): string {
   if (unpriced(request)) return "unpriced";
-  return request.tokens_unread && request.cost_nano_usd === 0 ? "unknown" : usd(request.cost_nano_usd / 1e9);
+  const cost = usd(request.cost_nano_usd / 1e9);
+  if (!request.tokens_unread) return cost;
+  return request.cost_nano_usd === 0 ? "unknown" : `${cost} (estimated)`;
 }
 
 export const failed = (request: LoggedRequest) => request.status >= 400 || request.outcome !== "success";

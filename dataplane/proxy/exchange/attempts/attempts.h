@@ -32,9 +32,12 @@ class Attempts {
   routing::Route& Plan(const model::Catalog& catalog, bool by_account) {
     catalog_ = &catalog;
     by_account_ = by_account;
+    current_ = 0;
     return route_;
   }
-  void DisableFallback() { route_.count = 1; }
+  const routing::Route& route() const { return route_; }
+  // No target after the current one is tried.
+  void DisableFallback() { route_.count = current_ + 1U; }
 
   // Begins the next attempt. `conversation` is the body of a conversation, which keeps its credential.
   void Start(bool stream, std::string_view conversation);

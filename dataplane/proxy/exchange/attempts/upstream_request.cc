@@ -58,11 +58,11 @@ std::span<const std::string_view> UpstreamRequest::BodyPieces(std::span<std::str
   const routes::ModelIn model_in = request_.route().model_in;
   if (model_in == routes::ModelIn::kBody || model_in == routes::ModelIn::kBodyOrDefault) {
     filters_.AddForAttempt(steps::ModelName::Instance());
-    if (AddsStreamOptions(context_, request_, to_.provider, filters_)) {
-      filters_.AddForAttempt(steps::StreamUsage::Instance());
-    }
-    filters_.OnAttempt(request_.ForAttempt(to_.model), edits);
   }
+  if (AddsStreamOptions(context_, request_, to_.provider, filters_)) {
+    filters_.AddForAttempt(steps::StreamUsage::Instance());
+  }
+  filters_.OnAttempt(request_.ForAttempt(to_.model), edits);
   const std::string_view body = request_.body();
   size_t from = 0;
   size_t count = 0;

@@ -42,6 +42,10 @@ void ClientRequest::Open(const http::Head& head, const routes::RouteInfo* route)
   started_ = context_.now;
   route_ = route;
   method_ = head.method;
+  if (route != nullptr) {
+    rules_ = route;
+    metering_ = by_model() ? route->metering : routes::Metering::kFree;  // until FindModels has seen the path
+  }
   awaits_continue_ = head.expect_continue && head.minor_version != 0;
   if (head.body == http::Head::Body::kLength && head.content_length > kSkipMax) {
     skipped_ = kSkipMax;

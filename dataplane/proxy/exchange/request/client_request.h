@@ -56,8 +56,8 @@ class ClientRequest {
 
   // Reads the model and `stream` of a request whose model selects the provider, also into `record`.
   Rejected Scan(model::UsageRecord& record);
-  // The same for any other request. `path` is the provider's.
-  admission::NamedModels FindModels(std::string_view path, model::UsageRecord& record);
+  // The same for any other request. Through /p/ it also selects rules().
+  admission::NamedModels FindModels(model::UsageRecord& record);
   // `name` differs from model() only in case.
   void RenameModel(std::string_view name);
   // The request must be scanned again afterwards.
@@ -81,6 +81,9 @@ class ClientRequest {
 
   bool has_route() const { return route_ != nullptr; }
   const routes::RouteInfo& route() const { return *route_; }
+  // The route whose rules apply. Through /p/ it is that of the provider's path, if the table knows it.
+  const routes::RouteInfo& rules() const { return *rules_; }
+  routes::Metering metering() const { return metering_; }
   bool by_model() const { return route_->handling == routes::Handling::kRelay; }
   http::Method method() const { return method_; }
   Duration age() const { return context_.now - started_; }
@@ -94,12 +97,14 @@ class ClientRequest {
   // Whether `stream_options` would make the provider report usage that the client has not asked for.
   bool lacks_stream_usage() const {
     return stream_ && usage_edit_ != llm::UsageEdit::kNone &&
-           route_->stream_options == routes::StreamOptions::kIncludeUsage;
+           rules_->stream_options == routes::StreamOptions::kIncludeUsage;
   }
 
   std::string_view all() const { return buffer_.view(); }
   // A query, or a path with its query, or what follows the model in a path that names it.
   std::string_view target() const { return all().substr(path_model_size_, target_size_ - path_model_size_); }
+  // Of a request that is not routed by its model: its path without "/p/{provider}".
+  std::string_view upstream_path() const;
   std::string_view headers() const { return all().substr(target_size_, headers_size_); }
   std::string_view body() const { return all().substr(body_begin(), body_size_); }
   // The name that the client used.
@@ -108,6 +113,12 @@ class ClientRequest {
   std::string_view conversation() const {
     return route_->affinity == routes::Affinity::kByConversation && !multipart_ ? body() : std::string_view();
   }
+  // The body, if it is a JSON object.
+  std::string_view json() const { return json_ ? body() : std::string_view(); }
+  bool body_has_model() const { return model_at_.end > 0; }
+  // The size of the text that would have as many tokens.
+  uint64_t PromptBytes() const;
+  uint32_t max_tokens() const { return max_tokens_; }  // 0: not known
   steps::Attempt ForAttempt(std::string_view upstream_model) const;
   // The files that the request names by URL.
   dialect::Files& files();
@@ -123,11 +134,14 @@ class ClientRequest {
   void SaveHeaders(const http::Head& head, const heads::Match& match, bool own_trace);
   Rejected ScanForm(model::UsageRecord& record);
   Rejected SaveModel(std::string_view in_body, model::UsageRecord& record);
+  void TakeScan(const llm::RequestScan& scan);
+  void SetRules(const routes::RouteInfo& rules, std::string_view path);
   void SetBody(std::string_view body);
   size_t body_begin() const { return size_t{target_size_} + headers_size_; }
 
   Context& context_;
   const routes::RouteInfo* route_ = nullptr;
+  const routes::RouteInfo* rules_ = nullptr;
   memory::BodyBuffer buffer_;  // [model in the path][target][headers][body][model]
   std::unique_ptr<Files> files_;
   Instant started_;
@@ -137,10 +151,12 @@ class ClientRequest {
   uint32_t body_size_ = 0;
   uint32_t model_size_ = 0;
   uint32_t skipped_ = 0;
+  uint32_t max_tokens_ = 0;
   llm::ByteRange model_at_;  // positions in the body
   llm::ByteRange usage_at_;
   llm::UsageEdit usage_edit_ = llm::UsageEdit::kNone;
   http::Method method_ = http::Method::kPost;
+  routes::Metering metering_ = routes::Metering::kFree;
   Encoding encoding_ = Encoding::kIdentity;
   bool ended_ = false;
   bool awaits_continue_ = false;
@@ -149,6 +165,7 @@ class ClientRequest {
   bool empty_object_ = false;
   bool stream_ = false;
   bool model_in_body_ = true;
+  bool json_ = false;  // the body is a JSON object
   bool release_due_ = false;
 };
 

@@ -4,6 +4,7 @@
 
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/http/payload/multipart.h"
+#include "dataplane/http/payload/token_estimate.h"
 #include "dataplane/proxy/exchange/request/client_request.h"
 #include "dataplane/proxy/exchange/tools.h"
 #include "shared/http/url.h"
@@ -64,14 +65,25 @@ Rejected ClientRequest::Scan(model::UsageRecord& record) {
   if (scan.error != llm::ScanError::kNone) {
     return ScanErrorOf(scan, body(), *context_.arena);
   }
+  TakeScan(scan);
+  record.stream = stream_;
+  Rejected rejected = SaveModel(scan.model, record);
+  context_.tools->json.Trim();
+  return rejected;
+}
+
+void ClientRequest::TakeScan(const llm::RequestScan& scan) {
+  json_ = true;
   model_at_ = scan.model_at;
   usage_at_ = scan.usage_at;
   usage_edit_ = scan.usage_edit;
   empty_object_ = scan.empty_object;
-  stream_ = record.stream = scan.stream || route_->streaming == routes::Streaming::kAlways;
-  Rejected rejected = SaveModel(scan.model, record);
-  context_.tools->json.Trim();
-  return rejected;
+  max_tokens_ = scan.max_tokens;
+  stream_ = scan.stream || rules_->streaming == routes::Streaming::kAlways;
+}
+
+uint64_t ClientRequest::PromptBytes() const {
+  return json_ ? llm::PromptQuarters(body()) : llm::MediaQuarters(body_size_);
 }
 
 // SDKs send audio and images as a form.
@@ -99,25 +111,55 @@ Rejected ClientRequest::SaveModel(std::string_view in_body, model::UsageRecord& 
   if (name.size() > kModelNameMax) {
     return admission::ClientError(404, "model_not_found", "There is no model with such a long name.", "model");
   }
+  buffer_.Shorten(model_size_);
   model_size_ = static_cast<uint32_t>(name.size());
   buffer_.Append(*context_.buffers, context_.arena->Copy(name));  // it may lie in the buffer, which grows here
   return std::nullopt;
 }
 
-admission::NamedModels ClientRequest::FindModels(std::string_view path, model::UsageRecord& record) {
+void ClientRequest::SetRules(const routes::RouteInfo& rules, std::string_view path) {
+  rules_ = &rules;
+  const bool idle =
+      rules.handling == routes::Handling::kAccount && (method_ != http::Method::kPost || path.ends_with("/cancel"));
+  metering_ = idle ? routes::Metering::kFree : rules.metering;
+}
+
+admission::NamedModels ClientRequest::FindModels(model::UsageRecord& record) {
+  const std::string_view path = upstream_path();
+  memory::Arena& arena = *context_.arena;
+  heads::Match match;
+  if (route_->handling == routes::Handling::kPassthrough) {
+    match = heads::FindEndpoint(path, arena);
+  }
+  const bool known = match.endpoint != nullptr && heads::MethodAllowed(*match.endpoint, method_) &&
+                     match.endpoint->handling != routes::Handling::kUnsupported;
+  SetRules(known ? *match.endpoint : *route_, path);
   admission::NamedModels models;
-  models.in_path = heads::ModelInPath(path);
+  models.in_path = arena.Copy(known && !match.model.empty() ? match.model : heads::ModelInPath(path));
   models.readable = models.in_path.find('%') == std::string_view::npos;
-  if (!body().empty()) {
+  models.required = rules_->handling != routes::Handling::kAccount ||
+                    (rules_->model_in != routes::ModelIn::kOptional && metering_ != routes::Metering::kFree);
+  json_ = false;
+  usage_edit_ = llm::UsageEdit::kNone;
+  if (multipart_) {
+    const llm::MultipartScan scan = llm::ScanMultipart(body());
+    models.readable = models.readable && scan.valid;
+    models.in_body = scan.valid ? arena.Copy(scan.model) : std::string_view();
+  } else if (!body().empty()) {
     llm::RequestScan scan;
     llm::ScanRequest(context_.tools->json, body(), scan);
-    const bool is_json = scan.error == llm::ScanError::kNone;
-    models.readable = models.readable && is_json;
-    models.in_body = is_json ? context_.arena->Copy(scan.model) : std::string_view();
-    stream_ = record.stream = is_json && scan.stream;
+    if (scan.error == llm::ScanError::kNone) {
+      TakeScan(scan);
+      models.in_body = arena.Copy(scan.model);
+    }
+    models.readable = models.readable && json_;
     context_.tools->json.Trim();
   }
+  record.stream = stream_;
   record.model = models.first();
+  const std::string_view name = models.first().substr(0, kModelNameMax);
+  model_size_ = static_cast<uint32_t>(name.size());
+  buffer_.Append(*context_.buffers, name);
   return models;
 }
 
@@ -125,6 +167,12 @@ void ClientRequest::RenameModel(std::string_view name) {
   buffer_.Shorten(model_size_);
   buffer_.Append(*context_.buffers, name);
   model_in_body_ = false;
+}
+
+std::string_view ClientRequest::upstream_path() const {
+  const std::string_view path = http::PathOf(target());
+  return route_->handling == routes::Handling::kPassthrough ? path.substr(std::min(path.find('/', 3), path.size()))
+                                                            : path;
 }
 
 bool ClientRequest::HasObjectId() const {

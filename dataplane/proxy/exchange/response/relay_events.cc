@@ -56,6 +56,7 @@ Filtered ResponseRelay::FilterEvent(std::string_view raw) {
   if (llm::IsErrorEvent(raw)) [[unlikely]] {
     NoteError(raw);
   }
+  unreported_ += accepted_ ? llm::EventQuarters(raw) : 0;
   const bool reports = record_.status < 300 && llm::MayReportUsage(raw);
   const auto wanted =
       static_cast<uint8_t>(filters_.sees() & (steps::Step::kEvents | (reports ? steps::Step::kUsageEvents : 0)));
@@ -68,7 +69,9 @@ Filtered ResponseRelay::FilterEvent(std::string_view raw) {
     context_.arena->ShrinkTo(scratch);  // the event has one data line, which was read in place
   }
   if (reports) {
+    const int64_t before = record_.tokens.output;
     meter_.ReadWhole(event.data, record_.tokens);
+    unreported_ = record_.tokens.output == before ? unreported_ : 0;
   }
   return wanted == 0 ? Filtered() : filters_.OnEvent({raw, event.data}, wanted);
 }

@@ -62,6 +62,8 @@ ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source&
   provider_ = source.provider;
   credential_ = source.credential;
   content_length_ = head.content_length;
+  accepted_ = head.status < 300;
+  unreported_ = 0;
   deadline_ = context_.now + provider_->timeouts.first_byte;
   record_.status = static_cast<uint16_t>(head.status);
   const std::string_view id_header = provider::InfoOf(provider_->type).request_id_header;
@@ -207,6 +209,11 @@ void ResponseRelay::ReadUsage(std::string_view bytes) {
 bool ResponseRelay::FinishUsage() {
   if (reading_ == Reading::kJson || reading_ == Reading::kCompressed) {
     meter_.End(carry_, record_.tokens);
+  }
+  // The text of a response that is no stream has not been counted, but it is most of the response.
+  const bool whole = reading_ != Reading::kEvents && reading_ != Reading::kLongEvent;
+  if (!meter_.reported() && whole && accepted_ && request_.rules().action == routes::Action::kGenerate) [[unlikely]] {
+    unreported_ = record_.status < 300 ? record_.response_bytes : 0;
   }
   return meter_.reported();
 }

@@ -13,6 +13,7 @@
 
 #include "dataplane/http/payload/echoes.h"
 #include "dataplane/http/payload/sse.h"
+#include "dataplane/http/payload/token_estimate.h"
 #include "dataplane/http/payload/usage.h"
 #include "dataplane/proxy/exchange/filter_chain.h"
 #include "dataplane/proxy/exchange/request/client_request.h"
@@ -70,6 +71,11 @@ class ResponseRelay {
   void Abandon();
   // Reads the rest of the usage. True: the provider has reported any.
   bool FinishUsage();
+
+  // The provider has responded with 2xx.
+  bool accepted() const { return accepted_; }
+  // Estimated tokens of the output that has passed since the provider last reported any.
+  uint64_t unreported_output() const { return (unreported_ + llm::kQuartersPerToken - 1) / llm::kQuartersPerToken; }
 
   // When the provider, the client or a filter's question has taken too long.
   Instant deadline() const { return deadline_; }
@@ -139,12 +145,14 @@ class ResponseRelay {
   const model::Credential* credential_ = nullptr;
   Instant deadline_;
   uint64_t content_length_ = 0;
+  uint64_t unreported_ = 0;   // quarters of a token
   memory::BodyBuffer carry_;  // the start of an event, or the meter's
   std::unique_ptr<Held> held_;
   std::unique_ptr<http::Inflater> inflater_;
   llm::SseSplitter splitter_;
   llm::UsageMeter meter_;
   Reading reading_ = Reading::kBytes;
+  bool accepted_ = false;
   bool undecided_ = false;
   bool streaming_ = false;
   bool decompresses_ = false;     // the client gets the response decompressed

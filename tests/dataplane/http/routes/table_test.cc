@@ -62,7 +62,7 @@ TEST_CASE("the columns of a route agree about its model and its providers") {
     CHECK(static_cast<size_t>(route->dialect) < provider::kProtocols);
     CHECK(relay == !route->operation.empty());
     CHECK(local == (route->model_in == ModelIn::kNowhere));
-    CHECK((!relay && !local) == (route->model_in == ModelIn::kPathOrBody));
+    CHECK((!relay && !local) == (route->model_in == ModelIn::kPathOrBody || route->model_in == ModelIn::kOptional));
     CHECK(route->suffix.empty() == (route->model_in != ModelIn::kPath));
     CHECK((route->handling == Handling::kAccount) == (route->objects == Objects::kInPathOrBody));
     CHECK((route->action == Action::kNone) == (route->translated_for == TranslatedFor::kNone));
@@ -91,8 +91,8 @@ TEST_CASE("a route that generates text is metered and guarded, and a token count
       CHECK(route->request_text != RequestText::kNoPrompt);
       CHECK(route->response_text == ResponseText::kRead);
     }
-    CHECK(
-        Implies(route->action != Action::kNone, route->reserves_estimate() != (route->action == Action::kCountTokens)));
+    CHECK(Implies(route->action != Action::kNone,
+                  (route->metering == Metering::kFree) == (route->action == Action::kCountTokens)));
   }
 }
 

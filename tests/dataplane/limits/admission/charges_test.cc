@@ -125,7 +125,7 @@ TEST_CASE("what was never sent costs nothing, and what ended without a count kee
   CHECK((left(0) == 10 && left(1) == 10'000 && left(2) == 2));
   Hold* const unknown = rig.Start();
   REQUIRE(rig.charges.Admit(*unknown).limit == nullptr);
-  rig.charges.EndUnknown(unknown);
+  rig.charges.End(unknown, unknown->booked, 0);
   rig.Run(100);
   CHECK((left(0) == 9 && left(1) == 9'475 && left(2) == 2));
 }

@@ -117,7 +117,7 @@ TEST_CASE("a reservation takes the estimate, and one that does not fit is reject
 TEST_CASE("a reservation waits for confirmations, but not for ever") {
   PolicyRig rig;
   rig.LimitTokens(1000);
-  rig.confirmed = false;
+  rig.counters.confirmed = false;
   Admitted caller(rig);
   Reservation reservation;
   CHECK_FALSE(caller.admission.Reserve(PolicyRig::SmallDemand(), reservation, caller.record).has_value());

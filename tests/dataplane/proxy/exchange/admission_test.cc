@@ -228,7 +228,8 @@ TEST_CASE("a passthrough is judged by provider and model, and refused when a rul
   elsewhere.allowed_providers.emplace({std::string("anthropic")});
   CHECK(ask(any, Get("/p/openai/v1/files")) == "dial");
   CHECK(ask(elsewhere, Get("/p/openai/v1/files")) == "403");
-  CHECK(ask(limited, Get("/p/openai/v1/files")) == "403");
+  CHECK(ask(limited, Get("/p/openai/v1/files")) == "dial");
+  CHECK(ask(limited, Get("/p/openai/v1/unknown")) == "403");
   CHECK(ask(limited, Post("/p/openai/v1/chat/completions", R"({"model":"gpt-4o"})")) == "dial");
   CHECK(ask(limited, Post("/p/openai/v1/chat/completions", R"({"model":"o1"})")) == "403");
   CHECK(ask(limited, Post("/p/openai/v1/chat/completions", R"({"model":"gpt-4o","model":"o1"})")) == "403");

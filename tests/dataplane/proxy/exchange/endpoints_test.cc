@@ -159,8 +159,9 @@ TEST_CASE("files, batches and stored answers go to the one provider that can be 
   CHECK(FirstLine(azure.upstream) == "GET /openai/v1/responses/r1 HTTP/1.1");
 }
 
-TEST_CASE("a key whose rules need the model cannot reach past them through files or a missing model") {
-  for (const std::string& request : {Get("/v1/files"), Post("/v1/moderations", R"({"input":"x"})")}) {
+TEST_CASE("a key whose rules need the model cannot reach past them through a batch or a missing model") {
+  for (const std::string& request :
+       {Post("/v1/batches", R"({"input_file_id":"f1"})"), Post("/v1/moderations", R"({"input":"x"})")}) {
     Harness h;
     h.key.denied_models = {"gpt-4o"};
     h.Send(request);
@@ -194,8 +195,10 @@ TEST_CASE("an override refuses a request without a model only if it can refuse t
       h.Send(request);
       h.Ready();
       INFO(c.selector << " " << c.enabled << " " << request << h.client);
-      CHECK(Has(h.client, "HTTP/1.1 4") == c.refused);
-      CHECK(h.upstream.empty() == c.refused);
+      const bool runs_model = request.starts_with("POST");
+      const bool refused = c.refused && (runs_model || std::string_view(c.selector).ends_with('/'));
+      CHECK(Has(h.client, "HTTP/1.1 4") == refused);
+      CHECK(h.upstream.empty() == refused);
     }
   }
 }

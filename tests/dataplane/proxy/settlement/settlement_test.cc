@@ -22,14 +22,16 @@ struct Running {
     settlement->Begin();
     settlement->Attribute(rig.caller, true);
     REQUIRE_FALSE(admitted.Reserve(PolicyRig::SmallDemand(), settlement->reservation(), record()).has_value());
+    settlement->Expect(25, 0);
     record().provider = "east";
     record().model = "small";
     record().attempts = 1;
     record().status = 200;
   }
   model::UsageRecord& record() { return settlement->record(); }
-  void Settle(model::Outcome outcome, bool usage_reported, const model::Model* listed = nullptr) {
-    settlement->Settle({outcome, &admitted.catalog(), listed, true, usage_reported});
+  void Settle(model::Outcome outcome, bool usage_reported, const model::Model* listed = nullptr, uint64_t output = 0) {
+    settlement->Settle({outcome, &admitted.catalog(), listed, routes::Metering::kReported, record().status == 200,
+                        usage_reported, output});
   }
   int64_t Spent() { return 10'000 - rig.TokensLeft(); }
 
@@ -56,13 +58,16 @@ TEST_CASE("the reported usage replaces the estimate, and is priced") {
   CHECK(request.Spent() == 700);
 }
 
-TEST_CASE("a response without usage costs its estimate") {
-  Running request;
-  request.Settle(model::Outcome::kCancelled, false);
-  CHECK(request.record().unread);
-  CHECK(request.record().outcome == model::Outcome::kCancelled);
-  request.settlement.reset();
-  CHECK(request.Spent() == 525);
+TEST_CASE("a response without usage costs its prompt and the text that passed, in the record and in the limit") {
+  for (const uint32_t output_max : {0U, 30U}) {
+    Running request;
+    request.settlement->Expect(25, output_max);
+    request.Settle(model::Outcome::kCancelled, false, nullptr, 40);
+    CHECK(request.record().unread);
+    CHECK(request.record().tokens.input == 25);
+    CHECK(request.record().tokens.output == (output_max == 0 ? 40 : 30));
+    CHECK(request.Spent() == 25 + request.record().tokens.output);
+  }
 }
 
 TEST_CASE("a provider's error costs nothing") {
@@ -82,11 +87,10 @@ TEST_CASE("a request that is never settled gives its reservation back") {
 
 TEST_CASE("a long stream raises its reservation once a second") {
   Running request;
-  request.record().response_bytes = 8000;
-  request.settlement->Progress();
+  request.settlement->Progress(2000);
   CHECK(request.Spent() == 525);
   request.rig.environment.now = request.rig.environment.now + Duration::Seconds(1);
-  request.settlement->Progress();
+  request.settlement->Progress(2000);
   CHECK(request.Spent() == 2000);
 }
 
