@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "dataplane/translate/protocols/table.h"
+
 namespace aurora::guard {
 namespace {
 
@@ -97,22 +99,30 @@ void ReadTyped(Json event, std::string_view type, EventTexts& out, Texts& texts)
   FindTexts(response ? response : event, true, texts);
 }
 
-// Cohere's events name their type, and number contents and calls apart: "content-delta", "tool-call-end".
-void ReadCohere(Json event, std::string_view type, EventTexts& out, Texts& texts) {
-  const std::string_view kind = type.substr(0, type.rfind('-'));
-  const uint64_t group = PlaceBelow(GroupOf(event["index"]), kind);
-  if (type == "message-end") {
-    out.ended.push_back(kEverything);
-  } else if (type.ends_with("-end")) {
-    out.ended.push_back(group);
-  } else if (kind == "content" || kind == "tool-call" || kind == "tool-plan") {
-    AddParts(event["delta"], group, group, false, out, texts);
-    if (event["logprobs"]) {
-      texts.logprobs.push_back(event["logprobs"]);
+// False: no protocol's row knows the event.
+bool ReadByTable(Json event, EventTexts& out, Texts& texts) {
+  using dialect::EventText;
+  for (const dialect::ProtocolInfo* protocol : dialect::kProtocolTable) {
+    const auto locate = protocol->response.locate_text;
+    const EventText found = locate == nullptr ? EventText() : locate(event);
+    if (found.kind == EventText::kForeign) {
+      continue;
     }
-    return;
+    const uint64_t group = PlaceBelow(GroupOf(found.index), found.part);
+    if (found.kind == EventText::kDelta) {
+      AddParts(found.delta, group, group, false, out, texts);
+      if (event["logprobs"]) {
+        texts.logprobs.push_back(event["logprobs"]);
+      }
+      return true;
+    }
+    if (found.kind != EventText::kWhole) {
+      out.ended.push_back(found.kind == EventText::kEnd ? kEverything : group);
+    }
+    FindTexts(event, true, texts);
+    return true;
   }
-  FindTexts(event, true, texts);
+  return false;
 }
 
 // The events of Converse. The type of one stands in its frame.
@@ -188,8 +198,8 @@ void ReadEvent(Json event, std::string_view frame, EventTexts& out, Texts& texts
     out.ended.push_back(GroupOf(event["index"]));
   } else if (type == "message_delta" || type == "message_stop") {
     out.ended.push_back(kEverything);
-  } else if (type.find('-') != std::string_view::npos) {
-    ReadCohere(event, type, out, texts);
+  } else if (ReadByTable(event, out, texts)) {
+    return;
   } else if (!type.empty()) {
     ReadTyped(event, type, out, texts);
   } else {

@@ -13,6 +13,11 @@
 
 namespace aurora::llm {
 
+// Members that hold a response: OpenAI's response events, Anthropic's message_start, Gemini's interaction events, the
+// last chunk of Groq's streams, and Cohere's message-end.
+inline constexpr std::array<std::string_view, 5> kUsageHolders = {"response", "message", "interaction", "x_groq",
+                                                                  "delta"};
+
 enum class UsageField : uint8_t {
   kPrompt,       // all input, cached input included
   kInput,        // the same, but without cached input if kCacheRead or kCacheWrite stand beside it

@@ -4,21 +4,16 @@
 #include <cstring>
 
 #include "dataplane/http/payload/text_find.h"
+#include "dataplane/http/payload/usage_fields.h"
 
 namespace aurora::llm {
-namespace {
-
-// Members that hold an answer: OpenAI's response events, Anthropic's message_start, Gemini's interaction events, the
-// last chunk of Groq's streams, and Cohere's message-end.
-constexpr std::string_view kHolders[] = {"response", "message", "interaction", "x_groq", "delta"};
-
-}  // namespace
 
 UsageScan::Word UsageScan::WordOf(std::string_view name) {
   if (name == "usage" || name == "usageMetadata") {
     return Word::kUsage;
   }
-  return std::find(std::begin(kHolders), std::end(kHolders), name) != std::end(kHolders) ? Word::kHolder : Word::kNone;
+  return std::find(kUsageHolders.begin(), kUsageHolders.end(), name) != kUsageHolders.end() ? Word::kHolder
+                                                                                            : Word::kNone;
 }
 
 // Reads on inside a string. Returns the position after its quote, or `end`.

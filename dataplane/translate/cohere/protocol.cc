@@ -29,6 +29,20 @@ void AppendCohereCall(const Call& /*call*/, std::string& out) {
   out += "/chat";
 }
 
+// Cohere's events name their type, and number contents and calls apart: "content-delta", "tool-call-end".
+EventText LocateCohereText(Json event) {
+  const std::string_view type = event["type"].text();
+  if (type.find('-') == std::string_view::npos) {
+    return {};
+  }
+  const std::string_view part = type.substr(0, type.rfind('-'));
+  if (type.ends_with("-end")) {
+    return {part == "message" ? EventText::kEnd : EventText::kEndOfPart, event["index"], part};
+  }
+  const bool delta = part == "content" || part == "tool-call" || part == "tool-plan";
+  return {delta ? EventText::kDelta : EventText::kWhole, event["index"], part, event["delta"]};
+}
+
 bool HasCohereEnd(std::string_view stream) {
   return stream.find("\"message-end\"") != std::string_view::npos;
 }
@@ -62,7 +76,8 @@ constinit const ProtocolInfo kCohereProtocol{
                  .stream_type = kServerSentEvents,
                  .stream_end = StreamEnd::kLastEvent,
                  .has_end = HasCohereEnd,
-                 .failure_marks = kCohereFailureMarks},
+                 .failure_marks = kCohereFailureMarks,
+                 .locate_text = LocateCohereText},
     .errors = &kCohereErrorFormat,
     .counter = nullptr,
     .embedding_client = nullptr,

@@ -66,6 +66,21 @@ enum class StreamEnd : uint8_t {
 
 inline constexpr std::string_view kServerSentEvents = "text/event-stream; charset=utf-8";
 
+// Where an event of a stream has its text. Guardrails need it to find a match that is spread over several events.
+struct EventText {
+  enum Kind : uint8_t {
+    kForeign,    // the event belongs to another protocol
+    kWhole,      // its texts are complete
+    kDelta,      // `delta` continues a part of the response
+    kEndOfPart,  // a part is complete
+    kEnd,        // all parts are
+  };
+  Kind kind = kForeign;
+  Json index = {};  // with `part`, it tells the parts apart
+  std::string_view part = {};
+  Json delta = {};
+};
+
 struct ResponseFormat {
   // Reads a whole response, or the data of one server-sent event.
   void (*read)(Json document, AnswerSink& sink) = kRequired;
@@ -78,6 +93,9 @@ struct ResponseFormat {
   bool (*has_end)(std::string_view stream) = kRequired;
   // Bytes that show that generation failed although the status is 200 and there is no member `error`.
   std::span<const std::string_view> failure_marks = kRequired;
+  // It also gets the events of other protocols, because /p/ does not name one. Null: the events need more than
+  // EventText can say, and dataplane/guardrails/content/events.cc reads them.
+  EventText (*locate_text)(Json event) = kRequired;
 };
 
 // A provider's translated errors keep the vendor's own types and order of members. Those of this node have a form that
