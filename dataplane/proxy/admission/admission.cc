@@ -85,12 +85,12 @@ bool Admission::Estimate(const Demand& demand, Reservation& reservation, int64_t
   const std::string_view name = routing::ModelName(catalog(), target, demand.model);
   const model::Facts* facts = known != nullptr ? known->facts.get() : model::FactsOf(catalog(), provider, name);
   const bool opaque = demand.metering == routes::Metering::kOpaque;
-  charges.Estimate(*reservation.hold_, key(), known == nullptr ? 0 : known->slot,
+  charges.Estimate(reservation.hold(), key(), known == nullptr ? 0 : known->slot,
                    opaque ? std::min(demand.prompt_bytes, kOpaqueBytesMax) : demand.prompt_bytes,
                    demand.metering != routes::Metering::kFree,
                    model::PriceOf(catalog(), facts, provider, name, unix_us / 1'000'000));
   if (opaque) {
-    charges.EstimateUnpriced(*reservation.hold_, key());
+    charges.EstimateUnpriced(reservation.hold(), key());
   }
   return true;
 }
@@ -105,7 +105,7 @@ Rejection Admission::OverLimit(const charges::Refusal& refusal, model::UsageReco
 
 Rejected Admission::Foresee(Reservation& reservation, model::UsageRecord& record) const {
   charges::Charges& charges = *environment_.charges;
-  const charges::Refusal refusal = charges.ready() ? charges.Foresee(*reservation.hold_) : charges::Refusal();
+  const charges::Refusal refusal = charges.ready() ? charges.Foresee(reservation.hold()) : charges::Refusal();
   if (refusal.limit != nullptr) {
     return OverLimit(refusal, record);
   }
@@ -117,7 +117,7 @@ Rejected Admission::PrecheckEarly(bool spends_tokens, Reservation& reservation, 
   if (!reservation.Open(*environment_.charges, *snapshot_, key(), false)) {
     return std::nullopt;
   }
-  charges::Hold& hold = *reservation.hold_;
+  charges::Hold& hold = reservation.hold();
   for (size_t i = 0; i < hold.bookings.size(); ++i) {
     hold.bookings[i].units = spends_tokens || hold.limits[i]->unit != model::LimitUnit::kTokens ? 1 : 0;
   }
@@ -132,13 +132,9 @@ Rejected Admission::Reserve(const Demand& demand, Reservation& reservation, mode
   if (!reservation.held() && !Estimate(demand, reservation, record.started_unix_us)) {
     return std::nullopt;
   }
-  charges::Charges& charges = *environment_.charges;
-  const charges::Refusal refusal = charges.Admit(*reservation.hold_);
-  if (refusal.limit == nullptr) {
-    reservation.hold_->settle_at = environment_.now + Reservation::kGrowEvery;
-    return std::nullopt;
-  }
-  if (refusal.unconfirmed && charges.MayPark(*reservation.hold_, environment_.now)) {
+  const charges::Refusal refusal = reservation.Take(environment_.now);
+  if (refusal.limit == nullptr ||
+      (refusal.unconfirmed && environment_.charges->MayPark(reservation.hold(), environment_.now))) {
     return std::nullopt;
   }
   return OverLimit(refusal, record);

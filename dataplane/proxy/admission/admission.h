@@ -12,6 +12,7 @@
 
 #include "dataplane/filter/step_list.h"
 #include "dataplane/http/routes/route_info.h"
+#include "dataplane/proxy/admission/caller.h"
 #include "dataplane/proxy/admission/environment.h"
 #include "dataplane/proxy/admission/rejection.h"
 #include "dataplane/proxy/admission/reservation.h"
@@ -24,12 +25,6 @@ class JwtReader;
 }
 
 namespace aurora::admission {
-
-// Who sent a request. It is also known if the key is revoked or expired.
-struct Caller {
-  const model::AuthKey* key = nullptr;  // null: unknown
-  std::string_view user = {};           // from a JWT; valid until the next request of this loop
-};
 
 // A request whose model selects the provider.
 struct ModelCall {

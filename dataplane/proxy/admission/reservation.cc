@@ -13,6 +13,11 @@ bool Reservation::Open(charges::Charges& charges, const model::Snapshot& snapsho
   return held();
 }
 
+charges::Refusal Reservation::Take(Instant now) {
+  hold_->settle_at = now + kGrowEvery;
+  return charges_->Admit(*hold_);
+}
+
 std::string_view Reservation::AppendHeaders(std::string_view headers, bool anthropic, int64_t unix_s) {
   hold_->lines = headers;
   charges::AppendLimitLines(*charges_, *hold_, anthropic, unix_s, hold_->lines);

@@ -21,6 +21,8 @@ class Reservation {
   Reservation(const Reservation&) = delete;
   Reservation& operator=(const Reservation&) = delete;
 
+  // Finds the limits that cover the key, and takes nothing yet. False: there are none.
+  bool Open(charges::Charges& charges, const model::Snapshot& snapshot, const model::AuthKey& key, bool budgets);
   // False: no limit covers the request, or it has been charged.
   bool held() const { return hold_ != nullptr; }
   // False: the request was rejected, or waits for confirmations by other nodes.
@@ -28,6 +30,11 @@ class Reservation {
 
   // The following methods require held().
 
+  // For charges::Charges::Estimate.
+  charges::Hold& hold() { return *hold_; }
+  // Takes the estimate, unless the result names a limit.
+  charges::Refusal Take(Instant now);
+  void Cancel();
   // `headers`, followed by those that report what is left of the limits. Valid until the charge.
   std::string_view AppendHeaders(std::string_view headers, bool anthropic, int64_t unix_s);
   // Raises the reservation to what a running stream has cost so far, at most once a second.
@@ -35,12 +42,7 @@ class Reservation {
   void Charge(const charges::Cost& cost, uint64_t output_tokens);
 
  private:
-  friend class Admission;
   static constexpr Duration kGrowEvery = Duration::Seconds(1);
-
-  // False: no limit covers the key.
-  bool Open(charges::Charges& charges, const model::Snapshot& snapshot, const model::AuthKey& key, bool budgets);
-  void Cancel();
 
   charges::Charges* charges_ = nullptr;
   charges::Hold* hold_ = nullptr;

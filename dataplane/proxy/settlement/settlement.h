@@ -9,7 +9,10 @@
 #include <cstdint>
 
 #include "dataplane/base/types/usage_record.h"
-#include "dataplane/proxy/admission/admission.h"
+#include "dataplane/http/routes/route_info.h"
+#include "dataplane/proxy/admission/caller.h"
+#include "dataplane/proxy/admission/environment.h"
+#include "dataplane/proxy/admission/reservation.h"
 
 namespace aurora::settlement {
 

@@ -16,12 +16,13 @@ using admission::PolicyRig;
 struct Running {
   Running() {
     rig.LimitTokens(10'000);
-    rig.Publish();
-    REQUIRE_FALSE(rig.Authenticate(admitted).has_value());
     settlement.emplace(rig.environment);
     settlement->Begin();
-    settlement->Attribute(rig.caller, true);
-    REQUIRE_FALSE(admitted.Reserve(PolicyRig::SmallDemand(), settlement->reservation(), record()).has_value());
+    settlement->Attribute({&rig.key}, true);
+    admission::Reservation& reservation = settlement->reservation();
+    REQUIRE(reservation.Open(*rig.environment.charges, rig.Publish(), rig.key, true));
+    rig.environment.charges->Estimate(reservation.hold(), rig.key, 0, 100, true, nullptr);
+    REQUIRE(reservation.Take(rig.environment.now).limit == nullptr);
     settlement->Expect(25, 0);
     record().provider = "east";
     record().model = "small";
@@ -30,13 +31,12 @@ struct Running {
   }
   model::UsageRecord& record() { return settlement->record(); }
   void Settle(model::Outcome outcome, bool usage_reported, const model::Model* listed = nullptr, uint64_t output = 0) {
-    settlement->Settle({outcome, &admitted.catalog(), listed, routes::Metering::kReported, record().status == 200,
-                        usage_reported, output});
+    settlement->Settle(
+        {outcome, &rig.catalog, listed, routes::Metering::kReported, record().status == 200, usage_reported, output});
   }
   int64_t Spent() { return 10'000 - rig.TokensLeft(); }
 
   PolicyRig rig;
-  admission::Admission admitted{rig.environment};
   std::optional<Settlement> settlement;
 };
 
