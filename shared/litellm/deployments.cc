@@ -190,6 +190,12 @@ std::string KeyOf(const Deployment& d, const std::string& provider, Draft& draft
     draft.Say(d.field,
               "has no vertex_credentials: add the service account's file to the document, as api_key: file:PATH");
   }
+  // LiteLLM does the same, but an operator may not know that the vendor's key goes to this address.
+  const bool own_address = !Get(d.params, "api_base").is_null() || !Get(d.params, "base_url").is_null();
+  if (own_address && d.service.key.ends_with("_API_KEY") && d.service.type != "azure") {
+    draft.Say(d.field, "has an api_base but no api_key, so that server gets the key in " + std::string(d.service.key) +
+                           "; write api_key: none if it must not");
+  }
   return d.service.key.empty()                               ? ""
          : d.service.key == "GOOGLE_APPLICATION_CREDENTIALS" ? ""
                                                              : "env:" + std::string(d.service.key);

@@ -130,6 +130,12 @@ TEST_CASE("a key that is written out gets a variable that nothing else uses") {
                          "}}\n")) != name);
 }
 
+TEST_CASE("a note says when the vendor's key goes to another address") {
+  const Imported got =
+      Read("model_list: [{model_name: p, litellm_params: {model: openai/x, api_base: \"http://127.0.0.1:9/a\"}}]\n");
+  CHECK(Said(got, "model_list[0].litellm_params").find("gets the key in OPENAI_API_KEY") != std::string::npos);
+}
+
 TEST_CASE("one account is one provider, and a server that wants no key gets none") {
   const Imported got = Read(
       "model_list:\n"
