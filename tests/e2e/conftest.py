@@ -6,6 +6,16 @@ from cluster import Cluster
 from member import Member
 from node import Node, spawned
 
+# They take a minute or more, mostly waiting for timeouts. Started last, one of them would run on alone.
+LONG_FILES = ["test_cluster_netns.py", "test_failover.py", "test_sync.py", "test_failover_voters.py", "test_backup.py",
+              "test_sync_scale.py", "test_failover_lb.py", "test_failover_netns.py", "test_joining.py", "test_cluster.py",
+              "test_new_user.py", "test_settings.py", "test_sync_soak.py", "test_sync_netns.py", "test_upstream.py"]
+
+
+def pytest_collection_modifyitems(items):
+    place = {name: k for k, name in enumerate(LONG_FILES)}
+    items.sort(key=lambda item: place.get(item.path.name, len(place)))
+
 
 def pytest_sessionfinish():
     for process in spawned:
