@@ -20,6 +20,7 @@ if(AURORA_SANITIZE)
   set(AURORA_LIGHT_FLAGS -O0)
 elseif(AURORA_QUICK_BUILD)
   set(AURORA_LIGHT_FLAGS -Og -g0)  # g++ compiles -Og as fast as -O0
+  set(AURORA_OPTIMIZED_FLAGS -g0)  # line tables cost a tenth of the time; the presets dev and static have them
 endif()
 
 # g++ otherwise collects its garbage from 128 MiB on, which nearly every unit reaches. The code is the same.
@@ -67,8 +68,8 @@ function(aurora_tune_module name headers)
   endif()
   if(optimized)
     # With a precompiled <string>, g++ 12 reports impossible lengths in the code that it inlines from there.
-    aurora_precompile(aurora_${name} optimized
-                      FLAGS "$<$<CXX_COMPILER_ID:GNU>:SHELL:-Wno-stringop-overflow -Wno-stringop-overread -Wno-array-bounds>")
+    aurora_precompile(aurora_${name} optimized FLAGS ${AURORA_OPTIMIZED_FLAGS}
+                      "$<$<CXX_COMPILER_ID:GNU>:SHELL:-Wno-stringop-overflow -Wno-stringop-overread -Wno-array-bounds>")
     file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
     if(folder MATCHES "^(dataplane|shared)/")
       set_property(GLOBAL APPEND PROPERTY AURORA_REQUEST_PATH_OBJECTS $<TARGET_OBJECTS:aurora_${name}>)
