@@ -6,10 +6,11 @@ from cluster import Cluster
 from member import Member
 from node import Node, spawned
 
-# They take a minute or more, mostly waiting for timeouts. Started last, one of them would run on alone.
-LONG_FILES = ["test_cluster_netns.py", "test_failover.py", "test_sync.py", "test_failover_voters.py", "test_backup.py",
-              "test_sync_scale.py", "test_failover_lb.py", "test_failover_netns.py", "test_joining.py", "test_cluster.py",
-              "test_new_user.py", "test_settings.py", "test_sync_soak.py", "test_sync_netns.py", "test_upstream.py"]
+# Started last, one of these would run on alone. Files that compute alternate with files that wait for timeouts.
+LONG_FILES = ["test_cluster_netns.py", "test_dashboard.py", "test_failover.py", "test_agents.py", "test_failover_voters.py",
+              "test_backup.py", "test_dashboard_operator.py", "test_cluster.py", "test_dashboard_policy.py",
+              "test_cluster_peers.py", "test_new_user.py", "test_failover_lb.py", "test_sync_scale.py", "test_joining.py",
+              "test_sync.py", "test_settings.py", "test_rotation.py"]
 
 
 def pytest_collection_modifyitems(items):
