@@ -20,6 +20,7 @@ class Files:
         for source, target in zip(files, (self.cert, self.key)):
             shutil.copyfile(source, target + ".new")
             os.utime(target + ".new", (1_700_000_000, 1_700_000_000))
+        for target in (self.cert, self.key):  # back to back: gRPC may read a new certificate beside the old key
             os.rename(target + ".new", target)
 
     def make(self, host, days):
