@@ -25,7 +25,7 @@ std::string FullName(const CLI::App* app) {
   return app->get_parent() == nullptr ? own : FullName(app->get_parent()) + " " + own;
 }
 
-std::vector<std::string> CommandsOf(const CLI::App* app) {
+std::vector<std::string> SubcommandNames(const CLI::App* app) {
   std::vector<std::string> names;
   for (const CLI::App* command : app->get_subcommands([](const CLI::App*) { return true; })) {
     names.push_back(command->get_name());
@@ -73,7 +73,7 @@ std::string WhatIsWrong(const CLI::App* app, const std::string& word, const std:
     const std::string name = word.substr(0, word.find('='));
     return config::Quoted(name) + " is no option of " + where + Meant(name, OptionsOf(app));
   }
-  const std::vector<std::string> commands = CommandsOf(app);
+  const std::vector<std::string> commands = SubcommandNames(app);
   if (commands.empty()) {
     return where + (missing.empty() ? " has an argument too many" : " needs " + missing + " before its argument");
   }
@@ -103,13 +103,13 @@ std::string NotUnderstood(const CLI::App* app, const CLI::Error& error) {
   const auto option =
       std::find_if(rest.begin(), rest.end(), [](const std::string& word) { return word.starts_with('-'); });
   if (!rest.empty()) {
-    const bool commands = !CommandsOf(at).empty();
+    const bool commands = !SubcommandNames(at).empty();
     const std::string text = error.what();  // "--file is required"
     return WhatIsWrong(at, option == rest.end() || commands ? rest.front() : *option,
                        missing && text.starts_with("--") ? text.substr(0, text.find(' ')) : "") +
            kHelp;
   }
-  if (const std::vector<std::string> commands = CommandsOf(at); missing && !commands.empty()) {
+  if (const std::vector<std::string> commands = SubcommandNames(at); missing && !commands.empty()) {
     return FullName(at) + " needs a command" + Listed(commands) + kHelp;
   }
   return CLI::FailureMessage::simple(app, error);
