@@ -1,5 +1,6 @@
 # aurora::proto       messages only (both processes, no gRPC)
-# aurora::proto_grpc  service stubs (control plane, aurora-ctl)
+# aurora::sync_grpc   the stub of the service between nodes (control plane)
+# aurora::proto_grpc  all service stubs (tests, and other projects)
 add_compile_options(${AURORA_LIGHT_FLAGS})
 set(GEN ${CMAKE_CURRENT_BINARY_DIR})
 set(protos policy row admin sync limits kept forwarded)
@@ -38,17 +39,18 @@ set_target_properties(aurora_otlp_proto PROPERTIES UNITY_BUILD OFF)
 add_library(aurora::otlp_proto ALIAS aurora_otlp_proto)
 
 if(NOT AURORA_GRPC_FREE)
-  set(grpc_sources)
   foreach(name admin sync)
     add_custom_command(
       OUTPUT ${GEN}/aurora/v1/${name}.grpc.pb.cc ${GEN}/aurora/v1/${name}.grpc.pb.h
       COMMAND protobuf::protoc -I ${CMAKE_CURRENT_SOURCE_DIR} --grpc_out=${GEN}
               --plugin=protoc-gen-grpc=$<TARGET_FILE:gRPC::grpc_cpp_plugin> aurora/v1/${name}.proto
       DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/aurora/v1/${name}.proto)
-    list(APPEND grpc_sources ${GEN}/aurora/v1/${name}.grpc.pb.cc ${GEN}/aurora/v1/${name}.grpc.pb.h)
   endforeach()
-  add_library(aurora_proto_grpc STATIC ${grpc_sources})
-  target_link_libraries(aurora_proto_grpc PUBLIC aurora_proto gRPC::grpc++)
-  set_target_properties(aurora_proto_grpc PROPERTIES UNITY_BUILD OFF)
+  add_library(aurora_sync_grpc STATIC ${GEN}/aurora/v1/sync.grpc.pb.cc ${GEN}/aurora/v1/sync.grpc.pb.h)
+  target_link_libraries(aurora_sync_grpc PUBLIC aurora_proto gRPC::grpc++)
+  add_library(aurora::sync_grpc ALIAS aurora_sync_grpc)
+  add_library(aurora_proto_grpc STATIC ${GEN}/aurora/v1/admin.grpc.pb.cc ${GEN}/aurora/v1/admin.grpc.pb.h)
+  target_link_libraries(aurora_proto_grpc PUBLIC aurora_sync_grpc)
+  set_target_properties(aurora_sync_grpc aurora_proto_grpc PROPERTIES UNITY_BUILD OFF)
   add_library(aurora::proto_grpc ALIAS aurora_proto_grpc)
 endif()

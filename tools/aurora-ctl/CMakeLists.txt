@@ -9,7 +9,7 @@ aurora_module(ctl PCH messages
        commands/keys.cc commands/limits.cc commands/local.cc commands/prices.cc commands/shared.cc commands/status.cc
        traffic/usage.cc commands/workflow_test.cc
   DEPS aurora::base aurora::config aurora::crypto aurora::policyfile aurora::httpclient aurora::guardrails_config
-       aurora::litellm aurora::openid aurora::protojson aurora::proto_grpc
+       aurora::litellm aurora::openid aurora::protojson aurora::proto gRPC::grpc++
   PRIVATE_DEPS CLI11::CLI11)
 target_compile_definitions(aurora_ctl PRIVATE AURORA_VERSION="${AURORA_VERSION}")
 aurora_binary(aurora-ctl SOURCES main.cc DEPS aurora::ctl)

@@ -1,6 +1,27 @@
 #include "tools/aurora-ctl/client.h"
 
+#include <chrono>
+
+#include <grpcpp/impl/codegen/client_unary_call.h>
+#include <grpcpp/impl/codegen/proto_utils.h>
+
 namespace aurora::ctl {
+namespace {
+
+const google::protobuf::MethodDescriptor* FindMethod(const google::protobuf::Message& request,
+                                                     const google::protobuf::Message& response) {
+  const google::protobuf::ServiceDescriptor* const service =
+      v1::WhoAmIRequest::descriptor()->file()->FindServiceByName("AdminService");
+  for (int i = 0; i < service->method_count(); ++i) {
+    const google::protobuf::MethodDescriptor* const method = service->method(i);
+    if (method->input_type() == request.GetDescriptor() && method->output_type() == response.GetDescriptor()) {
+      return method;
+    }
+  }
+  return nullptr;
+}
+
+}  // namespace
 
 Client::Client(ClientOptions options) : options_(std::move(options)) {
   grpc::ChannelArguments arguments;
@@ -15,8 +36,31 @@ Client::Client(ClientOptions options) : options_(std::move(options)) {
     tls.pem_root_certs = options_.ca_pem;
     credentials = grpc::SslCredentials(tls);
   }
-  stub_ = v1::AdminService::NewStub(
-      grpc::CreateCustomChannel(options_.address, credentials, arguments));
+  channel_ = grpc::CreateCustomChannel(options_.address, credentials, arguments);
+}
+
+grpc::Status Client::Call(const google::protobuf::Message& request, google::protobuf::Message* response) {
+  const google::protobuf::MethodDescriptor* const method = FindMethod(request, *response);
+  if (method == nullptr) {
+    return {grpc::StatusCode::INTERNAL, "no method maps " + request.GetTypeName() + " to " + response->GetTypeName()};
+  }
+  grpc::ClientContext context;
+  context.set_deadline(std::chrono::system_clock::now() + std::chrono::milliseconds(options_.timeout_ms));
+  if (!options_.token.empty()) {
+    context.AddMetadata("authorization", "Bearer " + std::string(options_.token.Reveal()));
+  }
+  if (!options_.node.empty()) {
+    context.AddMetadata("x-aurora-node", options_.node);
+  }
+  const std::string path = "/" + method->service()->full_name() + "/" + method->name();
+  grpc::Status status = grpc::internal::BlockingUnaryCall<google::protobuf::MessageLite, google::protobuf::MessageLite>(
+      channel_.get(), {path.c_str(), grpc::internal::RpcMethod::NORMAL_RPC}, &context, request, response);
+  if (status.error_code() == grpc::StatusCode::UNAUTHENTICATED) {
+    for (const auto& [name, value] : context.GetServerTrailingMetadata()) {
+      told_[std::string(name.data(), name.size())] = std::string(value.data(), value.size());
+    }
+  }
+  return status;
 }
 
 }  // namespace aurora::ctl

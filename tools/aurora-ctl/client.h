@@ -4,7 +4,6 @@
 #pragma once
 
 #include <algorithm>
-#include <chrono>
 #include <map>
 #include <memory>
 #include <string>
@@ -13,7 +12,7 @@
 
 #include <grpcpp/grpcpp.h>
 
-#include "aurora/v1/admin.grpc.pb.h"
+#include "aurora/v1/admin.pb.h"
 #include "shared/crypto/secret.h"
 
 namespace aurora::ctl {
@@ -28,30 +27,11 @@ struct ClientOptions {
 
 class Client {
  public:
-  using Stub = v1::AdminService::Stub;
-
   explicit Client(ClientOptions options);
 
-  template <class Request, class Response>
-  grpc::Status Call(grpc::Status (Stub::*method)(grpc::ClientContext*, const Request&, Response*),
-                    const Request& request, Response* response) {
-    grpc::ClientContext context;
-    context.set_deadline(std::chrono::system_clock::now() +
-                         std::chrono::milliseconds(options_.timeout_ms));
-    if (!options_.token.empty()) {
-      context.AddMetadata("authorization", "Bearer " + std::string(options_.token.Reveal()));
-    }
-    if (!options_.node.empty()) {
-      context.AddMetadata("x-aurora-node", options_.node);
-    }
-    grpc::Status status = (stub_.get()->*method)(&context, request, response);
-    if (status.error_code() == grpc::StatusCode::UNAUTHENTICATED) {
-      for (const auto& [name, value] : context.GetServerTrailingMetadata()) {
-        told_[std::string(name.data(), name.size())] = std::string(value.data(), value.size());
-      }
-    }
-    return status;
-  }
+  // Calls the method of AdminService that has these two message types. The generated stub is not used, because it
+  // instantiates gRPC's templates once per method, which is slow to compile.
+  grpc::Status Call(const google::protobuf::Message& request, google::protobuf::Message* response);
 
   // The member that answers from now on; "" = the one that is called.
   void UseNode(const std::string& node_id) { options_.node = node_id; }
@@ -68,7 +48,7 @@ class Client {
  private:
   ClientOptions options_;
   std::map<std::string, std::string> told_;
-  std::unique_ptr<Stub> stub_;
+  std::shared_ptr<grpc::Channel> channel_;
 };
 
 }  // namespace aurora::ctl

@@ -30,7 +30,7 @@ std::optional<std::vector<v1::AuthKey>> KeysCalled(Session& session, const std::
   request.set_page_size(1000);
   do {
     page.Clear();
-    if (!session.Call(&Client::Stub::ListAuthKeys, request, &page).ok()) {
+    if (!session.Call(request, &page).ok()) {
       return std::nullopt;
     }
     for (const v1::AuthKey& key : page.auth_keys()) {

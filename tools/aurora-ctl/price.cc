@@ -68,7 +68,7 @@ absl::Status RestOfPrice(Session& session, const std::string& name, bool input, 
   v1::GetCatalogModelRequest request;
   request.set_name(selector);
   v1::GetCatalogModelResponse catalog;
-  if (!session.Call(&Client::Stub::GetCatalogModel, request, &catalog).ok()) {
+  if (!session.Call(request, &catalog).ok()) {
     return absl::OkStatus();
   }
   if (input) {

@@ -33,11 +33,8 @@ struct Session {
   int Fail(const grpc::Status& status) const;
   int Fail(ExitCode code, std::string_view message) const;
 
-  template <class Request, class Response>
-  grpc::Status Call(grpc::Status (Client::Stub::*method)(grpc::ClientContext*, const Request&,
-                                                         Response*),
-                    const Request& request, Response* response) {
-    return client->Call(method, request, response);
+  grpc::Status Call(const google::protobuf::Message& request, google::protobuf::Message* response) {
+    return client->Call(request, response);
   }
 
   // Prints an entity with its "propagation". Returns kPartial if `all_wanted` and at least one member does not enforce

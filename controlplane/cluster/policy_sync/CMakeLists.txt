@@ -9,5 +9,5 @@ if(NOT AURORA_GRPC_FREE)
   aurora_module(cluster_policy_sync PCH messages
     SOURCES policy_sync.cc policy_sync_report.cc policy_sync_streams.cc replicate_links.cc
     DEPS aurora::policy_replication aurora::cluster_transport aurora::sync_parts
-    PRIVATE_DEPS aurora::crypto aurora::cluster_join_auth aurora::log aurora::proto_grpc aurora::sync_codec)
+    PRIVATE_DEPS aurora::crypto aurora::cluster_join_auth aurora::log aurora::sync_grpc aurora::sync_codec)
 endif()

@@ -14,7 +14,6 @@
 namespace aurora::ctl {
 namespace {
 
-using Stub = Client::Stub;
 using Json = nlohmann::ordered_json;
 
 const std::vector<Column> kAdminTokenColumns = {
@@ -51,7 +50,7 @@ int AdminTokenCreate(Session& session, const AdminTokenFlags& flags) {
   }
   Apply(flags.write, request.mutable_options());
   v1::CreateAdminTokenResponse response;
-  const grpc::Status status = session.Call(&Stub::CreateAdminToken, request, &response);
+  const grpc::Status status = session.Call(request, &response);
   return status.ok() ? PrintSecret(session, response.admin_token(), response.propagation(), flags.write.wait == "all")
                      : session.Fail(status);
 }
@@ -60,7 +59,7 @@ int AdminTokenList(Session& session) {
   v1::ListAdminTokensRequest request;
   request.set_page_size(1000);  // there are no more
   v1::ListAdminTokensResponse response;
-  if (const grpc::Status status = session.Call(&Stub::ListAdminTokens, request, &response); !status.ok()) {
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
   const Json body = protojson::ToJson(response);
@@ -72,7 +71,7 @@ int AdminTokenGet(Session& session, const std::string& id) {
   v1::GetAdminTokenRequest request;
   request.set_id(id);
   v1::GetAdminTokenResponse response;
-  if (const grpc::Status status = session.Call(&Stub::GetAdminToken, request, &response); !status.ok()) {
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
   PrintEntity(session.out, session.format, protojson::ToJson(response.admin_token()));
@@ -92,7 +91,7 @@ int AdminTokenRotate(Session& session, const AdminTokenFlags& flags) {
   }
   Apply(flags.write, request.mutable_options());
   v1::RotateAdminTokenResponse response;
-  const grpc::Status status = session.Call(&Stub::RotateAdminToken, request, &response);
+  const grpc::Status status = session.Call(request, &response);
   return status.ok() ? PrintSecret(session, response.admin_token(), response.propagation(), flags.write.wait != "local")
                      : session.Fail(status);
 }
@@ -102,14 +101,14 @@ int AdminTokenRevoke(Session& session, const AdminTokenFlags& flags) {
   request.set_id(flags.id);
   Apply(flags.write, request.mutable_options());
   v1::RevokeAdminTokenResponse response;
-  const grpc::Status status = session.Call(&Stub::RevokeAdminToken, request, &response);
+  const grpc::Status status = session.Call(request, &response);
   return status.ok() ? session.PrintWrite(nullptr, response.propagation(), flags.write.wait != "local")
                      : session.Fail(status);
 }
 
 int WhoAmI(Session& session) {
   v1::WhoAmIResponse response;
-  if (const grpc::Status status = session.Call(&Stub::WhoAmI, v1::WhoAmIRequest(), &response); !status.ok()) {
+  if (const grpc::Status status = session.Call(v1::WhoAmIRequest(), &response); !status.ok()) {
     return session.Fail(status);
   }
   PrintEntity(session.out, session.format, protojson::ToJson(response));

@@ -172,7 +172,7 @@ int Login(Session& session, const LoginFlags& flags) {
     return session.Fail(kUsage, "the node's own socket needs no sign-in; name a node with --addr HOST:PORT");
   }
   v1::WhoAmIResponse who;
-  const grpc::Status asked = session.Call(&Client::Stub::WhoAmI, v1::WhoAmIRequest(), &who);
+  const grpc::Status asked = session.Call(v1::WhoAmIRequest(), &who);
   if (!asked.ok() && asked.error_code() != grpc::StatusCode::UNAUTHENTICATED) {
     return session.Fail(asked);
   }
@@ -181,7 +181,7 @@ int Login(Session& session, const LoginFlags& flags) {
     return session.Fail(absl::IsUnauthenticated(login.status()) ? kForbidden : kError, Std(login.status().message()));
   }
   session.client->UseToken(login->id_token);
-  if (const grpc::Status status = session.Call(&Client::Stub::WhoAmI, v1::WhoAmIRequest(), &who); !status.ok()) {
+  if (const grpc::Status status = session.Call(v1::WhoAmIRequest(), &who); !status.ok()) {
     return session.Fail(status);
   }
   auto logins = LoadLogins(session.environment);

@@ -15,7 +15,6 @@
 namespace aurora::ctl {
 namespace {
 
-using Stub = Client::Stub;
 using Json = nlohmann::ordered_json;
 
 constexpr size_t kDocumentsMax = 2000;
@@ -236,7 +235,7 @@ int ApplyDocuments(Session& session, Source source, const ApplyFlags& flags, con
                         : OneByOne(session, source, write);
   }
   v1::ApplyResponse response;
-  const grpc::Status status = session.Call(&Stub::Apply, request, &response);
+  const grpc::Status status = session.Call(request, &response);
   if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
     return IsNew(flags) ? FailOld(session) : OneByOne(session, source, write);
   }
@@ -279,7 +278,7 @@ int DiffFiles(Session& session, const std::vector<std::string>& paths, const App
   ApplyFlags dry = flags;
   dry.dry_run = true;
   v1::ApplyResponse response;
-  const grpc::Status status = session.Call(&Stub::Apply, RequestOf(*source, dry, {}), &response);
+  const grpc::Status status = session.Call(RequestOf(*source, dry, {}), &response);
   if (!status.ok()) {
     return status.error_code() == grpc::StatusCode::UNIMPLEMENTED ? FailOld(session)
                                                                   : FailCall(session, *source, status);

@@ -15,7 +15,6 @@
 namespace aurora::ctl {
 namespace {
 
-using Stub = Client::Stub;
 using Json = nlohmann::ordered_json;
 
 const std::vector<Column> kAuditColumns = {{"SEQ", "seq"},         {"AT", "at"},         {"ACTOR", "actor"},
@@ -71,7 +70,7 @@ int AuditList(Session& session, const AuditFlags& flags) {
   do {
     request.set_page_size(std::min(1000, flags.limit - static_cast<int>(rows.size())));
     page.Clear();
-    if (const grpc::Status status = session.Call(&Stub::ListAudit, request, &page); !status.ok()) {
+    if (const grpc::Status status = session.Call(request, &page); !status.ok()) {
       return session.Fail(status);
     }
     for (const v1::AuditRecord& entry : page.entries()) {
@@ -97,7 +96,7 @@ int AuditTail(Session& session, const AuditFlags& flags) {
   bool first = true;
   while (true) {
     v1::ListAuditResponse page;
-    if (const grpc::Status status = session.Call(&Stub::ListAudit, request, &page); !status.ok()) {
+    if (const grpc::Status status = session.Call(request, &page); !status.ok()) {
       return session.Fail(status);
     }
     v1::ListAuditResponse news;
@@ -168,7 +167,7 @@ int AuditGet(Session& session, const std::string& entry) {
     return session.Fail(kUsage, Std(request.status().message()));
   }
   v1::GetAuditResponse response;
-  if (const grpc::Status status = session.Call(&Stub::GetAudit, *request, &response); !status.ok()) {
+  if (const grpc::Status status = session.Call(*request, &response); !status.ok()) {
     return session.Fail(status);
   }
   Json body = protojson::ToJson(response);
@@ -196,7 +195,7 @@ int AuditVerify(Session& session, const std::string& node) {
   request.set_node_id(node);
   v1::VerifyAuditResponse response;
   session.client->AllowAtLeast(20'000);  // two rounds of questions to all nodes
-  if (const grpc::Status status = session.Call(&Stub::VerifyAudit, request, &response); !status.ok()) {
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
   const Json body = protojson::ToJson(response);

@@ -4,7 +4,6 @@
 namespace aurora::ctl {
 namespace {
 
-using Stub = Client::Stub;
 using Json = nlohmann::ordered_json;
 
 const std::vector<Column> kBackupColumns = {
@@ -25,7 +24,7 @@ int BackupCreate(Session& session, const std::string& name) {
   v1::CreateBackupRequest request;
   request.set_name(name);
   v1::CreateBackupResponse response;
-  if (const grpc::Status status = session.Call(&Stub::CreateBackup, request, &response); !status.ok()) {
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
   PrintEntity(session.out, session.format, BackupJson(response.backup()));
@@ -34,8 +33,7 @@ int BackupCreate(Session& session, const std::string& name) {
 
 int BackupList(Session& session) {
   v1::ListBackupsResponse response;
-  if (const grpc::Status status = session.Call(&Stub::ListBackups, v1::ListBackupsRequest(), &response);
-      !status.ok()) {
+  if (const grpc::Status status = session.Call(v1::ListBackupsRequest(), &response); !status.ok()) {
     return session.Fail(status);
   }
   const Json body = protojson::ToJson(response);
@@ -47,7 +45,7 @@ int BackupVerify(Session& session, const std::string& name) {
   v1::VerifyBackupRequest request;
   request.set_name(name);
   v1::VerifyBackupResponse response;
-  if (const grpc::Status status = session.Call(&Stub::VerifyBackup, request, &response); !status.ok()) {
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
   PrintEntity(session.out, session.format, BackupJson(response.backup()));
@@ -58,7 +56,7 @@ int BackupDelete(Session& session, const std::string& name) {
   v1::DeleteBackupRequest request;
   request.set_name(name);
   v1::DeleteBackupResponse response;
-  if (const grpc::Status status = session.Call(&Stub::DeleteBackup, request, &response); !status.ok()) {
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
   PrintEntity(session.out, session.format, Json{{"name", name}, {"deleted", true}});
@@ -70,7 +68,7 @@ int BackupRestore(Session& session, const std::string& name, bool new_cluster) {
   request.set_name(name);
   request.set_new_cluster(new_cluster);
   v1::RestoreBackupResponse response;
-  if (const grpc::Status status = session.Call(&Stub::RestoreBackup, request, &response); !status.ok()) {
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
   Json body = {{"name", name},

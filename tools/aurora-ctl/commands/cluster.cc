@@ -8,7 +8,6 @@
 namespace aurora::ctl {
 namespace {
 
-using Stub = Client::Stub;
 using Json = nlohmann::ordered_json;
 
 constexpr size_t kKeyFileMax = 4096;
@@ -72,8 +71,7 @@ int PrintKey(Session& session, const grpc::Status& status, const Response& respo
 // `peers`: prints only the list of peers. Exit code 7 while a peer is not in step.
 int ShowSync(Session& session, bool peers) {
   v1::GetSyncStatusResponse response;
-  if (const grpc::Status status = session.Call(&Stub::GetSyncStatus, v1::GetSyncStatusRequest(), &response);
-      !status.ok()) {
+  if (const grpc::Status status = session.Call(v1::GetSyncStatusRequest(), &response); !status.ok()) {
     return session.Fail(status);
   }
   Json body = protojson::ToJson(response);
@@ -125,7 +123,7 @@ int SyncVerify(Session& session, bool repair) {
   request.set_timeout_ms(kVerifyMs);
   session.client->AllowAtLeast(kVerifyMs + 5'000);
   v1::VerifySyncResponse response;
-  if (const grpc::Status status = session.Call(&Stub::VerifySync, request, &response); !status.ok()) {
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
   const Json body = protojson::ToJson(response);
@@ -160,7 +158,7 @@ int SyncConflicts(Session& session) {
   v1::ListSyncConflictsResponse page;
   do {
     page.Clear();
-    if (const grpc::Status status = session.Call(&Stub::ListSyncConflicts, request, &page); !status.ok()) {
+    if (const grpc::Status status = session.Call(request, &page); !status.ok()) {
       return session.Fail(status);
     }
     for (const v1::SyncConflict& conflict : page.conflicts()) {
@@ -185,7 +183,7 @@ int SyncConflicts(Session& session) {
 
 int NodesList(Session& session) {
   v1::ListNodesResponse response;
-  if (const grpc::Status status = session.Call(&Stub::ListNodes, v1::ListNodesRequest(), &response); !status.ok()) {
+  if (const grpc::Status status = session.Call(v1::ListNodesRequest(), &response); !status.ok()) {
     return session.Fail(status);
   }
   const Json body = protojson::ToJson(response);
@@ -195,7 +193,7 @@ int NodesList(Session& session) {
 
 int NodesGet(Session& session, const std::string& node_id) {
   v1::ListNodesResponse response;
-  if (const grpc::Status status = session.Call(&Stub::ListNodes, v1::ListNodesRequest(), &response); !status.ok()) {
+  if (const grpc::Status status = session.Call(v1::ListNodesRequest(), &response); !status.ok()) {
     return session.Fail(status);
   }
   std::string known;
@@ -214,7 +212,7 @@ int NodesRemove(Session& session, const std::string& node_id) {
   v1::RemoveNodeRequest request;
   request.set_node_id(node_id);
   v1::RemoveNodeResponse response;
-  if (const grpc::Status status = session.Call(&Stub::RemoveNode, request, &response); !status.ok()) {
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
   return kOk;
@@ -222,8 +220,7 @@ int NodesRemove(Session& session, const std::string& node_id) {
 
 int KeyringList(Session& session) {
   v1::ListGossipKeysResponse response;
-  if (const grpc::Status status = session.Call(&Stub::ListGossipKeys, v1::ListGossipKeysRequest(), &response);
-      !status.ok()) {
+  if (const grpc::Status status = session.Call(v1::ListGossipKeysRequest(), &response); !status.ok()) {
     return session.Fail(status);
   }
   const Json body = protojson::ToJson(response);
@@ -252,7 +249,7 @@ int KeyringInstall(Session& session, const std::string& path) {
   v1::InstallGossipKeyRequest request;
   request.set_key(key);
   v1::InstallGossipKeyResponse response;
-  const grpc::Status status = session.Call(&Stub::InstallGossipKey, request, &response);
+  const grpc::Status status = session.Call(request, &response);
   return PrintKey(session, status, response);
 }
 
@@ -260,7 +257,7 @@ int KeyringUse(Session& session, const std::string& fingerprint) {
   v1::UseGossipKeyRequest request;
   request.set_fingerprint(fingerprint);
   v1::UseGossipKeyResponse response;
-  const grpc::Status status = session.Call(&Stub::UseGossipKey, request, &response);
+  const grpc::Status status = session.Call(request, &response);
   return PrintKey(session, status, response);
 }
 
@@ -268,7 +265,7 @@ int KeyringRemove(Session& session, const std::string& fingerprint) {
   v1::RemoveGossipKeyRequest request;
   request.set_fingerprint(fingerprint);
   v1::RemoveGossipKeyResponse response;
-  if (const grpc::Status status = session.Call(&Stub::RemoveGossipKey, request, &response); !status.ok()) {
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
   return kOk;

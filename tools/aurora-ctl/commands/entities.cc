@@ -14,7 +14,6 @@
 namespace aurora::ctl {
 namespace {
 
-using Stub = Client::Stub;
 using Json = nlohmann::ordered_json;
 
 // NOLINTBEGIN: one macro for all four kinds keeps them the same, and the generated names require a macro.
@@ -29,10 +28,6 @@ using Json = nlohmann::ordered_json;
     using PutResponse = v1::Put##Kind##Response;                                 \
     using DeleteRequest = v1::Delete##Kind##Request;                             \
     using DeleteResponse = v1::Delete##Kind##Response;                           \
-    static constexpr auto kList = &Stub::List##Plural;                           \
-    static constexpr auto kGet = &Stub::Get##Kind;                               \
-    static constexpr auto kPut = &Stub::Put##Kind;                               \
-    static constexpr auto kDelete = &Stub::Delete##Kind;                         \
     static constexpr std::string_view kListName = #list_field;                   \
     static const auto& Rows(const ListResponse& r) { return r.list_field(); }    \
     static const Entity& Get(const GetResponse& r) { return r.entity_field(); }  \
@@ -52,7 +47,6 @@ TRAITS(ModelOverride, ModelOverrides, model_overrides, model_override, selector)
 struct AuthKeyTraits {
   using ListRequest = v1::ListAuthKeysRequest;
   using ListResponse = v1::ListAuthKeysResponse;
-  static constexpr auto kList = &Stub::ListAuthKeys;
   static const auto& Rows(const ListResponse& r) { return r.auth_keys(); }
 };
 
@@ -61,7 +55,7 @@ void NameStoredCredentials(Session& session, const policyfile::Document& documen
   v1::GetProviderRequest request;
   request.set_name(provider->name());
   v1::GetProviderResponse stored;
-  if (document.spec.contains("credentials") || !session.Call(&Stub::GetProvider, request, &stored).ok()) {
+  if (document.spec.contains("credentials") || !session.Call(request, &stored).ok()) {
     return;
   }
   for (const v1::ProviderCredential& credential : stored.provider().credentials()) {
@@ -137,7 +131,7 @@ grpc::Status ForEach(Session& session, const EachRow& each) {
   request.set_page_size(1000);
   do {
     page.Clear();
-    if (grpc::Status status = session.Call(T::kList, request, &page); !status.ok()) {
+    if (grpc::Status status = session.Call(request, &page); !status.ok()) {
       return status;
     }
     for (const auto& row : T::Rows(page)) {
@@ -168,7 +162,7 @@ int GetOne(Session& session, const std::string& id) {
   typename T::GetRequest request;
   T::SetId(request, id);
   typename T::GetResponse response;
-  if (const grpc::Status status = session.Call(T::kGet, request, &response); !status.ok()) {
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
   PrintEntity(session.out, session.format, protojson::ToJson(T::Get(response)));
@@ -181,7 +175,7 @@ int DeleteOne(Session& session, const std::string& id, const WriteFlags& write) 
   T::SetId(request, id);
   Apply(write, request.mutable_options());
   typename T::DeleteResponse response;
-  if (const grpc::Status status = session.Call(T::kDelete, request, &response); !status.ok()) {
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
   return session.PrintWrite(nullptr, response.propagation(), write.wait == "all");
@@ -200,7 +194,7 @@ Step PutOne(Session& session, const policyfile::Document& document, const WriteF
   }
   Apply(write, request.mutable_options());
   typename T::PutResponse response;
-  step.call = session.Call(T::kPut, request, &response);
+  step.call = session.Call(request, &response);
   step.warnings.assign(response.warnings().begin(), response.warnings().end());
   step.result = response.created() ? "created" : response.changed() ? "changed" : "unchanged";
   step.partial =
@@ -290,7 +284,7 @@ int ProvidersStatus(Session& session) {
                                                {"LISTED", "discovered_at"},
                                                {"PROBLEM", "discovery_error"}};
   v1::GetProviderStatusResponse response;
-  const grpc::Status status = session.Call(&Stub::GetProviderStatus, v1::GetProviderStatusRequest(), &response);
+  const grpc::Status status = session.Call(v1::GetProviderStatusRequest(), &response);
   if (!status.ok()) {
     return session.Fail(status);
   }
@@ -303,7 +297,7 @@ int ProvidersTest(Session& session, const std::string& name) {
   v1::TestProviderRequest request;
   request.set_name(name);
   v1::TestProviderResponse response;
-  if (const grpc::Status status = session.Call(&Stub::TestProvider, request, &response); !status.ok()) {
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
   const Json body = protojson::ToJson(response);
@@ -333,7 +327,7 @@ int ProvidersReseal(Session& session, const WriteFlags& write) {
     request.set_reseal_only(true);
     Apply(write, request.mutable_options());
     v1::PutProviderResponse response;
-    const grpc::Status status = session.Call(&Stub::PutProvider, request, &response);
+    const grpc::Status status = session.Call(request, &response);
     if (status.error_code() == grpc::StatusCode::NOT_FOUND) {
       continue;  // the provider was deleted meanwhile
     }

@@ -7,7 +7,6 @@
 namespace aurora::ctl {
 namespace {
 
-using Stub = Client::Stub;
 using Json = nlohmann::ordered_json;
 
 constexpr int64_t kTransferMs = 20'000;
@@ -19,7 +18,7 @@ const std::vector<Column> kHistoryColumns = {
     {"AT", "at"}, {"TYPE", "type"}, {"SEVERITY", "severity"}, {"MESSAGE", "message"}, {"SEQ", "seq", true}};
 
 grpc::Status Ask(Session& session, v1::GetFailoverStatusResponse* response) {
-  return session.Call(&Stub::GetFailoverStatus, v1::GetFailoverStatusRequest(), response);
+  return session.Call(v1::GetFailoverStatusRequest(), response);
 }
 
 bool Healthy(const v1::GetFailoverStatusResponse& status) {
@@ -88,7 +87,7 @@ int FailoverTo(Session& session, const std::string& node_id) {
   request.set_timeout_ms(kTransferMs);
   session.client->AllowAtLeast(kTransferMs + 5'000);
   v1::TransferLeadershipResponse response;
-  if (const grpc::Status status = session.Call(&Stub::TransferLeadership, request, &response); !status.ok()) {
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
   PrintEntity(session.out, session.format, protojson::ToJson(response));
@@ -103,7 +102,7 @@ int FailoverHistory(Session& session) {
   v1::ListEventsResponse page;
   do {
     page.Clear();
-    if (const grpc::Status status = session.Call(&Stub::ListEvents, request, &page); !status.ok()) {
+    if (const grpc::Status status = session.Call(request, &page); !status.ok()) {
       return session.Fail(status);
     }
     for (const v1::Event& event : page.events()) {
@@ -135,7 +134,7 @@ int VotersAdd(Session& session, const std::vector<std::string>& nodes) {
   v1::AddVotersRequest request;
   request.mutable_node_ids()->Assign(nodes.begin(), nodes.end());
   v1::AddVotersResponse response;
-  const grpc::Status status = session.Call(&Stub::AddVoters, request, &response);
+  const grpc::Status status = session.Call(request, &response);
   return PrintVoters(session, status, response);
 }
 
@@ -143,7 +142,7 @@ int VotersRemove(Session& session, const std::vector<std::string>& nodes) {
   v1::RemoveVotersRequest request;
   request.mutable_node_ids()->Assign(nodes.begin(), nodes.end());
   v1::RemoveVotersResponse response;
-  const grpc::Status status = session.Call(&Stub::RemoveVoters, request, &response);
+  const grpc::Status status = session.Call(request, &response);
   return PrintVoters(session, status, response);
 }
 
@@ -169,7 +168,7 @@ int VotersUnsafeRecover(Session& session, std::string cluster_id) {
   v1::UnsafeRecoverRequest request;
   request.set_cluster_id(cluster_id);
   v1::UnsafeRecoverResponse response;
-  const grpc::Status status = session.Call(&Stub::UnsafeRecover, request, &response);
+  const grpc::Status status = session.Call(request, &response);
   return PrintVoters(session, status, response);
 }
 
@@ -180,13 +179,13 @@ int NodesDrain(Session& session, const std::string& node_id, bool drain) {
     v1::DrainNodeRequest request;
     request.set_node_id(node_id);
     v1::DrainNodeResponse response;
-    status = session.Call(&Stub::DrainNode, request, &response);
+    status = session.Call(request, &response);
     body = protojson::ToJson(response);
   } else {
     v1::UndrainNodeRequest request;
     request.set_node_id(node_id);
     v1::UndrainNodeResponse response;
-    status = session.Call(&Stub::UndrainNode, request, &response);
+    status = session.Call(request, &response);
     body = protojson::ToJson(response);
   }
   if (!status.ok()) {

@@ -10,7 +10,6 @@
 namespace aurora::ctl {
 namespace {
 
-using Stub = Client::Stub;
 using Json = nlohmann::ordered_json;
 
 const std::vector<Column> kJoinTokenColumns = {
@@ -27,7 +26,7 @@ int JoinTokenCreate(Session& session, const std::string& valid, int32_t uses) {
   request.set_valid_seconds(span->micros() / 1'000'000);
   request.set_uses(uses);
   v1::CreateJoinTokenResponse response;
-  if (const grpc::Status status = session.Call(&Stub::CreateJoinToken, request, &response); !status.ok()) {
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
   if (session.format == Format::kTable) {
@@ -40,8 +39,7 @@ int JoinTokenCreate(Session& session, const std::string& valid, int32_t uses) {
 
 int JoinTokenList(Session& session) {
   v1::ListJoinTokensResponse response;
-  if (const grpc::Status status = session.Call(&Stub::ListJoinTokens, v1::ListJoinTokensRequest(), &response);
-      !status.ok()) {
+  if (const grpc::Status status = session.Call(v1::ListJoinTokensRequest(), &response); !status.ok()) {
     return session.Fail(status);
   }
   Json body = protojson::ToJson(response);
@@ -56,7 +54,7 @@ int JoinTokenRevoke(Session& session, const std::string& id) {
   v1::RevokeJoinTokenRequest request;
   request.set_id(id);
   v1::RevokeJoinTokenResponse response;
-  const grpc::Status status = session.Call(&Stub::RevokeJoinToken, request, &response);
+  const grpc::Status status = session.Call(request, &response);
   return status.ok() ? kOk : session.Fail(status);
 }
 

@@ -12,8 +12,6 @@
 namespace aurora::ctl {
 namespace {
 
-using Stub = Client::Stub;
-
 const std::vector<Column> kKeyColumns = {{"ID", "id"},
                                          {"NAME", "name"},
                                          {"KEY", "redacted_value"},
@@ -114,7 +112,7 @@ void WarnOfKey(Session& session, const v1::AuthKey& key) {
                 << " is past, so the key is refused\n";
   }
   v1::GetNodeStatusResponse status;
-  if (!session.Call(&Stub::GetNodeStatus, v1::GetNodeStatusRequest(), &status).ok()) {
+  if (!session.Call(v1::GetNodeStatusRequest(), &status).ok()) {
     return;  // the key was written; `aurora-ctl status` tells the same later
   }
   const std::string title = "AuthKey " + key.id() + ": ";
@@ -167,8 +165,7 @@ int KeysList(Session& session) {
   request.set_page_size(1000);
   do {
     page.Clear();
-    if (const grpc::Status status = session.Call(&Stub::ListAuthKeys, request, &page);
-        !status.ok()) {
+    if (const grpc::Status status = session.Call(request, &page); !status.ok()) {
       return session.Fail(status);
     }
     for (const v1::AuthKey& key : page.auth_keys()) {
@@ -190,8 +187,7 @@ int KeysGet(Session& session, const std::string& key) {
   v1::GetAuthKeyRequest request;
   request.set_id(*id);
   v1::GetAuthKeyResponse response;
-  if (const grpc::Status status = session.Call(&Stub::GetAuthKey, request, &response);
-      !status.ok()) {
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
   PrintEntity(session.out, session.format, ShownKey(session, response.auth_key()));
@@ -211,7 +207,7 @@ int KeysCreate(Session& session, const KeyFlags& flags, const WriteFlags& write)
   }
   Apply(write, request.mutable_options());
   v1::CreateAuthKeyResponse response;
-  if (const grpc::Status called = session.Call(&Stub::CreateAuthKey, request, &response); !called.ok()) {
+  if (const grpc::Status called = session.Call(request, &response); !called.ok()) {
     return session.Fail(called);
   }
   if (session.format == Format::kTable) {
@@ -233,7 +229,7 @@ int KeysUpdate(Session& session, const std::string& key, const KeyFlags& flags,
   v1::GetAuthKeyRequest get;
   get.set_id(*id);
   v1::GetAuthKeyResponse current;
-  if (const grpc::Status status = session.Call(&Stub::GetAuthKey, get, &current); !status.ok()) {
+  if (const grpc::Status status = session.Call(get, &current); !status.ok()) {
     return session.Fail(status);
   }
   v1::UpdateAuthKeyRequest request;
@@ -253,8 +249,7 @@ int KeysUpdate(Session& session, const std::string& key, const KeyFlags& flags,
   request.mutable_update_fields()->Assign(fields.begin(), fields.end());
   Apply(write, request.mutable_options());
   v1::UpdateAuthKeyResponse response;
-  if (const grpc::Status status = session.Call(&Stub::UpdateAuthKey, request, &response);
-      !status.ok()) {
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
   WarnOfKey(session, response.auth_key());
@@ -279,8 +274,7 @@ int KeysRotate(Session& session, const std::string& key, const std::string& over
   }
   Apply(write, request.mutable_options());
   v1::RotateAuthKeyResponse response;
-  if (const grpc::Status status = session.Call(&Stub::RotateAuthKey, request, &response);
-      !status.ok()) {
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
   if (session.format == Format::kTable) {
@@ -298,8 +292,7 @@ int KeysDeactivate(Session& session, const std::string& key, const WriteFlags& w
   request.set_id(*id);
   Apply(write, request.mutable_options());
   v1::DeactivateAuthKeyResponse response;
-  if (const grpc::Status status = session.Call(&Stub::DeactivateAuthKey, request, &response);
-      !status.ok()) {
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
   return session.PrintWrite(ShownKey(session, response.auth_key()), response.propagation(), WantsAll(write, true));
@@ -314,8 +307,7 @@ int KeysDelete(Session& session, const std::string& key, const WriteFlags& write
   request.set_id(*id);
   Apply(write, request.mutable_options());
   v1::DeleteAuthKeyResponse response;
-  if (const grpc::Status status = session.Call(&Stub::DeleteAuthKey, request, &response);
-      !status.ok()) {
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
   return session.PrintWrite(nullptr, response.propagation(), WantsAll(write, false));

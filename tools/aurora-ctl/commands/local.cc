@@ -16,18 +16,15 @@
 namespace aurora::ctl {
 namespace {
 
-using Stub = Client::Stub;
 using Json = nlohmann::ordered_json;
 
 constexpr int kBundleEvents = 1000;
 
 // Adds one section: the answer, or the reason why there is none.
-template <class Request, class Response>
-bool Add(Session& session, Json& bundle, const char* name,
-         grpc::Status (Stub::*method)(grpc::ClientContext*, const Request&, Response*),
-         const Request& request = {}) {
+template <class Response>
+bool Add(Session& session, Json& bundle, const char* name, const google::protobuf::Message& request) {
   Response response;
-  const grpc::Status status = session.Call(method, request, &response);
+  const grpc::Status status = session.Call(request, &response);
   if (status.ok()) {
     bundle[name] = protojson::ToJson(response);
   } else {
@@ -94,8 +91,7 @@ int ConfigReference(Session& session) {
 
 int DebugExchanges(Session& session) {
   v1::ListExchangesResponse response;
-  if (const grpc::Status status = session.Call(&Stub::ListExchanges, v1::ListExchangesRequest(), &response);
-      !status.ok()) {
+  if (const grpc::Status status = session.Call(v1::ListExchangesRequest(), &response); !status.ok()) {
     return session.Fail(status);
   }
   const Json body = protojson::ToJson(response);
@@ -117,13 +113,14 @@ int DebugBundle(Session& session, const std::string& path) {
   v1::ListEventsRequest events;
   events.set_page_size(kBundleEvents);
   // No section contains a secret: settings are masked, and keys and providers appear only as numbers.
-  bool whole = Add(session, bundle, "node_status", &Stub::GetNodeStatus);
-  whole = Add(session, bundle, "cluster_status", &Stub::GetClusterStatus) && whole;
-  whole = Add(session, bundle, "nodes", &Stub::ListNodes) && whole;
-  whole = Add(session, bundle, "provider_status", &Stub::GetProviderStatus) && whole;
-  whole = Add(session, bundle, "config", &Stub::GetEffectiveConfig) && whole;
-  whole = Add(session, bundle, "usage_summary", &Stub::GetUsageSummary) && whole;
-  whole = Add(session, bundle, "events", &Stub::ListEvents, events) && whole;
+  bool whole = Add<v1::GetNodeStatusResponse>(session, bundle, "node_status", v1::GetNodeStatusRequest());
+  whole = Add<v1::GetClusterStatusResponse>(session, bundle, "cluster_status", v1::GetClusterStatusRequest()) && whole;
+  whole = Add<v1::ListNodesResponse>(session, bundle, "nodes", v1::ListNodesRequest()) && whole;
+  whole = Add<v1::GetProviderStatusResponse>(session, bundle, "provider_status", v1::GetProviderStatusRequest()) &&
+          whole;
+  whole = Add<v1::GetEffectiveConfigResponse>(session, bundle, "config", v1::GetEffectiveConfigRequest()) && whole;
+  whole = Add<v1::GetUsageSummaryResponse>(session, bundle, "usage_summary", v1::GetUsageSummaryRequest()) && whole;
+  whole = Add<v1::ListEventsResponse>(session, bundle, "events", events) && whole;
   if (const absl::Status status = WriteNew(path, bundle.dump(2) + "\n"); !status.ok()) {
     return session.Fail(kError, Std(status.message()));
   }

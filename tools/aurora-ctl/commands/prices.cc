@@ -8,7 +8,6 @@ namespace aurora::ctl {
 namespace {
 
 using Json = nlohmann::ordered_json;
-using Stub = Client::Stub;
 
 // "2.5 / 10": input and output of the latest price.
 std::string PriceText(const v1::CatalogModel& model) {
@@ -22,7 +21,7 @@ std::string PriceText(const v1::CatalogModel& model) {
 // Each node has the requests that it served. One answers for itself alone if --node names it.
 std::vector<std::string> NodesWithUsage(Session& session) {
   v1::ListNodesResponse list;
-  if (!session.client->node().empty() || !session.Call(&Stub::ListNodes, v1::ListNodesRequest(), &list).ok()) {
+  if (!session.client->node().empty() || !session.Call(v1::ListNodesRequest(), &list).ok()) {
     return {session.client->node()};
   }
   std::vector<std::string> out;
@@ -37,7 +36,7 @@ std::vector<std::string> NodesWithUsage(Session& session) {
 grpc::Status Reprice(Session& session, v1::RepriceUsageRequest request, v1::RepriceUsageResponse* total) {
   v1::RepriceUsageResponse page;
   do {
-    if (grpc::Status status = session.Call(&Stub::RepriceUsage, request, &page); !status.ok()) {
+    if (grpc::Status status = session.Call(request, &page); !status.ok()) {
       return status;
     }
     total->set_requests(total->requests() + page.requests());
@@ -93,7 +92,7 @@ int CatalogShow(Session& session, const std::string& name) {
   v1::GetCatalogModelRequest request;
   request.set_name(name);
   v1::GetCatalogModelResponse response;
-  if (const grpc::Status status = session.Call(&Stub::GetCatalogModel, request, &response); !status.ok()) {
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
   auto rows = Json::array();

@@ -9,7 +9,6 @@
 namespace aurora::ctl {
 namespace {
 
-using Stub = Client::Stub;
 using Json = nlohmann::ordered_json;
 
 Json Parsed(const std::string& entity) {
@@ -32,7 +31,7 @@ Step SharedPut(Session& session, const policyfile::Document& document, const Wri
   Apply(write, request.mutable_options());
   v1::PutEntityResponse response;
   Step step;
-  step.call = session.Call(&Stub::PutEntity, request, &response);
+  step.call = session.Call(request, &response);
   if (!send && step.call.error_code() == grpc::StatusCode::INVALID_ARGUMENT) {
     step.mistake = InvalidArgument(step.call.error_message());
     return step;
@@ -51,7 +50,7 @@ grpc::Status SharedEach(Session& session, const std::string& kind, const std::fu
   request.set_page_size(1000);
   do {
     page.Clear();
-    if (const grpc::Status status = session.Call(&Stub::ListEntities, request, &page); !status.ok()) {
+    if (const grpc::Status status = session.Call(request, &page); !status.ok()) {
       return status;
     }
     for (const std::string& entity : page.entities()) {
@@ -84,7 +83,7 @@ int SharedGet(Session& session, const std::string& kind, const std::string& id) 
   request.set_kind(kind);
   request.set_name(*name);
   v1::GetEntityResponse response;
-  if (const grpc::Status status = session.Call(&Stub::GetEntity, request, &response); !status.ok()) {
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
   PrintEntity(session.out, session.format, Parsed(response.entity()));
@@ -101,7 +100,7 @@ int SharedDelete(Session& session, const std::string& kind, const std::string& i
   request.set_name(*name);
   Apply(write, request.mutable_options());
   v1::DeleteEntityResponse response;
-  if (const grpc::Status status = session.Call(&Stub::DeleteEntity, request, &response); !status.ok()) {
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
   return session.PrintWrite(Json::object(), response.propagation(), write.wait == "all");
@@ -113,7 +112,7 @@ int WorkflowDeactivate(Session& session, const std::string& id, const WriteFlags
   request.set_name(id);
   Apply(write, request.mutable_options());
   v1::DeactivateEntityResponse response;
-  if (const grpc::Status status = session.Call(&Stub::DeactivateEntity, request, &response); !status.ok()) {
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
   return session.PrintWrite(Parsed(response.entity()), response.propagation(), write.wait != "local");

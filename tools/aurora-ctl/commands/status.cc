@@ -9,14 +9,12 @@
 namespace aurora::ctl {
 namespace {
 
-using Stub = Client::Stub;
 using Json = nlohmann::ordered_json;
 
 int StatusOnce(Session& session) {
   v1::GetNodeStatusResponse response;
   if (const grpc::Status status =
-          session.Call(&Stub::GetNodeStatus, v1::GetNodeStatusRequest(), &response);
-      !status.ok()) {
+          session.Call(v1::GetNodeStatusRequest(), &response); !status.ok()) {
     return session.Fail(status);
   }
   Json body = protojson::ToJson(response);
@@ -31,8 +29,7 @@ int StatusOnce(Session& session) {
   if (response.cluster_enabled()) {
     v1::GetClusterStatusResponse cluster;
     if (const grpc::Status status =
-            session.Call(&Stub::GetClusterStatus, v1::GetClusterStatusRequest(), &cluster);
-        !status.ok()) {
+            session.Call(v1::GetClusterStatusRequest(), &cluster); !status.ok()) {
       return session.Fail(status);
     }
     add(cluster.reasons());
@@ -77,8 +74,7 @@ int StatusCommand(Session& session, const Watch& watch) {
 int ConfigView(Session& session) {
   v1::GetEffectiveConfigResponse response;
   if (const grpc::Status status =
-          session.Call(&Stub::GetEffectiveConfig, v1::GetEffectiveConfigRequest(), &response);
-      !status.ok()) {
+          session.Call(v1::GetEffectiveConfigRequest(), &response); !status.ok()) {
     return session.Fail(status);
   }
   const Json body = protojson::ToJson(response);
@@ -93,8 +89,7 @@ int EventsTail(Session& session, int64_t after, const Watch& follow) {
     v1::ListEventsRequest request;
     request.set_after_seq(after);
     v1::ListEventsResponse response;
-    if (const grpc::Status status = session.Call(&Stub::ListEvents, request, &response);
-        !status.ok()) {
+    if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
       return session.Fail(status);
     }
     for (const v1::Event& event : response.events()) {

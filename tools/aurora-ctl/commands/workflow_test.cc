@@ -18,7 +18,6 @@ namespace aurora::ctl {
 namespace {
 
 using Json = nlohmann::ordered_json;
-using Stub = Client::Stub;
 
 // Calls `use` with each entity of a kind.
 template <class Spec, class Use>
@@ -29,7 +28,7 @@ absl::Status ForEachEntity(Session& session, std::string_view kind, Use use) {
   request.set_page_size(1000);
   do {
     page.Clear();
-    if (const grpc::Status status = session.Call(&Stub::ListEntities, request, &page); !status.ok()) {
+    if (const grpc::Status status = session.Call(request, &page); !status.ok()) {
       return Unavailable(status.error_message());
     }
     for (const std::string& entity : page.entities()) {
@@ -53,7 +52,7 @@ std::string WithoutAlias(Session& session, const std::string& model) {
   v1::GetAliasRequest request;
   request.set_name(model);
   v1::GetAliasResponse response;
-  if (model.empty() || !session.Call(&Stub::GetAlias, request, &response).ok() || response.alias().targets().empty()) {
+  if (model.empty() || !session.Call(request, &response).ok() || response.alias().targets().empty()) {
     return model;
   }
   const auto& targets = response.alias().targets();

@@ -32,7 +32,7 @@ int Explain(Session& session, const ExplainedRequest& asked) {
     request.set_body(std::string(config::Trim(*body)));
   }
   v1::ExplainResponse response;
-  if (const grpc::Status status = session.Call(&Client::Stub::Explain, request, &response); !status.ok()) {
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
   const Json body = protojson::ToJson(response);

@@ -15,7 +15,6 @@
 namespace aurora::ctl {
 namespace {
 
-using Stub = Client::Stub;
 using Json = nlohmann::ordered_json;
 
 const std::vector<Column> kGroupColumns = {{"GROUP", "group"},
@@ -137,7 +136,7 @@ int UsageSummary(Session& session, const TrafficFlags& flags, const std::string&
     return session.Fail(kUsage, Std(bad.message()));
   }
   v1::GetUsageSummaryResponse response;
-  if (const grpc::Status status = session.Call(&Stub::GetUsageSummary, request, &response); !status.ok()) {
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
   const Json body = protojson::ToJson(response);
@@ -176,7 +175,7 @@ int RequestsList(Session& session, const TrafficFlags& flags, int limit) {
   do {
     request.set_page_size(std::min(1000, limit - static_cast<int>(rows.size())));
     page.Clear();
-    if (const grpc::Status status = session.Call(&Stub::ListUsage, request, &page); !status.ok()) {
+    if (const grpc::Status status = session.Call(request, &page); !status.ok()) {
       return session.Fail(status);
     }
     for (const v1::UsageEntry& entry : page.entries()) {
@@ -216,7 +215,7 @@ int RequestsTail(Session& session, const TrafficFlags& flags, const Watch& watch
   while (true) {
     request.set_page_size(first ? 10 : kPage);
     v1::ListUsageResponse page;
-    if (const grpc::Status status = session.Call(&Stub::ListUsage, request, &page); !status.ok()) {
+    if (const grpc::Status status = session.Call(request, &page); !status.ok()) {
       return session.Fail(status);
     }
     Json rows = Json::array();
