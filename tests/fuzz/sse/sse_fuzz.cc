@@ -6,6 +6,7 @@
 
 #include "dataplane/http/payload/error_text.h"
 #include "dataplane/http/payload/sse.h"
+#include "dataplane/http/payload/token_estimate.h"
 #include "dataplane/http/payload/usage.h"
 #include "shared/base/check.h"
 
@@ -81,6 +82,14 @@ void CheckError(std::string_view text) {
   AURORA_CHECK(std::all_of(line.begin(), line.end(), [](char c) { return c >= ' ' && c <= '~'; }));
 }
 
+// An estimate is charged, so it must stay within a constant times the bytes that were sent.
+void CheckEstimates(std::string_view text) {
+  const std::vector<char> copy(text.begin(), text.end());
+  const std::string_view exact(copy.data(), copy.size());
+  AURORA_CHECK(aurora::llm::EventQuarters(exact) <= aurora::llm::kQuartersPerToken * (text.size() + 1));
+  AURORA_CHECK(aurora::llm::PromptQuarters(exact) <= aurora::llm::kQuartersPerToken * text.size());
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
@@ -97,5 +106,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   AURORA_CHECK(Split(text, text.size() + 1) == Split(text, 1 + data[0] % 16));
   CheckUsage(text, 1 + data[0] % 16);
   CheckError(text);
+  CheckEstimates(text);
   return 0;
 }
