@@ -73,25 +73,26 @@ class Scanner {
       case 6:
         return key != "stream" || Stream(value);
       case 10:
-        return key != "max_tokens" || MaxTokens(value);
+        return key != "max_tokens" || MaxTokens("max_tokens", value);
       case 14:
         return key != "stream_options" || Options(value);
       case 17:
-        return key != "max_output_tokens" || MaxTokens(value);
+        return key != "max_output_tokens" || MaxTokens("max_output_tokens", value);
       case 21:
-        return key != "max_completion_tokens" || MaxTokens(value);
+        return key != "max_completion_tokens" || MaxTokens("max_completion_tokens", value);
       default:
         return true;
     }
   }
 
   // If there are several, the provider may obey any of them. It also checks the type.
-  bool MaxTokens(Value& value) {
+  bool MaxTokens(std::string_view name, Value& value) {
     uint64_t tokens = 0;
     const bool known = value.get_uint64().get(tokens) == kOk && tokens > 0 && tokens < UINT32_MAX;
     const bool others_known = !out_.has_max_tokens || out_.max_tokens > 0;
     out_.max_tokens = known && others_known ? std::max(out_.max_tokens, static_cast<uint32_t>(tokens)) : 0;
     out_.has_max_tokens = true;
+    out_.max_tokens_name = name;
     return true;
   }
 

@@ -40,6 +40,7 @@ struct RequestScan {
   bool has_max_tokens = false;
   bool empty_object = false;
   uint32_t max_tokens = 0;  // the largest output that the client allows; 0 = not known
+  std::string_view max_tokens_name;  // the last member that set it
   std::string_view model;
   std::string_view user;
   ByteRange model_at;  // position of the value, with its quotes

@@ -186,8 +186,9 @@ inline constexpr Rules kBatch{
     RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
     Streaming::kOnRequest, KeepAlive::kNone, StreamOptions::kUnchanged};
 
+// A POST here is not free, because a provider may read "/v1/responses/" as the route that generates.
 inline constexpr Rules kStoredResponse{
-    "", Handling::kAccount, ModelIn::kOptional, Metering::kFree,
+    "", Handling::kAccount, ModelIn::kPathOrBody, Metering::kOpaque,
     RequestText::kConversation, ResponseText::kRead,
     Caching::kNever, Objects::kInPathOrBody, ResponseStore::kUsed, Affinity::kNone,
     RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,

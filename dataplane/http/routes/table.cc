@@ -59,7 +59,7 @@ constexpr RouteInfo kFixedRows[] = {
     {Prefix("/v1/containers"), "", Protocol::kChat, Endpoint::kOther, rules::kPaidStorage},
     {Prefix("/v1/fine_tuning"), "", Protocol::kChat, Endpoint::kOther, rules::kAccount},
     {Whole("/v1/chat/completions/"), "/chat/completions", Protocol::kChat, Endpoint::kChatCompletions, rules::kChat},
-    {Prefix("/v1/chat/completions/"), "", Protocol::kChat, Endpoint::kOther, rules::kFreeStorage},
+    {Prefix("/v1/chat/completions/"), "", Protocol::kChat, Endpoint::kOther, rules::kAccount},
     {Prefix("/v1/audio/voices"), "", Protocol::kChat, Endpoint::kOther, rules::kAccount},
     {Prefix("/v1/audio/voice_consents"), "", Protocol::kChat, Endpoint::kOther, rules::kAccount},
     {Prefix("/v1/assistants"), "", Protocol::kChat, Endpoint::kOther, rules::kAccount},

@@ -183,7 +183,7 @@ Rejected Admission::CheckModel(const model::Provider& provider, std::string_view
 Rejected Admission::CheckModels(const routing::Route& route, const NamedModels& models) const {
   const model::Provider& provider = catalog().providers[route.candidates[0].provider];
   const std::string_view asked = models.first();
-  if (asked.empty() && !models.required && ProviderOpen(key(), catalog(), provider.name)) {
+  if (asked.empty() && models.readable && !models.required && ProviderOpen(key(), catalog(), provider.name)) {
     return std::nullopt;
   }
   if (policy::RulesNeedModel(key(), catalog()) && (!models.readable || asked.empty())) {

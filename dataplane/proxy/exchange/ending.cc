@@ -212,7 +212,8 @@ void Exchange::Coordinator::Finish(model::Outcome outcome, Outbox& out) {
                       .metering = cache_.hit() ? routes::Metering::kFree : request_.metering(),
                       .executed = executed,
                       .usage_reported = usage_reported,
-                      .unreported_output = relay_.unreported_output()});
+                      .unreported_output = relay_.unreported_output(),
+                      .repeats_usage = cache_.hit() || request_.reads_stored_object()});
   filters_.Settle(record());
   if (cache_.active()) [[unlikely]] {
     cache_.Store(context_, request_.route(), record(), filters_.translation(), client_);

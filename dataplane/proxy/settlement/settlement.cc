@@ -43,8 +43,8 @@ void Settlement::Settle(const Ending& ending) {
   const bool served = record_.status >= 200 && record_.status < 300;
   record_.unread =
       ending.executed && served && ending.metering == routes::Metering::kReported && !ending.usage_reported;
-  if (ending.metering == routes::Metering::kFree) [[unlikely]] {
-    record_.tokens = {};  // a stored object reports the usage of the request that created it
+  if (ending.repeats_usage) [[unlikely]] {
+    record_.tokens = {};
   } else {
     if (NeedsEstimate(ending)) [[unlikely]] {
       Estimate(ending);
@@ -64,7 +64,7 @@ void Settlement::Settle(const Ending& ending) {
 
 // Whether the provider bills more than it has reported.
 bool Settlement::NeedsEstimate(const Ending& ending) const {
-  if (!ending.executed) {
+  if (!ending.executed || ending.metering == routes::Metering::kFree) {
     return false;
   }
   if (ending.outcome == model::Outcome::kSuccess) {

@@ -28,7 +28,7 @@ std::unique_ptr<translation::Translation> Translate(Context& context, ClientRequ
   if (request.route().matching == routes::Matching::kGoogleMethod) {
     task.query = http::QueryOf(request.target());
   } else if (request.route().relayed_by == routes::RelayedBy::kNone) {  // the translator relays it, with its query
-    task.query = request.target();
+    task.query = request.path_names_model() ? http::QueryOf(request.target()) : request.target();
   }
   if (!translation::Needed(task)) {
     return nullptr;

@@ -84,6 +84,9 @@ class ClientRequest {
   // The route whose rules apply. Through /p/ it is that of the provider's path, if the table knows it.
   const routes::RouteInfo& rules() const { return *rules_; }
   routes::Metering metering() const { return metering_; }
+  bool reads_stored_object() const {
+    return metering_ == routes::Metering::kFree && rules_ != nullptr && rules_->handling == routes::Handling::kAccount;
+  }
   bool by_model() const { return route_->handling == routes::Handling::kRelay; }
   http::Method method() const { return method_; }
   Duration age() const { return context_.now - started_; }

@@ -54,6 +54,17 @@ bool RefersToStoredObject(std::string_view body) {
                      [body](std::string_view member) { return body.find(member) != std::string_view::npos; });
 }
 
+// The member of another protocol is ignored by the provider or dropped by the translator.
+bool LimitsOutput(const routes::RouteInfo& route, std::string_view member) {
+  if (route.dialect == model::Dialect::kResponses) {
+    return member == "max_output_tokens";
+  }
+  if (member == "max_completion_tokens") {
+    return route.dialect == model::Dialect::kChat;
+  }
+  return member == "max_tokens" && route.model_in != routes::ModelIn::kPath;
+}
+
 }  // namespace
 
 Rejected ClientRequest::Scan(model::UsageRecord& record) {
@@ -78,7 +89,7 @@ void ClientRequest::TakeScan(const llm::RequestScan& scan) {
   usage_at_ = scan.usage_at;
   usage_edit_ = scan.usage_edit;
   empty_object_ = scan.empty_object;
-  max_tokens_ = scan.max_tokens;
+  max_tokens_ = scan.max_tokens > 0 && LimitsOutput(*rules_, scan.max_tokens_name) ? scan.max_tokens : 0;
   stream_ = scan.stream || rules_->streaming == routes::Streaming::kAlways;
 }
 

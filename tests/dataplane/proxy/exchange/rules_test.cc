@@ -91,9 +91,7 @@ std::vector<Example> AllExamples() {
 bool IsFree(const Example& example) {
   const std::string_view path = example.route->path;
   return path == "/v1/messages/count_tokens" || path == "/v1/responses/input_tokens" || path == "/v1/files" ||
-         path == "/v1/uploads" || path == "/v1/conversations" || path == "/v1/responses/" ||
-         example.route->suffix == ":countTokens" ||
-         (path == "/v1/chat/completions/" && example.route->matching == routes::Matching::kPrefix);
+         path == "/v1/uploads" || path == "/v1/conversations" || example.route->suffix == ":countTokens";
 }
 
 TEST_CASE("a spent budget or token limit stops every route that can cost") {
@@ -153,7 +151,11 @@ TEST_CASE("a key with allowed_models may make calls that run no model") {
   gateway.key.allowed_models = {{"gpt-4o", "gemini"}};
   CHECK(gateway.Try(Get("/v1/responses/resp_1")) == 0);
   CHECK(gateway.Try(Get("/p/openai/v1/responses/resp_1")) == 0);
-  CHECK(gateway.Try(Post("/v1/files", "--b\r\n")) == 0);
+  std::string upload = Post("/v1/files", "--b\r\nContent-Disposition: form-data; name=\"file\"\r\n\r\nx\r\n--b--\r\n");
+  upload.replace(upload.find("application/json"), 16, "multipart/form-data; boundary=b");
+  CHECK(gateway.Try(upload) == 0);
+  CHECK(gateway.Try(Post("/v1/responses/resp_1/cancel", "")) == 0);
+  CHECK(gateway.Try(Post("/v1/conversations", R"({"model":"big","model":"big"})")) == 403);
   CHECK(gateway.Try(Post("/v1/batches/b1/cancel", "")) == 0);
   CHECK(gateway.Try(Post("/v1beta/models/gemini:batchEmbedContents", R"({"requests":[{"model":"models/gemini"}]})")) ==
         0);
@@ -162,6 +164,52 @@ TEST_CASE("a key with allowed_models may make calls that run no model") {
   CHECK(gateway.Try(Post("/p/openai/v1/unknown", "{}")) == 403);
   CHECK(gateway.Try(Post("/p/bedrock/model/big/converse", R"({"model":"gpt-4o"})")) == 403);
   CHECK(gateway.Try(Post("/p/bedrock/model/big/invoke", R"({"model":"gpt-4o"})")) == 403);
+}
+
+TEST_CASE("a path that a provider may read as one that generates is neither free nor without a model") {
+  for (const char* path : {"/v1/responses/", "/p/openai/v1/responses/", "/v1/chat/completions//",
+                           "/v1/responses/compact/", "/v1/responses//compact", "/v1/responses/%63ompact"}) {
+    CAPTURE(path);
+    Gateway spent;
+    spent.Limit(LimitUnit::kMicroUsd, 1000);
+    spent.Spend(1000);
+    CHECK(spent.Try(Post(path, R"({"model":"gpt-4o"})")) == 429);
+    Gateway restricted;
+    restricted.key.allowed_models = {{"gpt-4o"}};
+    for (const char* body : {R"({"model":"big","model":"big"})", R"({"model":"big","stream":0})", "{}"}) {
+      CHECK(restricted.Try(Post(path, body)) == 403);
+    }
+  }
+}
+
+TEST_CASE("usage that a free route reports is charged") {
+  Gateway gateway;
+  gateway.Limit(LimitUnit::kTokens, 10'000);
+  REQUIRE(gateway.Try(Post("/p/gemini/v1beta/models/gemini:countTokens", "{}")) == 0);
+  gateway.Ready();
+  gateway.Respond(Reply(200, R"({"usageMetadata":{"promptTokenCount":30,"candidatesTokenCount":20}})"));
+  CHECK(gateway.counters.Spent() == 50);
+}
+
+TEST_CASE("only the protocol's own limit on output caps the estimate of a cancelled stream") {
+  struct Case {
+    std::string path, member;
+    int64_t output;
+  };
+  for (const Case& one : std::vector<Case>{{"/v1/chat/completions", "max_tokens", 1},
+                                           {"/v1/chat/completions", "max_completion_tokens", 1},
+                                           {"/v1/chat/completions", "max_output_tokens", 2},
+                                           {"/v1/responses", "max_output_tokens", 1},
+                                           {"/v1/responses", "max_tokens", 2},
+                                           {"/p/openai/v1beta/models/m:streamGenerateContent", "max_tokens", 2}}) {
+    CAPTURE(one.path, one.member);
+    Gateway gateway;
+    REQUIRE(gateway.Try(Post(one.path, R"({"model":"gpt-4o","stream":true,")" + one.member + R"(":1})")) == 0);
+    gateway.Ready();
+    gateway.Respond(std::string(kSseHead) + Chunk("data: {\"delta\":\"wordword\"}\n\n"));
+    gateway.ClientLeaves();
+    CHECK(gateway.record().tokens.output == one.output);
+  }
 }
 
 TEST_CASE("a photo is estimated as an image, and base64 in a text as text") {
