@@ -138,6 +138,7 @@ Key KeyOf(const Question& question, Readers readers, crypto::Sha256& sha256) {
   add(readers == Readers::kKey ? question.key->id : readers == Readers::kUserPath ? question.key->user_path : "");
   add_number(question.guards_number);
   add_number(reinterpret_cast<uintptr_t>(question.rules));
+  add(question.of_filters);
   add(question.provider->name);
   add(question.provider->authority);
   add(question.provider->base_path);

@@ -21,8 +21,9 @@ struct Question {
   std::string_view model_there;  // the provider's name of the model
   const model::Provider* provider = nullptr;
   const model::AuthKey* key = nullptr;
-  uint64_t guards_number = 0;   // model::Catalog
-  const void* rules = nullptr;  // steps::StepList::Features
+  uint64_t guards_number = 0;        // model::Catalog
+  const void* rules = nullptr;       // steps::StepList::Features
+  std::string_view of_filters = {};  // steps::Step::AppendCacheKey
 };
 
 // What the caller's Cache-Control says.
@@ -40,8 +41,8 @@ bool IsRepeatable(const routes::RouteInfo& route, std::string_view body);
 
 Key KeyOf(const Question& question, Readers readers, crypto::Sha256& sha256);
 
-// Whether the body of an answer with status 200 is complete and holds no error. A stream may end early without any
-// other sign than its missing last event.
+// Whether a response with status 200 has content, came to its regular end and holds no error. A stream may end early
+// without any other sign than its missing last event.
 bool IsWhole(const routes::RouteInfo& route, bool events, std::string_view body);
 
 }  // namespace aurora::cache

@@ -10,13 +10,14 @@
 #include <array>
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <string_view>
 
-#include "dataplane/http/payload/errors.h"
-#include "dataplane/http/payload/json_scan.h"
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/base/types/types.h"
 #include "dataplane/base/types/usage_record.h"
+#include "dataplane/http/payload/errors.h"
+#include "dataplane/http/payload/json_scan.h"
 #include "dataplane/http/routes/route_info.h"
 #include "shared/base/time.h"
 #include "shared/http/message.h"
@@ -85,7 +86,7 @@ struct Work {
   std::string_view text;
   llm::ApiError error;
   model::Outcome outcome = model::Outcome::kRejected;  // with kBlock: how the request is counted
-  const Question* question = nullptr;  // owned by the step, which must keep it until OnReply
+  const Question* question = nullptr;                  // owned by the step, which must keep it until OnReply
 };
 
 // The complete request.
@@ -110,8 +111,8 @@ struct Attempt {
   llm::UsageEdit usage_edit = llm::UsageEdit::kNone;
   llm::ByteRange usage_at;
   bool empty_object = false;
-  bool form = false;        // the body is multipart/form-data, so the name has no quotes
-  bool model_fits = true;   // the body contains `model`; false: the path named it
+  bool form = false;       // the body is multipart/form-data, so the name has no quotes
+  bool model_fits = true;  // the body contains `model`; false: the path named it
 };
 
 // Replacements of parts of the body. Bounds: at most kMax, which must not overlap.
@@ -170,6 +171,9 @@ class Step {
     (void)status, (void)body;
     return Verdict::kPass;
   }
+  // Appends what the step's changes to the response depend on, besides the filtered request and the policy. The
+  // response cache makes it a part of its key. Called after the request has passed.
+  virtual void AppendCacheKey(std::string&) const {}
   // The exchange is over: the step writes into its record what it did.
   virtual void Settle(model::UsageRecord& record) const { (void)record; }
   // The exchange no longer needs this step. A step that belongs to a single exchange deletes itself here.

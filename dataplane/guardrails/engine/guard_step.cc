@@ -166,6 +166,15 @@ Verdict GuardStep::OnAnswer(int status, std::string_view body, steps::Work& work
   return Begin({.output = true, .user_path = user_path_}, body, work);
 }
 
+// Requests that differ only in their personal data are equal once they are redacted, but their responses are not.
+void GuardStep::AppendCacheKey(std::string& key) const {
+  report_.originals.AppendTo(key);
+  const std::vector<const Guardrail*>& judges = plan_.output.judges;
+  if (std::any_of(judges.begin(), judges.end(), [](const Guardrail* one) { return one->type == Type::kWebhook; })) {
+    key += user_path_;  // a webhook may decide by it
+  }
+}
+
 void GuardStep::Settle(model::UsageRecord& record) const {
   using model::Guarded;
   const Guardrail* by = report_.blocked != nullptr ? report_.blocked : report_.skipped;

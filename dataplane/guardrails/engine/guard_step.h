@@ -30,6 +30,7 @@ class GuardStep final : public steps::Step {
   steps::Verdict OnEnd(steps::Work& work) override;
   steps::Verdict OnAnswer(int status, std::string_view body, steps::Work& work) override;
   steps::Verdict OnReply(int status, std::string_view body, steps::Work& work) override;
+  void AppendCacheKey(std::string& key) const override;
   void Settle(model::UsageRecord& record) const override;
   void LetGo() override { delete this; }
   // The text without what pii_redact took out of the request.

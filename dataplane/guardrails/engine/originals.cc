@@ -33,4 +33,10 @@ std::string Originals::TakenOutOf(std::string text) const {
   return text;
 }
 
+void Originals::AppendTo(std::string& out) const {
+  for (const auto& [placeholder, value] : values_) {
+    out.append(placeholder).append(value).push_back('\0');
+  }
+}
+
 }  // namespace aurora::guard

@@ -22,6 +22,8 @@ class Originals {
   std::string_view ValueOf(std::string_view placeholder) const;
   // The text with the placeholders instead of the values.
   std::string TakenOutOf(std::string text) const;
+  // Appends every placeholder with its value. Different originals give different bytes.
+  void AppendTo(std::string& out) const;
 
  private:
   std::map<std::string, std::string, std::less<>> placeholders_;  // by value

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -51,6 +52,15 @@ class FilterChain {
   Filtered BeginRequest(const steps::Request& request);
   Filtered ContinueRequest(const steps::Request& request);
   Filtered OnRequestReply(int status, std::string_view reply, const steps::Request& request);
+
+  // What the policy's filters add to the key of the response cache, after the request has passed them.
+  std::string CacheKey() const {
+    std::string key;
+    for (int i = 0; i < policy_count_; ++i) {
+      At(i).AppendCacheKey(key);
+    }
+    return key;
+  }
 
   // Removes the filters of the previous attempt. Null: this one is not translated.
   void SetTranslation(std::unique_ptr<translation::Translation> translation) {

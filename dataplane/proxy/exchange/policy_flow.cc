@@ -117,6 +117,7 @@ void Exchange::Coordinator::Proceed(Outbox& out) {
   const bool first = workflows_ == nullptr || !workflows_->switched;
   if (context_.cache != nullptr && filters_.features().cache && request_.by_model() && first) [[unlikely]] {
     const model::Catalog& catalog = admission_.catalog();
+    const std::string of_filters = filters_.CacheKey();
     const cache::Question question{.route = &request_.route(),
                                    .path = request_.route().path,
                                    .target = request_.target(),
@@ -126,7 +127,8 @@ void Exchange::Coordinator::Proceed(Outbox& out) {
                                    .provider = &catalog.providers[attempts_.target().provider],
                                    .key = &admission_.key(),
                                    .guards_number = catalog.guards_number,
-                                   .rules = filters_.features().rules};
+                                   .rules = filters_.features().rules,
+                                   .of_filters = of_filters};
     if (const Rejected rejected = cache_.Find(context_, question, client_, record())) {
       Reject(*rejected, out);
       return;

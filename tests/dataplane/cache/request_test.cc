@@ -89,6 +89,7 @@ TEST_CASE("everything that an answer depends on is in its key, and who calls onl
   CHECK(changed([](Question& q) { q.path = "/v1/completions"; }));
   CHECK(changed([](Question& q) { q.guards_number = 1; }));
   CHECK(changed([&](Question& q) { q.rules = &rules; }));
+  CHECK(changed([](Question& q) { q.of_filters = "[EMAIL_1]a@b.org"; }, Readers::kAll));
   CHECK(changed([&](Question& q) { q.provider = &moved; }));
   const auto as_colleague = [&](Question& q) { q.key = &colleague; };
   const auto as_stranger = [&](Question& q) { q.key = &stranger; };

@@ -41,7 +41,8 @@ void CacheLookup::Copy(const http::Head& head, bool decompressed, ClientResponse
 
 void CacheLookup::Store(const Context& context, const routes::RouteInfo& route, const model::UsageRecord& record,
                         const translation::Translation* translation, const ClientResponse& client) {
-  if (record.outcome != model::Outcome::kSuccess || record.unread) {
+  // A hit passes no guardrail, so what one could not check is not stored.
+  if (record.outcome != model::Outcome::kSuccess || record.unread || record.guarded == model::Guarded::kSkipped) {
     return;
   }
   const bool events = client.events();
