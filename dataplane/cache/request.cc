@@ -6,7 +6,6 @@
 #include <string>
 
 #include "dataplane/translate/ir/json.h"
-#include "dataplane/translate/protocols/table.h"
 #include "shared/http/message.h"
 
 namespace aurora::cache {
@@ -152,23 +151,6 @@ Key KeyOf(const Question& question, Readers readers, crypto::Sha256& sha256) {
   });
   add(question.body);
   return sha256.Finish();
-}
-
-bool IsWhole(const routes::RouteInfo& route, bool events, std::string_view body) {
-  // A text of the answer cannot contain what is looked for here: JSON escapes its quotes, line breaks and zeros.
-  const auto has = [body](std::string_view bytes) { return body.find(bytes) != std::string_view::npos; };
-  if (body.empty() || has("\"error\":{") || has("\"error\": {")) {
-    return false;
-  }
-  const dialect::ResponseFormat& format = dialect::InfoOf(route.dialect).response;
-  if (route.action == routes::Action::kGenerate &&
-      std::any_of(format.failure_marks.begin(), format.failure_marks.end(), has)) {
-    return false;
-  }
-  if (!events) {
-    return body.find_first_of("{[") != std::string_view::npos;
-  }
-  return route.streaming != routes::Streaming::kNever && format.has_end(body);
 }
 
 }  // namespace aurora::cache

@@ -41,8 +41,4 @@ bool IsRepeatable(const routes::RouteInfo& route, std::string_view body);
 
 Key KeyOf(const Question& question, Readers readers, crypto::Sha256& sha256);
 
-// Whether a response with status 200 has content, came to its regular end and holds no error. A stream may end early
-// without any other sign than its missing last event.
-bool IsWhole(const routes::RouteInfo& route, bool events, std::string_view body);
-
 }  // namespace aurora::cache

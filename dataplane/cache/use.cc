@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "dataplane/cache/response.h"
+
 namespace aurora::cache {
 
 std::unique_ptr<Use> Use::Begin(Answers& answers, const Question& question, Instant now, crypto::Sha256& sha256) {

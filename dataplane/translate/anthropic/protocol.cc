@@ -119,7 +119,6 @@ constinit const ProtocolInfo kMessagesProtocol{
                  .stream_type = kServerSentEvents,
                  .stream_end = StreamEnd::kLastEvent,
                  .has_end = HasMessagesEnd,
-                 .failure_marks = {},
                  .locate_text = nullptr},
     .errors = &kMessagesErrorFormat,
     .counter = &kMessagesCounter,

@@ -97,7 +97,6 @@ constinit const ProtocolInfo kConverseProtocol{
                  .stream_type = "application/vnd.amazon.eventstream",
                  .stream_end = StreamEnd::kStopReason,
                  .has_end = HasConverseEnd,
-                 .failure_marks = {},
                  .locate_text = nullptr},
     .errors = &kConverseErrorFormat,
     .counter = &kConverseCounter,

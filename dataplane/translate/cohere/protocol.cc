@@ -23,7 +23,6 @@ constexpr FieldRule kCohereFields[] = {
 constexpr std::string_view kCoherePromptMembers[] = {"messages"};
 
 // Values of finish_reason.
-constexpr std::string_view kCohereFailureMarks[] = {"\"ERROR\"", "\"TIMEOUT\""};
 
 void AppendCohereCall(const Call& /*call*/, std::string& out) {
   out += "/chat";
@@ -76,7 +75,6 @@ constinit const ProtocolInfo kCohereProtocol{
                  .stream_type = kServerSentEvents,
                  .stream_end = StreamEnd::kLastEvent,
                  .has_end = HasCohereEnd,
-                 .failure_marks = kCohereFailureMarks,
                  .locate_text = LocateCohereText},
     .errors = &kCohereErrorFormat,
     .counter = nullptr,

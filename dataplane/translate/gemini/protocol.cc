@@ -133,7 +133,6 @@ constinit const ProtocolInfo kGeminiProtocol{
                  .stream_type = kServerSentEvents,
                  .stream_end = StreamEnd::kStopReason,
                  .has_end = HasGeminiEnd,
-                 .failure_marks = {},
                  .locate_text = nullptr},
     .errors = &kGeminiErrorFormat,
     .counter = &kGeminiCounter,

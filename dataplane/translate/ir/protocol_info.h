@@ -91,8 +91,6 @@ struct ResponseFormat {
   StreamEnd stream_end = kRequired;
   // Whether the bytes of a stream contain its regular end. No text of the model may be mistaken for it.
   bool (*has_end)(std::string_view stream) = kRequired;
-  // Bytes that show that generation failed although the status is 200 and there is no member `error`.
-  std::span<const std::string_view> failure_marks = kRequired;
   // It also gets the events of other protocols, because /p/ does not name one. Null: the events need more than
   // EventText can say, and dataplane/guardrails/content/events.cc reads them.
   EventText (*locate_text)(Json event) = kRequired;

@@ -140,7 +140,6 @@ constinit const ProtocolInfo kChatProtocol{
                  .stream_type = kServerSentEvents,
                  .stream_end = StreamEnd::kStopReason,
                  .has_end = HasChatEnd,
-                 .failure_marks = {},
                  .locate_text = nullptr},
     .errors = &kOpenAiErrorFormat,
     .counter = nullptr,

@@ -110,7 +110,6 @@ constinit const ProtocolInfo kResponsesProtocol{
                  .stream_type = kServerSentEvents,
                  .stream_end = StreamEnd::kLastEvent,
                  .has_end = HasResponsesEnd,
-                 .failure_marks = {},
                  .locate_text = nullptr},
     .errors = &kOpenAiErrorFormat,
     .counter = &kResponsesCounter,

@@ -2,11 +2,7 @@
 
 #include <functional>
 #include <string>
-#include <utility>
-#include <vector>
 
-#include "dataplane/http/payload/frame.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "tests/dataplane/http/routes/route_at.h"
 #include "tests/support/test.h"
 
@@ -97,40 +93,6 @@ TEST_CASE("everything that an answer depends on is in its key, and who calls onl
   CHECK_FALSE(changed(as_colleague, Readers::kUserPath));
   CHECK(changed(as_stranger, Readers::kUserPath));
   CHECK_FALSE(changed(as_stranger, Readers::kAll));
-}
-
-TEST_CASE("an answer that ended early or reports an error is not whole") {
-  CHECK(IsWhole(routes::kChatCompletions, false, R"({"choices":[]})"));
-  CHECK_FALSE(IsWhole(routes::kChatCompletions, false, R"({"error":{"message":"busy"}})"));
-  CHECK(IsWhole(RouteAt("/v1/responses"), false, R"({"error":null,"output":[]})"));
-  CHECK_FALSE(IsWhole(routes::kChatCompletions, false, ""));
-  CHECK(IsWhole(routes::kChatCompletions, true, "data: {}\n\ndata: [DONE]\n\n"));
-  CHECK_FALSE(IsWhole(routes::kChatCompletions, true, "data: {}\n\n"));
-  CHECK(IsWhole(routes::kMessages, true, "event: message_stop\ndata: {}\n\n"));
-  CHECK_FALSE(IsWhole(routes::kMessages, true, "event: message_start\ndata: {}\n\n"));
-  CHECK_FALSE(IsWhole(RouteAt("/v1/responses"), true, "event: response.incomplete\ndata: {}\n\n"));
-  CHECK_FALSE(IsWhole(RouteAt("/v2/chat"), false, R"({"finish_reason":"ERROR","message":{}})"));
-}
-
-TEST_CASE("a text that speaks of the end of a stream does not end it") {
-  std::string converse;
-  const size_t begin = llm::BeginFrame("messageStop", false, converse);
-  llm::EndFrame(begin, converse);
-  const std::vector<std::pair<std::string, std::string>> ends = {
-      {"/v1/chat/completions", "data: [DONE]\n\n"},
-      {"/v1/messages", "event: message_stop\ndata: {}\n\n"},
-      {"/v1/responses", "event: response.completed\ndata: {}\n\n"},
-      {"/v1beta/models/m:generateContent", R"(data: {"candidates":[{"finishReason":"STOP"}]})"},
-      {"/model/m/converse", converse},
-      {"/v2/chat", "event: message-end\ndata: {\"type\":\"message-end\"}\n\n"}};
-  for (const auto& [path, end] : ends) {
-    INFO(end);
-    std::string text = "data: {\"text\":\"";
-    dialect::AppendEscaped(text, "messageStop, message-end, " + end);
-    text += "\"}\n\n";
-    CHECK_FALSE(IsWhole(RouteAt(path), true, text));
-    CHECK(IsWhole(RouteAt(path), true, text + end));
-  }
 }
 
 }  // namespace aurora::cache

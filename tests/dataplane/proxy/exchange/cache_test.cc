@@ -28,9 +28,11 @@ class OneLoop final : public cache::Answers {
 constexpr std::string_view kAskWhole = R"({"model":"gpt-4o","messages":[]})";
 constexpr std::string_view kAskStream =
     R"({"model":"gpt-4o","messages":[],"stream":true,"stream_options":{"include_usage":true}})";
-const std::string kCounted = R"({"choices":[],"usage":{"prompt_tokens":3,"completion_tokens":2}})";
+const std::string kCounted = R"({"choices":[{"message":{"content":"a"},"finish_reason":"stop"}],)"
+                             R"("usage":{"prompt_tokens":3,"completion_tokens":2}})";
 const std::string kCountedEvents =
-    "data: {\"choices\":[{}]}\n\ndata: {\"choices\":[],\"usage\":{\"prompt_tokens\":3,\"completion_tokens\":2}}\n\n";
+    "data: {\"choices\":[{\"delta\":{\"content\":\"a\"},\"finish_reason\":\"stop\"}]}\n\n"
+    "data: {\"choices\":[],\"usage\":{\"prompt_tokens\":3,\"completion_tokens\":2}}\n\n";
 
 struct Cached : Harness {
   Cached() { context.cache = &answers; }
@@ -88,6 +90,7 @@ TEST_CASE("a stream is replayed as a stream, event for event") {
 TEST_CASE("an answer that is no whole success is not kept") {
   Cached h;
   h.Ask(kAskWhole, Reply(400, "{}"));
+  h.Ask(kAskWhole, Reply(200, R"({"choices":[],"usage":{"prompt_tokens":3,"completion_tokens":2}})"));
   h.Ask(kAskWhole, Reply(200, R"({"error":{"message":"busy"}})"));
   h.Ask(kAskWhole, Reply(200, std::string(5000, ' ') + kCounted));                 // longer than one answer may be
   h.Ask(kAskStream, std::string(kSseHead) + Chunk(kCountedEvents) + "0\r\n\r\n");  // its last event is missing
@@ -96,7 +99,7 @@ TEST_CASE("an answer that is no whole success is not kept") {
 
 TEST_CASE("the caller can refuse an old answer, refuse to leave one, and refuse to wait for a new one") {
   Cached h;
-  const std::string newer = R"({"choices":[1],"usage":{"prompt_tokens":3,"completion_tokens":2}})";
+  const std::string newer = R"({"id":"newer",)" + kCounted.substr(1);
   CHECK(Has(h.Ask(kAskWhole, "", "Cache-Control: only-if-cached\r\n"), "not_cached"));
   h.Ask(kAskWhole, Reply(200, kCounted), "Cache-Control: no-store\r\n");
   CHECK(h.answers.lru.size() == 0);
