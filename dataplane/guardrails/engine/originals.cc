@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <utility>
-#include <vector>
 
 namespace aurora::guard {
 
@@ -21,16 +20,33 @@ std::string_view Originals::ValueOf(std::string_view placeholder) const {
   return found == values_.end() ? std::string_view() : std::string_view(found->second);
 }
 
-std::string Originals::TakenOutOf(std::string text) const {
-  std::vector<std::pair<std::string_view, std::string_view>> values(placeholders_.begin(), placeholders_.end());
-  // A value may be a part of a longer one.
-  std::sort(values.begin(), values.end(), [](const auto& a, const auto& b) { return a.first.size() > b.first.size(); });
-  for (const auto& [value, placeholder] : values) {
-    for (size_t at = text.find(value); at != std::string::npos; at = text.find(value, at + placeholder.size())) {
-      text.replace(at, value.size(), placeholder);
+// A value may be a part of a longer one, so the longest is taken.
+const Originals::Entry* Originals::ValueAtFront(std::string_view text) const {
+  while (!text.empty()) {
+    auto before = placeholders_.upper_bound(text);
+    if (before == placeholders_.begin()) {
+      break;
     }
+    const std::string& value = (--before)->first;
+    if (text.starts_with(value)) {
+      return &*before;
+    }
+    text = {text.begin(), std::mismatch(text.begin(), text.end(), value.begin(), value.end()).first};
   }
-  return text;
+  return nullptr;
+}
+
+std::string Originals::TakenOutOf(std::string text) const {
+  if (placeholders_.empty()) {
+    return text;
+  }
+  std::string out;
+  for (std::string_view rest = text; !rest.empty();) {
+    const Entry* found = ValueAtFront(rest);
+    out += found == nullptr ? rest.substr(0, 1) : std::string_view(found->second);
+    rest.remove_prefix(found == nullptr ? 1 : found->first.size());
+  }
+  return out;
 }
 
 void Originals::AppendTo(std::string& out) const {

@@ -7,6 +7,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "dataplane/guardrails/pii/pii.h"
 
@@ -26,6 +27,10 @@ class Originals {
   void AppendTo(std::string& out) const;
 
  private:
+  using Entry = std::pair<const std::string, std::string>;
+  // The entry of `placeholders_` whose value the text begins with; null: none.
+  const Entry* ValueAtFront(std::string_view text) const;
+
   std::map<std::string, std::string, std::less<>> placeholders_;  // by value
   std::map<std::string, std::string, std::less<>> values_;        // by placeholder
   std::map<pii::Entity, size_t> counts_;

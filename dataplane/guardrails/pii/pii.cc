@@ -39,13 +39,28 @@ bool MayBegin(std::string_view text, size_t at) {
   return (letter || c == '+' || c == '(' || c == ':') && (at == 0 || !IsAlnum(text[at - 1]));
 }
 
-// The end of the plain word that begins at `at`, or `at` itself if the word may be a part of a find.
-size_t SkipWord(std::string_view text, size_t at) {
-  size_t end = at;
-  while (end < text.size() && IsLetter(text[end])) {
-    ++end;
+size_t EndOfLetters(std::string_view text, size_t at) {
+  while (at < text.size() && IsLetter(text[at])) {
+    ++at;
   }
-  return end < text.size() && !IsLocal(text[end]) && text[end] != '@' && text[end] != ':' ? end : at;
+  return at;
+}
+
+// Whether a word of letters that ends here may be a part of a find.
+bool MayGoOn(std::string_view text, size_t end) {
+  return end == text.size() || IsLocal(text[end]) || text[end] == '@' || text[end] == ':';
+}
+
+Pii FindAt(const Sight& sight, uint8_t entities) {
+  for (const Matcher& matcher : kMatchers) {
+    if ((entities & matcher.entity) == 0) {
+      continue;
+    }
+    if (const Span span = matcher.match(sight); span.match != Match::kNo) {
+      return {span.match, sight.begin, span.end, matcher.entity};
+    }
+  }
+  return {};
 }
 
 }  // namespace
@@ -58,20 +73,14 @@ std::string_view PlaceholderOf(Entity entity) {
 }
 
 Pii FindPii(std::string_view text, size_t at, uint8_t entities, bool last) {
-  for (; at < text.size(); ++at) {
-    at = SkipWord(text, at);
-    if (!MayBegin(text, at)) {
-      continue;
-    }
-    for (const Matcher& matcher : kMatchers) {
-      if ((entities & matcher.entity) == 0) {
-        continue;
-      }
-      const Span span = matcher.match({text, at, last});
-      if (span.match != Match::kNo) {
-        return {span.match, at, span.end, matcher.entity};
+  while (at < text.size()) {
+    const size_t end = EndOfLetters(text, at);
+    if ((end == at || MayGoOn(text, end)) && MayBegin(text, at)) {
+      if (const Pii found = FindAt({text, at, last}, entities); found.match != Match::kNo) {
+        return found;
       }
     }
+    at = end + 1;  // nothing begins behind a letter, so each word is read once
   }
   return {};
 }

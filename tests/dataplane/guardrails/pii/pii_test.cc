@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "dataplane/guardrails/engine/redactor.h"
+#include "tests/dataplane/guardrails/cpu_time.h"
 #include "tests/support/test.h"
 
 namespace aurora::pii {
@@ -116,6 +117,52 @@ TEST_CASE("text without personal data is kept back for one word at most") {
   CHECK(out == "The quick brown ");
   redactor.Push(flow, "x jumps. ", false, out);
   CHECK(out == "The quick brown fox jumps. ");
+}
+
+// Quadratic work would be 30 times slower.
+TEST_CASE("one long text takes about as long as thirty that are a thirtieth of it, whatever it repeats") {
+  constexpr size_t kTimes = 30;
+  const guard::Guardrail guardrail;
+  for (const std::string_view unit :
+       {"ACGT",  "a1",      "a.",       "a@",       "a@b.", "a-",     "_",  "é",         "1",
+        "1 ",    "1.",      "1-",       "(1) ",     "+1",   "0",      "f:", "::",        "4111 ",
+        "DE89 ", "123-45-", "a@b.org ", "a@b.org:", "\"",   "\"\\\\", "[",  "[\"\\ud83d"}) {
+    for (const std::string_view end : {"", "@"}) {
+      std::string small;
+      std::string large;
+      while (small.size() < 1000) {
+        small += unit;
+      }
+      for (size_t i = 0; i < kTimes; ++i) {
+        large += small;
+      }
+      small += end;
+      large += end;
+      const auto redact = [&guardrail](const std::string& text, size_t times) {
+        for (size_t i = 0; i < times; ++i) {
+          guard::Flow flow;
+          std::string out;
+          guard::Redactor(guardrail).Push(flow, text, true, out);
+        }
+      };
+      INFO(unit << " and " << end);
+      CHECK(guard::CpuTimeOf([&] { redact(large, 1); }) < 8 * guard::CpuTimeOf([&] { redact(small, kTimes); }) + 100);
+    }
+  }
+}
+
+TEST_CASE("the originals are taken out of a text, the longest first, in a time that hardly depends on their number") {
+  guard::Originals few;
+  for (const std::string_view value : {"a@b.co", "a@b.co.uk", "a@b.com", "ba@b.co"}) {
+    few.Replace(kEmail, value);
+  }
+  CHECK(few.TakenOutOf("a@b.co.uk a@b.co.us ba@b.co a@b.c") == "[EMAIL_2] [EMAIL_1].us [EMAIL_4] a@b.c");
+  guard::Originals many;
+  for (int i = 0; i < 20'000; ++i) {
+    many.Replace(kEmail, "a" + std::to_string(i) + "@b.co");
+  }
+  const std::string text(10'000, 'a');
+  CHECK(guard::CpuTimeOf([&] { many.TakenOutOf(text); }) < 100 * guard::CpuTimeOf([&] { few.TakenOutOf(text); }));
 }
 
 }  // namespace aurora::pii
