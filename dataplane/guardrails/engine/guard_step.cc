@@ -54,6 +54,18 @@ Verdict GuardStep::Block(bool output, steps::Work& work) const {
   return Verdict::kBlock;
 }
 
+// on_error does not apply: the requests of another key could keep the thread busy, and so switch a guardrail off.
+Verdict GuardStep::RejectAsBusy(bool output, steps::Work& work) {
+  const auto applies =
+      std::find_if(plan_.guardrails.begin(), plan_.guardrails.end(),
+                   [output](const GuardrailPtr& one) { return output ? one->output || one->restore : one->input; });
+  report_.blocked = (applies == plan_.guardrails.end() ? plan_.guardrails.front() : *applies).get();
+  const std::string message = "Guardrail '" + report_.blocked->name + "' could not check this " +
+                              (output ? "response" : "request") + " in time, because the gateway is busy. Try again.";
+  work.error = {503, "guardrail_busy", work.arena.Copy(message), ""};
+  return Verdict::kBlock;
+}
+
 Verdict GuardStep::Begin(const Passage::Subject& subject, std::string_view content, steps::Work& work) {
   run_ = std::make_shared<Aside>(catalog_, plan_, subject, content);
   if (run_->large) {
@@ -98,13 +110,7 @@ Verdict GuardStep::OnReply(int status, std::string_view body, steps::Work& work)
   aside_ = false;
   question_.job = nullptr;
   if (status == 0) {  // the other thread still has it, or has not begun
-    const bool output = run_->passage.output();
-    run_ = nullptr;
-    const bool passes = Unreadable(plan_, output, report_) &&
-                        (output || std::all_of(plan_.prompts.begin(), plan_.prompts.end(),
-                                               [this](const Guardrail* prompt) { return report_.Fail(*prompt); }));
-    work.text = text_;
-    return !passes ? Block(output, work) : text_.empty() ? Verdict::kPass : Verdict::kReplace;
+    return RejectAsBusy(std::exchange(run_, nullptr)->passage.output(), work);
   }
   report_ = std::move(run_->report);
   return Act(run_->state, work);
@@ -118,7 +124,7 @@ Verdict GuardStep::OnRequest(const steps::Request& request, steps::Work& work) {
                   ""};
     return Verdict::kBlock;
   }
-  if (request.body.empty()) {
+  if (request.body.empty() || (plan_.input.empty() && plan_.prompts.empty())) {
     return Verdict::kPass;
   }
   return Begin({.route = request.route, .dialect_there = request.dialect_there, .user_path = user_path_}, request.body,

@@ -43,6 +43,7 @@ class GuardStep final : public steps::Step {
   steps::Verdict RunAside(steps::Work& work);
   steps::Verdict Act(Passage::State state, steps::Work& work);
   steps::Verdict Block(bool output, steps::Work& work) const;
+  steps::Verdict RejectAsBusy(bool output, steps::Work& work);
 
   const std::shared_ptr<const model::Catalog> catalog_;
   const Plan& plan_;

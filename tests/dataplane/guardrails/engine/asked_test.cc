@@ -184,13 +184,6 @@ TEST_CASE("another thread checks what is large, with the same result") {
   CHECK(Has(rig.h.client, "Guardrail 'no-secrets' blocked this answer."));
   CHECK_FALSE(Has(rig.h.client, "xxx"));
 
-  for (const Guardrail& one : {NoSecrets(), prompt}) {
-    Asking slow({one});
-    slow.h.Send(Post(client.whole_path, WithText(client.asks, filler)));
-    slow.Reply(0, "");
-    CHECK(Has(slow.h.client, "Guardrail '" + one.name + "' cannot check this request"));
-  }
-
   Asking gone({NoSecrets()});
   gone.h.Send(Post(client.whole_path, WithText(client.asks, filler)));
   const std::shared_ptr<steps::Job> job = gone.job;
@@ -198,6 +191,31 @@ TEST_CASE("another thread checks what is large, with the same result") {
   gone.h.exchange = nullptr;
   gone.h.context.snapshot = nullptr;
   job->Run();  // it needs nothing of the exchange
+}
+
+TEST_CASE("a text that the other thread did not check in time never passes, whatever on_error says") {
+  const Client& client = Clients()[0];
+  const std::string text = std::string(kAsideBytes, 'x') + " a@b.org";
+  for (const bool strict : {true, false}) {
+    for (Guardrail one : {NoSecrets(), Rail("pii", Type::kPiiRedact), Rail("rules", Type::kSystemPrompt)}) {
+      one.block_on_error = strict;
+      Asking rig({one});
+      rig.h.Send(Post(client.whole_path, WithText(client.asks, text)));
+      rig.Reply(0, "");
+      CHECK_FALSE(Has(rig.h.TakeLog(), "dial"));
+      CHECK(Has(rig.h.client, "HTTP/1.1 503 "));
+      CHECK(Has(rig.h.client, "Guardrail '" + one.name + "' could not check this request in time"));
+      CHECK(rig.record().guarded == Guarded::kBlocked);
+    }
+    Guardrail pii = Rail("pii", Type::kPiiRedact, false, true);
+    pii.block_on_error = strict;
+    Asking rig({pii});
+    REQUIRE(rig.Sent(client.whole_path, WithText(client.asks, text)) != "");  // nothing checks it, so it does not wait
+    rig.h.Respond(Reply(200, WithText(client.answers, text)));
+    rig.Reply(0, "");
+    CHECK(Has(rig.h.client, "guardrail_busy"));
+    CHECK_FALSE(Has(rig.h.client, "a@b.org"));
+  }
 }
 
 TEST_CASE("a long stream goes from the other thread to its judge and back") {
