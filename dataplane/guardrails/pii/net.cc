@@ -1,5 +1,6 @@
 // E-mail and IP addresses.
 #include <algorithm>
+#include <iterator>
 
 #include "dataplane/guardrails/pii/pii.h"
 
@@ -9,6 +10,13 @@ namespace {
 constexpr size_t kLocalMax = 64;
 constexpr size_t kDomainMax = 253;
 constexpr size_t kLabelMax = 63;
+constexpr size_t kFolderMax = 64;
+
+// What follows the last dot in names such as "logo@2x.png" and "getty@tty1.service". None is a top-level domain.
+constexpr std::string_view kFileEndings[] = {
+    "avif", "bmp",  "cjs",   "css",  "gif", "gz",  "heic", "html", "ico",     "jar",    "jpeg", "jpg",
+    "js",   "json", "jsx",   "mjs",  "pdf", "png", "scss", "svg",  "service", "socket", "tar",  "tgz",
+    "tif",  "tiff", "timer", "toml", "ts",  "tsx", "txt",  "wasm", "webp",    "xml",    "yaml", "yml"};
 
 // Whether the character before a place belongs to the same word.
 bool InWord(std::string_view text, size_t at) {
@@ -28,8 +36,15 @@ bool IsLabel(std::string_view label) {
   return !label.empty() && label.size() <= kLabelMax && label.front() != '-' && label.back() != '-';
 }
 
+bool IsFileEnding(std::string_view label) {
+  return std::any_of(std::begin(kFileEndings), std::end(kFileEndings), [label](std::string_view ending) {
+    return std::equal(label.begin(), label.end(), ending.begin(), ending.end(),
+                      [](char a, char b) { return (a | 0x20) == b; });
+  });
+}
+
 bool IsTopLevel(std::string_view label) {
-  return IsLabel(label) && label.size() >= 2 &&
+  return IsLabel(label) && label.size() >= 2 && !IsFileEnding(label) &&
          (label.starts_with("xn--") ||
           std::none_of(label.begin(), label.end(), [](char c) { return !IsLetter(c) && !IsWideLetter(c); }));
 }
@@ -50,6 +65,50 @@ size_t DomainSize(std::string_view run) {
     begin = end + 1;
   }
   return size;
+}
+
+// "4.17.21-rc.final", as in the name of a package. "163.com" is a domain.
+bool IsVersion(std::string_view run) {
+  size_t at = run.starts_with('v') ? 1 : 0;
+  for (int number = 0; number < 2; ++number) {
+    const size_t end = run.find_first_not_of("0123456789", at);
+    if (end == at || end == std::string_view::npos || run[end] != '.') {
+      return false;
+    }
+    at = end + 1;
+  }
+  return true;
+}
+
+// Whether the path of a remote login follows, as git and scp write it: ":org/app.git", ":/srv".
+Match IsRemotePath(const Sight& s, size_t colon) {
+  if (s.At(colon) != ':') {
+    return Match::kNo;
+  }
+  size_t at = colon + 1;
+  while (at - colon <= kFolderMax &&
+         (IsAlnum(s.At(at)) || std::string_view("._-~").find(s.At(at)) != std::string_view::npos)) {
+    ++at;
+  }
+  return s.Cut(at) ? Match::kOpen : s.At(at) == '/' ? Match::kYes : Match::kNo;
+}
+
+// The domain of an address, from `domain` on.
+Span MatchDomain(const Sight& s, size_t domain) {
+  size_t at = domain;
+  while (at < s.text.size() && IsDomain(s.text[at]) && at - domain <= kDomainMax) {
+    ++at;
+  }
+  if (s.Cut(at)) {
+    return {Match::kOpen};
+  }
+  const std::string_view run = s.text.substr(domain, at - domain);
+  const size_t size = DomainSize(run);
+  if (size == 0 || IsVersion(run)) {
+    return {};
+  }
+  const Match remote = IsRemotePath(s, domain + size);
+  return remote == Match::kNo ? Span{Match::kYes, domain + size} : remote == Match::kOpen ? Span{Match::kOpen} : Span{};
 }
 
 int HexValue(char c) {
@@ -117,6 +176,27 @@ bool IsIpv6(std::string_view text) {
   return digit && groups > 0 && (gap ? groups < 8 : groups == 8);
 }
 
+// Addresses that are the same everywhere, and so say nothing about a person: loopback, "any", link-local, the local
+// multicast groups, broadcast, masks, and whole networks such as 10.0.0.0.
+bool IsCommonIpv4(std::string_view address) {
+  constexpr std::string_view kFronts[] = {"127.", "0.", "169.254.", "224.0.0.", "255.255."};
+  return address.ends_with(".0.0") ||
+         std::any_of(std::begin(kFronts), std::end(kFronts),
+                     [address](std::string_view front) { return address.starts_with(front); });
+}
+
+// The same for IPv6. Two short groups around "::" are no assigned address, but a slice or a name: "a[1::2]", "f32::E".
+bool IsCommonIpv6(std::string_view address) {
+  constexpr size_t kShortGroup = 3;
+  if (address.find('.') != std::string_view::npos) {
+    return address.starts_with("::") && IsCommonIpv4(address.substr(address.rfind(':') + 1));
+  }
+  const size_t gap = address.find("::");
+  const bool loopback = address.find_first_not_of("0:") >= address.size() - 1 && address.back() <= '1';
+  return loopback || (gap <= kShortGroup && address.find(':') == gap && address.rfind(':') == gap + 1 &&
+                      address.size() - gap - 2 <= kShortGroup);
+}
+
 }  // namespace
 
 Span MatchEmail(const Sight& s) {
@@ -136,18 +216,7 @@ Span MatchEmail(const Sight& s) {
   if (s.Cut(at)) {
     return {Match::kOpen};
   }
-  if (s.At(at) != '@' || local.back() == '.') {
-    return {};
-  }
-  const size_t domain = ++at;
-  while (at < s.text.size() && IsDomain(s.text[at]) && at - domain <= kDomainMax) {
-    ++at;
-  }
-  if (s.Cut(at)) {
-    return {Match::kOpen};
-  }
-  const size_t size = DomainSize(s.text.substr(domain, at - domain));
-  return size == 0 ? Span{} : Span{Match::kYes, domain + size};
+  return s.At(at) != '@' || local.back() == '.' || local == "git" ? Span{} : MatchDomain(s, at + 1);
 }
 
 Span MatchIpAddress(const Sight& s) {
@@ -178,12 +247,13 @@ Span MatchIpAddress(const Sight& s) {
   }
   if (const size_t dotted = DottedSize(run); dotted > 0) {
     // "192.0.2.1:8080" is an address with a port, "1.2.3.4.5" none at all.
-    return dotted == run.size() || run[dotted] == ':' ? Span{Match::kYes, s.begin + dotted} : Span{};
+    const bool whole = dotted == run.size() || run[dotted] == ':';
+    return whole && !IsCommonIpv4(run.substr(0, dotted)) ? Span{Match::kYes, s.begin + dotted} : Span{};
   }
   if (run.ends_with(':') && !run.ends_with("::")) {
     run.remove_suffix(1);
   }
-  return colon && IsIpv6(run) ? Span{Match::kYes, s.begin + run.size()} : Span{};
+  return colon && IsIpv6(run) && !IsCommonIpv6(run) ? Span{Match::kYes, s.begin + run.size()} : Span{};
 }
 
 }  // namespace aurora::pii

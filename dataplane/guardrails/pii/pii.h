@@ -1,7 +1,7 @@
 // FindPii: finds personal data in a text by the rules of each format.
 // Source: E.164 and the North American numbering plan (phones), ISO/IEC 7812 (cards), ISO 13616 (IBAN), RFC 5321
 // (e-mail), RFC 4291 (IPv6), the Social Security Administration's rules (SSN).
-// Thread: pure. Bounds: no find is longer than kPiiBytesMax, and the time is linear in the text.
+// Thread: pure. Bounds: kPiiBytesMax decide about a find, and the time is linear in the text.
 // Always: a find in the beginning of a text is the same in the whole text.
 #pragma once
 
@@ -17,7 +17,7 @@ enum Entity : uint8_t { kEmail = 1, kPhone = 2, kCreditCard = 4, kIban = 8, kIpA
 inline constexpr uint8_t kAllEntities = 63;
 inline constexpr std::array<Entity, 6> kEntities = {kEmail, kPhone, kCreditCard, kIban, kIpAddress, kUsSsn};
 
-inline constexpr size_t kPiiBytesMax = 320;
+inline constexpr size_t kPiiBytesMax = 400;
 // How many bytes before a text decide whether something may begin in it.
 inline constexpr size_t kPiiContext = 2;
 

@@ -165,4 +165,43 @@ TEST_CASE("the originals are taken out of a text, the longest first, in a time t
   CHECK(guard::CpuTimeOf([&] { many.TakenOutOf(text); }) < 100 * guard::CpuTimeOf([&] { few.TakenOutOf(text); }));
 }
 
+TEST_CASE("what only looks like personal data in source code stays, wherever the text is cut") {
+  const guard::Guardrail guardrail;
+  for (const std::string_view code : {"127.0.0.1",
+                                      "http://127.0.0.53:8080/x",
+                                      "listen 0.0.0.0:80",
+                                      "255.255.255.0",
+                                      "255.255.255.255",
+                                      "10.0.0.0/8",
+                                      "192.168.0.0/16",
+                                      "169.254.169.254",
+                                      "224.0.0.251",
+                                      "[::1]:80",
+                                      "0:0:0:0:0:0:0:1",
+                                      "::ffff:127.0.0.1",
+                                      "a[::2] + a[1::2]",
+                                      "f32::E",
+                                      "git@example.com:org/app.git",
+                                      "ssh://git@example.com/org/app.git",
+                                      "org-12@example.com:org/app.git",
+                                      "scp a deploy@example.com:/srv",
+                                      "me@example.com:~/a",
+                                      "logo@2x.png",
+                                      "img/icon@1.5x.WEBP",
+                                      "getty@tty1.service",
+                                      "lodash@4.17.21-rc.final",
+                                      "vue@3.4.1.min.js"}) {
+    for (size_t cut = 0; cut <= code.size(); ++cut) {
+      CHECK(Redacted(guardrail, code, cut) == code);
+    }
+  }
+  for (const std::string line :
+       {"<<128.0.0.1>>", "<<10.0.0.1>>", "<<192.168.1.20>>", "<<2a02::1>>", "<<ann@163.com>>", "<<digit@example.com>>",
+        "<<ann@example.com>>:secret", "<<ann@example.com>>: a/b", "<<ann@example.com>>.pdf", "<<ann@example.zip>>"}) {
+    const std::string text = Without(Without(line, "<<"), ">>");
+    CHECK(Marked(text, kAllEntities) == line);
+    CHECK(Redacted(guardrail, text, 0) == Redacted(guardrail, text, text.size()));
+  }
+}
+
 }  // namespace aurora::pii
