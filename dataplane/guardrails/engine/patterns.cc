@@ -12,6 +12,11 @@ namespace {
 // A kept text of this size is searched again only once it has grown by a quarter. So the time stays linear.
 constexpr size_t kAlwaysSearched = 1024;
 
+// The search for an unfinished match may begin at each instruction of its program, so both the number and the size of
+// its states grow with the program. Once they overflow RE2's cache, it is a hundred times slower. Up to this size they
+// fit.
+constexpr int kShardInstructions = 4096;
+
 RE2::Options PatternOptions() {
   RE2::Options options;
   options.set_log_errors(false);
@@ -23,12 +28,14 @@ re2::StringPiece Piece(std::string_view text) {
   return {text.data(), text.size()};
 }
 
-std::string AnyOf(const std::vector<const Guardrail*>& guardrails, std::string (*rewrite)(std::string_view, bool)) {
+void AddAlternative(const std::string& pattern, std::string& all) {
+  all += (all.empty() ? "" : "|") + pattern;
+}
+
+std::string AnyOf(const Guardrail& guardrail) {
   std::string all;
-  for (const Guardrail* guardrail : guardrails) {
-    for (const std::string& pattern : guardrail->patterns) {
-      all += (all.empty() ? "" : "|") + rewrite(pattern, guardrail->ignore_case);
-    }
+  for (const std::string& pattern : guardrail.patterns) {
+    AddAlternative(regex::Grouped(pattern, guardrail.ignore_case), all);
   }
   return "(?:" + all + ")";
 }
@@ -73,15 +80,59 @@ std::unique_ptr<Patterns> Patterns::Compile(std::vector<const Guardrail*> guardr
   }
   out->prefilter_ = PrefilterOf(out->guardrails_);
   if (streams) {
-    const std::string any = AnyOf(out->guardrails_, regex::Grouped);
-    out->at_end_ = std::make_unique<RE2>(any, options);
-    out->before_end_ = std::make_unique<RE2>(any + "\\C", options);
-    out->unfinished_ = std::make_unique<RE2>(AnyOf(out->guardrails_, regex::Unfinished) + "\\z", options);
-    if (!out->at_end_->ok() || !out->before_end_->ok() || !out->unfinished_->ok()) {
-      out->at_end_ = nullptr;
-    }
+    out->shards_ = ShardsOf(out->guardrails_);
   }
   return out;
+}
+
+// Empty: a pattern is too large.
+std::vector<Patterns::Shard> Patterns::ShardsOf(const std::vector<const Guardrail*>& guardrails) {
+  struct Alternatives {
+    std::string whole;
+    std::string unfinished;
+    int instructions = 0;
+  };
+  const RE2::Options options = PatternOptions();
+  std::vector<Alternatives> groups;
+  for (const Guardrail* guardrail : guardrails) {
+    for (const std::string& pattern : guardrail->patterns) {
+      const std::string unfinished = regex::Unfinished(pattern, guardrail->ignore_case);
+      const int instructions = RE2(unfinished, options).ProgramSize();
+      if (groups.empty() || groups.back().instructions + instructions > kShardInstructions) {
+        groups.emplace_back();
+      }
+      AddAlternative(regex::Grouped(pattern, guardrail->ignore_case), groups.back().whole);
+      AddAlternative(unfinished, groups.back().unfinished);
+      groups.back().instructions += instructions;
+    }
+  }
+  std::vector<Shard> shards;
+  for (const Alternatives& group : groups) {
+    Shard shard{std::make_unique<RE2>(group.whole, options),
+                std::make_unique<RE2>("(?:" + group.whole + ")\\C", options),
+                std::make_unique<RE2>("(?:" + group.unfinished + ")\\z", options)};
+    if (!shard.at_end->ok() || !shard.before_end->ok() || !shard.unfinished->ok()) {
+      return {};
+    }
+    shards.push_back(std::move(shard));
+  }
+  return shards;
+}
+
+bool Patterns::HasMatch(const Flow& flow, bool last) const {
+  return std::any_of(shards_.begin(), shards_.end(),
+                     [&](const Shard& shard) { return Matches(last ? *shard.at_end : *shard.before_end, flow); });
+}
+
+// The size of the text if no match has begun.
+size_t Patterns::FirstUnfinished(const Flow& flow) const {
+  size_t first = flow.text.size();
+  for (const Shard& shard : shards_) {
+    if (re2::StringPiece open; first > flow.context && Matches(*shard.unfinished, flow, &open)) {
+      first = std::min(first, static_cast<size_t>(open.data() - flow.text.data()));
+    }
+  }
+  return first;
 }
 
 // The strictest guardrail decides what becomes of a text that cannot be checked.
@@ -108,7 +159,7 @@ Finding Patterns::CheckWhole(std::string_view text) const {
 // The first guardrail with a match. Its patterns are compiled anew, which only a blocked stream has to wait for.
 const Guardrail* Patterns::Culprit(const Flow& flow, bool last) const {
   for (const Guardrail* guardrail : guardrails_) {
-    if (Matches(RE2(AnyOf({guardrail}, regex::Grouped) + (last ? "" : "\\C"), PatternOptions()), flow)) {
+    if (Matches(RE2(AnyOf(*guardrail) + (last ? "" : "\\C"), PatternOptions()), flow)) {
       return guardrail;
     }
   }
@@ -126,9 +177,9 @@ Finding Patterns::Push(Flow& flow, std::string_view part, bool last, std::string
   flow.begun = true;
   flow.text += part;
   if (last) {
-    const Finding finding = at_end_ == nullptr        ? CheckWhole(flow.text)
-                            : Matches(*at_end_, flow) ? Finding{Result::kBlocked, Culprit(flow, true)}
-                                                      : Finding{};
+    const Finding finding = shards_.empty()        ? CheckWhole(flow.text)
+                            : HasMatch(flow, true) ? Finding{Result::kBlocked, Culprit(flow, true)}
+                                                   : Finding{};
     if (finding.result != Result::kBlocked) {
       out.append(flow.text, flow.context);
       flow.text.clear();
@@ -143,15 +194,14 @@ Finding Patterns::Push(Flow& flow, std::string_view part, bool last, std::string
     flow.look_from = 0;
     return Failure();
   }
-  if (at_end_ == nullptr || flow.text.size() < flow.look_from) {
+  if (shards_.empty() || flow.text.size() < flow.look_from) {
     return {};
   }
-  if (Matches(*before_end_, flow)) {
+  if (HasMatch(flow, false)) {
     return {Result::kBlocked, Culprit(flow, false)};
   }
-  re2::StringPiece open;
   const size_t end = flow.text.size();
-  const size_t begin = Matches(*unfinished_, flow, &open) ? static_cast<size_t>(open.data() - flow.text.data()) : end;
+  const size_t begin = FirstUnfinished(flow);
   out.append(flow.text, flow.context, begin - flow.context);
   const size_t kept = begin > 0 ? begin - 1 : 0;
   flow.text.erase(0, kept);

@@ -1,7 +1,7 @@
 // Patterns: a Stage that blocks a text that matches a pattern. It holds the patterns of all regex_block guardrails that
 // run one after the other, so a text is read once for all of them.
 // Thread: immutable; RE2 locks its cache of states for itself. Bounds: kProgramBytes for each compiled form. The time
-// is linear in the text.
+// is linear in the text, and at most linear in the number of patterns.
 #pragma once
 
 #include <memory>
@@ -25,7 +25,17 @@ class Patterns final : public Stage {
   Finding Push(Flow& flow, std::string_view part, bool last, std::string& out) const override;
 
  private:
+  // Some of the patterns, for texts in parts.
+  struct Shard {
+    std::unique_ptr<RE2> at_end;      // a match anywhere, when the text has ended
+    std::unique_ptr<RE2> before_end;  // a match that is followed by another character, so that nothing can undo it
+    std::unique_ptr<RE2> unfinished;  // the earliest place from which more text may complete a match
+  };
+
   Patterns(std::vector<const Guardrail*> guardrails, const RE2::Options& options);
+  static std::vector<Shard> ShardsOf(const std::vector<const Guardrail*>& guardrails);
+  bool HasMatch(const Flow& flow, bool last) const;
+  size_t FirstUnfinished(const Flow& flow) const;
   Finding CheckWhole(std::string_view text) const;
   Finding Failure() const;
   const Guardrail* Culprit(const Flow& flow, bool last) const;
@@ -34,10 +44,7 @@ class Patterns final : public Stage {
   std::unique_ptr<const regex::Prefilter> prefilter_;  // null: each text is searched
   RE2::Set whole_;
   std::vector<const Guardrail*> owners_;  // of each pattern in `whole_`
-  // For texts in parts.
-  std::unique_ptr<RE2> at_end_;      // a match anywhere, when the text has ended; null: texts are kept until they end
-  std::unique_ptr<RE2> before_end_;  // a match that is followed by another character, so that nothing can undo it
-  std::unique_ptr<RE2> unfinished_;  // the earliest place from which more text may complete a match
+  std::vector<Shard> shards_;             // empty: a text in parts is kept until it ends
 };
 
 }  // namespace aurora::guard

@@ -1,12 +1,14 @@
 // Patterns on texts that arrive in parts: what is blocked, what is kept back, and what never depends on the cuts.
 #include "dataplane/guardrails/engine/patterns.h"
 
+#include <random>
 #include <string>
 #include <vector>
 
 #include <re2/re2.h>
 
 #include "dataplane/guardrails/regex/rewrite.h"
+#include "tests/dataplane/guardrails/cpu_time.h"
 #include "tests/support/test.h"
 
 namespace aurora::guard {
@@ -171,6 +173,39 @@ TEST_CASE("a text that stays open for too long cannot be checked") {
   CHECK(finding.by == &guardrail);
   CHECK(pushed > kHeldMax - 2000);
   CHECK(out.size() == pushed + 7);  // a guardrail that allows errors lets it go on
+}
+
+TEST_CASE("ten times the patterns take about ten times as long on a stream, and each of them is found") {
+  std::mt19937 random(1);
+  const auto word = [&random](size_t size) {
+    constexpr std::string_view kLetters = "eeettaaooiinnsshrdlucmfwypvbgk";
+    std::string out;
+    while (out.size() < size) {
+      out += kLetters[random() % kLetters.size()];
+    }
+    return out;
+  };
+  std::vector<std::string> parts;
+  while (parts.size() < 3000) {
+    parts.push_back(" " + word(2 + random() % 7));
+  }
+  const auto time_with = [&](size_t count) {
+    std::vector<std::string> phrases;
+    Guardrail guardrail = Blocking("g", {}, true);
+    while (phrases.size() < count) {
+      phrases.push_back(word(8) + " " + word(7));
+      guardrail.patterns.push_back("\\b" + phrases.back() + "\\b");
+    }
+    const auto patterns = Patterns::Compile({&guardrail}, true);
+    REQUIRE(patterns != nullptr);
+    for (const std::string& phrase : {phrases.front(), phrases[count / 2], phrases.back()}) {
+      const Passed passed = Run(*patterns, {"1 " + phrase.substr(0, 11), phrase.substr(11), ".", ""});
+      CHECK(passed.blocked == "g");
+      CHECK(passed.text == "1 ");
+    }
+    return CpuTimeOf([&] { CHECK(Run(*patterns, parts).blocked.empty()); });
+  };
+  CHECK(time_with(1000) < 60 * time_with(100));
 }
 
 }  // namespace aurora::guard
