@@ -55,8 +55,13 @@ std::unique_ptr<const regex::Prefilter> PrefilterOf(const std::vector<const Guar
   return regex::Prefilter::Build(all);
 }
 
-bool Matches(const RE2& pattern, const Flow& flow, re2::StringPiece* match = nullptr) {
-  return pattern.Match(Piece(flow.text), flow.context, flow.text.size(), RE2::UNANCHORED, match, match != nullptr);
+Finding Graver(const Finding& first, const Finding& second) {
+  return second.result == Result::kPassed ? first : second;
+}
+
+bool Matches(const RE2& pattern, const Window& window, re2::StringPiece* match = nullptr) {
+  return pattern.Match(Piece(window.text), window.context, window.text.size(), RE2::UNANCHORED, match,
+                       match != nullptr);
 }
 
 }  // namespace
@@ -119,17 +124,17 @@ std::vector<Patterns::Shard> Patterns::ShardsOf(const std::vector<const Guardrai
   return shards;
 }
 
-bool Patterns::HasMatch(const Flow& flow, bool last) const {
+bool Patterns::HasMatch(const Window& window, bool last) const {
   return std::any_of(shards_.begin(), shards_.end(),
-                     [&](const Shard& shard) { return Matches(last ? *shard.at_end : *shard.before_end, flow); });
+                     [&](const Shard& shard) { return Matches(last ? *shard.at_end : *shard.before_end, window); });
 }
 
 // The size of the text if no match has begun.
-size_t Patterns::FirstUnfinished(const Flow& flow) const {
-  size_t first = flow.text.size();
+size_t Patterns::FirstUnfinished(const Window& window) const {
+  size_t first = window.text.size();
   for (const Shard& shard : shards_) {
-    if (re2::StringPiece open; first > flow.context && Matches(*shard.unfinished, flow, &open)) {
-      first = std::min(first, static_cast<size_t>(open.data() - flow.text.data()));
+    if (re2::StringPiece open; first > window.context && Matches(*shard.unfinished, window, &open)) {
+      first = std::min(first, static_cast<size_t>(open.data() - window.text.data()));
     }
   }
   return first;
@@ -157,58 +162,94 @@ Finding Patterns::CheckWhole(std::string_view text) const {
 }
 
 // The first guardrail with a match. Its patterns are compiled anew, which only a blocked stream has to wait for.
-const Guardrail* Patterns::Culprit(const Flow& flow, bool last) const {
+const Guardrail* Patterns::Culprit(const Window& window, bool last) const {
   for (const Guardrail* guardrail : guardrails_) {
-    if (Matches(RE2(AnyOf(*guardrail) + (last ? "" : "\\C"), PatternOptions()), flow)) {
+    if (Matches(RE2(AnyOf(*guardrail) + (last ? "" : "\\C"), PatternOptions()), window)) {
       return guardrail;
     }
   }
   return guardrails_.front();
 }
 
+Finding Patterns::Search(Window& window, std::string_view part, bool last, std::string& out) const {
+  window.text += part;
+  if (last) {
+    const Finding finding = shards_.empty()          ? CheckWhole(window.text)
+                            : HasMatch(window, true) ? Finding{Result::kBlocked, Culprit(window, true)}
+                                                     : Finding{};
+    if (finding.result != Result::kBlocked) {
+      out.append(window.text, window.context);
+      window.text.clear();
+      window.context = 0;
+    }
+    return finding;
+  }
+  if (window.text.size() - window.context > kHeldMax) {
+    out.append(window.text, window.context);
+    window.text.erase(0, window.text.size() - 1);
+    window.context = 1;
+    window.look_from = 0;
+    return Failure();
+  }
+  if (shards_.empty() || window.text.size() < window.look_from) {
+    return {};
+  }
+  if (HasMatch(window, false)) {
+    return {Result::kBlocked, Culprit(window, false)};
+  }
+  const size_t end = window.text.size();
+  const size_t begin = FirstUnfinished(window);
+  out.append(window.text, window.context, begin - window.context);
+  const size_t kept = begin > 0 ? begin - 1 : 0;
+  window.text.erase(0, kept);
+  window.context = begin - kept;
+  const size_t held = end - begin;
+  window.look_from = held > kAlwaysSearched ? window.text.size() + held / 4 : 0;
+  return {};
+}
+
+Finding Patterns::CheckBothForms(std::string_view text) const {
+  const Finding raw = CheckWhole(text);
+  if (raw.result == Result::kBlocked || text.find('\\') == std::string_view::npos) {
+    return raw;
+  }
+  const std::string decoded = Unescaper::Decoded(text);
+  return decoded == text ? raw : Graver(raw, CheckWhole(decoded));
+}
+
+// What the search of the raw text lets through is decoded and searched again, from the first backslash on.
+Finding Patterns::SearchBothForms(Flow& flow, std::string_view part, bool last, std::string& out) const {
+  if (flow.decoded == nullptr && part.find('\\') != std::string_view::npos) {
+    flow.decoded = std::make_unique<Window>(Window{.text = flow.text.substr(0, flow.context), .context = flow.context});
+  }
+  const size_t begin = out.size();
+  const Finding raw = Search(flow, part, last, out);
+  const std::string_view passed = std::string_view(out).substr(begin);
+  if (flow.decoded == nullptr || raw.result == Result::kBlocked) {
+    flow.unescaper->Skip(passed);
+    return raw;
+  }
+  std::string decoded;
+  flow.unescaper->Push(passed, last, decoded);
+  out.resize(begin);
+  std::string decoded_passed;
+  const Finding finding = Search(*flow.decoded, decoded, last, decoded_passed);
+  out += flow.unescaper->Take(decoded_passed.size());
+  return Graver(raw, finding);
+}
+
 Finding Patterns::Push(Flow& flow, std::string_view part, bool last, std::string& out) const {
-  if (last && !flow.begun) {
-    const Finding finding = CheckWhole(part);
-    if (finding.result == Result::kPassed || finding.result == Result::kFailed) {
+  if (flow.unescaper == nullptr && last) {
+    const Finding finding = CheckBothForms(part);
+    if (finding.result != Result::kBlocked) {
       out += part;
     }
     return finding;
   }
-  flow.begun = true;
-  flow.text += part;
-  if (last) {
-    const Finding finding = shards_.empty()        ? CheckWhole(flow.text)
-                            : HasMatch(flow, true) ? Finding{Result::kBlocked, Culprit(flow, true)}
-                                                   : Finding{};
-    if (finding.result != Result::kBlocked) {
-      out.append(flow.text, flow.context);
-      flow.text.clear();
-      flow.context = 0;
-    }
-    return finding;
+  if (flow.unescaper == nullptr) {
+    flow.unescaper = std::make_unique<Unescaper>();
   }
-  if (flow.text.size() - flow.context > kHeldMax) {
-    out.append(flow.text, flow.context);
-    flow.text.erase(0, flow.text.size() - 1);
-    flow.context = 1;
-    flow.look_from = 0;
-    return Failure();
-  }
-  if (shards_.empty() || flow.text.size() < flow.look_from) {
-    return {};
-  }
-  if (HasMatch(flow, false)) {
-    return {Result::kBlocked, Culprit(flow, false)};
-  }
-  const size_t end = flow.text.size();
-  const size_t begin = FirstUnfinished(flow);
-  out.append(flow.text, flow.context, begin - flow.context);
-  const size_t kept = begin > 0 ? begin - 1 : 0;
-  flow.text.erase(0, kept);
-  flow.context = begin - kept;
-  const size_t held = end - begin;
-  flow.look_from = held > kAlwaysSearched ? flow.text.size() + held / 4 : 0;
-  return {};
+  return SearchBothForms(flow, part, last, out);
 }
 
 }  // namespace aurora::guard

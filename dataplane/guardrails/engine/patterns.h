@@ -1,5 +1,6 @@
 // Patterns: a Stage that blocks a text that matches a pattern. It holds the patterns of all regex_block guardrails that
-// run one after the other, so a text is read once for all of them.
+// run one after the other, so a text is read once for all of them. A text with JSON escapes is searched as it is and
+// decoded, because "C:\temp" in quotes may mean either.
 // Thread: immutable; RE2 locks its cache of states for itself. Bounds: kProgramBytes for each compiled form. The time
 // is linear in the text, and at most linear in the number of patterns.
 #pragma once
@@ -34,11 +35,14 @@ class Patterns final : public Stage {
 
   Patterns(std::vector<const Guardrail*> guardrails, const RE2::Options& options);
   static std::vector<Shard> ShardsOf(const std::vector<const Guardrail*>& guardrails);
-  bool HasMatch(const Flow& flow, bool last) const;
-  size_t FirstUnfinished(const Flow& flow) const;
+  bool HasMatch(const Window& window, bool last) const;
+  size_t FirstUnfinished(const Window& window) const;
   Finding CheckWhole(std::string_view text) const;
+  Finding CheckBothForms(std::string_view text) const;
+  Finding Search(Window& window, std::string_view part, bool last, std::string& out) const;
+  Finding SearchBothForms(Flow& flow, std::string_view part, bool last, std::string& out) const;
   Finding Failure() const;
-  const Guardrail* Culprit(const Flow& flow, bool last) const;
+  const Guardrail* Culprit(const Window& window, bool last) const;
 
   std::vector<const Guardrail*> guardrails_;
   std::unique_ptr<const regex::Prefilter> prefilter_;  // null: each text is searched

@@ -121,7 +121,8 @@ Filter::Filter(const Checks& checks, const Traits& traits)
 }
 
 bool Filter::Push(std::string_view part, bool last, std::string& out, Report& report) {
-  std::string now(part);
+  std::string_view now = part;
+  std::string held;  // what `now` refers to after the first stage
   std::string next;
   for (size_t i = 0; i < flows_.size() && (last || !now.empty()); ++i) {
     if (checks_.stages[i]->Spares(traits_)) {
@@ -145,7 +146,8 @@ bool Filter::Push(std::string_view part, bool last, std::string& out, Report& re
         report.blocked = finding.by;
         return false;
     }
-    now.swap(next);
+    held.swap(next);
+    now = held;
   }
   out += now;
   return true;

@@ -1,62 +1,84 @@
 #include "dataplane/guardrails/engine/redactor.h"
 
+#include <algorithm>
+#include <memory>
+
 #include "dataplane/guardrails/pii/pii.h"
 #include "dataplane/translate/ir/json_writer.h"
 
 namespace aurora::guard {
 namespace {
 
-// Follows whether a JSON text is inside a string.
-void FollowQuotes(Flow& flow, std::string_view text) {
-  if (!flow.json) {
-    return;
+std::string JsonEscaped(std::string_view text) {
+  std::string out;
+  dialect::AppendEscaped(out, text);
+  return out;
+}
+
+// The placeholder in the form that keeps JSON valid. `before`: the byte in front of the value that it replaces.
+std::string FittedTo(JsonPlace place, char before, std::string_view value, std::string_view placeholder) {
+  std::string out(placeholder);
+  if (place.bare && std::all_of(value.begin(), value.end(), pii::IsDigit)) {
+    out = before == '-' || before == '+' || before == '.' ? "0" : '"' + JsonEscaped(out) + '"';  // no string has a sign
   }
-  for (const char c : text) {
-    if (flow.after_backslash) {
-      flow.after_backslash = false;
-    } else if (c == '\\') {
-      flow.after_backslash = flow.in_string;
-    } else if (c == '"') {
-      flow.in_string = !flow.in_string;
-    }
+  for (uint8_t i = 0; i < place.depth; ++i) {
+    out = JsonEscaped(out);
   }
+  return out;
 }
 
 }  // namespace
 
-Finding Redactor::Push(Flow& flow, std::string_view part, bool last, std::string& out) const {
-  flow.text += part;
+// Replaces the finds in flow.text, which is decoded if the flow has an unescaper. False: there is none.
+bool Redactor::Replace(Flow& flow, bool last, std::string& out) const {
   const std::string_view text = flow.text;
+  Unescaper* const unescaper = flow.unescaper.get();
   size_t at = flow.context;
-  Finding finding;
+  bool changed = false;
   while (true) {
     const pii::Pii found = pii::FindPii(text, at, guardrail_.entities, last);
     const size_t end = found.match == pii::Match::kNo ? text.size() : found.begin;
-    FollowQuotes(flow, text.substr(at, end - at));
-    out += text.substr(at, end - at);
+    out += unescaper == nullptr ? text.substr(at, end - at) : unescaper->Take(end - at);
     at = end;
     if (found.match != pii::Match::kYes) {
       break;
     }
-    const std::string_view placeholder =
-        numbered_ ? flow.originals->Replace(found.entity, text.substr(found.begin, found.end - found.begin))
-        : guardrail_.replacement.empty() ? pii::PlaceholderOf(found.entity)
-                                         : std::string_view(guardrail_.replacement);
-    if (flow.json) {
-      const std::string_view quote = flow.in_string ? "" : "\"";
-      out += quote;
-      dialect::AppendEscaped(out, placeholder);
-      out += quote;
-    } else {
+    const std::string_view value = text.substr(found.begin, found.end - found.begin);
+    const std::string_view placeholder = numbered_                        ? flow.originals->Replace(found.entity, value)
+                                         : guardrail_.replacement.empty() ? pii::PlaceholderOf(found.entity)
+                                                                          : std::string_view(guardrail_.replacement);
+    if (unescaper == nullptr) {
       out += placeholder;
+    } else {
+      out += FittedTo(unescaper->place(), at > 0 ? text[at - 1] : ' ', value, placeholder);
+      unescaper->Take(value.size());
     }
-    finding = {Result::kChanged, &guardrail_};
+    changed = true;
     at = found.end;
   }
   const size_t kept = at - std::min(at, pii::kPiiContext);
   flow.text.erase(0, kept);
   flow.context = at - kept;
-  return finding;
+  return changed;
+}
+
+Finding Redactor::Push(Flow& flow, std::string_view part, bool last, std::string& out) const {
+  if (flow.unescaper == nullptr && (!last || flow.json || Unescaper::IsNeededFor(part))) {
+    flow.unescaper = std::make_unique<Unescaper>(flow.json);
+  }
+  bool changed = false;
+  if (flow.unescaper == nullptr) {
+    flow.text += part;
+    changed = Replace(flow, last, out);
+  } else {
+    do {
+      const std::string_view slice = part.substr(0, Unescaper::kSliceBytes);
+      part.remove_prefix(slice.size());
+      flow.unescaper->Push(slice, last && part.empty(), flow.text);
+      changed = Replace(flow, last && part.empty(), out) || changed;
+    } while (!part.empty());
+  }
+  return changed ? Finding{Result::kChanged, &guardrail_} : Finding{};
 }
 
 }  // namespace aurora::guard

@@ -1,5 +1,6 @@
-// Redactor: a Stage that replaces personal data by placeholders (dataplane/guardrails/pii/pii.h). In JSON text a number
-// becomes a string, so that the text stays JSON. Thread: immutable. Bounds: keeps back at most kPiiBytesMax.
+// Redactor: a Stage that replaces personal data by placeholders (dataplane/guardrails/pii/pii.h). JSON in a text is
+// searched with its escapes decoded, and stays JSON: a number becomes a string.
+// Thread: immutable. Bounds: keeps back at most kPiiBytesMax decoded bytes.
 #pragma once
 
 #include "dataplane/guardrails/engine/stage.h"
@@ -13,6 +14,8 @@ class Redactor final : public Stage {
   Finding Push(Flow& flow, std::string_view part, bool last, std::string& out) const override;
 
  private:
+  bool Replace(Flow& flow, bool last, std::string& out) const;
+
   const Guardrail& guardrail_;
   const bool numbered_;
 };

@@ -6,10 +6,12 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 
 #include "dataplane/guardrails/content/texts.h"
+#include "dataplane/guardrails/content/unescaper.h"
 #include "dataplane/guardrails/engine/guardrail.h"
 #include "dataplane/guardrails/engine/originals.h"
 
@@ -17,16 +19,19 @@ namespace aurora::guard {
 
 inline constexpr size_t kHeldMax = size_t{256} * 1024;
 
+// The end of a text that is being searched.
+struct Window {
+  std::string text;      // bytes that were let through already, then those that are kept back
+  size_t context = 0;    // how many of them were let through; they decide whether a word begins here
+  size_t look_from = 0;  // the kept text is searched again once it has this size
+};
+
 // What a stage remembers of one text.
-struct Flow {
-  Originals* originals = nullptr;  // those of the request
-  std::string text;                // bytes that were let through already, then those that are kept back
-  size_t context = 0;              // how many of them were let through; they decide whether a word begins here
-  size_t look_from = 0;            // the kept text is searched again once it has this size
-  bool begun = false;
-  bool json = false;  // the text is JSON itself: the arguments of a tool call
-  bool in_string = false;
-  bool after_backslash = false;
+struct Flow : Window {
+  Originals* originals = nullptr;        // those of the request
+  bool json = false;                     // the text is JSON itself: the arguments of a tool call
+  std::unique_ptr<Unescaper> unescaper;  // null: not needed so far
+  std::unique_ptr<Window> decoded;       // for a stage that searches both forms; null while they are equal
 };
 
 enum class Result : uint8_t {
