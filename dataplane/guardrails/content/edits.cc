@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "dataplane/guardrails/content/files.h"
 #include "dataplane/translate/ir/json_writer.h"
 
 namespace aurora::guard {
@@ -54,6 +55,10 @@ void Edits::Replace(const Text& text, std::string_view was, std::string_view now
     Replace(text.content, std::string(now));
     return;
   }
+  if (text.base64) {
+    Replace(text.content, ToBase64(now));
+    return;
+  }
   if (text.number) {
     escaped += '"';
     dialect::AppendEscaped(escaped, now);
@@ -86,6 +91,12 @@ void Edits::Replace(const Text& text, std::string_view was, std::string_view now
   back = was.size() - rest.plain;
   dialect::AppendEscaped(escaped, now.substr(front.plain, now.size() - back - front.plain));
   Replace(text.content.substr(front.at, rest.at - front.at), std::move(escaped));
+}
+
+void Edits::HideLogprobs(const Texts& texts) {
+  for (const std::string_view logprobs : texts.logprobs) {
+    Replace(logprobs, logprobs.starts_with('[') ? "[]" : "null");
+  }
 }
 
 }  // namespace aurora::guard

@@ -14,6 +14,8 @@ class Edits : public dialect::JsonEdits {
   using JsonEdits::Replace;
   // Replaces what differs between a text and its new form. `was`: the text without its escapes.
   void Replace(const Text& text, std::string_view was, std::string_view now);
+  // Their tokens would show what is kept back or replaced.
+  void HideLogprobs(const Texts& texts);
 };
 
 }  // namespace aurora::guard

@@ -23,6 +23,13 @@ void AddParts(Json value, uint64_t group, uint64_t place, bool last, EventTexts&
     }
   }
   texts.logprobs.insert(texts.logprobs.end(), found.logprobs.begin(), found.logprobs.end());
+  texts.unreadable = texts.unreadable || found.unreadable;
+}
+
+void AddLogprobs(Json logprobs, Texts& texts) {
+  if (logprobs) {
+    texts.logprobs.push_back(logprobs.raw());
+  }
 }
 
 uint64_t GroupOf(Json index) {
@@ -38,8 +45,8 @@ void ReadChoices(Json choices, EventTexts& out, Texts& texts) {
       if (member.name() == "delta" || member.name() == "text") {
         AddParts(member, group, group, last, out, texts);
       } else if (member.name() == "logprobs") {
-        texts.logprobs.push_back(member);
-      } else if (member.is_object()) {
+        AddLogprobs(member, texts);
+      } else if (member.name() != "finish_reason") {
         FindTextsBelow(member, 0, texts);
       }
     }
@@ -61,8 +68,13 @@ void ReadCandidates(Json candidates, EventTexts& out, Texts& texts) {
         FindTextsBelow(part, 0, texts);
       }
     }
-    if (candidate["logprobsResult"]) {
-      texts.logprobs.push_back(candidate["logprobsResult"]);
+    for (const Json member : candidate) {
+      const std::string_view name = member.name();
+      if (name == "logprobsResult") {
+        AddLogprobs(member, texts);
+      } else if (name != "content" && name != "finishReason" && name != "safetyRatings") {
+        FindTextsBelow(member, 0, texts);
+      }
     }
     if (last) {
       out.ended.push_back(group);
@@ -85,9 +97,7 @@ void ReadTyped(Json event, std::string_view type, EventTexts& out, Texts& texts)
                           .stream = place},
                          group,
                          false});
-    if (event["logprobs"]) {
-      texts.logprobs.push_back(event["logprobs"]);
-    }
+    AddLogprobs(event["logprobs"], texts);
     return;
   }
   const Json response = event["response"];
@@ -111,9 +121,7 @@ bool ReadByTable(Json event, EventTexts& out, Texts& texts) {
     const uint64_t group = PlaceBelow(GroupOf(found.index), found.part);
     if (found.kind == EventText::kDelta) {
       AddParts(found.delta, group, group, false, out, texts);
-      if (event["logprobs"]) {
-        texts.logprobs.push_back(event["logprobs"]);
-      }
+      AddLogprobs(event["logprobs"], texts);
       return true;
     }
     if (found.kind != EventText::kWhole) {
@@ -183,8 +191,10 @@ void ReadEvent(Json event, std::string_view frame, EventTexts& out, Texts& texts
     ReadConverse(event, frame, out, texts);
   } else if (event["choices"].is_array()) {
     ReadChoices(event["choices"], out, texts);
+    FindTextsBeside(event, "choices", texts);
   } else if (event["candidates"].is_array()) {
     ReadCandidates(event["candidates"], out, texts);
+    FindTextsBeside(event, "candidates", texts);
   } else if (type == "content_block_start") {
     FindTextsBelow(event["content_block"], 0, texts);
   } else if (type == "content_block_delta") {

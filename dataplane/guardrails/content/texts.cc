@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "dataplane/guardrails/content/files.h"
 #include "dataplane/guardrails/content/name_set.h"
 #include "shared/http/message.h"
 
@@ -20,13 +21,11 @@ constexpr std::string_view kSettings[] = {"additionalModelResponseFieldPaths",
                                           "cached_content",
                                           "citation_options",
                                           "container",
-                                          "context_management",
                                           "conversation",
                                           "created",
                                           "created_at",
                                           "encoding_format",
                                           "function_call",
-                                          "functions",
                                           "generationConfig",
                                           "generation_config",
                                           "guardrailConfig",
@@ -40,8 +39,6 @@ constexpr std::string_view kSettings[] = {"additionalModelResponseFieldPaths",
                                           "model",
                                           "modelVersion",
                                           "object",
-                                          "outputConfig",
-                                          "output_format",
                                           "p",
                                           "performanceConfig",
                                           "previous_response_id",
@@ -53,7 +50,6 @@ constexpr std::string_view kSettings[] = {"additionalModelResponseFieldPaths",
                                           "requestId",
                                           "requestMetadata",
                                           "responseId",
-                                          "response_format",
                                           "safetySettings",
                                           "safety_identifier",
                                           "safety_mode",
@@ -69,10 +65,8 @@ constexpr std::string_view kSettings[] = {"additionalModelResponseFieldPaths",
                                           "style",
                                           "system_fingerprint",
                                           "thinking",
-                                          "toolConfig",
                                           "tool_choice",
                                           "tool_config",
-                                          "tools",
                                           "truncation",
                                           "usage",
                                           "usageMetadata",
@@ -87,222 +81,324 @@ constexpr std::string_view kSystem[] = {"instructions", "system", "systemInstruc
 // Members of a body whose own members have names that the client has chosen.
 constexpr std::string_view kNamedByClient[] = {"documents", "promptVariables"};
 
-// Members that hold no text, wherever they stand.
-constexpr std::string_view kNoText[] = {"b64_json",
-                                        "bytes",
-                                        "cache_control",
-                                        "call_id",
-                                        "data",
-                                        "detail",
-                                        "embedding",
-                                        "encrypted_content",
-                                        "encrypted_index",
-                                        "fileUri",
-                                        "file_data",
-                                        "file_id",
-                                        "file_uri",
-                                        "finishReason",
-                                        "finish_reason",
-                                        "format",
-                                        "id",
-                                        "image_url",
-                                        "input_file_id",
-                                        "item_id",
-                                        "logprobs",
-                                        "logprobsResult",
-                                        "media_type",
-                                        "mimeType",
-                                        "mime_type",
-                                        "name",
-                                        "obfuscation",
-                                        "phase",
-                                        "redactedContent",
-                                        "role",
-                                        "s3Location",
-                                        "signature",
-                                        "status",
-                                        "stopReason",
-                                        "stop_reason",
-                                        "thoughtSignature",
-                                        "thought_signature",
-                                        "toolUseId",
-                                        "tool_call_id",
-                                        "tool_use_id",
-                                        "type",
-                                        "url"};
+// Members of a request that describe tools or the form of the response. The model reads them like a system prompt.
+constexpr std::string_view kDefinitions[] = {"context_management", "functions",  "outputConfig", "output_format",
+                                             "response_format",    "toolConfig", "tools"};
+
+// Members whose string is an id or a keyword. It is a text only if it does not look like one.
+constexpr std::string_view kKeywords[] = {
+    "$ref",        "$schema",   "call_id",      "custom_id",     "detail",   "file_id", "finishReason", "finish_reason",
+    "first_id",    "format",    "id",           "input_file_id", "item_id",  "last_id", "media_type",   "mimeType",
+    "mime_type",   "name",      "object",       "phase",         "required", "role",    "status",       "stopReason",
+    "stop_reason", "toolUseId", "tool_call_id", "tool_use_id",   "type"};
+
+// Members whose string is never a text: encrypted or binary data, credentials, and addresses of stored files.
+constexpr std::string_view kOpaque[] = {"authorization",     "authorization_token", "b64_json",         "embedding",
+                                        "encrypted_content", "encrypted_index",     "fileUri",          "file_uri",
+                                        "obfuscation",       "partial_image_b64",   "redactedContent",  "server_url",
+                                        "signature",         "thoughtSignature",    "thought_signature"};
+
+// Members whose string may be a file.
+constexpr std::string_view kFileMembers[] = {"bytes", "data", "file_data", "file_url", "image_url", "url"};
 
 constexpr NameSet kIsSetting(kSettings);
 constexpr NameSet kIsSystem(kSystem);
 constexpr NameSet kIsNamedByClient(kNamedByClient);
-constexpr NameSet kIsNoText(kNoText);
+constexpr NameSet kIsDefinition(kDefinitions);
+constexpr NameSet kIsKeyword(kKeywords);
+constexpr NameSet kIsOpaque(kOpaque);
+constexpr NameSet kIsFileMember(kFileMembers);
+
+// What a document is taken for if it declares no media type.
+constexpr std::string_view kPlainText = "text/plain";
+
+// Whether a member's name is one that a protocol or a program would use: "tool_calls", "b64_json", "$ref".
+bool IsIdentifier(std::string_view name) {
+  constexpr size_t kBytesMax = 64;
+  constexpr int kDigitsMax = 3;
+  int digits = 0;
+  for (const char c : name) {
+    const char lower = static_cast<char>(c | 0x20);
+    if ((lower < 'a' || lower > 'z') && c != '_' && c != '$' && (c < '0' || c > '9' || ++digits > kDigitsMax)) {
+      return false;
+    }
+  }
+  return name.size() <= kBytesMax;
+}
+
+bool IsKeyword(std::string_view content) {
+  return std::none_of(content.begin(), content.end(), [](char c) { return c == ' ' || c == '@' || c == '\\'; });
+}
+
+// A list of numbers, or of lists of numbers: a text that was cut into tokens.
+bool IsTokens(Json value) {
+  while (value.is_array() && value.begin() != value.end()) {
+    value = *value.begin();
+  }
+  return value.is_array() && !value.empty();  // a list of numbers has no elements of its own
+}
+
+// What an object says about its members.
+struct Parent {
+  Parent() = default;
+  Parent(Json object, std::string_view own_name) : self(object), name(own_name) {
+    for (const Json member : object) {
+      const std::string_view key = member.name();
+      if (key == "type") {
+        type = member.text();
+      } else if (key == "role") {
+        role = member.text();
+      } else if (key == "index") {
+        index = member.raw();
+      } else if (member) {
+        named = named || key == "name";
+        has_signature = has_signature || key == "signature";
+        in_batch = in_batch || key == "custom_id";
+      }
+    }
+  }
+
+  Json self;
+  std::string_view name;
+  std::string_view type;
+  std::string_view role;
+  std::string_view index;  // the parts of a stream say which call they belong to
+  bool named = false;
+  bool has_signature = false;
+  bool in_batch = false;
+};
 
 struct Walk {
   Texts& out;
-  uint64_t stream;
+  uint64_t stream = 0;
+  bool answer = true;
   bool system = false;
+  bool definition = false;
+  bool document = false;  // within a document of Converse
+
+  // For values that come whole, also in a stream.
+  Walk Whole() const {
+    Walk walk = *this;
+    walk.stream = 0;
+    return walk;
+  }
 
   void Add(Json value, std::string_view name, bool thinking = false, bool sealed = false) const {
-    const bool is_string = value.is_string();
     out.list.push_back(
-        {.content = is_string ? value.text() : value.raw(),
+        {.content = value.text(),
          .escaped = value.escaped(),
-         .number = !is_string,
          .sealed = sealed,
          .traits = {.json = name == "arguments" || name == "partial_json", .system = system, .thinking = thinking},
          .stream = stream == 0 ? 0 : PlaceBelow(stream, name)});
   }
 
-  // Everything is a text, whatever its name. Only long numbers can say anything.
-  void Free(Json value) const {
+  void AddName(std::string_view name) const {
+    out.list.push_back(
+        {.content = name, .escaped = name.find('\\') != std::string_view::npos, .traits = {.system = system}});
+  }
+
+  // A number, or a list of numbers. Only long ones can say anything.
+  void AddNumbers(std::string_view numbers) const {
     constexpr size_t kShortNumber = 8;
-    if (value.is_string() || (value.kind() == JsonKind::kNumber && value.raw().size() > kShortNumber)) {
+    while (!numbers.empty()) {
+      const std::string_view number = numbers.substr(0, numbers.find_first_of("[], \t\r\n"));
+      if (number.size() > kShortNumber) {
+        out.list.push_back({.content = number, .number = true, .traits = {.system = system}});
+      }
+      numbers.remove_prefix(std::min(number.size() + 1, numbers.size()));
+    }
+  }
+
+  void AddFile(std::string_view base64, std::string_view type) const {
+    if (IsMediaType(type)) {
+      return;
+    }
+    std::string bytes;
+    const FileKind kind = AppendFromBase64(bytes, base64) ? KindOfFile(type, bytes) : FileKind::kUnreadable;
+    out.unreadable = out.unreadable || kind == FileKind::kUnreadable;
+    if (kind == FileKind::kText) {
+      out.list.push_back({.content = base64, .base64 = true, .traits = {.system = system}});
+    }
+  }
+
+  // "data:text/plain;base64,SGk="
+  void AddDataUrl(std::string_view url) const {
+    const size_t comma = std::min(url.find(','), url.size());
+    const std::string_view type = url.substr(0, comma).substr(url.find(':') + 1);
+    if (comma < url.size() && type.ends_with(";base64")) {
+      AddFile(url.substr(comma + 1), type);
+    } else if (!IsMediaType(type)) {
+      out.unreadable = true;
+    }
+  }
+
+  // Everything is a text, and so are the names.
+  void Free(Json value) const {
+    if (value.is_string()) {
       Add(value, "");
+    } else if (value.kind() == JsonKind::kNumber || (value.is_array() && !(value.begin() != value.end()))) {
+      AddNumbers(value.raw());
     }
     for (const Json below : value) {
+      if (value.is_object()) {
+        AddName(below.name());
+      }
       Free(below);
     }
   }
 
   // The values of a call and of its result have names that the tool's author has chosen.
-  static bool IsFree(Json member, std::string_view type, std::string_view of, bool named) {
+  static bool IsFree(const Parent& of, Json member) {
     const std::string_view name = member.name();
-    const bool call = type == "tool_use" || type == "server_tool_use" || type == "mcp_tool_use" || of == "toolUse";
-    return (name == "input" && call && !member.is_string()) || name == "json" ||
-           ((name == "args" || name == "response") && named) || (name == "document" && type == name);
+    if (name == "input") {
+      return !member.is_string() && (of.type.ends_with("tool_use") || of.name == "toolUse");
+    }
+    return name == "json" || ((name == "args" || name == "response") && of.named) ||
+           (name == "document" && of.type == name) || (name == "arguments" && !member.is_string()) ||
+           (of.name == "variables" && member.is_string());
   }
 
-  // `of`: the name of the object.
-  void Object(Json object, std::string_view of) const {
-    const std::string_view type = object["type"].text();
-    const bool named = static_cast<bool>(object["name"]);
-    const bool signature = static_cast<bool>(object["signature"]);
-    for (const Json member : object) {
-      const std::string_view name = member.name();
-      // A document may hold its text as data. Converse shows the model a document's name.
-      const bool document = (name == "data" && type == "text") || (name == "name" && of == "document");
-      if (name == "logprobs" || name == "logprobsResult") {
-        if (member) {
-          out.logprobs.push_back(member);
-        }
-      } else if (IsFree(member, type, of, named)) {
-        Walk{.out = out, .stream = 0, .system = system}.Free(member);  // such a value comes whole, also in a stream
-      } else if (kIsNoText.contains(name) && !document) {
-        continue;
-      } else if (member.is_string()) {
-        const bool arguments = name == "input" && of == "toolUse";
-        const bool thinking = name == "thinking" || of == "reasoningText" || of == "reasoningContent";
-        Add(member, arguments ? "arguments" : name, thinking, thinking && signature);
-      } else {
-        Value(member, name);
+  // A string named "data" is a file, sound, encrypted thinking, or a text.
+  void Data(const Parent& of, Json value) const {
+    const Json object = of.self;
+    const Json type = object["media_type"] ? object["media_type"]
+                      : object["mimeType"] ? object["mimeType"]
+                                           : object["mime_type"];
+    const bool opaque = of.name.ends_with("audio") || of.type.starts_with("redacted") || of.type.ends_with("encrypted");
+    if (of.type != "text" && (type || of.type == "base64")) {
+      AddFile(value.text(), type.text());
+    } else if (!opaque) {
+      Add(value, "data");
+    }
+  }
+
+  void FileMember(const Parent& of, std::string_view name, Json value) const {
+    if (name != "data" && http::StartsWithIgnoreCase(value.text(), "data:")) {
+      AddDataUrl(value.text());
+    } else if (name == "data") {
+      Data(of, value);
+    } else if (name == "file_data" || (name == "bytes" && document)) {
+      AddFile(value.text(), kPlainText);
+    }
+  }
+
+  void String(const Parent& of, std::string_view name, Json value) const {
+    if (kIsKeyword.contains(name)) {
+      // The model reads the name of a message's author, and that of a document of Converse.
+      if (!IsKeyword(value.text()) || (name == "name" && (!of.role.empty() || of.name == "document"))) {
+        Whole().Add(value, name);
+      }
+    } else if (kIsFileMember.contains(name)) {
+      FileMember(of, name, value);
+    } else if (!kIsOpaque.contains(name)) {
+      const bool arguments = name == "input" && of.name == "toolUse";
+      const bool thinking = name == "thinking" || of.name == "reasoningText" || of.name == "reasoningContent";
+      Add(value, arguments ? "arguments" : name, thinking, thinking && of.has_signature);
+    }
+  }
+
+  // A response only repeats the definitions of its request.
+  void Definition(Json value) const {
+    if (!answer) {
+      Walk{.out = out, .answer = false, .system = true, .definition = true}.Value({}, value.name(), value);
+    }
+  }
+
+  void Member(const Parent& of, Json member) const {
+    const std::string_view name = member.name();
+    if (!IsIdentifier(name)) {
+      AddName(name);
+    }
+    if (definition) {  // a schema's properties may have any name
+      if (of.name == "properties" || (name != "headers" && name != "cache_control")) {
+        Value(of, name, member);
+      }
+    } else if (name == "logprobs" || name == "logprobsResult") {
+      if (member.is_array() || member.is_object()) {
+        out.logprobs.push_back(member.raw());
+      }
+    } else if (IsFree(of, member)) {
+      Whole().Free(member);
+    } else if (name == "format" && member.is_object()) {
+      Definition(member);
+    } else if (of.in_batch && (name == "body" || name == "params") && member.is_object()) {
+      Body(member, "");
+    } else if (name != "cache_control" && name != "s3Location") {
+      Value(of, name, member);
+    }
+  }
+
+  // `name`: of the member that is or holds the value.
+  void Value(const Parent& of, std::string_view name, Json value) const {
+    if (value.is_string()) {
+      String(of, name, value);
+    } else if (value.is_object()) {
+      const Parent object(value, name);
+      Walk below = *this;
+      below.stream = stream == 0 ? 0 : PlaceBelow(PlaceBelow(stream, name), object.index);
+      below.system = system || object.role == "system" || object.role == "developer";
+      below.document = document || name == "document";
+      for (const Json member : value) {
+        below.Member(object, member);
+      }
+    } else {
+      for (const Json element : value) {
+        Value(of, name, element);
       }
     }
   }
 
-  void Value(Json value, std::string_view name) const {
-    if (value.is_string()) {
-      Add(value, name);
-    } else if (value.is_object()) {
-      const Json index = value["index"];  // the parts of a stream say which call they belong to
-      const std::string_view role = value["role"].text();
-      Walk{.out = out,
-           .stream = stream == 0 ? 0 : PlaceBelow(PlaceBelow(stream, name), index.raw()),
-           .system = system || role == "system" || role == "developer"}
-          .Object(value, name);
-    } else if (value.is_array()) {
-      for (const Json element : value) {
-        Value(element, name);
+  // Google's settings hold the schema of the response.
+  void Setting(Json member) const {
+    if (member.name().starts_with("generation")) {
+      for (const Json setting : member) {
+        if (setting.name().ends_with("chema")) {
+          Definition(setting);
+        }
+      }
+    }
+  }
+
+  // A request or a response, without its member `except`.
+  void Body(Json body, std::string_view except) const {
+    Parent top(body, "");
+    top.named = false;  // its "response" is no tool's
+    for (const Json member : body) {
+      const std::string_view name = member.name();
+      const bool prompt = name == "prompt";
+      if ((name == except && !except.empty()) || (answer && (prompt || name == "instructions"))) {
+        continue;
+      }
+      if (!answer && (((prompt || name == "input") && IsTokens(member)) || (name == "input_file_id" && member))) {
+        out.unreadable = true;
+      }
+      const Walk walk{.out = out, .answer = answer, .system = kIsSystem.contains(name)};
+      if (kIsSetting.contains(name)) {
+        Setting(member);
+      } else if (kIsDefinition.contains(name)) {
+        Definition(member);
+      } else if (kIsNamedByClient.contains(name)) {
+        walk.Free(member);
+      } else {
+        walk.Member(top, member);
       }
     }
   }
 };
 
-// A list of numbers, or of lists of numbers: a text that was cut into tokens.
-bool IsTokens(Json value) {
-  if (!value.is_array() || value.raw().find_first_of("0123456789") == std::string_view::npos) {
-    return false;
-  }
-  return !(value.begin() != value.end()) || IsTokens(*value.begin());  // a list of numbers has no elements of its own
-}
-
-// Whether a line of a form's part says that the part is a file: its Content-Disposition has the parameter "filename" or
-// "filename*". The same word in quotes or in another line says nothing.
-bool NamesFile(std::string_view line) {
-  if (!http::StartsWithIgnoreCase(line, "content-disposition:")) {
-    return false;
-  }
-  bool quoted = false;
-  for (size_t at = 0; at < line.size(); ++at) {
-    if (line[at] == '\\') {
-      ++at;
-    } else if (line[at] == '"') {
-      quoted = !quoted;
-    } else if (line[at] == ';' && !quoted) {
-      const std::string_view parameter = line.substr(std::min(line.find_first_not_of(' ', at + 1), line.size()));
-      if (http::StartsWithIgnoreCase(parameter, "filename=") || http::StartsWithIgnoreCase(parameter, "filename*=")) {
-        return true;
-      }
-    }
-  }
-  return false;
-}
-
-// `head`: the lines of a form's part before its content.
-bool IsFile(std::string_view head) {
-  while (!head.empty()) {
-    const size_t end = std::min(head.find("\r\n"), head.size());
-    if (NamesFile(head.substr(0, end))) {
-      return true;
-    }
-    head.remove_prefix(std::min(end + 2, head.size()));
-  }
-  return false;
-}
-
 }  // namespace
 
 void FindTextsBelow(Json value, uint64_t stream, Texts& out) {
-  Walk{.out = out, .stream = stream}.Value(value, "");
+  Walk{.out = out, .stream = stream}.Value({}, "", value);
 }
 
 void FindTexts(Json body, bool answer, Texts& out) {
-  if (!body.is_object()) {
-    FindTextsBelow(body, 0, out);
-    return;
-  }
-  for (const Json member : body) {
-    const std::string_view name = member.name();
-    const bool tokens = (name == "prompt" || name == "input") && IsTokens(member);
-    out.unreadable = out.unreadable || tokens || (name == "input_file_id" && member);
-    if (kIsSetting.contains(name) || kIsNoText.contains(name) ||
-        (answer && (name == "instructions" || name == "prompt"))) {
-      continue;
-    }
-    const Walk walk{.out = out, .stream = 0, .system = kIsSystem.contains(name)};
-    kIsNamedByClient.contains(name) ? walk.Free(member) : walk.Value(member, name);
-  }
+  const Walk walk{.out = out, .answer = answer};
+  body.is_object() ? walk.Body(body, "") : walk.Value({}, "", body);
 }
 
-bool FindFormTexts(std::string_view body, Texts& out) {
-  constexpr std::string_view kHeadEnd = "\r\n\r\n";
-  const std::string_view delimiter = body.substr(0, body.find("\r\n"));
-  if (!delimiter.starts_with("--") || delimiter.size() == body.size()) {
-    return false;
-  }
-  const std::string next = "\r\n" + std::string(delimiter);
-  size_t at = delimiter.size();
-  while (body.substr(at, 2) == "\r\n") {
-    const size_t head_end = body.find(kHeadEnd, at);
-    const size_t end = head_end == std::string_view::npos ? head_end : body.find(next, head_end + 2);
-    if (end == std::string_view::npos) {
-      return false;
-    }
-    if (!IsFile(body.substr(at, head_end - at)) && end > head_end + kHeadEnd.size()) {
-      const size_t begin = head_end + kHeadEnd.size();
-      out.list.push_back({.content = body.substr(begin, end - begin), .plain = true});
-    }
-    at = end + next.size();
-  }
-  return true;
+void FindTextsBeside(Json event, std::string_view except, Texts& out) {
+  Walk{.out = out}.Body(event, except);
 }
 
 size_t CountMessages(Json body) {

@@ -1,6 +1,6 @@
-// FindTexts: finds what people and models wrote in a JSON body: system and user texts, tool results and the arguments
-// of tools, in the protocols of OpenAI, Anthropic, Google, Amazon and Cohere. Ids, keys, addresses and media are no
-// texts.
+// FindTexts: finds what people and models wrote in a JSON body: system and user texts, the definitions, arguments and
+// results of tools, and text files, in the protocols of OpenAI, Anthropic, Google, Amazon and Cohere. Ids, keys,
+// addresses and media are no texts. Source: docs/guardrails.md.
 // Thread: pure. Lifetime: as dataplane/translate/ir/json.h.
 // Always: a member that is not known here counts as text, so that no text passes unseen.
 #pragma once
@@ -15,15 +15,16 @@ namespace aurora::guard {
 
 struct Traits {
   bool json = false;      // JSON itself: the arguments of a tool call
-  bool system = false;    // a system prompt
+  bool system = false;    // a system prompt, or the definition of a tool or format
   bool thinking = false;  // what a model thought before its answer
 };
 
 struct Text {
-  std::string_view content;  // of a JSON string, with its escapes; of a number, its bytes
+  std::string_view content;  // of a JSON string or name, with its escapes; of a number, its bytes
   bool escaped = false;
   bool number = false;
-  bool plain = false;   // a field of a form, without escapes
+  bool plain = false;   // not in JSON, so without escapes
+  bool base64 = false;  // a text file
   bool sealed = false;  // thinking that its provider has signed: a changed text would be refused
   Traits traits = {};
   uint64_t stream = 0;  // in an event: the text that this is the next part of; 0 = a whole text
@@ -31,8 +32,8 @@ struct Text {
 
 struct Texts {
   std::vector<Text> list;
-  std::vector<dialect::Json> logprobs;  // members that repeat a text token by token
-  bool unreadable = false;              // a text is given as tokens or as a stored file
+  std::vector<std::string_view> logprobs;  // JSON values that repeat a text token by token
+  bool unreadable = false;                 // a text is given as tokens, as a stored batch or as a binary document
 
   void Clear() {
     list.clear();
@@ -43,8 +44,8 @@ struct Texts {
 
 // The texts of a request, or of a whole answer. An answer may repeat the request's instructions, which are not its own.
 void FindTexts(dialect::Json body, bool answer, Texts& out);
-// The texts of a form: its fields, but not its files. False: this is no form.
-bool FindFormTexts(std::string_view body, Texts& out);
+// The texts of an event outside of one member, which the caller reads itself. They are whole.
+void FindTextsBeside(dialect::Json event, std::string_view except, Texts& out);
 // The texts below one value. `stream`: the place of the value, from which its strings get theirs; 0 = all texts are
 // whole.
 void FindTextsBelow(dialect::Json value, uint64_t stream, Texts& out);

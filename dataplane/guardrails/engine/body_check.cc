@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "dataplane/guardrails/content/uploads.h"
 #include "dataplane/http/payload/sse.h"
 
 namespace aurora::guard {
@@ -18,7 +19,7 @@ bool TooManyMessages(const Checks& checks, dialect::Json body, Report& report) {
   return false;
 }
 
-// Checks one JSON body or form. Appends nothing if no text changes.
+// Checks one JSON body, form or file. Appends nothing if no text changes.
 bool CheckBody(const Plan& plan, bool output, std::string_view body, Workspace& work, std::string& out,
                Report& report) {
   const Checks& checks = output ? plan.output : plan.input;
@@ -27,8 +28,12 @@ bool CheckBody(const Plan& plan, bool output, std::string_view body, Workspace& 
   if (json) {
     FindTexts(work.json.root(), output, work.texts);
   }
-  if ((!json && !FindFormTexts(body, work.texts)) || work.texts.unreadable) {
+  if (!json && !(output ? FindDownloadTexts(body, work.texts) : FindFormTexts(body, work.texts))) {
     return Unreadable(plan, output, report);
+  }
+  // If what cannot be read may pass, the other texts are still checked.
+  if (work.texts.unreadable && !Unreadable(plan, output, report)) {
+    return false;
   }
   report.checked = true;
   if (!output && json && TooManyMessages(checks, work.json.root(), report)) {
@@ -50,9 +55,7 @@ bool CheckBody(const Plan& plan, bool output, std::string_view body, Workspace& 
     }
   }
   if (!edits.empty()) {
-    for (const dialect::Json logprobs : work.texts.logprobs) {
-      edits.Replace(logprobs.raw(), logprobs.is_array() ? "[]" : "null");
-    }
+    edits.HideLogprobs(work.texts);
     edits.Apply(body, out);
   }
   return true;

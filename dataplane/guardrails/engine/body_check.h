@@ -10,7 +10,7 @@
 namespace aurora::guard {
 
 enum class Form : uint8_t {
-  kBody,    // JSON or a form
+  kBody,    // JSON, a form or a file
   kStream,  // all events of an answer
 };
 

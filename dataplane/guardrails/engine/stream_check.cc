@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "dataplane/guardrails/content/events.h"
+#include "dataplane/guardrails/content/files.h"
 #include "dataplane/http/payload/frame.h"
 #include "dataplane/translate/ir/json_writer.h"
 
@@ -30,23 +31,18 @@ void MakeContinue(std::string& front) {
   }
 }
 
-// The tokens would show what is kept back or replaced.
-void HideLogprobs(const Workspace& work, Edits& edits) {
-  for (const dialect::Json logprobs : work.texts.logprobs) {
-    if (logprobs) {
-      edits.Replace(logprobs.raw(), logprobs.is_array() ? "[]" : "null");
-    }
-  }
-}
-
 }  // namespace
 
 std::string_view PlainOf(const Text& text, std::string& memory) {
-  if (!text.escaped) {
+  if (!text.escaped && !text.base64) {
     return text.content;
   }
   memory.clear();
-  dialect::AppendUnescaped(memory, text.content);
+  if (text.base64) {
+    AppendFromBase64(memory, text.content);
+  } else {
+    dialect::AppendUnescaped(memory, text.content);
+  }
   return memory;
 }
 
@@ -206,8 +202,8 @@ bool StreamCheck::Take(std::string_view raw, std::string_view data, std::string&
   EventTexts read;
   const dialect::Json root = work_.json.root();
   ReadEvent(root, frame.type, read, work_.texts);
-  if (work_.texts.unreadable) {
-    return TakeUnread(raw, out, report);
+  if (work_.texts.unreadable && !Unreadable(plan_, true, report)) {
+    return false;
   }
   report.checked = true;
   Edits edits;
@@ -228,7 +224,7 @@ bool StreamCheck::Take(std::string_view raw, std::string_view data, std::string&
     }
   }
   if (!plan_.output.stages.empty()) {
-    HideLogprobs(work_, edits);
+    edits.HideLogprobs(work_.texts);
   }
   if (edits.empty()) {
     out += raw;

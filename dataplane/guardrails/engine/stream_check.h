@@ -29,7 +29,7 @@ struct Workspace {
 bool CheckLength(const Checks& checks, std::string_view plain, int64_t& characters, Report& report);
 // Reports that a text of this direction cannot be read. False: a guardrail blocks such texts.
 bool Unreadable(const Plan& plan, bool output, Report& report);
-// The text without escapes; `memory` holds it if it has some.
+// The text without escapes or base64; `memory` holds it if that differs from its content.
 std::string_view PlainOf(const Text& text, std::string& memory);
 
 class StreamCheck {

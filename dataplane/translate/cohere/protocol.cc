@@ -22,8 +22,6 @@ constexpr FieldRule kCohereFields[] = {
 
 constexpr std::string_view kCoherePromptMembers[] = {"messages"};
 
-// Values of finish_reason.
-
 void AppendCohereCall(const Call& /*call*/, std::string& out) {
   out += "/chat";
 }

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "dataplane/guardrails/content/edits.h"
+#include "dataplane/guardrails/content/uploads.h"
 #include "tests/support/test.h"
 
 namespace aurora::guard {
@@ -41,7 +42,7 @@ TEST_CASE("texts are what people and models wrote, in each protocol") {
       {"role":"assistant","content":null,"tool_calls":[{"id":"1","type":"function","function":{"name":"f",
       "arguments":"{\"a\":1}"}}]},
       {"role":"tool","tool_call_id":"1","content":"C"}],"tools":[{"function":{"description":"D"}}],"user":"u"})") ==
-        R"(A|B|{\"a\":1}|C)");
+        R"(A|joe|B|{\"a\":1}|C|D)");
   CHECK(Found(R"({"system":[{"type":"text","text":"A"}],"messages":[{"role":"user","content":"B"},
       {"role":"assistant","content":[{"type":"thinking","thinking":"T","signature":"S"},
         {"type":"tool_use","id":"1","name":"f","input":{"id":"C","data":["D",
@@ -49,11 +50,11 @@ TEST_CASE("texts are what people and models wrote, in each protocol") {
       {"role":"user","content":[{"type":"tool_result","tool_use_id":"1","content":[{"type":"text","text":"F"}]},
         {"type":"document","source":{"type":"text","media_type":"text/plain","data":"G"}},
         {"type":"image","source":{"type":"base64","media_type":"image/png","data":"H"}}]}]})") ==
-        "A|B|T|C|D|E|4111111111111111|F|G");
+        "A|B|T|id|C|data|D|url|E|card|4111111111111111|n|F|G");
   CHECK(Found(R"({"systemInstruction":{"parts":[{"text":"A"}]},"contents":[{"role":"user","parts":[{"text":"B"},
       {"inlineData":{"mimeType":"image/png","data":"X"}},{"functionCall":{"name":"f","args":{"id":"C"}}},
       {"functionResponse":{"name":"f","response":{"name":"D"}}}]}],"generationConfig":{"responseMimeType":"x"}})") ==
-        "A|B|C|D");
+        "A|B|id|C|name|D");
   CHECK(Found(R"({"instructions":"A","input":[{"role":"user","content":[{"type":"input_text","text":"B"}]},
       {"type":"function_call","call_id":"1","name":"f","arguments":"C"},
       {"type":"function_call_output","call_id":"1","output":"D"}],"metadata":{"k":"v"}})") == "A|B|C|D");
@@ -66,16 +67,49 @@ TEST_CASE("texts are what people and models wrote, in each protocol") {
       {"toolResult":{"toolUseId":"1","content":[{"json":{"id":"E"}},{"text":"F"}],"status":"success"}}]},
       {"role":"assistant","content":[{"reasoningContent":{"reasoningText":{"text":"G","signature":"X"}}},
       {"toolUse":{"toolUseId":"1","name":"f","input":{"name":"H"}}}]}],"promptVariables":{"id":{"text":"I"}},
-      "inferenceConfig":{"stopSequences":["X"]},"toolConfig":{"tools":[]}})") == "A|B|C|D|E|F|G|H|I");
+      "inferenceConfig":{"stopSequences":["X"]},"toolConfig":{"tools":[]}})") == "A|B|C|D|id|E|F|G|name|H|id|text|I");
   CHECK(Found(R"({"model":"m","documents":["A",{"id":"B","data":{"title":"C"}}],"messages":[
       {"role":"assistant","tool_plan":"D","tool_calls":[{"id":"X","function":{"name":"X","arguments":"E"}}]},
       {"role":"tool","tool_call_id":"X","content":[{"type":"document","document":{"data":"F"}}]}],
-      "citation_options":{"mode":"FAST"},"safety_mode":"STRICT","p":0.5})") == "A|B|C|D|E|F");
+      "citation_options":{"mode":"FAST"},"safety_mode":"STRICT","p":0.5})") == "A|id|B|data|title|C|D|E|data|F");
 }
 
 TEST_CASE("a member that is not known counts as text") {
   CHECK(Found(R"({"messages":[{"role":"user","new_field":{"deep":["A"]}}],"m\u0065ssages":"B","other":"C"})") ==
-        "A|B|C");
+        R"(A|m\u0065ssages|B|C)");
+  CHECK(
+      Found(
+          R"({"data":"A","x":{"data":["B"],"id":{"y":"C"},"status":"D d","type":"e@f","url":"U","id2":"G"},"H h":1})") ==
+      "A|B|C|D d|e@f|G|H h");
+  CHECK(Found(R"({"prompt":{"id":"p","variables":{"id":"A","b":{"type":"input_image","image_url":"U"}}}})") == "A");
+}
+
+TEST_CASE("the definitions of tools and formats are texts of a request, but not their keywords and credentials") {
+  const std::string schema =
+      R"({"type":"object","required":["url"],"properties":{"headers":{"description":"A","enum":["B"]}}})";
+  for (const char* body : {R"({"tools":[{"type":"function","function":{"name":"f","parameters":TEXT}}]})",
+                           R"({"functions":[{"parameters":TEXT}]})",
+                           R"({"tools":[{"name":"f","input_schema":TEXT,"cache_control":{"ttl":"5m"}}]})",
+                           R"({"toolConfig":{"tools":[{"toolSpec":{"name":"f","inputSchema":{"json":TEXT}}}]}})",
+                           R"({"response_format":{"type":"json_schema","json_schema":{"schema":TEXT}}})",
+                           R"({"text":{"format":{"schema":TEXT}}})",
+                           R"({"generationConfig":{"responseMimeType":"x","responseSchema":TEXT}})"}) {
+    std::string filled = body;
+    filled.replace(filled.find("TEXT"), 4, schema);
+    INFO(body);
+    CHECK(Found(filled) == "A|B");
+    CHECK(Found(filled, true).empty());
+  }
+  CHECK(Found(R"({"tools":[{"type":"mcp","server_url":"U","authorization":"S","headers":{"X-Key":"S"}}]})").empty());
+}
+
+TEST_CASE("lists of stored messages and the requests of a batch are read") {
+  CHECK(Found(R"({"object":"list","data":[{"id":"1","type":"message","content":[{"type":"input_text","text":"A"}]},
+      {"object":"chat.completion","choices":[{"message":{"content":"B"}}]}],"first_id":"1"})",
+              true) == "A|B");
+  CHECK(Found(R"({"requests":[{"custom_id":"1","params":{"model":"m","system":"A","messages":[{"content":"B"}]}}]})") ==
+        "A|B");
+  CHECK(Found(R"({"object":"batch","input_file_id":"file-1"})", true).empty());
 }
 
 TEST_CASE("a text in tokens or in a stored file cannot be read") {
@@ -85,10 +119,10 @@ TEST_CASE("a text in tokens or in a stored file cannot be read") {
   CHECK(Found(R"({"input":[]})").empty());
 }
 
-TEST_CASE("the fields of a form are texts, its files are not") {
+TEST_CASE("the fields of a form are texts, and media is not") {
   const std::string form =
       "--b\r\nContent-Disposition: form-data; name=\"prompt\"\r\n\r\nA cat\r\n"
-      "--b\r\nContent-Disposition: form-data; name=\"file\"; filename=\"x.wav\"\r\n\r\nRIFF\r\n--b--\r\n";
+      "--b\r\nContent-Disposition: form-data; name=\"file\"; filename=\"x.wav\"\r\n\r\nRIFF\x01\r\n--b--\r\n";
   Texts texts;
   CHECK(FindFormTexts(form, texts));
   REQUIRE(texts.list.size() == 1);

@@ -1,0 +1,103 @@
+#include "dataplane/guardrails/content/files.h"
+
+#include <algorithm>
+#include <array>
+#include <iterator>
+
+#include "dataplane/translate/ir/json_writer.h"
+#include "shared/http/message.h"
+
+namespace aurora::guard {
+namespace {
+
+constexpr std::string_view kBase64Digits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+constexpr uint8_t kNoDigit = 64;
+constexpr uint8_t kFiller = 65;
+constexpr std::array<uint8_t, 256> kBase64Values = [] {
+  std::array<uint8_t, 256> values{};
+  values.fill(kNoDigit);
+  for (size_t i = 0; i < kBase64Digits.size(); ++i) {
+    values[static_cast<uint8_t>(kBase64Digits[i])] = static_cast<uint8_t>(i);
+  }
+  values['-'] = values['+'];
+  values['_'] = values['/'];
+  values[' '] = values['\t'] = values['\r'] = values['\n'] = kFiller;
+  return values;
+}();
+
+// The first bytes of PDF, ZIP (which Office uses), older Office files, gzip, and UTF-16 in both byte orders.
+constexpr std::string_view kDocumentMarks[] = {"%PDF-",    "PK\x03\x04", "\xD0\xCF\x11\xE0",
+                                               "\x1F\x8B", "\xFF\xFE",   "\xFE\xFF"};
+
+// Control characters other than white space and the escape of terminal colors.
+bool IsBinaryByte(char c) {
+  const auto byte = static_cast<uint8_t>(c);
+  return byte < ' ' && (byte < '\t' || byte > '\r') && byte != 0x1B;
+}
+
+}  // namespace
+
+bool IsMediaType(std::string_view type) {
+  return http::StartsWithIgnoreCase(type, "image") || http::StartsWithIgnoreCase(type, "audio") ||
+         http::StartsWithIgnoreCase(type, "video");
+}
+
+FileKind KindOfFile(std::string_view type, std::string_view bytes) {
+  if (IsMediaType(type)) {
+    return FileKind::kMedia;
+  }
+  if (std::any_of(std::begin(kDocumentMarks), std::end(kDocumentMarks),
+                  [bytes](std::string_view mark) { return bytes.starts_with(mark); })) {
+    return FileKind::kUnreadable;
+  }
+  if (std::none_of(bytes.begin(), bytes.end(), IsBinaryByte)) {
+    return FileKind::kText;
+  }
+  const auto names = [type](std::string_view format) { return type.find(format) != std::string_view::npos; };
+  const bool has_text = http::StartsWithIgnoreCase(type, "text") || names("json") || names("xml") || names("pdf");
+  return has_text ? FileKind::kUnreadable : FileKind::kMedia;
+}
+
+bool AppendFromBase64(std::string& out, std::string_view content) {
+  std::string unescaped;
+  if (content.find('\\') != std::string_view::npos) {
+    dialect::AppendUnescaped(unescaped, content);
+    content = unescaped;
+  }
+  out.reserve(out.size() + content.size() / 4 * 3);
+  uint32_t bits = 0;
+  int count = 0;
+  for (const char c : content) {
+    const uint8_t value = kBase64Values[static_cast<uint8_t>(c)];
+    if (c == '=') {
+      count = 0;
+    } else if (value == kNoDigit) {
+      return false;
+    } else if (value != kFiller) {
+      bits = bits << 6 | value;
+      count += 6;
+    }
+    if (count >= 8) {
+      count -= 8;
+      out += static_cast<char>(bits >> count & 0xFF);
+    }
+  }
+  return true;
+}
+
+std::string ToBase64(std::string_view bytes) {
+  std::string out;
+  for (size_t at = 0; at < bytes.size(); at += 3) {
+    const size_t size = std::min<size_t>(3, bytes.size() - at);
+    uint32_t bits = 0;
+    for (size_t i = 0; i < 3; ++i) {
+      bits = bits << 8 | (i < size ? static_cast<uint8_t>(bytes[at + i]) : 0u);
+    }
+    for (size_t i = 0; i < 4; ++i) {
+      out += i <= size ? kBase64Digits[bits >> (18 - 6 * i) & 63] : '=';
+    }
+  }
+  return out;
+}
+
+}  // namespace aurora::guard

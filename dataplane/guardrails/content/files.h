@@ -1,0 +1,25 @@
+// What guardrails can read of a file that is sent in a form or in base64. Source: RFC 4648. Thread: pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+namespace aurora::guard {
+
+enum class FileKind : uint8_t {
+  kText,
+  kMedia,       // an image, sound, video or other binary data: it has no text
+  kUnreadable,  // a model reads its text, but a guardrail cannot: PDF, Office documents, archives, UTF-16
+};
+
+bool IsMediaType(std::string_view type);
+// `type`: the media type that the sender declares; "" = none.
+FileKind KindOfFile(std::string_view type, std::string_view bytes);
+
+// Appends the bytes that the content of a JSON string stands for. Providers take both alphabets, white space and
+// missing padding, so this does too. False: it is not base64.
+bool AppendFromBase64(std::string& out, std::string_view content);
+std::string ToBase64(std::string_view bytes);
+
+}  // namespace aurora::guard

@@ -1,0 +1,125 @@
+#include "dataplane/guardrails/content/uploads.h"
+
+#include <algorithm>
+#include <iterator>
+#include <string>
+
+#include "dataplane/guardrails/content/files.h"
+#include "shared/http/message.h"
+
+namespace aurora::guard {
+namespace {
+
+// Whether a line of a form's part says that the part is a file: its Content-Disposition has the parameter "filename" or
+// "filename*". The same word in quotes or in another line says nothing.
+bool NamesFile(std::string_view line) {
+  if (!http::StartsWithIgnoreCase(line, "content-disposition:")) {
+    return false;
+  }
+  bool quoted = false;
+  for (size_t at = 0; at < line.size(); ++at) {
+    if (line[at] == '\\') {
+      ++at;
+    } else if (line[at] == '"') {
+      quoted = !quoted;
+    } else if (line[at] == ';' && !quoted) {
+      const std::string_view parameter = line.substr(std::min(line.find_first_not_of(' ', at + 1), line.size()));
+      if (http::StartsWithIgnoreCase(parameter, "filename=") || http::StartsWithIgnoreCase(parameter, "filename*=")) {
+        return true;
+      }
+    }
+  }
+  return false;
+}
+
+struct PartHeaders {
+  bool file = false;
+  std::string_view type;
+};
+
+// `lines`: those of a form's part before its content.
+PartHeaders ReadPartHeaders(std::string_view lines) {
+  constexpr std::string_view kType = "content-type:";
+  PartHeaders out;
+  while (!lines.empty()) {
+    const std::string_view line = lines.substr(0, lines.find("\r\n"));
+    lines.remove_prefix(std::min(line.size() + 2, lines.size()));
+    out.file = out.file || NamesFile(line);
+    if (http::StartsWithIgnoreCase(line, kType)) {
+      out.type = line.substr(std::min(line.find_first_not_of(" \t", kType.size()), line.size()));
+    }
+  }
+  return out;
+}
+
+// Each line of a batch is a request or its result. False: this is no batch.
+bool FindBatchTexts(std::string_view lines, bool answer, Texts& out) {
+  dialect::JsonTree json;
+  if (!json.Parse(lines.substr(0, lines.find('\n'))) || !json.root()["custom_id"]) {
+    return false;
+  }
+  while (!lines.empty()) {
+    const std::string_view line = lines.substr(0, lines.find('\n'));
+    lines.remove_prefix(std::min(line.size() + 1, lines.size()));
+    if (json.Parse(line)) {
+      FindTexts(json.root(), answer, out);
+    } else if (!line.empty()) {
+      out.list.push_back({.content = line, .plain = true});
+    }
+    if (out.list.size() > dialect::kJsonValuesMax) {  // the bound that one document has
+      out.unreadable = true;
+      break;
+    }
+  }
+  return true;
+}
+
+void FindPartTexts(const PartHeaders& headers, std::string_view content, Texts& out) {
+  const FileKind kind = headers.file ? KindOfFile(headers.type, content) : FileKind::kText;
+  out.unreadable = out.unreadable || kind == FileKind::kUnreadable;
+  if (kind == FileKind::kText && !(headers.file && FindBatchTexts(content, false, out))) {
+    out.list.push_back({.content = content, .plain = true});
+  }
+}
+
+}  // namespace
+
+bool FindFormTexts(std::string_view body, Texts& out) {
+  constexpr std::string_view kHeadEnd = "\r\n\r\n";
+  const std::string_view delimiter = body.substr(0, body.find("\r\n"));
+  if (!delimiter.starts_with("--") || delimiter.size() == body.size()) {
+    return false;
+  }
+  const std::string next = "\r\n" + std::string(delimiter);
+  size_t at = delimiter.size();
+  while (body.substr(at, 2) == "\r\n") {
+    const size_t head_end = body.find(kHeadEnd, at);
+    const size_t end = head_end == std::string_view::npos ? head_end : body.find(next, head_end + 2);
+    if (end == std::string_view::npos) {
+      return false;
+    }
+    if (const size_t begin = head_end + kHeadEnd.size(); end > begin) {
+      FindPartTexts(ReadPartHeaders(body.substr(at, head_end - at)), body.substr(begin, end - begin), out);
+    }
+    at = end + next.size();
+  }
+  return true;
+}
+
+bool FindDownloadTexts(std::string_view body, Texts& out) {
+  // Other JSON lines and events may be a stream, whose texts are spread over them.
+  constexpr std::string_view kStreamMarks[] = {"{", "[", ":", "data:", "event:", "id:"};
+  if (FindBatchTexts(body, true, out)) {
+    return true;
+  }
+  const std::string_view front = body.substr(std::min(body.find_first_not_of(" \t\r\n"), body.size()));
+  if (KindOfFile("", body) != FileKind::kText ||
+      std::any_of(std::begin(kStreamMarks), std::end(kStreamMarks),
+                  [front](std::string_view mark) { return front.starts_with(mark); })) {
+    return false;
+  }
+  out.list.push_back({.content = body, .plain = true});
+  return true;
+}
+
+}  // namespace aurora::guard

@@ -1,0 +1,16 @@
+// The texts of bodies that are not one JSON document: forms with their files, the lines of a batch, and plain text.
+// Source: RFC 7578. Thread: pure. Lifetime: the texts are views of the body.
+#pragma once
+
+#include <string_view>
+
+#include "dataplane/guardrails/content/texts.h"
+
+namespace aurora::guard {
+
+// The fields of a form and its text files. False: this is no form.
+bool FindFormTexts(std::string_view body, Texts& out);
+// A response that is the results of a batch, or plain text. False: it is neither.
+bool FindDownloadTexts(std::string_view body, Texts& out);
+
+}  // namespace aurora::guard
