@@ -141,7 +141,7 @@ bool IsTokens(Json value) {
 // What an object says about its members.
 struct Parent {
   Parent() = default;
-  Parent(Json object, std::string_view own_name) : self(object), name(own_name) {
+  Parent(Json object, std::string_view own_name) : name(own_name) {
     for (const Json member : object) {
       const std::string_view key = member.name();
       if (key == "type") {
@@ -150,6 +150,8 @@ struct Parent {
         role = member.text();
       } else if (key == "index") {
         index = member.raw();
+      } else if (key == "media_type" || key == "mimeType" || key == "mime_type") {
+        media_type = member;
       } else if (member) {
         named = named || key == "name";
         has_signature = has_signature || key == "signature";
@@ -158,11 +160,11 @@ struct Parent {
     }
   }
 
-  Json self;
   std::string_view name;
   std::string_view type;
   std::string_view role;
   std::string_view index;  // the parts of a stream say which call they belong to
+  Json media_type;
   bool named = false;
   bool has_signature = false;
   bool in_batch = false;
@@ -200,7 +202,7 @@ struct Walk {
   // A number, or a list of numbers. Only long ones can say anything.
   void AddNumbers(std::string_view numbers) const {
     constexpr size_t kShortNumber = 8;
-    while (!numbers.empty()) {
+    while (!numbers.empty() && out.HasRoom()) {
       const std::string_view number = numbers.substr(0, numbers.find_first_of("[], \t\r\n"));
       if (number.size() > kShortNumber) {
         out.list.push_back({.content = number, .number = true, .traits = {.system = system}});
@@ -260,13 +262,9 @@ struct Walk {
 
   // A string named "data" is a file, sound, encrypted thinking, or a text.
   void Data(const Parent& of, Json value) const {
-    const Json object = of.self;
-    const Json type = object["media_type"] ? object["media_type"]
-                      : object["mimeType"] ? object["mimeType"]
-                                           : object["mime_type"];
     const bool opaque = of.name.ends_with("audio") || of.type.starts_with("redacted") || of.type.ends_with("encrypted");
-    if (of.type != "text" && (type || of.type == "base64")) {
-      AddFile(value.text(), type.text());
+    if (of.type != "text" && (of.media_type || of.type == "base64")) {
+      AddFile(value.text(), of.media_type.text());
     } else if (!opaque) {
       Add(value, "data");
     }
@@ -299,7 +297,7 @@ struct Walk {
 
   // A response only repeats the definitions of its request.
   void Definition(Json value) const {
-    if (!answer) {
+    if (!answer && !value.is_string()) {
       Walk{.out = out, .answer = false, .system = true, .definition = true}.Value({}, value.name(), value);
     }
   }

@@ -35,6 +35,12 @@ struct Texts {
   std::vector<std::string_view> logprobs;  // JSON values that repeat a text token by token
   bool unreadable = false;                 // a text is given as tokens, as a stored batch or as a binary document
 
+  // For what the bounds of a JSON document do not limit. Without room the rest is unreadable.
+  bool HasRoom() {
+    const bool room = list.size() < 2 * dialect::kJsonValuesMax;
+    unreadable = unreadable || !room;
+    return room;
+  }
   void Clear() {
     list.clear();
     logprobs.clear();

@@ -58,17 +58,13 @@ bool FindBatchTexts(std::string_view lines, bool answer, Texts& out) {
   if (!json.Parse(lines.substr(0, lines.find('\n'))) || !json.root()["custom_id"]) {
     return false;
   }
-  while (!lines.empty()) {
+  while (!lines.empty() && out.HasRoom()) {
     const std::string_view line = lines.substr(0, lines.find('\n'));
     lines.remove_prefix(std::min(line.size() + 1, lines.size()));
     if (json.Parse(line)) {
       FindTexts(json.root(), answer, out);
     } else if (!line.empty()) {
       out.list.push_back({.content = line, .plain = true});
-    }
-    if (out.list.size() > dialect::kJsonValuesMax) {  // the bound that one document has
-      out.unreadable = true;
-      break;
     }
   }
   return true;
