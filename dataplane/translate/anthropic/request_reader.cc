@@ -47,6 +47,9 @@ class RequestReader : RequestReaderBase {
 
   void Tools(Json tools) {
     for (const Json tool : tools) {
+      if (request_.tools.size() > kToolsMax) {
+        return;
+      }
       const Json type = tool["type"];
       if (type.text().starts_with("web_search")) {
         request_.search = type.text();
@@ -106,6 +109,9 @@ class RequestReader : RequestReaderBase {
   }
 
   void Content(Json block) {
+    if (request_.full()) {
+      return;
+    }
     const std::string_view type = block["type"].text();
     if (type == "text") {
       Block& out = request_.Add(BlockKind::kText);

@@ -1,6 +1,7 @@
 #include "dataplane/translate/anthropic/messages.h"
 #include "dataplane/translate/bedrock/converse.h"
 #include "dataplane/translate/bedrock/formats.h"
+#include "dataplane/translate/ir/bounds.h"
 #include "dataplane/translate/ir/fields.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/ir/request_base.h"
@@ -38,6 +39,9 @@ class ConverseRequestReader : RequestReaderBase {
 
   void Tools(Json config) {
     for (const Json tool : config["tools"]) {
+      if (request_.tools.size() > kToolsMax) {
+        break;
+      }
       const Json spec = tool["toolSpec"];
       if (spec) {
         Tool& out = request_.tools.emplace_back();
@@ -97,8 +101,7 @@ class ConverseRequestReader : RequestReaderBase {
       return;
     }
     // The schema is a text, so it is a document of its own.
-    if (!request_.schema_text.Parse(Unescape(schema, arena_)) || !request_.schema_text.root().is_object()) {
-      losses_.Refuse("outputConfig.textFormat", "The schema is not a JSON object.", "invalid_value");
+    if (!ParseObject(Unescape(schema, arena_), "outputConfig.textFormat", request_.schema_text, losses_)) {
       return;
     }
     request_.format.format = Format::kSchema;
@@ -111,6 +114,9 @@ class ConverseRequestReader : RequestReaderBase {
 
   void Contents(Json contents) {
     for (const Json block : contents) {
+      if (request_.full()) {
+        return;
+      }
       Content(block);
     }
   }
@@ -126,11 +132,7 @@ class ConverseRequestReader : RequestReaderBase {
     } else if (const Json result = block["toolResult"]) {
       Result(result);
     } else if (const Json reasoning = block["reasoningContent"]) {
-      const Json hidden = reasoning["redactedContent"];
-      const Json text_of = reasoning["reasoningText"];
-      ReadThinking(Plain(hidden ? hidden.text() : text_of["signature"].text(), arena_), text_of["text"].text(), {},
-                   arena_, request_);
-      request_.blocks.back().hidden = request_.blocks.back().hidden || hidden;
+      Reasoning(reasoning);
     } else if (const Json json = block["json"]) {
       request_.Add(BlockKind::kText).text = Escape(json.raw(), arena_);
     } else if (block["cachePoint"]) {
@@ -143,6 +145,17 @@ class ConverseRequestReader : RequestReaderBase {
       Media(BlockKind::kDocument, block["document"]);
     } else {
       losses_.RefuseItem("messages", index_, "The model's provider does not take this kind of content.");
+    }
+  }
+
+  void Reasoning(Json reasoning) {
+    const Json hidden = reasoning["redactedContent"];
+    const Json text = reasoning["reasoningText"];
+    const size_t before = request_.blocks.size();
+    ReadThinking(Plain(hidden ? hidden.text() : text["signature"].text(), arena_), text["text"].text(), {}, arena_,
+                 request_);
+    if (hidden && request_.blocks.size() > before) {  // a damaged envelope adds no block
+      request_.blocks.back().hidden = true;
     }
   }
 

@@ -13,6 +13,9 @@ void ReadDocuments(Json documents, Request& request, memory::Arena& arena) {
   }
   request.Add(Role::kSystem, 0);
   for (const Json document : documents) {
+    if (request.full()) {
+      return;
+    }
     const Json data = document["data"];
     Block& block = request.Add(BlockKind::kText);
     block.text = document.is_string() ? document.text() : Escape((data ? data : document).raw(), arena);
@@ -81,8 +84,9 @@ void ReadCohereRequest(Json body, Request& request, memory::Arena& arena, Losses
       ReadPlain(member, request);
     }
   }
+  const bool strict = body["strict_tools"].is_true();
   for (Tool& tool : request.tools) {
-    tool.strict = body["strict_tools"].is_true();
+    tool.strict = strict;
   }
   CheckChoice(request, losses);
 }

@@ -77,25 +77,29 @@ class CharacterCount {
 
 // Which pages say what the answer says.
 void ReadGrounding(Json grounding, Answer& answer) {
-  std::vector<Json> pages;
+  struct Page {
+    Json uri;
+    Json title;
+  };
+  std::vector<Page> pages;
   for (const Json chunk : grounding["groundingChunks"]) {
-    pages.push_back(chunk["web"]);
+    pages.push_back({chunk["web"]["uri"], chunk["web"]["title"]});
   }
   CharacterCount characters(answer.text);
   for (const Json support : grounding["groundingSupports"]) {
     const Json segment = support["segment"];
-    const size_t begin = characters.Before(segment["startIndex"].Int().value_or(0));
-    const size_t end = characters.Before(segment["endIndex"].Int().value_or(0));
+    const int64_t begin = segment["startIndex"].Int().value_or(0);
+    const int64_t end = segment["endIndex"].Int().value_or(0);
     // A list of numbers is one value: "[0,2]".
     std::string_view indices = support["groundingChunkIndices"].raw();
     while (!indices.empty() && answer.citations.size() < Citation::kMax) {
       size_t index = 0;
       const auto [rest, error] = std::from_chars(indices.data(), indices.data() + indices.size(), index);
-      if (error == std::errc() && index < pages.size() && pages[index]["uri"]) {
-        answer.citations.push_back({.begin = begin,
-                                    .end = end,
-                                    .url = std::string(pages[index]["uri"].text()),
-                                    .title = std::string(pages[index]["title"].text())});
+      if (error == std::errc() && index < pages.size() && pages[index].uri) {
+        answer.citations.push_back({.begin = characters.Before(begin),
+                                    .end = characters.Before(end),
+                                    .url = std::string(pages[index].uri.text()),
+                                    .title = std::string(pages[index].title.text())});
       }
       const auto read = static_cast<size_t>(rest - indices.data());
       indices.remove_prefix(std::max<size_t>(read, 1));

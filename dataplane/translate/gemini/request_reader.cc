@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <map>
 
 #include "dataplane/translate/gemini/gemini.h"
 #include "dataplane/translate/ir/fields.h"
@@ -7,6 +8,42 @@
 
 namespace aurora::dialect {
 namespace {
+
+// The calls of one model content that have no response yet.
+class PendingCalls {
+ public:
+  size_t size() const { return pending_; }
+
+  void Add(std::string_view name, std::string_view id) {
+    by_name_.emplace(name, ids_.size());
+    by_id_.emplace(id, ids_.size());
+    ids_.push_back(id);
+    ++pending_;
+  }
+
+  // Removes the first call with this id, or without an id the first with this name. Returns its id, else `id`.
+  std::string_view Take(std::string_view name, std::string_view id) {
+    Index& index = id.empty() ? by_name_ : by_id_;
+    const std::string_view key = id.empty() ? name : id;
+    for (auto at = index.lower_bound(key); at != index.end() && at->first == key;) {
+      const std::string_view found = std::exchange(ids_[at->second], {});
+      at = index.erase(at);
+      if (!found.empty()) {
+        --pending_;
+        return found;
+      }
+    }
+    return id;
+  }
+
+ private:
+  using Index = std::multimap<std::string_view, size_t>;  // positions in `ids_`; equal keys keep their order
+
+  std::vector<std::string_view> ids_;  // "" = the call has its response
+  Index by_name_;
+  Index by_id_;
+  size_t pending_ = 0;
+};
 
 class GeminiRequestReader : RequestReaderBase {
  public:
@@ -28,7 +65,7 @@ class GeminiRequestReader : RequestReaderBase {
       }
       request_.Add(model ? Role::kAssistant : Role::kUser, index_);
       if (model) {
-        calls_.clear();
+        calls_ = PendingCalls();
       }
       Parts(content);
       ++index_;
@@ -46,13 +83,7 @@ class GeminiRequestReader : RequestReaderBase {
           losses_.Drop(kind.name());  // a tool of the provider
           continue;
         }
-        for (const Json function : kind) {
-          Tool& out = request_.tools.emplace_back();
-          const Json schema = GeminiMember(function, "parametersJsonSchema");
-          out.name = Plain(function["name"].text(), arena_);
-          out.description = function["description"].text();
-          out.schema = schema ? Schema{schema, false} : Schema{function["parameters"], true};
-        }
+        Functions(kind);
       }
     }
   }
@@ -111,10 +142,18 @@ class GeminiRequestReader : RequestReaderBase {
   }
 
  private:
-  struct NamedCall {
-    std::string_view name;
-    std::string_view id;
-  };
+  void Functions(Json functions) {
+    for (const Json function : functions) {
+      if (request_.tools.size() > kToolsMax) {
+        return;
+      }
+      Tool& out = request_.tools.emplace_back();
+      const Json schema = GeminiMember(function, "parametersJsonSchema");
+      out.name = Plain(function["name"].text(), arena_);
+      out.description = function["description"].text();
+      out.schema = schema ? Schema{schema, false} : Schema{function["parameters"], true};
+    }
+  }
 
   void Modalities(Json modalities) {
     for (const Json modality : modalities) {
@@ -161,6 +200,9 @@ class GeminiRequestReader : RequestReaderBase {
   }
 
   void Part(Json part) {
+    if (request_.full()) {
+      return;
+    }
     const Json signature = GeminiMember(part, "thoughtSignature");
     const Json text = part["text"];
     if (part["thought"].is_true()) {
@@ -225,7 +267,7 @@ class GeminiRequestReader : RequestReaderBase {
     if (calls_.size() > kToolsMax) {
       losses_.RefuseItem("contents", index_, "There are too many tool calls.", "invalid_value");
     } else {
-      calls_.push_back({out.name, out.id});
+      calls_.Add(out.name, out.id);
     }
   }
 
@@ -234,14 +276,7 @@ class GeminiRequestReader : RequestReaderBase {
     const size_t at = request_.blocks.size();
     Block& out = request_.Add(BlockKind::kToolResult);
     out.name = name;
-    out.id = Plain(response["id"].text(), arena_);
-    const auto call = std::find_if(calls_.begin(), calls_.end(), [&out, name](const NamedCall& c) {
-      return out.id.empty() ? c.name == name : c.id == out.id;
-    });
-    if (call != calls_.end()) {
-      out.id = call->id;
-      calls_.erase(call);
-    }
+    out.id = calls_.Take(name, Plain(response["id"].text(), arena_));
     const Json body = response["response"];
     out.failed = static_cast<bool>(body["error"]);
     const Json value = out.failed ? body["error"] : body["output"] ? body["output"] : body["result"];
@@ -256,7 +291,7 @@ class GeminiRequestReader : RequestReaderBase {
 
   size_t position_ = 0;
   std::string thinking_;
-  std::vector<NamedCall> calls_;  // of the latest model content, without a response yet
+  PendingCalls calls_;
 };
 
 }  // namespace

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <map>
 
 #include "dataplane/translate/gemini/gemini.h"
 #include "dataplane/translate/ir/fields.h"
@@ -28,6 +29,10 @@ class GeminiRequestWriter : RequestWriterBase {
 
  private:
   using Blocks = std::vector<const Block*>;
+  struct SentCall {
+    size_t position = 0;  // among the calls of its content
+    std::string_view name;
+  };
 
   static bool Media(const Block& block) {
     return block.kind == BlockKind::kImage || block.kind == BlockKind::kDocument || block.kind == BlockKind::kAudio;
@@ -80,6 +85,7 @@ class GeminiRequestWriter : RequestWriterBase {
     const Block* begin = request_.begin(request_.messages[first]);
     const Block* end = request_.end(request_.messages[last - 1]);
     calls_.clear();
+    call_count_ = 0;
     size_t left = static_cast<size_t>(
         std::count_if(begin, end, [](const Block& block) { return block.kind == BlockKind::kToolCall; }));
     std::string_view signature;
@@ -97,13 +103,14 @@ class GeminiRequestWriter : RequestWriterBase {
           signature = block->signature;
         }
       } else if (block->kind == BlockKind::kToolCall) {
-        part().Object("functionCall").Text("name", SentName(block->space, block->name, arena_));
+        const std::string_view name = SentName(block->space, block->name, arena_);
+        part().Object("functionCall").Text("name", name);
         writer_.Raw("args", CallArguments(*block, arena_)).EndObject();
         // Only the first call of a step has a signature.
-        Signature(signature.empty() && calls_.empty() && facts_.signatures ? kNoSignature : signature);
+        Signature(signature.empty() && call_count_ == 0 && facts_.signatures ? kNoSignature : signature);
         signature = {};
         writer_.EndObject();
-        calls_.push_back(block);
+        calls_.emplace(block->id, SentCall{call_count_++, name});
         --left;
       } else if (!block->text.empty()) {
         part().Text("text", block->text);
@@ -141,7 +148,7 @@ class GeminiRequestWriter : RequestWriterBase {
         media = media || Media(*block) || (!facts_.media_results && block->inside > 0 && HoldsMedia(*block));
       }
     }
-    if (results.size() > kToolsMax || calls_.size() > kToolsMax) {
+    if (results.size() > kToolsMax || call_count_ > kToolsMax) {
       losses_.RefuseItem(request_.fields->list, request_.messages[first].index, "There are too many tool calls.",
                          "invalid_value");
       return;
@@ -165,23 +172,23 @@ class GeminiRequestWriter : RequestWriterBase {
   static bool HoldsMedia(const Block& result) { return std::any_of(&result + 1, &result + 1 + result.inside, Media); }
 
   // Writes the results in the order of the calls.
-  void Results(Blocks& results, const Message& message) {
+  void Results(const Blocks& results, const Message& message) {
     writer_.Object().Text("role", "user").Array("parts");
-    const auto place = [this](const Block* result) {
-      return std::find_if(calls_.begin(), calls_.end(), [result](const Block* call) { return call->id == result->id; });
-    };
-    std::stable_sort(results.begin(), results.end(),
-                     [&place](const Block* a, const Block* b) { return place(a) < place(b); });
+    std::vector<std::pair<SentCall, const Block*>> ordered;
+    ordered.reserve(results.size());
     for (const Block* result : results) {
-      const auto call = place(result);
-      if (call == calls_.end() && result->name.empty()) {
+      const auto call = calls_.find(result->id);
+      ordered.emplace_back(call == calls_.end() ? SentCall{call_count_, result->name} : call->second, result);
+    }
+    std::stable_sort(ordered.begin(), ordered.end(),
+                     [](const auto& a, const auto& b) { return a.first.position < b.first.position; });
+    for (const auto& [call, result] : ordered) {
+      if (call.name.empty()) {
         losses_.RefuseItem(request_.fields->list, message.index, "This result belongs to no tool call before it.",
                            "invalid_value");
         return;
       }
-      writer_.Object()
-          .Object("functionResponse")
-          .Text("name", call == calls_.end() ? result->name : SentName((*call)->space, (*call)->name, arena_));
+      writer_.Object().Object("functionResponse").Text("name", call.name);
       writer_.Object("response").Text(result->failed ? "error" : "output", ResultText(*result)).EndObject();
       if (facts_.media_results && HoldsMedia(*result)) {
         writer_.Array("parts");
@@ -362,7 +369,9 @@ class GeminiRequestWriter : RequestWriterBase {
 
   const GeminiFacts facts_ = GeminiFactsOf(target_.model);
   size_t system_ = 0;  // how many messages at the start are the system's
-  Blocks calls_;       // of the latest model content
+  // Of the latest model content: the first call with each id, and the number of all.
+  std::map<std::string_view, SentCall> calls_;
+  size_t call_count_ = 0;
 };
 
 }  // namespace

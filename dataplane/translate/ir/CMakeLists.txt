@@ -1,5 +1,5 @@
 aurora_module(translate_ir
-  SOURCES answer.cc fields.cc json.cc json_edits.cc json_writer.cc losses.cc models.cc names.cc schema.cc
+  SOURCES answer.cc bounds.cc fields.cc json.cc json_edits.cc json_writer.cc losses.cc models.cc names.cc schema.cc
        system_prompt.cc text.cc thinking.cc
   DEPS absl::function_ref aurora::base aurora::crypto aurora::base_memory aurora::provider aurora::http_payload
        aurora::base_types aurora::http

@@ -3,6 +3,7 @@
 #include <charconv>
 #include <cmath>
 
+#include "dataplane/translate/ir/json_limits.h"
 #include "shared/base/json_string.h"
 
 namespace aurora::dialect {
@@ -23,6 +24,7 @@ class JsonReader {
     SkipSpace();
     return at_ == end_;
   }
+  JsonLimit exceeded() const { return exceeded_; }
 
  private:
   void SkipSpace() {
@@ -104,7 +106,11 @@ class JsonReader {
   }
 
   bool Value(const char* name, uint32_t name_size, int depth) {
-    if (at_ == end_ || depth > kJsonDepthMax || nodes_.size() >= kJsonValuesMax) {
+    if (at_ == end_) {
+      return false;
+    }
+    if (depth > kJsonDepthMax || nodes_.size() >= kJsonValuesMax) {
+      exceeded_ = depth > kJsonDepthMax ? JsonLimit::kDepth : JsonLimit::kValues;
       return false;
     }
     const size_t index = nodes_.size();
@@ -238,9 +244,17 @@ class JsonReader {
   const char* at_;
   const char* end_;
   std::vector<JsonNode>& nodes_;
+  JsonLimit exceeded_ = JsonLimit::kNone;
 };
 
 }  // namespace
+
+JsonLimit ExceededJsonLimit(std::string_view text) {
+  std::vector<JsonNode> nodes;
+  JsonReader reader(text, nodes);
+  reader.Document();
+  return reader.exceeded();
+}
 
 bool JsonTree::Parse(std::string_view text) {
   nodes_.clear();

@@ -1,6 +1,20 @@
 #include "dataplane/translate/ir/losses.h"
 
+#include <cstring>
+
 namespace aurora::dialect {
+namespace {
+
+// A request can have a million fields, so this is one pass over the list, whatever the name.
+bool IsListed(const std::string& list, const std::string& name) {
+  const std::string inside = " " + name + ",";
+  const std::string_view first = std::string_view(inside).substr(1);
+  const std::string_view last = std::string_view(inside).substr(0, inside.size() - 1);
+  return list == name || list.starts_with(first) || list.ends_with(last) ||
+         memmem(list.data(), list.size(), inside.data(), inside.size()) != nullptr;
+}
+
+}  // namespace
 
 void Losses::Refuse(std::string_view param, std::string_view message, std::string_view code) {
   if (!refused_) {
@@ -25,14 +39,8 @@ void Losses::Drop(std::string_view field) {
                        c == '.' || c == '[' || c == ']';
     c = clean ? c : '?';
   }
-  if (dropped_.size() + name.size() + 2 > kDroppedMax) {
+  if (dropped_.size() + name.size() + 2 > kDroppedMax || IsListed(dropped_, name)) {
     return;
-  }
-  for (size_t at = dropped_.find(name); at != std::string::npos; at = dropped_.find(name, at + 1)) {
-    const size_t end = at + name.size();
-    if ((at == 0 || dropped_[at - 1] == ' ') && (end == dropped_.size() || dropped_[end] == ',')) {
-      return;
-    }
   }
   if (!dropped_.empty()) {
     dropped_ += ", ";

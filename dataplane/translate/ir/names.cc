@@ -67,7 +67,7 @@ std::string_view NameTool(const Tool& tool, std::vector<ToolName>& names, memory
 }
 
 bool MayCall(const ToolChoice& choice, const Tool& tool) {
-  return choice.only.empty() || std::find(choice.only.begin(), choice.only.end(), tool.name) != choice.only.end();
+  return choice.only.empty() || std::binary_search(choice.only.begin(), choice.only.end(), tool.name);
 }
 
 const Tool* ChosenTool(const Request& request) {

@@ -24,7 +24,7 @@ std::string_view SentId(std::string_view id, size_t size_max, memory::Arena& are
 // The provider's name of a tool. Remembers it in `names` if the answer must translate it back.
 std::string_view NameTool(const Tool& tool, std::vector<ToolName>& names, memory::Arena& arena);
 
-// Whether the client allows the model to call this tool.
+// Whether the client allows the model to call this tool. Requires: CheckChoice has sorted `choice.only`.
 bool MayCall(const ToolChoice& choice, const Tool& tool);
 
 // The one tool that the model must call; null: it may choose.

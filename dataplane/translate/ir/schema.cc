@@ -60,8 +60,9 @@ class SchemaWriter {
     }
     writer_.Object();
     std::string limits;  // for the description
+    const bool nullable = open_api_ && schema["nullable"].is_true();
     for (const Json member : schema) {
-      Member(schema, member, limits);
+      Member(member, nullable, limits);
     }
     if (form_ == SchemaForm::kStrict) {
       Closing(schema, limits);
@@ -70,7 +71,7 @@ class SchemaWriter {
   }
 
  private:
-  void Member(Json schema, Json member, std::string& limits) {
+  void Member(Json member, bool nullable, std::string& limits) {
     const std::string_view name = member.name();
     if (open_api_ && (name == "nullable" || name == "example" || name == "propertyOrdering")) {
       return;
@@ -98,13 +99,12 @@ class SchemaWriter {
       }
     }
     writer_.Name(form_ == SchemaForm::kStrict && name == "oneOf" ? "anyOf" : name);
-    Value(schema, member);
+    Value(member, nullable);
   }
 
-  void Value(Json schema, Json member) {
+  void Value(Json member, bool nullable) {
     const std::string_view name = member.name();
     if (open_api_ && name == "type" && member.is_string()) {
-      const bool nullable = schema["nullable"].is_true();
       std::string type(member.text());
       std::transform(type.begin(), type.end(), type.begin(),
                      [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c; });

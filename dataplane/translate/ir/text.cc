@@ -6,6 +6,7 @@
 
 #include <simdjson.h>
 
+#include "dataplane/translate/ir/bounds.h"
 #include "dataplane/translate/ir/fields.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/ir/losses.h"
@@ -129,12 +130,19 @@ size_t LeadingSystem(const Request& request) {
   return count;
 }
 
-void CheckChoice(const Request& request, Losses& losses) {
-  const ToolChoice& choice = request.choice;
+void CheckChoice(Request& request, Losses& losses) {
+  ToolChoice& choice = request.choice;
   if (request.tools.size() > kToolsMax || choice.only.size() > kToolsMax) {
     losses.Refuse("tools", "There are too many tools.", "invalid_value");
     return;
   }
+  if (std::any_of(request.tools.begin(), request.tools.end(),
+                  [](const Tool& tool) { return tool.space.size() + tool.name.size() > kToolNameBytesMax; })) {
+    losses.Refuse("tools", "A tool's name has more than " + std::to_string(kToolNameBytesMax) + " bytes.",
+                  "tool_name_too_long");
+    return;
+  }
+  std::sort(choice.only.begin(), choice.only.end());
   if (choice.choice != Choice::kAny) {
     return;
   }

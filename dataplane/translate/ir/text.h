@@ -38,9 +38,10 @@ size_t LeadingSystem(const Request& request);
 // Whether a member is the field `name`. Gemini takes both "topK" and "top_k".
 bool SameName(std::string_view written, std::string_view name);
 
-// Requires: the parts of a request were read. Refuses more than kToolsMax tools. Also refuses a choice of a tool that
-// the request does not define, because the client relies on the call.
-void CheckChoice(const Request& request, Losses& losses);
+// Requires: the parts of a request were read. Refuses more than kToolsMax tools, and names above kToolNameBytesMax.
+// Also refuses a choice of a tool that the request does not define, because the client relies on the call. Sorts
+// `choice.only`.
+void CheckChoice(Request& request, Losses& losses);
 
 // Appends plain text, percent-encoded.
 void AppendPathSegment(std::string_view text, std::string& out);

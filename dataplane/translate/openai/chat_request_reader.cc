@@ -1,3 +1,5 @@
+#include <span>
+
 #include "dataplane/translate/ir/fields.h"
 #include "dataplane/translate/ir/request_base.h"
 #include "dataplane/translate/ir/text.h"
@@ -12,6 +14,7 @@ class ChatRequestReader : RequestReaderBase {
   using RequestReaderBase::RequestReaderBase;
 
   void Messages(Json messages) {
+    const size_t before = request_.messages.size();
     for (const Json message : messages) {
       const std::string_view role = message["role"].text();
       if (request_.full()) {
@@ -32,11 +35,14 @@ class ChatRequestReader : RequestReaderBase {
       }
       ++index_;
     }
-    ForgetSingleName();
+    ForgetSingleName(std::span(request_.messages).subspan(before));
   }
 
   void Tools(Json tools) {
     for (const Json tool : tools) {
+      if (request_.tools.size() > kToolsMax) {
+        return;
+      }
       const std::string_view type = tool["type"].text();
       const bool custom = type == "custom";
       if (!custom && type != "function") {
@@ -98,15 +104,15 @@ class ChatRequestReader : RequestReaderBase {
   void Add(Role role, Json message) { request_.Add(role, index_).name = Plain(message["name"].text(), arena_); }
 
   // A name tells speakers apart. A single one is not worth a text that providers would have to repeat.
-  void ForgetSingleName() {
+  static void ForgetSingleName(std::span<Message> messages) {
     std::string_view first;
-    for (const Message& message : request_.messages) {
+    for (const Message& message : messages) {
       if (!message.name.empty() && !first.empty() && message.name != first) {
         return;
       }
       first = message.name.empty() ? first : message.name;
     }
-    for (Message& message : request_.messages) {
+    for (Message& message : messages) {
       message.name = {};
     }
   }
@@ -116,6 +122,9 @@ class ChatRequestReader : RequestReaderBase {
       request_.Add(BlockKind::kText).text = content.text();
     }
     for (const Json part : content) {
+      if (request_.full()) {
+        return;
+      }
       Content(part);
     }
   }
@@ -167,7 +176,7 @@ class ChatRequestReader : RequestReaderBase {
     // The signatures stand at the calls, but the thinking came before everything else.
     for (const Json call : message["tool_calls"]) {
       const Json signature = call["extra_content"]["google"]["thought_signature"];
-      if (signature) {
+      if (signature && !request_.full()) {
         ReadThinking(Plain(signature.text(), arena_), {}, kGoogleMaker, arena_, request_);
       }
     }
@@ -180,6 +189,9 @@ class ChatRequestReader : RequestReaderBase {
       request_.Add(BlockKind::kRefusal).text = message["refusal"].text();
     }
     for (const Json call : message["tool_calls"]) {
+      if (request_.full()) {
+        return;
+      }
       const bool custom = call["type"].text() == "custom";
       const Json body = call[custom ? "custom" : "function"];
       Block& out = request_.Add(BlockKind::kToolCall);

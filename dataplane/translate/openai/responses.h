@@ -68,6 +68,7 @@ class ResponsesAnswerWriter final : public ResponseWriter {
   void WriteResponse(const AnswerHead& head, const Answer& answer, std::string_view status, JsonWriter& writer) const;
 
   int64_t sequence_ = 0;
+  size_t annotated_ = 0;  // citations that an item has; later items do not repeat them
   std::vector<Item> items_;
 };
 

@@ -178,7 +178,8 @@ void ResponsesAnswerWriter::Annotate(const std::vector<Citation>& citations, Ite
   item.annotations = "[";
   JsonWriter all(item.annotations);
   int64_t count = 0;
-  for (const Citation& citation : citations) {
+  for (; annotated_ < citations.size(); ++annotated_) {
+    const Citation& citation = citations[annotated_];
     std::string one;
     JsonWriter annotation(one);
     annotation.Object().Text("type", "url_citation");

@@ -37,6 +37,9 @@ class ResponsesRequestReader : RequestReaderBase {
 
   void Tools(Json tools, std::string_view space) {
     for (const Json tool : tools) {
+      if (request_.tools.size() > kToolsMax) {
+        return;
+      }
       const std::string_view type = tool["type"].text();
       if (type == "namespace" && space.empty()) {
         Tools(tool["tools"], Plain(tool["name"].text(), arena_));
@@ -181,6 +184,9 @@ class ResponsesRequestReader : RequestReaderBase {
       request_.Add(BlockKind::kText).text = content.text();
     }
     for (const Json part : content) {
+      if (request_.full()) {
+        return;
+      }
       Content(part);
     }
   }

@@ -1,8 +1,10 @@
 #include "dataplane/translate/response_store/keep_step.h"
 
 #include <algorithm>
+#include <map>
 
 #include "dataplane/http/routes/route_info.h"
+#include "dataplane/translate/ir/bounds.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/openai/responses.h"
 
@@ -26,42 +28,64 @@ std::string ResponseOf(std::string_view item) {
              : std::string(kOwnResponse) + std::string(item.substr(begin + 1, end - begin - 1));
 }
 
-}  // namespace
+// The stored items that one request refers to. Each response is read once, however many references lead to it.
+class StoredItems {
+ public:
+  StoredItems(Store& store, std::string_view owner, Instant now) : store_(store), owner_(owner), now_(now) {}
 
-std::string KeepStep::ItemOf(std::string_view id) {
-  std::string items = "[";
-  std::string output;
-  if (!store_.Output(owner_, ResponseOf(id), now_, output)) {
-    return {};
+  // "" = the store does not have it.
+  std::string_view Find(std::string_view id) {
+    Load(ResponseOf(id));
+    const auto found = items_.find(id);
+    return found == items_.end() ? std::string_view() : found->second;
   }
-  items += output;
-  items += ']';
-  JsonTree tree;
-  tree.Parse(items);
-  for (const Json item : tree.root()) {
-    if (item["id"].text() == id) {
-      return std::string(item.raw());
+  // Of the responses that were read.
+  size_t bytes() const { return bytes_; }
+
+ private:
+  void Load(const std::string& response) {
+    std::string output;
+    if (outputs_.contains(response) || !store_.Output(owner_, response, now_, output)) {
+      return;
+    }
+    bytes_ += output.size();
+    JsonTree tree;
+    tree.Parse(outputs_.emplace(response, "[" + output + "]").first->second);
+    for (const Json item : tree.root()) {
+      items_.emplace(item["id"].text(), item.raw());
     }
   }
-  return {};
-}
 
-// Copies the request's items into `input_`, and kept ones in place of their references. True: there was a reference.
-bool KeepStep::ReadInput(Json input) {
+  Store& store_;
+  const std::string_view owner_;
+  const Instant now_;
+  std::map<std::string, std::string> outputs_;          // by response
+  std::map<std::string_view, std::string_view> items_;  // by id; views of `outputs_`
+  size_t bytes_ = 0;
+};
+
+}  // namespace
+
+// Copies the request's items into `input_`, and kept ones in place of their references.
+KeepStep::Input KeepStep::ReadInput(Json input) {
   dialect::JsonWriter writer(input_);
   if (input.is_string()) {
     writer.Object().Text("type", "message").Text("role", "user").Text("content", input.text()).EndObject();
-    return false;
+    return Input::kUnchanged;
   }
-  bool any = false;
+  StoredItems stored(store_, owner_, now_);
+  Input result = Input::kUnchanged;
   for (const Json item : input) {
     const std::string_view type = item["type"].text();
     const bool reference = type == "item_reference" || (type.empty() && !item["role"] && item["id"]);
-    const std::string kept = reference ? ItemOf(item["id"].text()) : std::string();
-    any = any || !kept.empty();
-    writer.Raw(kept.empty() ? item.raw() : std::string_view(kept));
+    const std::string_view kept = reference ? stored.Find(item["id"].text()) : std::string_view();
+    if (input_.size() + kept.size() > dialect::ContentBytesMax(input.raw().size() + stored.bytes())) {
+      return Input::kTooLarge;
+    }
+    result = kept.empty() ? result : Input::kExpanded;
+    writer.Raw(kept.empty() ? item.raw() : kept);
   }
-  return any;
+  return result;
 }
 
 Verdict KeepStep::OnRequest(const steps::Request& request, steps::Work& work) {
@@ -85,10 +109,15 @@ Verdict KeepStep::OnRequest(const steps::Request& request, steps::Work& work) {
       return Verdict::kBlock;
     }
   }
-  const bool references = ReadInput(root["input"]);
+  const Input input = ReadInput(root["input"]);
+  if (input == Input::kTooLarge) {
+    work.error = {400, dialect::kTooLargeCode, "The input refers to the same stored items too many times.", "input"};
+    work.outcome = model::Outcome::kClientError;
+    return Verdict::kBlock;
+  }
   // `store` is true by itself. A translation would report it as dropped, although the answer is kept.
   const bool asked_to_keep = keeps_ && root["store"].is_true();
-  if (previous_.empty() && !references && !asked_to_keep) {
+  if (previous_.empty() && input == Input::kUnchanged && !asked_to_keep) {
     return Verdict::kPass;
   }
   std::string body;

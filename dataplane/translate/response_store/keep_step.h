@@ -27,8 +27,8 @@ class KeepStep final : public steps::Step {
   void LetGo() override { delete this; }
 
  private:
-  bool ReadInput(dialect::Json input);
-  std::string ItemOf(std::string_view id);
+  enum class Input : uint8_t { kUnchanged, kExpanded, kTooLarge };
+  Input ReadInput(dialect::Json input);
   steps::Verdict KeepAnswer(std::string_view text, std::string_view response, steps::Work& work);
 
   Store& store_;

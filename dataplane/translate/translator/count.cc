@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "dataplane/translate/ir/bounds.h"
 #include "dataplane/translate/ir/json_writer.h"
 
 namespace aurora::dialect {
@@ -30,10 +31,9 @@ bool TranslateCount(Workspace& workspace, Protocol client, std::string_view body
     body = outer.root()[own->wrapper].raw();
   }
   Losses losses;
-  if (!workspace.tree.Parse(body) || !workspace.tree.root().is_object()) {
-    losses.Refuse("", "The body is not a JSON object.", "invalid_json");
-  } else {
+  if (ParseObject(body, "", workspace.tree, losses)) {
     ReadRequest(workspace.tree.root(), client, workspace.request, workspace.arena, losses);
+    CheckContent(ContentBytes(workspace.request), body.size(), nullptr, losses);
   }
   if (losses.refused()) {
     out.refusal = RefusalOf(losses);

@@ -1,5 +1,6 @@
 #include "dataplane/translate/translator/embeddings.h"
 
+#include "dataplane/translate/ir/bounds.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/protocols/errors.h"
 #include "dataplane/translate/protocols/table.h"
@@ -19,9 +20,7 @@ bool TranslateEmbeddings(Workspace& workspace, Protocol client, std::string_view
     out.refusal = RefusalOf(losses);
     return false;
   }
-  if (!workspace.tree.Parse(body) || !workspace.tree.root().is_object()) {
-    losses.Refuse("", "The body is not a JSON object.", "invalid_json");
-  } else {
+  if (ParseObject(body, "", workspace.tree, losses)) {
     from->read(workspace.tree.root(), plan, request, workspace.arena, losses);
   }
   const std::string_view list = from->list;
@@ -32,6 +31,11 @@ bool TranslateEmbeddings(Workspace& workspace, Protocol client, std::string_view
   if (request.texts.size() > texts_max) {
     losses.Refuse(list, "This model takes at most " + std::to_string(texts_max) + " texts at once.");
   }
+  size_t content_bytes = 0;
+  for (const std::string_view text : request.texts) {
+    content_bytes += text.size() + request.dimensions.raw().size();  // some providers take the dimensions per text
+  }
+  CheckContent(content_bytes, body.size(), nullptr, losses);
   if (losses.refused()) {
     out.refusal = RefusalOf(losses);
     return false;

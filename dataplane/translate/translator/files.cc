@@ -105,4 +105,13 @@ const File* FileOf(Json source, const Files& files, memory::Arena& arena) {
   return known == files.end() ? nullptr : &*known;
 }
 
+size_t CopiedFileBytes(Json value, const Files& files, memory::Arena& arena) {
+  size_t bytes = 0;
+  for (const Json inner : value) {
+    const File* const file = inner.name() == "source" ? FileOf(inner, files, arena) : nullptr;
+    bytes += file != nullptr ? file->data.size() : CopiedFileBytes(inner, files, arena);
+  }
+  return bytes;
+}
+
 }  // namespace aurora::dialect

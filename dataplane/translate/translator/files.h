@@ -20,5 +20,7 @@ bool FindFiles(Json body, Files& files, memory::Arena& arena, Losses& losses);
 
 // The fetched file of a Messages source, {"type":"url","url":…}; null: it is none, or was not fetched.
 const File* FileOf(Json source, const Files& files, memory::Arena& arena);
+// The bytes of the files that the sources in `value` name, each counted as often as it is named.
+size_t CopiedFileBytes(Json value, const Files& files, memory::Arena& arena);
 
 }  // namespace aurora::dialect

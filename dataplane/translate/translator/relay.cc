@@ -1,5 +1,7 @@
 #include "dataplane/translate/translator/relay.h"
 
+#include <utility>
+
 #include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/ir/text.h"
 #include "dataplane/translate/ir/thinking.h"
@@ -93,9 +95,10 @@ void CopyRequest(Json body, Protocol protocol, const Target& target, const Files
   Copier messages(files, arena, writer);
   Copier others(none, arena, writer);
   writer.Object();
+  bool model_due = InfoOf(protocol).request.model_member == ModelMember::kReplaced;
   for (const Json member : body) {
     if (member.name() == "model") {
-      if (InfoOf(protocol).request.model_member == ModelMember::kReplaced) {
+      if (std::exchange(model_due, false)) {
         WriteModel(target, writer);
       }
     } else {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "dataplane/translate/ir/bounds.h"
 #include "dataplane/translate/ir/fields.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/translator/files.h"
@@ -16,7 +17,10 @@ void Relay(Json root, Protocol protocol, const Target& target, Workspace& worksp
            TranslatedRequest& out) {
   const bool bytes = files != nullptr && protocol == Protocol::kMessages && target.type == provider::Type::kVertex;
   out.waits = bytes && !FindFiles(root, *files, workspace.arena, losses);
-  if (!out.waits) {
+  if (bytes && !files->empty() && !out.waits) {
+    CheckContent(CopiedFileBytes(root, *files, workspace.arena), root.raw().size(), files, losses);
+  }
+  if (!out.waits && !losses.refused()) {
     const Files none;
     CopyRequest(root, protocol, target, bytes ? *files : none, workspace.arena, out.body);
   }
@@ -48,6 +52,9 @@ void ReadRequest(Json body, Protocol client, Request& request, memory::Arena& ar
   const RequestFormat& format = InfoOf(request.client).request;
   request.fields = &format.fields;
   format.read(body, request, arena, losses);
+  if (request.full()) {
+    losses.Refuse(InfoOf(client).request.fields.list, "There are too many messages.", "invalid_value");
+  }
   RejectNestedResults(request, losses);
 }
 
@@ -63,8 +70,7 @@ bool TranslateRequest(Workspace& workspace, Protocol client, Protocol provider, 
   out = TranslatedRequest();
   workspace.Reset();
   Losses losses;
-  if (!workspace.tree.Parse(body) || !workspace.tree.root().is_object()) {
-    losses.Refuse("", "The body is not a JSON object.", "invalid_json");
+  if (!ParseObject(body, "", workspace.tree, losses)) {
     out.refusal = RefusalOf(losses);
     return false;
   }
@@ -85,15 +91,13 @@ bool TranslateRequest(Workspace& workspace, Protocol client, Protocol provider, 
     ReadRequest(root, client, request, workspace.arena, losses);
     request.stream = request.stream || stream;
     stream = request.stream;
-    if (request.full()) {
-      losses.Refuse(from.fields.list, "There are too many messages.", "invalid_value");
-    }
     out.plan.searches = to.web_search == WebSearch::kUnlessTools && !request.search.empty() && request.tools.empty();
     if (!request.search.empty() && !out.plan.searches) {
       losses.Drop(request.search);
     }
     out.waits =
         facts.files != nullptr && !losses.refused() && !PutFiles(request, provider, target, *facts.files, losses);
+    CheckContent(ContentBytes(request), body.size(), facts.files, losses);
     if (!losses.refused() && !out.waits) {
       to.write(request, target, workspace.arena, losses, out.plan.tools, out.body);
     }

@@ -2,13 +2,15 @@
 // 1 are the client's protocol, bits 2 and 3 the provider's. Bits 4 and 5 say what the rest is: a request, a whole
 // answer, or the data of a stream's events, one a line. Bit 6 chooses Converse as the provider, or Cohere if bit 2 is
 // set; bit 7 does so for the client, with bit 0. Each line of Converse's streams starts with the type of the event.
-// Laws: what is written is valid JSON, the same input gives the same bytes, and a stream always comes to an end.
+// Laws: what is written is valid JSON, the same input gives the same bytes, a stream always comes to an end, and the
+// output has at most a constant times the bytes of the input, plus a constant.
 #include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "dataplane/translate/bedrock/converse.h"
+#include "dataplane/translate/ir/bounds.h"
 #include "dataplane/translate/translator/count.h"
 #include "dataplane/translate/translator/embeddings.h"
 #include "dataplane/translate/translator/translate.h"
@@ -21,6 +23,19 @@ using namespace aurora::dialect;
 void CheckJson(std::string_view text) {
   JsonTree tree;
   AURORA_CHECK(tree.Parse(text));
+}
+
+void CheckRequestSize(const TranslatedRequest& out, std::string_view body) {
+  size_t bytes = out.body.size();
+  for (const std::string& more : out.more) {
+    bytes += more.size();
+  }
+  AURORA_CHECK(bytes <= RequestBytesMax(body.size()));
+}
+
+// The worst case is an address that is cited Citation::kMax times, and that a stream of Responses writes four times.
+void CheckResponseSize(std::string_view out, size_t input_bytes) {
+  AURORA_CHECK(out.size() <= 5 * Citation::kMax * input_bytes + (size_t{64} << 10));
 }
 
 void CheckRequest(Protocol client, Protocol provider, std::string_view body) {
@@ -36,19 +51,30 @@ void CheckRequest(Protocol client, Protocol provider, std::string_view body) {
     return;
   }
   CheckJson(out.body);
+  CheckRequestSize(out, body);
   AURORA_CHECK(out.dropped.find_first_of("\r\n") == std::string::npos);
   TranslatedRequest again;
   AURORA_CHECK(TranslateRequest(workspace, client, provider, body, facts, again) && again.body == out.body);
   TranslateRequest(workspace, provider, client, out.body, facts, again);
-  EmbeddingPlan plan;
-  plan.provider = provider;
-  TranslateEmbeddings(workspace, client, body, facts, plan, again);
+  CheckRequestSize(again, out.body);
   CountPlan count;
   count.provider = provider;
   if (TranslateCount(workspace, client, body, facts, count, again)) {
     AURORA_CHECK(count.estimate > 0);
     AURORA_CHECK(again.body.empty() == count.estimated);
+    CheckRequestSize(again, body);
   }
+}
+
+void CheckEmbeddings(Protocol client, Protocol provider, std::string_view body) {
+  Workspace workspace;
+  RequestFacts facts;
+  facts.model = "m";
+  EmbeddingPlan plan;
+  plan.provider = provider;
+  TranslatedRequest out;
+  TranslateEmbeddings(workspace, client, body, facts, plan, out);
+  CheckRequestSize(out, body);
 }
 
 // Vertex AI's Claude and Bedrock take only the bytes of files.
@@ -69,6 +95,7 @@ void CheckFiles(Protocol client, Protocol provider, std::string_view body) {
     if (TranslateRequest(workspace, client, provider, body, facts, out)) {
       AURORA_CHECK(!out.waits);
       CheckJson(out.body);
+      CheckRequestSize(out, body);  // the files are shorter than their addresses and what stands around them
     }
   }
 }
@@ -93,12 +120,14 @@ void CheckAnswer(Protocol client, Protocol provider, std::string_view body) {
     std::string out;
     translator.ReadWhole(workspace, status, body, out);
     CheckJson(out);
+    CheckResponseSize(out, body.size());
   }
 }
 
 void CheckStream(Protocol client, Protocol provider, std::string_view lines) {
   Workspace workspace;
   AnswerTranslator translator = TranslatorFor(client, provider, true);
+  const size_t input_bytes = lines.size();
   std::string out;
   while (!lines.empty()) {
     const std::string_view line = lines.substr(0, lines.find('\n'));
@@ -108,6 +137,7 @@ void CheckStream(Protocol client, Protocol provider, std::string_view lines) {
   const AnswerTranslator::State state = translator.End(workspace, out);
   AURORA_CHECK(state != AnswerTranslator::State::kOpen);
   AURORA_CHECK(out.empty() == (state == AnswerTranslator::State::kFailed));
+  CheckResponseSize(out, input_bytes);
   if (client == Protocol::kConverse) {
     while (!out.empty()) {
       const size_t size = aurora::llm::FrameBytes(out);
@@ -161,6 +191,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   switch ((data[0] >> 4) & 3) {
     case 0:
       CheckRequest(client, provider, text);
+      CheckEmbeddings(client, provider, text);
       CheckFiles(client, provider, text);
       break;
     case 1:

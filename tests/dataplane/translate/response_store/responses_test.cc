@@ -127,6 +127,21 @@ TEST_CASE("a reference to an item of an answer becomes that item") {
             R"({"role":"assistant","content":[{"type":"text","text":"A1"}]})"));
 }
 
+TEST_CASE("references cannot repeat a stored item out of proportion to the request") {
+  World w;
+  const std::string item = R"({"id":"msg_big_0","role":"assistant","content":")" + std::string(100'000, 'x') + "\"}";
+  w.store.Keep({"key-1", "resp_aurora_big", "", "", item}, exchange::Harness().context.now);
+  const auto referring = [](int times) {
+    std::string body = R"({"model":"claude","input":[)";
+    for (int i = 0; i < times; ++i) {
+      body += R"({"id":"msg_big_0"},)";
+    }
+    return body + R"({"role":"user","content":"Q"}]})";
+  };
+  CHECK(w.Ask(referring(2)).size() > 200'000);
+  CHECK(Has(w.Ask(referring(1000)).substr(0, 1000), R"("code":"translation_too_large")"));
+}
+
 TEST_CASE("what the node does not have is refused by name") {
   World w;
   w.Ask(R"({"model":"claude","input":"Q1","store":false})");

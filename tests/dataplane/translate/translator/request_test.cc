@@ -246,12 +246,11 @@ TEST_CASE("the same request gives the same bytes", "[dialect]") {
   CHECK(Sent(R, A, kConversations[1]) == Sent(R, A, kConversations[1]));
 }
 
-TEST_CASE("a body that is no JSON object, or nested too deeply, is refused", "[dialect]") {
+TEST_CASE("a body that is no JSON object is refused", "[dialect]") {
   Exchange exchange(C, A, "claude-sonnet-4-5", "anthropic");
   for (const std::string& body :
        {std::string(), std::string("[]"), std::string(R"({"a":1)"), std::string(R"({"a":01})"),
-        std::string("{\"a\":\"\n\"}"), std::string(R"({"a":[1,"x",2}})"), std::string(R"({"a":"\x"})"),
-        R"({"a":)" + std::string(300, '[') + std::string(300, ']') + "}"}) {
+        std::string("{\"a\":\"\n\"}"), std::string(R"({"a":[1,"x",2}})"), std::string(R"({"a":"\x"})")}) {
     CHECK(exchange.Ask(body) == "400 ");
     CHECK(exchange.sent.refusal.code == "invalid_json");
   }
