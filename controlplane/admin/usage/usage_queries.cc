@@ -299,12 +299,18 @@ absl::StatusOr<v1::ListUsageResponse> UsageLog(const std::string& path, const v1
   return out;
 }
 
-absl::StatusOr<v1::UsageEntry> FindUsage(const std::string& path, const std::string& request_id) {
+absl::StatusOr<v1::UsageEntry> FindUsage(const std::string& path, const std::string& request_id,
+                                         const std::string& user_path) {
   AURORA_ASSIGN_OR_RETURN(auto db, Open(path));
   if (db != nullptr) {
     AURORA_ASSIGN_OR_RETURN(const bool has_cost, HasCost(*db));
-    AURORA_ASSIGN_OR_RETURN(sqlite::Statement s, db->Prepare("SELECT " + EntryColumns(has_cost) +
-                                                             " FROM usage WHERE request_id = ?1 ORDER BY id DESC"));
+    v1::UsageFilter filter;
+    filter.set_user_path(user_path);
+    const Conditions conditions(filter, 2);
+    AURORA_ASSIGN_OR_RETURN(sqlite::Statement s,
+                            db->Prepare("SELECT " + EntryColumns(has_cost) + " FROM usage WHERE request_id = ?1" +
+                                        conditions.sql() + " ORDER BY id DESC"));
+    conditions.Bind(s);
     AURORA_ASSIGN_OR_RETURN(const bool found, s.BindText(1, request_id).Step());
     if (found) {
       v1::UsageEntry entry;
@@ -316,7 +322,7 @@ absl::StatusOr<v1::UsageEntry> FindUsage(const std::string& path, const std::str
                   "\" is in no usage log");
 }
 
-absl::Status FindTexts(const std::string& path, const std::string& request_id, v1::ExplainResponse* out) {
+absl::Status FindTexts(const std::string& path, v1::ExplainResponse* out) {
   AURORA_ASSIGN_OR_RETURN(auto db, Open(path));
   if (db == nullptr) {
     return absl::OkStatus();
@@ -327,9 +333,14 @@ absl::Status FindTexts(const std::string& path, const std::string& request_id, v
   if (there == 0) {
     return absl::OkStatus();
   }
-  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s, db->Prepare("SELECT request, answer FROM request_text WHERE "
-                                                           "request_id = ?1 ORDER BY id DESC LIMIT 1"));
-  AURORA_ASSIGN_OR_RETURN(const bool found, s.BindText(1, request_id).Step());
+  // Requests that one loop reads together have the same start time.
+  AURORA_ASSIGN_OR_RETURN(
+      sqlite::Statement s,
+      db->Prepare("SELECT request, answer FROM request_text WHERE request_id = ?1 AND at_us = ?2 "
+                  "AND (SELECT count(*) FROM request_text WHERE request_id = ?1 AND at_us = ?2) = 1 "
+                  "AND (SELECT count(*) FROM usage WHERE id >= ?2 AND request_id = ?1 AND started_at_us = ?2) = 1"));
+  const v1::UsageEntry& row = out->served();
+  AURORA_ASSIGN_OR_RETURN(const bool found, s.BindText(1, row.request_id()).Bind(2, Micros(row.started_at())).Step());
   if (found) {
     out->set_request_text(std::string(s.Text(0)));
     out->set_answer_text(std::string(s.Text(1)));

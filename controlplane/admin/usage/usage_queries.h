@@ -22,10 +22,12 @@ absl::StatusOr<v1::GetUsageSummaryResponse> UsageSummary(const std::string& path
 // Newest first. The page token is the id of the previous page's last row.
 absl::StatusOr<v1::ListUsageResponse> UsageLog(const std::string& path, const v1::ListUsageRequest& r,
                                                size_t page_size);
-// The latest request with this id. It is looked for from the newest on.
-absl::StatusOr<v1::UsageEntry> FindUsage(const std::string& path, const std::string& request_id);
-// Adds what the request's workflow kept of its texts.
-absl::Status FindTexts(const std::string& path, const std::string& request_id, v1::ExplainResponse* out);
+// The latest request with this id at or below `user_path`; "" = of anybody. It is looked for from the newest on.
+absl::StatusOr<v1::UsageEntry> FindUsage(const std::string& path, const std::string& request_id,
+                                         const std::string& user_path);
+// Adds the logged prompt and response of the usage row `out->served()`. Clients choose request ids, so texts are found
+// by id and start time. If another request shares both, nothing is added.
+absl::Status FindTexts(const std::string& path, v1::ExplainResponse* out);
 // Adds to the providers named in `out`: the number of discovered models, when they were discovered, and why the list
 // cannot be read now.
 absl::Status FillDiscovered(const std::string& path, v1::GetProviderStatusResponse* out);

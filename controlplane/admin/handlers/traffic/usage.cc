@@ -12,6 +12,7 @@
 #include "controlplane/admin/usage/data_plane.h"
 #include "controlplane/admin/usage/usage_queries.h"
 #include "controlplane/admin/usage/worker.h"
+#include "controlplane/policy/rbac/rights.h"
 #include "shared/protojson/protojson.h"
 #include "shared/schema/kinds.h"
 
@@ -19,6 +20,9 @@ namespace aurora::admin {
 namespace {
 
 using Names = std::map<std::string, std::string>;  // id -> name of auth keys
+
+// Between nodes, a question by request id has "path:/team" in `auth_key` if only that team's requests count.
+constexpr std::string_view kOnlyPath = "path:";
 
 // Looks up the names on the store thread and passes them to `then`. If the store cannot be read there are none.
 void FindKeyNames(store::Store& store, const std::set<std::string>& ids, std::function<void(const Names&)> then) {
@@ -208,10 +212,11 @@ void Handlers::Own(const v1::ExplainRequest& r, Reply<v1::ExplainResponse> reply
   using Response = v1::ExplainResponse;
   AskTraffic<Response>(
       std::move(reply),
-      [path = deps_.traffic_path, id = r.request_id()]() -> absl::StatusOr<Response> {
-        AURORA_ASSIGN_OR_RETURN(v1::UsageEntry entry, traffic::FindUsage(path, id));
+      [path = deps_.traffic_path, r]() -> absl::StatusOr<Response> {
+        const std::string team = r.auth_key().starts_with(kOnlyPath) ? r.auth_key().substr(kOnlyPath.size()) : "";
+        AURORA_ASSIGN_OR_RETURN(v1::UsageEntry entry, traffic::FindUsage(path, r.request_id(), team));
         Response out = Explained(std::move(entry));
-        AURORA_RETURN_IF_ERROR(traffic::FindTexts(path, id, &out));
+        AURORA_RETURN_IF_ERROR(traffic::FindTexts(path, &out));
         return out;
       },
       [store = deps_.store](Response answer, Reply<Response> done) {
@@ -224,10 +229,13 @@ void Handlers::Own(const v1::ExplainRequest& r, Reply<v1::ExplainResponse> reply
       });
 }
 
-void Handlers::Handle(const Caller&, const v1::ExplainRequest& r, Reply<v1::ExplainResponse> reply) {
+void Handlers::Handle(const Caller& c, const v1::ExplainRequest& r, Reply<v1::ExplainResponse> reply) {
   using Response = v1::ExplainResponse;
   if (!r.request_id().empty()) {
-    FindEverywhere(r, std::move(reply));
+    v1::ExplainRequest question;
+    question.set_request_id(r.request_id());
+    question.set_auth_key(c.role == access::kTeam ? std::string(kOnlyPath) + c.user_path : "");
+    FindEverywhere(question, std::move(reply));
     return;
   }
   const std::string path = r.path().empty() ? "/v1/chat/completions" : r.path();

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include "controlplane/admin/handlers/access/serve.h"
+#include "shared/schema/traffic_db.h"
 #include "tests/controlplane/admin/handlers/face_fixture.h"
 
 namespace aurora::admin {
@@ -156,6 +157,45 @@ TEST_CASE("a team asks only about its own usage") {
   v1::UsageFilter filter;
   CHECK(team::BoundFilter(kTeamA, &filter).ok());
   CHECK(filter.user_path() == "/a");
+}
+
+TEST_CASE("logged texts belong to their own usage row, whoever else sends the same request id") {
+  OwnBackend backend;
+  auto db = schema::OpenTrafficForWrite(backend.dir().Path("traffic.db"));
+  REQUIRE(db.ok());
+  int rows = 0;
+  const auto log = [&](const std::string& id, const std::string& path, int start, const std::string& prompt) {
+    const std::string both = "'" + id + "', " + std::to_string(start);
+    REQUIRE(db->Execute("INSERT INTO usage_row (id, request_id, started_at_us, user_path) VALUES (" +
+                        std::to_string(1000 + ++rows) + ", " + both + ", '" + path + "')")
+                .ok());
+    if (!prompt.empty()) {
+      REQUIRE(db->Execute("INSERT INTO request_text (request_id, at_us, bytes, request, answer) VALUES (" + both +
+                          ", 1, '" + prompt + "', '')")
+                  .ok());
+    }
+  };
+  const auto seen = [&](const Caller& caller, const std::string& id) -> std::string {
+    v1::ExplainRequest request;
+    request.set_request_id(id);
+    request.set_auth_key("path:/b");  // only nodes may say this
+    const auto answer = CallAs<v1::ExplainResponse>(backend, caller, request);
+    return answer.ok() ? answer->user_path() + " " + answer->request_text() : "none";
+  };
+  log("job-1", "/b", 10, "of b");
+  CHECK(seen(kTeamA, "job-1") == "none");
+  log("job-1", "/a", 20, "");
+  CHECK(seen(kTeamA, "job-1") == "/a ");
+  CHECK(seen(kMaster, "job-1") == "/a ");
+
+  log("job-2", "/a/x", 30, "of a");
+  log("job-2", "/b", 40, "of b");
+  CHECK(seen(kTeamA, "job-2") == "/a/x of a");
+  CHECK(seen(kMaster, "job-2") == "/b of b");
+
+  log("job-3", "/b", 50, "of b");  // in the same microsecond
+  log("job-3", "/a", 50, "");
+  CHECK(seen(kTeamA, "job-3") == "/a ");
 }
 
 }  // namespace
