@@ -95,6 +95,7 @@ v1::WorkflowSpec Shown(v1::WorkflowSpec spec, const std::string& id, bool active
   spec.set_active(active);
   spec.mutable_features()->set_audit(spec.features().keeps_texts());
   spec.mutable_features()->clear_keeps_texts();
+  spec.mutable_features()->set_budget(!spec.features().has_budget() || spec.features().budget());
   return spec;
 }
 

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "aurora/v1/policy.pb.h"
@@ -32,6 +33,8 @@ struct WorkflowRules {
   // `name`: the scope.
   static absl::Status Complete(std::string_view name, int64_t now_s, Spec* spec);
   static std::string Id(const Spec& spec);  // the id of the WorkflowScope
+  // The features of a stored row that are off, perhaps only because a version up to 0.2.0 found them unmentioned.
+  static std::vector<std::string_view> OffByOldDefault(const Spec& spec);
 };
 
 struct PricingRules {

@@ -41,9 +41,6 @@ absl::Status CheckFeatures(const v1::WorkflowSpec& spec) {
   if (!f.guardrails() && !spec.guardrails().empty()) {
     return Bad("features.guardrails", "is false, but guardrails are listed; allowed are true, or an empty list");
   }
-  if (f.budget() && !f.usage()) {
-    return Bad("features.budget", "is true, but a budget counts usage; allowed is false while features.usage is");
-  }
   return absl::OkStatus();
 }
 
@@ -105,10 +102,31 @@ absl::Status WorkflowRules::Complete(std::string_view name, int64_t, Spec* spec)
   f->set_audit(f->audit());  // texts are kept only if somebody asks for it
   f->set_keeps_texts(f->audit());
   f->set_usage(!f->has_usage() || f->usage());
-  f->set_budget(f->has_budget() ? f->budget() : f->usage());
-  f->set_guardrails(f->has_guardrails() ? f->guardrails() : !spec->guardrails().empty());
+  f->set_budget(!f->has_budget() || f->budget());
+  f->set_guardrails(!f->has_guardrails() || f->guardrails());
   f->set_fallback(!f->has_fallback() || f->fallback());
+  if (f->budget() && !f->usage()) {
+    f->clear_budget();  // absent means on too, and 0.2.0 would reject the row with `true`
+  }
+  if (!OffByOldDefault(*spec).empty()) {
+    f->clear_audit();  // marks the row as written on purpose; `keeps_texts` holds the value
+  }
   return absl::OkStatus();
+}
+
+std::vector<std::string_view> WorkflowRules::OffByOldDefault(const Spec& spec) {
+  const v1::WorkflowFeatures& f = spec.features();
+  std::vector<std::string_view> off;
+  if (!f.has_audit()) {  // versions up to 0.2.0 stored it in every row
+    return off;
+  }
+  if (!f.guardrails()) {
+    off.emplace_back("guardrails");
+  }
+  if (!f.usage() && f.has_budget() && !f.budget()) {
+    off.emplace_back("budget");
+  }
+  return off;
 }
 
 std::string WorkflowRules::Id(const Spec& spec) {

@@ -10,6 +10,7 @@
 #include "aurora/v1/policy.pb.h"
 #include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/kinds/resolve.h"
+#include "controlplane/policy/kinds/rules.h"
 #include "shared/config/value.h"
 #include "shared/provider/types.h"
 #include "shared/schema/kinds.h"
@@ -266,6 +267,10 @@ class Collector {
   }
 
   void Workflow(const v1::WorkflowSpec& spec) {
+    for (const std::string_view feature : kinds::WorkflowRules::OffByOldDefault(spec)) {
+      Add("features." + std::string(feature),
+          "is off, which was the default of the version that stored this workflow; write it again with true or false");
+    }
     if (!spec.provider().empty()) {
       Add("provider", WhyNoProvider(policy_, spec.provider()));
     }

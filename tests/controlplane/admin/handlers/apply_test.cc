@@ -191,5 +191,15 @@ TEST_CASE("the status lists what leads nowhere until it is mended") {
   CHECK(warnings().empty());
 }
 
+TEST_CASE("a workflow shows the features that it does not mention as on") {
+  Files files;
+  const auto answer = files.Apply({{"Workflow", "/", R"({"features":{"audit":true,"usage":false}})"}}, "", false, true);
+  REQUIRE(answer.ok());
+  CHECK(answer->documents(0).after().find(
+            R"({"cache":true,"audit":true,"usage":false,"budget":true,"guardrails":true,"fallback":true})") !=
+        std::string::npos);
+  CHECK(answer->documents(0).warnings().empty());
+}
+
 }  // namespace
 }  // namespace aurora::admin

@@ -2,6 +2,7 @@
 #include "controlplane/admin/handlers/policy/references.h"
 
 #include "aurora/v1/policy.pb.h"
+#include "controlplane/policy/kinds/rules.h"
 #include "shared/schema/kinds.h"
 #include "tests/support/test.h"
 
@@ -197,6 +198,23 @@ TEST_CASE("workflows, judges, registered models and overrides are looked at too"
   rule.set_selector("opena/");
   CHECK(WarningsOf(policy, schema::kModelOverride, "opena/", rule.SerializeAsString()) ==
         Lines{"selector: no provider \"opena\" is here; did you mean openai?"});
+}
+
+TEST_CASE("a stored workflow is warned of what an old default may have switched off, until it is written again") {
+  v1::WorkflowSpec spec;  // as 0.2.0 stored {audit: true, usage: false}
+  v1::WorkflowFeatures* const features = spec.mutable_features();
+  features->set_audit(true);
+  features->set_keeps_texts(true);
+  features->set_usage(false);
+  features->set_budget(false);
+  features->set_guardrails(false);
+  const Lines before = WarningsOf(Small(), schema::kWorkflow, "w", spec.SerializeAsString());
+  REQUIRE(before.size() == 2);
+  CHECK(before[0].starts_with("features.guardrails: is off"));
+  CHECK(before[1].starts_with("features.budget: is off"));
+  REQUIRE(kinds::WorkflowRules::Complete("/", 0, &spec).ok());
+  CHECK(WarningsOf(Small(), schema::kWorkflow, "w", spec.SerializeAsString()).empty());
+  CHECK((features->keeps_texts() && !features->guardrails() && !features->budget()));
 }
 
 TEST_CASE("a region without a node is told, whatever its case, and only if the members' regions are known") {

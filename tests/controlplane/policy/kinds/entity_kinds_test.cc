@@ -134,20 +134,32 @@ TEST_CASE("a workflow's scope says provider, model and path, and nothing else ha
   CHECK(FieldOf(Validate(spec)) == "provider");
 }
 
-TEST_CASE("features are on unless switched off, and guardrails iff there are any") {
+TEST_CASE("features are on unless switched off") {
   v1::WorkflowSpec spec;
   REQUIRE(WorkflowRules::Complete("/", 0, &spec).ok());
   CHECK(spec.features().cache());
-  CHECK_FALSE(spec.features().guardrails());
+  CHECK(spec.features().guardrails());
+  spec.mutable_features()->set_guardrails(false);
   spec.add_guardrails()->set_ref("g");
   CHECK(FieldOf(Validate(spec)) == "features.guardrails");
   spec.mutable_features()->set_guardrails(true);
   CHECK(Validate(spec).ok());
   spec.add_guardrails()->set_ref("g");
   CHECK(FieldOf(Validate(spec)) == "guardrails[1].ref");
-  spec.mutable_guardrails()->RemoveLast();
+}
+
+TEST_CASE("a feature that a workflow mentions switches off no other") {
+  v1::WorkflowSpec spec;
+  spec.mutable_features()->set_audit(true);
+  spec.mutable_features()->set_cache(false);
   spec.mutable_features()->set_usage(false);
-  CHECK(FieldOf(Validate(spec)) == "features.budget");
+  SECTION("budget is not mentioned") {}
+  SECTION("budget is true") { spec.mutable_features()->set_budget(true); }
+  REQUIRE(WorkflowRules::Complete("/", 0, &spec).ok());
+  CHECK(Validate(spec).ok());
+  CHECK(spec.features().guardrails());
+  CHECK(spec.features().fallback());
+  CHECK_FALSE(spec.features().has_budget());  // on, in the form that 0.2.0 accepts beside `usage: false`
 }
 
 TEST_CASE("each guardrail config is checked, and a refusal names the field") {
