@@ -84,7 +84,7 @@ def test_wrong_questions_say_what_is_missing(shared: Node) -> None:
     admin = {"authorization": f"Bearer {shared.token}"}
     for body, words in (
         ({}, "auth_key: is required"),
-        ({"auth_key": "nobody", "body": "{}"}, "no key, or more than one"),
+        ({"auth_key": "nobody", "body": "{}"}, "no key is called"),
         ({"auth_key": "a", "path": "chat"}, "does not begin with /"),
         ({"auth_key": "a\nb"}, "control characters"),
     ):

@@ -1,11 +1,11 @@
 // What people call keys, budgets and rate limits, and the names that the node has for them.
-#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "shared/base/status.h"
 #include "shared/config/value.h"
+#include "shared/schema/key_names.h"
 #include "shared/schema/kinds.h"
 #include "tools/aurora-ctl/apply.h"
 #include "tools/aurora-ctl/commands/commands.h"
@@ -14,15 +14,16 @@ namespace aurora::ctl {
 
 namespace {
 
-bool IsUuid(const std::string& text) {
-  constexpr size_t kUuidSize = 36;
-  return text.size() == kUuidSize && text.find_first_not_of("0123456789abcdefABCDEF-") == std::string::npos;
+using Keys = std::vector<schema::NamedKey>;
+
+bool IsExactKey(const std::string& text) {
+  return text.starts_with(schema::kKeyIdPrefix) || schema::IsGeneratedKeyId(text);
 }
 
 // The keys with this name or id. Nothing: they cannot be read. The command itself will then fail too, and say why.
-std::optional<std::vector<v1::AuthKey>> KeysCalled(Session& session, const std::string& text) {
-  std::vector<v1::AuthKey> found;
-  if (IsUuid(text)) {
+std::optional<Keys> KeysCalled(Session& session, const std::string& text) {
+  Keys found;
+  if (IsExactKey(text)) {
     return found;
   }
   v1::ListAuthKeysRequest request;
@@ -34,11 +35,8 @@ std::optional<std::vector<v1::AuthKey>> KeysCalled(Session& session, const std::
       return std::nullopt;
     }
     for (const v1::AuthKey& key : page.auth_keys()) {
-      if (key.id() == text) {
-        return std::vector<v1::AuthKey>{key};
-      }
-      if (key.name() == text) {
-        found.push_back(key);
+      if (key.id() == text || key.name() == text) {
+        found.push_back({key.id(), key.name(), key.user_path(), key.has_deactivated_at()});
       }
     }
     request.set_page_token(page.next_page_token());
@@ -46,31 +44,40 @@ std::optional<std::vector<v1::AuthKey>> KeysCalled(Session& session, const std::
   return found;
 }
 
-absl::StatusOr<std::string> OnlyOne(const std::vector<v1::AuthKey>& keys, const std::string& text) {
+absl::StatusOr<std::string> OnlyOne(const Keys& keys, const std::string& text) {
   if (keys.size() > 1) {
-    return InvalidArgument(std::to_string(keys.size()) + " keys have the name " + config::Quoted(text) +
-                           "; give the id, such as " + keys[0].id() + " or " + keys[1].id());
+    return InvalidArgument(schema::AmbiguousKeyMessage(text, keys));
   }
-  return keys.empty() ? text : keys[0].id();
+  if (text == schema::kKeyIdPrefix) {
+    return InvalidArgument("\"id:\" must be followed by the id of a key");
+  }
+  if (text.starts_with(schema::kKeyIdPrefix)) {
+    return text.substr(schema::kKeyIdPrefix.size());
+  }
+  return keys.empty() ? text : keys[0].id;
 }
 
 }  // namespace
 
 absl::StatusOr<std::string> KeyId(Session& session, const std::string& text) {
-  std::vector<v1::AuthKey> keys = KeysCalled(session, text).value_or(std::vector<v1::AuthKey>());
-  const auto revoked = [](const v1::AuthKey& key) { return key.has_deactivated_at(); };
-  if (!std::all_of(keys.begin(), keys.end(), revoked)) {
-    keys.erase(std::remove_if(keys.begin(), keys.end(), revoked), keys.end());
-  }
+  Keys keys = KeysCalled(session, text).value_or(Keys());
+  schema::DropRevokedNamesakes(text, keys);
   return OnlyOne(keys, text);
 }
 
+absl::StatusOr<std::string> KeyReference(Session& session, const std::string& text) {
+  AURORA_ASSIGN_OR_RETURN(const std::string id, KeyId(session, text));
+  // Nodes of 0.2.0 do not know the prefix, so it is sent only where it is needed.
+  const bool plain = id == text || KeyId(session, id).value_or("") == id;
+  return plain ? id : std::string(schema::kKeyIdPrefix) + id;
+}
+
 absl::StatusOr<std::string> UsedKeyId(Session& session, const std::string& text) {
-  const std::optional<std::vector<v1::AuthKey>> keys = KeysCalled(session, text);
-  if (keys.has_value() && keys->empty() && !IsUuid(text)) {
+  const std::optional<Keys> keys = KeysCalled(session, text);
+  if (keys.has_value() && keys->empty() && !IsExactKey(text)) {
     session.err << "warning: no API key has the name or id " << config::Quoted(text) << "; see aurora-ctl keys list\n";
   }
-  return OnlyOne(keys.value_or(std::vector<v1::AuthKey>()), text);
+  return OnlyOne(keys.value_or(Keys()), text);
 }
 
 absl::StatusOr<std::string> ScopeOf(Session& session, const std::string& kind, const std::string& typed) {

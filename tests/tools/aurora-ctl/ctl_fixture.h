@@ -27,6 +27,7 @@ class Admin : public v1::AdminService::Service {
     key->set_name("twin");
     if (q->page_token().empty()) {
       key->mutable_deactivated_at()->set_seconds(1);
+      r->mutable_auth_keys()->Add(more_keys.begin(), more_keys.end());
     }
     r->set_next_page_token(q->page_token().empty() ? "more" : "");
     return Status::OK;
@@ -202,6 +203,7 @@ class Admin : public v1::AdminService::Service {
 
   std::string token;
   std::string asked_key;
+  std::vector<v1::AuthKey> more_keys;
   v1::CreateAuthKeyRequest created;
   v1::UpdateAuthKeyRequest updated;
   std::string stored;

@@ -118,7 +118,7 @@ TEST_CASE("a name stands for the key that still works, but for no single key in 
   CHECK(f.Ctl({"keys", "get", "k1", "-o", "json"}) == 0);
   CHECK(Json::parse(f.out.str())["id"] == "k1");
   CHECK(f.Ctl({"usage", "summary", "--key", "twin"}) == 2);
-  CHECK(f.err.str().find("2 keys have the name \"twin\"; give the id, such as k1 or k2") != std::string::npos);
+  CHECK(f.err.str().find(R"(2 keys have the name or id "twin"; write id:k1 (name "twin", revoked) or id:k2)") != std::string::npos);
   CHECK(f.Ctl({"usage", "summary", "--key", "k1", "--since", "1h"}) == 0);
   CHECK(f.admin.asked_key == "k1");
   CHECK(f.err.str().empty());
@@ -127,6 +127,34 @@ TEST_CASE("a name stands for the key that still works, but for no single key in 
   CHECK(f.Ctl({"usage", "summary"}) == 0);
   CHECK(f.out.str().find("a-name") == std::string::npos);
   CHECK(f.err.str() == "since 1970-01-02T00:00:00Z; --since 30d asks for more\n");
+}
+
+TEST_CASE("a text that is one key's id and another's name is an error in every command, and id: is exact") {
+  Fixture f;
+  f.admin.more_keys.resize(2);
+  f.admin.more_keys[0].set_id("prod");
+  f.admin.more_keys[0].set_name("of b");
+  f.admin.more_keys[1].set_id("k3");
+  f.admin.more_keys[1].set_name("prod");
+  f.admin.more_keys[1].set_user_path("/a");
+  const std::vector<std::vector<std::string>> commands = {
+      {"keys", "revoke", "prod"},          {"keys", "delete", "prod"},
+      {"keys", "rotate", "prod"},          {"keys", "update", "prod", "--rpm", "1"},
+      {"budgets", "get", "prod"},          {"budgets", "delete", "key:prod@month"},
+      {"usage", "limits", "--key", "prod"}, {"usage", "summary", "--key", "prod"},
+      {"explain", "--as", "prod", "-f", "-"}};
+  for (const std::vector<std::string>& command : commands) {
+    INFO(command[0] << " " << command[1]);
+    CHECK(f.Ctl(command, "{}") == 2);
+    CHECK(f.err.str().find(R"-(write id:prod (name "of b") or id:k3 (name "prod", user path /a))-") != std::string::npos);
+  }
+  CHECK(f.Ctl({"keys", "get", "id:prod", "-o", "json"}) == 0);
+  CHECK(Json::parse(f.out.str())["id"] == "prod");
+  CHECK(f.Ctl({"explain", "--as", "of b", "-f", "-"}, "{}") == 0);
+  CHECK(f.admin.explained.auth_key() == "id:prod");
+  CHECK(f.Ctl({"usage", "summary", "--key", "id:"}) == 2);
+  f.admin.more_keys[0].mutable_deactivated_at()->set_seconds(1);
+  CHECK(f.Ctl({"keys", "delete", "prod"}) == 2);  // it may mean the revoked key, so the live one is not deleted
 }
 
 TEST_CASE("nothing was used, and the name in the question leads nowhere: that is said") {

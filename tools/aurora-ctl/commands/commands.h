@@ -169,8 +169,10 @@ int DebugExchanges(Session& session);
 int DebugBundle(Session& session, const std::string& path);
 
 // The id of the key that has this name, or `text` itself: an id, or a name that the node then says it does not have.
-// Of several keys with the name it is the one that is not revoked.
+// InvalidArgument lists the candidates of an ambiguous text (shared/schema/key_names.h).
 absl::StatusOr<std::string> KeyId(Session& session, const std::string& text);
+// The same for fields in which the node takes an id or a name: a text that it cannot mistake for another key.
+absl::StatusOr<std::string> KeyReference(Session& session, const std::string& text);
 // The same for questions about the past, where a revoked key counts like any other. Warns of a name that no key has.
 absl::StatusOr<std::string> UsedKeyId(Session& session, const std::string& text);
 

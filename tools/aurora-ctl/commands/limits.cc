@@ -26,7 +26,7 @@ std::string Amount(const v1::LimitState& limit, int64_t value) {
 int UsageLimits(Session& session, const std::string& key) {
   v1::ListLimitsRequest request;
   if (!key.empty()) {
-    const absl::StatusOr<std::string> id = KeyId(session, key);
+    const absl::StatusOr<std::string> id = KeyReference(session, key);
     if (!id.ok()) {
       return session.Fail(kUsage, Std(id.status().message()));
     }

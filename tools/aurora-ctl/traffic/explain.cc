@@ -22,7 +22,7 @@ int Explain(Session& session, const ExplainedRequest& asked) {
     if (!body.ok()) {
       return session.Fail(kUsage, Std(body.status().message()));
     }
-    const absl::StatusOr<std::string> key = KeyId(session, asked.key);
+    const absl::StatusOr<std::string> key = KeyReference(session, asked.key);
     if (!key.ok()) {
       return session.Fail(kUsage, Std(key.status().message()));
     }

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "controlplane/admin/handlers/access/key_lookup.h"
 #include "controlplane/admin/handlers/access/team.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/on_worker.h"
@@ -48,7 +49,7 @@ absl::StatusOr<Limits> AskForLimits(const config::HostPort& listen, const std::s
   const std::string lines = key.empty() ? "" : "x-aurora-key: " + key + "\r\n";
   AURORA_ASSIGN_OR_RETURN(const std::string json, traffic::AskDataPlane(listen, "/limits", "GET", lines));
   if (json.empty()) {
-    return NotFound("auth_key: no key, or more than one, is called \"" + key.substr(0, 100) + "\"");
+    return NotFound("auth_key: no key is called \"" + key.substr(0, 100) + "\"");
   }
   Limits out;
   AURORA_RETURN_IF_ERROR(protojson::FromJsonText(json, &out).status());
@@ -73,8 +74,13 @@ void Handlers::Handle(const Caller& c, const v1::ListLimitsRequest& r, Reply<Lim
         [limits, c, of_all](store::Reader& reader) { return Finish(c, reader, of_all, limits.get()); },
         [limits, reply](const absl::Status& status) { status.ok() ? (*reply)(std::move(*limits)) : (*reply)(status); });
   };
-  OnWorker<Limits>(*worker_, std::move(named), [listen = deps_.config->metrics.dataplane_listen, key = r.auth_key()] {
-    return AskForLimits(listen, key);
+  FindKeyId(*deps_.store, c, r.auth_key(), [this, named = std::move(named)](const absl::StatusOr<std::string>& key) mutable {
+    if (!key.ok()) {
+      named(key.status());
+      return;
+    }
+    OnWorker<Limits>(*worker_, std::move(named),
+                     [listen = deps_.config->metrics.dataplane_listen, id = *key] { return AskForLimits(listen, id); });
   });
 }
 

@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "controlplane/admin/handlers/access/key_lookup.h"
 #include "controlplane/admin/handlers/audit/audited.h"
 #include "controlplane/admin/handlers/chores.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
@@ -66,6 +67,25 @@ absl::Status AddDisabled(store::Reader& reader, v1::ExplainResponse* out) {
     }
   }
   return absl::OkStatus();
+}
+
+void ReplyWithDisabled(store::Store& store, v1::ExplainResponse answer, Reply<v1::ExplainResponse> reply) {
+  auto both =
+      std::make_shared<std::pair<v1::ExplainResponse, Reply<v1::ExplainResponse>>>(std::move(answer), std::move(reply));
+  store.Read([both](store::Reader& reader) { return AddDisabled(reader, &both->first); },
+             [both](const absl::Status&) { both->second(std::move(both->first)); });
+}
+
+absl::StatusOr<v1::ExplainResponse> AskToExplain(const config::HostPort& listen, const std::string& key,
+                                                 const std::string& path, const std::string& body) {
+  const std::string lines = "x-aurora-key: " + key + "\r\nx-aurora-path: " + path + "\r\n";
+  AURORA_ASSIGN_OR_RETURN(const std::string json, traffic::AskDataPlane(listen, "/explain", "POST", lines, body));
+  v1::ExplainResponse out;
+  AURORA_RETURN_IF_ERROR(protojson::FromJsonText(json, &out).status());
+  if (out.code() == "no_such_key") {  // dataplane/proxy/explain/explain.h
+    return NotFound("auth_key: no key is called \"" + key.substr(0, 100) + "\"");
+  }
+  return out;
 }
 
 // What became of a request, as far as its usage row knows.
@@ -246,24 +266,21 @@ void Handlers::Handle(const Caller& c, const v1::ExplainRequest& r, Reply<v1::Ex
                                                : "path: \"" + path.substr(0, 100) + "\" does not begin with /"));
     return;
   }
-  const std::string lines = "x-aurora-key: " + r.auth_key() + "\r\nx-aurora-path: " + path + "\r\n";
-  AskTraffic<Response>(
-      std::move(reply),
-      [listen = deps_.config->metrics.dataplane_listen, lines, r]() -> absl::StatusOr<Response> {
-        AURORA_ASSIGN_OR_RETURN(const std::string json,
-                                traffic::AskDataPlane(listen, "/explain", "POST", lines, r.body()));
-        Response out;
-        AURORA_RETURN_IF_ERROR(protojson::FromJsonText(json, &out).status());
-        if (out.code() == "no_such_key") {  // dataplane/proxy/explain/explain.h
-          return NotFound("auth_key: no key, or more than one, is called \"" + r.auth_key().substr(0, 100) + "\"");
-        }
-        return out;
-      },
-      [store = deps_.store](Response answer, Reply<Response> done) {
-        auto both = std::make_shared<std::pair<Response, Reply<Response>>>(std::move(answer), std::move(done));
-        store->Read([both](store::Reader& reader) { return AddDisabled(reader, &both->first); },
-                    [both](const absl::Status&) { both->second(std::move(both->first)); });
-      });
+  FindKeyId(*deps_.store, c, r.auth_key(),
+            [this, path, body = r.body(), reply = std::move(reply)](const absl::StatusOr<std::string>& key) mutable {
+              if (!key.ok()) {
+                reply(key.status());
+                return;
+              }
+              AskTraffic<Response>(
+                  std::move(reply),
+                  [listen = deps_.config->metrics.dataplane_listen, key = *key, path, body = std::move(body)] {
+                    return AskToExplain(listen, key, path, body);
+                  },
+                  [store = deps_.store](Response answer, Reply<Response> done) {
+                    ReplyWithDisabled(*store, std::move(answer), std::move(done));
+                  });
+            });
 }
 
 }  // namespace aurora::admin

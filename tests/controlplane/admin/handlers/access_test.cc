@@ -3,6 +3,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "controlplane/admin/handlers/access/key_lookup.h"
 #include "controlplane/admin/handlers/access/serve.h"
 #include "shared/schema/traffic_db.h"
 #include "tests/controlplane/admin/handlers/face_fixture.h"
@@ -25,10 +26,11 @@ absl::StatusOr<Response> CallAs(OwnBackend& backend, const Caller& caller, const
   return answer.get_future().get();
 }
 
-absl::Status MakeKey(OwnBackend& backend, const Caller& caller, const std::string& id, const std::string& path) {
+absl::Status MakeKey(OwnBackend& backend, const Caller& caller, const std::string& id, const std::string& path,
+                     const std::string& name = "") {
   v1::CreateAuthKeyRequest request;
   request.mutable_auth_key()->set_id(id);
-  request.mutable_auth_key()->set_name(id);
+  request.mutable_auth_key()->set_name(name.empty() ? id : name);
   request.mutable_auth_key()->set_user_path(path);
   return CallAs<v1::CreateAuthKeyResponse>(backend, caller, request).status();
 }
@@ -157,6 +159,31 @@ TEST_CASE("a team asks only about its own usage") {
   v1::UsageFilter filter;
   CHECK(team::BoundFilter(kTeamA, &filter).ok());
   CHECK(filter.user_path() == "/a");
+}
+
+TEST_CASE("an ambiguous key is an error that lists the candidates which the caller may see") {
+  OwnBackend backend;
+  REQUIRE(MakeKey(backend, kMaster, "a1", "/a", "prod").ok());
+  REQUIRE(MakeKey(backend, kMaster, "prod", "/b", "of b").ok());
+  constexpr std::string_view kError = R"-(auth_key: 2 keys have the name or id "prod"; write id:a1 (name "prod", )-"
+                                      R"-(user path /a) or id:prod (name "of b", user path /b))-";
+  v1::ExplainRequest explain;
+  explain.set_auth_key("prod");
+  CHECK(Std(CallAs<v1::ExplainResponse>(backend, kMaster, explain).status().message()) == kError);
+  v1::ListLimitsRequest limits;
+  limits.set_auth_key("prod");
+  CHECK(Std(CallAs<v1::ListLimitsResponse>(backend, kMaster, limits).status().message()) == kError);
+  const auto found = [&](const Caller& caller, const std::string& text) {
+    std::promise<std::string> id;
+    FindKeyId(backend.store(), caller, text,
+              [&](const absl::StatusOr<std::string>& key) { id.set_value(key.value_or("error")); });
+    return id.get_future().get();
+  };
+  CHECK(found(kMaster, "id:prod") == "prod");
+  CHECK(found(kMaster, "of b") == "prod");
+  CHECK(found(kMaster, "id:of b") == "error");
+  CHECK(found(kTeamA, "prod") == "a1");
+  CHECK(found(kTeamA, "id:prod") == "error");
 }
 
 TEST_CASE("logged texts belong to their own usage row, whoever else sends the same request id") {

@@ -1,0 +1,65 @@
+#include "controlplane/admin/handlers/access/key_lookup.h"
+
+#include <utility>
+#include <vector>
+
+#include "controlplane/admin/handlers/access/team.h"
+#include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/policy/kinds/field.h"
+#include "shared/schema/key_names.h"
+#include "shared/schema/kinds.h"
+
+namespace aurora::admin {
+namespace {
+
+absl::StatusOr<std::vector<schema::NamedKey>> KeysCalled(const Caller& caller, store::Reader& reader,
+                                                         const std::string& text) {
+  std::vector<schema::NamedKey> keys;
+  std::string after;
+  for (bool more = true; more;) {
+    AURORA_ASSIGN_OR_RETURN(const std::vector<store::Entry> page, reader.List(schema::kAuthKey, after, kPageMax));
+    for (const store::Entry& entry : page) {
+      after = entry.id;
+      AURORA_ASSIGN_OR_RETURN(const auto key, DecodeStored<v1::AuthKeyResolved>(*entry.resolved));
+      if ((entry.id == text || key.spec().name() == text) && team::MayRead(caller, reader, entry)) {
+        keys.push_back({entry.id, key.spec().name(), key.spec().user_path(), key.has_deactivated_at()});
+      }
+    }
+    more = page.size() == kPageMax;
+  }
+  return keys;
+}
+
+absl::StatusOr<std::string> KeyIdOf(const Caller& caller, store::Reader& reader, const std::string& text) {
+  if (text.starts_with(schema::kKeyIdPrefix)) {
+    const std::string id = text.substr(schema::kKeyIdPrefix.size());
+    const absl::StatusOr<store::Entry> entry = GetLive(reader, schema::kAuthKey, id);
+    if (entry.ok() ? !team::MayRead(caller, reader, *entry) : absl::IsNotFound(entry.status())) {
+      return NotFound("auth_key: no key has the id " + kinds::Quote(id));
+    }
+    AURORA_RETURN_IF_ERROR(entry.status());
+    return id;
+  }
+  AURORA_ASSIGN_OR_RETURN(std::vector<schema::NamedKey> keys, KeysCalled(caller, reader, text));
+  schema::DropRevokedNamesakes(text, keys);
+  if (keys.size() > 1) {
+    return kinds::Bad("auth_key", schema::AmbiguousKeyMessage(text, keys));
+  }
+  return keys.empty() ? text : keys.front().id;
+}
+
+}  // namespace
+
+void FindKeyId(store::Store& store, const Caller& caller, const std::string& text, Reply<std::string> done) {
+  if (text.empty() || schema::IsGeneratedKeyId(text)) {
+    done(text);
+    return;
+  }
+  ReplyFromStore<std::string>(store, std::move(done),
+                              [caller, text](store::Reader& reader, std::string* out) -> absl::Status {
+                                AURORA_ASSIGN_OR_RETURN(*out, KeyIdOf(caller, reader, text));
+                                return absl::OkStatus();
+                              });
+}
+
+}  // namespace aurora::admin

@@ -1,0 +1,16 @@
+// Finds the API key that a call names by id or name (shared/schema/key_names.h). Internal to
+// controlplane/admin/handlers. Thread: any; `done` runs once, at once or on the store's thread.
+// Errors: InvalidArgument lists the candidates of an ambiguous text; NotFound for "id:ID" without such a key.
+// Always: a team's candidates are its own keys.
+#pragma once
+
+#include <string>
+
+#include "controlplane/admin/handlers/handlers.h"
+
+namespace aurora::admin {
+
+// `done` gets the key's id, or `text` itself if no key fits.
+void FindKeyId(store::Store& store, const Caller& caller, const std::string& text, Reply<std::string> done);
+
+}  // namespace aurora::admin
