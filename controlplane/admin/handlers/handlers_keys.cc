@@ -222,6 +222,7 @@ absl::StatusOr<Plan> PlanKey(const DocumentIn& in) {
   store::Edit edit = [key, state, now = in.now_ms](const store::EditContext& ctx) {
     return DocumentEdit(ctx, key, now, *state);
   };
+  edit = team::ProtectJwtNames(in.caller, in.deps.config->server.jwt, std::move(edit));
   return Plan{std::string(schema::kAuthKey), key.id(), Request(in.caller, "put", key.id(), std::move(edit)), state};
 }
 
@@ -308,6 +309,7 @@ void Handlers::Handle(const Caller& c, const v1::CreateAuthKeyRequest& r,
     }
     return write;
   };
+  edit = team::ProtectJwtNames(c, deps_.config->server.jwt, std::move(edit));
   ReplyToWrite<v1::CreateAuthKeyResponse>(deps_, Request(c, "create", id, std::move(edit)),
                                           r.options(), v1::WAIT_FOR_LOCAL, std::move(reply),
                                           FillKey<v1::CreateAuthKeyResponse>(secret.value));
@@ -324,6 +326,7 @@ void Handlers::Handle(const Caller& c, const v1::UpdateAuthKeyRequest& r,
   store::Edit edit = [key, fields = r.update_fields(), now = deps_.unix_ms()](const store::EditContext& ctx) {
     return UpdateEdit(ctx, key, fields, now);
   };
+  edit = team::ProtectJwtNames(c, deps_.config->server.jwt, std::move(edit));
   ReplyToWrite<v1::UpdateAuthKeyResponse>(
       deps_, Request(c, "update", r.auth_key().id(), std::move(edit)), r.options(),
       v1::WAIT_FOR_LOCAL, std::move(reply), FillKey<v1::UpdateAuthKeyResponse>());

@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -120,7 +121,40 @@ store::Edit BoundEdit(const Caller& caller, store::Edit edit) {
   };
 }
 
+// `reserved`: the names and ids that the settings refer to.
+absl::Status CheckGainedNames(const std::set<std::string>& reserved, const store::Entry& before,
+                              const std::string& written) {
+  AURORA_ASSIGN_OR_RETURN(const auto spec, DecodeStored<v1::AuthKeySpec>(written));
+  AURORA_ASSIGN_OR_RETURN(const auto old, DecodeStored<v1::AuthKeyResolved>(before.resolved.value_or("")));
+  const bool gains_name = spec.name() != old.spec().name() && reserved.contains(spec.name());
+  const bool gains_id = !before.resolved.has_value() && reserved.contains(before.id);
+  if (!gains_name && !gains_id) {
+    return absl::OkStatus();
+  }
+  return PermissionDenied((gains_name ? "name: " + kinds::Quote(spec.name()) : "id: " + kinds::Quote(before.id)) +
+                          " is reserved, because the settings server.jwt refer to it; choose another, or ask an "
+                          "administrator");
+}
+
 }  // namespace
+
+store::Edit ProtectJwtNames(const Caller& caller, const config::Jwt& jwt, store::Edit edit) {
+  if (!IsTeam(caller)) {
+    return edit;
+  }
+  std::set<std::string> reserved = {jwt.default_key};  // no key has an empty name or id
+  for (const config::Jwt::Rule& rule : jwt.Rules()) {
+    reserved.insert(rule.key);
+  }
+  return [reserved = std::move(reserved),
+          edit = std::move(edit)](const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
+    AURORA_ASSIGN_OR_RETURN(std::optional<replication::Write> write, edit(ctx));
+    if (write.has_value() && write->spec.has_value() && !write->deleted) {
+      AURORA_RETURN_IF_ERROR(CheckGainedNames(reserved, ctx.current, *write->spec));
+    }
+    return write;
+  };
+}
 
 bool MayRead(const Caller& caller, store::Reader& reader, const store::Entry& entry) {
   if (!IsTeam(caller)) {

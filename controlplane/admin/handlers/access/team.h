@@ -16,6 +16,9 @@ namespace aurora::admin::team {
 bool MayRead(const Caller& caller, store::Reader& reader, const store::Entry& entry);
 // Makes the write fail if the row or its new value lies outside the team's path. No effect for other roles.
 store::WriteRequest BoundWrite(const Caller& caller, store::WriteRequest request);
+// Makes a team's edit of an API key fail if the key would gain a name or id that server.jwt refers to. That key would
+// receive the requests of other people's tokens.
+store::Edit ProtectJwtNames(const Caller& caller, const config::Jwt& jwt, store::Edit edit);
 
 // ---- Requests ----
 

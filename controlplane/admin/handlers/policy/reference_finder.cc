@@ -25,6 +25,21 @@ int64_t SteadyMicros() {
       .count();
 }
 
+// `visit`: void(const store::Entry&), for each row with a value in effect.
+template <class Visit>
+absl::Status ForEachRow(store::Reader& reader, std::string_view kind, Visit visit) {
+  std::string after;
+  for (bool more = true; more;) {
+    AURORA_ASSIGN_OR_RETURN(const std::vector<store::Entry> page, reader.List(kind, after, kRowsAtOnce));
+    for (const store::Entry& entry : page) {
+      visit(entry);
+      after = entry.id;
+    }
+    more = page.size() == kRowsAtOnce;
+  }
+  return absl::OkStatus();
+}
+
 // Removes the scopes that cover the key.
 void Cover(std::string_view id, std::string_view value, NameSet& scopes) {
   v1::AuthKeyResolved key;
@@ -243,33 +258,42 @@ absl::Status ReferenceFinder::CollectIdle(std::vector<std::string>& out) {
   return absl::OkStatus();
 }
 
-// Tokens of a group whose API key is missing are refused, so the operator is told before a client is.
+// Tokens of a group whose API key is missing are refused, so the operator is told before a client is. If several keys
+// fit, one of them gets the tokens, and it may be another team's.
 absl::Status ReferenceFinder::CollectJwt(std::vector<std::string>& out) {
   if (!settings_.jwt.enabled()) {
     return absl::OkStatus();
   }
-  std::map<std::string, std::string, std::less<>> missing;  // by key: the setting that names it
+  struct Wanted {
+    std::string setting;
+    std::vector<std::string> keys = {};  // ids
+  };
+  std::map<std::string, Wanted, std::less<>> wanted;  // by name or id
   for (const config::Jwt::Rule& rule : settings_.jwt.Rules()) {
-    missing.emplace(rule.key, "server.jwt.keys: " + rule.group + "=" + rule.key);
+    wanted.emplace(rule.key, Wanted{"server.jwt.keys: " + rule.group + "=" + rule.key});
   }
   if (!settings_.jwt.default_key.empty()) {
-    missing.emplace(settings_.jwt.default_key, "server.jwt.default_key: " + settings_.jwt.default_key);
+    wanted.emplace(settings_.jwt.default_key, Wanted{"server.jwt.default_key: " + settings_.jwt.default_key});
   }
-  std::string after;
-  for (bool more = true; more && !missing.empty();) {
-    AURORA_ASSIGN_OR_RETURN(const std::vector<store::Entry> page, reader_->List(schema::kAuthKey, after, kRowsAtOnce));
-    for (const store::Entry& entry : page) {
-      v1::AuthKeyResolved key;
-      if (key.ParseFromString(*entry.resolved) && !key.has_deactivated_at()) {
-        missing.erase(key.spec().name());
-        missing.erase(entry.id);
-      }
-      after = entry.id;
+  AURORA_RETURN_IF_ERROR(ForEachRow(*reader_, schema::kAuthKey, [&wanted](const store::Entry& entry) {
+    v1::AuthKeyResolved key;
+    if (!key.ParseFromString(*entry.resolved) || key.has_deactivated_at()) {
+      return;
     }
-    more = page.size() == kRowsAtOnce;
-  }
-  for (const auto& [key, setting] : missing) {
-    out.push_back(absl::StrCat(setting, ": no usable API key \"", key, "\" is here, so these tokens are refused"));
+    for (const std::string& text : NameSet{entry.id, key.spec().name()}) {
+      if (const auto found = wanted.find(text); found != wanted.end()) {
+        found->second.keys.push_back(entry.id);
+      }
+    }
+  }));
+  for (const auto& [text, one] : wanted) {
+    if (one.keys.empty()) {
+      out.push_back(
+          absl::StrCat(one.setting, ": no usable API key \"", text, "\" is here, so these tokens are refused"));
+    } else if (one.keys.size() > 1) {
+      out.push_back(absl::StrCat(one.setting, ": ", one.keys.size(), " keys have this name or id, such as ", one.keys[0],
+                                 " and ", one.keys[1], ", so these tokens may count for the wrong one; rename or revoke the others"));
+    }
   }
   return absl::OkStatus();
 }

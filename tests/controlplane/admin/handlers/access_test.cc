@@ -1,4 +1,5 @@
 // What a team's token may read and write: only what lies at or below its user path.
+#include <algorithm>
 #include <future>
 
 #include <nlohmann/json.hpp>
@@ -12,6 +13,7 @@ namespace aurora::admin {
 namespace {
 
 struct OwnBackend : testing::Backend {
+  using Backend::Backend;
   ~OwnBackend() { End(); }
 };
 
@@ -184,6 +186,42 @@ TEST_CASE("an ambiguous key is an error that lists the candidates which the call
   CHECK(found(kMaster, "id:of b") == "error");
   CHECK(found(kTeamA, "prod") == "a1");
   CHECK(found(kTeamA, "id:prod") == "error");
+}
+
+TEST_CASE("a team cannot give a key a name or id that the settings of JSON web tokens refer to") {
+  config::Jwt jwt;
+  jwt.audiences = {"aurora"};
+  jwt.keys = {"search=search", "a=ours"};
+  jwt.default_key = "everybody";
+  OwnBackend backend(kinds::All(), jwt);
+  REQUIRE(MakeKey(backend, kMaster, "b1", "/b", "search").ok());
+  REQUIRE(MakeKey(backend, kMaster, "a1", "/a", "ours").ok());
+  CHECK(absl::IsPermissionDenied(MakeKey(backend, kTeamA, "a2", "/a", "search")));
+  CHECK(absl::IsPermissionDenied(MakeKey(backend, kTeamA, "search", "/a", "harmless")));
+  CHECK(absl::IsPermissionDenied(MakeKey(backend, kTeamA, "a2", "/a", "everybody")));  // which no key has yet
+
+  v1::UpdateAuthKeyRequest update;
+  update.mutable_auth_key()->set_id("a1");
+  update.mutable_auth_key()->set_description("a key that has such a name can be edited");
+  update.add_update_fields("description");
+  CHECK(CallAs<v1::UpdateAuthKeyResponse>(backend, kTeamA, update).ok());
+  update.mutable_auth_key()->set_name("search");
+  update.add_update_fields("name");
+  CHECK(absl::IsPermissionDenied(CallAs<v1::UpdateAuthKeyResponse>(backend, kTeamA, update).status()));
+
+  v1::ApplyRequest apply;
+  v1::ApplyDocument* const document = apply.add_documents();
+  document->set_kind("AuthKey");
+  document->set_name("a3");
+  document->set_spec(R"({"name":"search","user_path":"/a"})");
+  CHECK(absl::IsPermissionDenied(CallAs<v1::ApplyResponse>(backend, kTeamA, apply).status()));
+
+  REQUIRE(CallAs<v1::UpdateAuthKeyResponse>(backend, kMaster, update).ok());
+  const auto status = CallAs<v1::GetNodeStatusResponse>(backend, kMaster, v1::GetNodeStatusRequest());
+  REQUIRE(status.ok());
+  CHECK(std::any_of(status->warnings().begin(), status->warnings().end(), [](const std::string& warning) {
+    return warning.starts_with("server.jwt.keys: search=search: 2 keys have this name or id, such as a1 and b1");
+  }));
 }
 
 TEST_CASE("logged texts belong to their own usage row, whoever else sends the same request id") {

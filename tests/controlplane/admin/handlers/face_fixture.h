@@ -42,7 +42,7 @@ inline store::StoreOptions StoreIn(const std::string& path, std::span<const kind
 // Handlers over a store; no member enforces anything.
 class Backend {
  public:
-  explicit Backend(std::span<const kinds::Kind> kinds = kinds::All())
+  explicit Backend(std::span<const kinds::Kind> kinds = kinds::All(), const config::Jwt& jwt = {})
       : store_(std::make_unique<store::Store>(Followed(StoreIn(dir_.Path("aurora.db"), kinds)))) {
     tokens_.Begin(store_.get());
     REQUIRE(store_->WaitOpened().state == store::State::kOpen);
@@ -51,6 +51,7 @@ class Backend {
     environment.base_url = "https://api.example.com";
     environment.api_key = crypto::Secret("sk-from-the-environment-1234");
     config_.providers.push_back(environment);
+    config_.server.jwt = jwt;
     Deps deps;
     deps.store = store_.get();
     deps.config = &config_;
