@@ -106,13 +106,18 @@ absl::Status FromFlags(const KeyFlags& flags, v1::AuthKey* key, std::vector<std:
 constexpr std::string_view kShownOnce = "The value is shown once; keep it now.\n";
 
 // Says what the node finds wrong with a key that it took all the same, such as a model that nobody serves.
-void WarnOfKey(Session& session, const v1::AuthKey& key) {
+template <class Response>
+void WarnOfKey(Session& session, const Response& response) {
+  const v1::AuthKey& key = response.auth_key();
   if (key.has_expires_at() && HasPassed(key.expires_at())) {
     session.err << "aurora-ctl: expires_at: " << protojson::FormatTime(key.expires_at().seconds(), 0)
                 << " is past, so the key is refused\n";
   }
-  v1::GetNodeStatusResponse status;
-  if (!session.Call(v1::GetNodeStatusRequest(), &status).ok()) {
+  for (const std::string& warning : response.warnings()) {
+    session.err << "aurora-ctl: " << warning << "\n";
+  }
+  v1::GetNodeStatusResponse status;  // older nodes have the warnings only there
+  if (!response.warnings().empty() || !session.Call(v1::GetNodeStatusRequest(), &status).ok()) {
     return;  // the key was written; `aurora-ctl status` tells the same later
   }
   const std::string title = "AuthKey " + key.id() + ": ";
@@ -213,7 +218,7 @@ int KeysCreate(Session& session, const KeyFlags& flags, const WriteFlags& write)
   if (session.format == Format::kTable) {
     session.err << kShownOnce;
   }
-  WarnOfKey(session, response.auth_key());
+  WarnOfKey(session, response);
   const int code = session.PrintWrite(&response.auth_key(), response.propagation(), WantsAll(write, false));
   const int budget = flags.budget_usd.has_value() ? SetBudget(session, response.auth_key().id(), flags, write) : kOk;
   return budget == kOk ? code : budget;
@@ -252,7 +257,7 @@ int KeysUpdate(Session& session, const std::string& key, const KeyFlags& flags,
   if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
-  WarnOfKey(session, response.auth_key());
+  WarnOfKey(session, response);
   return session.PrintWrite(&response.auth_key(), response.propagation(), WantsAll(write, false));
 }
 

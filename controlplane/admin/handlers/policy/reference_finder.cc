@@ -183,15 +183,12 @@ absl::Status ReferenceFinder::Load() {
   known_.AddSettings(settings_.providers);
   AURORA_ASSIGN_OR_RETURN(at_, reader_->Head());
   for (const std::string_view kind : KnownPolicy::kKinds) {
-    std::string after;
-    std::vector<store::Entry> page;
-    do {
-      AURORA_ASSIGN_OR_RETURN(page, reader_->List(kind, after, kRowsAtOnce));
-      for (const store::Entry& entry : page) {
-        known_.Apply(kind, entry.id, entry.resolved);
-        after = entry.id;
-      }
-    } while (page.size() == kRowsAtOnce);
+    AURORA_RETURN_IF_ERROR(ForEachRow(*reader_, kind, [this](const store::Entry& entry) { known_.Apply(entry.kind, entry.id, entry.resolved); }));
+  }
+  paths_ = PathSpellings();
+  known_.paths = &paths_;
+  for (const std::string_view kind : PathSpellings::Kinds()) {
+    AURORA_RETURN_IF_ERROR(ForEachRow(*reader_, kind, [this](const store::Entry& entry) { paths_.Apply(entry.kind, entry.id, entry.resolved); }));
   }
   return absl::OkStatus();
 }
@@ -205,6 +202,7 @@ absl::Status ReferenceFinder::Follow() {
     AURORA_ASSIGN_OR_RETURN(const std::vector<store::Entry> changes, reader_->Changes(at_.seq, kRowsAtOnce));
     for (const store::Entry& entry : changes) {
       known_.Apply(entry.kind, entry.id, entry.resolved);
+      paths_.Apply(entry.kind, entry.id, entry.resolved);
       at_.seq = entry.seq;
     }
     if (changes.size() < kRowsAtOnce) {
@@ -249,6 +247,7 @@ absl::Status ReferenceFinder::CollectIdle(std::vector<std::string>& out) {
     }
   }
   KnownPolicy policy;
+  policy.paths = &paths_;
   policy.idle = IdleScopes(rows, *reader_);
   for (const Row& row : rows) {
     for (const std::string& warning : WarningsOf(policy, row.kind, row.id, row.value.value_or(""))) {

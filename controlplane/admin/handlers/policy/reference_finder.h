@@ -67,6 +67,7 @@ class ReferenceFinder {
   // Used on the worker's thread only.
   std::unique_ptr<store::Reader> reader_;
   KnownPolicy known_;
+  PathSpellings paths_;
   NameSet regions_;
   schema::Position at_;
   std::vector<std::pair<std::string, std::string>> reported_;  // provider and model

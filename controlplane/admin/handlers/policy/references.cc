@@ -228,6 +228,12 @@ class Collector {
     }
   }
 
+  void UserPath(std::string_view field, std::string_view path, bool of_key) {
+    if (policy_.paths != nullptr) {
+      Add(field, policy_.paths->Conflict(path, of_key));
+    }
+  }
+
   void Key(const v1::AuthKeyResolved& key) {
     const v1::AuthKeySpec& spec = key.spec();
     if (!key.enabled() || key.has_deactivated_at()) {
@@ -237,6 +243,7 @@ class Collector {
       out_.push_back("has no secret yet; `aurora-ctl keys rotate " + std::string(id_) +
                      "` makes one and shows it once");
     }
+    UserPath("user_path", spec.user_path(), true);
     for (int i = 0; i < spec.allowed_providers().values_size(); ++i) {
       const std::string& provider = spec.allowed_providers().values(i);
       Add(kinds::Indexed("allowed_providers", i), provider == "*" ? "" : WhyNoProvider(policy_, provider));
@@ -310,7 +317,8 @@ bool ProviderMayWarn(std::string_view value) {
 bool KeyMayWarn(std::string_view value) {
   v1::AuthKeyResolved key;
   return ReadValue(value, &key) && (key.spec().has_allowed_models() || key.spec().has_allowed_providers() ||
-                                    !key.spec().denied_models().empty() || key.spec().secrets().empty());
+                                    !key.spec().denied_models().empty() || key.spec().secrets().empty() ||
+                                    !key.spec().user_path().empty());
 }
 
 struct NameCheck {
@@ -433,8 +441,14 @@ std::vector<std::string> WarningsOf(const KnownPolicy& policy, std::string_view 
   Collector collect(policy, id, out);
   if (const NameCheck* const names = FindNameCheck(kind); names != nullptr) {
     names->check(collect, value);
-  } else if (const std::string scope = ScopeOf(kind, value); policy.idle.contains(scope)) {
-    const std::string name = scope.substr(scope.find(':') + 1);
+    return out;
+  }
+  const std::string scope = ScopeOf(kind, value);
+  const std::string name = scope.substr(scope.find(':') + 1);
+  if (scope.starts_with("path:")) {
+    collect.UserPath("scope", name, false);
+  }
+  if (policy.idle.contains(scope)) {
     collect.Add("scope",
                 scope.starts_with("key:") ? "no API key " + kinds::Quote(name) + " is here"
                                           : "no API key has the user path " + name + " or one below it",

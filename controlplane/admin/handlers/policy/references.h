@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "controlplane/admin/handlers/policy/path_spellings.h"
 #include "shared/config/provider.h"
 #include "shared/schema/kinds.h"
 
@@ -40,6 +41,8 @@ struct KnownPolicy {
   NameSet guardrails;
   NameSet idle;     // scopes of limits and budgets that cover no key
   NameSet regions;  // cluster.region of each member, in lower case; empty = not known
+  // Borrowed, because it grows with the keys and this struct is copied. Null = not known.
+  const PathSpellings* paths = nullptr;
 
   void AddSettings(std::span<const config::ProviderConfig> providers);
   // `value`: the row's value in force; absent = deleted.

@@ -191,6 +191,38 @@ TEST_CASE("the status lists what leads nowhere until it is mended") {
   CHECK(warnings().empty());
 }
 
+TEST_CASE("a path that differs from a known one only in case is warned of, until it is corrected") {
+  Files files;
+  const auto create = [&](const std::string& id, const std::string& path) {
+    v1::CreateAuthKeyRequest request;
+    request.mutable_auth_key()->set_id(id);
+    request.mutable_auth_key()->set_name(id);
+    request.mutable_auth_key()->set_user_path(path);
+    const auto made = files.Call<v1::CreateAuthKeyResponse>(request);
+    REQUIRE(made.ok());
+    return made->warnings().empty() ? "" : made->warnings(0);
+  };
+  const auto status = [&] { return files.Call<v1::GetNodeStatusResponse>(v1::GetNodeStatusRequest())->warnings(); };
+  CHECK(create("right", "/search/a") == "");
+  for (const Doc& rule : {Doc{"Budget", "path:/SEARCH@month", R"({"limit_usd":5})"},
+                          Doc{"RateLimit", "path:/search/A", R"({"requests_per_minute":5})"}}) {
+    const auto dry = files.Apply({rule}, "", false, true);
+    REQUIRE(dry.ok());
+    REQUIRE_FALSE(dry->documents(0).warnings().empty());
+    CHECK(dry->documents(0).warnings(0).find(" differs from /search") != std::string::npos);
+  }
+  CHECK(files.Results({{"Budget", "path:/search@month", R"({"limit_usd":5})"}}) == "created");
+  CHECK(status().empty());
+  CHECK(create("stray", "/Search/b").starts_with("user_path: /Search differs from /search only in case"));
+  CHECK(create("next", "/search/b") == "");
+  const auto warnings = status();
+  REQUIRE(warnings.size() == 2);
+  CHECK(warnings[0].starts_with("AuthKey stray: user_path: /Search differs"));
+  CHECK(warnings[1].starts_with("Budget path:/search@month: scope: /search differs from /Search"));
+  CHECK(files.Results({{"AuthKey", "stray", R"({"user_path":"/search/b"})"}}) == "changed");
+  CHECK(status().empty());
+}
+
 TEST_CASE("a workflow shows the features that it does not mention as on") {
   Files files;
   const auto answer = files.Apply({{"Workflow", "/", R"({"features":{"audit":true,"usage":false}})"}}, "", false, true);

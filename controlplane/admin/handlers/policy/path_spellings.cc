@@ -1,0 +1,103 @@
+#include "controlplane/admin/handlers/policy/path_spellings.h"
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "aurora/v1/policy.pb.h"
+#include "controlplane/policy/kinds/resolve.h"
+#include "shared/schema/kinds.h"
+
+namespace aurora::admin {
+namespace {
+
+template <class Proto>
+Proto ParsedOrEmpty(std::string_view value) {
+  Proto proto;
+  return proto.ParseFromArray(value.data(), static_cast<int>(value.size())) ? proto : Proto();
+}
+
+std::vector<std::string> UserPathsOf(std::string_view kind, std::string_view id, std::string_view value) {
+  if (kind == schema::kAuthKey) {
+    const auto key = ParsedOrEmpty<v1::AuthKeyResolved>(value);
+    return {key.has_deactivated_at() ? "" : key.spec().user_path()};
+  }
+  if (kind == schema::kGuardrail) {
+    return {ParsedOrEmpty<v1::GuardrailSpec>(value).user_path()};
+  }
+  if (kind == schema::kModelOverride) {
+    const auto spec = ParsedOrEmpty<v1::ModelOverrideSpec>(value);
+    return {spec.user_paths().values().begin(), spec.user_paths().values().end()};
+  }
+  if (const size_t mark = id.find('#'); kind == schema::kWorkflowScope && mark != std::string_view::npos) {
+    return {std::string(id.substr(mark + 1))};
+  }
+  constexpr std::string_view kPrefix = "path:";
+  const std::string scope = kinds::ScopeOf(kind, value).value_or("");
+  return {scope.starts_with(kPrefix) ? scope.substr(kPrefix.size()) : ""};
+}
+
+// "/a/b" gives "/a" and "/a/b".
+std::vector<std::string> PathAndAncestors(std::string_view path) {
+  std::vector<std::string> out;
+  for (size_t end = 2; end <= path.size(); ++end) {
+    if (end == path.size() || path[end] == '/') {
+      out.emplace_back(path.substr(0, end));
+    }
+  }
+  return out;
+}
+
+}  // namespace
+
+std::vector<std::string_view> PathSpellings::Kinds() {
+  return {schema::kAuthKey,   schema::kBudget,        schema::kRateLimit,
+          schema::kGuardrail, schema::kModelOverride, schema::kWorkflowScope};
+}
+
+void PathSpellings::Count(const std::vector<std::string>& paths, bool of_key, int64_t change) {
+  for (const std::string& path : paths) {
+    for (const std::string& spelling : PathAndAncestors(path)) {
+      const auto group = spellings_.try_emplace(absl::AsciiStrToLower(spelling)).first;
+      Uses& uses = group->second[spelling];
+      (of_key ? uses.second : uses.first) += change;
+      if (uses == Uses()) {
+        group->second.erase(spelling);
+      }
+      if (group->second.empty()) {
+        spellings_.erase(group);
+      }
+    }
+  }
+}
+
+void PathSpellings::Apply(std::string_view kind, std::string_view id, std::optional<std::string_view> value) {
+  const bool of_key = kind == schema::kAuthKey;
+  std::pair<std::string, std::string> row(kind, id);
+  if (const auto old = rows_.extract(row)) {
+    Count(old.mapped(), of_key, -1);
+  }
+  std::vector<std::string> paths = value.has_value() ? UserPathsOf(kind, id, *value) : std::vector<std::string>();
+  std::erase(paths, "");
+  if (!paths.empty()) {
+    Count(paths, of_key, 1);
+    rows_.emplace(std::move(row), std::move(paths));
+  }
+}
+
+std::string PathSpellings::Conflict(std::string_view path, bool of_key) const {
+  for (const std::string& own : PathAndAncestors(path)) {
+    const auto group = spellings_.find(absl::AsciiStrToLower(own));
+    if (group == spellings_.end()) {
+      continue;
+    }
+    const auto found = group->second.find(own);
+    const Uses own_uses = of_key && found != group->second.end() ? found->second : Uses();
+    for (const auto& [other, uses] : group->second) {
+      if (other != own && uses >= own_uses) {
+        return absl::StrCat(own, " differs from ", other, " only in case, so they are separate paths with separate limits");
+      }
+    }
+  }
+  return "";
+}
+
+}  // namespace aurora::admin
