@@ -118,7 +118,8 @@ TEST_CASE("a name stands for the key that still works, but for no single key in 
   CHECK(f.Ctl({"keys", "get", "k1", "-o", "json"}) == 0);
   CHECK(Json::parse(f.out.str())["id"] == "k1");
   CHECK(f.Ctl({"usage", "summary", "--key", "twin"}) == 2);
-  CHECK(f.err.str().find(R"(2 keys have the name or id "twin"; write id:k1 (name "twin", revoked) or id:k2)") != std::string::npos);
+  CHECK(f.err.str().find(R"(2 keys have the name or id "twin"; write id:k1 (name "twin", revoked) or id:k2)") !=
+        std::string::npos);
   CHECK(f.Ctl({"usage", "summary", "--key", "k1", "--since", "1h"}) == 0);
   CHECK(f.admin.asked_key == "k1");
   CHECK(f.err.str().empty());
@@ -137,16 +138,20 @@ TEST_CASE("a text that is one key's id and another's name is an error in every c
   f.admin.more_keys[1].set_id("k3");
   f.admin.more_keys[1].set_name("prod");
   f.admin.more_keys[1].set_user_path("/a");
-  const std::vector<std::vector<std::string>> commands = {
-      {"keys", "revoke", "prod"},          {"keys", "delete", "prod"},
-      {"keys", "rotate", "prod"},          {"keys", "update", "prod", "--rpm", "1"},
-      {"budgets", "get", "prod"},          {"budgets", "delete", "key:prod@month"},
-      {"usage", "limits", "--key", "prod"}, {"usage", "summary", "--key", "prod"},
-      {"explain", "--as", "prod", "-f", "-"}};
+  const std::vector<std::vector<std::string>> commands = {{"keys", "revoke", "prod"},
+                                                          {"keys", "delete", "prod"},
+                                                          {"keys", "rotate", "prod"},
+                                                          {"keys", "update", "prod", "--rpm", "1"},
+                                                          {"budgets", "get", "prod"},
+                                                          {"budgets", "delete", "key:prod@month"},
+                                                          {"usage", "limits", "--key", "prod"},
+                                                          {"usage", "summary", "--key", "prod"},
+                                                          {"explain", "--as", "prod", "-f", "-"}};
   for (const std::vector<std::string>& command : commands) {
     INFO(command[0] << " " << command[1]);
     CHECK(f.Ctl(command, "{}") == 2);
-    CHECK(f.err.str().find(R"-(write id:prod (name "of b") or id:k3 (name "prod", user path /a))-") != std::string::npos);
+    CHECK(f.err.str().find(R"-(write id:prod (name "of b") or id:k3 (name "prod", user path /a))-") !=
+          std::string::npos);
   }
   CHECK(f.Ctl({"keys", "get", "id:prod", "-o", "json"}) == 0);
   CHECK(Json::parse(f.out.str())["id"] == "prod");

@@ -93,7 +93,8 @@ std::string PathSpellings::Conflict(std::string_view path, bool of_key) const {
     const Uses own_uses = of_key && found != group->second.end() ? found->second : Uses();
     for (const auto& [other, uses] : group->second) {
       if (other != own && uses >= own_uses) {
-        return absl::StrCat(own, " differs from ", other, " only in case, so they are separate paths with separate limits");
+        return absl::StrCat(own, " differs from ", other,
+                            " only in case, so they are separate paths with separate limits");
       }
     }
   }

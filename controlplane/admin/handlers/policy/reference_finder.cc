@@ -183,12 +183,14 @@ absl::Status ReferenceFinder::Load() {
   known_.AddSettings(settings_.providers);
   AURORA_ASSIGN_OR_RETURN(at_, reader_->Head());
   for (const std::string_view kind : KnownPolicy::kKinds) {
-    AURORA_RETURN_IF_ERROR(ForEachRow(*reader_, kind, [this](const store::Entry& entry) { known_.Apply(entry.kind, entry.id, entry.resolved); }));
+    AURORA_RETURN_IF_ERROR(ForEachRow(
+        *reader_, kind, [this](const store::Entry& entry) { known_.Apply(entry.kind, entry.id, entry.resolved); }));
   }
   paths_ = PathSpellings();
   known_.paths = &paths_;
   for (const std::string_view kind : PathSpellings::Kinds()) {
-    AURORA_RETURN_IF_ERROR(ForEachRow(*reader_, kind, [this](const store::Entry& entry) { paths_.Apply(entry.kind, entry.id, entry.resolved); }));
+    AURORA_RETURN_IF_ERROR(ForEachRow(
+        *reader_, kind, [this](const store::Entry& entry) { paths_.Apply(entry.kind, entry.id, entry.resolved); }));
   }
   return absl::OkStatus();
 }
@@ -290,8 +292,9 @@ absl::Status ReferenceFinder::CollectJwt(std::vector<std::string>& out) {
       out.push_back(
           absl::StrCat(one.setting, ": no usable API key \"", text, "\" is here, so these tokens are refused"));
     } else if (one.keys.size() > 1) {
-      out.push_back(absl::StrCat(one.setting, ": ", one.keys.size(), " keys have this name or id, such as ", one.keys[0],
-                                 " and ", one.keys[1], ", so these tokens may count for the wrong one; rename or revoke the others"));
+      out.push_back(absl::StrCat(one.setting, ": ", one.keys.size(), " keys have this name or id, such as ",
+                                 one.keys[0], " and ", one.keys[1],
+                                 ", so these tokens may count for the wrong one; rename or revoke the others"));
     }
   }
   return absl::OkStatus();

@@ -316,9 +316,9 @@ bool ProviderMayWarn(std::string_view value) {
 // Most keys name nothing, and there may be many.
 bool KeyMayWarn(std::string_view value) {
   v1::AuthKeyResolved key;
-  return ReadValue(value, &key) && (key.spec().has_allowed_models() || key.spec().has_allowed_providers() ||
-                                    !key.spec().denied_models().empty() || key.spec().secrets().empty() ||
-                                    !key.spec().user_path().empty());
+  return ReadValue(value, &key) &&
+         (key.spec().has_allowed_models() || key.spec().has_allowed_providers() ||
+          !key.spec().denied_models().empty() || key.spec().secrets().empty() || !key.spec().user_path().empty());
 }
 
 struct NameCheck {

@@ -74,14 +74,16 @@ void Handlers::Handle(const Caller& c, const v1::ListLimitsRequest& r, Reply<Lim
         [limits, c, of_all](store::Reader& reader) { return Finish(c, reader, of_all, limits.get()); },
         [limits, reply](const absl::Status& status) { status.ok() ? (*reply)(std::move(*limits)) : (*reply)(status); });
   };
-  FindKeyId(*deps_.store, c, r.auth_key(), [this, named = std::move(named)](const absl::StatusOr<std::string>& key) mutable {
-    if (!key.ok()) {
-      named(key.status());
-      return;
-    }
-    OnWorker<Limits>(*worker_, std::move(named),
-                     [listen = deps_.config->metrics.dataplane_listen, id = *key] { return AskForLimits(listen, id); });
-  });
+  FindKeyId(
+      *deps_.store, c, r.auth_key(), [this, named = std::move(named)](const absl::StatusOr<std::string>& key) mutable {
+        if (!key.ok()) {
+          named(key.status());
+          return;
+        }
+        OnWorker<Limits>(*worker_, std::move(named), [listen = deps_.config->metrics.dataplane_listen, id = *key] {
+          return AskForLimits(listen, id);
+        });
+      });
 }
 
 }  // namespace aurora::admin

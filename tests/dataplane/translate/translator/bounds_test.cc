@@ -81,7 +81,8 @@ TEST_CASE("a tool's name, which a response repeats with every call, has a limit"
 
 TEST_CASE("requests that grow the most stay within the bound", "[dialect]") {
   CheckWithinBound(C, NamedParts(64, 20'000));
-  CheckWithinBound(H, R"({"documents":[)" + Listed(R"("x")", 50'000) + R"(],"messages":[{"role":"user","content":"x"}]})");
+  CheckWithinBound(H,
+                   R"({"documents":[)" + Listed(R"("x")", 50'000) + R"(],"messages":[{"role":"user","content":"x"}]})");
   CheckWithinBound(G, R"({"contents":[{"parts":[{"text":"x"}]}],"generationConfig":{"responseSchema":{)" +
                           Listed(R"("type":"OBJECT")", 30'000) + "}}}");
   CheckWithinBound(A, R"({"messages":[{"role":"user","content":"x"}],"tools":[)" + Listed("{}", kToolsMax) + "]}");
@@ -119,10 +120,10 @@ TEST_CASE("each limit of JSON has its own code, on every route that is translate
   };
   CheckWithinBound(C, nested(kJsonDepthMax));
   CheckRejected(C, nested(kJsonDepthMax + 1), "json_too_deep");
-  CheckRejected(B,
-                R"({"outputConfig":{"textFormat":{"structure":{"jsonSchema":{"schema":")" + std::string(300, '[') +
-                    R"("}}}}})",
-                "json_too_deep");
+  CheckRejected(
+      B,
+      R"({"outputConfig":{"textFormat":{"structure":{"jsonSchema":{"schema":")" + std::string(300, '[') + R"("}}}}})",
+      "json_too_deep");
   Exchange exchange(C, G, "m", "p");
   exchange.Ask(R"({"a":[)" + Listed("{}", kJsonValuesMax) + "]}");
   CHECK(exchange.sent.refusal.code == "json_too_many_values");
@@ -186,11 +187,12 @@ TEST_CASE("a call's name is shortened once, however many results it has", "[dial
 }
 
 TEST_CASE("each response of a Gemini client takes one call, by id or else by name", "[dialect]") {
-  const std::string sent = Exchange(G, C, "m", "p")
-                               .Ask(R"({"contents":[{"role":"model","parts":[)" +
-                                    Listed(R"({"functionCall":{"name":"f","id":"c#"}})", 1000) + R"(]},{"parts":[)" +
-                                    R"({"functionResponse":{"id":"c1","response":{"output":"x"}}},)" +
-                                    Listed(R"({"functionResponse":{"name":"f","response":{"output":"y"}}})", 999) + "]}]}");
+  const std::string sent =
+      Exchange(G, C, "m", "p")
+          .Ask(R"({"contents":[{"role":"model","parts":[)" +
+               Listed(R"({"functionCall":{"name":"f","id":"c#"}})", 1000) + R"(]},{"parts":[)" +
+               R"({"functionResponse":{"id":"c1","response":{"output":"x"}}},)" +
+               Listed(R"({"functionResponse":{"name":"f","response":{"output":"y"}}})", 999) + "]}]}");
   CHECK(sent.find(R"("c1","content":"x"},{"role":"tool","tool_call_id":"c0","content":"y"},)"
                   R"({"role":"tool","tool_call_id":"c2","content":"y"})") != std::string::npos);
   CHECK(sent.find(R"("c999","content":"y"}])") != std::string::npos);
@@ -205,10 +207,10 @@ TEST_CASE("a damaged signature as the first block of Converse adds nothing", "[d
 TEST_CASE("a citation is written once, however many texts a response has", "[dialect]") {
   Exchange exchange(R, G, "gemini-2.5-pro", "p");
   exchange.Ask(R"({"input":"x","tools":[{"type":"web_search"}]})");
-  const std::string out =
-      exchange.Whole(R"({"candidates":[{"content":{"parts":[)" + Listed(R"({"text":"a"},{"text":"b","thought":true})", 50) +
-                     R"(]},"finishReason":"STOP","groundingMetadata":{"groundingChunks":[{"web":{"uri":"cited"}}],)"
-                     R"("groundingSupports":[{"groundingChunkIndices":[0]}]}}]})");
+  const std::string out = exchange.Whole(
+      R"({"candidates":[{"content":{"parts":[)" + Listed(R"({"text":"a"},{"text":"b","thought":true})", 50) +
+      R"(]},"finishReason":"STOP","groundingMetadata":{"groundingChunks":[{"web":{"uri":"cited"}}],)"
+      R"("groundingSupports":[{"groundingChunkIndices":[0]}]}}]})");
   CHECK(out.find("cited") == out.rfind("cited"));
 }
 
