@@ -69,7 +69,8 @@ std::vector<Responses> AllResponses() {
        "end_turn",
        {"max_tokens", "pause_turn", "refusal"}},
       {"/v1/responses",
-       R"({"object":"response","error":null,"status":"REASON","output":[{"type":"message","content":[{"text":"TEXT"}]}]})",
+       R"({"object":"response","error":null,"status":"REASON",)"
+       R"("output":[{"type":"message","content":[{"text":"TEXT"}]}]})",
        {{"response.output_text.delta", R"({"type":"response.output_text.delta","delta":"TEXT"})"},
         {"response.completed", R"({"type":"response.completed","response":{"status":"REASON"}})"}},
        "completed",
@@ -129,8 +130,8 @@ TEST_CASE("a text that speaks of the end of a stream does not end it") {
 
 TEST_CASE("a tool call is content, and an error or one unfinished choice spoils the response") {
   const routes::RouteInfo& chat = routes::kChatCompletions;
-  const std::string call =
-      R"({"message":{"tool_calls":[{"id":"1","function":{"name":"f","arguments":"{}"}}]},"finish_reason":"tool_calls"})";
+  const std::string call = R"({"message":{"tool_calls":[{"id":"1","function":{"name":"f","arguments":"{}"}}]},)"
+                           R"("finish_reason":"tool_calls"})";
   CHECK(IsWhole(chat, false, R"({"choices":[)" + call + "]}"));
   CHECK_FALSE(IsWhole(chat, false, R"({"choices":[)" + call + R"(,{"index":1,"finish_reason":"length"}]})"));
   CHECK_FALSE(

@@ -77,10 +77,8 @@ TEST_CASE("texts are what people and models wrote, in each protocol") {
 TEST_CASE("a member that is not known counts as text") {
   CHECK(Found(R"({"messages":[{"role":"user","new_field":{"deep":["A"]}}],"m\u0065ssages":"B","other":"C"})") ==
         R"(A|m\u0065ssages|B|C)");
-  CHECK(
-      Found(
-          R"({"data":"A","x":{"data":["B"],"id":{"y":"C"},"status":"D d","type":"e@f","url":"U","id2":"G"},"H h":1})") ==
-      "A|B|C|D d|e@f|G|H h");
+  CHECK(Found(R"({"data":"A","x":{"data":["B"],"id":{"y":"C"},"status":"D d","type":"e@f",)"
+              R"("url":"U","id2":"G"},"H h":1})") == "A|B|C|D d|e@f|G|H h");
   CHECK(Found(R"({"prompt":{"id":"p","variables":{"id":"A","b":{"type":"input_image","image_url":"U"}}}})") == "A");
 }
 
