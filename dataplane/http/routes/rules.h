@@ -179,9 +179,16 @@ inline constexpr Rules kFreeStorage{
     RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
     Streaming::kOnRequest, KeepAlive::kNone, StreamOptions::kUnchanged};
 
+inline constexpr Rules kConversations{
+    "", Handling::kAccount, ModelIn::kOptional, Metering::kFree,
+    RequestText::kNoPrompt, ResponseText::kRead,
+    Caching::kNever, Objects::kInPathOrBody, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
+    Streaming::kOnRequest, KeepAlive::kNone, StreamOptions::kUnchanged};
+
 inline constexpr Rules kBatch{
     "", Handling::kAccount, ModelIn::kPathOrBody, Metering::kOpaque,
-    RequestText::kPromptWithoutPlace, ResponseText::kNotRead,
+    RequestText::kPromptWithoutPlace, ResponseText::kRead,
     Caching::kNever, Objects::kInPathOrBody, ResponseStore::kUnused, Affinity::kNone,
     RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
     Streaming::kOnRequest, KeepAlive::kNone, StreamOptions::kUnchanged};
@@ -191,6 +198,13 @@ inline constexpr Rules kStoredResponse{
     "", Handling::kAccount, ModelIn::kPathOrBody, Metering::kOpaque,
     RequestText::kConversation, ResponseText::kRead,
     Caching::kNever, Objects::kInPathOrBody, ResponseStore::kUsed, Affinity::kNone,
+    RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
+    Streaming::kOnRequest, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+inline constexpr Rules kStoredChat{
+    "", Handling::kAccount, ModelIn::kPathOrBody, Metering::kOpaque,
+    RequestText::kNoPrompt, ResponseText::kRead,
+    Caching::kNever, Objects::kInPathOrBody, ResponseStore::kUnused, Affinity::kNone,
     RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
     Streaming::kOnRequest, KeepAlive::kNone, StreamOptions::kUnchanged};
 

@@ -30,9 +30,9 @@ std::vector<std::string> UserPathsOf(std::string_view kind, std::string_view id,
   if (const size_t mark = id.find('#'); kind == schema::kWorkflowScope && mark != std::string_view::npos) {
     return {std::string(id.substr(mark + 1))};
   }
-  constexpr std::string_view kPrefix = "path:";
+  constexpr std::string_view kPathScope = "path:";
   const std::string scope = kinds::ScopeOf(kind, value).value_or("");
-  return {scope.starts_with(kPrefix) ? scope.substr(kPrefix.size()) : ""};
+  return {scope.starts_with(kPathScope) ? scope.substr(kPathScope.size()) : ""};
 }
 
 // "/a/b" gives "/a" and "/a/b".

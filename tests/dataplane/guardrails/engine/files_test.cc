@@ -108,6 +108,18 @@ TEST_CASE("the results of a batch and plain text are checked, and other lines of
   }
 }
 
+TEST_CASE("stored chat completions, conversation items and batch results are checked when they are read") {
+  for (const char* path :
+       {"/v1/chat/completions/c1/messages", "/v1/conversations/c1/items", "/v1/messages/batches/b1/results"}) {
+    CAPTURE(path);
+    Rig rig({Rail("pii", Type::kPiiRedact)});
+    rig.h.Send(exchange::Get(path));
+    rig.h.Ready();
+    rig.h.Respond(Reply(200, R"({"data":[{"content":"Write to a@b.org"}]})"));
+    CHECK(BodyOf(rig.h.client) == R"({"data":[{"content":"Write to [EMAIL]"}]})");
+  }
+}
+
 TEST_CASE("names and lists of numbers in a tool's values are redacted, and settings stay") {
   const auto body = [](const std::string& name, const std::string& card) {
     return R"({"logprobs":true,"content":[{"type":"tool_use","input":{"\n)" + name + R"(":[1, )" + card + "]}}]}";
