@@ -91,8 +91,9 @@ std::string PathSpellings::Conflict(std::string_view path, bool of_key) const {
     }
     const auto found = group->second.find(own);
     const Uses own_uses = of_key && found != group->second.end() ? found->second : Uses();
+    const std::string parent = own.substr(0, own.rfind('/'));  // a difference in it has been judged already
     for (const auto& [other, uses] : group->second) {
-      if (other != own && uses >= own_uses) {
+      if (other != own && other.starts_with(parent) && uses >= own_uses) {
         return absl::StrCat(own, " differs from ", other,
                             " only in case, so they are separate paths with separate limits");
       }
