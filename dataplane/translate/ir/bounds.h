@@ -28,9 +28,10 @@ constexpr size_t ContentBytesMax(size_t body_bytes) {
   return kContentFactor * body_bytes + kContentExtraBytes;
 }
 
-// No writer exceeds this for a request without fetched files. Tests and the fuzzer check it.
+// No writer exceeds this for a request without fetched files. Tests and the fuzzer check it. The factor is for values
+// that are nearly empty: the tool `{}` becomes about 125 bytes.
 constexpr size_t RequestBytesMax(size_t body_bytes) {
-  return 16 * body_bytes + (size_t{64} << 10);
+  return 64 * body_bytes + (size_t{64} << 10);
 }
 
 // The bytes of the request's values, each counted as often as a writer may repeat it.
