@@ -33,7 +33,7 @@ std::string Filtered(const Guardrail& guardrail, std::string_view text) {
     }
     return out;
   };
-  const std::string whole = run({text});
+  std::string whole = run({text});
   std::vector<std::vector<std::string_view>> cuts(1);
   for (size_t at = 0; at < text.size(); ++at) {
     cuts[0].push_back(text.substr(at, 1));
