@@ -74,6 +74,7 @@ struct Cluster {
 
 struct ServerLimits {
   int64_t body_max_bytes = 33554432;
+  int64_t body_memory_bytes = 0;  // 0 = half of the memory limit
   Duration head_timeout = Duration::Seconds(10);
   Duration body_timeout = Duration::Seconds(60);
   Duration idle_timeout = Duration::Seconds(75);

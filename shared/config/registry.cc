@@ -190,6 +190,9 @@ constexpr Setting kSettings[] = {
     {"server.limits.body_max_bytes", Bytes(1024, 1LL << 31), "33554432",
      INT(server.limits.body_max_bytes),
      "A longer request body is answered 413"},
+    {"server.limits.body_memory_bytes", Bytes(0, 1LL << 40), "0", INT(server.limits.body_memory_bytes),
+     "Memory for all bodies in flight, of which one key gets at most half; 0: half of the container's memory limit, "
+     "or of the machine's memory"},
     {"server.limits.head_timeout", Time(100 * kMs, kH), "10s", TIME(server.limits.head_timeout),
      "For a whole request head"},
     {"server.limits.body_timeout", Time(100 * kMs, kH), "60s", TIME(server.limits.body_timeout),
