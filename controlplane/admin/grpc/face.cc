@@ -48,7 +48,7 @@
                           X(ListEntities) X(GetEntity) X(PutEntity)  \
                           X(DeactivateEntity) X(DeleteEntity) X(ListGuardrailTypes) X(Apply) \
                               X(GetSyncStatus) X(ListSyncConflicts) X(CreateBackup) X(ListBackups) \
-                              X(VerifyBackup) X(RestoreBackup) X(DeleteBackup) X(VerifySync) \
+                              X(VerifyBackup) X(RestoreBackup) X(DeleteBackup) X(DownloadBackup) X(VerifySync) \
                               X(GetFailoverStatus) X(TransferLeadership) X(DrainNode) X(UndrainNode)        \
                               X(AddVoters) X(RemoveVoters) X(UnsafeRecover) X(ListAdminTokens) X(GetAdminToken) \
                               X(CreateAdminToken) X(RotateAdminToken) X(RevokeAdminToken) X(WhoAmI)

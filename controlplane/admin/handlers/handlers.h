@@ -183,6 +183,7 @@ class Handlers {
   void Handle(const Caller& c, const v1::VerifyBackupRequest& r, Reply<v1::VerifyBackupResponse> reply);
   void Handle(const Caller& c, const v1::RestoreBackupRequest& r, Reply<v1::RestoreBackupResponse> reply);
   void Handle(const Caller& c, const v1::DeleteBackupRequest& r, Reply<v1::DeleteBackupResponse> reply);
+  void Handle(const Caller& c, const v1::DownloadBackupRequest& r, Reply<v1::DownloadBackupResponse> reply);
 
  private:
   void AnswerForwarded(const std::string& bytes, Reply<std::string> reply);

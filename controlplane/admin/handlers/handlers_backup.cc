@@ -151,6 +151,35 @@ void Handlers::Handle(const Caller& c, const v1::DeleteBackupRequest& r, Reply<v
                         });
 }
 
+// Every chunk is audited, because a caller may start at any offset.
+void Handlers::Handle(const Caller& c, const v1::DownloadBackupRequest& r, Reply<v1::DownloadBackupResponse> reply) {
+  if (absl::Status wrong = kinds::CheckSegment("name", r.name()); !wrong.ok()) {
+    reply(std::move(wrong));
+    return;
+  }
+  auto shared = std::make_shared<Reply<v1::DownloadBackupResponse>>(std::move(reply));
+  traffic::Worker::Task task = [shared, c, r, dir = deps_.backup_dir, store = deps_.store](bool run) {
+    absl::StatusOr<backup::BackupChunk> chunk = Unavailable("this node is stopping");
+    if (run) {
+      chunk = backup::ReadBackupChunk(backup::BackupPath(dir, r.name()), r.offset());
+    }
+    if (!chunk.ok()) {
+      (*shared)(absl::IsNotFound(chunk.status()) ? NotFound("no backup \"" + r.name() + "\"") : chunk.status());
+      return;
+    }
+    const std::string range = std::to_string(chunk->data.size()) + " bytes at offset " + std::to_string(r.offset());
+    v1::DownloadBackupResponse response;
+    response.set_data(std::move(chunk->data));
+    response.set_size(chunk->size);
+    response.set_etag(std::move(chunk->etag));
+    AnswerAfter<v1::DownloadBackupResponse>(*store, Audit(c, "download", r.name(), range), std::move(*shared),
+                                            std::move(response));
+  };
+  if (!worker_->Post(task)) {
+    (*shared)(ResourceExhausted("too many admin requests are queued; try again"));
+  }
+}
+
 void Handlers::Handle(const Caller& c, const v1::RestoreBackupRequest& r, Reply<v1::RestoreBackupResponse> reply) {
   if (absl::Status wrong = kinds::CheckSegment("name", r.name()); !wrong.ok()) {
     reply(std::move(wrong));

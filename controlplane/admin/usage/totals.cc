@@ -385,6 +385,7 @@ absl::Status Totals::AddMissing(const v1::GetUsageSummaryRequest& request, v1::G
     told->set_node_id(node.node_id);
     told->set_silent(part != parts.end() ? told->trouble() : "it is no member any more");
     told->clear_trouble();
+    told->clear_error();
     told->mutable_as_of()->set_seconds(node.as_of_ms / 1000);
   }
   for (v1::NodePart& part : gone) {

@@ -122,6 +122,7 @@ void ClusterImpl::SyncStatus(ClusterReply<v1::GetSyncStatusResponse> reply) {
       to->set_bytes_in(number(traffic.bytes_in));
       to->set_bytes_out(number(traffic.bytes_out));
       to->set_trouble(trouble[peer.member.uid]);
+      to->set_error(to->trouble());
     }
     return out;
   });

@@ -441,6 +441,7 @@ void SyncVerify::Finish() {
     v1::VerifiedNode* node = out.add_nodes();
     node->set_node_id(peer.node_id);
     node->set_trouble(peer.trouble);
+    node->set_error(peer.trouble);
     node->set_compared(peer.compared && peer.trouble.empty());
     complete = complete && peer.trouble.empty();
     if (peer.report.has_value()) {

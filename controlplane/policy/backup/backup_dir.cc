@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <ctime>
 #include <filesystem>
+#include <fstream>
 #include <system_error>
 #include <utility>
 
@@ -59,6 +60,31 @@ absl::StatusOr<std::vector<std::string>> Names(const std::string& dir, bool maki
 
 std::string BackupPath(const std::string& dir, std::string_view name) {
   return dir + "/" + std::string(name) + std::string(kBackupSuffix);
+}
+
+absl::StatusOr<BackupChunk> ReadBackupChunk(const std::string& path, int64_t offset) {
+  std::ifstream file(path, std::ios::binary | std::ios::ate);
+  // Read after opening: if the file is replaced in between, the etag is the new file's and differs from earlier ones.
+  std::error_code error;
+  const fs::file_time_type written = fs::last_write_time(path, error);
+  if (error == std::errc::no_such_file_or_directory) {
+    return NotFound(path + ": " + error.message());
+  }
+  if (error || !file || !fs::is_regular_file(path, error)) {
+    return Internal(path + ": cannot read the file");
+  }
+  BackupChunk chunk;
+  chunk.size = file.tellg();
+  if (offset < 0 || offset > chunk.size) {
+    return InvalidArgument("offset: " + std::to_string(offset) + " is outside the file, want 0 to " +
+                           std::to_string(chunk.size));
+  }
+  chunk.etag = std::to_string(written.time_since_epoch().count()) + "/" + std::to_string(chunk.size);
+  chunk.data.resize(static_cast<size_t>(std::min(kBackupChunkBytes, chunk.size - offset)));
+  if (!file.seekg(offset).read(chunk.data.data(), static_cast<std::streamsize>(chunk.data.size()))) {
+    return Internal(path + ": cannot read the file");
+  }
+  return chunk;
 }
 
 std::string DefaultBackupName(int64_t unix_ms, std::string_view node_id) {

@@ -35,6 +35,17 @@ struct BackupFile {
 // Sorted by name, the last first. A missing folder has no backups.
 absl::StatusOr<std::vector<BackupFile>> ListBackups(const std::string& dir);
 
+// A chunk fits into one frame between nodes, so a download can be forwarded.
+inline constexpr int64_t kBackupChunkBytes = int64_t{512} << 10;
+
+struct BackupChunk {
+  std::string data;
+  int64_t size = 0;  // of the whole file
+  std::string etag;  // changes when the file is replaced
+};
+// Errors: NotFound; InvalidArgument if `offset` is outside the file.
+absl::StatusOr<BackupChunk> ReadBackupChunk(const std::string& path, int64_t offset);
+
 // Call this before making a backup of `aurora_path` in `dir`, for one backup at a time. It creates the folder with
 // access for its owner only.
 absl::Status CheckBackupRoom(const std::string& dir, const std::string& aurora_path);

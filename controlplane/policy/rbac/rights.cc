@@ -92,6 +92,7 @@ constexpr std::array kCalls = {
     CallRule{"VerifyBackup", kOperate},
     CallRule{"RestoreBackup", kAccess},  // it may bring back tokens that other nodes no longer know
     CallRule{"DeleteBackup", kWrite},
+    CallRule{"DownloadBackup", kAccess},  // the file holds token hashes and encrypted credentials
 };
 
 struct RightName {

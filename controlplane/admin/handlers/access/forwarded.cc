@@ -50,6 +50,7 @@ constexpr std::array kForwarded = {
     Forwarded{"VerifyBackup", AnswerOf<v1::VerifyBackupRequest, v1::VerifyBackupResponse>},
     Forwarded{"RestoreBackup", AnswerOf<v1::RestoreBackupRequest, v1::RestoreBackupResponse>},
     Forwarded{"DeleteBackup", AnswerOf<v1::DeleteBackupRequest, v1::DeleteBackupResponse>},
+    Forwarded{"DownloadBackup", AnswerOf<v1::DownloadBackupRequest, v1::DownloadBackupResponse>},
 };
 
 const Forwarded* FindForwarded(std::string_view method) {

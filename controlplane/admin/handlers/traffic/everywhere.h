@@ -38,6 +38,7 @@ void AddPart(const std::string& node_id, const absl::Status& status, Response* o
   v1::NodePart* const part = out->add_nodes();
   part->set_node_id(node_id);
   part->set_trouble(std::string(Std(status.message())));
+  part->set_error(part->trouble());
 }
 
 // Joins the answers of the other nodes to `all`. `merge`: void(Response part, Response* all).

@@ -362,7 +362,7 @@ TEST_CASE("replication is told, compared and put right over REST, and a body nob
   const std::string good =
       R"({"good":true,"complete":true,"nodes":[{"node_id":"local","self":true,)"
       R"("check":{"rows":1,"wrong":0,"repaired":0,"unreadable":0,"findings":[]},)"
-      R"("compared":true,"different":0,"differences":[],"trouble":""}]})";
+      R"("compared":true,"different":0,"differences":[],"trouble":"","error":""}]})";
   for (const char* body : {"", "{}", R"({"repair":true,"timeout_ms":5000})"}) {
     const HttpAnswer answer = rest.Call("POST", "sync/verify", body);
     CHECK(answer.status == 200);
