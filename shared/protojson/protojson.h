@@ -1,4 +1,4 @@
-// protojson: converts policy messages to and from the JSON of the admin API (docs/protocols/admin.md). It differs from
+// protojson: converts policy messages to and from the JSON of the admin API (docs/admin-api.md). It differs from
 // protobuf's own mapping.
 // To JSON:
 // - Names are those of the proto fields. Primitives and empty arrays are always present. Integers are JSON numbers.

@@ -1,5 +1,5 @@
 // TotalsFile: what each node spent of the limits with a calendar period, on this node's disk, so that a restart does
-// not forget it. Minutes are not kept. Source: docs/protocols/limits.md. Thread: the keeper's.
+// not forget it. Minutes are not kept. Source: docs/protocols/ledger.md. Thread: the keeper's.
 // Always: the file belongs to the data plane alone; a missing one counts as empty.
 #pragma once
 

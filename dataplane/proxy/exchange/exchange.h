@@ -77,7 +77,7 @@ class Exchange {
   Instant NextDeadline() const;
 
   // The policy changed while the exchange runs. Ends the exchange if its key no longer works
-  // (docs/operations.md#revoking-a-key).
+  // (docs/operations/rotation.md#client-keys).
   void PolicyChanged(const std::shared_ptr<const model::Snapshot>& latest, Outbox& out);
 
   // The node is draining: the answer will say Connection: close.

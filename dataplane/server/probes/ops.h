@@ -1,5 +1,5 @@
 // Ops: the health of this data plane, as probes and load balancers see it on the client port and the metrics port.
-// Source: docs/operations.md. Thread: any; it uses atomics, and a lock only for the reasons.
+// Source: docs/operations/health.md. Thread: any; it uses atomics, and a lock only for the reasons.
 // /livez never depends on policy, leadership or other nodes. /readyz names every reason why the node is not ready.
 // Always: /active answers 200 only if requests are admitted at that instant: the word in the role page is read for each
 // answer.

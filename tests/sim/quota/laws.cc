@@ -1,4 +1,4 @@
-// World: the laws of docs/protocols/limits.md.
+// World: the laws of docs/protocols/ledger.md.
 #include <algorithm>
 #include <map>
 
