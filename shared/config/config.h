@@ -65,6 +65,7 @@ struct Cluster {
   int priority = 100;
   PassiveBehavior passive_behavior = PassiveBehavior::kForward;
   ElectionProfile election_profile = ElectionProfile::kLan;
+  Duration voter_timeout = Duration::Seconds(300);  // Duration::Max(): forever
   Duration max_staleness = Duration::Seconds(300);
   StalePolicy stale_policy = StalePolicy::kServe;
   Duration join_sync_timeout = Duration::Seconds(5);
@@ -172,6 +173,7 @@ struct Quota {
   QuotaPolicy policy = QuotaPolicy::kFairShare;
   int64_t burst = 1;
   Duration park = Duration::Millis(30);
+  Duration keep_lost = Duration::Seconds(120);  // Duration::Max(): forever
 };
 
 enum class CacheScope : uint8_t { kKey, kUserPath, kAll };

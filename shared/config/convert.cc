@@ -31,7 +31,7 @@ std::string Want(const Rule& rule) {
              ", as an integer or text such as \"32MiB\"";
     case Kind::kDuration:
       return "want a duration from " + FormatDuration(Duration::Micros(rule.min)) + " to " +
-             FormatDuration(Duration::Micros(rule.max)) + ", such as \"5s\", \"100ms\" or \"2m\"";
+             FormatSpan(Duration::Micros(rule.max)) + ", such as \"5s\", \"100ms\" or \"2m\"";
     case Kind::kEnum: {
       std::string out = "want one of ";
       for (const std::string_view choice : Choices(rule.allowed)) {
@@ -118,7 +118,7 @@ bool ConvertInto(const Rule& rule, const Raw& raw, Value& value) {
       return Put(Integer(rule, raw), value.integer);
     case Kind::kDuration: {
       const std::optional<Duration> duration =
-          raw.shape == Raw::Shape::kText ? ParseDuration(Trim(raw.text)) : std::nullopt;
+          raw.shape == Raw::Shape::kText ? ParseSpan(Trim(raw.text)) : std::nullopt;
       return Put(duration, value.duration) && InRange(rule, value.duration.micros());
     }
     case Kind::kEnum:
@@ -171,7 +171,7 @@ std::string Display(const Rule& rule, const Value& value) {
     case Kind::kBytes:
       return std::to_string(value.integer);
     case Kind::kDuration:
-      return FormatDuration(value.duration);
+      return FormatSpan(value.duration);
     case Kind::kHostPort:
       return value.host_port.ToString();
     case Kind::kStrings: {

@@ -114,7 +114,7 @@ std::string_view TypeName(Kind kind) {
 }
 
 std::string Bound(Kind kind, int64_t value) {
-  return kind == Kind::kDuration ? FormatDuration(Duration::Micros(value))
+  return kind == Kind::kDuration ? FormatSpan(Duration::Micros(value))
          : kind == Kind::kBytes  ? Size(value)
                                  : std::to_string(value);
 }

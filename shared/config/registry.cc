@@ -143,6 +143,8 @@ constexpr Setting kSettings[] = {
     {"cluster.election_profile", Enum("lan|aggressive"), "lan", INT(cluster.election_profile),
      "active_passive: `aggressive` takes over sooner and starts a needless election sooner; the same on every "
      "node"},
+    {"cluster.voter_timeout", Time(5 * kS, Duration::Max().micros()), "5m", TIME(cluster.voter_timeout),
+     "How long a voter may be unreachable before the leader moves its vote to a member without one"},
     // At least 15 s, because a member without news is heard only every ten seconds (replication::Config::keepalive).
     {"cluster.max_staleness", Time(15 * kS, 365 * kDay), "5m", TIME(cluster.max_staleness),
      "After so long without any member, policy counts as stale"},
@@ -166,6 +168,9 @@ constexpr Setting kSettings[] = {
      "How often the whole limit may be used by bursts that reach several nodes within milliseconds"},
     {"quota.park", Time(0, kS), "30ms", TIME(quota.park),
      "How long a request waits if it fits its limits and only confirmations by other nodes are missing"},
+    {"quota.keep_lost", Time(kS, Duration::Max().micros()), "2m", TIME(quota.keep_lost),
+     "How long the share of a failed or unreachable node stays set aside; after that each side of a partition may use "
+     "all that is free, under `fail_closed` only the larger side"},
 
     {"cache.max_bytes", Bytes(0, kHuge), "0", INT(cache.max_bytes),
      "Memory for answers that equal requests get again; 0: none is kept"},

@@ -83,6 +83,14 @@ std::optional<Duration> ParseDuration(std::string_view text) {
   return total > Duration::Max().micros() ? std::nullopt : std::optional(Duration::Micros(total));
 }
 
+std::optional<Duration> ParseSpan(std::string_view text) {
+  return text == "forever" ? Duration::Max() : ParseDuration(text);
+}
+
+std::string FormatSpan(Duration value) {
+  return value == Duration::Max() ? "forever" : FormatDuration(value);
+}
+
 std::string FormatDuration(Duration value) {
   for (const char* name : {"d", "h", "m", "s", "ms"}) {
     for (const Unit& unit : kDurations) {

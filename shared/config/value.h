@@ -40,6 +40,9 @@ struct Raw {
 // "100ms", "5s", "2m", "12h", "30d", also sums ("1m30s"); "0" and "0s". nullopt also on overflow.
 std::optional<Duration> ParseDuration(std::string_view text);
 std::string FormatDuration(Duration value);
+// The same for settings, in which "forever" stands for Duration::Max(). Its range decides whether that is allowed.
+std::optional<Duration> ParseSpan(std::string_view text);
+std::string FormatSpan(Duration value);
 // "1048576", "64KiB", "32MiB", "2GiB", "1TiB".
 std::optional<int64_t> ParseBytes(std::string_view text);
 std::optional<int64_t> ParseInt(std::string_view text);
