@@ -9,6 +9,7 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -46,6 +47,8 @@ struct Question {
   std::string_view request = {};  // one HTTP/1.1 request, head and body
   Duration timeout = Duration::Seconds(10);
   std::shared_ptr<Job> job = nullptr;  // instead of a request; its reply is an empty 200
+  // Instead of both: starts something on this loop, which later calls `done` with the status of an empty reply.
+  std::function<void(std::function<void(int status)> done)> start = nullptr;
 };
 
 // One of several requests to other servers.
@@ -148,6 +151,7 @@ class Step {
     kEvents = 4,       // OnEvent for every event, and OnEnd
     kUsageEvents = 8,  // OnEvent for events that report usage
     kAnswer = 16,      // OnAnswer; the whole answer is collected before the client receives its head
+    kBytes = 32,       // OnBytes
   };
 
   virtual ~Step() = default;
@@ -165,6 +169,8 @@ class Step {
     (void)status, (void)body;
     return Verdict::kPass;
   }
+  // The next bytes of the provider's response, decompressed, before any step has changed them.
+  virtual void OnBytes(std::string_view) {}
   // The reply to a question; status 0: no reply came in time. The verdict applies to the text that the question was
   // about.
   virtual Verdict OnReply(int status, std::string_view body, Work&) {

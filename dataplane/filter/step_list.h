@@ -15,7 +15,7 @@ namespace aurora::steps {
 
 class StepList {
  public:
-  static constexpr size_t kMax = 8;
+  static constexpr size_t kMax = 10;
 
   StepList() = default;
   ~StepList() { Keep(0); }

@@ -44,6 +44,8 @@ struct ProviderConfig {
   std::string token_url;    // "" = the account's own
   std::string ca_file;
   bool stamp = false;
+  bool share_objects = false;
+  bool deny_unowned_objects = false;
   ProviderTimeouts timeouts;
   ProviderResilience resilience;
   bool from_environment = false;  // at least one value came from the environment

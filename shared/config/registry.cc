@@ -332,6 +332,10 @@ constexpr ProviderSetting kProviderSettings[] = {
     {"stamp", Bool(), "false", BOOL(stamp),
      "Tell the provider node, term, time of admission and request id in `x-aurora-*` and `x-request-id` "
      "headers"},
+    {"share_objects", Bool(), "false", BOOL(share_objects),
+     "Let every key use every stored object of this provider, such as files and batches, whatever its user path"},
+    {"deny_unowned_objects", Bool(), "false", BOOL(deny_unowned_objects),
+     "Hide stored objects that have no recorded owner from keys with a user path"},
     {"timeouts.connect", Time(10 * kMs, 300 * kS), "5s", TIME(timeouts.connect), "Look-up, TCP and TLS"},
     {"timeouts.first_byte", Time(10 * kMs, kDay), "600s", TIME(timeouts.first_byte),
      "From the request sent until the answer's head, and from there until its first piece"},

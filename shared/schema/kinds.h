@@ -26,6 +26,8 @@ inline constexpr std::string_view kCatalog = "Catalog";
 inline constexpr std::string_view kRateLimit = "RateLimit";
 inline constexpr std::string_view kApplySet = "ApplySet";
 inline constexpr std::string_view kAdminToken = "AdminToken";
+inline constexpr std::string_view kStoredObject = "StoredObject";
+inline constexpr std::string_view kObjectKey = "ObjectKey";
 
 struct KindNames {
   std::string_view kind;
@@ -103,6 +105,8 @@ inline constexpr std::array kKindTable = {
              {"scope", "", ""}, TeamAccess::kByScope, References::kScope},
     NotInFiles(kApplySet),
     NotInFiles(kAdminToken),
+    NotInFiles(kStoredObject),
+    NotInFiles(kObjectKey),
 };
 
 // A kind that this version does not know is in no file, is denied to teams and refers to nothing.

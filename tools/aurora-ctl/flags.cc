@@ -51,6 +51,8 @@ void AddKeyFlags(CLI::App* command, KeyFlags& f) {
   command->add_option("--expires", f.expires, "a date, an RFC 3339 time, a span from now (30d), or never");
   command->add_option("--enabled", f.enabled, "true or false")
       ->transform(CLI::IsMember({"true", "false"}, CLI::ignore_case));
+  command->add_option("--provider-admin", f.provider_admin, "allow calls such as /v1/organization despite a user path")
+      ->transform(CLI::IsMember({"true", "false"}, CLI::ignore_case));
 }
 
 void AddBudgetFlags(CLI::App* command, KeyFlags& f) {

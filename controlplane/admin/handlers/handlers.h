@@ -71,6 +71,9 @@ struct Deps {
   std::function<NodeFacts()> facts;
   std::function<int64_t()> unix_ms;
   ClusterApi* cluster = nullptr;  // null: clustering is off
+  // Responds to the questions of other nodes that are no admin calls. False: it does not know the method, and has left
+  // `reply` alone. May be empty.
+  std::function<bool(const std::string& method, const std::string& request, Reply<std::string>& reply)> other_questions;
   std::string traffic_path;  // opened read-only; the file may not exist yet
   std::string totals_path;   // usage_totals.db; "" = what other nodes have served is not kept
   std::string policy_path;   // aurora.db, opened read-only beside the store; "" = nobody is warned of missing names

@@ -37,6 +37,7 @@ absl::Status ToView(const store::Entry& entry, v1::AuthKey* out) {
   if (spec.has_expires_at()) {
     *out->mutable_expires_at() = spec.expires_at();
   }
+  out->set_provider_admin(spec.provider_admin());
   out->set_enabled(resolved.enabled());
   if (resolved.has_deactivated_at()) {
     *out->mutable_deactivated_at() = resolved.deactivated_at();
@@ -70,6 +71,8 @@ absl::Status ApplyFields(const v1::AuthKey& in,
       }
     } else if (field == "denied_models") {
       *spec->mutable_denied_models() = in.denied_models();
+    } else if (field == "provider_admin") {
+      spec->set_provider_admin(in.provider_admin());
     } else if (field == "rate_limits") {
       *spec->mutable_rate_limits() = in.rate_limits();
       kinds::TakeNoLimit(spec->mutable_rate_limits());
@@ -82,7 +85,7 @@ absl::Status ApplyFields(const v1::AuthKey& in,
       return kinds::Bad(
           field,
           "cannot be changed; allowed are name, description, user_path, allowed_providers, "
-          "allowed_models, denied_models, rate_limits, expires_at, enabled");
+          "allowed_models, denied_models, rate_limits, expires_at, enabled, provider_admin");
     }
   }
   return absl::OkStatus();
@@ -91,7 +94,7 @@ absl::Status ApplyFields(const v1::AuthKey& in,
 google::protobuf::RepeatedPtrField<std::string> EveryField() {
   google::protobuf::RepeatedPtrField<std::string> out;
   for (const char* f : {"name", "description", "user_path", "allowed_providers", "allowed_models",
-                        "denied_models", "rate_limits", "expires_at", "enabled"}) {
+                        "denied_models", "rate_limits", "expires_at", "enabled", "provider_admin"}) {
     out.Add(f);
   }
   return out;

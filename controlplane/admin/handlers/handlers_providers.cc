@@ -35,6 +35,8 @@ struct ProviderTraits {
     *s.mutable_resilience() = v.resilience();
     s.set_ca_file(v.ca_file());
     s.set_stamp(v.stamp());
+    s.set_share_objects(v.share_objects());
+    s.set_deny_unowned_objects(v.deny_unowned_objects());
     s.set_enabled(!v.has_enabled() || v.enabled());
     return s;
   }
@@ -57,6 +59,8 @@ struct ProviderTraits {
     *v->mutable_resilience() = s.resilience();
     v->set_ca_file(s.ca_file());
     v->set_stamp(s.stamp());
+    v->set_share_objects(s.share_objects());
+    v->set_deny_unowned_objects(s.deny_unowned_objects());
     v->set_enabled(s.enabled());
     v->set_source("stored");
   }
@@ -91,6 +95,8 @@ void EnvironmentToView(const config::ProviderConfig& p, v1::Provider* v) {
   v->mutable_resilience()->set_resend_unanswered(p.resilience.resend_unanswered);
   v->set_ca_file(p.ca_file);
   v->set_stamp(p.stamp);
+  v->set_share_objects(p.share_objects);
+  v->set_deny_unowned_objects(p.deny_unowned_objects);
   v->set_enabled(true);
   v->set_source("environment");
 }

@@ -180,7 +180,7 @@ void UpdateKey(const Call& call, std::optional<std::vector<std::string>> all) {
 void PutKey(Call call) {
   UpdateKey(call, std::vector<std::string>{"name", "description", "user_path", "allowed_providers",
                                            "allowed_models", "denied_models", "rate_limits",
-                                           "expires_at", "enabled"});
+                                           "expires_at", "enabled", "provider_admin"});
 }
 
 void PatchKey(Call call) {

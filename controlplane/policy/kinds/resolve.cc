@@ -10,6 +10,7 @@
 #include "controlplane/policy/kinds/kind_of.h"
 #include "controlplane/policy/kinds/rules.h"
 #include "controlplane/policy/kinds/secrets.h"
+#include "controlplane/policy/kinds/stored_object.h"
 #include "shared/base/status.h"
 #include "shared/schema/kinds.h"
 
@@ -83,6 +84,7 @@ void MergeConcurrent(const v1::AuthKeySpec& other, v1::AuthKeySpec& spec) {
     Intersect(other.allowed_models(), had_models, spec.mutable_allowed_models());
   }
   Union(other.denied_models(), spec.mutable_denied_models());
+  spec.set_provider_admin(spec.provider_admin() && other.provider_admin());
   UniteSecrets(other, spec);
 }
 
@@ -164,6 +166,8 @@ constexpr std::array kAllKinds = {
     Own(schema::kModelOverride, Newest<v1::ModelOverrideSpec>),
     Own(schema::kWorkflowScope, Newest<v1::WorkflowScopeSpec>),
     Own(schema::kApplySet, Newest<v1::ApplySetSpec>),
+    Own(schema::kStoredObject, ResolveStoredObject),
+    Own(schema::kObjectKey, ResolveObjectKey),
     KindOf<GuardrailRules>(ResolveGuardrail),
     KindOf<BudgetRules>(NewestWith<BudgetRules>),
     KindOf<CatalogRules>(NewestWith<CatalogRules>),

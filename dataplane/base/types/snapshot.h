@@ -21,6 +21,10 @@ namespace aurora::guard {
 class Policy;  // guardrails and workflows (dataplane/guardrails/engine/policy.h)
 }
 
+namespace aurora::objects {
+class Registry;  // the owners of stored objects (dataplane/objects/registry/registry.h)
+}
+
 namespace aurora::model {
 
 struct SecretHashHash {
@@ -60,6 +64,7 @@ class Snapshot {
   std::shared_ptr<const StringMap<SecretHash>> jwt_keys;  // for which JSON web tokens count (server.jwt.keys); or null
   std::shared_ptr<const Catalog> catalog;
   std::shared_ptr<const SharedLimits> shared_limits;  // null: there are none
+  std::shared_ptr<const objects::Registry> objects;   // null: stored objects are not isolated
   uint32_t limits_generation = 0;  // of quota::Keeper::SetLimits
   bool counts = false;  // some key has a limit or a budget, and this process counts them
 

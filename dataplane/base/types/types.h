@@ -77,6 +77,8 @@ struct Provider {
   bool from_environment = false;
   bool public_only = false;  // connect only to public addresses, whatever the name resolves to
   bool stamp = false;
+  bool share_objects = false;
+  bool deny_unowned_objects = false;
   bool tls = false;
   std::string host;       // name or address to connect to
   uint16_t port = 0;
@@ -112,6 +114,7 @@ struct AuthKey {
   CountedLimits counted;  // of this key alone; budgets are in Snapshot::shared_limits
   bool enabled = true;
   bool ended = false;
+  bool provider_admin = false;  // may call a provider's account administration
   int64_t expires_at_ms = 0;  // Unix ms; 0 = never
 };
 

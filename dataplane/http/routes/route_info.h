@@ -65,12 +65,15 @@ enum class Caching : uint8_t {
   kIfNotStored,   // the same, but the provider stores the response unless the request has `"store":false`
 };
 
-// Where a request can name objects that are stored at a provider.
+// Where a request can name objects that are stored at a provider, and which ones it creates (dataplane/objects).
 enum class Objects : uint8_t {
   kNone,
   kInBody,
-  kInPathOrBody,
-  kUnknown,
+  kStoresOnRequest,  // in the body; the provider stores the response if the request has `"store":true`
+  kStoresByDefault,  // in the body; it stores the response unless told not to, and tools can create containers
+  kToolsCreate,      // in the body; tools can create containers and files
+  kInPathOrBody,     // the path names a collection, in which a POST creates an object
+  kUnknown,          // the same if the path names a known collection
 };
 
 // Whether this node's store of translated responses resolves `previous_response_id` and stores the response.

@@ -9,21 +9,21 @@ namespace aurora::routes::rules {
 inline constexpr Rules kChat{
     "POST", Handling::kRelay, ModelIn::kBody, Metering::kReported,
     RequestText::kConversation, ResponseText::kRead,
-    Caching::kIfRepeatable, Objects::kInBody, ResponseStore::kUnused, Affinity::kByConversation,
+    Caching::kIfRepeatable, Objects::kStoresOnRequest, ResponseStore::kUnused, Affinity::kByConversation,
     RelayedBy::kOwnProtocol, TranslatedFor::kAll, Action::kGenerate,
     Streaming::kOnRequest, KeepAlive::kComments, StreamOptions::kIncludeUsage};
 
 inline constexpr Rules kMessages{
     "POST", Handling::kRelay, ModelIn::kBody, Metering::kReported,
     RequestText::kConversation, ResponseText::kRead,
-    Caching::kIfRepeatable, Objects::kInBody, ResponseStore::kUnused, Affinity::kByConversation,
+    Caching::kIfRepeatable, Objects::kToolsCreate, ResponseStore::kUnused, Affinity::kByConversation,
     RelayedBy::kOwnProtocol, TranslatedFor::kAll, Action::kGenerate,
     Streaming::kOnRequest, KeepAlive::kComments, StreamOptions::kUnchanged};
 
 inline constexpr Rules kResponses{
     "POST", Handling::kRelay, ModelIn::kBodyOrDefault, Metering::kReported,
     RequestText::kConversation, ResponseText::kRead,
-    Caching::kIfNotStored, Objects::kInBody, ResponseStore::kUsed, Affinity::kByConversation,
+    Caching::kIfNotStored, Objects::kStoresByDefault, ResponseStore::kUsed, Affinity::kByConversation,
     RelayedBy::kOwnProtocol, TranslatedFor::kAll, Action::kGenerate,
     Streaming::kOnRequest, KeepAlive::kComments, StreamOptions::kUnchanged};
 

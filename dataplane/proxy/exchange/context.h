@@ -22,6 +22,10 @@ namespace aurora::memory {
 class BufferPool;
 }
 
+namespace aurora::objects {
+class Ledger;  // dataplane/objects/registry/ledger.h
+}
+
 namespace aurora::telemetry {
 struct Recorder;  // dataplane/telemetry/tracing/trace.h
 }
@@ -56,6 +60,7 @@ struct Context : admission::Environment {
   memory::BufferPool* buffers = nullptr;  // its buffers have the padding that simdjson needs
   Tools* tools = nullptr;
   cache::Answers* cache = nullptr;  // null: no answer is kept for later requests
+  objects::Ledger* ledger = nullptr;  // null: the owners of new stored objects are not recorded
   const telemetry::Recorder* recorder = nullptr;  // null: requests are not traced
 };
 

@@ -4,6 +4,7 @@
 
 #include "dataplane/guardrails/config/convert.h"
 #include "dataplane/snapshot/builder/regions.h"
+#include "dataplane/snapshot/builder/stored_objects.h"
 #include "shared/base/status.h"
 #include "shared/schema/kinds.h"
 
@@ -24,6 +25,8 @@ enum class Part : uint8_t {
   kKeys,
   kLimits,
   kModelFacts,
+  kObjects,
+  kObjectKeys,
   kCatalog,  // the row is kept in rows_, where BuildCatalog reads it
   kGuards,   // the same, and the guardrails are compiled again
   kNone,     // only the control plane uses the kind
@@ -49,6 +52,8 @@ constexpr std::array kKindParts = {
     KindPart{schema::kRateLimit, Part::kLimits},
     KindPart{schema::kApplySet, Part::kNone},
     KindPart{schema::kAdminToken, Part::kNone},
+    KindPart{schema::kStoredObject, Part::kObjects},
+    KindPart{schema::kObjectKey, Part::kObjectKeys},
 };
 static_assert(schema::HasRowPerKind(kKindParts, &KindPart::kind, schema::AnyKind),
               "every kind must say which part of the snapshot it affects");
@@ -80,6 +85,12 @@ void Builder::Apply(std::string_view kind, std::string_view id,
     case Part::kModelFacts:
       facts_.Apply(id, resolved);
       catalog_stale_ = true;
+      return;
+    case Part::kObjects:
+      ApplyStoredObject(id, resolved, objects_);
+      return;
+    case Part::kObjectKeys:
+      ApplyObjectKey(id, resolved, objects_);
       return;
     case Part::kGuards:
       guards_stale_ = true;
@@ -122,6 +133,7 @@ void Builder::ApplyKey(std::string_view id, std::optional<std::string_view> reso
     if (key != nullptr) {
       jwt_keys_.Remove(*key);
       limits_.Gone(key->counted);
+      objects_.CountApiKey(key->user_path, -1);
     }
     secrets_of_key_.erase(old);
   }
@@ -139,6 +151,7 @@ void Builder::ApplyKey(std::string_view id, std::optional<std::string_view> reso
   jwt_keys_.Add(converted->key, converted->secrets);
   if (!converted->secrets.empty()) {  // a key is found again by its secrets only, and so are its limits
     limits_.Add(converted->key);
+    objects_.CountApiKey(converted->key->user_path, 1);
   }
   auto& hashes = secrets_of_key_[std::string(id)];
   for (model::KeySecret& secret : converted->secrets) {
@@ -171,6 +184,7 @@ void Builder::Clear() {
   secrets_of_key_.clear();
   rows_.clear();
   facts_.Clear();
+  objects_ = {};
   problems_.clear();
   catalog_stale_ = guards_stale_ = true;
 }
@@ -201,6 +215,7 @@ std::shared_ptr<const model::Snapshot> Builder::Build(uint64_t seq, std::string 
   }
   snapshot->jwt_keys = jwt_keys_.Found();
   snapshot->catalog = catalog_;
+  snapshot->objects = objects_.Build();
   if (const absl::Status placed = limits_.PlaceIn(*snapshot); !placed.ok()) {
     problems_["limits"] = Std(placed.message());
   } else {

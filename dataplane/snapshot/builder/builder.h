@@ -18,6 +18,7 @@
 
 #include "absl/container/inlined_vector.h"
 #include "dataplane/base/types/snapshot.h"
+#include "dataplane/objects/registry/registry.h"
 #include "dataplane/snapshot/builder/convert.h"
 #include "dataplane/snapshot/builder/jwt_keys.h"
 #include "dataplane/limits/config/limits.h"
@@ -99,6 +100,7 @@ class Builder {
   uint64_t guards_number_ = 0;
   std::map<std::string, std::vector<DiscoveredModel>, std::less<>> discovered_;
   ModelFacts facts_;
+  objects::RegistryBuilder objects_;
   std::map<std::string, std::string, std::less<>> tokens_;  // by account
   std::shared_ptr<const model::Catalog> catalog_;
   bool catalog_stale_ = true;

@@ -173,6 +173,7 @@ absl::StatusOr<KeyAndSecrets> ConvertAuthKey(std::string_view id, std::string_vi
   key->denied_models.assign(spec.denied_models().begin(), spec.denied_models().end());
   std::sort(key->denied_models.begin(), key->denied_models.end());
   key->counted = LimitsOfKey(id, spec.rate_limits());
+  key->provider_admin = spec.provider_admin();
   key->enabled = proto.enabled();
   key->ended = proto.has_deactivated_at();
   key->expires_at_ms = spec.has_expires_at() ? Millis(spec.expires_at()) : 0;
@@ -206,6 +207,8 @@ absl::StatusOr<model::Provider> ConvertProvider(std::string_view spec,
   p.type = static_cast<model::ProviderType>(proto.type());
   p.dialect = provider::InfoOf(p.type).dialect;
   p.stamp = proto.stamp();
+  p.share_objects = proto.share_objects();
+  p.deny_unowned_objects = proto.deny_unowned_objects();
   p.api_version = proto.api_version();
   p.region = proto.region();
   p.ca_file = proto.ca_file();
@@ -251,6 +254,8 @@ absl::StatusOr<model::Provider> ConvertProvider(const config::ProviderConfig& co
   p.dialect = provider::InfoOf(p.type).dialect;
   p.from_environment = true;
   p.stamp = config.stamp;
+  p.share_objects = config.share_objects;
+  p.deny_unowned_objects = config.deny_unowned_objects;
   p.api_version = config.api_version;
   p.region = config.region;
   p.ca_file = config.ca_file;

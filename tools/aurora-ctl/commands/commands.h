@@ -33,6 +33,7 @@ struct KeyFlags {
   std::optional<int64_t> concurrent;
   std::optional<std::string> expires;  // RFC 3339, a duration from now ("30d"), or "never"
   std::optional<std::string> enabled;  // "true" | "false"
+  std::optional<std::string> provider_admin;  // the same
   std::optional<double> budget_usd;    // of a new key
   std::string budget_period = "month";
 };

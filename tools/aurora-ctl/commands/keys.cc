@@ -100,6 +100,10 @@ absl::Status FromFlags(const KeyFlags& flags, v1::AuthKey* key, std::vector<std:
     key->set_enabled(*flags.enabled == "true");
     fields->emplace_back("enabled");
   }
+  if (flags.provider_admin) {
+    key->set_provider_admin(*flags.provider_admin == "true");
+    fields->emplace_back("provider_admin");
+  }
   return absl::OkStatus();
 }
 

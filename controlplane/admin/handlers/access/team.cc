@@ -100,6 +100,15 @@ absl::Status CheckCurrent(const Caller& caller, const store::EditContext& ctx) {
              : Outside(caller, "scope", now.id);
 }
 
+// The administration of a provider's account reaches beyond the team.
+absl::Status CheckProviderAdmin(const store::Entry& before, const std::string& written) {
+  AURORA_ASSIGN_OR_RETURN(const auto spec, DecodeStored<v1::AuthKeySpec>(written));
+  AURORA_ASSIGN_OR_RETURN(const auto old, DecodeStored<v1::AuthKeyResolved>(before.resolved.value_or("")));
+  return spec.provider_admin() && !old.spec().provider_admin()
+             ? PermissionDenied("provider_admin: the role team cannot grant it; ask an administrator")
+             : absl::OkStatus();
+}
+
 store::Edit BoundEdit(const Caller& caller, store::Edit edit) {
   return [caller,
           edit = std::move(edit)](const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
@@ -111,6 +120,9 @@ store::Edit BoundEdit(const Caller& caller, store::Edit edit) {
     }
     AURORA_RETURN_IF_ERROR(CheckOwnLimits(caller, now, *write));
     if (write->spec.has_value() && !write->deleted) {
+      if (now.kind == schema::kAuthKey) {
+        AURORA_RETURN_IF_ERROR(CheckProviderAdmin(now, *write->spec));
+      }
       const std::optional<std::string> path = PathOf(ctx.reader, now.kind, *write->spec, true);
       if (!path.has_value() || !access::Covers(caller.user_path, *path)) {
         return now.kind == schema::kAuthKey ? Outside(caller, "user_path", path.value_or(""))

@@ -42,7 +42,7 @@ void Handlers::AnswerPeer(const std::string& method, const std::string& request,
     Decoded<v1::CheckAuditRequest, v1::VerifyAuditResponse>(request, own, std::move(reply));
   } else if (method == "Forwarded") {
     AnswerForwarded(request, std::move(reply));
-  } else {
+  } else if (!deps_.other_questions || !deps_.other_questions(method, request, reply)) {
     reply(absl::UnimplementedError("its version does not know this question"));
   }
 }

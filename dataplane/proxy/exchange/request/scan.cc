@@ -198,6 +198,9 @@ bool ClientRequest::MayBelongToOtherAccount(int status) const {
     case routes::Objects::kInPathOrBody:
       return (status == 404 && HasObjectId()) || RefersToStoredObject(body());
     case routes::Objects::kInBody:
+    case routes::Objects::kStoresOnRequest:
+    case routes::Objects::kStoresByDefault:
+    case routes::Objects::kToolsCreate:
       return RefersToStoredObject(body());
     case routes::Objects::kNone:
     case routes::Objects::kUnknown:

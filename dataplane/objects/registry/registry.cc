@@ -1,0 +1,115 @@
+#include "dataplane/objects/registry/registry.h"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+namespace aurora::objects {
+namespace {
+
+using IdBuffer = std::array<char, kIdBytesMax>;
+
+// "" if the id is too long.
+std::string_view Lower(std::string_view id, IdBuffer& buffer) {
+  if (id.size() > buffer.size()) {
+    return {};
+  }
+  std::transform(id.begin(), id.end(), buffer.begin(),
+                 [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; });
+  return {buffer.data(), id.size()};
+}
+
+uint8_t ShardOf(std::string_view lower_id) {
+  return static_cast<uint8_t>(std::hash<std::string_view>()(lower_id));
+}
+
+}  // namespace
+
+std::span<const ObjectPtr> Registry::Find(std::string_view id) const {
+  IdBuffer buffer;
+  const std::string_view lower = empty() ? std::string_view() : Lower(id, buffer);
+  const Shard* const shard = lower.empty() ? nullptr : shards_[ShardOf(lower)].get();
+  if (shard == nullptr) {
+    return {};
+  }
+  const auto found = shard->find(lower);
+  return found == shard->end() ? std::span<const ObjectPtr>() : std::span(found->second.data(), found->second.size());
+}
+
+ObjectPtr Registry::Find(std::string_view provider, std::string_view id) const {
+  const ObjectPtr* best = nullptr;
+  const auto rank = [&](const ObjectPtr& one) { return std::pair(one->provider == provider, one->id == id); };
+  for (const ObjectPtr& object : Find(id)) {
+    best = best == nullptr || rank(object) > rank(*best) ? &object : best;
+  }
+  return best == nullptr ? nullptr : *best;
+}
+
+Registry::Shard& RegistryBuilder::MutableShard(std::string_view lower_id) {
+  const uint8_t index = ShardOf(lower_id);
+  std::shared_ptr<Registry::Shard>& shard = next_.shards_[index];
+  if (!copied_[index]) {
+    shard = shard == nullptr ? std::make_shared<Registry::Shard>() : std::make_shared<Registry::Shard>(*shard);
+    copied_[index] = true;
+  }
+  built_.reset();
+  return *shard;
+}
+
+void RegistryBuilder::Put(Object object) {
+  Erase(object.provider, object.id);
+  IdBuffer buffer;
+  const std::string_view lower = Lower(object.id, buffer);
+  auto& same_id = MutableShard(lower)[std::string(lower)];
+  // Sorted, so that all nodes choose the same one whatever the order in which the rows arrived.
+  const auto place = std::find_if(same_id.begin(), same_id.end(),
+                                  [&object](const ObjectPtr& one) { return one->provider > object.provider; });
+  same_id.insert(place, std::make_shared<const Object>(std::move(object)));
+  ++next_.size_;
+}
+
+void RegistryBuilder::Erase(std::string_view provider, std::string_view id) {
+  IdBuffer buffer;
+  const std::string_view lower = Lower(id, buffer);
+  Registry::Shard& shard = MutableShard(lower);
+  const auto found = shard.find(lower);
+  if (found == shard.end()) {
+    return;
+  }
+  auto& same_id = found->second;
+  const auto object = std::find_if(same_id.begin(), same_id.end(),
+                                   [&](const ObjectPtr& one) { return one->provider == provider && one->id == id; });
+  if (object != same_id.end()) {
+    same_id.erase(object);
+    --next_.size_;
+  }
+  if (same_id.empty()) {
+    shard.erase(found);
+  }
+}
+
+void RegistryBuilder::SetKey(std::string_view row_id, std::optional<IdKey> key) {
+  if (key.has_value()) {
+    keys_.insert_or_assign(std::string(row_id), *std::move(key));
+  } else {
+    keys_.erase(std::string(row_id));
+  }
+  next_.keys_.clear();
+  for (const auto& [id, one] : keys_) {
+    next_.keys_.push_back(one);
+  }
+  std::stable_sort(next_.keys_.begin(), next_.keys_.end(),
+                   [](const IdKey& a, const IdKey& b) { return a.created_unix_s < b.created_unix_s; });
+  built_.reset();
+}
+
+std::shared_ptr<const Registry> RegistryBuilder::Build() {
+  if (built_ == nullptr || built_->has_teams_ != (team_keys_ > 0)) {
+    next_.has_teams_ = team_keys_ > 0;
+    built_ = std::make_shared<const Registry>(next_);
+    copied_.reset();
+  }
+  return built_;
+}
+
+}  // namespace aurora::objects

@@ -1,0 +1,108 @@
+// Registry: the owners of objects that are stored at providers, as a part of the Snapshot.
+// Source: docs/stored-objects.md. Thread: immutable once it is built.
+// Memory: 256 shards, of which a changed object copies one.
+#pragma once
+
+#include <array>
+#include <bitset>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/container/inlined_vector.h"
+#include "shared/base/string_map.h"
+
+namespace aurora::objects {
+
+inline constexpr size_t kIdBytesMax = 200;
+
+// See aurora.v1.ObjectJob.
+struct Job {
+  std::string auth_key_id;
+  std::string user_path;
+  std::string model;
+  bool batch = false;
+  bool metered = true;
+  bool budgets = true;
+  int64_t paid_input_tokens = 0;
+  int64_t paid_output_tokens = 0;
+  uint64_t billed_results = 0;
+  bool billed = false;
+};
+
+struct Object {
+  std::string provider;
+  std::string id;
+  std::string owner;                         // a user path
+  std::shared_ptr<const Job> job = nullptr;  // null: no usage is reported later
+  std::string results_of = {};               // the batch whose results this file holds
+};
+using ObjectPtr = std::shared_ptr<const Object>;
+
+struct IdKey {
+  std::string secret;
+  int64_t created_unix_s = 0;
+};
+
+constexpr bool IsRootPath(std::string_view user_path) {
+  return user_path.empty() || user_path == "/";
+}
+
+// Whether a key with this user path may use what belongs to `owner`.
+constexpr bool Covers(std::string_view user_path, std::string_view owner) {
+  return IsRootPath(user_path) ||
+         (owner.starts_with(user_path) && (owner.size() == user_path.size() || owner[user_path.size()] == '/'));
+}
+
+class Registry {
+ public:
+  // The objects with this id, at any provider. Case is ignored, because some providers ignore it.
+  std::span<const ObjectPtr> Find(std::string_view id) const;
+  // Null: there is none. Two providers can be one account, so an object of another one counts if this one has none.
+  ObjectPtr Find(std::string_view provider, std::string_view id) const;
+
+  bool empty() const { return size_ == 0; }
+  // The oldest first. None: isolation has not begun.
+  std::span<const IdKey> keys() const { return keys_; }
+  // Whether any API key has a user path.
+  bool has_teams() const { return has_teams_; }
+
+ private:
+  friend class RegistryBuilder;
+  using Shard = StringMap<absl::InlinedVector<ObjectPtr, 1>>;
+  static constexpr size_t kShards = 256;
+
+  std::array<std::shared_ptr<Shard>, kShards> shards_;
+  std::vector<IdKey> keys_;
+  size_t size_ = 0;
+  bool has_teams_ = false;
+};
+
+// Thread: the one that builds snapshots.
+class RegistryBuilder {
+ public:
+  void Put(Object object);
+  void Erase(std::string_view provider, std::string_view id);
+  void SetKey(std::string_view row_id, std::optional<IdKey> key);
+  // `change` is 1 for an API key that is added, and -1 for one that is removed.
+  void CountApiKey(std::string_view user_path, int change) { team_keys_ += IsRootPath(user_path) ? 0 : change; }
+  // The same one as before if nothing has changed.
+  std::shared_ptr<const Registry> Build();
+
+ private:
+  Registry::Shard& MutableShard(std::string_view lower_id);
+
+  Registry next_;
+  std::bitset<Registry::kShards> copied_;
+  std::map<std::string, IdKey, std::less<>> keys_;
+  int64_t team_keys_ = 0;
+  std::shared_ptr<const Registry> built_;  // null: `next_` has changed
+};
+
+}  // namespace aurora::objects

@@ -1,0 +1,16 @@
+// Applies the rows of the kinds StoredObject and ObjectKey to the registry of owners.
+// Thread: the reader thread. Errors: none; the control plane has validated the values.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "dataplane/objects/registry/registry.h"
+
+namespace aurora::snapshot {
+
+// `resolved` absent: the row is deleted.
+void ApplyStoredObject(std::string_view id, std::optional<std::string_view> resolved, objects::RegistryBuilder& to);
+void ApplyObjectKey(std::string_view id, std::optional<std::string_view> resolved, objects::RegistryBuilder& to);
+
+}  // namespace aurora::snapshot
