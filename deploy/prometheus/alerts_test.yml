@@ -703,5 +703,5 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, peer: n2, instance: "a:9092", namespace: ai, job: aurora}
             exp_annotations:
-              summary: "a:9092 lacks changes of n2 since 45s"
+              summary: "a:9092 has been behind n2 for 45s"
               runbook: docs/runbooks/README.md#aurorasynclaghigh

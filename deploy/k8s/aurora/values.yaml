@@ -1,71 +1,71 @@
-# Settings of the Aurora chart. What an AURORA_ or CLUSTER_ variable means: docs/configuration.md.
-# values.schema.json refuses unknown keys and bad values by name.
+# Settings of the Aurora chart. The AURORA_ and CLUSTER_ variables are described in docs/configuration.md.
+# values.schema.json rejects unknown keys and invalid values.
 
 # Replaces the chart's name in the names of objects.
 nameOverride: ""
 # Replaces `<release>-<chart>` in the names of objects.
 fullnameOverride: ""
-# Labels on every object and pod. Those that select (app.kubernetes.io/name and /instance) stay as they are.
+# Labels on every object and pod. The selector labels (app.kubernetes.io/name and /instance) cannot be overridden.
 commonLabels: {}
 # Annotations on every object; those of the pods are `podAnnotations`.
 commonAnnotations: {}
-# Annotations of the StatefulSet alone.
+# Annotations of the StatefulSet only.
 statefulSetAnnotations: {}
 
-# Nodes. More than 1 needs `cluster.enabled`; a cluster has 16 members at most. Scaling down leaves the claims in place.
+# Number of nodes. More than 1 needs `cluster.enabled`; a cluster has 16 members at most. Scaling down leaves the claims in place.
 replicaCount: 3
 
 # The image, see deploy/images/Containerfile.
 image:
-  # Registry and a slash are put before `repository` when set. Without one a node looks at Docker Hub.
+  # Prefix of `repository`. Empty: Docker Hub.
   registry: ""
   # One image holds both processes and aurora-ctl, so a pod never mixes versions.
   repository: aurora
   # Default: the chart's appVersion.
   tag: ""
-  # `sha256:…`; beats the tag.
+  # `sha256:…`; overrides the tag.
   digest: ""
   pullPolicy: IfNotPresent
 # Names of secrets with registry credentials, as `- name: x`.
 imagePullSecrets: []
-# The image of `helm test`, if that above has no bash: any with one.
+# The image of `helm test`, if the main image has no bash.
 testImage: ""
 
 dataPlane:
-  # Event loops, one thread each; 0 = one for each core of the machine, whatever the request says.
+  # Event loops, one thread each; 0 = one for each core of the machine, regardless of the CPU request.
   loops: 2
   drain:
-    # After SIGTERM: /readyz says 503 and connections are still taken, so endpoints can catch up (AURORA_SERVER_DRAIN_GRACE).
+    # After SIGTERM: /readyz returns 503 while connections are still accepted, so endpoints can catch up (AURORA_SERVER_DRAIN_GRACE).
     graceSeconds: 5
-    # Then running requests have this long (AURORA_SERVER_DRAIN_TIMEOUT).
+    # Time for running requests to finish after that (AURORA_SERVER_DRAIN_TIMEOUT).
     timeoutSeconds: 120
   # No CPU limit: a throttled event loop stalls every stream on it.
   resources:
     requests: {cpu: 500m, memory: 256Mi}
     limits: {memory: 1Gi}
-  # More environment, as in a pod: {name, value} or {name, valueFrom}. Secrets are refused here.
+  # Extra environment variables, as in a pod: {name, value} or {name, valueFrom}. Secrets are not allowed here.
   extraEnv: []
-  # More mounts of `extraVolumes`.
+  # Extra mounts of `extraVolumes`.
   extraVolumeMounts: []
 
 controlPlane:
   # native: a sidecar that starts before and stops after the data plane (Kubernetes 1.29+). container: a second plain
-  # container, which stops together with the data plane, so policy stands still while streams drain.
+  # container, which stops together with the data plane, so policy is not updated while streams drain.
   mode: native
   resources:
     requests: {cpu: 100m, memory: 128Mi}
     limits: {memory: 512Mi}
-  # More environment, as in a pod. Secrets are refused here.
+  # Extra environment variables, as in a pod. Secrets are not allowed here.
   extraEnv: []
-  # More mounts of `extraVolumes`.
+  # Extra mounts of `extraVolumes`.
   extraVolumeMounts: []
 
-# More environment of both processes, as in a pod. It replaces a variable of the chart with the same name, and `extraEnv` of
-# one process replaces both. Secrets are refused here.
+# Extra environment variables of both processes, as in a pod. It replaces a variable of the chart with the same name, and `extraEnv` of
+# one process replaces both. Secrets are not allowed here.
 extraEnv: []
-# ConfigMaps and Secrets whose entries both processes get as variables, as in a pod. Variables of the chart beat them.
+# ConfigMaps and Secrets whose entries both processes get as variables, as in a pod. The chart's variables take precedence.
 envFrom: []
-# Containers that run before both processes, as in a pod. With `restartPolicy: Always` one is a sidecar.
+# Containers that run before both processes, as in a pod. `restartPolicy: Always` makes one a sidecar.
 initContainers: []
 
 # The address every listener binds: "0.0.0.0", or "::" for IPv6 and dual stack.
@@ -75,9 +75,9 @@ cluster:
   # CLUSTER_ENABLED. May be turned on later: nothing is migrated, nothing immutable changes.
   enabled: true
   # active_active: every node serves. active_passive: one node at a time sends requests to providers, the others forward to it
-  # and take over; wants persistence. single_node: every node serves and none leads. Policy is one in all of them.
+  # and take over; needs persistence. single_node: every node serves and none leads. All modes replicate policy.
   failoverMode: active_active
-  # active_passive: lan takes over about 1.5 s after a crash, aggressive 0.6 s at the price of false alarms on busy machines.
+  # active_passive: lan takes over about 1.5 s after a crash, aggressive 0.6 s but may fail over spuriously on busy machines.
   electionProfile: lan
   # active_passive: what a node that is not active does with a request: forward it, or reject it with 503.
   passiveBehavior: forward
@@ -86,11 +86,11 @@ cluster:
   zone: ""
   # Take the zone from this label of the pod instead, e.g. topology.kubernetes.io/zone where the cluster copies it onto pods.
   zoneFromPodLabel: ""
-  # Put before the pod's name to make the node id. Needed when releases of one name in several clusters are one Aurora cluster.
+  # Prefix of the node id. Needed if releases with the same name in several Kubernetes clusters form one Aurora cluster.
   nodeIdPrefix: ""
-  # More seeds as host:port (other regions), beside this release's own pods.
+  # Extra seeds as host:port (other regions), in addition to this release's own pods.
   seedNodes: []
-  # How many nodes found the cluster together. null: min(replicaCount, 3), or pod 0 alone when there is one replica.
+  # Number of nodes that bootstrap the cluster. null: min(replicaCount, 3), or pod 0 alone when there is one replica.
   bootstrapExpect: null
   # CLUSTER_LABEL keeps clusters that share addresses apart.
   label: ""
@@ -102,25 +102,25 @@ cluster:
   stalePolicy: serve
   maxStaleness: 5m
   gossip:
-    # Seal gossip. The key is generated once and kept, unless a secret of yours has it.
+    # Encrypt gossip. The key is generated once, unless you supply it.
     encryption: true
-    # Secret with the key ring: base64 keys of 16, 24 or 32 bytes, comma-separated, the first one seals.
+    # Secret with the key ring: base64 keys of 16, 24 or 32 bytes, comma-separated, the first one encrypts.
     existingSecret: ""
     existingSecretKey: gossip-keys
     # Or the ring itself; the chart puts it into its own secret.
     keys: ""
   tls:
     # Mutual TLS between nodes (7947) and TLS for the admin API (7949). Turning it on or off cuts links between old and new
-    # pods until all have rolled; traffic goes on.
+    # pods until all have rolled; traffic continues.
     enabled: true
     # selfSigned: the chart makes a CA and a certificate once and keeps them. existingSecret: tls.crt, tls.key and ca.crt in
     # your secret. certManager: a Certificate for your issuer. Use one of the last two where `helm template` renders what is
     # applied: there is no cluster to keep the generated one in, so each rendering makes another.
     mode: selfSigned
     existingSecret: ""
-    # certManager: {name: …, kind: Issuer}. The CA must sign for this cluster only.
+    # certManager: {name: …, kind: Issuer}. Use a dedicated CA.
     issuerRef: {}
-    # Life of the self-signed certificate and its CA. Delete the secret and upgrade to renew.
+    # Validity of the self-signed certificate and its CA. Delete the secret and upgrade to renew.
     selfSignedDays: 3650
 
 auth:
@@ -128,14 +128,14 @@ auth:
   existingSecret: ""
   existingSecretKey: master-key
   masterKey: ""
-  # Signing in at an OpenID provider (docs/operations/access.md). Empty issuer: admin tokens only.
+  # SSO with OpenID Connect (docs/operations/access.md). Empty issuer: admin tokens only.
   oidc:
     issuer: ""
     clientId: ""
     # Secret with the client's secret. Empty: a public client.
     existingSecret: ""
     existingSecretKey: client-secret
-    # The public client of `aurora-ctl login`. Empty: the same.
+    # The public client of `aurora-ctl login`. Empty: the same client.
     cliClientId: ""
     scopes: [openid, email, profile]
     groupsClaim: groups
@@ -144,12 +144,12 @@ auth:
     defaultRole: ""
 
 encryption:
-  # Secret with the key that seals stored provider credentials (AURORA_ENCRYPTION_KEY): base64 of 32 bytes. Lost key, lost
-  # credentials. Empty: the chart keeps `key`, or generates one.
+  # Secret with the key that encrypts stored provider credentials (AURORA_ENCRYPTION_KEY): base64 of 32 bytes. If it is lost, so are
+  # the credentials. Empty: the chart keeps `key`, or generates one.
   existingSecret: ""
   existingSecretKey: encryption-key
   key: ""
-  # The other of two keys while the key is changed (AURORA_ENCRYPTION_KEY_PREVIOUS; docs/operations/rotation.md), in the same
+  # The second key during a rotation (AURORA_ENCRYPTION_KEY_PREVIOUS; docs/operations/rotation.md), in the same
   # place: the name of its entry in `existingSecret`, or the key itself.
   existingSecretPreviousKey: ""
   previousKey: ""
@@ -157,13 +157,13 @@ encryption:
 providers:
   # Provider keys by variable name, e.g. OPENAI_API_KEY. Mounted as files, given as OPENAI_API_KEY_FILE.
   apiKeys: {}
-  # Or a secret of yours, and which of its keys to use: each key is named like the variable.
+  # Or your own Secret, and which of its keys to use: each key is named like the variable.
   existingSecret: ""
   existingSecretKeys: []
-  # The rest of what the environment says about providers: OPENAI_BASE_URL, OPENAI_MODELS, AZURE_API_VERSION, …
+  # Other provider variables: OPENAI_BASE_URL, OPENAI_MODELS, AZURE_API_VERSION, …
   env: {}
 
-# aurora.toml, as text. The environment above beats it. Secrets are refused here.
+# aurora.toml, as text. Environment variables take precedence. Secrets are not allowed here.
 config: ""
 
 # AURORA_LOG_LEVEL (debug, info, warn, error) and AURORA_LOG_FORMAT (json, text).
@@ -176,21 +176,21 @@ telemetry:
   # Such as http://collector.observability:4318, or port 4317 with the protocol grpc. Empty: nothing is sent.
   endpoint: ""
   protocol: http/protobuf
-  # Headers for the collector (OTEL_EXPORTER_OTLP_HEADERS), as name=value,name=value: in a secret of yours, or here.
+  # Headers for the collector (OTEL_EXPORTER_OTLP_HEADERS), as name=value,name=value: in your own Secret, or inline.
   existingSecret: ""
   existingSecretKey: telemetry-headers
   headers: ""
 
 persistence:
   # One claim per pod. false: an emptyDir, so a deleted pod comes back as a new node and gets policy from the others; usage
-  # is lost. All of `persistence` but retentionPolicy is immutable once installed (README, "Changing what is immutable").
+  # is lost. All of `persistence` but retentionPolicy is immutable once installed (README, "Immutable fields").
   enabled: true
   # Room for usage (AURORA_STORAGE_TRAFFIC_MAX_BYTES, 2 GiB by default), 0.5 GiB that stays free, policy and backups.
   size: 5Gi
-  # Empty: the cluster's default; "-": none, for volumes that somebody made. Local or block storage; never NFS (SQLite's
+  # Empty: the cluster's default; "-": none, for pre-provisioned volumes. Local or block storage; never NFS (SQLite's
   # write-ahead log needs one host).
   storageClass: ""
-  # Of the claims.
+  # Metadata of the claims.
   annotations: {}
   accessModes: [ReadWriteOnce]
   # What happens to claims when the release is deleted or scaled down.
@@ -202,7 +202,7 @@ service:
   port: 80
   nodePort: null
   annotations: {}
-  # SingleStack, PreferDualStack or RequireDualStack, and [IPv4, IPv6] in the order wanted. Two families want
+  # SingleStack, PreferDualStack or RequireDualStack, and [IPv4, IPv6] in the order wanted. Dual stack needs
   # `listenAddress` "::".
   ipFamilyPolicy: ""
   ipFamilies: []
@@ -214,8 +214,8 @@ service:
   # TLS on 8080: secret with tls.crt and tls.key. Renewed files serve the next connections.
   tls: {existingSecret: ""}
 
-# An Ingress to the client API (never the admin API). Answers stream for minutes: turn response buffering off and give the
-# controller an idle timeout above 15 s and no total one, in its own words. For ingress-nginx these annotations:
+# An Ingress to the client API (never the admin API). Responses stream for minutes: turn response buffering off and give the
+# controller an idle timeout above 15 s and no total timeout. For ingress-nginx these annotations:
 # proxy-buffering "off", proxy-request-buffering "off", proxy-read-timeout "3600", proxy-body-size "32m"
 # (with `service.tls` also backend-protocol "HTTPS"), each after nginx.ingress.kubernetes.io/.
 ingress:
@@ -238,29 +238,29 @@ httpRoute:
   # Empty: all that the Gateway serves.
   hostnames: []
   filters: []
-  # Answers stream for minutes: 0s is no limit. `null` leaves it out, for a Gateway that does not know the field.
+  # Responses stream for minutes: 0s is no limit. `null` omits it, for a Gateway that does not support the field.
   timeouts: {request: 0s}
 
 # A HorizontalPodAutoscaler on CPU (needs metrics-server, and a CPU request of both containers). An upgrade keeps the number it
 # chose; where something else applies what `helm template` renders, tell that to ignore the StatefulSet's `replicas`.
 autoscaling:
   enabled: false
-  # With active_passive not below min(replicaCount, 3): those vote.
+  # With active_passive at least the number of voters, min(replicaCount, 3).
   minReplicas: 3
   maxReplicas: 10
   targetCPUUtilizationPercentage: 70
-  # Down by one pod in five minutes at most: each one that goes drains its streams first.
+  # Removes at most one pod every five minutes, so that each can drain its streams.
   behavior:
     scaleUp: {stabilizationWindowSeconds: 30, policies: [{type: Pods, value: 2, periodSeconds: 60}]}
     scaleDown: {stabilizationWindowSeconds: 600, policies: [{type: Pods, value: 1, periodSeconds: 300}]}
 
-# The admin REST API (7949), with the certificate of `cluster.tls`. Off: `kubectl exec … aurora-ctl` alone reaches it.
+# The admin REST API (7949), with the certificate of `cluster.tls`. If disabled, use `kubectl exec … aurora-ctl`.
 adminService:
   enabled: true
   type: ClusterIP
   port: 7949
   annotations: {}
-  # As of `service`.
+  # The same as in `service`.
   ipFamilyPolicy: ""
   ipFamilies: []
   loadBalancerClass: ""
@@ -309,7 +309,7 @@ networkPolicy:
   # More egress rules, as in a NetworkPolicy (a provider in the cluster, a proxy).
   extraEgress: []
 
-# One node at a time is drained away.
+# Allows one pod to be evicted at a time.
 podDisruptionBudget:
   enabled: true
   maxUnavailable: 1
@@ -317,7 +317,7 @@ podDisruptionBudget:
   unhealthyPodEvictionPolicy: AlwaysAllow
 
 serviceAccount:
-  # The product does not speak to the Kubernetes API: no token is mounted.
+  # Aurora does not use the Kubernetes API, so no token is mounted.
   create: true
   name: ""
   annotations: {}
@@ -330,7 +330,7 @@ minReadySeconds: 0
 # As in a StatefulSet.
 updateStrategy: {type: RollingUpdate}
 
-# Numbers of the probes; their paths and ports are the product's.
+# Probe timings. Paths and ports are fixed.
 probes:
   startup: {periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 60}
   readiness: {periodSeconds: 2, timeoutSeconds: 2, failureThreshold: 2}
@@ -353,17 +353,17 @@ containerSecurityContext:
 topologySpreadConstraints:
   - {maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: ScheduleAnyway}
 affinity: {}
-# Two nodes on one machine: soft prefers not, hard refuses, none does not care. Ignored when `affinity` is set.
+# Two nodes on one machine: soft avoids it, hard forbids it, none allows it. Ignored when `affinity` is set.
 podAntiAffinity: soft
 nodeSelector: {}
 tolerations: []
 priorityClassName: ""
 
-# On the pods alone.
+# Metadata of the pods only.
 podAnnotations: {}
 podLabels: {}
 # More volumes of the pod.
 extraVolumes: []
 
-# More objects of the release, each as an object or as text, in which templates work: {{ .Release.Name }}.
+# Extra objects of the release, as objects or strings. Templates are evaluated: {{ .Release.Name }}.
 extraObjects: []

@@ -18,7 +18,7 @@ groups:
         for: 10m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value | humanizePercentage }} of the answers to clients are 5xx"
+          summary: "{{ $value | humanizePercentage }} of client responses are 5xx"
           runbook: docs/runbooks/README.md#aurorahigherrorratio
       - alert: AuroraOverheadLatencyHigh
         expr: |
@@ -27,7 +27,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "Aurora itself takes {{ $value | humanizeDuration }} of a request (p99)"
+          summary: "Aurora adds {{ $value | humanizeDuration }} to a request (p99)"
           runbook: docs/runbooks/README.md#auroraoverheadlatencyhigh
       - alert: AuroraEventLoopSlow
         expr: |
@@ -57,14 +57,14 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Every node has given provider {{ $labels.provider }} a rest"
+          summary: "The circuit breaker of provider {{ $labels.provider }} is open on every node"
           runbook: docs/runbooks/README.md#auroraprovidercircuitopen
       - alert: AuroraProviderKeysResting
         expr: max by (namespace, job, provider) (aurora_provider_key_up) == 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "Provider {{ $labels.provider }} answers 429 to every credential"
+          summary: "Provider {{ $labels.provider }} returns 429 for every credential"
           runbook: docs/runbooks/README.md#auroraproviderkeysresting
       - alert: AuroraTimeToFirstTokenHigh
         expr: |
@@ -79,7 +79,7 @@ groups:
         expr: increase(aurora_secrets_decrypt_errors_total[10m]) > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} cannot open stored provider credentials"
+          summary: "{{ $labels.instance }} cannot decrypt stored provider credentials"
           runbook: docs/runbooks/README.md#aurorasecretsunreadable
 
   - name: aurora-node
@@ -117,7 +117,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} takes no changes of policy"
+          summary: "{{ $labels.instance }} rejects policy changes"
           runbook: docs/runbooks/README.md#aurorastorenotwritable
       - alert: AuroraDatabaseErrors
         expr: sum by (namespace, job, instance, op) (increase(aurora_db_errors_total[10m])) > 0
@@ -144,20 +144,20 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "The {{ $labels.role }} certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}"
+          summary: "The {{ $labels.role }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           runbook: docs/runbooks/README.md#auroracertificateexpiringsoon
       - alert: AuroraCertificateExpiresNow
         expr: aurora_tls_certificate_not_after_timestamp_seconds - time() < 3 * 86400
         for: 10m
         labels: {severity: critical}
         annotations:
-          summary: "The {{ $labels.role }} certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}"
+          summary: "The {{ $labels.role }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
           runbook: docs/runbooks/README.md#auroracertificateexpiresnow
       - alert: AuroraBackupFailed
         expr: increase(aurora_backup_failures_total[1h]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} could not make a backup"
+          summary: "{{ $labels.instance }} could not create a backup"
           runbook: docs/runbooks/README.md#aurorabackupfailed
       - alert: AuroraBackupOld
         # Only where backups are made at all: 0 says there never was one. One node's backup is the cluster's.
@@ -177,14 +177,14 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} is in no cluster yet"
+          summary: "{{ $labels.instance }} has not joined or bootstrapped a cluster"
           runbook: docs/runbooks/README.md#auroranotfounded
       - alert: AuroraClusterDegraded
         expr: aurora_cluster_healthy == 0 and on (namespace, job, instance) aurora_cluster_founded == 1
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} says the cluster is not healthy"
+          summary: "{{ $labels.instance }} reports the cluster as degraded"
           runbook: docs/runbooks/README.md#auroraclusterdegraded
       - alert: AuroraMemberNotAlive
         expr: max by (namespace, job) (sum by (namespace, job, instance) (aurora_cluster_members{state=~"suspect|failed"})) > 0
@@ -200,7 +200,7 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "Nodes disagree about who is alive: {{ $value }} at most"
+          summary: "Nodes disagree about the number of live members: {{ $value }} at most"
           runbook: docs/runbooks/README.md#auroramembershipdisagreement
       - alert: AuroraTwoActive
         expr: sum by (namespace, job) (aurora_gate_open) > 1
@@ -213,14 +213,14 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Nobody leads: no node of an active_passive cluster serves"
+          summary: "The active_passive cluster has no leader and serves no requests"
           runbook: docs/runbooks/README.md#auroranoleader
       - alert: AuroraVotersMissing
         expr: max by (namespace, job) (aurora_election_voters_reached) < max by (namespace, job) (aurora_election_voters)
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "A voter is away: {{ $value }} answer"
+          summary: "A voter is unreachable; {{ $value }} remain"
           runbook: docs/runbooks/README.md#auroravotersmissing
       - alert: AuroraLeaderUnstable
         expr: max by (namespace, job) (increase(aurora_cluster_leader_changes_total[15m])) > 4
@@ -234,41 +234,41 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "election.db of {{ $labels.instance }} does not take votes in time"
+          summary: "election.db of {{ $labels.instance }} is too slow to store votes"
           runbook: docs/runbooks/README.md#auroraelectiondiskslow
       - alert: AuroraGossipKeysDiffer
         expr: rate(aurora_cluster_gossip_decrypt_failures_total[5m]) > 0.1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} gets gossip that no key of its own opens"
+          summary: "{{ $labels.instance }} receives gossip that it cannot decrypt"
           runbook: docs/runbooks/README.md#auroragossipkeysdiffer
       - alert: AuroraNodesRefuseEachOther
         expr: increase(aurora_cluster_refusals_total[15m]) > 10
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} and another node refuse each other"
+          summary: "{{ $labels.instance }} and another node reject each other"
           runbook: docs/runbooks/README.md#auroranodesrefuseeachother
       - alert: AuroraSyncNotStreaming
         expr: aurora_sync_streaming == 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} exchanges no policy with {{ $labels.peer }}"
+          summary: "{{ $labels.instance }} does not replicate with {{ $labels.peer }}"
           runbook: docs/runbooks/README.md#aurorasyncnotstreaming
       - alert: AuroraSyncLagHigh
         expr: aurora_sync_replication_lag_seconds > 30
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} lacks changes of {{ $labels.peer }} since {{ $value | humanizeDuration }}"
+          summary: "{{ $labels.instance }} has been behind {{ $labels.peer }} for {{ $value | humanizeDuration }}"
           runbook: docs/runbooks/README.md#aurorasynclaghigh
       - alert: AuroraSyncCommitFailures
         expr: increase(aurora_sync_commit_failures_total[10m]) > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} cannot store what its peers send"
+          summary: "{{ $labels.instance }} cannot store replicated changes"
           runbook: docs/runbooks/README.md#aurorasynccommitfailures
       - alert: AuroraSyncDiverged
         expr: increase(aurora_sync_diverged_total[1h]) > 0
