@@ -25,6 +25,7 @@
 #include "controlplane/main/certificate_ends.h"
 #include "controlplane/main/ops.h"
 #include "controlplane/main/policy_rules.h"
+#include "controlplane/main/stored_objects.h"
 #include "controlplane/admin/oidc/issuer.h"
 #include "controlplane/policy/store/store.h"
 #include "controlplane/cluster/transport/grpc_log.h"
@@ -168,6 +169,7 @@ class Node::Impl {
   std::unique_ptr<backup::BackupThread> backups_;
   const std::shared_ptr<sync::HeadSignal> head_signal_ = std::make_shared<sync::HeadSignal>();
   std::unique_ptr<cluster::Cluster> cluster_;  // null: clustering is off
+  std::unique_ptr<StoredObjects> objects_;
   std::unique_ptr<admin::Handlers> handlers_;
   std::shared_ptr<NodeMetrics> metrics_;
   std::shared_ptr<CertificateEnds> certificate_ends_;
@@ -267,7 +269,10 @@ absl::Status Node::Impl::OpenState() {
     registry_.Add(cluster_->metrics());
     head_signal_->Set([cluster = cluster_.get()](uint64_t head, uint64_t urgent) { cluster->OnHead(head, urgent); });
   }
-  handlers_ = std::make_unique<admin::Handlers>(HandlerDeps());
+  admin::Deps deps = HandlerDeps();
+  objects_ = std::make_unique<StoredObjects>(loop_, mailbox_, deps);
+  deps.other_questions = std::bind_front(&StoredObjects::Respond, objects_.get());
+  handlers_ = std::make_unique<admin::Handlers>(std::move(deps));
   return absl::OkStatus();
 }
 

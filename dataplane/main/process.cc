@@ -172,6 +172,7 @@ Worker::Options Process::WorkerOptions(size_t index, const loop::ServerOptions& 
   worker.keeper = limits_.get();
   worker.park = config_.quota.park;
   worker.responses = responses_.get();
+  worker.objects_socket = config_.storage.runtime_dir + "/objects.sock";
   // There is no policy, and so no such text, before metering has started.
   worker.texts = {[this](model::KeptText text) { metering_->SaveText(std::move(text)); },
                   static_cast<size_t>(config_.server.audit_body_max_bytes)};

@@ -197,6 +197,13 @@ void Charges::End(Hold* hold, const Cost& cost, uint64_t answer_tokens) {
   Release(hold);
 }
 
+void Charges::Spend(const model::Snapshot& snapshot, const model::AuthKey& key, bool budgets, const Cost& cost) {
+  if (Hold* const hold = Begin(snapshot, key, budgets); hold != nullptr) {
+    Settle(*hold, cost);
+    Release(hold);
+  }
+}
+
 void Charges::Cancel(Hold* hold) {
   if (hold->admitted) {
     for (size_t i = 0; i < hold->bookings.size(); ++i) {

@@ -80,6 +80,8 @@ class Charges {
   void Progress(Hold& hold, const Cost& cost);
   // The request has ended and cost this.
   void End(Hold* hold, const Cost& cost, uint64_t answer_tokens);
+  // Charges a cost that is reported after its request has ended. It is no request itself, and cannot be rejected.
+  void Spend(const model::Snapshot& snapshot, const model::AuthKey& key, bool budgets, const Cost& cost);
   // False: this node does not know yet what the others have spent.
   bool ready() const { return keeper_.ready(); }
   // It was never sent.

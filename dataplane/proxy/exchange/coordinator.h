@@ -9,6 +9,7 @@
 #include <memory>
 #include <string_view>
 
+#include "dataplane/objects/isolation/object_access.h"
 #include "dataplane/proxy/admission/admission.h"
 #include "dataplane/proxy/exchange/attempts/attempts.h"
 #include "dataplane/proxy/exchange/attempts/upstream_request.h"
@@ -66,6 +67,10 @@ class Exchange::Coordinator {
   Rejected Route();
   Rejected RouteByModel();
   Rejected RouteByPath();
+
+  // dataplane/proxy/exchange/object_flow.cc
+  Rejected AdmitObjects();
+  void AddObjectFilters();
 
   // dataplane/proxy/exchange/policy_flow.cc
   steps::Request FilterInput(const routing::Candidate& target) const;
@@ -128,6 +133,7 @@ class Exchange::Coordinator {
   settlement::Settlement settlement_{context_};
   ClientRequest request_{context_};
   Attempts attempts_{context_};
+  std::unique_ptr<objects::ObjectAccess> objects_;  // null: no stored object is concerned
   FilterChain filters_{context_};
   CacheLookup cache_;
   Tracer tracer_;

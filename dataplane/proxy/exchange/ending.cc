@@ -204,16 +204,17 @@ void Exchange::Coordinator::Finish(model::Outcome outcome, Outbox& out) {
   const bool executed =
       phase_ == Phase::kRelay ? relay_.accepted() : in_flight && outcome == model::Outcome::kCancelled;
   const bool usage_reported = relay_.FinishUsage();
+  const bool paid_elsewhere = cache_.hit() || (objects_ != nullptr && objects_->defers_usage());
   phase_ = Phase::kFinished;
   attempts_.Summarize(record());
   settlement_.Settle({.outcome = outcome,
                       .catalog = admission_.authenticated() ? &admission_.catalog() : nullptr,
                       .model = attempts_.model(),
-                      .metering = cache_.hit() ? routes::Metering::kFree : request_.metering(),
+                      .metering = paid_elsewhere ? routes::Metering::kFree : request_.metering(),
                       .executed = executed,
                       .usage_reported = usage_reported,
                       .unreported_output = relay_.unreported_output(),
-                      .repeats_usage = cache_.hit() || request_.reads_stored_object()});
+                      .repeats_usage = paid_elsewhere || request_.reads_stored_object()});
   filters_.Settle(record());
   if (cache_.active()) [[unlikely]] {
     cache_.Store(context_, request_.route(), record(), filters_.translation(), client_);

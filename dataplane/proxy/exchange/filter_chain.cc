@@ -39,7 +39,8 @@ Filtered FilterChain::Stop(int filter, Verdict verdict, const steps::Work& work)
                            work.outcome};
     return {Filtered::kBlock};
   }
-  AURORA_CHECK(work.question != nullptr && (work.question->server != nullptr || work.question->job != nullptr));
+  AURORA_CHECK(work.question != nullptr &&
+               (work.question->server != nullptr || work.question->job != nullptr || work.question->start));
   pending_->asking = true;
   return {Filtered::kAsk, {}, work.question};
 }

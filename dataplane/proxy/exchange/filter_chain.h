@@ -78,6 +78,12 @@ class FilterChain {
   void AddForAttempt(steps::Step& filter) { list_.Add(filter); }
   void OnAttempt(const steps::Attempt& attempt, steps::Edits& edits) const;
 
+  void OnBytes(std::string_view bytes) const {
+    for (int i = 0; i < policy_count_; ++i) {
+      At(i).OnBytes(bytes);
+    }
+  }
+
   // A stream. `wanted`: the Step::Sees that apply to this event.
   Filtered OnEvent(const steps::Event& event, uint8_t wanted);
   // `rest` is a last event without its blank line, or empty.

@@ -39,7 +39,12 @@ void Exchange::Coordinator::BeginWorkflow(Outbox& out) {
 
 void Exchange::Coordinator::RunWorkflow(Outbox& out) {
   const steps::Request input = FilterInput(attempts_.target());
-  admission_.ApplyWorkflow(input, filters_.policy(), record());
+  if (context_.steps != nullptr) {
+    admission_.ApplyWorkflow(input, filters_.policy(), record());
+  }
+  if (objects_ != nullptr) [[unlikely]] {
+    AddObjectFilters();
+  }
   if (admission_.has_limits() && (filters_.sees() & steps::Step::kRequest) != 0 && !settlement_.reservation().held()) {
     // A request that the limits reject is not scanned, and calls no judge or webhook.
     const admission::Demand demand = Demand(context_.cache != nullptr && filters_.features().cache);

@@ -122,10 +122,14 @@ void Exchange::Coordinator::OnRequestEnd(Outbox& out) {
   context_.health->RequestStarted(context_.now);
   if (const Rejected rejected = Route()) {
     Reject(*rejected, out);
-  } else if (context_.steps == nullptr) [[likely]] {
-    Proceed(out);
-  } else {
+  } else if (const Rejected hidden = AdmitObjects()) {
+    Reject(*hidden, out);
+  } else if (context_.steps != nullptr) {
     BeginWorkflow(out);
+  } else if (objects_ != nullptr) [[unlikely]] {
+    RunWorkflow(out);
+  } else {
+    Proceed(out);
   }
 }
 

@@ -152,6 +152,9 @@ void Exchange::Coordinator::OnUpstreamReady(bool reused, Outbox& out) {
   }
   attempts_.Connected(reused);
   upstream().Write(out.upstream);
+  if (objects_ != nullptr && objects_->lists()) [[unlikely]] {
+    objects_->SetSent(upstream().WithBody(""));
+  }
   attempts_.Written();
   out.expect_no_body = request_.method() == http::Method::kHead;
   if (context_.buffers->bytes_in_use() > context_.options.kept_bytes_max) {

@@ -25,7 +25,7 @@ struct Ending {
   bool executed = false;  // a provider has accepted the request, or had received it when it was cancelled
   bool usage_reported = false;
   uint64_t unreported_output = 0;  // estimated tokens of the text that passed after the last report
-  bool repeats_usage = false;      // of an earlier request: the response is a cached or a stored one
+  bool repeats_usage = false;      // that is charged elsewhere: the response is cached or stored, or starts a job
 };
 
 class Settlement {

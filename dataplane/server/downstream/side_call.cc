@@ -11,6 +11,7 @@ SideCall::SideCall(loop::LoopState& loop, const steps::Question& question, Done 
     : loop_(loop),
       call_{.server = question.server, .request = question.request, .answer_bytes_max = kAnswerBytesMax},
       work_(question.job),
+      start_(question.start),
       done_(std::move(done)),
       keeps_head_(false) {}
 
@@ -27,6 +28,15 @@ SideCall::~SideCall() {
 }
 
 void SideCall::Start() {
+  if (start_) {
+    self_ = std::make_shared<SideCall*>(this);
+    start_([self = std::weak_ptr(self_)](int status) {
+      if (const std::shared_ptr<SideCall*> call = self.lock()) {
+        (*call)->Finish(status);
+      }
+    });
+    return;
+  }
   if (work_ == nullptr) {
     Dial(call_.fresh);
     return;

@@ -48,6 +48,8 @@ class SideCall final : private upstream::UpstreamUser {
   loop::LoopState& loop_;
   const steps::Call call_;
   const std::shared_ptr<steps::Job> work_;  // instead of a request
+  const decltype(steps::Question::start) start_;  // instead of both
+  std::shared_ptr<SideCall*> self_;               // lets a late reply to `start_` find out that the call is gone
   Done done_;
   upstream::UpstreamConnection* upstream_ = nullptr;
   std::unique_ptr<http::KeptHead> head_;

@@ -35,6 +35,21 @@ Worker::Worker(Options options)
                                                   charges::Charges::Options{options_.park});
     state_.context.charges = charges_.get();
   }
+  if (!options_.objects_socket.empty()) {
+    const auto usage = [this](const model::UsageRecord& record) {
+      if (state_.usage && !state_.usage(record)) {
+        state_.metrics.usage_dropped.Add();
+      }
+    };
+    const auto refresh = [this] {
+      state_.Refresh();
+      return state_.context.unix_us;
+    };
+    ledger_ = std::make_unique<objects::LedgerClient>(
+        loop_, objects::LedgerClient::Options{options_.objects_socket, &state_.context.snapshot, charges_.get(),
+                                              refresh, usage});
+    state_.context.ledger = ledger_.get();
+  }
   if (options_.responses != nullptr) {
     responses_ = std::make_unique<responses::Source>(*options_.responses, state_.context.now);
   }

@@ -16,6 +16,7 @@
 
 #include "dataplane/limits/admission/charges.h"
 #include "dataplane/guardrails/engine/source.h"
+#include "dataplane/objects/driver/ledger_client.h"
 #include "dataplane/routing/health/hint.h"
 #include "dataplane/server/loop/failover.h"
 #include "dataplane/server/loop/state.h"
@@ -78,6 +79,7 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
     Duration park;  // charges::Charges::Options
     // Where translated answers of /v1/responses are kept; null: nowhere. It lives longer than the worker.
     responses::Store* responses = nullptr;
+    std::string objects_socket;  // the control plane's; "": the owners of stored objects are not recorded
     model::TextKeeper texts;  // for workflows that keep the texts of their requests
     // used by this loop only; null: other nodes are dialled without TLS
     std::shared_ptr<tls::ClientContext> peer_trust;
@@ -149,6 +151,7 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
   loop::LoopState state_;
   upstream::UpstreamPool pool_;
   std::unique_ptr<charges::Charges> charges_;  // null: limits are not counted
+  std::unique_ptr<objects::LedgerClient> ledger_;
   guard::Source guards_{options_.texts};
   std::unique_ptr<responses::Source> responses_;  // null: no answers are kept
   std::unique_ptr<loop::LoopFailover> failover_;

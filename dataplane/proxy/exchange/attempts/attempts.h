@@ -36,6 +36,8 @@ class Attempts {
     return route_;
   }
   const routing::Route& route() const { return route_; }
+  // Before the first attempt.
+  routing::Route& mutable_route() { return route_; }
   // No target after the current one is tried.
   void DisableFallback() { route_.count = current_ + 1U; }
 

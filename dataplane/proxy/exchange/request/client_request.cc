@@ -161,6 +161,14 @@ void ClientRequest::ReplaceBody(std::string_view body) {
   SetBody(context_.arena->Copy(body));  // it may lie in the buffer
 }
 
+void ClientRequest::ReplaceTarget(std::string_view target) {
+  const std::string_view rest = context_.arena->Copy(all().substr(target_size_));
+  buffer_.Shorten(buffer_.size());
+  buffer_.Append(*context_.buffers, target);
+  buffer_.Append(*context_.buffers, rest);
+  target_size_ = static_cast<uint32_t>(target.size());
+}
+
 void ClientRequest::SetBody(std::string_view body) {
   buffer_.Shorten(buffer_.size() - body_begin());
   buffer_.Reserve(*context_.buffers, buffer_.size() + body.size() + kModelNameMax);

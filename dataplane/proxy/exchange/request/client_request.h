@@ -62,6 +62,8 @@ class ClientRequest {
   void RenameModel(std::string_view name);
   // The request must be scanned again afterwards.
   void ReplaceBody(std::string_view body);
+  // Of a request that is not routed by its model.
+  void ReplaceTarget(std::string_view target);
 
   // Whether this status may only mean that the request names an object of another account at the provider.
   bool MayBelongToOtherAccount(int status) const;
@@ -91,6 +93,7 @@ class ClientRequest {
   http::Method method() const { return method_; }
   Duration age() const { return context_.now - started_; }
   bool stream() const { return stream_; }
+  bool form() const { return multipart_; }
   bool compressed() const { return encoding_ != Encoding::kIdentity; }
   // The client sent anthropic-version, so it speaks that protocol on every route.
   bool names_version() const { return names_version_; }

@@ -73,7 +73,8 @@ ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source&
   }
   const bool identity = answer::IsIdentity(head);
   if (!identity) [[unlikely]] {
-    const bool filtered = (filters_.sees() & (answer::HasEvents(head) ? kAnyEvents : +steps::Step::kAnswer)) != 0;
+    const int reads = steps::Step::kBytes | (answer::HasEvents(head) ? kAnyEvents : +steps::Step::kAnswer);
+    const bool filtered = (filters_.sees() & reads) != 0;
     decompresses_ = (filtered || client_.provisional() || TranslatesResponse(filters_)) && StartInflater(head);
   }
   return ChooseReading(head, source, identity || decompresses_, out);
@@ -159,6 +160,9 @@ ResponseRelay::Result ResponseRelay::Decompress(std::string_view bytes, Outbox& 
 }
 
 ResponseRelay::Result ResponseRelay::Read(std::string_view bytes, Outbox& out) {
+  if ((filters_.sees() & steps::Step::kBytes) != 0) [[unlikely]] {
+    filters_.OnBytes(bytes);
+  }
   if (filters_.waiting()) [[unlikely]] {
     held().body.Append(*context_.buffers, bytes);  // the provider is paused, but these bytes were on their way
     return {};

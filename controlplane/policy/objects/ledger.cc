@@ -1,0 +1,193 @@
+#include "controlplane/policy/objects/ledger.h"
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "controlplane/policy/kinds/stored_object.h"
+#include "shared/base/status.h"
+#include "shared/crypto/random.h"
+#include "shared/log/log.h"
+#include "shared/schema/kinds.h"
+
+namespace aurora::objects {
+namespace {
+
+using Edited = absl::StatusOr<std::optional<replication::Write>>;
+using Response = v1::LedgerResponse;
+
+constexpr Duration kEnforcedWithin = Duration::Seconds(1);
+
+replication::Write WriteOf(std::string spec, bool deleted = false) {
+  replication::Write write;
+  write.spec = std::move(spec);
+  write.deleted = deleted;
+  return write;
+}
+
+template <class Named>
+store::WriteRequest ObjectWrite(const Named& object, store::Edit edit) {
+  return {std::string(schema::kStoredObject), object.provider() + "/" + object.id(), std::move(edit)};
+}
+
+// AlreadyExists: another claim has that part.
+Edited Claimed(const v1::ClaimUsage& claim, const store::Entry& row) {
+  v1::StoredObjectSpec spec;
+  if (row.row.empty()) {
+    return absl::UnavailableError("the object's row has not arrived yet");
+  }
+  if (!row.resolved.has_value()) {
+    // The object was deleted right after it was read. The row comes back, so that no second claim is granted.
+    spec.set_provider(claim.provider());
+    spec.set_id(claim.id());
+    spec.mutable_job()->set_billed_results(claim.from());
+  } else if (!spec.ParseFromString(*row.resolved)) {
+    return Internal("a stored value does not parse");
+  }
+  v1::ObjectJob* const job = spec.mutable_job();
+  if (job->claim() == claim.token()) {
+    return std::nullopt;
+  }
+  if (job->billed() || job->billed_results() != claim.from()) {
+    return absl::AlreadyExistsError("it is charged already");
+  }
+  job->set_billed_results(claim.to());
+  job->set_billed(claim.last());
+  job->set_claim(claim.token());
+  return WriteOf(spec.SerializeAsString());
+}
+
+ObjectLedger::Result ResultOf(const ObjectLedger::Responses& responses) {
+  Response response;
+  return responses.size() == 1 && responses[0].ok() && response.ParseFromString(*responses[0]) ? response.result()
+                                                                                               : Response::FAILED;
+}
+
+}  // namespace
+
+void ObjectLedger::Handle(const v1::LedgerRequest& request, Done done) {
+  if (request.has_claim()) {
+    Claim(request.claim(), std::move(done));
+  } else if (request.has_forget()) {
+    const auto erase = [](const store::EditContext& context) -> Edited {
+      return context.current.resolved.has_value() ? std::optional(WriteOf("", true)) : std::nullopt;
+    };
+    Write({ObjectWrite(request.forget(), erase)}, std::move(done));
+  } else {
+    BeginIsolation([this, request, done = std::move(done)](Result result) {
+      result == Response::DONE ? Record(request, done) : done(result);
+    });
+  }
+}
+
+void ObjectLedger::Record(const v1::LedgerRequest& request, Done done) {
+  Writes writes;
+  for (const v1::StoredObjectSpec& object : request.record()) {
+    writes.push_back(ObjectWrite(object, [spec = object.SerializeAsString()](const store::EditContext& c) -> Edited {
+      return c.current.resolved.has_value() ? std::nullopt : std::optional(WriteOf(spec));
+    }));
+  }
+  Write(std::move(writes), std::move(done));
+}
+
+void ObjectLedger::BeginIsolation(Done done) {
+  beginning_.push_back(std::move(done));
+  if (beginning_.size() > 1) {
+    return;
+  }
+  const Done finish = [this](Result result) {
+    for (const Done& waiting : std::exchange(beginning_, {})) {
+      waiting(result);
+    }
+  };
+  const auto make_key = [this, finish](const Responses& responses) {
+    // A node that does not respond is restarting or dead. One of an older version says that it lacks the question.
+    if (std::any_of(responses.begin(), responses.end(),
+                    [](auto& one) { return absl::IsUnimplemented(one.status()); })) {
+      finish(Response::DECLINED);
+      return;
+    }
+    v1::ObjectKeySpec key;
+    key.set_secret(crypto::RandomBytes(kinds::kObjectKeyBytes));
+    key.set_created_unix_s(deps_.unix_ms() / 1000);
+    const auto edit = [spec = key.SerializeAsString()](const store::EditContext&) -> Edited { return WriteOf(spec); };
+    Write({{std::string(schema::kObjectKey), crypto::UuidV4(), edit}}, finish);
+  };
+  const auto found = std::make_shared<std::vector<store::Entry>>();
+  const auto next = [this, found, finish, make_key](const absl::Status& status) {
+    if (!status.ok() || !found->empty()) {
+      finish(status.ok() ? Response::DONE : Response::FAILED);
+    } else if (!deps_.ask_peers) {
+      make_key({});
+    } else {
+      deps_.ask_peers("", std::string(kClaimQuestion), "", [post = deps_.post, make_key](const Responses& responses) {
+        post([make_key, responses] { make_key(responses); });
+      });
+    }
+  };
+  deps_.store->Read(
+      [found](store::Reader& reader) -> absl::Status {
+        AURORA_ASSIGN_OR_RETURN(*found, reader.List(schema::kObjectKey, "", 1));
+        return absl::OkStatus();
+      },
+      [post = deps_.post, next](const absl::Status& status) { post([next, status] { next(status); }); });
+}
+
+// All nodes ask the same one, so that two which read a job at the same time do not both charge it.
+void ObjectLedger::Claim(const v1::ClaimUsage& claim, Done done) {
+  if (!deps_.live_nodes) {
+    Grant(claim, std::move(done));
+    return;
+  }
+  const auto ask = [this, claim, done = std::move(done)](const std::vector<std::string>& nodes) {
+    const auto lowest = std::min_element(nodes.begin(), nodes.end());
+    if (lowest == nodes.end() || *lowest >= deps_.node_id) {
+      Grant(claim, done);
+      return;
+    }
+    deps_.ask_peers(*lowest, std::string(kClaimQuestion), claim.SerializeAsString(),
+                    [post = deps_.post, done](const Responses& responses) {
+                      post([done, result = ResultOf(responses)] { done(result); });
+                    });
+  };
+  deps_.live_nodes(
+      [post = deps_.post, ask](const std::vector<std::string>& nodes) { post([ask, nodes] { ask(nodes); }); });
+}
+
+void ObjectLedger::Grant(const v1::ClaimUsage& claim, Done done) {
+  if (claim.id().empty()) {
+    done(Response::DONE);
+    return;
+  }
+  Write({ObjectWrite(claim, [claim](const store::EditContext& context) { return Claimed(claim, context.current); })},
+        std::move(done));
+}
+
+void ObjectLedger::Write(Writes writes, Done done) {
+  const auto last = std::make_shared<store::Entry>();
+  const auto committed = [this, last, done = std::move(done)](const absl::Status& status) {
+    if (!status.ok() && !absl::IsAlreadyExists(status)) {
+      log::Warn("the row of a stored object was not written", {{"why", status}});
+      done(Response::FAILED);
+    } else if (!status.ok() || last->kind.empty()) {
+      done(status.ok() ? Response::DONE : Response::DECLINED);
+    } else {
+      deps_.await_enforced(*last, kEnforcedWithin,
+                           [post = deps_.post, done] { post([done] { done(Response::DONE); }); });
+    }
+  };
+  deps_.store->Transact(
+      [writes = std::move(writes), last](const store::Transaction& transaction) -> absl::Status {
+        for (const store::WriteRequest& write : writes) {
+          AURORA_ASSIGN_OR_RETURN(store::WriteResult result, transaction.write(write));
+          if (result.entry.seq >= last->seq) {
+            *last = std::move(result.entry);
+          }
+        }
+        return absl::OkStatus();
+      },
+      [post = deps_.post, committed](const absl::Status& status) { post([committed, status] { committed(status); }); });
+}
+
+}  // namespace aurora::objects

@@ -1,0 +1,35 @@
+// StatusFilter: charges a batch or a background response when a response shows that it has finished.
+// Thread: one loop. Lifetime: it deletes itself.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "dataplane/filter/step.h"
+#include "dataplane/objects/registry/ledger.h"
+#include "dataplane/translate/ir/json.h"
+
+namespace aurora::objects {
+
+class StatusFilter final : public steps::Step {
+ public:
+  // `starts`: the request starts a background response. As a stream it is charged like any other, and becomes a job
+  // only if it ends early, because the provider continues it.
+  StatusFilter(const Scope& scope, bool starts) : scope_(scope), starts_(starts) {}
+
+  uint8_t sees() const override { return kEvents | kAnswer; }
+  steps::Verdict OnEvent(const steps::Event& event, steps::Work& work) override;
+  steps::Verdict OnAnswer(int status, std::string_view body, steps::Work& work) override;
+  void Settle(model::UsageRecord& record) const override;
+  void LetGo() override { delete this; }
+
+ private:
+  void ChargeIfFinished(dialect::Json status) const;
+
+  const Scope scope_;
+  const bool starts_;
+  std::string running_;  // the id of the streamed response, until it has finished
+  dialect::JsonTree tree_;
+};
+
+}  // namespace aurora::objects

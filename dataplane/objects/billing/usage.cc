@@ -1,0 +1,99 @@
+#include "dataplane/objects/billing/usage.h"
+
+#include <algorithm>
+#include <string>
+
+#include "dataplane/base/types/charge.h"
+#include "dataplane/http/payload/usage.h"
+
+namespace aurora::objects {
+namespace {
+
+constexpr size_t kModelsMax = 64;  // of one batch; the usage of further ones is added to the last
+
+model::TokenCounts TokensOf(dialect::Json holder) {
+  constexpr size_t kPadding = 64;  // the meter reads past the end
+  std::string document = "{\"usage\":" + std::string(holder["usage"].raw());
+  if (const dialect::Json tier = holder["service_tier"]) {
+    document.append(",\"service_tier\":").append(tier.raw());
+  }
+  const size_t size = document.append("}").size();
+  document.append(kPadding, ' ');
+  model::TokenCounts tokens;
+  llm::UsageMeter meter;
+  meter.WatchTier();
+  meter.ReadWhole(std::string_view(document).substr(0, size), tokens);
+  return tokens;
+}
+
+// Results name the version that ran, such as "gpt-4o-2024-08-06" or "claude-sonnet-4-5-20250929".
+std::string_view WithoutDate(std::string_view name) {
+  for (const std::string_view shape : {"-0000-00-00", "-00000000"}) {
+    const auto fits = [](char wanted, char c) { return wanted == '0' ? c >= '0' && c <= '9' : c == wanted; };
+    if (name.size() > shape.size() && std::equal(shape.begin(), shape.end(), name.end() - shape.size(), fits)) {
+      return name.substr(0, name.size() - shape.size());
+    }
+  }
+  return name;
+}
+
+Usage Priced(const Scope& scope, std::string_view provider, std::string_view name, const model::TokenCounts& tokens,
+             int64_t requests) {
+  const model::Catalog& catalog = scope.catalog;
+  const int64_t now_s = scope.record.started_unix_us / 1'000'000;
+  const model::Facts* const facts = model::FactsOf(catalog, provider, name);
+  const model::Charge charge = model::ChargeOf(catalog, facts, {provider, name, now_s, false, &tokens});
+  Usage usage{std::string(name), tokens, charge.source, charge.nano_usd};
+  const model::Price* const price = model::PriceOf(catalog, facts, provider, name, now_s);
+  if (requests > 1 && price != nullptr && charge.source != model::CostSource::kProvider) {
+    // The rates for long inputs depend on the size of one request, not on that of the batch.
+    model::TokenCounts average = tokens;
+    average.input /= requests;
+    const model::Price flat{0, price->per_request * requests, model::RatesFor(*price, average), {}};
+    usage.nano_usd = model::CostOf(flat, tokens);
+  }
+  return usage;
+}
+
+void Sum(const Usage& part, Usage& sum) {
+  for (const auto count : {&model::TokenCounts::input, &model::TokenCounts::output, &model::TokenCounts::cached_input,
+                           &model::TokenCounts::cache_creation_input, &model::TokenCounts::reasoning,
+                           &model::TokenCounts::cache_creation_1h_input, &model::TokenCounts::audio_input,
+                           &model::TokenCounts::audio_output, &model::TokenCounts::charged_nano_usd}) {
+    sum.tokens.*count = std::min(sum.tokens.*count, model::kCostMax - part.tokens.*count) + part.tokens.*count;
+  }
+  sum.nano_usd = std::min(sum.nano_usd, model::kCostMax - part.nano_usd) + part.nano_usd;
+}
+
+}  // namespace
+
+bool AddUsage(const Scope& scope, const Object& object, dialect::Json holder, int64_t requests,
+              std::vector<Usage>& all) {
+  constexpr int64_t kRequestsMax = 1'000'000;
+  const Job& job = *object.job;
+  const std::string_view name = job.model.empty() ? holder["model"].text() : job.model;
+  model::TokenCounts tokens = holder["usage"].is_object() ? TokensOf(holder) : model::TokenCounts();
+  if (name.empty() || tokens.input + tokens.output == 0) {
+    return false;
+  }
+  tokens.input = std::max<int64_t>(tokens.input - job.paid_input_tokens, 0);
+  tokens.output = std::max<int64_t>(tokens.output - job.paid_output_tokens, 0);
+  tokens.cached_input = std::min(tokens.cached_input, tokens.input);
+  tokens.reasoning = std::min(tokens.reasoning, tokens.output);
+  tokens.tier = job.batch ? model::ServiceTier::kBatch : tokens.tier;
+  requests = std::min(requests, kRequestsMax);
+  Usage usage = Priced(scope, object.provider, name, tokens, requests);
+  if (usage.cost_source == model::CostSource::kNone && WithoutDate(name) != name) {
+    const Usage undated = Priced(scope, object.provider, WithoutDate(name), tokens, requests);
+    usage = undated.cost_source == model::CostSource::kNone ? usage : undated;
+  }
+  const auto same = std::find_if(all.begin(), all.end(), [&](const Usage& one) { return one.model == usage.model; });
+  if (same == all.end() && all.size() < kModelsMax) {
+    all.push_back(std::move(usage));
+  } else {
+    Sum(usage, same == all.end() ? all.back() : *same);
+  }
+  return true;
+}
+
+}  // namespace aurora::objects

@@ -1,0 +1,18 @@
+// The usage and the cost of a job, from what its provider reports. Thread: pure.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "dataplane/objects/registry/ledger.h"
+#include "dataplane/translate/ir/json.h"
+
+namespace aurora::objects {
+
+// Adds what `holder` reports in its member "usage" to the entry of its model. `requests`: how many it is the sum of.
+// False: it reports no tokens, or no model is known.
+bool AddUsage(const Scope& scope, const Object& object, dialect::Json holder, int64_t requests,
+              std::vector<Usage>& all);
+
+}  // namespace aurora::objects

@@ -1,0 +1,214 @@
+#include "dataplane/objects/driver/ledger_client.h"
+
+#include <utility>
+
+#include "aurora/v1/objects.pb.h"
+#include "shared/crypto/random.h"
+#include "shared/log/log.h"
+
+namespace aurora::objects {
+namespace {
+
+constexpr Duration kTick = Duration::Seconds(1);
+constexpr size_t kObjectsPerPacket = 200;
+
+void ToSpec(const Object& object, v1::StoredObjectSpec* spec) {
+  spec->set_provider(object.provider);
+  spec->set_id(object.id);
+  spec->set_owner(object.owner);
+  spec->set_results_of(object.results_of);
+  if (const Job* const job = object.job.get(); job != nullptr) {
+    v1::ObjectJob* const to = spec->mutable_job();
+    to->set_auth_key_id(job->auth_key_id);
+    to->set_user_path(job->user_path);
+    to->set_model(job->model);
+    to->set_batch(job->batch);
+    to->set_metered(job->metered);
+    to->set_budgets(job->budgets);
+    to->set_paid_input_tokens(job->paid_input_tokens);
+    to->set_paid_output_tokens(job->paid_output_tokens);
+  }
+}
+
+// The snapshot knows keys only by their secrets. For a deleted key, the limits of its path still count.
+std::shared_ptr<const model::AuthKey> KeyOf(const model::Snapshot& snapshot, const Object& object) {
+  for (const auto& shard : snapshot.key_shards) {
+    if (shard == nullptr) {
+      continue;
+    }
+    for (const auto& [hash, secret] : *shard) {
+      if (secret.key->id == object.job->auth_key_id) {
+        return secret.key;
+      }
+    }
+  }
+  auto key = std::make_shared<model::AuthKey>();
+  key->id = object.job->auth_key_id;
+  key->user_path = object.owner;
+  return key;
+}
+
+}  // namespace
+
+LedgerClient::LedgerClient(uv::Loop& loop, Options options)
+    : loop_(loop), options_(std::move(options)), tick_(loop, [this] { Tick(); }) {
+  tick_.Unref();
+}
+
+bool LedgerClient::Connect() {
+  if (socket_ == nullptr) {
+    socket_ = uv::PacketSocket::Connect(loop_, options_.socket, this).value_or(nullptr);
+  }
+  return socket_ != nullptr;
+}
+
+void LedgerClient::Send(v1::LedgerRequest& request, Done done) {
+  request.set_number(++number_);
+  if (!Connect() || !socket_->Send(request.SerializeAsString())) {
+    done(kFailed);
+    return;
+  }
+  waiting_.emplace(number_, Waiting{std::move(done), uv::Loop::Now() + kTimeout});
+  if (!tick_.active()) {
+    tick_.StartRepeating(kTick);
+  }
+}
+
+void LedgerClient::Record(std::vector<Object> objects, Done done) {
+  const bool begun = !snapshot().objects->keys().empty();
+  if (!begun && uv::Loop::Now() < declined_until_) {
+    done(kDeclined);
+    return;
+  }
+  if (begun && objects.empty()) {
+    done(Connect() ? kDone : kFailed);
+    return;
+  }
+  v1::LedgerRequest request;
+  while (!objects.empty() && static_cast<size_t>(request.record_size()) < kObjectsPerPacket) {
+    ToSpec(objects.back(), request.add_record());
+    objects.pop_back();
+  }
+  Send(request, [this, rest = std::move(objects), done = std::move(done)](int result) {
+    if (result == kDeclined) {
+      declined_until_ = uv::Loop::Now() + kTick;
+    }
+    if (result == kDone && !rest.empty()) {
+      Record(rest, done);
+    } else {
+      done(result);
+    }
+  });
+}
+
+void LedgerClient::Forget(const Object& object) {
+  v1::LedgerRequest request;
+  ToSpec(object, request.mutable_forget());
+  Send(request, [](int /*result*/) {});  // a row that stays does no harm
+}
+
+void LedgerClient::Charge(Bill bill) {
+  const std::string name = bill.object->provider + "/" + bill.object->id;
+  const Claim claim{std::move(bill), crypto::RandomU64() | 1, uv::Loop::Now() + kClaimPatience};
+  if (claims_.emplace(name, claim).second) {
+    SendClaim(name);
+  }
+}
+
+void LedgerClient::SendClaim(const std::string& name) {
+  Claim& claim = claims_.at(name);
+  claim.sent = true;
+  v1::LedgerRequest request;
+  v1::ClaimUsage* const wire = request.mutable_claim();
+  wire->set_provider(claim.bill.object->provider);
+  wire->set_id(claim.bill.object->id);
+  wire->set_from(claim.bill.object->job->billed_results);
+  wire->set_to(claim.bill.results);
+  wire->set_last(claim.bill.last);
+  wire->set_token(claim.token);
+  Send(request, [this, name](int result) { OnClaimed(name, result); });
+}
+
+void LedgerClient::OnClaimed(const std::string& name, int result) {
+  Claim& claim = claims_.at(name);
+  if (result == kFailed && uv::Loop::Now() < claim.give_up) {
+    claim.sent = false;
+    if (!tick_.active()) {
+      tick_.StartRepeating(kTick);
+    }
+    return;
+  }
+  if (result == kDone) {
+    Spend(claim.bill);
+  } else if (result == kFailed) {
+    log::Warn("the usage of a job was not charged, because no node granted the claim", {{"object", name}});
+  }
+  claims_.erase(name);
+}
+
+void LedgerClient::Spend(const Bill& bill) const {
+  const Job& job = *bill.object->job;
+  charges::Cost cost;
+  for (const Usage& usage : bill.usage) {
+    model::UsageRecord record;
+    record.request_id = bill.object->id;
+    record.auth_key_id = job.auth_key_id;
+    record.user_path = job.user_path;
+    record.provider = bill.object->provider;
+    record.model = usage.model;
+    record.endpoint = job.batch ? model::Endpoint::kBatches : model::Endpoint::kResponses;
+    record.metered = job.metered;
+    record.status = 200;
+    record.started_unix_us = options_.refresh();
+    record.tokens = usage.tokens;
+    record.cost_source = usage.cost_source;
+    record.cost_nano_usd = usage.nano_usd;
+    options_.usage(record);
+    cost = {cost.tokens + usage.tokens.input + usage.tokens.output, cost.nano_usd + usage.nano_usd};
+  }
+  if (options_.charges != nullptr && snapshot().counts) {
+    options_.charges->Spend(snapshot(), *KeyOf(snapshot(), *bill.object), job.budgets, cost);
+  }
+}
+
+void LedgerClient::Tick() {
+  options_.refresh();
+  while (!waiting_.empty() && waiting_.begin()->second.give_up <= uv::Loop::Now()) {
+    waiting_.extract(waiting_.begin()).mapped().done(kFailed);
+  }
+  std::vector<std::string> due;
+  for (const auto& [name, claim] : claims_) {
+    if (!claim.sent) {
+      due.push_back(name);
+    }
+  }
+  for (const std::string& name : due) {
+    SendClaim(name);
+  }
+  if (waiting_.empty() && claims_.empty()) {
+    tick_.Stop();
+  }
+}
+
+void LedgerClient::OnPacket(std::string_view packet) {
+  options_.refresh();
+  v1::LedgerResponse response;
+  if (!response.ParseFromArray(packet.data(), static_cast<int>(packet.size()))) {
+    return;
+  }
+  if (const auto waiting = waiting_.extract(response.number())) {
+    waiting.mapped().done(response.result() == v1::LedgerResponse::DONE       ? kDone
+                          : response.result() == v1::LedgerResponse::DECLINED ? kDeclined
+                                                                              : kFailed);
+  }
+}
+
+void LedgerClient::OnPacketsClosed() {
+  options_.refresh();
+  socket_.reset();
+  for (const auto& [number, waiting] : std::exchange(waiting_, {})) {
+    waiting.done(kFailed);
+  }
+}
+
+}  // namespace aurora::objects

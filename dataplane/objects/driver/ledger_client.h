@@ -1,0 +1,74 @@
+// LedgerClient: one loop's connection to the control plane, which stores and replicates the owners of objects. It also
+// charges the usage of jobs once their claim is granted.
+// Source: proto/aurora/v1/objects.proto. Thread: the loop's. It connects when it is first needed.
+// Errors: a claim that fails is repeated for kClaimPatience; after that, the next read of the job makes a new one.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "dataplane/limits/admission/charges.h"
+#include "dataplane/objects/registry/ledger.h"
+#include "shared/uv/packets.h"
+#include "shared/uv/timer.h"
+
+namespace aurora::v1 {
+class LedgerRequest;
+}
+
+namespace aurora::objects {
+
+class LedgerClient final : public Ledger, private uv::PacketObserver {
+ public:
+  static constexpr Duration kClaimPatience = Duration::Seconds(600);
+
+  struct Options {
+    std::string socket;
+    const std::shared_ptr<const model::Snapshot>* snapshot = nullptr;  // the loop's
+    charges::Charges* charges = nullptr;                               // null: limits are not counted
+    std::function<int64_t()> refresh;  // brings the loop's times up to date, and returns Unix microseconds
+    std::function<void(const model::UsageRecord&)> usage;
+  };
+  LedgerClient(uv::Loop& loop, Options options);
+
+  void Record(std::vector<Object> objects, Done done) override;
+  void Forget(const Object& object) override;
+  void Charge(Bill bill) override;
+
+ private:
+  struct Waiting {
+    Done done;
+    Instant give_up;
+  };
+  struct Claim {
+    Bill bill;
+    uint64_t token = 0;
+    Instant give_up;
+    bool sent = false;
+  };
+
+  const model::Snapshot& snapshot() const { return **options_.snapshot; }
+  bool Connect();
+  void Send(v1::LedgerRequest& request, Done done);
+  void SendClaim(const std::string& name);
+  void OnClaimed(const std::string& name, int result);
+  void Spend(const Bill& bill) const;
+  void Tick();
+  void OnPacket(std::string_view packet) override;
+  void OnPacketsClosed() override;
+
+  uv::Loop& loop_;
+  const Options options_;
+  std::unique_ptr<uv::PacketSocket> socket_;
+  std::map<uint64_t, Waiting> waiting_;  // by number
+  std::map<std::string, Claim> claims_;  // by row
+  uint64_t number_ = 0;
+  Instant declined_until_;  // spares the cluster a question for each request during an upgrade
+  uv::Timer tick_;
+};
+
+}  // namespace aurora::objects

@@ -1,0 +1,176 @@
+#include "dataplane/objects/isolation/list_filter.h"
+
+#include <algorithm>
+
+#include "dataplane/objects/registry/object_json.h"
+#include "dataplane/translate/ir/json_writer.h"
+#include "shared/http/url.h"
+
+namespace aurora::objects {
+namespace {
+
+using dialect::Json;
+using steps::Verdict;
+
+// "2025-01-31T10:00:00Z" in seconds since 1970; 0 if it is no such text. Providers write UTC.
+int64_t SecondsOf(std::string_view text) {
+  constexpr std::string_view kShape = "0000-00-00T00:00:00";
+  const auto fits = [](char shape, char c) { return shape != '0' || (c >= '0' && c <= '9'); };
+  if (text.size() < kShape.size() || !std::equal(kShape.begin(), kShape.end(), text.begin(), fits)) {
+    return 0;
+  }
+  const auto two = [text](size_t at) { return int64_t{text[at] - '0'} * 10 + text[at + 1] - '0'; };
+  const int64_t month = (two(5) + 9) % 12;  // from March, so that a leap day ends the year
+  const int64_t year = two(0) * 100 + two(2) - month / 10;
+  const int64_t days = year * 365 + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 + two(8) - 719'469;
+  return ((days * 24 + two(11)) * 60 + two(14)) * 60 + two(17);
+}
+
+int64_t CreatedAt(Json entry) {
+  for (const std::string_view name : {"created_at", "created", "createTime"}) {
+    if (const Json time = entry[name]) {
+      return time.is_string() ? SecondsOf(time.text()) : time.Int().value_or(0);
+    }
+  }
+  return 0;
+}
+
+// Its row is written only when its job is read, so it may belong to any team.
+bool IsOutputOfJob(Json entry) {
+  const std::string_view purpose = entry["purpose"].text();
+  return purpose.ends_with("_output") || purpose.ends_with("-results") || entry["sample_type"].text() == "batch_result";
+}
+
+// `head` with other values for some parameters of its query.
+std::string WithParameters(std::string_view head, std::string_view name, std::string_view value, bool full_pages) {
+  const size_t begin = head.find(' ') + 1;
+  const std::string_view target = head.substr(begin, head.find(' ', begin) - begin);
+  std::string out = std::string(head.substr(0, begin)).append(http::PathOf(target)).append("?");
+  for (std::string_view query = http::QueryOf(target); !query.empty();) {
+    const std::string_view pair = query.substr(0, query.find('&'));
+    query.remove_prefix(std::min(pair.size() + 1, query.size()));
+    const std::string_view key = pair.substr(0, pair.find('='));
+    if (key != name && (key != "limit" || !full_pages)) {
+      out.append(pair).append("&");
+    }
+  }
+  out.append(full_pages ? "limit=100&" : "").append(name).append("=");
+  http::PercentEncode(value, [&out](std::string_view part) { out.append(part); });
+  return out.append(head.substr(begin + target.size()));
+}
+
+Verdict Fail(const llm::ApiError& error, steps::Work& work) {
+  work.error = error;
+  work.outcome = model::Outcome::kServerError;
+  return Verdict::kBlock;
+}
+
+constexpr llm::ApiError kUnreadable{502, "provider_error", "A page of the provider's list could not be read.", ""};
+
+}  // namespace
+
+bool IsVisible(const Registry& registry, const model::Provider& provider, std::string_view user_path, Json entry) {
+  if (const ObjectPtr known = registry.Find(provider.name, IdOf(entry)); known != nullptr) {
+    return Covers(user_path, known->owner);
+  }
+  // A newer one may be another team's whose row is on its way, or whose client left before it was recorded.
+  return !provider.deny_unowned_objects &&
+         (registry.keys().empty() ||
+          (CreatedAt(entry) <= registry.keys().front().created_unix_s && !IsOutputOfJob(entry)));
+}
+
+Verdict ListFilter::OnAnswer(int status, std::string_view body, steps::Work& work) {
+  return status >= 300 || body.empty() || scope_.provider().share_objects ? Verdict::kPass : OnPage(body, work);
+}
+
+Verdict ListFilter::OnReply(int status, std::string_view body, steps::Work& work) {
+  return status == 200 ? OnPage(body, work) : Fail(kUnreadable, work);
+}
+
+Verdict ListFilter::OnPage(std::string_view body, steps::Work& work) {
+  if (!tree_.Parse(body)) {
+    return Fail(kUnreadable, work);
+  }
+  const Json root = tree_.root();
+  const Json entries = EntriesOf(root);
+  if (!entries) {
+    return pages_ == 0 || root.empty() ? Verdict::kPass : Fail(kUnreadable, work);
+  }
+  // A token continues after the whole page, so only a list with ids as cursors can be cut.
+  const bool by_id = !root["next_page"] && !root["nextPageToken"];
+  size_t count = 0;
+  std::string_view last_id;
+  for (const Json entry : entries) {
+    ++count;
+    last_id = IdOf(entry);
+    if (IsVisible(scope_.registry(), scope_.provider(), scope_.key.user_path, entry)) {
+      visible_.emplace_back(last_id, entry.raw());
+    }
+  }
+  if (pages_ == 0) {
+    if (visible_.size() == count) {
+      return Verdict::kPass;
+    }
+    wanted_ = by_id ? count : 1;
+  }
+  if (by_id && root["has_more"] && visible_.size() > wanted_) {
+    visible_.resize(wanted_);
+    overflow_ = true;
+  }
+  request_ = visible_.size() < wanted_ ? NextRequest(root, last_id) : "";
+  if (!request_.empty() && ++pages_ <= kPagesMax) {
+    question_ = {.server = &scope_.provider(), .request = request_, .timeout = Duration::Seconds(30)};
+    work.question = &question_;
+    return Verdict::kAsk;
+  }
+  if (!request_.empty() && visible_.empty()) {
+    return Fail({503, "too_many_objects", "The provider lists too many objects of others before this key's own.", ""},
+                work);
+  }
+  work.text = work.arena.Copy(Write(root, entries));
+  return Verdict::kReplace;
+}
+
+std::string ListFilter::NextRequest(Json root, std::string_view last_id) const {
+  const std::string_view line = std::string_view(sent_).substr(0, sent_.find('\r'));
+  if (!line.starts_with("GET ") || line.find("before") != std::string_view::npos) {
+    return {};
+  }
+  if (const Json token = root["next_page"] ? root["next_page"] : root["nextPageToken"]) {
+    return WithParameters(sent_, token.name() == "next_page" ? "page" : "pageToken", token.text(), false);
+  }
+  const bool anthropic = scope_.provider().dialect == model::Dialect::kAnthropic;
+  return root["has_more"].is_true() && !last_id.empty()
+             ? WithParameters(sent_, anthropic ? "after_id" : "after", last_id, true)
+             : std::string();
+}
+
+std::string ListFilter::Write(Json root, Json entries) const {
+  std::string array = "[";
+  for (const auto& [id, json] : visible_) {
+    array.append(array.size() > 1 ? "," : "").append(json);
+  }
+  array += "]";
+  if (root.is_array()) {
+    return array;
+  }
+  std::string out;
+  dialect::JsonWriter writer(out);
+  writer.Object();
+  for (const Json member : root) {
+    const std::string_view name = member.name();
+    if (name == entries.name()) {
+      writer.Raw(name, array);
+    } else if (name != "first_id" && name != "last_id") {
+      writer.Raw(name, name == "has_more" && overflow_ ? "true" : member.raw());
+    } else if (visible_.empty()) {
+      writer.Raw(name, "null");
+    } else {
+      writer.Text(name, (name == "first_id" ? visible_.front() : visible_.back()).first);
+    }
+  }
+  writer.EndObject();
+  return out;
+}
+
+}  // namespace aurora::objects

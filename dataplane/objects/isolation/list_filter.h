@@ -1,0 +1,52 @@
+// ListFilter: removes from a provider's list the objects that the key may not see. It reads further pages to fill the
+// client's, because SDKs stop at an empty one and the provider's cursor could be another team's id.
+// Thread: one loop. Lifetime: it deletes itself. Bounds: kPagesMax further pages.
+// Errors: 502 for a list that cannot be read; 503 `too_many_objects` if no page within the bound has a visible object.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "dataplane/filter/step.h"
+#include "dataplane/objects/registry/ledger.h"
+#include "dataplane/translate/ir/json.h"
+
+namespace aurora::objects {
+
+inline constexpr size_t kPagesMax = 200;
+
+// Whether a list may show this entry to a key that has a user path.
+bool IsVisible(const Registry& registry, const model::Provider& provider, std::string_view user_path,
+               dialect::Json entry);
+
+class ListFilter final : public steps::Step {
+ public:
+  // `sent`: the head of the request that the provider is responding to. It outlives the filter.
+  ListFilter(const Scope& scope, const std::string& sent) : scope_(scope), sent_(sent) {}
+
+  uint8_t sees() const override { return kAnswer; }
+  steps::Verdict OnAnswer(int status, std::string_view body, steps::Work& work) override;
+  steps::Verdict OnReply(int status, std::string_view body, steps::Work& work) override;
+  void LetGo() override { delete this; }
+
+ private:
+  steps::Verdict OnPage(std::string_view body, steps::Work& work);
+  // "": there is none.
+  std::string NextRequest(dialect::Json root, std::string_view last_id) const;
+  std::string Write(dialect::Json root, dialect::Json entries) const;
+
+  const Scope scope_;
+  const std::string& sent_;
+  std::vector<std::pair<std::string, std::string>> visible_;  // id and JSON
+  size_t wanted_ = 0;
+  size_t pages_ = 0;
+  bool overflow_ = false;  // more are visible than the page takes
+  std::string request_;
+  steps::Question question_;
+  dialect::JsonTree tree_;
+};
+
+}  // namespace aurora::objects

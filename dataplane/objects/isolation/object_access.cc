@@ -1,0 +1,207 @@
+#include "dataplane/objects/isolation/object_access.h"
+
+#include <algorithm>
+#include <cstring>
+#include <utility>
+
+#include "dataplane/objects/billing/results_filter.h"
+#include "dataplane/objects/billing/status_filter.h"
+#include "dataplane/objects/isolation/list_filter.h"
+#include "dataplane/objects/isolation/references.h"
+#include "dataplane/objects/isolation/seal_filter.h"
+#include "dataplane/objects/isolation/sealed_id.h"
+
+namespace aurora::objects {
+namespace {
+
+using routes::Objects;
+using Rejected = std::optional<llm::ApiError>;
+
+bool Contains(std::string_view text, std::string_view part) {
+  return memmem(text.data(), text.size(), part.data(), part.size()) != nullptr;
+}
+
+template <class Test>
+bool AnyProvider(const model::Catalog& catalog, const routing::Route& route, Test test) {
+  return std::any_of(route.candidates.begin(), route.candidates.begin() + route.count,
+                     [&](const routing::Candidate& one) { return test(catalog.providers[one.provider]); });
+}
+
+bool InPath(const Call& call) {
+  return call.rules.objects == Objects::kInPathOrBody || call.rules.objects == Objects::kUnknown;
+}
+
+// Some servers accept JSON in UTF-16 and UTF-32.
+bool IsWideText(std::string_view body) {
+  const size_t start = body.substr(0, 8).find_first_not_of(std::string_view("\0\xff\xfe", 3));
+  return start != std::string_view::npos && (body[start] == '{' || body[start] <= ' ') &&
+         body.substr(0, 4).find('\0') != std::string_view::npos;
+}
+
+bool HasRange(std::string_view headers) {
+  for (; !headers.empty(); headers.remove_prefix(std::min(headers.find('\n'), headers.size() - 1) + 1)) {
+    if (http::StartsWithIgnoreCase(headers, "range:")) {
+      return true;
+    }
+  }
+  return false;
+}
+
+Rejected CheckAdministration(const Call& call) {
+  const bool deletes_model = call.method == http::Method::kDelete && Contains(call.path, "/models/");
+  if (IsRootPath(call.key.user_path) || call.key.provider_admin || call.rules.objects != Objects::kUnknown ||
+      (!deletes_model && !IsAccountAdministration(call.path))) {
+    return std::nullopt;
+  }
+  return llm::ApiError{403, "provider_admin_required",
+                       "This path administers the provider's account. An API key with a user path needs the "
+                       "permission provider_admin for it.",
+                       ""};
+}
+
+// Keeps the targets at which the key may use all that the request names.
+Rejected Narrow(const References& named, const model::Catalog& catalog, routing::Route& route, memory::Arena& arena) {
+  std::string_view forbidden;
+  uint32_t kept = 0;
+  for (uint32_t i = 0; i < route.count; ++i) {
+    if (const std::string_view id = named.Forbidden(catalog.providers[route.candidates[i].provider]); id.empty()) {
+      route.candidates[kept++] = route.candidates[i];
+    } else {
+      forbidden = id;
+    }
+  }
+  if (kept == 0) {
+    const std::string_view message = arena.Join({"There is no stored object '", forbidden.substr(0, 128), "'."});
+    return llm::ApiError{404, "object_not_found", message, ""};
+  }
+  route.count = kept;
+  return std::nullopt;
+}
+
+}  // namespace
+
+bool MayConcernObjects(const Registry& registry, const model::Catalog& catalog, const routing::Route& route,
+                       const Call& call) {
+  const Objects objects = call.rules.objects;
+  if (objects == Objects::kNone || InPath(call)) {
+    return objects != Objects::kNone;
+  }
+  const auto denies = [](const model::Provider& provider) { return provider.deny_unowned_objects; };
+  if (!IsRootPath(call.key.user_path) && (!registry.empty() || AnyProvider(catalog, route, denies))) {
+    return true;
+  }
+  if (objects == Objects::kStoresByDefault) {
+    return registry.has_teams() || Contains(call.body, "\"background\"") || Contains(call.body, kSealMark);
+  }
+  if (objects == Objects::kInBody) {
+    return !registry.keys().empty() && Contains(call.body, kSealMark);
+  }
+  return registry.has_teams() &&
+         Contains(call.body, objects == Objects::kStoresOnRequest ? "\"store\"" : "\"code_execution");
+}
+
+Rejected ObjectAccess::Check(const Registry& registry, const model::Catalog& catalog, const Call& call,
+                             routing::Route& route, Unsealed& unsealed, memory::Arena& arena) {
+  if (Rejected rejected = CheckAdministration(call)) {
+    return rejected;
+  }
+  isolates_ = registry.has_teams() &&
+              AnyProvider(catalog, route, [](const model::Provider& provider) { return !provider.share_objects; });
+  const bool team = isolates_ && !IsRootPath(call.key.user_path);
+  if (team && IsWideText(call.body)) {
+    return llm::ApiError{400, "invalid_json", "The body is UTF-16 or UTF-32, and must be UTF-8.", ""};
+  }
+  record_.location = InPath(call) ? Locate(call.path) : Location();
+  References named(registry, call.key.user_path);
+  unsealed.target = named.ReadTarget(call.target, record_.location.id);
+  if (isolates_ || Contains(call.body, kSealMark)) {
+    unsealed.body = named.ReadBody(call.body, call.form);
+  }
+  if (named.too_many()) {
+    return llm::ApiError{400, "too_many_objects", "A request can name at most 20000 stored items.", ""};
+  }
+  if (Rejected rejected = Narrow(named, catalog, route, arena)) {
+    return rejected;
+  }
+  for (const auto& [id, sealed] : named.sealed()) {
+    known_ids_.emplace(id, sealed.text);
+    if (sealed.text == record_.location.id) {
+      record_.location.id = id;
+      seal_for_ = sealed.owner;
+    }
+  }
+  if (InPath(call)) {
+    PlanCollection(registry, call, catalog.providers[route.candidates[0].provider]);
+  } else {
+    record_.named_containers = named.containers();
+    PlanGeneration(registry, call, named.runs_code());
+  }
+  if (results_of_ != nullptr && HasRange(call.headers)) {
+    return llm::ApiError{400, "unsupported_operation",
+                         "The results of a batch must be read without Range until its usage is counted.", ""};
+  }
+  return std::nullopt;
+}
+
+void ObjectAccess::PlanCollection(const Registry& registry, const Call& call, const model::Provider& provider) {
+  const Location& at = record_.location;
+  if (at.collection == nullptr) {
+    return;
+  }
+  const bool post = call.method == http::Method::kPost;
+  const bool has_rows = at.collection->ownership == Ownership::kRow;
+  const bool download = at.below == "content" || at.below == "results" || at.below == "download";
+  if (post && at.id.empty() && !has_rows && isolates_) {
+    seal_for_ = call.key.user_path;
+  }
+  record_.creates = post && has_rows && (at.id.empty() || at.below == "remix");
+  record_.prepares = record_.creates || (seal_for_.has_value() && registry.keys().empty());
+  record_.deletes = call.method == http::Method::kDelete && !at.id.empty() && at.below.empty();
+  record_.reads = at.collection->makes_files && !download;
+  lists_ = at.id.empty() && isolates_ && !IsRootPath(call.key.user_path);
+  reads_status_ = (at.in("batches") || at.in("responses")) && !download && at.below != "input_items";
+  ObjectPtr batch = download ? registry.Find(provider.name, at.id) : nullptr;
+  if (batch != nullptr && !batch->results_of.empty()) {
+    batch = registry.Find(batch->provider, batch->results_of);
+  }
+  results_of_ = batch != nullptr && batch->job != nullptr && !batch->job->billed ? batch : nullptr;
+}
+
+void ObjectAccess::PlanGeneration(const Registry& registry, const Call& call, bool runs_code) {
+  const Objects objects = call.rules.objects;
+  const bool by_default = objects == Objects::kStoresByDefault;
+  bool stored = by_default;
+  if ((by_default || objects == Objects::kStoresOnRequest) &&
+      (Contains(call.body, "\"store\"") || Contains(call.body, "\"background\""))) {
+    dialect::JsonTree tree;
+    tree.Parse(call.body);
+    record_.background = reads_status_ = by_default && tree.root()["background"].is_true();
+    stored = record_.background || (by_default ? !tree.root()["store"].is_false() : tree.root()["store"].is_true());
+  }
+  if (stored && isolates_) {
+    seal_for_ = call.key.user_path;
+  }
+  record_.runs_code = runs_code && isolates_ && (by_default || objects == Objects::kToolsCreate);
+  record_.prepares = record_.background || record_.runs_code || (seal_for_.has_value() && registry.keys().empty());
+}
+
+void ObjectAccess::AddFilters(const Scope& scope, steps::StepList& filters) {
+  // A response passes them from the last to the first. Each deletes itself.
+  if (seal_for_.has_value()) {
+    filters.Add(*new SealFilter(scope, *seal_for_, known_ids_));
+  }
+  if (results_of_ != nullptr) {
+    filters.Add(*new ResultsFilter(scope, results_of_));
+  } else if (reads_status_) {
+    filters.Add(*new StatusFilter(scope, record_.background));
+  }
+  record_.required = isolates_ || scope.latest->counts;
+  if (record_.prepares || record_.deletes || record_.reads) {
+    filters.Add(*new RecordFilter(scope, record_, deferred_));
+  }
+  if (lists_) {
+    filters.Add(*new ListFilter(scope, sent_));
+  }
+}
+
+}  // namespace aurora::objects

@@ -1,0 +1,67 @@
+// ObjectAccess: what one request does with stored objects. It removes the targets at which the key may not use the
+// objects that the request names, and adds the filters that record owners, seal ids, filter lists and bill jobs.
+// Source: docs/stored-objects.md. Thread: one loop. Pure. Lifetime: it outlives its filters.
+// Errors: 404 `object_not_found`, as if the object did not exist.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "dataplane/filter/step_list.h"
+#include "dataplane/objects/isolation/collections.h"
+#include "dataplane/objects/isolation/record_filter.h"
+#include "dataplane/objects/registry/ledger.h"
+#include "dataplane/routing/router/route.h"
+
+namespace aurora::objects {
+
+struct Call {
+  const routes::RouteInfo& rules;
+  http::Method method = http::Method::kPost;
+  std::string_view target;  // with its query; "" if the model selects the provider
+  std::string_view path;    // at the provider
+  std::string_view headers;
+  std::string_view body;
+  bool form = false;
+  const model::AuthKey& key;
+};
+
+// A quick check that spares most requests an ObjectAccess.
+bool MayConcernObjects(const Registry& registry, const model::Catalog& catalog, const routing::Route& route,
+                       const Call& call);
+
+class ObjectAccess {
+ public:
+  struct Unsealed {
+    std::optional<std::string> target;
+    std::optional<std::string> body;
+  };
+  // `unsealed` gets the parts of the request that must be replaced.
+  std::optional<llm::ApiError> Check(const Registry& registry, const model::Catalog& catalog, const Call& call,
+                                     routing::Route& route, Unsealed& unsealed, memory::Arena& arena);
+  // After the workflow's filters, so that a response which they block is recorded all the same.
+  void AddFilters(const Scope& scope, steps::StepList& filters);
+
+  // A filtered list needs the head of the request that the provider gets.
+  bool lists() const { return lists_; }
+  void SetSent(std::string_view head) { sent_ = head; }
+  // The request has started a job, which is charged when it has finished.
+  bool defers_usage() const { return deferred_; }
+
+ private:
+  void PlanCollection(const Registry& registry, const Call& call, const model::Provider& provider);
+  void PlanGeneration(const Registry& registry, const Call& call, bool runs_code);
+
+  RecordFilter::Task record_;
+  std::optional<std::string> seal_for_;  // the owner of the ids in the response
+  StringMap<std::string> known_ids_;
+  ObjectPtr results_of_;  // the unbilled batch whose results the response holds
+  std::string sent_;
+  bool isolates_ = false;
+  bool lists_ = false;
+  bool reads_status_ = false;
+  bool deferred_ = false;
+};
+
+}  // namespace aurora::objects

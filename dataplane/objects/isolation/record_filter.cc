@@ -1,0 +1,150 @@
+#include "dataplane/objects/isolation/record_filter.h"
+
+#include <memory>
+
+#include "dataplane/objects/registry/object_json.h"
+
+namespace aurora::objects {
+
+using dialect::Json;
+using steps::Verdict;
+
+uint8_t RecordFilter::sees() const {
+  const bool whole = task_.creates || task_.deletes || task_.reads || task_.background || task_.runs_code;
+  return static_cast<uint8_t>((task_.prepares ? kRequest : 0) | (whole ? kAnswer : 0) |
+                              (task_.runs_code || task_.creates ? kEvents : 0));
+}
+
+// Null: it has an owner already.
+Object* RecordFilter::Add(std::string_view id, const std::string& owner) {
+  const std::string& provider = scope_.provider().name;
+  const ObjectPtr known = scope_.registry().Find(provider, id);
+  if (id.empty() || (known != nullptr && known->provider == provider) || !seen_.emplace(id).second) {
+    return nullptr;
+  }
+  return &found_.emplace_back(Object{provider, std::string(id), owner});
+}
+
+void RecordFilter::AddCreated(Json root) {
+  const std::string& owner = scope_.key.user_path;
+  Object* const object = Add(IdOf(root), owner);
+  if (object != nullptr && task_.location.in("batches")) {
+    object->job = std::make_shared<const Job>(scope_.NewJob(true));
+    starts_job_ = true;
+  }
+  if (task_.location.in("threads")) {
+    Add(IdIn(root["thread_id"]), owner);  // a run has created its thread
+  }
+  AddFilesOf(root, owner);
+}
+
+void RecordFilter::AddFilesOf(Json object, const std::string& owner) {
+  for (const std::string_view name : {"output_file_id", "output_file"}) {
+    if (Object* const results = Add(IdIn(object[name]), owner); results != nullptr) {
+      results->results_of = IdOf(object);
+    }
+  }
+  Add(IdIn(object["error_file_id"]), owner);
+  Add(IdIn(object["error_file"]), owner);
+  Add(IdOf(object["file"]), owner);
+  for (const Json file : object["result_files"]) {
+    Add(IdIn(file), owner);
+  }
+}
+
+void RecordFilter::AddFilesOfRecorded(Json object) {
+  if (const ObjectPtr known = scope_.registry().Find(scope_.provider().name, IdOf(object)); known != nullptr) {
+    AddFilesOf(object, known->owner);
+  }
+}
+
+// The parser bounds the depth.
+void RecordFilter::AddToolOutputs(Json value) {  // NOLINT(misc-no-recursion)
+  const std::string_view type = value["type"].text();
+  for (const std::string_view container : {IdIn(value["container_id"]), IdOf(value["container"])}) {
+    if (!task_.named_containers.contains(container)) {
+      Add(container, scope_.key.user_path);
+    }
+  }
+  if (type.ends_with("code_execution_output")) {
+    Add(IdIn(value["file_id"]), scope_.key.user_path);
+  }
+  // Other members may hold the client's or the model's own JSON, with which it could claim an unowned object.
+  for (const Json member : value) {
+    const std::string_view name = member.name();
+    if (value.is_array() || name == "response" || name == "output" || name == "item" || name == "message" ||
+        name == "delta" || name == "content" || name == "content_block" || name == "environment") {
+      AddToolOutputs(member);
+    }
+  }
+}
+
+void RecordFilter::Forget(Json root) {
+  const ObjectPtr known = scope_.registry().Find(scope_.provider().name, task_.location.id);
+  if (known != nullptr && known->provider == scope_.provider().name && !root["deleted"].is_false()) {
+    scope_.ledger.Forget(*known);
+  }
+}
+
+Verdict RecordFilter::Ask(steps::Work& work) {
+  question_.timeout = Ledger::kTimeout;
+  question_.start = [this](Ledger::Done done) { scope_.ledger.Record(std::exchange(found_, {}), std::move(done)); };
+  work.question = &question_;
+  return Verdict::kAsk;
+}
+
+Verdict RecordFilter::OnRequest(const steps::Request& /*request*/, steps::Work& work) {
+  return Ask(work);
+}
+
+Verdict RecordFilter::OnEvent(const steps::Event& event, steps::Work& work) {
+  if (scope_.record.status >= 300 || !tree_.Parse(event.data)) {
+    return Verdict::kPass;
+  }
+  if (std::exchange(task_.creates, false)) {
+    AddCreated(tree_.root());
+  }
+  if (task_.runs_code) {
+    AddToolOutputs(tree_.root());
+  }
+  return found_.empty() ? Verdict::kPass : Ask(work);
+}
+
+Verdict RecordFilter::OnAnswer(int status, std::string_view body, steps::Work& work) {
+  if (status >= 300 || !tree_.Parse(body)) {
+    return Verdict::kPass;
+  }
+  const Json root = tree_.root();
+  if (task_.deletes) {
+    Forget(root);
+  } else if (task_.creates) {
+    AddCreated(root);
+  } else if (task_.reads) {
+    AddFilesOfRecorded(root);
+    for (const Json entry : EntriesOf(root)) {
+      AddFilesOfRecorded(entry);
+    }
+  }
+  Object* const running = task_.background && IsRunning(root) ? Add(IdOf(root), scope_.key.user_path) : nullptr;
+  if (running != nullptr) {
+    running->job = std::make_shared<const Job>(scope_.NewJob(false));
+    starts_job_ = true;
+  }
+  if (task_.runs_code) {
+    AddToolOutputs(root);
+  }
+  return found_.empty() ? Verdict::kPass : Ask(work);
+}
+
+Verdict RecordFilter::OnReply(int status, std::string_view /*body*/, steps::Work& work) {
+  deferred_ = deferred_ || (starts_job_ && status == Ledger::kDone);
+  if (status != Ledger::kFailed || !task_.required) {
+    return Verdict::kPass;
+  }
+  work.error = {503, "object_registry_unavailable",
+                "This node cannot record the owner of a stored object, because its control plane is unavailable.", ""};
+  work.outcome = model::Outcome::kServerError;
+  return Verdict::kBlock;
+}
+
+}  // namespace aurora::objects

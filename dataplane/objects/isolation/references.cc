@@ -1,0 +1,230 @@
+#include "dataplane/objects/isolation/references.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "dataplane/http/payload/text_find.h"
+#include "dataplane/objects/isolation/sealed_id.h"
+#include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/translate/openai/responses.h"
+#include "shared/http/url.h"
+
+namespace aurora::objects {
+namespace {
+
+constexpr size_t kEscapedBytesMax = 6 * kSealedBytesMax;  // each character may be written as \uXXXX
+// A shorter id is looked for only where an id is expected, because it could be an ordinary word.
+constexpr size_t kDistinctIdBytes = 6;
+
+constexpr auto kReferenceMembers = std::to_array<std::string_view>(
+    {"file_id", "file_ids", "input_file_id", "input_files", "training_file", "validation_file", "vector_store_id",
+     "vector_store_ids", "container", "container_id", "previous_response_id", "conversation", "assistant_id",
+     "thread_id", "video_id", "cachedContent", "cached_content"});
+// Other members hold the client's own data, which must reach the provider unchanged.
+constexpr auto kSealedMembers = std::to_array<std::string_view>(
+    {"id", "previous_response_id", "conversation", "item_id", "approval_request_id", "response_id"});
+
+template <size_t kSize>
+bool IsListed(std::string_view name, const std::array<std::string_view, kSize>& names) {
+  return std::find(names.begin(), names.end(), name) != names.end();
+}
+
+bool IsIdCharacter(char c) {
+  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_';
+}
+
+// Finds the strings of JSON without checking its grammar. A line end closes a string, so that the lines of a form's
+// file are read whatever came before them.
+class StringScanner {
+ public:
+  explicit StringScanner(std::string_view text) : at_(text.data()), end_(text.data() + text.size()) {}
+
+  // The content of the next string, with its escapes.
+  bool Next(std::string_view& content, bool by_line) {
+    for (at_ = std::find(at_, end_, '"'); at_ != end_; at_ = std::find(at_, end_, '"')) {
+      const char* const begin = ++at_;
+      by_line ? SkipInLine() : Skip();
+      if (at_ != end_ && *at_ == '"') {
+        content = {begin, at_++};
+        return true;
+      }
+    }
+    return false;
+  }
+  bool at_name() const {
+    const char* const next = llm::SkipJsonSpace(at_, end_);
+    return next != end_ && *next == ':';
+  }
+
+ private:
+  void Skip() {
+    for (at_ = llm::FindQuoteOrEscape(at_, end_); at_ != end_ && *at_ == '\\';) {
+      at_ = end_ - at_ < 2 ? end_ : llm::FindQuoteOrEscape(at_ + 2, end_);
+    }
+  }
+  void SkipInLine() {
+    while (at_ != end_ && *at_ != '"' && *at_ != '\n') {
+      at_ += *at_ == '\\' && end_ - at_ > 1 && at_[1] != '\n' ? 2 : 1;
+    }
+  }
+
+  const char* at_;
+  const char* const end_;
+};
+
+std::string_view Unescaped(std::string_view content, std::string& room) {
+  if (content.find('\\') == std::string_view::npos) {
+    return content;
+  }
+  room.clear();
+  dialect::AppendUnescaped(room, content);
+  return room;
+}
+
+// Builds a copy of a text with some parts replaced, from left to right.
+class Splicer {
+ public:
+  explicit Splicer(std::string_view text) : rest_(text) {}
+  void Replace(std::string_view part, std::string_view by) {
+    out_ = out_.has_value() ? std::move(out_) : std::string();
+    out_->append(rest_.data(), part.data()).append(by);
+    rest_ = {part.data() + part.size(), rest_.data() + rest_.size()};
+  }
+  std::optional<std::string> Finish() && {
+    return out_.has_value() ? std::optional(std::move(out_->append(rest_))) : std::nullopt;
+  }
+
+ private:
+  std::string_view rest_;
+  std::optional<std::string> out_;
+};
+
+}  // namespace
+
+std::optional<std::string> References::Open(std::string_view text) {
+  std::optional<OpenedId> opened =
+      LooksSealed(text) && ++opened_ <= kSealedIdsMax ? OpenId(registry_.keys(), text) : std::nullopt;
+  if (!opened.has_value()) {
+    return std::nullopt;
+  }
+  if (!Covers(user_path_, opened->owner)) {
+    foreign_ = text;
+  }
+  sealed_.emplace(opened->id, Sealed{std::string(text), std::move(opened->owner)});
+  return std::move(opened->id);
+}
+
+// Returns the provider's id if `text` is a sealed one.
+std::optional<std::string> References::Note(std::string_view text, Place place, bool opens) {
+  if (std::optional<std::string> id = opens ? Open(text) : std::nullopt) {
+    return id;
+  }
+  // Google names an object by a path or a URL that ends in its id.
+  const std::string_view path = text.substr(0, text.find_first_of("?#"));
+  const std::string_view id = path.substr(path.rfind('/') + 1);
+  if (IsRootPath(user_path_) || (place == Place::kAny && id.size() < kDistinctIdBytes)) {
+    return std::nullopt;
+  }
+  if (!registry_.Find(id).empty()) {
+    recorded_.emplace(id);
+  } else if (place != Place::kAny && !id.starts_with(dialect::kOwnResponse) && id != "auto") {
+    (place == Place::kItem ? unowned_item_ : unowned_) = id;
+  }
+  return std::nullopt;
+}
+
+std::optional<std::string> References::ReadTarget(std::string_view target, std::string_view object_id) {
+  Splicer splicer(target);
+  std::string decoded;
+  for (std::string_view rest = target; !rest.empty();) {
+    const std::string_view raw = rest.substr(0, rest.find_first_of("/?&=:"));
+    rest.remove_prefix(std::min(raw.size() + 1, rest.size()));
+    const std::string_view part = http::PercentDecode(raw, decoded) ? decoded : raw;
+    if (const std::optional<std::string> id = Note(part, Place::kAny, true)) {
+      splicer.Replace(raw, *id);
+      continue;
+    }
+    // A provider may ignore what surrounds an id, such as spaces or ".json".
+    for (auto begin = part.begin(); begin != part.end();) {
+      const auto end = std::find_if_not(begin, part.end(), IsIdCharacter);
+      Note({begin, end}, Place::kAny, false);
+      begin = std::find_if(end, part.end(), IsIdCharacter);
+    }
+  }
+  if (!object_id.empty()) {
+    Note(object_id, Place::kReference, true);
+  }
+  return std::move(splicer).Finish();
+}
+
+std::optional<std::string> References::NoteMember(std::string_view name, std::string_view value, bool form) {
+  const bool own_id = name == "id" && in_reference_;
+  if (name == "type") {
+    runs_code_ = runs_code_ || value == "code_interpreter" || value == "shell" || value.starts_with("code_execution");
+    in_reference_ = value == "item_reference";
+  } else {
+    in_reference_ = false;
+  }
+  if (name == "container" || name == "container_id" || own_id) {
+    containers_.emplace(value);
+  }
+  const bool google_file = (name == "fileUri" || name == "file_uri") &&
+                           value.find("generativelanguage.googleapis.com/") != std::string_view::npos;
+  const Place place = own_id                                             ? Place::kItem
+                      : google_file || IsListed(name, kReferenceMembers) ? Place::kReference
+                                                                         : Place::kAny;
+  // An uploaded file is changed only where a batch needs it.
+  const bool opens = LooksSealed(value) && IsListed(name, kSealedMembers) && (!form || name != "id" || own_id);
+  return value.empty() ? std::nullopt : Note(value, place, opens);
+}
+
+// The values of a form's fields are lines of their own.
+void References::NoteLines(std::string_view form) {
+  constexpr std::string_view kBlankLine = "\r\n\r\n";
+  for (size_t at = form.find(kBlankLine); at != std::string_view::npos; at = form.find(kBlankLine, at + 1)) {
+    const std::string_view line = form.substr(at + kBlankLine.size(), kIdBytesMax);
+    Note(line.substr(0, line.find('\r')), Place::kAny, false);
+  }
+}
+
+std::optional<std::string> References::ReadBody(std::string_view body, bool form) {
+  if (form) {
+    NoteLines(body);
+  }
+  Splicer splicer(body);
+  StringScanner scanner(body);
+  std::string name;
+  std::string room;
+  for (std::string_view content; scanner.Next(content, form);) {
+    const bool fits = content.size() <= kEscapedBytesMax;
+    if (scanner.at_name()) {
+      const std::string_view next = fits ? Unescaped(content, room) : std::string_view();
+      in_reference_ = next == "id" && (in_reference_ || name == "conversation" || name == "container");
+      name = next;
+    } else if (const auto id = fits ? NoteMember(name, Unescaped(content, room), form) : std::nullopt) {
+      splicer.Replace(content, *id);
+    }
+  }
+  return std::move(splicer).Finish();
+}
+
+std::string_view References::Forbidden(const model::Provider& provider) const {
+  if (provider.share_objects) {
+    return {};
+  }
+  if (!foreign_.empty()) {
+    return foreign_;
+  }
+  for (const std::string& id : recorded_) {
+    if (!Covers(user_path_, registry_.Find(provider.name, id)->owner)) {
+      return id;
+    }
+  }
+  if (!provider.deny_unowned_objects) {
+    return {};
+  }
+  return unowned_.empty() && provider.Speaks(model::Dialect::kResponses) ? unowned_item_ : unowned_;
+}
+
+}  // namespace aurora::objects

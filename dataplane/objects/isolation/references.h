@@ -1,0 +1,66 @@
+// References: the stored objects that a request names. Every short string is looked up, wherever it stands, so a new
+// field of a provider cannot escape. Names of members matter only for ids that have no recorded owner.
+// Thread: pure. Bounds: one pass over the text; kSealedIdsMax decryptions. Lifetime: the registry outlives it.
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "dataplane/base/types/types.h"
+#include "dataplane/objects/registry/registry.h"
+#include "shared/base/string_map.h"
+
+namespace aurora::objects {
+
+inline constexpr size_t kSealedIdsMax = 20'000;
+
+class References {
+ public:
+  References(const Registry& registry, std::string_view user_path) : registry_(registry), user_path_(user_path) {}
+
+  // These two return the text with the provider's ids in place of sealed ones, or nothing if it has none.
+  // `object_id`: the segment of the path that is known to be an id, or "".
+  std::optional<std::string> ReadTarget(std::string_view target, std::string_view object_id);
+  // JSON, or a form whose files may be lines of JSON.
+  std::optional<std::string> ReadBody(std::string_view body, bool form);
+
+  // An id, as the client wrote it, that the key may not use at this provider. "": there is none.
+  std::string_view Forbidden(const model::Provider& provider) const;
+  bool too_many() const { return opened_ > kSealedIdsMax; }
+
+  struct Sealed {
+    std::string text;  // as the client wrote it
+    std::string owner;
+  };
+  // By the provider's id.
+  const StringMap<Sealed>& sealed() const { return sealed_; }
+  // The containers that the body names, which the request therefore does not create.
+  const StringSet& containers() const { return containers_; }
+  // The body has a tool that runs code in a container.
+  bool runs_code() const { return runs_code_; }
+
+ private:
+  // Whether the place of a string shows that it is an id.
+  enum class Place : uint8_t { kAny, kReference, kItem };
+
+  std::optional<std::string> Note(std::string_view text, Place place, bool opens);
+  std::optional<std::string> Open(std::string_view text);
+  std::optional<std::string> NoteMember(std::string_view name, std::string_view value, bool form);
+  void NoteLines(std::string_view form);
+
+  const Registry& registry_;
+  const std::string_view user_path_;
+  StringMap<Sealed> sealed_;
+  StringSet recorded_;  // ids that the registry has
+  StringSet containers_;
+  std::string foreign_;       // a sealed id of another owner
+  std::string unowned_;       // an id without an owner
+  std::string unowned_item_;  // the same, but it is an id only to a provider of the Responses API
+  size_t opened_ = 0;
+  bool in_reference_ = false;  // an "id" that follows is one
+  bool runs_code_ = false;
+};
+
+}  // namespace aurora::objects

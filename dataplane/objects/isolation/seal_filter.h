@@ -1,0 +1,40 @@
+// SealFilter: replaces the ids in a stored response, a conversation or their items by sealed ones.
+// Thread: one loop. Lifetime: it deletes itself. Memory: the ids of one response.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "dataplane/filter/step.h"
+#include "dataplane/objects/registry/ledger.h"
+#include "dataplane/translate/ir/json.h"
+
+namespace aurora::objects {
+
+class SealFilter final : public steps::Step {
+ public:
+  // `known`: the client's names of the provider's ids that the request has named.
+  SealFilter(const Scope& scope, std::string owner, StringMap<std::string> known)
+      : scope_(scope), owner_(std::move(owner)), sealed_(std::move(known)) {}
+
+  uint8_t sees() const override { return kEvents | kAnswer; }
+  steps::Verdict OnEvent(const steps::Event& event, steps::Work& work) override;
+  steps::Verdict OnAnswer(int status, std::string_view body, steps::Work& work) override;
+  void AppendCacheKey(std::string& key) const override { key.append("owner ").append(owner_).push_back('\0'); }
+  void LetGo() override { delete this; }
+
+ private:
+  // False: it has no id to replace.
+  bool Seal(std::string_view json, std::string& out);
+  void FindIds(dialect::Json value, std::vector<std::string_view>& ids);
+
+  const Scope scope_;
+  const std::string owner_;
+  StringMap<std::string> sealed_;
+  dialect::JsonTree tree_;
+  bool translated_ = false;  // this node stores the response, for its key alone
+};
+
+}  // namespace aurora::objects
