@@ -1,4 +1,5 @@
 // The tables of docs/api.md and docs/providers.md that say who serves what, printed from the tables of the code.
+#include <algorithm>
 #include <array>
 #include <cstdlib>
 #include <fstream>
@@ -123,15 +124,64 @@ std::string Types() {
   return out;
 }
 
-void Compare(const std::string& path, const std::string& printed) {
+std::string_view ProtocolName(provider::Protocol protocol) {
+  constexpr std::array<std::pair<provider::Protocol, std::string_view>, 6> kNames = {{
+      {provider::Protocol::kChat, "OpenAI"},
+      {provider::Protocol::kResponses, "OpenAI"},
+      {provider::Protocol::kMessages, "Anthropic"},
+      {provider::Protocol::kGemini, "Gemini"},
+      {provider::Protocol::kConverse, "Bedrock"},
+      {provider::Protocol::kCohere, "Cohere"},
+  }};
+  const auto* const name =
+      std::find_if(kNames.begin(), kNames.end(), [protocol](const auto& one) { return one.first == protocol; });
+  REQUIRE(name != kNames.end());
+  return name->second;
+}
+
+// The cells of a route's row after its path.
+std::string RulesOf(const routes::RouteInfo& route) {
+  const bool lists = route.handling == routes::Handling::kModels;
+  const bool sent = !lists && route.handling != routes::Handling::kUnsupported;
+  std::string cells = " | " + std::string(ProtocolName(route.dialect)) + " |";
+  for (const bool applies : {true, sent || lists, sent || lists, sent, route.metering != routes::Metering::kFree, sent,
+                             route.response_text != routes::ResponseText::kNotRead,
+                             route.objects != routes::Objects::kNone, route.caching != routes::Caching::kNever}) {
+    cells += applies ? " yes |" : " no |";
+  }
+  return cells + "\n";
+}
+
+std::string RuleMatrix() {
+  std::vector<std::pair<std::string, std::string>> rows;  // paths, and the cells that they share
+  for (const std::span<const routes::RouteInfo> table : {routes::kFixedRoutes, routes::kModelRoutes}) {
+    for (const routes::RouteInfo& route : table) {
+      const std::string cells = RulesOf(route);
+      const std::string path = "`" + std::string(route.path) + std::string(route.suffix) +
+                               (route.matching == routes::Matching::kPrefix ? "*`" : "`");
+      const auto same = std::find_if(rows.begin(), rows.end(), [&](const auto& row) { return row.second == cells; });
+      same == rows.end() ? void(rows.emplace_back(path, cells)) : void(same->first += ", " + path);
+    }
+  }
+  std::string out =
+      "| routes | protocol | API key | provider rules | model rules | request limits | token limits and budgets | "
+      "input guardrails | output guardrails | object isolation | cache |\n"
+      "|---|---|---|---|---|---|---|---|---|---|---|\n";
+  for (const auto& [paths, cells] : rows) {
+    out.append("| ").append(paths).append(cells);
+  }
+  return out;
+}
+
+void Compare(const std::string& path, const std::string& printed, std::string_view marker = kBegin) {
   std::ostringstream read;
   read << std::ifstream(path).rdbuf();
   std::string page = read.str();
-  const size_t begin = page.find(kBegin);
-  const size_t end = page.find(kEnd);
+  const size_t begin = page.find(marker);
+  const size_t end = page.find(kEnd, begin);
   REQUIRE(begin != std::string::npos);
   REQUIRE(end != std::string::npos);
-  const size_t at = begin + kBegin.size();
+  const size_t at = begin + marker.size();
   if (std::getenv("AURORA_REWRITE") != nullptr) {  // NOLINT(concurrency-mt-unsafe): this program has one thread
     page.replace(at, end - at, "\n" + printed + "\n");
     std::ofstream(path) << page;
@@ -145,6 +195,10 @@ void Compare(const std::string& path, const std::string& printed) {
 
 TEST_CASE("docs/api.md says which type of provider serves which path") {
   Compare(AURORA_DOCS "/api.md", Endpoints());
+}
+
+TEST_CASE("docs/api.md says which rules apply to each route") {
+  Compare(AURORA_DOCS "/api.md", RuleMatrix(), "<!-- rules, printed by providers_page_test -->\n");
 }
 
 TEST_CASE("docs/providers.md says what each type of provider is") {

@@ -308,7 +308,8 @@ class BillingProvider(Upstream):
         tokens = [(prompt_tokens(request), 3) for request in requests]
         for one in tokens:
             self.charge(request_id, one, batch=True)
-        return [generator([" one", " two", " three"], one, {})[0] for one in tokens], map(sum, zip(*tokens, strict=True))
+        results = [generator([" one", " two", " three"], one, {})[0] for one in tokens]
+        return results, map(sum, zip(*tokens, strict=True))
 
     def run_batch(self, body, request_id):
         """It finishes at once, but the response to its creation does not show that yet."""

@@ -67,7 +67,7 @@ def create_all(node, key):
 
 def uses_of(made, client, other, model):
     """Every way to read, change or refer to the objects."""
-    file_part = {"type": "file", "file": {"file_id": made.file}}
+    with_file = [{"role": "user", "content": [{"type": "file", "file": {"file_id": made.file}}]}]
     search = {"type": "file_search", "vector_store_ids": [made.store]}
     document = {"type": "document", "source": {"type": "file", "file_id": made.file}}
     return {
@@ -89,8 +89,8 @@ def uses_of(made, client, other, model):
         "turn": lambda: client.responses.create(model=model, input="on", conversation=made.conversation),
         "item": lambda: client.responses.create(model=model, input=[{"type": "item_reference", "id": made.item}]),
         "search": lambda: client.responses.create(model=model, input="find", tools=[search]),
-        "part": lambda: client.chat.completions.create(model=model, messages=[{"role": "user", "content": [file_part]}]),
-        "line": lambda: upload(client, json.dumps({**LINE, "body": {"messages": [{"content": [file_part]}]}})),
+        "part": lambda: client.chat.completions.create(model=model, messages=with_file),
+        "line": lambda: upload(client, json.dumps({**LINE, "body": {"messages": with_file}})),
         "results": lambda: list(other.messages.batches.results(made.message_batch)),
         "document": lambda: other.messages.create(
             model=model.replace("oa/", "an/"), max_tokens=5, messages=[{"role": "user", "content": [document]}]

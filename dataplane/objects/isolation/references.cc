@@ -42,6 +42,8 @@ class StringScanner {
 
   // The content of the next string, with its escapes.
   bool Next(std::string_view& content, bool by_line) {
+    const char* const next = llm::SkipJsonSpace(at_, end_);
+    follows_comma_ = next != end_ && *next == ',';
     for (at_ = std::find(at_, end_, '"'); at_ != end_; at_ = std::find(at_, end_, '"')) {
       const char* const begin = ++at_;
       by_line ? SkipInLine() : Skip();
@@ -52,6 +54,8 @@ class StringScanner {
     }
     return false;
   }
+  // Whether a comma came directly after the previous string.
+  bool follows_comma() const { return follows_comma_; }
   bool at_name() const {
     const char* const next = llm::SkipJsonSpace(at_, end_);
     return next != end_ && *next == ':';
@@ -71,6 +75,7 @@ class StringScanner {
 
   const char* at_;
   const char* const end_;
+  bool follows_comma_ = false;
 };
 
 std::string_view Unescaped(std::string_view content, std::string& room) {
@@ -163,9 +168,13 @@ std::optional<std::string> References::NoteMember(std::string_view name, std::st
   if (name == "type") {
     runs_code_ = runs_code_ || value == "code_interpreter" || value == "shell" || value.starts_with("code_execution");
     in_reference_ = value == "item_reference";
+    if (in_reference_ && !previous_id_.empty()) {
+      Note(previous_id_, Place::kItem, false);
+    }
   } else {
     in_reference_ = false;
   }
+  previous_id_ = name == "id" && !LooksSealed(value) ? value : std::string_view();
   if (name == "container" || name == "container_id" || own_id) {
     containers_.emplace(value);
   }
@@ -201,6 +210,7 @@ std::optional<std::string> References::ReadBody(std::string_view body, bool form
     if (scanner.at_name()) {
       const std::string_view next = fits ? Unescaped(content, room) : std::string_view();
       in_reference_ = next == "id" && (in_reference_ || name == "conversation" || name == "container");
+      previous_id_.resize(next == "type" && scanner.follows_comma() ? previous_id_.size() : 0);
       name = next;
     } else if (const auto id = fits ? NoteMember(name, Unescaped(content, room), form) : std::nullopt) {
       splicer.Replace(content, *id);

@@ -58,6 +58,7 @@ class References {
   std::string foreign_;       // a sealed id of another owner
   std::string unowned_;       // an id without an owner
   std::string unowned_item_;  // the same, but it is an id only to a provider of the Responses API
+  std::string previous_id_;   // a "type" that follows may show that it is a reference
   size_t opened_ = 0;
   bool in_reference_ = false;  // an "id" that follows is one
   bool runs_code_ = false;

@@ -6,6 +6,7 @@
 #include <memory>
 
 #include "dataplane/base/types/snapshot.h"
+#include "dataplane/proxy/admission/calibration.h"
 #include "shared/base/time.h"
 
 namespace aurora::charges {
@@ -40,6 +41,7 @@ struct Environment {
   health::Health* health = nullptr;     // circuit breakers and credential cooldowns
   charges::Charges* charges = nullptr;  // null: limits and budgets are not counted here
   steps::StepSource* steps = nullptr;   // null: the policy has no filters
+  Calibration calibration;
 };
 
 }  // namespace aurora::admission

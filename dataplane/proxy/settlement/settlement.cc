@@ -48,6 +48,10 @@ void Settlement::Settle(const Ending& ending) {
   } else {
     if (NeedsEstimate(ending)) [[unlikely]] {
       Estimate(ending);
+    } else if (ending.usage_reported && ending.outcome == model::Outcome::kSuccess) {
+      admission::Calibration::Entry& learned = calibration();
+      learned.input.Learn(prompt_tokens_, record_.tokens.input);
+      learned.output.Learn(record_.tokens.reasoning == 0 ? ending.streamed_output : 0, record_.tokens.output);
     }
     // A workflow may switch the usage row off, but the budget still needs the price.
     if ((record_.metered || reservation_.held()) && ending.catalog != nullptr) {
@@ -77,10 +81,11 @@ bool Settlement::NeedsEstimate(const Ending& ending) const {
 
 void Settlement::Estimate(const Ending& ending) {
   model::TokenCounts& tokens = record_.tokens;
+  const admission::Calibration::Entry& learned = calibration();
   if (tokens.input == 0) {
-    tokens.input = prompt_tokens_;
+    tokens.input = learned.input.Apply(prompt_tokens_);
   }
-  const int64_t output = tokens.output + static_cast<int64_t>(ending.unreported_output);
+  const int64_t output = tokens.output + learned.output.Apply(ending.unreported_output);
   tokens.output = output_max_ == 0 ? output : std::max(tokens.output, std::min<int64_t>(output, output_max_));
   record_.unread = true;
 }

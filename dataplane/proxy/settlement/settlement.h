@@ -26,6 +26,7 @@ struct Ending {
   bool usage_reported = false;
   uint64_t unreported_output = 0;  // estimated tokens of the text that passed after the last report
   bool repeats_usage = false;      // that is charged elsewhere: the response is cached or stored, or starts a job
+  uint64_t streamed_output = 0;    // estimated tokens of all the text that passed in events
 };
 
 class Settlement {
@@ -63,6 +64,9 @@ class Settlement {
   void Price(const Ending& ending);
   bool NeedsEstimate(const Ending& ending) const;
   void Estimate(const Ending& ending);
+  admission::Calibration::Entry& calibration() {
+    return environment_.calibration.Of(record_.auth_key_id.view(), record_.model_slot);
+  }
 
   admission::Environment& environment_;
   Instant started_;  // Never: settled

@@ -56,7 +56,9 @@ Filtered ResponseRelay::FilterEvent(std::string_view raw) {
   if (llm::IsErrorEvent(raw)) [[unlikely]] {
     NoteError(raw);
   }
-  unreported_ += accepted_ ? llm::EventQuarters(raw) : 0;
+  const uint64_t quarters = accepted_ ? llm::EventQuarters(raw) : 0;
+  unreported_ += quarters;
+  streamed_ += quarters;
   const bool reports = record_.status < 300 && llm::MayReportUsage(raw);
   const auto wanted =
       static_cast<uint8_t>(filters_.sees() & (steps::Step::kEvents | (reports ? steps::Step::kUsageEvents : 0)));

@@ -63,7 +63,7 @@ ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source&
   credential_ = source.credential;
   content_length_ = head.content_length;
   accepted_ = head.status < 300;
-  unreported_ = 0;
+  unreported_ = streamed_ = 0;
   deadline_ = context_.now + provider_->timeouts.first_byte;
   record_.status = static_cast<uint16_t>(head.status);
   const std::string_view id_header = provider::InfoOf(provider_->type).request_id_header;

@@ -76,6 +76,8 @@ class ResponseRelay {
   bool accepted() const { return accepted_; }
   // Estimated tokens of the output that has passed since the provider last reported any.
   uint64_t unreported_output() const { return (unreported_ + llm::kQuartersPerToken - 1) / llm::kQuartersPerToken; }
+  // The same of all events.
+  uint64_t streamed_output() const { return streamed_ / llm::kQuartersPerToken; }
 
   // When the provider, the client or a filter's question has taken too long.
   Instant deadline() const { return deadline_; }
@@ -146,6 +148,7 @@ class ResponseRelay {
   Instant deadline_;
   uint64_t content_length_ = 0;
   uint64_t unreported_ = 0;   // quarters of a token
+  uint64_t streamed_ = 0;     // the same
   memory::BodyBuffer carry_;  // the start of an event, or the meter's
   std::unique_ptr<Held> held_;
   std::unique_ptr<http::Inflater> inflater_;

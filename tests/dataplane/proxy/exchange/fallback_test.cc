@@ -140,5 +140,27 @@ TEST_CASE("the turns of a long conversation reach one credential, those of many 
   CHECK(used.size() == 4);
 }
 
+TEST_CASE("a credential that failed at one provider does not count as tried at the next") {
+  Harness h;
+  h.catalog->aliases["any"] = {"any", {{"openai/gpt-4o", 1, 0}, {"second/gpt-4o", 1, 1}, {"third/gpt-4o", 1, 2}}};
+  model::Credential spare = h.catalog->providers[0].credentials[0];
+  spare.slot = 1;
+  h.catalog->providers[0].credentials.push_back(spare);
+  for (const std::string name : {"second", "third"}) {
+    model::Provider& other = h.AddProvider(name, model::ProviderType::kOpenAi, model::Dialect::kOpenAi, "", {"gpt-4o"});
+    other.credentials.push_back(other.credentials[0]);
+    ++other.credentials[1].slot;
+  }
+  for (model::Provider& provider : h.catalog->providers) {
+    provider.resilience.max_retries = 9;
+  }
+  h.Send(Post("/v1/chat/completions", R"({"model":"any"})"));
+  for (int i = 0; i < 4; ++i) {
+    h.Ready();
+    h.Respond(Reply(429, "{}"));
+  }
+  CHECK(h.log == "dial openai;release;dial openai;release;dial second;release;dial second;release;dial third;");
+}
+
 }  // namespace
 }  // namespace aurora::exchange

@@ -116,5 +116,21 @@ TEST_CASE("a rejected key gets at most ten rows a second, and an unknown one get
   CHECK(gets_row(&rig.key));
 }
 
+TEST_CASE("an estimate is corrected by what the model has reported for the same key, within bounds") {
+  admission::Calibration calibration;
+  calibration.Of("key", 1).input.Learn(1000, 700);
+  CHECK(calibration.Of("key", 1).input.Apply(200) == 140);
+  CHECK(calibration.Of("key", 1).output.Apply(200) == 200);
+  CHECK(calibration.Of("key", 2).input.Apply(200) == 200);
+  calibration.Of("key", 1).input.Learn(1000, 90'000);
+  calibration.Of("key", 1).input.Learn(1000, 1);
+  CHECK(calibration.Of("key", 1).input.Apply(200) == 140);
+
+  Running request;
+  request.rig.environment.calibration.Of(request.rig.key.id, model::kNoSlot).output.Learn(100, 150);
+  request.Settle(model::Outcome::kCancelled, false, nullptr, 200);
+  CHECK(request.record().tokens.output == 300);
+}
+
 }  // namespace
 }  // namespace aurora::settlement

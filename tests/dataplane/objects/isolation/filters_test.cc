@@ -1,0 +1,186 @@
+// Whole exchanges with stored objects, against a ledger that the test controls.
+#include <string>
+#include <vector>
+
+#include "dataplane/objects/registry/ledger.h"
+#include "tests/dataplane/proxy/exchange/harness.h"
+#include "tests/support/test.h"
+
+namespace aurora::objects {
+namespace {
+
+using exchange::BodyOf;
+using exchange::Chunk;
+using exchange::Get;
+using exchange::Has;
+using exchange::Post;
+using exchange::Reply;
+
+constexpr int64_t kSince = 1'735'689'600;  // 2025-01-01
+
+struct Gateway : exchange::Harness, Ledger {
+  Gateway() {
+    context.ledger = this;
+    rows.CountApiKey("/team", 1);
+    rows.SetKey("k", IdKey{std::string(64, 'k'), kSince});
+    model::Price price;
+    price.rates.input = price.rates.output = 2'000'000;
+    price.others = {{model::ServiceTier::kBatch, 0, {.input = 1'000'000, .output = 1'000'000}},
+                    {model::ServiceTier::kBatch, 1000, {.input = 9'000'000, .output = 9'000'000}}};
+    catalog->prices["gpt-4o"] = {price};
+    on_drain = [this](const exchange::Outbox& box) { question = box.ask != nullptr ? box.ask : question; };
+  }
+  ~Gateway() override { exchange.reset(); }
+
+  void Record(std::vector<Object> objects, Done done) override {
+    for (size_t i = 0; result == kDone && i < objects.size(); ++i) {
+      rows.Put(objects[i]);
+    }
+    Publish();
+    done(result);
+  }
+  void Forget(const Object& object) override { rows.Erase(object.provider, object.id); }
+  void Charge(Bill bill) override { bills.push_back(std::move(bill)); }
+
+  void Publish() {
+    const auto snapshot = MakeSnapshot();
+    snapshot->objects = rows.Build();
+    context.snapshot = snapshot;
+  }
+  void Replied(int status, std::string_view body) {
+    question = nullptr;
+    exchange->Replied(status, body, out);
+    Drain();
+  }
+  void RunLedger() {
+    while (question != nullptr && question->start) {
+      int status = 0;
+      question->start([&status](int reply) { status = reply; });
+      Replied(status, "");
+    }
+  }
+  void Call(const std::string& request, const std::string& response) {
+    Publish();
+    Start();
+    request_decoder.Reset();
+    client.clear();
+    Send(request);
+    RunLedger();
+    Ready();
+    Respond(response);
+    RunLedger();
+  }
+  void AddBatch(uint64_t billed_results) {
+    rows.Put({"openai", "batch_1", "/team",
+              std::make_shared<const Job>(Job{"key-1", "/team", "", true, true, true, 0, 0, billed_results})});
+    rows.Put({"openai", "file-out", "/team", nullptr, "batch_1"});
+  }
+  std::string OwnerOf(std::string_view id) {
+    const ObjectPtr object = rows.Build()->Find("openai", id);
+    return object == nullptr ? "nobody" : object->owner;
+  }
+
+  RegistryBuilder rows;
+  int result = kDone;
+  std::vector<Bill> bills;
+  const steps::Question* question = nullptr;
+};
+
+TEST_CASE("the client learns the id of a new object only once its owner is recorded") {
+  Gateway h;
+  h.Publish();
+  h.Send(Post("/v1/vector_stores", "{}"));
+  h.RunLedger();
+  h.Ready();
+  h.Respond(Reply(200, R"({"id":"vs_123456"})"));
+  CHECK(h.client.empty());
+  h.result = GENERATE(Ledger::kDone, Ledger::kFailed);
+  h.RunLedger();
+  CHECK(Has(h.client, "vs_123456") == (h.result == Ledger::kDone));
+  CHECK(Has(h.client, "object_registry_unavailable") == (h.result == Ledger::kFailed));
+}
+
+TEST_CASE("a response cannot claim an object through the client's or the model's own JSON") {
+  Gateway h;
+  h.Call(
+      Post("/v1/responses", R"({"model":"gpt-4o","tools":[{"type":"code_interpreter","container":"cntr_old"}]})"),
+      Reply(200, R"({"id":"resp_1","metadata":{"container_id":"cntr_meta","id":"mine"},"output":[)"
+                 R"({"container_id":"cntr_old"},{"container_id":"cntr_new"},{"results":[{"file_id":"file-old"}]}]})"));
+  CHECK(h.OwnerOf("cntr_new") == "/team");
+  for (const char* id : {"cntr_meta", "cntr_old", "file-old", "resp_1"}) {
+    CHECK(h.OwnerOf(id) == "nobody");
+  }
+  CHECK(Has(h.client, R"({"id":"resp_aur1)"));
+  CHECK(Has(h.client, R"("id":"mine")"));
+}
+
+TEST_CASE("ids stay as they are if nothing is stored or no key has a user path") {
+  Gateway h;
+  const bool teams = GENERATE(true, false);
+  h.key.user_path = "";
+  h.rows.CountApiKey("/team", teams ? 0 : -1);
+  h.Call(Post("/v1/responses", teams ? R"({"model":"gpt-4o","store":false})" : R"({"model":"gpt-4o"})"),
+         Reply(200, R"({"id":"resp_1"})"));
+  CHECK(BodyOf(h.client) == R"({"id":"resp_1"})");
+}
+
+TEST_CASE("a list is filled from further pages, and names no id of another team") {
+  Gateway h;
+  h.rows.Put({"openai", "file-theirs", "/other"});
+  h.rows.Put({"openai", "file-mine", "/team/app"});
+  h.Call(Get("/v1/files?limit=2&order=asc"),
+         Reply(200, R"({"data":[{"id":"file-theirs"},{"id":"file-new","created_at":"2025-01-01T00:00:01Z"}],)"
+                    R"("last_id":"file-new","has_more":true})"));
+  CHECK(h.question->request.starts_with("GET /v1/files?order=asc&limit=100&after=file-new HTTP/1.1\r\n"));
+  CHECK(Has(h.question->request, "Bearer up-openai"));
+  if (GENERATE(true, false)) {
+    h.Replied(200, R"({"data":[{"id":"file-mine"},{"id":"file-old","created_at":"2025-01-01T00:00:00Z"},)"
+                   R"({"id":"file-older","created_at":5}],"last_id":"file-older","has_more":false})");
+    CHECK(BodyOf(h.client) == R"({"data":[{"id":"file-mine"},{"id":"file-old","created_at":"2025-01-01T00:00:00Z"}],)"
+                              R"("last_id":"file-old","has_more":true})");
+  } else {
+    h.Replied(0, "");
+    CHECK(h.client.starts_with("HTTP/1.1 502"));
+  }
+}
+
+TEST_CASE("only deleting the object itself forgets its owner") {
+  Gateway h;
+  h.rows.Put({"openai", "file-123456", "/team"});
+  const auto erase = [&h](const std::string& path, std::string_view body) {
+    h.Call("DELETE" + Get(path).substr(3), Reply(200, body));
+    return h.OwnerOf("file-123456");
+  };
+  CHECK(erase("/v1/vector_stores/vs_1/files/file-123456", R"({"id":"file-123456","deleted":true})") == "/team");
+  CHECK(erase("/v1/files/file-123456", R"({"deleted":false})") == "/team");
+  CHECK(erase("/v1/files/file-123456", R"({"deleted":true})") == "nobody");
+}
+
+TEST_CASE("the sum of a batch is priced by the size of its requests") {
+  Gateway h;
+  h.AddBatch(0);
+  h.Call(Get("/v1/batches/batch_1"),
+         Reply(200, R"({"id":"batch_1","status":"completed","model":"gpt-4o-2024-08-06",)"
+                    R"("request_counts":{"completed":10},"usage":{"input_tokens":5000,"output_tokens":100}})"));
+  REQUIRE(h.bills.size() == 1);
+  CHECK(h.bills[0].usage.at(0).nano_usd == 5'100'000);
+  CHECK(h.exchange->record().tokens.input == 0);
+}
+
+TEST_CASE("results are charged as far as they were read, and a later download continues there") {
+  const std::string line = R"({"response":{"body":{"model":"gpt-4o","usage":{"prompt_tokens":7}}}})";
+  const std::string head = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";
+  Gateway h;
+  h.AddBatch(0);
+  h.Call(Get("/v1/files/file-out/content"), head + Chunk(line + "\n" + line.substr(0, 20)));
+  h.ClientLeaves();
+  REQUIRE(h.bills.size() == 1);
+  CHECK((h.bills[0].results == 1 && !h.bills[0].last && h.bills[0].usage.at(0).tokens.input == 7));
+  h.AddBatch(1);
+  h.Call(Get("/v1/files/file-out/content"), head + Chunk(line + "\n" + line + "\n" + line) + "0\r\n\r\n");
+  REQUIRE(h.bills.size() == 2);
+  CHECK((h.bills[1].results == 3 && h.bills[1].last && h.bills[1].usage.at(0).tokens.input == 14));
+}
+
+}  // namespace
+}  // namespace aurora::objects

@@ -1,0 +1,137 @@
+// The registry, sealed ids, collections, and the search for references.
+#include <string>
+
+#include "dataplane/http/routes/route_info.h"
+#include "dataplane/objects/isolation/collections.h"
+#include "dataplane/objects/isolation/references.h"
+#include "dataplane/objects/isolation/sealed_id.h"
+#include "tests/support/test.h"
+
+namespace aurora::objects {
+namespace {
+
+IdKey KeyOf(char fill) {
+  return {std::string(64, fill), 100};
+}
+
+std::shared_ptr<const Registry> OneFileOfA() {
+  RegistryBuilder builder;
+  builder.SetKey("k", KeyOf('k'));
+  builder.Put({"openai", "file-abc123", "/a"});
+  return builder.Build();
+}
+
+model::Provider Named(std::string name, bool denies_unowned = false) {
+  model::Provider provider;
+  provider.name = std::move(name);
+  provider.deny_unowned_objects = denies_unowned;
+  return provider;
+}
+
+std::string ForbiddenIn(std::string_view body, const model::Provider& provider, bool form = false) {
+  const auto registry = OneFileOfA();
+  References references(*registry, "/b");
+  references.ReadBody(body, form);
+  return std::string(references.Forbidden(provider));
+}
+
+TEST_CASE("a path covers itself and those below it, and the root covers all") {
+  CHECK(Covers("/a", "/a"));
+  CHECK(Covers("/a", "/a/b"));
+  CHECK(Covers("", "/a"));
+  CHECK(Covers("/", ""));
+  CHECK_FALSE(Covers("/a", "/ab"));
+  CHECK_FALSE(Covers("/a/b", "/a"));
+  CHECK_FALSE(Covers("/a", ""));
+}
+
+TEST_CASE("a built registry does not change, and equal ids at two providers keep their owners") {
+  RegistryBuilder builder;
+  builder.Put({"east", "file-1", "/a"});
+  const auto before = builder.Build();
+  CHECK(builder.Build() == before);
+  builder.Put({"west", "file-1", "/b"});
+  const auto both = builder.Build();
+  builder.Erase("east", "file-1");
+  CHECK(before->Find("west", "FILE-1")->owner == "/a");
+  CHECK(both->Find("east", "file-1")->owner == "/a");
+  CHECK(both->Find("west", "file-1")->owner == "/b");
+  CHECK(builder.Build()->Find("file-1").size() == 1);
+}
+
+TEST_CASE("a sealed id keeps its prefix, hides the rest, and opens only unchanged and with its key") {
+  const std::string id = GENERATE("resp_0123456789", "chatcmpl-0123456789", "0123456789-a_b");
+  const std::string sealed = SealId(KeyOf('k'), id, "/a/b");
+  CHECK(sealed == SealId(KeyOf('k'), id, "/a/b"));
+  CHECK(sealed.starts_with(id.substr(0, id.find('0'))));
+  CHECK(sealed.find("0123456789") == std::string::npos);
+  const std::vector<IdKey> keys = {KeyOf('x'), KeyOf('k')};
+  CHECK(OpenId(keys, sealed).value().id == id);
+  CHECK(OpenId(keys, sealed).value().owner == "/a/b");
+  CHECK_FALSE(OpenId(std::span(keys).first(1), sealed));
+  for (size_t i = 0; i < sealed.size(); ++i) {
+    std::string changed = sealed;
+    changed[i] = changed[i] == 'A' ? 'B' : 'A';
+    CHECK_FALSE(OpenId(keys, changed));
+  }
+}
+
+TEST_CASE("every route of stored objects is a known collection") {
+  for (const routes::RouteInfo& route : routes::kFixedRoutes) {
+    if (route.objects == routes::Objects::kInPathOrBody) {
+      INFO(route.path);
+      CHECK(Locate(route.path).collection != nullptr);
+      CHECK(Locate(std::string(route.path) + "/id-1/more").id == "id-1");
+    }
+  }
+}
+
+TEST_CASE("a path names its collection and object however it is written") {
+  for (const char* path : {"/v1/files/f1/content", "/openai//Files/f1;x/content/", "/v1beta/%66iles/f1:content"}) {
+    const Location at = Locate(path);
+    CHECK((at.in("files") && at.id == "f1" && at.below == "content"));
+  }
+  CHECK(Locate("/v1/fine_tuning/jobs").in("jobs"));
+  CHECK(Locate("/v1/threads/runs").id.empty());
+  CHECK(Locate("/v1beta/models/m:batchGenerateContent").in("batches"));
+  CHECK(Locate("/v1/fim/completions").collection == nullptr);
+  CHECK(IsAccountAdministration("/api/v1/keys"));
+  CHECK_FALSE(IsAccountAdministration("/v1/projects/p/locations/l/publishers/google/models/m"));
+}
+
+TEST_CASE("another team's id is found in any member, escaped, in a URL and in a form") {
+  const model::Provider provider = Named("openai");
+  for (const char* body : {R"({"new":{"ids":["x","file-abc123"]}})", R"({"a":"\"","b":"\u0066ile-abc123"})",
+                           R"({"fileUri":"https://host/v1/files/file-abc123?alt=media"})"}) {
+    CHECK(ForbiddenIn(body, provider) == "file-abc123");
+  }
+  CHECK(ForbiddenIn("--x\r\n\r\n\"\xff\n{\"file_id\":\"file-abc123\"}\n", provider, true) == "file-abc123");
+  CHECK(ForbiddenIn("--x\r\nname=\"id\"\r\n\r\nfile-abc123\r\n--x--", provider, true) == "file-abc123");
+  CHECK(ForbiddenIn(R"({"content":"What is file-abc123?"})", provider).empty());
+}
+
+TEST_CASE("an unowned id is forbidden only where the provider says so, and only where an id is expected") {
+  for (const char* body :
+       {R"({"file_ids":["old"]})", R"({"conversation":{"id":"old"}})",
+        R"({"input":[{"type":"item_reference","id":"old"}]})", R"({"input":[{"id":"old","type":"item_reference"}]})"}) {
+    INFO(body);
+    CHECK(ForbiddenIn(body, Named("openai")).empty());
+    CHECK(ForbiddenIn(body, Named("openai", true)) == "old");
+  }
+  CHECK(ForbiddenIn(R"({"tool_calls":[{"id":"call_1","type":"function"}],"container":"auto"})", Named("openai", true))
+            .empty());
+}
+
+TEST_CASE("sealed ids are opened in references, and left alone in the client's own data") {
+  const auto registry = OneFileOfA();
+  const std::string sealed = SealId(KeyOf('k'), "resp_1", "/a");
+  References references(*registry, "/a");
+  CHECK(references.ReadBody(R"({"previous_response_id":")" + sealed + R"(","note":")" + sealed + R"("})", false) ==
+        R"({"previous_response_id":"resp_1","note":")" + sealed + R"("})");
+  CHECK(references.ReadTarget("/v1/responses/" + sealed + "/input_items?after=" + sealed, sealed) ==
+        "/v1/responses/resp_1/input_items?after=resp_1");
+  CHECK(references.Forbidden(Named("openai", true)).empty());
+}
+
+}  // namespace
+}  // namespace aurora::objects
