@@ -160,7 +160,8 @@ def test_log_and_budget_agree_with_each_other_and_with_the_providers_bill():
 
         until(lambda: not wrong(), lambda: f"each completed call costs what the provider bills: {wrong()[:10]}", 30)
         for node in nodes:
-            until(lambda node=node: spent(node, TEAM) == costs().total(), "the budget equals the log", 30)
+            total = costs().total()
+            until(lambda n=node, total=total: spent(n, TEAM) == total, lambda n=node, t=total: (spent(n, TEAM), t), 30)
         found = costs()
         aborted = [one.name for one in callers if one.aborted]
         ratios = [found[name] / provider.bill[name] for name in aborted]

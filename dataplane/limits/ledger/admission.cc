@@ -32,9 +32,9 @@ Verdict Admission::Admit(std::span<Booking> bookings) {
     }
   }
   if (words_.slot.load() != slot) {
-    // The keeper may have booked it in either slot, so it cannot be told where a refund belongs.
+    // The keeper may have booked it in either slot.
     for (Booking& booking : bookings) {
-      booking.slot = 0;
+      booking.slot |= kSlotOrLater;
     }
   }
   return verdict;
@@ -59,8 +59,9 @@ void Admission::Undo(const Booking& booking) {
   if (booking.running) {
     Booking copy = booking;
     Release(copy);
-  } else if (booking.slot != 0 && words_.slot.load() == booking.slot) {
-    refunds_.Push({booking.limit, booking.slot, booking.units});
+  } else if (booking.slot != 0) {
+    const uint32_t doubt = words_.slot.load() == booking.slot ? 0 : kSlotOrLater;
+    refunds_.Push({booking.limit, booking.slot | doubt, booking.units});
   }
 }
 

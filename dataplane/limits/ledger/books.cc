@@ -137,8 +137,9 @@ void Keeper::Collect(Index limit) {
 void Keeper::TakeBack(const Refund& refund) {
   const Place& place = places_[refund.limit];
   const Window window = WindowOf(place.id);
-  const bool late =
-      window == Window::kMinute ? refund.slot < refunds_from_ : refund.slot <= period_since_[size_t(window)];
+  const uint32_t earliest = refund.slot & ~kSlotOrLater;
+  const bool late = window == Window::kMinute ? earliest != refund.slot || earliest < refunds_from_
+                                              : earliest <= period_since_[size_t(window)];
   Cell* cell = late || place.book == nullptr ? nullptr
                : window == Window::kMinute   ? place.book->Find(life_, refund.slot)
                                              : place.book->Find(node_, period_[size_t(window)]);

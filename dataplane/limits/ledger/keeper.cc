@@ -62,7 +62,7 @@ void Keeper::Advance(const Moment& now) {
 }
 
 void Keeper::CloseSlot(uint32_t slot) {
-  words_.slot.store(0);  // from here on loops cannot say to which slot their bookings belong
+  words_.slot.store(slot_ | kSlotOrLater);  // from here on loops cannot say to which slot their bookings belong
   if (LifeMs() > int64_t{slot_} * kSlotMs + kLateMs) {
     // The keeper was held up. Some of what it collects now was admitted after the end of the slot, so all of it belongs
     // to the new one. Refunds for older slots would then go to the wrong one.

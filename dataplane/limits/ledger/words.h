@@ -28,6 +28,9 @@ struct Word {
   int64_t LeftNow() const { return left.load(std::memory_order_relaxed) - fresh.load(std::memory_order_relaxed); }
 };
 
+// Set in a slot: the booking belongs to that one or a later one. That suffices for the windows of the calendar.
+inline constexpr uint32_t kSlotOrLater = 1U << 31;
+
 // Units that were booked too many. `slot`: when they were booked.
 struct Refund {
   Index limit = 0;
@@ -111,7 +114,7 @@ class Words {
 
   // Written by the keeper, read by loops.
   std::atomic<int64_t> weight{1};      // how often an unconfirmed unit counts
-  std::atomic<uint32_t> slot{0};       // of bookings that are made now; 0 while the keeper changes to the next one
+  std::atomic<uint32_t> slot{0};       // of bookings that are made now; with kSlotOrLater while it changes
   std::atomic<uint32_t> aside_ppm{0};  // the largest part of a limit that is kept for members that are cut off
   // Written by loops: a request was refused only because confirmations are missing.
   std::atomic<bool> starved{false};

@@ -69,7 +69,8 @@ TEST_CASE(
       R"("denied_models":[],"rate_limits":{"requests_per_minute":0,"requests_per_day":0,"tokens_per_minute":0,)"
       R"("tokens_per_day":0,"concurrent_requests":0},"expires_at":null,"enabled":true,"deactivated_at":null,)"
       R"("redacted_value":")" +
-      redacted + R"(","created_at":"2023-11-14T22:13:20Z","updated_at":"2023-11-14T22:13:20Z"})";
+      redacted +
+      R"(","created_at":"2023-11-14T22:13:20Z","updated_at":"2023-11-14T22:13:20Z","provider_admin":false})";
   CHECK(rest.Call("GET", "auth-keys/k1").body == entity);
   CHECK(rest.Call("GET", "auth-keys").body ==
         R"({"auth_keys":[)" + entity + R"(],"next_page_token":""})");

@@ -75,6 +75,20 @@ TEST_CASE("what a request cost less than booked goes back to its slot") {
   CHECK(cluster[2].Free(1) == 90);
 }
 
+TEST_CASE("a booking made while the slot changes goes back to the day, but to no slot of the minute") {
+  Cluster cluster(1, {kTokens, kDaily});
+  cluster.Run(2'000);
+  std::vector<Booking> bookings = {cluster[0].Ask(0, 300), cluster[0].Ask(1, 30)};
+  cluster[0].words->slot |= kSlotOrLater;
+  REQUIRE(cluster[0].loop->Admit(bookings).kind == Kind::kAdmitted);
+  cluster.Run(1'000);
+  cluster[0].loop->Settle(bookings[0], 100);
+  cluster[0].loop->Settle(bookings[1], 10);
+  cluster.Run(1'000);
+  CHECK(cluster[0].Free(0) == 700);
+  CHECK(cluster[0].Free(1) == 90);
+}
+
 TEST_CASE("nothing goes back to a slot that has ended") {
   Cluster cluster(1, {kTokens, kDaily});
   std::vector<Booking> bookings = {cluster[0].Ask(0, 300), cluster[0].Ask(1, 30)};
