@@ -10,7 +10,7 @@ namespace {
 constexpr size_t kLocalMax = 64;
 constexpr size_t kDomainMax = 253;
 constexpr size_t kLabelMax = 63;
-constexpr size_t kFolderMax = 64;
+constexpr size_t kRemotePathMax = 78;
 
 // What follows the last dot in names such as "logo@2x.png" and "getty@tty1.service". None is a top-level domain.
 constexpr std::string_view kFileEndings[] = {
@@ -80,17 +80,26 @@ bool IsVersion(std::string_view run) {
   return true;
 }
 
-// Whether the path of a remote login follows, as git and scp write it: ":org/app.git", ":/srv".
+// Whether the path of a remote login follows, as git and scp write it: ":org/app.git", ":/srv", ":~/app". Any other
+// relative path could as well be a password.
 Match IsRemotePath(const Sight& s, size_t colon) {
   if (s.At(colon) != ':') {
     return Match::kNo;
   }
   size_t at = colon + 1;
-  while (at - colon <= kFolderMax &&
-         (IsAlnum(s.At(at)) || std::string_view("._-~").find(s.At(at)) != std::string_view::npos)) {
+  while (at - colon <= kRemotePathMax &&
+         (IsAlnum(s.At(at)) || std::string_view("._-~/").find(s.At(at)) != std::string_view::npos)) {
     ++at;
   }
-  return s.Cut(at) ? Match::kOpen : s.At(at) == '/' ? Match::kYes : Match::kNo;
+  std::string_view path = s.text.substr(colon + 1, at - colon - 1);
+  if (path.starts_with('/') || path.starts_with("~/") || path.starts_with("./")) {
+    return Match::kYes;
+  }
+  if (s.Cut(at)) {
+    return Match::kOpen;
+  }
+  path = path.substr(0, path.find_last_not_of("./") + 1);
+  return path.ends_with(".git") && path.find('/') != std::string_view::npos ? Match::kYes : Match::kNo;
 }
 
 // The domain of an address, from `domain` on.

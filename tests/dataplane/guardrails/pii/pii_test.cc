@@ -197,7 +197,8 @@ TEST_CASE("what only looks like personal data in source code stays, wherever the
   }
   for (const std::string line :
        {"<<128.0.0.1>>", "<<10.0.0.1>>", "<<192.168.1.20>>", "<<2a02::1>>", "<<ann@163.com>>", "<<digit@example.com>>",
-        "<<ann@example.com>>:secret", "<<ann@example.com>>: a/b", "<<ann@example.com>>.pdf", "<<ann@example.zip>>"}) {
+        "<<ann@example.com>>:secret", "<<ann@example.com>>: a/b", "<<ann@example.com>>:pass/word",
+        "<<ann@example.com>>:pass.git", "<<ann@example.com>>.pdf", "<<ann@example.zip>>"}) {
     const std::string text = Without(Without(line, "<<"), ">>");
     CHECK(Marked(text, kAllEntities) == line);
     CHECK(Redacted(guardrail, text, 0) == Redacted(guardrail, text, text.size()));
