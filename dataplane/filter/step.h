@@ -10,6 +10,7 @@
 #include <array>
 #include <cstdint>
 #include <functional>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -39,6 +40,11 @@ class Job {
  public:
   virtual ~Job() = default;
   virtual void Run() = 0;
+  // The most memory that Run needs besides its input and its result.
+  virtual uint64_t work_bytes() const { return 0; }
+
+  // True once the result is no longer needed; Run should then return soon. The driver sets it before Run.
+  std::function<bool()> cancelled = [] { return false; };
 };
 
 // A request to another server, or a job for another thread.
@@ -103,6 +109,11 @@ struct Request {
   std::string_view provider;
   std::string_view model_there;  // its name in the catalog
   model::Dialect dialect_there = model::Dialect::kOpenAi;
+  // Through /p/: the route of the provider's path, if the table knows it. It says where the texts are.
+  const routes::RouteInfo* known_route = nullptr;
+  bool offloads = false;  // the loop serves other keys, so even a few milliseconds of work should be a job
+
+  const routes::RouteInfo& rules() const { return known_route != nullptr ? *known_route : *route; }
 };
 
 // The request as it is about to be sent to one provider.
@@ -180,6 +191,8 @@ class Step {
   // Appends what the step's changes to the response depend on, besides the filtered request and the policy. The
   // response cache makes it a part of its key. Called after the request has passed.
   virtual void AppendCacheKey(std::string&) const {}
+  // The memory that the step keeps of a request that has passed.
+  virtual size_t held_bytes() const { return 0; }
   // The exchange is over: the step writes into its record what it did.
   virtual void Settle(model::UsageRecord& record) const { (void)record; }
   // The exchange no longer needs this step. A step that belongs to a single exchange deletes itself here.

@@ -69,6 +69,10 @@ class StepSource {
     bool budget = true;        // Features::budget
   };
   virtual Workflow WorkflowOf(const Request& /*request*/, const model::Snapshot& /*snapshot*/) const { return {}; }
+  // Whether some workflow that can apply to this user path switches budgets off.
+  virtual bool MayDisableBudgets(std::string_view /*user_path*/, const model::Snapshot& /*snapshot*/) const {
+    return false;
+  }
 };
 
 }  // namespace aurora::steps

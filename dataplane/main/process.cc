@@ -114,6 +114,7 @@ absl::Status Process::Open(std::string_view version) {
   AURORA_RETURN_IF_ERROR(OpenOps());
   StartMetering();
   metrics_ = std::make_shared<ProcessMetrics>(*metering_, *page_);
+  metrics_->SetBodyBudget(bodies_);
   TellCertificateEnds();
   registry_->Add(metrics_);
   StartPolicy();
@@ -212,7 +213,8 @@ absl::Status Process::StartWorkers() {
   ops_ = std::make_unique<probes::Ops>(loops);
   ops_->SetRoleSource([this] { return RoleNow(); });
   WatchSync();
-  const loop::ServerOptions options = OptionsFrom(config_, std::move(proxy), loops);
+  loop::ServerOptions options = OptionsFrom(config_, std::move(proxy), loops);
+  BoundBodies(options);
   for (size_t i = 0; i < loops; ++i) {
     workers_.push_back(std::make_unique<Worker>(WorkerOptions(i, options)));
   }
@@ -394,6 +396,7 @@ void Process::RetireSnapshots() {
 }
 
 void Process::Tick() {
+  SaveUnpriced();
   WatchSync();
   PublishRolePage();
   WatchRolePage();

@@ -21,6 +21,7 @@
 #include "dataplane/main/commit_watch.h"
 #include "dataplane/main/process_metrics.h"
 #include "dataplane/main/provider_trials.h"
+#include "dataplane/main/unpriced_models.h"
 #include "dataplane/telemetry/metering/writer.h"
 #include "dataplane/telemetry/otlp/exporter.h"
 #include "dataplane/routing/auth/jwt_reader.h"
@@ -102,6 +103,9 @@ class Process {
   std::function<void(std::string json)> AnswerLater(const httpd::Responder& responder);
   void AnswerExchanges(const httpd::Request& request, const httpd::Responder& responder);
   std::shared_ptr<const model::Catalog> CatalogNow();
+  void BoundBodies(loop::ServerOptions& options);
+  std::shared_ptr<const model::Snapshot> SnapshotNow();
+  void SaveUnpriced();
   void TellUnpriced(const model::UsageRecord& record);
   void AnswerLimits(const httpd::Request& request, const httpd::Responder& responder);
   void AnswerExplain(const httpd::Request& request, const httpd::Responder& responder);
@@ -119,6 +123,8 @@ class Process {
   probes::SyncGate sync_gate_;
   std::shared_ptr<loop::MetricsSource> source_;
   std::vector<std::unique_ptr<metering::UsageRing>> rings_;  // one per loop
+  std::shared_ptr<memory::BodyBudget> bodies_;
+  UnpricedModels unpriced_in_budgets_;
   std::set<std::string> unpriced_;  // models that were told to have no price; of the metering thread
   std::unique_ptr<metering::Writer> metering_;
   std::shared_ptr<ProcessMetrics> metrics_;

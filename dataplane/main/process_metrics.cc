@@ -24,6 +24,10 @@ void ProcessMetrics::CollectInto(metrics::Families& families) const {
                  page_.problem().empty() ? 1 : 0);
   families.Counter("aurora_role_page_problems_total", "Times the role page stopped being valid.", {},
                    static_cast<double>(role_page_problems_.load(std::memory_order_relaxed)));
+  families.Gauge("aurora_body_memory_bytes", "Memory that bodies in flight have reserved.", {},
+                 bodies_ == nullptr ? 0 : static_cast<double>(bodies_->used()));
+  families.Gauge("aurora_body_memory_limit_bytes", "Memory that bodies in flight may reserve.", {},
+                 bodies_ == nullptr ? 0 : static_cast<double>(bodies_->total()));
   const metering::Counters usage = writer_.counters();
   families.Counter("aurora_usage_records_written_total", "Usage records written to traffic.db.", {},
                    static_cast<double>(usage.written));

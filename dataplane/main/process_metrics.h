@@ -5,9 +5,11 @@
 
 #include <atomic>
 #include <cstdint>
+#include <memory>
 #include <mutex>
 #include <vector>
 
+#include "dataplane/base/memory/body_budget.h"
 #include "dataplane/limits/driver/budget_watch.h"
 #include "dataplane/telemetry/metering/writer.h"
 #include "dataplane/limits/ledger/report.h"
@@ -20,6 +22,8 @@ class ProcessMetrics final : public metrics::Source {
  public:
   ProcessMetrics(const metering::Writer& writer, const rolepage::DataPage& page) : writer_(writer), page_(page) {}
 
+  // Before the first collection.
+  void SetBodyBudget(std::shared_ptr<const memory::BodyBudget> bodies) { bodies_ = std::move(bodies); }
   void SetPolicyOk(bool ok) { policy_ok_ = ok; }
   void SetLeftOut(uint64_t n) { left_out_ = n; }
   void SetDecryptErrors(uint64_t n) { decrypt_errors_ = n; }
@@ -35,6 +39,7 @@ class ProcessMetrics final : public metrics::Source {
 
   const metering::Writer& writer_;
   const rolepage::DataPage& page_;
+  std::shared_ptr<const memory::BodyBudget> bodies_;
   std::atomic<bool> policy_ok_{false};
   std::atomic<uint64_t> left_out_{0};
   std::atomic<uint64_t> decrypt_errors_{0};

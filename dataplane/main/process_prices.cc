@@ -1,6 +1,7 @@
 // Process, the prices: who is told that a model has none, and how past costs are computed anew.
 #include <algorithm>
 #include <charconv>
+#include <chrono>
 #include <ctime>
 #include <vector>
 
@@ -84,8 +85,25 @@ std::shared_ptr<const model::Catalog> Process::CatalogNow() {
   return published_.empty() ? nullptr : published_.back()->catalog;
 }
 
+std::shared_ptr<const model::Snapshot> Process::SnapshotNow() {
+  const std::lock_guard lock(mutex_);
+  return published_.empty() || published_.back()->catalog == nullptr ? nullptr : published_.back();
+}
+
+void Process::SaveUnpriced() {
+  if (const std::shared_ptr<const model::Snapshot> snapshot = SnapshotNow(); snapshot != nullptr) {
+    const auto now = std::chrono::system_clock::now().time_since_epoch();
+    if (auto models = unpriced_in_budgets_.TakeChange(*snapshot, now / std::chrono::microseconds(1))) {
+      metering_->SaveUnpriced(*std::move(models));
+    }
+  }
+}
+
 // Runs on the metering thread. Models on the operator's own machines need no price.
 void Process::TellUnpriced(const model::UsageRecord& record) {
+  if (const std::shared_ptr<const model::Snapshot> snapshot = SnapshotNow(); snapshot != nullptr) {
+    unpriced_in_budgets_.Note(*snapshot, record);
+  }
   const std::string name =
       "model " + std::string(record.model.view()) + " of provider " + std::string(record.provider.view());
   if (unpriced_.size() >= kToldMax || !unpriced_.insert(name).second) {

@@ -1,7 +1,6 @@
-// Bounded decompression of a body in memory: whole, or part by part.
-// Source: gzip and zlib (RFC 1950, RFC 1952) through zlib, zstd (RFC 8878) through libzstd.
-// Thread: pure. Bounds: the output never exceeds output_bytes_max, or the room that the caller gives.
-// Errors: ResourceExhausted if the output would be larger; InvalidArgument for malformed or truncated input.
+// Inflater: decompresses a body that arrives in parts. Source: gzip and zlib (RFC 1950, RFC 1952) through zlib.
+// Thread: pure. Bounds: the output never exceeds the room that the caller gives.
+// Errors: InvalidArgument for malformed input.
 #pragma once
 
 #include <cstddef>
@@ -14,10 +13,6 @@
 #include "shared/base/status.h"
 
 namespace aurora::http {
-
-// gzip or zlib.
-absl::StatusOr<std::string> Inflate(std::string_view compressed, size_t output_bytes_max);
-absl::StatusOr<std::string> InflateZstd(std::string_view compressed, size_t output_bytes_max);
 
 // Unpacks a body that arrives in parts. It holds about 40 KiB until it is destroyed.
 class Inflater {
@@ -33,6 +28,8 @@ class Inflater {
   // Unpacks bytes from the front of `in` into `room`, removes them from `in`, and returns how many bytes it has
   // written. If they do not fill `room`, all of `in` was read.
   absl::StatusOr<size_t> Next(std::string_view& in, std::span<char> room);
+  // False: the input so far ends inside a member.
+  bool between_members() const;
   // How many bytes Next has written so far.
   uint64_t bytes_written() const { return bytes_written_; }
 

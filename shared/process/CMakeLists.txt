@@ -1,1 +1,2 @@
-aurora_module(process SOURCES process.cc DEPS aurora::base aurora::config PRIVATE_DEPS aurora::log CLI11::CLI11)
+aurora_module(process SOURCES memory_limit.cc process.cc
+  DEPS aurora::base aurora::config PRIVATE_DEPS aurora::log CLI11::CLI11)

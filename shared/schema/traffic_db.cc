@@ -116,9 +116,18 @@ CREATE TABLE IF NOT EXISTS request_text (
   answer TEXT NOT NULL
 );
 CREATE INDEX IF NOT EXISTS request_text_by_request ON request_text (request_id);
+CREATE TABLE IF NOT EXISTS unpriced_model (provider TEXT NOT NULL, model TEXT NOT NULL);
 )sql";
 
 constexpr std::array<std::string_view, kTrafficVersion> kTrafficScripts = {kVersion1, kVersion2, kVersion3};
+
+// Older programs name the columns that they write and read, so they leave this one NULL.
+absl::Status AddKeyOfTexts(sqlite::Database& db) {
+  AURORA_ASSIGN_OR_RETURN(
+      const int64_t there,
+      db.QueryInt64("SELECT count(*) FROM pragma_table_info('request_text') WHERE name = 'auth_key_id'"));
+  return there > 0 ? absl::OkStatus() : db.Execute("ALTER TABLE request_text ADD COLUMN auth_key_id TEXT");
+}
 
 }  // namespace
 
@@ -129,6 +138,7 @@ absl::StatusOr<sqlite::Database> OpenTrafficForWrite(std::string_view path, std:
   options.vfs = vfs;
   AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenOwned(path, options, kTrafficScripts));
   AURORA_RETURN_IF_ERROR(db.Execute(kTrafficAdditions));
+  AURORA_RETURN_IF_ERROR(AddKeyOfTexts(db));
   AURORA_RETURN_IF_ERROR(ExposeUsage(db));
   return db;
 }

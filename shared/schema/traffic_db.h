@@ -6,7 +6,8 @@
 //    discovered_model(provider, model, fetched_at_ms)   counter(name, value)
 //    request_audit(id, started_at_us, request_id, event, detail)
 //    discovery_error(provider, error)   the lists of models that cannot be read now
-//    request_text(id, at_us, bytes, request_id, request, answer)   what workflows with `audit` keep
+//    request_text(id, at_us, bytes, request_id, request, answer, auth_key_id)   what workflows with `audit` keep
+//    unpriced_model(provider, model)   models without a price that keys with a budget use
 // A row of request_audit without a request_id is an event of the data plane: `event` is its severity and type with a
 // space between, `detail` its text, `id` the Unix time in microseconds or slightly later. The control plane copies it
 // to its own events (controlplane/admin/usage/traffic_events.h).

@@ -1,74 +1,94 @@
 #include "shared/uv/side_thread.h"
 
-#include <algorithm>
 #include <utility>
+
+#include <unistd.h>
 
 namespace aurora::uv {
 
-SideThread::SideThread(Loop& loop) : mailbox_(loop, SIZE_MAX) {
+SideThread::SideThread(Loop& loop, size_t threads) : mailbox_(loop, SIZE_MAX), thread_count_(threads) {
   mailbox_.Unref();
 }
 
 SideThread::~SideThread() {
-  std::deque<Waiting> dropped;  // destroyed outside the lock
   {
     const std::lock_guard lock(mu_);
     over_ = true;
-    dropped.swap(jobs_);
   }
   wake_.notify_all();
-  if (thread_.joinable()) {
-    thread_.join();
+  for (std::thread& thread : threads_) {
+    thread.join();
   }
 }
 
-uint64_t SideThread::Run(Job job, Job done) {
+uint64_t SideThread::Run(Job job, Job done, uint32_t owner) {
   const uint64_t id = next_id_++;
-  done_.emplace(id, std::move(done));
+  pending_.emplace(id, Pending{owner, std::move(done)});
   {
     const std::lock_guard lock(mu_);
-    jobs_.push_back({id, std::move(job)});
+    const auto [jobs, is_new] = waiting_.try_emplace(owner);
+    jobs->second.emplace(id, std::move(job));
+    if (is_new) {
+      turns_.push_back(owner);
+    }
   }
   wake_.notify_one();
-  if (!thread_.joinable()) {
-    thread_ = std::thread([this] { Work(); });
+  while (threads_.size() < thread_count_) {
+    threads_.emplace_back([this] { Work(); });
   }
   return id;
 }
 
-void SideThread::Cancel(uint64_t id) {
-  done_.erase(id);
-  std::deque<Waiting> dropped;  // destroyed outside the lock
-  const std::lock_guard lock(mu_);
-  const auto found = std::find_if(jobs_.begin(), jobs_.end(), [id](const Waiting& one) { return one.id == id; });
-  if (found != jobs_.end()) {
-    dropped.push_back(std::move(*found));
-    jobs_.erase(found);
+void SideThread::Cancel(uint64_t id, Job ended) {
+  const auto found = pending_.find(id);
+  if (found == pending_.end()) {
+    return;
+  }
+  found->second.done = std::move(ended);
+  std::map<uint64_t, Job>::node_type dropped;  // destroyed outside the lock
+  {
+    const std::lock_guard lock(mu_);
+    if (const auto jobs = waiting_.find(found->second.owner); jobs != waiting_.end()) {
+      dropped = jobs->second.extract(id);
+    }
+  }
+  if (!dropped.empty()) {
+    dropped = {};
+    Done(id);
   }
 }
 
 void SideThread::Done(uint64_t id) {
-  if (const auto found = done_.find(id); found != done_.end()) {
-    Job done = std::move(found->second);
-    done_.erase(found);
-    done();
+  if (auto entry = pending_.extract(id); !entry.empty() && entry.mapped().done != nullptr) {
+    entry.mapped().done();
   }
 }
 
 void SideThread::Work() {
+  // Loops go first on a shared core. On Linux this concerns only the calling thread.
+  constexpr int kNicer = 5;
+  [[maybe_unused]] const int niceness = ::nice(kNicer);
   std::unique_lock lock(mu_);
   while (true) {
-    wake_.wait(lock, [this] { return over_ || !jobs_.empty(); });
+    wake_.wait(lock, [this] { return over_ || !turns_.empty(); });
     if (over_) {
       return;
     }
-    Waiting next = std::move(jobs_.front());
-    jobs_.pop_front();
-    lock.unlock();
-    next.job();
-    next.job = nullptr;
-    (void)mailbox_.Post([this, id = next.id] { Done(id); });  // never full
-    lock.lock();
+    const auto jobs = waiting_.find(turns_.front());
+    turns_.pop_front();
+    if (!jobs->second.empty()) {
+      auto next = jobs->second.extract(jobs->second.begin());
+      lock.unlock();
+      next.mapped()();
+      next.mapped() = nullptr;
+      (void)mailbox_.Post([this, id = next.key()] { Done(id); });  // never full
+      lock.lock();
+    }
+    if (jobs->second.empty()) {
+      waiting_.erase(jobs);
+    } else {
+      turns_.push_back(jobs->first);
+    }
   }
 }
 

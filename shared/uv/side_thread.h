@@ -1,5 +1,7 @@
-// SideThread: runs long computations of a loop on a thread of its own, one after the other, so that the loop's other
-// work goes on. Thread: the loop's; only the jobs run on the other one. The thread starts with the first job.
+// SideThread: runs long computations of a loop on other threads, so that the loop's other work goes on.
+// Thread: the loop's; only the jobs run on the others. The threads start with the first job.
+// Order: owners take turns. The jobs of one owner run one after the other, so with two threads no single owner can keep
+// the others waiting.
 // Always: `done` runs exactly once, never inside Run, and never after Cancel or destruction. A job that has begun runs
 // to its end, and the destructor waits for it.
 #pragma once
@@ -7,8 +9,10 @@
 #include <condition_variable>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <mutex>
 #include <thread>
+#include <vector>
 
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/any_invocable.h"
@@ -21,32 +25,36 @@ class SideThread {
  public:
   using Job = absl::AnyInvocable<void()>;
 
-  explicit SideThread(Loop& loop);
+  explicit SideThread(Loop& loop, size_t threads = 1);
   ~SideThread();
   SideThread(const SideThread&) = delete;
   SideThread& operator=(const SideThread&) = delete;
 
-  // Runs `job` on the thread, then `done` on the loop. Returns an id for Cancel.
-  uint64_t Run(Job job, Job done);
-  void Cancel(uint64_t id);
+  // Runs `job` on a thread, then `done` on the loop. Returns an id for Cancel.
+  uint64_t Run(Job job, Job done, uint32_t owner = 0);
+  // `ended` runs on the loop once the job uses nothing any more: inside this call if it has not begun.
+  void Cancel(uint64_t id, Job ended = nullptr);
 
  private:
-  struct Waiting {
-    uint64_t id;
-    Job job;
+  struct Pending {
+    uint32_t owner = 0;
+    Job done;
   };
   void Work();
   void Done(uint64_t id);
 
   Mailbox mailbox_;
-  absl::flat_hash_map<uint64_t, Job> done_;  // used on the loop's thread
-  uint64_t next_id_ = 1;                     // used on the loop's thread
-  std::thread thread_;                       // used on the loop's thread
+  const size_t thread_count_;
+  absl::flat_hash_map<uint64_t, Pending> pending_;  // used on the loop's thread
+  uint64_t next_id_ = 1;                            // used on the loop's thread
+  std::vector<std::thread> threads_;                // used on the loop's thread
 
   std::mutex mu_;
   std::condition_variable wake_;
-  std::deque<Waiting> jobs_;  // guarded by mu_
-  bool over_ = false;         // guarded by mu_
+  // The waiting jobs by owner and id. An owner is listed while it is in `turns_` or its job runs.
+  std::map<uint32_t, std::map<uint64_t, Job>> waiting_;  // guarded by mu_
+  std::deque<uint32_t> turns_;                           // guarded by mu_
+  bool over_ = false;                                    // guarded by mu_
 };
 
 }  // namespace aurora::uv

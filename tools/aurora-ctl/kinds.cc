@@ -82,6 +82,7 @@ constexpr std::array kBudgetColumns = {Column{"SCOPE", "scope"}, Column{"PERIOD"
 constexpr std::array kBudgetFlags = {
     FieldFlag{"--usd", "limit_usd", FlagForm::kNumber, "what may be spent in a period"},
     FieldFlag{"--period", "", FlagForm::kText, "hour, day, week or month (default)"},
+    FieldFlag{"--reject-unpriced", "reject_unpriced", FlagForm::kBoolean, "true: reject models without a price"},
 };
 
 constexpr std::array kCatalogColumns = {Column{"NAME", "name"}, Column{"UPDATED", "updated_at"}};

@@ -322,25 +322,30 @@ absl::StatusOr<v1::UsageEntry> FindUsage(const std::string& path, const std::str
                   "\" is in no usage log");
 }
 
-absl::Status FindTexts(const std::string& path, v1::ExplainResponse* out) {
+absl::Status FindTexts(const std::string& path, bool for_team, v1::ExplainResponse* out) {
   AURORA_ASSIGN_OR_RETURN(auto db, Open(path));
   if (db == nullptr) {
     return absl::OkStatus();
   }
-  // An older data plane has no such table.
-  AURORA_ASSIGN_OR_RETURN(const int64_t there,
-                          db->QueryInt64("SELECT count(*) FROM sqlite_schema WHERE name = 'request_text'"));
-  if (there == 0) {
+  // An older data plane lacks the table, or the column of the key.
+  AURORA_ASSIGN_OR_RETURN(
+      const int64_t columns,
+      db->QueryInt64(
+          "SELECT count(*) FROM pragma_table_info('request_text') WHERE name IN ('request_id', 'auth_key_id')"));
+  if (columns == 0) {
     return absl::OkStatus();
   }
   // Requests that one loop reads together have the same start time.
+  const std::string key = columns == 2 ? "t.auth_key_id" : "NULL";
   AURORA_ASSIGN_OR_RETURN(
       sqlite::Statement s,
-      db->Prepare("SELECT request, answer FROM request_text WHERE request_id = ?1 AND at_us = ?2 "
-                  "AND (SELECT count(*) FROM request_text WHERE request_id = ?1 AND at_us = ?2) = 1 "
-                  "AND (SELECT count(*) FROM usage WHERE id >= ?2 AND request_id = ?1 AND started_at_us = ?2) = 1"));
+      db->Prepare("SELECT request, answer FROM request_text t WHERE request_id = ?1 AND at_us = ?2 AND (" + key +
+                  " = ?3 OR " + key + " IS NULL AND NOT ?4) GROUP BY at_us HAVING count(*) = 1 AND " +
+                  "(SELECT count(*) FROM usage WHERE id >= ?2 AND request_id = ?1 AND started_at_us = ?2 AND " +
+                  "(usage.auth_key_id = ?3 OR " + key + " IS NULL)) = 1"));
   const v1::UsageEntry& row = out->served();
-  AURORA_ASSIGN_OR_RETURN(const bool found, s.BindText(1, row.request_id()).Bind(2, Micros(row.started_at())).Step());
+  s.BindText(1, row.request_id()).Bind(2, Micros(row.started_at())).BindText(3, row.auth_key_id());
+  AURORA_ASSIGN_OR_RETURN(const bool found, s.Bind(4, int64_t{for_team ? 1 : 0}).Step());
   if (found) {
     out->set_request_text(std::string(s.Text(0)));
     out->set_answer_text(std::string(s.Text(1)));
@@ -382,6 +387,23 @@ absl::StatusOr<std::vector<std::pair<std::string, std::string>>> ReportedModels(
       return models;
     }
     models.emplace_back(s.Text(0), s.Text(1));
+  }
+}
+
+absl::StatusOr<std::vector<std::string>> UnpricedModels(const std::string& path) {
+  std::vector<std::string> models;
+  AURORA_ASSIGN_OR_RETURN(auto db, Open(path));
+  if (db == nullptr) {
+    return models;
+  }
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s,
+                          db->Prepare("SELECT provider || '/' || model FROM unpriced_model ORDER BY 1"));
+  while (true) {
+    AURORA_ASSIGN_OR_RETURN(const bool more, s.Step());
+    if (!more) {
+      return models;
+    }
+    models.emplace_back(s.Text(0));
   }
 }
 

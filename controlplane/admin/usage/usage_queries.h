@@ -26,12 +26,15 @@ absl::StatusOr<v1::ListUsageResponse> UsageLog(const std::string& path, const v1
 absl::StatusOr<v1::UsageEntry> FindUsage(const std::string& path, const std::string& request_id,
                                          const std::string& user_path);
 // Adds the logged prompt and response of the usage row `out->served()`. Clients choose request ids, so texts are found
-// by id and start time. If another request shares both, nothing is added.
-absl::Status FindTexts(const std::string& path, v1::ExplainResponse* out);
+// by id, start time and key. If another request shares all three, nothing is added. Texts that an older version logged
+// have no key, so their owner is not certain and `for_team` gets none of them.
+absl::Status FindTexts(const std::string& path, bool for_team, v1::ExplainResponse* out);
 // Adds to the providers named in `out`: the number of discovered models, when they were discovered, and why the list
 // cannot be read now.
 absl::Status FillDiscovered(const std::string& path, v1::GetProviderStatusResponse* out);
 
+// The models without a price that keys with a budget use on this node, as "provider/model".
+absl::StatusOr<std::vector<std::string>> UnpricedModels(const std::string& path);
 // All pairs of provider and model that providers have reported.
 absl::StatusOr<std::vector<std::pair<std::string, std::string>>> ReportedModels(const std::string& path);
 

@@ -159,6 +159,12 @@ class BodyBuffer {
       size_ += s.size();
     }
   }
+  // Requires room for `s`. It does not touch the pool, so another thread may call it.
+  void AppendInPlace(std::string_view s) {
+    AURORA_CHECK(s.size() <= capacity_ - size_);
+    std::copy(s.begin(), s.end(), data_ + size_);
+    size_ += s.size();
+  }
   // Removes the first n bytes.
   void ConsumeFront(size_t n) {
     AURORA_DCHECK(n <= size_);
@@ -171,6 +177,12 @@ class BodyBuffer {
     size_ -= n;
   }
   void Clear() { size_ = 0; }
+  void Swap(BodyBuffer& other) {
+    std::swap(pool_, other.pool_);
+    std::swap(data_, other.data_);
+    std::swap(size_, other.size_);
+    std::swap(capacity_, other.capacity_);
+  }
   void Release() {
     if (data_ != nullptr) {
       GiveBack();

@@ -33,6 +33,33 @@ int64_t TypicalCost(const Price* price, ProviderType type) {
   return CostOf(*price, {.input = kInput, .output = kOutput});
 }
 
+const CountedLimit* FindBudget(const Snapshot& snapshot, std::string_view key_id, std::string_view user_path,
+                               bool rejecting) {
+  const auto find = [rejecting](const StringMap<CountedLimits>& table, std::string_view name) -> const CountedLimit* {
+    if (const auto limits = table.find(name); limits != table.end()) {
+      for (const CountedLimit& limit : limits->second) {
+        if (limit.unit == LimitUnit::kMicroUsd && (limit.reject_unpriced || !rejecting)) {
+          return &limit;
+        }
+      }
+    }
+    return nullptr;
+  };
+  if (snapshot.shared_limits == nullptr) {
+    return nullptr;
+  }
+  const CountedLimit* budget = find(snapshot.shared_limits->by_key, key_id);
+  for (std::string_view path = user_path; budget == nullptr && !path.empty(); path = ParentPath(path)) {
+    budget = find(snapshot.shared_limits->by_path, path);
+  }
+  return budget;
+}
+
+bool IsUnpriced(const Catalog& catalog, const Provider& provider, std::string_view model, int64_t unix_s) {
+  return !IsOwnMachine(provider.type) &&
+         PriceOf(catalog, FactsOf(catalog, provider.name, model), provider.name, model, unix_s) == nullptr;
+}
+
 const Facts* FactsOf(const Catalog& catalog, std::string_view provider, std::string_view name) {
   const auto found = catalog.model_by_qualified_name.find(std::string(provider).append("/").append(name));
   return found == catalog.model_by_qualified_name.end() ? nullptr : catalog.models[found->second].facts.get();

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "shared/base/string_map.h"
@@ -21,6 +22,7 @@ struct CountedLimit {
   LimitUnit unit = LimitUnit::kRequests;
   LimitWindow window = LimitWindow::kMinute;
   uint8_t alert_percent = 0;                // of a budget: operators are told when so much is spent; 0 = never
+  bool reject_unpriced = false;             // of a budget: it admits no request whose price is unknown
   std::shared_ptr<const std::string> path;  // whose users share it; null: it is one API key's own
 
   // How a sentence about it begins.
@@ -28,10 +30,17 @@ struct CountedLimit {
 };
 using CountedLimits = std::vector<CountedLimit>;
 
+// "/a/b" is covered by the limits of "/a/b", "/a" and "/". "": there is no path above.
+inline std::string_view ParentPath(std::string_view path) {
+  const size_t slash = path.rfind('/');
+  return path == "/" || slash == std::string_view::npos ? "" : slash == 0 ? "/" : path.substr(0, slash);
+}
+
 // Limits that cover other keys than one.
 struct SharedLimits {
   StringMap<CountedLimits> by_key;   // budgets of a key, by its id
   StringMap<CountedLimits> by_path;  // of a user path and everything below it
+  bool reject_unpriced = false;      // at least one budget does
 };
 
 }  // namespace aurora::model

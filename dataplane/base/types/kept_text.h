@@ -13,6 +13,7 @@ namespace aurora::model {
 struct KeptText {
   int64_t at_us = 0;  // Unix time
   std::string request_id;
+  std::string auth_key_id;
   std::string request;
   std::string answer;
 };

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "dataplane/guardrails/content/files.h"
+#include "shared/base/utf8.h"
 #include "shared/http/message.h"
 
 namespace aurora::guard {
@@ -100,6 +101,18 @@ bool FindFormTexts(std::string_view body, Texts& out) {
     at = end + next.size();
   }
   return true;
+}
+
+void FindFileTexts(std::string_view body, Texts& out) {
+  if (FindBatchTexts(body, true, out)) {
+    return;
+  }
+  // A model's tool can write any byte into a text, so valid UTF-8 never counts as media.
+  const FileKind kind = KindOfFile("", body);
+  out.unreadable = out.unreadable || kind == FileKind::kUnreadable;
+  if (kind == FileKind::kText || (kind == FileKind::kMedia && ValidUtf8(body) == body)) {
+    out.list.push_back({.content = body, .plain = true});
+  }
 }
 
 bool FindDownloadTexts(std::string_view body, Texts& out) {

@@ -12,5 +12,7 @@ namespace aurora::guard {
 bool FindFormTexts(std::string_view body, Texts& out);
 // A response that is the results of a batch, or plain text. False: it is neither.
 bool FindDownloadTexts(std::string_view body, Texts& out);
+// The same for a stored file, which is no stream. Media has no texts, and a binary document is unreadable.
+void FindFileTexts(std::string_view body, Texts& out);
 
 }  // namespace aurora::guard

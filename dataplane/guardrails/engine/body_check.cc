@@ -19,31 +19,37 @@ bool TooManyMessages(const Checks& checks, dialect::Json body, Report& report) {
   return false;
 }
 
-// Checks one JSON body, form or file. Appends nothing if no text changes.
-bool CheckBody(const Plan& plan, bool output, std::string_view body, Workspace& work, std::string& out,
-               Report& report) {
-  const Checks& checks = output ? plan.output : plan.input;
+// False: the body has no form that is known here.
+bool FindBodyTexts(bool output, Form form, std::string_view body, Workspace& work) {
   work.texts.Clear();
-  const bool json = work.json.Parse(body);
-  if (json) {
+  if (work.json.Parse(body)) {
     FindTexts(work.json.root(), output, work.texts);
+    return true;
   }
-  if (!json && !(output ? FindDownloadTexts(body, work.texts) : FindFormTexts(body, work.texts))) {
-    return Unreadable(plan, output, report);
+  if (form == Form::kStored) {
+    FindFileTexts(body, work.texts);
+    return true;
   }
+  return output ? FindDownloadTexts(body, work.texts) : FindFormTexts(body, work.texts);
+}
+
+// Checks the texts that were found in one JSON body, form or file. Appends nothing if no text changes.
+bool CheckTexts(const Plan& plan, bool output, std::string_view body, Workspace& work, std::string& out,
+                Report& report) {
+  const Checks& checks = output ? plan.output : plan.input;
   // If what cannot be read may pass, the other texts are still checked.
   if (work.texts.unreadable && !Unreadable(plan, output, report)) {
     return false;
   }
   report.checked = true;
-  if (!output && json && TooManyMessages(checks, work.json.root(), report)) {
+  if (!output && work.json.root() && TooManyMessages(checks, work.json.root(), report)) {
     return false;
   }
   Edits edits;
   int64_t characters = 0;
   for (const Text& text : work.texts.list) {
     const std::string_view plain = PlainOf(text, work.plain);
-    if (!CheckLength(checks, plain, characters, report)) {
+    if (work.stopped() || !CheckLength(checks, plain, characters, report)) {
       return false;
     }
     work.checked.clear();
@@ -106,7 +112,7 @@ bool CheckStream(const Plan& plan, std::string_view events, Workspace& work, std
     const std::string_view raw = events.substr(0, splitter.Next(events).bytes);
     events.remove_prefix(raw.size());
     scratch.resize(raw.size());
-    if (!check.Take(raw, llm::ParseSseEvent(raw, scratch.data()).data, out, report)) {
+    if (work.stopped() || !check.Take(raw, llm::ParseSseEvent(raw, scratch.data()).data, out, report)) {
       return false;
     }
   }
@@ -121,9 +127,11 @@ bool CheckWhole(const Plan& plan, bool output, Form form, std::string_view conte
   if (form == Form::kStream) {
     return CheckStream(plan, content, work, out, report);
   }
-  return output && content.find_first_not_of(" \t\r\n") == content.find('[')
-             ? CheckList(plan, content, work, out, report)
-             : CheckBody(plan, output, content, work, out, report);
+  if (output && form == Form::kBody && content.find_first_not_of(" \t\r\n") == content.find('[')) {
+    return CheckList(plan, content, work, out, report);
+  }
+  return FindBodyTexts(output, form, content, work) ? CheckTexts(plan, output, content, work, out, report)
+                                                    : Unreadable(plan, output, report);
 }
 
 }  // namespace aurora::guard

@@ -11,6 +11,7 @@ namespace aurora::guard {
 
 enum class Form : uint8_t {
   kBody,    // JSON, a form or a file
+  kStored,  // the same for a stored object or a download, which may be any text, or media
   kStream,  // all events of an answer
 };
 

@@ -20,17 +20,24 @@ constexpr Duration kAsideMax = Duration::Seconds(60);
 class GuardStep::Aside final : public steps::Job {
  public:
   Aside(std::shared_ptr<const model::Catalog> catalog, const Plan& plan, const Passage::Subject& subject,
-        std::string_view content)
-      : passage(std::move(catalog), plan, subject, content), large(content.size() > kAsideBytes) {}
+        std::string_view content, size_t inline_bytes_max)
+      : passage(std::move(catalog), plan, subject, content), large(content.size() > inline_bytes_max) {}
 
   void Run() override {
+    Workspace work;
+    work.cancelled = cancelled;
     state = reply ? passage.OnReply(reply->first, reply->second, work, report) : passage.Run(work, report);
+  }
+  // Copies of the longest text for each stage, and the lists of values, texts and edits.
+  uint64_t work_bytes() const override {
+    constexpr uint64_t kListBytesMax = uint64_t{192} << 20;
+    const uint64_t size = passage.content().size();
+    return 6 * size + std::min(64 * size, kListBytesMax);
   }
 
   Passage passage;
   const bool large;
   std::optional<std::pair<int, std::string>> reply;  // to the passage's question
-  Workspace work;
   Report report;
   Passage::State state = Passage::State::kDone;
 };
@@ -67,7 +74,7 @@ Verdict GuardStep::RejectAsBusy(bool output, steps::Work& work) {
 }
 
 Verdict GuardStep::Begin(const Passage::Subject& subject, std::string_view content, steps::Work& work) {
-  run_ = std::make_shared<Aside>(catalog_, plan_, subject, content);
+  run_ = std::make_shared<Aside>(catalog_, plan_, subject, content, inline_bytes_max_);
   if (run_->large) {
     run_->passage.Keep();
     return RunAside(work);
@@ -95,8 +102,12 @@ Verdict GuardStep::Act(Passage::State state, steps::Work& work) {
     case Passage::State::kDone:
       break;
   }
+  if (!passage.changed()) {
+    run_ = nullptr;
+    return Verdict::kPass;
+  }
   work.text = passage.content();
-  return passage.changed() ? Verdict::kReplace : Verdict::kPass;
+  return Verdict::kReplace;
 }
 
 Verdict GuardStep::OnReply(int status, std::string_view body, steps::Work& work) {
@@ -117,6 +128,10 @@ Verdict GuardStep::OnReply(int status, std::string_view body, steps::Work& work)
 }
 
 Verdict GuardStep::OnRequest(const steps::Request& request, steps::Work& work) {
+  inline_bytes_max_ = request.offloads ? kOffloadBytes : kAsideBytes;
+  if (request.rules().response_text == routes::ResponseText::kReadIfText) {
+    response_form_ = Form::kStored;
+  }
   if (!plan_.missing.empty()) {
     work.error = {503, "guardrail_missing",
                   work.arena.Copy("The workflow of this request needs the guardrail '" + plan_.missing +
@@ -127,8 +142,8 @@ Verdict GuardStep::OnRequest(const steps::Request& request, steps::Work& work) {
   if (request.body.empty() || (plan_.input.empty() && plan_.prompts.empty())) {
     return Verdict::kPass;
   }
-  return Begin({.route = request.route, .dialect_there = request.dialect_there, .user_path = user_path_}, request.body,
-               work);
+  return Begin({.route = &request.rules(), .dialect_there = request.dialect_there, .user_path = user_path_},
+               request.body, work);
 }
 
 Verdict GuardStep::OnEvent(const steps::Event& event, steps::Work& work) {
@@ -169,7 +184,7 @@ Verdict GuardStep::OnAnswer(int status, std::string_view body, steps::Work& work
   if (status >= 300 || body.empty()) {
     return Verdict::kPass;
   }
-  return Begin({.output = true, .user_path = user_path_}, body, work);
+  return Begin({.output = true, .form = response_form_, .user_path = user_path_}, body, work);
 }
 
 // Requests that differ only in their personal data are equal once they are redacted, but their responses are not.
@@ -179,6 +194,10 @@ void GuardStep::AppendCacheKey(std::string& key) const {
   if (std::any_of(judges.begin(), judges.end(), [](const Guardrail* one) { return one->type == Type::kWebhook; })) {
     key += user_path_;  // a webhook may decide by it
   }
+}
+
+size_t GuardStep::held_bytes() const {
+  return report_.originals.bytes() + text_.size() + (run_ == nullptr || aside_ ? 0 : run_->passage.content().size());
 }
 
 void GuardStep::Settle(model::UsageRecord& record) const {

@@ -1,5 +1,5 @@
 // GuardStep: makes one request and its answer obey a plan. Source: dataplane/filter/step.h.
-// Thread: one loop. What is larger than kAsideBytes is checked on another thread. Lifetime: the step deletes itself.
+// Thread: one loop. Large content is checked on another thread. Lifetime: the step deletes itself.
 #pragma once
 
 #include <memory>
@@ -16,6 +16,8 @@ namespace aurora::guard {
 
 // Checking this much against ten patterns and for personal data takes about a millisecond.
 inline constexpr size_t kAsideBytes = 64 * 1024;
+// With steps::Request::offloads. The worst text of this size takes a few milliseconds.
+inline constexpr size_t kOffloadBytes = 8 * 1024;
 
 class GuardStep final : public steps::Step {
  public:
@@ -31,6 +33,7 @@ class GuardStep final : public steps::Step {
   steps::Verdict OnAnswer(int status, std::string_view body, steps::Work& work) override;
   steps::Verdict OnReply(int status, std::string_view body, steps::Work& work) override;
   void AppendCacheKey(std::string& key) const override;
+  size_t held_bytes() const override;
   void Settle(model::UsageRecord& record) const override;
   void LetGo() override { delete this; }
   // The text without what pii_redact took out of the request.
@@ -52,6 +55,8 @@ class GuardStep final : public steps::Step {
   Workspace& work_;
   Report report_;  // empty while another thread has it
   std::shared_ptr<Aside> run_;
+  size_t inline_bytes_max_ = kAsideBytes;
+  Form response_form_ = Form::kBody;
   bool aside_ = false;        // another thread has `run_`
   steps::Question question_;  // that asks for it
   std::unique_ptr<StreamCheck> stream_;

@@ -9,6 +9,11 @@ std::string_view Originals::Replace(pii::Entity entity, std::string_view value) 
   if (const auto known = placeholders_.find(value); known != placeholders_.end()) {
     return known->second;
   }
+  if (values_.size() >= kValuesMax) {
+    return pii::PlaceholderOf(entity);
+  }
+  constexpr size_t kNodeBytes = 128;
+  bytes_ += 2 * (kNodeBytes + value.size());
   std::string placeholder(pii::PlaceholderOf(entity));
   placeholder.insert(placeholder.size() - 1, "_" + std::to_string(++counts_[entity]));
   values_.emplace(placeholder, value);

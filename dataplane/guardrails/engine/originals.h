@@ -16,6 +16,8 @@ namespace aurora::guard {
 class Originals {
  public:
   static constexpr size_t kPlaceholderMax = 32;
+  // Further values get a placeholder without a number, and are not restored.
+  static constexpr size_t kValuesMax = 16384;
 
   // "[EMAIL_1]". Valid as long as this object.
   std::string_view Replace(pii::Entity entity, std::string_view value);
@@ -25,6 +27,8 @@ class Originals {
   std::string TakenOutOf(std::string text) const;
   // Appends every placeholder with its value. Different originals give different bytes.
   void AppendTo(std::string& out) const;
+  // The memory that the values use, roughly.
+  size_t bytes() const { return bytes_; }
 
  private:
   using Entry = std::pair<const std::string, std::string>;
@@ -34,6 +38,7 @@ class Originals {
   std::map<std::string, std::string, std::less<>> placeholders_;  // by value
   std::map<std::string, std::string, std::less<>> values_;        // by placeholder
   std::map<pii::Entity, size_t> counts_;
+  size_t bytes_ = 0;
 };
 
 }  // namespace aurora::guard

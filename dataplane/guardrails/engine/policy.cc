@@ -75,6 +75,7 @@ void Policy::Add(Workflow workflow, const StringMap<GuardrailPtr>& by_name, Comp
     rule.plan = compiler.Compile(std::move(chosen), false, std::move(missing));
   }
   Providers& providers = workflows_[std::string(Normal(workflow.user_path))];
+  providers.disables_budgets = providers.disables_budgets || !workflow.budget;
   const std::string provider = workflow.provider;
   const std::string model = workflow.model;
   rule.workflow = std::move(workflow);
@@ -95,6 +96,16 @@ const Plan* Policy::PlanOf(std::string_view user_path) const {
     return plan != nullptr;
   });
   return plan;
+}
+
+bool Policy::MayDisableBudgets(std::string_view user_path) const {
+  bool disables = false;
+  Upwards(user_path, [&](std::string_view path) {
+    const auto found = workflows_.find(path);
+    disables = found != workflows_.end() && found->second.disables_budgets;
+    return disables;
+  });
+  return disables;
 }
 
 Choice Policy::Find(std::string_view user_path, std::string_view provider, std::string_view model) const {

@@ -27,6 +27,8 @@ class Policy {
 
   // `provider` and `model`: those of the target that is tried.
   Choice Find(std::string_view user_path, std::string_view provider, std::string_view model) const;
+  // Whether a workflow of this path or of one above it switches budgets off, for any target.
+  bool MayDisableBudgets(std::string_view user_path) const;
 
  private:
   struct Rule {
@@ -40,6 +42,7 @@ class Policy {
   struct Providers {
     std::unique_ptr<Rule> all;
     StringMap<Models> by_name;
+    bool disables_budgets = false;  // one of them does
   };
 
   void Add(Workflow workflow, const StringMap<GuardrailPtr>& by_name, Compiler& compiler);

@@ -65,6 +65,7 @@ void AnswerRecorder::Settle(model::UsageRecord& record) const {
   model::KeptText kept;
   kept.at_us = record.started_unix_us;
   kept.request_id = record.request_id.view();
+  kept.auth_key_id = record.auth_key_id.view();
   kept.request = CutText(request_, keeper_.bytes_max);
   kept.answer = CutText(guard_ == nullptr ? answer_ : guard_->WithoutOriginals(answer_), keeper_.bytes_max);
   keeper_.keep(std::move(kept));

@@ -13,6 +13,10 @@ steps::StepSource::Workflow Source::WorkflowOf(const steps::Request& request, co
   return {choice.workflow, choice.workflow == nullptr || choice.workflow->budget};
 }
 
+bool Source::MayDisableBudgets(std::string_view user_path, const model::Snapshot& snapshot) const {
+  return snapshot.catalog->guards != nullptr && snapshot.catalog->guards->MayDisableBudgets(user_path);
+}
+
 void Source::StepsFor(const steps::Request& request, const model::Snapshot& snapshot, steps::StepList& steps) {
   const Policy* policy = snapshot.catalog->guards.get();
   if (policy == nullptr) {
@@ -26,10 +30,12 @@ void Source::StepsFor(const steps::Request& request, const model::Snapshot& snap
     steps.features.budget = choice.workflow->budget;
   }
   steps.features.rules = choice.plan;
-  const bool reads_response = request.route->response_text == routes::ResponseText::kRead;
+  const routes::ResponseText response_text = request.rules().response_text;
+  const bool reads_response = response_text != routes::ResponseText::kNotRead;
   AnswerRecorder* recorder = nullptr;
   if (keeper_.keep != nullptr && choice.workflow != nullptr && choice.workflow->audit) {
-    recorder = new AnswerRecorder(keeper_, reads_response, work_);  // steps delete themselves in LetGo
+    // Steps delete themselves in LetGo.
+    recorder = new AnswerRecorder(keeper_, response_text == routes::ResponseText::kRead, work_);
     steps.Add(*recorder);
   }
   if (choice.plan != nullptr) {

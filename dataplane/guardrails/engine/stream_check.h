@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -23,6 +24,9 @@ struct Workspace {
   Texts texts;
   std::string plain;
   std::string checked;
+  std::function<bool()> cancelled;  // may be empty. True: the result will not be used, so the check may stop
+
+  bool stopped() const { return cancelled && cancelled(); }
 };
 
 // Adds the text to `characters`, those of the texts before it. False: a length limit blocks it, as `report` says.

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "shared/base/find_bytes.h"
 #include "shared/http/message.h"
 
 namespace aurora::llm {
@@ -12,13 +13,13 @@ constexpr size_t kDelimiterMax = 74;  // "--" and 70 characters, and a little
 // Whether the part's header lines name the field `model`.
 bool IsModel(std::string_view lines) {
   while (!lines.empty()) {
-    const size_t end = lines.find("\r\n");
+    const size_t end = FindBytes(lines, "\r\n");
     const std::string_view line = lines.substr(0, end);
     lines.remove_prefix(end == std::string_view::npos ? lines.size() : end + 2);
     constexpr std::string_view kName = "content-disposition:";
     if (http::StartsWithIgnoreCase(line, kName)) {
       for (const std::string_view name : {std::string_view("name=\"model\""), std::string_view("name=model")}) {
-        const size_t at = line.find(name);
+        const size_t at = FindBytes(line, name);
         // "filename=" ends in "name=" too.
         if (at != std::string_view::npos && (line[at - 1] == ' ' || line[at - 1] == ';') &&
             (at + name.size() == line.size() || line[at + name.size()] == ';')) {
@@ -34,15 +35,15 @@ bool IsModel(std::string_view lines) {
 
 MultipartScan ScanMultipart(std::string_view text) {
   MultipartScan out;
-  const size_t first = text.find("\r\n");
+  const size_t first = text.substr(0, kDelimiterMax + 2).find("\r\n");
   if (text.substr(0, 2) != "--" || first == std::string_view::npos || first > kDelimiterMax) {
     return out;
   }
   const std::string delimiter = "\r\n" + std::string(text.substr(0, first));
   size_t pos = first + 2;
   for (size_t part = 0; part < kPartsMax; ++part) {
-    const size_t head_end = text.find("\r\n\r\n", pos);
-    const size_t end = head_end == std::string_view::npos ? head_end : text.find(delimiter, head_end + 2);
+    const size_t head_end = FindBytes(text, "\r\n\r\n", pos);
+    const size_t end = head_end == std::string_view::npos ? head_end : FindBytes(text, delimiter, head_end + 2);
     if (end == std::string_view::npos || end < head_end + 4) {
       return out;
     }

@@ -56,6 +56,8 @@ enum class RequestText : uint8_t {
 // Whether guardrails and the request log read the response.
 enum class ResponseText : uint8_t {
   kRead,
+  // Stored objects, downloads and transcripts. Guardrails check whatever is text and let media pass. It is not logged.
+  kReadIfText,
   kNotRead,  // media, vectors and lists
 };
 

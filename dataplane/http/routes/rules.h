@@ -85,8 +85,16 @@ inline constexpr Rules kImage{
     RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
     Streaming::kOnRequest, KeepAlive::kNone, StreamOptions::kUnchanged};
 
-// A call of a model whose request and response this node does not interpret.
+// A call of a model whose protocol this node does not know.
 inline constexpr Rules kOpaque{
+    "POST", Handling::kRelay, ModelIn::kBody, Metering::kOpaque,
+    RequestText::kNoPrompt, ResponseText::kReadIfText,
+    Caching::kNever, Objects::kInBody, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
+    Streaming::kOnRequest, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+// The same, with sound as its response.
+inline constexpr Rules kSpeech{
     "POST", Handling::kRelay, ModelIn::kBody, Metering::kOpaque,
     RequestText::kNoPrompt, ResponseText::kNotRead,
     Caching::kNever, Objects::kInBody, ResponseStore::kUnused, Affinity::kNone,
@@ -159,6 +167,14 @@ inline constexpr Rules kPassthrough{
 // On the routes of an account, only a POST that cancels nothing can cost or run a model.
 inline constexpr Rules kAccount{
     "", Handling::kAccount, ModelIn::kPathOrBody, Metering::kOpaque,
+    RequestText::kNoPrompt, ResponseText::kReadIfText,
+    Caching::kNever, Objects::kInPathOrBody, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
+    Streaming::kOnRequest, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+// The same for media, whose downloads need not be collected for guardrails.
+inline constexpr Rules kVideo{
+    "", Handling::kAccount, ModelIn::kPathOrBody, Metering::kOpaque,
     RequestText::kNoPrompt, ResponseText::kNotRead,
     Caching::kNever, Objects::kInPathOrBody, ResponseStore::kUnused, Affinity::kNone,
     RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
@@ -167,14 +183,14 @@ inline constexpr Rules kAccount{
 // Objects that cost money but run no model.
 inline constexpr Rules kPaidStorage{
     "", Handling::kAccount, ModelIn::kOptional, Metering::kOpaque,
-    RequestText::kNoPrompt, ResponseText::kNotRead,
+    RequestText::kNoPrompt, ResponseText::kReadIfText,
     Caching::kNever, Objects::kInPathOrBody, ResponseStore::kUnused, Affinity::kNone,
     RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
     Streaming::kOnRequest, KeepAlive::kNone, StreamOptions::kUnchanged};
 
 inline constexpr Rules kFreeStorage{
     "", Handling::kAccount, ModelIn::kOptional, Metering::kFree,
-    RequestText::kNoPrompt, ResponseText::kNotRead,
+    RequestText::kNoPrompt, ResponseText::kReadIfText,
     Caching::kNever, Objects::kInPathOrBody, ResponseStore::kUnused, Affinity::kNone,
     RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
     Streaming::kOnRequest, KeepAlive::kNone, StreamOptions::kUnchanged};

@@ -51,13 +51,10 @@ Hold* Charges::Begin(const model::Snapshot& snapshot, const model::AuthKey& key,
     if (const auto own = shared->by_key.find(key.id); own != shared->by_key.end()) {
       Add(own->second, budgets, *hold);
     }
-    // "/a/b" is covered by "/a/b", "/a" and "/".
-    for (std::string_view path = key.user_path; !path.empty();) {
+    for (std::string_view path = key.user_path; !path.empty(); path = model::ParentPath(path)) {
       if (const auto found = shared->by_path.find(path); found != shared->by_path.end()) {
         Add(found->second, budgets, *hold);
       }
-      const size_t slash = path.rfind('/');
-      path = path == "/" || slash == std::string_view::npos ? "" : slash == 0 ? "/" : path.substr(0, slash);
     }
   }
   if (hold->bookings.empty()) {

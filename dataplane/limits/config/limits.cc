@@ -135,7 +135,9 @@ std::shared_ptr<model::SharedLimits> Limits::ReadShared() const {
          .window = window,
          .alert_percent = static_cast<uint8_t>(
              spec.has_alert_percent() ? std::clamp<int64_t>(spec.alert_percent(), 0, 100) : kAlertPercent),
+         .reject_unpriced = spec.reject_unpriced(),
          .path = of_key ? nullptr : std::make_shared<const std::string>(name)});
+    shared->reject_unpriced = shared->reject_unpriced || spec.reject_unpriced();
   }
   for (const auto& [id, bytes] : rate_limits_) {
     v1::RateLimitSpec spec;

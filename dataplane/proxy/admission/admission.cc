@@ -113,13 +113,37 @@ Rejected Admission::Foresee(Reservation& reservation, model::UsageRecord& record
   return std::nullopt;
 }
 
-Rejected Admission::PrecheckEarly(bool spends_tokens, Reservation& reservation, model::UsageRecord& record) const {
-  if (!reservation.Open(*environment_.charges, *snapshot_, key(), false)) {
+// Whether the key may use a model that is known to cost nothing.
+bool Admission::HasFreeModel() const {
+  const auto own_machine = [this](const model::Provider& provider) {
+    return model::IsOwnMachine(provider.type) && policy::ProviderAllowed(key(), provider.name);
+  };
+  const auto free = [this](const model::Model& listed) {
+    const model::Provider& provider = catalog().providers[listed.provider_index];
+    const model::Price* price =
+        model::PriceOf(catalog(), listed.facts.get(), provider.name, listed.id, environment_.unix_us / 1'000'000);
+    return model::TypicalCost(price, provider.type) == 0 && policy::ProviderAllowed(key(), provider.name);
+  };
+  return std::any_of(catalog().providers.begin(), catalog().providers.end(), own_machine) ||
+         std::any_of(catalog().models.begin(), catalog().models.end(), free);
+}
+
+Rejected Admission::PrecheckEarly(routes::Metering metering, Reservation& reservation,
+                                  model::UsageRecord& record) const {
+  const bool costs = metering != routes::Metering::kFree;
+  const bool budgets =
+      costs && (environment_.steps == nullptr || !environment_.steps->MayDisableBudgets(key().user_path, *snapshot_));
+  if (!reservation.Open(*environment_.charges, *snapshot_, key(), budgets)) {
     return std::nullopt;
   }
   charges::Hold& hold = reservation.hold();
   for (size_t i = 0; i < hold.bookings.size(); ++i) {
-    hold.bookings[i].units = spends_tokens || hold.limits[i]->unit != model::LimitUnit::kTokens ? 1 : 0;
+    const model::CountedLimit& limit = *hold.limits[i];
+    bool takes = costs || limit.unit != model::LimitUnit::kTokens;
+    if (limit.unit == model::LimitUnit::kMicroUsd && metering != routes::Metering::kOpaque) {
+      takes = environment_.charges->Left(limit) == 0 && !HasFreeModel();
+    }
+    hold.bookings[i].units = takes ? 1 : 0;
   }
   return Foresee(reservation, record);
 }

@@ -82,6 +82,12 @@ class Admission {
   Rejected CheckOtherModels(const routing::Route& route, std::string_view json_body, std::string_view asked,
                             bool has_model) const;
 
+  // Whether CheckPrices can reject any request.
+  bool needs_prices() const { return snapshot_->shared_limits != nullptr && snapshot_->shared_limits->reject_unpriced; }
+  // For a request that can cost. Under a budget with reject_unpriced, it removes the targets at which the model, or
+  // another one that the body names, has no price, and rejects the request if none is left.
+  Rejected CheckPrices(routing::Route& route, std::string_view json_body, std::string_view asked, bool has_model) const;
+
   // Then the workflow: adds its filters to `filters`, and switches off the features that it disables.
   void ApplyWorkflow(const steps::Request& request, steps::StepList& filters, model::UsageRecord& record) const;
 
@@ -90,8 +96,8 @@ class Admission {
   }
 
   // These two reject what Reserve would certainly reject now, to spare the request the work before it. They take
-  // nothing. The early one needs no body; it leaves out budgets, which depend on the model and the workflow.
-  Rejected PrecheckEarly(bool spends_tokens, Reservation& reservation, model::UsageRecord& record) const;
+  // nothing. The early one needs no body. It leaves out budgets if a workflow or a free model may exempt the request.
+  Rejected PrecheckEarly(routes::Metering metering, Reservation& reservation, model::UsageRecord& record) const;
   Rejected Precheck(const Demand& demand, Reservation& reservation, model::UsageRecord& record) const;
   // Last the limits. If the result is empty and `reservation` is held but not granted, other nodes have yet to confirm
   // their counts; call it again after kReserveAgain.
@@ -109,6 +115,7 @@ class Admission {
 
  private:
   bool Estimate(const Demand& demand, Reservation& reservation, int64_t unix_us) const;
+  bool HasFreeModel() const;
   Rejected Foresee(Reservation& reservation, model::UsageRecord& record) const;
   Rejection OverLimit(const charges::Refusal& refusal, model::UsageRecord& record) const;
   Rejected CheckModel(const model::Provider& provider, std::string_view model) const;

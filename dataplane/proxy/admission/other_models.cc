@@ -2,20 +2,15 @@
 
 #include <algorithm>
 #include <array>
-#include <cstring>
 
 #include "dataplane/translate/ir/json.h"
 #include "dataplane/translate/ir/json_writer.h"
+#include "shared/base/find_bytes.h"
 
 namespace aurora::admission {
 namespace {
 
 using dialect::Json;
-
-size_t FindBytes(std::string_view text, std::string_view part, size_t from = 0) {
-  const void* const hit = ::memmem(text.data() + from, text.size() - from, part.data(), part.size());
-  return hit == nullptr ? std::string_view::npos : static_cast<size_t>(static_cast<const char*>(hit) - text.data());
-}
 
 // Names are compared after their escapes are decoded, as the provider does.
 std::string Decoded(std::string_view text) {

@@ -1,8 +1,8 @@
 aurora_module(proxy_exchange
-  SOURCES ending.cc exchange.cc filter_chain.cc object_flow.cc policy_flow.cc request_flow.cc tracer.cc
+  SOURCES body_flow.cc ending.cc exchange.cc filter_chain.cc object_flow.cc policy_flow.cc request_flow.cc tracer.cc
           upstream_flow.cc
           attempts/attempts.cc attempts/errors.cc attempts/retry.cc attempts/text_calls.cc attempts/upstream_request.cc
-          request/client_request.cc request/model_list.cc request/scan.cc
+          request/body_jobs.cc request/client_request.cc request/model_list.cc request/scan.cc
           response/cache_lookup.cc response/client_response.cc response/relay_events.cc response/response_relay.cc
   DEPS aurora::base aurora::base_memory aurora::base_types aurora::cache aurora::crypto aurora::filter aurora::http
        aurora::http_headers aurora::http_payload aurora::http_response_writer aurora::objects_isolation aurora::proxy_admission

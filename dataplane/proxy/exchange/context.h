@@ -19,6 +19,7 @@ class Cors;  // which web pages may call (dataplane/http/headers/cors.h)
 }
 
 namespace aurora::memory {
+class BodyBudget;
 class BufferPool;
 }
 
@@ -43,6 +44,7 @@ struct Options {
   uint64_t kept_bytes_max = 256u << 20;
   Duration body_timeout = Duration::Seconds(60);
   Duration keepalive_comment = Duration::Seconds(15);  // time between SSE comments while no token has arrived
+  bool offloads = false;  // large bodies are decompressed, scanned and translated as jobs (Outbox::ask)
   bool revoke_running_streams = true;
   bool fetches_files = true;      // for providers that take no addresses (dataplane/translate/file_fetch/fetch.h)
   bool public_files_only = true;  // from public addresses
@@ -58,6 +60,7 @@ struct Context : admission::Environment {
   uint64_t admitted_ns = 0;     // CLOCK_BOOTTIME of the latest Look() that let a request through to a provider
   Rng rng{1};
   memory::BufferPool* buffers = nullptr;  // its buffers have the padding that simdjson needs
+  memory::BodyBudget* bodies = nullptr;   // of all loops; null: bodies in flight are not counted
   Tools* tools = nullptr;
   cache::Answers* cache = nullptr;  // null: no answer is kept for later requests
   objects::Ledger* ledger = nullptr;  // null: the owners of new stored objects are not recorded

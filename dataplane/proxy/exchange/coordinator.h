@@ -9,6 +9,7 @@
 #include <memory>
 #include <string_view>
 
+#include "dataplane/base/memory/body_budget.h"
 #include "dataplane/objects/isolation/object_access.h"
 #include "dataplane/proxy/admission/admission.h"
 #include "dataplane/proxy/exchange/attempts/attempts.h"
@@ -58,9 +59,32 @@ class Exchange::Coordinator {
     const void* applied = nullptr;  // the workflow whose filters have run
     bool budget = false;            // at least one of them has budgets on
     bool switched = false;          // the first one has been replaced
+    bool restoring = false;         // the request gets `body` back, for another workflow
   };
 
+  // A job on another thread, and what follows it.
+  struct Offload {
+    steps::Question question;
+    void (Coordinator::*then)(steps::Job& job, Outbox& out) = nullptr;
+  };
+
+  // dataplane/proxy/exchange/body_flow.cc
+  bool AwaitMemory(Outbox& out);
+  bool FitMemory(uint64_t bytes, Outbox& out);
+  void FitResponseMemory(Outbox& out);
+  void ContinueBody(Outbox& out);
+  void Decompress(Outbox& out);
+  void OnDecompressed(steps::Job& job, Outbox& out);
+  bool OffloadScan(void (Coordinator::*then)(steps::Job&, Outbox&), Outbox& out);
+  void OnScanned(steps::Job& job, Outbox& out);
+  void OnRescanned(steps::Job& job, Outbox& out);
+  bool Translate(Outbox& out);
+  void OnTranslateJob(steps::Job& job, Outbox& out);
+  void RunOffloaded(std::shared_ptr<steps::Job> job, void (Coordinator::*then)(steps::Job&, Outbox&), Outbox& out);
+  void OnOffloaded(bool in_time, Outbox& out);
+
   // dataplane/proxy/exchange/request_flow.cc
+  void RouteAndFilter(Outbox& out);
   bool AnswerPreflight(const http::Head& head, Outbox& out);
   void AnswerModels(std::string_view path, Outbox& out);
   Rejected AdmitEarly(const http::Head& head, const heads::Match& match);
@@ -77,10 +101,12 @@ class Exchange::Coordinator {
   void BeginWorkflow(Outbox& out);
   void RunWorkflow(Outbox& out);
   bool SwitchWorkflow(Outbox& out);
-  Rejected ReplaceBody(std::string_view body);
+  void ReplaceBody(std::string_view body, Outbox& out);
+  void OnBodyReplaced(Outbox& out);
+  Rejected Rescan();
   void OnRequestFiltered(Filtered filtered, Outbox& out);
   void Proceed(Outbox& out);
-  Rejected PrecheckHeaders(const http::Head& head);
+  Rejected PrecheckHeaders(const heads::Match& match);
   admission::Demand Demand(bool cached) const;
   bool Reserve(Outbox& out);
   void AddLimitHeaders();
@@ -89,6 +115,7 @@ class Exchange::Coordinator {
   void StartAttempt(Outbox& out);
   void RecordTarget();
   void ContinueAttempt(Outbox& out);
+  void SendAttempt(Outbox& out);
   bool OnTranslated(translation::Translation& translation, Outbox& out);
   void Dial(Outbox& out);
   bool PassGate(Outbox& out);
@@ -141,6 +168,8 @@ class Exchange::Coordinator {
   ResponseRelay relay_{context_, request_, filters_, client_, record(), tracer_};
   std::unique_ptr<Workflows> workflows_;  // null: all targets have the same one
   std::unique_ptr<steps::Calls> calls_;   // in kFetch and kCalls
+  std::unique_ptr<Offload> offload_;      // in kOffload, and after a request has ended in that phase
+  memory::BodyLease lease_;
 };
 
 }  // namespace aurora::exchange

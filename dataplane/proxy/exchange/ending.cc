@@ -27,6 +27,10 @@ void Exchange::Coordinator::OnTimeout(Outbox& out) {
       StopReading();
       Reject(admission::ClientError(408, "request_timeout", "The body did not arrive in time."), out);
       return;
+    case Phase::kAwaitMemory:
+      ContinueBody(out);
+      return;
+    case Phase::kOffload:
     case Phase::kAsk:
       OnReplied(0, "", out);
       return;
@@ -191,6 +195,9 @@ void Exchange::Coordinator::Respond(int status, std::string_view body, std::stri
 void Exchange::Coordinator::Responded(model::Outcome outcome, Outbox& out) {
   attempts_.Drop(out);
   if (request_.expects_more()) {
+    out.resume_client = out.resume_client || phase_ == Phase::kAwaitMemory;
+    request_.Release(false);
+    lease_.Release();
     record().outcome = outcome;
     Await(Phase::kSwallow, Duration::Seconds(2));
     return;

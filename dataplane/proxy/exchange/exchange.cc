@@ -2,6 +2,7 @@
 
 #include <memory>
 
+#include "dataplane/proxy/admission/body_memory.h"
 #include "dataplane/proxy/exchange/coordinator.h"
 
 namespace aurora::exchange {
@@ -36,6 +37,18 @@ std::string_view Exchange::held_body() const { return coordinator_->request_.bod
 bool Exchange::inflated() const { return coordinator_->request_.compressed(); }
 const model::SecretHash& Exchange::key_hash() const { return coordinator_->admission_.key_hash(); }
 model::Dialect Exchange::dialect() const { return coordinator_->client_.dialect(); }
+memory::BodyLease& Exchange::lease() { return coordinator_->lease_; }
+uint32_t Exchange::key_share() const {
+  return coordinator_->admission_.authenticated() ? admission::ShareOf(key_hash()) : 0;
+}
+bool Exchange::reads_in_bulk() const {
+  constexpr uint64_t kBulkBytes = uint64_t{256} << 10;
+  const Coordinator& c = *coordinator_;
+  return c.phase_ == Phase::kSwallow || (c.phase_ == Phase::kReadBody && c.request_.expected_bytes() > kBulkBytes);
+}
+bool Exchange::awaits_body() const {
+  return coordinator_->phase_ == Phase::kReadBody || coordinator_->phase_ == Phase::kAwaitMemory;
+}
 
 void Exchange::UpstreamFailed(UpstreamFailure failure, std::string_view detail, Outbox& out) {
   coordinator_->Enter(out).OnUpstreamFailed(failure, detail, out);

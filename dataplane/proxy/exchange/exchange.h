@@ -9,7 +9,7 @@
 // and the rest of the request is dropped. In kFinished the record is final. Steps (dataplane/filter) see the request
 // after kReadBody and the answer in kRelay. The driver parses with http::Decoder, calls one or more of the methods
 // below with the same Outbox, drains it, and sets its timer to NextDeadline(). After `finished` it may call Reset() and
-// reuse the object.
+// reuse the object, but not before a job of Outbox::ask has ended.
 #pragma once
 
 #include <cstdint>
@@ -17,6 +17,7 @@
 #include <span>
 #include <string_view>
 
+#include "dataplane/base/memory/body_budget.h"
 #include "dataplane/http/response_writer/answer_writer.h"
 #include "dataplane/proxy/exchange/context.h"
 #include "dataplane/proxy/exchange/outbox.h"
@@ -56,6 +57,14 @@ class Exchange {
   bool inflated() const;
   const model::SecretHash& key_hash() const;
   model::Dialect dialect() const;
+  // What the request holds of Context::bodies. The driver may take it over for a response that is still queued.
+  memory::BodyLease& lease();
+  // The request is admitted, and RequestEnd or Tick will start the work on its body.
+  bool awaits_body() const;
+  // A long body is arriving, or the rest of a rejected one.
+  bool reads_in_bulk() const;
+  // admission::ShareOf the caller's key; 0 if it has none.
+  uint32_t key_share() const;
   void UpstreamFailed(UpstreamFailure failure, std::string_view detail, Outbox& out);
   void ResponseHead(const http::Head& head, Outbox& out);
   void ResponseBody(std::string_view bytes, Outbox& out);

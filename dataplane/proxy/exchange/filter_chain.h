@@ -62,6 +62,15 @@ class FilterChain {
     return key;
   }
 
+  // The memory that the policy's filters keep of the request.
+  size_t held_bytes() const {
+    size_t bytes = 0;
+    for (int i = 0; i < policy_count_; ++i) {
+      bytes += At(i).held_bytes();
+    }
+    return bytes;
+  }
+
   // Removes the filters of the previous attempt. Null: this one is not translated.
   void SetTranslation(std::unique_ptr<translation::Translation> translation) {
     list_.Keep(policy_count_);

@@ -31,7 +31,11 @@ Rejected Exchange::Coordinator::AdmitObjects() {
   if (unsealed.target.has_value()) {
     request_.ReplaceTarget(*unsealed.target);
   }
-  return unsealed.body.has_value() ? ReplaceBody(*unsealed.body) : std::nullopt;
+  if (!unsealed.body.has_value()) {
+    return std::nullopt;
+  }
+  request_.ReplaceBody(*unsealed.body);
+  return Rescan();
 }
 
 void Exchange::Coordinator::AddObjectFilters() {

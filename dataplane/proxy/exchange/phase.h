@@ -9,6 +9,8 @@ namespace aurora::exchange {
 enum class Phase : uint8_t {
   kIdle,        // no request yet
   kReadBody,    // admitted; the body is arriving
+  kAwaitMemory,  // the body waits for its part of the budget for bodies in flight
+  kOffload,     // another thread works on the body
   kAsk,         // a step has asked another server about the request
   kFetch,       // files are fetched that the provider cannot fetch itself
   kCalls,       // several requests run at the provider, and make up one answer
@@ -23,9 +25,9 @@ enum class Phase : uint8_t {
 };
 
 constexpr std::string_view NameOf(Phase phase) {
-  constexpr std::string_view kNames[] = {"idle",       "read_body", "ask",     "fetch", "calls",       "dial",
-                                         "await_head", "discard",   "backoff", "relay", "handed_over", "swallow",
-                                         "finished"};
+  constexpr std::string_view kNames[] = {"idle",    "read_body", "await_memory", "offload", "ask",
+                                         "fetch",   "calls",     "dial",         "await_head", "discard",
+                                         "backoff", "relay",     "handed_over",  "swallow", "finished"};
   return kNames[static_cast<size_t>(phase)];
 }
 

@@ -1,5 +1,8 @@
 // From the request's targets to the point where it may be sent: the workflow, the cache and the limits.
+#include <utility>
+
 #include "dataplane/proxy/exchange/coordinator.h"
+#include "shared/http/url.h"
 
 namespace aurora::exchange {
 
@@ -13,7 +16,9 @@ steps::Request Exchange::Coordinator::FilterInput(const routing::Candidate& targ
           .key = &admission_.key(),
           .provider = provider.name,
           .model_there = routing::ModelName(catalog, target, request_.model()),
-          .dialect_there = provider.dialect};
+          .dialect_there = provider.dialect,
+          .known_route = &request_.rules(),
+          .offloads = context_.options.offloads};
 }
 
 void Exchange::Coordinator::BeginWorkflow(Outbox& out) {
@@ -68,18 +73,37 @@ bool Exchange::Coordinator::SwitchWorkflow(Outbox& out) {
   workflows_->switched = true;
   attempts_.Cancel();
   filters_.Clear();
-  if (const Rejected rejected = ReplaceBody(workflows_->body.view())) {
-    Reject(*rejected, out);
-  } else {
-    RunWorkflow(out);
-  }
+  workflows_->restoring = true;
+  ReplaceBody(workflows_->body.view(), out);
   return true;
 }
 
-// The targets stay unless the new body names another model.
-Rejected Exchange::Coordinator::ReplaceBody(std::string_view body) {
-  const std::string_view model = context_.arena->Copy(request_.model());
+void Exchange::Coordinator::ReplaceBody(std::string_view body, Outbox& out) {
   request_.ReplaceBody(body);
+  if (FitMemory(0, out) && !OffloadScan(&Coordinator::OnRescanned, out)) {
+    OnBodyReplaced(out);
+  }
+}
+
+void Exchange::Coordinator::OnBodyReplaced(Outbox& out) {
+  const bool restored = workflows_ != nullptr && std::exchange(workflows_->restoring, false);
+  if (const Rejected rejected = Rescan()) {
+    Reject(*rejected, out);
+    return;
+  }
+  if (workflows_ != nullptr && workflows_->switched) {
+    RecordTarget();  // if its workflow rejects the request, the log names this target and not the one that failed
+  }
+  if (restored) {
+    RunWorkflow(out);
+  } else {
+    OnRequestFiltered(filters_.ContinueRequest(FilterInput(attempts_.target())), out);
+  }
+}
+
+// The targets stay unless the new body names another model.
+Rejected Exchange::Coordinator::Rescan() {
+  const std::string_view model = context_.arena->Copy(request_.model());
   if (!request_.by_model()) {
     return admission_.CheckModels(attempts_.route(), request_.FindModels(record()));
   }
@@ -97,18 +121,14 @@ Rejected Exchange::Coordinator::ReplaceBody(std::string_view body) {
 }
 
 void Exchange::Coordinator::OnRequestFiltered(Filtered filtered, Outbox& out) {
-  for (; filtered.kind == Filtered::kReplace; filtered = filters_.ContinueRequest(FilterInput(attempts_.target()))) {
-    if (const Rejected rejected = ReplaceBody(filtered.text)) {
-      Reject(*rejected, out);
-      return;
-    }
-  }
-  if (filtered.kind == Filtered::kBlock) {
+  if (filtered.kind == Filtered::kReplace) {
+    ReplaceBody(filtered.text, out);
+  } else if (filtered.kind == Filtered::kBlock) {
     Reject(filters_.rejection(), out);
   } else if (filtered.kind == Filtered::kAsk) {
     Await(Phase::kAsk, filtered.question->timeout);
     out.ask = filtered.question;
-  } else {
+  } else if (FitMemory(0, out)) {
     if (!filters_.features().fallback && request_.by_model()) {
       attempts_.DisableFallback();
     }
@@ -142,15 +162,23 @@ void Exchange::Coordinator::Proceed(Outbox& out) {
   StartAttempt(out);
 }
 
-// A key that is over its limit gets 429 before a large body is received or any body is decompressed. For a small one
-// the check would cost more than it saves.
-Rejected Exchange::Coordinator::PrecheckHeaders(const http::Head& head) {
-  constexpr uint64_t kSmallBytes = 64 * 1024;
-  if (!request_.compressed() && head.body != http::Head::Body::kChunked && head.content_length <= kSmallBytes) {
+// Rejects what can be rejected before a large body is received or any body is decompressed.
+Rejected Exchange::Coordinator::PrecheckHeaders(const heads::Match& match) {
+  std::string_view path = match.path;
+  if (request_.route().handling == routes::Handling::kPassthrough && http::IsSafePath(path)) {
+    const std::string_view provider = path.substr(3, path.find('/', 3) - 3);
+    path.remove_prefix(3 + provider.size());
+    routing::Route route;
+    if (Rejected rejected = admission_.RouteToProvider(provider, route, record())) {
+      return rejected;
+    }
+  }
+  if (!admission_.has_limits()) {
     return std::nullopt;
   }
-  const bool spends_tokens = request_.metering() != routes::Metering::kFree && context_.cache == nullptr;
-  Rejected rejected = admission_.PrecheckEarly(spends_tokens, settlement_.reservation(), record());
+  const bool may_be_cached = context_.cache != nullptr && request_.route().caching != routes::Caching::kNever;
+  Rejected rejected = admission_.PrecheckEarly(may_be_cached ? routes::Metering::kFree : request_.MeteringOf(path),
+                                               settlement_.reservation(), record());
   AddLimitHeaders();
   return rejected;
 }

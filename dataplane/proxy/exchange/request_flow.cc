@@ -30,10 +30,12 @@ void Exchange::Coordinator::OnRequestHead(const http::Head& head, Outbox& out) {
     Reject(*rejected, out);
   } else if (request_.route().handling == routes::Handling::kModels) {
     AnswerModels(match.path, out);
-  } else if (const Rejected over = admission_.has_limits() ? PrecheckHeaders(head) : std::nullopt) {
+  } else if (const Rejected over = request_.IsCostly(head) ? PrecheckHeaders(match) : std::nullopt) {
     Reject(*over, out);
   } else if (const Rejected malformed = request_.Accept(head, match, tracer_.sends_own_context())) {
     Reject(*malformed, out);
+  } else if (request_.expected_bytes() > memory::kUncountedBytes) {
+    ContinueBody(out);
   } else {
     deadline_ = request_.BodyDeadline();
     if (request_.TakeContinue()) {
@@ -94,14 +96,18 @@ void Exchange::Coordinator::OnRequestBody(std::string_view bytes, Outbox& out) {
   if (phase_ == Phase::kSwallow && !request_.Skip(bytes.size())) {
     Hangup(out);
   }
-  if (phase_ != Phase::kReadBody) {
+  if (phase_ != Phase::kReadBody && phase_ != Phase::kAwaitMemory) {
     return;
   }
   record().request_bytes += bytes.size();
-  deadline_ = request_.BodyDeadline();
   if (const Rejected rejected = request_.Append(bytes)) {
     client_.CloseConnection();
     Reject(*rejected, out);
+  } else if (phase_ == Phase::kReadBody) {
+    deadline_ = request_.BodyDeadline();
+    if (request_.all().size() > memory::kUncountedBytes) {
+      AwaitMemory(out);  // a chunked body has not announced its size
+    }
   }
 }
 
@@ -113,12 +119,14 @@ void Exchange::Coordinator::OnRequestEnd(Outbox& out) {
   if (phase_ != Phase::kReadBody) {
     return;
   }
-  if (request_.compressed()) {
-    if (const Rejected rejected = request_.Decompress()) {
-      Reject(*rejected, out);
-      return;
-    }
+  if (request_.compressed() || request_.all().size() > memory::kUncountedBytes) {
+    ContinueBody(out);
+  } else {
+    RouteAndFilter(out);
   }
+}
+
+void Exchange::Coordinator::RouteAndFilter(Outbox& out) {
   context_.health->RequestStarted(context_.now);
   if (const Rejected rejected = Route()) {
     Reject(*rejected, out);
@@ -136,6 +144,12 @@ void Exchange::Coordinator::OnRequestEnd(Outbox& out) {
 Rejected Exchange::Coordinator::Route() {
   if (Rejected rejected = request_.by_model() ? RouteByModel() : RouteByPath()) {
     return rejected;
+  }
+  if (admission_.needs_prices() && request_.metering() != routes::Metering::kFree) [[unlikely]] {
+    if (Rejected rejected = admission_.CheckPrices(attempts_.mutable_route(), request_.json(), request_.model(),
+                                                   request_.body_has_model())) {
+      return rejected;
+    }
   }
   return admission_.CheckOtherModels(attempts_.route(), request_.json(), request_.model(), request_.body_has_model());
 }

@@ -4,6 +4,7 @@
 
 #include "dataplane/translate/translator/translate.h"
 #include "dataplane/http/payload/json_parser.h"
+#include "dataplane/http/payload/json_scan.h"
 #include "shared/crypto/sha256.h"
 
 namespace aurora::policy {
@@ -15,6 +16,8 @@ namespace aurora::exchange {
 struct Tools {
   crypto::Sha256 sha256;
   llm::JsonParser json;
+  // Set within one callback: a job has scanned the body of the current request, so `json` need not.
+  const llm::RequestScan* scanned = nullptr;
   dialect::Workspace translation;
   policy::JwtReader* jwt = nullptr;  // null: clients send API keys only
 };

@@ -71,11 +71,15 @@ void Exchange::Coordinator::RecordTarget() {
 // Also after the files that the provider needs were fetched.
 void Exchange::Coordinator::ContinueAttempt(Outbox& out) {
   if (request_.by_model()) {
-    const int64_t output_max = attempts_.model() == nullptr ? 0 : attempts_.model()->output_max;
-    filters_.SetTranslation(MayNeedTranslation(request_, *attempts_.provider())
-                                ? Translate(context_, request_, destination(), output_max)
-                                : nullptr);
+    filters_.SetTranslation(nullptr);
+    if (MayNeedTranslation(request_, *attempts_.provider()) && !Translate(out)) {
+      return;
+    }
   }
+  SendAttempt(out);
+}
+
+void Exchange::Coordinator::SendAttempt(Outbox& out) {
   translation::Translation* const translation = filters_.translation();
   if (translation != nullptr && !OnTranslated(*translation, out)) {
     return;
@@ -98,6 +102,9 @@ void Exchange::Coordinator::ContinueAttempt(Outbox& out) {
 
 // False: the translation is not sent. It needs files first, the provider cannot serve it, or no provider is needed.
 bool Exchange::Coordinator::OnTranslated(translation::Translation& translation, Outbox& out) {
+  if (!FitMemory(2 * translation.request_bytes(), out)) {  // it is copied into the socket's write queue
+    return false;
+  }
   if (translation.waits()) {
     const uint64_t most = context_.options.body_bytes_max;
     const files::Rules rules{.bytes_max = most - std::min<uint64_t>(most, request_.body().size()),
@@ -272,6 +279,9 @@ void Exchange::Coordinator::OnResponseBody(std::string_view bytes, Outbox& out) 
     const ResponseRelay::Result result = relay_.OnBody(bytes, out);
     settlement_.Progress(relay_.unreported_output());
     OnRelayed(result, out);
+    if ((lease_.bytes() > 0 || relay_.held_bytes() > memory::kUncountedBytes) && phase_ == Phase::kRelay) [[unlikely]] {
+      FitResponseMemory(out);
+    }
   } else if (phase_ == Phase::kDiscard) {
     discard_left_ -= static_cast<uint32_t>(std::min<size_t>(discard_left_, bytes.size()));
     if (discard_left_ == 0) {
@@ -299,6 +309,8 @@ void Exchange::Coordinator::OnReplied(int status, std::string_view body, Outbox&
   if (phase_ == Phase::kAsk) {
     phase_ = Phase::kReadBody;
     OnRequestFiltered(filters_.OnRequestReply(status, body, FilterInput(attempts_.target())), out);
+  } else if (phase_ == Phase::kOffload) {
+    OnOffloaded(status != 0, out);
   } else if (phase_ == Phase::kRelay && filters_.waiting()) {
     OnRelayed(relay_.OnReply(status, body, out), out);
   }

@@ -256,6 +256,8 @@ Explanation Explain(const exchange::Context& loop, const Asked& asked) {
   context.health = &health;
   context.gate = nullptr;
   context.charges = nullptr;
+  context.bodies = nullptr;
+  context.options.offloads = false;
   context.snapshot = WithSecret(*loop.snapshot, key);
   std::unique_ptr<Peek> peek;
   if (loop.cache != nullptr) {

@@ -7,6 +7,7 @@
 
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/proxy/admission/admission.h"
+#include "dataplane/proxy/admission/body_memory.h"
 #include "shared/base/check.h"
 #include "shared/http/encoder.h"
 
@@ -50,12 +51,35 @@ void Forward::Begin(Arrival arrival, bool greeted, Outbox& out) {
   if (head_.expect_continue() && !head_.old_client() && !greeted) {
     out.client.Add(http::kContinue);
   }
+  if (!AwaitMemory(out)) {
+    return;
+  }
   if (arrival == Arrival::kForward) {
     Dial(out);
   } else {
     hold_until_ = deps_.context.now + deps_.rules.hold;
     Hold(Instant::Never(), out);
   }
+}
+
+// False: the request waits for its part of the budget for bodies in flight, or has been rejected.
+bool Forward::AwaitMemory(Outbox& out) {
+  const bool chunked = head_.body() == http::Head::Body::kChunked;
+  const uint64_t bytes = chunked ? kReplayMax : std::min<uint64_t>(head_.content_length(), kReplayMax);
+  if (bytes <= memory::kUncountedBytes) {
+    return true;
+  }
+  lease_.Open(deps_.context.bodies, admission::ShareOf(sha256_));
+  const memory::Grant grant = lease_.Request(bytes + std::min<uint64_t>(bytes, kBufferMax), deps_.context.now);
+  if (grant == memory::Grant::kWait) {
+    state_ = State::kAwaitMemory;
+    deadline_ = lease_.RetryAt(deps_.context.now);
+    out.pause_client = true;
+  } else if (grant != memory::Grant::kGranted) {
+    const admission::Rejection rejection = admission::NoBodyMemory(grant);
+    Fail(rejection.error, "Retry-After: 1\r\nx-aurora-not-executed: 1\r\n", Ending::kRefused, out);
+  }
+  return grant == memory::Grant::kGranted;
 }
 
 void Forward::Dial(Outbox& out) {
@@ -83,6 +107,7 @@ void Forward::Keep(std::string_view bytes, Outbox& out) {
 void Forward::RequestBody(std::string_view bytes, Outbox& out) {
   record_.request_bytes += bytes.size();
   switch (state_) {
+    case State::kAwaitMemory:
     case State::kDialling:
     case State::kDiscarding:
     case State::kHeld:
@@ -268,6 +293,7 @@ void Forward::TryNow(Outbox& out) {
   }
   if (deps_.serving.here) {
     LeaveHold(HoldEnd::kServed);
+    lease_.Release();  // the exchange takes its own
     state_ = State::kHandedOver;
     deadline_ = Instant::Never();
     out.hand_over = true;
@@ -303,6 +329,13 @@ void Forward::Tick(Outbox& out) {
     return;
   }
   switch (state_) {
+    case State::kAwaitMemory:
+      if (AwaitMemory(out)) {
+        hold_until_ = deps_.context.now + deps_.rules.hold;
+        out.resume_client = true;
+        TryNow(out);
+      }
+      return;
     case State::kHeld:
       if (deps_.context.now >= hold_until_) {
         Refuse("No node became active in time.", HoldEnd::kRefused, out);

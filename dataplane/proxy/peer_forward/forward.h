@@ -105,9 +105,10 @@ class Forward {
 
  private:
   enum class State : uint8_t {
-    kNew, kDialling, kSending, kDiscarding, kHeld, kRelaying, kSwallowing, kHandedOver, kEnded,
+    kNew, kAwaitMemory, kDialling, kSending, kDiscarding, kHeld, kRelaying, kSwallowing, kHandedOver, kEnded,
   };
 
+  bool AwaitMemory(exchange::Outbox& out);
   void Dial(exchange::Outbox& out);
   void Later(Duration pause, exchange::Outbox& out);
   void Hold(Instant retry_at, exchange::Outbox& out);
@@ -134,6 +135,7 @@ class Forward {
   model::UsageRecord record_;
   std::string head_text_;
   memory::BodyBuffer kept_;  // body bytes, as long as they may have to be sent (again)
+  memory::BodyLease lease_;  // for kept_ and the socket's write queue
   answer::AnswerWriter writer_;
   Instant began_;
   Instant deadline_ = Instant::Never();

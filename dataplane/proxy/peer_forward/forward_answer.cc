@@ -51,6 +51,7 @@ void Forward::ResponseHead(const http::Head& head, Outbox& out) {
 
 void Forward::Commit(const http::Head& head, Outbox& out) {
   kept_.Release();
+  lease_.Release();
   replayable_ = false;
   state_ = State::kRelaying;
   deadline_ = deps_.context.now + deps_.rules.silence_max;
@@ -138,7 +139,7 @@ void Forward::ClientClosed(Outbox& out) {
 
 void Forward::ShutDown(Outbox& out) {
   const llm::ApiError error{503, "shutting_down", "This node is stopping and waits no longer.", ""};
-  const bool unsent = state_ == State::kHeld || state_ == State::kDialling;
+  const bool unsent = state_ == State::kAwaitMemory || state_ == State::kHeld || state_ == State::kDialling;
   request_over_ = close_ = true;
   switch (state_) {
     case State::kEnded:
@@ -186,6 +187,7 @@ void Forward::Fail(const llm::ApiError& error, std::string_view extra_lines, End
                   AskerNow(), *deps_.context.arena, out.client);
   record_.status = static_cast<uint16_t>(error.status);
   kept_.Release();
+  lease_.Release();
   if (request_over_ || close_ || head_.body() == http::Head::Body::kNone) {
     out.close_client = out.close_client || close_;
     Finish(how, out);

@@ -46,6 +46,10 @@ std::span<char> ClientConnection::WireRoom() {
 
 void ClientConnection::OnWireData(std::span<char> bytes) {
   loop_.Refresh();
+  if (awaits_turn() && !request_over_) [[unlikely]] {  // TLS had decrypted more before the pause
+    loop::Turns::Leave(*this);
+    wire_.Resume();
+  }
   Process({bytes.data(), bytes.size()});
 }
 
@@ -69,6 +73,7 @@ void ClientConnection::Process(std::string_view in) {
         more = false;
         if (phase_ == Phase::kBusy) {
           Drain();
+          PaceReading();
         } else if (phase_ == Phase::kIdle && !head_begun_ && !decoder_.idle()) {
           head_begun_ = true;
           loop_.Arm(*this, loop_.context.now + loop_.options.head_timeout);
@@ -88,7 +93,9 @@ void ClientConnection::Process(std::string_view in) {
       case http::Decoder::Event::kEnd:
         request_over_ = true;
         if (phase_ == Phase::kBusy) {
-          Step([&](auto& e) { e.RequestEnd(loop_.outbox); });
+          if (exchange_ == nullptr || TakeTurn()) [[likely]] {
+            Step([&](auto& e) { e.RequestEnd(loop_.outbox); });
+          }
           Drain();
         } else if (phase_ == Phase::kDiscard) {
           NextRequest();
@@ -101,6 +108,33 @@ void ClientConnection::Process(std::string_view in) {
     }
   }
   processing_ = false;
+}
+
+// False: the request waits, and OnTurn follows.
+bool ClientConnection::TakeTurn() {
+  large_ = large_ || (exchange_->record().request_bytes > kLargeBytes && exchange_->awaits_body());
+  return loop_.turns.Open(loop_.context.now) || !exchange_->awaits_body() ||
+         loop_.turns.Enter(*this, key_share(), large_ || exchange_->inflated(), loop_.context.now);
+}
+
+// In an iteration that runs long, the next part of a large body is read in its key's turn.
+void ClientConnection::PaceReading() {
+  if (phase_ == Phase::kBusy && exchange_ != nullptr && exchange_->reads_in_bulk() &&
+      !loop_.turns.Open(loop_.context.now) && !loop_.turns.Enter(*this, key_share(), false, loop_.context.now)) {
+    wire_.Pause();
+  }
+}
+
+Duration ClientConnection::OnTurn() {
+  if (!request_over_) {
+    wire_.Resume();
+    return Duration::Micros(250);  // about one read
+  }
+  exchange_->RequestEnd(loop_.outbox);
+  exchange_->Tick(loop_.outbox);  // if it waits for memory; the end of the request then changes nothing
+  Drain();
+  ProcessPipelined();
+  return {};
 }
 
 void ClientConnection::ProcessPipelined() {
@@ -240,7 +274,7 @@ void ClientConnection::FinishExchange(bool close) {
   if (upstream_ != nullptr) {
     loop_.pool->Close(*std::exchange(upstream_, nullptr));
   }
-  side_call_.reset();
+  loop::Turns::Leave(*this);
   side_calls_.reset();
   if (admin_ != nullptr) {
     model::UsageRecord record;
@@ -264,7 +298,7 @@ void ClientConnection::FinishExchange(bool close) {
     if (loop_.usage && !loop_.usage(record)) {
       loop_.metrics.usage_dropped.Add();
     }
-    loop_.GiveExchange(std::move(exchange_));
+    ReleaseExchange();
   }
   if (!wire_.open()) {
     Close();
@@ -279,6 +313,26 @@ void ClientConnection::FinishExchange(bool close) {
     wire_.Resume();
     loop_.Arm(*this, loop_.context.now + loop_.options.head_timeout);
   }
+}
+
+void ClientConnection::ReleaseExchange() {
+  if (std::exchange(large_, false)) [[unlikely]] {
+    loop_.ChargeStall(key_share());
+  }
+  if (side_call_ != nullptr && side_call_->has_job()) [[unlikely]] {
+    // The job borrows from the exchange, whose memory also stays counted until then.
+    side_call_->CancelJob(
+        [&loop = loop_, used = std::move(exchange_)]() mutable { loop.GiveExchange(std::move(used)); });
+    side_call_.reset();
+    return;
+  }
+  side_call_.reset();
+  if (wire_.blocked() && exchange_->lease().bytes() > 0) [[unlikely]] {
+    unsent_ = std::make_unique<memory::BodyLease>();
+    unsent_->MoveFrom(exchange_->lease());
+    (void)unsent_->Resize(wire_.queued_bytes());
+  }
+  loop_.GiveExchange(std::move(exchange_));
 }
 
 void ClientConnection::NextRequest() {
@@ -350,6 +404,7 @@ void ClientConnection::OnWireFailed(UpstreamFailure failure, std::string_view de
 void ClientConnection::OnWireDrained() {
   loop_.Refresh();
   client_blocked_ = false;
+  unsent_.reset();
   if (phase_ == Phase::kBusy) {
     Step([&](auto& e) { e.ClientDrained(loop_.outbox); });
     Drain();
@@ -367,6 +422,9 @@ void ClientConnection::OnWireFlushed() {
 void ClientConnection::OnDeadline() {
   switch (phase_) {
     case Phase::kBusy:
+      if (request_over_ && exchange_ != nullptr && exchange_->awaits_body() && !TakeTurn()) {
+        return;
+      }
       Step([&](auto& e) { e.Tick(loop_.outbox); });
       Drain();
       ProcessPipelined();

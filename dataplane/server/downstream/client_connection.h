@@ -31,7 +31,10 @@ class ClientOwner {
   virtual void Gone(ClientConnection& connection) = 0;
 };
 
-class ClientConnection final : private loop::WireObserver, private upstream::UpstreamUser, private loop::TimerEntry {
+class ClientConnection final : private loop::WireObserver,
+                               private upstream::UpstreamUser,
+                               private loop::TimerEntry,
+                               private loop::TurnTaker {
  public:
   // `from_peer`: the connection arrived on cluster.peer_listen.
   ClientConnection(loop::LoopState& loop, ClientOwner& owner, bool from_peer = false);
@@ -68,6 +71,7 @@ class ClientConnection final : private loop::WireObserver, private upstream::Ups
   // copy.
   static constexpr size_t kFirstReadBytes = 16 * 1024;
   static constexpr size_t kDiscardMax = 1024 * 1024;
+  static constexpr uint64_t kLargeBytes = 1024 * 1024;
 
   std::span<char> WireRoom() override;
   void OnWireOpen() override {}
@@ -84,6 +88,7 @@ class ClientConnection final : private loop::WireObserver, private upstream::Ups
   void OnUpstreamBatch() override;
   void OnUpstreamDrained() override;
   void OnDeadline() override;
+  Duration OnTurn() override;
 
   template <class F>
   void Step(F&& f) {
@@ -99,6 +104,9 @@ class ClientConnection final : private loop::WireObserver, private upstream::Ups
   void Process(std::string_view in);
   void ProcessPipelined();
   void OnHead();
+  bool TakeTurn();
+  void PaceReading();
+  uint32_t key_share() const { return exchange_->key_share(); }
   bool MayServe(const http::Head& head);
   // This node has not caught up with its cluster, and another one may serve meanwhile.
   bool PassesOn() const {
@@ -129,6 +137,7 @@ class ClientConnection final : private loop::WireObserver, private upstream::Ups
   void Ask(const steps::Question& question);
   void RunCalls(steps::Calls* calls);
   void FinishExchange(bool close);
+  void ReleaseExchange();
   void NextRequest();
   void CloseAfterFlush(bool linger);
   void FlushDone();
@@ -146,6 +155,7 @@ class ClientConnection final : private loop::WireObserver, private upstream::Ups
   forward::SavedHead saved_;      // head of an admitted request; active_passive only
   std::string_view page_lines_;   // of its caller; active_passive only
   upstream::UpstreamConnection* upstream_ = nullptr;
+  std::unique_ptr<memory::BodyLease> unsent_;  // for a large response that the client has not taken yet
   std::string pipelined_;
   size_t discarded_ = 0;
   Duration last_idle_;  // with close_when_done_: how long it still waits for a request
@@ -164,6 +174,7 @@ class ClientConnection final : private loop::WireObserver, private upstream::Ups
   bool asking_ = false;      // Ask or RunCalls is running; its caller drains the outbox
   bool close_when_done_ = false;
   bool linger_ = false;
+  bool large_ = false;  // the time that exchange_ takes of the loop is charged to its key
   forward::Arrival arrival_ = forward::Arrival::kServe;  // set together with forward_
   const bool from_peer_;
 };

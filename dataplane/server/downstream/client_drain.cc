@@ -79,7 +79,10 @@ void ClientConnection::Drain() {
   }
   Instant deadline;
   Step([&](auto& e) { deadline = e.NextDeadline(); });
-  loop_.Arm(*this, deadline);
+  if (large_ && exchange_ != nullptr) [[unlikely]] {
+    loop_.ChargeStall(key_share());
+  }
+  loop_.Arm(*this, awaits_turn() && request_over_ ? Instant::Never() : deadline);  // the body is not late
 }
 
 ClientConnection::Delivery ClientConnection::Deliver() {
@@ -141,7 +144,8 @@ void ClientConnection::Dial(const model::Provider& provider, bool fresh) {
 }
 
 void ClientConnection::Ask(const steps::Question& question) {
-  side_call_ = std::make_unique<SideCall>(loop_, question, [this](int status, std::string_view body) {
+  large_ = large_ || (question.job != nullptr && exchange_->lease().bytes() > kLargeBytes);
+  side_call_ = std::make_unique<SideCall>(loop_, question, key_share(), [this](int status, std::string_view body) {
     loop_.loop.Retire(std::move(side_call_));  // it is on the stack
     exchange_->Replied(status, body, loop_.outbox);
     if (!asking_) {
@@ -160,7 +164,7 @@ void ClientConnection::RunCalls(steps::Calls* calls) {
   if (calls == nullptr) {
     return;
   }
-  side_calls_ = std::make_unique<SideCalls>(loop_, *calls, [this] {
+  side_calls_ = std::make_unique<SideCalls>(loop_, *calls, key_share(), [this] {
     loop_.loop.Retire(std::move(side_calls_));  // it is on the stack
     exchange_->CallsDone(loop_.outbox);
     if (!asking_) {

@@ -85,6 +85,8 @@ void ClientConnection::HandOverToPeer() {
   caller.page_lines = page_lines_;
   arrival_ = DecideClosed();
   forward_ = std::make_unique<forward::Forward>(ForwardDeps(), std::move(saved_), caller, record.request_id.view());
+  refused->lease().Release();
+  large_ = false;
   forward_->Begin(arrival_, true, loop_.outbox);
   forward_->RequestBody(body, loop_.outbox);  // copied, because there is no connection yet
   forward_->RequestEnd(loop_.outbox);
@@ -110,7 +112,7 @@ void ClientConnection::ServeAfterAll() {
   if (request_over_) {
     exchange_->RequestEnd(loop_.outbox);
   }
-  loop_.outbox.resume_client = true;
+  loop_.outbox.resume_client = !loop_.outbox.pause_client;
   loop_.loop.Retire(std::move(waited));  // the outbox may still refer to its bytes
 }
 

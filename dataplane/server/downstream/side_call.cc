@@ -7,20 +7,21 @@
 
 namespace aurora::server {
 
-SideCall::SideCall(loop::LoopState& loop, const steps::Question& question, Done done)
+SideCall::SideCall(loop::LoopState& loop, const steps::Question& question, uint32_t key, Done done)
     : loop_(loop),
       call_{.server = question.server, .request = question.request, .answer_bytes_max = kAnswerBytesMax},
       work_(question.job),
       start_(question.start),
+      key_(key),
       done_(std::move(done)),
       keeps_head_(false) {}
 
-SideCall::SideCall(loop::LoopState& loop, const steps::Call& call, Done done)
-    : loop_(loop), call_(call), done_(std::move(done)), keeps_head_(true) {}
+SideCall::SideCall(loop::LoopState& loop, const steps::Call& call, memory::BodyLease& lease, Done done)
+    : loop_(loop), call_(call), lease_(&lease), done_(std::move(done)), keeps_head_(true) {}
 
 SideCall::~SideCall() {
   if (job_ != 0) {
-    loop_.SideThread().Cancel(job_);
+    CancelJob(nullptr);
   }
   if (upstream_ != nullptr) {
     loop_.pool->Close(*upstream_);
@@ -41,12 +42,21 @@ void SideCall::Start() {
     Dial(call_.fresh);
     return;
   }
-  job_ = loop_.SideThread().Run([job = work_] { job->Run(); },
-                                [this] {
-                                  loop_.Refresh();
-                                  job_ = 0;
-                                  Finish(200);
-                                });
+  cancelled_ = std::make_shared<std::atomic<bool>>(false);
+  work_->cancelled = [flag = cancelled_] { return flag->load(std::memory_order_relaxed); };
+  job_ = loop_.SideThread().Run(
+      [job = work_, memory = loop_.options.work_memory] { memory == nullptr ? job->Run() : memory->Run(*job); },
+      [this] {
+        loop_.Refresh();
+        job_ = 0;
+        Finish(200);
+      },
+      2 * key_ + (work_->work_bytes() > loop::WorkMemory::kSmallBytes ? 1 : 0));  // short jobs overtake long ones
+}
+
+void SideCall::CancelJob(uv::SideThread::Job ended) {
+  *cancelled_ = true;
+  loop_.SideThread().Cancel(std::exchange(job_, 0), std::move(ended));
 }
 
 void SideCall::Dial(bool fresh) {
@@ -91,11 +101,15 @@ void SideCall::OnUpstreamHead(const http::Head& head) {
 }
 
 void SideCall::OnUpstreamBody(std::string_view bytes) {
-  if (body_.size() + bytes.size() <= call_.answer_bytes_max) {
-    body_.append(bytes);
-  } else {
+  constexpr size_t kCopies = 3;  // in a string that grows, and as the receiver stores it
+  if (body_.size() + bytes.size() > call_.answer_bytes_max) {
     status_ = 0;  // half an answer is none
     problem_ = steps::Calls::kTooLong;
+  } else if (lease_ != nullptr && lease_->Resize(lease_->bytes() + kCopies * bytes.size()) != memory::Grant::kGranted) {
+    status_ = 0;
+    problem_ = "this gateway's memory for bodies in flight is used up";
+  } else {
+    body_.append(bytes);
   }
 }
 

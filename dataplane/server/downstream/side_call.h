@@ -6,6 +6,7 @@
 // Invariant: `done` runs at most once, never from inside the constructor.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <string>
@@ -22,12 +23,16 @@ class SideCall final : private upstream::UpstreamUser {
   using Done = std::function<void(int status, std::string_view body)>;
   static constexpr size_t kAnswerBytesMax = size_t{1} << 20;
 
-  SideCall(loop::LoopState& loop, const steps::Question& question, Done done);
-  // Keeps the answer's head too.
-  SideCall(loop::LoopState& loop, const steps::Call& call, Done done);
+  // `key`: admission::ShareOf; the jobs of different keys take turns.
+  SideCall(loop::LoopState& loop, const steps::Question& question, uint32_t key, Done done);
+  // Keeps the answer's head too. `lease` grows with the answer, and must outlive the call's reading.
+  SideCall(loop::LoopState& loop, const steps::Call& call, memory::BodyLease& lease, Done done);
   ~SideCall() override;
   // The server may have to be connected to first, or cannot be.
   void Start();
+  bool has_job() const { return job_ != 0; }
+  // Requires has_job(). `ended` runs when the job no longer uses what it has borrowed, perhaps inside this call.
+  void CancelJob(uv::SideThread::Job ended);
 
   const http::Head* head() const { return head_ == nullptr ? nullptr : &head_->head(); }
   std::string_view problem() const { return problem_; }
@@ -50,11 +55,14 @@ class SideCall final : private upstream::UpstreamUser {
   const std::shared_ptr<steps::Job> work_;  // instead of a request
   const decltype(steps::Question::start) start_;  // instead of both
   std::shared_ptr<SideCall*> self_;               // lets a late reply to `start_` find out that the call is gone
+  const uint32_t key_ = 0;
+  memory::BodyLease* const lease_ = nullptr;
   Done done_;
   upstream::UpstreamConnection* upstream_ = nullptr;
   std::unique_ptr<http::KeptHead> head_;
   std::string body_;
   std::string problem_;
+  std::shared_ptr<std::atomic<bool>> cancelled_;  // read by the job
   uint64_t job_ = 0;  // on the side thread; 0 = none
   int status_ = 0;
   const bool keeps_head_;

@@ -10,15 +10,16 @@ void SideCalls::Fill() {
   steps::Call call;
   while (!enough_ && running_.size() < steps::Calls::kAtOnce && calls_.Next(call)) {
     const size_t id = call.id;
-    running_.push_back({id, std::make_unique<SideCall>(loop_, call, [this, id](int status, std::string_view body) {
-                          OnReply(id, status, body);
-                        })});
+    running_.push_back(
+        {id, std::make_unique<SideCall>(loop_, call, lease_,
+                                        [this, id](int status, std::string_view body) { OnReply(id, status, body); })});
     running_.back().call->Start();
     call = {};
   }
   filling_ = false;
   if ((enough_ || running_.empty()) && done_) {
     running_.clear();
+    lease_.Release();
     std::exchange(done_, nullptr)();
   }
 }

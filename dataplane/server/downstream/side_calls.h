@@ -14,8 +14,11 @@ namespace aurora::server {
 
 class SideCalls {
  public:
-  SideCalls(loop::LoopState& loop, steps::Calls& calls, std::function<void()> done)
-      : loop_(loop), calls_(calls), done_(std::move(done)) {}
+  // The responses count for the bodies in flight of `key` until all have arrived.
+  SideCalls(loop::LoopState& loop, steps::Calls& calls, uint32_t key, std::function<void()> done)
+      : loop_(loop), calls_(calls), done_(std::move(done)) {
+    lease_.Open(loop.context.bodies, key);
+  }
   // All calls may end within this one.
   void Start() { Fill(); }
 
@@ -26,6 +29,7 @@ class SideCalls {
   loop::LoopState& loop_;
   steps::Calls& calls_;
   std::function<void()> done_;
+  memory::BodyLease lease_;
   struct Running {
     size_t id = 0;
     std::unique_ptr<SideCall> call;

@@ -20,9 +20,12 @@
 #include "dataplane/server/loop/spill_file.h"
 #include "dataplane/server/loop/metrics.h"
 #include "dataplane/server/loop/timer_heap.h"
+#include "dataplane/server/loop/turns.h"
 #include "dataplane/server/loop/wire.h"
+#include "dataplane/server/loop/work_memory.h"
 #include "dataplane/server/probes/ops.h"
 #include "shared/http/decoder.h"
+#include "shared/uv/iteration.h"
 #include "shared/uv/side_thread.h"
 #include "shared/uv/timer.h"
 
@@ -48,6 +51,8 @@ struct ServerOptions {
   Duration upstream_idle_timeout = Duration::Seconds(50);
   size_t upstream_idle_max = 256;  // per provider
   std::string spill_directory;  // for large bodies beyond exchange.kept_bytes_max; "" = they stay in memory
+  std::shared_ptr<memory::BodyBudget> bodies;  // of all loops; null: bodies in flight are not counted
+  std::shared_ptr<WorkMemory> work_memory;     // of all loops; null: the memory of jobs is not bounded
   std::shared_ptr<const upstream::OutboundProxy> proxy;  // null: every provider is reached directly
   // The control plane's address for /admin; absent = /admin is an unknown path.
   std::optional<model::Provider> admin;
@@ -71,7 +76,8 @@ struct LoopState {
               {}},
         spill(server_options.spill_directory),
         health(Rng(seed)),
-        timer(uv_loop, [this] { RunTimers(); }) {
+        timer(uv_loop, [this] { RunTimers(); }),
+        iteration(uv_loop, [this] { EndIteration(); }) {
     if (!server_options.spill_directory.empty()) {
       buffers.SpillAbove(server_options.exchange.kept_bytes_max, &spill);
     }
@@ -79,6 +85,7 @@ struct LoopState {
     context.rng = Rng(seed ^ 0x6c6f6f70);
     context.arena = &arena;
     context.buffers = &buffers;
+    context.bodies = server_options.bodies.get();
     context.health = &health;
     context.tools = &tools;
     timer.Unref();
@@ -106,9 +113,36 @@ struct LoopState {
 
   uv::SideThread& SideThread() {
     if (side_thread == nullptr) {
-      side_thread = std::make_unique<uv::SideThread>(loop);
+      side_thread = std::make_unique<uv::SideThread>(loop, kSideThreads);
     }
     return *side_thread;
+  }
+
+  // Starts the requests that wait for their turn, for one slice of time.
+  void EndIteration() {
+    turns.EndIteration();
+    if (turns.idle()) [[likely]] {
+      return;
+    }
+    Refresh();
+    Instant end = context.now + Turns::kSlice;
+    TurnTaker* taker = nullptr;
+    while (context.now < end && (taker = turns.Next(context.now)) != nullptr) {
+      end = end - taker->OnTurn();
+      Refresh();
+    }
+    turns.EndIteration();
+    iteration.KeepAwake(taker != nullptr);  // for those that owe time, the worker's tick wakes the loop
+  }
+
+  // Call this at the end of a callback for a large request. Time in which the thread did not run is not the key's
+  // fault, so it is charged at most what the thread has used since the previous call.
+  void ChargeStall(uint32_t key) {
+    timespec t{};
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
+    const Duration used = Duration::Micros(static_cast<int64_t>(t.tv_sec) * 1'000'000 + t.tv_nsec / 1000);
+    const Instant now = uv::Loop::Now();
+    turns.Stalled(key, std::min(now - context.now, used - std::exchange(cpu_time, used)), now);
   }
 
   void RunTimers() {
@@ -147,6 +181,7 @@ struct LoopState {
   }
 
   static constexpr size_t kSpareExchanges = 1024;
+  static constexpr size_t kSideThreads = 2;  // the long jobs of a key use one
 
   uv::Loop& loop;
   const ServerOptions& options;
@@ -167,6 +202,9 @@ struct LoopState {
   TimerHeap timers;
   Instant timer_at = Instant::Never();
   uv::Timer timer;
+  Turns turns;
+  Duration cpu_time;  // of the thread, at the latest ChargeStall
+  uv::EachIteration iteration;
   std::unique_ptr<uv::SideThread> side_thread;  // for the jobs of steps; null: there was none
   upstream::UpstreamPool* pool = nullptr;
   // Who may serve instead of this node; null unless there is a cluster. If a lease decides who serves, it is equal to

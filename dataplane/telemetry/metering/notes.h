@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "dataplane/base/types/kept_text.h"
@@ -18,6 +19,8 @@ struct ListError {
   std::string error;  // address and reason, without credentials
 };
 
+using ProviderModel = std::pair<std::string, std::string>;
+
 struct DataPlaneEvent {
   int64_t at_us = 0;     // Unix time
   std::string severity;  // info, warning or critical
@@ -29,9 +32,12 @@ struct DataPlaneEvent {
 struct Notes {
   std::map<std::string, std::vector<std::string>> lists;  // the models of each provider
   std::optional<std::vector<ListError>> errors;           // of all providers
+  std::optional<std::vector<ProviderModel>> unpriced;     // all that keys with a budget use
   std::deque<DataPlaneEvent> events;
   std::deque<model::KeptText> texts;
-  bool empty() const { return lists.empty() && !errors.has_value() && events.empty() && texts.empty(); }
+  bool empty() const {
+    return lists.empty() && !errors.has_value() && !unpriced.has_value() && events.empty() && texts.empty();
+  }
 };
 
 }  // namespace aurora::metering

@@ -151,6 +151,15 @@ absl::Status TrafficFile::ReplaceListErrors(const std::vector<ListError>& errors
   return absl::OkStatus();
 }
 
+absl::Status TrafficFile::ReplaceUnpriced(const std::vector<ProviderModel>& models) {
+  AURORA_RETURN_IF_ERROR(db_.Execute("DELETE FROM unpriced_model"));
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement insert, db_.Prepare("INSERT INTO unpriced_model VALUES (?1, ?2)"));
+  for (const auto& [provider, model] : models) {
+    AURORA_RETURN_IF_ERROR(insert.BindText(1, provider).BindText(2, model).Run());
+  }
+  return absl::OkStatus();
+}
+
 absl::Status TrafficFile::AddEvent(const DataPlaneEvent& event) {
   const std::string kind = event.severity + " " + event.type;
   return insert_event_.Bind(1, event.at_us).BindText(2, kind).BindText(3, event.text).Run();

@@ -46,6 +46,7 @@ class TrafficFile {
   // Replaces the errors of all lists that cannot be read.
   absl::Status ReplaceListErrors(const std::vector<ListError>& errors);
   // An event for the control plane (shared/schema/traffic_db.h).
+  absl::Status ReplaceUnpriced(const std::vector<ProviderModel>& models);
   absl::Status AddEvent(const DataPlaneEvent& event);
   // Each call is one transaction and deletes about `limit` rows. It returns their number; less than `limit` means that
   // none are left. A batch is deleted once all its requests began before the given time.

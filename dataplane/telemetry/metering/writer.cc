@@ -106,6 +106,11 @@ class Writer::Thread {
     wake_.notify_all();
   }
 
+  void SaveUnpriced(std::vector<ProviderModel> models) {
+    const std::lock_guard lock(mu_);
+    notes_.unpriced = std::move(models);
+  }
+
   void SaveEvent(std::string severity, std::string type, std::string text) {
     {
       const std::lock_guard lock(mu_);
@@ -323,6 +328,9 @@ class Writer::Thread {
       if (notes.errors.has_value()) {
         AURORA_RETURN_IF_ERROR(file_->ReplaceListErrors(*notes.errors));
       }
+      if (notes.unpriced.has_value()) {
+        AURORA_RETURN_IF_ERROR(file_->ReplaceUnpriced(*notes.unpriced));
+      }
       for (const DataPlaneEvent& event : notes.events) {
         AURORA_RETURN_IF_ERROR(file_->AddEvent(event));
       }
@@ -333,6 +341,7 @@ class Writer::Thread {
       const std::lock_guard lock(mu_);
       notes_.lists.merge(notes.lists);  // if a newer list of the same provider exists, that one stays
       notes_.errors = notes_.errors.has_value() ? std::move(notes_.errors) : std::move(notes.errors);
+      notes_.unpriced = notes_.unpriced.has_value() ? std::move(notes_.unpriced) : std::move(notes.unpriced);
       notes_.events.insert(notes_.events.begin(), notes.events.begin(), notes.events.end());
       notes_.texts.insert(notes_.texts.begin(), notes.texts.begin(), notes.texts.end());
       TrimEvents();
@@ -453,6 +462,10 @@ void Writer::SaveDiscovered(std::string provider, std::vector<std::string> model
 void Writer::SaveListErrors(std::vector<ListError> errors) {
   thread_->SaveListErrors(std::move(errors));
 }
+void Writer::SaveUnpriced(std::vector<ProviderModel> models) {
+  thread_->SaveUnpriced(std::move(models));
+}
+
 void Writer::SaveEvent(std::string severity, std::string type, std::string text) {
   thread_->SaveEvent(std::move(severity), std::move(type), std::move(text));
 }

@@ -71,6 +71,8 @@ class Writer {
   void SaveDiscovered(std::string provider, std::vector<std::string> models);
   // Replaces the stored errors of lists that cannot be read.
   void SaveListErrors(std::vector<ListError> errors);
+  // Replaces the stored list of models without a price.
+  void SaveUnpriced(std::vector<ProviderModel> models);
   // Stores an event for the control plane. If the file cannot be written for long, the newest kEventsWaiting are kept.
   static constexpr size_t kEventsWaiting = 1000;
   void SaveEvent(std::string severity, std::string type, std::string text);

@@ -34,9 +34,11 @@ class RequestReader : RequestReaderBase {
     size_t index = 0;
     for (const Json message : messages) {
       const std::string_view role = message["role"].text();
-      if (request_.full() || (role != "user" && role != "assistant" && role != "system")) {
-        losses_.RefuseItem("messages", index, "This message has an unknown role, or there are too many.",
-                           "invalid_value");
+      if (request_.full()) {
+        return;
+      }
+      if (role != "user" && role != "assistant" && role != "system") {
+        losses_.RefuseItem("messages", index, "This message has an unknown role.", "invalid_value");
         return;
       }
       index_ = index;

@@ -26,9 +26,11 @@ class ConverseRequestReader : RequestReaderBase {
   void Messages(Json messages) {
     for (const Json message : messages) {
       const std::string_view role = message["role"].text();
-      if (request_.full() || (role != "user" && role != "assistant" && role != "system")) {
-        losses_.RefuseItem("messages", index_, "This message has an unknown role, or there are too many.",
-                           "invalid_value");
+      if (request_.full()) {
+        return;
+      }
+      if (role != "user" && role != "assistant" && role != "system") {
+        losses_.RefuseItem("messages", index_, "This message has an unknown role.", "invalid_value");
         return;
       }
       request_.Add(role == "user" ? Role::kUser : role == "system" ? Role::kSystem : Role::kAssistant, index_);

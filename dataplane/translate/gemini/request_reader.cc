@@ -60,7 +60,6 @@ class GeminiRequestReader : RequestReaderBase {
     for (const Json content : contents) {
       const bool model = content["role"].text() == "model";
       if (request_.full()) {
-        losses_.Refuse("contents", "There are too many contents.", "invalid_value");
         return;
       }
       request_.Add(model ? Role::kAssistant : Role::kUser, index_);
@@ -265,7 +264,8 @@ class GeminiRequestReader : RequestReaderBase {
       out.id = arena_.Copy("call_" + std::to_string(index_) + "_" + std::to_string(position_));
     }
     if (calls_.size() > kToolsMax) {
-      losses_.RefuseItem("contents", index_, "There are too many tool calls.", "invalid_value");
+      losses_.RefuseItem("contents", index_, "A turn may have at most " + std::to_string(kToolsMax) + " tool calls.",
+                         "too_many_tool_calls");
     } else {
       calls_.Add(out.name, out.id);
     }

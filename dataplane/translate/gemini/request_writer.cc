@@ -149,8 +149,9 @@ class GeminiRequestWriter : RequestWriterBase {
       }
     }
     if (results.size() > kToolsMax || call_count_ > kToolsMax) {
-      losses_.RefuseItem(request_.fields->list, request_.messages[first].index, "There are too many tool calls.",
-                         "invalid_value");
+      losses_.RefuseItem(request_.fields->list, request_.messages[first].index,
+                         "A turn may have at most " + std::to_string(kToolsMax) + " tool calls.",
+                         "too_many_tool_calls");
       return;
     }
     bool open = !results.empty();

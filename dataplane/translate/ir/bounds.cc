@@ -13,14 +13,7 @@ size_t BlockBytes(const Block& block) {
 }
 
 size_t FileAllowance(const Files* files) {
-  if (files == nullptr || files->empty()) {
-    return 0;
-  }
-  size_t bytes = kRepeatedFileBytesMax;
-  for (const File& file : *files) {
-    bytes += file.data.size();
-  }
-  return bytes;
+  return files == nullptr || files->empty() ? 0 : kRepeatedFileBytesMax + BytesOf(*files);
 }
 
 }  // namespace
@@ -48,6 +41,27 @@ void CheckContent(size_t content_bytes, size_t body_bytes, const Files* files, L
                       " bytes of content; at most " + std::to_string(allowed) +
                       " are allowed for a body of this size. A long name, text or file is repeated for many parts.",
                   kTooLargeCode);
+  }
+}
+
+void CheckWritten(size_t written_bytes, size_t body_bytes, const Files* files, Losses& losses) {
+  constexpr size_t kEscapeBytesMax = 6;  // a text file may be written as a JSON string
+  const size_t allowed = RequestBytesMax(body_bytes) + kEscapeBytesMax * FileAllowance(files);
+  if (written_bytes > allowed) {
+    losses.Refuse("",
+                  "Translated for this model's provider, the request would have " + std::to_string(written_bytes) +
+                      " bytes; at most " + std::to_string(allowed) + " are allowed for a body of this size.",
+                  kTooLargeCode);
+  }
+}
+
+void CheckMessageCount(const Request& request, std::string_view param, Losses& losses) {
+  if (request.full()) {
+    losses.Clear();
+    losses.Refuse(param,
+                  "A request that is translated may have at most " + std::to_string(kMessagesMax) + " messages with " +
+                      std::to_string(kBlocksMax) + " parts in all.",
+                  "too_many_messages");
   }
 }
 

@@ -28,8 +28,8 @@ constexpr size_t ContentBytesMax(size_t body_bytes) {
   return kContentFactor * body_bytes + kContentExtraBytes;
 }
 
-// No writer exceeds this for a request without fetched files. Tests and the fuzzer check it. The factor is for values
-// that are nearly empty: the tool `{}` becomes about 125 bytes.
+// What a writer may make of a request without fetched files. The factor is for values that are nearly empty: the tool
+// `{}` becomes about 125 bytes.
 constexpr size_t RequestBytesMax(size_t body_bytes) {
   return 64 * body_bytes + (size_t{64} << 10);
 }
@@ -39,6 +39,13 @@ size_t ContentBytes(const Request& request);
 
 // Rejects content that is out of proportion to the body. `files`: those fetched for it; may be null.
 void CheckContent(size_t content_bytes, size_t body_bytes, const Files* files, Losses& losses);
+
+// Rejects what a writer has made if it exceeds RequestBytesMax and the allowance for files.
+void CheckWritten(size_t written_bytes, size_t body_bytes, const Files* files, Losses& losses);
+
+// Rejects a request with more messages or parts than the neutral message holds. This replaces any other error, because
+// a reader stops in the middle of such a request.
+void CheckMessageCount(const Request& request, std::string_view param, Losses& losses);
 
 // Parses a request's body, or a document inside its member `param`. False: it was rejected.
 bool ParseObject(std::string_view text, std::string_view param, JsonTree& tree, Losses& losses);

@@ -23,4 +23,12 @@ struct File {
 };
 using Files = std::vector<File>;
 
+inline size_t BytesOf(const Files& files) {
+  size_t bytes = 0;
+  for (const File& file : files) {
+    bytes += file.data.size();
+  }
+  return bytes;
+}
+
 }  // namespace aurora::dialect

@@ -133,7 +133,8 @@ size_t LeadingSystem(const Request& request) {
 void CheckChoice(Request& request, Losses& losses) {
   ToolChoice& choice = request.choice;
   if (request.tools.size() > kToolsMax || choice.only.size() > kToolsMax) {
-    losses.Refuse("tools", "There are too many tools.", "invalid_value");
+    losses.Refuse("tools", "A request that is translated may have at most " + std::to_string(kToolsMax) + " tools.",
+                  "too_many_tools");
     return;
   }
   if (std::any_of(request.tools.begin(), request.tools.end(),

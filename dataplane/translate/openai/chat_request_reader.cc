@@ -18,7 +18,6 @@ class ChatRequestReader : RequestReaderBase {
     for (const Json message : messages) {
       const std::string_view role = message["role"].text();
       if (request_.full()) {
-        losses_.Refuse("messages", "There are too many messages.", "invalid_value");
         return;
       }
       if (role == "system" || role == "developer" || role == "user") {

@@ -27,7 +27,6 @@ class ResponsesRequestReader : RequestReaderBase {
     }
     for (const Json item : input) {
       if (request_.full()) {
-        losses_.Refuse("input", "There are too many items.", "invalid_value");
         return;
       }
       Item(item);

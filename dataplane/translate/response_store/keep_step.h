@@ -24,6 +24,7 @@ class KeepStep final : public steps::Step {
   steps::Verdict OnRequest(const steps::Request& request, steps::Work& work) override;
   steps::Verdict OnEvent(const steps::Event& event, steps::Work& work) override;
   steps::Verdict OnAnswer(int status, std::string_view body, steps::Work& work) override;
+  size_t held_bytes() const override { return input_.size(); }
   void LetGo() override { delete this; }
 
  private:
@@ -49,6 +50,9 @@ class Source final : public steps::StepSource {
   void StepsFor(const steps::Request& request, const model::Snapshot& snapshot, steps::StepList& steps) override;
   Workflow WorkflowOf(const steps::Request& request, const model::Snapshot& snapshot) const override {
     return next_ == nullptr ? Workflow() : next_->WorkflowOf(request, snapshot);
+  }
+  bool MayDisableBudgets(std::string_view user_path, const model::Snapshot& snapshot) const override {
+    return next_ != nullptr && next_->MayDisableBudgets(user_path, snapshot);
   }
 
  private:

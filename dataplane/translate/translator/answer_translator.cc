@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "dataplane/http/payload/sse.h"
+#include "dataplane/translate/ir/bounds.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/translator/translate.h"
 
@@ -22,6 +23,13 @@ std::string IdOf(uint64_t random) {
 }
 
 }  // namespace
+
+Failure ResponseTooLarge() {
+  return {.status = 502,
+          .code = std::string(kTooLargeCode),
+          .message = "Translated, the provider's response would be out of proportion to its size.",
+          .param = {}};
+}
 
 AnswerTranslator::AnswerTranslator(AnswerFacts facts)
     : client_(InfoOf(facts.client)),
@@ -70,13 +78,21 @@ int AnswerTranslator::ReadWhole(Workspace& workspace, int status, std::string_vi
   // The writers of whole answers need the events of each block together. Calls may have been open side by side.
   std::stable_sort(workspace.events.begin(), workspace.events.end(),
                    [](const Event& a, const Event& b) { return a.index < b.index; });
+  bytes_ += body.size();
+  const size_t before = out.size();
   if (stream_) {
     Write(workspace, out);
   } else {
     finished_ = true;
     writer_->WriteWhole(head_, answer_, workspace.events, out);
   }
-  return 200;
+  if (answer_.failure.status == 0 && out.size() - before <= ResponseBytesMax(bytes_)) {
+    return 200;
+  }
+  out.resize(before);
+  answer_.failure = ResponseTooLarge();
+  WriteError(client_.protocol, answer_.failure, out);
+  return answer_.failure.status;
 }
 
 AnswerTranslator::State AnswerTranslator::ReadEvent(Workspace& workspace, std::string_view event, std::string& out) {
@@ -131,25 +147,40 @@ AnswerTranslator::State AnswerTranslator::End(Workspace& workspace, std::string&
   return Write(workspace, out);
 }
 
-AnswerTranslator::State AnswerTranslator::Write(Workspace& workspace, std::string& out) {
-  const bool failed = answer_.failure.status != 0;
+// Beyond ResponseBytesMax it writes nothing, and the answer fails.
+void AnswerTranslator::WriteEvents(Workspace& workspace, std::string& out) {
   const size_t before = out.size();
-  if (failed && !sent_) {
-    answer_.failure.status = ClientStatus(client_.protocol, answer_.failure.status);
-    return State::kFailed;
-  }
+  const auto fits = [&] { return written_ + (out.size() - before) <= ResponseBytesMax(bytes_); };
   if (!started_ && (answer_.begun || !workspace.events.empty())) {
     started_ = true;
     writer_->Start(head_, answer_, out);
   }
-  for (const Event& event : workspace.events) {
-    writer_->Write(head_, event, out);
+  for (auto event = workspace.events.begin(); event != workspace.events.end() && fits(); ++event) {
+    writer_->Write(head_, *event, out);
+  }
+  if (answer_.failure.status == 0 && answer_.ended && fits()) {
+    writer_->Finish(head_, answer_, out);
+  }
+  if (!fits()) {
+    out.resize(before);
+    answer_.failure = ResponseTooLarge();
+  }
+}
+
+AnswerTranslator::State AnswerTranslator::Write(Workspace& workspace, std::string& out) {
+  const size_t before = out.size();
+  if (answer_.failure.status == 0 || sent_) {
+    WriteEvents(workspace, out);
+  }
+  const bool failed = answer_.failure.status != 0;
+  if (failed && !sent_) {
+    answer_.failure.status = ClientStatus(client_.protocol, answer_.failure.status);
+    return State::kFailed;
   }
   if (failed) {
     writer_->Fail(head_, answer_, out);
-  } else if (answer_.ended) {
-    writer_->Finish(head_, answer_, out);
   }
+  written_ += out.size() - before;
   sent_ = sent_ || out.size() > before;
   finished_ = failed || answer_.ended;
   return finished_ ? State::kComplete : State::kOpen;

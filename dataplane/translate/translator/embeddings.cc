@@ -41,6 +41,13 @@ bool TranslateEmbeddings(Workspace& workspace, Protocol client, std::string_view
     return false;
   }
   to->write(request, {facts.model, Escape(facts.model, workspace.arena), out.body, out.more, out.operation}, losses);
+  Losses bound;
+  CheckWritten(BytesOf(out), body.size(), nullptr, bound);
+  if (bound.refused()) {
+    out = TranslatedRequest();
+    out.refusal = RefusalOf(bound);
+    return false;
+  }
   out.dropped = losses.dropped();
   return true;
 }
@@ -80,6 +87,11 @@ int TranslateEmbeddingsAnswer(Workspace& workspace, Protocol client, EmbeddingPl
   const Embeddings answer = InfoOf(plan.provider).embedding_provider->read(workspace.tree.root());
   plan.tokens = answer.tokens;
   InfoOf(client).embedding_client->write(answer, plan, Escape(model, workspace.arena), writer);
+  if (out.size() > ResponseBytesMax(body.size())) {
+    out.clear();
+    WriteError(client, ResponseTooLarge(), out);
+    return 502;
+  }
   return 200;
 }
 

@@ -8,6 +8,7 @@
 #include "dataplane/translate/protocols/table.h"
 #include "dataplane/translate/translator/files.h"
 #include "dataplane/translate/translator/translate.h"
+#include "shared/base/find_bytes.h"
 
 namespace aurora::dialect {
 namespace {
@@ -85,7 +86,10 @@ class Copier {
 }  // namespace
 
 bool HoldsForeignThinking(std::string_view body) {
-  return body.find(kEnvelopeStart) != std::string_view::npos;
+  // Of ordinary text, find() is the faster one.
+  constexpr size_t kLongBytes = size_t{256} << 10;
+  return (body.size() < kLongBytes ? body.find(kEnvelopeStart) : FindBytes(body, kEnvelopeStart)) !=
+         std::string_view::npos;
 }
 
 void CopyRequest(Json body, Protocol protocol, const Target& target, const Files& files, memory::Arena& arena,

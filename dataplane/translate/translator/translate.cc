@@ -52,10 +52,16 @@ void ReadRequest(Json body, Protocol client, Request& request, memory::Arena& ar
   const RequestFormat& format = InfoOf(request.client).request;
   request.fields = &format.fields;
   format.read(body, request, arena, losses);
-  if (request.full()) {
-    losses.Refuse(InfoOf(client).request.fields.list, "There are too many messages.", "invalid_value");
-  }
+  CheckMessageCount(request, InfoOf(client).request.fields.list, losses);
   RejectNestedResults(request, losses);
+}
+
+size_t BytesOf(const TranslatedRequest& request) {
+  size_t bytes = request.body.size();
+  for (const std::string& more : request.more) {
+    bytes += more.size();
+  }
+  return bytes;
 }
 
 Failure RefusalOf(const Losses& losses) {
@@ -104,8 +110,9 @@ bool TranslateRequest(Workspace& workspace, Protocol client, Protocol provider, 
     out.dropped = losses.dropped();
     out.plan.stream_usage = request.stream_usage;
   }
+  CheckWritten(BytesOf(out), body.size(), facts.files, losses);
   if (losses.refused()) {
-    out.body.clear();
+    std::string().swap(out.body);
     out.refusal = RefusalOf(losses);
     return false;
   }

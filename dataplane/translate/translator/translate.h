@@ -11,6 +11,7 @@
 // Always: no client sees a normal end of an answer that broke off. The same request gives the same bytes.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -47,6 +48,14 @@ struct Workspace {
 // A longer stream fails.
 inline constexpr size_t kStreamBytesMax = 256u << 20;
 
+// What a translation may make of a response, or of the events of a stream so far. The worst case is an address that is
+// cited Citation::kMax times, and that a stream of Responses writes four times.
+constexpr size_t ResponseBytesMax(size_t input_bytes) {
+  return std::min(5 * Citation::kMax * input_bytes + (size_t{64} << 10), 4 * kStreamBytesMax);
+}
+// The error of a response that exceeds it.
+Failure ResponseTooLarge();
+
 struct RequestFacts {
   std::string_view model;     // the provider's name of the model
   std::string_view provider;  // the name of the provider in this gateway; it tags the signatures of thinking
@@ -77,6 +86,9 @@ struct TranslatedRequest {
   AnswerPlan plan;
   Failure refusal;  // if the request was refused
 };
+
+// Of `body` and `more`.
+size_t BytesOf(const TranslatedRequest& request);
 
 // False: the request is refused, and `out.refusal` says why. `body` needs no readable bytes after it.
 // If client and provider speak the same protocol, the body is copied with the provider's name of the model and without
@@ -140,6 +152,7 @@ class AnswerTranslator {
  private:
   AnswerSink Sink(Workspace& workspace);
   void ReadFrameOrEvent(Workspace& workspace, std::string_view event, AnswerSink& sink);
+  void WriteEvents(Workspace& workspace, std::string& out);
   State Write(Workspace& workspace, std::string& out);
 
   const ProtocolInfo& client_;
@@ -148,7 +161,8 @@ class AnswerTranslator {
   bool started_ = false;   // the writer has begun
   bool sent_ = false;      // something was written
   bool finished_ = false;  // the last event was written
-  size_t bytes_ = 0;       // of all events
+  size_t bytes_ = 0;       // that were read
+  size_t written_ = 0;     // of all events
   std::vector<ToolName> tools_;
   std::string error_kind_;
   AnswerHead head_;

@@ -73,14 +73,14 @@ bool Needed(const Task& task) {
 }
 
 Translation::Translation(dialect::Workspace& workspace, const Task& task)
-    : workspace_(workspace),
+    : workspace_(&workspace),
       client_(task.route->dialect),
       model_(task.model),
       provider_name_(task.provider->name),
       embeddings_(IsEmbedding(task)),
       counts_(IsCount(task)),
       array_(WantsArray(task)) {
-  workspace_.Reset();
+  workspace_->Reset();
   if (IsOther(task) || (embeddings_ && !dialect::HasEmbeddings(task.provider->dialect))) {
     request_.refusal = {400, "unsupported_operation", "Provider '" + provider_name_ + "' does not serve this.", "", -1};
     return;
@@ -94,19 +94,19 @@ Translation::Translation(dialect::Workspace& workspace, const Task& task)
   if (embeddings_) {
     plan_.single = task.route->action == Action::kEmbedOne;
     plan_.provider = task.provider->dialect;
-    served_ = dialect::TranslateEmbeddings(workspace_, client_, task.body, facts, plan_, request_);
+    served_ = dialect::TranslateEmbeddings(*workspace_, client_, task.body, facts, plan_, request_);
     return;
   }
   if (counts_) {
     count_.provider = CounterProtocol(task);
-    served_ = dialect::TranslateCount(workspace_, client_, task.body, facts, count_, request_);
+    served_ = dialect::TranslateCount(*workspace_, client_, task.body, facts, count_, request_);
     if (served_ && count_.provider == client_ && !task.query.empty()) {
       request_.operation.append("?").append(task.query);
     }
     return;
   }
   const Protocol provider = ProviderProtocol(task, client_);
-  served_ = dialect::TranslateRequest(workspace_, client_, provider, task.body, facts, request_);
+  served_ = dialect::TranslateRequest(*workspace_, client_, provider, task.body, facts, request_);
   if (served_ && provider == client_ && array_) {  // the provider's own array is relayed
     request_.operation.replace(request_.operation.rfind(':'), std::string::npos, task.route->suffix);
   }
@@ -137,22 +137,22 @@ steps::Verdict Translation::Take(dialect::AnswerTranslator::State state, steps::
 
 steps::Verdict Translation::OnEvent(const steps::Event& event, steps::Work& work) {
   text_.clear();
-  workspace_.Reset();
-  return Take(answer_->ReadEvent(workspace_, event.raw, text_), work);
+  workspace_->Reset();
+  return Take(answer_->ReadEvent(*workspace_, event.raw, text_), work);
 }
 
 steps::Verdict Translation::OnEnd(steps::Work& work) {
   text_.clear();
-  workspace_.Reset();
-  return Take(answer_->End(workspace_, text_), work);
+  workspace_->Reset();
+  return Take(answer_->End(*workspace_, text_), work);
 }
 
 steps::Verdict Translation::OnAnswer(int status, std::string_view body, steps::Work& work) {
   text_.clear();
-  workspace_.Reset();
-  status_ = counts_       ? dialect::TranslateCountAnswer(workspace_, client_, count_, status, body, text_)
-            : embeddings_ ? dialect::TranslateEmbeddingsAnswer(workspace_, client_, plan_, model_, status, body, text_)
-                          : answer_->ReadWhole(workspace_, status, body, text_);
+  workspace_->Reset();
+  status_ = counts_       ? dialect::TranslateCountAnswer(*workspace_, client_, count_, status, body, text_)
+            : embeddings_ ? dialect::TranslateEmbeddingsAnswer(*workspace_, client_, plan_, model_, status, body, text_)
+                          : answer_->ReadWhole(*workspace_, status, body, text_);
   if (array_ && status_ < 300) {
     text_.insert(0, 1, '[');
     text_ += ']';
@@ -171,8 +171,8 @@ std::string_view Translation::Estimate() {
 
 std::string_view Translation::Break() {
   text_.clear();
-  workspace_.Reset();
-  if (answer_.has_value() && answer_->End(workspace_, text_) == dialect::AnswerTranslator::State::kFailed) {
+  workspace_->Reset();
+  if (answer_.has_value() && answer_->End(*workspace_, text_) == dialect::AnswerTranslator::State::kFailed) {
     text_.clear();
   }
   return text_;

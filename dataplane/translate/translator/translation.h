@@ -44,6 +44,8 @@ class Translation final : public steps::Step {
  public:
   // `workspace` is the loop's, and must outlive the object.
   Translation(dialect::Workspace& workspace, const Task& task);
+  // For an object that was made on another thread: all later calls use this workspace.
+  void MoveTo(dialect::Workspace& workspace) { workspace_ = &workspace; }
 
   // Null: the provider can serve the request.
   const dialect::Failure* refusal() const { return served_ ? nullptr : &request_.refusal; }
@@ -55,8 +57,10 @@ class Translation final : public steps::Step {
   // The bodies of further requests to the provider. Join makes one answer of all their answers; false: it cannot.
   const std::vector<std::string>& more() const { return request_.more; }
   bool Join(const std::vector<std::string>& answers, std::string& out) {
-    return dialect::JoinEmbeddings(workspace_, answers, out);
+    return dialect::JoinEmbeddings(*workspace_, answers, out);
   }
+  // Of body() and more().
+  size_t request_bytes() const { return dialect::BytesOf(request_); }
   void ReleaseBody() {
     std::string().swap(request_.body);
     std::vector<std::string>().swap(request_.more);
@@ -93,7 +97,7 @@ class Translation final : public steps::Step {
  private:
   steps::Verdict Take(dialect::AnswerTranslator::State state, steps::Work& work);
 
-  dialect::Workspace& workspace_;
+  dialect::Workspace* workspace_;
   const dialect::Protocol client_;
   dialect::TranslatedRequest request_;
   std::optional<dialect::AnswerTranslator> answer_;

@@ -7,6 +7,7 @@
 
 #include "shared/http/inflate.h"
 #include "shared/http/message.h"
+#include "tests/support/decompress.h"
 #include "tests/support/gzip.h"
 #include "tests/support/test.h"
 
@@ -14,6 +15,8 @@ namespace aurora::http {
 namespace {
 
 using aurora::testing::Gzip;
+using aurora::testing::Inflate;
+using aurora::testing::InflateZstd;
 
 TEST_CASE("a value written through Header cannot break the line", "[http]") {
   std::array<char, 128> bytes;

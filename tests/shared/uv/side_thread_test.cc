@@ -1,5 +1,6 @@
 #include "shared/uv/side_thread.h"
 
+#include <future>
 #include <memory>
 #include <thread>
 #include <vector>
@@ -42,6 +43,25 @@ TEST_CASE("the end of a cancelled job never comes, nor does one after the thread
   }
   CHECK(token.use_count() == 1);
   loop.RunOnce(false);
+}
+
+TEST_CASE("one owner's jobs keep no other owner waiting, and a running job is awaited after Cancel", "[uv]") {
+  Loop loop;
+  std::promise<void> begun;
+  std::promise<void> release;
+  SideThread side(loop, 2);
+  const uint64_t running = side.Run([&] { begun.set_value(), release.get_future().wait(); }, nullptr, 1);
+  const uint64_t waiting = side.Run([] { FAIL("it was cancelled"); }, nullptr, 1);
+  begun.get_future().wait();
+  bool other = false;
+  side.Run([] {}, [&other] { other = true; }, 2);
+  CHECK(RunUntil(loop, [&] { return other; }));
+  int ended = 0;
+  side.Cancel(waiting, [&ended] { ++ended; });
+  side.Cancel(running, [&ended] { ++ended; });
+  CHECK(ended == 1);
+  release.set_value();
+  CHECK(RunUntil(loop, [&] { return ended == 2; }));
 }
 
 }  // namespace aurora::uv

@@ -6,6 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "aurora/v1/policy.pb.h"
 #include "controlplane/admin/usage/usage_queries.h"
 #include "shared/base/status.h"
@@ -155,7 +156,13 @@ void ReferenceFinder::LookAtAll(std::function<void(std::vector<std::string>)> do
       const int64_t end = SteadyMicros();
       all_until_us_ = end - begin > 50'000 ? end + (end - begin) * kRestFactor : 0;
     }
-    done(all_);
+    std::vector<std::string> warnings = all_;
+    if (const auto models = traffic::UnpricedModels(traffic_path_); models.ok() && !models->empty()) {
+      warnings.push_back(absl::StrCat("Unpriced models: keys with a budget use ", absl::StrJoin(*models, ", "),
+                                      ", and no budget counts that; store prices with aurora-ctl pricing set, or give "
+                                      "the budgets reject_unpriced"));
+    }
+    done(std::move(warnings));
   });
 }
 

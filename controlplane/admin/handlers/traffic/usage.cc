@@ -236,7 +236,7 @@ void Handlers::Own(const v1::ExplainRequest& r, Reply<v1::ExplainResponse> reply
         const std::string team = r.auth_key().starts_with(kOnlyPath) ? r.auth_key().substr(kOnlyPath.size()) : "";
         AURORA_ASSIGN_OR_RETURN(v1::UsageEntry entry, traffic::FindUsage(path, r.request_id(), team));
         Response out = Explained(std::move(entry));
-        AURORA_RETURN_IF_ERROR(traffic::FindTexts(path, &out));
+        AURORA_RETURN_IF_ERROR(traffic::FindTexts(path, !team.empty(), &out));
         return out;
       },
       [store = deps_.store](Response answer, Reply<Response> done) {

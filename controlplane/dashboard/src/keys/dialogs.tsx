@@ -28,7 +28,7 @@ async function withBudget(key: Answer<WrittenKey>, text: KeyText, old: Budget | 
   try {
     let written: Answer<Written> | null = null;
     if (usd > 0 && (usd !== old?.limit_usd || text.period !== old.period)) {
-      written = await call<Written>("PUT", pathOf(text.period), { scope, period: text.period, limit_usd: usd });
+      written = await call<Written>("PUT", pathOf(text.period), { scope, period: text.period, limit_usd: usd, reject_unpriced: old?.reject_unpriced });
     }
     if (old !== undefined && (usd <= 0 || text.period !== old.period)) written = await call<Written>("DELETE", pathOf(old.period));
     if (written === null) return key;

@@ -20,6 +20,7 @@ export interface Budget {
   scope: string;
   period: string;
   limit_usd: number;
+  reject_unpriced?: boolean;
 }
 
 const numeral = (value: number | undefined) => (value === undefined || value === 0 ? "" : String(value));

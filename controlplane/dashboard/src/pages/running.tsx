@@ -22,6 +22,8 @@ interface Exchange {
 const kKeys = [["exchanges"]];
 const kPhases: Record<string, string> = {
   read_body: "The client still sends it",
+  await_memory: "Waiting for memory",
+  offload: "Processing a large body",
   dial: "Connecting to the provider",
   await_head: "Waiting for the provider",
   relay: "The answer comes",

@@ -221,6 +221,7 @@ export const kFields = {
     { label: "US dollars", at: "limit_usd", as: "number", required: true },
     { label: "In", at: "period", as: "choice", choices: kPeriods, fixed: true },
     { label: "Tell when so many percent are spent", at: "alert_percent", as: "number", placeholder: "80" },
+    { label: "Reject models without a price", at: "reject_unpriced", as: "choice", choices: kOnOff, hint: "A budget cannot count what they cost" },
   ],
   "model-pricing": [
     { label: "Model", at: "selector", as: "models", required: true, placeholder: "provider/model" },

@@ -15,8 +15,8 @@ bool MayNeedTranslation(const ClientRequest& request, const model::Provider& pro
   return !routing::Relays(provider, request.route()) || dialect::HoldsForeignThinking(request.body());
 }
 
-std::unique_ptr<translation::Translation> Translate(Context& context, ClientRequest& request,
-                                                    const Destination& destination, int64_t output_max) {
+std::optional<translation::Task> TranslationTask(Context& context, ClientRequest& request,
+                                                 const Destination& destination, int64_t output_max) {
   translation::Task task{.route = &request.route(),
                          .query = {},
                          .body = request.body(),
@@ -31,14 +31,14 @@ std::unique_ptr<translation::Translation> Translate(Context& context, ClientRequ
     task.query = request.path_names_model() ? http::QueryOf(request.target()) : request.target();
   }
   if (!translation::Needed(task)) {
-    return nullptr;
+    return std::nullopt;
   }
   task.unix_s = context.unix_us / 1'000'000;
   task.random = context.rng.Next();
   if (context.options.fetches_files) {
     task.files = &request.files();
   }
-  return std::make_unique<translation::Translation>(context.tools->translation, task);
+  return task;
 }
 
 bool AddsStreamOptions(const Context& context, const ClientRequest& request, const model::Provider& provider,

@@ -2,11 +2,13 @@
 #include "dataplane/proxy/exchange/request/client_request.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "dataplane/base/memory/arena.h"
+#include "dataplane/base/memory/body_budget.h"
 #include "dataplane/http/headers/forwarded.h"
+#include "dataplane/proxy/exchange/request/body_jobs.h"
 #include "shared/http/encoder.h"
-#include "shared/http/inflate.h"
 #include "shared/http/url.h"
 
 namespace aurora::exchange {
@@ -101,7 +103,8 @@ void ClientRequest::SaveHeaders(const http::Head& head, const heads::Match& matc
   } else if (!by_model()) {
     target = query.empty() ? match.path : arena.Join({match.path, "?", query});
   }
-  const size_t body = head.body == http::Head::Body::kLength ? static_cast<size_t>(head.content_length) : 0;
+  expected_body_ = head.body == http::Head::Body::kLength ? static_cast<uint32_t>(head.content_length) : 0;
+  const size_t body = expected_body_ <= memory::kUncountedBytes ? expected_body_ : 0;
   buffer_.Reserve(pool, target.size() + lines + kJson.size() + body + kModelNameMax);
   buffer_.Append(pool, target);
   target_size_ = static_cast<uint32_t>(target.size());
@@ -124,8 +127,9 @@ void ClientRequest::SaveHeaders(const http::Head& head, const heads::Match& matc
 
 std::span<char> ClientRequest::Room(uint64_t left) {
   constexpr size_t kWorthIt = 8 * 1024;
+  constexpr uint64_t kReadMax = 1U << 20;  // a connection reads once in an iteration, and others wait meanwhile
   const std::span<char> room = buffer_.Room();
-  return left < kWorthIt || room.size() < left ? std::span<char>() : room.first(static_cast<size_t>(left));
+  return left < kWorthIt || room.size() < left ? std::span<char>() : room.first(std::min(left, kReadMax));
 }
 
 Rejected ClientRequest::Append(std::string_view bytes) {
@@ -142,23 +146,38 @@ Instant ClientRequest::BodyDeadline() const {
   return std::min(started_ + timeout * kBodyTimeoutsMax, context_.now + timeout);
 }
 
-Rejected ClientRequest::Decompress() {
-  const bool zstd = encoding_ == Encoding::kZstd;
-  const auto plain =
-      (zstd ? http::InflateZstd : http::Inflate)(body(), static_cast<size_t>(context_.options.body_bytes_max));
-  if (plain.status().code() == absl::StatusCode::kResourceExhausted) {
+std::shared_ptr<DecompressJob> ClientRequest::BeginDecompression(uint64_t bytes_max) {
+  const auto compression = encoding_ == Encoding::kZstd ? http::Compression::kZstd : http::Compression::kGzip;
+  auto job = std::make_shared<DecompressJob>(compression, body(), measured() ? expected_body_ : bytes_max);
+  if (measured()) {
+    job->output.Reserve(*context_.buffers, body_begin() + expected_body_ + kModelNameMax);
+    job->output.AppendInPlace(all().substr(0, body_begin()));
+  }
+  return job;
+}
+
+Rejected ClientRequest::EndDecompression(DecompressJob& job) {
+  if (job.result() == http::Decompressed::kStopped) {
     return admission::ClientError(413, "request_too_large", "The inflated body is larger than this gateway accepts.");
   }
-  if (!plain.ok()) {
-    return admission::ClientError(400, "invalid_encoding",
-                                  zstd ? "The body is not valid zstd." : "The body is not valid gzip.");
+  if (job.result() == http::Decompressed::kMalformed) {
+    return admission::ClientError(
+        400, "invalid_encoding",
+        encoding_ == Encoding::kZstd ? "The body is not valid zstd." : "The body is not valid gzip.");
   }
-  SetBody(*plain);
+  expected_body_ = static_cast<uint32_t>(job.size());
+  if (measured()) {
+    buffer_.Swap(job.output);
+    body_size_ = expected_body_;
+  }
+  stage_ = measured() ? Stage::kDecompressed : Stage::kMeasured;
   return std::nullopt;
 }
 
 void ClientRequest::ReplaceBody(std::string_view body) {
-  SetBody(context_.arena->Copy(body));  // it may lie in the buffer
+  const std::less<> before;
+  const bool in_buffer = !before(body.data(), all().data()) && before(body.data(), all().data() + all().size());
+  SetBody(in_buffer ? context_.arena->Copy(body) : body);
 }
 
 void ClientRequest::ReplaceTarget(std::string_view target) {
@@ -170,11 +189,13 @@ void ClientRequest::ReplaceTarget(std::string_view target) {
 }
 
 void ClientRequest::SetBody(std::string_view body) {
+  const std::string_view name = context_.arena->Copy(model());
   buffer_.Shorten(buffer_.size() - body_begin());
+  expected_body_ = 0;
   buffer_.Reserve(*context_.buffers, buffer_.size() + body.size() + kModelNameMax);
   buffer_.Append(*context_.buffers, body);
   body_size_ = static_cast<uint32_t>(body.size());
-  model_size_ = 0;
+  buffer_.Append(*context_.buffers, name);
 }
 
 bool ClientRequest::skippable() const {
@@ -191,8 +212,12 @@ void ClientRequest::Release(bool lent) {
   if (!lent) {
     buffer_.Release();
     files_.reset();
-    path_model_size_ = target_size_ = headers_size_ = body_size_ = model_size_ = 0;
+    path_model_size_ = target_size_ = headers_size_ = body_size_ = model_size_ = expected_body_ = 0;
   }
+}
+
+size_t ClientRequest::file_bytes() const {
+  return files_ == nullptr ? 0 : dialect::BytesOf(files_->list);
 }
 
 dialect::Files& ClientRequest::files() {

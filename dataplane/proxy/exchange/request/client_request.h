@@ -4,6 +4,7 @@
 // Errors: a Rejection for a request that is malformed or too large. Policy is checked by admission::Admission.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <span>
@@ -27,17 +28,30 @@ using admission::Rejection;
 // Rejects a path that is no route, and a method that the route does not allow.
 Rejected CheckRoute(const http::Head& head, const heads::Match& match, memory::Arena& arena);
 
+class DecompressJob;  // dataplane/proxy/exchange/request/body_jobs.h
+
 class ClientRequest {
  public:
   explicit ClientRequest(Context& context) : context_(context) {}
 
   // The headers have arrived. `route` is null if the path is unknown.
   void Open(const http::Head& head, const routes::RouteInfo* route);
+  // Whether receiving the body costs more than the checks that can be made without it.
+  bool IsCostly(const http::Head& head) const {
+    constexpr uint64_t kSmallBytes = 64 * 1024;
+    return compressed() || head.body == http::Head::Body::kChunked || head.content_length > kSmallBytes;
+  }
+  // What metering() will be. `path`: the one that the provider gets.
+  routes::Metering MeteringOf(std::string_view path) const;
   // Keeps what is needed of the headers. `own_trace`: each attempt sends a trace context of its own.
   Rejected Accept(const http::Head& head, const heads::Match& match, bool own_trace);
   // True once, if the client waits for 100 Continue.
   bool TakeContinue() { return std::exchange(awaits_continue_, false); }
 
+  // The size of the request once its body has arrived, or has been decompressed, as far as that is known.
+  uint64_t expected_bytes() const { return std::max<uint64_t>(buffer_.size(), body_begin() + expected_body_); }
+  // Allocates expected_bytes(). Accept has done so only for a small body.
+  void Reserve() { buffer_.Reserve(*context_.buffers, body_begin() + expected_body_ + kModelNameMax); }
   // See Exchange::BodyRoom.
   std::span<char> Room(uint64_t left);
   Rejected Append(std::string_view bytes);
@@ -45,7 +59,14 @@ class ClientRequest {
   Instant BodyDeadline() const;
   // No more bytes are expected.
   void End() { ended_ = true; }
-  Rejected Decompress();
+  bool ended() const { return ended_; }
+
+  // Decompression takes two jobs, so that the size is known before the memory is needed. The first one only measures.
+  bool needs_decompression() const { return compressed() && stage_ != Stage::kDecompressed; }
+  bool measured() const { return stage_ != Stage::kReceived; }
+  // The next of the two. It fails above `bytes_max`.
+  std::shared_ptr<DecompressJob> BeginDecompression(uint64_t bytes_max);
+  Rejected EndDecompression(DecompressJob& job);
 
   // For a request that gets its response before its body has arrived.
   bool expects_more() const { return !ended_ && !awaits_continue_; }
@@ -60,7 +81,7 @@ class ClientRequest {
   admission::NamedModels FindModels(model::UsageRecord& record);
   // `name` differs from model() only in case.
   void RenameModel(std::string_view name);
-  // The request must be scanned again afterwards.
+  // The request must be scanned again afterwards. Until then model() stays.
   void ReplaceBody(std::string_view body);
   // Of a request that is not routed by its model.
   void ReplaceTarget(std::string_view target);
@@ -128,10 +149,13 @@ class ClientRequest {
   steps::Attempt ForAttempt(std::string_view upstream_model) const;
   // The files that the request names by URL.
   dialect::Files& files();
+  // Of those that have been fetched.
+  size_t file_bytes() const;
 
  private:
   static constexpr size_t kModelNameMax = 256;
   enum class Encoding : uint8_t { kIdentity, kGzip, kZstd, kUnknown };
+  enum class Stage : uint8_t { kReceived, kMeasured, kDecompressed };
   struct Files {
     dialect::Files list;
     [[gnu::noinline]] ~Files() {}  // inlined, it would lengthen the end of every request
@@ -140,6 +164,7 @@ class ClientRequest {
   void SaveHeaders(const http::Head& head, const heads::Match& match, bool own_trace);
   Rejected ScanForm(model::UsageRecord& record);
   Rejected SaveModel(std::string_view in_body, model::UsageRecord& record);
+  void ScanJson(llm::RequestScan& scan);
   void TakeScan(const llm::RequestScan& scan);
   void SetRules(const routes::RouteInfo& rules, std::string_view path);
   void SetBody(std::string_view body);
@@ -151,6 +176,7 @@ class ClientRequest {
   memory::BodyBuffer buffer_;  // [model in the path][target][headers][body][model]
   std::unique_ptr<Files> files_;
   Instant started_;
+  uint32_t expected_body_ = 0;
   uint32_t path_model_size_ = 0;
   uint32_t target_size_ = 0;  // with the model in the path
   uint32_t headers_size_ = 0;
@@ -164,6 +190,7 @@ class ClientRequest {
   http::Method method_ = http::Method::kPost;
   routes::Metering metering_ = routes::Metering::kFree;
   Encoding encoding_ = Encoding::kIdentity;
+  Stage stage_ = Stage::kReceived;
   bool ended_ = false;
   bool awaits_continue_ = false;
   bool names_version_ = false;

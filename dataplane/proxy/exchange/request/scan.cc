@@ -7,6 +7,7 @@
 #include "dataplane/http/payload/token_estimate.h"
 #include "dataplane/proxy/exchange/request/client_request.h"
 #include "dataplane/proxy/exchange/tools.h"
+#include "shared/base/find_bytes.h"
 #include "shared/http/url.h"
 
 namespace aurora::exchange {
@@ -51,7 +52,7 @@ bool RefersToStoredObject(std::string_view body) {
       "\"previous_response_id\"", "\"conversation\"",     "\"file_id\"",
       "\"input_file_id\"",        "\"vector_store_ids\"", "\"container\""};
   return std::any_of(kMembers.begin(), kMembers.end(),
-                     [body](std::string_view member) { return body.find(member) != std::string_view::npos; });
+                     [body](std::string_view member) { return FindBytes(body, member) != std::string_view::npos; });
 }
 
 // The member of another protocol is ignored by the provider or dropped by the translator.
@@ -65,6 +66,17 @@ bool LimitsOutput(const routes::RouteInfo& route, std::string_view member) {
   return member == "max_tokens" && route.model_in != routes::ModelIn::kPath;
 }
 
+bool IsServed(const heads::Match& match, http::Method method) {
+  return match.endpoint != nullptr && heads::MethodAllowed(*match.endpoint, method) &&
+         match.endpoint->handling != routes::Handling::kUnsupported;
+}
+
+routes::Metering MeteringOn(const routes::RouteInfo& rules, http::Method method, std::string_view path) {
+  const bool idle =
+      rules.handling == routes::Handling::kAccount && (method != http::Method::kPost || path.ends_with("/cancel"));
+  return idle ? routes::Metering::kFree : rules.metering;
+}
+
 }  // namespace
 
 Rejected ClientRequest::Scan(model::UsageRecord& record) {
@@ -72,7 +84,7 @@ Rejected ClientRequest::Scan(model::UsageRecord& record) {
     return ScanForm(record);
   }
   llm::RequestScan scan;
-  llm::ScanRequest(context_.tools->json, body(), scan);
+  ScanJson(scan);
   if (scan.error != llm::ScanError::kNone) {
     return ScanErrorOf(scan, body(), *context_.arena);
   }
@@ -81,6 +93,14 @@ Rejected ClientRequest::Scan(model::UsageRecord& record) {
   Rejected rejected = SaveModel(scan.model, record);
   context_.tools->json.Trim();
   return rejected;
+}
+
+void ClientRequest::ScanJson(llm::RequestScan& scan) {
+  if (context_.tools->scanned == nullptr) [[likely]] {
+    llm::ScanRequest(context_.tools->json, body(), scan);
+  } else {
+    scan = *std::exchange(context_.tools->scanned, nullptr);
+  }
 }
 
 void ClientRequest::TakeScan(const llm::RequestScan& scan) {
@@ -112,6 +132,7 @@ Rejected ClientRequest::ScanForm(model::UsageRecord& record) {
 Rejected ClientRequest::SaveModel(std::string_view in_body, model::UsageRecord& record) {
   const std::string_view name = path_names_model() ? all().substr(0, path_model_size_) : in_body;
   model_in_body_ = name == in_body;
+  buffer_.Shorten(std::exchange(model_size_, 0));
   if (name.empty()) {
     if (route_->model_in == routes::ModelIn::kBodyOrDefault) {
       return std::nullopt;
@@ -122,7 +143,6 @@ Rejected ClientRequest::SaveModel(std::string_view in_body, model::UsageRecord& 
   if (name.size() > kModelNameMax) {
     return admission::ClientError(404, "model_not_found", "There is no model with such a long name.", "model");
   }
-  buffer_.Shorten(model_size_);
   model_size_ = static_cast<uint32_t>(name.size());
   buffer_.Append(*context_.buffers, context_.arena->Copy(name));  // it may lie in the buffer, which grows here
   return std::nullopt;
@@ -130,9 +150,13 @@ Rejected ClientRequest::SaveModel(std::string_view in_body, model::UsageRecord& 
 
 void ClientRequest::SetRules(const routes::RouteInfo& rules, std::string_view path) {
   rules_ = &rules;
-  const bool idle =
-      rules.handling == routes::Handling::kAccount && (method_ != http::Method::kPost || path.ends_with("/cancel"));
-  metering_ = idle ? routes::Metering::kFree : rules.metering;
+  metering_ = MeteringOn(rules, method_, path);
+}
+
+routes::Metering ClientRequest::MeteringOf(std::string_view path) const {
+  const heads::Match match =
+      route_->handling == routes::Handling::kPassthrough ? heads::FindEndpoint(path, *context_.arena) : heads::Match();
+  return MeteringOn(IsServed(match, method_) ? *match.endpoint : *route_, method_, path);
 }
 
 admission::NamedModels ClientRequest::FindModels(model::UsageRecord& record) {
@@ -142,8 +166,7 @@ admission::NamedModels ClientRequest::FindModels(model::UsageRecord& record) {
   if (route_->handling == routes::Handling::kPassthrough) {
     match = heads::FindEndpoint(path, arena);
   }
-  const bool known = match.endpoint != nullptr && heads::MethodAllowed(*match.endpoint, method_) &&
-                     match.endpoint->handling != routes::Handling::kUnsupported;
+  const bool known = IsServed(match, method_);
   SetRules(known ? *match.endpoint : *route_, path);
   admission::NamedModels models;
   models.in_path = arena.Copy(known && !match.model.empty() ? match.model : heads::ModelInPath(path));
@@ -158,7 +181,7 @@ admission::NamedModels ClientRequest::FindModels(model::UsageRecord& record) {
     models.in_body = scan.valid ? arena.Copy(scan.model) : std::string_view();
   } else if (!body().empty()) {
     llm::RequestScan scan;
-    llm::ScanRequest(context_.tools->json, body(), scan);
+    ScanJson(scan);
     if (scan.error == llm::ScanError::kNone) {
       TakeScan(scan);
       models.in_body = arena.Copy(scan.model);
@@ -169,7 +192,7 @@ admission::NamedModels ClientRequest::FindModels(model::UsageRecord& record) {
   record.stream = stream_;
   record.model = models.first();
   const std::string_view name = models.first().substr(0, kModelNameMax);
-  model_size_ = static_cast<uint32_t>(name.size());
+  buffer_.Shorten(std::exchange(model_size_, static_cast<uint32_t>(name.size())));
   buffer_.Append(*context_.buffers, name);
   return models;
 }

@@ -85,6 +85,8 @@ class ResponseRelay {
   bool undecided() const { return undecided_; }
   // The client receives a provider's events. No total timeout applies to them.
   bool streaming() const { return streaming_; }
+  // Of a response that is collected for the filters.
+  size_t held_bytes() const { return held_ == nullptr ? 0 : held_->body.size(); }
   bool client_blocked() const { return client_blocked_; }
   bool decompresses() const { return decompresses_; }
   // Whether a comment would neither add to a backlog nor split an event.

@@ -231,12 +231,12 @@ TEST_CASE("logged texts belong to their own usage row, whoever else sends the sa
   int rows = 0;
   const auto log = [&](const std::string& id, const std::string& path, int start, const std::string& prompt) {
     const std::string both = "'" + id + "', " + std::to_string(start);
-    REQUIRE(db->Execute("INSERT INTO usage_row (id, request_id, started_at_us, user_path) VALUES (" +
-                        std::to_string(1000 + ++rows) + ", " + both + ", '" + path + "')")
+    REQUIRE(db->Execute("INSERT INTO usage_row (id, request_id, started_at_us, auth_key_id, user_path) VALUES (" +
+                        std::to_string(1000 + ++rows) + ", " + both + ", '" + path + "', '" + path + "')")
                 .ok());
     if (!prompt.empty()) {
-      REQUIRE(db->Execute("INSERT INTO request_text (request_id, at_us, bytes, request, answer) VALUES (" + both +
-                          ", 1, '" + prompt + "', '')")
+      REQUIRE(db->Execute("INSERT INTO request_text (request_id, at_us, auth_key_id, bytes, request, answer) VALUES (" +
+                          both + ", '" + path + "', 1, '" + prompt + "', '')")
                   .ok());
     }
   };
@@ -261,6 +261,21 @@ TEST_CASE("logged texts belong to their own usage row, whoever else sends the sa
   log("job-3", "/b", 50, "of b");  // in the same microsecond
   log("job-3", "/a", 50, "");
   CHECK(seen(kTeamA, "job-3") == "/a ");
+  REQUIRE(db->Execute("DELETE FROM usage_row WHERE request_id = 'job-3' AND user_path = '/b'").ok());
+  CHECK(seen(kTeamA, "job-3") == "/a ");
+  log("job-4", "/b", 60, "of b");
+  log("job-4", "/a", 60, "of a");
+  CHECK(seen(kTeamA, "job-4") == "/a of a");
+
+  REQUIRE(db->Execute("UPDATE request_text SET auth_key_id = NULL").ok());  // as an older version writes them
+  CHECK(seen(kTeamA, "job-3") == "/a ");
+  CHECK(seen(kMaster, "job-4") == "/a ");
+  CHECK(seen(kMaster, "job-2") == "/b of b");
+  REQUIRE(db->Execute("ALTER TABLE request_text DROP COLUMN auth_key_id").ok());
+  CHECK(seen(kMaster, "job-2") == "/b of b");
+  CHECK(schema::OpenTrafficForWrite(backend.dir().Path("traffic.db"))
+            ->Execute("SELECT auth_key_id FROM request_text")
+            .ok());
 }
 
 }  // namespace

@@ -43,6 +43,8 @@ TEST_CASE("the workflow of the second target applies while the first is in coold
     CHECK_FALSE(Has(rig.h.log, "dial second"));
     CHECK(Has(rig.h.client, "guardrail_violation"));
     CHECK(rig.record().guarded == Guarded::kBlocked);
+    CHECK(rig.record().provider.view() == "second");
+    CHECK(rig.record().model.view() == "gpt-4o");
   }
 }
 

@@ -410,4 +410,29 @@ TEST_CASE("a refused request is read to its end, so that its connection can stay
   CHECK(f.Log() == "done;");
 }
 
+TEST_CASE("a large body waits for memory before it is forwarded, and is rejected if none comes") {
+  for (const bool freed : {true, false}) {
+    const auto bodies = std::make_unique<memory::BodyBudget>(1000);
+    memory::BodyLease other;
+    other.Open(bodies.get(), 1);
+    REQUIRE(other.Resize(1000) == memory::Grant::kGranted);
+    Fixture f("POST /v1/chat/completions HTTP/1.1\r\nHost: g\r\nContent-Length: 5000\r\n\r\n");
+    f.context.bodies = bodies.get();
+    f.Begin(Arrival::kForward);
+    f.Body(std::string(5000, 'x'));
+    CHECK(f.log.empty());
+    if (freed) {
+      other.Release();
+    }
+    while (f.log.empty()) {
+      f.context.now = f.forward->NextDeadline();
+      f.Do([&] { f.forward->Tick(f.out); });
+    }
+    CHECK(f.log == (freed ? "dial;" : "done;"));
+    f.Ready();
+    CHECK(f.upstream.ends_with(std::string(5000, 'x')) == freed);
+    CHECK((f.client.find("gateway_busy") == std::string::npos) == freed);
+  }
+}
+
 }  // namespace aurora::forward

@@ -9,7 +9,7 @@ namespace aurora::metering {
 namespace {
 
 model::KeptText TextAt(int64_t at_us, size_t size) {
-  return {at_us, "r" + std::to_string(at_us), std::string(size, 'a'), std::string(size, 'b')};
+  return {at_us, "r" + std::to_string(at_us), "key", std::string(size, 'a'), std::string(size, 'b')};
 }
 
 TEST_CASE("kept texts are deleted by age, then the oldest by size") {

@@ -1,8 +1,8 @@
 // What a collector gets over HTTP, and what its answers mean.
 #include "dataplane/telemetry/otlp/sender.h"
 #include "opentelemetry/proto/collector/trace/v1/trace_service.pb.h"
-#include "shared/http/inflate.h"
 #include "tests/dataplane/telemetry/otlp/fake_collector.h"
+#include "tests/support/decompress.h"
 #include "tests/support/test.h"
 
 namespace aurora::otlp {
@@ -44,7 +44,7 @@ TEST_CASE("a packed message can be unpacked") {
   const auto requests = collector.requests();
   CHECK(requests.at(0).encoding == "gzip");
   CHECK(requests[0].body.size() < 1000);
-  CHECK(http::Inflate(requests[0].body, message.size()).value() == message);
+  CHECK(aurora::testing::Inflate(requests[0].body, message.size()).value() == message);
 }
 
 TEST_CASE("a connection that the collector closed is replaced") {

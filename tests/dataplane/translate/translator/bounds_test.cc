@@ -98,7 +98,8 @@ TEST_CASE("readers stop at the limits on blocks and tools, also within one messa
     return std::string(front) + Listed(element, count + 100) + std::string(back);
   };
   constexpr std::string_view kUser = R"({"messages":[{"role":"user","content":[)";
-  constexpr std::string_view kCode = "invalid_value";
+  constexpr std::string_view kCode = "too_many_messages";
+  constexpr std::string_view kToolsCode = "too_many_tools";
   CheckRejected(C, within(kUser, R"({"type":"text"})", kBlocksMax, "]}]}"), kCode);
   CheckRejected(C, within(R"({"messages":[{"role":"assistant","tool_calls":[)", "{}", kBlocksMax, "]}]}"), kCode);
   CheckRejected(A, within(kUser, R"({"type":"text"})", kBlocksMax, "]}]}"), kCode);
@@ -106,11 +107,48 @@ TEST_CASE("readers stop at the limits on blocks and tools, also within one messa
   CheckRejected(R, within(R"({"input":[{"role":"user","content":[)", R"({"type":"text"})", kBlocksMax, "]}]}"), kCode);
   CheckRejected(G, within(R"({"contents":[{"parts":[)", R"({"text":""})", kBlocksMax, "]}]}"), kCode);
   CheckRejected(H, within(R"({"documents":[)", R"("")", kBlocksMax, "]}"), kCode);
-  CheckRejected(C, within(R"({"tools":[)", R"({"type":"function"})", kToolsMax, "]}"), kCode);
-  CheckRejected(R, within(R"({"tools":[)", R"({"type":"function"})", kToolsMax, "]}"), kCode);
-  CheckRejected(A, within(R"({"tools":[)", "{}", kToolsMax, "]}"), kCode);
-  CheckRejected(B, within(R"({"toolConfig":{"tools":[)", R"({"toolSpec":{}})", kToolsMax, "]}}"), kCode);
-  CheckRejected(G, within(R"({"tools":[{"functionDeclarations":[)", "{}", kToolsMax, "]}]}"), kCode);
+  CheckRejected(C, within(R"({"tools":[)", R"({"type":"function"})", kToolsMax, "]}"), kToolsCode);
+  CheckRejected(R, within(R"({"tools":[)", R"({"type":"function"})", kToolsMax, "]}"), kToolsCode);
+  CheckRejected(A, within(R"({"tools":[)", "{}", kToolsMax, "]}"), kToolsCode);
+  CheckRejected(B, within(R"({"toolConfig":{"tools":[)", R"({"toolSpec":{}})", kToolsMax, "]}}"), kToolsCode);
+  CheckRejected(G, within(R"({"tools":[{"functionDeclarations":[)", "{}", kToolsMax, "]}]}"), kToolsCode);
+}
+
+TEST_CASE("too many messages have their own code, also before a message that is wrong", "[dialect]") {
+  const std::string messages = Listed(R"({"role":"user","content":[{"type":"text","text":"x"}]})", kMessagesMax + 1);
+  for (const Protocol client : {C, A, B, H}) {
+    CheckRejected(client, R"({"messages":[)" + messages + R"(,{"role":"nobody"}]})", "too_many_messages");
+  }
+}
+
+TEST_CASE("what a writer has made is rejected beyond its bound", "[dialect]") {
+  Losses losses;
+  CheckWritten(RequestBytesMax(100), 100, nullptr, losses);
+  CHECK_FALSE(losses.refused());
+  CheckWritten(RequestBytesMax(100) + 1, 100, nullptr, losses);
+  CHECK(losses.code() == kTooLargeCode);
+}
+
+TEST_CASE("a response that would be written out of proportion fails, whole or streamed", "[dialect]") {
+  constexpr std::string_view kWhole = R"({"choices":[{"message":{"content":"x"},"finish_reason":"stop"}]})";
+  const std::string model(ResponseBytesMax(kWhole.size()), 'm');  // no request may name it, but a writer repeats it
+  for (const bool stream : {false, true}) {
+    AnswerFacts facts;
+    facts.client = A;
+    facts.provider = C;
+    facts.model = model;
+    facts.plan.stream = stream;
+    Workspace workspace;
+    std::string out;
+    CHECK(AnswerTranslator(facts).ReadWhole(workspace, 200, kWhole, out) == 502);
+    CHECK(out.size() < 1000);
+    AnswerTranslator events(facts);
+    out.clear();
+    CHECK(events.ReadEvent(workspace, "data: {\"choices\":[{\"delta\":{\"content\":\"x\"}}]}\n\n", out) ==
+          AnswerTranslator::State::kFailed);
+    CHECK(events.failure().code == kTooLargeCode);
+    CHECK(out.empty());
+  }
 }
 
 TEST_CASE("each limit of JSON has its own code, on every route that is translated", "[dialect]") {

@@ -1,0 +1,50 @@
+#include "dataplane/main/unpriced_models.h"
+
+#include <utility>
+
+#include "dataplane/base/types/charge.h"
+
+namespace aurora::server {
+namespace {
+
+bool LacksPrice(const model::Catalog& catalog, const metering::ProviderModel& name, int64_t unix_us) {
+  const auto provider = catalog.provider_by_name.find(name.first);
+  return provider != catalog.provider_by_name.end() &&
+         model::IsUnpriced(catalog, catalog.providers[provider->second], name.second, unix_us / 1'000'000);
+}
+
+}  // namespace
+
+void UnpricedModels::Note(const model::Snapshot& snapshot, const model::UsageRecord& record) {
+  if (model::FindBudget(snapshot, record.auth_key_id.view(), record.user_path.view(), false) == nullptr) {
+    return;
+  }
+  metering::ProviderModel name(record.provider.view(), record.model.view());
+  const std::lock_guard lock(mu_);
+  if (const auto known = used_us_.find(name); known != used_us_.end()) {
+    known->second = record.started_unix_us;
+  } else if (used_us_.size() < kModelsMax && LacksPrice(*snapshot.catalog, name, record.started_unix_us)) {
+    used_us_.emplace(std::move(name), record.started_unix_us);
+    changed_ = true;
+  }
+}
+
+std::optional<std::vector<metering::ProviderModel>> UnpricedModels::TakeChange(const model::Snapshot& snapshot,
+                                                                               int64_t unix_us) {
+  const std::lock_guard lock(mu_);
+  const size_t erased = std::erase_if(used_us_, [&](const auto& entry) {
+    return snapshot.shared_limits == nullptr || unix_us - entry.second > kKeptFor.micros() ||
+           !LacksPrice(*snapshot.catalog, entry.first, unix_us);
+  });
+  if (!std::exchange(changed_, false) && erased == 0) {
+    return std::nullopt;
+  }
+  std::vector<metering::ProviderModel> names;
+  names.reserve(used_us_.size());
+  for (const auto& [name, used_us] : used_us_) {
+    names.push_back(name);
+  }
+  return names;
+}
+
+}  // namespace aurora::server

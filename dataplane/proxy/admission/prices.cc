@@ -1,0 +1,79 @@
+// Budgets that reject requests for models without a price.
+#include <optional>
+#include <string>
+
+#include "dataplane/base/memory/arena.h"
+#include "dataplane/base/types/charge.h"
+#include "dataplane/proxy/admission/admission.h"
+#include "dataplane/proxy/admission/other_models.h"
+
+namespace aurora::admission {
+namespace {
+
+// A model of the request that has no price at this provider. "": the request does not show which model it runs, and the
+// provider has no price for all of its models.
+std::optional<std::string_view> FindUnpriced(const model::Catalog& catalog, const model::Provider& provider,
+                                             std::string_view asked, const OtherModels& others, int64_t unix_s) {
+  const auto unpriced = [&](std::string_view name) { return model::IsUnpriced(catalog, provider, name, unix_s); };
+  if ((!others.readable || (asked.empty() && others.names.empty())) && unpriced("")) {
+    return "";
+  }
+  if (!asked.empty() && unpriced(asked)) {
+    return asked;
+  }
+  for (const std::string_view name : others.names) {
+    // Google's clients write "models/NAME".
+    if (unpriced(name) && (!name.starts_with("models/") || unpriced(name.substr(7)))) {
+      return name;
+    }
+  }
+  return std::nullopt;
+}
+
+Rejection NotPriced(const model::CountedLimit& budget, std::string_view provider, std::string_view model,
+                    memory::Arena& arena) {
+  const std::string_view what =
+      model.empty() ? arena.Join({"This request does not show a model of provider '", provider, "' with a price"})
+                    : arena.Join({"The model '", model.substr(0, 128), "' of provider '", provider, "' has no price"});
+  return Forbidden(
+      "model_not_priced",
+      arena.Join({what, ", and the budget of ", budget.path == nullptr ? "this API key" : budget.path->c_str(),
+                  " has reject_unpriced. An operator can store a price with aurora-ctl pricing set."}),
+      "model");
+}
+
+}  // namespace
+
+Rejected Admission::CheckPrices(routing::Route& route, std::string_view json_body, std::string_view asked,
+                                bool has_model) const {
+  const model::CountedLimit* const budget = model::FindBudget(*snapshot_, key().id, key().user_path, true);
+  if (budget == nullptr) {
+    return std::nullopt;
+  }
+  OtherModels others = MayNameOtherModels(json_body, has_model) ? FindOtherModels(json_body) : OtherModels();
+  others.names.erase(std::string(asked));
+  others.names.erase("models/" + std::string(asked));
+  Rejected first;
+  uint32_t kept = 0;
+  for (uint32_t i = 0; i < route.count; ++i) {
+    const model::Provider& provider = catalog().providers[route.candidates[i].provider];
+    steps::Request target;
+    target.key = &key();
+    target.provider = provider.name;
+    target.model_there = routing::ModelName(catalog(), route.candidates[i], asked);
+    const std::optional<std::string_view> unpriced =
+        FindUnpriced(catalog(), provider, target.model_there, others, environment_.unix_us / 1'000'000);
+    if (!unpriced || (environment_.steps != nullptr && !WorkflowOf(target).budget)) {
+      route.candidates[kept++] = route.candidates[i];
+    } else if (!first) {
+      first = NotPriced(*budget, provider.name, *unpriced, *environment_.arena);
+    }
+  }
+  if (kept == 0) {
+    return first;
+  }
+  route.count = kept;
+  return std::nullopt;
+}
+
+}  // namespace aurora::admission

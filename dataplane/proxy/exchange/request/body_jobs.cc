@@ -1,0 +1,41 @@
+#include "dataplane/proxy/exchange/request/body_jobs.h"
+
+#include <algorithm>
+
+namespace aurora::exchange {
+
+void DecompressJob::Run() {
+  result_ = http::Decompress(compression_, input_, [this](std::string_view part) {
+    size_ += part.size();
+    if (size_ > bytes_max_ || cancelled()) {
+      return false;
+    }
+    if (output.holds_memory()) {
+      output.AppendInPlace(part);
+    }
+    return true;
+  });
+}
+
+void ScanJob::Run() {
+  llm::JsonParser parser;
+  llm::ScanRequest(parser, body_, scan_);
+  model_ = scan_.model;  // it may lie in the parser
+  scan_.model = model_;
+  scan_.user = {};
+}
+
+void TranslateJob::Run() {
+  const auto own = std::make_unique<dialect::Workspace>();
+  translation_ = std::make_unique<translation::Translation>(*own, task_);
+  translation_->MoveTo(workspace_);
+}
+
+// The tree of values, the neutral message, and the output while its string grows.
+uint64_t TranslateJob::work_bytes() const {
+  constexpr uint64_t kValuesBytesMax = uint64_t{96} << 20;
+  const uint64_t size = task_.body.size();
+  return 4 * size + std::min(64 * size, kValuesBytesMax);
+}
+
+}  // namespace aurora::exchange

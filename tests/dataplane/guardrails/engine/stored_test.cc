@@ -1,0 +1,74 @@
+// Guardrails on stored objects and downloads, and on known routes through /p/.
+#include "dataplane/http/routes/route_info.h"
+#include "tests/dataplane/guardrails/engine/clients.h"
+#include "tests/support/test.h"
+
+namespace aurora::guard {
+namespace {
+
+// What the client gets if the provider responds with `body`.
+std::string Downloaded(const Guardrail& guardrail, const std::string& request, std::string_view body) {
+  Rig rig({guardrail});
+  rig.h.Send(request);
+  REQUIRE(Has(rig.h.log, "dial"));
+  rig.h.Ready();
+  rig.h.Respond(Reply(200, body));
+  return BodyOf(rig.h.client);
+}
+
+TEST_CASE("guardrails check the response of every route of stored objects, except videos") {
+  for (const routes::RouteInfo& route : routes::kFixedRoutes) {
+    if (route.handling != routes::Handling::kAccount || route.path == "/v1/videos") {
+      continue;
+    }
+    const std::string path = std::string(route.path) + (route.path.ends_with('/') ? "x" : "/x");
+    for (const std::string& full : {path, "/p/openai" + path}) {
+      CAPTURE(full);
+      CHECK(Has(Downloaded(NoSecrets(), exchange::Get(full), R"({"data":[{"content":[{"text":"secret plan 7"}]}]})"),
+                "guardrail_violation"));
+    }
+  }
+  for (const char* path : {"/v1/responses/compact", "/v1/audio/transcriptions", "/p/openai/v1/audio/translations"}) {
+    CAPTURE(path);
+    CHECK(Has(Downloaded(NoSecrets(), Post(path, R"({"model":"gpt-4o"})"), R"({"text":"secret plan 7"})"),
+              "guardrail_violation"));
+  }
+}
+
+TEST_CASE("a download is checked if it is text, passes if it is media, and is rejected if it is a binary document") {
+  const Guardrail pii = Rail("pii", Type::kPiiRedact);
+  const std::string get = exchange::Get("/v1/files/f1/content");
+  for (const std::string text :
+       {"{\"custom_id\":\"1\",\"response\":{\"body\":{\"choices\":[{\"message\":{\"content\":\"Hi,\\nTEXT\"}}]}}}\n"
+        "{\"custom_id\":\"2\"}\n",
+        "{\"prompt\":\"a\"}\n{\"prompt\":\"Hi,\\nTEXT\"}\n", "[\"TEXT\"]", "[00:01] TEXT", "id: TEXT", "\x01 TEXT"}) {
+    CHECK(Downloaded(pii, get, WithText(text, "ann@example.org")) == WithText(text, "[EMAIL]"));
+  }
+  const std::string png = "\x89PNG\r\n\x1a\n\x01 ann@example.org";
+  CHECK(Downloaded(pii, get, png) == png);
+  CHECK(Has(Downloaded(pii, get, "%PDF-1.7 ann@example.org"), "guardrail_violation"));
+}
+
+TEST_CASE("through /p/ a known route says where the system prompt goes") {
+  Guardrail prompt = Rail("rules", Type::kSystemPrompt, true, false);
+  prompt.text = "Be brief.";
+  CHECK(Has(Rig({prompt}).Sent("/p/openai/v1/responses", R"({"model":"gpt-4o","input":"hi"})"),
+            R"("instructions":"Be brief.")"));
+  const std::string embed = R"({"model":"gpt-4o","input":"hi"})";
+  CHECK(Rig({prompt}).Sent("/p/openai/v1/embeddings", embed) == embed);
+  CHECK(Rig({prompt}).Sent("/p/openai/v1/unknown", embed).empty());
+}
+
+TEST_CASE("beyond the most values that are restored, personal data is still redacted") {
+  Originals originals;
+  for (size_t i = 0; i < Originals::kValuesMax; ++i) {
+    originals.Replace(pii::Entity::kEmail, std::to_string(i));
+  }
+  const size_t bytes = originals.bytes();
+  CHECK(originals.Replace(pii::Entity::kEmail, "one more") == "[EMAIL]");
+  CHECK(originals.Replace(pii::Entity::kEmail, "0") == "[EMAIL_1]");
+  CHECK(originals.bytes() == bytes);
+}
+
+}  // namespace
+}  // namespace aurora::guard
