@@ -3,7 +3,8 @@
 // answer, or the data of a stream's events, one a line. Bit 6 chooses Converse as the provider, or Cohere if bit 2 is
 // set; bit 7 does so for the client, with bit 0. Each line of Converse's streams starts with the type of the event.
 // Laws: what is written is valid JSON, the same input gives the same bytes, a stream always comes to an end, and the
-// output has at most a constant times the bytes of the input, plus a constant.
+// output and the work are at most a constant times the bytes of the input, plus a constant. The translator enforces its
+// bounds on output, so no input may reach them.
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -15,6 +16,7 @@
 #include "dataplane/translate/translator/embeddings.h"
 #include "dataplane/translate/translator/translate.h"
 #include "shared/base/check.h"
+#include "tests/fuzz/linear.h"
 
 namespace {
 
@@ -26,16 +28,13 @@ void CheckJson(std::string_view text) {
 }
 
 void CheckRequestSize(const TranslatedRequest& out, std::string_view body) {
-  size_t bytes = out.body.size();
-  for (const std::string& more : out.more) {
-    bytes += more.size();
-  }
-  AURORA_CHECK(bytes <= RequestBytesMax(body.size()));
+  AURORA_CHECK(BytesOf(out) <= RequestBytesMax(body.size()));
+  AURORA_CHECK(out.refusal.message.find(" bytes; at most ") == std::string::npos);  // that of CheckWritten
 }
 
-// The worst case is an address that is cited Citation::kMax times, and that a stream of Responses writes four times.
-void CheckResponseSize(std::string_view out, size_t input_bytes) {
-  AURORA_CHECK(out.size() <= 5 * Citation::kMax * input_bytes + (size_t{64} << 10));
+void CheckResponseSize(const AnswerTranslator& translator, std::string_view out, size_t input_bytes) {
+  AURORA_CHECK(out.size() <= ResponseBytesMax(input_bytes));
+  AURORA_CHECK(translator.failure().message != ResponseTooLarge().message);
 }
 
 void CheckRequest(Protocol client, Protocol provider, std::string_view body) {
@@ -48,6 +47,7 @@ void CheckRequest(Protocol client, Protocol provider, std::string_view body) {
   TranslatedRequest out;
   if (!TranslateRequest(workspace, client, provider, body, facts, out)) {
     AURORA_CHECK(out.refusal.status == 400 && !out.refusal.message.empty() && out.body.empty());
+    CheckRequestSize(out, body);
     return;
   }
   CheckJson(out.body);
@@ -120,7 +120,7 @@ void CheckAnswer(Protocol client, Protocol provider, std::string_view body) {
     std::string out;
     translator.ReadWhole(workspace, status, body, out);
     CheckJson(out);
-    CheckResponseSize(out, body.size());
+    CheckResponseSize(translator, out, body.size());
   }
 }
 
@@ -137,13 +137,13 @@ void CheckStream(Protocol client, Protocol provider, std::string_view lines) {
   const AnswerTranslator::State state = translator.End(workspace, out);
   AURORA_CHECK(state != AnswerTranslator::State::kOpen);
   AURORA_CHECK(out.empty() == (state == AnswerTranslator::State::kFailed));
-  CheckResponseSize(out, input_bytes);
+  CheckResponseSize(translator, out, input_bytes);
   if (client == Protocol::kConverse) {
-    while (!out.empty()) {
-      const size_t size = aurora::llm::FrameBytes(out);
-      AURORA_CHECK(size <= out.size() && aurora::llm::ReadFrame(std::string_view(out).substr(0, size)).valid);
-      CheckJson(aurora::llm::ReadFrame(std::string_view(out).substr(0, size)).payload);
-      out.erase(0, size);
+    for (std::string_view rest = out; !rest.empty();) {
+      const size_t size = aurora::llm::FrameBytes(rest);
+      AURORA_CHECK(size <= rest.size() && aurora::llm::ReadFrame(rest.substr(0, size)).valid);
+      CheckJson(aurora::llm::ReadFrame(rest.substr(0, size)).payload);
+      rest.remove_prefix(size);
     }
     return;
   }
@@ -175,20 +175,15 @@ void CheckFrames(std::string_view lines) {
   }
 }
 
-}  // namespace
-
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  if (size < 1) {
-    return 0;
-  }
+void CheckInput(uint8_t choice, std::string_view input) {
   const auto protocol = [](bool later, int bits) {
     return !later ? static_cast<Protocol>(bits & 3) : (bits & 1) != 0 ? Protocol::kCohere : Protocol::kConverse;
   };
-  const Protocol client = protocol((data[0] & 0x80) != 0, data[0]);
-  const Protocol provider = protocol((data[0] & 0x40) != 0, data[0] >> 2);
-  const std::vector<char> copy(data + 1, data + size);  // so that reading past its end is found
+  const Protocol client = protocol((choice & 0x80) != 0, choice);
+  const Protocol provider = protocol((choice & 0x40) != 0, choice >> 2);
+  const std::vector<char> copy(input.begin(), input.end());  // so that reading past its end is found
   const std::string_view text(copy.data(), copy.size());
-  switch ((data[0] >> 4) & 3) {
+  switch ((choice >> 4) & 3) {
     case 0:
       CheckRequest(client, provider, text);
       CheckEmbeddings(client, provider, text);
@@ -199,6 +194,15 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       break;
     default:
       provider == Protocol::kConverse ? CheckFrames(text) : CheckStream(client, provider, text);
+  }
+}
+
+}  // namespace
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  if (size > 0) {
+    aurora::fuzz::CheckLinear({reinterpret_cast<const char*>(data) + 1, size - 1},
+                              [data](std::string_view input) { CheckInput(data[0], input); });
   }
   return 0;
 }

@@ -6,8 +6,9 @@
 #include "dataplane/http/payload/conversation.h"
 #include "dataplane/http/payload/json_scan.h"
 #include "shared/base/check.h"
+#include "tests/fuzz/linear.h"
 
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+static int CheckInput(const uint8_t* data, size_t size) {
   using namespace aurora::llm;
   JsonParser parser;
   std::string text(reinterpret_cast<const char*>(data), size);
@@ -41,5 +42,12 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     AURORA_CHECK(again.usage_edit == UsageEdit::kNone);
     AURORA_CHECK(again.stream == scan.stream && again.has_model == scan.has_model);
   }
+  return 0;
+}
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  aurora::fuzz::CheckLinear({reinterpret_cast<const char*>(data), size}, [](std::string_view input) {
+    CheckInput(reinterpret_cast<const uint8_t*>(input.data()), input.size());
+  });
   return 0;
 }

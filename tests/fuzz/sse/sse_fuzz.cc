@@ -9,6 +9,7 @@
 #include "dataplane/http/payload/token_estimate.h"
 #include "dataplane/http/payload/usage.h"
 #include "shared/base/check.h"
+#include "tests/fuzz/linear.h"
 
 namespace {
 
@@ -92,7 +93,7 @@ void CheckEstimates(std::string_view text) {
 
 }  // namespace
 
-extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+static int CheckInput(const uint8_t* data, size_t size) {
   if (size < 1) {
     return 0;
   }
@@ -107,5 +108,12 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   CheckUsage(text, 1 + data[0] % 16);
   CheckError(text);
   CheckEstimates(text);
+  return 0;
+}
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  aurora::fuzz::CheckLinear({reinterpret_cast<const char*>(data), size}, [](std::string_view input) {
+    CheckInput(reinterpret_cast<const uint8_t*>(input.data()), input.size());
+  });
   return 0;
 }

@@ -1,0 +1,72 @@
+// Guardrails on any content. The first byte chooses: a request, a response, a download, or the data of a stream's
+// events, one a line. Laws: JSON stays JSON, and the output and the work are at most a constant times the bytes of the
+// input.
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "dataplane/guardrails/engine/body_check.h"
+#include "shared/base/check.h"
+#include "tests/fuzz/linear.h"
+
+namespace {
+
+using aurora::guard::Form;
+using aurora::guard::Guardrail;
+using aurora::guard::Plan;
+using aurora::guard::Type;
+
+// A stream's text that was held back goes out in an event of its own, and a placeholder is longer than "1::1".
+constexpr size_t kOutputFactor = 16;
+constexpr size_t kOutputExtraBytes = 4096;
+
+const Plan& ThePlan() {
+  static const std::shared_ptr<const Plan> kPlan = [] {
+    Guardrail patterns;
+    patterns.name = "patterns";
+    patterns.output = true;
+    patterns.patterns = {"secret plan \\d+", "\\bdrop table\\b", "(a|c|g|t){20}x"};
+    Guardrail pii;
+    pii.name = "pii";
+    pii.type = Type::kPiiRedact;
+    pii.output = pii.restore = true;
+    return aurora::guard::Compiler().Compile({std::make_shared<Guardrail>(patterns), std::make_shared<Guardrail>(pii)},
+                                             false);
+  }();
+  return *kPlan;
+}
+
+std::string EventsOf(std::string_view lines) {
+  std::string events;
+  while (!lines.empty()) {
+    const std::string_view line = lines.substr(0, lines.find('\n'));
+    lines.remove_prefix(std::min(line.size() + 1, lines.size()));
+    events.append("data: ").append(line).append("\n\n");
+  }
+  return events;
+}
+
+void CheckInput(uint8_t choice, std::string_view input) {
+  constexpr Form kForms[] = {Form::kBody, Form::kBody, Form::kStored, Form::kStream};
+  const Form form = kForms[choice % 4];
+  const std::string content = form == Form::kStream ? EventsOf(input) : std::string(input);
+  aurora::guard::Workspace work;
+  aurora::guard::Report report;
+  std::string out;
+  const bool passed = aurora::guard::CheckWhole(ThePlan(), choice % 4 != 0, form, content, work, out, report);
+  AURORA_CHECK(out.size() <= kOutputFactor * content.size() + kOutputExtraBytes);
+  aurora::dialect::JsonTree tree;
+  AURORA_CHECK(!passed || out.empty() || form == Form::kStream || !tree.Parse(content) || tree.Parse(out));
+}
+
+}  // namespace
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  if (size > 0) {
+    aurora::fuzz::CheckLinear({reinterpret_cast<const char*>(data) + 1, size - 1},
+                              [data](std::string_view input) { CheckInput(data[0], input); });
+  }
+  return 0;
+}
