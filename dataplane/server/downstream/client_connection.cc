@@ -1,5 +1,6 @@
 #include "dataplane/server/downstream/client_connection.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "dataplane/http/headers/cors.h"
@@ -130,11 +131,16 @@ Duration ClientConnection::OnTurn() {
     wire_.Resume();
     return Duration::Micros(250);  // about one read
   }
+  // A tiny request is slow only if the machine is, and shorter slices would then only add system calls.
+  constexpr uint64_t kTinyBytes = 2048;
+  constexpr Duration kTinyTimeMax = Duration::Micros(100);
+  const bool tiny = exchange_->record().request_bytes <= kTinyBytes && !exchange_->inflated();
+  const Instant began = loop_.context.now;
   exchange_->RequestEnd(loop_.outbox);
   exchange_->Tick(loop_.outbox);  // if it waits for memory; the end of the request then changes nothing
   Drain();
   ProcessPipelined();
-  return {};
+  return tiny ? std::min(Duration(), kTinyTimeMax - (uv::Loop::Now() - began)) : Duration();
 }
 
 void ClientConnection::ProcessPipelined() {

@@ -17,7 +17,7 @@ namespace aurora::loop {
 class TurnTaker {
  public:
   virtual ~TurnTaker() = default;
-  // Returns the time that it will take in the next iteration, which counts for this slice.
+  // Returns what counts for this slice besides the time of the call, such as a read in the next iteration.
   virtual Duration OnTurn() = 0;
   bool awaits_turn() const { return queue_ != nullptr; }
 
