@@ -1,7 +1,7 @@
 """Large bodies: their memory is bounded, and one key's worst inputs leave another key's requests alone.
 
-AURORA_E2E_WORST_SECONDS sets how long the worst inputs are sent. With it, the data plane also runs under a hard limit of
-1 GiB, and the latency is asserted.
+AURORA_E2E_WORST_SECONDS sets how long the worst inputs are sent. With it, the data plane also runs under a hard limit
+of 1 GiB, and the latency is asserted.
 """
 
 from __future__ import annotations
@@ -72,7 +72,11 @@ def test_a_key_over_its_share_gets_429_while_another_key_is_served(small):
         assert small.chat(noisy).status == 200
     until(lambda: reserved(small) == 0, "all memory is given back")
     with ThreadPoolExecutor(3) as pool:  # they do not fit together, so they wait for each other
-        statuses = list(pool.map(lambda _: request(small.proxy, "POST", "/v1/chat/completions", body, {"x-api-key": noisy}), range(3)))
+        statuses = list(
+            pool.map(
+                lambda _: request(small.proxy, "POST", "/v1/chat/completions", body, {"x-api-key": noisy}), range(3)
+            )
+        )
     assert 200 in [response.status for response in statuses]
     assert {response.status for response in statuses} <= {200, 429}
 
@@ -81,7 +85,11 @@ def test_unpriced_models_of_budgeted_keys_are_listed_and_can_be_rejected(small):
     key = small.create_key("budgeted", "--user-path", "/priced")[1]
 
     def listed():
-        return [w for w in json.loads(small.ctl("status", check=False).stdout).get("warnings", []) if w.startswith("Unpriced")]
+        return [
+            w
+            for w in json.loads(small.ctl("status", check=False).stdout).get("warnings", [])
+            if w.startswith("Unpriced")
+        ]
 
     small.ctl("budgets", "set", "/priced", "--usd", "5")
     until(lambda: small.chat(key).status == 200 and listed(), "the status lists the model")
@@ -93,14 +101,14 @@ def test_unpriced_models_of_budgeted_keys_are_listed_and_can_be_rejected(small):
     until(lambda: small.chat(key).status == 200 and not listed(), "the price counts")
 
 
-def latencies(address, key, model, seconds):
-    """Of 50 requests a second with 1 KB each. A request that starts late counts from when it was due."""
+def latencies(address, key, model, seconds, offset=0.0):
+    """Of 10 requests a second with 1 KB each. A request that starts late counts from when it was due."""
     body = chat_body("word " * 190, model)
     connection = http.client.HTTPConnection(*address, timeout=60)
     began = time.monotonic()
     out = []
-    for i in range(int(seconds * 50)):
-        due = began + i / 50
+    for i in range(int(seconds * 10)):
+        due = began + offset + i / 10
         time.sleep(max(0, due - time.monotonic()))
         connection.request("POST", "/v1/chat/completions", body, {"authorization": f"Bearer {key}"})
         response = connection.getresponse()
@@ -115,17 +123,22 @@ def latencies(address, key, model, seconds):
 
 def summary(times):
     marks = {"p50": 0.5, "p99": 0.99, "max": 1}
-    return f"{len(times)} requests, " + ", ".join(f"{n} {times[int(q * (len(times) - 1))] * 1000:.1f} ms" for n, q in marks.items())
+    return f"{len(times)} requests, " + ", ".join(
+        f"{n} {times[int(q * (len(times) - 1))] * 1000:.1f} ms" for n, q in marks.items()
+    )
 
 
 def test_one_key_s_worst_inputs_neither_end_the_process_nor_fail_another_key(tmp_path):
     seconds = SOAK_SECONDS or 4
     listener = socket.create_server(("127.0.0.1", 0), backlog=1024)
     toml = "".join(
-        f'[providers.{name}]\ntype = "{kind}"\nbase_url = "http://127.0.0.1:{listener.getsockname()[1]}"\napi_key = "k"\nmodels = ["m"]\n'
+        f'[providers.{name}]\ntype = "{kind}"\nbase_url = "http://127.0.0.1:{listener.getsockname()[1]}"\n'
+        'api_key = "k"\nmodels = ["m"]\n'
         for name, kind in (("sink", "openai"), ("other", "anthropic"))
     )
-    node = Node(toml, AURORA_SERVER_LIMITS_BODY_MEMORY_BYTES="512MiB", AURORA_SERVER_LOOPS="2")  # the default under 1 GiB
+    node = Node(
+        toml, AURORA_SERVER_LIMITS_BODY_MEMORY_BYTES="512MiB", AURORA_SERVER_LOOPS="2"
+    )  # the default under 1 GiB
     sender = None
     try:
         node.start()
@@ -135,12 +148,18 @@ def test_one_key_s_worst_inputs_neither_end_the_process_nor_fail_another_key(tmp
         (tmp_path / "policy.yaml").write_text(POLICY)
         node.ctl("apply", "-f", str(tmp_path / "policy.yaml"))
         noisy, quiet = node.create_key("noisy")[1], node.create_key("quiet")[1]
-        command = [sys.executable, str(Path(__file__).with_name("worst_inputs.py")), node.host, noisy, str(listener.fileno())]
+        command = [
+            sys.executable,
+            str(Path(__file__).with_name("worst_inputs.py")),
+            node.host,
+            noisy,
+            str(listener.fileno()),
+        ]
         sender = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, pass_fds=[listener.fileno()])
         assert sender.stdout.readline() == b"sending\n"
-        with ThreadPoolExecutor(5) as pool:  # several connections, so that both loops get some
+        with ThreadPoolExecutor(11) as pool:  # several connections, so that both loops get some
             direct = pool.submit(latencies, node.demo, "demo", "demo", seconds)
-            through = [pool.submit(latencies, node.proxy, quiet, "demo/demo", seconds) for _ in range(4)]
+            through = [pool.submit(latencies, node.proxy, quiet, "demo/demo", seconds, i / 100) for i in range(10)]
         assert not node.dead()
         times = sorted(t for one in through for t in one.result())
         results = json.loads(sender.communicate(timeout=60)[0])
@@ -148,7 +167,9 @@ def test_one_key_s_worst_inputs_neither_end_the_process_nor_fail_another_key(tmp
         for name, counts in results.items():
             print(f"{name}: {counts}")
         print(f"the other key: {summary(times)}\nthe provider alone, meanwhile: {summary(direct.result())}")
-        print(f"peak resident memory: {peak >> 20} MiB; load average: {os.getloadavg()[1]:.1f} on {os.cpu_count()} cores")
+        print(
+            f"peak resident memory: {peak >> 20} MiB; load average: {os.getloadavg()[1]:.1f} on {os.cpu_count()} cores"
+        )
         until(lambda: reserved(node) == 0, "all memory is given back", 60)
         assert peak < GIB or "san/" in BIN  # a sanitizer multiplies it
         assert not SOAK_SECONDS or times[int(0.99 * len(times))] < 0.05

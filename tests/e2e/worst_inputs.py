@@ -54,7 +54,9 @@ def kinds() -> list[Kind]:
     plain = chat(b"word " * (large // 5))
     thousand = b"".join(b"u%d#@ex.org " % i for i in range(1000))
     emails = b"".join(thousand.replace(b"#", b"x%d" % i) for i in range(1500))
-    values = b'"tools":[{"type":"function","function":{"name":"f","parameters":{"enum":[%s""]}}}],' % (b'"",' * 1_000_000)
+    values = b'"tools":[{"type":"function","function":{"name":"f","parameters":{"enum":[%s""]}}}],' % (
+        b'"",' * 1_000_000
+    )
     parts = b'{"model":"other/m","messages":[{"role":"user","name":"%s","content":[%s]}]}' % (
         b"n" * 64,
         b",".join([b'{"type":"text","text":"x"}'] * 99_000),
@@ -79,7 +81,9 @@ def kinds() -> list[Kind]:
         Kind("1.5 million addresses", chat(emails)),
         Kind("ACGT", chat(b"ACGT" * (large // 4))),
         Kind("escapes", chat(b"\\\\n1" * (large // 4))),
-        Kind("form of carriage returns", form, path="/p/sink/v1/files", headers="content-type: multipart/form-data\r\n"),
+        Kind(
+            "form of carriage returns", form, path="/p/sink/v1/files", headers="content-type: multipart/form-data\r\n"
+        ),
         Kind("unread download", b"", 4, path="/p/sink/v1/files/large/content", manner="unread"),
         Kind("60 KB of addresses", chat(emails[:60_000]), 100),
         Kind("small gzip of 60 KB", gzip.compress(chat(b"1 " * 30_000, "other/m")), 100, headers=gzipped),
@@ -98,7 +102,9 @@ async def serve(sock: socket.socket) -> None:
             while left > 0 and (got := await loop.sock_recv_into(sock, SCRATCH[:left])):
                 left -= got
             body = DOWNLOAD if b"/content " in head else RESPONSE
-            await loop.sock_sendall(sock, b"HTTP/1.1 200 OK\r\ncontent-type: application/json\r\ncontent-length: %d\r\n\r\n" % len(body))
+            await loop.sock_sendall(
+                sock, b"HTTP/1.1 200 OK\r\ncontent-type: application/json\r\ncontent-length: %d\r\n\r\n" % len(body)
+            )
             await loop.sock_sendall(sock, body)
 
 
@@ -115,7 +121,8 @@ async def send(host: str, key: str, kind: Kind) -> str:
     """The status, or what happened instead."""
     loop = asyncio.get_running_loop()
     framing = "transfer-encoding: chunked" if kind.chunked else f"content-length: {len(kind.body)}"
-    head = f"{'POST' if kind.body else 'GET'} {kind.path} HTTP/1.1\r\nhost: g\r\nx-api-key: {key}\r\n{kind.headers}{framing}\r\n\r\n"
+    method = "POST" if kind.body else "GET"
+    head = f"{method} {kind.path} HTTP/1.1\r\nhost: g\r\nx-api-key: {key}\r\n{kind.headers}{framing}\r\n\r\n"
     with socket.socket() as sock:
         sock.setblocking(False)
         await loop.sock_connect(sock, (host, 8080))
@@ -153,7 +160,9 @@ async def main() -> None:
     began = time.monotonic()
     responded = asyncio.Event()
     tasks = [asyncio.create_task(accept(listener))]
-    tasks += [asyncio.create_task(repeat(kind, random.random())) for kind in everything for _ in range(kind.connections)]
+    tasks += [
+        asyncio.create_task(repeat(kind, random.random())) for kind in everything for _ in range(kind.connections)
+    ]
     await responded.wait()
     print("sending", flush=True)
     await asyncio.to_thread(sys.stdin.read)

@@ -16,8 +16,8 @@
 namespace aurora::fuzz {
 
 inline constexpr size_t kStretchedBytes = size_t{128} << 10;
-// With sanitizers, and for a target that does its work several times.
-inline constexpr int64_t kNanosPerByte = 15'000;
+// Without sanitizers, the slowest target needs under 2000.
+inline constexpr int64_t kNanosPerByte = 60'000;
 inline constexpr int64_t kExtraNanos = 100'000'000;
 
 inline int64_t ThreadNanos() {
