@@ -1,0 +1,219 @@
+"""Every route against every rule, on real processes, directly and through /p/.
+
+The matrix is the one in docs/api.md, which providers_page_test prints from the route table. A new route is tried
+without a change here. A new rule fails until PROBES has a way to try it.
+"""
+
+import itertools
+import json
+import re
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+from billed_cluster import ProviderlessNode, admin, new_key, set_budget
+from node import request, until
+from upstream import Upstream
+
+PROVIDERS = {"OpenAI": "openai", "Anthropic": "anthropic", "Gemini": "gemini", "Bedrock": "bedrock", "Cohere": "cohere"}
+ASKED, SAID = "a forbidden question", "a forbidden reply"
+numbers = itertools.count()
+
+
+def read_matrix():
+    page = (Path(__file__).parents[2] / "docs/api.md").read_text()
+    table = page.split("<!-- rules, printed by providers_page_test -->")[1].split("<!--")[0]
+    head, _, *rows = [[cell.strip() for cell in line.strip("|").split("|")] for line in table.strip().split("\n")]
+    for paths, protocol, *cells in rows:
+        for path in re.findall(r"`([^`]+)`", paths):
+            decisions = {rule: {"yes": True, "no": False}[cell] for rule, cell in zip(head[2:], cells, strict=True)}
+            yield SimpleNamespace(path=path, provider=PROVIDERS[protocol], decisions=decisions)
+
+
+ROUTES = list(read_matrix())
+RULES = list(ROUTES[0].decisions)
+
+
+def reply_to(path):
+    """A complete response of the route's protocol, whose text is SAID."""
+    usage = {"input_tokens": 5, "output_tokens": 500}
+    text = [{"type": "text", "text": SAID}]
+    if path.endswith(("/responses", "/responses/x")):
+        message = {"type": "message", "role": "assistant", "content": [{"type": "output_text", "text": SAID}]}
+        return {"id": "resp_1", "object": "response", "status": "completed", "output": [message], "usage": usage}
+    if path.endswith("/messages"):
+        return {"type": "message", "role": "assistant", "content": text, "stop_reason": "end_turn", "usage": usage}
+    if "/model/" in path:
+        return {"output": {"message": {"content": [{"text": SAID}]}}, "stopReason": "end_turn", "usage": usage}
+    if "/models/" in path:
+        candidate = {"content": {"parts": [{"text": SAID}]}, "finishReason": "STOP"}
+        return {"candidates": [candidate], "totalTokens": 5, "usageMetadata": {"promptTokenCount": 5}}
+    if path.endswith("/chat"):
+        return {"finish_reason": "COMPLETE", "message": {"role": "assistant", "content": text}, "usage": usage}
+    if path.endswith(("/embeddings", "/moderations", "/rerank")):
+        return {"results": [{"index": 0, "document": SAID}], "usage": usage}
+    choice = {"message": {"role": "assistant", "content": SAID}, "text": SAID, "finish_reason": "stop"}
+    return {"id": f"object-{next(numbers)}", "choices": [choice], "input_tokens": 5, "usage": usage}
+
+
+class Gateway:
+    def __init__(self):
+        self.received = 0
+        self.provider = Upstream(self.serve)
+        url = f"http://{self.provider.host}:{self.provider.port}"
+        toml = "".join(
+            f'[providers.{kind}]\ntype = "{kind}"\nbase_url = "{url}{"/v1" if kind == "openai" else ""}"\n'
+            f'api_key = "up"\nmodels = ["{kind}-model"]\n' + ('region = "us-east-1"\n' if kind == "bedrock" else "")
+            for kind in PROVIDERS.values()
+        )
+        self.node = ProviderlessNode(toml, AURORA_CACHE_MAX_BYTES="8MiB")
+
+    def serve(self, connection):
+        while (head := connection.read_head()) is not None:
+            connection.read_body(head)
+            self.received += 1
+            connection.answer(json.dumps(reply_to(head.split(" ")[1].split("?")[0])))
+
+    def call(self, route, key, passed, text="hello", **more):
+        """The response, and whether the provider got the request."""
+        model = f"{route.provider}-model"
+        path = route.path.replace("{model}", model).replace("/p/*", "/p/openai/v1/unknown")
+        listing = re.match(r"/v1(beta)?/models(/\*)?$", path)
+        path = re.sub(r"/\*$", f"/{model}" if listing else "/x", path).removesuffix("*")
+        if route.provider == "gemini":
+            body = {"contents": [{"role": "user", "parts": [{"text": text}]}]}
+        elif route.provider == "bedrock":
+            body = {"messages": [{"role": "user", "content": [{"text": text}]}]}
+        elif path.startswith("/v1/responses"):
+            body = {"model": model, "input": text, "store": False}
+        else:
+            body = {"model": model, "messages": [{"role": "user", "content": text}]}
+        before = self.received
+        response = request(
+            self.node.proxy,
+            "GET" if listing else "POST",
+            f"/p/{route.provider}{path}" if passed else path,
+            None if listing else {**body, **more},
+            {"authorization": f"Bearer {key}"},
+        )
+        response.sent = self.received > before
+        response.lists_model = bool(listing) and response.status == 200 and model.encode() in response.body
+        return response
+
+    def spend(self, key):
+        """Until it is rejected."""
+        until(lambda: self.node.chat(key, model="openai-model", text=str(next(numbers))).status == 429, "429")
+        return key
+
+    def guarded_key(self, direction, pattern):
+        spec = {"type": "regex_block", "direction": direction, "user_path": f"/{direction}"}
+        admin(self.node, "PUT", f"guardrails/{direction}", {**spec, "config": {"patterns": [pattern]}})
+        return new_key(self.node, f"/{direction}")
+
+
+def stopped(response, *statuses):
+    return response.status in statuses and not response.sent
+
+
+def api_key(gateway):
+    made = admin(gateway.node, "POST", "auth-keys", {"name": "revoked"})
+    admin(gateway.node, "POST", f"auth-keys/{made['id']}/deactivate?wait=all", {})
+    return lambda call: stopped(call(made["value"]), 401)
+
+
+def closed_by(gateway, **rule):
+    closed, free = new_key(gateway.node, "/closed", **rule), new_key(gateway.node, "/closed")
+
+    def probe(call):
+        response, control = call(closed), call(free, str(next(numbers)))
+        return not response.lists_model if control.lists_model else control.sent and stopped(response, 400, 403)
+
+    return probe
+
+
+def request_limits(gateway):
+    key = gateway.spend(new_key(gateway.node, "/requests", rate_limits={"requests_per_day": 1}))
+    return lambda call: stopped(call(key), 429)
+
+
+def token_limits_and_budgets(gateway):
+    admin(gateway.node, "PUT", "model-pricing/%2F", {"input_per_mtok": 100, "output_per_mtok": 100, "per_request": 1})
+    set_budget(gateway.node, "/budget", 1_000_000)
+    by_budget = gateway.spend(new_key(gateway.node, "/budget"))
+    by_tokens = gateway.spend(new_key(gateway.node, "/tokens", rate_limits={"tokens_per_day": 100}))
+
+    def probe(call):
+        results = {stopped(call(key, f"{next(numbers)} " * 99), 429) for key in (by_budget, by_tokens)}
+        assert len(results) == 1
+        return results.pop()
+
+    return probe
+
+
+def input_guardrails(gateway):
+    key = gateway.guarded_key("input", ASKED)
+    return lambda call: stopped(call(key, ASKED), 400) and call(key, str(next(numbers))).sent
+
+
+def output_guardrails(gateway):
+    key = gateway.guarded_key("output", SAID)
+    return lambda call: (response := call(key)).sent and response.status == 400 and SAID.encode() not in response.body
+
+
+def object_isolation(gateway):
+    owner, other = new_key(gateway.node, "/owner"), new_key(gateway.node, "/other")
+    file = request(gateway.node.proxy, "POST", "/v1/files", {}, {"authorization": f"Bearer {owner}"}).json()["id"]
+    return lambda call: stopped(call(other, file_id=file), 404) and call(owner, file_id=file).sent
+
+
+def cache(gateway):
+    key = new_key(gateway.node, "/cached")
+    return lambda call: call(key, text := str(next(numbers))).sent and stopped(call(key, text), 200)
+
+
+# Each returns a function that says whether the rule was enforced on a route.
+PROBES = {
+    "API key": api_key,
+    "provider rules": lambda gateway: closed_by(gateway, allowed_providers=[]),
+    "model rules": lambda gateway: closed_by(gateway, denied_models=[f"{kind}-model" for kind in PROVIDERS.values()]),
+    "request limits": request_limits,
+    "token limits and budgets": token_limits_and_budgets,
+    "input guardrails": input_guardrails,
+    "output guardrails": output_guardrails,
+    "object isolation": object_isolation,
+    "cache": cache,
+}
+
+
+@pytest.fixture(scope="module")
+def gateway():
+    own = Gateway()
+    try:
+        own.node.start()
+        yield own
+    finally:
+        own.node.stop()
+        own.provider.stop()
+
+
+def test_the_matrix_and_the_probes_have_the_same_rules():
+    assert RULES == list(PROBES) and len(ROUTES) > 60
+
+
+@pytest.mark.parametrize("rule", RULES)
+def test_a_rule_holds_on_exactly_the_routes_that_the_matrix_names(gateway, rule):
+    probe, wrong = PROBES[rule](gateway), []
+    for route in ROUTES:
+        relayed = route.decisions["request limits"] and route.path != "/p/*"
+        for passed in (False, True) if relayed else (False,):
+            responses = []
+
+            def call(key, *text, route=route, passed=passed, responses=responses, **more):
+                responses.append(gateway.call(route, key, passed, *text, **more))
+                return responses[-1]
+
+            expected = route.decisions[rule] and not (passed and rule == "cache")
+            if bool(probe(call)) != expected:
+                seen = [(one.status, one.sent, one.body[:150] if one.status != 200 else "") for one in responses]
+                wrong.append(f"{'/p' if passed else ''}{route.path}: expected {expected}: {seen}")
+    assert not wrong, "\n".join(wrong)
