@@ -51,6 +51,7 @@ constexpr Duration kDrainLookEvery = Duration::Millis(50);
 // a signal sent to both processes reaches the data plane within this time
 constexpr Duration kDrainShows = Duration::Millis(300);
 constexpr Duration kDrainSlack = Duration::Seconds(10);
+constexpr Duration kVoteWaitMax = Duration::Seconds(20);  // an election and a few changes of the voters
 constexpr int kMarkEvery = 3;  // the feed's head is stored at every so many checks of the data plane
 
 // Retries while the previous process still releases its lock or port. Any other error is final.
@@ -449,6 +450,9 @@ void Node::Impl::AwaitDataPlane() {
   const Duration waited = uv::Loop::Now() - drain_began_;
   const Duration longest = config_.server.drain_grace + config_.server.drain_timeout + kDrainSlack;
   if (data.has_value() && (data->draining ? waited < longest : waited < kDrainShows)) {
+    return;
+  }
+  if (waited < kVoteWaitMax && !cluster_->MayStop()) {
     return;
   }
   data_plane_drain_.Stop();

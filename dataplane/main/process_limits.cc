@@ -9,8 +9,10 @@ namespace aurora::server {
 void Process::StartLimits() {
   limits::DriverOptions options;
   options.loops = LoopCount(config_.server);
-  options.rules = {
-      .policy = static_cast<quota::Policy>(config_.quota.policy), .burst = config_.quota.burst, .one_admits = gated()};
+  options.rules = {.policy = static_cast<quota::Policy>(config_.quota.policy),
+                   .burst = config_.quota.burst,
+                   .one_admits = gated(),
+                   .keep_lost = config_.quota.keep_lost};
   options.totals = config_.storage.state_dir + "/limits.db";
   if (config_.cluster.enabled) {
     options.socket = config_.storage.runtime_dir + "/limits.sock";
@@ -34,7 +36,7 @@ void Process::WatchBudgets() {
     snapshot = published_.back();
   }
   quota::Words& words = limits_->words();
-  const auto left = [&words](const model::CountedLimit& limit) { return words[limit.place].LeftNow(); };
+  const auto left = [&words](const model::CountedLimit& limit) { return words[limit.place].Unspent(); };
   for (limits::BudgetNews& news : budget_watch_.Look(snapshot->shared_limits.get(), left)) {
     if (limits_->speaks()) {
       log::Warn(news.text, {{"event", news.type}});

@@ -32,7 +32,7 @@ absl::Status Election::MayChange(Instant now) const {
     return Unavailable("a majority does not hold the present voters yet; try again");
   }
   const Duration since = now - config_taken_at_;
-  if (since < kConfigStable) {
+  if (since < ChangePace(now)) {
     return Unavailable("the voters changed " + std::to_string(since.millis()) + " ms ago; the next change is " +
                        "possible after " + std::to_string(kConfigStable.millis()) + " ms");
   }
@@ -74,17 +74,21 @@ void Election::TickVoters(Instant now, Outbox& out) {
     return;
   }
   const Slot* own = state().config.Find(settings_.uid);
-  if (own != nullptr && own->leaving && now >= handover_after_ && ConfigOnQuorum()) {
+  if (own != nullptr && (own->leaving || stopping_since_) && now >= handover_after_ && ConfigOnQuorum()) {
     if (Uid target = BestTarget(now); !target.empty()) {
       handover_after_ = now + kTransferTimeout * 2;
       BeginClose(now, std::move(target), out);
       return;
     }
   }
-  if (now - config_taken_at_ < kConfigStable || !MayChange(now).ok()) {
+  if (now - config_taken_at_ < ChangePace(now) || !MayChange(now).ok()) {
     return;
   }
-  if (!FinishBusiness(now, out) && !ReplaceSuperseded(now, out) && settings_.grow && !SpreadVoters(now, out)) {
+  if (FinishBusiness(now, out) || ReplaceSuperseded(now, out) || ShrinkForStop(now, out) ||
+      MoveAbandonedVote(now, out)) {
+    return;
+  }
+  if (settings_.grow && !SpreadVoters(now, out)) {
     Grow(now, out);
   }
 }
@@ -100,7 +104,7 @@ bool Election::FinishBusiness(Instant now, Outbox& out) {
       return true;
     }
     const Uid* uid = slot.uid.empty() ? UidOf(peers_, slot.node_id) : nullptr;
-    if (uid != nullptr && !state().config.Votes(*uid) && Fresh(now, *uid)) {
+    if (uid != nullptr && !state().config.Votes(*uid) && Fresh(now, *uid) && Stays(now, *uid)) {
       Config next = state().config;
       next.slots[i].uid = *uid;
       Propose(now, std::move(next), out);
@@ -136,8 +140,8 @@ bool Election::ReplaceSuperseded(Instant now, Outbox& out) {
 std::vector<const Peer*> Election::Steady(Instant now) const {
   std::vector<const Peer*> steady;
   for (const auto& [uid, peer] : peers_) {
-    if (peer.member && Fresh(now, uid) && peer.alive_since && now - *peer.alive_since >= kConfigStable &&
-        state().config.FindNode(peer.node_id) == nullptr) {
+    if (peer.member && !peer.stopping && Fresh(now, uid) && peer.alive_since &&
+        now - *peer.alive_since >= kConfigStable && state().config.FindNode(peer.node_id) == nullptr) {
       steady.push_back(&peer);
     }
   }

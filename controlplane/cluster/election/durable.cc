@@ -34,7 +34,8 @@ void Election::Run(Instant now, const Waiting& waiting, Outbox& out) {
                       .promise = settings_.timers.promise,
                       .config = disk_.durable().config.id,
                       .can_lead = CanLead(now),
-                      .rank = OwnRank()},
+                      .rank = OwnRank(),
+                      .stopping = stopping_since_.has_value()},
              out);
       }
       return;

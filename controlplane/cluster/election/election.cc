@@ -166,7 +166,7 @@ std::vector<Uid> Election::Everyone() const {
 }
 
 bool Election::CanLead(Instant now) const {
-  return settings_.kind == Kind::kNode && data_plane_ == DataPlane::kReady && DiskOk(now);
+  return settings_.kind == Kind::kNode && data_plane_ == DataPlane::kReady && DiskOk(now) && !stopping_since_;
 }
 
 void Election::SetMembers(Instant now, const std::vector<Member>& members, Outbox& out) {

@@ -43,6 +43,7 @@ struct Settings {
   int32_t priority = 0;
   bool grow = true;           // from one voter to three, once two more members have been up long enough
   Timers timers = LanTimers();
+  Duration voter_timeout = Duration::Seconds(300);  // a voter that is silent for so long loses its vote to a member
 };
 
 // A member of the cluster, as the roster knows it. Each node id appears once, with its newest uid.
@@ -79,6 +80,11 @@ class Election {
   // Lifeguard's score and loop lag. A higher penalty lets others go first; it excludes nobody.
   void SetPenalty(uint32_t penalty) { penalty_ = penalty; }
   void OnGateClosed(Instant now, uint64_t close, Outbox& out);
+
+  // This node is shutting down. It campaigns no more, and asks the leader to do without its vote.
+  void BeginStop(Instant now);
+  // After BeginStop: the nodes that stay can elect a leader without this one, or waiting would not bring that about.
+  bool MayStop(Instant now) const;
 
   // Hands over to this node, or to the best one if `node_id` is empty. OK: the handover has begun.
   absl::Status Transfer(Instant now, std::string_view node_id, Outbox& out);
@@ -188,6 +194,20 @@ class Election {
   std::vector<const Peer*> Steady(Instant now) const;
   bool SpreadVoters(Instant now, Outbox& out);
 
+  // move_votes.cc
+  bool Answers(Instant now, const Uid& uid) const;
+  bool Stays(Instant now, const Uid& uid) const;
+  bool QuorumStays(Instant now) const;
+  bool SuccessorExists(Instant now) const;
+  bool VoteNeeded(Instant now, const Uid& uid) const;
+  bool StopAwaitsChange(Instant now) const;
+  Duration ChangePace(Instant now) const { return StopAwaitsChange(now) ? kConfigHurried : kConfigStable; }
+  bool Abandoned(Instant now, const Slot& slot) const;
+  const Peer* SpareFor(Instant now, const Slot& slot) const;
+  void Vacate(Instant now, size_t slot, const Peer* spare, Outbox& out);
+  bool MoveAbandonedVote(Instant now, Outbox& out);
+  bool ShrinkForStop(Instant now, Outbox& out);
+
   // The state on which this node acts: term, vote, config.
   const Durable& state() const { return disk_.wanted(); }
 
@@ -204,6 +224,8 @@ class Election {
   Instant holdoff_until_ = Instant::Never();
   DataPlane data_plane_ = DataPlane::kGone;
   uint32_t penalty_ = 0;
+  std::optional<Instant> stopping_since_;
+  bool vote_needed_ = true;                // by the last Renew
 
   Uid leader_;                             // of this term, once known; only its Renews count
   std::optional<Instant> heard_;           // when its last Renew arrived; empty: it no longer serves

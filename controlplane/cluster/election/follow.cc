@@ -26,6 +26,7 @@ void Election::OnRenew(Instant now, const Uid& from, Term term, const Renew& ren
     leader_ = from;
     Emit(out, Event::Kind::kLeader, from);
   }
+  vote_needed_ = renew.vote_needed;
   turn_.SetOrder(renew.order);
   turn_.SupportNobody();
   ToFollower(now + settings_.timers.suspect + CampaignDelay());

@@ -27,8 +27,10 @@ void Election::BecomeLeader(Instant now, Outbox& out) {
 void Election::SendRenews(Instant now, Outbox& out) {
   lease_.Renewed(now);
   led_at_ = now;
-  const Renew renew{.sent_at = now, .active = Active(now), .order = Successors(now)};
+  Renew renew{.sent_at = now, .active = Active(now), .order = Successors(now)};
   for (const Uid& uid : Everyone()) {
+    renew.vote_needed = VoteNeeded(now, uid);
+    peers_[uid].dismissed |= !renew.vote_needed;
     Send(uid, renew, out);
   }
 }
@@ -64,6 +66,8 @@ void Election::OnRenewAck(Instant now, const Uid& from, Term term, const RenewAc
   peer.acked_at = now;
   peer.config = std::max(peer.config, ack.config);
   peer.can_lead = ack.can_lead;
+  peer.stopping = ack.stopping;
+  peer.dismissed &= ack.stopping;
   peer.rank = ack.rank;
   peer.rank.uid = from;
   if (ack.config < disk_.durable().config.id && disk_.ConfigIsDurable()) {

@@ -17,6 +17,7 @@ struct Renew {
   Instant sent_at;           // by the leader's clock; the ack returns it unchanged
   bool active = false;
   std::vector<Uid> order;    // the voters that could take over, best first; they suspect the leader in this order
+  bool vote_needed = false;  // false: the receiver may shut down; a leader of version 0.2 never sets it
 };
 
 // The promise begins when this is sent. Nodes without a vote send it too, which shows that they could become voters.
@@ -26,6 +27,7 @@ struct RenewAck {
   ConfigId config;           // on the sender's disk
   bool can_lead = false;     // its data plane is ready and its disk is well
   Rank rank;
+  bool stopping = false;     // it shuts down as soon as its vote is not needed
 };
 
 // Asks whether the receiver would vote for the sender. It changes no disk and raises no term.

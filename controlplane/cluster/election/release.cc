@@ -127,6 +127,9 @@ absl::Status Election::HandOver(Instant now, std::string_view node_id, Outbox& o
                                               : "node " + std::string(node_id) +
                                                     " does not answer or is not able to serve");
   }
+  if (state().config.FindNode(best->node_id) != nullptr) {
+    return Unavailable("node " + best->node_id + " is about to get its vote back; try again");
+  }
   Config next = state().config;
   for (Slot& slot : next.slots) {
     slot.leaving = slot.uid == settings_.uid;

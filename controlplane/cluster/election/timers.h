@@ -14,6 +14,10 @@ namespace aurora::election {
 inline constexpr Duration kLargestPromise = Duration::Millis(1500);
 // The time between two changes of the voters. For safety it is at least kLargestPromise.
 inline constexpr Duration kConfigStable = Duration::Seconds(10);
+// The same while a voter that shuts down waits for a change.
+inline constexpr Duration kConfigHurried = kLargestPromise * 2;
+// How long a voter that shuts down waits for a leader to be elected, as the others may need its vote for that.
+inline constexpr Duration kElectionWait = Duration::Seconds(4);
 // If a write takes longer, the vote that waits for it is not given.
 inline constexpr Duration kDiskTimeout = Duration::Millis(500);
 inline constexpr Duration kDiskRetry = Duration::Seconds(1);

@@ -97,6 +97,9 @@ class Failover {
   // node if it is empty. `done` runs when that is finished or after a short time limit.
   void StepDown(std::string_view node_id, std::function<void()> done);
 
+  // After StepDown: false while the other nodes need this one's vote to keep a leader.
+  bool MayStop() const { return core_ == nullptr || core_->MayStop(Now()); }
+
   FailoverView View() const;
   // The term on disk, for our Hello. Absent before Begin.
   std::optional<election::Term> durable_term() const;

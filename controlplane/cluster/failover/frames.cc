@@ -37,12 +37,14 @@ struct Encode {
     v1::Renew* to = out.mutable_renew();
     to->set_sent_at_us(m.sent_at.micros());
     to->set_active(m.active);
+    to->set_vote_needed(m.vote_needed);
     to->mutable_order()->Assign(m.order.begin(), m.order.end());
   }
   void operator()(const election::RenewAck& m) const {
     v1::RenewAck* to = out.mutable_renew_ack();
     to->set_sent_at_us(m.sent_at.micros());
     to->set_promise_us(m.promise.micros());
+    to->set_stopping(m.stopping);
     *to->mutable_config() = ToProto(m.config);
     to->set_can_lead(m.can_lead);
     *to->mutable_rank() = ToProto(m.rank);
@@ -120,7 +122,8 @@ std::optional<Body> Decode(const v1::Renew& m) {
   }
   return election::Renew{.sent_at = Instant::FromMicros(m.sent_at_us()),
                          .active = m.active(),
-                         .order = {m.order().begin(), m.order().end()}};
+                         .order = {m.order().begin(), m.order().end()},
+                         .vote_needed = m.vote_needed()};
 }
 
 std::optional<Body> Decode(const v1::RenewAck& m) {
@@ -131,7 +134,8 @@ std::optional<Body> Decode(const v1::RenewAck& m) {
                             .promise = FromUs(m.promise_us()),
                             .config = From(m.config()),
                             .can_lead = m.can_lead(),
-                            .rank = From(m.rank())};
+                            .rank = From(m.rank()),
+                            .stopping = m.stopping()};
 }
 
 std::optional<Body> Decode(const v1::PreVote& m) {

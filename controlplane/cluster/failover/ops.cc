@@ -58,7 +58,9 @@ absl::Status Failover::Drain() {
 void Failover::Undrain() { drained_ = false; }
 
 void Failover::StepDown(std::string_view node_id, std::function<void()> done) {
-  if (core_ == nullptr || !Transfer(node_id).ok()) {
+  const bool handing_over = Transfer(node_id).ok();
+  Step([](auto& core, Instant now, Outbox&) { core.BeginStop(now); });
+  if (!handing_over) {
     done();
     return;
   }

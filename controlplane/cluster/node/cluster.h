@@ -62,6 +62,8 @@ class Cluster : public admin::ClusterApi {
   virtual void Leave(std::function<void()> done) = 0;
   // Hands leadership over if this node leads and another node can lead, then runs `done`, after half a second at most.
   virtual void StepDown(std::function<void()> done) = 0;
+  // After StepDown: false while the nodes that keep serving need this node's vote.
+  virtual bool MayStop() = 0;
   virtual std::shared_ptr<metrics::Source> metrics() = 0;
   // The store's feed moved. Any thread.
   virtual void OnHead(uint64_t head, uint64_t urgent) = 0;

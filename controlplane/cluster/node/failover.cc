@@ -38,6 +38,7 @@ std::unique_ptr<failover::Failover> ClusterImpl::MakeFailover() {
   deps.settings.kind =
       settings_.role == config::ClusterRole::kWitness ? election::Kind::kWitness : election::Kind::kNode;
   deps.settings.priority = settings_.priority;
+  deps.settings.voter_timeout = settings_.voter_timeout;
   deps.settings.timers = lan ? election::LanTimers() : election::AggressiveTimers();
   deps.peer_addr = PeerAddr();
   deps.tells = Leads();
@@ -138,6 +139,18 @@ void ClusterImpl::StepDown(std::function<void()> done) {
     }
   }
   failover_->StepDown(youngest == nullptr ? "" : youngest->node_id, std::move(done));
+}
+
+bool ClusterImpl::MayStop() {
+  if (!Leads() || failover_->MayStop()) {
+    return true;
+  }
+  TellLocal();  // if all nodes are shutting down, none should wait a second to hear that of another
+  const roster::ClusterView view = roster_->View(uv::Loop::Now());
+  return std::none_of(view.nodes.begin(), view.nodes.end(), [this](const roster::NodeView& node) {
+    const streams::PeerState* peer = node.self ? nullptr : links_->Find(node.uid);
+    return peer != nullptr && peer->up && node.data_plane == "up";
+  });
 }
 
 // ---- What another node passes on ----

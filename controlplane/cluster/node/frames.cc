@@ -64,6 +64,7 @@ v1::Heartbeat ToProto(const roster::PeerHeartbeat& heartbeat, const std::string&
   out.set_role(role);
   out.set_data_plane(heartbeat.data_plane);
   out.set_drained(heartbeat.drained);
+  out.set_problem(heartbeat.problem);
   out.set_load(heartbeat.load);
   out.set_lag_ms(heartbeat.lag_ms);
   out.set_cluster_id(heartbeat.cluster_id);
@@ -103,6 +104,7 @@ roster::PeerHeartbeat FromProto(const v1::Heartbeat& heartbeat) {
   out.role = heartbeat.role();
   out.data_plane = heartbeat.data_plane();
   out.drained = heartbeat.drained();
+  out.problem = heartbeat.problem();
   out.load = heartbeat.load();
   out.lag_ms = heartbeat.lag_ms();
   out.cluster_id = heartbeat.cluster_id();

@@ -24,7 +24,7 @@ void ClusterImpl::TellLimits() {
   }
   std::vector<limits::Member> members;
   for (const roster::NodeView& node : roster_->View(uv::Loop::Now()).nodes) {
-    if (node.self || node.guest || node.uid.empty() || node.role == "witness" || node.status == roster::Status::kLeft ||
+    if (node.self || !node.accepted || node.role == "witness" || node.status == roster::Status::kLeft ||
         uncounted_.contains(node.uid)) {
       continue;
     }
@@ -37,7 +37,7 @@ void ClusterImpl::TellLimits() {
     }
     members.push_back(std::move(member));
   }
-  limits_->SetMembers(members);
+  limits_->SetMembers(members, roster_->cluster_id().empty());
 }
 
 }  // namespace aurora::cluster

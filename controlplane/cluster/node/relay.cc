@@ -39,9 +39,10 @@ absl::StatusOr<std::unique_ptr<LimitsRelay>> LimitsRelay::Open(uv::Loop& loop, c
   return relay;
 }
 
-void LimitsRelay::SetMembers(const std::vector<Member>& members) {
+void LimitsRelay::SetMembers(const std::vector<Member>& members, bool joining) {
   v1::LimitsNote note;
   v1::LimitsMembers* const all = note.mutable_members();
+  all->set_joining(joining);
   uid_of_.clear();
   for (const Member& member : members) {
     const uint64_t number = NodeNumber(member.uid);

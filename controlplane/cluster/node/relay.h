@@ -36,7 +36,8 @@ class LimitsRelay final : private uv::PacketObserver {
                                                            Callbacks callbacks);
 
   // All other nodes that admit requests. Call it after each change, and each second: a message may be lost.
-  void SetMembers(const std::vector<Member>& members);
+  // `joining`: this node belongs to no cluster yet, so there may be more.
+  void SetMembers(const std::vector<Member>& members, bool joining);
   void OnFrame(std::string_view from_uid, const std::string& frame);
 
  private:

@@ -126,12 +126,14 @@ void ClusterImpl::TellSync() {
   const roster::ClusterView view = roster_->View(uv::Loop::Now());
   TellFailover(view);
   std::vector<replication::Member> members;
+  std::vector<std::string> removed;
   for (const roster::NodeView& node : view.nodes) {
-    if (!node.guest && !node.uid.empty() && node.status != roster::Status::kLeft) {
+    if (node.accepted && node.status != roster::Status::kLeft) {
       members.push_back({node.uid, node.node_id});
+    } else if (node.accepted) {
+      removed.push_back(node.uid);
     }
   }
-  std::vector<std::string> removed;
   for (const roster::RemovedNode& node : roster_->Heartbeat().removed) {
     removed.push_back(node.uid);
   }

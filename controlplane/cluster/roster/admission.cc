@@ -53,6 +53,9 @@ Admission Roster::OnHello(Instant now, int64_t wall_ms, const PeerHello& hello, 
     } else if (!hello.cluster_id.empty()) {
       NoteInitialised(now, answer.reason, answer.message);
     }
+    if (answer.reason == Refuse::kFull) {
+      NoteStranger(hello.node);
+    }
     Complain(now, answer.reason, hello.node.node_id, hello.node.uid, "refused: " + answer.message, out);
   }
   return answer;
@@ -134,7 +137,7 @@ Admission Roster::JudgeIdentity(Instant now, const NodeInfo& node) const {
               "node uid " + node.uid + " is up as " + id + ": a copied state directory; remove its election.db", ""};
     }
   }
-  if (!known && MemberCount() >= config_.nodes_max) {
+  if (!known && MemberCount() >= config_.nodes_max && LongestFailed() == nullptr) {
     return {Refuse::kFull,
             "the cluster has " + std::to_string(config_.nodes_max) + " nodes, the most it takes: remove one first", ""};
   }
@@ -153,6 +156,33 @@ size_t Roster::MemberCount() const {
          }));
 }
 
+bool Roster::FailedEarlier(const Peer* a, const Peer* b) {
+  return std::pair(a->link_changed, a->last_seen_ms) < std::pair(b->link_changed, b->last_seen_ms);
+}
+
+const Roster::Peer* Roster::LongestFailed() const {
+  const Peer* longest = nullptr;
+  for (const auto& [id, peer] : peers_) {
+    const bool failed = peer.known && IsMember(peer) && !peer.linked && peer.status == Status::kFailed;
+    if (failed && (longest == nullptr || FailedEarlier(&peer, longest))) {
+      longest = &peer;
+    }
+  }
+  return longest;
+}
+
+// In a full cluster a newcomer takes the place of the member that failed first. If that one returns, it is a newcomer.
+void Roster::MakeRoom(const NodeInfo& newcomer, Outbox& out) {
+  const auto at = peers_.find(newcomer.node_id);
+  const Peer* failed = LongestFailed();
+  if ((at != peers_.end() && at->second.known) || MemberCount() < config_.nodes_max || failed == nullptr) {
+    return;
+  }
+  Emit(out, Event::Kind::kNodeForgotten, true, *failed,
+       failed->node.node_id + " is forgotten: it has failed, and " + newcomer.node_id + " needs its place");
+  peers_.erase(std::string(failed->node.node_id));
+}
+
 std::string Roster::Warnings(int64_t wall_ms, const PeerHello& hello) const {
   std::string text;
   if (KeysDiffer(hello.node, self_)) {
@@ -167,7 +197,7 @@ std::string Roster::Warnings(int64_t wall_ms, const PeerHello& hello) const {
 }
 
 void Roster::OnRefused(Instant now, const Refusal& refusal, Outbox& out) {
-  if (refusal.reason == Refuse::kUnproven && founding_.fresh()) {
+  if ((refusal.reason == Refuse::kUnproven || refusal.reason == Refuse::kFull) && founding_.fresh()) {
     const std::string why = refusal.message.substr(0, kTextMax * 2);
     if (const auto peer = peers_.find(refusal.node_id); peer != peers_.end()) {
       peer->second.refusal = why;

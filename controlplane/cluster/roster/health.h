@@ -64,6 +64,7 @@ struct NodeView {
   std::string uid;
   bool self = false;
   bool guest = false;
+  bool accepted = false;  // this node or another member has let it in; only then can it serve
   uint64_t load = 0;
   std::vector<std::string> gossip_keys;  // from the node's last heartbeat
 };

@@ -216,6 +216,7 @@ PeerHeartbeat Roster::Heartbeat() const {
   out.role = RoleOf(self_);
   out.data_plane = local_.data_plane;
   out.drained = local_.drained;
+  out.problem = local_.problem;
   out.load = local_.load;
   out.lag_ms = local_.lag_ms;
   out.cluster_id = cluster_id();
@@ -233,6 +234,7 @@ PeerHeartbeat Roster::Heartbeat() const {
 
 std::vector<DialTarget> Roster::Targets() const {
   std::vector<DialTarget> out;
+  std::vector<const Peer*> failed;
   for (const auto& [id, peer] : peers_) {
     if (!IsMember(peer) || peer.gossip == GossipState::kLeft) {
       continue;
@@ -243,7 +245,15 @@ std::vector<DialTarget> Roster::Targets() const {
     const std::string& address = seen ? peer.gossip_sync_addr : peer.node.sync_addr;
     if (!address.empty()) {
       out.push_back({id, seen ? peer.gossip_uid : peer.node.uid, address});
+      if (peer.status == Status::kFailed && !peer.linked) {
+        failed.push_back(&peer);
+      }
     }
+  }
+  // The transport keeps a place for each target. One stays free for a newcomer, at the cost of a failed node.
+  std::stable_sort(failed.begin(), failed.end(), FailedEarlier);
+  for (size_t i = 0; i < failed.size() && out.size() + 1 >= config_.nodes_max; ++i) {
+    std::erase_if(out, [&](const DialTarget& target) { return target.node_id == failed[i]->node.node_id; });
   }
   return out;
 }
@@ -257,6 +267,7 @@ NodeView Roster::ViewOf(Instant now, const Peer& peer) const {
   view.zone = node.zone;
   view.status = roster::Judge(now, EvidenceOf(peer));
   view.guest = peer.guest;
+  view.accepted = peer.known || (IsMember(peer) && !peer.gossip_cluster.empty());
   view.uid = peer.known ? node.uid : peer.gossip_uid;
   view.role = peer.guest ? "guest" : RoleOf(peer.known ? node : self_);
   view.data_plane = "down";
@@ -284,6 +295,9 @@ void Roster::AddReasons(Instant now, ClusterView& view) const {
       view.reasons.push_back(join_refusal_);
     }
   }
+  if (!local_.problem.empty()) {
+    view.reasons.push_back(self_.node_id + ": " + local_.problem);
+  }
   for (const auto& [id, peer] : peers_) {
     if (!IsMember(peer)) {
       continue;
@@ -298,6 +312,9 @@ void Roster::AddReasons(Instant now, ClusterView& view) const {
     }
     if (status == Status::kFailed || status == Status::kLeft) {
       continue;
+    }
+    if (peer.heartbeat.has_value() && !peer.heartbeat->problem.empty()) {
+      view.reasons.push_back(id + ": " + peer.heartbeat->problem);
     }
     if (peer.clock_off) {
       view.reasons.push_back("the clock of " + id + " is " + std::to_string(peer.skew_ms / 1000) + " s off");

@@ -127,6 +127,7 @@ void Roster::OnLinkUp(Instant now, int64_t wall_ms, const PeerHello& hello, Outb
     return;
   }
   DropRenamed(now, hello.node, out);
+  MakeRoom(hello.node, out);
   Peer* peer = Slot(now, hello.node.node_id);
   if (peer == nullptr) {
     return;
@@ -273,6 +274,9 @@ void Roster::OnGossip(Instant now, int64_t wall_ms, const GossipNews& news, Outb
   if (peer == nullptr) {
     return;
   }
+  if (here || peer->gossip != news.state) {
+    peer->last_seen_ms = wall_ms;  // gossip repeats an end for as long as it remembers the node
+  }
   if (peer->gossip != news.state) {
     peer->gossip = news.state;
     peer->gossip_since = now;
@@ -286,7 +290,6 @@ void Roster::OnGossip(Instant now, int64_t wall_ms, const GossipNews& news, Outb
   if (!news.sync_addr.empty()) {
     peer->gossip_sync_addr = news.sync_addr.substr(0, kTextMax);
   }
-  peer->last_seen_ms = wall_ms;
   Settle(now, wall_ms, out);
 }
 

@@ -48,6 +48,7 @@ struct LocalState {
   uint64_t load = 0;
   int64_t lag_ms = 0;
   std::vector<std::string> gossip_keys;
+  std::string problem;  // why this node cannot do its job; empty: it can
 };
 
 // The peer refused us, by its answer or in a Bye.
@@ -112,9 +113,9 @@ class Roster {
     int64_t last_seen_ms = 0;
     int64_t skew_ms = 0;
     bool proven = false;   // by its latest Hello
-    bool refused = false;  // it could not prove that it belongs here; it is no member until it does
+    bool refused = false;  // it could not prove that it belongs here, or found no room; it is no member until then
     int64_t unproven_ms = 0;
-    std::string refusal;   // why the peer refuses this fresh node for want of a proof
+    std::string refusal;   // why the peer refuses this fresh node for want of a proof or of room
     GossipState gossip = GossipState::kUnknown;
     Instant gossip_since;
     std::string gossip_uid;
@@ -139,6 +140,9 @@ class Roster {
   Admission JudgeIdentity(Instant now, const NodeInfo& node) const;
   bool Silent(Instant now, const Peer& peer, std::string_view newcomer) const;
   size_t MemberCount() const;
+  static bool FailedEarlier(const Peer* a, const Peer* b);
+  const Peer* LongestFailed() const;
+  void MakeRoom(const NodeInfo& newcomer, Outbox& out);
   std::string Warnings(int64_t wall_ms, const PeerHello& hello) const;
   void Complain(Instant now, Refuse reason, std::string_view node_id, std::string_view uid, std::string text,
                 Outbox& out);

@@ -39,6 +39,7 @@ bool KeysDiffer(const NodeInfo& a, const NodeInfo& b) {
 }
 
 void Cut(PeerHeartbeat& heartbeat) {
+  heartbeat.problem.resize(std::min(heartbeat.problem.size(), kTextMax * 2));
   for (std::string* text : {&heartbeat.role, &heartbeat.data_plane, &heartbeat.cluster_id}) {
     CutText(*text);
   }

@@ -106,6 +106,7 @@ struct PeerHeartbeat {
   std::vector<std::string> gossip_keys;  // fingerprints, the primary key first
   std::vector<RosterEntry> roster;       // the nodes to which the sender has a stream
   std::vector<RemovedNode> removed;
+  std::string problem;  // why the sender cannot do its job; empty: it can
   bool operator==(const PeerHeartbeat&) const = default;
 };
 

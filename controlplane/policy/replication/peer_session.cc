@@ -88,7 +88,8 @@ std::string PeerSession::OnAck(Instant now, Ack ack, Outbox& out) {
   if (ack.epoch != owner_.epoch()) {
     return "Ack of another epoch of ours";
   }
-  owner_.Learn(ack.members, out);  // first, because the positions are judged against the members (rule A14)
+  // First, because the positions are judged against the members (rule A14).
+  owner_.Learn(member_.uid, std::move(ack.members), out);
   NotePeerHead(now, ack.head);
   if (!ack.caught_up) {
     caught_up_head_.reset();
@@ -389,7 +390,7 @@ Ack PeerSession::MakeAck() {
   }
   ack.serving = owner_.applied_.up;
   ack.caught_up = owner_.caught_up_;
-  ack.members = owner_.Members();
+  ack.members = owner_.Announced();
   ack.parked = owner_.parked_.rows;
   ack.parked_overflow = owner_.parked_.overflow;
   ack.head = owner_.head();

@@ -172,8 +172,8 @@ class Replicator {
   Replicator& operator=(const Replicator&) = delete;
 
   // Sets the members as the roster knows them, with or without this node. Before the first call this node does not
-  // count as caught up. `removed`: uids that an operator removed; they are not learned from peers again. If two uids
-  // share a node id, the roster's uid counts.
+  // count as caught up. `removed`: uids that left or that an operator removed; they are not learned from peers again.
+  // If two uids share a node id, the roster's uid counts.
   void SetMembers(Instant now, std::vector<Member> members, std::vector<std::string> removed, Outbox& out);
   // Call this when a fresh node has found its cluster, before any peer is up.
   void SetClusterId(std::string cluster_id) { cluster_id_ = std::move(cluster_id); }
@@ -255,7 +255,12 @@ class Replicator {
   void Drop(Instant now, std::string_view uid);
   void CloseOf(Instant now, std::string uid, CloseReason reason, std::string message, Outbox& out);
   void RaiseHead(uint64_t head);
-  void Learn(const std::vector<Member>& members, Outbox& out);
+  // `members` replace those that this peer named before.
+  void Learn(const std::string& peer, std::vector<Member> members, Outbox& out);
+  void UpdateLearned(Outbox& out);
+  // The members that this node names to its peers: those it knows itself. If it passed on learned ones too, peers would
+  // keep teaching each other a node that is gone.
+  std::vector<Member> Announced() const;
   void NoteRolledBack(uint64_t epoch, std::string_view by, Outbox& out);
   // Runs after every input: first updates the admission, then sends what each stream has room for.
   void Settle(Instant now, Outbox& out);
@@ -281,6 +286,7 @@ class Replicator {
   bool members_known_ = false;
   std::map<std::string, std::string> roster_;   // uid -> node id
   std::map<std::string, std::string> learned_;  // uid -> node id of members that only peers have named
+  std::map<std::string, std::vector<Member>> named_by_;  // uid of a peer -> the members in its latest frame
   std::set<std::string> removed_;
   std::set<std::string> synced_;  // Uids of the members whose data we have held up to at least one of their Hellos.
 

@@ -1,6 +1,7 @@
 // Replicator, the state of this node: who is a member, whether this node has caught up and may admit requests, and
 // which members enforce a write. Source: rules A11, A12 and A14 (docs/protocols/replication.md).
 #include <algorithm>
+#include <utility>
 
 #include "controlplane/policy/replication/peer_session.h"
 #include "controlplane/policy/replication/replicator.h"
@@ -13,25 +14,46 @@ void Replicator::SetMembers(Instant now, std::vector<Member> members, std::vecto
   members_known_ = true;
   roster_.clear();
   for (Member& member : members) {
-    learned_.erase(member.uid);
     roster_.emplace(std::move(member.uid), std::move(member.node_id));
   }
   removed_ = std::set<std::string>(removed.begin(), removed.end());
-  std::erase_if(learned_, [&](const auto& entry) { return removed_.contains(entry.first); });
+  std::erase_if(named_by_, [&](const auto& entry) {
+    return removed_.contains(entry.first) || (!roster_.contains(entry.first) && Find(entry.first) == nullptr);
+  });
+  UpdateLearned(out);
+  std::erase_if(synced_, [&](const std::string& uid) { return !roster_.contains(uid) && !learned_.contains(uid); });
   out.enforced_changed = true;
   Settle(now, out);
 }
 
-void Replicator::Learn(const std::vector<Member>& members, Outbox& out) {
-  for (const Member& member : members) {
-    if (member.uid == self_.uid || roster_.contains(member.uid) || removed_.contains(member.uid) ||
-        learned_.contains(member.uid) || learned_.size() >= kMembersMax) {
-      continue;
-    }
-    learned_.emplace(member.uid, member.node_id);
-    out.members_learned.push_back(member);
-    out.enforced_changed = true;
+void Replicator::Learn(const std::string& peer, std::vector<Member> members, Outbox& out) {
+  if (std::vector<Member>& named = named_by_[peer]; named != members) {
+    named = std::move(members);
+    UpdateLearned(out);
   }
+}
+
+// A learned member ends when no peer names it any more.
+void Replicator::UpdateLearned(Outbox& out) {
+  const std::map<std::string, std::string> before = std::exchange(learned_, {});
+  for (const auto& [peer, members] : named_by_) {
+    for (const Member& member : members) {
+      if (member.uid == self_.uid || roster_.contains(member.uid) || removed_.contains(member.uid) ||
+          learned_.size() >= kMembersMax) {
+        continue;
+      }
+      if (learned_.emplace(member.uid, member.node_id).second && !before.contains(member.uid)) {
+        out.members_learned.push_back(member);
+      }
+    }
+  }
+  out.enforced_changed |= learned_ != before;
+}
+
+std::vector<Member> Replicator::Announced() const {
+  std::vector<Member> members = Members();
+  std::erase_if(members, [&](const Member& m) { return learned_.contains(m.uid) && Find(m.uid) == nullptr; });
+  return members;
 }
 
 std::vector<Member> Replicator::Members() const {

@@ -131,6 +131,7 @@ Refusal Charges::Admit(Hold& hold) {
   Refusal refusal;
   refusal.limit = hold.limits[verdict.booking];
   refusal.unconfirmed = verdict.kind == quota::Verdict::Kind::kUnconfirmed;
+  refusal.set_aside = verdict.kind == quota::Verdict::Kind::kAside;
   if (refusal.unconfirmed) {
     keeper_.Wake();  // its next frame asks the others for an answer at once
     refusal.retry_after = Duration::Millis(200);
@@ -145,7 +146,8 @@ Refusal Charges::Foresee(const Hold& hold) {
   for (size_t i = 0; i < hold.bookings.size(); ++i) {
     if (hold.bookings[i].units > Left(*hold.limits[i])) {
       return {.limit = hold.limits[i],
-              .retry_after = keeper_.RetryAfter(hold.bookings[i].limit, hold.bookings[i].units)};
+              .retry_after = keeper_.RetryAfter(hold.bookings[i].limit, hold.bookings[i].units),
+              .set_aside = words_[hold.bookings[i].limit].Unspent() >= hold.bookings[i].units};
     }
   }
   return {};
@@ -233,6 +235,11 @@ void Charges::Release(Hold* hold) {
 
 int64_t Charges::Left(const model::CountedLimit& limit) const {
   return std::max<int64_t>(0, words_[limit.place].LeftNow());
+}
+
+int64_t Charges::SetAside(const model::CountedLimit& limit) const {
+  const quota::Word& word = words_[limit.place];
+  return word.aside.load() == 0 ? 0 : std::max<int64_t>(0, word.Unspent() - Left(limit));
 }
 
 }  // namespace aurora::charges

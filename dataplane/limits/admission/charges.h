@@ -43,6 +43,7 @@ struct Refusal {
   const model::CountedLimit* limit = nullptr;  // null: admitted
   bool unconfirmed = false;                    // it would fit; only confirmations by other nodes are missing
   Duration retry_after;
+  bool set_aside = false;  // it would fit, but for the share of nodes that are unreachable
 };
 
 // The keeper's side, which has a thread of its own. Any loop may call it.
@@ -89,6 +90,8 @@ class Charges {
 
   // What is left of a limit now, over all nodes.
   int64_t Left(const model::CountedLimit& limit) const;
+  // What is neither spent nor left: the share of nodes that are unreachable.
+  int64_t SetAside(const model::CountedLimit& limit) const;
 
  private:
   struct Usual {

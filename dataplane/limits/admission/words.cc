@@ -136,6 +136,12 @@ RefusalText TextOf(const Refusal& refusal) {
                         " Try again in ", wait_ms, " ms.");
     return text;
   }
+  if (refusal.set_aside) {
+    text.code = "rate_limit_exceeded";  // not insufficient_quota, after which clients stop retrying
+    text.message = Text(WhatIsUsedUp(limit), " The rest is not spent, but set aside for unreachable nodes.",
+                        " Try again in ", Wait(refusal.retry_after), ".");
+    return text;
+  }
   const bool waits = limit.window == LimitWindow::kRunning || limit.window == LimitWindow::kMinute;
   text.code = limit.unit == LimitUnit::kMicroUsd ? "insufficient_quota" : "rate_limit_exceeded";
   text.message = Text(WhatIsUsedUp(limit), " Try again in ", Wait(refusal.retry_after), ".");

@@ -255,6 +255,10 @@ void Driver::OnPacketsClosed() {
 }
 
 void Driver::OnMembers(const v1::LimitsMembers& members) {
+  if (members.joining()) {
+    began_ = uv::Loop::Now();  // the members will follow, so this node does not count alone
+    return;
+  }
   std::vector<quota::NodeId> others;
   for (const v1::LimitsMember& member : members.members()) {
     others.push_back(member.node());

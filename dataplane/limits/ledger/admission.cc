@@ -75,10 +75,7 @@ Verdict Admission::Refuse(std::span<const Booking> bookings, size_t which) {
     }
     return {Verdict::Kind::kUnconfirmed, false, which};
   }
-  const int64_t max = word.max.load(std::memory_order_relaxed);
-  const int64_t aside = max / 1'000'000 * words_.aside_ppm.load(std::memory_order_relaxed) +
-                        max % 1'000'000 * words_.aside_ppm.load(std::memory_order_relaxed) / 1'000'000;
-  return {left + aside >= booking.units ? Verdict::Kind::kAside : Verdict::Kind::kLimit, false, which};
+  return {word.Unspent() >= booking.units ? Verdict::Kind::kAside : Verdict::Kind::kLimit, false, which};
 }
 
 bool Admission::Settle(Booking& booking, int64_t units) {

@@ -43,7 +43,7 @@ absl::StatusOr<Keeper::Placed> Keeper::SetLimits(const Moment& now, std::span<co
       Publish(index);
     } else {
       word.free.fetch_add(Idle(max, AsidePpm(place)) - Idle(before, AsidePpm(place)));
-      word.left.store(Idle(max, AsidePpm(place)));
+      word.Show(Idle(max, AsidePpm(place)), PartOf(max, AsidePpm(place)));
     }
   }
   return placed;
@@ -90,7 +90,7 @@ void Keeper::Free(Index limit) {
   places_[limit] = Place();
   Word& word = words_[limit];
   word.max.store(0);
-  word.left.store(0);
+  word.Show(0, 0);
   word.free.store(0);
   unused_.push_back(limit);
 }
@@ -182,13 +182,14 @@ void Keeper::Publish(Index limit) {
   Word& word = words_[limit];
   Book& book = *places_[limit].book;
   const int64_t max = word.max.load();
-  const int64_t left = max - book.total() - Aside(places_[limit], max);
+  const int64_t aside = Aside(places_[limit], max);
+  const int64_t left = max - book.total() - aside;
   const int64_t free = left - (weight_ - 1) * book.Unconfirmed();
   if (free != book.shown) {
     word.free.fetch_add(free - book.shown);
     book.shown = free;
   }
-  word.left.store(left);
+  word.Show(left, aside);
 }
 
 void Keeper::PublishAll() {

@@ -8,7 +8,7 @@ namespace aurora::quota {
 
 void Keeper::Receive(const Moment& now, NodeId from, const Head& head, std::span<const Entry> entries, Outbox& out) {
   Member* member = Find(from);
-  if (member == nullptr || head.life == 0 || entries.size() > kFrameEntriesMax) {
+  if (member == nullptr || member->adopted || head.life == 0 || entries.size() > kFrameEntriesMax) {
     return;
   }
   Advance(now);
@@ -21,6 +21,7 @@ void Keeper::Receive(const Moment& now, NodeId from, const Head& head, std::span
     if (head.kind != Head::Kind::kTablePart) {  // a piece confirms nothing: the next one may hold what was collected
       HearHead(*member, head);
     }
+    HearMembers(from, entries);  // this may move the members, so `member` is not used after it
     if (head.kind == Head::Kind::kTable) {
       TakeBackMembers();
       SetAside();
@@ -41,11 +42,22 @@ void Keeper::HearAll(Member& from, const Head& head, std::span<const Entry> entr
     from.hears.clear();
   }
   for (const Entry& entry : entries) {
-    if (entry.limit == kMemberEntry) {
-      HearMember(from, entry);
-    } else {
+    if (entry.limit != kMemberEntry) {
       Hear(from, head, entry);
     }
+  }
+}
+
+void Keeper::HearMembers(NodeId from, std::span<const Entry> entries) {
+  bool any = false;
+  for (const Entry& entry : entries) {
+    if (entry.limit == kMemberEntry && entry.owner != node_ && entry.owner != from) {
+      HearMember(from, entry);
+      any = true;
+    }
+  }
+  if (any) {
+    SetAside();
   }
 }
 
@@ -62,7 +74,9 @@ void Keeper::HearHead(Member& from, const Head& head) {
   if (head.kind == Head::Kind::kTable) {
     ForgetRunning(from, head.number);  // what the table does not name runs no more
     from.tabled = true;
-    from.met = from.counts_us = true;
+    from.met = from.counts_us = from.shares = from.confirmed_share = true;
+    from.expired = false;
+    from.lost_at = from.lost ? at_ : Instant::Never();
     from.back_at = at_;
     from.down = false;
   }
@@ -165,16 +179,52 @@ void Keeper::HearCell(const Cell& heard, LimitId id) {
   }
 }
 
-void Keeper::HearMember(Member& from, const Entry& entry) {
+// What another node says of a member counts only while this life has not heard that member itself.
+void Keeper::HearMember(NodeId from, const Entry& entry) {
+  if (Find(entry.owner) == nullptr) {
+    Adopt(entry);
+  } else if (std::vector<NodeId>& hears = Find(from)->hears; entry.slot == kMemberHeard && hears.size() < kMembersMax) {
+    hears.push_back(entry.owner);
+  }
   Member* member = Find(entry.owner);
-  if (member != nullptr && entry.slot == 0 && from.hears.size() < kMembersMax) {
-    from.hears.push_back(entry.owner);
+  if (member == nullptr || member->contact != Instant()) {
+    return;
   }
-  if (member != nullptr && member->contact == Instant() && entry.units > 0) {
+  if (entry.slot == kMemberRemoved) {
+    if (member->adopted) {
+      Forget(*member);
+      std::erase_if(members_, [&](const Member& m) { return m.node == entry.owner; });
+    }
+    return;
+  }
+  if (entry.units > 0) {
     member->nodes = std::min(member->nodes, entry.units);
-    member->counts_us = true;
-    SetAside();
+    member->counts_us = member->shares = member->confirmed_share = true;
+  } else if (!member->confirmed_share) {
+    member->shares = false;
   }
+  if (entry.slot == kMemberLost) {
+    member->lost_at = std::min(member->lost_at, at_ - Duration::Millis(entry.left_ms));
+  }
+}
+
+// A node that joins one side of a partition never meets the other side, but must leave it its share.
+void Keeper::Adopt(const Entry& entry) {
+  if (entry.version == kMemberEntryVersion && entry.slot != kMemberRemoved && entry.units > 0 &&
+      members_.size() + 1 < kMembersMax) {
+    members_.push_back({.node = entry.owner, .nodes = entry.units, .lost = true, .adopted = true, .lost_at = at_});
+  }
+}
+
+Entry Keeper::EntryOf(const Member& member) const {
+  const int64_t lost_ms = member.lost ? (at_ - member.lost_at).millis() : 0;
+  const MemberSlot unheard = member.lost ? kMemberLost : kMemberDown;
+  return {.limit = kMemberEntry,
+          .slot = member.lost || member.down ? unheard : kMemberHeard,
+          .units = member.HasShare() ? member.nodes : 0,
+          .owner = member.node,
+          .left_ms = static_cast<uint32_t>(std::clamp<int64_t>(lost_ms, 0, UINT32_MAX)),
+          .version = kMemberEntryVersion};
 }
 
 void Keeper::TellIfDue(Outbox& out) {
@@ -245,8 +295,7 @@ void Keeper::SendTable(Member& member, Outbox& out) {
   const size_t first = out.entries.size();
   for (const Member& other : members_) {
     if (other.node != member.node) {
-      out.entries.push_back(
-          {.limit = kMemberEntry, .slot = other.lost || other.down, .units = other.nodes, .owner = other.node});
+      out.entries.push_back(EntryOf(other));
     }
   }
   for (const Active& active : active_) {
@@ -277,7 +326,7 @@ Head Keeper::HeadFor(const Member& member) const {
           .life_ms = static_cast<uint64_t>(LifeMs()),
           .heard_life = member.life,
           .heard = member.confirmed,
-          .nodes = nodes(),
+          .nodes = sharing(),
           .urgent = urgent_,
           .wants_table = !member.tabled};
 }

@@ -75,6 +75,7 @@ void Keeper::CloseSlot(uint32_t slot) {
   BeginEra();
   TakeBackMembers();
   SetAside();
+  std::erase_if(members_, [](const Member& member) { return member.adopted && member.Ignored(); });
 }
 
 // A clock that is set back by less than a period does not bring the last period back: its sums are gone.

@@ -32,6 +32,7 @@ struct Rules {
   Policy policy = Policy::kFairShare;
   int64_t burst = 1;        // more: an unconfirmed unit counts N / burst times, and bursts may reach burst * limit
   bool one_admits = false;  // active_passive: a unit counts once, and nothing is kept for others
+  Duration keep_lost = Duration::Max();  // how long the share of a lost member stays set aside
 };
 
 class Keeper {
@@ -42,8 +43,8 @@ class Keeper {
     // Larger than any frame number of this node's earlier lives: milliseconds since 1970 at the start will do.
     uint64_t first_number = 0;
     Rules rules{};
-    // Whether members that this node does not reach keep a part for it. They do not if it has just joined, or if they
-    // were told that its data plane is down.
+    // Whether the members at the start keep a part for this node if it does not reach them. They do not if it has just
+    // joined, or if they were told that its data plane is down.
     bool counted = true;
   };
   Keeper(const Settings& settings, Words& words, const Moment& now);
@@ -63,7 +64,8 @@ class Keeper {
   void Reclaim(uint32_t oldest);
   void SetRules(const Moment& now, const Rules& rules);
 
-  // Members. `others`: all that admit requests, except this node. ResourceExhausted: too many; nothing has changed.
+  // Members. `others`: all that admit requests, except this node. One that the first call does not name has no share
+  // until its data plane is known to have run. ResourceExhausted: too many; nothing has changed.
   absl::Status SetMembers(const Moment& now, std::span<const NodeId> others, Outbox& out);
   // A link is there, in both directions, and nothing of an older one will still arrive.
   void Connected(const Moment& now, NodeId node, Outbox& out);
@@ -115,6 +117,14 @@ class Keeper {
     bool counts_us = false;       // or somebody who knows how much it may use does
     Instant back_at{};            // when its table came after it was lost
     std::vector<NodeId> hears{};  // by that table
+    bool shares = false;          // it may have admitted requests, so it may go on while it is lost
+    bool confirmed_share = false;  // a table said so; otherwise `shares` is an assumption from the start
+    bool adopted = false;          // only another member's table names it; it counts as lost
+    bool expired = false;          // it has been lost for Rules::keep_lost
+    Instant lost_at = Instant::Never();
+
+    bool HasShare() const { return shares && !expired; }
+    bool Ignored() const { return lost && !HasShare(); }
   };
   static constexpr uint32_t kNamed = UINT32_MAX;  // the latest snapshot names it
   struct Place {
@@ -174,6 +184,9 @@ class Keeper {
   // members.cc
   Member* Find(NodeId node);
   void GoOnWithout(Member& member);
+  void Forget(const Member& member);
+  void Expire(bool larger);
+  uint64_t LostPpm() const;
   void Share(const Member& member);
   void ForgetRunning(const Member& member, uint64_t before);
   void Reweigh();
@@ -183,16 +196,21 @@ class Keeper {
   void BeginEra();
   void CheckReady();
   void Release();
-  int64_t nodes() const { return static_cast<int64_t>(members_.size()) + 1; }
+  // The nodes that may admit now, and those of them that have a share. Both include this node.
+  int64_t nodes() const;
+  int64_t sharing() const;
   int64_t CommonNodes() const;
   bool WaitsFor(const Member& member) const { return !member.down && (member.linked || !member.lost); }
 
   // frames.cc
   void HearAll(Member& from, const Head& head, std::span<const Entry> entries);
+  void HearMembers(NodeId from, std::span<const Entry> entries);
   void HearHead(Member& from, const Head& head);
   void Hear(const Member& from, const Head& head, const Entry& entry);
   void HearCell(const Cell& heard, LimitId id);
-  void HearMember(Member& from, const Entry& entry);
+  void HearMember(NodeId from, const Entry& entry);
+  void Adopt(const Entry& entry);
+  Entry EntryOf(const Member& member) const;
   bool Follows(Member& from, const Head& head);
   void Tell(Outbox& out);
   void SendToAll(size_t first, Outbox& out);
@@ -200,8 +218,11 @@ class Keeper {
   Head HeadFor(const Member& member) const;
   Entry EntryOf(const Place& place, const Cell& cell) const;
   void TellEarlier(Index limit);
-  NodeId SpenderOf(const Cell& cell, Window window) const;
   void TellIfDue(Outbox& out);
+
+  // report.cc
+  Duration UntilUnitsReturn(Index limit, int64_t units);
+  NodeId SpenderOf(const Cell& cell, Window window) const;
 
   const NodeId node_;
   const Life life_;
@@ -238,6 +259,7 @@ class Keeper {
   uint64_t least_ = 0;  // everybody has confirmed all frames up to this one
   std::array<uint32_t, kWindows> aside_ppm_{};
   int64_t aside_known_ = 0;  // tick; what was spent until then, the members that are cut off know
+  Instant aside_until_ = Instant::Never();  // when the next share that is set aside becomes free
   Instant minority_at_;      // when this node last saw less than half of the members
   uint32_t era_ = 1;
   Instant era_at_;
@@ -247,7 +269,8 @@ class Keeper {
   Instant tell_at_;
   Instant looked_at_;
   bool urgent_ = false;
-  std::vector<Entry> ended_;  // changed cells whose slot has ended: others' clocks may not be there yet
+  // For the next frame: changed cells whose slot has ended, as others' clocks may not be there yet, and member entries.
+  std::vector<Entry> ended_;
 };
 
 }  // namespace aurora::quota

@@ -20,6 +20,8 @@ inline constexpr Duration kSpread = Duration::Seconds(1);
 inline constexpr Duration kSideBack = Duration::Seconds(10);
 // fail_closed: how much later the other side may notice that it is the smaller one.
 inline constexpr Duration kNoticed = Duration::Seconds(7);
+// The longest wait that a client is told while only a share that is set aside keeps its request out.
+inline constexpr Duration kAsideRetry = Duration::Seconds(60);
 // After this, what a frame told of minutes has ended everywhere.
 inline constexpr Tick kOverTicks = 62 * kTicksPerSecond;
 inline constexpr int64_t kSlotLeftMsMax = 62'000;

@@ -26,12 +26,17 @@ absl::Status Keeper::SetMembers(const Moment& now, std::span<const NodeId> other
   std::vector<Member> members;
   for (const NodeId node : others) {
     const Member* known = Find(node);
-    members.push_back(known != nullptr ? *known : Member{.node = node, .counts_us = counted_});
+    members.push_back(known != nullptr ? *known : Member{.node = node, .counts_us = counted_, .shares = !has_members_});
+    members.back().adopted = false;
   }
   for (const Member& member : members_) {
-    if (std::find(others.begin(), others.end(), member.node) == others.end()) {
-      ForgetRunning(member, UINT64_MAX);
-      Share(member);
+    if (std::find(others.begin(), others.end(), member.node) != others.end()) {
+      continue;
+    }
+    if (member.adopted) {
+      members.push_back(member);
+    } else {
+      Forget(member);
     }
   }
   members_ = std::move(members);
@@ -39,15 +44,31 @@ absl::Status Keeper::SetMembers(const Moment& now, std::span<const NodeId> other
   for (Member& member : members_) {
     // Those that are cut off go on with the number of nodes that they knew.
     if (!member.lost) {
-      member.nodes = member.contact == Instant() ? nodes() : std::min(member.nodes, nodes());
+      const int64_t with_it = sharing() + (member.shares ? 0 : 1);
+      member.nodes = member.contact == Instant() && !member.confirmed_share ? with_it : std::min(member.nodes, with_it);
     }
   }
-  Reweigh();
   SetAside();
   Release();
   CheckReady();
   TellIfDue(out);
   return absl::OkStatus();
+}
+
+// A member is removed. The others are told, as they may have adopted it.
+void Keeper::Forget(const Member& member) {
+  ForgetRunning(member, UINT64_MAX);
+  Share(member);
+  ended_.push_back(
+      {.limit = kMemberEntry, .slot = kMemberRemoved, .owner = member.node, .version = kMemberEntryVersion});
+}
+
+int64_t Keeper::nodes() const {
+  return 1 + std::count_if(members_.begin(), members_.end(), [](const Member& m) { return !m.Ignored(); });
+}
+
+int64_t Keeper::sharing() const {
+  return 1 + std::count_if(members_.begin(), members_.end(), [](const Member& m) { return m.HasShare(); });
 }
 
 void Keeper::Connected(const Moment& now, NodeId node, Outbox& out) {
@@ -73,6 +94,8 @@ void Keeper::Failed(const Moment& now, NodeId node, Outbox& out) {
     member->lost = true;
     member->down = false;
     member->linked = false;
+    member->lost_at = std::min(member->lost_at, at_);
+    ended_.push_back(EntryOf(*member));
     GoOnWithout(*member);
   }
   TellIfDue(out);
@@ -84,6 +107,7 @@ void Keeper::Down(const Moment& now, NodeId node, Outbox& out) {
   if (member != nullptr && !member->down) {
     member->down = true;
     member->lost = false;
+    member->lost_at = Instant::Never();
     GoOnWithout(*member);
   }
   TellIfDue(out);
@@ -102,7 +126,6 @@ void Keeper::GoOnWithout(Member& member) {
 void Keeper::SetRules(const Moment& now, const Rules& rules) {
   Advance(now);
   rules_ = rules;
-  Reweigh();
   SetAside();
 }
 
@@ -162,13 +185,14 @@ void Keeper::TakeBackMembers() {
   }
   for (Member* member : back) {
     member->lost = false;
+    member->lost_at = Instant::Never();
     member->nodes = CommonNodes();
   }
 }
 
 // While a newcomer is not known everywhere, those who do not know it take larger parts if they are cut off.
 int64_t Keeper::CommonNodes() const {
-  int64_t common = nodes();
+  int64_t common = sharing();
   for (const Member& member : members_) {
     common = member.lost || member.down ? common : std::min(common, member.knows);
   }
@@ -192,21 +216,52 @@ std::array<uint32_t, kWindows> Keeper::PartsAside(uint32_t lost, bool larger, In
   return ppm;
 }
 
-void Keeper::SetAside() {
-  uint64_t lost_ppm = 0;
-  Instant since = at_;  // the last contact with the member that was cut off first
-  Instant known = at_;  // what was spent until then, all of them know
-  const bool parted = std::any_of(members_.begin(), members_.end(), [](const Member& m) { return m.lost; });
+// The shares of the lost members together; more than all if one of them keeps nothing for this node.
+uint64_t Keeper::LostPpm() const {
+  const bool parted =
+      std::any_of(members_.begin(), members_.end(), [](const Member& m) { return m.lost && m.HasShare(); });
+  uint64_t ppm = 0;
   for (const Member& member : members_) {
     // In a partition both sides could claim the part of a member that is down.
-    if (member.lost || (parted && member.down)) {
-      lost_ppm += member.counts_us ? kAllPpm / static_cast<uint64_t>(member.nodes) : kAllPpm;
+    if (member.HasShare() && (member.lost || (parted && member.down))) {
+      ppm += member.counts_us ? kAllPpm / static_cast<uint64_t>(member.nodes) : kAllPpm;
+    }
+  }
+  return ppm;
+}
+
+// Frees the shares of members that have been lost for keep_lost. A dead node cannot be told from one that is cut off,
+// so under fail_closed only the larger side does.
+void Keeper::Expire(bool larger) {
+  aside_until_ = Instant::Never();
+  if (rules_.keep_lost == Duration::Max() || (rules_.policy == Policy::kFailClosed && !larger)) {
+    return;
+  }
+  for (Member& member : members_) {
+    if (member.lost && member.HasShare()) {
+      const Instant until = member.lost_at + rules_.keep_lost;
+      member.expired = at_ >= until;
+      aside_until_ = member.expired ? aside_until_ : std::min(aside_until_, until);
+    }
+  }
+}
+
+// Call it after every change of a member.
+void Keeper::SetAside() {
+  const auto is_larger = [this](uint64_t ppm) { return 2 * ppm + members_.size() < kAllPpm; };  // parts round down
+  Expire(is_larger(LostPpm()));
+  Reweigh();
+  const uint64_t lost_ppm = LostPpm();
+  Instant since = at_;  // the last contact with the member that was cut off first
+  Instant known = at_;  // what was spent until then, all of them know
+  for (const Member& member : members_) {
+    if (lost_ppm > 0 && member.HasShare() && (member.lost || member.down)) {
       since = std::min(since, member.contact);
       known = std::min(known, member.knew_at - kSpread);
     }
   }
   const auto lost = static_cast<uint32_t>(std::min<uint64_t>(lost_ppm, kAllPpm));
-  const bool larger = 2 * lost_ppm + members_.size() < kAllPpm;  // each part was rounded down
+  const bool larger = is_larger(lost_ppm);
   minority_at_ = larger ? minority_at_ : at_;
   const std::array<uint32_t, kWindows> ppm = PartsAside(lost, larger, since);
   const int64_t known_tick = (known - start_).millis() / kTickMs;  // may lie before this life
@@ -219,19 +274,18 @@ void Keeper::SetAside() {
       Word& word = words_[i];
       const int64_t max = word.max.load();
       word.free.fetch_add(Idle(max, ppm[w]) - Idle(max, aside_ppm_[w]));
-      word.left.store(Idle(max, ppm[w]));
+      word.Show(Idle(max, ppm[w]), max - Idle(max, ppm[w]));
     }
   }
   aside_ppm_ = ppm;
   aside_known_ = known_tick;
-  words_.aside_ppm.store(*std::max_element(ppm.begin(), ppm.end()));
   PublishAll();
 }
 
 // While a member is silent, the last era before its silence stays the last one.
 void Keeper::BeginEra() {
   const bool all_heard = std::all_of(members_.begin(), members_.end(), [&](const Member& member) {
-    return member.down || (!member.lost && at_ - member.contact < kSilent);
+    return member.down || member.Ignored() || (!member.lost && at_ - member.contact < kSilent);
   });
   if (all_heard && at_ - era_at_ >= kEra) {
     ++era_;

@@ -50,10 +50,20 @@ void Keeper::Restore(const Moment& now, std::span<const Total> totals) {
   }
 }
 
-// Whoever was told to come back before takes units first: here, and by this node's part of the traffic on the others.
 Duration Keeper::RetryAfter(const Moment& now, Index limit, int64_t units) {
   Advance(now);
   Collect(limit);  // a burst may have used the limit up since the last look
+  const Duration window = UntilUnitsReturn(limit, units);
+  if (words_[limit].Unspent() < units || words_[limit].aside.load() == 0) {
+    return window;
+  }
+  // Only a share that is set aside is in the way, and its member may be back at any moment.
+  const Duration freed = aside_until_ == Instant::Never() ? kAsideRetry : std::max(aside_until_ - at_, kLazy * 2);
+  return std::min({window, freed, kAsideRetry});
+}
+
+// Whoever was told to come back before takes units first: here, and by this node's part of the traffic on the others.
+Duration Keeper::UntilUnitsReturn(Index limit, int64_t units) {
   Place& place = places_[limit];
   const Word& word = words_[limit];
   const Window window = WindowOf(place.id);
@@ -147,7 +157,7 @@ Explanation Keeper::Explain(const Moment& now, Index limit) const {
     }
   }
   for (const Member& member : members_) {
-    if (member.lost) {
+    if (member.lost && member.HasShare()) {
       said.cut_off.push_back(member.node);
     } else if (said.unconfirmed > 0 && WaitsFor(member) && member.acked < number_) {
       said.waiting_for.push_back(member.node);
@@ -160,7 +170,7 @@ Counts Keeper::counts() const {
   Counts counts{.limits = place_of_.size(), .active = active_.size()};
   for (const Member& member : members_) {
     counts.down += member.down ? 1 : 0;
-    counts.cut_off += member.lost ? 1 : 0;
+    counts.cut_off += member.lost && member.HasShare() ? 1U : 0U;
     counts.heard += !member.down && !member.lost && member.tabled ? 1 : 0;
   }
   for (const RefundRing& ring : words_.rings()) {

@@ -68,9 +68,14 @@ struct Entry {
   uint64_t version = 0;  // of another owner's slot: the owner's frame that said so; the newer one wins
 };
 
-// In a table, an entry for this id says with how many nodes (`units`) another member (`owner`) shared when it was last
-// heard, and whether it is lost to the sender (`slot` 1).
+// An entry for this id describes another member (`owner`). `units`: with how many nodes it shared when it was last
+// heard; 0: it has no share. `slot`: a MemberSlot. `left_ms`: for how long it has been lost. Tables have one for each
+// member; other frames have one when a member is lost or removed.
 inline constexpr LimitId kMemberEntry = 7;
+// Version 0.2 knows only the first two values, and sends kDown for lost members too.
+enum MemberSlot : uint8_t { kMemberHeard = 0, kMemberDown = 1, kMemberLost = 2, kMemberRemoved = 3 };
+// The `version` of such an entry if its sender also reports removals. Only then is an unknown member adopted.
+inline constexpr uint64_t kMemberEntryVersion = 1;
 
 struct Head {
   enum class Kind : uint8_t {

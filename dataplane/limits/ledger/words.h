@@ -1,11 +1,12 @@
 // Words: the memory that loops and keeper share: for each limit a few atomic numbers, and for each loop a ring of units
 // that go back. Source: ours (docs/protocols/ledger.md). Thread: any, as each member says.
-// Bounds: 40 bytes a limit, allocated 4096 at a time, at most 4 million limits; 128 KiB a loop. Errors: a full ring
+// Bounds: 48 bytes a limit, allocated 4096 at a time, at most 4 million limits; 128 KiB a loop. Errors: a full ring
 // drops the refund, which then stays spent until its slot ends.
 // Always: a loop says what it spends (`fresh`) before it takes it (`free`). The keeper lowers `free` by what it hears
 // before it reads `fresh`. So when it confirms a frame, it knows everything that was admitted without that frame.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <cstddef>
@@ -23,6 +24,22 @@ struct Word {
   std::atomic<int64_t> back{0};   // concurrent requests that ended and are still in the book
   std::atomic<int64_t> left{0};   // like `free`, as if everything were confirmed; only the keeper writes it
   std::atomic<int64_t> max{0};    // the limit; only the keeper writes it
+  std::atomic<int64_t> aside{0};  // set aside for lost members, and so not in `left`; only the keeper writes it
+
+  // In the order in which a reader never finds less unspent than there is.
+  void Show(int64_t now_left, int64_t now_aside) {
+    if (now_aside > aside.load()) {
+      aside.store(now_aside);
+    }
+    left.store(now_left);
+    aside.store(now_aside);
+  }
+  // What no node is known to have spent.
+  int64_t Unspent() const {
+    const int64_t before = aside.load();
+    const int64_t now_left = left.load() - fresh.load();
+    return now_left + std::max(before, aside.load());
+  }
 
   // What is left over all nodes, with what loops have spent since the keeper's last look. Below 0: too much was spent.
   int64_t LeftNow() const { return left.load(std::memory_order_relaxed) - fresh.load(std::memory_order_relaxed); }
@@ -115,7 +132,6 @@ class Words {
   // Written by the keeper, read by loops.
   std::atomic<int64_t> weight{1};      // how often an unconfirmed unit counts
   std::atomic<uint32_t> slot{0};       // of bookings that are made now; with kSlotOrLater while it changes
-  std::atomic<uint32_t> aside_ppm{0};  // the largest part of a limit that is kept for members that are cut off
   // Written by loops: a request was refused only because confirmations are missing.
   std::atomic<bool> starved{false};
 

@@ -16,15 +16,20 @@ struct State {
   const model::CountedLimit* limit;
   std::string_view key;  // its id; "" = it belongs to a path
   int64_t left;
+  int64_t set_aside;
 
   double LeftShare() const { return limit->max <= 0 ? 0 : static_cast<double>(left) / static_cast<double>(limit->max); }
 };
+
+State StateOf(const exchange::Context& loop, const model::CountedLimit& limit, std::string_view key) {
+  return {&limit, key, loop.charges->Left(limit), loop.charges->SetAside(limit)};
+}
 
 std::vector<State> OfKey(const exchange::Context& loop, const model::AuthKey& key) {
   std::vector<State> out;
   if (charges::Hold* const hold = loop.charges->Begin(*loop.snapshot, key, true); hold != nullptr) {
     for (const model::CountedLimit* limit : hold->limits) {
-      out.push_back({limit, limit->path == nullptr ? std::string_view(key.id) : "", loop.charges->Left(*limit)});
+      out.push_back(StateOf(loop, *limit, limit->path == nullptr ? std::string_view(key.id) : ""));
     }
     loop.charges->Cancel(hold);
   }
@@ -35,12 +40,12 @@ std::vector<State> Shared(const exchange::Context& loop, const model::SharedLimi
   std::vector<State> out;
   for (const auto& [key, limits] : shared.by_key) {
     for (const model::CountedLimit& limit : limits) {
-      out.push_back({&limit, key, loop.charges->Left(limit)});
+      out.push_back(StateOf(loop, limit, key));
     }
   }
   for (const auto& [path, limits] : shared.by_path) {
     for (const model::CountedLimit& limit : limits) {
-      out.push_back({&limit, "", loop.charges->Left(limit)});
+      out.push_back(StateOf(loop, limit, ""));
     }
   }
   return out;
@@ -59,7 +64,11 @@ std::string JsonOfStates(const std::vector<State>& states) {
     writer.Text("auth_key_id", dialect::Escape(state.key, arena));
     writer.Text("unit", UnitName(limit.unit));
     writer.Text("window", WindowName(limit.window));
-    writer.Number("max", limit.max).Number("left", state.left).EndObject();
+    writer.Number("max", limit.max).Number("left", state.left);
+    if (state.set_aside > 0) {  // a control plane of version 0.2 does not know the field
+      writer.Number("set_aside", state.set_aside);
+    }
+    writer.EndObject();
   }
   writer.EndArray().Number("total", static_cast<int64_t>(states.size())).EndObject();
   return out;

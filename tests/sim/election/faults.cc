@@ -106,7 +106,7 @@ void World::Fault() {
   // Faults of the leader matter most.
   Machine* leader = Leader();
   Machine& m = leader != nullptr && Chance(40) ? *leader : *machines_[rng_.Below(machines_.size())];
-  switch (rng_.Below(15)) {
+  switch (rng_.Below(17)) {
     case 0:
       StopControl(m);
       if (wipes_left_ > 0 && machines_.size() >= 3 && voters_ >= 3 && Chance(30)) {
@@ -165,9 +165,34 @@ void World::Fault() {
         e.SetPenalty(penalty);
       });
       return;
+    case 13:
+    case 14:
+      ShutDown(m);
+      return;
     default:
       Operate();
   }
+}
+
+// The SIGTERM of a control plane: it ends when its vote is not needed, and starts again later.
+void World::ShutDown(Machine& m) {
+  Call(m, [](Election& e, Instant now, Outbox& out) {
+    e.Transfer(now, "", out).IgnoreError();
+    e.BeginStop(now);
+  });
+  StopWhenFree(m, m.core.get(), std::min(t_ + 20 * kSecond, chaos_until_));
+}
+
+void World::StopWhenFree(Machine& m, const Election* core, int64_t latest) {
+  if (core == nullptr || m.core.get() != core) {
+    return;
+  }
+  if (t_ < latest && (m.frozen || !core->MayStop(m.Local(t_)))) {
+    At(std::min(t_ + 50'000, latest), [this, &m, core, latest] { StopWhenFree(m, core, latest); });
+    return;
+  }
+  StopControl(m);
+  At(t_ + Between(100'000, 15 * kSecond), [this, &m] { StartControl(m); });
 }
 
 void World::Network(int64_t for_us) {

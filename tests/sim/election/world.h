@@ -122,6 +122,8 @@ class World {
   void Fault();
   void Network(int64_t for_us);
   void Operate();
+  void ShutDown(Machine& m);
+  void StopWhenFree(Machine& m, const Election* core, int64_t latest);
   void Calm();
 
   // invariants.cc

@@ -27,6 +27,7 @@ Setup RandomSetup(uint64_t seed) {
   setup.border_us = OneOf(rng, {int64_t{10}, int64_t{20}, int64_t{1000}}) * kSecond;
   setup.lost_per_mille = OneOf(rng, {uint64_t{0}, uint64_t{0}, uint64_t{20}});
   setup.stalls = rng.OneIn(3);
+  setup.rules.keep_lost = Duration::Seconds(45);  // longer than any partition here, so law 1 holds throughout
   return setup;
 }
 
@@ -56,11 +57,11 @@ bool World::Run() {
   return failure_.empty();
 }
 
-bool World::JoinInPartition() {
+bool World::JoinInPartition(bool knows_all) {
   RunUntil(5 * kSecond);
   Split({0, 1});
   RunUntil(12 * kSecond);
-  Join();
+  Join(knows_all);
   RunUntil(20 * kSecond);
   for (int64_t i = 0; i < 3 * setup_.limit; ++i) {
     At(20 * kSecond + i * 10'000, [this, i] { Request(static_cast<int>(i % 3)); });
@@ -72,12 +73,41 @@ bool World::JoinInPartition() {
   return failure_.empty();
 }
 
+bool World::Churn() {
+  for (int round = 0; round < 12; ++round) {
+    RunUntil(now_ + 7 * kSecond);
+    Join(false);
+    const int added = size() - 1;
+    if (round % 3 == 0) {
+      CrashProcess(added);
+    }
+    RunUntil(now_ + 3 * kSecond);
+    CrashMachine(added);
+  }
+  RunUntil(now_ + setup_.rules.keep_lost.micros() + 7 * kSecond);
+  Judge();
+  for (int i = 0; i < setup_.nodes; ++i) {
+    if (node(i).words->weight.load() != setup_.nodes) {
+      Fail("law 6: dead nodes still count in the weight of node " + std::to_string(i));
+    }
+  }
+  return failure_.empty();
+}
+
 std::vector<std::pair<std::string, std::string>> RunScenarios(Mutant mutant) {
   Setup setup;
   setup.nodes = 2;
   World world(setup, 1, mutant);
-  world.JoinInPartition();
-  return {{"a node joins one side of a partition", world.failure()}};
+  world.JoinInPartition(true);
+  World unaware(setup, 1, mutant);
+  unaware.JoinInPartition(false);
+  setup.nodes = 3;
+  setup.rules.keep_lost = Duration::Seconds(30);
+  World churn(setup, 1, mutant);
+  churn.Churn();
+  return {{"a node joins one side of a partition", world.failure()},
+          {"a node joins one side of a partition and has never heard of the other", unaware.failure()},
+          {"nodes join and are killed, one after the other", churn.failure()}};
 }
 
 void World::Prepare() {
@@ -183,6 +213,15 @@ void World::Faults() {
   if (nodes_.size() > 2 && rng_.OneIn(6)) {
     about_ += ", a node leaves";
     At(Near(), [this, i = random_node()] { Leave(i); });
+  }
+  // Law 6: keep_lost after the last fault the whole limit can be used. Under fail_closed that takes a majority.
+  if ((setup_.rules.policy == quota::Policy::kFairShare || nodes_.size() >= 8) && rng_.OneIn(4)) {
+    about_ += ", a machine is lost permanently";
+    At(Near(), [this, i = random_node()] {
+      if (!node(i).left) {
+        CrashMachine(i);
+      }
+    });
   }
 }
 

@@ -26,6 +26,9 @@ enum class Mutant : uint8_t {
   kLostShareSmaller,
   kNotReleased,
   kReleasedTwice,
+  kKeptForever,
+  kFreedAtOnce,
+  kNotAdopted,
 };
 
 struct MutantInfo {
@@ -52,6 +55,9 @@ inline const std::vector<MutantInfo>& Mutants() {
       {Mutant::kLostShareSmaller, "a newcomer takes a lost member to share with it too"},
       {Mutant::kNotReleased, "an aborted request runs for ever"},
       {Mutant::kReleasedTwice, "a request that ended is given back twice"},
+      {Mutant::kKeptForever, "the share of a dead node stays set aside"},
+      {Mutant::kFreedAtOnce, "the share of a lost node is free before keep_lost"},
+      {Mutant::kNotAdopted, "a newcomer leaves nothing for lost members that it has never met"},
   };
   return all;
 }

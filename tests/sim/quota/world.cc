@@ -164,6 +164,11 @@ void World::Deliver(Node& to, quota::NodeId from, Head head, std::vector<quota::
         entry.units = entry.limit == quota::kMemberEntry ? quota::kUnitsMax : entry.units;
       }
       break;
+    case Mutant::kNotAdopted:
+      for (quota::Entry& entry : entries) {
+        entry.version = entry.limit == quota::kMemberEntry ? 0 : entry.version;
+      }
+      break;
     default:
       break;
   }
@@ -183,6 +188,9 @@ void World::Start(int i) {
   quota::Rules rules = setup_.rules;
   if (mutant_ == Mutant::kNothingAside) {
     rules.policy = quota::Policy::kFailOpen;
+  }
+  if (mutant_ == Mutant::kKeptForever || mutant_ == Mutant::kFreedAtOnce) {
+    rules.keep_lost = mutant_ == Mutant::kKeptForever ? Duration::Max() : Duration();
   }
   const quota::Keeper::Settings settings{.node = made.id,
                                          .life = made.life,
@@ -300,12 +308,12 @@ void World::SpreadGone() {
   At(now_ + Between(500'000, 1'500'000), [this] { SpreadGone(); });
 }
 
-void World::Join() {
+void World::Join(bool knows_all) {
   const int i = size();
   AddNode();
   ++tally_.joins;
   for (int j = 0; j < i; ++j) {
-    if (!node(j).left) {
+    if (!node(j).left && (knows_all || (node(j).machine && side_[static_cast<size_t>(j)] == 0))) {
       node(i).members.push_back(j);
     }
   }

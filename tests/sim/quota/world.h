@@ -87,7 +87,10 @@ class World {
   std::string Describe() const { return about_; }
 
   // By hand: one of two nodes is cut off, a third one joins the other, and then all are busy.
-  bool JoinInPartition();
+  // `knows_all`: the newcomer's roster names the node that is cut off.
+  bool JoinInPartition(bool knows_all);
+  // By hand: short-lived nodes join and are killed, some before their data plane ran. Nobody removes them.
+  bool Churn();
 
   // Traffic. A grant belongs to the life that gave it.
   struct Grant {
@@ -105,7 +108,7 @@ class World {
   void CrashProcess(int node);  // the data plane only
   void CrashMachine(int node);
   void Leave(int node);
-  void Join();
+  void Join(bool knows_all = true);
   void Split(std::vector<int> sides);
 
   void At(int64_t at, std::function<void()> act);

@@ -43,10 +43,16 @@ int UsageLimits(Session& session, const std::string& key) {
                     {"unit", limit.unit() == "micro_usd" ? "USD" : limit.unit()},
                     {"window", limit.window()},
                     {"max", Amount(limit, limit.max())},
-                    {"left", Amount(limit, limit.left())}});
+                    {"left", Amount(limit, limit.left())},
+                    {"set_aside", Amount(limit, limit.set_aside())}});
   }
   Print(session.out, session.format, protojson::ToJson(response), rows,
-        {{"WHOSE", "whose"}, {"UNIT", "unit"}, {"WINDOW", "window"}, {"MAX", "max"}, {"LEFT", "left"}});
+        {{"WHOSE", "whose"},
+         {"UNIT", "unit"},
+         {"WINDOW", "window"},
+         {"MAX", "max"},
+         {"LEFT", "left"},
+         {"SET ASIDE", "set_aside"}});
   if (response.total() > response.limits_size()) {
     session.err << response.limits_size() << " of " << response.total() << " are shown, the most used ones\n";
   }

@@ -265,6 +265,43 @@ TEST_CASE("in a full cluster who left makes room, who is only away does not") {
   CHECK(rig.Link("a", "z").first.ok());
 }
 
+TEST_CASE("in a full cluster a newcomer takes the place of the member that failed first") {
+  Rig rig;
+  for (char id = 'a'; id <= 'p'; ++id) {
+    rig.Add(std::string(1, id), 0, "c1");
+  }
+  rig.Add("z", 0, "c1");
+  rig.StartAll();
+  for (char id = 'b'; id <= 'p'; ++id) {
+    REQUIRE(rig.Link("a", std::string(1, id)).first.ok());
+  }
+  for (const char* id : {"k", "c"}) {
+    rig.Kill(id);
+    rig.Gossip("a", id, GossipState::kFailed);
+    rig.Run(Duration::Seconds(1));
+  }
+  CHECK(rig.nodes["a"].core->Targets().size() == 14);  // the transport has a place for the newcomer
+  REQUIRE(rig.Link("a", "z").first.ok());
+  CHECK_FALSE(rig.Lists("a", "k"));
+  CHECK(rig.Lists("a", "c"));
+  CHECK(rig.View("a").node_count == 16);
+}
+
+TEST_CASE("a node that only gossip sees is accepted once it belongs to the cluster") {
+  Rig rig;
+  RigNode& a = rig.Add("a", 0, "c1");
+  rig.Start("a");
+  rig.Gossip("a", "z", GossipState::kAlive);
+  CHECK_FALSE(rig.View("a").nodes.back().accepted);
+  GossipNews news;
+  news.node_id = "z";
+  news.state = GossipState::kAlive;
+  news.uid = "uid-z";
+  news.cluster_id = "c1";
+  a.core->OnGossip(rig.now, rig.wall_ms, news, a.out);
+  CHECK(rig.View("a").nodes.back().accepted);
+}
+
 TEST_CASE("a node that gossip finds dead and whose stream is gone has failed, and is back when both return") {
   Rig rig;
   Cluster(rig);

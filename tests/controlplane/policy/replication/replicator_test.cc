@@ -149,6 +149,27 @@ TEST_CASE("a member without a stream is unreachable, also one that only a peer k
   REQUIRE(rig.Report(0, "k", second).complete());
 }
 
+TEST_CASE("a learned member ends when no roster names it") {
+  Rig rig(4);
+  const std::vector<Member> three = {{Uid(0), "n0"}, {Uid(1), "n1"}, {Uid(2), "n2"}};
+  const auto forget_the_fourth = [&](int i) {
+    rig.Do(i, [&](Outbox& out) { rig.core(i).SetMembers(rig.now(), three, {}, out); });
+  };
+  forget_the_fourth(0);
+  forget_the_fourth(1);
+  rig.Link(0, 1);
+  rig.Link(0, 2);
+  rig.Link(1, 2);
+  rig.Run(Duration::Seconds(1));
+  REQUIRE(Named(rig.core(0).Members(), 3));
+  REQUIRE(Named(rig.core(1).Members(), 3));
+  forget_the_fourth(2);
+  rig.Run(Duration::Seconds(1));
+  for (int i = 0; i < 3; ++i) {
+    CHECK(rig.core(i).Members().size() == 3);
+  }
+}
+
 TEST_CASE("a node that was taken out is not learned again from a peer that still names it") {
   Rig rig(3);
   rig.Link(0, 1);

@@ -7,9 +7,9 @@ namespace {
 using Kind = Verdict::Kind;
 
 // Three nodes spend 150 of 600; then node 2 is cut off from the others.
-Cluster Cut(Policy policy) {
+Cluster Cut(Policy policy, Duration keep_lost = Duration::Max()) {
   Cluster cluster(3, {{Id(1, Window::kMinute), 600}, {Id(2, Window::kMonth), 600}, {Id(3, Window::kDay), 900}},
-                  {.policy = policy});
+                  {.policy = policy, .keep_lost = keep_lost});
   for (size_t limit = 0; limit < 2; ++limit) {
     for (size_t i = 0; i < 3; ++i) {
       REQUIRE(cluster[i].Admit(limit, 50) == Kind::kAdmitted);
@@ -113,6 +113,61 @@ TEST_CASE("a member that is removed is not waited for, and nothing is kept for i
   const NodeId other = cluster[1].id;
   REQUIRE(cluster[0].keeper->SetMembers(cluster.now(), {&other, 1}, out).ok());
   CHECK(cluster[0].Left(0) == 450);
+  CHECK(cluster[0].words->weight.load() == 2);
+}
+
+TEST_CASE("the share of a lost member is free after keep_lost, and not before") {
+  Cluster cluster = Cut(Policy::kFairShare, Duration::Seconds(120));
+  cluster.Run(119'000);
+  CHECK(cluster[0].Left(2) == 600);
+  cluster.Run(2'000);
+  CHECK(cluster[0].Left(2) == 900);
+  CHECK(cluster[0].Left(1) == 450);
+  CHECK(cluster[2].Left(2) == 900);  // the price: so does the other side
+  CHECK(cluster[0].words->weight.load() == 2);
+  CHECK(cluster[0].keeper->counts().cut_off == 0);
+}
+
+TEST_CASE("fail_closed: only the larger side frees the share of a lost member") {
+  Cluster cluster = Cut(Policy::kFailClosed, Duration::Seconds(120));
+  cluster.Run(121'000);
+  CHECK(cluster[0].Left(2) == 900);
+  CHECK(cluster[2].Free(2) <= 0);
+}
+
+TEST_CASE("a member that returns after keep_lost has its share again") {
+  Cluster cluster = Cut(Policy::kFairShare, Duration::Seconds(10));
+  cluster.Run(11'000);
+  cluster.SetLinked(true);
+  for (size_t i = 0; i < 9; ++i) {
+    cluster.Connect(i / 3, i % 3);
+  }
+  cluster.Run(3'000);
+  CHECK(cluster[0].words->weight.load() == 3);
+  cluster.SetLinked(false);
+  cluster.Fail(0, 2);
+  cluster.Run(9'000);
+  CHECK(cluster[0].Left(2) == 600);
+}
+
+TEST_CASE("what is set aside is not spent, and a client is told to come back when it is free") {
+  Cluster cluster = Cut(Policy::kFairShare, Duration::Seconds(30));
+  const Word& month = (*cluster[0].words)[cluster[0].places[1]];
+  CHECK(month.aside.load() == 150);
+  CHECK(month.Unspent() == 450);
+  CHECK(cluster[0].Admit(1, 450) == Kind::kAside);
+  CHECK(cluster[0].Admit(1, 451) == Kind::kLimit);
+  CHECK(cluster[0].keeper->RetryAfter(cluster.now(), cluster[0].places[1], 450) == Duration::Seconds(30));
+  CHECK(cluster[0].keeper->RetryAfter(cluster.now(), cluster[0].places[1], 451) > Duration::Seconds(86'400));
+}
+
+TEST_CASE("a member that is lost before its data plane ran has no share") {
+  Cluster cluster(2, {{Id(1, Window::kMonth), 600}});
+  Outbox out;
+  const std::vector<NodeId> others = {cluster[1].id, 999};
+  REQUIRE(cluster[0].keeper->SetMembers(cluster.now(), others, out).ok());
+  cluster[0].keeper->Failed(cluster.now(), 999, out);
+  CHECK(cluster[0].Left() == 600);
   CHECK(cluster[0].words->weight.load() == 2);
 }
 

@@ -1,0 +1,119 @@
+#include <algorithm>
+
+#include "tests/controlplane/cluster/election/bench.h"
+#include "tests/support/test.h"
+
+namespace aurora::election::testing {
+namespace {
+
+using Names = std::vector<std::string>;
+
+// Shuts the nodes down as the driver does: each one ends as soon as it may, and leaves the roster.
+void ShutDown(Bench& bench, const Names& names) {
+  for (const std::string& name : names) {
+    bench.Call(name, [&](Election& e, Outbox& out) {
+      e.Transfer(bench.now, "", out).IgnoreError();
+      e.BeginStop(bench.now);
+    });
+  }
+  const auto ended = [&](const std::string& name) {
+    if (!bench.dead.contains(name) && bench.core(name).MayStop(bench.now)) {
+      bench.dead.insert(name);
+    }
+    return bench.dead.contains(name);
+  };
+  REQUIRE(bench.RunUntil([&] { return std::ranges::count_if(names, ended) == std::ssize(names); }, 15'000));
+  std::vector<Member> members;
+  for (const auto& [name, node] : bench.nodes) {
+    if (!bench.dead.contains(name)) {
+      members.push_back({name, name});
+    }
+  }
+  for (const Member& member : members) {
+    bench.Call(member.uid, [&](Election& e, Outbox& out) { e.SetMembers(bench.now, members, out); });
+  }
+}
+
+void Settle(Bench& bench) {
+  REQUIRE(bench.RunUntilActive("a"));
+  bench.Run(11'000);
+}
+
+bool ServesWithoutGap(Bench& bench, const std::string& name, int64_t ms) {
+  return !bench.RunUntil([&] { return bench.Active() != name; }, ms);
+}
+
+TEST_CASE("a voter that is not needed stops at once and keeps its vote") {
+  Bench bench({"a", "b", "c"});
+  Settle(bench);
+  const Instant began = bench.now;
+  ShutDown(bench, {"c"});
+  CHECK(bench.now - began < Duration::Seconds(1));
+  CHECK(ServesWithoutGap(bench, "a", 30'000));
+  CHECK(bench.core("a").config().Voters() == Names{"a", "b", "c"});
+}
+
+TEST_CASE("all standbys may stop, and they get their votes back") {
+  Bench bench({"a", "b", "c"});
+  Settle(bench);
+  bench.Forget();
+  SECTION("together") {
+    ShutDown(bench, {"b", "c"});
+  }
+  SECTION("one after the other") {
+    ShutDown(bench, {"c"});
+    ShutDown(bench, {"b"});
+  }
+  CHECK(ServesWithoutGap(bench, "a", 30'000));
+  CHECK(bench.core("a").config().Voters() == Names{"a"});
+  bench.Restart("b");
+  bench.Restart("c");
+  CHECK(ServesWithoutGap(bench, "a", 25'000));
+  CHECK(bench.core("a").config().Voters() == Names{"a", "b", "c"});
+  for (const Event& event : bench.nodes.at("a").events) {
+    CHECK(event.kind != Event::Kind::kLapsed);
+  }
+}
+
+TEST_CASE("the leader and a standby may stop together") {
+  Bench bench({"a", "b", "c"});
+  Settle(bench);
+  ShutDown(bench, {"a", "b"});
+  REQUIRE(bench.RunUntilActive("c"));
+  CHECK(ServesWithoutGap(bench, "c", 10'000));
+}
+
+TEST_CASE("a cluster that shuts down as a whole keeps its voters") {
+  Bench bench({"a", "b", "c"});
+  Settle(bench);
+  ShutDown(bench, {"a", "b", "c"});
+  CHECK(bench.core("a").config().VoterCount() == 3);
+}
+
+TEST_CASE("the votes of nodes that left move to the nodes that replace them") {
+  Bench bench({"a", "b", "c", "d", "e"}, 3);
+  Settle(bench);
+  ShutDown(bench, {"b"});
+  ShutDown(bench, {"c"});
+  CHECK(ServesWithoutGap(bench, "a", 40'000));
+  CHECK(bench.core("a").config().Voters() == Names{"a", "d", "e"});
+}
+
+TEST_CASE("a silent voter loses its vote after voter_timeout, and only to a node of its region") {
+  const std::string region = GENERATE("east", "west");
+  Bench bench({"a", "b", "c"});
+  const Durable disk = bench.nodes.at("a").disk;
+  bench.Add("a", {.uid = "a", .node_id = "a", .region = "west", .voter_timeout = Duration::Seconds(20)}, disk);
+  bench.Add("c", {.uid = "c", .node_id = "c", .region = "east"}, disk);
+  bench.Add("d", {.uid = "d", .node_id = "d", .region = region}, disk);
+  bench.Introduce();
+  Settle(bench);
+  bench.dead.insert("c");
+  bench.Run(19'000);
+  CHECK(bench.core("a").config().Voters() == Names{"a", "b", "c"});
+  CHECK(ServesWithoutGap(bench, "a", 15'000));
+  CHECK(bench.core("a").config().Voters() == Names{"a", "b", region == "east" ? "d" : "c"});
+}
+
+}  // namespace
+}  // namespace aurora::election::testing
