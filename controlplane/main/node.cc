@@ -23,6 +23,7 @@
 #include "controlplane/cluster/node/cluster.h"
 #include "controlplane/cluster/node_db/open.h"
 #include "controlplane/main/certificate_ends.h"
+#include "controlplane/main/departure.h"
 #include "controlplane/main/ops.h"
 #include "controlplane/main/policy_rules.h"
 #include "controlplane/main/stored_objects.h"
@@ -45,13 +46,6 @@ constexpr size_t kMailboxMax = 65'536;
 constexpr Duration kGrpcGrace = Duration::Seconds(2);
 constexpr Duration kDrainMax = Duration::Seconds(5);
 constexpr Duration kLivenessEvery = Duration::Seconds(1);
-// If both processes of a node are asked to end, the control plane ends last. It hands over leadership, and a key that
-// is revoked meanwhile is still cut off from running streams.
-constexpr Duration kDrainLookEvery = Duration::Millis(50);
-// a signal sent to both processes reaches the data plane within this time
-constexpr Duration kDrainShows = Duration::Millis(300);
-constexpr Duration kDrainSlack = Duration::Seconds(10);
-constexpr Duration kVoteWaitMax = Duration::Seconds(20);  // an election and a few changes of the voters
 constexpr int kMarkEvery = 3;  // the feed's head is stored at every so many checks of the data plane
 
 // Retries while the previous process still releases its lock or port. Any other error is final.
@@ -116,8 +110,7 @@ class Node::Impl {
         registry_("controlplane", version_, version_),
         mailbox_(loop_, kMailboxMax),
         liveness_(loop_, [this] { LookAtDataPlane(); }),
-        drain_limit_(loop_, [this] { Stop("drain took too long"); }),
-        data_plane_drain_(loop_, [this] { AwaitDataPlane(); }) {}
+        drain_limit_(loop_, [this] { Stop("drain took too long"); }) {}
   ~Impl();
 
   absl::Status Open();
@@ -135,7 +128,6 @@ class Node::Impl {
   void LookAtDataPlane();
   void NoteFeedMark();
   void OnSignal(int signum);
-  void AwaitDataPlane();
   void Drain();
   void FaceDrained();
   void Stop(std::string_view why);
@@ -155,8 +147,7 @@ class Node::Impl {
   uv::Mailbox mailbox_;
   uv::Timer liveness_;
   uv::Timer drain_limit_;
-  uv::Timer data_plane_drain_;
-  Instant drain_began_;
+  std::optional<Departure> departure_;
   std::vector<std::unique_ptr<uv::Signal>> signals_;
   std::unique_ptr<rolepage::ControlPage> page_;
   std::unique_ptr<sync::PropagationWatch> propagation_;
@@ -324,6 +315,7 @@ admin::Deps Node::Impl::HandlerDeps() {
   deps.unix_ms = UnixMs;
   deps.traffic_path = config_.storage.state_dir + "/traffic.db";
   deps.totals_path = config_.storage.state_dir + "/usage_totals.db";
+  deps.audit_copies_path = config_.storage.state_dir + "/audit_copies.db";
   deps.policy_path = config_.storage.state_dir + "/aurora.db";
   deps.backups = backups_.get();
   deps.backup_dir = BackupDir();
@@ -426,8 +418,7 @@ int Node::Impl::Run() {
   return 0;
 }
 
-// States: running -> handing over -> waiting for the data plane to drain -> draining (waiting requests are answered,
-// the faces finish) -> stopped.
+// States: running -> departure -> draining (waiting requests are answered, the faces finish) -> stopped.
 void Node::Impl::OnSignal(int signum) {
   if (draining_) {
     Stop("second signal");
@@ -439,24 +430,8 @@ void Node::Impl::OnSignal(int signum) {
     Drain();
     return;
   }
-  cluster_->StepDown([this] {
-    drain_began_ = uv::Loop::Now();
-    data_plane_drain_.StartRepeating(kDrainLookEvery);
-  });
-}
-
-void Node::Impl::AwaitDataPlane() {
-  const std::optional<rolepage::DataState> data = page_->Data();
-  const Duration waited = uv::Loop::Now() - drain_began_;
-  const Duration longest = config_.server.drain_grace + config_.server.drain_timeout + kDrainSlack;
-  if (data.has_value() && (data->draining ? waited < longest : waited < kDrainShows)) {
-    return;
-  }
-  if (waited < kVoteWaitMax && !cluster_->MayStop()) {
-    return;
-  }
-  data_plane_drain_.Stop();
-  Drain();
+  const Duration drain_max = config_.server.drain_grace + config_.server.drain_timeout;
+  departure_.emplace(loop_, Departure::Deps{*cluster_, *handlers_, *page_, drain_max}, [this] { Drain(); });
 }
 
 void Node::Impl::Drain() {

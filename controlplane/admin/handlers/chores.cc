@@ -1,15 +1,18 @@
 #include "controlplane/admin/handlers/chores.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "controlplane/policy/store/writer.h"
+#include "shared/log/log.h"
 
 namespace aurora::admin {
 namespace {
 
 constexpr int64_t kAskMarksEveryMs = 10'000;
-constexpr int64_t kAskUsageEveryMs = 20'000;
+constexpr int64_t kFetchEveryMs = 5'000;  // a node that is killed loses what it did within this time
+constexpr Duration kHandOverWithin = Duration::Seconds(5);
 constexpr int64_t kPruneAfterStartMs = 60'000;  // the store is open by then
 constexpr int64_t kPruneEveryMs = 86'400'000;
 
@@ -21,9 +24,10 @@ void Chores::Tick(int64_t now_ms) {
     ask_marks_at_ = now_ms + kAskMarksEveryMs;
     marks_.Ask();
   }
-  if (now_ms >= ask_usage_at_) {
-    ask_usage_at_ = now_ms + kAskUsageEveryMs;
-    usage_.Look();
+  if (now_ms >= fetch_at_) {
+    fetch_at_ = now_ms + kFetchEveryMs;
+    usage_.Poll();
+    audit_.Poll();
   }
   if (prune_at_ == 0) {
     prune_at_ = now_ms + kPruneAfterStartMs;
@@ -32,7 +36,31 @@ void Chores::Tick(int64_t now_ms) {
     prune_at_ = now_ms + kPruneEveryMs;
     PruneAudit(now_ms);
     usage_.Prune();
+    audit_.Prune();
   }
+}
+
+void Chores::HandOver(std::function<void()> done) {
+  WriteSignIns(deps_.unix_ms(), true);
+  audit_.Close();
+  v1::HandoverRequest request;
+  request.set_node_id(deps_.config->cluster.node_id);
+  deps_.cluster->AskPeers(
+      "", "Handover", request.SerializeAsString(), kHandOverWithin,
+      [done = std::move(done)](const PeerAnswers& answers) {
+        const auto taken = [](const auto& answer) { return answer.second.ok(); };
+        if (!answers.empty() && std::none_of(answers.begin(), answers.end(), taken)) {
+          log::Warn("no other node has taken over the latest usage and audit entries; they stay on this disk",
+                    {{"node", answers.front().first}, {"error", answers.front().second.status()}});
+        }
+        done();
+      });
+}
+
+void Chores::TakeOver(const std::string& node_id, const Fetcher::Done& done) {
+  usage_.Fetch(node_id, [this, node_id, done](const absl::Status& usage) {
+    audit_.Fetch(node_id, [usage, done](const absl::Status& audit) { done(usage.ok() ? audit : usage); });
+  });
 }
 
 void Chores::NoteSignIn(const std::string& address, bool accepted, int64_t now_ms) {

@@ -1,13 +1,15 @@
-// Chores: what a node does now and then without being asked: it writes down sign-ins, asks others for the newest entry
-// of their audit logs and for their usage, and deletes old entries of both.
-// Thread: Tick on one; NoteSignIn on any. Bounds: those of SignIns and AuditMarks. Errors: what fails is done again
-// later.
+// Chores: what a node does now and then without being asked: it writes down sign-ins, fetches the audit logs
+// and the usage of the others, and deletes old entries of both.
+// Thread: Tick on one; the others on any. Bounds: those of SignIns, AuditMarks and Fetcher. Errors: what fails is done
+// again later.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <mutex>
 #include <string>
 
+#include "controlplane/admin/handlers/audit/keeper.h"
 #include "controlplane/admin/handlers/audit/marks.h"
 #include "controlplane/admin/handlers/audit/sign_ins.h"
 #include "controlplane/admin/handlers/handlers.h"
@@ -17,13 +19,19 @@ namespace aurora::admin {
 
 class Chores {
  public:
-  Chores(const Deps& deps, traffic::Worker& worker) : deps_(deps), marks_(deps, worker), usage_(deps, worker) {}
+  Chores(const Deps& deps, traffic::Worker& worker)
+      : deps_(deps), marks_(deps, worker), audit_(deps, worker), usage_(deps, worker) {}
 
   void Tick(int64_t now_ms);
   void NoteSignIn(const std::string& address, bool accepted, int64_t now_ms);
   // Writes down what was counted so far.
   void Stop(int64_t now_ms) { WriteSignIns(now_ms, true); }
+  // This node is shutting down: has the others fetch its usage and its audit log, and all that it keeps of others.
+  void HandOver(std::function<void()> done);
+  // The other end of HandOver.
+  void TakeOver(const std::string& node_id, const Fetcher::Done& done);
   UsageKeeper& usage() { return usage_; }
+  AuditKeeper& audit() { return audit_; }
 
  private:
   void WriteSignIns(int64_t now_ms, bool all);
@@ -31,9 +39,10 @@ class Chores {
 
   const Deps& deps_;
   AuditMarks marks_;
+  AuditKeeper audit_;
   UsageKeeper usage_;
   int64_t ask_marks_at_ = 0;
-  int64_t ask_usage_at_ = 0;
+  int64_t fetch_at_ = 0;
   int64_t prune_at_ = 0;
   std::mutex mutex_;
   SignIns sign_ins_;  // guarded by mutex_

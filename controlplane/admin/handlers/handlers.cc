@@ -76,6 +76,10 @@ void Handlers::NoteSignIn(const std::string& address, bool accepted) {
   chores_->NoteSignIn(address, accepted, deps_.unix_ms());
 }
 
+void Handlers::HandOver(std::function<void()> done) {
+  chores_->HandOver(std::move(done));
+}
+
 void Handlers::Stop() {
   chores_->Stop(deps_.unix_ms());
   if (references_ != nullptr) {
@@ -103,6 +107,7 @@ void Handlers::Handle(const Caller&, const v1::GetNodeStatusRequest&,
   if (facts.data_plane != "up") {
     base.add_reasons("data plane is " + facts.data_plane);
   }
+  base.mutable_reasons()->Add(facts.problems.begin(), facts.problems.end());
   const store::StoreState state = deps_.store->state();
   base.set_store_state(state.state == store::State::kOpen ? "ok" : state.reason);
   if (state.state != store::State::kOpen) {

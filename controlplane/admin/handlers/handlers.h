@@ -58,6 +58,7 @@ struct NodeFacts {
   std::string data_plane;  // up | down | draining
   int64_t applied_seq = 0;
   int64_t uptime_seconds = 0;
+  std::vector<std::string> problems;  // why the node cannot do all of its job
 };
 
 class Chores;
@@ -76,6 +77,7 @@ struct Deps {
   std::function<bool(const std::string& method, const std::string& request, Reply<std::string>& reply)> other_questions;
   std::string traffic_path;  // opened read-only; the file may not exist yet
   std::string totals_path;   // usage_totals.db; "" = what other nodes have served is not kept
+  std::string audit_copies_path;  // audit_copies.db; "" = the audit logs of other nodes are not kept
   std::string policy_path;   // aurora.db, opened read-only beside the store; "" = nobody is warned of missing names
   ReferenceFinder* references = nullptr;  // set by Handlers
   backup::BackupThread* backups = nullptr;
@@ -97,6 +99,9 @@ class Handlers {
   void Tick();
   // Counts a sign-in, or a call with a token that was refused, for the audit log.
   void NoteSignIn(const std::string& address, bool accepted);
+  // With clustering only, before this node leaves: has the others fetch its usage and audit log. `done` runs on any
+  // thread, within a few seconds.
+  void HandOver(std::function<void()> done);
   // Call this before the store ends. Waits for the running query of traffic.db and refuses later ones.
   void Stop();
 
@@ -203,6 +208,8 @@ class Handlers {
   void Own(const v1::AuditMarksRequest& r, Reply<v1::AuditMarksResponse> reply);
   void Own(const v1::CheckAuditRequest& r, Reply<v1::VerifyAuditResponse> reply);
   void Own(const v1::UsageTotalsRequest& r, Reply<v1::UsageTotalsResponse> reply);
+  void Own(const v1::AuditCopiesRequest& r, Reply<v1::AuditCopiesResponse> reply);
+  void Own(const v1::HandoverRequest& r, Reply<v1::HandoverResponse> reply);
   // Adds the shares of absent nodes.
   void Complete(const v1::GetUsageSummaryRequest& r, absl::StatusOr<v1::GetUsageSummaryResponse> answer,
                 const std::shared_ptr<Reply<v1::GetUsageSummaryResponse>>& reply);

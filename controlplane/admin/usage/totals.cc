@@ -15,6 +15,7 @@ namespace {
 
 constexpr int64_t kHourUs = 3'600'000'000;
 constexpr int64_t kHourMs = 3'600'000;
+constexpr int64_t kNoHour = 0x7fffffff;
 
 // The sums that are being counted anew belong to the node's uid with this behind it.
 constexpr std::string_view kAnew = "+";
@@ -39,6 +40,8 @@ constexpr std::string_view kAdd =
 constexpr std::string_view kNextPart =
     "SELECT COALESCE((SELECT MAX(id) FROM (SELECT id FROM usage_row WHERE id > ?1 ORDER BY id LIMIT 100000)), "
     "(SELECT MAX(last_id) FROM (SELECT last_id FROM usage_batch WHERE last_id > ?1 ORDER BY last_id LIMIT 64)), 0)";
+constexpr std::string_view kFirstId =
+    "SELECT COALESCE((SELECT MIN(id) FROM usage_row), (SELECT first_id FROM usage_batch ORDER BY last_id LIMIT 1), 0)";
 constexpr std::string_view kCount =
     "SELECT started_at_us / 3600000000, auth_key_id, user_path, endpoint, provider, model, "
     "status >= 400 OR outcome <> 'success', COUNT(*), SUM(input_tokens), SUM(output_tokens), SUM(cached_input_tokens), "
@@ -121,6 +124,22 @@ absl::Status Totals::PutNode(const v1::NodeTotals& node, int64_t heard_ms, int64
   return s.Bind(5, heard_ms).Bind(6, last_id).Run();
 }
 
+absl::Status Totals::PutOrigin(const std::string& uid, int64_t since_ms) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s, db_.Prepare("INSERT OR IGNORE INTO origin VALUES (?1, ?2)"));
+  return since_ms == 0 ? absl::OkStatus() : s.BindText(1, uid).Bind(2, since_ms).Run();
+}
+
+absl::Status Totals::NoteOwnOrigin(sqlite::Database& traffic) {
+  AURORA_ASSIGN_OR_RETURN(const int64_t first_id, traffic.QueryInt64(kFirstId));
+  return PutOrigin(self_.uid, first_id / 1000);
+}
+
+// Nothing was served yet, as on a witness. An answer must still begin with this node.
+absl::Status Totals::PutIdleSelf(int64_t now_ms) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s, db_.Prepare("INSERT OR IGNORE INTO node VALUES (?1, ?2, 0, ?3, ?3, 0)"));
+  return s.BindText(1, self_.uid).BindText(2, self_.node_id).Bind(3, now_ms).Run();
+}
+
 // A number that this file has not given out before, also if an earlier file was lost.
 absl::StatusOr<int64_t> Totals::NextRevision(const std::string& uid, int64_t now_ms) {
   AURORA_ASSIGN_OR_RETURN(sqlite::Statement s, db_.Prepare("SELECT MAX(revision) FROM total WHERE node_uid = ?1"));
@@ -149,7 +168,8 @@ absl::Status Totals::CountInto(const std::string& uid, sqlite::Database& traffic
 absl::StatusOr<bool> Totals::Count(const std::string& traffic_path, int64_t now_ms) {
   absl::StatusOr<sqlite::Database> traffic = schema::OpenTrafficForRead(traffic_path);
   if (!traffic.ok()) {
-    return true;  // nothing was served yet
+    AURORA_RETURN_IF_ERROR(PutIdleSelf(now_ms));
+    return true;
   }
   AURORA_ASSIGN_OR_RETURN(const int64_t version, traffic->QueryInt64("PRAGMA user_version"));
   if (version < schema::kTrafficVersion) {
@@ -170,6 +190,7 @@ absl::StatusOr<bool> Totals::Count(const std::string& traffic_path, int64_t now_
   part.Reset();
   AURORA_ASSIGN_OR_RETURN(sqlite::Transaction tx, sqlite::Transaction::Begin(db_));
   if (last > 0) {
+    AURORA_RETURN_IF_ERROR(after == 0 ? NoteOwnOrigin(*traffic) : absl::OkStatus());
     AURORA_RETURN_IF_ERROR(CountInto(node.node_uid(), *traffic, after, last, now_ms));
     node.set_as_of_ms(last / 1000);
     AURORA_RETURN_IF_ERROR(PutNode(node, now_ms, last));
@@ -223,12 +244,13 @@ absl::StatusOr<v1::UsageTotalsResponse> Totals::Answer(const v1::UsageTotalsRequ
   }
   v1::UsageTotalsResponse out;
   AURORA_ASSIGN_OR_RETURN(sqlite::Statement nodes,
-                          db_.Prepare("SELECT uid, node_id, as_of_ms FROM node WHERE uid = ?1 OR "
+                          db_.Prepare("SELECT uid, node_id, as_of_ms, revision, since_ms FROM node "
+                                      "LEFT JOIN origin USING (uid) WHERE uid = ?1 OR "
                                       "(heard_ms < ?2 AND uid NOT LIKE '%+') ORDER BY uid <> ?1, uid"));
   AURORA_ASSIGN_OR_RETURN(sqlite::Statement totals,
                           db_.Prepare("SELECT " AURORA_TOTAL_KEYS ", " AURORA_TOTAL_SUMS
                                       ", revision FROM total WHERE node_uid = ?1 AND revision > ?2 ORDER BY revision"));
-  nodes.BindText(1, self_.uid).Bind(2, now_ms - kGoneAfterMs);
+  nodes.BindText(1, self_.uid).Bind(2, request.all() ? INT64_MAX : now_ms - kGoneAfterMs);
   size_t bytes = 0;
   while (bytes < kAnswerBytes) {
     AURORA_ASSIGN_OR_RETURN(const bool more, nodes.Step());
@@ -240,6 +262,10 @@ absl::StatusOr<v1::UsageTotalsResponse> Totals::Answer(const v1::UsageTotalsRequ
     node.set_node_id(std::string(nodes.Text(1)));
     const auto before = known.find(node.node_uid());
     node.set_revision(before == known.end() ? 0 : before->second);
+    if (node.node_uid() != self_.uid && node.revision() >= nodes.Int64(3)) {
+      continue;
+    }
+    node.set_since_ms(nodes.Int64(4));
     const sqlite::ResetGuard reset(totals);
     totals.BindText(1, node.node_uid()).Bind(2, node.revision());
     bool all = false;
@@ -274,6 +300,7 @@ absl::StatusOr<bool> Totals::Learn(const v1::UsageTotalsResponse& answer, int64_
     for (const v1::UsageTotal& total : node.totals()) {
       AURORA_RETURN_IF_ERROR(PutTotal(put, node.node_uid(), total));
     }
+    AURORA_RETURN_IF_ERROR(PutOrigin(node.node_uid(), node.since_ms()));
     // The first node is the one that answers; it passes on the others.
     AURORA_RETURN_IF_ERROR(PutNode(node, i == 0 ? now_ms : node.as_of_ms(), 0));
     all = all && node.as_of_ms() > 0;
@@ -295,14 +322,15 @@ absl::Status Totals::Prune(int64_t before_ms) {
     AURORA_RETURN_IF_ERROR(drop.BindText(1, node.uid).Bind(2, hour).Run());
   }
   return db_.Execute("DELETE FROM node WHERE uid NOT IN (SELECT node_uid FROM total) AND heard_ms < " +
-                     std::to_string(before_ms));
+                     std::to_string(before_ms) + "; DELETE FROM origin WHERE uid NOT IN (SELECT uid FROM node)");
 }
 
 // By node id, and among those of one id the one that was heard last comes first.
 absl::StatusOr<std::vector<Totals::Node>> Totals::Nodes() {
   AURORA_ASSIGN_OR_RETURN(sqlite::Statement s,
                           db_.Prepare("SELECT uid, node_id, as_of_ms, COALESCE((SELECT MIN(hour) FROM total WHERE "
-                                      "node_uid = uid), 0x7fffffff) FROM node WHERE uid NOT LIKE '%+' "
+                                      "node_uid = uid), 0x7fffffff), since_ms FROM node LEFT JOIN origin USING (uid) "
+                                      "WHERE uid NOT LIKE '%+' "
                                       "ORDER BY node_id, heard_ms DESC"));
   std::vector<Node> nodes;
   while (true) {
@@ -310,7 +338,7 @@ absl::StatusOr<std::vector<Totals::Node>> Totals::Nodes() {
     if (!more) {
       return nodes;
     }
-    nodes.push_back({std::string(s.Text(0)), std::string(s.Text(1)), s.Int64(2), s.Int64(3)});
+    nodes.push_back({std::string(s.Text(0)), std::string(s.Text(1)), s.Int64(2), s.Int64(3), s.Int64(4)});
   }
 }
 
@@ -354,6 +382,21 @@ absl::Status Totals::Add(const Node& node, int64_t before_hour, const v1::GetUsa
   return absl::OkStatus();
 }
 
+// `lives`: the uids of one node id, the newest first. Adds all but the newest. A node that came back with an empty disk
+// has served other requests than before. If it has kept its usage log, the new uid has counted the same ones again, and
+// the old one adds only the hours before that log begins.
+absl::Status Totals::AddEarlier(std::span<const Node> lives, const v1::GetUsageSummaryRequest& request,
+                                v1::GetUsageSummaryResponse* all) {
+  for (size_t old = 1; old < lives.size(); ++old) {
+    int64_t before_hour = kNoHour;
+    for (const Node& newer : lives.first(old)) {
+      before_hour = newer.since_ms >= lives[old].as_of_ms ? before_hour : std::min(before_hour, newer.first_hour);
+    }
+    AURORA_RETURN_IF_ERROR(Add(lives[old], before_hour, request, all));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status Totals::AddMissing(const v1::GetUsageSummaryRequest& request, v1::GetUsageSummaryResponse* all) {
   std::map<std::string, v1::NodePart*> parts;
   for (v1::NodePart& part : *all->mutable_nodes()) {
@@ -361,31 +404,25 @@ absl::Status Totals::AddMissing(const v1::GetUsageSummaryRequest& request, v1::G
   }
   std::vector<v1::NodePart> gone;
   AURORA_ASSIGN_OR_RETURN(const std::vector<Node> nodes, Nodes());
-  std::string last_id;
-  int64_t before_hour = 0;
-  for (const Node& node : nodes) {
+  for (auto next = nodes.begin(); next != nodes.end();) {
+    const auto first = next;
+    const Node& node = *first;
+    next = std::find_if(first, nodes.end(), [&](const Node& other) { return other.node_id != node.node_id; });
     if (!request.node_id().empty() && request.node_id() != node.node_id) {
       continue;
     }
-    const bool newest = node.node_id != last_id;
-    last_id = node.node_id;
-    before_hour = newest ? INT64_MAX : before_hour;
+    AURORA_RETURN_IF_ERROR(AddEarlier({first, next}, request, all));
     const auto part = parts.find(node.node_id);
-    const bool answered = part != parts.end() && part->second->trouble().empty() && !part->second->has_as_of();
-    // A node that came back under its name with an empty disk has another uid. Its earlier share still counts, but only
-    // from before the time that its new log covers.
-    if (!newest || !answered) {
-      AURORA_RETURN_IF_ERROR(Add(node, before_hour, request, all));
-    }
-    before_hour = std::min(before_hour, node.first_hour);
-    if (!newest || answered) {
+    const bool member = part != parts.end();
+    const bool idle = next - first == 1 && node.first_hour == kNoHour;
+    if (member ? part->second->trouble().empty() && !part->second->has_as_of() : idle) {
       continue;
     }
-    v1::NodePart* const told = part != parts.end() ? part->second : &gone.emplace_back();
+    AURORA_RETURN_IF_ERROR(Add(node, kNoHour, request, all));
+    v1::NodePart* const told = member ? part->second : &gone.emplace_back();
     told->set_node_id(node.node_id);
-    told->set_silent(part != parts.end() ? told->trouble() : "it is no member any more");
+    told->set_silent(member ? told->trouble() : "it is no member any more");
     told->clear_trouble();
-    told->clear_error();
     told->mutable_as_of()->set_seconds(node.as_of_ms / 1000);
   }
   for (v1::NodePart& part : gone) {

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -21,7 +22,7 @@ namespace aurora::traffic {
 inline constexpr int64_t kTotalsPerNode = 200'000;
 inline constexpr size_t kAnswerBytes = 600'000;
 // After this time without an answer, others pass on what they keep of a node.
-inline constexpr int64_t kGoneAfterMs = 300'000;
+inline constexpr int64_t kGoneAfterMs = 15'000;
 
 class Totals {
  public:
@@ -52,7 +53,8 @@ class Totals {
     std::string uid;
     std::string node_id;
     int64_t as_of_ms = 0;
-    int64_t first_hour = 0;
+    int64_t first_hour = 0;  // kNoHour: it has served nothing
+    int64_t since_ms = 0;    // 0: unknown
   };
 
   Totals(sqlite::Database db, Self self) : db_(std::move(db)), self_(std::move(self)) {}
@@ -60,7 +62,12 @@ class Totals {
   absl::Status CountInto(const std::string& uid, sqlite::Database& traffic, int64_t after, int64_t last,
                          int64_t now_ms);
   absl::Status PutNode(const v1::NodeTotals& node, int64_t heard_ms, int64_t last_id);
+  absl::Status PutOrigin(const std::string& uid, int64_t since_ms);
+  absl::Status PutIdleSelf(int64_t now_ms);
+  absl::Status NoteOwnOrigin(sqlite::Database& traffic);
   absl::StatusOr<std::vector<Node>> Nodes();
+  absl::Status AddEarlier(std::span<const Node> lives, const v1::GetUsageSummaryRequest& request,
+                          v1::GetUsageSummaryResponse* all);
   absl::Status Add(const Node& node, int64_t before_hour, const v1::GetUsageSummaryRequest& request,
                    v1::GetUsageSummaryResponse* all);
 

@@ -56,6 +56,9 @@ void WarnOfSilent(Session& session, const Nodes& nodes) {
   for (const v1::NodePart& part : nodes) {
     if (!part.trouble().empty()) {
       session.err << "warning: without node " << part.node_id() << ": " << part.trouble() << "\n";
+    } else if (part.has_as_of()) {
+      session.err << "warning: node " << part.node_id() << " as of " << protojson::FormatTime(part.as_of().seconds(), 0)
+                  << ": " << part.silent() << "\n";
     }
   }
 }

@@ -1,12 +1,15 @@
 // Calls about the audit log. Each node has a log of its own: the asked node answers for itself and asks the others.
+// For nodes that are absent it answers from its copies of their logs.
 #include <algorithm>
 #include <charconv>
 #include <memory>
+#include <set>
 #include <tuple>
 #include <utility>
 #include <vector>
 
 #include "controlplane/admin/handlers/audit/marks.h"
+#include "controlplane/admin/handlers/chores.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/on_worker.h"
 #include "controlplane/admin/handlers/traffic/everywhere.h"
@@ -82,6 +85,11 @@ void MergePage(v1::ListAuditResponse part, size_t size, v1::ListAuditResponse* a
   std::sort(entries->begin(), entries->end(), [](const v1::AuditRecord& a, const v1::AuditRecord& b) {
     return std::tuple(-MillisOf(a.at()), a.node_id(), -a.seq()) < std::tuple(-MillisOf(b.at()), b.node_id(), -b.seq());
   });
+  // A log that continues under a new uid is also in the copy of the old one.
+  const auto same = [](const v1::AuditRecord& a, const v1::AuditRecord& b) {
+    return a.seq() == b.seq() && a.node_id() == b.node_id() && MillisOf(a.at()) == MillisOf(b.at());
+  };
+  entries->erase(std::unique(entries->begin(), entries->end(), same), entries->end());
   const int kept = std::min(entries->size(), static_cast<int>(size));
   const bool more = entries->size() > kept || !all->next_page_token().empty() || !part.next_page_token().empty();
   entries->DeleteSubrange(kept, entries->size() - kept);
@@ -103,6 +111,173 @@ v1::VerifiedAudit LogOf(const std::string& node_id, audit::Report report, const 
     to->set_what(std::move(finding.what));
   }
   return out;
+}
+
+absl::StatusOr<v1::ListAuditResponse> ListPage(sqlite::Database& db, const std::string& node_id,
+                                               const audit::Filter& filter, size_t size) {
+  AURORA_ASSIGN_OR_RETURN(const std::vector<audit::Entry> entries, audit::List(db, filter, size));
+  v1::ListAuditResponse out;
+  for (const audit::Entry& entry : entries) {
+    ToProto(entry, node_id, out.add_entries());
+  }
+  if (entries.size() == size) {
+    out.set_next_page_token(TokenOf(out.entries(out.entries_size() - 1)));
+  }
+  return out;
+}
+
+absl::StatusOr<v1::GetAuditResponse> EntryAt(sqlite::Database& db, const std::string& node_id, int64_t seq) {
+  AURORA_ASSIGN_OR_RETURN(const audit::Linked found, audit::Get(db, seq));
+  v1::GetAuditResponse out;
+  ToProto(found.entry, node_id, out.mutable_entry());
+  out.set_before(found.entry.before);
+  out.set_after(found.entry.after);
+  out.set_hash(audit::ToHex(found.hash));
+  out.set_linked_later(found.later);
+  return out;
+}
+
+// Completes the response of the members on the worker's thread. `add`: absl::StatusOr<bool>(Response*), false if it has
+// no copy to add. Then a node id that no member has stays an error.
+template <class Response, class Add>
+Reply<Response> WithCopies(traffic::Worker& worker, Reply<Response> reply, Add add) {
+  return [&worker, reply = std::move(reply), add](absl::StatusOr<Response> answer) mutable {
+    if (!answer.ok() && !absl::IsNotFound(answer.status())) {
+      reply(std::move(answer));
+      return;
+    }
+    OnWorker<Response>(worker, std::move(reply), [add, answer = std::move(answer)]() -> absl::StatusOr<Response> {
+      Response all = answer.value_or(Response());
+      AURORA_ASSIGN_OR_RETURN(const bool any, add(&all));
+      return any || answer.ok() ? absl::StatusOr<Response>(std::move(all)) : answer;
+    });
+  };
+}
+
+absl::StatusOr<bool> ListAbsent(AuditKeeper& keeper, const v1::ListAuditRequest& r, size_t size,
+                                v1::ListAuditResponse* all) {
+  std::set<std::string> responded;
+  for (const v1::NodePart& part : all->nodes()) {
+    if (part.trouble().empty()) {
+      responded.insert(part.node_id());
+    }
+  }
+  const absl::StatusOr<std::vector<audit::CopiedLog>> logs = keeper.Absent(responded);
+  if (!logs.ok()) {
+    AddPart("copies", logs.status(), all);
+    return false;
+  }
+  bool any = false;
+  for (const audit::CopiedLog& log : *logs) {
+    // Each disk of a node counts for itself, so `before_seq` means the one that responded.
+    const bool other_count = r.before_seq() != 0 && responded.contains(log.node_id);
+    if ((r.node_id().empty() || r.node_id() == log.node_id) && !other_count) {
+      AURORA_ASSIGN_OR_RETURN(const audit::Filter filter, FilterOf(r, log.node_id));
+      AURORA_ASSIGN_OR_RETURN(sqlite::Database* const db, keeper.Select(log.uid));
+      AURORA_ASSIGN_OR_RETURN(v1::ListAuditResponse page, ListPage(*db, log.node_id, filter, size));
+      MergePage(std::move(page), size, all);
+      any = true;
+    }
+  }
+  return any;
+}
+
+// If the node does not return the entry, looks for it in the copies of that node's logs, the newest first.
+Reply<v1::GetAuditResponse> OrFromCopy(traffic::Worker& worker, AuditKeeper& keeper, const std::string& node_id,
+                                       int64_t seq, Reply<v1::GetAuditResponse> reply) {
+  using Result = absl::StatusOr<v1::GetAuditResponse>;
+  return [&worker, &keeper, node_id, seq, reply = std::move(reply)](Result answer) mutable {
+    if (answer.ok()) {
+      reply(std::move(answer));
+      return;
+    }
+    OnWorker(worker, std::move(reply), [&keeper, node_id, seq, failed = answer.status()]() -> Result {
+      for (const audit::CopiedLog& log : keeper.Absent({}).value_or(std::vector<audit::CopiedLog>())) {
+        if (log.node_id == node_id && seq <= log.last_seq) {
+          AURORA_ASSIGN_OR_RETURN(sqlite::Database* const db, keeper.Select(log.uid));
+          return EntryAt(*db, node_id, seq);
+        }
+      }
+      return failed;
+    });
+  };
+}
+
+// What the members said before their logs are checked.
+struct AuditSurvey {
+  v1::CheckAuditRequest request;
+  std::set<std::string> uids;    // of the members that responded
+  std::set<std::string> silent;  // node ids of the others
+
+  void Add(const v1::AuditMarksResponse& marks) {
+    request.mutable_marks()->MergeFrom(marks.remembered());
+    uids.insert(marks.newest().node_uid());
+  }
+  bool IsGone(const std::string& uid, const std::string& node_id) const {
+    return !uids.contains(uid) && !silent.contains(node_id) &&
+           (request.node_id().empty() || request.node_id() == node_id);
+  }
+};
+
+// Checks the copy of one log. Entries that members remember and the copy lacks are a gap, not a change.
+absl::Status VerifyCopy(AuditKeeper& keeper, const audit::CopiedLog& log, const AuditSurvey& survey,
+                        v1::VerifyAuditResponse* all) {
+  std::vector<audit::Mark> marks;
+  int64_t remembered = 0;
+  for (const v1::AuditMark& mark : survey.request.marks()) {
+    remembered = mark.node_uid() == log.uid ? std::max(remembered, mark.seq()) : remembered;
+    if (mark.node_uid() == log.uid && mark.seq() <= log.last_seq) {
+      marks.push_back(FromProto(mark));
+    }
+  }
+  if (log.last_seq > 0) {
+    AURORA_ASSIGN_OR_RETURN(sqlite::Database* const db, keeper.Select(log.uid));
+    AURORA_ASSIGN_OR_RETURN(audit::Report report, audit::Verify(*db, marks));
+    *all->add_logs() = LogOf(log.node_id, std::move(report), marks);
+  }
+  if (remembered > log.last_seq) {
+    AddPart(log.node_id,
+            NotFound("it is gone, and its entries " + std::to_string(log.last_seq + 1) + " to " +
+                     std::to_string(remembered) + " were not copied"),
+            all);
+  } else if (!log.closed) {
+    AddPart(log.node_id, absl::OkStatus(), all);
+    v1::NodePart& part = *all->mutable_nodes()->rbegin();
+    SetMillis(log.as_of_ms, part.mutable_as_of());
+    part.set_silent("it is gone without a handover, so later entries may be missing");
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<bool> VerifyGone(AuditKeeper& keeper, const AuditSurvey& survey, v1::VerifyAuditResponse* all) {
+  absl::StatusOr<std::vector<audit::CopiedLog>> logs = keeper.Absent({});
+  if (!logs.ok()) {
+    AddPart("copies", logs.status(), all);
+    return false;
+  }
+  for (const v1::AuditMark& mark : survey.request.marks()) {
+    const auto same = [&](const audit::CopiedLog& log) { return log.uid == mark.node_uid(); };
+    if (mark.at_ms() >= keeper.OldestMs() && std::none_of(logs->begin(), logs->end(), same)) {
+      logs->push_back({.uid = mark.node_uid(), .node_id = mark.node_id()});  // nothing of it was copied
+    }
+  }
+  bool any = false;
+  for (const audit::CopiedLog& log : *logs) {
+    if (survey.IsGone(log.uid, log.node_id)) {
+      AURORA_RETURN_IF_ERROR(VerifyCopy(keeper, log, survey, all));
+      any = true;
+    }
+  }
+  return any;
+}
+
+void Conclude(v1::VerifyAuditResponse* all) {
+  const auto& logs = all->logs();
+  const auto& nodes = all->nodes();
+  all->set_good(std::all_of(logs.begin(), logs.end(), [](const auto& log) { return log.wrong() == 0; }));
+  all->set_complete(std::all_of(nodes.begin(), nodes.end(), [](const auto& n) { return n.trouble().empty(); }));
+  std::stable_sort(all->mutable_logs()->begin(), all->mutable_logs()->end(),
+                   [](const auto& a, const auto& b) { return a.node_id() < b.node_id(); });
 }
 
 // Answers from the log on the worker's thread, once the store has written what it was given before. So whoever got an
@@ -130,15 +305,7 @@ void Handlers::Own(const v1::ListAuditRequest& r, Reply<v1::ListAuditResponse> r
       *deps_.store, *worker_, std::move(reply),
       [this, node_id, size = page->size, filter = *std::move(filter)]() -> absl::StatusOr<v1::ListAuditResponse> {
         AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenAudit(deps_));
-        AURORA_ASSIGN_OR_RETURN(const std::vector<audit::Entry> entries, audit::List(db, filter, size));
-        v1::ListAuditResponse out;
-        for (const audit::Entry& entry : entries) {
-          ToProto(entry, node_id, out.add_entries());
-        }
-        if (entries.size() == size) {
-          out.set_next_page_token(TokenOf(out.entries(out.entries_size() - 1)));
-        }
-        return out;
+        return ListPage(db, node_id, filter, size);
       });
 }
 
@@ -157,26 +324,23 @@ void Handlers::Handle(const Caller&, const v1::ListAuditRequest& r, Reply<v1::Li
       [size = page->size](v1::ListAuditResponse part, v1::ListAuditResponse* all) {
         MergePage(std::move(part), size, all);
       },
-      std::move(reply));
+      WithCopies(*worker_, std::move(reply), [this, request, size = page->size](v1::ListAuditResponse* all) {
+        return ListAbsent(chores_->audit(), request, size, all);
+      }));
 }
 
 void Handlers::Own(const v1::GetAuditRequest& r, Reply<v1::GetAuditResponse> reply) {
   AfterWrites(*deps_.store, *worker_, std::move(reply),
               [this, seq = r.seq()]() -> absl::StatusOr<v1::GetAuditResponse> {
                 AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenAudit(deps_));
-                AURORA_ASSIGN_OR_RETURN(const audit::Linked found, audit::Get(db, seq));
-                v1::GetAuditResponse out;
-                ToProto(found.entry, deps_.config->cluster.node_id, out.mutable_entry());
-                out.set_before(found.entry.before);
-                out.set_after(found.entry.after);
-                out.set_hash(audit::ToHex(found.hash));
-                out.set_linked_later(found.later);
-                return out;
+                return EntryAt(db, deps_.config->cluster.node_id, seq);
               });
 }
 
 void Handlers::Handle(const Caller&, const v1::GetAuditRequest& r, Reply<v1::GetAuditResponse> reply) {
-  if (r.node_id().empty() || r.node_id() == deps_.config->cluster.node_id) {
+  const std::string asked = r.node_id().empty() ? deps_.config->cluster.node_id : r.node_id();
+  reply = OrFromCopy(*worker_, chores_->audit(), asked, r.seq(), std::move(reply));
+  if (asked == deps_.config->cluster.node_id) {
     Own(r, std::move(reply));
     return;
   }
@@ -241,25 +405,26 @@ void Handlers::Own(const v1::CheckAuditRequest& r, Reply<v1::VerifyAuditResponse
   });
 }
 
-// First collects what the nodes remember of each other, then lets each one check its own log.
+void Handlers::Own(const v1::AuditCopiesRequest& r, Reply<v1::AuditCopiesResponse> reply) {
+  AfterWrites(*deps_.store, *worker_, std::move(reply), [this, r] { return chores_->audit().Answer(r); });
+}
+
+// First collects what the nodes remember of each other, then lets each one check its own log, and then checks the
+// copies of those that are gone.
 void Handlers::Handle(const Caller&, const v1::VerifyAuditRequest& r, Reply<v1::VerifyAuditResponse> reply) {
   using Response = v1::VerifyAuditResponse;
-  auto finish = std::make_shared<Reply<Response>>([reply = std::move(reply)](absl::StatusOr<Response> answer) mutable {
-    if (answer.ok()) {
-      const auto& logs = answer->logs();
-      const auto& nodes = answer->nodes();
-      answer->set_good(std::all_of(logs.begin(), logs.end(), [](const auto& log) { return log.wrong() == 0; }));
-      answer->set_complete(std::all_of(nodes.begin(), nodes.end(), [](const auto& n) { return n.trouble().empty(); }));
-      std::sort(answer->mutable_logs()->begin(), answer->mutable_logs()->end(),
-                [](const auto& a, const auto& b) { return a.node_id() < b.node_id(); });
-    }
-    reply(std::move(answer));
-  });
-  auto request = std::make_shared<v1::CheckAuditRequest>();
-  request->set_node_id(r.node_id());
-  const auto check = [this, request, finish] {
+  auto survey = std::make_shared<AuditSurvey>();
+  survey->request.set_node_id(r.node_id());
+  auto finish = std::make_shared<Reply<Response>>(
+      WithCopies(*worker_, std::move(reply), [this, survey](Response* all) -> absl::StatusOr<bool> {
+        AURORA_ASSIGN_OR_RETURN(const bool any, VerifyGone(chores_->audit(), *survey, all));
+        Conclude(all);
+        return any;
+      }));
+  const auto check = [this, survey, finish] {
     Everywhere<v1::CheckAuditRequest, Response>(
-        {deps_, *worker_}, "CheckAudit", *request, [this](const auto& own, auto done) { Own(own, std::move(done)); },
+        {deps_, *worker_}, "CheckAudit", survey->request,
+        [this](const auto& own, auto done) { Own(own, std::move(done)); },
         [](const Response& part, Response* all) { all->mutable_logs()->MergeFrom(part.logs()); },
         [finish](absl::StatusOr<Response> answer) { (*finish)(std::move(answer)); });
   };
@@ -267,14 +432,16 @@ void Handlers::Handle(const Caller&, const v1::VerifyAuditRequest& r, Reply<v1::
     check();
     return;
   }
-  Own(v1::AuditMarksRequest(), [this, request, check](absl::StatusOr<v1::AuditMarksResponse> own) {
+  Own(v1::AuditMarksRequest(), [this, survey, check](absl::StatusOr<v1::AuditMarksResponse> own) {
     if (own.ok()) {
-      request->mutable_marks()->MergeFrom(own->remembered());
+      survey->Add(*own);
     }
-    deps_.cluster->AskPeers("", "AuditMarks", "", kPeersAnswerWithin, [request, check](const PeerAnswers& answers) {
+    deps_.cluster->AskPeers("", "AuditMarks", "", kPeersAnswerWithin, [survey, check](const PeerAnswers& answers) {
       for (const auto& [node_id, answer] : answers) {
         if (v1::AuditMarksResponse marks; answer.ok() && marks.ParseFromString(*answer)) {
-          request->mutable_marks()->MergeFrom(marks.remembered());
+          survey->Add(marks);
+        } else {
+          survey->silent.insert(node_id);
         }
       }
       check();

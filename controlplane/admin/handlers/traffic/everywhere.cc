@@ -38,6 +38,10 @@ void Handlers::AnswerPeer(const std::string& method, const std::string& request,
     Decoded<v1::UsageTotalsRequest, v1::UsageTotalsResponse>(request, own, std::move(reply));
   } else if (method == "AuditMarks") {
     Decoded<v1::AuditMarksRequest, v1::AuditMarksResponse>(request, own, std::move(reply));
+  } else if (method == "AuditCopies") {
+    Decoded<v1::AuditCopiesRequest, v1::AuditCopiesResponse>(request, own, std::move(reply));
+  } else if (method == "Handover") {
+    Decoded<v1::HandoverRequest, v1::HandoverResponse>(request, own, std::move(reply));
   } else if (method == "CheckAudit") {
     Decoded<v1::CheckAuditRequest, v1::VerifyAuditResponse>(request, own, std::move(reply));
   } else if (method == "Forwarded") {
@@ -96,6 +100,13 @@ void Handlers::Complete(const v1::GetUsageSummaryRequest& r, absl::StatusOr<v1::
 
 void Handlers::Own(const v1::UsageTotalsRequest& r, Reply<v1::UsageTotalsResponse> reply) {
   OnWorker(*worker_, std::move(reply), [this, r] { return chores_->usage().Answer(r); });
+}
+
+void Handlers::Own(const v1::HandoverRequest& r, Reply<v1::HandoverResponse> reply) {
+  const auto shared = std::make_shared<Reply<v1::HandoverResponse>>(std::move(reply));
+  chores_->TakeOver(r.node_id(), [shared](const absl::Status& status) {
+    status.ok() ? (*shared)(v1::HandoverResponse()) : (*shared)(status);
+  });
 }
 
 void Handlers::Handle(const Caller&, const v1::ListUsageRequest& r, Reply<v1::ListUsageResponse> reply) {

@@ -212,6 +212,22 @@ TEST_CASE("a node that comes back with an empty disk keeps its earlier share") {
   CHECK(a.Sum(Request(), {}, {"b"}).total().requests() == 0);
 }
 
+TEST_CASE("a disk that is replaced within the hour loses nothing of that hour") {
+  Node a("a");
+  Node b("b");
+  b.Serve(kNow - 3000, 10);
+  b.Count(kNow - 2000);
+  a.LearnFrom(b, kNow - 2000);
+  Node again("b", "another uid");
+  again.Serve(kNow - 1000, 10);
+  again.Count();
+  a.LearnFrom(again);
+  CHECK(a.Sum(Request(), {"b"}).total().requests() == 2);
+  Node later("later");
+  later.LearnFrom(a, kNow + kGoneAfterMs + 1);
+  CHECK(later.Sum(Request(), {}, {"a"}).total().requests() == 2);
+}
+
 TEST_CASE("when costs have changed, all is counted anew and the old sums stay until then") {
   Node a("a");
   Node b("b");

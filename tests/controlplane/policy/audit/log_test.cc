@@ -2,8 +2,10 @@
 #include "controlplane/policy/audit/log.h"
 
 #include "controlplane/policy/audit/chain.h"
+#include "controlplane/policy/audit/copies.h"
 #include "controlplane/policy/audit/query.h"
 #include "controlplane/policy/audit/verify.h"
+#include "shared/schema/audit_copies_db.h"
 #include "shared/schema/aurora_db.h"
 #include "tests/support/temp_dir.h"
 #include "tests/support/test.h"
@@ -181,6 +183,36 @@ TEST_CASE("a long value is cut between two characters") {
   REQUIRE(kept.ok());
   CHECK(kept->entry.after.size() == kValueMax - 1);
   CHECK(file.Wrong().empty());
+}
+
+TEST_CASE("a copy can be listed and verified like the original, also after repeated entries and a prune") {
+  const aurora::testing::TempDir dir;
+  Copies copies(*schema::OpenAuditCopies(dir.Path("copies.db")));
+  File original;
+  File other;
+  const auto copy = [&](File& from, const std::string& uid, size_t bytes_max) {
+    const Excerpt excerpt = *ReadAfter(from.db(), 0, bytes_max);
+    REQUIRE(copies.Append({.uid = uid, .node_id = uid, .heard_ms = uid == "a" ? 2 : 1}, excerpt.entries).ok());
+    return excerpt.to_end;
+  };
+  original.Add(6);
+  other.Add(2);
+  CHECK_FALSE(copy(original, "a", 200));
+  CHECK(copy(original, "a", 1 << 20));
+  CHECK(copy(other, "b", 1 << 20));
+  CHECK(List(**copies.Select("a"), {}, 100)->size() == 6);
+  CHECK(List(**copies.Select("b"), {}, 100)->size() == 2);
+  CHECK(Get(**copies.Select("a"), 5)->hash == Get(original.db(), 5)->hash);
+  REQUIRE(original.log().Prune(3500, 7000).ok());
+  copy(original, "a", 1 << 20);
+  const Report report = *Verify(**copies.Select("a"), {original.MarkNow()});
+  CHECK(report.wrong == 0);
+  CHECK(report.first_seq == 4);
+  REQUIRE((*copies.Select("a"))->Execute("UPDATE entry SET actor = 'other' WHERE seq = 5").ok());
+  CHECK(Verify(**copies.Select("a"), {})->wrong == 1);
+  REQUIRE(copies.Prune(2).ok());
+  CHECK(copies.Logs()->size() == 1);
+  CHECK(List(**copies.Select("b"), {}, 100)->empty());
 }
 
 }  // namespace

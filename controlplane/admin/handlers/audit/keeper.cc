@@ -1,0 +1,166 @@
+#include "controlplane/admin/handlers/audit/keeper.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "controlplane/admin/handlers/audit/marks.h"
+#include "controlplane/admin/usage/totals.h"
+#include "shared/base/status.h"
+#include "shared/schema/audit_copies_db.h"
+
+namespace aurora::admin {
+namespace {
+
+constexpr int64_t kClosedCopy = -1;  // v1::AuditCopy::last_seq in a response
+
+// Adds the entries of `log` after `seq` to the response. `room`: the bytes that it may still grow by.
+absl::Status AddExcerpt(sqlite::Database& db, const audit::CopiedLog& log, int64_t seq, size_t* room,
+                        v1::AuditCopiesResponse* response) {
+  AURORA_ASSIGN_OR_RETURN(audit::Excerpt excerpt, audit::ReadAfter(db, seq, *room));
+  *room -= std::min(*room, excerpt.bytes);
+  v1::AuditCopy* const copy = response->add_logs();
+  copy->set_node_uid(log.uid);
+  copy->set_node_id(log.node_id);
+  copy->set_as_of_ms(excerpt.to_end ? log.as_of_ms : 0);
+  copy->set_last_seq(excerpt.to_end && log.closed ? kClosedCopy : 0);
+  for (audit::ChainEntry& entry : excerpt.entries) {
+    v1::AuditCopyEntry* const out = copy->add_entries();
+    out->set_seq(entry.seq);
+    out->set_previous(entry.previous);
+    out->set_later(entry.later);
+    out->set_at_ms(entry.at_ms);
+    out->set_hash(std::move(entry.hash));
+    for (std::string& text : entry.texts) {
+      out->add_texts(std::move(text));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<audit::ChainEntry>> EntriesOf(const v1::AuditCopy& copy) {
+  std::vector<audit::ChainEntry> entries;
+  for (const v1::AuditCopyEntry& in : copy.entries()) {
+    audit::ChainEntry entry{in.seq(), in.previous(), in.later(), in.at_ms(), in.hash(), {}};
+    if (std::cmp_not_equal(in.texts_size(), entry.texts.size())) {
+      return InvalidArgument("an audit entry has " + std::to_string(in.texts_size()) + " texts instead of 8");
+    }
+    std::copy(in.texts().begin(), in.texts().end(), entry.texts.begin());
+    entries.push_back(std::move(entry));
+  }
+  return entries;
+}
+
+}  // namespace
+
+absl::StatusOr<audit::Copies*> AuditKeeper::Opened() {
+  if (!copies_.has_value()) {
+    if (deps().cluster == nullptr || deps().audit_copies_path.empty()) {
+      return Unavailable("the audit logs of other nodes are not kept here");
+    }
+    AURORA_ASSIGN_OR_RETURN(sqlite::Database db, schema::OpenAuditCopies(deps().audit_copies_path));
+    copies_.emplace(std::move(db));
+  }
+  return &*copies_;
+}
+
+absl::StatusOr<sqlite::Database*> AuditKeeper::Select(const std::string& uid) {
+  AURORA_ASSIGN_OR_RETURN(audit::Copies* const copies, Opened());
+  return copies->Select(uid);
+}
+
+absl::StatusOr<std::string> AuditKeeper::Request(bool all) {
+  AURORA_ASSIGN_OR_RETURN(audit::Copies* const copies, Opened());
+  const absl::StatusOr<std::vector<audit::CopiedLog>> logs = copies->Logs();
+  if (!logs.ok()) {
+    copies_.reset();  // opened again the next time
+    return logs.status();
+  }
+  v1::AuditCopiesRequest request;
+  request.set_all(all);
+  for (const audit::CopiedLog& log : *logs) {
+    v1::AuditCopy* const known = request.add_known();
+    known->set_node_uid(log.uid);
+    known->set_last_seq(log.last_seq);
+  }
+  return request.SerializeAsString();
+}
+
+absl::StatusOr<v1::AuditCopiesResponse> AuditKeeper::Answer(const v1::AuditCopiesRequest& request) {
+  std::map<std::string, int64_t> known;
+  for (const v1::AuditCopy& log : request.known()) {
+    known[log.node_uid()] = log.last_seq();
+  }
+  const int64_t now_ms = deps().unix_ms();
+  const audit::CopiedLog own{.uid = deps().store->origin().node_uid,
+                             .node_id = deps().config->cluster.node_id,
+                             .as_of_ms = now_ms,
+                             .closed = closed_};
+  v1::AuditCopiesResponse response;
+  size_t room = traffic::kAnswerBytes;
+  AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenAudit(deps()));
+  AURORA_RETURN_IF_ERROR(AddExcerpt(db, own, known[own.uid], &room, &response));
+  AURORA_ASSIGN_OR_RETURN(const std::vector<audit::CopiedLog> logs, Absent({}));
+  for (audit::CopiedLog log : logs) {
+    const bool wanted = request.all() || log.heard_ms < now_ms - traffic::kGoneAfterMs;
+    if (room > 0 && wanted && log.heard_ms >= OldestMs() && log.last_seq > known[log.uid]) {
+      log.as_of_ms = std::max<int64_t>(log.as_of_ms, 1);  // 0 would promise more entries
+      AURORA_ASSIGN_OR_RETURN(sqlite::Database* const copy, Select(log.uid));
+      AURORA_RETURN_IF_ERROR(AddExcerpt(*copy, log, known[log.uid], &room, &response));
+    }
+  }
+  return response;
+}
+
+absl::StatusOr<bool> AuditKeeper::Store(const std::string& response) {
+  v1::AuditCopiesResponse parsed;
+  if (!parsed.ParseFromString(response)) {
+    return InvalidArgument("the response cannot be read");
+  }
+  AURORA_ASSIGN_OR_RETURN(audit::Copies* const copies, Opened());
+  bool whole = true;
+  for (int i = 0; i < parsed.logs_size(); ++i) {
+    const v1::AuditCopy& copy = parsed.logs(i);
+    if (copy.node_uid().empty() || copy.node_uid() == deps().store->origin().node_uid) {
+      continue;
+    }
+    AURORA_ASSIGN_OR_RETURN(const std::vector<audit::ChainEntry> entries, EntriesOf(copy));
+    // The first log is that of the node that responds; it passes on the others.
+    const int64_t passed_on_ms = std::max(copy.as_of_ms(), entries.empty() ? 0 : entries.back().at_ms);
+    const audit::CopiedLog log{.uid = copy.node_uid(),
+                               .node_id = copy.node_id(),
+                               .as_of_ms = copy.as_of_ms(),
+                               .heard_ms = i == 0 ? deps().unix_ms() : passed_on_ms,
+                               .closed = copy.last_seq() == kClosedCopy};
+    AURORA_RETURN_IF_ERROR(copies->Append(log, entries));
+    whole = whole && copy.as_of_ms() > 0;
+  }
+  return whole;
+}
+
+absl::StatusOr<std::vector<audit::CopiedLog>> AuditKeeper::Absent(const std::set<std::string>& responded) {
+  std::vector<audit::CopiedLog> absent;
+  if (deps().cluster == nullptr || deps().audit_copies_path.empty()) {
+    return absent;
+  }
+  AURORA_ASSIGN_OR_RETURN(audit::Copies* const copies, Opened());
+  AURORA_ASSIGN_OR_RETURN(const std::vector<audit::CopiedLog> logs, copies->Logs());
+  for (size_t i = 0; i < logs.size(); ++i) {
+    const std::string& node_id = logs[i].node_id;
+    const bool newest = (i == 0 || logs[i - 1].node_id != node_id) && node_id != deps().config->cluster.node_id;
+    if (!newest || !responded.contains(node_id)) {
+      absent.push_back(logs[i]);
+    }
+  }
+  return absent;
+}
+
+void AuditKeeper::Prune() {
+  Background([this] {
+    if (const auto copies = Opened(); copies.ok()) {
+      (*copies)->Prune(OldestMs()).IgnoreError();  // next time
+    }
+  });
+}
+
+}  // namespace aurora::admin

@@ -1,0 +1,45 @@
+// AuditKeeper: keeps copies of the audit logs of the other nodes, and answers from them for nodes that are absent.
+// Source: controlplane/policy/audit/copies.h; the question AuditCopies (proto/aurora/v1/kept.proto).
+// Thread: Prune and Close on any; the others, and all work with the file, on the worker's.
+// Bounds: a response has about traffic::kAnswerBytes. A log is kept for storage.changes_max_age after its node was last
+// heard. Errors: those of Fetcher and of SQLite. Without clustering there are no copies.
+#pragma once
+
+#include <atomic>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "controlplane/admin/handlers/fetcher.h"
+#include "controlplane/policy/audit/copies.h"
+#include "controlplane/policy/audit/query.h"
+
+namespace aurora::admin {
+
+class AuditKeeper final : public Fetcher {
+ public:
+  AuditKeeper(const Deps& deps, traffic::Worker& worker) : Fetcher(deps, worker, "AuditCopies") {}
+
+  void Prune();
+  // This node is shutting down: the copies that others fetch from now on are complete.
+  void Close() { closed_ = true; }
+  absl::StatusOr<v1::AuditCopiesResponse> Answer(const v1::AuditCopiesRequest& request);
+
+  // The copies, without those of the nodes in `responded`. A node id that responded may still have earlier disks.
+  absl::StatusOr<std::vector<audit::CopiedLog>> Absent(const std::set<std::string>& responded);
+  // Copies::Select.
+  absl::StatusOr<sqlite::Database*> Select(const std::string& uid);
+  // Logs and marks from before this time are not kept.
+  int64_t OldestMs() const { return deps().unix_ms() - deps().config->storage.changes_max_age.millis(); }
+
+ private:
+  absl::StatusOr<std::string> Request(bool all) override;
+  absl::StatusOr<bool> Store(const std::string& response) override;
+  absl::StatusOr<audit::Copies*> Opened();
+
+  std::atomic<bool> closed_{false};
+  std::optional<audit::Copies> copies_;
+};
+
+}  // namespace aurora::admin

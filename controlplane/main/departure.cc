@@ -1,0 +1,42 @@
+#include "controlplane/main/departure.h"
+
+#include <optional>
+#include <utility>
+
+namespace aurora::node {
+namespace {
+
+constexpr Duration kDeparturePoll = Duration::Millis(25);
+// A signal sent to both processes reaches the data plane within this time.
+constexpr Duration kDrainShows = Duration::Millis(300);
+constexpr Duration kDrainSlack = Duration::Seconds(10);
+constexpr Duration kVoteWaitMax = Duration::Seconds(20);  // an election and a few changes of the voters
+
+}  // namespace
+
+Departure::Departure(uv::Loop& loop, const Deps& deps, std::function<void()> done)
+    : deps_(deps), done_(std::move(done)), poll_(loop, [this] { Poll(); }) {
+  deps_.cluster.StepDown([this] {
+    began_ = uv::Loop::Now();
+    poll_.StartRepeating(kDeparturePoll);
+  });
+}
+
+bool Departure::DataPlaneDrained(Duration waited) const {
+  const std::optional<rolepage::DataState> data = deps_.page.Data();
+  return !data.has_value() || waited >= (data->draining ? deps_.drain_max + kDrainSlack : kDrainShows);
+}
+
+void Departure::Poll() {
+  const Duration waited = uv::Loop::Now() - began_;
+  if (handed_over_ == nullptr && DataPlaneDrained(waited) && (waited >= kVoteWaitMax || deps_.cluster.MayStop())) {
+    handed_over_ = std::make_shared<std::atomic<bool>>(false);
+    deps_.handlers.HandOver([flag = handed_over_] { *flag = true; });
+  }
+  if (handed_over_ != nullptr && *handed_over_) {
+    poll_.Stop();
+    done_();
+  }
+}
+
+}  // namespace aurora::node

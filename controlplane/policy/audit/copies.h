@@ -1,0 +1,69 @@
+// Copies: the audit logs of other nodes, entry by entry and with their hashes, so that a log outlasts its node.
+// Source: shared/schema/audit_copies_db.h. Thread: one at a time. Units: ms since 1970.
+// Bounds: ReadAfter returns about as many bytes as it is asked for. Errors: those of SQLite.
+// Always: a stored entry is never replaced, so the same entries may arrive twice and by any way. A prune of the
+// original is repeated in the copy.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "shared/sqlite/database.h"
+
+namespace aurora::audit {
+
+// An entry with everything that its hash covers; the fields are those of Link (chain.h).
+struct ChainEntry {
+  int64_t seq = 0;
+  int64_t previous = 0;
+  bool later = false;
+  int64_t at_ms = 0;
+  std::string hash;
+  std::array<std::string, 8> texts;
+};
+
+struct Excerpt {
+  std::vector<ChainEntry> entries;
+  size_t bytes = 0;
+  bool to_end = false;  // the log has no further entry
+};
+
+// The entries after `seq` of a node's own log, or of a selected copy. It stops once it has `bytes_max`.
+absl::StatusOr<Excerpt> ReadAfter(sqlite::Database& db, int64_t seq, size_t bytes_max);
+
+struct CopiedLog {
+  std::string uid;
+  std::string node_id;
+  int64_t last_seq = 0;
+  int64_t as_of_ms = 0;  // the original had no further entry then
+  int64_t heard_ms = 0;  // when its node last responded
+  bool closed = false;   // its node was shutting down, so the copy is complete
+};
+
+class Copies {
+ public:
+  // `db`: from schema::OpenAuditCopies.
+  explicit Copies(sqlite::Database db) : db_(std::move(db)) {}
+
+  // By node id; among those of one id, the one that was heard last comes first.
+  absl::StatusOr<std::vector<CopiedLog>> Logs();
+  // Appends the entries that the copy lacks. `log.last_seq` is ignored.
+  absl::Status Append(const CopiedLog& log, std::span<const ChainEntry> entries);
+  // The database in which the functions of query.h and verify.h find this log, until the next call.
+  absl::StatusOr<sqlite::Database*> Select(const std::string& uid);
+  // Deletes the logs of nodes that were last heard before this time.
+  absl::Status Prune(int64_t before_ms);
+
+ private:
+  absl::Status Put(const std::string& uid, const ChainEntry& entry);
+
+  sqlite::Database db_;
+};
+
+}  // namespace aurora::audit
