@@ -26,6 +26,7 @@
 #include "controlplane/main/departure.h"
 #include "controlplane/main/ops.h"
 #include "controlplane/main/policy_rules.h"
+#include "controlplane/main/problems.h"
 #include "controlplane/main/stored_objects.h"
 #include "controlplane/admin/oidc/issuer.h"
 #include "controlplane/policy/store/store.h"
@@ -142,6 +143,7 @@ class Node::Impl {
   const std::shared_ptr<admin::CallCounts> counts_;
   const std::shared_ptr<logins::LoginWatch> logins_ = std::make_shared<logins::LoginWatch>();
   metrics::Registry registry_;
+  Problems problems_;
   std::optional<rolepage::LockFile> lock_;
   uv::Loop loop_;
   uv::Mailbox mailbox_;
@@ -284,7 +286,11 @@ cluster::ClusterDeps Node::Impl::HandClusterDeps() {
   deps.epoch = epoch_;
   deps.local = [this] {
     roster::LocalState local;
-    local.data_plane = Facts().data_plane;
+    const admin::NodeFacts facts = Facts();
+    const store::StoreState state = store_->state();
+    local.data_plane = facts.data_plane;
+    local.problem = facts.problems.empty() ? "" : facts.problems.front();
+    local.problem = state.reason.empty() ? local.problem : "policy store: " + state.reason;
     const std::optional<rolepage::DataState> data = page_->Data();
     local.load = data.has_value() ? data->in_flight : 0;
     return local;
@@ -356,6 +362,7 @@ absl::Status Node::Impl::OpenFaces() {
 admin::NodeFacts Node::Impl::Facts() const {
   admin::NodeFacts facts;
   facts.version = version_;
+  facts.problems = problems_.List();
   facts.uptime_seconds = (uv::Loop::Now() - started_).micros() / 1'000'000;
   const std::optional<rolepage::DataState> data = page_->Data();
   facts.data_plane = !data.has_value() ? "down" : data->draining ? "draining" : "up";
@@ -394,6 +401,7 @@ void Node::Impl::LookAtDataPlane() {
   NoteFeedMark();
   traffic_events_->Look();
   handlers_->Tick();
+  problems_.Update(page_->Data(), cluster_ == nullptr ? "" : cluster_->SyncProblem(), *store_);
   certificate_ends_->Look();
   const bool up = page_->DataPlaneAlive();
   if (up != data_plane_up_) {

@@ -300,10 +300,7 @@ void Process::StartMetering() {
   options.max_bytes = static_cast<uint64_t>(config_.storage.traffic_max_bytes);
   options.texts_max_age = config_.storage.audit_max_age;
   options.texts_max_bytes = static_cast<uint64_t>(config_.storage.audit_max_bytes);
-  options.on_alarm = [](std::string_view why) {
-    why.empty() ? log::Info("usage is written again")
-                : log::Error("usage is not written", {{"why", why}});
-  };
+  ReportUsageHealth(options);
   options.on_unpriced = [this](const model::UsageRecord& record) { TellUnpriced(record); };
   std::vector<metering::UsageRing*> rings;
   for (const auto& ring : rings_) {

@@ -73,6 +73,7 @@ class Process {
   std::vector<std::string> JwtKeys() const;           // for Builder::SetJwtKeys
   bool ReadingJwtKeys() const;
   void StartMetering();
+  void ReportUsageHealth(metering::Options& options);
   void WatchProviders();
   void WatchTrouble(Worker::Options& worker);
   void HearHint(const health::Hint& hint);

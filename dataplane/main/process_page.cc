@@ -1,5 +1,6 @@
 // Process, the role page: what is written to it and read from it.
 #include <algorithm>
+#include <filesystem>
 
 #include "dataplane/main/process.h"
 #include "shared/log/log.h"
@@ -41,14 +42,28 @@ void Process::WatchRolePage() {
 }
 
 void Process::WatchSync() {
-  const probes::SyncSays says{page_->problem().empty(), page_->synced(), page_->sync_ok_until()};
+  const probes::SyncSays says{page_->problem().empty(), page_->synced(), page_->sync_ok_until(), page_->unstored()};
   const exchange::Admission admission = sync_gate_.Look(says, rolepage::BoottimeNs());
   if (admission != ops_->admission()) {
     admission == exchange::Admission::kOpen
         ? log::Info("requests are admitted")
-        : log::Warn("requests are not admitted", {{"why", probes::WhyNot(admission)}});
+        : log::Warn("requests are not admitted", {{"why", probes::WhyNot(admission, sync_gate_.unstored())}});
   }
-  ops_->SetAdmission(admission, sync_gate_.stale());
+  ops_->SetAdmission(admission, sync_gate_.stale(), sync_gate_.unstored());
+}
+
+// The control plane puts into the node's status what the role page says about traffic.db.
+void Process::ReportUsageHealth(metering::Options& options) {
+  options.on_lost = [this] { page_->SetUsageLost(rolepage::BoottimeNs()); };
+  options.on_alarm = [this](std::string_view why) {
+    page_->SetUsageUnwritten(!why.empty());
+    why.empty() ? log::Info("usage is written again") : log::Error("usage is not written", {{"why", why}});
+  };
+  std::error_code error;
+  const bool ran_before = std::filesystem::exists(config_.storage.state_dir + "/limits.db", error);
+  if (ran_before && !std::filesystem::exists(options.path, error)) {
+    options.on_lost();
+  }
 }
 
 bool Process::gated() const {

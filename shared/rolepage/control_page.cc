@@ -118,6 +118,15 @@ uint64_t ControlPage::synced() const {
   return mapped_.page().control.synced.load(std::memory_order_acquire);
 }
 
+void ControlPage::SetUnstored(bool unstored) {
+  Page& page = mapped_.page();
+  page.control.unstored.store(unstored ? page.data.start_nonce.load() : 0, std::memory_order_release);
+}
+
+bool ControlPage::unstored() const {
+  return IsUnstored(mapped_.page());
+}
+
 void ControlPage::SetLeader(const Leader& leader) {
   ControlHalf& control = mapped_.page().control;
   SeqWrite(control.leader_version, [&] {
@@ -156,6 +165,8 @@ std::optional<DataState> ControlPage::Data() const {
   state.draining = data.draining.load(std::memory_order_acquire) != 0;
   state.ready = data.ready.load(std::memory_order_acquire) != 0;
   state.in_flight = data.in_flight.load(std::memory_order_acquire);
+  state.usage_unwritten = data.usage_unwritten.load(std::memory_order_acquire) != 0;
+  state.usage_lost_ns = data.usage_lost_ns.load(std::memory_order_acquire);
   Applied applied;
   const bool whole = SeqRead(data.applied_version, [&] {
     applied.epoch = data.applied_epoch.load(std::memory_order_acquire);

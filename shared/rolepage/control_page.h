@@ -39,6 +39,8 @@ struct DataState {
   bool draining = false;
   bool ready = false;
   uint64_t in_flight = 0;
+  bool usage_unwritten = false;
+  uint64_t usage_lost_ns = 0;  // 0: traffic.db was not deleted
 };
 
 class ControlPage {
@@ -61,6 +63,9 @@ class ControlPage {
   void SetSynced(uint64_t start_nonce);
   // The last value set by this start or an earlier one; 0: never.
   uint64_t synced() const;
+  // While it is set, the running data plane admits no requests. It outlasts this process, but not a start of the node.
+  void SetUnstored(bool unstored);
+  bool unstored() const;
   void SetLeader(const Leader& leader);
   // The nearest node that serves; only id and address count.
   void SetNearest(const Leader& node);

@@ -39,6 +39,11 @@ std::string_view HeaderProblem(const Header& header, const BootId& boot_id) {
   return {};
 }
 
+bool IsUnstored(const Page& page) {
+  const uint64_t nonce = page.control.unstored.load(std::memory_order_acquire);
+  return nonce != 0 && nonce == page.data.start_nonce.load(std::memory_order_acquire);
+}
+
 absl::StatusOr<std::unique_ptr<DataPage>> DataPage::Open(std::string_view path, size_t loops,
                                                          uint64_t fresh_nonce,
                                                          std::optional<BootId> boot_id) {
@@ -58,6 +63,8 @@ absl::StatusOr<std::unique_ptr<DataPage>> DataPage::Open(std::string_view path, 
   data.draining.store(0, std::memory_order_relaxed);
   data.ready.store(0, std::memory_order_relaxed);
   data.in_flight.store(0, std::memory_order_relaxed);
+  page->SetUsageUnwritten(false);
+  page->SetUsageLost(0);
   page->SetApplied(Applied{});
   if (!page->problem().empty()) {
     for (Word& slot : data.close_seq) {
@@ -186,6 +193,14 @@ void DataPage::SetDraining(bool draining) {
 
 void DataPage::SetReady(bool ready) {
   mapped_.page().data.ready.store(ready ? 1 : 0, std::memory_order_release);
+}
+
+void DataPage::SetUsageUnwritten(bool unwritten) {
+  mapped_.page().data.usage_unwritten.store(unwritten ? 1 : 0, std::memory_order_release);
+}
+
+void DataPage::SetUsageLost(uint64_t now_ns) {
+  mapped_.page().data.usage_lost_ns.store(now_ns, std::memory_order_release);
 }
 
 void DataPage::SetInFlight(uint64_t n) {

@@ -24,6 +24,8 @@ inline constexpr uint64_t kGateHorizonNs = 10'000'000'000;
 // Why the page counts as absent; empty = the header matches.
 std::string_view HeaderProblem(const Header& header, const BootId& boot_id);
 
+bool IsUnstored(const Page& page);
+
 // The gate and the term in which it is open. Both belong together as long as the control plane writes the term before
 // it opens, and closes before it writes another term.
 struct GateReading {
@@ -49,6 +51,8 @@ class DataPage {
   uint64_t sync_ok_until() const;  // 0 when absent
   // The control plane has caught up since this data plane started.
   bool synced() const;
+  // The control plane has received policy that it cannot store.
+  bool unstored() const { return problem().empty() && IsUnstored(mapped_.page()); }
   // Absent if the page is, or if it was being written.
   std::optional<Leader> leader() const;
   uint64_t term() const;  // 0 when absent
@@ -73,6 +77,9 @@ class DataPage {
   void SetDraining(bool draining);
   void SetReady(bool ready);
   void SetInFlight(uint64_t n);
+  // These two on any thread.
+  void SetUsageUnwritten(bool unwritten);
+  void SetUsageLost(uint64_t now_ns);
 
  private:
   DataPage(MappedPage page, const BootId& boot_id) : mapped_(std::move(page)), boot_id_(boot_id) {}

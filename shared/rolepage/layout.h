@@ -46,6 +46,9 @@ struct ControlHalf {
   Word near_version;  // sequence lock for the next two fields
   std::array<Word, kTextBytes / 8> near_id;
   std::array<Word, kTextBytes / 8> near_address;
+  // Equal to start_nonce while the node has received policy that it cannot store, and so must not serve. Version 0.2
+  // leaves it 0.
+  Word unstored;
 };
 
 struct DataHalf {
@@ -59,6 +62,9 @@ struct DataHalf {
   Word ready;
   Word loops;
   std::array<Word, kMaxLoops> close_seq;  // one slot for each loop
+  // Version 0.2 leaves these 0.
+  Word usage_unwritten;  // 1 while traffic.db cannot be written
+  Word usage_lost_ns;    // when traffic.db was found deleted or replaced; 0: it was not
 };
 
 struct Page {

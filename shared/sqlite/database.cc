@@ -8,6 +8,7 @@
 
 #include "shared/base/check.h"
 #include "shared/base/status.h"
+#include "shared/sqlite/mapping_guard.h"
 #include "shared/sqlite/status.h"
 
 namespace aurora::sqlite {
@@ -63,7 +64,11 @@ absl::StatusOr<bool> Statement::Step() {
   if (bind_error_ != SQLITE_OK) {
     return FromSqlite(bind_error_, nullptr, "bind");
   }
-  const int rc = sqlite3_step(stmt_.get());
+  const int rc = CheckMapping(db).ok() ? sqlite3_step(stmt_.get()) : SQLITE_IOERR;
+  if (absl::Status mapped = CheckMapping(db); !mapped.ok()) {  // the step itself may have faulted
+    sqlite3_reset(stmt_.get());
+    return mapped;
+  }
   if (rc == SQLITE_ROW) {
     return true;
   }
@@ -139,6 +144,7 @@ absl::StatusOr<Database> Database::Open(std::string_view path, const Options& op
   int flags = SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE;
   flags |= options.read_write ? SQLITE_OPEN_READWRITE : SQLITE_OPEN_READONLY;
   flags |= options.create ? SQLITE_OPEN_CREATE : 0;
+  GuardMappings();
   sqlite3* raw = nullptr;
   const std::string name(path);
   const int rc = sqlite3_open_v2(name.c_str(), &raw, flags,
@@ -226,6 +232,9 @@ absl::Status Database::CheckInPlace() const {
   if (now.ok() && *now != identity_) {
     return FailedPrecondition(path_ + " was replaced by another file underneath this process");
   }
+  if (const absl::Status mapped = CheckMapping(db_.get()); !mapped.ok()) {
+    return DataLoss(std::string(Std(mapped.message())) + "; make it writable and restart this process");
+  }
   return now.ok() ? CheckFirstBytes() : now.status();
 }
 
@@ -260,8 +269,10 @@ absl::StatusOr<Statement> Database::Prepare(std::string_view sql) {
 
 absl::Status Database::Execute(std::string_view sql) {
   const std::string text(sql);
-  return FromSqlite(sqlite3_exec(db_.get(), text.c_str(), nullptr, nullptr, nullptr), db_.get(),
-                    sql);
+  AURORA_RETURN_IF_ERROR(CheckMapping(db_.get()));
+  const int rc = sqlite3_exec(db_.get(), text.c_str(), nullptr, nullptr, nullptr);
+  AURORA_RETURN_IF_ERROR(CheckMapping(db_.get()));
+  return FromSqlite(rc, db_.get(), sql);
 }
 
 absl::StatusOr<int64_t> Database::QueryInt64(std::string_view sql) {

@@ -1,5 +1,6 @@
 /* LD_PRELOAD: a disk for election.db that is slow or full, as the file $AURORA_DISK_SHIM says: "slow MILLISECONDS" before each
- * sync, "full" for each write, anything else: a good disk. Other files are left alone. */
+ * sync, "full" for each write, anything else: a good disk. Other files are left alone.
+ * $AURORA_DISK_SHIM_FILE names another file than election.db. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
@@ -16,7 +17,8 @@ static int ours(int fd) {
   ssize_t n = readlink(link, path, sizeof path - 1);
   if (n <= 0) return 0;
   path[n] = 0;
-  return strstr(path, "election.db") != NULL;
+  const char* name = getenv("AURORA_DISK_SHIM_FILE");
+  return strstr(path, name ? name : "election.db") != NULL;
 }
 
 static int state(char* word, long* number) {

@@ -3,6 +3,7 @@
 #include <memory>
 
 #include <netdb.h>
+#include <netinet/in.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -38,6 +39,19 @@ bool SendAll(int fd, std::string_view bytes) {
   return true;
 }
 
+// The data plane answers these questions only from loopback. If it listens on another address of this machine, the
+// kernel would choose that one as the source. If this fails, the data plane's response says so.
+void BindToLoopback(int fd, int family) {
+  sockaddr_in v4{};
+  v4.sin_family = AF_INET;
+  v4.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  sockaddr_in6 v6{};
+  v6.sin6_family = AF_INET6;
+  v6.sin6_addr = in6addr_loopback;
+  (void)(family == AF_INET ? bind(fd, reinterpret_cast<const sockaddr*>(&v4), sizeof v4)
+                           : bind(fd, reinterpret_cast<const sockaddr*>(&v6), sizeof v6));
+}
+
 absl::Status Exchange(const config::HostPort& listen, const std::string& request, std::string* answer) {
   addrinfo hints{};
   hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV;
@@ -48,6 +62,9 @@ absl::Status Exchange(const config::HostPort& listen, const std::string& request
   }
   const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> address(found, freeaddrinfo);
   const Socket socket(::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  if (socket.fd() >= 0 && !config::IsLoopbackHost(config::HostToReach(listen))) {
+    BindToLoopback(socket.fd(), found->ai_family);
+  }
   timeval limit{};
   limit.tv_sec = kAskTimeout.micros() / 1'000'000;
   if (socket.fd() < 0 || setsockopt(socket.fd(), SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit) != 0 ||

@@ -64,6 +64,8 @@ class Cluster : public admin::ClusterApi {
   virtual void StepDown(std::function<void()> done) = 0;
   // After StepDown: false while the nodes that keep serving need this node's vote.
   virtual bool MayStop() = 0;
+  // Why policy from other nodes is not stored; empty: it is.
+  virtual std::string SyncProblem() const = 0;
   virtual std::shared_ptr<metrics::Source> metrics() = 0;
   // The store's feed moved. Any thread.
   virtual void OnHead(uint64_t head, uint64_t urgent) = 0;

@@ -47,6 +47,7 @@ class ClusterImpl final : public Cluster {
   void Leave(std::function<void()> done) override;
   void StepDown(std::function<void()> done) override;
   bool MayStop() override;
+  std::string SyncProblem() const override { return sync_->Problem(); }
   std::shared_ptr<metrics::Source> metrics() override { return metrics_; }
   void OnHead(uint64_t head, uint64_t urgent) override { sync_->OnHead(head, urgent); }
   void Report(replication::RowRef row, Duration timeout, std::function<void(v1::Propagation)> done) override {

@@ -114,6 +114,9 @@ std::unique_ptr<sync::PolicySync> ClusterImpl::MakeSync(std::shared_ptr<const st
 void ClusterImpl::TellLocal() {
   roster::LocalState local = deps_.local();
   local.gossip_keys = ring_.Fingerprints();
+  if (std::string problem = sync_->Problem(); !problem.empty()) {
+    local.problem = std::move(problem);  // it is the most urgent one
+  }
   local.lag_ms = sync_->Lag().millis();
   local.drained = failover_->drained();
   Step([&](Instant now, int64_t wall, auto& out) { roster_->SetLocal(now, wall, std::move(local), out); });

@@ -94,6 +94,9 @@ PolicySync::PolicySync(PolicySyncDeps deps)
       questions_(ForQuestions()),
       tick_(*deps_.loop, [this] { Step([this](Instant now, auto& out) { core_->Tick(now, out); }); }),
       look_(*deps_.loop, [this] { OnLook(); }) {
+  if (deps_.page->unstored()) {
+    unstored_.Resume(uv::Loop::Now());
+  }
   AskStore();
   look_.Start(kLookIdle);
 }
@@ -267,14 +270,16 @@ void PolicySync::Carry(replication::Outbox& out) {
     deps_.store->OpenFeed(open.uid, std::move(open.history),
                           [this, later = later_, token = open.token](absl::StatusOr<replication::FeedOpened> opened) {
                             later([this, token, opened = std::move(opened)] {
+                              NoteStored(opened.status(), false);
                               Step([&](Instant now, auto& o) { core_->OnFeedOpened(now, token, opened, o); });
                             });
                           });
   }
   for (replication::Commit& commit : out.commits) {
+    const bool revocation = !commit.rows.empty() && commit.range && commit.range->lane == replication::Lane::kRevoke;
     deps_.store->Merge(
         std::move(commit.rows), commit.uid, commit.range,
-        [this, later = later_, seconds = merge_seconds_, token = commit.token,
+        [this, later = later_, seconds = merge_seconds_, token = commit.token, revocation,
          began = uv::Loop::Now()](absl::StatusOr<store::MergeResult> merged) {
           replication::CommitResult result;
           result.status = merged.status();
@@ -290,7 +295,8 @@ void PolicySync::Carry(replication::Outbox& out) {
             result.diverged = std::move(merged->diverged.first);
             result.parked = std::move(merged->parked_now);
           }
-          later([this, token, result = std::move(result)] {
+          later([this, token, revocation, result = std::move(result)] {
+            NoteStored(result.status, revocation);
             Step([&](Instant now, auto& o) { core_->Committed(now, token, result, o); });
           });
         });
@@ -417,6 +423,7 @@ void PolicySync::OnLook() {
     AskStore();
   }
   LookAtPage();
+  PublishUnstored();
   LookAtLate();
   verify_.Tick(uv::Loop::Now());
   questions_.Tick(uv::Loop::Now());

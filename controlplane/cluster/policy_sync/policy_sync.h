@@ -26,6 +26,7 @@
 #include "controlplane/cluster/policy_sync/questions.h"
 #include "controlplane/cluster/policy_sync/replicate_links.h"
 #include "controlplane/cluster/policy_sync/revocation_watch.h"
+#include "controlplane/cluster/policy_sync/unstored_watch.h"
 #include "controlplane/cluster/policy_sync/verify.h"
 #include "shared/base/time.h"
 #include "shared/rolepage/control_page.h"
@@ -119,6 +120,8 @@ class PolicySync {
   // The largest lag in either direction: of a member behind this node, or of this node behind a member.
   Duration Lag() const;
   bool Converged() const;
+  // Why policy from other nodes is not stored; empty: it is.
+  std::string Problem() const { return unstored_.Problem(uv::Loop::Now()); }
 
  private:
   // Receives answers on the store's thread; outlives this object.
@@ -175,6 +178,8 @@ class PolicySync {
   bool TellApplied(replication::Outbox& out);
   void LookAtPage();
   void PublishGate(const std::optional<rolepage::DataState>& data);
+  void NoteStored(const absl::Status& status, bool revocation);
+  void PublishUnstored();
   void OnLook();
   void Arm();
 
@@ -195,6 +200,7 @@ class PolicySync {
   SyncVerify verify_;
   PeerQuestions questions_;
   RevocationWatch revocations_;
+  UnstoredWatch unstored_{deps_.max_staleness};
   std::shared_ptr<metrics::Histogram> merge_seconds_ = std::make_shared<metrics::Histogram>(metrics::kLagSeconds);
   uv::Timer tick_;
   uv::Timer look_;

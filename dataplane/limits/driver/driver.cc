@@ -18,7 +18,9 @@ using quota::Policy;
 
 constexpr size_t kMailboxMax = 1024;
 constexpr Duration kConnectEvery = Duration::Millis(200);
-constexpr Duration kSaveEvery = Duration::Seconds(10);
+constexpr Duration kSaveEvery = Duration::Seconds(1);
+constexpr Duration kSaveRetry = Duration::Seconds(10);
+constexpr int64_t kHourSeconds = 3600;  // no calendar period ends more often
 // How long after its start a node that has heard of no other nodes counts alone. It waits less if there is no control
 // plane that could name them.
 constexpr Duration kAloneAfter = Duration::Seconds(10);
@@ -205,22 +207,29 @@ void Driver::CountAlone() {
 }
 
 void Driver::Save(bool all) {
-  if (file_ == nullptr) {
-    return;
-  }
   std::vector<quota::Total> totals;
   {
     const std::lock_guard lock(mu_);
-    keeper_->TakeTotals(all || !saved_, totals);
+    if (keeper_ == nullptr || options_.totals.empty() || (!all && uv::Loop::Now() < save_after_)) {
+      return;
+    }
+    keeper_->TakeTotals(all || file_ == nullptr, totals);
   }
-  absl::Status saved = file_->Save(totals);
-  if (saved.ok()) {
-    saved = file_->Forget(Now().unix_seconds);
-  }
-  saved_ = saved.ok();
-  if (!saved_) {
+  if (const absl::Status saved = Write(totals); !saved.ok()) {
     log::Warn("what was spent of limits was not stored", {{"why", Std(saved.message())}});
+    file_ = nullptr;  // SQLite's handles do not recover
+    save_after_ = uv::Loop::Now() + kSaveRetry;
   }
+}
+
+absl::Status Driver::Write(std::span<const quota::Total> totals) {
+  if (file_ == nullptr) {
+    AURORA_ASSIGN_OR_RETURN(file_, TotalsFile::Open(options_.totals));
+  }
+  AURORA_RETURN_IF_ERROR(file_->Save(totals));
+  const int64_t now = Now().unix_seconds;
+  return std::exchange(forgotten_hour_, now / kHourSeconds) == now / kHourSeconds ? absl::OkStatus()
+                                                                                  : file_->Forget(now);
 }
 
 void Driver::OnPacket(std::string_view packet) {

@@ -79,6 +79,7 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   void Connect();
   void CountAlone();
   void Save(bool all);
+  absl::Status Write(std::span<const quota::Total> totals);
   void OnPacket(std::string_view packet) override;
   void OnPacketsClosed() override;
   void OnMembers(const v1::LimitsMembers& members);
@@ -99,8 +100,9 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   std::map<quota::NodeId, Known> known_;
   bool told_members_ = false;
   Instant began_;
-  std::unique_ptr<TotalsFile> file_;
-  bool saved_ = true;  // false: the last totals were not written, so all are taken again
+  std::unique_ptr<TotalsFile> file_;  // null: the last totals were not written, so all are taken again
+  Instant save_after_;
+  int64_t forgotten_hour_ = 0;  // when the rows of past periods were last deleted
   quota::Outbox out_;
   std::vector<quota::Entry> entries_;
 

@@ -114,10 +114,10 @@ class Keeper {
     bool met = false;     // we had its table once
     bool lost = false;
     bool down = false;
-    bool counts_us = false;       // or somebody who knows how much it may use does
-    Instant back_at{};            // when its table came after it was lost
-    std::vector<NodeId> hears{};  // by that table
-    bool shares = false;          // it may have admitted requests, so it may go on while it is lost
+    bool counts_us = false;        // or somebody who knows how much it may use does
+    Instant back_at{};             // when its table came after it was lost
+    std::vector<NodeId> hears{};   // by that table
+    bool shares = false;           // it may have admitted requests, so it may go on while it is lost
     bool confirmed_share = false;  // a table said so; otherwise `shares` is an assumption from the start
     bool adopted = false;          // only another member's table names it; it counts as lost
     bool expired = false;          // it has been lost for Rules::keep_lost
@@ -258,9 +258,9 @@ class Keeper {
   int64_t weight_ = 1;
   uint64_t least_ = 0;  // everybody has confirmed all frames up to this one
   std::array<uint32_t, kWindows> aside_ppm_{};
-  int64_t aside_known_ = 0;  // tick; what was spent until then, the members that are cut off know
+  int64_t aside_known_ = 0;                 // tick; what was spent until then, the members that are cut off know
   Instant aside_until_ = Instant::Never();  // when the next share that is set aside becomes free
-  Instant minority_at_;      // when this node last saw less than half of the members
+  Instant minority_at_;                     // when this node last saw less than half of the members
   uint32_t era_ = 1;
   Instant era_at_;
 

@@ -130,8 +130,8 @@ class Words {
   std::vector<RefundRing>& rings() { return rings_; }
 
   // Written by the keeper, read by loops.
-  std::atomic<int64_t> weight{1};      // how often an unconfirmed unit counts
-  std::atomic<uint32_t> slot{0};       // of bookings that are made now; with kSlotOrLater while it changes
+  std::atomic<int64_t> weight{1};  // how often an unconfirmed unit counts
+  std::atomic<uint32_t> slot{0};   // of bookings that are made now; with kSlotOrLater while it changes
   // Written by loops: a request was refused only because confirmations are missing.
   std::atomic<bool> starved{false};
 

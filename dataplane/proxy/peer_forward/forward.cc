@@ -85,6 +85,7 @@ bool Forward::AwaitMemory(Outbox& out) {
 void Forward::Dial(Outbox& out) {
   state_ = State::kDialling;
   dialled_version_ = deps_.serving.version;
+  dialled_peer_ = deps_.serving.peer_id;
   upstream_ = true;
   deadline_ = Instant::Never();  // the upstream connection has a time limit of its own
   out.dial = deps_.serving.peer;
@@ -315,6 +316,15 @@ void Forward::RoleChanged(Outbox& out) {
       hold_until_ = std::min(hold_until_, deps_.context.now + deps_.rules.hold);
       deadline_ = hold_until_;
     }
+  }
+}
+
+// It may continue later and execute the request, so only the client can decide to send it again.
+void Forward::PeerFrozen(uint64_t peer_id, Outbox& out) {
+  if (Awaits(peer_id)) {
+    DropUpstream(out);
+    Fail({502, "active_node_lost", "The active node stopped responding; the request may have been executed.", ""},
+         "Retry-After: 1\r\n", Ending::kLost, out);
   }
 }
 

@@ -39,6 +39,7 @@ inline constexpr std::string_view kNotExecutedHeader = "x-aurora-not-executed";
 struct Serving {
   const model::Provider* peer = nullptr;  // the leader's address for forwarded requests; null: no other node leads
   std::string leader_id;                  // "" = none
+  uint64_t peer_id = 0;                   // the same number whenever `peer` has the same address
   uint64_t version = 0;                   // changes whenever the leader changes
   bool here = false;                      // our own gate is open
 };
@@ -96,6 +97,10 @@ class Forward {
   void CloseAfterResponse() { close_ = close_ || !writer_.begun(); }  // a head that is out keeps its promise
   void PolicyChanged(exchange::Outbox& out);
   void RoleChanged(exchange::Outbox& out);
+  // The request was sent to this node (Serving::peer_id), and nothing of the response has arrived.
+  bool Awaits(uint64_t peer_id) const { return state_ == State::kSending && dialled_peer_ == peer_id; }
+  // That node leads no more and does not react.
+  void PeerFrozen(uint64_t peer_id, exchange::Outbox& out);
   void ShutDown(exchange::Outbox& out);
 
   const model::UsageRecord& record() const { return record_; }
@@ -144,6 +149,7 @@ class Forward {
   size_t held_bytes_ = 0;
   size_t swallowed_ = 0;
   uint64_t dialled_version_ = 0;
+  uint64_t dialled_peer_ = 0;
   State state_ = State::kNew;
   Ending ending_ = Ending::kRefused;  // set while the rest of the body is dropped
   uint8_t tries_ = 0;

@@ -44,6 +44,9 @@ class ClientConnection final : private loop::WireObserver,
   void PolicyChanged();
   // Another node leads, or our own gate has opened or closed.
   void RoleChanged();
+  // As in forward::Forward.
+  bool Awaits(uint64_t peer_id) const { return busy() && forward_ != nullptr && forward_->Awaits(peer_id); }
+  void PeerFrozen(uint64_t peer_id);
   // The process ends. A running request gets an answer that says so, a stream an error event.
   void ShutDown();
   // The next answer whose head is not out yet is the last. Without one, the connection is closed after `idle`.

@@ -138,6 +138,14 @@ void ClientConnection::RoleChanged() {
   }
 }
 
+void ClientConnection::PeerFrozen(uint64_t peer_id) {
+  if (Awaits(peer_id)) {
+    forward_->PeerFrozen(peer_id, loop_.outbox);
+    Drain();
+    ProcessPipelined();
+  }
+}
+
 void ClientConnection::ShutDown() {
   if (phase_ == Phase::kBusy && admin_ == nullptr) {
     if (exchange_ != nullptr) {

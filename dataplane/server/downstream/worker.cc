@@ -287,6 +287,9 @@ void Worker::Tick() {
     }
     warmth_.Tend();
   }
+  if (failover_ != nullptr && !failover_->former_peers().empty()) {
+    WatchFormerPeers(now);
+  }
   if (state_.health.changed()) {
     ReportBreakers();
   }
@@ -299,6 +302,21 @@ void Worker::Tick() {
     ReportProviders(*state_.context.snapshot->catalog);
     ReportTrouble(*state_.context.snapshot->catalog);
   }
+}
+
+void Worker::WatchFormerPeers(Instant now) {
+  loop::FormerPeers::Requests requests;
+  requests.any_awaits = [this](uint64_t peer) {
+    return std::any_of(connections_.begin(), connections_.end(), [&](const auto& c) { return c->Awaits(peer); });
+  };
+  requests.frozen = [this](uint64_t peer) {
+    for (size_t i = connections_.size(); i-- > 0;) {
+      if (i < connections_.size()) {
+        connections_[i]->PeerFrozen(peer);
+      }
+    }
+  };
+  failover_->former_peers().Tick(state_.loop, now, requests);
 }
 
 void Worker::RecallFailures(const model::Catalog& catalog) {

@@ -144,6 +144,7 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
   void ReportBreakers();
   void ReportBreaker(const model::Catalog& catalog, const health::BreakerChange& change);
   void ReportTrouble(const model::Catalog& catalog);
+  void WatchFormerPeers(Instant now);
   void RecallFailures(const model::Catalog& catalog);
 
   const Options options_;

@@ -83,6 +83,9 @@ bool LoopFailover::TakeLeader(const rolepage::Leader& leader) {
   if (leader == leader_) {
     return false;
   }
+  if (const auto former = uv::ParseIp(peer_.host, peer_.port); serving_.peer != nullptr && former.ok()) {
+    former_peers_.Add(serving_.peer_id, *former);
+  }
   leader_ = leader;
   ++serving_.version;
   serving_.leader_id = leader.node_id;
@@ -100,6 +103,8 @@ bool LoopFailover::TakeLeader(const rolepage::Leader& leader) {
   peer_.port = address->port;
   peer_.authority = address->ToString();
   serving_.peer = &peer_;
+  serving_.peer_id = std::hash<std::string>()(peer_.authority);
+  former_peers_.Remove(serving_.peer_id);
   return true;
 }
 

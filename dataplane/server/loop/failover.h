@@ -12,6 +12,7 @@
 #include "dataplane/proxy/exchange/gate.h"
 #include "dataplane/proxy/peer_forward/forward.h"
 #include "dataplane/server/loop/failover_metrics.h"
+#include "dataplane/server/loop/former_peers.h"
 #include "dataplane/base/types/types.h"
 #include "shared/rolepage/data_page.h"
 #include "shared/tls/context.h"
@@ -62,6 +63,7 @@ class LoopFailover final : public exchange::Gate {
   bool Refresh();
 
   const forward::Serving& serving() const { return serving_; }
+  FormerPeers& former_peers() { return former_peers_; }
   const forward::Rules& rules() const { return options_.rules; }
   forward::HoldBudget& budget() const { return *options_.budget; }
   FailoverMetrics& metrics() const { return *options_.metrics; }
@@ -75,6 +77,7 @@ class LoopFailover final : public exchange::Gate {
   const FailoverOptions options_;
   forward::Serving serving_;
   model::Provider peer_;
+  FormerPeers former_peers_;
   rolepage::Leader leader_;
   uint64_t page_version_ = ~uint64_t{0};
 };

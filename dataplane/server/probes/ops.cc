@@ -91,7 +91,7 @@ std::vector<std::string> Ops::Reasons() const {
       reasons.push_back(policy_problem_);
     }
   }
-  if (const std::string_view why = WhyNot(admission()); !why.empty()) {
+  if (const std::string_view why = WhyNot(admission(), unstored_); !why.empty()) {
     reasons.emplace_back(why);
   }
   if (discovering_) {

@@ -56,10 +56,11 @@ class Ops {
   // False: other nodes have not told yet what they spent of limits and budgets.
   void SetCounting(bool counting) { counting_ = counting; }
   // Sets whether requests are admitted. `stale`: the policy may be old; if requests are admitted, /readyz answers 200
-  // and mentions it.
-  void SetAdmission(exchange::Admission admission, bool stale) {
+  // and mentions it. `unstored`: as in SyncGate.
+  void SetAdmission(exchange::Admission admission, bool stale, bool unstored = false) {
     admission_.store(admission, std::memory_order_relaxed);
     stale_ = stale;
+    unstored_ = unstored;
   }
   exchange::Admission admission() const { return admission_.load(std::memory_order_relaxed); }
   // `role` is called for every answer that depends on it, from any thread. Set it before the loops start. Without it
@@ -76,6 +77,7 @@ class Ops {
   std::atomic<bool> discovering_{false};
   std::atomic<bool> counting_{true};
   std::atomic<bool> stale_{false};
+  std::atomic<bool> unstored_{false};
   std::atomic<exchange::Admission> admission_{exchange::Admission::kOpen};
   mutable std::mutex mutex_;
   std::string policy_problem_ = "starting: policy is not loaded yet";  // guarded by mutex_

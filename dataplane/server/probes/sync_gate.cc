@@ -10,22 +10,26 @@ Admission SyncGate::Look(const SyncSays& says, uint64_t now_ns) {
   }
   if (says.present) {
     synced_ = synced_ || says.synced;
+    unstored_ = says.unstored;
     ok_until_ns_ = says.ok_until_ns == 0 ? ok_until_ns_ : says.ok_until_ns;
   }
   if (!synced_) {
     return Admission::kUnsynced;
   }
   stale_ = now_ns >= ok_until_ns_;
-  return stale_ && settings_.refuse_when_stale ? Admission::kStale : Admission::kOpen;
+  return unstored_ || (stale_ && settings_.refuse_when_stale) ? Admission::kStale : Admission::kOpen;
 }
 
-std::string_view WhyNot(Admission admission) {
+std::string_view WhyNot(Admission admission, bool unstored) {
   switch (admission) {
     case Admission::kOpen:
       return "";
     case Admission::kUnsynced:
       return "unsynced: the control plane has not caught up with the cluster since this node started";
     case Admission::kStale:
+      if (unstored) {
+        return "stale: policy from other nodes cannot be written to aurora.db; the disk may be full or read-only";
+      }
       return "stale: no member was heard for cluster.max_staleness, and cluster.stale_policy is refuse";
   }
   return "";

@@ -16,6 +16,7 @@ struct SyncSays {
   bool present = false;  // the header of the role page matches
   bool synced = false;
   uint64_t ok_until_ns = 0;  // 0: not set yet
+  bool unstored = false;     // policy has arrived that the node cannot store
 };
 
 class SyncGate {
@@ -31,15 +32,18 @@ class SyncGate {
   // At the last Look, no other node had been heard from for too long. The node may still serve, depending on
   // stale_policy.
   bool stale() const { return stale_; }
+  // At the last Look the node knew that it lacks policy. It does not serve then, whatever stale_policy says.
+  bool unstored() const { return unstored_; }
 
  private:
   const Settings settings_;
   bool synced_ = false;
   bool stale_ = false;
+  bool unstored_ = false;
   uint64_t ok_until_ns_ = 0;
 };
 
 // Why no request is admitted, for people; "" if requests are admitted.
-std::string_view WhyNot(exchange::Admission admission);
+std::string_view WhyNot(exchange::Admission admission, bool unstored = false);
 
 }  // namespace aurora::probes

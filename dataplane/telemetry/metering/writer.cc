@@ -203,6 +203,9 @@ class Writer::Thread {
       const absl::Status in_place = file_->db().CheckInPlace();
       if (!in_place.ok()) {
         file_->db().SetCheckpointOnClose(false);
+        if (absl::IsFailedPrecondition(in_place) && options_.on_lost) {
+          options_.on_lost();
+        }
         return in_place;
       }
     }

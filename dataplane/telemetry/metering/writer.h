@@ -38,6 +38,8 @@ struct Options {
   Duration retry_every = Duration::Seconds(1);
   // Called at each change. `why`: the reason why rows are not written; empty when they are written again.
   std::function<void(std::string_view why)> on_alarm;
+  // Called when the file turns out to be deleted or replaced. May be empty.
+  std::function<void()> on_lost;
   // Called for each metered request that used tokens and has no price. May be empty.
   std::function<void(const model::UsageRecord& record)> on_unpriced;
   // Free bytes of the file system at `path`; empty = ask the system.

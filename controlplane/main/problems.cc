@@ -1,0 +1,48 @@
+#include "controlplane/main/problems.h"
+
+#include <utility>
+
+#include "shared/log/log.h"
+#include "shared/rolepage/boottime.h"
+
+namespace aurora::node {
+namespace {
+
+// Nothing brings the rows back, so the status reports their loss only for a while. The event stays.
+constexpr uint64_t kUsageLostShownNs = uint64_t{3600} * 1'000'000'000;
+
+}  // namespace
+
+void Problems::Update(const std::optional<rolepage::DataState>& data, const std::string& sync_problem,
+                      store::Store& store) {
+  const std::set<std::string> before = std::exchange(types_, {});
+  std::vector<std::string> list;
+  const auto add = [&](const std::string& type, const std::string& text) {
+    types_.insert(type);
+    list.push_back(text);
+    if (!before.contains(type)) {
+      log::Error(text, {{"event", type}});
+      store.AppendEvent("critical", type, text);
+    }
+  };
+  if (!sync_problem.empty()) {
+    add("policy_not_stored", sync_problem);
+  }
+  if (data.has_value() && data->usage_lost_ns != 0 &&
+      rolepage::BoottimeNs() - data->usage_lost_ns < kUsageLostShownNs) {
+    add("usage_history_lost", "traffic.db was deleted or replaced: the usage history of this node is lost");
+  } else if (data.has_value() && data->usage_unwritten) {
+    add("usage_not_written",
+        "usage is not written to traffic.db: the disk may be read-only or below storage.min_free_bytes; the log of "
+        "the data plane has the error");
+  }
+  const std::lock_guard lock(mutex_);
+  list_ = std::move(list);
+}
+
+std::vector<std::string> Problems::List() const {
+  const std::lock_guard lock(mutex_);
+  return list_;
+}
+
+}  // namespace aurora::node

@@ -1,0 +1,30 @@
+// Problems: why this node cannot do all of its job although its processes run. They make the status of the node and of
+// the cluster unhealthy, and each becomes an event when it begins.
+// Thread: Update on the control loop; List on any.
+#pragma once
+
+#include <mutex>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "controlplane/policy/store/store.h"
+#include "shared/rolepage/control_page.h"
+
+namespace aurora::node {
+
+class Problems {
+ public:
+  // `sync_problem`: Cluster::SyncProblem(), or empty.
+  void Update(const std::optional<rolepage::DataState>& data, const std::string& sync_problem, store::Store& store);
+  // The most urgent one first.
+  std::vector<std::string> List() const;
+
+ private:
+  std::set<std::string> types_;  // of the events of the present problems
+  mutable std::mutex mutex_;
+  std::vector<std::string> list_;  // guarded by mutex_
+};
+
+}  // namespace aurora::node

@@ -1,0 +1,55 @@
+"""Nodes that leave or die take neither limits, usage nor audit entries with them. Longer runs: soak_elastic.py."""
+
+import json
+
+import pytest
+from elastic import admitted, elastic, eventually, kill, new_key, shut_down
+from node import until
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    with elastic(AURORA_QUOTA_KEEP_LOST="4s") as started:
+        yield started
+
+
+def test_a_node_that_leaves_hands_over_its_usage_and_audit_log(cluster):
+    first = cluster.nodes[0]
+    for name in ("short", "short", "other"):  # the same id returns with an empty disk
+        node = cluster.join(name)
+        _, secret = new_key(node, f"by-{len(cluster.others)}")
+        assert admitted([node], secret, 10) == 10
+        shut_down(node)
+    for node in cluster.nodes:
+        eventually(lambda node=node: cluster.requests(node), 30)
+        assert cluster.audited(node, "by-") == {"by-1", "by-2", "by-3"}
+    verified = json.loads(first.ctl("audit", "verify").stdout)
+    assert verified["good"] and verified["complete"]
+    assert [log["node_id"] for log in verified["logs"]] == ["n1", "n2", "n3", "other", "short", "short"]
+    assert not [part for part in verified["nodes"] if part["silent"]]
+    entry = json.loads(first.ctl("audit", "list", "--node", "other").stdout)["entries"][0]
+    assert "by-3" in first.ctl("audit", "show", str(entry["seq"]), "--node", "other").stdout
+    key_id, _ = new_key(first, "afterwards")
+    assert json.loads(first.ctl("keys", "deactivate", key_id).stdout)["propagation"]["members"] == 3
+
+
+def test_the_share_of_a_killed_node_is_set_aside_and_then_free(cluster):
+    first = cluster.nodes[0]
+    key_id, secret = new_key(first, "limited", "--rpd", "8")
+    never_ran = cluster.launch("never-ran", programs=["controlplane"])
+    victim = cluster.join("victim")
+    assert victim.chat(new_key(victim, "plain")[1]).status == 200
+    for name in ("never-ran", "victim"):
+        cluster.await_status(cluster.nodes, name, "alive")
+    assert admitted([first], secret, 6) == 6
+    kill(never_ran)
+    kill(victim)
+    until(lambda: cluster.limit(first, key_id)["set_aside"] > 0, "a share is set aside", 60)
+    limit = cluster.limit(first, key_id)
+    assert limit["set_aside"] in (1, 2) and limit["left"] + limit["set_aside"] == 2  # a quarter of what was free
+    assert admitted([first], secret, limit["left"]) == limit["left"]
+    rejected = first.chat(secret)
+    assert rejected.status == 429 and "set aside for unreachable nodes" in rejected.json()["error"]["message"]
+    assert int(rejected.headers["retry-after"]) <= 4 and "x-should-retry" not in rejected.headers
+    eventually(lambda: cluster.limit(first, key_id)["set_aside"], 0)
+    assert admitted([first], secret, 3) == limit["set_aside"]
