@@ -14,6 +14,7 @@ void Process::StartLimits() {
                    .one_admits = gated(),
                    .keep_lost = config_.quota.keep_lost};
   options.totals = config_.storage.state_dir + "/limits.db";
+  options.traffic = config_.storage.state_dir + "/traffic.db";
   if (config_.cluster.enabled) {
     options.socket = config_.storage.runtime_dir + "/limits.sock";
   }

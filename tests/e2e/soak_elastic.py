@@ -5,6 +5,7 @@ import os
 import signal
 import sqlite3
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 
@@ -189,6 +190,27 @@ def test_replacing_every_disk_loses_nothing(ending):
             eventually(lambda node=node: cluster.limit(node, key_id)["left"], 1000 - 93)
 
 
+def test_a_budget_is_rebuilt_from_the_usage_rows_after_all_nodes_were_killed():
+    with elastic() as cluster:
+        first = cluster.nodes[0]
+        price = {"input_per_mtok": 0, "output_per_mtok": 0, "per_request": 0.5}
+        assert cluster.rest(first, "PUT", "model-pricing/demo%2Fdemo", price).status == 200
+        assert cluster.rest(first, "PUT", "budgets/path:%2Fteam@month", {"limit_usd": 100}).status == 200
+        key_id, secret = new_key(first, "spender", "--user-path", "/team/red")
+        for done in range(1, 4):
+            assert admitted(cluster.nodes, secret, 12) == 12
+            eventually(lambda: cluster.requests(first), 12 * done)
+            for node in cluster.nodes:
+                kill(node)
+            for node in cluster.nodes:
+                for plane in PLANES:
+                    node.spawn(plane)
+            for node in cluster.nodes:
+                node.wait_ready(60)
+            for node in cluster.nodes:
+                eventually(lambda node=node: cluster.limit(node, key_id)["left"], (100 - 6 * done) * 1_000_000)
+
+
 def test_votes_move_to_the_nodes_that_replace_two_of_three():
     with active_passive() as cluster:
         for old, name in ((cluster.nodes[1], "n4"), (cluster.nodes[2], "n5")):
@@ -247,9 +269,13 @@ def test_a_former_active_node_that_runs_finishes_its_requests():
     with active_passive() as cluster, ThreadPoolExecutor(1) as pool:
         active = cluster.leader()
         standby = next(n for n in cluster.nodes if n is not active)
-        slow = pool.submit(standby.chat, cluster.key, "demo/demo-slow", "word " * 200)
-        until(lambda: b"demo-slow" in active.request(active.dataplane_ops, "GET", "/debug/exchanges").body, "it runs")
+        provider = cluster.nodes[0].children["demo"]
+        provider.send_signal(signal.SIGSTOP)
+        slow = pool.submit(standby.chat, cluster.key)
+        until(lambda: b"demo" in active.request(active.dataplane_ops, "GET", "/debug/exchanges").body, "it runs")
         active.kill("controlplane")
         until(lambda: cluster.settled([n for n in cluster.nodes if n is not active]), "another node takes over", 30)
-        assert not slow.done()
+        began = time.monotonic()
+        until(lambda: slow.done() or time.monotonic() > began + 5, "longer than a frozen node is waited for")
+        provider.send_signal(signal.SIGCONT)
         assert slow.result().status == 200

@@ -28,7 +28,7 @@ def test_a_node_that_leaves_hands_over_its_usage_and_audit_log(cluster):
     assert [log["node_id"] for log in verified["logs"]] == ["n1", "n2", "n3", "other", "short", "short"]
     assert not [part for part in verified["nodes"] if part["silent"]]
     entry = json.loads(first.ctl("audit", "list", "--node", "other").stdout)["entries"][0]
-    assert "by-3" in first.ctl("audit", "show", str(entry["seq"]), "--node", "other").stdout
+    assert "by-3" in first.ctl("audit", "get", f"other/{entry['seq']}").stdout
     key_id, _ = new_key(first, "afterwards")
     assert json.loads(first.ctl("keys", "deactivate", key_id).stdout)["propagation"]["members"] == 3
 

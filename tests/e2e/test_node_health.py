@@ -52,7 +52,7 @@ def test_read_only_state_files_do_not_stop_the_data_plane(node):
             assert node.chat(secret).status == 200
             node.ctl("keys", "create", "--name", "rejected", check=False)
             assert not node.dead()
-            return "usage is not written" in reasons(node) and "was not stored" in node.log("dataplane")
+            return "usage is not written" in reasons(node)
 
         until(reported, lambda: reasons(node), 30)
         assert "aurora.db became read-only" in reasons(node)

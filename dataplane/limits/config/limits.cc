@@ -2,10 +2,9 @@
 
 #include <algorithm>
 #include <cmath>
-#include <cstring>
 
 #include "aurora/v1/policy.pb.h"
-#include "shared/crypto/sha256.h"
+#include "dataplane/limits/config/limit_id.h"
 #include "shared/schema/kinds.h"
 
 namespace aurora::snapshot {
@@ -17,18 +16,6 @@ using model::LimitWindow;
 
 static_assert(int(LimitWindow::kRunning) == int(quota::Window::kRunning) &&
               int(LimitWindow::kMonth) == int(quota::Window::kMonth));
-
-// Every node finds the same id for the same limit.
-quota::LimitId IdOf(std::string_view scope, LimitUnit unit, LimitWindow window) {
-  std::string text(scope);
-  text += '\n';
-  text += static_cast<char>('0' + static_cast<int>(unit));
-  text += static_cast<char>('0' + static_cast<int>(window));
-  const crypto::Digest digest = crypto::Sha256Of(text);
-  uint64_t hash = 0;
-  std::memcpy(&hash, digest.data(), sizeof hash);
-  return quota::MakeLimitId(hash, static_cast<quota::Window>(window));
-}
 
 LimitWindow WindowOf(v1::BudgetPeriod period) {
   switch (period) {
@@ -51,7 +38,7 @@ model::CountedLimits LimitsOf(const std::string& scope, const Path& path, const 
   model::CountedLimits out;
   const auto add = [&](int64_t max, LimitUnit unit, LimitWindow window) {
     if (max > 0) {
-      out.push_back({.id = IdOf(scope, unit, window), .max = max, .unit = unit, .window = window, .path = path});
+      out.push_back({.id = LimitIdOf(scope, unit, window), .max = max, .unit = unit, .window = window, .path = path});
     }
   };
   add(limits.requests_per_minute(), LimitUnit::kRequests, LimitWindow::kMinute);
@@ -129,7 +116,7 @@ std::shared_ptr<model::SharedLimits> Limits::ReadShared() const {
     const LimitWindow window = WindowOf(spec.period());
     const double most = static_cast<double>(quota::kUnitsMax);
     (of_key ? shared->by_key : shared->by_path)[name].push_back(
-        {.id = IdOf(scope, LimitUnit::kMicroUsd, window),
+        {.id = LimitIdOf(scope, LimitUnit::kMicroUsd, window),
          .max = std::llround(std::clamp(spec.limit_usd() * kMicro, 0.0, most)),
          .unit = LimitUnit::kMicroUsd,
          .window = window,

@@ -7,6 +7,7 @@
 #include "aurora/v1/limits.pb.h"
 #include "dataplane/limits/driver/frame_codec.h"
 #include "dataplane/limits/driver/hint_codec.h"
+#include "dataplane/limits/driver/unsaved_spending.h"
 #include "shared/base/node_number.h"
 #include "shared/crypto/random.h"
 #include "shared/log/log.h"
@@ -18,9 +19,9 @@ using quota::Policy;
 
 constexpr size_t kMailboxMax = 1024;
 constexpr Duration kConnectEvery = Duration::Millis(200);
-constexpr Duration kSaveEvery = Duration::Seconds(1);
-constexpr Duration kSaveRetry = Duration::Seconds(10);
-constexpr int64_t kHourSeconds = 3600;  // no calendar period ends more often
+constexpr Duration kSaveEvery = Duration::Seconds(10);
+// After a kill, the requests that began within this time after the last save are counted from their usage rows.
+constexpr Duration kRebuildSpan = kSaveEvery * 3;
 // How long after its start a node that has heard of no other nodes counts alone. It waits less if there is no control
 // plane that could name them.
 constexpr Duration kAloneAfter = Duration::Seconds(10);
@@ -89,12 +90,42 @@ void Driver::Begin(std::string_view node_uid) {
   own_ = settings.node;
   keeper_ = std::make_unique<quota::Keeper>(settings, words_, now);
   keeper_->Restore(now, totals);
+  FindUnsaved(totals);
   if (options_.socket.empty()) {
     quota::Outbox none;
     keeper_->SetMembers(now, {}, none).IgnoreError();  // nobody is not too many
-    ready_ = keeper_->ready();
+    UpdateReady(now);
   }
   (void)mailbox_.Post([this] { Step(); });
+}
+
+void Driver::FindUnsaved(std::span<const quota::Total> saved) {
+  const int64_t after_us = file_ == nullptr || options_.traffic.empty() ? 0 : file_->CompleteUntil().value_or(0);
+  if (after_us == 0) {
+    return;
+  }
+  absl::StatusOr<Spending> spent = SpentBetween(options_.traffic, after_us, after_us + kRebuildSpan.micros());
+  if (!spent.ok()) {
+    log::Warn("what was spent of limits just before this start is unknown", {{"why", Std(spent.status().message())}});
+    return;
+  }
+  for (const quota::Total& total : saved) {
+    if (const auto found = spent->find({total.limit, total.period}); found != spent->end() && total.node == own_) {
+      found->second += total.units;
+    }
+  }
+  for (const auto& [key, units] : *spent) {
+    rebuilt_.push_back({.limit = key.first, .period = key.second, .node = own_, .units = units});
+  }
+}
+
+// The rebuilt totals wait for the limits, and for what the other nodes remember of this one.
+void Driver::UpdateReady(const quota::Moment& now) {
+  if (keeper_->ready() && placed_ && !std::exchange(counting_, true)) {
+    keeper_->RaiseEarlier(now, std::exchange(rebuilt_, {}));
+    (void)mailbox_.Post([this] { Save(false); });  // the next start rebuilds from here on
+  }
+  ready_ = keeper_->ready();
 }
 
 absl::StatusOr<Driver::Placed> Driver::Place(std::span<const quota::Limit> limits,
@@ -104,6 +135,8 @@ absl::StatusOr<Driver::Placed> Driver::Place(std::span<const quota::Limit> limit
     return FailedPrecondition("limits are placed before the node is known");
   }
   AURORA_ASSIGN_OR_RETURN(quota::Keeper::Placed placed, keeper_->SetLimits(Now(), limits, gone));
+  placed_ = true;
+  UpdateReady(Now());
   return Placed{placed.generation, std::move(placed.places)};
 }
 
@@ -139,8 +172,9 @@ void Driver::With(F&& call) {
     if (keeper_ == nullptr) {
       return;
     }
-    std::forward<F>(call)(*keeper_, Now(), out_);
-    ready_ = keeper_->ready();
+    const quota::Moment now = Now();
+    std::forward<F>(call)(*keeper_, now, out_);
+    UpdateReady(now);
   }
   Send(out_);
   Arm();
@@ -207,29 +241,28 @@ void Driver::CountAlone() {
 }
 
 void Driver::Save(bool all) {
+  const auto unix_time = std::chrono::system_clock::now().time_since_epoch();
+  const int64_t until_us = all ? 0 : std::chrono::duration_cast<std::chrono::microseconds>(unix_time).count();
   std::vector<quota::Total> totals;
   {
     const std::lock_guard lock(mu_);
-    if (keeper_ == nullptr || options_.totals.empty() || (!all && uv::Loop::Now() < save_after_)) {
+    if (keeper_ == nullptr || options_.totals.empty() || !counting_) {
       return;
     }
     keeper_->TakeTotals(all || file_ == nullptr, totals);
   }
-  if (const absl::Status saved = Write(totals); !saved.ok()) {
+  if (const absl::Status saved = Write(totals, until_us); !saved.ok()) {
     log::Warn("what was spent of limits was not stored", {{"why", Std(saved.message())}});
     file_ = nullptr;  // SQLite's handles do not recover
-    save_after_ = uv::Loop::Now() + kSaveRetry;
   }
 }
 
-absl::Status Driver::Write(std::span<const quota::Total> totals) {
+absl::Status Driver::Write(std::span<const quota::Total> totals, int64_t complete_until_us) {
   if (file_ == nullptr) {
     AURORA_ASSIGN_OR_RETURN(file_, TotalsFile::Open(options_.totals));
   }
-  AURORA_RETURN_IF_ERROR(file_->Save(totals));
-  const int64_t now = Now().unix_seconds;
-  return std::exchange(forgotten_hour_, now / kHourSeconds) == now / kHourSeconds ? absl::OkStatus()
-                                                                                  : file_->Forget(now);
+  AURORA_RETURN_IF_ERROR(file_->Save(totals, complete_until_us));
+  return file_->Forget(Now().unix_seconds);
 }
 
 void Driver::OnPacket(std::string_view packet) {

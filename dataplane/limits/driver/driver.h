@@ -33,8 +33,9 @@ namespace aurora::limits {
 struct DriverOptions {
   size_t loops = 1;
   quota::Rules rules;
-  std::string socket;  // of the control plane; "": this node is alone
-  std::string totals;  // path of the file; "": none
+  std::string socket;   // of the control plane; "": this node is alone
+  std::string totals;   // path of the file; "": none
+  std::string traffic;  // path of traffic.db, from which unsaved spending is rebuilt; "": none
   // Called on the driver's thread with what another node says about a provider. May be empty.
   std::function<void(const health::Hint& hint)> on_hint;
 };
@@ -79,7 +80,10 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   void Connect();
   void CountAlone();
   void Save(bool all);
-  absl::Status Write(std::span<const quota::Total> totals);
+  absl::Status Write(std::span<const quota::Total> totals, int64_t complete_until_us);
+  // These two require mu_.
+  void FindUnsaved(std::span<const quota::Total> saved);
+  void UpdateReady(const quota::Moment& now);
   void OnPacket(std::string_view packet) override;
   void OnPacketsClosed() override;
   void OnMembers(const v1::LimitsMembers& members);
@@ -101,14 +105,16 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   bool told_members_ = false;
   Instant began_;
   std::unique_ptr<TotalsFile> file_;  // null: the last totals were not written, so all are taken again
-  Instant save_after_;
-  int64_t forgotten_hour_ = 0;  // when the rows of past periods were last deleted
   quota::Outbox out_;
   std::vector<quota::Entry> entries_;
 
   mutable std::mutex mu_;
   std::unique_ptr<quota::Keeper> keeper_;  // guarded by mu_; null until Begin
   quota::NodeId own_ = 0;                  // guarded by mu_
+  // What earlier runs spent by the usage rows, until the keeper can take it. Guarded by mu_.
+  std::vector<quota::Total> rebuilt_;
+  bool placed_ = false;    // guarded by mu_
+  bool counting_ = false;  // rebuilt_ is in the books; guarded by mu_
   std::thread thread_;
 };
 

@@ -19,6 +19,9 @@ CREATE TABLE total (
   PRIMARY KEY (limit_id, period, node)
 ) WITHOUT ROWID;
 )sql"};
+// Version 0.2 ignores this table, so the file keeps its version.
+constexpr std::string_view kAdditions =
+    "CREATE TABLE IF NOT EXISTS progress (id INTEGER PRIMARY KEY, complete_until_us INTEGER NOT NULL)";
 
 }  // namespace
 
@@ -26,6 +29,7 @@ absl::StatusOr<std::unique_ptr<TotalsFile>> TotalsFile::Open(const std::string& 
   sqlite::Options options;
   options.synchronous = sqlite::Synchronous::kNormal;
   AURORA_ASSIGN_OR_RETURN(sqlite::Database db, schema::OpenOwned(path, options, kScripts));
+  AURORA_RETURN_IF_ERROR(db.Execute(kAdditions));
   return std::unique_ptr<TotalsFile>(new TotalsFile(std::move(db)));
 }
 
@@ -45,11 +49,14 @@ absl::StatusOr<std::vector<quota::Total>> TotalsFile::Load() {
   }
 }
 
-absl::Status TotalsFile::Save(std::span<const quota::Total> totals) {
-  if (totals.empty()) {
-    return absl::OkStatus();
-  }
+absl::StatusOr<int64_t> TotalsFile::CompleteUntil() {
+  return db_.QueryInt64("SELECT COALESCE(MAX(complete_until_us), 0) FROM progress");
+}
+
+absl::Status TotalsFile::Save(std::span<const quota::Total> totals, int64_t complete_until_us) {
   AURORA_ASSIGN_OR_RETURN(sqlite::Transaction tx, sqlite::Transaction::Begin(db_));
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement progress, db_.Prepare("INSERT OR REPLACE INTO progress VALUES (1, ?1)"));
+  AURORA_RETURN_IF_ERROR(progress.Bind(1, complete_until_us).Run());
   AURORA_ASSIGN_OR_RETURN(sqlite::Statement s, db_.Prepare("INSERT OR REPLACE INTO total VALUES (?1, ?2, ?3, ?4, ?5)"));
   for (const quota::Total& total : totals) {
     s.Reset();

@@ -19,7 +19,10 @@ class TotalsFile {
   static absl::StatusOr<std::unique_ptr<TotalsFile>> Open(const std::string& path);
 
   absl::StatusOr<std::vector<quota::Total>> Load();
-  absl::Status Save(std::span<const quota::Total> totals);
+  // The time that the last Save was given; 0: none.
+  absl::StatusOr<int64_t> CompleteUntil();
+  // `complete_until_us`: the totals hold what was spent until then, in microseconds since 1970; 0: they hold all.
+  absl::Status Save(std::span<const quota::Total> totals, int64_t complete_until_us);
   // Deletes the rows of periods that have ended.
   absl::Status Forget(int64_t unix_seconds);
 

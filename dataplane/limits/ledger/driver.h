@@ -18,7 +18,7 @@
 //   - Frames of one link arrive in order. Lost ones are noticed and cost a table.
 //   - Down() only if the other data plane is known not to admit: its lock is free, or the node said Bye.
 //   - RetryAfter() for a refusal kLimit; 200 ms for kUnconfirmed. Jitter is the driver's.
-//   - TakeTotals(false) each second, TakeTotals(true) at the end: rows with the key (limit, period, node). After a
+//   - TakeTotals(false) every 10 s, TakeTotals(true) at the end: rows with the key (limit, period, node). After a
 //     failed write take all again. Rows of past periods may be deleted.
 //
 // A new snapshot: SetLimits() with what changed, then publish. When the last holder of an older snapshot is gone, its

@@ -87,6 +87,8 @@ class Keeper {
   // SetMembers(); those of past periods are ignored.
   void TakeTotals(bool all, std::vector<Total>& out);
   void Restore(const Moment& now, std::span<const Total> totals);
+  // Once ready(): earlier lives of this node spent at least this much. Limits that no snapshot names are ignored.
+  void RaiseEarlier(const Moment& now, std::span<const Total> totals);
 
   // When `units` will be free again, counting on everybody to return who was told so before. Remembers the promise.
   Duration RetryAfter(const Moment& now, Index limit, int64_t units);

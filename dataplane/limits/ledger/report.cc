@@ -23,6 +23,7 @@ std::vector<std::pair<Tick, int64_t>> Returns(const Book& book) {
 }  // namespace
 
 void Keeper::TakeTotals(bool all, std::vector<Total>& out) {
+  Gather();
   for (const Active& active : active_) {
     const Place& place = places_[active.limit];
     if (IsCalendar(WindowOf(place.id))) {
@@ -46,6 +47,18 @@ void Keeper::Restore(const Moment& now, std::span<const Total> totals) {
   for (const Total& total : totals) {
     if ((total.limit & 7) < kWindows && IsCalendar(WindowOf(total.limit))) {
       Hear(nobody, head, {total.limit, total.period, total.units, total.node, 0, total.version});
+    }
+  }
+}
+
+void Keeper::RaiseEarlier(const Moment& now, std::span<const Total> totals) {
+  Advance(now);
+  for (const Total& total : totals) {
+    const auto place = place_of_.find(total.limit);
+    const Window window = WindowOf(total.limit);
+    if (place != place_of_.end() && places_[*place].generation == kNamed && IsCalendar(window) &&
+        total.period == period_[size_t(window)] && total.units > Open(*place).Earlier(total.period)) {
+      HearCell({.owner = kEarlier, .version = earlier_until_, .units = total.units, .slot = total.period}, total.limit);
     }
   }
 }

@@ -1,3 +1,6 @@
+#include <algorithm>
+
+#include "dataplane/limits/ledger/calendar.h"
 #include "tests/dataplane/limits/ledger/cluster.h"
 #include "tests/support/test.h"
 
@@ -94,6 +97,21 @@ TEST_CASE("a restart forgets nothing that another node knows") {
   }
   cluster.Run(65'000);
   CHECK(cluster[1].Free(0) == 600);
+}
+
+TEST_CASE("what is rebuilt from usage rows raises what an earlier life spent, and never lowers it") {
+  const LimitId id = Id(2, Window::kMonth);
+  Cluster cluster(2, {{id, 600}});
+  REQUIRE(cluster[1].Admit(0, 100) == Kind::kAdmitted);
+  cluster.Run(1'000);
+  cluster.Start(1);
+  cluster.Run(1'500);
+  const int64_t units = GENERATE(90, 130);
+  const Total rebuilt{.limit = id, .period = PeriodAt(Window::kMonth, Cluster::kUnix), .units = units};
+  cluster[1].keeper->RaiseEarlier(cluster.now(), {&rebuilt, 1});
+  cluster.Run(1'000);
+  CHECK(cluster[0].Free() == 600 - std::max<int64_t>(units, 100));
+  CHECK(cluster[1].Free() == cluster[0].Free());
 }
 
 TEST_CASE("running requests of a data plane that is known to be down count no more, and nothing is kept for it") {

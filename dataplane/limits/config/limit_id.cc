@@ -1,0 +1,21 @@
+#include "dataplane/limits/config/limit_id.h"
+
+#include <cstring>
+#include <string>
+
+#include "shared/crypto/sha256.h"
+
+namespace aurora::snapshot {
+
+quota::LimitId LimitIdOf(std::string_view scope, model::LimitUnit unit, model::LimitWindow window) {
+  std::string text(scope);
+  text += '\n';
+  text += static_cast<char>('0' + static_cast<int>(unit));
+  text += static_cast<char>('0' + static_cast<int>(window));
+  const crypto::Digest digest = crypto::Sha256Of(text);
+  uint64_t hash = 0;
+  std::memcpy(&hash, digest.data(), sizeof hash);
+  return quota::MakeLimitId(hash, static_cast<quota::Window>(window));
+}
+
+}  // namespace aurora::snapshot

@@ -1,0 +1,14 @@
+// The id of a limit. Every node finds the same one for the same limit. Thread: pure.
+#pragma once
+
+#include <string_view>
+
+#include "dataplane/base/types/counted_limit.h"
+#include "dataplane/limits/ledger/types.h"
+
+namespace aurora::snapshot {
+
+// `scope`: "key:" and the id of a key, or "path:" and a user path.
+quota::LimitId LimitIdOf(std::string_view scope, model::LimitUnit unit, model::LimitWindow window);
+
+}  // namespace aurora::snapshot

@@ -1,0 +1,22 @@
+// What a data plane that was killed had spent after it last saved its totals. The usage rows are written far more often
+// than the totals, so they still show it. Source: shared/schema/traffic_db.h. Thread: any. Errors: SQLite's.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "dataplane/limits/ledger/types.h"
+
+namespace aurora::limits {
+
+// Units by limit and period.
+using Spending = std::map<std::pair<quota::LimitId, uint32_t>, int64_t>;
+
+// Of the requests that began between these times, in microseconds since 1970. It has an entry for each calendar limit
+// that could cover them, whether or not that limit exists.
+absl::StatusOr<Spending> SpentBetween(const std::string& traffic_path, int64_t after_us, int64_t until_us);
+
+}  // namespace aurora::limits
