@@ -143,7 +143,7 @@ class Node::Impl {
   const std::shared_ptr<admin::CallCounts> counts_;
   const std::shared_ptr<logins::LoginWatch> logins_ = std::make_shared<logins::LoginWatch>();
   metrics::Registry registry_;
-  Problems problems_;
+  Problems problems_{config_.storage.state_dir};
   std::optional<rolepage::LockFile> lock_;
   uv::Loop loop_;
   uv::Mailbox mailbox_;

@@ -1,6 +1,9 @@
 #include "controlplane/main/problems.h"
 
+#include <cerrno>
 #include <utility>
+
+#include <unistd.h>
 
 #include "shared/log/log.h"
 #include "shared/rolepage/boottime.h"
@@ -27,6 +30,9 @@ void Problems::Update(const std::optional<rolepage::DataState>& data, const std:
   };
   if (!sync_problem.empty()) {
     add("policy_not_stored", sync_problem);
+  }
+  if (::access(policy_path_.c_str(), W_OK) != 0 && errno != ENOENT) {
+    add("policy_read_only", "aurora.db is read-only: this node cannot store changes of policy");
   }
   if (data.has_value() && data->usage_lost_ns != 0 &&
       rolepage::BoottimeNs() - data->usage_lost_ns < kUsageLostShownNs) {

@@ -16,12 +16,15 @@ namespace aurora::node {
 
 class Problems {
  public:
+  explicit Problems(const std::string& state_dir) : policy_path_(state_dir + "/aurora.db") {}
+
   // `sync_problem`: Cluster::SyncProblem(), or empty.
   void Update(const std::optional<rolepage::DataState>& data, const std::string& sync_problem, store::Store& store);
   // The most urgent one first.
   std::vector<std::string> List() const;
 
  private:
+  const std::string policy_path_;
   std::set<std::string> types_;  // of the events of the present problems
   mutable std::mutex mutex_;
   std::vector<std::string> list_;  // guarded by mutex_

@@ -13,6 +13,7 @@ from cluster import Cluster
 from node import Node, free_address, until
 
 PLANES = ("dataplane", "controlplane")
+CHAT = {"model": "demo/demo", "messages": [{"role": "user", "content": "hi"}]}
 
 
 class Elastic(Cluster):
@@ -100,9 +101,13 @@ def shut_down(*nodes: Node) -> None:
 def admitted(nodes: Sequence[Node], secret: str, attempts: int) -> int:
     """Sends the requests to the nodes in turn, and again those that only waited for a confirmation."""
 
+    headers = {"authorization": f"Bearer {secret}"}
+
     def send(i: int) -> bool:
         def decided() -> Any:
-            response = nodes[i % len(nodes)].chat(secret)
+            node = nodes[i % len(nodes)]  # its own request(), which enters its network namespace if it has one
+            response = node.request(node.proxy, "POST", "/v1/chat/completions", CHAT, headers)
+            assert response.status in (200, 429), response.body
             return b"have not confirmed" not in response.body and response
 
         return bool(until(decided, "a decision", 30).status == 200)

@@ -7,7 +7,7 @@ import sqlite3
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 
 import pytest
 from elastic import PLANES, admitted, elastic, eventually, kill, new_key, shut_down
@@ -15,6 +15,7 @@ from failover import ActivePassive
 from load import Load
 from netns import Net, NetNode, probe
 from node import until
+from test_node_health import full_disk
 
 SHORT_LIVED = int(os.environ.get("AURORA_E2E_SHORT_LIVED", "70"))
 
@@ -53,7 +54,7 @@ def test_a_node_that_dies_before_its_data_plane_ran_changes_nothing():
     with elastic() as cluster:
         first = cluster.nodes[0]
         key_id, secret = new_key(first, "limited", "--rpm", "60")
-        assert cluster.rest(first, "PUT", f"budgets/key:{key_id}@week", {"limit_usd": 10000}).status == 200
+        assert cluster.rest(first, "PUT", f"budgets/key:{key_id}@week", {"limit_usd": 10000}).status == 201
         node = cluster.launch("never-ran", programs=["controlplane"])
         cluster.await_status(cluster.nodes, "never-ran", "alive")
         kill(node)
@@ -67,7 +68,7 @@ def test_killed_nodes_cost_neither_limits_nor_places():
         key_id, secret = new_key(cluster.nodes[0], "limited", "--rpm", "60")
         for wave in (range(4), range(4, 8), range(8, 13)):
             nodes = [cluster.join(f"spot{i}") for i in wave]
-            for i, node in zip(wave, nodes):
+            for i, node in zip(wave, nodes, strict=True):
                 cluster.await_status(cluster.nodes, f"spot{i}", "alive")
                 kill(node)
             for i in wave:
@@ -157,7 +158,8 @@ def test_audit_verify_reports_entries_that_no_node_has_copied():
         until(remembered, "the newest entry is remembered", 30)
         kill(victim)
         until(lambda: first.ctl("nodes", "remove", "victim", check=False).returncode == 0, "it is removed", 60)
-        assert "gone without a handover" in first.ctl("audit", "verify").stderr
+        until(lambda: "gone without a handover" in first.ctl("audit", "verify", check=False).stderr, "a warning")
+        assert json.loads(first.ctl("audit", "verify").stdout)["complete"]
         with sqlite3.connect(f"{first.state}/audit_copies.db") as db:
             db.executescript("DELETE FROM entry; DELETE FROM log")
         verified = first.ctl("audit", "verify", check=False)
@@ -174,10 +176,12 @@ def test_replacing_every_disk_loses_nothing(ending):
             assert admitted([node], secret, 31) == 31
 
         def has_copies(node):
-            with sqlite3.connect(f"{node.state}/usage_totals.db") as db:
-                requests = db.execute("SELECT SUM(requests) FROM total").fetchone()[0]
-            with sqlite3.connect(f"{node.state}/audit_copies.db") as db:
-                return requests == 93 and db.execute("SELECT COUNT(*) FROM log").fetchone()[0] >= 2
+            with suppress(sqlite3.OperationalError):  # the files may not exist yet
+                with sqlite3.connect(f"file:{node.state}/usage_totals.db?mode=rw", uri=True) as db:
+                    requests = db.execute("SELECT SUM(requests) FROM total").fetchone()[0]
+                with sqlite3.connect(f"file:{node.state}/audit_copies.db?mode=rw", uri=True) as db:
+                    return requests == 93 and db.execute("SELECT COUNT(*) FROM log").fetchone()[0] >= 2
+            return False
 
         for i in range(3):
             if ending is kill:
@@ -194,8 +198,8 @@ def test_a_budget_is_rebuilt_from_the_usage_rows_after_all_nodes_were_killed():
     with elastic() as cluster:
         first = cluster.nodes[0]
         price = {"input_per_mtok": 0, "output_per_mtok": 0, "per_request": 0.5}
-        assert cluster.rest(first, "PUT", "model-pricing/demo%2Fdemo", price).status == 200
-        assert cluster.rest(first, "PUT", "budgets/path:%2Fteam@month", {"limit_usd": 100}).status == 200
+        assert cluster.rest(first, "PUT", "model-pricing/demo%2Fdemo", price).status == 201
+        assert cluster.rest(first, "PUT", "budgets/path:%2Fteam@month", {"limit_usd": 100}).status == 201
         key_id, secret = new_key(first, "spender", "--user-path", "/team/red")
         for done in range(1, 4):
             assert admitted(cluster.nodes, secret, 12) == 12
@@ -209,6 +213,14 @@ def test_a_budget_is_rebuilt_from_the_usage_rows_after_all_nodes_were_killed():
                 node.wait_ready(60)
             for node in cluster.nodes:
                 eventually(lambda node=node: cluster.limit(node, key_id)["left"], (100 - 6 * done) * 1_000_000)
+
+
+def test_a_node_serves_again_once_its_disk_has_room(tmp_path):
+    with full_disk(tmp_path) as (cluster, full, revoked, valid):
+        (tmp_path / "disk").write_text("good")
+        eventually(lambda: full.chat(valid).status, 200)
+        assert full.chat(revoked).status == 401
+        eventually(lambda: cluster.status(cluster.nodes[0])["state"], "healthy")
 
 
 def test_votes_move_to_the_nodes_that_replace_two_of_three():

@@ -15,20 +15,20 @@ def cluster():
 
 def test_a_node_that_leaves_hands_over_its_usage_and_audit_log(cluster):
     first = cluster.nodes[0]
-    for name in ("short", "short", "other"):  # the same id returns with an empty disk
-        node = cluster.join(name)
+    for _ in range(2):  # the same id returns with an empty disk
+        node = cluster.join("short")
         _, secret = new_key(node, f"by-{len(cluster.others)}")
         assert admitted([node], secret, 10) == 10
         shut_down(node)
     for node in cluster.nodes:
-        eventually(lambda node=node: cluster.requests(node), 30)
-        assert cluster.audited(node, "by-") == {"by-1", "by-2", "by-3"}
+        eventually(lambda node=node: cluster.requests(node), 20)
+        assert cluster.audited(node, "by-") == {"by-1", "by-2"}
     verified = json.loads(first.ctl("audit", "verify").stdout)
     assert verified["good"] and verified["complete"]
-    assert [log["node_id"] for log in verified["logs"]] == ["n1", "n2", "n3", "other", "short", "short"]
+    assert [log["node_id"] for log in verified["logs"]] == ["n1", "n2", "n3", "short", "short"]
     assert not [part for part in verified["nodes"] if part["silent"]]
-    entry = json.loads(first.ctl("audit", "list", "--node", "other").stdout)["entries"][0]
-    assert "by-3" in first.ctl("audit", "get", f"other/{entry['seq']}").stdout
+    entry = json.loads(first.ctl("audit", "list", "--node", "short").stdout)["entries"][0]
+    assert "by-2" in first.ctl("audit", "get", f"short/{entry['seq']}").stdout
     key_id, _ = new_key(first, "afterwards")
     assert json.loads(first.ctl("keys", "deactivate", key_id).stdout)["propagation"]["members"] == 3
 

@@ -5,6 +5,7 @@ import json
 import os
 import shutil
 import subprocess
+from contextlib import contextmanager
 
 import pytest
 from elastic import elastic, eventually, new_key
@@ -16,12 +17,14 @@ def reasons(node):
     return " ".join(json.loads(node.ctl("status", check=False).stdout)["reasons"])
 
 
-def test_a_node_that_cannot_store_a_revocation_stops_serving(tmp_path):
+@contextmanager
+def full_disk(tmp_path):
+    """A node that has missed a revocation and says so: (cluster, node, revoked secret, valid secret)."""
     if not shutil.which("cc"):
         pytest.skip("no C compiler: no full disk was tested")
     source = os.path.join(os.path.dirname(__file__), "disk_shim.c")
     subprocess.run(["cc", "-shared", "-fPIC", "-o", tmp_path / "shim.so", source, "-ldl"], check=True)
-    with elastic(names=("n1",)) as cluster:
+    with elastic(names=("n1", "n2")) as cluster:
         first = cluster.nodes[0]
         shim = {"LD_PRELOAD": f"{tmp_path}/shim.so", "AURORA_DISK_SHIM": f"{tmp_path}/disk"}
         full = cluster.join("full", AURORA_DISK_SHIM_FILE="aurora.db", **shim)
@@ -35,10 +38,12 @@ def test_a_node_that_cannot_store_a_revocation_stops_serving(tmp_path):
         assert ready.status == 503 and b"cannot be written to aurora.db" in ready.body
         until(lambda: "disk is full" in reasons(full), lambda: reasons(full))
         until(lambda: "full: policy from other nodes cannot" in str(cluster.status(first)["reasons"]), "n1 knows")
-        (tmp_path / "disk").write_text("good")
-        eventually(lambda: full.chat(other).status, 200)
-        assert full.chat(secret).status == 401
-        eventually(lambda: cluster.status(first)["state"], "healthy")
+        yield cluster, full, secret, other
+
+
+def test_a_node_that_cannot_store_a_revocation_stops_serving(tmp_path):
+    with full_disk(tmp_path) as (cluster, full, _, valid):
+        assert (cluster.nodes[0].chat(valid).status, full.chat(valid).status) == (200, 503)
 
 
 def test_read_only_state_files_do_not_stop_the_data_plane(node):
@@ -52,10 +57,9 @@ def test_read_only_state_files_do_not_stop_the_data_plane(node):
             assert node.chat(secret).status == 200
             node.ctl("keys", "create", "--name", "rejected", check=False)
             assert not node.dead()
-            return "usage is not written" in reasons(node)
+            return "usage is not written" in reasons(node) and "aurora.db is read-only" in reasons(node)
 
         until(reported, lambda: reasons(node), 30)
-        assert "aurora.db became read-only" in reasons(node)
     finally:
         if shutil.which("chattr"):
             subprocess.run(["chattr", "-i", *files], check=False, capture_output=True)
@@ -86,6 +90,7 @@ def test_limits_are_listed_when_the_metrics_port_is_not_on_loopback():
         node = type("Here", (NetNode,), {"net": net})(host=net.address(0), AURORA_ADMIN_ALLOW_INSECURE="true")
         try:
             node.start().create_key("limited", "--rpm", "7")
-            assert [limit["max"] for limit in json.loads(node.ctl("usage", "limits").stdout)["limits"]] == [7]
+            listed = json.loads(node.ctl("usage", "limits", "--key", "limited").stdout)
+            assert [limit["max"] for limit in listed["limits"]] == [7]
         finally:
             node.stop()

@@ -137,7 +137,7 @@ Admission Roster::JudgeIdentity(Instant now, const NodeInfo& node) const {
               "node uid " + node.uid + " is up as " + id + ": a copied state directory; remove its election.db", ""};
     }
   }
-  if (!known && MemberCount() >= config_.nodes_max && LongestFailed() == nullptr) {
+  if (!known && !HasRoom()) {
     return {Refuse::kFull,
             "the cluster has " + std::to_string(config_.nodes_max) + " nodes, the most it takes: remove one first", ""};
   }
@@ -155,6 +155,8 @@ size_t Roster::MemberCount() const {
            return entry.second.known && IsMember(entry.second) && entry.second.status != Status::kLeft;
          }));
 }
+
+bool Roster::HasRoom() const { return MemberCount() < config_.nodes_max || LongestFailed() != nullptr; }
 
 bool Roster::FailedEarlier(const Peer* a, const Peer* b) {
   return std::pair(a->link_changed, a->last_seen_ms) < std::pair(b->link_changed, b->last_seen_ms);

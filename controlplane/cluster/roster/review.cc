@@ -267,7 +267,7 @@ NodeView Roster::ViewOf(Instant now, const Peer& peer) const {
   view.zone = node.zone;
   view.status = roster::Judge(now, EvidenceOf(peer));
   view.guest = peer.guest;
-  view.accepted = peer.known || (IsMember(peer) && !peer.gossip_cluster.empty());
+  view.accepted = peer.known || (IsMember(peer) && !peer.gossip_cluster.empty() && HasRoom());
   view.uid = peer.known ? node.uid : peer.gossip_uid;
   view.role = peer.guest ? "guest" : RoleOf(peer.known ? node : self_);
   view.data_plane = "down";

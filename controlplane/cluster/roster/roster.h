@@ -140,6 +140,7 @@ class Roster {
   Admission JudgeIdentity(Instant now, const NodeInfo& node) const;
   bool Silent(Instant now, const Peer& peer, std::string_view newcomer) const;
   size_t MemberCount() const;
+  bool HasRoom() const;
   static bool FailedEarlier(const Peer* a, const Peer* b);
   const Peer* LongestFailed() const;
   void MakeRoom(const NodeInfo& newcomer, Outbox& out);

@@ -25,7 +25,8 @@ function whose(limit: LimitState): string {
 }
 
 function Row({ limit }: { limit: LimitState }) {
-  const left = limit.max <= 0 ? 0 : Math.max(0, Math.min(1, limit.left / limit.max));
+  const aside = limit.set_aside ?? 0;
+  const left = limit.max <= 0 ? 0 : Math.max(0, Math.min(1, (limit.left + aside) / limit.max));
   const unit = kUnits[limit.unit] ?? "";
   const per = limit.window === "" ? "" : ` a ${limit.window}`;
   return (
@@ -39,6 +40,7 @@ function Row({ limit }: { limit: LimitState }) {
           {amount(limit, Math.max(0, limit.left))} of {amount(limit, limit.max)}
           {unit === "" ? "" : ` ${unit}`}
           {per} left
+          {aside > 0 && `, ${amount(limit, aside)} set aside for unreachable nodes`}
         </span>
         <span className="muted">{limit.auth_key_id === "" ? "everybody below this path together" : "this key alone"}</span>
       </div>

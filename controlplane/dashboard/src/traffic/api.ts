@@ -54,6 +54,7 @@ export interface LimitState {
   window: string;
   max: number;
   left: number;
+  set_aside?: number;
 }
 
 export interface Explained {

@@ -51,4 +51,11 @@ TEST_CASE("readiness says why nothing is admitted, and warns of old policy that 
   CHECK(ops.Answer("/readyz", now).body.find("stale: ") != std::string::npos);
 }
 
+TEST_CASE("a node that cannot store policy admits nothing, whatever stale_policy says") {
+  SyncGate gate({.clustered = true, .refuse_when_stale = false});
+  CHECK(gate.Look({.present = true, .synced = true, .ok_until_ns = 100, .unstored = true}, 1) == Admission::kStale);
+  CHECK(gate.Look({}, 2) == Admission::kStale);
+  CHECK(gate.Look({.present = true, .synced = true, .ok_until_ns = 100}, 3) == Admission::kOpen);
+}
+
 }  // namespace aurora::probes
