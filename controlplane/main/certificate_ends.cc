@@ -33,7 +33,7 @@ void CertificateEnds::Look() {
 void CertificateEnds::CollectInto(metrics::Families& families) const {
   for (const Watched& w : watched_) {
     if (const int64_t end = w.end->load(std::memory_order_relaxed); end > 0) {
-      families.Gauge("aurora_tls_certificate_not_after_timestamp_seconds", "When the certificate in force ends.",
+      families.Gauge("aurora_tls_certificate_not_after_timestamp_seconds", "Expiry time of the current certificate.",
                      {{"role", w.role}}, static_cast<double>(end));
     }
   }

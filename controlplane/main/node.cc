@@ -73,7 +73,7 @@ absl::Status MakeDirectory(std::string_view setting, const std::string& path) {
   // The process's umask gives the directory mode 0700.
   if (!std::filesystem::create_directories(path, error) && error) {
     return InvalidArgument(std::string(setting) + " = " + path +
-                           ": cannot be made: " + error.message());
+                           ": cannot be created: " + error.message());
   }
   return absl::OkStatus();
 }
@@ -375,7 +375,7 @@ admin::NodeFacts Node::Impl::Facts() const {
 std::vector<std::string> Node::Impl::NotReady() const {
   std::vector<std::string> reasons;
   if (draining_) {
-    reasons.emplace_back("draining: the process was asked to end");
+    reasons.emplace_back("draining: the process is shutting down");
   }
   const store::StoreState state = store_->state();
   if (state.state != store::State::kOpen) {

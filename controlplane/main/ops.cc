@@ -37,38 +37,38 @@ void NodeMetrics::CollectInto(metrics::Families& families) const {
                  FileBytes(db_path_ + "-wal"));
   const store::StoreMetrics& m = store_.metrics();
   families.Histogram("aurora_db_query_duration_seconds",
-                     "A batch of writes with its fsync, or a read, of aurora.db.", {{"op", "write"}},
+                     "Duration of a read, or a write batch with its fsync, on aurora.db.", {{"op", "write"}},
                      m.write);
   families.Histogram("aurora_db_query_duration_seconds",
-                     "A batch of writes with its fsync, or a read, of aurora.db.", {{"op", "read"}},
+                     "Duration of a read, or a write batch with its fsync, on aurora.db.", {{"op", "read"}},
                      m.read);
-  families.Histogram("aurora_db_checkpoint_duration_seconds", "Copying aurora.db's write-ahead log into it.", {},
+  families.Histogram("aurora_db_checkpoint_duration_seconds", "Duration of WAL checkpoints of aurora.db.", {},
                      m.checkpoint);
   for (const auto& [op, count] : {std::pair("write", &m.write_errors), {"read", &m.read_errors},
                                   {"open", &m.open_errors}}) {
-    families.Counter("aurora_db_errors_total", "Failed uses of aurora.db.", {{"op", op}},
+    families.Counter("aurora_db_errors_total", "Failed operations on aurora.db.", {{"op", op}},
                      static_cast<double>(count->value()));
   }
   families.Counter("aurora_db_busy_total", "Writes that waited too long for the file's lock.", {},
                    static_cast<double>(m.busy.value()));
-  families.Gauge("aurora_store_rows", "Rows of policy, tombstones too.", {}, static_cast<double>(m.rows.value()));
-  families.Gauge("aurora_store_tombstones", "Rows of which only the deletion is left.", {},
+  families.Gauge("aurora_store_rows", "Policy rows, including tombstones.", {}, static_cast<double>(m.rows.value()));
+  families.Gauge("aurora_store_tombstones", "Tombstones of deleted rows.", {},
                  static_cast<double>(m.tombstones.value()));
-  families.Gauge("aurora_store_parked", "Rows whose newest value is not in force here.", {},
+  families.Gauge("aurora_store_parked", "Rows whose newest value this version cannot read.", {},
                  static_cast<double>(m.parked.value()));
   families.Gauge("aurora_sync_conflicts", "Rows with concurrent values.", {},
                  static_cast<double>(m.conflicts.value()));
-  families.Gauge("aurora_store_writable", "1 while the store takes writes.", {}, writable ? 1 : 0);
+  families.Gauge("aurora_store_writable", "1 while the store accepts writes.", {}, writable ? 1 : 0);
   families.Counter("aurora_audit_events_total", "Entries ever written to the audit table.", {},
                    static_cast<double>(audit_events_.load(std::memory_order_relaxed)));
   const backup::BackupStats backups = backups_.stats();
-  families.Gauge("aurora_backup_last_success_timestamp_seconds", "When the newest backup was made; 0 = there is none.",
+  families.Gauge("aurora_backup_last_success_timestamp_seconds", "Time of the newest backup; 0 if there is none.",
                  {}, static_cast<double>(backups.last_unix_ms) / 1000);
-  families.Gauge("aurora_backup_last_duration_seconds", "What the last backup of this start took.", {},
+  families.Gauge("aurora_backup_last_duration_seconds", "Duration of the last backup since startup.", {},
                  backups.last_seconds);
-  families.Gauge("aurora_backup_last_size_bytes", "Size of the last backup of this start.", {},
+  families.Gauge("aurora_backup_last_size_bytes", "Size of the last backup since startup.", {},
                  static_cast<double>(backups.last_bytes));
-  families.Counter("aurora_backup_failures_total", "Backups that could not be made.", {},
+  families.Counter("aurora_backup_failures_total", "Failed backups.", {},
                    static_cast<double>(backups.failures));
   families.Counter("aurora_rolepage_rewrites_total",
                    "Role page headers found not to match and rewritten.", {},
@@ -106,7 +106,7 @@ void OpsServer::Handle(const httpd::Request& request, const httpd::Responder& re
   } else if (request.path == "/metrics") {
     Scrape(responder);
   } else {
-    responder.Send(404, "here are /livez, /readyz and /metrics\n");
+    responder.Send(404, "available paths are /livez, /readyz and /metrics\n");
   }
 }
 

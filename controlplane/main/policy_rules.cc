@@ -16,7 +16,7 @@ void LogStoreState(const store::StoreState& state) {
   if (state.state == store::State::kOpen || state.state == store::State::kStopped) {
     log::Info("store state", {{"state", name}});
   } else {
-    log::Error("the store takes no writes", {{"state", name}, {"reason", state.reason}});
+    log::Error("the store does not accept writes", {{"state", name}, {"reason", state.reason}});
   }
 }
 

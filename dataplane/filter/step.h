@@ -73,7 +73,7 @@ struct Call {
 class Calls {
  public:
   static constexpr size_t kAtOnce = 4;
-  static constexpr std::string_view kTooLong = "the answer is too long";
+  static constexpr std::string_view kTooLong = "the response is too long";
   struct Reply {
     const http::Head* head = nullptr;  // null: no whole answer came
     std::string_view body = {};

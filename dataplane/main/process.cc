@@ -253,7 +253,7 @@ absl::Status Process::OpenOps() {
         [this](httpd::Request request, httpd::Responder responder) { Answer(request, responder); });
   });
   if (!server.ok()) {
-    return WithContext("metrics.dataplane_listen: stop who listens there or choose another address",
+    return WithContext("metrics.dataplane_listen: stop the process that listens there or choose another address",
                        server.status());
   }
   httpd_ = *std::move(server);
@@ -287,7 +287,7 @@ void Process::Answer(const httpd::Request& request, const httpd::Responder& resp
   } else {
     responder.Send(
         404,
-        "not found; here are /metrics, /livez, /readyz, /health, /active, /passive and /leader\n");
+        "not found; available paths are /metrics, /livez, /readyz, /health, /active, /passive and /leader\n");
   }
 }
 
@@ -415,7 +415,7 @@ void Process::Tick() {
 
 void Process::Stopping() {
   if (phase_ != Phase::kServing) {
-    log::Warn("told to stop again: ending at once");
+    log::Warn("second stop signal: exiting immediately");
     log::Flush();
     std::_Exit(1);
   }

@@ -13,14 +13,14 @@ void ProcessMetrics::SetLimits(const quota::Counts& counts, std::vector<limits::
 
 void ProcessMetrics::CollectInto(metrics::Families& families) const {
   families.Gauge("aurora_config_last_reload_successful", "0 while aurora.db cannot be read.", {}, policy_ok_ ? 1 : 0);
-  families.Gauge("aurora_policy_left_out", "Rows of aurora.db that this node cannot use; its log names them.", {},
+  families.Gauge("aurora_policy_left_out", "Policy rows that this node skips; its log names them.", {},
                  static_cast<double>(left_out_.load(std::memory_order_relaxed)));
-  families.Counter("aurora_secrets_decrypt_errors_total", "Provider credentials that could not be opened.", {},
+  families.Counter("aurora_secrets_decrypt_errors_total", "Provider credentials that could not be decrypted.", {},
                    static_cast<double>(decrypt_errors_.load(std::memory_order_relaxed)));
   families.Gauge("aurora_secrets_sealed_with_other_key",
-                 "Stored credentials that are sealed with another key than the encryption key in force.", {},
+                 "Stored credentials that are encrypted with a key other than the current one.", {},
                  static_cast<double>(sealed_with_other_.load(std::memory_order_relaxed)));
-  families.Gauge("aurora_role_page_valid", "0 while the role page counts as absent.", {},
+  families.Gauge("aurora_role_page_valid", "0 while the role page is invalid.", {},
                  page_.problem().empty() ? 1 : 0);
   families.Counter("aurora_role_page_problems_total", "Times the role page stopped being valid.", {},
                    static_cast<double>(role_page_problems_.load(std::memory_order_relaxed)));
@@ -31,20 +31,20 @@ void ProcessMetrics::CollectInto(metrics::Families& families) const {
   const metering::Counters usage = writer_.counters();
   families.Counter("aurora_usage_records_written_total", "Usage records written to traffic.db.", {},
                    static_cast<double>(usage.written));
-  families.Counter("aurora_usage_records_dropped_total", "Usage records lost, by where.", {{"reason", "disk"}},
+  families.Counter("aurora_usage_records_dropped_total", "Usage records lost, by reason.", {{"reason", "disk"}},
                    static_cast<double>(usage.dropped_disk));
   families.Counter("aurora_usage_write_errors_total", "Failed attempts to write traffic.db.", {},
                    static_cast<double>(usage.errors));
   families.Gauge("aurora_usage_alarm", "1 while usage records cannot be written.", {}, usage.alarm ? 1 : 0);
   for (const auto& [role, end] : {std::pair("server", &certificate_end_), {"cluster", &peer_certificate_end_}}) {
     if (const int64_t at = end->load(std::memory_order_relaxed); at > 0) {
-      families.Gauge("aurora_tls_certificate_not_after_timestamp_seconds", "When the certificate in force ends.",
+      families.Gauge("aurora_tls_certificate_not_after_timestamp_seconds", "Expiry time of the current certificate.",
                      {{"role", role}}, static_cast<double>(at));
     }
   }
   constexpr size_t kBudgetsMax = 500;
   const std::lock_guard lock(mu_);
-  families.Gauge("aurora_ratelimit_active", "Limits and budgets of which something is spent.", {},
+  families.Gauge("aurora_ratelimit_active", "Limits and budgets with a non-zero counter.", {},
                  static_cast<double>(counts_.active));
   for (const auto& [state, nodes] :
        {std::pair("heard", counts_.heard), {"down", counts_.down}, {"cut_off", counts_.cut_off}}) {
@@ -52,7 +52,7 @@ void ProcessMetrics::CollectInto(metrics::Families& families) const {
                    static_cast<double>(nodes));
   }
   for (size_t i = 0; i < std::min(budgets_.size(), kBudgetsMax); ++i) {
-    families.Gauge("aurora_budget_spent_ratio", "What is spent of a budget in this period; 1 = all.",
+    families.Gauge("aurora_budget_spent_ratio", "Fraction of a budget spent in this period.",
                    {{"budget", budgets_[i].name}}, budgets_[i].spent);
   }
 }

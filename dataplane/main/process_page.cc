@@ -37,7 +37,7 @@ void Process::WatchRolePage() {
     log::Info("the role page is valid again");
   } else {
     metrics_->CountRolePageProblem();
-    log::Warn("the role page counts as absent; traffic goes on", {{"why", problem}});
+    log::Warn("the role page is invalid; traffic continues", {{"why", problem}});
   }
 }
 

@@ -26,7 +26,7 @@ void Process::PolicyState(const snapshot::ReaderState& state) {
   const bool read = state.file == snapshot::FileState::kOk;
   if (!same) {
     read ? log::Info("the policy file can be read")
-         : log::Warn("the policy file cannot be read; what was loaded stays in force",
+         : log::Warn("the policy file cannot be read; the last loaded policy stays in effect",
                      {{"state", snapshot::ToString(state.file)}, {"detail", state.detail}});
   }
   policy_told_ = state;

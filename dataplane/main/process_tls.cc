@@ -30,7 +30,7 @@ absl::Status Process::LoadPeerTls() {
     return absl::OkStatus();
   }
   if (files.key.empty() || files.ca.empty()) {
-    return InvalidArgument("cluster.tls: cert, key and ca belong together");
+    return InvalidArgument("cluster.tls: cert, key and ca must be set together");
   }
   peer_tls_stamp_ = config::TlsStamp(files);
   for (const auto& worker : workers_) {
@@ -62,7 +62,7 @@ void Process::ReloadPeerTls() {
   if (status.ok()) {
     log::Info("the certificate for peers is reloaded", {{"file", files.cert}});
   } else {
-    log::Error("the certificate for peers is not reloaded; the old one stays", {{"error", status}});
+    log::Error("the certificate for peers is not reloaded; keeping the old one", {{"error", status}});
   }
 }
 
@@ -75,7 +75,7 @@ void Process::ReloadCertificate() {
   if (status.ok()) {
     log::Info("certificate reloaded", {{"file", config_.server.tls.cert}});
   } else {
-    log::Error("certificate not reloaded; the old one stays", {{"error", status}});
+    log::Error("certificate not reloaded; keeping the old one", {{"error", status}});
   }
 }
 

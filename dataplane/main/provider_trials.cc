@@ -18,7 +18,7 @@ TriedKey Try(const model::Provider& provider, const snapshot::Via* via) {
   out.id = provider.credentials.empty() ? "" : provider.credentials.front().id;
   if (provider::InfoOf(provider.type).models->path.empty()) {
     out.untested = true;
-    out.problem = "providers of this type have no list of models to ask for; send a request instead";
+    out.problem = "providers of this type do not list their models; send a request instead";
     return out;
   }
   const auto began = std::chrono::steady_clock::now();
@@ -107,7 +107,7 @@ void ProviderTrials::End(uint64_t id, const Work* work) {
   if (node.empty()) {
     return;
   }
-  node.mapped()->done(work != nullptr ? explain::JsonOf(work->keys) : Problem("it has not answered within 4.5 s"));
+  node.mapped()->done(work != nullptr ? explain::JsonOf(work->keys) : Problem("no response within 4.5 s"));
   loop_.Retire(std::move(node.mapped()));  // its timer may be on the stack
 }
 

@@ -46,7 +46,8 @@ FileMap SortFile(Loading& loading, const std::vector<FileValue>& file,
       continue;
     }
     const bool found = std::any_of(Settings().begin(), Settings().end(), [&](const Setting& s) {
-      return s.key == key || (IsSecret(s.rule.kind) && std::string(s.key) + "_file" == key);
+      return s.key == key || (!s.old_key.empty() && s.old_key == key) ||
+             (IsSecret(s.rule.kind) && std::string(s.key) + "_file" == key);
     });
     if (found) {
       known.emplace(key, &value);
@@ -74,14 +75,39 @@ bool FromFile(Loading& loading, const Setting& setting, const FileMap& file, Raw
          ReadSecretFile(loading, twin_key, twin->second->raw.text, twin->second->raw.source, out);
 }
 
+// The setting under its earlier name.
+Setting UnderOldName(Setting setting) {
+  setting.key = setting.old_key;
+  return setting;
+}
+
+// Calls `read` for the setting under each of its names. Only one of them may be set.
+template <class Read>
+bool UnderEitherName(Loading& loading, const Setting& setting, const Read& read, Raw* out) {
+  const bool found = read(setting, out);
+  Raw old;
+  if (setting.old_key.empty() || !read(UnderOldName(setting), &old)) {
+    return found;
+  }
+  if (found) {
+    loading.mistakes.push_back(std::string(setting.old_key) + ": set together with its new name " +
+                               std::string(setting.key) + ", want one of them (" + old.source + ")");
+  }
+  *out = std::move(old);
+  return true;
+}
+
 void LoadSetting(Loading& loading, const Setting& setting, const FileMap& file) {
   Raw raw;
   raw.text = std::string(setting.fallback);
   raw.source = "default";
   Raw found;
-  if (FromEnvironment(loading, setting.key, setting.Variable(), IsSecret(setting.rule.kind),
-                      &found) ||
-      FromFile(loading, setting, file, &found)) {
+  const auto from_environment = [&](const Setting& named, Raw* out) {
+    return FromEnvironment(loading, named.key, named.Variable(), IsSecret(named.rule.kind), out);
+  };
+  const auto from_file = [&](const Setting& named, Raw* out) { return FromFile(loading, named, file, out); };
+  if (UnderEitherName(loading, setting, from_environment, &found) ||
+      UnderEitherName(loading, setting, from_file, &found)) {
     raw = std::move(found);
   }
   EffectiveValue effective{std::string(setting.key), "", raw.source};
@@ -142,6 +168,9 @@ void WarnAboutVariables(Loading& loading) {
   std::vector<std::string> known = {"AURORA_CONFIG"};
   for (const Setting& setting : Settings()) {
     known.push_back(setting.Variable());
+    if (!setting.old_key.empty()) {
+      known.push_back(UnderOldName(setting).Variable());
+    }
     if (IsSecret(setting.rule.kind)) {
       known.push_back(setting.Variable() + "_FILE");
     }

@@ -45,7 +45,7 @@ std::string Want(const Rule& rule) {
       return "want host:port, [ipv6]:port or :port with a port from 0 to 65535";
     case Kind::kStrings:
     case Kind::kSecretList:
-      return "want an array of texts, or one text with commas";
+      return "want an array of strings, or a comma-separated string";
   }
   return "";
 }

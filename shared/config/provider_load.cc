@@ -176,7 +176,7 @@ void CheckProvider(Loading& loading, const std::string& prefix, ProviderConfig& 
   if (provider::NamesVariable(provider.api_key.Reveal())) {
     // A warning, because the other providers of such a node work.
     loading.config.warnings.push_back(prefix + "api_key is the name of a variable and not its value, so the provider " +
-                                      "refuses every request; give the key itself, or api_key_file (" +
+                                      "rejects every request; give the key itself, or api_key_file (" +
                                       loading.SourceOf(prefix + "api_key") + ")");
   }
   if (!provider.token_url.empty() && !IsBaseUrl(provider.token_url)) {

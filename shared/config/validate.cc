@@ -95,7 +95,7 @@ void CheckTls(Loading& loading, const std::string& prefix, const TlsFiles& tls, 
   const std::string key = prefix + ".key";
   if (tls.cert.empty() != tls.key.empty()) {
     loading.Refuse(tls.cert.empty() ? key : cert, tls.cert.empty() ? tls.key : tls.cert,
-                   "stands alone, want " + cert + " and " + key + " together");
+                   "is incomplete, want " + cert + " and " + key + " together");
     return;
   }
   // Only the process that uses the files checks them; the other one may be unable to see them.
@@ -109,7 +109,7 @@ void CheckTls(Loading& loading, const std::string& prefix, const TlsFiles& tls, 
       const auto pair = tls::ServerContext::Load({.certificate_file = tls.cert, .key_file = tls.key});
       if (!pair.ok()) {
         loading.Refuse(cert, tls.cert,
-                       "is no certificate of " + key + ": " + std::string(Std(pair.status().message())) +
+                       "is not a certificate for " + key + ": " + std::string(Std(pair.status().message())) +
                            ", want a PEM chain and its private key");
       }
     }
@@ -127,15 +127,15 @@ void CheckAdmin(Loading& loading) {
       if (!IsLoopbackHost(listener.at.host)) {
         loading.Refuse(
             listener.key, listener.at.ToString(),
-            "would send the admin token in clear, want a loopback address, admin.tls.cert with "
-            "admin.tls.key, or admin.allow_insecure = true");
+            "would send the admin token in plaintext, want a loopback address, admin.tls.cert with admin.tls.key, or "
+            "admin.allow_insecure = true");
       }
     }
   }
   if (admin.tls.enabled() && admin.on_proxy_port == OnProxyPort::kTrue) {
     loading.Refuse("admin.on_proxy_port", "true",
-                   "is not allowed with admin.tls, the proxy speaks to the admin API in clear: want "
-                   "false, and admin.rest_listen for who needs it");
+                   "is not allowed with admin.tls, because forwarding to the admin API is plaintext: want false, and "
+                   "use admin.rest_listen");
   }
   if (admin.rest_listen.port == 0 && admin.on_proxy_port == OnProxyPort::kTrue) {
     loading.Refuse("admin.on_proxy_port", "true",
@@ -240,7 +240,7 @@ void CheckClusterTls(Loading& loading) {
   const TlsFiles& tls = loading.config.cluster.tls;
   if (tls.cert.empty() != tls.ca.empty()) {
     loading.Refuse(tls.cert.empty() ? "cluster.tls.ca" : "cluster.tls.cert", tls.cert.empty() ? tls.ca : tls.cert,
-                   "stands alone, want cluster.tls.cert, cluster.tls.key and cluster.tls.ca together");
+                   "is incomplete, want cluster.tls.cert, cluster.tls.key and cluster.tls.ca together");
   }
 }
 

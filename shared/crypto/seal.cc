@@ -13,7 +13,7 @@ constexpr size_t kKeyIdBytes = 4;
 
 absl::Status CheckKey(std::string_view key32) {
   if (key32.size() != kSealKeyBytes) {
-    return InvalidArgument("a sealing key is 32 bytes, this one has " + std::to_string(key32.size()));
+    return InvalidArgument("an encryption key has 32 bytes, this one has " + std::to_string(key32.size()));
   }
   return absl::OkStatus();
 }
@@ -48,16 +48,16 @@ absl::StatusOr<std::string> Seal(std::string_view key32, std::string_view plaint
 absl::StatusOr<Secret> Open(std::string_view key32, std::string_view sealed, std::string_view aad) {
   AURORA_RETURN_IF_ERROR(CheckKey(key32));
   if (sealed.size() < kSealOverhead || sealed[0] != kVersion) {
-    return DataLoss("not a sealed value of a version this build knows");
+    return DataLoss("not an encrypted value of a version this build knows");
   }
   if (SealedKeyId(sealed) != SealKeyId(key32)) {
-    return FailedPrecondition("sealed with another key (AURORA_ENCRYPTION_KEY differs from the one in use then)");
+    return FailedPrecondition("encrypted with another key (AURORA_ENCRYPTION_KEY has changed since)");
   }
   const std::string_view header = sealed.substr(0, kSealHeaderBytes);
   absl::StatusOr<std::string> plain = AesGcmOpen(key32, header.substr(1 + kKeyIdBytes), sealed.substr(kSealHeaderBytes),
                                                  Associated(header, aad));
   if (absl::IsDataLoss(plain.status())) {
-    return DataLoss("sealed value does not authenticate: it was changed, cut, or belongs to another row");
+    return DataLoss("encrypted value does not authenticate: it was changed, cut, or belongs to another row");
   }
   AURORA_RETURN_IF_ERROR(plain.status());
   return Secret::Take(*plain);
@@ -68,7 +68,7 @@ absl::StatusOr<Secret> Open(const SealKeys& keys, std::string_view sealed, std::
     return Open(keys.previous.Reveal(), sealed, aad);
   }
   if (keys.current.empty()) {
-    return FailedPrecondition("sealed, but there is no AURORA_ENCRYPTION_KEY");
+    return FailedPrecondition("encrypted, but there is no AURORA_ENCRYPTION_KEY");
   }
   return Open(keys.current.Reveal(), sealed, aad);
 }

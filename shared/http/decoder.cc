@@ -116,7 +116,7 @@ size_t Decoder::ScanLines(std::string_view bytes) {
       if (line_count_ == 0) {
         Fail(414, "target_too_long", "The request target is too long.");
       } else {
-        Fail(431, "head_too_large", "The head is too large.");
+        Fail(431, "head_too_large", "The headers are too large.");
       }
       return 0;
     }

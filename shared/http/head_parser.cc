@@ -104,13 +104,13 @@ bool RefuseSyntax(llhttp_errno_t code, std::string_view bytes, const Head& head,
       return Refuse(error, 400, "bad_target", "The request target is malformed.");
     case HPE_UNEXPECTED_CONTENT_LENGTH:
       return Refuse(error, 400, "framing_conflict",
-                    "More than one header says where the body ends.");
+                    "More than one header defines the body length.");
     case HPE_INVALID_CONTENT_LENGTH:
       return Refuse(error, 400, "bad_content_length", "Content-Length is malformed.");
     case HPE_INVALID_TRANSFER_ENCODING:
       return RefuseTransferEncoding(head.Value(HeaderId::kTransferEncoding), error);
     default:
-      return Refuse(error, 400, "bad_syntax", "The head is malformed.");
+      return Refuse(error, 400, "bad_syntax", "The headers are malformed.");
   }
 }
 
@@ -171,7 +171,7 @@ bool DecideFraming(const Facts& facts, Head* head, Error* error) {
   }
   if (facts.encoding_count > 0) {
     if (head->minor_version == 0) {
-      return Refuse(error, 400, "transfer_encoding_in_1_0", "HTTP/1.0 knows no Transfer-Encoding.");
+      return Refuse(error, 400, "transfer_encoding_in_1_0", "HTTP/1.0 does not support Transfer-Encoding.");
     }
     if (facts.encoding_count > 1 || !EqualsIgnoreCase(facts.encoding, "chunked")) {
       return RefuseTransferEncoding(facts.encoding_count > 1 ? "chunked" : facts.encoding, error);
@@ -217,7 +217,7 @@ bool IsHostValue(std::string_view host) {
 bool CheckTarget(const Facts& facts, Head* head, Error* error) {
   std::string_view target = head->target;
   if (std::memchr(target.data(), '#', target.size()) != nullptr) {
-    return Refuse(error, 400, "bad_target", "A request target has no fragment.");
+    return Refuse(error, 400, "bad_target", "The request target must not have a fragment.");
   }
   if (target.front() == '/' || (target == "*" && head->method == Method::kOptions)) {
     return true;
@@ -267,7 +267,7 @@ bool FinishRequest(const Limits& limits, std::string_view bytes, Head* head, Err
   head->connection = facts.connection;
   if (facts.host_count > 1 || (facts.host_count == 0 && head->minor_version == 1)) {
     return Refuse(error, 400, facts.host_count == 0 ? "missing_host" : "duplicate_host",
-                  "A request carries exactly one Host.");
+                  "A request must have exactly one Host header.");
   }
   if (facts.host_count == 1 && !IsHostValue(facts.host)) {
     return Refuse(error, 400, "bad_host", "Host is malformed.");
@@ -277,7 +277,7 @@ bool FinishRequest(const Limits& limits, std::string_view bytes, Head* head, Err
   }
   if (facts.expect_count > 0) {
     if (facts.expect_count > 1 || !EqualsIgnoreCase(facts.expect, "100-continue")) {
-      return Refuse(error, 417, "unknown_expectation", "This Expect cannot be met.");
+      return Refuse(error, 417, "unknown_expectation", "This Expect header is not supported.");
     }
     // An HTTP/1.0 client cannot wait for 100 Continue, and without a body there is nothing to wait for (RFC 9110
     // 10.1.1).
@@ -343,7 +343,7 @@ bool ParseHead(Decoder::Kind kind, const Limits& limits, std::string_view bytes,
   Clear(head);
   const bool request = kind == Decoder::Kind::kRequest;
   if (request && bytes.starts_with("PRI * HTTP/2.0\r\n")) {
-    return Refuse(error, 505, "http2_preface", "HTTP/2 is not spoken here.");
+    return Refuse(error, 505, "http2_preface", "HTTP/2 is not supported.");
   }
   llhttp_t parser;
   llhttp_init(&parser, request ? HTTP_REQUEST : HTTP_RESPONSE, Settings());

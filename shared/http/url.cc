@@ -109,7 +109,7 @@ absl::StatusOr<Url> ParseBaseUrl(std::string_view text) {
   if (split.has_port) {
     AURORA_ASSIGN_OR_RETURN(url.port, ParsePort(split.port));
     if (url.port == 0) {
-      return InvalidArgument("port 0 is no port");
+      return InvalidArgument("port 0 is not allowed");
     }
   }
   url.authority = split.bracketed ? "[" + split.host + "]" : split.host;

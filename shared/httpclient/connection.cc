@@ -132,7 +132,7 @@ class Connection::Channel {
       AURORA_ASSIGN_OR_RETURN(std::string bytes, ReadSocket());
       head += bytes;
       if (bytes.empty() || head.size() > kProxyHeadMax) {
-        return Unavailable("the proxy's answer to CONNECT is not whole");
+        return Unavailable("the proxy's response to CONNECT is incomplete");
       }
     }
     const bool tunnels = head.starts_with("HTTP/1.1 2") || head.starts_with("HTTP/1.0 2");
@@ -248,7 +248,7 @@ namespace {
 absl::StatusOr<Answer> AtClose(http::Decoder& decoder, Answer answer) {
   answer.reusable = false;
   if (decoder.Eof() != http::Decoder::Event::kEnd || answer.status < 200) {
-    return DataLoss("closed before the answer was complete");
+    return DataLoss("closed before the response was complete");
   }
   return answer;
 }
@@ -278,7 +278,7 @@ absl::StatusOr<Answer> Connection::Send(std::string_view request, size_t body_by
         break;
       case http::Decoder::Event::kBody:
         if (answer.body.size() + decoder.body().size() > body_bytes_max) {
-          return ResourceExhausted("the answer is larger than " + std::to_string(body_bytes_max >> 10) + " KiB");
+          return ResourceExhausted("the response is larger than " + std::to_string(body_bytes_max >> 10) + " KiB");
         }
         answer.body += decoder.body();
         break;

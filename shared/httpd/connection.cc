@@ -192,7 +192,7 @@ bool Server::Connection::BodyFits(size_t more) {
   if (request_.body.size() + more <= state_.options.body_max) {
     return true;
   }
-  Refuse(413, "The body is larger than this server takes.");
+  Refuse(413, "The body is larger than this server accepts.");
   return false;
 }
 

@@ -276,11 +276,11 @@ void SayWhatIsLeft(const Deployment& d, Draft& draft) {
   for (const auto& [name, value] : d.params.items()) {
     if (std::find(kRead.begin(), kRead.end(), name) == kRead.end()) {
       draft.Say(d.field + "." + name,
-                name == "tpm" ? "is not taken: limits belong to keys and user paths here" : "is not taken");
+                name == "tpm" ? "is not imported: limits belong to keys and user paths here" : "is not imported");
     }
   }
   if (Get(d.params, "rpm").is_number()) {
-    draft.Say(d.field + ".rpm", "is taken as the target's weight, not as a limit");
+    draft.Say(d.field + ".rpm", "is imported as the target's weight, not as a limit");
   }
 }
 
@@ -297,22 +297,24 @@ void ReadDeployment(const Json& entry, const std::string& field, Draft& draft) {
   Deployment d{Get(entry, "litellm_params"), Get(entry, "model_info"), field + ".litellm_params", {}, ""};
   const Json& name = Get(entry, "model_name");
   if (!name.is_string() || !Get(d.params, "model").is_string()) {
-    draft.Say(field, "is not taken: it has no model_name, or no litellm_params.model");
+    draft.Say(field, "is not imported: it has no model_name, or no litellm_params.model");
     return;
   }
   const std::string model = TextOf(Get(d.params, "model"), d.field + ".model", draft);
   if (model.empty()) {
-    draft.Say(field, "is not taken: its litellm_params.model is empty");
+    draft.Say(field, "is not imported: its litellm_params.model is empty");
     return;
   }
   if (!Get(d.params, "litellm_credential_name").is_null()) {  // its address may be a private one
-    draft.Say(field, "is not taken: write the address and key of its litellm_credential_name into its litellm_params");
+    draft.Say(field,
+              "is not imported: write the address and key of its litellm_credential_name into its "
+              "litellm_params");
     return;
   }
   const Json& provider = Get(d.params, "custom_llm_provider");
   if (!SetModel(model, provider.is_string() ? provider.get<std::string>() : "", d)) {
-    draft.Say(d.field + ".model", "is not taken: no provider type here is " + model.substr(0, model.find('/')) +
-                                      "; with an api_base it would be taken as one that speaks OpenAI's protocol");
+    draft.Say(d.field + ".model", "is not imported: no provider type here is " + model.substr(0, model.find('/')) +
+                                      "; with an api_base it would be imported as one that speaks OpenAI's protocol");
     return;
   }
   SayWhatIsLeft(d, draft);

@@ -79,7 +79,7 @@ void WriteGroups(Draft& draft) {
       continue;  // the provider's own name for it
     }
     if (!IsName(group.name)) {
-      draft.Say(group.field, "is not taken: a name has 1 to 128 of A-Z a-z 0-9 . _ : / @ + -");
+      draft.Say(group.field, "is not imported: a name has 1 to 128 of A-Z a-z 0-9 . _ : / @ + -");
       continue;
     }
     Json spec = Json::object();
@@ -178,7 +178,7 @@ Imported FromLiteLlm(const Json& typed, const Environment& environment) {
       "total_count", "current_page",    "total_pages",      "page_size"};
   for (const auto& [name, value] : config.items()) {
     if (std::find(kKnown.begin(), kKnown.end(), name) == kKnown.end()) {
-      draft.Say(name, "is not taken");
+      draft.Say(name, "is not imported");
     }
   }
   WriteConnections(draft);

@@ -39,14 +39,14 @@ enum class Bound { kNone, kSome, kNothing };
 Bound BoundOf(const Json& value, double least, const std::string& field, Draft& draft) {
   if (!value.is_number()) {
     if (IsSet(value)) {
-      draft.Say(field, "is not taken: it is no number, so the key is without this limit");
+      draft.Say(field, "is not imported: it is not a number, so the key is without this limit");
     }
     return Bound::kNone;
   }
   if (value.get<double>() >= least) {
     return Bound::kSome;
   }
-  draft.Say(field, "is " + value.dump() + ", which allows nothing: the key is taken as disabled");
+  draft.Say(field, "is " + value.dump() + ", which allows nothing: the key is imported as disabled");
   return Bound::kNothing;
 }
 
@@ -77,7 +77,7 @@ void SetModels(const Json& models, const std::string& field, Json& spec, Draft& 
       return;
     }
     if (model == "all-team-models") {
-      draft.Say(field, "all-team-models is not taken: add the team's models to the key's allowed_models");
+      draft.Say(field, "all-team-models is not imported: add the team's models to the key's allowed_models");
     } else {
       allowed.push_back(model);
     }
@@ -95,7 +95,7 @@ void SetTeam(const Json& key, const std::string& field, Json& spec, Draft& draft
   spec["user_path"] = path;
   if (draft.teams.insert(path).second) {
     draft.Say(field + "." + std::string(name),
-              "is taken as the user path " + path +
+              "is imported as the user path " + path +
                   ". The team's own models, limits and budget are not in this list: set them for that path");
   }
 }
@@ -104,14 +104,14 @@ void SetEnd(const Json& expires, const std::string& field, Json& spec, Draft& dr
   if (IsSet(expires) && expires.is_string()) {
     spec["expires_at"] = expires;
   } else if (IsSet(expires)) {
-    draft.Say(field, "is not taken: it is no date, so the key has no end");
+    draft.Say(field, "is not imported: it is not a date, so the key does not expire");
   }
 }
 
 void AddBudget(const Json& key, const std::string& id, const std::string& field, Draft& draft) {
   const std::string_view period = PeriodOf(Text(key, "budget_duration"));
   if (period.empty()) {
-    draft.Say(field, "is not taken, so the key has no budget: budgets are for an hour, a day, a week or a month");
+    draft.Say(field, "is not imported, so the key has no budget: budgets are for an hour, a day, a week or a month");
   } else {
     draft.Add("Budget", "key:" + id + "@" + std::string(period), Json{{"limit_usd", Get(key, "max_budget")}});
   }
@@ -121,17 +121,17 @@ void SayField(const std::string& name, const Json& value, const std::string& fie
   if (name == "metadata" && value.is_object()) {
     for (const auto& [inner, set] : value.items()) {
       if (IsSet(set)) {
-        draft.Say(absl::StrCat(field, ".", inner), "is not taken");
+        draft.Say(absl::StrCat(field, ".", inner), "is not imported");
       }
     }
   } else if (name == "spend") {
     if (value != Json(0)) {
-      draft.Say(field, "is not taken: what the key has spent counts from 0 again");
+      draft.Say(field, "is not imported: what the key has spent counts from 0 again");
     }
   } else if (name == "user_id" || name == "org_id" || name == "organization_id" || name == "budget_id") {
-    draft.Say(field, "is not taken, and neither are the models, limits and budget that come with it");
+    draft.Say(field, "is not imported, and neither are the models, limits and budget that come with it");
   } else {
-    draft.Say(field, "is not taken");
+    draft.Say(field, "is not imported");
   }
 }
 
@@ -148,7 +148,7 @@ void SayOtherFields(const Json& key, const std::string& field, Draft& draft) {
 void ReadKey(const Json& key, const std::string& field, Draft& draft) {
   const std::string hash = Text(key, "token");
   if (!key.is_object() || hash.size() != kHashDigits) {
-    draft.Say(field, "is not taken: it has no token; ask for /key/list?return_full_object=true");
+    draft.Say(field, "is not imported: it has no token; ask for /key/list?return_full_object=true");
     return;
   }
   const std::string alias = Text(key, "key_alias");

@@ -14,21 +14,21 @@ struct Elsewhere {
   std::string_view why;
 };
 constexpr std::array kElsewhere = {
-    Elsewhere{"master_key", "belongs to the nodes: AURORA_MASTER_KEY"},
-    Elsewhere{"salt_key", "is not needed: AURORA_ENCRYPTION_KEY of the nodes seals credentials"},
+    Elsewhere{"master_key", "is a node setting: AURORA_MASTER_KEY"},
+    Elsewhere{"salt_key", "is not needed: AURORA_ENCRYPTION_KEY of the nodes encrypts credentials"},
     Elsewhere{"database_*", "is not needed: each node keeps its own SQLite"},
     Elsewhere{"store_model_in_db", "is not needed: documents are stored on all nodes"},
     Elsewhere{"redis_*", "is not needed: the nodes count limits together without Redis"},
-    Elsewhere{"cache*", "belongs to the nodes: see the settings of the response cache"},
+    Elsewhere{"cache*", "is a node setting: see the settings of the response cache"},
     Elsewhere{"drop_params", "is not needed: requests are translated for each provider"},
     Elsewhere{"modify_params", "is not needed: requests are translated for each provider"},
-    Elsewhere{"success_callback", "is not taken: every node has metrics and a usage log"},
-    Elsewhere{"failure_callback", "is not taken: every node has metrics and a usage log"},
-    Elsewhere{"callbacks", "is not taken: every node has metrics and a usage log"},
-    Elsewhere{"alerting*", "is not taken: see the alert rules for Prometheus"},
-    Elsewhere{"set_verbose", "belongs to the nodes: log.level"},
-    Elsewhere{"context_window_fallbacks", "is not taken: a request that is too long is not sent elsewhere"},
-    Elsewhere{"content_policy_fallbacks", "is not taken: a refused request is not sent elsewhere"},
+    Elsewhere{"success_callback", "is not imported: every node has metrics and a usage log"},
+    Elsewhere{"failure_callback", "is not imported: every node has metrics and a usage log"},
+    Elsewhere{"callbacks", "is not imported: every node has metrics and a usage log"},
+    Elsewhere{"alerting*", "is not imported: see the alert rules for Prometheus"},
+    Elsewhere{"set_verbose", "is a node setting: log.level"},
+    Elsewhere{"context_window_fallbacks", "is not imported: a request that is too long is not sent elsewhere"},
+    Elsewhere{"content_policy_fallbacks", "is not imported: a rejected request is not sent elsewhere"},
 };
 
 std::string_view WhyNotTaken(std::string_view name) {
@@ -38,7 +38,7 @@ std::string_view WhyNotTaken(std::string_view name) {
       return e.why;
     }
   }
-  return "is not taken";
+  return "is not imported";
 }
 
 // The groups that `names` lead to, as indexes. A single name counts as a list.
@@ -47,7 +47,7 @@ std::vector<size_t> FallbacksOf(const Json& names, const std::string& field, Dra
   for (const Json& name : names.is_array() ? names : Json::array({names})) {
     const auto fallback = draft.group_at.find(name.is_string() ? name.get<std::string>() : "");
     if (fallback == draft.group_at.end()) {
-      draft.Say(field, "names " + name.dump() + ", which is no model_name");
+      draft.Say(field, "names " + name.dump() + ", which is not a model_name");
     } else {
       found.push_back(fallback->second);
     }
@@ -76,7 +76,7 @@ void AddFallbacks(const std::vector<size_t>& fallbacks, const std::vector<Group>
 // [{"gpt-4o": ["claude", "gemini"]}, {"*": ["claude"]}]. "*" stands for each model_name without an entry of its own.
 void ReadFallbacks(const Json& list, const std::string& field, Draft& draft) {
   if (!list.is_array() && !list.is_null()) {
-    draft.Say(field, "is not taken: it is no list");
+    draft.Say(field, "is not imported: it is not a list");
     return;
   }
   const std::vector<Group> before = draft.groups;
@@ -85,7 +85,7 @@ void ReadFallbacks(const Json& list, const std::string& field, Draft& draft) {
   for (size_t i = 0; i < list.size(); ++i) {
     const std::string at = field + "[" + std::to_string(i) + "]";
     if (!list[i].is_object()) {
-      draft.Say(at, "is not taken: it is no object");
+      draft.Say(at, "is not imported: it is not an object");
       continue;
     }
     for (const auto& [name, fallbacks] : list[i].items()) {
@@ -95,7 +95,7 @@ void ReadFallbacks(const Json& list, const std::string& field, Draft& draft) {
         named.insert(name);
         AddFallbacks(FallbacksOf(fallbacks, at, draft), before, *group);
       } else {
-        draft.Say(at, "is not taken: \"" + name + "\" is no model_name");
+        draft.Say(at, "is not imported: \"" + name + "\" is not a model_name");
       }
     }
   }
@@ -119,7 +119,7 @@ void ReadAliases(const Json& aliases, const std::string& field, Draft& draft) {
     const Json& meant = value.is_object() ? Get(value, "model") : value;
     const Group* const group = meant.is_string() ? draft.FindGroup(meant.get<std::string>()) : nullptr;
     if (group == nullptr) {
-      draft.Say(absl::StrCat(field, ".", name), "is not taken: it leads to no model_name");
+      draft.Say(absl::StrCat(field, ".", name), "is not imported: it refers to no model_name");
     } else {
       draft.AddGroup({name, absl::StrCat(field, ".", name), std::vector<Target>(group->targets)});
     }
@@ -142,7 +142,7 @@ void ReadStrategy(const Json& value, const std::string& field, Draft& draft) {
   } else if (strategy == "cost-based-routing") {
     draft.strategy = "cost";
   } else if (strategy != "simple-shuffle") {
-    draft.Say(field, "is taken as weighted: there is no " + value.dump() + " here");
+    draft.Say(field, "is imported as weighted: there is no " + value.dump() + " here");
   }
 }
 
@@ -178,11 +178,11 @@ void ReadBudget(const Json& settings, const std::string& field, Draft& draft) {
     return;
   }
   if (!budget.is_number()) {
-    draft.Say(field, "is not taken: it is no number");
+    draft.Say(field, "is not imported: it is not a number");
   } else if (budget.get<double>() <= 0) {
-    draft.Say(field, "is " + budget.dump() + ", which LiteLLM takes for no budget: there is none here either");
+    draft.Say(field, "is " + budget.dump() + ", which LiteLLM treats as no budget: there is none here either");
   } else if (period.empty()) {
-    draft.Say(field, "is not taken: budgets are for an hour, a day, a week or a month");
+    draft.Say(field, "is not imported: budgets are for an hour, a day, a week or a month");
   } else {
     draft.Add("Budget", "path:/@" + std::string(period), Json{{"limit_usd", budget}});
   }

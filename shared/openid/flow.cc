@@ -42,7 +42,7 @@ absl::Status CheckEndpoint(std::string_view name, std::string_view url) {
                   (at->host.starts_with("127.") && at->host.find_first_not_of("0123456789.") == std::string::npos));
   return at.ok() && (at->tls || loopback)
              ? absl::OkStatus()
-             : InvalidArgument("the issuer's " + std::string(name) + " is no https address");
+             : InvalidArgument("the issuer's " + std::string(name) + " is not an https URL");
 }
 
 // What the provider says, as far as it can be shown.
@@ -137,7 +137,7 @@ absl::StatusOr<Tokens> ParseTokens(int status, std::string_view body) {
   const std::string reason = Reason(answer);
   return Unauthenticated("the issuer gave no token: " +
                          (!reason.empty() ? reason
-                          : status == 200 ? "the answer has no id_token; the scopes must include openid"
+                          : status == 200 ? "the response has no id_token; the scopes must include openid"
                                           : "status " + std::to_string(status)));
 }
 

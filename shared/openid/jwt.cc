@@ -77,7 +77,7 @@ absl::Status Wrong(std::string_view what) {
 absl::Status CheckTimes(const Json& claims, int64_t now_s) {
   const std::optional<int64_t> expires = TimeOf(claims, "exp");
   if (!expires.has_value() || now_s >= *expires + kSkewSeconds) {
-    return Wrong(expires.has_value() ? "has expired; sign in again" : "has no time at which it ends");
+    return Wrong(expires.has_value() ? "has expired; sign in again" : "has no expiry time");
   }
   for (const char* const name : {"nbf", "iat"}) {
     if (TimeOf(claims, name).value_or(0) > now_s + kSkewSeconds) {
@@ -89,7 +89,7 @@ absl::Status CheckTimes(const Json& claims, int64_t now_s) {
 
 absl::Status CheckClaims(const Json& claims, const Expected& expected) {
   if (TextOf(claims, "iss") != expected.issuer) {
-    return Wrong("is of another issuer than " + expected.issuer);
+    return Wrong("has an issuer other than " + expected.issuer);
   }
   const auto found = claims.find("aud");
   const std::vector<std::string> audiences = found == claims.end() ? std::vector<std::string>() : TextsOf(*found);
@@ -97,7 +97,7 @@ absl::Status CheckClaims(const Json& claims, const Expected& expected) {
     return std::find(expected.audiences.begin(), expected.audiences.end(), one) != expected.audiences.end();
   };
   if (audiences.size() > kAudiencesMax || std::none_of(audiences.begin(), audiences.end(), is_ours)) {
-    return Wrong("was made for another application");
+    return Wrong("was issued for another audience");
   }
   if (!expected.nonce.empty() && TextOf(claims, "nonce") != expected.nonce) {
     return Wrong("belongs to another sign-in");
@@ -124,8 +124,7 @@ class Checker {
         return absl::OkStatus();
       }
     }
-    return known ? Wrong("has a signature that is not its issuer's")
-                 : NotFound("the token is signed with an unknown key");
+    return known ? Wrong("has an invalid signature") : NotFound("the token is signed with an unknown key");
   }
 
   static absl::StatusOr<KeySet> Parse(std::string_view json) {
@@ -187,14 +186,14 @@ bool LooksLikeToken(std::string_view text) {
 
 absl::StatusOr<Claims> Verify(std::string_view token, const KeySet& keys, const Expected& expected) {
   if (token.size() > kTokenBytesMax || !LooksLikeToken(token)) {
-    return Wrong(token.size() > kTokenBytesMax ? "is too long" : "has not the form of a JSON web token");
+    return Wrong(token.size() > kTokenBytesMax ? "is too long" : "is not a valid JWT");
   }
   const size_t first = token.find('.');
   const size_t last = token.rfind('.');
   const Json header = ParseObject(crypto::Base64UrlDecode(token.substr(0, first)).value_or(""));
   const std::string signature = crypto::Base64UrlDecode(token.substr(last + 1)).value_or("");
   if (header.contains("crit")) {
-    return Wrong("asks for an extension that is unknown here");
+    return Wrong("requires an unsupported extension");
   }
   AURORA_RETURN_IF_ERROR(Checker::CheckSignature(keys, header, token.substr(0, last), signature));
   auto claims = std::make_shared<const Json>(

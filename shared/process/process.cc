@@ -62,7 +62,7 @@ int Run(const Description& description, int argc, char** argv,
   app.add_option("--config", load.config_path,
                  "Settings file (else AURORA_CONFIG, else /etc/aurora/aurora.toml if present)");
   app.add_flag("--check-config", check, "Validate the settings and exit");
-  app.add_flag("--print-config", print, "Print the settings in force, secrets hidden, and exit");
+  app.add_flag("--print-config", print, "Print the effective settings, secrets hidden, and exit");
   app.set_version_flag("--version", name + " " + std::string(description.version));
   if (const int code = ParseArguments(app, argc, argv); code != kGoOn) {
     return code == 0 ? 0 : 2;

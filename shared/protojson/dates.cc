@@ -47,7 +47,7 @@ absl::StatusOr<std::optional<int64_t>> ReadDay(std::string_view text) {
   const CivilDate american{parts[2], parts[0], parts[1]};  // 12/31/2026
   const bool slashes = sign == '/' && !year_first;
   if (date.year < 1970 || (!Exists(date) && !(slashes && Exists(american)))) {
-    return InvalidArgument("\"" + std::string(text) + "\" is no date, want such as 2026-12-31");
+    return InvalidArgument("\"" + std::string(text) + "\" is not a date, want such as 2026-12-31");
   }
   if (slashes && Exists(date) && Exists(american) && date != american) {
     return InvalidArgument("\"" + std::string(text) + "\" can mean " + IsoOf(date) + " or " + IsoOf(american) +

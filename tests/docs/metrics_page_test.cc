@@ -21,13 +21,13 @@ namespace {
 
 constexpr std::string_view kHead = R"(# Metrics
 
-Made from what the collectors of both processes hand to Prometheus. Do not edit: a test compares. To write it anew:
+Generated from the collectors of both processes. Do not edit: a test compares. To regenerate it:
 
 ```
 tools/build dev metrics_page_test && AURORA_REWRITE=1 build/dev/tests/metrics_page_test
 ```
 
-`GET /metrics` answers in Prometheus's text format 0.0.4, without a token, over plain HTTP. Scrape both ports of every
+`GET /metrics` returns the Prometheus text format 0.0.4, without a token, over plain HTTP. Scrape both ports of every
 node ([alerts](runbooks/README.md), [dashboards](kubernetes.md#dashboards)).
 
 - A *counter* starts at 0 with its process. A *histogram* `NAME` is the series `NAME_bucket{le}`, `NAME_sum` and

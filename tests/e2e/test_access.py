@@ -53,7 +53,7 @@ def test_a_token_works_on_every_node_with_the_rights_of_its_role(nodes: list[Mem
         assert (told["name"], told["role"], told["rights"]) == ("eyes", "viewer", ["read"])
         assert status(node, viewer) == 200
         refused = as_token(node, viewer, "keys", "create", "--name", "x")
-        assert refused.returncode == 4 and 'needs the right "write"' in refused.stderr, refused.stderr
+        assert refused.returncode == 4 and 'needs the permission "write"' in refused.stderr, refused.stderr
         refused = as_token(node, operator, "tokens", "create", "--name", "me", "--role", "admin")
         assert refused.returncode == 4 and "role admin" in refused.stderr, refused.stderr
         assert as_token(node, operator, "sync", "verify").returncode == 0

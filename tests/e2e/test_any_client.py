@@ -349,7 +349,7 @@ def test_a_picture_arrives(client: AnyClient, provider: str) -> None:
 
 def test_a_document_arrives_or_is_refused(client: AnyClient, provider: str) -> None:
     if provider == "cohere":  # its models read none
-        with pytest.raises(Exception, match="reads only text and images"):
+        with pytest.raises(Exception, match="supports only text and image input"):
             client.document(model_of(provider))
     else:
         assert client.document(model_of(provider)) == PDF_TEXT

@@ -84,5 +84,5 @@ def test_a_log_that_was_tampered_with_is_noticed(trio: Cluster) -> None:
     def found() -> bool:
         done = ctl(asked, "audit", "verify", form="table")
         return (done.returncode == 1 and f"{NAMES[2]}: entry {last - 1} was changed" in done.stderr
-                and f"{NAMES[2]}: entry {last} was cut off" in done.stderr)
+                and f"{NAMES[2]}: entry {last} was truncated" in done.stderr)
     until(found, "verify names the node and both entries", 60)

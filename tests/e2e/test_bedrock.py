@@ -92,7 +92,7 @@ def test_an_error_has_its_class(client: Client) -> None:
         client.chat("bedrock/demo-fail-500")
 
 
-@pytest.mark.parametrize("model,why", [("demo-cut", "broke off"), ("demo-exception", "lost on purpose")])
+@pytest.mark.parametrize("model,why", [("demo-cut", "incomplete"), ("demo-exception", "lost on purpose")])
 def test_a_stream_that_does_not_end_well_is_an_error(node: Node, secret: str, model: str, why: str) -> None:
     with pytest.raises(openai.APIError, match=why):
         OpenAiChat(node.url, secret).stream(f"bedrock/{model}")

@@ -53,7 +53,7 @@ def test_a_token_has_the_rights_and_limits_of_its_group_s_key(pair: tuple[Node, 
         return list(json.loads(node.ctl("status", check=False).stdout)["warnings"])
 
     missing = (
-        'server.jwt.keys: search=search team: no usable API key "search team" is here, so these tokens are refused'
+        'server.jwt.keys: search=search team: no usable API key "search team" is here, so these tokens are rejected'
     )
     assert missing in warnings()
     made = node.ctl("keys", "create", "--name", "search team", "--user-path", "/search", "--models", "demo/demo")

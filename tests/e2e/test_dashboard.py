@@ -134,7 +134,7 @@ def test_the_cluster_page_sorts_filters_groups_and_keeps_it_in_its_address(brows
     browser.see(row("n2"))
     assert names() == ["n2"]
     browser.fill("input[type=search]", "nothing like it")
-    browser.see("text=No node fits")
+    browser.see("text=No matching nodes")
     browser.fill("input[type=search]", "")
     browser.select("select[aria-label=Group]", "region")
     browser.see("tr.group:has-text('3 of 3 healthy')")
@@ -154,7 +154,7 @@ def test_the_cluster_page_sorts_filters_groups_and_keeps_it_in_its_address(brows
 def test_switching_over_and_draining_wait_for_the_typed_name(browser, balanced, trio):
     sign_in(browser, balanced.url, trio.nodes[0].token, "cluster?node=n2")
     browser.click("dialog.drawer >> text=/^Drain…/")
-    browser.see("dialog >> text=Type n2 to go on")
+    browser.see("dialog >> text=Type n2 to confirm")
     look(browser, "drain")
     assert browser.call("isDisabled", "dialog button[type=submit]")
     browser.fill("dialog input", "n3")
@@ -398,7 +398,7 @@ def test_a_refusal_an_error_and_nothing_at_all_are_said_in_words(browser, balanc
         return {"url": url, "status": status, "contentType": "application/json",
                 "body": json.dumps({"error": {"type": "x", "message": message, "param": None, "code": code}})}
     for status, code, message, words in ((403, "permission_denied", "not for you", "You may not see this"),
-                                         (500, "internal", "a bug", "The node could not answer"),
+                                         (500, "internal", "a bug", "The node returned an error"),
                                          (501, "not_implemented", "", "Not available on this version")):
         browser.send(fulfil=error(status, code, message))
         browser.goto(f"{balanced.url}/admin/dashboard/cluster")

@@ -98,12 +98,12 @@ def test_a_join_token_and_a_gossip_key_live_and_end(browser: Browser, entry: Bal
     assert sealed.rest(sealed.nodes[0], "PUT", "providers/sealed?wait=all", provider).status == 201
     sign_in(browser, entry.url, sealed.nodes[0].token, "joining")
     browser.click("text=Add a node…")
-    browser.click("text=Make a token")
+    browser.click("text=Create a token")
     browser.see("[data-testid=join]")
     browser.click("text=Done")
     browser.click("li[data-token]:has-text('Can be used') >> text=Revoke…")
     confirm(browser, "revoke")
-    browser.see("text=Nobody joins with it any more")
+    browser.see("text=No node can join with it now")
     browser.click("text=Close >> nth=-1")
     browser.see("li[data-token]:has-text('Revoked')")
 
@@ -124,7 +124,7 @@ def test_a_join_token_and_a_gossip_key_live_and_end(browser: Browser, entry: Bal
     look(browser, "joining")
     browser.click(f"[aria-label='Use {new}']")
     confirm(browser, new)
-    browser.see("text=Gossip is sealed with it from now on")
+    browser.see("text=Gossip is now encrypted with it")
     browser.click("dialog button.primary")
     browser.see(f"[data-gossip-key='{new}'] >> text=In use")
     browser.click(f"[aria-label='Remove {old}']")
@@ -133,8 +133,8 @@ def test_a_join_token_and_a_gossip_key_live_and_end(browser: Browser, entry: Bal
     browser.click("dialog button.primary")
     browser.gone(f"[data-gossip-key='{old}']")
     assert sealed.status(sealed.nodes[1])["healthy_count"] == 3
-    browser.click("text=Encrypt anew")
-    browser.see("text=The keys of 1 provider are encrypted with the key of now")
+    browser.click("button:has-text('Re-encrypt')")
+    browser.see("text=The keys of 1 provider are encrypted with the current key")
     quiet(browser)
 
 
@@ -184,7 +184,7 @@ def test_past_costs_are_computed_anew_on_every_node(browser: Browser, entry: Bal
     price["effective_from"] = "2020-01-01T00:00:00Z"
     assert sealed.rest(sealed.nodes[0], "POST", "model-pricing?wait=all", price).status == 201
     sign_in(browser, entry.url, sealed.nodes[0].token, "policy?kind=model-pricing")
-    browser.click("text=Compute anew")
+    browser.click("text=Recalculate costs")
     browser.see("text=/3 of [0-9]+ requests have another cost now/")
     assert "$0.00 became" not in browser.text("main")  # they had no price before
     look(browser, "reprice")

@@ -56,7 +56,7 @@ def test_requests_are_narrowed_to_a_node_and_a_time(browser: Browser, balanced: 
     browser.select("select[aria-label=Range]", "own")
     browser.fill("input[name=until]", "2020-01-01T09:00")
     browser.click("form.times button")
-    browser.see("text=No request fits")
+    browser.see("text=No matching requests")
     assert browser.evaluate("new URLSearchParams(location.search).get('until')") == "2020-01-01T00:00:00.000Z"
     browser.call("reload")
     assert browser.call("inputValue", "input[name=until]") == "2020-01-01T09:00"
@@ -94,7 +94,7 @@ def test_accessible(browser: Browser, balanced: Balancer, trio: Cluster, width: 
 def test_a_new_node_gets_its_variables_and_a_token(browser: Browser, balanced: Balancer, trio: Cluster) -> None:
     sign_in(browser, balanced.url, trio.nodes[0].token)
     browser.click("text=Add a node…")
-    browser.click("text=Make a token")
+    browser.click("text=Create a token")
     lines = dict(line.split("=", 1) for line in browser.text("[data-testid=join]").splitlines())
     assert lines["CLUSTER_NODE_ID"] == "n4" and f"{trio.nodes[0].host}:7946" in lines["CLUSTER_SEED_NODES"]
 
@@ -111,13 +111,13 @@ def test_a_node_that_does_not_answer_is_named(browser: Browser, own: Cluster) ->
     balancer = balancer_of(own.nodes[:2])
     try:
         sign_in(browser, balancer.url, own.nodes[0].token, "overview?refresh=5")
-        browser.see("text=/Without (an answer of )?n3/")
+        browser.see("text=/(Without|No response from) n3/")
         browser.goto(f"{balancer.url}/admin/dashboard/cluster?refresh=2")
         browser.see("tr[data-node=n3] >> text=Failed", 30)
         browser.click("tr[data-node=n3] button.link")
         browser.click("dialog >> text=Remove…")
         browser.fill("dialog input", "n3")
         browser.click("dialog button[type=submit]")
-        browser.see("text=n3 is no member any more")
+        browser.see("text=n3 is no longer a member")
     finally:
         balancer.stop()

@@ -83,14 +83,14 @@ def test_kept_texts_are_shown_as_text_to_those_who_may_read_them(browser: Browse
     logged(shared, "user_path=/kept", 1)
     until(lambda: rest(shared, "POST", "explain", {"request_id": request})["answer_text"], "the texts are kept", 20)
     visit(browser, shared, f"requests?id={request}")
-    assert text in browser.text("[aria-label='What was asked'] pre")
-    assert "<b>bold</b>" in browser.text("[aria-label='What was answered'] pre")
+    assert text in browser.text("[aria-label='Prompt'] pre")
+    assert "<b>bold</b>" in browser.text("[aria-label='Response'] pre")
     assert browser.count("dialog b, dialog img") == 0
     look(browser, "kept-texts")
     quiet(browser)
     viewer = rest(shared, "POST", "admin-tokens?wait=all", {"name": "looks", "role": "viewer"})["value"]
     sign_in(browser, f"http://{shared.host}:7949", viewer, f"requests?id={request}")
-    browser.see("[aria-label='What was asked'] >> text=may not read it")
+    browser.see("[aria-label='Prompt'] >> text=may not read it")
     assert "bold" not in browser.text("dialog")
     quiet(browser)
 
@@ -158,7 +158,7 @@ def test_a_file_that_is_cut_or_lacks_a_node_says_so(browser: Browser, shared: No
     browser.send(fulfil={"url": "**/audit/log?page_size=1000*", "json": page})
     file, rows = saved(browser, "changes")
     assert (file, len(rows)) == ("aurora-changes-incomplete.csv", 10_000)
-    browser.see("text=/cut after the latest 10,000 entries.* n9 did not answer/")
+    browser.see("text=/cut after the latest 10,000 entries.* n9 did not respond/")
     quiet(browser)
 
 
@@ -171,7 +171,7 @@ def test_older_changes_come_on_demand_and_a_time_narrows_them(browser: Browser, 
     rest(shared, "POST", "apply", {"documents": [{"kind": "Alias", "name": f"a{i}", "spec": spec} for i in range(200)]})
     visit(browser, shared, "changes?q=oldest")
     browser.see("text=Only the latest 200 are searched")
-    browser.see("text=Nothing fits")
+    browser.see("text=No matches")
     browser.click("text=Load older changes")
     browser.see("ol.cards li:has-text('Alias oldest')")
     browser.gone("text=Load older changes")

@@ -39,12 +39,12 @@ def test_the_rule_that_refuses_is_named_to_the_operator_and_to_the_client(shared
         "provider": "demo",
         "model": "demo",
         "place": 0,
-        "reason": "the key may not use it: its denied_models name it",
+        "reason": "the key may not use it: the model is in its denied_models",
     }
     answer = shared.chat(secret)
     assert (
         answer.json()["error"]["message"]
-        == "This API key may not use the model 'demo/demo': its denied_models name it."
+        == "This API key may not use the model 'demo/demo': the model is in its denied_models."
     )
     assert told["result"] == "refused: " + answer.json()["error"]["message"]
 

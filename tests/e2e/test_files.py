@@ -128,7 +128,7 @@ def test_diff_apply_and_status_warn_of_the_same_rows(node: Node) -> None:
         {"kind": "RateLimit", "name": "path:/nobody", "spec": {"requests_per_minute": 1}},
     ]
     told = {
-        "Alias shut": 'the model override "demo/demo" closes it to everybody',
+        "Alias shut": 'the model override "demo/demo" denies it to all keys',
         "Pricing dmeo/demo": "did you mean demo?",
         "Budget key:nokey@day": 'no API key "nokey" is here',
         "RateLimit path:/nobody": "no API key has the user path /nobody",
@@ -175,7 +175,7 @@ general_settings:
     path.write_bytes(config.replace("\n", "\r\n").encode(encoding))
     shown = ctl(shared, "import", "litellm", str(path))
     assert shown.returncode == 0 and 'api_key: "env:UPSTREAM_KEY"' in shown.stdout
-    assert f"{path} line 7: model_list[0].litellm_params.tpm: is not taken" in shown.stderr
+    assert f"{path} line 7: model_list[0].litellm_params.tpm: is not imported" in shown.stderr
     assert "sk-1234" not in shown.stdout + shown.stderr
     done = ctl(shared, "import", "litellm", str(path), "--apply", UPSTREAM_KEY="sk-u")
     assert done.returncode == 0, done.stderr

@@ -58,7 +58,7 @@ def test_the_share_of_a_node_outlasts_the_node(trio: Cluster) -> None:
         return first.ctl("nodes", "remove", NAMES[2], check=False).returncode == 0
     until(removed, "the node is removed", 60)
     for node in trio.nodes[:2]:
-        until(lambda node=node: "it is no member any more" in summary(node)[2], "the node is no member any more", 30)
+        until(lambda node=node: "it is no longer a member" in summary(node)[2], "the node is no member any more", 30)
         assert summary(node)[0] == {"red": 6}
 
 

@@ -164,7 +164,7 @@ def test_a_role_page_that_does_not_match_is_rewritten_and_traffic_goes_on(node, 
             f.write(struct.pack("<Q", 0xDEADBEEF))
         until(lambda: metric(node.dataplane_ops, "aurora_role_page_valid") == 0, "the data plane counts it as absent")
         until(lambda: metric(node.dataplane_ops, "aurora_role_page_problems_total") == 1, "and once")
-        until(lambda: "the role page counts as absent" in node.log("dataplane"), "the log tells it")
+        until(lambda: "the role page is invalid" in node.log("dataplane"), "the log tells it")
         before = traffic.ok
         until(lambda: traffic.ok > before + 50, "traffic goes on")
         node.spawn("controlplane")

@@ -74,7 +74,7 @@ def test_the_job_in_the_command_line_alone(trio: Cluster) -> None:
     assert [row["MAX"] for row in table(shell.run("usage limits --key ads"))] == ["50.00"]
     [failed] = table(shell.run("requests list --errors --key ads"))
     assert failed["ERROR"] == "server_error: The demo provider fails on purpose."
-    assert "provider acme was asked" in shell.run(f"requests get {failed['REQUEST']}")
+    assert "provider acme was called" in shell.run(f"requests get {failed['REQUEST']}")
     shell.run("keys revoke ads")
     assert [node.models(secret[1]).status for node in trio.nodes] == [401] * 3
 
@@ -88,7 +88,7 @@ def test_the_job_in_the_dashboard_alone(browser: Browser, balanced: Balancer, tr
     browser.click("nav >> text=Providers")
     browser.click("text=Add a provider…")
     fill("Name", "bolt")
-    fill("Address", f"http://{trio.nodes[0].host}:9400/v1")
+    fill("Base URL", f"http://{trio.nodes[0].host}:9400/v1")
     fill("API key", "sk-of-bolt")
     fill("Models", MODELS)
     look(browser, "job-provider")
@@ -96,7 +96,7 @@ def test_the_job_in_the_dashboard_alone(browser: Browser, balanced: Balancer, tr
     browser.see("dialog >> text=Enforced on 3 of 3 nodes")
     browser.click("text=Done")
     browser.click("li[data-provider=bolt] >> text=Test")
-    browser.see("li[data-provider=bolt] >> text=It answers")
+    browser.see("li[data-provider=bolt] >> text=It responds")
     look(browser, "job-tested")
 
     browser.click("nav >> text=API keys")
@@ -114,7 +114,7 @@ def test_the_job_in_the_dashboard_alone(browser: Browser, balanced: Balancer, tr
         browser.see("text=Why it failed" if "fail" in model else "button:text-is('Send')")
     browser.click("text=Why it failed")
     browser.see("dialog >> text=/It failed: provider bolt was asked/")
-    browser.see("dialog >> text=The provider had trouble of its own")
+    browser.see("dialog >> text=The provider returned a server error")
     look(browser, "job-failed")
     browser.press("Escape")
 
@@ -184,7 +184,7 @@ def test_every_page_works_on_a_phone_while_a_node_does_not_answer(browser: Brows
             browser.see(f"h1:text-is('{label}')")
             browser.see(f"main >> {content}", 30)
             if label in OF_ALL_NODES:
-                browser.see("text=/Without (an answer of )?n3/")
+                browser.see("text=/(Without|No response from) n3/")
             browser.gone(".skeleton")
             assert not browser.call("isVisible", ".tone-bad[role=alert]"), browser.text("main")
             look(browser, f"phone-{label.lower().replace(' ', '-')}")

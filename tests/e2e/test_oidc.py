@@ -79,7 +79,7 @@ def test_nobody_gets_in_without_a_role_or_with_the_answer_to_another_browser(pai
     assert status == 403 and "has no role here" in page, page
     assert session_of(node, carol)["signed_in"] is False
     stolen = Person("carol").open(f"{provider.callback}?code=x&state=y")
-    assert stolen[0] == 401 and "this browser has not begun it" in stolen[2]
+    assert stolen[0] == 401 and "this browser did not start it" in stolen[2]
 
 
 def ctl(node: Member, home: Path, *args: str) -> subprocess.CompletedProcess[str]:

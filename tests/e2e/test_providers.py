@@ -89,7 +89,7 @@ def test_a_provider_is_tested_with_each_key_and_a_silent_one_keeps_nobody_waitin
         assert (good["id"], good["problem"], good["models"]) == ("a", "", 1)
         assert bad["id"] == "b" and "401" in bad["problem"] and "bad" not in bad["problem"]
         store("mute", {"a": "silent"})
-        assert tested("mute")[0]["problem"] == "it has not answered within 4.5 s"
+        assert tested("mute")[0]["problem"] == "no response within 4.5 s"
         assert node.ctl("providers", "test", "nobody", check=False).returncode == 5
     finally:
         provider.stop()

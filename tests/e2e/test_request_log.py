@@ -44,7 +44,7 @@ def test_a_request_that_fell_back_names_the_target_that_failed(shared: Node) -> 
     assert (row["outcome"], row["attempts"]) == ("success", 2)
     assert row["error"] == "Failed before: demo/demo-fail-500 (server error)"
     told = shown(shared, "table", "requests", "get", row["request_id"])
-    assert "provider demo-anthropic was asked in the last of 2 attempts: success" in told
+    assert "provider demo-anthropic was called in the last of 2 attempts: success" in told
     assert sheet(shared, "requests", "list", "--key", key_id, "--errors") == []
 
 

@@ -82,7 +82,7 @@ def test_an_alias_asks_the_cheapest_or_the_fastest_of_its_targets(provider: Prov
         assert seen["slow"] <= 1 and seen["fast"] >= 19, seen  # each is asked once to find out
         with open(f"{node.dir}/request.json", "w", encoding="utf-8") as file:
             file.write('{"model":"latency","messages":[]}')
-        assert "its answers begin after" in node.ctl("explain", "--as", "e2e", "-f", file.name).stdout
+        assert "its time to first byte is" in node.ctl("explain", "--as", "e2e", "-f", file.name).stdout
     finally:
         node.stop()
 

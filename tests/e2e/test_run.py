@@ -7,8 +7,10 @@ import json
 import os
 import re
 import signal
+import socket
 import subprocess
 import tempfile
+import urllib.request
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -21,8 +23,8 @@ SERVING = re.compile(r"aurora: serving on (http://\S+/v1)  key: (sk_aur_\S+)\n")
 class Gateway:
     """One `aurora run` whose user has an empty home."""
 
-    def __init__(self, home: str, *flags: str, **variables: str) -> None:
-        self.host = free_address()
+    def __init__(self, home: str, *flags: str, host: str = "", **variables: str) -> None:
+        self.host = host or free_address()
         self.environment = {"PATH": os.environ["PATH"], "HOME": home, **variables}
         self.errors = Path(home, "errors")
         with self.errors.open("ab") as errors:
@@ -38,7 +40,7 @@ class Gateway:
             )
 
     def serving(self) -> tuple[str, str]:
-        """URL and key of the one line that it prints."""
+        """URL and key of the first line that it prints."""
         assert self.process.stdout is not None
         line = self.process.stdout.readline()
         said = SERVING.fullmatch(line)
@@ -112,6 +114,32 @@ def test_the_first_curl_is_answered_and_ctrl_c_ends_every_process(run: Callable[
     assert not [pid for pid in children.values() if os.path.exists(f"/proc/{pid}")]
 
 
+def test_a_newcomer_finds_the_dashboard_and_sees_spend(run: Callable[..., Gateway], home: str) -> None:
+    gateway = run("--demo")
+    url, key = gateway.serving()
+    assert gateway.process.stdout is not None
+    dashboard = f"http://{gateway.host}:7949/admin/dashboard/"
+    token = f"{home}/.local/state/aurora/master.key"
+    assert gateway.process.stdout.readline() == f"aurora: dashboard on {dashboard}  token: in {token}\n"
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{gateway.host}:7949/") as page:
+        assert page.url == dashboard
+    assert answers(url, key)
+    until(lambda: re.search(r'"cost_nano_usd": [1-9]', json.dumps(gateway.ctl("usage", "summary"))), "there is spend")
+
+
+def test_default_ports_that_are_in_use_do_not_stop_the_start(run: Callable[..., Gateway]) -> None:
+    host = free_address()
+    with contextlib.ExitStack() as taken:
+        for port in (7948, 7949, 9091, 9092, 9400):
+            taken.enter_context(socket.create_server((host, port)))
+        gateway = run("--demo", host=host)
+        assert answers(*gateway.serving())
+        assert gateway.ctl("debug", "exchanges")["exchanges"] is not None, "the control plane finds the data plane"
+        assert f"port 9091 is in use, so metrics.dataplane_listen is {host}:" in gateway.errors.read_text()
+        chosen = run("--state-dir", "other", AURORA_METRICS_DATAPLANE_LISTEN=f"{host}:9091")
+        assert chosen.process.wait(30) == 2, "a port that the user chose is not replaced"
+
+
 @pytest.mark.parametrize("word", ["dataplane", "controlplane", "demo-provider"])
 def test_a_process_that_dies_is_started_again(run: Callable[..., Gateway], word: str) -> None:
     gateway = run("--demo")
@@ -176,7 +204,7 @@ def test_a_second_gateway_on_the_same_state_is_refused(run: Callable[..., Gatewa
     ("words", "said"),
     [
         (["rnu"], 'no command "rnu"'),
-        (["run", "--listen", "here"], '--listen: "here" is no address'),
+        (["run", "--listen", "here"], '--listen: "here" is not an address'),
         (["run", "--config", "/nowhere.toml"], "/nowhere.toml"),
         (["run", "--state-dir", "/dev/null/x"], "choose another directory"),
         (["run", "--state-dir", "/tmp/" + "x" * 100], "choose a shorter --state-dir"),

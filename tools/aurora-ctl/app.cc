@@ -16,6 +16,7 @@
 #include "tools/aurora-ctl/flags.h"
 #include "tools/aurora-ctl/mistakes.h"
 #include "tools/aurora-ctl/kinds.h"
+#include "tools/aurora-ctl/reference.h"
 #include "tools/aurora-ctl/set.h"
 
 #ifndef AURORA_VERSION
@@ -76,17 +77,17 @@ class Builder {
       : app_(app), f_(flags), action_(action), globals_(globals) {}
 
   void All() {
-    CLI::App* status = Leaf(&app_, "status", "this node: version, data plane, revisions, reasons",
+    CLI::App* status = Leaf(&app_, "status", "Show the node's version, data plane, revisions and health",
                             [this](Session& s) { return StatusCommand(s, f_.watch); });
-    Watched(status, "--watch,-w", "again and again");
+    Watched(status, "--watch,-w", "Refresh continuously");
     Keys();
     AddAccess(app_, action_);
     CLI::App* providers = Entity(schema::kProvider);
-    Leaf(providers, "status", "which ones work, as this node finds them", ProvidersStatus);
-    WithName(Leaf(providers, "test", "ask one for its models with each key",
+    Leaf(providers, "status", "Show provider health as seen by this node", ProvidersStatus);
+    WithName(Leaf(providers, "test", "Test each of a provider's keys by listing its models",
                   [this](Session& s) { return ProvidersTest(s, f_.id); }));
-    AddWriteFlags(Leaf(providers, "reseal", "seal stored credentials with the encryption key of now",
-                       [this](Session& s) { return ProvidersReseal(s, f_.write); }),
+    AddWriteFlags(Leaf(providers, "reseal", "Re-encrypt stored credentials with the current encryption key",
+                       [this](Session& s) { return ProvidersReseal(s, f_.write); })->alias("reencrypt"),
                   f_.write);
     Entity(schema::kModel);
     Entity(schema::kAlias);
@@ -94,13 +95,14 @@ class Builder {
     for (const schema::KindNames& names : schema::kShared) {
       CLI::App* group = Entity(names.kind);
       if (names.kind == schema::kWorkflow) {
-        CLI::App* test = Leaf(group, "test", "which workflow applies to a request, and what it would do",
+        CLI::App* test = Leaf(group, "test", "Show which workflow applies to a request, and its effect",
                               [this](Session& s) { return WorkflowTest(s, f_.tested); });
-        test->add_option("-f,--file", f_.tested.file, "the request's JSON body, - = stdin")->required();
-        test->add_option("--path", f_.tested.path, "where the client sends it")->capture_default_str();
-        test->add_option("--user-path", f_.tested.user_path, "of the client's key");
-        test->add_option("--provider", f_.tested.provider, "of the model; needed if its name does not begin with it");
-        AddWriteFlags(WithId(Leaf(group, "deactivate", "leave its scope without one",
+        test->add_option("-f,--file", f_.tested.file, "JSON request body; - for stdin")->required();
+        test->add_option("--path", f_.tested.path, "Request path")->capture_default_str();
+        test->add_option("--user-path", f_.tested.user_path, "User path of the client's key");
+        test->add_option("--provider", f_.tested.provider, "Provider of the model, if the model name does not include "
+                                                           "it");
+        AddWriteFlags(WithId(Leaf(group, "deactivate", "Deactivate a workflow",
                                   [this](Session& s) { return WorkflowDeactivate(s, f_.id, f_.write); })),
                       f_.write);
       }
@@ -134,7 +136,7 @@ class Builder {
   }
 
   void Input(CLI::App* leaf) {
-    leaf->add_option("-f,--file", f_.files, "files or folders with JSON or YAML documents, - = stdin")->required();
+    leaf->add_option("-f,--file", f_.files, "Files or folders with JSON or YAML documents; - for stdin")->required();
   }
 
   void File(CLI::App* leaf) {
@@ -144,51 +146,51 @@ class Builder {
   }
 
   void Files() {
-    File(Leaf(&app_, "apply", "create or replace what a file describes, all of it or nothing",
+    File(Leaf(&app_, "apply", "Create or replace the entities in policy files, atomically",
               [this](Session& s) { return ApplyFiles(s, "", f_.files, f_.apply, f_.write); }));
-    CLI::App* diff = Leaf(&app_, "diff", "what apply would change; exit code 9 if anything",
+    CLI::App* diff = Leaf(&app_, "diff", "Show what apply would change; exit code 9 if there are changes",
                           [this](Session& s) { return DiffFiles(s, f_.files, f_.apply); });
     Input(diff);
     AddApplyFlags(diff, f_.apply, false);
-    Leaf(&app_, "export", "the policy as documents that apply takes, without secrets",
+    Leaf(&app_, "export", "Print the policy as documents for apply, without secrets",
          [this](Session& s) { return Export(s, f_.kinds); })
-        ->add_option("KIND", f_.kinds, "only these, such as Alias");
-    CLI::App* litellm = Leaf(Group("import", "documents from the configuration of another gateway"), "litellm",
-                             "from a LiteLLM proxy's config.yaml, or from its answer to /key/list",
+        ->add_option("KIND", f_.kinds, "Kinds to export, such as Alias");
+    CLI::App* litellm = Leaf(Group("import", "Convert the configuration of another gateway"), "litellm",
+                             "Convert a LiteLLM config.yaml or /key/list response",
                              [this](Session& s) {
                                return ImportLiteLlm(s, f_.file, f_.apply_now, f_.apply, f_.write);
                              });
-    litellm->add_option("CONFIG", f_.file, "- = stdin")->required();
-    litellm->add_flag("--apply", f_.apply_now, "apply the documents instead of printing them");
+    litellm->add_option("CONFIG", f_.file, "File; - for stdin")->required();
+    litellm->add_flag("--apply", f_.apply_now, "Apply the documents instead of printing them");
     AddWriteFlags(litellm, f_.write);
     AddApplyFlags(litellm, f_.apply, true);
   }
 
   void Keys() {
-    CLI::App* keys = Group("keys", "API keys");
-    CLI::App* create = Leaf(keys, "create", "make a key; its value is shown once",
+    CLI::App* keys = Group("keys", "Manage API keys");
+    CLI::App* create = Leaf(keys, "create", "Create a key and print its secret once",
                             [this](Session& s) { return KeysCreate(s, f_.key, f_.write); });
     create->add_option("--name", f_.key.name)->required();
     AddKeyFlags(create, f_.key);
     AddBudgetFlags(create, f_.key);
     AddWriteFlags(create, f_.write);
-    Leaf(keys, "list", "all keys", [](Session& s) { return KeysList(s); });
-    WithId(Leaf(keys, "get", "one key", [this](Session& s) { return KeysGet(s, f_.id); }));
+    Leaf(keys, "list", "List keys", [](Session& s) { return KeysList(s); });
+    WithId(Leaf(keys, "get", "Show a key", [this](Session& s) { return KeysGet(s, f_.id); }));
     CLI::App* update =
-        WithId(Leaf(keys, "update", "change the fields that are named",
+        WithId(Leaf(keys, "update", "Change the given fields of a key",
                     [this](Session& s) { return KeysUpdate(s, f_.id, f_.key, f_.write); }));
     update->add_option("--name", f_.key.name);
     AddKeyFlags(update, f_.key);
     AddWriteFlags(update, f_.write);
     CLI::App* rotate =
-        WithId(Leaf(keys, "rotate", "new secret, old one refused (after --overlap)",
+        WithId(Leaf(keys, "rotate", "Replace the secret; the old one stops working after --overlap",
                     [this](Session& s) { return KeysRotate(s, f_.id, f_.overlap, f_.write); }));
-    rotate->add_option("--overlap", f_.overlap, "keep the old secret this long, such as 60s");
+    rotate->add_option("--overlap", f_.overlap, "Keep the old secret valid this long, such as 60s");
     AddWriteFlags(rotate, f_.write);
-    AddWriteFlags(WithId(Leaf(keys, "deactivate", "refuse the key on every node, for good",
+    AddWriteFlags(WithId(Leaf(keys, "deactivate", "Revoke a key permanently on all nodes",
                               [this](Session& s) { return KeysDeactivate(s, f_.id, f_.write); })->alias("revoke")),
                   f_.write);
-    AddWriteFlags(WithId(Leaf(keys, "delete", "remove the key",
+    AddWriteFlags(WithId(Leaf(keys, "delete", "Delete a key",
                               [this](Session& s) { return KeysDelete(s, f_.id, f_.write); })),
                   f_.write);
   }
@@ -196,100 +198,101 @@ class Builder {
   CLI::App* Entity(std::string_view name) {
     const std::string kind(name);
     CLI::App* app = Group(std::string(schema::InfoOfKind(kind).names.group), std::string(CommandsOf(kind).about));
-    Leaf(app, "list", "all of them", [kind](Session& s) { return EntityList(s, kind); });
-    WithId(Leaf(app, "get", "one of them",
+    Leaf(app, "list", "List all entries", [kind](Session& s) { return EntityList(s, kind); });
+    WithId(Leaf(app, "get", "Show one entry",
                 [this, kind](Session& s) { return EntityGet(s, kind, f_.id); }));
     AddSet(*app, kind, action_);
-    File(Leaf(app, "apply", "create or replace from a file",
+    File(Leaf(app, "apply", "Create or replace entries from files",
               [this, kind](Session& s) { return ApplyFiles(s, kind, f_.files, f_.apply, f_.write); }));
     AddWriteFlags(
-        WithId(Leaf(app, "delete", "remove one",
+        WithId(Leaf(app, "delete", "Delete an entry",
                     [this, kind](Session& s) { return EntityDelete(s, kind, f_.id, f_.write); })),
         f_.write);
     return app;
   }
 
   void Catalog(CLI::App* group) {
-    WithName(Leaf(group, "show", "size, abilities and prices of a model", [this](Session& s) {
+    WithName(Leaf(group, "show", "Show a model's limits, capabilities and prices", [this](Session& s) {
       return CatalogShow(s, f_.id);
     }));
-    CLI::App* import = Leaf(group, "import", "replace the lists of the services in a file", [this](Session& s) {
+    CLI::App* import = Leaf(group, "import", "Replace the model lists of the services in a file", [this](Session& s) {
       return ApplyFiles(s, std::string(schema::kCatalog), {f_.file}, f_.apply, f_.write);
     });
-    import->add_option("FILE", f_.file, "as tools/catalog writes it, - = stdin")->required();
+    import->add_option("FILE", f_.file, "Output of tools/catalog; - for stdin")->required();
     AddWriteFlags(import, f_.write);
   }
 
   void Failover() {
-    CLI::App* failover = Group("failover", "who leads");
-    Watched(Leaf(failover, "status", "who leads, the lease, the voters",
+    CLI::App* failover = Group("failover", "Inspect and transfer leadership");
+    Watched(Leaf(failover, "status", "Show the leader, lease and voters",
                  [this](Session& s) { return Repeat(s, f_.watch, [&s] { return FailoverStatus(s); }); }),
-            "--watch,-w", "again and again");
-    Leaf(failover, "to", "planned switchover to a node; without ID: to the best one",
+            "--watch,-w", "Refresh continuously");
+    Leaf(failover, "to", "Switch over to a node; default: the best candidate",
          [this](Session& s) { return FailoverTo(s, f_.id); })
         ->add_option("ID", f_.id);
-    Leaf(failover, "history", "what happened to leadership, as this node saw it",
+    Leaf(failover, "history", "List the leadership changes seen by this node",
          [](Session& s) { return FailoverHistory(s); });
-    Leaf(failover, "explain", "why a takeover would fail or wait, and the time one costs",
+    Leaf(failover, "explain", "Explain why a failover would fail or wait, and how long it takes",
          [](Session& s) { return FailoverExplain(s); });
-    CLI::App* voters = Group("voters", "who votes on who leads");
-    Leaf(voters, "list", "the places and who is in them", [](Session& s) { return VotersList(s); });
-    Leaf(voters, "add", "two nodes more", [this](Session& s) { return VotersAdd(s, f_.nodes); })
+    CLI::App* voters = Group("voters", "Manage the nodes that elect the leader");
+    Leaf(voters, "list", "List the voters", [](Session& s) { return VotersList(s); });
+    Leaf(voters, "add", "Add two voters", [this](Session& s) { return VotersAdd(s, f_.nodes); })
         ->add_option("ID", f_.nodes)->required()->expected(2);
-    Leaf(voters, "remove", "two nodes fewer", [this](Session& s) { return VotersRemove(s, f_.nodes); })
+    Leaf(voters, "remove", "Remove two voters", [this](Session& s) { return VotersRemove(s, f_.nodes); })
         ->add_option("ID", f_.nodes)->required()->expected(2);
-    Leaf(voters, "unsafe-recover", "when the majority is gone for good: the node asked becomes the only voter",
+    Leaf(voters, "unsafe-recover", "Make this node the only voter after the majority is permanently lost",
          [this](Session& s) { return VotersUnsafeRecover(s, f_.id); })
-        ->add_option("--cluster-id", f_.id, "the cluster's id; asked for when absent");
+        ->add_option("--cluster-id", f_.id, "Cluster id, as confirmation; prompted for if omitted");
   }
 
   void Cluster() {
-    CLI::App* nodes = Group("nodes", "the members of the cluster");
-    Watched(Leaf(nodes, "list", "all of them, as this node sees them",
+    CLI::App* nodes = Group("nodes", "Manage cluster members");
+    Watched(Leaf(nodes, "list", "List the members as seen by this node",
                  [this](Session& s) { return Repeat(s, f_.watch, [&s] { return NodesList(s); }); }),
-            "--watch,-w", "again and again");
-    WithId(Leaf(nodes, "get", "one of them", [this](Session& s) { return NodesGet(s, f_.id); }));
-    WithId(Leaf(nodes, "remove", "forget a node that failed or left",
+            "--watch,-w", "Refresh continuously");
+    WithId(Leaf(nodes, "get", "Show one entry", [this](Session& s) { return NodesGet(s, f_.id); }));
+    WithId(Leaf(nodes, "remove", "Remove a node that failed or left",
                 [this](Session& s) { return NodesRemove(s, f_.id); }));
-    CLI::App* drain = Leaf(nodes, "drain", "leadership goes elsewhere and does not come back",
+    CLI::App* drain = Leaf(nodes, "drain", "Transfer leadership and keep the node from leading",
                            [this](Session& s) { return NodesDrain(s, f_.self ? "" : f_.id, true); });
     CLI::Option* which = drain->add_option("ID", f_.id);
-    drain->add_flag("--self", f_.self, "the node asked")->excludes(which);
-    Leaf(nodes, "undrain", "it may lead again; without ID: the node asked",
+    drain->add_flag("--self", f_.self, "Drain the node that you are connected to")->excludes(which);
+    Leaf(nodes, "undrain", "Let a node lead again; default: the connected node",
          [this](Session& s) { return NodesDrain(s, f_.id, false); })
         ->add_option("ID", f_.id);
     Failover();
-    CLI::App* sync = Group("sync", "how policy is exchanged between the nodes");
-    Leaf(sync, "status", "whether this node has caught up", [](Session& s) { return SyncStatus(s); });
-    Leaf(sync, "peers", "per member: what is missing here and there", [](Session& s) { return SyncPeers(s); });
-    Leaf(sync, "verify", "compare the policy of all members, and what each keeps beside it",
+    CLI::App* sync = Group("sync", "Inspect policy replication");
+    Leaf(sync, "status", "Show whether this node has caught up", [](Session& s) { return SyncStatus(s); });
+    Leaf(sync, "peers", "Show the replication lag of each member", [](Session& s) { return SyncPeers(s); });
+    Leaf(sync, "verify", "Check and compare the policy of all members",
          [this](Session& s) { return SyncVerify(s, f_.repair); })
-        ->add_flag("--repair", f_.repair, "put right what can be: nothing that was written is lost");
-    Leaf(sync, "conflicts", "rows written in two places at once, until the next write",
+        ->add_flag("--repair", f_.repair, "Repair inconsistencies without losing writes");
+    Leaf(sync, "conflicts", "List rows with concurrent writes",
          [](Session& s) { return SyncConflicts(s); });
-    CLI::App* keyring = Group("keyring", "the keys that seal gossip");
-    Leaf(keyring, "list", "fingerprints, and who lacks one", [](Session& s) { return KeyringList(s); });
-    CLI::App* install = Leaf(keyring, "install", "accept a key on every member; use makes it the one that seals",
+    CLI::App* keyring = Group("keyring", "Manage gossip encryption keys");
+    Leaf(keyring, "list", "List key fingerprints and the nodes that lack "
+                          "them", [](Session& s) { return KeyringList(s); });
+    CLI::App* install = Leaf(keyring, "install", "Install a key on all members, for decryption",
                              [this](Session& s) { return KeyringInstall(s, f_.file); });
-    install->add_option("-f,--file", f_.file, "base64 of 16, 24 or 32 bytes, - = stdin")->required();
-    WithId(Leaf(keyring, "use", "seal with this key (its fingerprint)",
+    install->add_option("-f,--file", f_.file, "File with base64 of 16, 24 or 32 bytes; - for stdin")->required();
+    WithId(Leaf(keyring, "use", "Encrypt with the key that has this fingerprint",
                 [this](Session& s) { return KeyringUse(s, f_.id); }));
-    WithId(Leaf(keyring, "remove", "accept this key (its fingerprint) no longer",
+    WithId(Leaf(keyring, "remove", "Remove the key that has this fingerprint",
                 [this](Session& s) { return KeyringRemove(s, f_.id); }));
-    AddJoinTokens(*Group("cluster", "who may join"), action_);
+    AddJoinTokens(*Group("cluster", "Control which nodes may join"), action_);
   }
 
   void Backups() {
-    CLI::App* backup = Group("backup", "copies of the policy, on the node's disk");
-    Slow(backup, "create", "make one while the node works", [this](Session& s) { return BackupCreate(s, f_.id); })
-        ->add_option("NAME", f_.id, "default: the time and the node id");
-    Leaf(backup, "list", "all of them, the last by name first", [](Session& s) { return BackupList(s); });
-    WithName(Slow(backup, "verify", "read all of one", [this](Session& s) { return BackupVerify(s, f_.id); }));
-    WithName(Slow(backup, "delete", "remove the file of one, for good",
-                  [this](Session& s) { return BackupDelete(s, f_.id); }));
-    WithName(Slow(backup, "restore", "merge one: what is newer stays, and so does every revocation",
+    CLI::App* backup = Group("backup", "Manage policy backups on the node's disk");
+    Slow(backup, "create", "Create an online backup", [this](Session& s) { return BackupCreate(s, f_.id); })
+        ->add_option("NAME", f_.id, "Default: the time and the node id");
+    Leaf(backup, "list", "List backups, in descending order of name", [](Session& s) { return BackupList(s); });
+    WithName(Slow(backup, "verify", "Check a backup", [this](Session& s) { return BackupVerify(s, f_.id); }));
+    WithName(Slow(backup, "delete", "Delete a backup", [this](Session& s) { return BackupDelete(s, f_.id); }));
+    WithName(Slow(backup, "restore", "Merge a backup; newer values and revocations are kept",
                   [this](Session& s) { return BackupRestore(s, f_.id, f_.new_cluster); }))
-        ->add_flag("--new-cluster", f_.new_cluster, "take one of another cluster, whose members are gone");
+        ->add_flag("--new-cluster", f_.new_cluster, "Accept a backup of another cluster that no longer exists");
+    AddBackupTransfer(*backup, action_, f_.local);
   }
 
   CLI::App* Slow(CLI::App* parent, const std::string& name, const std::string& help, Action action) {
@@ -307,83 +310,83 @@ class Builder {
   }
 
   void Explaining() {
-    CLI::App* explain = Leaf(&app_, "explain", "what would become of a request, or became of it, and by which rules",
+    CLI::App* explain = Leaf(&app_, "explain", "Explain how a request would be, or was, handled",
                              [this](Session& s) { return Explain(s, f_.explained); });
-    explain->add_option("REQUEST_ID", f_.explained.request_id, "of a request that the node has served");
-    explain->add_option("-f,--file", f_.explained.file, "instead: a request's JSON body, - = stdin");
-    explain->add_option("--as", f_.explained.key, "id or name of the key that would send it");
-    explain->add_option("--path", f_.explained.path, "where the client would send it")->capture_default_str();
+    explain->add_option("REQUEST_ID", f_.explained.request_id, "Id of a past request");
+    explain->add_option("-f,--file", f_.explained.file, "JSON body of a new request; - for stdin");
+    explain->add_option("--as", f_.explained.key, "Id or name of the sending key");
+    explain->add_option("--path", f_.explained.path, "Request path")->capture_default_str();
   }
 
   void Rest() {
     Explaining();
-    CLI::App* config = Group("config", "the node's configuration");
-    Leaf(config, "view", "effective values with their sources",
+    CLI::App* config = Group("config", "Inspect settings");
+    Leaf(config, "view", "Show the node's effective settings and their sources",
          [](Session& s) { return ConfigView(s); });
-    OnThisMachine(config, "validate", "check this machine's settings as both processes would",
+    OnThisMachine(config, "validate", "Validate this machine's settings",
                   [this](Session& s) { return ConfigValidate(s, f_.file); })
-        ->add_option("-f,--file", f_.file, "settings file (default: as the processes look for it)")
+        ->add_option("-f,--file", f_.file, "Settings file; default: the one that the processes use")
         ->envname("AURORA_CONFIG");
-    OnThisMachine(config, "reference", "every setting there is, as Markdown", ConfigReference);
-    CLI::App* debug = Group("debug", "for whoever helps");
-    Leaf(debug, "exchanges", "the requests that the node's data plane is serving now, without content", DebugExchanges);
+    OnThisMachine(config, "reference", "Print the configuration reference as Markdown", ConfigReference);
+    CLI::App* debug = Group("debug", "Collect diagnostics");
+    Leaf(debug, "exchanges", "List the requests in flight, without content", DebugExchanges);
     Leaf(debug, "bundle",
-         "what the node tells about itself, without secrets, as one new file",
+         "Write a support bundle without secrets",
          [this](Session& s) { return DebugBundle(s, f_.bundle); })
-        ->add_option("-f,--file", f_.bundle, "must not exist yet")
+        ->add_option("-f,--file", f_.bundle, "Output file; must not exist")
         ->capture_default_str();
-    CLI::App* usage = Group("usage", "what was used, what it cost, and what is left of limits");
+    CLI::App* usage = Group("usage", "Report usage, costs and limits");
     AddLimits(*usage, action_);
-    CLI::App* summary = Leaf(usage, "summary", "requests, tokens and cost, by model, key or time",
+    CLI::App* summary = Leaf(usage, "summary", "Show requests, tokens and cost by model, key or time",
                              [this](Session& s) { return UsageSummary(s, f_.traffic, f_.group_by); });
     AddTrafficFlags(summary, f_.traffic);
     summary->add_option("--group-by", f_.group_by)
         ->transform(
             CLI::IsMember({"model", "provider", "key", "auth_key", "user_path", "hour", "day"}, CLI::ignore_case));
     const Action list = [this](Session& s) { return RequestsList(s, f_.traffic, f_.limit); };
-    CLI::App* requests = Group("requests", "what the nodes have served, the latest first");
-    for (CLI::App* const log : {Leaf(usage, "log", "the latest requests", list),
-                                Leaf(requests, "list", "the latest requests", list)}) {
+    CLI::App* requests = Group("requests", "Inspect the request log");
+    for (CLI::App* const log : {Leaf(usage, "log", "List requests, newest first", list),
+                                Leaf(requests, "list", "List requests, newest first", list)}) {
       AddTrafficFlags(log, f_.traffic);
       log->add_option("--limit", f_.limit)->check(CLI::Range(1, 100000));
     }
-    Leaf(requests, "get", "who sent a request, what became of it, and by which rules",
+    Leaf(requests, "get", "Show who sent a request and how it was handled",
          [this](Session& s) { return Explain(s, f_.explained); })
         ->add_option("REQUEST_ID", f_.explained.request_id)
         ->required();
-    CLI::App* follow = Leaf(requests, "tail", "the last ten requests, and each new one with -F",
+    CLI::App* follow = Leaf(requests, "tail", "Show the last ten requests",
                             [this](Session& s) { return RequestsTail(s, f_.traffic, f_.watch); });
     AddTrafficFlags(follow, f_.traffic);
-    Watched(follow, "--follow,-F", "keep printing new ones");
-    CLI::App* reprice = Leaf(usage, "reprice", "compute past costs anew, by the prices of now",
+    Watched(follow, "--follow,-F", "Keep printing new entries");
+    CLI::App* reprice = Leaf(usage, "reprice", "Recalculate past costs with the current prices",
                              [this](Session& s) { return UsageReprice(s, f_.since, f_.until); });
-    reprice->add_option("--since,--from", f_.since, "RFC 3339 time or a span before now (720h)")->required();
-    reprice->add_option("--until,--to", f_.until, "RFC 3339 time or a span before now");
+    reprice->add_option("--since,--from", f_.since, "RFC 3339 time or a duration before now (720h)")->required();
+    reprice->add_option("--until,--to", f_.until, "RFC 3339 time or a duration before now");
     CLI::App* tail =
-        Leaf(Group("events", "what happened on this node"), "tail", "the latest events",
+        Leaf(Group("events", "Inspect this node's events"), "tail", "Show the latest events",
              [this](Session& s) { return EventsTail(s, f_.after, f_.watch); });
-    tail->add_option("--after", f_.after, "only events after this sequence number");
-    Watched(tail, "--follow,-F", "keep printing new ones");
-    AddAudit(*Group("audit", "who changed what, on all nodes"), action_);
+    tail->add_option("--after", f_.after, "Only events after this sequence number");
+    Watched(tail, "--follow,-F", "Keep printing new entries");
+    AddAudit(*Group("audit", "Inspect the audit log of all nodes"), action_);
   }
 
   void Local() {
-    CLI::App* context = Group("context", "named addresses; --context NAME or `use` chooses one");
-    OnThisMachine(context, "list", "all of them", ContextList);
-    OnThisMachine(context, "current", "the one in use", ContextCurrent);
+    CLI::App* context = Group("context", "Manage saved connections");
+    OnThisMachine(context, "list", "List all entries", ContextList);
+    OnThisMachine(context, "current", "Show the current context", ContextCurrent);
     // --addr, --token-file and --ca-cert are flags of the program itself.
-    WithId(OnThisMachine(context, "add", "keep --addr, --token-file and --ca-cert under a name",
+    WithId(OnThisMachine(context, "add", "Save --addr, --token-file and --ca-cert under a name",
                          [this](Session& s) {
                            if (!globals_.token.empty()) {
-                             return s.Fail(kUsage, "--token: is not kept in a context; write it to a file only you "
+                             return s.Fail(kUsage, "--token: is not stored in a context; write it to a file only you "
                                                    "can read and give --token-file");
                            }
                            return ContextAdd(s, f_.id,
                                              {globals_.addr, globals_.token_file, globals_.ca_cert});
                          }));
-    WithId(OnThisMachine(context, "use", "use it from now on",
+    WithId(OnThisMachine(context, "use", "Select a context",
                          [this](Session& s) { return ContextUse(s, f_.id); }));
-    WithId(OnThisMachine(context, "remove", "forget it",
+    WithId(OnThisMachine(context, "remove", "Delete a context",
                          [this](Session& s) { return ContextRemove(s, f_.id); }));
   }
 
@@ -398,7 +401,7 @@ class Builder {
 
   void Watched(CLI::App* leaf, const std::string& flag, const std::string& help) {
     leaf->add_flag(flag, f_.watch.on, help);
-    leaf->add_option("--interval", f_.interval, "between two looks")->capture_default_str();
+    leaf->add_option("--interval", f_.interval, "Refresh interval")->capture_default_str();
   }
 
   CLI::App& app_;
@@ -406,17 +409,6 @@ class Builder {
   Action& action_;
   const Globals& globals_;
 };
-
-CommandTree TreeOf(const CLI::App& app) {
-  CommandTree tree;
-  for (const CLI::App* group : app.get_subcommands([](const CLI::App*) { return true; })) {
-    auto& verbs = tree[group->get_name()];
-    for (const CLI::App* verb : group->get_subcommands([](const CLI::App*) { return true; })) {
-      verbs.push_back(verb->get_name());
-    }
-  }
-  return tree;
-}
 
 Format FormatOf(const std::string& name) {
   return name == "json"   ? Format::kJson
@@ -431,7 +423,7 @@ Format FormatOf(const std::string& name) {
 int Run(const std::vector<std::string>& arguments,
         const std::map<std::string, std::string>& environment, std::istream& in, std::ostream& out,
         std::ostream& err) {
-  CLI::App app("aurora-ctl: look after Aurora nodes. Begin: providers set, keys create, usage summary", "aurora-ctl");
+  CLI::App app("aurora-ctl: manage Aurora nodes. Start with: providers set, keys create, usage summary", "aurora-ctl");
   Globals globals;
   Flags flags;
   Action action;
@@ -442,19 +434,19 @@ int Run(const std::vector<std::string>& arguments,
   app.failure_message(NotUnderstood);
   app.add_option("--addr", globals.addr, "HOST:PORT or unix://PATH of a control plane");
   app.add_option("--token", globals.token,
-                 "admin token (better: --token-file or AURORA_CTL_TOKEN)");
-  app.add_option("--token-file", globals.token_file, "file with the admin token");
-  app.add_option("--ca-cert", globals.ca_cert, "PEM to verify the control plane with; turns TLS on");
-  app.add_option("--context", globals.context, "a name that `context add` kept");
-  app.add_option("--node", globals.node, "the member that shall answer, through the one at --addr");
-  app.add_option("--timeout", globals.timeout, "per call (default 10s; backups 10m)");
+                 "Admin token; prefer --token-file or AURORA_CTL_TOKEN");
+  app.add_option("--token-file", globals.token_file, "File with the admin token");
+  app.add_option("--ca-cert", globals.ca_cert, "CA certificate (PEM) of the control plane; enables TLS");
+  app.add_option("--context", globals.context, "Saved context to use");
+  app.add_option("--node", globals.node, "Forward the call to this member");
+  app.add_option("--timeout", globals.timeout, "Timeout per call (default 10s; backups 10m)");
   app.add_option("-o,--output", globals.output)
       ->transform(CLI::IsMember({"table", "wide", "json", "yaml", "csv"}, CLI::ignore_case))
       ->capture_default_str();
   Builder builder(app, flags, action, globals);  // the callbacks below refer to it
   builder.All();
   bool local = false;
-  CLI::App* completion = app.add_subcommand("completion", "completion script for a shell");
+  CLI::App* completion = app.add_subcommand("completion", "Print a shell completion script");
   completion->add_option("SHELL", flags.shell)
       ->required()
       ->transform(CLI::IsMember({"bash", "zsh", "fish"}, CLI::ignore_case));
@@ -462,9 +454,13 @@ int Run(const std::vector<std::string>& arguments,
     local = true;
     out << Completion(flags.shell, TreeOf(app));
   });
-  app.add_subcommand("version", "this program's version")->callback([&] {
+  app.add_subcommand("version", "Print the version")->callback([&] {
     local = true;
     out << "aurora-ctl " << AURORA_VERSION << "\n";
+  });
+  app.add_subcommand("reference", "Print this command reference as Markdown")->callback([&] {
+    local = true;
+    out << Reference(app);
   });
   std::vector<const char*> argv = {"aurora-ctl"};
   for (const std::string& argument : arguments) {
@@ -479,7 +475,7 @@ int Run(const std::vector<std::string>& arguments,
   Session session{in, out, err, environment, FormatOf(globals.output), nullptr};
   const auto interval = config::ParseDuration(flags.interval);
   if (!interval.has_value() || interval->millis() < 1) {
-    return session.Fail(kUsage, "--interval: want a span such as 2s");
+    return session.Fail(kUsage, "--interval: want a duration such as 2s");
   }
   flags.watch.interval = *interval;
   if (flags.local) {

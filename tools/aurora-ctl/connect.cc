@@ -79,7 +79,7 @@ absl::StatusOr<ClientOptions> Connect(const Session& session, Globals globals, b
   const auto at = config::ParseHostPort(out.address, "");
   if (!socket && (!at.ok() || at->host.empty())) {
     return InvalidArgument("--addr: " + config::Quoted(out.address) +
-                           " is no address, want HOST:PORT or unix://PATH");
+                           " is not an address, want HOST:PORT or unix://PATH");
   }
   if (socket && !out.address.starts_with("unix:///")) {
     return InvalidArgument("--addr: " + config::Quoted(out.address) +
@@ -91,7 +91,7 @@ absl::StatusOr<ClientOptions> Connect(const Session& session, Globals globals, b
   const auto timeout = config::ParseDuration(globals.timeout);
   if (!timeout.has_value() || timeout->millis() < 1) {
     return InvalidArgument("--timeout: " + config::Quoted(globals.timeout) +
-                           " is no span, want such as 10s");
+                           " is not a duration, want one such as 10s");
   }
   out.timeout_ms = timeout->millis();
   std::string token(config::Trim(globals.token.empty() ? Variable(session, "AURORA_CTL_TOKEN") : globals.token));

@@ -38,7 +38,7 @@ int Main(int argc, char** argv) {
   const int code = Run(arguments, config::ProcessEnvironment(), std::cin, std::cout, std::cerr);
   std::cout.flush();
   if (code == 0 && !std::cout) {  // the lost output may have contained the secret of a new key
-    std::cerr << "aurora-ctl: the command was carried out, but what it answered could not be written to stdout\n";
+    std::cerr << "aurora-ctl: the command was carried out, but its output could not be written to stdout\n";
     return 1;
   }
   return code;

@@ -61,18 +61,18 @@ std::string Explain(const grpc::Status& status, const std::string& address) {
              "the node), "
              "or use the local socket";
     case kNotFound:
-      return message + "; the list command shows what there is";
+      return message + "; use the list command to see what exists";
     case kConflict:
       if (status.error_code() == grpc::StatusCode::FAILED_PRECONDITION) {
         // Such messages usually say what to do.
         const bool told = Has(message, "; ") || Has(message, ": ");
-        return message + (told ? "" : "; `aurora-ctl status` shows how the node stands");
+        return message + (told ? "" : "; see `aurora-ctl status`");
       }
       return message + "; look at the current state with get, then try again";
     default:
       return message + (status.error_code() == grpc::StatusCode::INVALID_ARGUMENT
                             ? "; correct the value and try again"
-                            : "; the control plane's log says more");
+                            : "; see the control plane's log");
   }
 }
 

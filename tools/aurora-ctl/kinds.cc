@@ -19,9 +19,9 @@ constexpr std::array kProviderColumns = {Column{"NAME", "name"},
                                          Column{"UPDATED", "updated_at", true}};
 constexpr std::array kProviderFlags = {
     FieldFlag{"--type", "type", FlagForm::kText, provider::kTypeNames},
-    FieldFlag{"--base-url", "base_url", FlagForm::kText, "default: the address of the type"},
-    FieldFlag{"--api-key-file", "", FlagForm::kText, "file with the provider's key, - = stdin"},
-    FieldFlag{"--models", "models", FlagForm::kList, "with commas; default: those that the provider lists"},
+    FieldFlag{"--base-url", "base_url", FlagForm::kText, "Default: the provider type's URL"},
+    FieldFlag{"--api-key-file", "", FlagForm::kText, "File with the provider's key; - for stdin"},
+    FieldFlag{"--models", "models", FlagForm::kList, "Comma-separated; default: discovered from the provider"},
     FieldFlag{"--enabled", "enabled", FlagForm::kBoolean, "true or false"},
 };
 
@@ -37,16 +37,16 @@ constexpr std::array kModelColumns = {Column{"PROVIDER", "provider"},
 constexpr std::array kAliasColumns = {Column{"NAME", "name"}, Column{"STRATEGY", "strategy"},
                                       Column{"TARGETS", "targets"}, Column{"UPDATED", "updated_at", true}};
 constexpr std::array kAliasFlags = {
-    FieldFlag{"--models", "", FlagForm::kList, "with commas: the first is asked, the next ones when it fails"},
+    FieldFlag{"--models", "", FlagForm::kList, "Comma-separated: the primary model, then its fallbacks"},
     FieldFlag{"--strategy", "strategy", FlagForm::kText,
-              "choose between them for each request: weighted, latency or cost"},
+              "Balance across the models instead: weighted, latency or cost"},
 };
 
 constexpr std::array kModelOverrideColumns = {Column{"SELECTOR", "selector"}, Column{"ENABLED", "enabled"},
                                               Column{"USER-PATHS", "user_paths"},
                                               Column{"UPDATED", "updated_at", true}};
 constexpr std::array kModelOverrideFlags = {
-    FieldFlag{"--user-paths", "user_paths", FlagForm::kList, "with commas: who alone may use it"},
+    FieldFlag{"--user-paths", "user_paths", FlagForm::kList, "Comma-separated user paths that may use it"},
     FieldFlag{"--enabled", "enabled", FlagForm::kBoolean, "true or false"},
 };
 
@@ -80,7 +80,7 @@ constexpr std::array kBudgetColumns = {Column{"SCOPE", "scope"}, Column{"PERIOD"
                                        Column{"LIMIT-USD", "limit_usd"}, Column{"ENABLED", "enabled"},
                                        Column{"UPDATED", "updated_at", true}};
 constexpr std::array kBudgetFlags = {
-    FieldFlag{"--usd", "limit_usd", FlagForm::kNumber, "what may be spent in a period"},
+    FieldFlag{"--usd", "limit_usd", FlagForm::kNumber, "US dollars per period"},
     FieldFlag{"--period", "", FlagForm::kText, "hour, day, week or month (default)"},
     FieldFlag{"--reject-unpriced", "reject_unpriced", FlagForm::kBoolean, "true: reject models without a price"},
 };
@@ -107,31 +107,34 @@ constexpr SetCommand kNoSet = {"", "", {}};
 
 constexpr std::array kKindCommands = {
     KindCommands{schema::kProvider,
-                 "where requests go: addresses, keys, health",
+                 "Manage providers",
                  kProviderColumns,
-                 {"NAME", "such as openai", kProviderFlags}},
-    KindCommands{schema::kModel, "what models are called, and what they can do", kModelColumns, kNoSet},
-    KindCommands{
-        schema::kAlias, "one name for several models", kAliasColumns, {"NAME", "what clients ask for", kAliasFlags}},
+                 {"NAME", "Provider name, such as openai", kProviderFlags}},
+    KindCommands{schema::kModel, "Manage model names and capabilities", kModelColumns, kNoSet},
+    KindCommands{schema::kAlias,
+                 "Manage aliases: fallbacks and load "
+                 "balancing",
+                 kAliasColumns,
+                 {"NAME",
+                  "Model name that clients "
+                  "request",
+                  kAliasFlags}},
     KindCommands{schema::kModelOverride,
-                 "who may use a model or a provider",
+                 "Restrict models and providers to user paths",
                  kModelOverrideColumns,
                  {"MODEL", "provider/model, or provider/", kModelOverrideFlags}},
-    KindCommands{schema::kGuardrail, "what is checked, replaced or blocked", kGuardrailColumns, kNoSet},
-    KindCommands{schema::kWorkflow, "which guardrails and features apply to whose requests", kWorkflowColumns, kNoSet},
-    KindCommands{schema::kPricing,
-                 "what models cost, where the catalog is not right",
-                 kPricingColumns,
-                 {"MODEL", "provider/model", kPricingFlags}},
+    KindCommands{schema::kGuardrail, "Manage guardrails", kGuardrailColumns, kNoSet},
+    KindCommands{schema::kWorkflow, "Manage workflows: guardrails and features by scope", kWorkflowColumns, kNoSet},
+    KindCommands{schema::kPricing, "Manage custom prices", kPricingColumns, {"MODEL", "provider/model", kPricingFlags}},
     KindCommands{schema::kBudget,
-                 "what a team or a key may spend",
+                 "Manage budgets of teams and keys",
                  kBudgetColumns,
-                 {"WHOSE", "a user path such as /team, or a key", kBudgetFlags}},
-    KindCommands{schema::kCatalog, "sizes, abilities and prices that are known of models", kCatalogColumns, kNoSet},
+                 {"SCOPE", "a user path such as /team, or a key", kBudgetFlags}},
+    KindCommands{schema::kCatalog, "Manage the model catalog", kCatalogColumns, kNoSet},
     KindCommands{schema::kRateLimit,
-                 "how much the keys of a user path may ask together",
+                 "Manage rate limits of user paths",
                  kRateLimitColumns,
-                 {"PATH", "such as /team", kRateLimitFlags}},
+                 {"PATH", "User path, such as /team", kRateLimitFlags}},
 };
 static_assert(schema::HasRowPerKind(kKindCommands, &KindCommands::kind,
                                     [](const schema::KindInfo& info) {

@@ -132,10 +132,10 @@ absl::StatusOr<std::string> LoginToken(const Environment& environment, const std
   if (NowSeconds() + kRenewBefore < login.expires_s) {
     return login.id_token;
   }
-  const absl::Status renewed = login.refresh_token.empty() ? Unauthenticated("it has ended") : Renew(login);
+  const absl::Status renewed = login.refresh_token.empty() ? Unauthenticated("it has expired") : Renew(login);
   if (!renewed.ok()) {
-    return InvalidArgument("the sign-in at " + address + " is over (" + std::string(Std(renewed.message())) +
-                           "): aurora-ctl login, or aurora-ctl logout to go on without");
+    return InvalidArgument("the sign-in at " + address + " has ended (" + std::string(Std(renewed.message())) +
+                           "): aurora-ctl login, or aurora-ctl logout to continue without it");
   }
   AURORA_RETURN_IF_ERROR(SaveLogins(environment, logins));
   return login.id_token;

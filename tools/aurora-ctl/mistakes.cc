@@ -71,17 +71,17 @@ std::string WhatIsWrong(const CLI::App* app, const std::string& word, const std:
   const std::string where = FullName(app);
   if (word.starts_with('-')) {
     const std::string name = word.substr(0, word.find('='));
-    return config::Quoted(name) + " is no option of " + where + Meant(name, OptionsOf(app));
+    return config::Quoted(name) + " is not an option of " + where + Meant(name, OptionsOf(app));
   }
   const std::vector<std::string> commands = SubcommandNames(app);
   if (commands.empty()) {
-    return where + (missing.empty() ? " has an argument too many" : " needs " + missing + " before its argument");
+    return where + (missing.empty() ? " has too many arguments" : " needs " + missing + " before its argument");
   }
   if (std::find(commands.begin(), commands.end(), word) != commands.end()) {  // "get providers"
     return "the command is " + where + " " + word;
   }
   const std::string meant = Meant(word, commands);
-  return config::Quoted(word) + " is no command of " + where + (meant.empty() ? Listed(commands) : meant);
+  return config::Quoted(word) + " is not a command of " + where + (meant.empty() ? Listed(commands) : meant);
 }
 
 }  // namespace

@@ -178,7 +178,7 @@ void AddSet(CLI::App& group, const std::string& kind, std::function<int(Session&
     return;
   }
   const auto typed = std::make_shared<Typed>();
-  CLI::App* set = group.add_subcommand("set", "create or change one by flags; what no flag names stays");
+  CLI::App* set = group.add_subcommand("set", "Create an entry, or change the given fields");
   set->add_option(std::string(command.argument), typed->name, std::string(command.argument_help))->required();
   for (const FieldFlag& flag : command.flags) {
     CLI::Option* option = set->add_option_function<std::string>(

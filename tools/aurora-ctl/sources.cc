@@ -48,7 +48,7 @@ void WarnOfTwins(const Session& session, const Source& source) {
   std::set<std::pair<std::string, std::string>> seen;
   for (size_t i = 0; i < source.documents.size(); ++i) {
     if (!seen.emplace(source.documents[i].kind, source.documents[i].name).second) {
-      session.err << "aurora-ctl: " << Where(source, {i, ""}) << "is described more than once; the last one counts\n";
+      session.err << "aurora-ctl: " << Where(source, {i, ""}) << "is described more than once; the last one is used\n";
       return;
     }
   }

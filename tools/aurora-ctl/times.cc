@@ -21,7 +21,7 @@ bool HasPassed(const google::protobuf::Timestamp& time) {
 
 absl::Status CheckNotPassed(std::string_view flag, const std::string& text, const google::protobuf::Timestamp& time) {
   return HasPassed(time)
-             ? InvalidArgument(std::string(flag) + ": " + config::Quoted(text) + " has passed; want a time to come")
+             ? InvalidArgument(std::string(flag) + ": " + config::Quoted(text) + " is in the past; want a future time")
              : absl::OkStatus();
 }
 
@@ -36,7 +36,7 @@ absl::Status SetTime(std::string_view flag, const std::string& text, std::string
   const auto time = protojson::ReadTime(field, text);
   if (!time.ok()) {
     return InvalidArgument(std::string(flag) + ": " + config::Quoted(text) +
-                           " is no time, want \"2026-07-28T10:00:00Z\", \"2026-07-28\" or a span such as 30d");
+                           " is not a time, want \"2026-07-28T10:00:00Z\", \"2026-07-28\" or a duration such as 30d");
   }
   out->set_seconds(time->seconds);
   out->set_nanos(time->nanos);

@@ -64,6 +64,12 @@ absl::StatusOr<std::string> FirstKey(const Gateway& gateway) {
   return value;
 }
 
+void PriceDemoModel(const Gateway& gateway) {
+  if (!Ask(gateway, {"pricing", "get", "demo"}).ok()) {
+    Ask(gateway, {"pricing", "set", "demo", "--input", "100", "--output", "400"}).IgnoreError();
+  }
+}
+
 bool HasProvider(const Gateway& gateway) {
   const auto listed = Ask(gateway, {"providers", "list"});
   return !listed.ok() || !listed->value("providers", nlohmann::json::array({nullptr})).empty();

@@ -18,4 +18,7 @@ absl::StatusOr<std::string> FirstKey(const Gateway& gateway);
 // False if the gateway has no provider at all, so that no model exists. True as well if nobody can tell.
 bool HasProvider(const Gateway& gateway);
 
+// Stores a price for the model `demo` unless it has one, so that the first requests show spend. Best effort.
+void PriceDemoModel(const Gateway& gateway);
+
 }  // namespace aurora::launcher

@@ -27,10 +27,10 @@ constexpr std::array<Program, 5> kPrograms = {{{"run", "", aurora::launcher::Run
                                                {"demo-provider", "demo-provider", aurora::demo::Main}}};
 
 constexpr const char* kHelp =
-    "aurora: an AI gateway that stays up\n"
+    "aurora: a highly available AI gateway\n"
     "\n"
     "  aurora run             a gateway in the foreground; --demo adds a provider that needs no account\n"
-    "  aurora ctl COMMAND     look after gateways: keys, providers, status (aurora ctl --help)\n"
+    "  aurora ctl COMMAND     manage gateways: keys, providers, status (aurora ctl --help)\n"
     "  aurora dataplane       the process that serves clients\n"
     "  aurora controlplane    the process that holds the policy\n"
     "  aurora demo-provider   a local provider for tests\n"

@@ -28,7 +28,7 @@ constexpr Duration kReadyWithin = Duration::Seconds(30);
 constexpr int64_t kOwnByte = 2;  // of the role page; the two processes lock the bytes before it
 
 constexpr const char* kFooter =
-    "OPENAI_API_KEY, ANTHROPIC_API_KEY and the like in the environment add those providers.\n"
+    "OPENAI_API_KEY, ANTHROPIC_API_KEY and similar variables add those providers.\n"
     "Every other setting works too, as a variable or in the file of --config.\n"
     "Exit codes: 0 ended by Ctrl-C, SIGTERM or SIGHUP; 2 a setting or a port that is taken.";
 
@@ -83,6 +83,9 @@ class Start {
     const absl::StatusOr<std::string> key = Serves() ? FirstKey(gateway_) : Unavailable("not ready");
     if (key.ok()) {
       look_.Stop();
+      if (!gateway_.demo_listen.empty()) {
+        PriceDemoModel(gateway_);
+      }
       Say(*key);
       if (!HasProvider(gateway_)) {
         std::fputs(kNoProvider, stderr);
@@ -99,6 +102,7 @@ class Start {
                               : KeepsText(STDOUT_FILENO) ? "key: in " + KeyPath(gateway_)
                                                          : "key: " + key;
     std::printf("aurora: serving on %s  %s\n", gateway_.url.c_str(), shown.c_str());
+    std::printf("aurora: dashboard on %s\n", gateway_.dashboard.c_str());
     std::fflush(stdout);
   }
 
@@ -134,7 +138,7 @@ int Supervise(const Gateway& gateway, rolepage::MappedPage page) {
 }  // namespace
 
 int Run(int argc, char** argv) {
-  CLI::App app("A gateway in the foreground, on this machine alone. Ctrl-C ends it; its state stays.", "aurora run");
+  CLI::App app("Run a local gateway in the foreground. Ctrl-C stops it and keeps its state.", "aurora run");
   Wishes wishes;
   app.add_flag("--demo", wishes.demo, "add a provider that needs no account; its model is called demo");
   app.add_option("--listen", wishes.listen, "HOST:PORT or a port for clients (default 127.0.0.1:8080)");
@@ -151,12 +155,13 @@ int Run(int argc, char** argv) {
   }
   const absl::StatusOr<rolepage::LockFile> lock = rolepage::LockFile::Acquire(gateway->state_dir + "/run.lock");
   if (!lock.ok()) {
-    return Fail(WithContext("this gateway runs already; --state-dir starts another one", lock.status()));
+    return Fail(WithContext("this gateway is already running; --state-dir starts another one", lock.status()));
   }
   absl::StatusOr<rolepage::MappedPage> page = rolepage::MappedPage::Open(gateway->runtime_dir + "/role.page", kOwnByte);
   if (!page.ok()) {
     return Fail(page.status());
   }
+  std::fputs(gateway->notes.c_str(), stderr);
   return Supervise(*gateway, *std::move(page));
 }
 

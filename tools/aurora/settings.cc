@@ -9,13 +9,14 @@
 #include "shared/config/user_state.h"
 #include "shared/crypto/encoding.h"
 #include "shared/crypto/random.h"
+#include "tools/aurora/free_ports.h"
 #include "tools/aurora/secret_file.h"
 
 namespace aurora::launcher {
 namespace {
 
 constexpr size_t kSocketPathMax = 107;  // sockaddr_un
-constexpr std::string_view kDemoPort = ":9400";
+constexpr uint16_t kDemoPort = 9400;
 
 bool IsDefault(const config::Config& config, std::string_view key) {
   const auto at = std::find_if(config.values.begin(), config.values.end(),
@@ -41,7 +42,7 @@ absl::StatusOr<std::string> Listen(const std::string& text) {
   const bool port_alone = text.find_first_not_of("0123456789") == std::string::npos;
   const auto at = config::ParseHostPort(port_alone ? ":" + text : text, "127.0.0.1");
   if (!at.ok() || at->port == 0) {
-    return InvalidArgument("--listen: \"" + text + "\" is no address, want HOST:PORT or a port");
+    return InvalidArgument("--listen: \"" + text + "\" is not an address, want HOST:PORT or a port");
   }
   return (at->host == "localhost" ? config::HostPort{"127.0.0.1", at->port} : *at).ToString();
 }
@@ -76,15 +77,40 @@ absl::Status MakeDirectories(const config::Storage& storage) {
 }
 
 // Everything but the client port stays on this machine, whatever --listen says.
+std::string LocalHost(const config::Config& config) {
+  return config::IsLoopbackHost(config.server.listen.host) ? config.server.listen.host : "127.0.0.1";
+}
+
+// Returns a line for each listener that had to leave its default port.
+std::string AddListeners(const config::Config& config, FreePorts& ports, config::Environment& environment) {
+  struct Listener {
+    std::string key;
+    std::string variable;
+    uint16_t port;
+  };
+  const std::array<Listener, 4> listeners = {{
+      {"admin.grpc_listen", "AURORA_ADMIN_GRPC_LISTEN", 7948},
+      {"admin.rest_listen", "AURORA_ADMIN_REST_LISTEN", 7949},
+      {"metrics.dataplane_listen", "AURORA_METRICS_DATAPLANE_LISTEN", 9091},
+      {"metrics.controlplane_listen", "AURORA_METRICS_CONTROLPLANE_LISTEN", 9092},
+  }};
+  std::string notes;
+  for (const Listener& listener : listeners) {
+    if (!IsDefault(config, listener.key)) {
+      continue;
+    }
+    const config::HostPort at{LocalHost(config), ports.Choose(LocalHost(config), listener.port)};
+    environment[listener.variable] = at.ToString();
+    if (at.port != listener.port) {
+      notes += "aurora: port " + std::to_string(listener.port) + " is in use, so " + listener.key + " is " +
+               at.ToString() + "\n";
+    }
+  }
+  return notes;
+}
+
 void AddDefaults(const config::Config& config, config::Environment& environment) {
-  const std::string& host = config.server.listen.host;
-  const std::string near = config::IsLoopbackHost(host) ? host : "127.0.0.1";
-  const auto at = [&near](uint16_t port) { return config::HostPort{near, port}.ToString(); };
-  const std::array<std::array<std::string, 3>, 8> defaults = {{
-      {"admin.grpc_listen", "AURORA_ADMIN_GRPC_LISTEN", at(7948)},
-      {"admin.rest_listen", "AURORA_ADMIN_REST_LISTEN", at(7949)},
-      {"metrics.dataplane_listen", "AURORA_METRICS_DATAPLANE_LISTEN", at(9091)},
-      {"metrics.controlplane_listen", "AURORA_METRICS_CONTROLPLANE_LISTEN", at(9092)},
+  const std::array<std::array<std::string, 3>, 4> defaults = {{
       // A reverse proxy on this machine would otherwise publish the admin API with the client API.
       {"admin.on_proxy_port", "AURORA_ADMIN_ON_PROXY_PORT", "false"},
       {"server.drain_grace", "AURORA_SERVER_DRAIN_GRACE", "0s"},  // no load balancer has to notice
@@ -112,10 +138,9 @@ absl::Status AddKeys(const config::Config& config, config::Environment& environm
 }
 
 // Variables, not a file, so that the providers of --config stay.
-std::string AddDemo(const config::Config& config, config::Environment& environment) {
-  const std::string& host = config.server.listen.host;
-  const std::string near = config::IsLoopbackHost(host) ? host : "127.0.0.1";
-  std::string listen = near + std::string(kDemoPort);
+std::string AddDemo(const config::Config& config, FreePorts& ports, config::Environment& environment) {
+  const std::string near = LocalHost(config);
+  std::string listen = config::HostPort{near, ports.Choose(near, kDemoPort)}.ToString();
   for (const auto& [type, path] : {std::pair("OPENAI", "/v1"), std::pair("ANTHROPIC", ""), std::pair("GEMINI", "")}) {
     environment[std::string(type) + "_DEMO_API_KEY"] = "demo";
     environment[std::string(type) + "_DEMO_BASE_URL"] = "http://" + listen + path;
@@ -127,12 +152,18 @@ std::string AddDemo(const config::Config& config, config::Environment& environme
   return listen;
 }
 
-std::string Url(const config::Server& server) {
-  config::HostPort at = server.listen;
+std::string Url(config::HostPort at, bool tls, std::string_view path) {
   if (config::IsWildcardHost(at.host)) {
     at.host = "127.0.0.1";
   }
-  return (server.tls.enabled() ? "https://" : "http://") + at.ToString() + "/v1";
+  return (tls ? "https://" : "http://") + at.ToString() + std::string(path);
+}
+
+std::string Dashboard(const config::Config& config, const config::Environment& environment) {
+  const auto file = environment.find("AURORA_MASTER_KEY_FILE");
+  const bool in_file = file != environment.end() && !file->second.empty();
+  return Url(config.admin.rest_listen, config.admin.tls.enabled(), "/admin/dashboard/") +
+         "  token: " + (in_file ? "in " + file->second : "your admin.master_key");
 }
 
 }  // namespace
@@ -143,7 +174,7 @@ absl::StatusOr<Gateway> Prepare(const Wishes& wishes, config::Environment enviro
   if (IsDefault(config, "storage.state_dir")) {
     config.storage.state_dir = config::UserStateDir(environment);
     if (config.storage.state_dir.empty()) {
-      return InvalidArgument("HOME is not set; say where the state belongs with --state-dir");
+      return InvalidArgument("HOME is not set; choose a directory with --state-dir");
     }
     environment["AURORA_STORAGE_STATE_DIR"] = config.storage.state_dir;
   }
@@ -164,14 +195,17 @@ absl::StatusOr<Gateway> Prepare(const Wishes& wishes, config::Environment enviro
   AURORA_RETURN_IF_ERROR(MakeDirectories(config.storage));
   AURORA_RETURN_IF_ERROR(AddKeys(config, environment));
   Gateway out;
-  out.demo_listen = wishes.demo ? AddDemo(config, environment) : "";
+  FreePorts ports;
+  out.notes = AddListeners(config, ports, environment);
+  out.demo_listen = wishes.demo ? AddDemo(config, ports, environment) : "";
   // Both processes would say the same, but after their start and mixed with each other.
   AURORA_RETURN_IF_ERROR(Load(environment, config::Process::kControlPlane).status());
   AURORA_ASSIGN_OR_RETURN(config, Load(environment, config::Process::kDataPlane));
   out.state_dir = config.storage.state_dir;
   out.runtime_dir = config.storage.runtime_dir;
   out.socket = config.admin.socket;
-  out.url = Url(config.server);
+  out.url = Url(config.server.listen, config.server.tls.enabled(), "/v1");
+  out.dashboard = Dashboard(config, environment);
   out.environment = std::move(environment);
   return out;
 }

@@ -24,6 +24,8 @@ struct Gateway {
   std::string socket;       // of the admin API
   std::string url;          // where clients send requests, with /v1
   std::string demo_listen;  // "" = no demo provider
+  std::string dashboard;    // its URL and where its token is
+  std::string notes;        // lines for stderr
 };
 
 // Makes the directories and the keys that are missing.

@@ -31,7 +31,7 @@ Supervisor::Supervisor(uv::Loop& loop, config::Environment environment)
         if (stops_ > 1) {
           Signal(SIGKILL);
         } else {
-          std::fprintf(stderr, "aurora: running requests may end first; Ctrl-C again ends them at once\n");
+          std::fprintf(stderr, "aurora: waiting for running requests; press Ctrl-C again to stop now\n");
         }
       }) {
   look_.StartRepeating(kReapEvery);

@@ -53,7 +53,7 @@ void CallCounts::Count(std::string_view method, absl::StatusCode code) {
 void CallCounts::CollectInto(metrics::Families& families) const {
   const std::lock_guard lock(mutex_);
   for (const auto& [key, count] : counts_) {
-    families.Counter("grpc_server_handled_total", "RPCs answered by the admin service, by code.",
+    families.Counter("grpc_server_handled_total", "RPCs handled by the admin service, by code.",
                      {{"grpc_service", "aurora.v1.AdminService"},
                       {"grpc_method", key.first},
                       {"grpc_code", key.second}},

@@ -163,7 +163,7 @@ class Service final : public grpc::Service {
     if (token_ == nullptr) {
       const std::optional<uid_t> uid = peers_->Find(context.peer());
       if (!uid.has_value()) {
-        return PermissionDenied("who calls is not known");
+        return PermissionDenied("the caller is unknown");
       }
       caller->actor = "socket uid " + std::to_string(*uid);
       return absl::OkStatus();

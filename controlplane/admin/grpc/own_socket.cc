@@ -29,11 +29,11 @@ absl::Status CheckDirectory(const std::string& path, uid_t owner) {
   std::string directory = std::filesystem::path(path).parent_path().string();
   directory = directory.empty() ? "." : directory;
   if (::mkdir(directory.c_str(), 0700) != 0 && errno != EEXIST) {
-    return Bad(path, "cannot make " + directory + ": " + std::strerror(errno));
+    return Bad(path, "cannot create " + directory + ": " + std::strerror(errno));
   }
   struct stat found {};
   if (::stat(directory.c_str(), &found) != 0 || !S_ISDIR(found.st_mode)) {
-    return Bad(path, directory + " is no directory");
+    return Bad(path, directory + " is not a directory");
   }
   if (found.st_uid != owner && found.st_uid != ::geteuid() && found.st_uid != 0) {
     return Bad(path, directory + " belongs to user " + std::to_string(found.st_uid) +
@@ -85,7 +85,7 @@ absl::Status OwnSocket::Listen() {
   // bind gives the file the mode of the descriptor. So there is no moment at which other users can open the socket.
   if (listener_ < 0 || stop_ < 0 || ::fchmod(listener_, 0600) != 0 ||
       ::bind(listener_, reinterpret_cast<const sockaddr*>(&address), sizeof(address)) != 0) {
-    return Bad(path_, std::string("cannot be made: ") + std::strerror(errno));
+    return Bad(path_, std::string("cannot be created: ") + std::strerror(errno));
   }
   bound_ = true;
   if (::listen(listener_, kBacklog) != 0) {
@@ -136,7 +136,7 @@ void OwnSocket::AcceptOne() {
   socklen_t size = sizeof(peer);
   if (::getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0 ||
       (peer.uid != owner_ && peer.uid != 0)) {
-    log::Warn("a caller of another user was refused on the admin socket",
+    log::Warn("a caller of another user was rejected on the admin socket",
               {{"uid", static_cast<int64_t>(peer.uid)}, {"pid", static_cast<int64_t>(peer.pid)}});
     ::close(fd);
     return;

@@ -81,7 +81,7 @@ void Handlers::Handle(const Caller& c, const v1::CreateBackupRequest& r, Reply<v
                             (*shared)(Failed(*store, "backup_failed", "making", name, made.status()));
                             return;
                           }
-                          Tell(*store, false, "backup_created", "backup " + name + " was made: " + Numbers(*made));
+                          Tell(*store, false, "backup_created", "backup " + name + " was created: " + Numbers(*made));
                           v1::CreateBackupResponse response;
                           Fill(name, *made, response.mutable_backup());
                           AnswerAfter<v1::CreateBackupResponse>(*store, Audit(c, "create", name, Numbers(*made)),
@@ -110,7 +110,7 @@ void Handlers::Handle(const Caller&, const v1::ListBackupsRequest&, Reply<v1::Li
     (*shared)(std::move(response));
   };
   if (!worker_->Post(task)) {
-    (*shared)(ResourceExhausted("too many questions wait for their answer; try again"));
+    (*shared)(ResourceExhausted("too many queries are queued; try again"));
   }
 }
 
@@ -198,8 +198,8 @@ void Handlers::Handle(const Caller& c, const v1::RestoreBackupRequest& r, Reply<
     Tell(*store, false, "backup_restored",
          "backup " + name + " of " + Of(restored->backup.cluster_id) + " was merged" +
              (fresh ? " for a new cluster" : "") + ": " + std::to_string(restored->rows) + " rows, " +
-             std::to_string(restored->changed) + " brought something, " + std::to_string(restored->conflicts) +
-             " in conflict; what was newer here stays");
+             std::to_string(restored->changed) + " changed, " + std::to_string(restored->conflicts) +
+             " in conflict; newer local values are kept");
     if (cluster != nullptr && !fresh) {
       cluster->Restored();
     }

@@ -12,7 +12,7 @@ struct ModelTraits {
   static absl::Status TakeId(std::string_view name, View* v) {
     const size_t slash = name.find('/');
     if (slash == std::string_view::npos) {
-      return kinds::Bad("name", kinds::Quote(name) + " is no model's; it is PROVIDER/MODEL");
+      return kinds::Bad("name", kinds::Quote(name) + " is not a model name; want PROVIDER/MODEL");
     }
     AURORA_RETURN_IF_ERROR(kinds::TakeName("provider", name.substr(0, slash), v->mutable_provider()));
     return kinds::TakeName("id", name.substr(slash + 1), v->mutable_id());

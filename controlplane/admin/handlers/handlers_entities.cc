@@ -109,7 +109,7 @@ MaybeWrite OnceEdit(const store::EditContext& ctx, PutState& state, bool undated
       return std::nullopt;
     }
     return AlreadyExists(ctx.current.kind + " " + ctx.current.id +
-                         " stays as it was written; write one with a later effective_from, or delete it first");
+                         " is immutable; write one with a later effective_from, or delete it first");
   }
   if (undated) {
     const std::string_view name = std::string_view(ctx.current.id).substr(0, ctx.current.id.rfind('@'));

@@ -10,13 +10,13 @@ namespace {
 using google::protobuf::FieldDescriptor;
 
 std::string_view What(std::string_view type) {
-  return type == "system_prompt"  ? "puts a system prompt into the request"
+  return type == "system_prompt"  ? "adds a system prompt to the request"
          : type == "regex_block"  ? "blocks text that matches a pattern"
-         : type == "pii_redact"   ? "replaces personal data"
+         : type == "pii_redact"   ? "redacts PII"
          : type == "length_limit" ? "blocks text that is too long"
-         : type == "webhook"      ? "asks an HTTP server, which may block or replace text"
-         : type == "prompt_injection" ? "blocks text that tries to override the model's instructions"
-                                  : "asks a model whether to block";
+         : type == "webhook"      ? "calls a webhook, which may block or replace text"
+         : type == "prompt_injection" ? "blocks prompt injection"
+                                  : "lets an LLM judge decide whether to block";
 }
 
 std::string TypeName(const FieldDescriptor& field) {

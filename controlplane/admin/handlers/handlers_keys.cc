@@ -210,10 +210,10 @@ absl::StatusOr<Plan> PlanKey(const DocumentIn& in) {
   AURORA_RETURN_IF_ERROR(kinds::TakeName("id", in.name, key.mutable_id()));
   AURORA_RETURN_IF_ERROR(kinds::CheckSegment("name", key.id()));
   if (!key.value().empty()) {
-    return kinds::Bad("value", "cannot be chosen; `aurora-ctl keys rotate` makes one and shows it once");
+    return kinds::Bad("value", "cannot be chosen; `aurora-ctl keys rotate` generates one and shows it once");
   }
   if (key.has_sha256() && crypto::HexDecode(key.sha256()).value_or("").size() != sizeof(crypto::Digest)) {
-    return kinds::Bad("sha256", "is no hash; allowed are 64 hex digits");
+    return kinds::Bad("sha256", "is not a hash; allowed are 64 hex digits");
   }
   if (key.name().empty()) {
     key.set_name(key.id());

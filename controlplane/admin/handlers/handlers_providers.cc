@@ -201,7 +201,8 @@ absl::Status SealAll(const v1::Provider& in, const crypto::SealKeys& keys,
     const bool is_file = provider::InfoOf(static_cast<provider::Type>(in.type())).tokens ==
                              provider::TokenSource::kGoogle && api_key.starts_with('{');
     if (!is_file && std::any_of(api_key.begin(), api_key.end(), [](char k) { return k <= ' ' || k > '~'; })) {
-      return kinds::Bad(field + ".api_key", "holds a space, a line end or a letter that no header may carry");
+      return kinds::Bad(field + ".api_key", "contains a space, a line break or a character that is not allowed in a "
+                                            "header");
     }
     if (keys.current.empty()) {
       return FailedPrecondition(

@@ -99,7 +99,7 @@ void Handlers::Handle(const Caller& c, const v1::VerifySyncRequest& r, Reply<v1:
     return;
   }
   if (r.repair()) {
-    deps_.store->AppendEvent("info", "policy_repair_asked", "sync verify --repair was asked for by " + c.actor);
+    deps_.store->AppendEvent("info", "policy_repair_asked", "sync verify --repair was requested by " + c.actor);
     reply = Audited(deps_, c, {"repair", "Policy", "", "sync verify --repair"}, std::move(reply));
   }
   if (deps_.cluster != nullptr) {

@@ -18,12 +18,12 @@ void OnWorker(traffic::Worker& worker, Reply<Response> reply, Ask ask) {
   traffic::Worker::Task task = [shared, ask = std::move(ask)](bool run) mutable {
     absl::StatusOr<Response> answer = run ? ask() : absl::StatusOr<Response>(Unavailable("this node is stopping"));
     if (absl::IsDeadlineExceeded(answer.status())) {
-      answer = ResourceExhausted("the question takes too long to answer; ask for a shorter time");
+      answer = ResourceExhausted("the query takes too long; use a shorter time range");
     }
     (*shared)(std::move(answer));
   };
   if (!worker.Post(task)) {
-    (*shared)(ResourceExhausted("too many questions wait for their answer; try again"));
+    (*shared)(ResourceExhausted("too many queries are queued; try again"));
   }
 }
 

@@ -85,7 +85,7 @@ absl::Status LoginWatch::Check(Instant now, const admin::TokenCheck& token, std:
     told = guard_.OnWrong(now, source);
   }
   if (told > 0) {
-    log::Warn(told > kFreeMistakes ? "wrong admin token; its address has to wait" : "wrong admin token",
+    log::Warn(told > kFreeMistakes ? "wrong admin token; its address is throttled" : "wrong admin token",
               {{"peer", source}, {"count", told}});
   }
   return status;
@@ -96,9 +96,8 @@ void LoginWatch::CollectInto(metrics::Families& families) const {
   families.Counter("aurora_admin_wrong_tokens_total", "Requests to the admin API with a wrong token.", {},
                    static_cast<double>(wrong_));
   families.Counter("aurora_admin_held_back_total",
-                   "Requests to the admin API whose token was not looked at, because too many wrong ones came from "
-                   "their address.",
-                   {}, static_cast<double>(waited_));
+                   "Requests to the admin API that were throttled after too many wrong tokens from their address.", {},
+                   static_cast<double>(waited_));
 }
 
 }  // namespace aurora::logins

@@ -66,7 +66,7 @@ void Issuer::Begin(const std::string& redirect_uri, const std::function<void(abs
     done(std::move(out));
   });
   if (!posted) {
-    done(Unavailable("too many people sign in at this moment; try again"));
+    done(Unavailable("too many sign-ins are in progress; try again"));
   }
 }
 
@@ -91,7 +91,7 @@ void Issuer::Finish(openid::Attempt attempt, std::string code,
     done(run ? Exchange(attempt, code) : Unavailable(kStopping));
   });
   if (!posted) {
-    done(Unavailable("too many people sign in at this moment; try again"));
+    done(Unavailable("too many sign-ins are in progress; try again"));
   }
 }
 

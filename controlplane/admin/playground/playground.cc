@@ -124,7 +124,7 @@ class Playground::Trial final : public uv::StreamObserver {
           decoder_.Reset();  // that was a 1xx
           break;
         case http::Decoder::Event::kError:
-          Fail("the data plane's answer cannot be read");
+          Fail("the data plane's response cannot be read");
           return;
         case http::Decoder::Event::kNeedMore:
           return;
@@ -192,7 +192,9 @@ void Playground::Run(const httpd::Request& request, const httpd::Responder& resp
     return;
   }
   if (trials_.size() >= kRunningMax) {
-    responder.Send(Failure(429, "too_many_trials", "16 trials run already; try again when one has ended"));
+    responder.Send(Failure(429, "too_many_trials",
+                           "16 playground requests are already running; try again when one has "
+                           "ended"));
     return;
   }
   if (port_.tls && context_ == nullptr) {
@@ -212,7 +214,7 @@ void Playground::Run(const httpd::Request& request, const httpd::Responder& resp
   const uint64_t id = next_id_++;
   auto trial = std::make_unique<Trial>(*this, id, std::move(text), responder);
   if (!address.ok() || !trial->Start(*address)) {
-    responder.Send(Failure(502, "data_plane_unreachable", "server.listen is no address that can be reached"));
+    responder.Send(Failure(502, "data_plane_unreachable", "server.listen is not a reachable address"));
     return;
   }
   trials_.emplace(id, std::move(trial));

@@ -89,7 +89,7 @@ absl::Status FromFile(const Call& call, const File& file, v1::ApplyRequest* requ
 absl::Status FromJson(const Call& call, v1::ApplyRequest* request) {
   for (const char* name : {"dry_run", "prune", "owner"}) {
     if (call.query.contains(name)) {
-      return InvalidArgument(std::string(name) + ": belongs into the body");
+      return InvalidArgument(std::string(name) + ": must be in the body");
     }
   }
   AURORA_ASSIGN_OR_RETURN(Json body, protojson::Parse(call.body, {.max_bytes = size_t{4} << 20}));

@@ -64,7 +64,7 @@ bool TakesGzip(std::string_view accept_encoding) {
 }  // namespace
 
 bool IsDashboardPath(std::string_view path) {
-  return path == "/admin" || path == "/admin/" || path == "/admin/dashboard" || path.starts_with(kRoot);
+  return path == "/" || path == "/admin" || path == "/admin/" || path == "/admin/dashboard" || path.starts_with(kRoot);
 }
 
 httpd::Response DashboardAnswer(const dashboard::Assets& assets, const httpd::Request& request) {

@@ -122,7 +122,7 @@ void RestFace::State::RenewCertificate() {
   if (const absl::Status status = LoadCertificate(); status.ok()) {
     log::Info("certificate reloaded", {{"file", options.tls.cert}});
   } else {
-    log::Error("certificate not reloaded; the old one stays", {{"error", status}});
+    log::Error("certificate not reloaded; keeping the old one", {{"error", status}});
   }
 }
 

@@ -53,7 +53,7 @@ absl::StatusOr<openid::Attempt> ReadAttempt(const std::optional<std::string>& wr
   int64_t begun = 0;
   if (parts.size() != 5 || state.empty() || parts[0] != state || !absl::SimpleAtoi(parts[4], &begun) ||
       now - begun > kAttemptSeconds) {
-    return Unauthenticated("this browser has not begun it, or longer than ten minutes ago");
+    return Unauthenticated("this browser did not start it, or started it over ten minutes ago");
   }
   return openid::Attempt{parts[0], parts[1], parts[2], parts[3]};
 }

@@ -77,7 +77,7 @@ bool ReadCaller(std::string_view bytes, Caller* who) {
 }
 
 absl::Status NoSession() {
-  return Unauthenticated("the session has ended or is none of this cluster's; sign in again");
+  return Unauthenticated("the session has expired or belongs to another cluster; sign in again");
 }
 
 }  // namespace

@@ -76,14 +76,14 @@ absl::Status Exchange(const config::HostPort& listen, const std::string& request
   while (answer->size() <= kAnswerBytesMax) {
     const ssize_t size = recv(socket.fd(), buffer, sizeof buffer, 0);
     if (size < 0) {
-      return Unavailable("the data plane of this node does not answer");
+      return Unavailable("the data plane of this node does not respond");
     }
     if (size == 0) {
       return absl::OkStatus();
     }
     answer->append(buffer, static_cast<size_t>(size));
   }
-  return ResourceExhausted("the data plane's answer is too large");
+  return ResourceExhausted("the data plane's response is too large");
 }
 
 }  // namespace
@@ -97,7 +97,7 @@ absl::StatusOr<std::string> AskDataPlane(const config::HostPort& listen, std::st
   AURORA_RETURN_IF_ERROR(Exchange(listen, request, &answer));
   const size_t head = answer.find("\r\n\r\n");
   if (head == std::string::npos || answer.size() < 12 || answer.compare(9, 3, "200") != 0) {
-    return Internal("the data plane answered " + answer.substr(0, answer.find('\r')));
+    return Internal("the data plane returned " + answer.substr(0, answer.find('\r')));
   }
   return answer.substr(head + 4);
 }

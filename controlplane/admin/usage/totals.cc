@@ -421,8 +421,9 @@ absl::Status Totals::AddMissing(const v1::GetUsageSummaryRequest& request, v1::G
     AURORA_RETURN_IF_ERROR(Add(node, kNoHour, request, all));
     v1::NodePart* const told = member ? part->second : &gone.emplace_back();
     told->set_node_id(node.node_id);
-    told->set_silent(member ? told->trouble() : "it is no member any more");
+    told->set_silent(member ? told->trouble() : "it is no longer a member");
     told->clear_trouble();
+    told->clear_error();
     told->mutable_as_of()->set_seconds(node.as_of_ms / 1000);
   }
   for (v1::NodePart& part : gone) {

@@ -172,7 +172,7 @@ absl::StatusOr<v1::GetUsageSummaryResponse> UsageSummary(const std::string& path
   const int64_t since = Micros(out.since());
   const int64_t until = Micros(out.until());
   if (since > until) {
-    return InvalidArgument("since: lies after until");
+    return InvalidArgument("since: is after until");
   }
   out.mutable_total();
   AURORA_ASSIGN_OR_RETURN(auto db, Open(path));
@@ -267,7 +267,7 @@ absl::StatusOr<v1::ListUsageResponse> UsageLog(const std::string& path, const v1
     const auto parsed =
         std::from_chars(page_token.data(), page_token.data() + page_token.size(), before);
     if (parsed.ec != std::errc() || parsed.ptr != page_token.data() + page_token.size()) {
-      return InvalidArgument("page_token: is not one that this list gave out");
+      return InvalidArgument("page_token: is not a token of this list");
     }
   }
   AURORA_ASSIGN_OR_RETURN(auto db, Open(path));

@@ -39,13 +39,13 @@ std::string_view Explain(Reason reason) {
     case Reason::kLabel:
       return "its cluster label is not ours (cluster.label)";
     case Reason::kKey:
-      return "no key of ours opens it, or it is not encrypted (cluster.gossip_keys)";
+      return "it cannot be decrypted, or is not encrypted (cluster.gossip_keys)";
     case Reason::kCrc:
-      return "its checksum does not fit";
+      return "its checksum does not match";
     case Reason::kMalformed:
       return "it does not follow the protocol";
     case Reason::kTooMuch:
-      return "it is over a bound";
+      return "it exceeds a size limit";
     case Reason::kRate:
       return "too many datagrams";
     case Reason::kForeign:

@@ -117,7 +117,7 @@ class GossipStreams::Conversation final : public uv::StreamObserver {
 
  private:
   absl::Status Closed(const absl::Status& otherwise) const {
-    return read_ == 0 ? absl::AbortedError("the peer closed without a word") : otherwise;
+    return read_ == 0 ? absl::AbortedError("the peer closed without a response") : otherwise;
   }
 
   Message Request() {

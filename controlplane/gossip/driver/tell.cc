@@ -23,11 +23,11 @@ std::string_view LineOf(Event::Kind kind) {
     case Event::Kind::kLeave:
       return "gossip: a node left";
     case Event::Kind::kSelfAccused:
-      return "gossip: this node was accused of being dead, and answered";
+      return "gossip: this node was suspected and refuted it";
     case Event::Kind::kOneWayUdp:
       return "gossip: a node answers over TCP only; is UDP blocked?";
     case Event::Kind::kAlarm:
-      return "gossip: something impossible was said and ignored";
+      return "gossip: ignored an invalid message";
     case Event::Kind::kUpdate:
     case Event::Kind::kSuspect:
     case Event::Kind::kRefuted:

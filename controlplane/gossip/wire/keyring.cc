@@ -139,7 +139,7 @@ absl::StatusOr<Unsealed> Unseal(const Keyring& keys, std::string_view sealed, st
       continue;
     }
     if (padded && !Unpad(&*plain)) {
-      return Unauthenticated("sealed with one of our keys, but padded wrongly");
+      return Unauthenticated("encrypted with a known key, but the padding is invalid");
     }
     return Unsealed{*std::move(plain), i};
   }

@@ -60,7 +60,7 @@ class Checker {
 
   Report End() {
     for (auto mark = marks_.upper_bound(report_.last_seq); mark != marks_.end(); ++mark) {
-      report_.Add(mark->first, "was cut off: " + mark->second.remembered_by + " remembers it, but the log ends at " +
+      report_.Add(mark->first, "was truncated: " + mark->second.remembered_by + " remembers it, but the log ends at " +
                                    Number(report_.last_seq));
     }
     report_.last_hash = hash_;
@@ -101,7 +101,7 @@ class Checker {
     const auto [begin, end] = marks_.equal_range(seq);
     for (auto mark = begin; mark != end; ++mark) {
       if (mark->second.hash != hash) {
-        report_.Add(seq, "was written anew: " + mark->second.remembered_by + " remembers another hash");
+        report_.Add(seq, "was rewritten: " + mark->second.remembered_by + " remembers another hash");
       }
     }
   }

@@ -124,7 +124,7 @@ absl::StatusOr<sqlite::Database> OpenBackup(const std::string& path) {
   AURORA_ASSIGN_OR_RETURN(const int64_t tables,
                           db.QueryInt64("SELECT COUNT(*) FROM sqlite_schema WHERE name IN ('backup', 'row', 'meta')"));
   if (tables != 3) {
-    return DataLoss(path + " is no backup of aurora.db");
+    return DataLoss(path + " is not a backup of aurora.db");
   }
   return db;
 }
@@ -188,7 +188,7 @@ absl::StatusOr<BackupInfo> CreateBackup(const std::string& aurora_path, const st
                                         const std::function<bool()>& go_on) {
   std::error_code error;
   if (std::filesystem::exists(to, error)) {
-    return AlreadyExists(to + " is there already");
+    return AlreadyExists(to + " already exists");
   }
   const std::string making = to + ".tmp";
   Remove(making);

@@ -128,7 +128,7 @@ absl::Status CheckBackupRoom(const std::string& dir, const std::string& aurora_p
     fs::permissions(dir, fs::perms::owner_all, error);
   }
   if (error) {
-    return Internal(dir + ": cannot be made: " + error.message());
+    return Internal(dir + ": cannot be created: " + error.message());
   }
   AURORA_ASSIGN_OR_RETURN(const std::vector<std::string> names, Names(dir, true));
   if (names.size() >= kBackupsMax) {
@@ -141,7 +141,7 @@ absl::Status CheckBackupRoom(const std::string& dir, const std::string& aurora_p
   }
   const uint64_t wanted = SizeOf(aurora_path) + SizeOf(aurora_path + "-wal") + kBackupReserveBytes;
   if (space.available < wanted) {
-    return ResourceExhausted("the disk of " + dir + " has " + Mebibytes(space.available) + " free, a backup wants " +
+    return ResourceExhausted("the disk of " + dir + " has " + Mebibytes(space.available) + " free, a backup needs " +
                              Mebibytes(wanted) + ", " + Mebibytes(kBackupReserveBytes) +
                              " of it for the policy itself: free some space, nothing was changed");
   }

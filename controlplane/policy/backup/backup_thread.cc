@@ -48,7 +48,7 @@ void BackupThread::Push(Job job) {
   {
     const std::lock_guard<std::mutex> lock(mutex_);
     if (stop_) {
-      refused = absl::CancelledError("the process ends");
+      refused = absl::CancelledError("the process is shutting down");
     } else if (jobs_.size() >= kBackupQueueMax) {
       refused = ResourceExhausted(std::to_string(kBackupQueueMax) + " backups wait already");
     } else {
@@ -73,7 +73,7 @@ void BackupThread::Run() {
     const bool stopping = stop_;
     lock.unlock();
     if (stopping) {
-      job.refuse(absl::CancelledError("the process ends"));
+      job.refuse(absl::CancelledError("the process is shutting down"));
     } else {
       job.run();
     }
@@ -138,7 +138,7 @@ absl::Status BackupThread::CheckCluster(const RestoreRequest& request, const Bac
   }
   const auto name = [](const std::string& id) { return id.empty() ? "no cluster" : "cluster " + id; };
   return FailedPrecondition(request.path + " is of " + name(backup.cluster_id) + ", this node of " + name(cluster_id) +
-                            "; --new-cluster takes its rows all the same");
+                            "; --new-cluster restores it anyway");
 }
 
 absl::StatusOr<RestoreResult> BackupThread::RestoreOne(const RestoreRequest& request) {
@@ -154,7 +154,7 @@ absl::StatusOr<RestoreResult> BackupThread::RestoreOne(const RestoreRequest& req
   replication::RowRef after;
   while (true) {
     if (stop_) {
-      return absl::CancelledError("the process ends; restore again to go on");
+      return absl::CancelledError("the process is shutting down; restore again to continue");
     }
     AURORA_ASSIGN_OR_RETURN(std::vector<replication::WireRow> page, BackupRows(request.path, after, kRestorePage));
     const bool last = page.size() < kRestorePage;

@@ -30,7 +30,7 @@ absl::Status Validate(const v1::BudgetSpec& spec) {
   } else if (scope.starts_with(kKey)) {
     AURORA_RETURN_IF_ERROR(CheckSegment("scope", scope.substr(kKey.size())));
   } else {
-    return Bad("scope", Quote(scope) + " is no scope; allowed are path:/user/path and key:ID");
+    return Bad("scope", Quote(scope) + " is not a scope; allowed are path:/user/path and key:ID");
   }
   if (spec.period() == v1::BUDGET_PERIOD_UNSPECIFIED || !v1::BudgetPeriod_IsValid(spec.period())) {
     return Bad("period", "is required; " + std::string(kPeriods));
@@ -57,7 +57,8 @@ absl::Status BudgetRules::Complete(std::string_view name, int64_t, Spec* spec) {
     spec->set_period(p.period);
     return TakeName("scope", name.substr(0, at), spec->mutable_scope());
   }
-  return Bad("name", Quote(name) + " is no budget's; it is SCOPE@PERIOD, and of periods " + std::string(kPeriods));
+  return Bad("name", Quote(name) + " is not a budget name; want SCOPE@PERIOD, and for the "
+                                   "period " + std::string(kPeriods));
 }
 
 std::string BudgetRules::Id(const Spec& spec) {

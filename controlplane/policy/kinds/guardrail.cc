@@ -50,7 +50,7 @@ absl::Status Check(const v1::RegexBlockConfig& c) {
     }
     AURORA_RETURN_IF_ERROR(CheckProse(field, c.patterns(i), kPatternBytesMax));
     if (const RE2 compiled(c.patterns(i), options); !compiled.ok()) {
-      return Bad(field, Quote(c.patterns(i)) + " is no RE2 pattern: " + compiled.error() +
+      return Bad(field, Quote(c.patterns(i)) + " is not an RE2 pattern: " + compiled.error() +
                             "; allowed is https://github.com/google/re2/wiki/Syntax");
     }
   }
@@ -74,7 +74,7 @@ absl::Status Check(const v1::PiiRedactConfig& c) {
                  Quote(entity) + " is unknown; allowed are email, phone, credit_card, iban, ip_address, us_ssn");
     }
     if (std::find(c.entities().begin(), c.entities().begin() + i, entity) != c.entities().begin() + i) {
-      return Bad(Indexed("config.entities", i), Quote(entity) + " is there twice");
+      return Bad(Indexed("config.entities", i), Quote(entity) + " is listed twice");
     }
   }
   if (c.restore() && !c.replacement().empty()) {
@@ -95,7 +95,7 @@ absl::Status Check(const v1::LlmJudgeConfig& c) {
   AURORA_RETURN_IF_ERROR(CheckName("config.model", c.model()));
   AURORA_RETURN_IF_ERROR(CheckProse("config.prompt", c.prompt(), kPromptBytesMax));
   if (c.prompt().find("{{text}}") == std::string::npos) {
-    return Bad("config.prompt", "must hold {{text}}, which becomes what is judged");
+    return Bad("config.prompt", "must contain {{text}}, the placeholder for the text to judge");
   }
   return CheckRange("config.timeout_ms", c.timeout_ms(), 0, 60'000);
 }
@@ -137,7 +137,7 @@ absl::Status CheckConfig(const v1::GuardrailSpec& spec) {
     return Bad("config", "is required");
   }
   if (static_cast<int>(spec.config_case()) != kNumber(spec.type())) {
-    return Bad("config", "is another type's");
+    return Bad("config", "belongs to another type");
   }
   switch (spec.config_case()) {
     case v1::GuardrailSpec::kSystemPrompt:
@@ -169,7 +169,7 @@ absl::Status CheckConfig(const v1::GuardrailSpec& spec) {
 absl::Status Validate(const v1::GuardrailSpec& spec) {
   AURORA_RETURN_IF_ERROR(CheckSegment("name", spec.name()));
   if (spec.name() == "types") {
-    return Bad("name", "\"types\" is the list of types (GET guardrails/types); take another");
+    return Bad("name", "\"types\" is the list of types (GET guardrails/types); choose another");
   }
   if (spec.type() == v1::GUARDRAIL_TYPE_UNSPECIFIED || !v1::GuardrailType_IsValid(spec.type())) {
     return Bad("type", "is required; allowed are " + std::string(kTypes));

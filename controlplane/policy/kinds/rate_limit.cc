@@ -38,7 +38,7 @@ absl::Status Validate(const v1::RateLimitSpec& spec) {
   const std::string_view scope = spec.scope();
   if (!scope.starts_with(kPrefix) || scope.size() == kPrefix.size()) {
     return Bad("scope", Quote(scope) +
-                            " is no scope; allowed is path:/user/path. The limits of one key are its own "
+                            " is not a scope; allowed is path:/user/path. The limits of one key are its own "
                             "rate_limits");
   }
   AURORA_RETURN_IF_ERROR(CheckUserPath("scope", scope.substr(kPrefix.size())));

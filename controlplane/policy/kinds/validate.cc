@@ -75,7 +75,7 @@ absl::Status Validate(const v1::AuthKeySpec& spec) {
 absl::Status Validate(const v1::ProviderSpec& spec) {
   AURORA_RETURN_IF_ERROR(CheckSegment("name", spec.name()));
   if (spec.name() == "status") {
-    return Bad("name", "\"status\" is how all of them do (GET providers/status); take another");
+    return Bad("name", "\"status\" is how all of them do (GET providers/status); choose another");
   }
   if (!provider::Known(spec.type())) {
     return Bad("type", "is required; allowed are " + absl::StrReplaceAll(Absl(provider::kTypeNames), {{"|", ", "}}));
@@ -116,7 +116,7 @@ absl::Status Validate(const v1::ProviderSpec& spec) {
     AURORA_RETURN_IF_ERROR(
         CheckRange(Indexed("credentials", i) + ".weight", c.weight(), 0, 1'000'000));
     if (!ids.insert(c.id()).second) {
-      return Bad(Indexed("credentials", i) + ".id", "\"" + c.id() + "\" is there twice");
+      return Bad(Indexed("credentials", i) + ".id", "\"" + c.id() + "\" is listed twice");
     }
   }
   return absl::OkStatus();

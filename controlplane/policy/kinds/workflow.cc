@@ -29,7 +29,7 @@ absl::StatusOr<Scope> ParseScope(std::string_view text) {
   }
   const size_t slash = selector.find('/');
   if (slash == std::string_view::npos || (mark != std::string_view::npos && scope.user_path.empty())) {
-    return Bad("scope", Quote(text) + " is no scope; " + std::string(kScopes));
+    return Bad("scope", Quote(text) + " is not a scope; " + std::string(kScopes));
   }
   scope.provider = selector.substr(0, slash);
   scope.model = selector.substr(slash + 1);
@@ -66,7 +66,7 @@ absl::Status Validate(const v1::WorkflowSpec& spec) {
     AURORA_RETURN_IF_ERROR(CheckSegment(Indexed("guardrails", i) + ".ref", g.ref()));
     AURORA_RETURN_IF_ERROR(CheckRange(Indexed("guardrails", i) + ".step", g.step(), 0, 1'000));
     if (!refs.insert(g.ref()).second) {
-      return Bad(Indexed("guardrails", i) + ".ref", Quote(g.ref()) + " is there twice");
+      return Bad(Indexed("guardrails", i) + ".ref", Quote(g.ref()) + " is listed twice");
     }
   }
   return CheckFeatures(spec);

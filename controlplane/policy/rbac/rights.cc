@@ -177,7 +177,7 @@ absl::Status Check(std::string_view role, std::string_view method, bool only_ask
   if (Has(*found, needed) || (role == kTeam && call->team)) {
     return absl::OkStatus();
   }
-  return PermissionDenied(std::string(method) + " needs the right \"" + NameOf(needed) + "\", which the role " +
+  return PermissionDenied(std::string(method) + " needs the permission \"" + NameOf(needed) + "\", which the role " +
                           std::string(role) + " does not have; ask an administrator for a token with the role " +
                           std::string(LeastRole(needed)));
 }

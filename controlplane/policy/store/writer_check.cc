@@ -132,10 +132,10 @@ std::string Writer::WrongWith(const Kept& kept, Entry& right) const {
     }
   }
   if (right.resolved != kept.entry.resolved) {
-    Append(wrong, "the value in force is not what the row says");
+    Append(wrong, "the effective value is not what the row says");
   }
   if (right.parked.has_value() != kept.entry.parked.has_value()) {
-    Append(wrong, right.parked.has_value() ? "its newest value is not in force, and it is not said to be parked"
+    Append(wrong, right.parked.has_value() ? "its newest value is not in effect, and it is not said to be parked"
                                            : "it is said to be parked, and is not");
   }
   if (kept.digest != DigestOf(right.id, row)) {
@@ -256,7 +256,7 @@ absl::Status Writer::CheckRest(bool repair, uint64_t wall_ms, CheckReport& repor
     }
   }
   for (const RowRef& orphan : orphans) {
-    report.Add(orphan.kind, orphan.id, "a value is in force, and there is no row");
+    report.Add(orphan.kind, orphan.id, "a value is in effect, and there is no row");
     if (repair) {
       AURORA_RETURN_IF_ERROR(Note(drop_resolved_.BindText(1, orphan.kind).BindText(2, orphan.id).Run()));
       ++report.repaired;
@@ -275,8 +275,8 @@ absl::Status Writer::CheckRest(bool repair, uint64_t wall_ms, CheckReport& repor
     return absl::OkStatus();
   }
   std::string text = std::to_string(report.wrong) + " things kept beside the policy rows did not follow from them";
-  text += repair ? ", " + std::to_string(report.repaired) + " were put right"
-                 : "; `sync verify --repair` puts them right";
+  text += repair ? ", " + std::to_string(report.repaired) + " were repaired"
+                 : "; `sync verify --repair` repairs them";
   if (!report.findings.empty() && !report.findings.front().row.kind.empty()) {
     const CheckFinding& first = report.findings.front();
     text += "; the first: " + first.row.kind + " " + first.row.id + ": " + first.what;

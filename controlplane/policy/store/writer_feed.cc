@@ -307,7 +307,8 @@ absl::Status Writer::ProjectParked(uint64_t wall_ms) {
   }
   const RowRef& first = projected.first.front();
   return AppendEvent(wall_ms, "info", "parked_rows_in_force",
-                     std::to_string(projected.count) + " parked rows are in force now, among them " + first.kind + " " +
+                     std::to_string(projected.count) + " parked rows are now in effect, among "
+                                                       "them " + first.kind + " " +
                          first.id);
 }
 

@@ -49,7 +49,7 @@ Rejected Admission::Authenticate(std::string_view credential, crypto::Sha256& sh
     case Readiness::kUnsynced:
       return Unavailable("not_synced", "This node has not caught up with its cluster yet.");
     case Readiness::kStale:
-      return Unavailable("stale_policy", "This node has lost touch with its cluster and does not serve by old policy.");
+      return Unavailable("stale_policy", "This node cannot reach its cluster and does not serve stale policy.");
   }
   const policy::AuthResult auth =
       policy::Authenticate(credential, *snapshot_, sha256, environment_.unix_us / 1000, jwt);

@@ -10,7 +10,7 @@
 namespace aurora::admission {
 namespace {
 
-constexpr std::string_view kModelNotReadable = "This API key's rules need the model, and the request does not show it.";
+constexpr std::string_view kModelNotReadable = "This API key has model rules, but the request does not name its model.";
 
 // Whether neither the key nor an override closes the whole provider to the key.
 bool ProviderOpen(const model::AuthKey& key, const model::Catalog& catalog, std::string_view provider) {
@@ -96,13 +96,12 @@ Rejection Admission::ModelNotFound(std::string_view name) const {
     return not_found({"Only nodes in the region ", regions, " serve the model '", name, "', not this one."});
   }
   if (catalog().aliases.contains(name)) {
-    return not_found(
-        {"The alias '", name, "' leads to no model that is served here; its targets are models, not aliases."});
+    return not_found({"The alias '", name, "' has no available target. Targets must be models, not aliases."});
   }
   std::array<std::string_view, 3> similar;
   const size_t count = routing::NearestNames(catalog(), key(), name, similar);
   if (count == 0) {
-    return not_found({"There is no model '", name, "' here; GET /v1/models lists those there are."});
+    return not_found({"There is no model '", name, "' here; GET /v1/models lists the available models."});
   }
   return not_found({"There is no model '", name, "' here. Did you mean '", similar[0], count > 1 ? "', '" : "",
                     count > 1 ? similar[1] : "", count > 2 ? "', '" : "", count > 2 ? similar[2] : "", "'?"});
@@ -151,9 +150,9 @@ Rejected Admission::FindProviders(model::Dialect dialect, bool several, routing:
     return ClientError(400, "unsupported_operation", "No provider of this key serves this path.");
   }
   if (route.count > 1 && !several) {
-    return ClientError(400, "provider_needed",
-                       arena.Join({"Several providers can be meant; name one in the header x-aurora-provider: ",
-                                   names.substr(0, 512), "."}));
+    return ClientError(
+        400, "provider_needed",
+        arena.Join({"Several providers match; name one in the header x-aurora-provider: ", names.substr(0, 512), "."}));
   }
   return std::nullopt;
 }
@@ -166,7 +165,7 @@ Rejected Admission::CheckProvider(const model::Provider& provider, model::UsageR
   }
   return Forbidden("provider_not_allowed",
                    environment_.arena->Join({"This API key may not use the provider '", provider.name,
-                                             "': its allowed_providers do not name it."}));
+                                             "': it is not in allowed_providers."}));
 }
 
 Rejected Admission::CheckModel(const model::Provider& provider, std::string_view model) const {

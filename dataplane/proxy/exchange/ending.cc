@@ -79,7 +79,9 @@ void Exchange::Coordinator::OnRelayTimeout(Outbox& out) {
   } else if (!client_.begun()) {
     GiveUp(AttemptFailure::kFirstByteTimeout, "", out);
   } else {
-    const std::string_view message = context_.arena->Join({"Provider '", attempts_.provider()->name, "' fell silent."});
+    const std::string_view message = context_.arena->Join({"Provider '", attempts_.provider()->name,
+                                                           "' stopped "
+                                                           "sending data."});
     Interrupt({{504, "provider_timeout", message, ""}, model::Outcome::kTimeout}, out);
   }
 }
@@ -130,10 +132,9 @@ void Exchange::Coordinator::OnShutDown(Outbox& out) {
     Hangup(out);
     return;
   }
-  Interrupt({{503, "shutting_down", "This node is stopping and waits no longer.", ""},
-             model::Outcome::kCancelled,
-             admission::kRetrySoon},
-            out);
+  Interrupt(
+      {{503, "shutting_down", "This node is shutting down.", ""}, model::Outcome::kCancelled, admission::kRetrySoon},
+      out);
 }
 
 void Exchange::Coordinator::StopReading() {

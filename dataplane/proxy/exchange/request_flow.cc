@@ -174,7 +174,7 @@ Rejected Exchange::Coordinator::RouteByModel() {
 Rejected Exchange::Coordinator::RouteByPath() {
   const std::string_view path = http::PathOf(request_.target());
   if (!http::IsSafePath(path)) {
-    return admission::ClientError(400, "invalid_path", "The path must not hold dot segments or encoded slashes.");
+    return admission::ClientError(400, "invalid_path", "The path must not contain dot segments or encoded slashes.");
   }
   const bool by_account = request_.route().handling == routes::Handling::kAccount;
   routing::Route& route = attempts_.Plan(admission_.catalog(), by_account);

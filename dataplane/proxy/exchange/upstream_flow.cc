@@ -217,7 +217,7 @@ void Exchange::Coordinator::OnResponseHead(const http::Head& head, Outbox& out) 
   }
   if (head.status == 101 || head.status < 100) {
     out.close_upstream = true;
-    AttemptFailed(AttemptFailure::kBadResponse, "it switched protocols unasked", out);
+    AttemptFailed(AttemptFailure::kBadResponse, "unexpected protocol switch", out);
     return;
   }
   if (head.status < 200) {

@@ -73,7 +73,7 @@ void ReadAnswer(const exchange::Outbox& outbox, int status, Explanation& out) {
   dialect::JsonTree tree;
   out.status = status;
   if (head == std::string::npos || !tree.Parse(std::string_view(text).substr(head + 4))) {
-    out.result = "this node answers it itself";
+    out.result = "served by this node without a provider";
     return;
   }
   const Json error = tree.root()["error"] ? tree.root()["error"] : tree.root();
@@ -83,7 +83,7 @@ void ReadAnswer(const exchange::Outbox& outbox, int status, Explanation& out) {
     out.result = "refused: ";
     dialect::AppendUnescaped(out.result, message);
   } else {
-    out.result = "this node answers it itself";
+    out.result = "served by this node without a provider";
   }
 }
 
@@ -101,7 +101,7 @@ void Try(exchange::Context& context, const Peek* peek, const Asked& asked, Expla
   if (decoder.Next(in) != http::Decoder::Event::kHead) {
     out.status = decoder.error().status;
     out.code = decoder.error().reason;
-    out.result = "refused: the path is malformed";
+    out.result = "rejected: the path is malformed";
     return;
   }
   exchange::Outbox outbox;
@@ -110,7 +110,7 @@ void Try(exchange::Context& context, const Peek* peek, const Asked& asked, Expla
   trial.RequestBody(asked.body, outbox);
   trial.RequestEnd(outbox);
   if (peek != nullptr && peek->found() && outbox.dial != nullptr) {
-    out.result = "answered from the response cache";
+    out.result = "served from the response cache";
     out.status = 200;
   } else if (outbox.dial != nullptr) {
     out.result = "sent to provider " + outbox.dial->name;
@@ -124,7 +124,7 @@ void Try(exchange::Context& context, const Peek* peek, const Asked& asked, Expla
   } else if (outbox.ask != nullptr && outbox.ask->server == nullptr) {
     out.result = "guardrails check it first, and decide what follows";
   } else if (outbox.ask != nullptr) {
-    out.result = "a guardrail asks provider " + outbox.ask->server->name + " first, and decides by its answer";
+    out.result = "a guardrail calls provider " + outbox.ask->server->name + " first, and its response decides";
   } else {
     ReadAnswer(outbox, trial.record().status, out);
   }
@@ -234,7 +234,7 @@ std::string_view WindowName(model::LimitWindow window) {
 Explanation Explain(const exchange::Context& loop, const Asked& asked) {
   Explanation out;
   if (loop.snapshot == nullptr || loop.snapshot->catalog == nullptr) {
-    out.result = "refused: this node has no policy yet";
+    out.result = "rejected: this node has no policy yet";
     out.status = 503;
     return out;
   }

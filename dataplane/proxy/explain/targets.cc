@@ -19,7 +19,7 @@ std::string Resting(const model::Provider& provider, const health::Health& healt
                     [&](const model::Credential& one) { return !health.CredentialReady(one.slot, now); });
   return resting == 0 ? ""
                       : "; " + std::to_string(resting) + " of its " + std::to_string(provider.credentials.size()) +
-                            " credentials rest after a 429";
+                            " credentials are in cooldown after a 429";
 }
 
 // What the alias's strategy has compared.
@@ -33,13 +33,12 @@ std::string Compared(const model::Catalog& catalog, const routing::Question& que
   if (alias->second.strategy == model::Strategy::kLatency) {
     const model::Slot slot = routing::TargetOf(catalog, candidate).model;
     const int64_t mean_ms = health.latencies().Mean(slot, question.stream).millis();
-    return mean_ms == 0 ? "; how soon it answers is unknown"
-                        : "; its answers begin after " + std::to_string(mean_ms) + " ms";
+    return mean_ms == 0 ? "; its latency is unknown" : "; its time to first byte is " + std::to_string(mean_ms) + " ms";
   }
   const model::Price* price = model::PriceOf(catalog, model::FactsOf(catalog, provider.name, name), provider.name, name,
                                              question.unix_us / 1'000'000);
   if (price == nullptr) {
-    return model::IsOwnMachine(provider.type) ? "; it runs on an own machine" : "; it has no price";
+    return model::IsOwnMachine(provider.type) ? "; it is self-hosted" : "; it has no price";
   }
   const auto usd = [](int64_t pico_usd) { return absl::StrFormat("$%g", static_cast<double>(pico_usd) / 1e6); };
   return "; a million tokens cost " + usd(price->rates.input) + " in and " + usd(price->rates.output) + " out";
@@ -52,7 +51,7 @@ Target Chosen(const model::Catalog& catalog, const routing::Question& question, 
   Target out{.provider = provider.name,
              .model = std::string(routing::ModelName(catalog, candidate, question.asked)),
              .place = static_cast<int>(i) + 1,
-             .reason = i == 0 ? "asked first" : "asked if those before it fail"};
+             .reason = i == 0 ? "tried first" : "tried if earlier targets fail"};
   out.open = health.Breaker(routing::TargetOf(catalog, candidate), question.now) == health::BreakerState::kOpen;
   out.reason += Compared(catalog, question, candidate, out.model, health);
   out.reason += out.open ? "; its circuit is open, so it comes last" : "";
@@ -71,7 +70,7 @@ std::string WhyLeftOut(const model::Catalog& catalog, const routing::Question& q
   if (const std::string_view why = policy::WhyNot(*question.key, catalog, target); !why.empty()) {
     return "the key may not use it: " + std::string(why);
   }
-  return routing::Serves(provider, *question.endpoint) ? "there are enough others before it"
+  return routing::Serves(provider, *question.endpoint) ? "enough targets are ranked higher"
                                                        : "its provider does not serve this path";
 }
 

@@ -94,7 +94,7 @@ void Forward::Dial(Outbox& out) {
 void Forward::Keep(std::string_view bytes, Outbox& out) {
   if (held_) {
     if (!deps_.budget.TakeBytes(bytes.size())) {
-      Refuse("Too many requests wait for an active node.", HoldEnd::kOverLimit, out);
+      Refuse("Too many requests are waiting for an active node.", HoldEnd::kOverLimit, out);
       return;
     }
     held_bytes_ += bytes.size();
@@ -205,7 +205,7 @@ void Forward::UpstreamFailed(UpstreamFailure failure, std::string_view detail, O
       Later(Duration::Millis(kPauseMs * std::min<int64_t>(++tries_, kPauseSteps)), out);
       return;
     case State::kSending: {
-      const std::string message = "The active node broke off before it answered (" + std::string(detail) +
+      const std::string message = "The connection to the active node failed before a response (" + std::string(detail) +
                                   "); the request may have been executed.";
       Fail({502, "active_node_lost", message, ""}, "", Ending::kLost, out);
       return;
@@ -214,7 +214,7 @@ void Forward::UpstreamFailed(UpstreamFailure failure, std::string_view detail, O
       Later(Duration::Millis(kPauseMs), out);
       return;
     case State::kRelaying:
-      Break({502, "active_node_lost", "The active node broke off its answer.", ""}, out);
+      Break({502, "active_node_lost", "The active node aborted its response.", ""}, out);
       Finish(Ending::kLost, out);
       return;
     default:
@@ -251,14 +251,14 @@ void Forward::Hold(Instant retry_at, Outbox& out) {
   }
   if (!held_) {
     if (!deps_.budget.Enter()) {
-      Refuse("Too many requests wait for an active node.", HoldEnd::kOverLimit, out);
+      Refuse("Too many requests are waiting for an active node.", HoldEnd::kOverLimit, out);
       return;
     }
     held_ = true;
     held_since_ = deps_.context.now;
     held_bytes_ = 0;
     if (!deps_.budget.TakeBytes(kept_.size())) {
-      Refuse("Too many requests wait for an active node.", HoldEnd::kOverLimit, out);
+      Refuse("Too many requests are waiting for an active node.", HoldEnd::kOverLimit, out);
       return;
     }
     held_bytes_ = kept_.size();
@@ -355,7 +355,7 @@ void Forward::Tick(Outbox& out) {
       return;
     case State::kSending:
       DropUpstream(out);
-      Fail({504, "active_node_timeout", "The active node did not answer in time.", ""}, "", Ending::kLost, out);
+      Fail({504, "active_node_timeout", "The active node did not respond in time.", ""}, "", Ending::kLost, out);
       return;
     case State::kDiscarding:
       DropUpstream(out);
@@ -364,7 +364,7 @@ void Forward::Tick(Outbox& out) {
     case State::kRelaying:
       DropUpstream(out);
       if (!client_blocked_) {
-        Break({504, "active_node_timeout", "The active node fell silent.", ""}, out);
+        Break({504, "active_node_timeout", "The active node stopped sending data.", ""}, out);
       }
       out.close_client = true;
       Finish(client_blocked_ ? Ending::kCancelled : Ending::kLost, out);

@@ -33,7 +33,7 @@ void Forward::ResponseHead(const http::Head& head, Outbox& out) {
   }
   if (head.status == 101 || head.status < 200) {
     DropUpstream(out);
-    Fail({502, "active_node_lost", "The active node switched protocols unasked.", ""}, "", Ending::kLost, out);
+    Fail({502, "active_node_lost", "The active node switched protocols unexpectedly.", ""}, "", Ending::kLost, out);
     return;
   }
   if (!NotExecuted(head) || !MayTryAgain()) {
@@ -138,7 +138,7 @@ void Forward::ClientClosed(Outbox& out) {
 }
 
 void Forward::ShutDown(Outbox& out) {
-  const llm::ApiError error{503, "shutting_down", "This node is stopping and waits no longer.", ""};
+  const llm::ApiError error{503, "shutting_down", "This node is shutting down.", ""};
   const bool unsent = state_ == State::kAwaitMemory || state_ == State::kHeld || state_ == State::kDialling;
   request_over_ = close_ = true;
   switch (state_) {

@@ -121,10 +121,10 @@ bool MayUse(const model::AuthKey& key, const model::Catalog& catalog, const Targ
 }
 
 std::string_view WhyNot(const model::AuthKey& key, const model::Catalog& catalog, const Target& target) {
-  return !ProviderAllowed(key, target.provider)                  ? "its allowed_providers do not name the provider"
-         : ModelDenied(key, target)                              ? "its denied_models name it"
-         : !ModelAllowed(key, target)                            ? "its allowed_models do not name it"
-         : !OverridesAllow(catalog, key.user_path, target)       ? "a model override closes it to the key's user path"
+  return !ProviderAllowed(key, target.provider)                  ? "the provider is not in its allowed_providers"
+         : ModelDenied(key, target)                              ? "the model is in its denied_models"
+         : !ModelAllowed(key, target)                            ? "the model is not in its allowed_models"
+         : !OverridesAllow(catalog, key.user_path, target)       ? "a model override denies it to the key's user path"
                                                                  : "";
 }
 

@@ -151,7 +151,7 @@ std::string_view MessageOf(AuthError error) {
     case AuthError::kMissing:
       return "No API key was sent: use the header 'Authorization: Bearer KEY' or 'x-api-key: KEY'.";
     case AuthError::kUnknown:
-      return "This API key is not known here.";
+      return "This API key is not valid.";
     case AuthError::kDisabled:
       return "This API key is disabled.";
     case AuthError::kDeactivated:
@@ -163,7 +163,7 @@ std::string_view MessageOf(AuthError error) {
     case AuthError::kTokenRefused:
     case AuthError::kTokenWithoutKey:
     case AuthError::kTokenNotCheckable:
-      return "This token is not taken here.";
+      return "This token is not accepted.";
   }
   return "";
 }

@@ -55,7 +55,7 @@ JwtReader::Person JwtReader::PersonOf(const openid::Claims& claims) const {
 
 AuthResult JwtReader::Answer(const Person& person, const model::Snapshot& snapshot, int64_t unix_ms) const {
   if (person.key.empty()) {
-    return {nullptr, AuthError::kTokenWithoutKey, "The token is valid, but none of its groups has an API key here."};
+    return {nullptr, AuthError::kTokenWithoutKey, "The token is valid, but none of its groups maps to an API key."};
   }
   if (snapshot.jwt_keys != nullptr) {
     if (const auto it = snapshot.jwt_keys->find(person.key); it != snapshot.jwt_keys->end()) {
@@ -65,9 +65,8 @@ AuthResult JwtReader::Answer(const Person& person, const model::Snapshot& snapsh
       }
     }
   }
-  return {
-      nullptr, AuthError::kTokenWithoutKey,
-      "The token is valid, but the API key '" + std::string(person.key) + "', for which it counts, does not exist."};
+  return {nullptr, AuthError::kTokenWithoutKey,
+          "The token is valid, but the API key '" + std::string(person.key) + "', to which it maps, does not exist."};
 }
 
 AuthResult JwtReader::Read(std::string_view token, const model::SecretHash& sha256, const model::Snapshot& snapshot,

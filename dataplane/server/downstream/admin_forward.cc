@@ -129,7 +129,7 @@ void AdminForward::UpstreamFailed(exchange::UpstreamFailure failure, std::string
     return;
   }
   Fail(502, "control_plane_unreachable",
-       "the control plane of this node does not answer; is aurora-controlplane running? (" +
+       "the control plane of this node does not respond; is aurora-controlplane running? (" +
            std::string(detail) + ")",
        out);
 }
@@ -174,7 +174,7 @@ void AdminForward::Tick(exchange::Outbox& out) {
     out.close_client = true;
     Finish(out);
   } else {
-    Fail(504, "control_plane_timeout", "the control plane of this node did not answer in time",
+    Fail(504, "control_plane_timeout", "the control plane of this node did not respond in time",
          out);
   }
 }

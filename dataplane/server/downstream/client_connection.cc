@@ -442,7 +442,7 @@ void ClientConnection::OnDeadline() {
         phase_ = Phase::kBusy;
         begun_ = model::Endpoint::kOther;
         loop_.metrics.Begin(begun_);
-        exchange_->RequestError(408, "request_timeout", "the request's head did not arrive in time",
+        exchange_->RequestError(408, "request_timeout", "the request headers did not arrive in time",
                                 loop_.outbox);
         Drain();
         return;

@@ -10,7 +10,7 @@ namespace {
 
 void Tell(const log::EpisodeNews& news) {
   news.kind == log::EpisodeNews::Kind::kEnded
-      ? log::Info("an address sends no more requests without a valid API key",
+      ? log::Info("an address has stopped sending requests without a valid API key",
                   {{"address", news.subject}, {"requests", news.count}, {"seconds", news.lasted}})
       : log::Warn("an address keeps sending requests without a valid API key",
                   {{"address", news.subject}, {"requests", news.count}, {"seconds", news.lasted}});

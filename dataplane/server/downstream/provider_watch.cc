@@ -15,10 +15,10 @@ constexpr Kind kUnreachable{"provider_unreachable", " cannot be reached", true};
 constexpr Kind kReachable{"provider_reachable", " can be reached again", false};
 constexpr Kind kFailing{"model_failing", " keeps failing", true};
 constexpr Kind kWorking{"model_working", " works again", false};
-constexpr Kind kRefused{"credential_refused", " is refused", true};
+constexpr Kind kRefused{"credential_refused", " is rejected", true};
 constexpr Kind kAccepted{"credential_accepted", " is accepted again", false};
-constexpr Kind kLimited{"credential_limited", " is over its limit and rests", true};
-constexpr Kind kUnlimited{"credential_unlimited", " is no longer over its limit", false};
+constexpr Kind kLimited{"credential_limited", " is rate limited and in cooldown", true};
+constexpr Kind kUnlimited{"credential_unlimited", " is no longer rate limited", false};
 
 std::string SubjectOf(const model::Provider& provider, std::string_view model) {
   return model.empty() ? "provider " + provider.name : "model " + std::string(model) + " of provider " + provider.name;
@@ -73,7 +73,7 @@ void ProviderWatch::BreakerChanged(const model::Provider& provider, std::string_
     const std::string address = (provider.tls ? "https://" : "http://") + provider.authority;
     text += ": " + failures + " connections in a row to " + address + " failed";
   } else if (open) {
-    text += ": " + failures + " answers in a row were errors or did not come";
+    text += ": " + failures + " requests in a row failed or timed out";
   }
   tell_({kind.bad, kind.type, std::move(text), {provider.name, std::string(model), open}, false});
 }
@@ -90,10 +90,10 @@ void ProviderWatch::CredentialAnswered(const model::Provider& provider, std::str
   const std::string subject = own + " of provider " + provider.name;
   const std::lock_guard lock(mu_);
   if (report.refused > 0 && refused_.Add(subject, "", now, report.refused).has_value()) {
-    tell_(NewsOf(kRefused, subject, ": the provider answers " + std::to_string(report.status)));
+    tell_(NewsOf(kRefused, subject, ": the provider returns " + std::to_string(report.status)));
   }
   if (report.limited > 0 && limited_.Add(subject, "", now, report.limited).has_value()) {
-    tell_(NewsOf(kLimited, subject, ": the provider answers 429"));
+    tell_(NewsOf(kLimited, subject, ": the provider returns 429"));
   }
   if (report.works && refused_.End(subject).has_value()) {
     tell_(NewsOf(kAccepted, subject, ""));

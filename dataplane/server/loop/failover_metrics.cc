@@ -47,15 +47,16 @@ void FailoverSource::CollectInto(metrics::Families& families) const {
   if (now.open.has_value()) {
     families.Gauge("aurora_gate_open", "1 while the lease lets this node serve.", {}, *now.open ? 1 : 0);
   }
-  families.Gauge("aurora_failover_held_requests", "Requests that wait for an active node.", {},
+  families.Gauge("aurora_failover_held_requests", "Requests waiting for an active node.", {},
                  static_cast<double>(now.held));
   for (const auto& loop : loops_) {
-    AddAll(families, "aurora_failover_gate_refusals_total", "Requests that a closed gate kept from the providers.",
+    AddAll(families, "aurora_failover_gate_refusals_total", "Requests not sent to a provider because this node held no "
+        "lease.",
             "point", kPointNames, loop->refusals_);
-    AddAll(families, "aurora_failover_holds_total", "Waits for an active node, by how they ended.", "outcome",
+    AddAll(families, "aurora_failover_holds_total", "Waits for an active node, by outcome.", "outcome",
             kHoldEndNames, loop->hold_ends_);
     AddAll(families, "aurora_failover_forwarded_requests_total",
-            "Requests that this node did not serve itself, by what became of them.", "outcome", kEndingNames,
+            "Requests forwarded to another node, by outcome.", "outcome", kEndingNames,
             loop->endings_);
     for (size_t i = 0; i < FailoverMetrics::kConnectFailures; ++i) {
       families.Counter("aurora_failover_connection_errors_total", "Connections to the active node that failed.",

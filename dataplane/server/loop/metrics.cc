@@ -92,13 +92,13 @@ void CollectRoute(const RouteMetrics& route, const std::string& name,
     const auto begin = route.requests.begin() + static_cast<std::ptrdiff_t>(m * kCodes);
     if (std::any_of(begin, begin + kCodes, [](const auto& n) { return n.value() > 0; })) {
       families.Histogram("aurora_http_request_duration_seconds",
-                         "From the request's head to the end of its answer.",
+                         "Time from the request headers to the end of the response.",
                          {{"route", name}, {"method", MethodLabel(m)}}, *route.duration[m]);
     }
   }
-  families.Histogram("aurora_http_request_size_bytes", "Bodies of requests.", {{"route", name}},
+  families.Histogram("aurora_http_request_size_bytes", "Size of request bodies.", {{"route", name}},
                      route.request_bytes);
-  families.Histogram("aurora_http_response_size_bytes", "Bodies of answers.", {{"route", name}},
+  families.Histogram("aurora_http_response_size_bytes", "Size of response bodies.", {{"route", name}},
                      route.response_bytes);
 }
 
@@ -250,7 +250,7 @@ void MetricsSource::CollectInto(metrics::Families& families) const {
                  static_cast<double>(loaded_unix_s_.load()));
   std::lock_guard lock(mutex_);
   if (!revision_.empty()) {
-    families.Gauge("aurora_config_revision_info", "The revision of policy in force.",
+    families.Gauge("aurora_config_revision_info", "The policy revision in effect.",
                    {{"revision", revision_}}, 1);
   }
   if (catalog_ != nullptr) {
@@ -274,7 +274,7 @@ void MetricsSource::CollectUp(const model::Catalog& catalog, metrics::Families& 
     families.Gauge("aurora_provider_up", "0 while a loop's circuit to the provider is open.",
                    {{"provider", provider.name}}, up ? 1 : 0);
     for (size_t i = 0; i < std::min<size_t>(provider.credentials.size(), 32); ++i) {
-      families.Gauge("aurora_provider_key_up", "0 while the credential rests after a 429.",
+      families.Gauge("aurora_provider_key_up", "0 while the credential is in cooldown after a 429.",
                      {{"provider", provider.name}, {"key_id", provider.credentials[i].id}},
                      (resting >> i & 1) == 0 ? 1 : 0);
     }
@@ -292,7 +292,7 @@ void MetricsSource::CollectLoop(size_t index, metrics::Families& families) const
         if (const uint64_t n = route.requests[m * kCodes + c].value(); n > 0) {
           any = true;
           families.Counter(
-              "aurora_http_requests_total", "Requests answered, by route, method and status.",
+              "aurora_http_requests_total", "Completed requests, by route, method and status.",
               {{"route", name},
                {"method", MethodLabel(m)},
                {"code", CodeName(c)}},
@@ -307,10 +307,9 @@ void MetricsSource::CollectLoop(size_t index, metrics::Families& families) const
     }
   }
   families.Histogram("aurora_request_overhead_duration_seconds",
-                     "The gateway's own time, from a request's last bytes to the provider's "
-                     "connection being asked for.",
+                     "Gateway overhead, from the last request byte until a provider connection is requested.",
                      {{"stage", "total"}}, loop.overhead);
-  families.Histogram("aurora_event_loop_lag_seconds", "How late the loop's timer fires.",
+  families.Histogram("aurora_event_loop_lag_seconds", "Event loop lag.",
                      {{"loop", std::to_string(index)}}, loop.lag);
 }
 
@@ -323,10 +322,10 @@ void MetricsSource::CollectConnections(const LoopMetrics& loop,
   families.Gauge("aurora_connections", "Open client connections.",
                  {{"listener", "client"}, {"state", "idle"}},
                  static_cast<double>(loop.connections.value() - active));
-  families.Counter("aurora_connections_total", "Client connections that came.",
+  families.Counter("aurora_connections_total", "Client connections accepted.",
                    {{"listener", "client"}, {"state", "accepted"}},
                    static_cast<double>(loop.connections_total.value()));
-  families.Counter("aurora_connections_total", "Client connections that came.",
+  families.Counter("aurora_connections_total", "Client connections accepted.",
                    {{"listener", "client"}, {"state", "refused"}},
                    static_cast<double>(loop.connection_errors[refused].value()));
   for (size_t i = 0; i < kConnectionErrors; ++i) {
@@ -341,18 +340,18 @@ void MetricsSource::CollectConnections(const LoopMetrics& loop,
                      static_cast<double>(loop.auth[i].value()));
   }
   for (size_t i = 1; i < model::kGuardedNames.size(); ++i) {
-    families.Counter("aurora_guardrail_requests_total", "Requests that guardrails applied to, by what they did.",
+    families.Counter("aurora_guardrail_requests_total", "Requests checked by guardrails, by result.",
                      {{"result", std::string(model::kGuardedNames[i])}}, static_cast<double>(loop.guarded[i].value()));
   }
   for (size_t i = 1; i < model::kLimitedNames.size(); ++i) {
-    families.Counter("aurora_ratelimit_refusals_total", "Requests refused by rate limits and budgets.",
+    families.Counter("aurora_ratelimit_refusals_total", "Requests rejected by rate limits and budgets.",
                      {{"reason", std::string(model::kLimitedNames[i])}}, static_cast<double>(loop.limited[i].value()));
   }
   for (size_t i = 1; i < model::kCachedNames.size(); ++i) {
-    families.Counter("aurora_cache_requests_total", "Requests that the response cache was asked for, by result.",
+    families.Counter("aurora_cache_requests_total", "Response cache lookups, by result.",
                      {{"result", std::string(model::kCachedNames[i])}}, static_cast<double>(loop.cached[i].value()));
   }
-  families.Counter("aurora_usage_records_dropped_total", "Usage records lost, by where.",
+  families.Counter("aurora_usage_records_dropped_total", "Usage records lost, by reason.",
                    {{"reason", "ring"}}, static_cast<double>(loop.usage_dropped.value()));
 }
 
@@ -385,12 +384,12 @@ void MetricsSource::CollectModels(const LoopMetrics& loop, metrics::Families& fa
       }
     }
     families.Histogram("aurora_upstream_time_per_output_token_seconds",
-                       "Of a streamed answer: its time after the first byte, by output token.",
+                       "Time per output token of a stream, after its first byte.",
                        labels, m->per_output_token);
     families.Histogram("aurora_upstream_time_to_first_token_seconds",
-                       "From the request to the first byte of its answer.", labels, m->first_token);
+                       "Time from the request to the first response byte.", labels, m->first_token);
     families.Counter("aurora_usage_unread_total",
-                     "Answers that should have reported their tokens, but whose report was missing or unreadable.",
+                     "Responses whose token usage was missing or unreadable.",
                      labels, static_cast<double>(m->unread.value()));
     for (size_t i = 0; i < kTokenTypes; ++i) {
       if (const uint64_t n = m->tokens[i].value(); n > 0) {
@@ -409,7 +408,7 @@ void MetricsSource::CollectProviders(const LoopMetrics& loop, metrics::Families&
     for (size_t i = 0; f != nullptr && i < kRetryReasons; ++i) {
       if (const uint64_t n = f->count[i].value(); n > 0) {
         families.Counter("aurora_fallbacks_total",
-                         "Requests that moved on to another provider, by what went wrong before.",
+                         "Fallbacks to another provider, by reason.",
                          {{"from_provider", f->from}, {"to_provider", f->to}, {"reason", RetryReason(i)}},
                          static_cast<double>(n));
       }
@@ -423,7 +422,7 @@ void MetricsSource::CollectProviders(const LoopMetrics& loop, metrics::Families&
     for (size_t i = 0; i < kRetryReasons; ++i) {
       const std::string reason = RetryReason(i);
       if (const uint64_t n = p->retries[i].value(); n > 0) {
-        families.Counter("aurora_retries_total", "Requests sent again, by what went wrong before.",
+        families.Counter("aurora_retries_total", "Retries, by reason.",
                          {{"provider", p->provider}, {"reason", reason}}, static_cast<double>(n));
       }
       if (i < kFailures && p->connect_failures[i].value() > 0) {
@@ -433,10 +432,10 @@ void MetricsSource::CollectProviders(const LoopMetrics& loop, metrics::Families&
                          static_cast<double>(p->connect_failures[i].value()));
       }
     }
-    families.Counter("aurora_upstream_connections_total", "Connections taken for a request.",
+    families.Counter("aurora_upstream_connections_total", "Provider connections used for a request.",
                      {{"provider", p->provider}, {"state", "opened"}},
                      static_cast<double>(p->connections_opened.value()));
-    families.Counter("aurora_upstream_connections_total", "Connections taken for a request.",
+    families.Counter("aurora_upstream_connections_total", "Provider connections used for a request.",
                      {{"provider", p->provider}, {"state", "reused"}},
                      static_cast<double>(p->connections_reused.value()));
     static constexpr std::array<std::string_view, 3> kStates = {"closed", "half_open", "open"};

@@ -27,10 +27,9 @@ void SharedAnswers::Keep(const cache::Key& key, std::shared_ptr<const cache::Ans
 
 void SharedAnswers::CollectInto(metrics::Families& families) const {
   const std::lock_guard lock(mutex_);
-  families.Gauge("aurora_cache_answers", "Answers in the response cache.", {}, static_cast<double>(answers_.size()));
-  families.Gauge("aurora_cache_bytes", "Memory that the answers in the response cache take.", {},
-                 static_cast<double>(answers_.bytes()));
-  families.Counter("aurora_cache_evictions_total", "Answers that left the response cache to make room for others.", {},
+  families.Gauge("aurora_cache_answers", "Responses in the cache.", {}, static_cast<double>(answers_.size()));
+  families.Gauge("aurora_cache_bytes", "Memory used by cached responses.", {}, static_cast<double>(answers_.bytes()));
+  families.Counter("aurora_cache_evictions_total", "Responses evicted from the cache.", {},
                    static_cast<double>(answers_.evicted()));
 }
 

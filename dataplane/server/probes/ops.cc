@@ -83,7 +83,7 @@ void Ops::SetPolicyWarning(std::string_view warning) {
 std::vector<std::string> Ops::Reasons() const {
   std::vector<std::string> reasons;
   if (draining_) {
-    reasons.emplace_back("draining: the process was told to stop");
+    reasons.emplace_back("draining: the process is shutting down");
   }
   {
     std::lock_guard lock(mutex_);
@@ -95,10 +95,10 @@ std::vector<std::string> Ops::Reasons() const {
     reasons.emplace_back(why);
   }
   if (discovering_) {
-    reasons.emplace_back("starting: asking the providers for their models");
+    reasons.emplace_back("starting: discovering the providers' models");
   }
   if (!counting_) {
-    reasons.emplace_back("starting: asking the other nodes what they spent of limits and budgets");
+    reasons.emplace_back("starting: fetching limit and budget counters from the other nodes");
   }
   return reasons;
 }

@@ -297,7 +297,7 @@ void UpstreamConnection::TunnelData(std::string_view in) {
     case http::Decoder::Event::kNeedMore:
       return;
     default:
-      Fail(UpstreamFailure::kProxy, "the proxy's answer to CONNECT is not HTTP");
+      Fail(UpstreamFailure::kProxy, "the proxy's response to CONNECT is not HTTP");
       return;
   }
   if (decoder_.head().status / 100 != 2) {
@@ -306,7 +306,7 @@ void UpstreamConnection::TunnelData(std::string_view in) {
     return;
   }
   if (decoder_.Next(in) != http::Decoder::Event::kEnd || !in.empty()) {
-    Fail(UpstreamFailure::kProxy, "the proxy sent bytes behind its answer to CONNECT");
+    Fail(UpstreamFailure::kProxy, "the proxy sent bytes after its response to CONNECT");
     return;
   }
   decoder_.Reset();

@@ -85,7 +85,7 @@ absl::Status AddCredential(std::string_view id, std::string_view secret, std::st
   const bool account = accounts::IsAccount(provider::InfoOf(p.type).tokens, secret);
   if (!account && !PrintableAscii(secret)) {
     return FailedPrecondition("provider " + p.name + ": credential " + std::string(id) +
-                              " holds a character that no header may carry");
+                              " contains a character that is not allowed in a header");
   }
   model::Credential c;
   c.id = id;
@@ -221,7 +221,7 @@ absl::StatusOr<model::Provider> ConvertProvider(std::string_view spec,
     if (keys.current.empty()) {
       return FailedPrecondition(
           "provider " + p.name +
-          " has sealed credentials, but this node has no AURORA_ENCRYPTION_KEY");
+          " has encrypted credentials, but this node has no AURORA_ENCRYPTION_KEY");
     }
     auto secret = crypto::Open(keys, c.sealed(), "provider/" + p.name + "/" + c.id());
     if (!secret.ok()) {

@@ -56,12 +56,12 @@ std::string ModelListPath(const model::Provider& provider) {
 absl::StatusOr<ModelPage> ParseModelList(const provider::ModelList& list, std::string_view json) {
   const auto root = nlohmann::json::parse(json, nullptr, false);
   if (root.is_discarded()) {
-    return InvalidArgument("the answer is not JSON");
+    return InvalidArgument("the response is not JSON");
   }
   const auto member = root.find(list.member);
   const auto& entries = root.is_object() && member != root.end() ? *member : root;
   if (!entries.is_array()) {
-    return InvalidArgument("the answer is neither an array nor an object with an array `" + std::string(list.member) +
+    return InvalidArgument("the response is neither an array nor an object with an array `" + std::string(list.member) +
                            "`");
   }
   ModelPage page;

@@ -330,8 +330,8 @@ class Reader::Thread {
     SetState(FileState::kReplaced,
              uid != uid_ ? "aurora.db belongs to another node; serving the policy loaded before. "
                            "Restart the data plane to accept it"
-                         : "aurora.db is older than the policy in force; serving the policy "
-                           "loaded before. Restart the data plane to accept it");
+                         : "aurora.db is older than the policy in effect; serving the policy loaded before. Restart "
+                           "the data plane to accept it");
     return false;
   }
 

@@ -39,7 +39,7 @@ std::string Encoded(std::string_view value) {
 
 absl::StatusOr<Token> KeysOf(std::string_view id, std::string_view secret, std::string_view session, int64_t lives_s) {
   if (id.empty() || secret.empty()) {
-    return InvalidArgument("the answer holds no keys");
+    return InvalidArgument("the response has no keys");
   }
   Token out;
   out.text = std::string(id) + ":" + std::string(secret) + (session.empty() ? "" : ":" + std::string(session));

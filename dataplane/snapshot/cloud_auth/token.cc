@@ -120,7 +120,7 @@ absl::StatusOr<std::string> TokenForm(const model::TokenAccount& account, int64_
       crypto::Base64UrlEncode(claims.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
   const auto signature = crypto::SignRs256(account.secret.Reveal(), assertion);
   if (!signature.has_value()) {
-    return InvalidArgument("the service account's private_key is no RSA key in PEM form");
+    return InvalidArgument("the service account's private_key is not an RSA key in PEM form");
   }
   assertion += "." + crypto::Base64UrlEncode(*signature);
   AddField("grant_type", "urn:ietf:params:oauth:grant-type:jwt-bearer", form);
@@ -137,7 +137,7 @@ absl::StatusOr<Token> ParseToken(std::string_view answer) {
   }
   const bool clean = std::all_of(token.text.begin(), token.text.end(), [](char c) { return c > ' ' && c <= '~'; });
   if (token.text.empty() || token.text.size() > kTokenMax || !clean) {
-    return InvalidArgument("the answer holds no access_token");
+    return InvalidArgument("the response has no access_token");
   }
   return token;
 }

@@ -3,11 +3,11 @@
 namespace aurora::otlp {
 
 void Counts::CollectInto(metrics::Families& families) const {
-  families.Counter("aurora_telemetry_spans_sent_total", "Spans that the collector took.", {},
+  families.Counter("aurora_telemetry_spans_sent_total", "Spans accepted by the collector.", {},
                    static_cast<double>(sent.load()));
   for (const auto& [reason, count] : {std::pair("queue", &unqueued), {"collector", &untaken}}) {
     families.Counter("aurora_telemetry_spans_dropped_total",
-                     "Spans lost: too many waited, or the collector did not take them.", {{"reason", reason}},
+                     "Spans dropped because the queue was full or the export failed.", {{"reason", reason}},
                      static_cast<double>(count->load()));
   }
   for (const auto& [signal, count] : {std::pair("traces", &trace_errors), {"metrics", &metric_errors}}) {

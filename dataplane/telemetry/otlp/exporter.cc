@@ -43,7 +43,7 @@ void TellFailures(const log::EpisodeNews& news) {
 void TellDrops(const log::EpisodeNews& news) {
   news.kind == log::EpisodeNews::Kind::kEnded
       ? log::Info("no more spans are dropped", {{"dropped", news.count}, {"seconds", news.lasted}})
-      : log::Warn("spans are dropped, because the collector takes them too slowly",
+      : log::Warn("spans are dropped, because the collector is too slow",
                   {{"dropped", news.count}, {"seconds", news.lasted}});
 }
 
@@ -145,7 +145,10 @@ void Exporter::Flush() {
   }
   if (queue_.spans() > 0) {
     counts_->unqueued += queue_.spans();
-    log::Warn("spans are lost, because the collector did not take them before the end", {{"dropped", queue_.spans()}});
+    log::Warn(
+        "spans are lost, because the collector did not accept them before "
+        "shutdown",
+        {{"dropped", queue_.spans()}});
   }
 }
 

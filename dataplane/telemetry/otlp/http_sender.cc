@@ -44,7 +44,7 @@ class HttpSender final : public Sender {
     return {.kind = telemetry::KindOfStatus(answer->status),
             .pause = PauseOf(answer->retry_after),
             .rejected = 0,
-            .why = "it answered " + std::to_string(answer->status)};
+            .why = "it returned " + std::to_string(answer->status)};
   }
 
  private:

@@ -46,7 +46,7 @@ class Planner {
       losses_.Refuse(request_.fields->list, "The request has no message.", "invalid_value");
     } else if (plan_.turns.back().assistant && !plan_.facts.continues && plan_.facts.known) {
       losses_.RefuseItem(request_.fields->list, messages[plan_.turns.back().last].index,
-                         "This model does not continue a message of the assistant. The last one must be the user's.");
+                         "This model does not support assistant prefill. The last message must be from the user.");
     }
   }
 
@@ -76,7 +76,7 @@ class Planner {
       }
     }
     if (request_.choice.choice == Choice::kAny && (plan_.thinks || !facts.forced_tool)) {
-      losses_.Refuse(request_.fields->choice, "This model cannot be forced to call a tool while it thinks.");
+      losses_.Refuse(request_.fields->choice, "This model does not support forced tool calls with thinking enabled.");
     }
     plan_.format_tool = request_.format.format == Format::kSchema && facts.known && !facts.schema;
     if (plan_.format_tool && plan_.thinks) {

@@ -157,7 +157,9 @@ class RequestReader : RequestReaderBase {
     const Json source = block["source"];
     const std::string_view type = source["type"].text();
     if (type == "file") {
-      losses_.RefuseItem("messages", index_, "A file that is stored at Anthropic cannot reach this model's provider.");
+      losses_.RefuseItem("messages", index_,
+                         "A file that is stored at Anthropic cannot be sent to this model's "
+                         "provider.");
       return;
     }
     if (type == "content") {

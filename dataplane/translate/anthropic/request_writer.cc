@@ -234,7 +234,7 @@ class MessagesRequestWriter : RequestWriterBase {
         Media(message, block);
         return;
       case BlockKind::kAudio:
-        losses_.RefuseItem(request_.fields->list, message.index, "This model does not listen to audio.");
+        losses_.RefuseItem(request_.fields->list, message.index, "This model does not support audio input.");
         return;
       case BlockKind::kToolCall:
         writer_.Object()
@@ -274,14 +274,14 @@ class MessagesRequestWriter : RequestWriterBase {
   void Media(const Message& message, const Block& block) {
     if (!block.url.empty() && target_.type == provider::Type::kVertex) {
       losses_.RefuseItem(request_.fields->list, message.index,
-                         "This provider takes no files by address. Send the bytes as base64.");
+                         "This provider does not support file URLs. Send the bytes as base64.");
     }
     const std::string_view type = MediaTypeOf(block.data, block.media_type);
     std::string_view text = block.text;
     if (block.url.empty() && text.empty() && (type.starts_with("text/") || type == "application/json")) {
       text = TextIn(block.data, arena_);  // of documents, Anthropic takes only PDF as base64
       if (text.empty()) {
-        losses_.RefuseItem(request_.fields->list, message.index, "This model reads text files in UTF-8 only.");
+        losses_.RefuseItem(request_.fields->list, message.index, "This model supports text files in UTF-8 only.");
       }
     }
     writer_.Object().Text("type", block.kind == BlockKind::kImage ? "image" : "document").Object("source");

@@ -146,7 +146,7 @@ class ConverseRequestReader : RequestReaderBase {
     } else if (block["document"]) {
       Media(BlockKind::kDocument, block["document"]);
     } else {
-      losses_.RefuseItem("messages", index_, "The model's provider does not take this kind of content.");
+      losses_.RefuseItem("messages", index_, "The model's provider does not support this content type.");
     }
   }
 
@@ -173,7 +173,7 @@ class ConverseRequestReader : RequestReaderBase {
   void Media(BlockKind kind, Json media) {
     const Json source = media["source"];
     if (source["s3Location"]) {
-      losses_.RefuseItem("messages", index_, "A file in S3 cannot reach this model's provider.");
+      losses_.RefuseItem("messages", index_, "A file in S3 cannot be sent to this model's provider.");
       return;
     }
     if (source["content"]) {

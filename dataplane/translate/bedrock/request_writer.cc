@@ -105,7 +105,7 @@ class ConverseRequestWriter : RequestWriterBase {
         Media(message, block);
         return;
       case BlockKind::kAudio:
-        losses_.RefuseItem(request_.fields->list, message.index, "This model does not listen to audio.");
+        losses_.RefuseItem(request_.fields->list, message.index, "This model does not support audio input.");
         return;
       case BlockKind::kToolCall:
         Call(block);
@@ -158,7 +158,7 @@ class ConverseRequestWriter : RequestWriterBase {
   void Media(const Message& message, const Block& block) {
     if (!block.url.empty()) {
       losses_.RefuseItem(request_.fields->list, message.index,
-                         "This provider takes no files by address. Send the bytes as base64.");
+                         "This provider does not support file URLs. Send the bytes as base64.");
       return;
     }
     const bool image = block.kind == BlockKind::kImage;
@@ -278,7 +278,7 @@ class ConverseRequestWriter : RequestWriterBase {
       losses_.Drop(request_.fields->format);
     }
     if (plan_.format_tool) {
-      losses_.Refuse(request_.fields->format, "This model takes no schema for its answer.");
+      losses_.Refuse(request_.fields->format, "This model does not support structured output.");
     }
     const Effort effort = EffortAsked(request_.thinking);
     const bool writes_effort = plan_.thinks && plan_.facts.known && plan_.facts.effort && effort > Effort::kNone;

@@ -48,7 +48,7 @@ class CohereRequestWriter : RequestWriterBase {
       const bool text = std::all_of(block + 1, block + 1 + block->inside,
                                     [](const Block& inside) { return inside.kind == BlockKind::kText; });
       if (!text) {
-        losses_.RefuseItem(request_.fields->list, message.index, "This model's tools can only answer with text.");
+        losses_.RefuseItem(request_.fields->list, message.index, "This model supports only text in tool results.");
       }
       writer_.Object().Text("role", "tool").Text("tool_call_id", SentId(block->id, kCohereIdMax, arena_));
       writer_.Text("content", ResultText(*block, arena_)).EndObject();
@@ -80,7 +80,7 @@ class CohereRequestWriter : RequestWriterBase {
       WriteAddress("url", block, writer_);
       writer_.EndObject().EndObject();
     } else if (block.kind == BlockKind::kAudio || (block.kind == BlockKind::kDocument && block.text.empty())) {
-      losses_.RefuseItem(request_.fields->list, message.index, "This model reads only text and images.");
+      losses_.RefuseItem(request_.fields->list, message.index, "This model supports only text and image input.");
     } else if (block.kind == BlockKind::kDocument && !block.name.empty()) {
       Text(Join(block.name, "\\n\\n", arena_, block.text));
     } else {

@@ -98,7 +98,7 @@ Fetch::Fetch(dialect::Files& files, const Rules& rules) : files_(files), rules_(
 bool Fetch::Prepare(Task& task) {
   const absl::StatusOr<http::Url> url = http::ParseBaseUrl(OriginOf(task.address));
   if (!url.ok()) {
-    files_[task.file].problem = Problem(files_[task.file], "the address is not one of http or https");
+    files_[task.file].problem = Problem(files_[task.file], "the URL is not http or https");
     return false;
   }
   task.server = model::Provider();
@@ -153,9 +153,9 @@ void Fetch::Keep(File& file, std::string_view type, std::string_view body) {
   if (file.data.empty()) {
     file.problem = Problem(file, "it is empty");
   } else if (file.image && !picture) {
-    file.problem = Problem(file, "it is no JPEG, PNG, GIF or WebP picture, but " + shown);
+    file.problem = Problem(file, "it is not a JPEG, PNG, GIF or WebP image, but " + shown);
   } else if (!file.image && !document) {
-    file.problem = Problem(file, "it is no document, but " + shown);
+    file.problem = Problem(file, "it is not a document, but " + shown);
   } else if (bytes_ > rules_.bytes_max) {
     file.problem = Problem(file, "with it the request is larger than this gateway accepts");
   }
@@ -181,7 +181,7 @@ bool Fetch::OnReply(size_t id, const Reply& reply) {
       if (packing.empty() || http::EqualsIgnoreCase(packing, "identity")) {
         Keep(file, type, reply.body);
       } else {
-        file.problem = Problem(file, "it is packed although nobody asked for that");
+        file.problem = Problem(file, "unexpected Content-Encoding");
       }
       break;
     case 301:
@@ -192,7 +192,7 @@ bool Fetch::OnReply(size_t id, const Reply& reply) {
       Redirect(id, head.Value(http::HeaderId::kLocation));
       break;
     default:
-      file.problem = Problem(file, "its server answered " + std::to_string(head.status));
+      file.problem = Problem(file, "its server returned " + std::to_string(head.status));
   }
   return file.problem.empty();
 }

@@ -10,7 +10,7 @@ void ReadGeminiText(Json body, EmbeddingRequest& request, Losses& losses, memory
   std::string text;
   for (const Json part : GeminiMember(body, "content")["parts"]) {
     if (!part["text"]) {
-      losses.Refuse("content", "This model takes only text.");
+      losses.Refuse("content", "This model supports only text input.");
     }
     text += part["text"].text();
   }

@@ -157,7 +157,7 @@ class GeminiRequestReader : RequestReaderBase {
   void Modalities(Json modalities) {
     for (const Json modality : modalities) {
       if (modality.text() != "TEXT") {
-        losses_.Refuse("responseModalities", "This model answers only with text.");
+        losses_.Refuse("responseModalities", "This model supports only text output.");
       }
     }
   }
@@ -240,7 +240,7 @@ class GeminiRequestReader : RequestReaderBase {
                                                            : BlockKind::kDocument);
     out.media_type = type;
     if (type.starts_with("video/")) {
-      losses_.RefuseItem("contents", index_, "This model does not watch videos.");
+      losses_.RefuseItem("contents", index_, "This model does not support video input.");
     }
     return out;
   }
@@ -248,7 +248,9 @@ class GeminiRequestReader : RequestReaderBase {
   void File(Json file) {
     const std::string_view uri = Plain(GeminiMember(file, "fileUri").text(), arena_);
     if (!uri.starts_with("https://") || uri.starts_with("https://generativelanguage.googleapis.com/")) {
-      losses_.RefuseItem("contents", index_, "A file that is stored at Google cannot reach this model's provider.");
+      losses_.RefuseItem("contents", index_,
+                         "A file that is stored at Google cannot be sent to this model's "
+                         "provider.");
       return;
     }
     Media(Plain(GeminiMember(file, "mimeType").text(), arena_)).url = uri;

@@ -185,7 +185,7 @@ class GeminiRequestWriter : RequestWriterBase {
                      [](const auto& a, const auto& b) { return a.first.position < b.first.position; });
     for (const auto& [call, result] : ordered) {
       if (call.name.empty()) {
-        losses_.RefuseItem(request_.fields->list, message.index, "This result belongs to no tool call before it.",
+        losses_.RefuseItem(request_.fields->list, message.index, "This tool result matches no earlier tool call.",
                            "invalid_value");
         return;
       }
@@ -252,7 +252,7 @@ class GeminiRequestWriter : RequestWriterBase {
     } else if (!block.url.empty()) {
       if (!facts_.fetches || !block.url.starts_with("https://")) {
         losses_.RefuseItem(request_.fields->list, message.index,
-                           "This model takes files only by public https addresses or as base64.");
+                           "This model accepts files only as public https URLs or base64.");
       }
       const std::string_view usual = block.kind == BlockKind::kImage ? "image/jpeg" : "application/pdf";
       writer_.Object().Object("fileData");

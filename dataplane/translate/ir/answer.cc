@@ -104,7 +104,7 @@ void AnswerSink::Open(uint32_t key, BlockKind kind, std::string_view id, std::st
   Close(kRunning);
   Close(key);
   if (open_.list.size() >= OpenBlocks::kMax || open_.next >= kBlocksMax) {
-    Fail(502, "", "The provider's answer has too many blocks.");
+    Fail(502, "", "The provider's response has too many blocks.");
     return;
   }
   Event event;

@@ -41,7 +41,7 @@ class RequestWriterBase {
   void Stops(std::string_view name, size_t most) {
     if (request_.stop.size() > most) {
       losses_.Refuse(request_.fields->stop,
-                     "The model's provider takes at most " + std::to_string(most) + " stop strings.");
+                     "The model's provider accepts at most " + std::to_string(most) + " stop strings.");
     }
     if (!request_.stop.empty()) {
       writer_.Array(name);

@@ -150,7 +150,7 @@ void CheckChoice(Request& request, Losses& losses) {
   const bool found = std::any_of(request.tools.begin(), request.tools.end(),
                                  [&choice](const Tool& tool) { return MayCall(choice, tool); });
   if (!found) {
-    losses.Refuse(request.fields->choice, "The model's provider does not know the tool that must be called.");
+    losses.Refuse(request.fields->choice, "The model's provider does not support the tool that must be called.");
   }
 }
 

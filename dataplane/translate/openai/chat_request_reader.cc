@@ -151,13 +151,15 @@ class ChatRequestReader : RequestReaderBase {
       const Json data = part["document"]["data"];
       request_.Add(BlockKind::kText).text = data.is_string() ? data.text() : Escape(data.raw(), arena_);
     } else {
-      losses_.RefuseItem("messages", index_, "This kind of content is unknown.");
+      losses_.RefuseItem("messages", index_, "This content type is unknown.");
     }
   }
 
   void File(Json file) {
     if (file["file_id"]) {
-      losses_.RefuseItem("messages", index_, "A file that is stored at OpenAI cannot reach this model's provider.");
+      losses_.RefuseItem("messages", index_,
+                         "A file that is stored at OpenAI cannot be sent to this model's "
+                         "provider.");
       return;
     }
     Block& out = request_.Add(BlockKind::kDocument);

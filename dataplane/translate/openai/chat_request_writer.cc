@@ -165,7 +165,7 @@ class ChatRequestWriter : RequestWriterBase {
     if (!block.text.empty()) {
       Text(block.name.empty() ? block.text : Join(block.name, "\\n\\n", arena_, block.text));
     } else if (!block.url.empty()) {
-      losses_.RefuseItem(request_.fields->list, message.index, "This provider takes no documents by address.");
+      losses_.RefuseItem(request_.fields->list, message.index, "This provider does not support document URLs.");
     } else {
       writer_.Object().Text("type", "file").Object("file");
       writer_.Text("filename", block.name.empty() ? "document.pdf" : block.name);

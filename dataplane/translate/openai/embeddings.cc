@@ -18,7 +18,7 @@ void ReadEmbeddingInput(Json input, EmbeddingRequest& request, Losses& losses) {
     if (text.is_string()) {
       request.texts.push_back(text.text());
     } else {
-      losses.Refuse("input", "This model takes text, not tokens.");
+      losses.Refuse("input", "This model accepts text, not tokens.");
     }
   }
 }

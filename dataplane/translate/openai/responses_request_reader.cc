@@ -197,7 +197,7 @@ class ResponsesRequestReader : RequestReaderBase {
     } else if (type == "refusal") {
       request_.Add(BlockKind::kRefusal).text = part["refusal"].text();
     } else if (part["file_id"]) {
-      losses_.RefuseItem("input", index_, "A file that is stored at OpenAI cannot reach this model's provider.");
+      losses_.RefuseItem("input", index_, "A file that is stored at OpenAI cannot be sent to this model's provider.");
     } else if (type == "input_image") {
       ReadAddress(Plain(part["image_url"].text(), arena_), request_.Add(BlockKind::kImage));
     } else if (type == "input_file") {
@@ -210,7 +210,7 @@ class ResponsesRequestReader : RequestReaderBase {
       }
       out.name = part["filename"].text();
     } else {
-      losses_.RefuseItem("input", index_, "This kind of content is unknown.");
+      losses_.RefuseItem("input", index_, "This content type is unknown.");
     }
   }
 };
@@ -250,9 +250,9 @@ void ReadResponsesRequest(Json body, Request& request, memory::Arena& arena, Los
       request.user = Plain(member.text(), arena);
     } else if (name == "previous_response_id" && member) {
       losses.Refuse(name, member.text().starts_with(kOwnResponse)
-                              ? "Only /v1/responses can continue a response that the gateway has kept. Send "
-                                "the whole conversation."
-                              : "Only the provider that gave this response can continue it.");
+                              ? "Only /v1/responses can continue a response that the gateway has stored. Send the "
+                                "whole conversation."
+                              : "Only the provider that created this response can continue it.");
     } else {
       ReadPlain(member, request);
     }

@@ -27,7 +27,7 @@ class ResponsesRequestWriter : RequestWriterBase {
     }
     WriteSampling(request_, facts_, writer_, losses_);
     if (!request_.stop.empty()) {
-      losses_.Refuse(request_.fields->stop, "The model's provider takes no stop strings.");
+      losses_.Refuse(request_.fields->stop, "The model's provider does not support stop sequences.");
     }
     Text();
     Reasoning();
@@ -120,7 +120,7 @@ class ResponsesRequestWriter : RequestWriterBase {
         Document(block);
         break;
       case BlockKind::kAudio:
-        losses_.RefuseItem(request_.fields->list, message.index, "This model does not listen to audio.");
+        losses_.RefuseItem(request_.fields->list, message.index, "This model does not support audio input.");
         break;
       default:
         writer_.Text("type", assistant ? "output_text" : "input_text").Text("text", block.text);

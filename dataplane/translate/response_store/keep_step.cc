@@ -102,8 +102,8 @@ Verdict KeepStep::OnRequest(const steps::Request& request, steps::Work& work) {
     if (!store_.Recall(owner_, previous, now_, items)) {
       work.error = {
           400, "previous_response_not_found",
-          "This node does not have this response: it keeps one for an hour, for the key that got it. Send the "
-          "whole conversation instead.",
+          "This node does not have this response. Responses are stored for an hour, for the same key. Send the whole "
+          "conversation instead.",
           "previous_response_id"};
       work.outcome = model::Outcome::kClientError;
       return Verdict::kBlock;

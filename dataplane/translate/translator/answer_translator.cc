@@ -67,7 +67,7 @@ int AnswerTranslator::ReadWhole(Workspace& workspace, int status, std::string_vi
     provider_.response.read(workspace.tree.root(), sink);
   }
   if (answer_.failure.status == 0 && !answer_.begun) {
-    sink.Fail(502, "", "The provider's answer could not be read.");
+    sink.Fail(502, "", "The provider's response could not be read.");
   }
   if (answer_.failure.status != 0) {
     answer_.failure.status = ClientStatus(client_.protocol, answer_.failure.status);
@@ -102,7 +102,7 @@ AnswerTranslator::State AnswerTranslator::ReadEvent(Workspace& workspace, std::s
   AnswerSink sink = Sink(workspace);
   bytes_ += event.size();
   if (bytes_ > kStreamBytesMax) {
-    sink.Fail(502, "", "The provider's answer is too long.");
+    sink.Fail(502, "", "The provider's response is too long.");
   } else {
     ReadFrameOrEvent(workspace, event, sink);
   }
@@ -115,7 +115,7 @@ void AnswerTranslator::ReadFrameOrEvent(Workspace& workspace, std::string_view e
     if (frame.valid && workspace.tree.Parse(frame.payload)) {
       provider_.response.read_frame(frame, workspace.tree.root(), sink);
     } else {
-      sink.Fail(502, "", "A frame of the provider's answer is damaged.");
+      sink.Fail(502, "", "A frame of the provider's response is damaged.");
     }
     return;
   }
@@ -130,7 +130,7 @@ void AnswerTranslator::ReadFrameOrEvent(Workspace& workspace, std::string_view e
   } else if (workspace.tree.Parse(parsed.data)) {
     provider_.response.read(workspace.tree.root(), sink);
   } else {
-    sink.Fail(502, "", "An event of the provider's answer is not valid JSON.");
+    sink.Fail(502, "", "An event of the provider's response is not valid JSON.");
   }
 }
 
@@ -142,7 +142,7 @@ AnswerTranslator::State AnswerTranslator::End(Workspace& workspace, std::string&
   if (provider_.response.stream_end == StreamEnd::kStopReason && answer_.stop != Stop::kNone) {
     sink.End();
   } else {
-    sink.Fail(502, "", "The provider's answer broke off.");
+    sink.Fail(502, "", "The provider's response is incomplete.");
   }
   return Write(workspace, out);
 }

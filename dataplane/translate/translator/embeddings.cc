@@ -25,11 +25,11 @@ bool TranslateEmbeddings(Workspace& workspace, Protocol client, std::string_view
   }
   const std::string_view list = from->list;
   if (request.texts.empty()) {
-    losses.Refuse(list, "This model takes one or more texts, and no tokens.");
+    losses.Refuse(list, "This model accepts one or more texts, not tokens.");
   }
   const size_t texts_max = to->texts_max(facts.model);
   if (request.texts.size() > texts_max) {
-    losses.Refuse(list, "This model takes at most " + std::to_string(texts_max) + " texts at once.");
+    losses.Refuse(list, "This model accepts at most " + std::to_string(texts_max) + " texts per request.");
   }
   size_t content_bytes = 0;
   for (const std::string_view text : request.texts) {
@@ -77,7 +77,7 @@ int TranslateEmbeddingsAnswer(Workspace& workspace, Protocol client, EmbeddingPl
   if (status >= 300) {
     failure = TranslateError(workspace, plan.provider, client, status, body);
   } else if (!workspace.tree.Parse(body) || !workspace.tree.root().is_object()) {
-    failure = {.status = 502, .code = {}, .message = "The provider's answer could not be read.", .param = {}};
+    failure = {.status = 502, .code = {}, .message = "The provider's response could not be read.", .param = {}};
   }
   if (failure.status != 0) {
     WriteError(client, failure, out);

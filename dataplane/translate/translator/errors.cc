@@ -57,7 +57,7 @@ Failure TranslateError(Workspace& workspace, Protocol provider, Protocol client,
     // The client's own key was accepted, and retrying with another one would not help.
     failure.status = 502;
     failure.code = "provider_authentication_failed";
-    failure.message = "The provider refused the gateway's key.";
+    failure.message = "The provider rejected the gateway's credential.";
     return failure;
   }
   if (failure.status == 400 && SaysContextIsFull(failure)) {
@@ -67,7 +67,7 @@ Failure TranslateError(Workspace& workspace, Protocol provider, Protocol client,
     }
   }
   if (failure.message.empty()) {
-    failure.message = "The provider answered with status " + std::to_string(status) + ".";
+    failure.message = "The provider returned status " + std::to_string(status) + ".";
   }
   HideKeys(failure.message);
   failure.status = ClientStatus(client, failure.status);

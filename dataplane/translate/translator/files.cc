@@ -26,7 +26,7 @@ class Finder {
     if (known == files_.end()) {
       if (files_.size() == kFilesMax) {
         losses_.RefuseItem(list_, message,
-                           "This model's provider takes no files by address, and this gateway fetches at most " +
+                           "This model's provider does not support file URLs, and this gateway fetches at most " +
                                std::to_string(kFilesMax) + " for a request. Send the bytes as base64.");
         return nullptr;
       }

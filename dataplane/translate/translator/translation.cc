@@ -82,7 +82,11 @@ Translation::Translation(dialect::Workspace& workspace, const Task& task)
       array_(WantsArray(task)) {
   workspace_->Reset();
   if (IsOther(task) || (embeddings_ && !dialect::HasEmbeddings(task.provider->dialect))) {
-    request_.refusal = {400, "unsupported_operation", "Provider '" + provider_name_ + "' does not serve this.", "", -1};
+    request_.refusal = {400, "unsupported_operation",
+                        "Provider '" + provider_name_ +
+                            "' does not support this "
+                            "operation.",
+                        "", -1};
     return;
   }
   const dialect::RequestFacts facts{.model = task.model_there,

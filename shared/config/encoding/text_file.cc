@@ -55,9 +55,9 @@ absl::StatusOr<std::string> Checked(std::string_view text) {
     const size_t size = IsControl(text[at]) ? 0 : Utf8SequenceLength(text.substr(at));
     if (size == 0) {
       const auto line = std::count(text.begin(), text.begin() + static_cast<std::ptrdiff_t>(at), '\n') + 1;
-      return InvalidArgument("line " + std::to_string(line) + ": " +
-                             (IsControl(text[at]) ? "has a control character, which is no text"
-                                                  : "a character is not UTF-8; save the file as UTF-8"));
+      return InvalidArgument(
+          "line " + std::to_string(line) + ": " +
+          (IsControl(text[at]) ? "has a control character" : "a character is not UTF-8; save the file as UTF-8"));
     }
     at += size;
   }

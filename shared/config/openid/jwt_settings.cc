@@ -14,19 +14,19 @@ constexpr Rule kJwtTexts{Kind::kStrings, 0, 0, {}};
 
 constexpr Setting kJwt[] = {
     {"server.jwt.audiences", kJwtTexts, "", LIST(audiences),
-     "Lets clients send a JSON web token instead of an API key, if its `aud` names one of these; unset: API keys only"},
+     "Accepted `aud` values of client JWTs; unset: API keys only"},
     {"server.jwt.issuer", kJwtText, "", TEXT(issuer),
-     "The OpenID provider that signs the tokens, an https address; unset: `admin.oidc.issuer`"},
+     "Issuer of client JWTs, an https URL; unset: `admin.oidc.issuer`"},
     {"server.jwt.groups_claim", kJwtText, "groups", TEXT(groups_claim),
-     "The claim with somebody's groups; dots lead into others, such as `realm_access.roles`"},
+     "Claim that lists the user's groups; dots select nested claims, as in `realm_access.roles`"},
     {"server.jwt.keys", kJwtTexts, "", LIST(keys),
-     "For which API key a token counts, `GROUP=KEY`, KEY being its name or id; the first that fits"},
+     "Maps groups to API keys as `GROUP=KEY` (name or id); the first match wins"},
     {"server.jwt.default_key", kJwtText, "", TEXT(default_key),
-     "The API key of somebody whose groups have none; unset: nobody else gets in"},
+     "API key for users without a mapped group; unset: they are denied"},
     {"server.jwt.user_claim", kJwtText, "", TEXT(user_claim),
-     "The claim, such as `email`, that usage adds to the user path; unset: people are not told apart"},
+     "Claim, such as `email`, that is appended to the user path in usage; unset: none"},
     {"server.jwt.ca_file", kJwtText, "", TEXT(ca_file),
-     "PEM: trusted for the provider instead of the system's store; unset: `admin.oidc.ca_file`"},
+     "CA certificates (PEM) for the issuer; unset: `admin.oidc.ca_file`"},
 };
 #undef LIST
 #undef TEXT
@@ -54,8 +54,7 @@ void CheckJwt(Loading& loading) {
   const std::vector<Jwt::Rule> rules = jwt.Rules();
   for (size_t i = 0; i < rules.size(); ++i) {
     if (rules[i].group.empty() || rules[i].key.empty() || jwt.keys[i].find('=') == std::string::npos) {
-      loading.Refuse("server.jwt.keys", jwt.keys[i],
-                     "gives no API key to a group, want GROUP=KEY, KEY being its name or id");
+      loading.Refuse("server.jwt.keys", jwt.keys[i], "is not a group mapping, want GROUP=KEY with a key's name or id");
     }
   }
   if (!jwt.enabled()) {
@@ -71,7 +70,7 @@ void CheckJwt(Loading& loading) {
                    "is not allowed, want an https address, such as https://id.example.com");
   }
   if (jwt.keys.empty() && jwt.default_key.empty()) {
-    loading.Refuse("server.jwt.keys", "", "lets nobody in, want GROUP=KEY, or server.jwt.default_key");
+    loading.Refuse("server.jwt.keys", "", "denies every user, want GROUP=KEY, or server.jwt.default_key");
   }
   if (!jwt.ca_file.empty() && loading.options.process == Process::kDataPlane) {
     CheckTrust(loading, "server.jwt.ca_file", jwt.ca_file);

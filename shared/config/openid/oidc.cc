@@ -32,12 +32,12 @@ void CheckOidc(Loading& loading) {
     const size_t equals = rule.rfind('=');
     if (equals == 0 || equals == std::string::npos || !IsRoleRule(std::string_view(rule).substr(equals + 1))) {
       loading.Refuse("admin.oidc.roles", rule,
-                     "gives no role to a group, want GROUP=viewer, operator or admin, or GROUP=team:/user/path");
+                     "is not a role mapping, want GROUP=viewer, operator or admin, or GROUP=team:/user/path");
     }
   }
   if (!oidc.default_role.empty() && !IsRoleRule(oidc.default_role)) {
     loading.Refuse("admin.oidc.default_role", oidc.default_role,
-                   "is no role, want viewer, operator, admin or team:/user/path");
+                   "is not a role, want viewer, operator, admin or team:/user/path");
   }
   if (!oidc.enabled()) {
     return;
@@ -51,10 +51,10 @@ void CheckOidc(Loading& loading) {
                    "is required with admin.oidc.issuer, want the client's id at the provider");
   }
   if (oidc.roles.empty() && oidc.default_role.empty()) {
-    loading.Refuse("admin.oidc.roles", "", "lets nobody in, want GROUP=ROLE, or admin.oidc.default_role");
+    loading.Refuse("admin.oidc.roles", "", "denies every user, want GROUP=ROLE, or admin.oidc.default_role");
   }
   if (std::find(oidc.scopes.begin(), oidc.scopes.end(), "openid") == oidc.scopes.end()) {
-    loading.Refuse("admin.oidc.scopes", "", "lacks openid, without which the provider signs nobody in");
+    loading.Refuse("admin.oidc.scopes", "", "lacks the required scope openid");
   }
   if (!oidc.ca_file.empty() && loading.options.process == Process::kControlPlane) {
     CheckTrust(loading, "admin.oidc.ca_file", oidc.ca_file);

@@ -21,18 +21,18 @@ constexpr Rule kMillis{Kind::kInt, 1, 86'400'000, {}};
 
 constexpr Setting kTelemetry[] = {
     {"telemetry.endpoint", kText, "", TEXT(endpoint),
-     "Collector that gets traces and metrics, such as `http://127.0.0.1:4318`; over HTTP `/v1/traces` and "
-     "`/v1/metrics` are added; unset: nothing is recorded",
+     "OTLP collector, such as `http://127.0.0.1:4318`; over HTTP, `/v1/traces` and `/v1/metrics` are appended; unset: "
+     "telemetry is off",
      "OTEL_EXPORTER_OTLP_ENDPOINT"},
     {"telemetry.traces_endpoint", kText, "", TEXT(traces_endpoint),
-     "Another address for traces, over HTTP with its path", "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT"},
+     "Separate endpoint for traces; over HTTP, include the path", "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT"},
     {"telemetry.metrics_endpoint", kText, "", TEXT(metrics_endpoint),
-     "Another address for metrics, over HTTP with its path", "OTEL_EXPORTER_OTLP_METRICS_ENDPOINT"},
+     "Separate endpoint for metrics; over HTTP, include the path", "OTEL_EXPORTER_OTLP_METRICS_ENDPOINT"},
     {"telemetry.protocol",
      {Kind::kEnum, 0, 0, "http/protobuf|grpc"},
      "http/protobuf",
      STORE(protocol, static_cast<OtlpProtocol>(v.integer)),
-     "How the collector is spoken to",
+     "OTLP transport",
      "OTEL_EXPORTER_OTLP_PROTOCOL"},
     {"telemetry.headers",
      {Kind::kSecret, 0, 0, {}},
@@ -40,21 +40,26 @@ constexpr Setting kTelemetry[] = {
      STORE(headers, crypto::Secret::Take(v.text)),
      "Headers for the collector: `name=value,name=value`, values percent-encoded",
      "OTEL_EXPORTER_OTLP_HEADERS"},
-    {"telemetry.timeout_ms", kMillis, "10000", MILLIS(timeout), "For one request to the collector, in milliseconds",
+    {"telemetry.timeout_ms", kMillis, "10000", MILLIS(timeout), "Timeout of one export request, in milliseconds",
      "OTEL_EXPORTER_OTLP_TIMEOUT"},
     {"telemetry.compression",
      {Kind::kEnum, 0, 0, "none|gzip"},
      "none",
      STORE(gzip, v.integer == 1),
-     "Of what is sent",
+     "Compression of exports",
      "OTEL_EXPORTER_OTLP_COMPRESSION"},
-    {"telemetry.tls.ca", kText, "", TEXT(ca_file), "PEM: trusted for the collector instead of the system's store",
+    {"telemetry.tls.ca", kText, "", TEXT(ca_file), "CA certificates (PEM) for the collector; unset: the system CAs",
      "OTEL_EXPORTER_OTLP_CERTIFICATE"},
-    {"telemetry.tls.cert", kText, "", TEXT(certificate_file), "PEM chain that this node shows to the collector",
+    {"telemetry.tls.cert", kText, "", TEXT(certificate_file),
+     "Client certificate chain (PEM) for mTLS with the "
+     "collector",
      "OTEL_EXPORTER_OTLP_CLIENT_CERTIFICATE"},
-    {"telemetry.tls.key", kText, "", TEXT(key_file), "Its private key, PEM", "OTEL_EXPORTER_OTLP_CLIENT_KEY"},
+    {"telemetry.tls.key", kText, "", TEXT(key_file),
+     "Private key (PEM) of that "
+     "certificate",
+     "OTEL_EXPORTER_OTLP_CLIENT_KEY"},
     {"telemetry.service_name", kText, "", TEXT(service_name),
-     "`service.name` of what is sent; unset: that of the resource attributes, or `aurora`", "OTEL_SERVICE_NAME"},
+     "`service.name`; unset: that of the resource attributes, or `aurora`", "OTEL_SERVICE_NAME"},
     {"telemetry.resource_attributes", kText, "", TEXT(resource_attributes),
      "Attributes of this node: `key=value,key=value`, values percent-encoded", "OTEL_RESOURCE_ATTRIBUTES"},
     {"telemetry.sampler",
@@ -69,30 +74,30 @@ constexpr Setting kTelemetry[] = {
     {"telemetry.traces_exporter", kExporter, "otlp", STORE(traces, v.integer == 0), "`none`: no traces",
      "OTEL_TRACES_EXPORTER"},
     {"telemetry.metrics_exporter", kExporter, "otlp", STORE(metrics, v.integer == 0),
-     "`none`: no metrics; `/metrics` is there all the same", "OTEL_METRICS_EXPORTER"},
+     "`none`: no OTLP metrics; `/metrics` is unaffected", "OTEL_METRICS_EXPORTER"},
     {"telemetry.disabled",
      {Kind::kBool, 0, 0, {}},
      "false",
      STORE(disabled, v.boolean),
-     "Record nothing, whatever the endpoints say",
+     "Disables telemetry even if an endpoint is set",
      "OTEL_SDK_DISABLED"},
     {"telemetry.metrics_interval_ms", kMillis, "60000", MILLIS(metrics_interval),
-     "Between two exports of metrics, in milliseconds", "OTEL_METRIC_EXPORT_INTERVAL"},
+     "Metric export interval, in milliseconds", "OTEL_METRIC_EXPORT_INTERVAL"},
     {"telemetry.batch.delay_ms", kMillis, "5000", MILLIS(batch_delay),
-     "A span waits no longer than this for a batch, in milliseconds", "OTEL_BSP_SCHEDULE_DELAY"},
+     "Maximum delay before a batch of spans is sent, in milliseconds", "OTEL_BSP_SCHEDULE_DELAY"},
     {"telemetry.batch.timeout_ms", kMillis, "30000", MILLIS(batch_timeout),
-     "A batch is given up after so long, retries included, in milliseconds", "OTEL_BSP_EXPORT_TIMEOUT"},
+     "Timeout of a batch, including retries, in milliseconds", "OTEL_BSP_EXPORT_TIMEOUT"},
     {"telemetry.batch.queue_max",
      {Kind::kInt, 1, 1'000'000, {}},
      "2048",
      STORE(queue_max, static_cast<int>(v.integer)),
-     "Spans that wait; more are dropped and counted",
+     "Maximum queued spans; more are dropped and counted",
      "OTEL_BSP_MAX_QUEUE_SIZE"},
     {"telemetry.batch.spans_max",
      {Kind::kInt, 1, 100'000, {}},
      "512",
      STORE(batch_max, static_cast<int>(v.integer)),
-     "Spans of a full batch, which is sent at once",
+     "Maximum spans per batch",
      "OTEL_BSP_MAX_EXPORT_BATCH_SIZE"},
     {"telemetry.conventions", kText, "", TEXT(conventions),
      "With `gen_ai_latest_experimental` in this list, spans and metrics have the names of the conventions after 1.41",
@@ -205,7 +210,7 @@ void CheckFiles(Loading& loading) {
   if (t.certificate_file.empty() != t.key_file.empty()) {
     loading.Refuse(t.certificate_file.empty() ? "telemetry.tls.key" : "telemetry.tls.cert",
                    t.certificate_file + t.key_file,
-                   "stands alone, want telemetry.tls.cert and telemetry.tls.key together");
+                   "is incomplete, want telemetry.tls.cert and telemetry.tls.key together");
     return;
   }
   if (!t.ca_file.empty()) {
@@ -218,7 +223,7 @@ void CheckFiles(Loading& loading) {
       tls::ClientContext::Create({.certificate_file = t.certificate_file, .key_file = t.key_file, .verify = false});
   if (!pair.ok()) {
     loading.Refuse("telemetry.tls.cert", t.certificate_file,
-                   "is no certificate of telemetry.tls.key: " + std::string(Std(pair.status().message())) +
+                   "is not a certificate for telemetry.tls.key: " + std::string(Std(pair.status().message())) +
                        ", want a PEM chain and its private key");
   }
 }

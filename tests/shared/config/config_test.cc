@@ -252,5 +252,19 @@ TEST_CASE("the process's environment is the one it was started with") {
   CHECK(ProcessEnvironment().contains("PATH"));
 }
 
+TEST_CASE("the earlier name of a setting works in the file and the environment, but not beside the new one") {
+  const auto age = [](std::string_view toml, Environment environment) -> int64_t {
+    LoadOptions options;
+    options.environment = std::move(environment);
+    const auto config = LoadText(toml, "aurora.toml", options);
+    return config.ok() && config->warnings.empty() ? config->storage.audit_max_age.millis() / 3'600'000 : -1;
+  };
+  CHECK(age("storage.audit_max_age = '2h'", {}) == 2);
+  CHECK(age("storage.prompt_log_max_age = '3h'", {}) == 3);
+  CHECK(age("storage.prompt_log_max_age = '3h'", {{"AURORA_STORAGE_AUDIT_MAX_AGE", "4h"}}) == 4);
+  CHECK(age("storage.audit_max_age = '2h'", {{"AURORA_STORAGE_PROMPT_LOG_MAX_AGE", "5h"}}) == 5);
+  CHECK(age("storage.audit_max_age = '2h'\nstorage.prompt_log_max_age = '3h'", {}) == -1);
+}
+
 }  // namespace
 }  // namespace aurora::config

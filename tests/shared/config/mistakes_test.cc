@@ -32,14 +32,14 @@ TEST_CASE("a wrong type says what is wanted") {
              "(file t.toml:1)"});
   CHECK(MistakesOf("cluster.region = 3.5\n") ==
         Want{"cluster.region: 3.5 is not allowed, want text in quotes (file t.toml:1)"});
-  CHECK(MistakesOf("cluster.seed_nodes = [1]\n").at(0).find("want an array of texts") !=
+  CHECK(MistakesOf("cluster.seed_nodes = [1]\n").at(0).find("want an array of strings") !=
         std::string::npos);
 }
 
 TEST_CASE("signing in at an OpenID provider needs a client, roles and an address that nobody overhears") {
   const std::string base = "[admin.oidc]\nissuer = \"https://id.example.com\"\nclient_id = \"a\"\n";
   CHECK(MistakesOf(base + "roles = [\"x=admin\", \"a=b=team:/y\"]\n").empty());
-  CHECK(MistakesOf(base).at(0).find("admin.oidc.roles: \"\" lets nobody in") == 0);
+  CHECK(MistakesOf(base).at(0).find("admin.oidc.roles: \"\" denies every user") == 0);
   CHECK(MistakesOf(base + "roles = [\"x=king\"]\n").at(0).find("want GROUP=viewer") != std::string::npos);
   CHECK(MistakesOf(base + "default_role = \"team\"\n").size() == 1);
   CHECK(MistakesOf(base + "default_role = \"viewer\"\nscopes = [\"email\"]\n").at(0).find("openid") !=
@@ -54,7 +54,7 @@ TEST_CASE("JSON web tokens of clients need an issuer and an API key for somebody
   const std::string base = "[server.jwt]\naudiences = [\"api\"]\n";
   const std::string issuer = "issuer = \"https://id.example.com\"\n";
   CHECK(MistakesOf(base + issuer + "keys = [\"search=search key\", \"a=b=c\"]\n").empty());
-  CHECK(MistakesOf(base + issuer).at(0).find("server.jwt.keys: \"\" lets nobody in") == 0);
+  CHECK(MistakesOf(base + issuer).at(0).find("server.jwt.keys: \"\" denies every user") == 0);
   CHECK(MistakesOf(base + issuer + "keys = [\"search\"]\n").at(0).find("want GROUP=KEY") != std::string::npos);
   CHECK(MistakesOf(base + issuer + "keys = [\"search=\"]\n").at(0).find("want GROUP=KEY") != std::string::npos);
   CHECK(MistakesOf(base + issuer + "keys = [\"search= \"]\n").at(0).find("want GROUP=KEY") != std::string::npos);
@@ -218,7 +218,7 @@ TEST_CASE("a file that cannot be read is named with the reason") {
 
 TEST_CASE("half a TLS pair is refused") {
   CHECK(MistakesOf("server.tls.cert = \"/dev/null\"\n") ==
-        Want{"server.tls.cert: \"/dev/null\" stands alone, want server.tls.cert and server.tls.key "
+        Want{"server.tls.cert: \"/dev/null\" is incomplete, want server.tls.cert and server.tls.key "
              "together "
              "(file t.toml:1)"});
 }

@@ -41,7 +41,7 @@ TEST_CASE("a text in another encoding is refused with its line") {
 
 TEST_CASE("a control character is refused with its line") {
   CHECK(ToUtf8("a\tb\r\n").ok());
-  CHECK(ToUtf8("a\nb\x04").status().message() == "line 2: has a control character, which is no text");
+  CHECK(ToUtf8("a\nb\x04").status().message() == "line 2: has a control character");
   CHECK_FALSE(ToUtf8(Utf16(u"\uFEFFa\x04", false)).ok());
 }
 

@@ -91,15 +91,15 @@ TEST_CASE("deployments become providers, and their shared name an alias with the
   CHECK(Spec(got, "Budget", "path:/@month") == R"({"limit_usd":100})");
 }
 
-TEST_CASE("what is not taken is said at its place, and no document holds a secret") {
+TEST_CASE("what is not imported is said at its place, and no document holds a secret") {
   const Imported got = Read(kConfig);
   CHECK(Said(got, "model_list[0].litellm_params.tpm").find("limits belong to keys") != std::string::npos);
   CHECK(Said(got, "model_list[3].litellm_params.api_base").find("LOCAL_URL is not set") != std::string::npos);
   CHECK(Said(got, "model_list[5].litellm_params.model").find("no provider type here is sagemaker") !=
         std::string::npos);
-  CHECK(Said(got, "router_settings.fallbacks[0]") == "names \"gone\", which is no model_name");
+  CHECK(Said(got, "router_settings.fallbacks[0]") == "names \"gone\", which is not a model_name");
   CHECK(Said(got, "router_settings.redis_host").find("without Redis") != std::string::npos);
-  CHECK(Said(got, "general_settings.master_key") == "belongs to the nodes: AURORA_MASTER_KEY");
+  CHECK(Said(got, "general_settings.master_key") == "is a node setting: AURORA_MASTER_KEY");
   CHECK(got.secrets == Environment{{"IMPORTED_OPENAI_2_KEY", "sk-written-out"}});
   for (const policyfile::Document& document : got.documents) {
     CHECK(document.spec.dump().find("sk-") == std::string::npos);
@@ -187,7 +187,7 @@ TEST_CASE("a key whose limit or budget allows nothing is disabled, and that is s
   const Imported got = Key(R"("budget_duration":"1d",")" + name + "\":" + zero);
   CHECK(got.documents.size() == 1);
   CHECK(Spec(got, "AuthKey", "k").ends_with(R"(aaaa","enabled":false})"));
-  CHECK(Has(Said(got, "keys[0]." + name), "the key is taken as disabled"));
+  CHECK(Has(Said(got, "keys[0]." + name), "the key is imported as disabled"));
 }
 
 TEST_CASE("each field of a key that is set and not taken is said, and no other") {
@@ -197,7 +197,7 @@ TEST_CASE("each field of a key that is set and not taken is said, and no other")
   for (const char* name : {"model_max_budget", "soft_budget", "spend", "user_id", "of_next_year",
                            "metadata.model_rpm_limit", "rpm_limit", "expires", "max_budget"}) {
     CAPTURE(name);
-    CHECK(Said(got, std::string("keys[0].") + name).starts_with("is not taken"));
+    CHECK(Said(got, std::string("keys[0].") + name).starts_with("is not imported"));
   }
   CHECK(got.notes.size() == 9);
   CHECK(Key(R"("model_max_budget":{},"soft_budget":null,"spend":0.0,"metadata":{},"allowed_routes":[],"user_id":"",)"
@@ -235,7 +235,7 @@ TEST_CASE("the fallbacks of * go to each model without fallbacks of its own") {
   CHECK(Spec(got, "Alias", "a") == R"({"targets":[{"model":"openai/a"},{"model":"openai/c","order":1}]})");
   CHECK(Spec(got, "Alias", "b") == R"({"targets":[{"model":"openai/b"},{"model":"openai/a","order":1}]})");
   CHECK(Spec(got, "Alias", "c") == R"({"targets":[{"model":"openai/c"}]})");
-  CHECK(Said(got, "router_settings.fallbacks[2]") == "is not taken: \"d\" is no model_name");
+  CHECK(Said(got, "router_settings.fallbacks[2]") == "is not imported: \"d\" is not a model_name");
   CHECK(got.notes.size() == 2);
 }
 

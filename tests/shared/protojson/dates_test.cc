@@ -20,7 +20,7 @@ TEST_CASE("a date is read in the forms that people use") {
 }
 
 TEST_CASE("a date that does not exist is refused, and one that can be two is asked back") {
-  CHECK(ReadDay("2026-02-30").status().message() == "\"2026-02-30\" is no date, want such as 2026-12-31");
+  CHECK(ReadDay("2026-02-30").status().message() == "\"2026-02-30\" is not a date, want such as 2026-12-31");
   CHECK(!ReadDay("31.12.26").ok());
   CHECK(ReadDay("03/04/2026").status().message() ==
         "\"03/04/2026\" can mean 2026-04-03 or 2026-03-04; write one of them");

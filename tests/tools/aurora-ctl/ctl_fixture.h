@@ -186,7 +186,7 @@ class Admin : public v1::AdminService::Service {
   }
   Status RestoreBackup(ServerContext*, const v1::RestoreBackupRequest* q, v1::RestoreBackupResponse* r) override {
     if (!q->new_cluster()) {
-      return {grpc::StatusCode::FAILED_PRECONDITION, "of another cluster; --new-cluster takes its rows all the same"};
+      return {grpc::StatusCode::FAILED_PRECONDITION, "of another cluster; --new-cluster restores it anyway"};
     }
     r->set_changed(3);
     return Status::OK;

@@ -93,7 +93,7 @@ TEST_CASE("apply creates once and changes nothing the second time") {
   CHECK(f.Ctl({"aliases", "apply", "-f", "-"}, text) == 0);
   CHECK(f.out.str().find("unchanged") != std::string::npos);
   CHECK(f.Ctl({"apply", "-f", "-"}, text + "---\n" + text) == 0);
-  CHECK(f.err.str() == "aurora-ctl: - line 6: Alias fast: is described more than once; the last one counts\n");
+  CHECK(f.err.str() == "aurora-ctl: - line 6: Alias fast: is described more than once; the last one is used\n");
   CHECK(f.Ctl({"apply", "-f", "-"}, text + "  x: 1\n") == 2);
   CHECK(f.err.str().find("spec.x: no such field") != std::string::npos);
 }
@@ -202,7 +202,7 @@ TEST_CASE("a key is made with its budget in one command") {
   CHECK(caught.str().find("--budget: want more than 0, not 0") != std::string::npos);
   CHECK(caught.str().find("--budget: \"5$\" is not allowed, want a number") != std::string::npos);
   CHECK(f.Ctl({"keys", "create", "--name", "n", "--expires", "2020-01-01"}) == 2);
-  CHECK(f.err.str().find("--expires: \"2020-01-01\" has passed") != std::string::npos);
+  CHECK(f.err.str().find("--expires: \"2020-01-01\" is in the past") != std::string::npos);
   CHECK(!f.admin.created.has_auth_key());
 }
 
@@ -225,7 +225,7 @@ TEST_CASE("workflows test says which workflow applies, and what becomes of the r
   CHECK(f.Ctl({"workflows", "test", "-f", "-", "--user-path", "/team", "-o", "json"}, R"({"model":"gpt"})") == 0);
   CHECK(f.err.str().find("warning: the name \"gpt\" does not say which provider serves it") != std::string::npos);
   CHECK(f.Ctl({"workflows", "test", "-f", "-", "--path", "/v2/x"}, body) == 2);
-  CHECK(f.err.str().find("--path: \"/v2/x\" is no path of the client API") != std::string::npos);
+  CHECK(f.err.str().find("--path: \"/v2/x\" is not a path of the client API") != std::string::npos);
   CHECK(f.Ctl({"workflows", "test", "-f", "-"}, "[]") == 2);
   std::string utf16 = "\xff\xfe";
   for (const char c : body) {

@@ -72,7 +72,7 @@ TEST_CASE("a strategy has equals to choose from, whichever flag came first") {
   CHECK(orders({"--models", "a/b,c/d"}) == "00");  // the strategy stays
 }
 
-TEST_CASE("a word that is no command is named, not the command that is missing") {
+TEST_CASE("a word that is not a command is named, not the command that is missing") {
   Fixture f;
   std::ostringstream caught;
   std::streambuf* const before = std::cerr.rdbuf(caught.rdbuf());
@@ -83,8 +83,8 @@ TEST_CASE("a word that is no command is named, not the command that is missing")
   CHECK(verb == 2);
   CHECK(group == 2);
   CHECK(nothing == 2);
-  CHECK(caught.str().starts_with("\"lst\" is no command of aurora-ctl keys; did you mean list?\n"));
-  CHECK(caught.str().find("\"kyes\" is no command of aurora-ctl; did you mean keys?\n") != std::string::npos);
+  CHECK(caught.str().starts_with("\"lst\" is not a command of aurora-ctl keys; did you mean list?\n"));
+  CHECK(caught.str().find("\"kyes\" is not a command of aurora-ctl; did you mean keys?\n") != std::string::npos);
   CHECK(caught.str().find("aurora-ctl keys needs a command; there are create, list, get, ") != std::string::npos);
 }
 
@@ -100,14 +100,14 @@ TEST_CASE("an option that is not there is named with the one that was meant, and
   std::cerr.rdbuf(before);
   CHECK(option + add + missing + extra + strange == 10);
   CHECK(
-      caught.str().starts_with("\"--api-key\" is no option of aurora-ctl providers set; did you mean "
+      caught.str().starts_with("\"--api-key\" is not an option of aurora-ctl providers set; did you mean "
                                "--api-key-file?\n"));
-  CHECK(caught.str().find("\"add\" is no command of aurora-ctl providers; there are list, get, set, ") !=
+  CHECK(caught.str().find("\"add\" is not a command of aurora-ctl providers; there are list, get, set, ") !=
         std::string::npos);
-  CHECK(caught.str().find("\"--nam\" is no option of aurora-ctl keys create; did you mean --name?") !=
+  CHECK(caught.str().find("\"--nam\" is not an option of aurora-ctl keys create; did you mean --name?") !=
         std::string::npos);
-  CHECK(caught.str().find("aurora-ctl keys list has an argument too many") != std::string::npos);
-  CHECK(caught.str().find("\"--zzzzzzzzzz\" is no option of aurora-ctl keys list\n") != std::string::npos);
+  CHECK(caught.str().find("aurora-ctl keys list has too many arguments") != std::string::npos);
+  CHECK(caught.str().find("\"--zzzzzzzzzz\" is not an option of aurora-ctl keys list\n") != std::string::npos);
   CHECK(caught.str().find("sk-secret") == std::string::npos);
 }
 
@@ -171,7 +171,7 @@ TEST_CASE("nothing was used, and the name in the question leads nowhere: that is
   CHECK(f.Ctl({"usage", "summary", "--provider", "openai", "--since", "1h"}) == 0);
   CHECK(f.err.str().empty());
   CHECK(f.Ctl({"usage", "summary", "--since", "5"}) == 2);
-  CHECK(f.err.str().find("--since: \"5\" is no time") != std::string::npos);
+  CHECK(f.err.str().find("--since: \"5\" is not a time") != std::string::npos);
 }
 
 TEST_CASE("what was probably meant is named, and never the value of a flag") {
@@ -186,9 +186,9 @@ TEST_CASE("what was probably meant is named, and never the value of a flag") {
   CHECK(said({"apply", "policy.yaml"}) == "aurora-ctl apply needs --file before its argument");
   CHECK(said({"get", "providers"}) == "the command is aurora-ctl providers get");
   CHECK(said({"keys", "create", "--name", "n", "--buget=5"}) ==
-        "\"--buget\" is no option of aurora-ctl keys create; did you mean --budget?");
+        "\"--buget\" is not an option of aurora-ctl keys create; did you mean --budget?");
   CHECK(said({"--tokn", "s3cret", "keys", "list"}) ==
-        "\"--tokn\" is no option of aurora-ctl keys list; did you mean --token?");
+        "\"--tokn\" is not an option of aurora-ctl keys list; did you mean --token?");
   CHECK(said({"apply", "-f", "a", "--owner", "x", "--owner", "y"}) == "--owner is given more than once");
 }
 

@@ -33,7 +33,9 @@ int PrintSecret(const Session& session, const v1::AdminToken& token, const v1::P
   if (session.format != Format::kTable) {
     return session.PrintWrite(&token, propagation, all);
   }
-  session.err << "The token is shown once; keep it now. Name: " << token.name() << ", role: " << token.role() << "\n";
+  session.err << "The token is shown only once; save it now. "
+                 "Name: "
+              << token.name() << ", role: " << token.role() << "\n";
   session.out << token.value() << "\n";
   return kOk;
 }
@@ -84,8 +86,9 @@ int AdminTokenRotate(Session& session, const AdminTokenFlags& flags) {
   if (!flags.overlap.empty()) {
     const std::optional<Duration> span = config::ParseDuration(flags.overlap);
     if (!span.has_value()) {
-      return session.Fail(kUsage,
-                          "--overlap: " + config::Quoted(flags.overlap) + " is no span, want such as 60s or 1h");
+      return session.Fail(kUsage, "--overlap: " + config::Quoted(flags.overlap) +
+                                      " is not a duration, want one such as 60s or "
+                                      "1h");
     }
     request.set_overlap_seconds(span->micros() / 1'000'000);
   }
@@ -126,22 +129,22 @@ void AddAccess(CLI::App& app, std::function<int(Session&)>& action) {
     return verb;
   };
   const auto login_flags = std::make_shared<LoginFlags>();
-  CLI::App* login = leaf(app, "login", "sign in at the OpenID provider that the node names",
-                         [login_flags](Session& s) { return Login(s, *login_flags); });
-  login->add_option("--issuer", login_flags->issuer, "another provider than the node names");
-  login->add_option("--client-id", login_flags->client_id, "what the provider calls aurora-ctl");
-  login->add_option("--scopes", login_flags->scopes, "what to ask for, with spaces");
-  login->add_option("--issuer-ca", login_flags->ca_file, "PEM to verify the provider with");
-  login->add_flag("!--no-browser", login_flags->browser, "only print the address to open");
-  leaf(app, "logout", "forget the sign-in at this address", Logout);
-  leaf(app, "whoami", "what the node takes you for: name, role and rights", WhoAmI);
-  CLI::App& tokens = *app.add_subcommand("tokens", "admin tokens: who may administer what");
+  CLI::App* login =
+      leaf(app, "login", "Sign in with SSO", [login_flags](Session& s) { return Login(s, *login_flags); });
+  login->add_option("--issuer", login_flags->issuer, "OpenID issuer; default: the node's");
+  login->add_option("--client-id", login_flags->client_id, "OAuth client id");
+  login->add_option("--scopes", login_flags->scopes, "Scopes, separated by spaces");
+  login->add_option("--issuer-ca", login_flags->ca_file, "CA certificate (PEM) of the issuer");
+  login->add_flag("!--no-browser", login_flags->browser, "Print the URL instead of opening a browser");
+  leaf(app, "logout", "Delete the saved login for this address", Logout);
+  leaf(app, "whoami", "Show your name, role and permissions", WhoAmI);
+  CLI::App& tokens = *app.add_subcommand("tokens", "Manage admin tokens and their roles (RBAC)");
   tokens.require_subcommand(1);
-  CLI::App* create = leaf(tokens, "create", "print a new one; it is shown once",
+  CLI::App* create = leaf(tokens, "create", "Create a token and print it once",
                           [flags](Session& s) { return AdminTokenCreate(s, *flags); });
   create
       ->add_option_function<std::string>(
-          "--name", [flags](const std::string& v) { flags->token.set_name(v); }, "as the audit log shows it")
+          "--name", [flags](const std::string& v) { flags->token.set_name(v); }, "Name, as shown in the audit log")
       ->required();
   create
       ->add_option_function<std::string>(
@@ -150,17 +153,17 @@ void AddAccess(CLI::App& app, std::function<int(Session&)>& action) {
       ->required();
   create->add_option_function<std::string>(
       "--user-path", [flags](const std::string& v) { flags->token.set_user_path(v); },
-      "for the role team: what it administers, with everything below");
-  create->add_option("--expires", flags->expires, "a date, an RFC 3339 time, a span from now (30d), or never");
-  leaf(tokens, "list", "all of them, without their secrets", AdminTokenList);
-  CLI::App* get = leaf(tokens, "get", "one of them", [flags](Session& s) { return AdminTokenGet(s, flags->id); });
-  CLI::App* rotate = leaf(tokens, "rotate", "new secret, old one refused (after --overlap)",
+      "User path that a team token manages");
+  create->add_option("--expires", flags->expires, "a date, an RFC 3339 time, a duration from now (30d), or never");
+  leaf(tokens, "list", "List admin tokens", AdminTokenList);
+  CLI::App* get = leaf(tokens, "get", "Show one entry", [flags](Session& s) { return AdminTokenGet(s, flags->id); });
+  CLI::App* rotate = leaf(tokens, "rotate", "Replace the secret; the old one stops working after --overlap",
                           [flags](Session& s) { return AdminTokenRotate(s, *flags); });
-  rotate->add_option("--overlap", flags->overlap, "keep the old secret this long, such as 1h");
-  CLI::App* revoke = leaf(tokens, "revoke", "refuse it for good, and end its sessions",
+  rotate->add_option("--overlap", flags->overlap, "Keep the old secret valid this long, such as 1h");
+  CLI::App* revoke = leaf(tokens, "revoke", "Revoke a token and end its sessions",
                           [flags](Session& s) { return AdminTokenRevoke(s, *flags); });
   for (CLI::App* const named : {get, rotate, revoke}) {
-    named->add_option("NAME", flags->id, "or the id")->required();
+    named->add_option("NAME", flags->id, "Name or id")->required();
   }
   for (CLI::App* const writes : {create, rotate, revoke}) {
     AddWriteFlags(writes, flags->write);

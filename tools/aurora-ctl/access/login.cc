@@ -61,12 +61,12 @@ class LoopbackPort {
       const size_t question = std::min(target.find('?'), target.size());
       const std::string query = target.substr(std::min(question + 1, target.size()));
       const bool ours = target.substr(0, question) == kCallback && openid::Parameter(query, "state") == state;
-      Answer(client, ours ? "You are signed in. Close this page and go back to the terminal.\n" : "Not this page.\n");
+      Answer(client, ours ? "You are signed in. Close this page and go back to the terminal.\n" : "Not found.\n");
       if (ours) {
         return query;
       }
     }
-    return Unavailable("nobody signed in within five minutes");
+    return Unavailable("the sign-in was not completed within five minutes");
   }
 
  private:
@@ -202,7 +202,7 @@ int Logout(Session& session) {
     return session.Fail(kError, Std(logins.status().message()));
   }
   if (logins->erase(session.client->address()) == 0) {
-    return session.Fail(kNotFound, "nobody is signed in at " + session.client->address());
+    return session.Fail(kNotFound, "not signed in at " + session.client->address());
   }
   const absl::Status kept = SaveLogins(session.environment, *logins);
   return kept.ok() ? kOk : session.Fail(kError, Std(kept.message()));

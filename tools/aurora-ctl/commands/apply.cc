@@ -185,7 +185,9 @@ int OneByOne(Session& session, const Source& source, const WriteFlags& write) {
 
 int FailOld(const Session& session) {
   return session.Fail(
-      kConflict, "the node's version knows no diff, --dry-run, --owner and --prune; update it, or ask another node");
+      kConflict,
+      "the node's version does not support diff, --dry-run, --owner and --prune; upgrade it, or use another "
+      "node");
 }
 
 bool IsNew(const ApplyFlags& flags) {

@@ -92,7 +92,7 @@ int AuditTail(Session& session, const AuditFlags& flags) {
   v1::ListAuditRequest request;
   const absl::Status bad = FillAudit(flags, &request);
   if (!bad.ok() || !interval.has_value() || interval->millis() < 1) {
-    return session.Fail(kUsage, bad.ok() ? "--interval: want a span such as 2s" : Std(bad.message()));
+    return session.Fail(kUsage, bad.ok() ? "--interval: want a duration such as 2s" : Std(bad.message()));
   }
   request.set_page_size(flags.limit);
   std::map<std::string, int64_t> last;  // the number of the last printed entry of each node
@@ -156,7 +156,7 @@ absl::StatusOr<v1::GetAuditRequest> EntryOf(const std::string& text) {
   int64_t seq = 0;
   const auto read = std::from_chars(number.data(), number.data() + number.size(), seq);
   if (read.ec != std::errc() || read.ptr != number.data() + number.size() || seq < 1) {
-    return InvalidArgument("ENTRY: " + config::Quoted(text) + " is no entry, want NODE/SEQ such as n1/17");
+    return InvalidArgument("ENTRY: " + config::Quoted(text) + " is not an entry, want NODE/SEQ such as n1/17");
   }
   v1::GetAuditRequest request;
   request.set_node_id(slash == std::string::npos ? "" : text.substr(0, slash));
@@ -214,16 +214,18 @@ int AuditVerify(Session& session, const std::string& node) {
     return session.Fail(kError, "an audit log was changed");
   }
   return response.complete() ? kOk
-                             : session.Fail(kPartial, "the logs that were read are whole, but not every node answered");
+                             : session.Fail(kPartial,
+                                            "the logs that were read are intact, but not every node "
+                                            "responded");
 }
 
 void AddAuditFilter(CLI::App* command, AuditFlags& flags) {
-  command->add_option("--who", flags.actor, "a part of the name of who did it");
-  command->add_option("--kind", flags.kind, "such as AuthKey, Provider, Node or SignIn");
-  command->add_option("--id", flags.id, "what was changed");
-  command->add_option("--since", flags.since, "RFC 3339 time or a span before now (24h)");
-  command->add_option("--until", flags.until, "RFC 3339 time or a span before now");
-  command->add_option("--node", flags.node, "only through this node");
+  command->add_option("--who", flags.actor, "Part of the actor's name");
+  command->add_option("--kind", flags.kind, "Kind, such as AuthKey, Provider, Node or SignIn");
+  command->add_option("--id", flags.id, "Id or name of the changed entity");
+  command->add_option("--since", flags.since, "RFC 3339 time or a duration before now (24h)");
+  command->add_option("--until", flags.until, "RFC 3339 time or a duration before now");
+  command->add_option("--node", flags.node, "Only changes made through this node");
 }
 
 }  // namespace
@@ -235,22 +237,21 @@ void AddAudit(CLI::App& audit, std::function<int(Session&)>& action) {
     verb->callback([&action, work = std::move(work)] { action = work; });
     return verb;
   };
-  CLI::App* list =
-      leaf("list", "the latest changes, the newest first", [flags](Session& s) { return AuditList(s, *flags); });
+  CLI::App* list = leaf("list", "List changes, newest first", [flags](Session& s) { return AuditList(s, *flags); });
   AddAuditFilter(list, *flags);
   list->add_option("--limit", flags->limit)->check(CLI::Range(1, 100000));
   CLI::App* tail =
-      leaf("tail", "the latest changes, the newest last", [flags](Session& s) { return AuditTail(s, *flags); });
+      leaf("tail", "Show the latest changes, newest last", [flags](Session& s) { return AuditTail(s, *flags); });
   AddAuditFilter(tail, *flags);
   tail->add_option("--limit", flags->limit)->check(CLI::Range(1, 1000));
-  tail->add_flag("--follow,-F", flags->follow, "keep printing new ones");
-  tail->add_option("--interval", flags->interval, "between two looks")->capture_default_str();
-  leaf("get", "one change, with what was before and after", [flags](Session& s) { return AuditGet(s, flags->entry); })
+  tail->add_flag("--follow,-F", flags->follow, "Keep printing new entries");
+  tail->add_option("--interval", flags->interval, "Refresh interval")->capture_default_str();
+  leaf("get", "Show one change with its old and new values", [flags](Session& s) { return AuditGet(s, flags->entry); })
       ->add_option("ENTRY", flags->entry, "NODE/SEQ, such as n1/17")
       ->required();
-  leaf("verify", "whether an entry was changed or removed; exit code 1 if so", [flags](Session& s) {
+  leaf("verify", "Detect modified or removed entries; exit code 1 if there are any", [flags](Session& s) {
     return AuditVerify(s, flags->node);
-  })->add_option("--node", flags->node, "only the log of this node");
+  })->add_option("--node", flags->node, "Only this node's log");
 }
 
 }  // namespace aurora::ctl

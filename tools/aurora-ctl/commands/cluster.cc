@@ -37,7 +37,7 @@ const std::vector<Column> kSyncColumns = {{"NODE", "node_id"},
                                           {"LAG-MS", "lag_ms"},
                                           {"LAG", "lag_entries"},
                                           {"BEHIND", "behind_entries"},
-                                          {"TROUBLE", "trouble"},
+                                          {"ERROR", "trouble"},
                                           {"HEAD", "head", true},
                                           {"CURSOR", "cursor", true},
                                           {"ACKED", "acked", true},
@@ -55,7 +55,7 @@ const std::vector<Column> kVerifyColumns = {{"NODE", "node_id"},
                                             {"WRONG", "wrong"},
                                             {"REPAIRED", "repaired"},
                                             {"DIFFERENT", "different"},
-                                            {"TROUBLE", "trouble"}};
+                                            {"ERROR", "trouble"}};
 
 template <class Response>
 int PrintKey(Session& session, const grpc::Status& status, const Response& response) {
@@ -106,7 +106,7 @@ void PrintFindings(Session& session, const v1::VerifiedNode& node) {
   };
   const bool repaired = node.check().repaired() > 0;
   for (const v1::CheckFinding& finding : node.check().findings()) {
-    line(repaired && finding.what().find("does not decode") == std::string::npos ? " (put right)" : "", finding);
+    line(repaired && finding.what().find("does not decode") == std::string::npos ? " (repaired)" : "", finding);
   }
   for (const v1::CheckFinding& finding : node.differences()) {
     line("", finding);
@@ -134,7 +134,8 @@ int SyncVerify(Session& session, bool repair) {
                     {"wrong", node.check().wrong()},
                     {"repaired", node.check().repaired()},
                     {"different", node.compared() ? Json(node.different()) : Json("not compared")},
-                    {"trouble", node.trouble()}});
+                    {"trouble", node.trouble()},
+                    {"error", node.trouble()}});
   }
   const bool text = session.format == Format::kTable || session.format == Format::kWide;
   Print(session.out, session.format, body, rows, kVerifyColumns);
@@ -144,8 +145,8 @@ int SyncVerify(Session& session, bool repair) {
     }
   }
   if (!response.good()) {
-    return session.Fail(kDiff, repair ? "some of it could not be put right; see `events tail`"
-                                      : "the members or their digests differ; `sync verify --repair` puts it right");
+    return session.Fail(kDiff, repair ? "some of it could not be repaired; see `events tail`"
+                                      : "the members or their digests differ; `sync verify --repair` repairs them");
   }
   return response.complete() ? kOk : session.Fail(kPartial, "what was compared is equal, but not every member was");
 }

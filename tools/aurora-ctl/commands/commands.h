@@ -141,6 +141,8 @@ int BackupList(Session& session);
 int BackupVerify(Session& session, const std::string& name);
 int BackupDelete(Session& session, const std::string& name);
 int BackupRestore(Session& session, const std::string& name, bool new_cluster);
+// Adds `download` and `import`. `local` is set if the chosen command needs no connection.
+void AddBackupTransfer(CLI::App& backup, std::function<int(Session&)>& action, bool& local);
 
 // --- the rest ---
 // Again and again, `interval` apart, until stdout takes no more.

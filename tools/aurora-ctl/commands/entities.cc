@@ -332,7 +332,7 @@ int ProvidersReseal(Session& session, const WriteFlags& write) {
       continue;  // the provider was deleted meanwhile
     }
     if (!status.ok()) {
-      session.err << "aurora-ctl: Provider " << name << " was not sealed anew\n";
+      session.err << "aurora-ctl: Provider " << name << " was not re-encrypted\n";
       code = session.Fail(status);
       break;
     }

@@ -156,13 +156,13 @@ int VotersUnsafeRecover(Session& session, std::string cluster_id) {
     return Off(session);
   }
   session.err << "node " << before.node_id() << " becomes the only voter. If a majority of the voters of config "
-              << before.config() << " still lives somewhere, two nodes will serve at once:\n";
+              << before.config() << " is still running, two nodes will be active:\n";
   for (const v1::Voter& voter : before.voters()) {
     session.err << "  " << voter.node_id() << (voter.self() ? " (this node)" : voter.connected() ? " (connected)" : "")
                 << "\n";
   }
   if (cluster_id.empty()) {
-    session.err << "type the cluster's id to go on: " << std::flush;
+    session.err << "type the cluster's id to continue: " << std::flush;
     std::getline(session.in, cluster_id);
   }
   v1::UnsafeRecoverRequest request;

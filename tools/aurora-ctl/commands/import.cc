@@ -28,7 +28,7 @@ int ImportLiteLlm(Session& session, const std::string& path, bool apply, const A
                 << ": " << note.text << "\n";
   }
   if (imported.documents.empty()) {
-    return session.Fail(kUsage, path + ": has no model_list and no keys that can be taken");
+    return session.Fail(kUsage, path + ": has no model_list and no keys that can be imported");
   }
   if (apply || flags.dry_run) {
     session.environment.insert(imported.secrets.begin(), imported.secrets.end());

@@ -21,7 +21,7 @@ int JoinTokenCreate(Session& session, const std::string& valid, int32_t uses) {
   v1::CreateJoinTokenRequest request;
   const std::optional<Duration> span = config::ParseDuration(valid);
   if (!span.has_value() || span->micros() < 1'000'000) {
-    return session.Fail(kUsage, "--valid: " + config::Quoted(valid) + " is no span, want such as 30m or 7d");
+    return session.Fail(kUsage, "--valid: " + config::Quoted(valid) + " is not a duration, want one such as 30m or 7d");
   }
   request.set_valid_seconds(span->micros() / 1'000'000);
   request.set_uses(uses);
@@ -67,21 +67,21 @@ void AddJoinTokens(CLI::App& cluster, std::function<int(Session&)>& action) {
     int32_t uses = 1;
   };
   const auto flags = std::make_shared<Flags>();
-  CLI::App* token = cluster.add_subcommand("token", "tokens by which new nodes join");
+  CLI::App* token = cluster.add_subcommand("token", "Manage join tokens");
   token->require_subcommand(1);
   const auto leaf = [&](const std::string& name, const std::string& help, std::function<int(Session&)> work) {
     CLI::App* verb = token->add_subcommand(name, help);
     verb->callback([&action, work = std::move(work)] { action = work; });
     return verb;
   };
-  CLI::App* create = leaf("create", "print a new one, for CLUSTER_JOIN_TOKEN of the new node",
+  CLI::App* create = leaf("create", "Create a token for a new node's CLUSTER_JOIN_TOKEN",
                           [flags](Session& s) { return JoinTokenCreate(s, flags->valid, flags->uses); });
-  create->add_option("--valid", flags->valid, "how long it can be used, at most 30d")->capture_default_str();
-  create->add_option("--uses", flags->uses, "how many nodes may join with it")
+  create->add_option("--valid", flags->valid, "Validity, at most 30d")->capture_default_str();
+  create->add_option("--uses", flags->uses, "Number of nodes that may use it")
       ->check(CLI::Range(1, 16))
       ->capture_default_str();
-  leaf("list", "all of them, and who joined with them", JoinTokenList);
-  leaf("revoke", "nobody joins with it any more; members that did stay",
+  leaf("list", "List tokens and the nodes that used them", JoinTokenList);
+  leaf("revoke", "Revoke a token; nodes that used it remain members",
        [flags](Session& s) { return JoinTokenRevoke(s, flags->id); })
       ->add_option("ID", flags->id)
       ->required();

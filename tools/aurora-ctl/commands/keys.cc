@@ -107,7 +107,7 @@ absl::Status FromFlags(const KeyFlags& flags, v1::AuthKey* key, std::vector<std:
   return absl::OkStatus();
 }
 
-constexpr std::string_view kShownOnce = "The value is shown once; keep it now.\n";
+constexpr std::string_view kShownOnce = "The value is shown only once; save it now.\n";
 
 // Says what the node finds wrong with a key that it took all the same, such as a model that nobody serves.
 template <class Response>
@@ -115,7 +115,7 @@ void WarnOfKey(Session& session, const Response& response) {
   const v1::AuthKey& key = response.auth_key();
   if (key.has_expires_at() && HasPassed(key.expires_at())) {
     session.err << "aurora-ctl: expires_at: " << protojson::FormatTime(key.expires_at().seconds(), 0)
-                << " is past, so the key is refused\n";
+                << " is past, so the key is rejected\n";
   }
   for (const std::string& warning : response.warnings()) {
     session.err << "aurora-ctl: " << warning << "\n";
@@ -138,7 +138,7 @@ int SetBudget(Session& session, const std::string& id, const KeyFlags& flags, co
   budget.spec["limit_usd"] = *flags.budget_usd;
   const Step step = PutDocument(session, budget, write, true);
   if (!step.call.ok()) {
-    session.err << "aurora-ctl: the key was made, but not its budget; try aurora-ctl budgets set " << id << "\n";
+    session.err << "aurora-ctl: the key was created, but not its budget; try aurora-ctl budgets set " << id << "\n";
     return session.Fail(step.call);
   }
   for (const std::string& warning : step.warnings) {
@@ -277,7 +277,7 @@ int KeysRotate(Session& session, const std::string& key, const std::string& over
     const auto span = config::ParseDuration(overlap);
     if (!span.has_value()) {
       return session.Fail(
-          kUsage, "--overlap: " + config::Quoted(overlap) + " is no span, want such as 60s or 1h");
+          kUsage, "--overlap: " + config::Quoted(overlap) + " is not a duration, want one such as 60s or 1h");
     }
     request.set_overlap_seconds(span->micros() / 1'000'000);
   }

@@ -63,8 +63,8 @@ int UsageLimits(Session& session, const std::string& key) {
 
 void AddLimits(CLI::App& usage, std::function<int(Session&)>& action) {
   const auto key = std::make_shared<std::string>();
-  CLI::App* limits = usage.add_subcommand("limits", "what is left of budgets and rate limits, over all nodes");
-  limits->add_option("--key", *key, "name or id of a key: all that cover its requests");
+  CLI::App* limits = usage.add_subcommand("limits", "Show the cluster-wide usage of budgets and rate limits");
+  limits->add_option("--key", *key, "Show every limit that covers this key (name or id)");
   limits->callback([&action, key] { action = [key](Session& s) { return UsageLimits(s, *key); }; });
 }
 

@@ -48,7 +48,7 @@ absl::Status WriteNew(const std::string& path, const std::string& text) {
     done += static_cast<size_t>(n);
   }
   if (::close(fd) != 0 || done < text.size()) {
-    return InvalidArgument(path + ": could not be written whole");
+    return InvalidArgument(path + ": could not be written completely");
   }
   return absl::OkStatus();
 }
@@ -126,7 +126,7 @@ int DebugBundle(Session& session, const std::string& path) {
   }
   session.out << path << "\n";
   return whole ? kOk
-               : session.Fail(kPartial, "part of it could not be had; the file says what and why");
+               : session.Fail(kPartial, "the bundle is incomplete; the file says what is missing and why");
 }
 
 }  // namespace aurora::ctl

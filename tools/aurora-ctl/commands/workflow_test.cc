@@ -122,7 +122,7 @@ void ShowTo(steps::StepList& list, const steps::Request& request, Json& out) {
         out["message"] = work.error.message;
         break;
       case steps::Verdict::kAsk:
-        out["result"] = "asks a judge";
+        out["result"] = "calls a judge";
         break;
     }
   }
@@ -142,7 +142,7 @@ int WorkflowTest(Session& session, const TestedRequest& tested) {
   memory::Arena arena;
   const heads::Match match = heads::FindEndpoint(tested.path, arena);
   if (match.endpoint == nullptr) {
-    return session.Fail(ExitCode::kUsage, "--path: \"" + tested.path + "\" is no path of the client API");
+    return session.Fail(ExitCode::kUsage, "--path: \"" + tested.path + "\" is not a path of the client API");
   }
   std::string model(match.model);
   if (model.empty() && json.contains("model") && json["model"].is_string()) {

@@ -64,7 +64,7 @@ const Forwarded* FindForwarded(std::string_view method) {
 void Handlers::Forward(const Caller& caller, const std::string& method, const std::string& request,
                        Reply<std::string> reply) {
   if (FindForwarded(method) == nullptr) {
-    reply(InvalidArgument("node: " + method + " is the same on every node; ask without naming one"));
+    reply(InvalidArgument("node: " + method + " is the same on every node; omit the node"));
     return;
   }
   const absl::Status unknown = NotFound("node: \"" + caller.node_id.substr(0, 100) + "\" is not a member");

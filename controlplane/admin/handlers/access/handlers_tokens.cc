@@ -90,7 +90,7 @@ auto FillToken(std::string value) {
 absl::Status CheckFree(store::Reader& reader, const std::string& name) {
   AURORA_ASSIGN_OR_RETURN(const int64_t count, reader.CountLive(schema::kAdminToken));
   if (count >= kAdminTokensMax) {
-    return ResourceExhausted("there are " + std::to_string(count) + " admin tokens, which is the most; revoke some");
+    return ResourceExhausted("there are " + std::to_string(count) + " admin tokens, which is the maximum; revoke some");
   }
   const absl::Status found = FindToken(reader, name).status();
   return absl::IsNotFound(found) ? absl::OkStatus()
@@ -139,7 +139,7 @@ void Handlers::Handle(const Caller& c, const v1::CreateAdminTokenRequest& r,
   }
   absl::Status status = kinds::Validate(spec);
   if (status.ok() && in.has_expires_at() && in.expires_at().seconds() * 1000 <= deps_.unix_ms()) {
-    status = kinds::Bad("expires_at", "has passed");
+    status = kinds::Bad("expires_at", "is in the past");
   }
   if (!status.ok()) {
     reply(std::move(status));

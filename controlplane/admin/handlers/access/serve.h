@@ -20,7 +20,7 @@ namespace aurora::admin {
 inline Reply<v1::ExplainResponse> WithoutTexts(Reply<v1::ExplainResponse> reply) {
   return [reply = std::move(reply)](absl::StatusOr<v1::ExplainResponse> answer) mutable {
     if (answer.ok() && !(answer->request_text() + answer->answer_text()).empty()) {
-      answer->set_request_text("(kept, but the role viewer may not read it)");
+      answer->set_request_text("(logged, but the role viewer may not read it)");
       answer->clear_answer_text();
     }
     reply(std::move(answer));
@@ -47,7 +47,7 @@ void HandleOrForward(Handlers& handlers, const Caller& caller, const Request& re
                      if (!bytes.ok()) {
                        reply(bytes.status());
                      } else if (!response.ParseFromString(*bytes)) {
-                       reply(Internal("the answer of the other node cannot be read"));
+                       reply(Internal("the response of the other node cannot be read"));
                      } else {
                        reply(std::move(response));
                      }

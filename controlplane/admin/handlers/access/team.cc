@@ -80,12 +80,12 @@ absl::Status CheckOwnLimits(const Caller& caller, const store::Entry& before, co
   }
   return write.deleted || kinds::Loosens(before.kind, *before.resolved, *write.spec)
              ? PermissionDenied("a team can tighten the limits of its own path " + caller.user_path +
-                                ", not loosen or delete them; ask an administrator with the right \"write\"")
+                                ", not loosen or delete them; ask an administrator with the permission \"write\"")
              : absl::OkStatus();
 }
 
 absl::Status Outside(const Caller& caller, std::string_view field, std::string_view path) {
-  return PermissionDenied(std::string(field) + ": " + kinds::Quote(path) + " lies outside " + caller.user_path +
+  return PermissionDenied(std::string(field) + ": " + kinds::Quote(path) + " is outside " + caller.user_path +
                           ", which is all that this token administers; ask an administrator");
 }
 
@@ -193,7 +193,7 @@ absl::Status BoundFilter(const Caller& caller, v1::UsageFilter* filter) {
 absl::Status BoundKind(std::string_view kind) {
   return schema::InfoOfKind(kind).team != schema::TeamAccess::kDenied
              ? absl::OkStatus()
-             : PermissionDenied("the role team has no right to " + kinds::Quote(kind) + ", only to " + TeamKinds() +
+             : PermissionDenied("the role team has no access to " + kinds::Quote(kind) + ", only to " + TeamKinds() +
                                 "; ask an administrator");
 }
 

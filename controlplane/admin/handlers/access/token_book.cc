@@ -91,7 +91,9 @@ absl::StatusOr<std::optional<Caller>> TokenBook::Find(std::string_view secret) c
   }
   const Caller& caller = now->callers.find(found->second.token_id)->second;
   if (Ended(caller.expires_ms)) {
-    return Unauthenticated("the admin token \"" + caller.actor + "\" has expired; an administrator can make a new one");
+    return Unauthenticated("the admin token \"" + caller.actor +
+                           "\" has expired; an administrator can create a new "
+                           "one");
   }
   return caller;
 }

@@ -46,7 +46,7 @@ absl::StatusOr<PageStart> StartOf(const std::string& token) {
       return start;
     }
   }
-  return InvalidArgument("page_token: is not one that this list gave out");
+  return InvalidArgument("page_token: is not a token of this list");
 }
 
 absl::StatusOr<audit::Filter> FilterOf(const v1::ListAuditRequest& r, const std::string& node_id) {
@@ -358,7 +358,7 @@ void Handlers::Handle(const Caller&, const v1::GetAuditRequest& r, Reply<v1::Get
         } else if (const auto& answer = answers.front().second; !answer.ok()) {
           reply(WithContext(node_id, answer.status()));
         } else if (!out.ParseFromString(*answer)) {
-          reply(Internal(node_id + ": its answer cannot be read"));
+          reply(Internal(node_id + ": its response cannot be read"));
         } else {
           reply(std::move(out));
         }

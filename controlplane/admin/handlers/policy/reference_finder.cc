@@ -297,11 +297,11 @@ absl::Status ReferenceFinder::CollectJwt(std::vector<std::string>& out) {
   for (const auto& [text, one] : wanted) {
     if (one.keys.empty()) {
       out.push_back(
-          absl::StrCat(one.setting, ": no usable API key \"", text, "\" is here, so these tokens are refused"));
+          absl::StrCat(one.setting, ": no usable API key \"", text, "\" is here, so these tokens are rejected"));
     } else if (one.keys.size() > 1) {
       out.push_back(absl::StrCat(one.setting, ": ", one.keys.size(), " keys have this name or id, such as ",
                                  one.keys[0], " and ", one.keys[1],
-                                 ", so these tokens may count for the wrong one; rename or revoke the others"));
+                                 ", so these tokens may map to the wrong one; rename or revoke the others"));
     }
   }
   return absl::OkStatus();

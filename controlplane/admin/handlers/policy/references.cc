@@ -139,7 +139,7 @@ std::string WhyClosed(const KnownPolicy& policy, const std::string& name) {
       }
     }
   }
-  return selector.empty() ? "" : "the model override " + kinds::Quote(selector) + " closes it to everybody";
+  return selector.empty() ? "" : "the model override " + kinds::Quote(selector) + " denies it to all keys";
 }
 
 bool OpensToSomebody(const v1::ModelOverrideSpec& spec) {
@@ -241,7 +241,7 @@ class Collector {
     }
     if (spec.secrets().empty()) {
       out_.push_back("has no secret yet; `aurora-ctl keys rotate " + std::string(id_) +
-                     "` makes one and shows it once");
+                     "` generates one and shows it once");
     }
     UserPath("user_path", spec.user_path(), true);
     for (int i = 0; i < spec.allowed_providers().values_size(); ++i) {
@@ -269,7 +269,7 @@ class Collector {
 
   void Guardrail(const v1::GuardrailSpec& spec) {
     if (const std::string& model = spec.llm_judge().model(); spec.has_llm_judge() && !policy_.aliases.contains(model)) {
-      Add("config.model", WhyNoModel(policy_, model, Want::kServing), ", so this judge cannot answer");
+      Add("config.model", WhyNoModel(policy_, model, Want::kServing), ", so this judge cannot run");
     }
   }
 

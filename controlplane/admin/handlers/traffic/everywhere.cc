@@ -47,7 +47,7 @@ void Handlers::AnswerPeer(const std::string& method, const std::string& request,
   } else if (method == "Forwarded") {
     AnswerForwarded(request, std::move(reply));
   } else if (!deps_.other_questions || !deps_.other_questions(method, request, reply)) {
-    reply(absl::UnimplementedError("its version does not know this question"));
+    reply(absl::UnimplementedError("its version does not support this query"));
   }
 }
 
@@ -148,7 +148,7 @@ void Handlers::FindEverywhere(const v1::ExplainRequest& r, Reply<v1::ExplainResp
               silent += (silent.empty() ? "" : ", ") + node_id;
             }
           }
-          reply(silent.empty() ? none : NotFound(std::string(Std(none.message())) + "; no answer from " + silent));
+          reply(silent.empty() ? none : NotFound(std::string(Std(none.message())) + "; no response from " + silent));
         });
   });
 }

@@ -20,7 +20,7 @@ template <class Request, class Response, class Own>
 void Decoded(const std::string& bytes, Own own, Reply<std::string> reply) {
   Request request;
   if (!request.ParseFromString(bytes)) {
-    reply(InvalidArgument("the question cannot be read"));
+    reply(InvalidArgument("the query cannot be read"));
     return;
   }
   own(request, Reply<Response>([reply = std::move(reply)](absl::StatusOr<Response> answer) mutable {
@@ -48,7 +48,7 @@ void Join(const PeerAnswers& answers, const Merge& merge, Response* all) {
     Response part;
     absl::Status status = answer.status();
     if (answer.ok() && !part.ParseFromString(*answer)) {
-      status = Internal("its answer cannot be read");
+      status = Internal("its response cannot be read");
     }
     if (status.ok()) {
       merge(std::move(part), all);
@@ -94,7 +94,7 @@ void AskOthers(const Asker& asker, const Question& question, Merge merge, Respon
           (*reply)(run ? absl::StatusOr<Response>(std::move(*joined)) : Unavailable("this node is stopping"));
         };
         if (!asker.worker.Post(task)) {
-          (*reply)(ResourceExhausted("usage: too many questions wait for their answer; try again"));
+          (*reply)(ResourceExhausted("usage: too many queries are queued; try again"));
         }
       });
 }

@@ -19,7 +19,7 @@ absl::StatusOr<traffic::Totals*> UsageKeeper::Opened() {
   if (totals_ == nullptr) {
     const std::string uid = deps().store->origin().node_uid;
     if (deps().totals_path.empty() || uid.empty()) {
-      return Unavailable("sums of other nodes are not kept here");
+      return Unavailable("usage totals of other nodes are not stored here");
     }
     AURORA_ASSIGN_OR_RETURN(totals_, traffic::Totals::Open(deps().totals_path, {uid, deps().config->cluster.node_id}));
   }
@@ -43,7 +43,7 @@ absl::StatusOr<traffic::Totals*> UsageKeeper::Counted() {
   AURORA_ASSIGN_OR_RETURN(traffic::Totals* const totals, Opened());
   counted_ms_ = deps().unix_ms();
   if (const absl::Status counted = CountOwn(*totals); !counted.ok()) {
-    log::Warn("usage is not summed up", {{"error", counted}});
+    log::Warn("usage totals cannot be computed", {{"error", counted}});
     totals_ = nullptr;  // opened again the next time
     return counted;
   }
@@ -86,7 +86,7 @@ absl::StatusOr<v1::UsageTotalsResponse> UsageKeeper::Answer(const v1::UsageTotal
 void UsageKeeper::AddMissing(const v1::GetUsageSummaryRequest& request, v1::GetUsageSummaryResponse* all) {
   if (const auto totals = Opened(); deps().cluster != nullptr && totals.ok()) {
     if (const absl::Status added = (*totals)->AddMissing(request, all); !added.ok()) {
-      log::Warn("the usage of absent nodes is not in the sums", {{"error", added}});
+      log::Warn("the totals omit unreachable nodes", {{"error", added}});
     }
   }
 }

@@ -95,13 +95,13 @@ v1::ExplainResponse Explained(v1::UsageEntry entry) {
   const std::string times =
       entry.attempts() < 2 ? "" : " in the last of " + std::to_string(entry.attempts()) + " attempts";
   v1::ExplainResponse out;
-  out.set_result(entry.cache_hit() ? "answered from the response cache"
+  out.set_result(entry.cache_hit() ? "served from the response cache"
                  : entry.guardrails().starts_with(kBlocked)
                      ? "refused: guardrail " + entry.guardrails().substr(kBlocked.size()) + " blocked it"
-                 : entry.attempts() > 0              ? provider + " was asked" + times + ": " + entry.outcome()
-                 : entry.outcome() == "rate_limited" ? "refused: a limit or budget of its key or path was used up"
-                 : entry.status() >= 400 ? "refused by this node before a provider was asked: " + entry.outcome()
-                                         : "this node answered it itself");
+                 : entry.attempts() > 0              ? provider + " was called" + times + ": " + entry.outcome()
+                 : entry.outcome() == "rate_limited" ? "rejected: a limit or budget of its key or path was exhausted"
+                 : entry.status() >= 400 ? "rejected by this node before a provider was called: " + entry.outcome()
+                                         : "served by this node without a provider");
   out.set_status(entry.status());
   out.set_auth_key_id(entry.auth_key_id());
   out.set_user_path(entry.user_path());
@@ -187,9 +187,9 @@ void Handlers::Handle(const Caller& c, const v1::RepriceUsageRequest& r, Reply<v
   const bool numbers = r.page_token().find_first_not_of("0123456789") == std::string::npos;
   if (!r.has_since() || since < 0 || until < since || !numbers || r.page_token().size() > 18) {
     reply(InvalidArgument(!r.has_since()  ? "since: is required, such as 2026-07-28T10:00:00Z"
-                          : until < since ? "until: lies before since"
-                          : since < 0     ? "since: lies before 1970"
-                                          : "page_token: is not one that this call gave out"));
+                          : until < since ? "until: is before since"
+                          : since < 0     ? "since: is before 1970"
+                                          : "page_token: is not a token of this call"));
     return;
   }
   if (r.page_token().empty()) {  // a long time is repriced in several calls

@@ -58,7 +58,7 @@ async function ask(method: string, path: string, body: unknown, headers: Record<
   });
 }
 
-const noAnswer = () => new ApiError(0, "no_answer", "No answer from the node: it may be down, or this browser offline.", "");
+const noAnswer = () => new ApiError(0, "no_answer", "The node does not respond. It may be down, or this browser may be offline.", "");
 
 function failure(response: Response, parsed: unknown, path: string): ApiError {
   const error = (parsed as { error?: { code?: string; message?: string; param?: string | null } } | null)?.error ?? {};
@@ -82,7 +82,7 @@ export async function call<T>(method: string, path: string, body?: unknown, sign
   try {
     parsed = text === "" ? {} : JSON.parse(text);
   } catch {
-    throw new ApiError(response.status || 502, "not_json", `The answer was not JSON (HTTP ${response.status}).`, node);
+    throw new ApiError(response.status || 502, "not_json", `The response was not JSON (HTTP ${response.status}).`, node);
   }
   if (!response.ok) throw failure(response, parsed, path);
   return { data: parsed as T, node, at: Date.now() };

@@ -32,13 +32,13 @@ export interface Part<T> {
 
 async function ask<T>(path: string, node: ClusterNode, signal: AbortSignal): Promise<Part<T>> {
   const { node_id } = node;
-  if (node.status === "failed") return { node_id, trouble: "It does not answer" };
+  if (node.status === "failed") return { node_id, trouble: "It does not respond" };
   try {
     const within = AbortSignal.any([signal, AbortSignal.timeout(kNodeAnswersWithinMs)]);
     return { node_id, trouble: "", said: (await get<T>(path, within, node_id)).data };
   } catch (error) {
     if (signal.aborted) throw error;
-    return { node_id, trouble: (error as Error).name === "TimeoutError" ? "It does not answer" : (error as Error).message };
+    return { node_id, trouble: (error as Error).name === "TimeoutError" ? "It does not respond" : (error as Error).message };
   }
 }
 

@@ -55,7 +55,7 @@ export function ConfirmDialog<T>({ title, word, action, path, method = "POST", b
       ) : (
         <form className="fields" onSubmit={submit}>
           {children}
-          <Field label={`Type ${word} to go on`}>
+          <Field label={`Type ${word} to confirm`}>
             {(id) => (
               <input id={id} value={typed} onChange={(event) => setTyped(event.target.value)} autoComplete="off" spellCheck={false} autoCapitalize="off" />
             )}
@@ -66,7 +66,7 @@ export function ConfirmDialog<T>({ title, word, action, path, method = "POST", b
               Cancel
             </button>
             <button type="submit" className={danger ? "danger" : "primary"} disabled={typed !== word || run.isPending}>
-              {run.isPending ? "Asking…" : action}
+              {run.isPending ? "Working…" : action}
             </button>
           </div>
         </form>
@@ -84,14 +84,14 @@ export function SwitchoverDialog({ target, leader, onClose }: { target: string; 
       path="failover/transfer"
       body={target === "" ? {} : { node_id: target }}
       done={({ leader_id, took_ms }) =>
-        leader_id === undefined ? "The hand-over has been asked for." : `${leader_id} leads now, after ${millis(took_ms ?? 0)}.`
+        leader_id === undefined ? "The switchover was requested." : `${leader_id} leads now, after ${millis(took_ms ?? 0)}.`
       }
       danger={false}
       onClose={onClose}
     >
       <p>
-        {leader === "" ? "No node leads now. " : `${leader} leads now. It stops taking new requests, finishes what it has, and hands the lease over. `}
-        {target === "" ? "The node that is furthest along takes it." : `${target} takes it if it is caught up.`} Clients may see a short pause.
+        {leader === "" ? "No node leads now. " : `${leader} leads now. It stops accepting requests, finishes the running ones, and transfers the lease. `}
+        {target === "" ? "The most up-to-date node takes over." : `${target} takes it if it is caught up.`} Clients may see a short pause.
       </p>
     </ConfirmDialog>
   );
@@ -105,12 +105,12 @@ export function DrainDialog({ node, onClose }: { node: string; onClose: () => vo
       action="Drain"
       path={`cluster/nodes/${encodeURIComponent(node)}/drain`}
       body={{}}
-      done={() => `${node} drains: it gives the lead away and takes it no more.`}
+      done={() => `${node} is drained and will not lead.`}
       onClose={onClose}
     >
       <p>
         If {node} leads, another node takes over, and {node} does not lead again until it is undrained or restarted.
-        Requests that it has are finished.
+        Running requests finish.
       </p>
     </ConfirmDialog>
   );
@@ -124,7 +124,7 @@ export function RemoveDialog({ node, onClose }: { node: string; onClose: () => v
       action="Remove"
       method="DELETE"
       path={`cluster/nodes/${encodeURIComponent(node)}`}
-      done={() => `${node} is no member any more.`}
+      done={() => `${node} is no longer a member.`}
       onClose={onClose}
     >
       <p>The others no longer wait for it. If it comes back, it has to join again.</p>
@@ -144,7 +144,7 @@ export function UndrainDialog({ node, onClose }: { node: string; onClose: () => 
       danger={false}
       onClose={onClose}
     >
-      <p>{node} may take the lead again. That it does so now is not said: the node that leads stays.</p>
+      <p>{node} may be elected again. The current leader does not change.</p>
     </ConfirmDialog>
   );
 }

@@ -41,7 +41,7 @@ function Events({ node, refresh }: { node: ClusterNode; refresh: Refresh }) {
   return (
     <>
       {about.length === 0 ? (
-        <p className="muted">{events.data.node || "The node that answered"} has seen nothing happen to it.</p>
+        <p className="muted">{events.data.node || "The responding node"} has no events for it.</p>
       ) : (
         <ol className="events">
           {about.map((event) => (
@@ -54,7 +54,7 @@ function Events({ node, refresh }: { node: ClusterNode; refresh: Refresh }) {
           ))}
         </ol>
       )}
-      <p className="muted small-text">As {events.data.node || "the node that answered"} has seen it.</p>
+      <p className="muted small-text">As {events.data.node || "the responding node"} has seen it.</p>
     </>
   );
 }

@@ -28,7 +28,7 @@ export function GossipKeyDialog({ onClose }: { onClose: () => void }) {
         </Finished>
       ) : (
         <form className="fields" onSubmit={submit}>
-          <Field label="Key" hint="Made in this browser. Put it into CLUSTER_GOSSIP_KEYS of all nodes as well, for their next start. It is not shown again.">
+          <Field label="Key" hint="Generated in this browser. Also add it to CLUSTER_GOSSIP_KEYS on all nodes, for their next start. It is not shown again.">
             {(id, hint) => <input id={id} className="mono" value={key} required autoComplete="off" spellCheck={false} aria-describedby={hint} onChange={(event) => setKey(event.target.value)} />}
           </Field>
           <div>

@@ -22,7 +22,7 @@ export function JoinDialog({ nodes, onClose }: { nodes: ClusterNode[]; onClose: 
     <Dialog title="Add a node" onClose={onClose} sticky={make.isSuccess}>
       {make.isSuccess ? (
         <div className="fields">
-          <p>Start Aurora on the new machine with these variables. The token is shown this once; one node can join with it within a day.</p>
+          <p>Start Aurora on the new machine with these variables. The token is shown only once; one node can join with it within a day.</p>
           <div className="secret">
             <pre data-testid="join">{lines}</pre>
             <Copy text={lines} label="the variables" />
@@ -48,7 +48,7 @@ export function JoinDialog({ nodes, onClose }: { nodes: ClusterNode[]; onClose: 
               Cancel
             </button>
             <button type="submit" className="primary" disabled={make.isPending}>
-              Make a token
+              Create a token
             </button>
           </div>
         </form>

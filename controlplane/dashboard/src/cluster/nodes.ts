@@ -9,14 +9,14 @@ export interface Health {
 }
 
 export function healthOf(node: ClusterNode): Health {
-  if (node.status === "failed") return { tone: "bad", text: "Failed", title: "It answers neither us nor those we asked." };
-  if (node.status === "left") return { tone: "idle", text: "Left", title: "It was stopped in an orderly way." };
-  if (node.status === "suspect") return { tone: "warn", text: "Suspect", title: "It missed its last probe; it has a moment left to answer." };
-  if (node.role === "guest") return { tone: "info", text: "Guest", title: "It speaks gossip and is no Aurora node; it is not counted." };
+  if (node.status === "failed") return { tone: "bad", text: "Failed", title: "It does not respond to direct or indirect probes." };
+  if (node.status === "left") return { tone: "idle", text: "Left", title: "It shut down cleanly." };
+  if (node.status === "suspect") return { tone: "warn", text: "Suspect", title: "It missed its last probe and may still respond." };
+  if (node.role === "guest") return { tone: "info", text: "Guest", title: "A gossip member that is not an Aurora node. It is not counted." };
   if (node.data_plane === "down" && node.role !== "witness")
-    return { tone: "warn", text: "Proxy down", title: "The control plane answers; its data plane does not run." };
-  if (node.data_plane === "draining") return { tone: "info", text: "Draining", title: "It finishes what it has and takes nothing new." };
-  return { tone: "ok", text: "Healthy", title: "It answers, and its data plane runs." };
+    return { tone: "warn", text: "Proxy down", title: "The control plane responds, but the data plane is not running." };
+  if (node.data_plane === "draining") return { tone: "info", text: "Draining", title: "It finishes running requests and accepts no new ones." };
+  return { tone: "ok", text: "Healthy", title: "It responds, and its data plane is running." };
 }
 
 // "local" is the default of the setting, not a name that somebody chose.

@@ -146,7 +146,7 @@ export function NodeTable({ nodes, opened, open }: { nodes: ClusterNode[]; opene
       </div>
       <div className="card">
         {none ? (
-          <Empty title={nodes.length === 0 ? "No nodes yet" : "No node fits"}>
+          <Empty title={nodes.length === 0 ? "No nodes yet" : "No matching nodes"}>
             {nodes.length > 0 && <p>Change the filter to see the other {nodes.length}.</p>}
           </Empty>
         ) : narrow ? (

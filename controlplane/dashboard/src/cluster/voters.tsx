@@ -29,7 +29,7 @@ function PairDialog({ add, from, onClose }: { add: boolean; from: string[]; onCl
         </Finished>
       ) : (
         <form className="fields" onSubmit={submit}>
-          <p>{add ? "More voters survive more failures: three survive one, five survive two." : "The others elect the leader without them. Both stay members and go on serving."}</p>
+          <p>{add ? "More voters survive more failures: three survive one, five survive two." : "The others elect the leader without them. Both remain members and keep serving."}</p>
           <fieldset className="fields">
             <legend>Two of these nodes</legend>
             {from.map((node) => (
@@ -50,11 +50,11 @@ function PairDialog({ add, from, onClose }: { add: boolean; from: string[]; onCl
 function RecoverDialog({ nodes, cluster, onClose }: { nodes: string[]; cluster: string; onClose: () => void }) {
   const [node, setNode] = useState(nodes[0] ?? "");
   return (
-    <ConfirmDialog<unknown> title="Recover without a majority" word={cluster} action="Make it the only voter" path="voters/unsafe-recover" body={{ cluster_id: cluster }} on={node} done={() => `${node} is the only voter now. Add two others when they are there.`} onClose={onClose}>
+    <ConfirmDialog<unknown> title="Recover without a majority" word={cluster} action="Make it the only voter" path="voters/unsafe-recover" body={{ cluster_id: cluster }} on={node} done={() => `${node} is the only voter now. Add two more when they are available.`} onClose={onClose}>
       <p>
-        Only if most voters are gone for good. If they still run somewhere, two nodes lead at once. {node} decides alone from then on.
+        Use this only if most voters are permanently lost. If they are still running, two nodes will lead (split brain). {node} decides alone from then on.
       </p>
-      <Field label="The node that goes on">
+      <Field label="Surviving node">
         {(id) => (
           <select id={id} value={node} onChange={(event) => setNode(event.target.value)}>
             {nodes.map((each) => (
@@ -85,10 +85,10 @@ export function VoterActions({ voters, nodes, cluster, led }: Props) {
   const close = () => setOpened(null);
   return (
     <div className="toolbar">
-      <ActionButton needs="operate" className="small" disabled={others.length < 2} title={others.length < 2 ? "There are no two nodes that do not vote yet." : undefined} onClick={() => setOpened("add")}>
+      <ActionButton needs="operate" className="small" disabled={others.length < 2} title={others.length < 2 ? "This needs two nodes that are not voters yet." : undefined} onClick={() => setOpened("add")}>
         Add voters…
       </ActionButton>
-      <ActionButton needs="operate" className="small" disabled={voting.length <= kVotersMin} title={voting.length <= kVotersMin ? "Three vote at least, as soon as there are three nodes." : undefined} onClick={() => setOpened("remove")}>
+      <ActionButton needs="operate" className="small" disabled={voting.length <= kVotersMin} title={voting.length <= kVotersMin ? "A cluster of three or more nodes has at least three voters." : undefined} onClick={() => setOpened("remove")}>
         Remove voters…
       </ActionButton>
       {!led && (

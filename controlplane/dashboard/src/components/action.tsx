@@ -14,6 +14,6 @@ export function ActionButton({ needs, team = false, disabled = false, title, ...
   const rights = state.kind === "in" ? state.rights : [];
   // A node of an older version names no rights. Whoever signs in there may do everything.
   const may = rights.length === 0 || rights.includes(needs) || (team && rights.includes("team"));
-  const why = `This needs the right "${needs}", which your role does not have.`;
+  const why = `This needs the permission "${needs}", which your role does not have.`;
   return <button type="button" {...button} disabled={disabled || !may} title={may ? title : why} />;
 }

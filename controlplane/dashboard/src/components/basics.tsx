@@ -104,10 +104,10 @@ export function Empty({ title, children }: { title: string; children?: ReactNode
 
 function explain(error: ApiError): [string, string] {
   if (error.status === 403) return ["You may not see this", error.message];
-  if (error.status === 0) return ["The node does not answer", error.message];
-  if (error.notInThisVersion) return ["Not available on this version", "The node that answered does not know this call."];
-  if (error.status >= 500) return ["The node could not answer", error.message];
-  return ["That did not work", error.message];
+  if (error.status === 0) return ["The node does not respond", error.message];
+  if (error.notInThisVersion) return ["Not available on this version", "The responding node does not support this call."];
+  if (error.status >= 500) return ["The node returned an error", error.message];
+  return ["The request failed", error.message];
 }
 
 export type Labels = Record<string, string>; // by the field's path in the API

@@ -33,12 +33,12 @@ export function SupportFile({ nodes }: { nodes: string[] }) {
   return (
     <section className="card padded section-head" aria-labelledby="support">
       <div>
-        <h2 id="support">For whoever helps</h2>
+        <h2 id="support">Support bundle</h2>
         <p className="muted">Status, settings and events of all nodes in one file, without secrets.</p>
       </div>
       {href === "" ? (
         <button type="button" disabled={run.isPending} onClick={() => run.mutate()}>
-          {run.isPending ? "Asking the nodes…" : "Collect"}
+          {run.isPending ? "Collecting…" : "Collect"}
         </button>
       ) : (
         <a className="button" href={href} download="aurora-debug.json">

@@ -123,7 +123,7 @@ export function RotateDialog({ of, onClose }: { of: AuthKey; onClose: () => void
           }}
         >
           <p>
-            A new secret takes the place of <span className="mono">{of.redacted_value}</span>. Name, limits and usage stay.
+            A new secret replaces <span className="mono">{of.redacted_value}</span>. Name, limits and usage stay.
           </p>
           <OverlapField seconds={overlap} onChange={setOverlap} />
           {run.error !== null && <Trouble error={run.error} />}
@@ -154,7 +154,7 @@ export function RevokeDialog({ of, onClose }: { of: AuthKey; onClose: () => void
             <strong>This is final.</strong> The key <span className="mono">{of.redacted_value}</span> stops working on every node, and streams
             that use it are cut. It cannot be turned on again.
           </p>
-          <Field label={`Type ${word} to go on`}>
+          <Field label={`Type ${word} to confirm`}>
             {(id) => (
               <input id={id} value={typed} onChange={(event) => setTyped(event.target.value)} autoComplete="off" spellCheck={false} autoCapitalize="off" />
             )}

@@ -66,9 +66,9 @@ export function bodyOf(text: KeyText, of: AuthKey | null) {
 export const kKeyLabels = {
   name: "Name",
   user_path: "Team or user",
-  allowed_models: "Models it may use",
-  "rate_limits.requests_per_minute": "Requests a minute",
-  "rate_limits.tokens_per_minute": "Tokens a minute",
+  allowed_models: "Allowed models",
+  "rate_limits.requests_per_minute": "Requests per minute",
+  "rate_limits.tokens_per_minute": "Tokens per minute",
   description: "Description",
 };
 
@@ -88,10 +88,10 @@ export function KeyFields({ text, onChange, children }: { text: KeyText; onChang
         {children}
       </div>
       <div className="pair">
-        <Field label="Budget in US dollars" hint="Empty: it may spend what its team may">
+        <Field label="Budget in US dollars" hint="Empty: only the team's budget applies">
           {(id, hint) => <input id={id} aria-describedby={hint} type="number" min="0" step="any" {...bound("usd")} />}
         </Field>
-        <Field label="The budget is for">
+        <Field label="Budget period">
           {(id) => (
             <select id={id} {...bound("period")}>
               {Object.entries(kPeriods).map(([period, label]) => (

@@ -8,8 +8,8 @@ import { kBase, navigate } from "../router";
 import { handOver } from "./handover";
 
 const kStates = [
-  { of: "pending", tone: "warn", text: "Pending", why: "not yet enforced when the answer was due; it follows" },
-  { of: "unreachable", tone: "bad", text: "Unreachable", why: "does not answer; it learns of this when it is back, before it serves" },
+  { of: "pending", tone: "warn", text: "Pending", why: "has not confirmed the change yet" },
+  { of: "unreachable", tone: "bad", text: "Unreachable", why: "does not respond; it receives the change when it returns, before it serves" },
   { of: "not_serving", tone: "idle", text: "Not serving", why: "its data plane does not run, so nothing is served with old rules" },
 ] as const;
 
@@ -36,7 +36,7 @@ export function PropagationResult({ propagation }: { propagation: Propagation })
         </Badge>
       </p>
       {(!all || having.length === enforced) && members > 1 && (
-        <ul className="cards" aria-label="What each node says">
+        <ul className="cards" aria-label="Status of each node">
           {having.length === enforced &&
             having.map((node) => (
               <li key={node}>
@@ -68,7 +68,7 @@ export function Secret({ value }: { value: string }) {
     <div className="fields">
       <div className="notice tone-warn" role="alert">
         <div>
-          <strong>Copy the key now.</strong> It is shown this once; only its hash is kept.
+          <strong>Copy the key now.</strong> It is shown only once; only its hash is kept.
         </div>
       </div>
       <div className="secret">

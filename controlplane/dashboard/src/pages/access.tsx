@@ -65,7 +65,7 @@ function CreateToken({ onClose }: { onClose: () => void }) {
         <Done written={run.data.data} onClose={onClose} />
       ) : (
         <form className="fields" onSubmit={submit}>
-          <Field label="Name" hint="Of the person or program, as the list of changes shows it">
+          <Field label="Name" hint="The person or program, as shown in the audit log">
             {(id, hint) => <input id={id} name="name" required maxLength={128} autoComplete="off" aria-describedby={hint} />}
           </Field>
           <Field label="Role">
@@ -115,7 +115,7 @@ function ChangeToken({ action, of, onClose }: { action: "rotate" | "revoke"; of:
             run.mutate(rotates ? { overlap_seconds: overlap } : undefined);
           }}
         >
-          <p>{rotates ? "A new secret takes the place of the old one. Name and role stay." : "Every node refuses it, and its sessions here end. This cannot be undone."}</p>
+          <p>{rotates ? "A new secret replaces the old one. Name and role stay." : "Every node rejects it, and its sessions here end. This cannot be undone."}</p>
           {rotates && <OverlapField seconds={overlap} onChange={setOverlap} />}
           {run.error !== null && <Trouble error={run.error} />}
           <Actions onClose={onClose} busy={run.isPending} action={rotates ? "Rotate" : "Revoke"} danger={!rotates} />
@@ -136,7 +136,7 @@ export default function Access() {
   const close = () => setOpened(null);
   return (
     <>
-      <PageHead title="Access" about={state.kind === "in" && state.name !== "" && state.name !== "dashboard" ? `Who may administer what. You are ${state.name}.` : "Who may administer what."}>
+      <PageHead title="Access" about={state.kind === "in" && state.name !== "" && state.name !== "dashboard" ? `Admin tokens and roles. You are ${state.name}.` : "Admin tokens and roles."}>
         <ActionButton needs="access" className="primary" onClick={() => setOpened({ action: "create" })}>
           Create…
         </ActionButton>
@@ -151,7 +151,7 @@ export default function Access() {
         <div className="card">
           {tokens.length === 0 ? (
             <Empty title="No admin tokens yet">
-              <p>Everybody signs in with the master key. Give people and programs tokens of their own.</p>
+              <p>Only the master key can sign in. Create a token for each person and program.</p>
             </Empty>
           ) : (
             <ul className="cards">

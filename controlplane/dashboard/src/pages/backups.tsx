@@ -34,7 +34,7 @@ function Row({ of, on, open }: { of: Backup; on: string; open: (opened: Opened) 
       <div className="card-top">
         <span className="names">
           <strong className="wrap-any">{of.name}</strong>
-          {(of.problem !== "" || check.isSuccess) && <Badge tone={of.problem === "" ? "ok" : "bad"}>{of.problem || "Whole"}</Badge>}
+          {(of.problem !== "" || check.isSuccess) && <Badge tone={of.problem === "" ? "ok" : "bad"}>{of.problem || "Intact"}</Badge>}
         </span>
         <span className="row-actions">
           <ActionButton needs="operate" className="small" disabled={check.isPending} onClick={() => check.mutate()} aria-label={`Check ${of.name}`}>
@@ -50,7 +50,7 @@ function Row({ of, on, open }: { of: Backup; on: string; open: (opened: Opened) 
       </div>
       <div className="card-facts">
         <span>
-          Made <Time at={of.created_at} />
+          Created <Time at={of.created_at} />
         </span>
         <span>{compact(of.rows)} rows</span>
         <span>{size(of.bytes)}</span>
@@ -102,7 +102,7 @@ export default function Backups() {
         <div className="card">
           {backups.length === 0 ? (
             <Empty title={`No backup${on === "" ? "" : ` on ${on}`} yet`}>
-              <p>A backup has all keys, providers and other policy. The node goes on working while it is made.</p>
+              <p>A backup has all keys, providers and other policy. The node keeps serving during a backup.</p>
             </Empty>
           ) : (
             <ul className="cards">
@@ -121,15 +121,15 @@ export default function Backups() {
           path={`${path}/restore`}
           body={{}}
           on={on}
-          done={({ changed }) => `${compact(changed)} rows came back.`}
+          done={({ changed }) => `${compact(changed)} rows were restored.`}
           onClose={close}
         >
-          <p>What it has is merged into the policy of all nodes. What was changed since stays, and so does every revocation.</p>
+          <p>The backup is merged into the policy of all nodes. Newer changes and all revocations are kept.</p>
         </ConfirmDialog>
       )}
       {opened?.action === "delete" && (
         <ConfirmDialog<unknown> title={`Delete ${opened.of.name}`} word="delete" action="Delete" method="DELETE" path={path} on={on} done={() => "It is deleted."} onClose={close}>
-          <p>The file is removed for good.</p>
+          <p>The file is deleted permanently.</p>
         </ConfirmDialog>
       )}
     </>

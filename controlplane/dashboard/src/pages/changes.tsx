@@ -76,12 +76,12 @@ function Check() {
       {found !== undefined && (
         <span role="status">
           <Badge tone={!found.good ? "bad" : found.complete ? "ok" : "warn"}>
-            {!found.good ? `Entries of ${wrong.join(", ")} were changed or removed` : `All ${count(entries)} entries are whole${found.complete ? "" : "; some node did not answer"}`}
+            {!found.good ? `Entries of ${wrong.join(", ")} were changed or removed` : `All ${count(entries)} entries are intact${found.complete ? "" : "; a node did not respond"}`}
           </Badge>
         </span>
       )}
       <button type="button" disabled={check.isPending} onClick={() => check.mutate()}>
-        {check.isPending ? "Checking…" : "Check that nothing was altered"}
+        {check.isPending ? "Checking…" : "Verify integrity"}
       </button>
     </>
   );
@@ -103,7 +103,7 @@ export default function Changes() {
   const shown = fitting(all);
   return (
     <>
-      <PageHead title="Changes" about="Who changed what, on all nodes.">
+      <PageHead title="Changes" about="The audit log of all nodes.">
         <RefreshBar refresh={refresh} query={log} keys={kKeys} />
       </PageHead>
       <ChangeTabs current="/changes" />
@@ -128,7 +128,7 @@ export default function Changes() {
       ) : (
         <div className="card">
           {shown.length === 0 ? (
-            <Empty title={all.length > 0 ? "Nothing fits" : time.chosen === "all" ? "Nothing was changed yet" : "Nothing was changed in this time"} />
+            <Empty title={all.length > 0 ? "No matches" : time.chosen === "all" ? "Nothing was changed yet" : "Nothing was changed in this time"} />
           ) : (
             <ol className="cards">
               {shown.map((change) => (

@@ -26,7 +26,7 @@ function Tiles({ status }: { status: ClusterOn }) {
       <Tile label="Status" tone={state.tone === "idle" ? undefined : state.tone} note={status.reasons.length === 0 ? "Nothing to report" : `${status.reasons.length} to look at`}>
         <Badge tone={state.tone}>{state.text}</Badge>
       </Tile>
-      <Tile label="Nodes healthy" tone={away === 0 ? "ok" : "warn"} note={away === 0 ? "All answer" : `${away} not healthy`}>
+      <Tile label="Nodes healthy" tone={away === 0 ? "ok" : "warn"} note={away === 0 ? "All respond" : `${away} not healthy`}>
         {status.healthy_count} / {status.node_count}
       </Tile>
       <Tile label="Leader" note={status.leader_id === "" ? "None is elected" : `Term ${status.term}`}>
@@ -110,7 +110,7 @@ function Failover({ status, nodes, cluster, node, whyNot, onSwitch }: FailoverPr
         <div className="section-head flush">
           <div>
             <h2 id="failover-title">Failover</h2>
-            <p className="muted">{whyNot || "A switchover hands the lead to the node that is furthest along. Drain is in a node's own panel."}</p>
+            <p className="muted">{whyNot || "A switchover transfers leadership to the most up-to-date node. Drain is in a node's own panel."}</p>
           </div>
           <ActionButton needs="operate" onClick={onSwitch} disabled={whyNot !== ""}>
             Switch over…
@@ -170,7 +170,7 @@ function On({ status, nodes, refresh }: { status: ClusterOn; nodes: ClusterNode[
   const whyNot = failover.error?.notInThisVersion === true
     ? "Switching over is not available on this version."
     : status.failover_mode === "single_node"
-      ? "There is no lead to move: failover_mode is single_node."
+      ? "There is no leader, because failover_mode is single_node."
       : "";
   const node = nodes.find((each) => each.node_id === opened);
   return (
@@ -179,7 +179,7 @@ function On({ status, nodes, refresh }: { status: ClusterOn; nodes: ClusterNode[
       {status.reasons.length > 0 && (
         <div className={`notice tone-${stateOf(status).tone}`}>
           <div>
-            <strong>What to look at</strong>
+            <strong>Needs attention</strong>
             <ul>
               {status.reasons.map((reason) => (
                 <li key={reason}>
@@ -227,7 +227,7 @@ export default function Cluster() {
   const nodes = useClusterNodes(refresh, on);
   const about = status.data !== undefined && status.data.data.enabled ? (
     <>
-      Cluster <span className="mono">{status.data.data.cluster_id.slice(0, 8) || "not founded yet"}</span>
+      Cluster <span className="mono">{status.data.data.cluster_id.slice(0, 8) || "not bootstrapped yet"}</span>
     </>
   ) : undefined;
   let body;

@@ -52,7 +52,7 @@ export default function Events() {
       </PageHead>
       <ClusterTabs current="/events" />
       <StaleNotice refresh={refresh} query={events} />
-      <Missing nodes={parts} what="What only they have seen is not shown." />
+      <Missing nodes={parts} what="Their events are not shown." />
       <div className="section-head">
         <div className="toolbar">
           <select aria-label="Severity" value={severity} onChange={(event) => setSeverity(event.target.value)}>
@@ -71,7 +71,7 @@ export default function Events() {
       ) : (
         <div className="card">
           {shown.length === 0 ? (
-            <Empty title={all.length === 0 ? "Nothing has happened yet" : "Nothing fits"} />
+            <Empty title={all.length === 0 ? "Nothing has happened yet" : "No matches"} />
           ) : (
             <ol className="cards">
               {shown.map((event) => (

@@ -48,7 +48,7 @@ function Differences({ of }: { of: Applied[] }) {
   if (rows.length === 0) {
     return (
       <p role="status">
-        <Badge tone="ok">{of.length === 1 ? "It is as the nodes have it" : `All ${of.length} are as the nodes have them`}</Badge>
+        <Badge tone="ok">{of.length === 1 ? "No changes" : `All ${of.length} are unchanged`}</Badge>
       </p>
     );
   }
@@ -79,7 +79,7 @@ function Notes({ of }: { of: Converted["notes"] }) {
   return (
     <div className="notice" role="status">
       <div>
-        <strong>This is the file for Aurora.</strong> Put the key itself in the place of each <code>env:</code>.{of.length > 0 && " Not taken:"}
+        <strong>This is the file for Aurora.</strong> Put the key itself in the place of each <code>env:</code>.{of.length > 0 && " Not imported:"}
         <ul className="small-text">
           {of.map((note) => (
             <li key={note.field}>
@@ -145,12 +145,12 @@ function Apply() {
       <details>
         <summary>Delete what the file no longer has</summary>
         <div className="fields">
-          <Field label="Owner" hint="A name for these files, such as that of the team. Under it the nodes keep which rows the files have made.">
+          <Field label="Owner" hint="A label for these files, such as the team's name. The cluster records which entities they created.">
             {(id, hint) => <input id={id} value={owner} autoComplete="off" aria-describedby={hint} onChange={(event) => change(() => setOwner(event.target.value))} />}
           </Field>
           <label className="check">
             <input type="checkbox" checked={prune} disabled={owner === ""} onChange={(event) => change(() => setPrune(event.target.checked))} />
-            Delete what this owner's files made and no longer have
+            Delete this owner's entities that are no longer in the files
           </label>
         </div>
       </details>

@@ -65,14 +65,14 @@ function Tokens({ open }: { open: (opened: Opened) => void }) {
           </div>
           <div className="card-facts">
             <span>
-              Made <Time at={token.created_at} />
+              Created <Time at={token.created_at} />
             </span>
             {token.expires_at !== null && (
               <span>
-                Ends <Time at={token.expires_at} />
+                Expires <Time at={token.expires_at} />
               </span>
             )}
-            <span>{token.nodes.length === 0 ? "Nobody joined with it" : `Joined with it: ${token.nodes.join(", ")}`}</span>
+            <span>{token.nodes.length === 0 ? "Not used yet" : `Joined with it: ${token.nodes.join(", ")}`}</span>
           </div>
         </li>
       ))}
@@ -137,17 +137,17 @@ function Reseal() {
     <section className="card padded fields" aria-labelledby="reseal">
       <div className="section-head flush">
         <div>
-          <h2 id="reseal">Keys of providers</h2>
-          <p className="muted">They are stored encrypted. After the nodes have got a new encryption key, encrypt them anew; then the old one can go.</p>
+          <h2 id="reseal">Provider keys</h2>
+          <p className="muted">They are stored encrypted. After you change the encryption key, re-encrypt them before you remove the old key.</p>
         </div>
         <ActionButton needs="write" disabled={run.isPending || names.length === 0} onClick={() => run.mutate()}>
-          {run.isPending ? "Encrypting…" : "Encrypt anew"}
+          {run.isPending ? "Encrypting…" : "Re-encrypt"}
         </ActionButton>
       </div>
       {run.error !== null && <Trouble error={run.error} />}
       {run.isSuccess && (
         <div role="status">
-          <Badge tone="ok">{`The keys of ${run.data} ${run.data === 1 ? "provider" : "providers"} are encrypted with the key of now`}</Badge>
+          <Badge tone="ok">{`The keys of ${run.data} ${run.data === 1 ? "provider" : "providers"} are encrypted with the current key`}</Badge>
         </div>
       )}
     </section>
@@ -202,13 +202,13 @@ export default function Joining() {
       {opened?.action === "join" && <JoinDialog nodes={nodes.data?.data.nodes ?? []} onClose={close} />}
       {opened?.action === "key" && <GossipKeyDialog onClose={close} />}
       {opened?.action === "revoke" && (
-        <ConfirmDialog<unknown> title={`Revoke ${id}`} word="revoke" action="Revoke" method="DELETE" path={`cluster/join-tokens/${id}`} done={() => "Nobody joins with it any more."} onClose={close}>
+        <ConfirmDialog<unknown> title={`Revoke ${id}`} word="revoke" action="Revoke" method="DELETE" path={`cluster/join-tokens/${id}`} done={() => "No node can join with it now."} onClose={close}>
           <p>Nodes that have joined with it stay.</p>
         </ConfirmDialog>
       )}
       {opened?.action === "use" && (
-        <ConfirmDialog<unknown> title={`Use ${id}`} word={id} action="Use" path={`${key}/use`} body={{}} done={() => "Gossip is sealed with it from now on."} danger={false} onClose={close}>
-          <p>The key of before stays accepted until it is removed.</p>
+        <ConfirmDialog<unknown> title={`Use ${id}`} word={id} action="Use" path={`${key}/use`} body={{}} done={() => "Gossip is now encrypted with it."} danger={false} onClose={close}>
+          <p>The previous key is accepted until you remove it.</p>
         </ConfirmDialog>
       )}
       {opened?.action === "remove" && (

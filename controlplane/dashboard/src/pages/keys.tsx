@@ -44,7 +44,7 @@ function Links({ of }: { of: AuthKey }) {
     <span className="card-facts small-text">
       <Link to={`/overview?key=${id}`}>Spend</Link>
       <Link to={`/requests?key=${id}`}>Requests</Link>
-      <Link to={`/limits?key=${id}`}>What is left</Link>
+      <Link to={`/limits?key=${id}`}>Budget usage</Link>
     </span>
   );
 }
@@ -153,7 +153,7 @@ export default function Keys() {
   const next = page.data?.data.next_page_token ?? "";
   return (
     <>
-      <PageHead title="API keys" about="What clients send. A key made or revoked here is so on every node.">
+      <PageHead title="API keys" about="Keys that clients use to call the gateway. Changes to keys apply to all nodes.">
         <ActionButton needs="write" team className="primary" onClick={() => setOpened({ kind: "create" })}>
           Create key
         </ActionButton>
@@ -184,7 +184,7 @@ export default function Keys() {
           {page.error !== null && <Trouble error={page.error} retry={() => void page.refetch()} />}
           <div className="card">
             {keys.length === 0 ? (
-              <Empty title={all.length === 0 ? "No keys yet" : "No key fits"}>
+              <Empty title={all.length === 0 ? "No keys yet" : "No matching keys"}>
                 <p>{all.length === 0 ? "Create one, and clients can call this gateway with it." : "Change the filter to see the others."}</p>
               </Empty>
             ) : (

@@ -15,7 +15,7 @@ const kKeys = [["limits"]];
 const kBudgets = kKinds.find((kind) => kind.path === "budgets")!;
 const kNearlyUsed = 0.2;
 
-const kUnits: Record<string, string> = { requests: "requests", tokens: "tokens", running: "requests at the same time" };
+const kUnits: Record<string, string> = { requests: "requests", tokens: "tokens", running: "concurrent requests" };
 
 const amount = (limit: LimitState, value: number) => (limit.unit === "micro_usd" ? usd(value / 1e6) : count(value));
 
@@ -33,7 +33,7 @@ function Row({ limit }: { limit: LimitState }) {
     <li data-limit={`${whose(limit)} ${limit.unit} ${limit.window}`}>
       <div className="card-top">
         <strong className="wrap-any">{whose(limit)}</strong>
-        <Badge tone={left === 0 ? "bad" : left < kNearlyUsed ? "warn" : "ok"}>{left === 0 ? "Used up" : left < kNearlyUsed ? "Nearly used up" : "Enough left"}</Badge>
+        <Badge tone={left === 0 ? "bad" : left < kNearlyUsed ? "warn" : "ok"}>{left === 0 ? "Used up" : left < kNearlyUsed ? "Nearly used up" : "OK"}</Badge>
       </div>
       <div className="card-facts">
         <span>
@@ -42,7 +42,7 @@ function Row({ limit }: { limit: LimitState }) {
           {per} left
           {aside > 0 && `, ${amount(limit, aside)} set aside for unreachable nodes`}
         </span>
-        <span className="muted">{limit.auth_key_id === "" ? "everybody below this path together" : "this key alone"}</span>
+        <span className="muted">{limit.auth_key_id === "" ? "shared by all keys below this path" : "this key alone"}</span>
       </div>
       <svg className="meter" viewBox="0 0 100 4" preserveAspectRatio="none" aria-hidden="true">
         <rect width={100 * (1 - left)} height="4" className={left === 0 ? "fill-bad" : undefined} />
@@ -87,7 +87,7 @@ export default function Limits() {
         <div className="card">
           {limits.length === 0 ? (
             <Empty title={key === "" ? "No budgets and no shared limits yet" : "This key has no limits"}>
-              <p>{key === "" ? "A budget stops a team or a key when its money is spent. To see the rate limits of a key, enter its name above." : "It may use what it wants. Give it a budget on the page API keys."}</p>
+              <p>{key === "" ? "A budget stops a team or a key when its money is spent. To see the rate limits of a key, enter its name above." : "You can give it a budget on the API keys page."}</p>
             </Empty>
           ) : (
             <ul className="cards">

@@ -76,7 +76,7 @@ const costPoints = (all: Slot[]): Point[] =>
 const withoutUnpriced = ({ unpriced }: UsageGroup) => `Without ${compact(unpriced)} unpriced ${unpriced === 1 ? "request" : "requests"}`;
 
 function costNote(total: UsageGroup): string {
-  if (total.unpriced === 0) return "By the prices in force";
+  if (total.unpriced === 0) return "At the prices in effect";
   return partlyPriced(total) ? withoutUnpriced(total) : `No price for ${compact(total.unpriced)} of the requests`;
 }
 
@@ -103,7 +103,7 @@ async function readUsage(groupBy: string, range: Range, filter: UsageFilter): Pr
   const { groups, nodes } = (await getUsage(groupBy, range, filter)).data;
   // Without toFixed a small cost would get an exponent.
   const rows = groups.map((group) => ({ ...group, cost_usd: group.cost_usd.toFixed(9) })).sort((a, b) => a.group.localeCompare(b.group));
-  return { rows, nodes, cut: groups.length < kGroupsMax ? "" : "It is cut: those with the fewest requests are left out." };
+  return { rows, nodes, cut: groups.length < kGroupsMax ? "" : "Truncated: groups with the fewest requests are omitted." };
 }
 
 interface TopProps {

@@ -69,14 +69,14 @@ export default function Playground() {
       .catch((thrown: unknown) => {
         if (answer.content === "") setTurns(turns);
         if (answer.content === "") setText(asked[asked.length - 1]!.content);
-        if (!abort.signal.aborted) setError(thrown instanceof ApiError ? thrown : new ApiError(0, "", "The answer broke off.", ""));
+        if (!abort.signal.aborted) setError(thrown instanceof ApiError ? thrown : new ApiError(0, "", "The response is incomplete.", ""));
       })
       .finally(() => setBusy(false));
   };
 
   return (
     <>
-      <PageHead title="Playground" about="Ask a model as a client would: the key's rules, guardrails, limits and costs apply." />
+      <PageHead title="Playground" about="Call a model as a client would: the key's rules, guardrails, limits and costs apply." />
       <form className="card playground" onSubmit={submit}>
         <div className="pair">
           <Field label="API key" hint="It stays in this page and is forgotten when you leave it.">
@@ -91,7 +91,7 @@ export default function Playground() {
             )}
           </Field>
         </div>
-        <Field label="Instructions for the model">{(id) => <input id={id} name="system" autoComplete="off" />}</Field>
+        <Field label="System prompt">{(id) => <input id={id} name="system" autoComplete="off" />}</Field>
         {turns.length > 0 && (
           <ol className="turns" aria-live="polite" aria-busy={busy}>
             {turns.map((turn, i) => (
@@ -102,7 +102,7 @@ export default function Playground() {
         {error !== null && (
           <div className="notice tone-bad" role="alert">
             <div>
-              <strong>No answer.</strong> {error.message}{" "}
+              <strong>No response.</strong> {error.message}{" "}
               {error.request !== "" && <Link to={`/requests?id=${encodeURIComponent(error.request)}`}>Why it failed</Link>}
             </div>
           </div>
@@ -113,7 +113,7 @@ export default function Playground() {
         <div className="dialog-actions">
           {turns.length > 0 && !busy && (
             <button type="button" onClick={() => setTurns([])}>
-              Start anew
+              New conversation
             </button>
           )}
           {busy ? (

@@ -23,7 +23,7 @@ function summaryOf(kind: Kind, entity: Entity): string {
   const said = kind.fields
     .filter((field) => field.fixed !== true && field.as !== "secret" && (field.when === undefined || field.when(entity)))
     .map((field) => ({ label: field.label, value: readField(field, entity), choices: field.choices ?? {} }))
-    .filter(({ label, value }) => value !== "" && value !== "0" && !(label === "In use" && value === "true"))
+    .filter(({ label, value }) => value !== "" && value !== "0" && !(label === "Enabled" && value === "true"))
     .map(({ label, value, choices }) => `${label}: ${choices[value] ?? value}`)
     .join(" · ");
   return said.length > kSummaryMax ? `${said.slice(0, kSummaryMax)}…` : said;
@@ -121,7 +121,7 @@ export default function Policy() {
       ) : (
         <div className="card">
           {entities.length === 0 ? (
-            <Empty title={all.length === 0 ? `No ${kind.one} yet` : "Nothing fits"}>
+            <Empty title={all.length === 0 ? `No ${kind.one} yet` : "No matches"}>
               <p>{all.length === 0 ? kind.about : "Change the filter to see the others."}</p>
             </Empty>
           ) : (

@@ -31,7 +31,7 @@ function stateOf(provider: SeenProvider, usage: UsageGroup | undefined): { tone:
   if (!provider.enabled) return { tone: "idle", text: "Disabled" };
   if (provider.unreached_from === "all") return { tone: "bad", text: "Cannot be reached" };
   if (provider.unreached_from !== "") return { tone: "warn", text: `Cannot be reached from ${provider.unreached_from}` };
-  if (resting > 0 && resting === provider.keys?.length) return { tone: "warn", text: "Over its limit" };
+  if (resting > 0 && resting === provider.keys?.length) return { tone: "warn", text: "Rate limited" };
   if ((provider.failing_models ?? []).length > 0) return { tone: "warn", text: "Some models fail" };
   if (usage !== undefined && usage.errors > kManyErrors * usage.requests) return { tone: "warn", text: "Failing" };
   if (provider.discovery_error !== "") return { tone: "warn", text: "No list of models" };
@@ -52,7 +52,7 @@ function Tested({ keys }: { keys: TestedKey[] }) {
       {keys.map((key) => (
         <div key={key.id}>
           <Badge tone={key.problem === "" ? "ok" : key.untested === true ? "info" : "bad"}>
-            {key.problem === "" ? "It answers" : key.untested === true ? "Not tested" : "It does not work"}
+            {key.problem === "" ? "It responds" : key.untested === true ? "Not tested" : "It does not work"}
           </Badge>{" "}
           <span className="wrap-any">
             {key.id === "" ? "" : `Key ${key.id}: `}
@@ -68,7 +68,7 @@ function Facts({ provider, usage }: { provider: SeenProvider; usage: UsageGroup 
   return (
     <div className="card-facts">
       <span>{usage === undefined ? "No requests" : `${compact(usage.requests)} requests, ${percent(usage.errors, usage.requests)} failed`}</span>
-      {(provider.answers_after_ms ?? 0) > 0 && <span>Answers begin after {millis(provider.answers_after_ms ?? 0)}</span>}
+      {(provider.answers_after_ms ?? 0) > 0 && <span>Time to first token {millis(provider.answers_after_ms ?? 0)}</span>}
       <span>{provider.credentials === 1 ? "1 key" : `${provider.credentials} keys`}</span>
       {provider.discovered_at !== null && (
         <span>
@@ -92,7 +92,7 @@ function Card({ provider, usage, stored, open }: { provider: SeenProvider; usage
         </span>
         <span className="row-actions">
           <ActionButton needs="operate" className="small" disabled={test.isPending || !provider.enabled} onClick={() => test.mutate()} aria-label={`Test ${provider.name}`}>
-            {test.isPending ? "Asking…" : "Test"}
+            {test.isPending ? "Working…" : "Test"}
           </ActionButton>
           {stored !== undefined && (
             <>
@@ -111,10 +111,10 @@ function Card({ provider, usage, stored, open }: { provider: SeenProvider; usage
         .filter((key) => key.rests_ms > 0)
         .map((key) => (
           <div key={key.id} className="small-text">
-            Key {key.id} rests for {millis(key.rests_ms)}: the provider said that it is over its limit.
+            Key {key.id} is in cooldown for {millis(key.rests_ms)}: the provider returned 429.
           </div>
         ))}
-      {(provider.failing_models ?? []).length > 0 && <div className="small-text wrap-any">These keep failing, so others are asked first: {provider.failing_models?.join(", ")}</div>}
+      {(provider.failing_models ?? []).length > 0 && <div className="small-text wrap-any">These keep failing, so others are tried first: {provider.failing_models?.join(", ")}</div>}
       {provider.discovery_error !== "" && <div className="small-text wrap-any">Its models cannot be read: {provider.discovery_error}</div>}
       {test.error !== null && <Trouble error={test.error} />}
       {test.data !== undefined && !test.isPending && <Tested keys={test.data.data.keys} />}
@@ -139,7 +139,7 @@ export default function Providers() {
   const close = () => setOpened(null);
   return (
     <>
-      <PageHead title="Providers" about="Where requests go, and how it went in the last 24 hours on all nodes.">
+      <PageHead title="Providers" about="Providers and their health over the last 24 hours, on all nodes.">
         <RefreshBar refresh={refresh} query={status} keys={kKeys} />
       </PageHead>
       <StaleNotice refresh={refresh} query={status} />
@@ -152,7 +152,7 @@ export default function Providers() {
         </ActionButton>
       </div>
       <PolicyWarnings />
-      <Missing nodes={parts} what="How providers do there is not shown." />
+      <Missing nodes={parts} what="Their provider health is not shown." />
       {status.data === undefined ? (
         status.error === null ? (
           <Skeleton label="Loading providers" rows={6} />

@@ -137,7 +137,7 @@ export default function Requests() {
       ) : (
         <div className="card">
           {entries.length === 0 ? (
-            <Empty title={time.chosen === "all" && Object.values(filter).every((value) => value === "") ? "No requests yet" : "No request fits"}>
+            <Empty title={time.chosen === "all" && Object.values(filter).every((value) => value === "") ? "No requests yet" : "No matching requests"}>
               <p>
                 Requests appear here within a second after they end. <Link to="/playground">Send one in the playground</Link>
               </p>
@@ -153,7 +153,7 @@ export default function Requests() {
               <table>
                 <thead>
                   <tr>
-                    <th scope="col">Began</th>
+                    <th scope="col">Time</th>
                     <th scope="col">Status</th>
                     <th scope="col">Model</th>
                     <th scope="col">Key</th>
@@ -164,7 +164,7 @@ export default function Requests() {
                       Cost
                     </th>
                     <th scope="col" className="number">
-                      Took
+                      Latency
                     </th>
                   </tr>
                 </thead>

@@ -21,12 +21,12 @@ interface Exchange {
 
 const kKeys = [["exchanges"]];
 const kPhases: Record<string, string> = {
-  read_body: "The client still sends it",
+  read_body: "Receiving the request",
   await_memory: "Waiting for memory",
   offload: "Processing a large body",
   dial: "Connecting to the provider",
   await_head: "Waiting for the provider",
-  relay: "The answer comes",
+  relay: "Receiving the response",
 };
 
 export default function Running() {
@@ -55,7 +55,7 @@ export default function Running() {
       ) : (
         <div className="card">
           {running.length === 0 ? (
-            <Empty title="Nothing runs now">
+            <Empty title="No running requests">
               <p>Requests that have ended are under Served.</p>
             </Empty>
           ) : (

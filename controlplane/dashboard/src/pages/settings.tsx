@@ -12,19 +12,19 @@ import { useParam } from "../router";
 import { useSession } from "../session";
 
 const kAbout: Record<string, string> = {
-  "cluster.enabled": "Whether this node joins others",
-  "cluster.node_id": "Its name in the cluster, unlike all others",
-  "cluster.node_name": "What people call it",
-  "cluster.region": "Where it stands",
-  "cluster.zone": "And where in there",
+  "cluster.enabled": "Whether clustering is enabled",
+  "cluster.node_id": "Unique node id",
+  "cluster.node_name": "Display name",
+  "cluster.region": "Region",
+  "cluster.zone": "Zone within the region",
   "cluster.bind_addr": "Gossip listens here",
   "cluster.bind_port": "Gossip, UDP and TCP",
   "cluster.sync_bind_addr": "Sync listens here",
   "cluster.sync_bind_port": "Sync, gRPC",
-  "cluster.seed_nodes": "Whom it asks first when it starts",
+  "cluster.seed_nodes": "Seed nodes to contact at startup",
   "cluster.advertise_url": "The public URL of this node",
-  "cluster.heartbeat_interval_seconds": "How often it tells the others how it is",
-  "cluster.failover_mode": "Who serves, and who takes over",
+  "cluster.heartbeat_interval_seconds": "Heartbeat interval",
+  "cluster.failover_mode": "Failover mode",
 };
 
 const isOfCluster = (key: string) => key.startsWith("cluster.");
@@ -120,7 +120,7 @@ function Routing({ on, ready }: Of) {
     <>
       <div className="notice tone-info">
         <div>
-          Read only. These are the settings that <strong>{config.data.node || "the node that answered"}</strong> started with. Change them in its
+          Read only. These are the settings that <strong>{config.data.node || "the responding node"}</strong> started with. Change them in its
           environment or file, then restart it. The environment wins over the file.
         </div>
       </div>
@@ -152,7 +152,7 @@ function Others({ on, ready }: Of) {
     <>
       <div className="section-head">
         <input type="search" placeholder="Filter" aria-label="Filter" value={filter} onChange={(event) => setFilter(event.target.value)} />
-        <span className="muted small-text">As {config.data.node || "the node that answered"} started with them.</span>
+        <span className="muted small-text">As {config.data.node || "the responding node"} started with them.</span>
       </div>
       {[...new Set(values.map((value) => groupOf(value.key)))].map((group) => (
         <section key={group} aria-label={group}>
@@ -182,7 +182,7 @@ function Preferences() {
             </select>
           )}
         </Field>
-        <Field label="Refresh every" hint="Pages stop asking while their tab is hidden.">
+        <Field label="Refresh every" hint="Pages do not refresh while their tab is hidden.">
           {(id, hintId) => (
             <select id={id} aria-describedby={hintId} value={prefs.refresh} onChange={(event) => setPrefs({ refresh: Number(event.target.value) })}>
               {kIntervals.map((seconds) => (

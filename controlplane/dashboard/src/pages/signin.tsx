@@ -41,7 +41,7 @@ export function SignIn({ ended, tokenAccepted, issuer }: { ended: boolean; token
         <h1>Sign in</h1>
         {ended && (
           <div className="notice tone-info" role="status">
-            Your session has ended. Sign in to go on.
+            Your session has ended. Sign in to continue.
           </div>
         )}
         {tokenAccepted && issuer !== "" && (
@@ -51,7 +51,7 @@ export function SignIn({ ended, tokenAccepted, issuer }: { ended: boolean; token
         )}
         {tokenAccepted ? (
           <form onSubmit={(event) => void submit(event)}>
-            <Field label="Admin token" hint="Yours (sk_adm_…), or the value of AURORA_MASTER_KEY. It is sent once and not kept in this browser.">
+            <Field label="Admin token" hint="Your token (sk_adm_…) or the value of AURORA_MASTER_KEY. With aurora run, it is in ~/.local/state/aurora/master.key. It is sent once and not stored in this browser.">
               {(id, hintId) => (
                 <input
                   id={id}

@@ -50,7 +50,7 @@ const kVerifyWithinMs = 15_000;
 
 function stateOf(peer: Peer): { tone: Tone; text: string } {
   if (!peer.streaming) return { tone: "bad", text: peer.trouble || "No connection" };
-  if (peer.parked > 0) return { tone: "warn", text: `${count(peer.parked)} rows are not in force there` };
+  if (peer.parked > 0) return { tone: "warn", text: `${count(peer.parked)} rows are not enforced there` };
   if (!peer.synced) return { tone: "warn", text: `Reads ${count(peer.lag_entries)} changes, ${millis(peer.lag_ms)} behind` };
   return { tone: "ok", text: "Has everything" };
 }
@@ -62,7 +62,7 @@ function Nodes({ parts }: { parts: Part<SyncState>[] }) {
         <li key={node_id} data-sync={node_id}>
           <div className="card-top">
             <strong>{node_id}</strong>
-            {trouble !== "" ? <Badge tone="bad">{trouble}</Badge> : <Badge tone={said?.caught_up === true ? "ok" : "warn"}>{said?.caught_up === true ? "Has caught up" : "Catches up"}</Badge>}
+            {trouble !== "" ? <Badge tone="bad">{trouble}</Badge> : <Badge tone={said?.caught_up === true ? "ok" : "warn"}>{said?.caught_up === true ? "Has caught up" : "Catching up"}</Badge>}
           </div>
           <div className="card-facts">
             {(said?.peers ?? []).map((peer) => (
@@ -85,7 +85,7 @@ function sentenceOf(node: VerifiedNode): string {
   if (node.different > 0) parts.push(`${count(node.different)} differ`);
   if (wrong > 0) parts.push(`${count(wrong)} wrong`);
   if (unreadable > 0) parts.push(`${count(unreadable)} unreadable`);
-  if (repaired > 0) parts.push(`${count(repaired)} put right`);
+  if (repaired > 0) parts.push(`${count(repaired)} repaired`);
   return parts.join(", ");
 }
 
@@ -97,7 +97,7 @@ function Compare() {
       <div className="section-head flush">
         <div>
           <h2 id="compare">Compare the nodes</h2>
-          <p className="muted">Each reads all that it has stored, and compares it with the others. Nothing that was written is lost by putting it right.</p>
+          <p className="muted">Each reads all that it has stored, and compares it with the others. A repair loses no writes.</p>
         </div>
         <span className="row-actions">
           <ActionButton needs="operate" disabled={run.isPending} onClick={() => run.mutate(false)}>
@@ -105,7 +105,7 @@ function Compare() {
           </ActionButton>
           {found !== undefined && !found.good && (
             <ActionButton needs="operate" disabled={run.isPending} onClick={() => run.mutate(true)}>
-              Put it right
+              Repair
             </ActionButton>
           )}
         </span>
@@ -114,7 +114,7 @@ function Compare() {
       {found !== undefined && (
         <div role="status">
           <Badge tone={!found.good ? "bad" : found.complete ? "ok" : "warn"}>
-            {!found.good ? "Something differs" : found.complete ? "All nodes have the same policy" : "What answered is the same; some node did not"}
+            {!found.good ? "Something differs" : found.complete ? "All nodes have the same policy" : "The responding nodes are equal; a node did not respond"}
           </Badge>
           <ul className="plain small-text">
             {found.nodes.map((node) => (
@@ -138,8 +138,8 @@ function Conflicts() {
     <section aria-labelledby="conflicts">
       <div className="section-head">
         <div>
-          <h2 id="conflicts">Changed in two places at once</h2>
-          <p className="muted">The newest value counts. Save the entity again to settle it.</p>
+          <h2 id="conflicts">Concurrent writes</h2>
+          <p className="muted">The newest value applies. Save the entity again to resolve the conflict.</p>
         </div>
       </div>
       <ul className="card cards">

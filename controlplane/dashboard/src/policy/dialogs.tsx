@@ -113,7 +113,7 @@ export function DeleteDialog({ kind, of, onClose }: { kind: Kind; of: Entity; on
             run.mutate(undefined);
           }}
         >
-          <p>Requests are judged without it from then on, on every node.</p>
+          <p>It stops applying to requests on all nodes.</p>
           {run.error !== null && <Trouble error={run.error} />}
           <Actions onClose={onClose} busy={run.isPending} action="Delete" danger />
         </form>

@@ -18,7 +18,7 @@ function Choice({ field, entity, isNew, onChange, id, hint }: Props & { id: stri
   const choices = Object.entries(field.choices ?? {});
   return (
     <select id={id} aria-describedby={hint} value={value} disabled={field.fixed === true && !isNew} onChange={(event) => onChange(writeField(field, entity, event.target.value))}>
-      {!choices.some(([stored]) => stored === value) && <option value={value}>{value || "As usual"}</option>}
+      {!choices.some(([stored]) => stored === value) && <option value={value}>{value || "Default"}</option>}
       {choices.map(([stored, label]) => (
         <option key={stored} value={stored}>
           {label}

@@ -36,7 +36,7 @@ export const kKinds: readonly Kind[] = [
     list: "aliases",
     label: "Aliases",
     one: "alias",
-    about: "One name for several models. If one fails, the next one is asked.",
+    about: "One name for several models. If one fails, Aurora falls back to the next.",
     name: (e) => text(e.name),
     scoped: false,
     fields: kFields.aliases,
@@ -47,7 +47,7 @@ export const kKinds: readonly Kind[] = [
     list: "models",
     label: "Models",
     one: "model",
-    about: "Providers list their models by themselves. Add one that is missing, or that clients know by another name.",
+    about: "Models are discovered automatically. Add one that is missing, or that clients know by another name.",
     name: (e) => `${text(e.provider)}/${text(e.id)}`,
     scoped: false,
     fields: kFields.models,
@@ -58,7 +58,7 @@ export const kKinds: readonly Kind[] = [
     list: "model_overrides",
     label: "Access to models",
     one: "rule",
-    about: "Who may use a provider or a model. Without a rule everybody may.",
+    about: "Who may use a provider or a model. Without a rule, every key may.",
     name: (e) => text(e.selector),
     scoped: false,
     fields: kFields["model-overrides"],
@@ -69,7 +69,7 @@ export const kKinds: readonly Kind[] = [
     list: "guardrails",
     label: "Guardrails",
     one: "guardrail",
-    about: "What is checked, replaced or blocked in requests and answers.",
+    about: "Checks that block or rewrite requests and responses.",
     name: (e) => text(e.name),
     scoped: false,
     fields: kFields.guardrails,
@@ -92,7 +92,7 @@ export const kKinds: readonly Kind[] = [
     list: "rate_limits",
     label: "Rate limits",
     one: "rate limit",
-    about: "How much the keys of a user path may ask, together with all below it.",
+    about: "Limits shared by all keys at or below a user path.",
     name: (e) => text(e.scope),
     scoped: true,
     fields: kFields["rate-limits"],
@@ -114,7 +114,7 @@ export const kKinds: readonly Kind[] = [
     list: "model_pricing",
     label: "Prices",
     one: "price",
-    about: "Most models have a price by themselves. One that is stored here counts instead, from now on.",
+    about: "Most models have a catalog price. A price stored here overrides it from now on.",
     name: (e) => `${text(e.selector)}@${text(e.effective_from)}`,
     versions: true,
     scoped: false,
@@ -135,9 +135,9 @@ export interface Section {
 }
 
 export const kSections: readonly Section[] = [
-  { title: "Models", about: "What clients can ask for, who may, and what it costs.", kinds: ["aliases", "models", "model-overrides", "model-pricing"] },
+  { title: "Models", about: "Model names, access and prices.", kinds: ["aliases", "models", "model-overrides", "model-pricing"] },
   { title: "Guardrails", about: "What is checked, replaced or blocked.", kinds: ["guardrails", "workflows"] },
-  { title: "Budgets and limits", about: "What keys and teams may use.", kinds: ["budgets", "rate-limits"], first: { path: "/limits", label: "What is left" } },
+  { title: "Budgets and limits", about: "What keys and teams may use.", kinds: ["budgets", "rate-limits"], first: { path: "/limits", label: "Budget usage" } },
 ];
 
 // What the button says, and the title of the dialog.

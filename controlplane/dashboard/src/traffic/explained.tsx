@@ -2,7 +2,7 @@
 import { count } from "../format";
 import type { Explained } from "./api";
 
-const kUnits: Record<string, string> = { micro_usd: "USD", running: "requests at the same time" };
+const kUnits: Record<string, string> = { micro_usd: "USD", running: "concurrent requests" };
 
 const amount = (unit: string, value: number) => (unit === "micro_usd" ? (value / 1e6).toFixed(2) : count(value));
 

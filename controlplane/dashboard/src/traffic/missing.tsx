@@ -12,7 +12,7 @@ export function Missing({ nodes, what = "What these nodes have served is not cou
         <div>
           {earlier.map((node) => (
             <div key={node.node_id}>
-              <strong>Without an answer of {node.node_id}.</strong> What it served until <Time at={node.as_of ?? null} /> is counted here.
+              <strong>No response from {node.node_id}.</strong> What it served until <Time at={node.as_of ?? null} /> is counted here.
             </div>
           ))}
         </div>

@@ -57,7 +57,7 @@ export function Reprice() {
   return (
     <section className="card padded fields" aria-labelledby="reprice">
       <div>
-        <h2 id="reprice">Past costs by the prices of now</h2>
+        <h2 id="reprice">Recalculate past costs with current prices</h2>
         <p className="muted">For requests that came before their model had the right price.</p>
       </div>
       <form className="toolbar" onSubmit={submit}>
@@ -67,7 +67,7 @@ export function Reprice() {
           ))}
         </select>
         <ActionButton needs="write" type="submit" disabled={run.isPending}>
-          {run.isPending ? "Computing…" : "Compute anew"}
+          {run.isPending ? "Computing…" : "Recalculate costs"}
         </ActionButton>
       </form>
       {run.error !== null && <Trouble error={run.error} />}

@@ -26,17 +26,17 @@ function Facts({ of }: { of: LoggedRequest }) {
         {of.request_id} <Copy text={of.request_id} label="request id" />
       </span>,
     ],
-    ["Began", absolute(of.started_at)],
+    ["Time", absolute(of.started_at)],
     ["Key", of.auth_key_name || of.auth_key_id || "none"],
     ["User path", of.user_path || "none"],
     ["Endpoint", of.endpoint],
-    ["Model", of.provider === "" ? `${of.model || "none"}; no provider was asked` : `${of.provider}/${of.model}`],
+    ["Model", of.provider === "" ? `${of.model || "none"}; no provider was called` : `${of.provider}/${of.model}`],
     ["Outcome", `HTTP ${of.status} · ${of.outcome}`],
     ["Error", of.error || "none"],
     ["Attempts", of.attempts],
     ["Tokens", `${count(of.input_tokens)} in, ${count(of.output_tokens)} out`],
     ["Cost", costOf(of)],
-    ["Took", `${millis(of.latency_us / 1000)}${of.time_to_first_token_us > 0 ? `, first token after ${millis(of.time_to_first_token_us / 1000)}` : ""}`],
+    ["Latency", `${millis(of.latency_us / 1000)}${of.time_to_first_token_us > 0 ? `, first token after ${millis(of.time_to_first_token_us / 1000)}` : ""}`],
     ["Guardrails", of.guardrails || "none applied"],
     ["Served by", of.node_id],
     ["Provider's id", of.upstream_request_id || "none"],
@@ -56,13 +56,13 @@ function Facts({ of }: { of: LoggedRequest }) {
 // What to do about it, as far as the outcome tells.
 function Advice({ of }: { of: LoggedRequest }) {
   const key = encodeURIComponent(of.auth_key_id);
-  if (of.outcome === "rate_limited" && of.provider === "") return <>A budget or limit is used up. <Link to={`/limits?key=${key}`}>See what is left</Link></>;
-  if (of.outcome === "rate_limited") return <>The provider refuses more requests with this key for now. <Link to="/providers">See its keys</Link></>;
-  if (of.outcome === "connect_error" || of.outcome === "timeout") return <>The provider did not answer. <Link to="/providers">Test it</Link></>;
-  if (of.outcome === "server_error") return <>The provider had trouble of its own. An <Link to="/policy?kind=aliases">alias</Link> with a second model keeps clients away from it.</>;
+  if (of.outcome === "rate_limited" && of.provider === "") return <>A budget or limit is used up. <Link to={`/limits?key=${key}`}>See budget usage</Link></>;
+  if (of.outcome === "rate_limited") return <>The provider is rate limiting this key. <Link to="/providers">See its keys</Link></>;
+  if (of.outcome === "connect_error" || of.outcome === "timeout") return <>The provider did not respond. <Link to="/providers">Test it</Link></>;
+  if (of.outcome === "server_error") return <>The provider returned a server error. An <Link to="/policy?kind=aliases">alias</Link> with a second model keeps clients away from it.</>;
   if (of.status === 401 && of.outcome === "rejected") return <>The client needs a key that works. <Link to="/keys">See the keys</Link></>;
   if (of.status === 404) return <>No provider has this model. <Link to="/providers">See the providers</Link></>;
-  if (of.outcome === "client_error") return <>The provider refused what the client had sent.</>;
+  if (of.outcome === "client_error") return <>The provider rejected the request.</>;
   return null;
 }
 
@@ -100,8 +100,8 @@ export function RequestDrawer({ id, onClose }: { id: string; onClose: () => void
             </div>
           </div>
           <Facts of={served} />
-          <Kept title="What was asked" text={explained?.request_text} />
-          <Kept title="What was answered" text={explained?.answer_text} />
+          <Kept title="Prompt" text={explained?.request_text} />
+          <Kept title="Response" text={explained?.answer_text} />
         </>
       )}
     </Dialog>

@@ -46,11 +46,11 @@ export async function chat(key: string, model: string, messages: ChatMessage[], 
       done = done || each === "[DONE]";
       if (each === "[DONE]") continue;
       const chunk = JSON.parse(each) as Chunk;
-      if (chunk.error !== undefined) throw new ApiError(502, "", chunk.error.message ?? "The answer broke off.", "");
+      if (chunk.error !== undefined) throw new ApiError(502, "", chunk.error.message ?? "The response is incomplete.", "");
       onText(chunk.choices?.[0]?.delta?.content ?? "");
       reply.tokens = chunk.usage?.completion_tokens ?? reply.tokens;
     }
   }
-  if (!done) throw new ApiError(502, "", "The answer broke off.", "");
+  if (!done) throw new ApiError(502, "", "The response is incomplete.", "");
   return reply;
 }

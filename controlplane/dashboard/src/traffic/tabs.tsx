@@ -6,7 +6,7 @@ const kTabs = [
 ] as const;
 
 const kOfChanges = [
-  { to: "/changes", label: "Who changed what" },
+  { to: "/changes", label: "Audit log" },
   { to: "/files", label: "Policy as a file" },
 ] as const;
 

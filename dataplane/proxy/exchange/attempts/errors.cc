@@ -12,10 +12,10 @@ constexpr std::array<std::string_view, 9> kFailureWords = {"",
                                                            "unreachable",
                                                            "connection lost",
                                                            "no connection in time",
-                                                           "no answer in time",
+                                                           "no response in time",
                                                            "rate limited",
                                                            "server error",
-                                                           "bad answer",
+                                                           "invalid response",
                                                            "wrong account"};
 static_assert(static_cast<size_t>(AttemptFailure::kWrongAccount) + 1 == kFailureWords.size());
 
@@ -37,17 +37,17 @@ admission::Rejection Attempts::ErrorOf(AttemptFailure failure, std::string_view 
             model::Outcome::kTimeout};
   }
   if (failure == AttemptFailure::kFirstByteTimeout) {
-    return {{504, "provider_timeout", message("did not answer in time", ""), ""}, model::Outcome::kTimeout};
+    return {{504, "provider_timeout", message("did not respond in time", ""), ""}, model::Outcome::kTimeout};
   }
   if (failure == AttemptFailure::kConnect) {
     return {{502, "provider_unreachable", message("cannot be reached", detail), ""}, model::Outcome::kConnectError};
   }
-  return {{502, "provider_error", message("broke off its answer", detail), ""}, model::Outcome::kServerError};
+  return {{502, "provider_error", message("aborted its response", detail), ""}, model::Outcome::kServerError};
 }
 
 llm::ApiError Attempts::StreamError(bool late) const {
   return {late ? 504 : 502, late ? "provider_timeout" : "provider_error",
-          context_.arena->Join({"Provider '", provider_->name, "' broke off the stream."}), ""};
+          context_.arena->Join({"Provider '", provider_->name, "' aborted the stream."}), ""};
 }
 
 admission::Rejection Attempts::RedirectError(const http::Head& head) const {

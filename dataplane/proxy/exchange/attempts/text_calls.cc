@@ -48,7 +48,7 @@ TextCalls::Joined TextCalls::Join() {
   }
   Joined joined{.head = head_->head()};
   if (joined.head.status / 100 == 3 || (!failed_ && !texts_.Join(responses_, joined.body))) {
-    return {.failure = AttemptFailure::kBadResponse, .detail = "it gave no embeddings"};
+    return {.failure = AttemptFailure::kBadResponse, .detail = "it returned no embeddings"};
   }
   if (failed_) {
     joined.body = std::move(responses_.front());

@@ -158,7 +158,7 @@ std::shared_ptr<DecompressJob> ClientRequest::BeginDecompression(uint64_t bytes_
 
 Rejected ClientRequest::EndDecompression(DecompressJob& job) {
   if (job.result() == http::Decompressed::kStopped) {
-    return admission::ClientError(413, "request_too_large", "The inflated body is larger than this gateway accepts.");
+    return admission::ClientError(413, "request_too_large", "The decompressed body is too large for this gateway.");
   }
   if (job.result() == http::Decompressed::kMalformed) {
     return admission::ClientError(

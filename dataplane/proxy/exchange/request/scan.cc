@@ -122,7 +122,7 @@ Rejected ClientRequest::ScanForm(model::UsageRecord& record) {
   const llm::MultipartScan scan = llm::ScanMultipart(body());
   if (!scan.valid) {
     return admission::ClientError(400, "invalid_form",
-                                  "The body is not a whole multipart/form-data form with at most one 'model'.");
+                                  "The body must be a complete multipart/form-data form with at most one 'model'.");
   }
   model_at_ = scan.model_at;
   usage_edit_ = llm::UsageEdit::kNone;
@@ -141,7 +141,7 @@ Rejected ClientRequest::SaveModel(std::string_view in_body, model::UsageRecord& 
   }
   record.model = name;
   if (name.size() > kModelNameMax) {
-    return admission::ClientError(404, "model_not_found", "There is no model with such a long name.", "model");
+    return admission::ClientError(404, "model_not_found", "The model name is too long.", "model");
   }
   model_size_ = static_cast<uint32_t>(name.size());
   buffer_.Append(*context_.buffers, context_.arena->Copy(name));  // it may lie in the buffer, which grows here

@@ -15,7 +15,7 @@ admission::Rejected CacheLookup::Find(const Context& context, const cache::Quest
   client.set_common_headers(use_->AddTo(client.common_headers(), context.now));
   if (!hit() && use_->only_cached()) {
     return admission::ClientError(504, "not_cached",
-                                  "Cache-Control says only-if-cached, and the cache has no answer to this request.");
+                                  "Cache-Control is only-if-cached, and there is no cached response.");
   }
   return std::nullopt;
 }

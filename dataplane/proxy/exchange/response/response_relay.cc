@@ -92,7 +92,7 @@ ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const
   if (TranslatesResponse(filters_) && plain) [[unlikely]] {
     BeginTranslated(head, source.pause);
   } else if (whole && !plain) [[unlikely]] {
-    return {Result::kUnusable, "it is packed although nobody asked for that"};
+    return {Result::kUnusable, "unexpected Content-Encoding"};
   } else if (whole && head.body != http::Head::Body::kNone) [[unlikely]] {
     reading_ = Reading::kWhole;
     held().headers.Append(*context_.buffers, client_.RelayedHeaders(head, passes));
@@ -148,7 +148,7 @@ ResponseRelay::Result ResponseRelay::Decompress(std::string_view bytes, Outbox& 
     char* const room = context_.arena->Allocate(kInflateRoom);
     const absl::StatusOr<size_t> written = inflater_->Next(bytes, {room, kInflateRoom});
     if (!written.ok()) {
-      return {Result::kBroken, "its answer cannot be unpacked"};
+      return {Result::kBroken, "its response cannot be decompressed"};
     }
     size = *written;
     context_.arena->ShrinkTo(room + size);
@@ -291,7 +291,11 @@ ResponseRelay::Result ResponseRelay::SendAsEvent(std::string_view body, Outbox& 
   memory::Arena& arena = *context_.arena;
   const bool error = record_.status >= 400;
   if (error && !body.starts_with('{')) {
-    Break({record_.status, "provider_error", arena.Join({"Provider '", provider_->name, "' refused the request."}), ""},
+    Break({record_.status, "provider_error",
+           arena.Join({"Provider '", provider_->name,
+                       "' rejected the "
+                       "request."}),
+           ""},
           out);
     return {Result::kCutShort};
   }

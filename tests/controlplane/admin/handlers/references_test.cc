@@ -117,7 +117,7 @@ TEST_CASE("an alias is warned of a target that an override closes to everybody")
   KnownPolicy policy = Small();
   Override(policy, selector, false);
   CHECK(Alias(policy, target) == Lines{"targets[0].model: the model override \"" + selector +
-                                       "\" closes it to everybody, so this target cannot serve"});
+                                       "\" denies it to all keys, so this target cannot serve"});
   policy.Apply(schema::kModelOverride, selector, std::nullopt);
   CHECK(Alias(policy, target).empty());
 }
@@ -176,7 +176,7 @@ TEST_CASE("a key is warned of lists that name nothing, unless it is off") {
   v1::AuthKeyResolved bare;
   bare.set_enabled(true);
   CHECK(WarningsOf(policy, schema::kAuthKey, "ci", bare.SerializeAsString()) ==
-        Lines{"has no secret yet; `aurora-ctl keys rotate ci` makes one and shows it once"});
+        Lines{"has no secret yet; `aurora-ctl keys rotate ci` generates one and shows it once"});
 }
 
 TEST_CASE("workflows, judges, registered models and overrides are looked at too") {
@@ -189,7 +189,7 @@ TEST_CASE("workflows, judges, registered models and overrides are looked at too"
   v1::GuardrailSpec judge;
   judge.mutable_llm_judge()->set_model("old/m");
   CHECK(WarningsOf(policy, schema::kGuardrail, "g", judge.SerializeAsString()) ==
-        Lines{"config.model: provider old is disabled, so this judge cannot answer"});
+        Lines{"config.model: provider old is disabled, so this judge cannot run"});
   v1::ModelSpec model;
   model.set_provider("nowhere-at-all");
   CHECK(WarningsOf(policy, schema::kModel, "nowhere-at-all/m", model.SerializeAsString()) ==

@@ -172,7 +172,7 @@ TEST_CASE("a session belongs to the token that signed in, and ends when that is 
   const std::string csrf = "X-Aurora-Csrf: " + seen["csrf_token"].get<std::string>() + "\r\n";
   const HttpAnswer refused = Http(rest.port(), "POST", keys, eyes + csrf + json, R"({"name":"k"})");
   CHECK(refused.status == 403);
-  CHECK(refused.body.find("needs the right \\\"write\\\"") != std::string::npos);
+  CHECK(refused.body.find("needs the permission \\\"write\\\"") != std::string::npos);
   CHECK(rest.Call("DELETE", "admin-tokens/eyes").status == 200);
   CHECK(Http(rest.port(), "GET", keys, eyes).status == 401);
   CHECK(AnyJson::parse(Http(rest.port(), "GET", session, eyes).body)["signed_in"] == false);

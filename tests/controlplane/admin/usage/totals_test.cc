@@ -190,7 +190,7 @@ TEST_CASE("a removed node stays in the sums, also at a node that came after it")
   const v1::GetUsageSummaryResponse sum = later.Sum(Request(), {}, {"a"});
   CHECK(sum.total().requests() == 1);
   CHECK(sum.nodes(2).node_id() == "b");
-  CHECK(sum.nodes(2).silent() == "it is no member any more");
+  CHECK(sum.nodes(2).silent() == "it is no longer a member");
 }
 
 TEST_CASE("a node that comes back with an empty disk keeps its earlier share") {

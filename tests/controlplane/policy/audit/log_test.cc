@@ -120,7 +120,7 @@ TEST_CASE("an end that was cut off is noticed by those who remember it, also whe
   file.Remove(7);
   file.Remove(8);
   CHECK(file.Wrong().empty());
-  CHECK(file.Wrong({mark}) == "8 was cut off: n2 remembers it, but the log ends at 6\n");
+  CHECK(file.Wrong({mark}) == "8 was truncated: n2 remembers it, but the log ends at 6\n");
   file.Add(1);
   CHECK(file.Wrong({mark}) == "8 is missing: n2 remembers it\n");
 }
@@ -132,7 +132,7 @@ TEST_CASE("a log whose hashes were all computed anew differs from what others re
   file.Sql("UPDATE audit_admin SET actor = 'somebody' WHERE seq = 2; DELETE FROM audit_link");
   file.Reopen();
   CHECK(file.Wrong().empty());
-  CHECK(file.Wrong({mark}) == "3 was written anew: n2 remembers another hash\n");
+  CHECK(file.Wrong({mark}) == "3 was rewritten: n2 remembers another hash\n");
 }
 
 TEST_CASE("entries of a program that knows no chain are linked when the log is opened, and marked") {

@@ -84,7 +84,7 @@ TEST_CASE("kept texts are for whoever operates the gateway or administers the te
 
 TEST_CASE("a refusal names the missing right and the role that has it; a dry run needs only the right to read") {
   const std::string message(Std(Check(kViewer, "PutProvider", false).message()));
-  CHECK(message.find("needs the right \"write\"") != std::string::npos);
+  CHECK(message.find("needs the permission \"write\"") != std::string::npos);
   CHECK(message.find("a token with the role admin") != std::string::npos);
   CHECK(std::string(Std(Check(kTeam, "ListNodes", false).message())).find("role viewer") != std::string::npos);
   CHECK(Check(kViewer, "Apply", true).ok());

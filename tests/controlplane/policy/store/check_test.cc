@@ -78,8 +78,8 @@ TEST_CASE("whatever kept beside a row does not follow from it is named, and repa
       {"UPDATE row SET bucket = -3 WHERE id = 'row7'", "another bucket"},
       {"UPDATE row SET dead = 1, siblings = 4 WHERE id = 'row7'", "number of values"},
       {"UPDATE row SET hlc = 5 WHERE id = 'row7'", "kept time"},
-      {"UPDATE resolved SET spec = x'00' WHERE id = 'row7'", "value in force"},
-      {"DELETE FROM resolved WHERE id = 'row7'", "value in force"},
+      {"UPDATE resolved SET spec = x'00' WHERE id = 'row7'", "effective value"},
+      {"DELETE FROM resolved WHERE id = 'row7'", "effective value"},
       {"UPDATE change SET urgent = 1 WHERE id = 'row7'", "wrong lane"},
       {"DELETE FROM change WHERE id = 'row7'", "change feed does not hold it"},
       {"UPDATE row SET seq = (SELECT seq FROM row WHERE id = 'row8') WHERE id = 'row7'; "

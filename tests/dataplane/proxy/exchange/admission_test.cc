@@ -19,7 +19,7 @@ TEST_CASE("a node that is not in step with its cluster admits nobody, in the cal
   late.Send("POST /v1/messages HTTP/1.1\r\nHost: g\r\nContent-Length: 0\r\n\r\n");
   CHECK(late.client.substr(9, 3) == "503");
   CHECK(Has(late.client, R"({"type":"error","error":{)"));
-  CHECK(Has(late.client, "lost touch with its cluster"));
+  CHECK(Has(late.client, "cannot reach its cluster"));
 }
 
 TEST_CASE("each refused request gets its status, its code and the caller's dialect") {
@@ -210,7 +210,7 @@ TEST_CASE("an alias that leads to no model is named as the reason, not suggested
   h.catalog->aliases["smart"] = {"smart", {{"gone", 1, 0}}};
   h.Send(Post("/v1/chat/completions", R"({"model":"fast"})"));
   CHECK(h.client.substr(9, 3) == "404");
-  CHECK(Has(h.client, "The alias 'fast' leads to no model"));
+  CHECK(Has(h.client, "The alias 'fast' has no available target"));
   CHECK_FALSE(Has(h.client, "Did you mean"));
 }
 

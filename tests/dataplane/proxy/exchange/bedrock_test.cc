@@ -127,7 +127,7 @@ TEST_CASE("a stream that fails, breaks off or is damaged ends with an error") {
   damaged[damaged.size() - 20] ^= 1;
   const std::pair<std::string, std::string_view> cases[] = {
       {Hello() + FrameOf("throttlingException", R"({"message":"slow down"})", true), "slow down"},
-      {Hello(), "broke off"},
+      {Hello(), "incomplete"},
       {Hello() + End().substr(0, 40), "damaged"},
       {Hello() + std::string(40, '\0'), "damaged"},
       {damaged, "damaged"}};
@@ -160,8 +160,9 @@ TEST_CASE("the kind of a Bedrock error stands in its head") {
     h.Ready();
     h.Respond(Reply(status, R"({"message":"as it is"})", "x-amzn-ErrorType: " + std::string(kind) + "\r\n"));
     CHECK(h.client.starts_with(line));
-    CHECK(Has(BodyOf(h.client),
-              status == 403 && line.find("502") != std::string_view::npos ? "refused the gateway's key" : "as it is"));
+    CHECK(Has(BodyOf(h.client), status == 403 && line.find("502") != std::string_view::npos
+                                    ? "rejected the gateway's credential"
+                                    : "as it is"));
   }
 }
 

@@ -110,7 +110,7 @@ TEST_CASE("a picture that cannot be fetched is refused with the message that nam
   h.Send(Post("/v1/chat/completions", AskAbout("https://a.test/b.png")));
   h.Serve(missing);
   CHECK(h.client.starts_with("HTTP/1.1 400 "));
-  CHECK(Has(h.client, "The file at https://a.test/b.png cannot be used: its server answered 404."));
+  CHECK(Has(h.client, "The file at https://a.test/b.png cannot be used: its server returned 404."));
   CHECK(Has(h.client, R"("param":"messages[1]")"));
   CHECK(h.TakeLog() == "done;");
   CHECK(h.exchange->record().outcome == model::Outcome::kClientError);
@@ -142,7 +142,7 @@ TEST_CASE("files are fetched only where the settings and the provider want it") 
   off.context.options.fetches_files = false;
   off.Send(Post("/v1/chat/completions", AskAbout("https://a.test/b.png")));
   CHECK(off.calls == nullptr);
-  CHECK(Has(off.client, "This provider takes no files by address"));
+  CHECK(Has(off.client, "This provider does not support file URLs"));
   Calling other;
   other.Send(Post("/v1/chat/completions", AskAbout("https://a.test/b.png", "claude")));
   CHECK(other.calls == nullptr);
@@ -150,7 +150,7 @@ TEST_CASE("files are fetched only where the settings and the provider want it") 
   Calling odd;
   odd.Send(Post("/v1/chat/completions", AskAbout("s3://a/b.png")));
   CHECK(odd.calls == nullptr);
-  CHECK(Has(odd.client, "This provider takes no files by address"));
+  CHECK(Has(odd.client, "This provider does not support file URLs"));
 }
 
 TEST_CASE("a model that takes one text at a time embeds several, in order and with the sum of their tokens") {

@@ -238,10 +238,10 @@ TEST_CASE("a provider that dies in mid-stream leaves an error event in the calle
   h.Respond(std::string(kSseHead) + Chunk("data: {\"a\":1}\n\ndata: {\"hal"));
   h.UpstreamFails(UpstreamFailure::kReset);
   CHECK(BodyOf(h.client) == "data: {\"a\":1}\n\ndata: {\"error\":{\"type\":\"api_error\",\"message\":\"Provider "
-                            "'openai' broke off the stream.\",\"param\":null,\"code\":\"provider_error\"}}\n\n");
+                            "'openai' aborted the stream.\",\"param\":null,\"code\":\"provider_error\"}}\n\n");
   CHECK(h.log == "dial openai;hangup;done;");
   CHECK(h.exchange->record().outcome == Outcome::kServerError);
-  CHECK(h.exchange->record().error.view().starts_with("Provider 'openai' broke off its answer"));
+  CHECK(h.exchange->record().error.view().starts_with("Provider 'openai' aborted its response"));
 
   Harness a;
   a.Send(Post("/v1/messages", R"({"model":"claude","stream":true})"));

@@ -62,7 +62,7 @@ TEST_CASE("a refusal after a long silence reaches the client as an error event")
   CHECK(BodyOf(anthropic.client) == std::string(kComment) + "event: error\ndata: {\"type\":\"error\"}\n\n");
   Silent page;
   page.Respond("HTTP/1.1 403 X\r\nContent-Type: text/html\r\nContent-Length: 6\r\n\r\n<html>");
-  CHECK(Has(BodyOf(page.client), R"("message":"Provider 'openai' refused the request.")"));
+  CHECK(Has(BodyOf(page.client), R"("message":"Provider 'openai' rejected the request.")"));
   Silent gone;
   gone.UpstreamFails(UpstreamFailure::kReset);
   CHECK(Has(BodyOf(gone.client), R"("code":"provider_error")"));

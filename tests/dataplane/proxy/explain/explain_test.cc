@@ -32,7 +32,7 @@ TEST_CASE("a request that passes is explained by the provider that it would go t
   CHECK(out.targets[0].provider == "openai");
   CHECK(out.targets[0].place == 1);
   CHECK(out.targets[1].place == 2);
-  CHECK(out.targets[1].reason == "asked if those before it fail");
+  CHECK(out.targets[1].reason == "tried if earlier targets fail");
   CHECK(node.arena.used() == 0);
 }
 
@@ -57,7 +57,7 @@ TEST_CASE("an open circuit and a resting credential are named, and a probe is no
   const Explanation out = node.Ask();
   REQUIRE(out.targets.size() == 2);
   CHECK(out.targets[0].provider == "backup");
-  CHECK(Has(out.targets[0].reason, "1 of its 1 credentials rest after a 429"));
+  CHECK(Has(out.targets[0].reason, "1 of its 1 credentials are in cooldown after a 429"));
   CHECK(Has(out.targets[1].reason, "its circuit is open"));
   node.context.now = node.context.now + openai.resilience.breaker_open;
   CHECK(Has(node.Ask().result, "sent to provider openai"));
@@ -70,10 +70,10 @@ TEST_CASE("a refusal has the client's error, and every model says why it is left
   const Explanation out = node.Ask();
   CHECK(out.status == 403);
   CHECK(out.code == "model_not_allowed");
-  CHECK(Has(out.result, "its denied_models name it"));
+  CHECK(Has(out.result, "the model is in its denied_models"));
   REQUIRE(out.targets.size() == 1);
   CHECK(out.targets[0].place == 0);
-  CHECK(out.targets[0].reason == "the key may not use it: its denied_models name it");
+  CHECK(out.targets[0].reason == "the key may not use it: the model is in its denied_models");
   node.key.denied_models.clear();
   node.catalog->models[0].enabled = false;
   CHECK(node.Ask().targets[0].reason == "the model is disabled");

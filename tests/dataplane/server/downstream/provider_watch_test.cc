@@ -49,8 +49,7 @@ TEST_CASE("a model that keeps failing is told beside its provider", "[server]") 
   told.watch.BreakerChanged(x, "m", true);
   told.watch.BreakerChanged(x, "m", false);
   REQUIRE(told.lines.size() == 3);
-  CHECK(told.lines[0] ==
-        "model_failing: model m of provider x keeps failing: 5 answers in a row were errors or did not come");
+  CHECK(told.lines[0] == "model_failing: model m of provider x keeps failing: 5 requests in a row failed or timed out");
   CHECK(told.lines[2] == "model_working: model m of provider x works again");
 }
 
@@ -85,12 +84,12 @@ TEST_CASE("a credential that is refused is told once, and so is that it works ag
   }
   answered({.slot = 1, .works = true}, 200);
   answered({.slot = 1, .works = true}, 201);
-  CHECK(told.lines ==
-        std::vector<std::string>{
-            "credential_refused: credential main of provider x is refused: the provider answers 401",
-            "credential_limited: credential main of provider x is over its limit and rests: the provider answers 429",
-            "credential_accepted: credential main of provider x is accepted again",
-            "credential_unlimited: credential main of provider x is no longer over its limit"});
+  CHECK(told.lines == std::vector<std::string>{
+                          "credential_refused: credential main of provider x is rejected: the provider returns 401",
+                          "credential_limited: credential main of provider x is rate limited and in cooldown: the "
+                          "provider returns 429",
+                          "credential_accepted: credential main of provider x is accepted again",
+                          "credential_unlimited: credential main of provider x is no longer rate limited"});
 }
 
 TEST_CASE("what failed before a restart is told once when it works again, and not anew while it fails", "[server]") {

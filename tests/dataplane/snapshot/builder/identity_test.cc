@@ -96,7 +96,7 @@ TEST_CASE("a signed token assumes a role") {
       "<AccessKeyId>A</AccessKeyId><SecretAccessKey>s</SecretAccessKey><Expiration>2999-01-01T00:00:00Z</Expiration>";
   CHECK(fetch()->lives_s == 86'400);
   machine.answers["http://127.0.0.1:1"] = "<Error/>";
-  CHECK(fetch().status().message() == "the answer holds no keys");
+  CHECK(fetch().status().message() == "the response has no keys");
 }
 
 TEST_CASE("a profile is read from the credentials file, however an editor saved it") {

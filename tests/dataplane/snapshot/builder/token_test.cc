@@ -41,7 +41,7 @@ TEST_CASE("a service account without what it needs is refused, without its secre
   CHECK(parsed->project == "p-1");
   CHECK(parsed->account.url == "http://127.0.0.1:1/token");
   const auto form = TokenForm(parsed->account, 0);
-  CHECK(form.status().message() == "the service account's private_key is no RSA key in PEM form");
+  CHECK(form.status().message() == "the service account's private_key is not an RSA key in PEM form");
   CHECK_FALSE(ParseAccount(provider::TokenSource::kGoogle, "{", "").ok());
   CHECK_FALSE(ParseAccount(provider::TokenSource::kGoogle, R"({"client_email":"a"})", "").ok());
 }

@@ -72,7 +72,7 @@ TEST_CASE("an address becomes a request to its server") {
     INFO(address);
     Fetching fetching({Named(address)});
     CHECK(fetching.Next().empty());
-    CHECK(fetching.files[0].problem.find("the address is not one of http or https") != std::string::npos);
+    CHECK(fetching.files[0].problem.find("the URL is not http or https") != std::string::npos);
   }
 }
 
@@ -118,13 +118,13 @@ TEST_CASE("a file that cannot be used says why, without the secrets of its addre
     std::string cause;
   };
   const Row kRows[] = {
-      {true, {.status = 404, .type = "text/html"}, "", "its server answered 404"},
-      {true, {.type = "text/html"}, "<p>", "it is no JPEG, PNG, GIF or WebP picture, but of type text/html"},
-      {true, {.type = "image/svg+xml"}, "<svg/>", "picture, but of type image/svg+xml"},
-      {false, {.type = "image/png"}, kPng, "it is no document, but of type image/png"},
-      {false, {.type = ""}, "a", "it is no document, but without a type"},
+      {true, {.status = 404, .type = "text/html"}, "", "its server returned 404"},
+      {true, {.type = "text/html"}, "<p>", "it is not a JPEG, PNG, GIF or WebP image, but of type text/html"},
+      {true, {.type = "image/svg+xml"}, "<svg/>", "image, but of type image/svg+xml"},
+      {false, {.type = "image/png"}, kPng, "it is not a document, but of type image/png"},
+      {false, {.type = ""}, "a", "it is not a document, but without a type"},
       {true, {.type = "image/png"}, "", "it is empty"},
-      {true, {.type = "image/png", .location = "", .packing = "gzip"}, kPng, "it is packed"},
+      {true, {.type = "image/png", .location = "", .packing = "gzip"}, kPng, "unexpected Content-Encoding"},
       {true, {.type = "image/png"}, kPng + std::string(100, 'x'), "larger than this gateway accepts"},
   };
   for (const Row& row : kRows) {
