@@ -72,7 +72,7 @@ def test_a_served_request_is_explained_by_its_id(shared: Node, key: str) -> None
     request_id = answer.headers["x-request-id"]
     until(lambda: shared.ctl("explain", request_id, check=False).returncode == 0, "the request is in the usage log")
     told = json.loads(shared.ctl("explain", request_id).stdout)
-    assert told["result"] == "provider demo was asked: success"
+    assert told["result"] == "provider demo was called: success"
     assert told["auth_key_name"] == "shared"
     assert told["served"]["request_id"] == request_id
     missing = shared.ctl("explain", "no-such-request", check=False)

@@ -113,7 +113,7 @@ def test_the_job_in_the_dashboard_alone(browser: Browser, balanced: Balancer, tr
         browser.click("text=Send")
         browser.see("text=Why it failed" if "fail" in model else "button:text-is('Send')")
     browser.click("text=Why it failed")
-    browser.see("dialog >> text=/It failed: provider bolt was asked/")
+    browser.see("dialog >> text=/It failed: provider bolt was called/")
     browser.see("dialog >> text=The provider returned a server error")
     look(browser, "job-failed")
     browser.press("Escape")

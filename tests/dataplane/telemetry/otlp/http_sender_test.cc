@@ -64,7 +64,7 @@ TEST_CASE("a busy collector says when to come back, and one that refuses is not 
   const telemetry::Reply busy = sender->Send("a", Duration::Seconds(10), kNever);
   CHECK(busy.kind == Kind::kLater);
   CHECK(busy.pause == Duration::Seconds(7));
-  CHECK(busy.why == "it answered 503");
+  CHECK(busy.why == "it returned 503");
   CHECK(sender->Send("a", Duration::Seconds(10), kNever).kind == Kind::kRefused);
 }
 
