@@ -193,7 +193,7 @@ def test_a_typed_switchover_moves_the_lead_and_a_drained_node_gives_it_away(brow
         browser.see(f"{row(target)} .chip:has-text('Leader')")
         assert cluster.id(until(cluster.settled, "all agree", 20)) == target
         confirm(browser, target, "Drain")
-        browser.see(f"text=/{target} drains/")
+        browser.see(f"text=/{target} is drained/")
         browser.click("dialog button.primary")
         browser.press("Escape")
         browser.gone(f"{row(target)} .chip:has-text('Leader')", 30)
