@@ -44,7 +44,7 @@ function Links({ of }: { of: AuthKey }) {
     <span className="card-facts small-text">
       <Link to={`/overview?key=${id}`}>Spend</Link>
       <Link to={`/requests?key=${id}`}>Requests</Link>
-      <Link to={`/limits?key=${id}`}>Budget usage</Link>
+      <Link to={`/limits?key=${id}`}>Budget</Link>
     </span>
   );
 }
