@@ -178,6 +178,7 @@ Rejected Exchange::Coordinator::RouteByPath() {
   }
   const bool by_account = request_.route().handling == routes::Handling::kAccount;
   routing::Route& route = attempts_.Plan(admission_.catalog(), by_account);
+  attempts_.SetClientPath();
   Rejected rejected;
   if (by_account) {
     rejected = admission_.RouteToAccounts(request_.dialect(), request_.HasObjectId(), route, record());

@@ -21,6 +21,8 @@ std::string_view SpanErrorOf(AttemptFailure failure) {
     case AttemptFailure::kNone:
     case AttemptFailure::kRateLimited:
     case AttemptFailure::kServerError:
+    case AttemptFailure::kCredentialRejected:
+    case AttemptFailure::kModelFailed:
     case AttemptFailure::kWrongAccount:
       break;  // the status says it
   }

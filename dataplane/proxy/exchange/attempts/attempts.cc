@@ -19,10 +19,25 @@ Duration ResetOf(const http::Head& head) {
                   of("x-ratelimit-remaining-tokens", "x-ratelimit-reset-tokens"));
 }
 
-AttemptFailure FailureOf(int status) {
-  return status == 429   ? AttemptFailure::kRateLimited
-         : status >= 500 ? AttemptFailure::kServerError
-                         : AttemptFailure::kNone;
+// `routed`: this gateway has chosen the path. On one that the client chose, a status may only mean that the credential
+// lacks a permission.
+AttemptFailure FailureOf(int status, bool routed) {
+  if (status < 400) [[likely]] {
+    return AttemptFailure::kNone;
+  }
+  if (status == 429 || status >= 500) {
+    return status == 429 ? AttemptFailure::kRateLimited : AttemptFailure::kServerError;
+  }
+  if (routed && (status == 401 || status == 402)) {
+    return AttemptFailure::kCredentialRejected;
+  }
+  return routed && (status == 408 || status == 424) ? AttemptFailure::kModelFailed : AttemptFailure::kNone;
+}
+
+// The provider itself has worked.
+bool SparesBreaker(AttemptFailure failure) {
+  return failure == AttemptFailure::kNone || failure == AttemptFailure::kRateLimited ||
+         failure == AttemptFailure::kCredentialRejected || failure == AttemptFailure::kModelFailed;
 }
 
 }  // namespace
@@ -139,7 +154,7 @@ void Attempts::Drop(Outbox& out) {
 bool Attempts::OnResponse(const http::Head& head, bool replayable, bool maybe_other_account) {
   health::Health& health = *context_.health;
   connection_ = Connection::kResponding;
-  last_ = FailureOf(head.status);
+  last_ = FailureOf(head.status, routed_);
   if (credential_ != nullptr) {
     if (head.status >= 400 || health.credentials().troubled()) [[unlikely]] {
       health.credentials().Answered(credential_->slot, head.status, context_.now);
@@ -164,6 +179,9 @@ bool Attempts::ResponseAllowsRetry(const http::Head& head, AttemptFailure failur
   if (failure == AttemptFailure::kRateLimited && credential_ != nullptr) {
     const Duration cooldown = PauseOf(head, context_.unix_us, provider_->resilience.cooldown);
     context_.health->CoolCredential(credential_->slot, context_.now + cooldown);
+  } else if (failure == AttemptFailure::kCredentialRejected && credential_ != nullptr &&
+             (provider_->credentials.size() > 1 || route_.count > 1)) {
+    context_.health->CoolCredential(credential_->slot, context_.now + provider_->resilience.cooldown);
   } else if (head.status == 503 || head.status == 529) {
     pause_ = PauseOf(head, context_.unix_us, Duration());
     if (pause_ > Duration()) {
@@ -171,6 +189,9 @@ bool Attempts::ResponseAllowsRetry(const http::Head& head, AttemptFailure failur
     }
   }
   const std::string_view should = head.Value("x-should-retry");
+  if (failure == AttemptFailure::kCredentialRejected || failure == AttemptFailure::kModelFailed) {
+    return true;  // the header is about the same request again, and the next attempt goes elsewhere
+  }
   return failure == AttemptFailure::kNone ? should == "true" : should != "false";
 }
 
@@ -187,8 +208,8 @@ void Attempts::OnBrokenResponse() {
 
 void Attempts::ReportHealth(AttemptFailure failure) {
   const health::Target target = TargetAt(current_);
-  if (failure == AttemptFailure::kNone || failure == AttemptFailure::kRateLimited) {
-    context_.health->Succeeded(target);  // after 429 only the credential needs a cooldown
+  if (SparesBreaker(failure)) {
+    context_.health->Succeeded(target);
     return;
   }
   const auto bit = static_cast<uint8_t>(1U << current_);
@@ -268,7 +289,8 @@ bool Attempts::Retry(AttemptFailure failure, bool replayable) {
 }
 
 std::optional<Duration> Attempts::RetryDelay() {
-  if (&ProviderAt(current_) != provider_ || last_ == AttemptFailure::kRateLimited) {
+  if (&ProviderAt(current_) != provider_ || last_ == AttemptFailure::kRateLimited ||
+      last_ == AttemptFailure::kCredentialRejected) {
     return std::nullopt;
   }
   const int64_t half = (int64_t{25'000} << std::min<int>(count_, 4)) / 2;

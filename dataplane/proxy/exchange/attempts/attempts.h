@@ -36,6 +36,8 @@ class Attempts {
     return route_;
   }
   const routing::Route& route() const { return route_; }
+  // The client has chosen the provider's path.
+  void SetClientPath() { routed_ = false; }
   // Before the first attempt.
   routing::Route& mutable_route() { return route_; }
   // No target after the current one is tried.
@@ -145,6 +147,7 @@ class Attempts {
   AttemptFailure last_ = AttemptFailure::kNone;
   Connection connection_ = Connection::kNone;
   bool by_account_ = false;
+  bool routed_ = true;
   bool stream_ = false;
   bool reused_ = false;
   bool stale_replaced_ = false;  // happens once, and is no retry

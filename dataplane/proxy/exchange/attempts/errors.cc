@@ -8,15 +8,17 @@ namespace aurora::exchange {
 namespace {
 
 // In the order of AttemptFailure.
-constexpr std::array<std::string_view, 9> kFailureWords = {"",
-                                                           "unreachable",
-                                                           "connection lost",
-                                                           "no connection in time",
-                                                           "no response in time",
-                                                           "rate limited",
-                                                           "server error",
-                                                           "invalid response",
-                                                           "wrong account"};
+constexpr std::array<std::string_view, 11> kFailureWords = {"",
+                                                            "unreachable",
+                                                            "connection lost",
+                                                            "no connection in time",
+                                                            "no response in time",
+                                                            "rate limited",
+                                                            "server error",
+                                                            "invalid response",
+                                                            "credential rejected",
+                                                            "model failed",
+                                                            "wrong account"};
 static_assert(static_cast<size_t>(AttemptFailure::kWrongAccount) + 1 == kFailureWords.size());
 
 // Whether a provider's error says that a later attempt may succeed, or whether there should be one.

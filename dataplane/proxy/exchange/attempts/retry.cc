@@ -30,10 +30,12 @@ constexpr FailureRule RuleOf(AttemptFailure failure) {
     case AttemptFailure::kReset:
       return {.ran = Ran::kIfLate, .counts = true, .next_credential = false, .same_target = true};
     case AttemptFailure::kConnectTimeout:
+    case AttemptFailure::kModelFailed:
       return {.ran = Ran::kNo, .counts = true, .next_credential = false, .same_target = false};
     case AttemptFailure::kFirstByteTimeout:
       return {.ran = Ran::kMaybe, .counts = true, .next_credential = false, .same_target = false};
     case AttemptFailure::kRateLimited:
+    case AttemptFailure::kCredentialRejected:
       return {.ran = Ran::kNo, .counts = true, .next_credential = true, .same_target = false};
     case AttemptFailure::kBadResponse:
       return {.ran = Ran::kMaybe, .counts = true, .next_credential = false, .same_target = true};

@@ -17,7 +17,9 @@ enum class AttemptFailure : uint8_t {
   kRateLimited,
   kServerError,
   kBadResponse,
-  kWrongAccount,  // the request names a stored object that this account does not have
+  kCredentialRejected,  // it is revoked, or its account has no credit
+  kModelFailed,         // the provider works, but its model has timed out or failed on this request
+  kWrongAccount,        // the request names a stored object that this account does not have
 };
 
 struct RetryState {

@@ -140,6 +140,53 @@ TEST_CASE("the turns of a long conversation reach one credential, those of many 
   CHECK(used.size() == 4);
 }
 
+TEST_CASE("a rejected credential gives way to the provider's other one, and is left alone afterwards") {
+  Harness h;
+  model::Credential spare = h.catalog->providers[0].credentials[0];
+  spare.slot = 1;
+  spare.header_lines = "Authorization: Bearer spare\r\n";
+  h.catalog->providers[0].credentials.push_back(spare);
+  const int status = GENERATE(401, 402);
+  int rejected = 0;
+  for (int i = 0; i < 30; ++i) {
+    h.Start();
+    h.Send(Post("/v1/chat/completions", R"({"model":"gpt-4o"})"));
+    h.Ready();
+    if (!Has(h.upstream, "Bearer spare")) {
+      ++rejected;
+      h.Respond(Reply(status, "{}", "x-should-retry: false\r\n"));
+      h.Ready();
+    }
+    h.Respond(Reply(200, "{}"));
+    CHECK(h.exchange->record().status == 200);
+  }
+  CHECK(rejected == 1);
+}
+
+TEST_CASE("an account without credit or a failed model gives way to the next target, and is not asked again") {
+  const int status = GENERATE(401, 402, 408, 424);
+  Harness h;
+  AddAlias(h);
+  h.Send(Post("/v1/chat/completions", kStreamed));
+  h.Ready();
+  h.Respond(Reply(status, "{}"));
+  CHECK(h.log == "dial anthropic;release;dial openai;");
+  h.Ready();
+  h.Respond(Reply(status, "{}"));
+  CHECK(h.exchange->record().status == status);
+  CHECK(h.exchange->record().attempts == 2);
+}
+
+TEST_CASE("a 401 on a path that the client chose says nothing about the credential") {
+  Harness h;
+  h.catalog->providers[0].credentials.push_back(h.catalog->providers[0].credentials[0]);
+  h.catalog->providers[0].credentials[1].slot = 1;
+  h.Send(Get("/p/openai/v1/anything"));
+  h.Ready();
+  h.Respond(Reply(401, "{}"));
+  CHECK(h.log == "dial openai;release;done;");
+}
+
 TEST_CASE("a credential that failed at one provider does not count as tried at the next") {
   Harness h;
   h.catalog->aliases["any"] = {"any", {{"openai/gpt-4o", 1, 0}, {"second/gpt-4o", 1, 1}, {"third/gpt-4o", 1, 2}}};
