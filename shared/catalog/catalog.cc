@@ -24,6 +24,45 @@ bool IsLocal(std::string_view type) {
   return type == "ollama" || type == "vllm";
 }
 
+// Without the version at its end: "gpt-4o-2024-08-06", "claude-sonnet-4-5-20250929".
+std::string Undated(const std::string& name) {
+  for (const std::string_view shape : {"-0000-00-00", "-00000000"}) {
+    const auto fits = [](char wanted, char c) { return wanted == '0' ? c >= '0' && c <= '9' : c == wanted; };
+    if (name.size() > shape.size() && std::equal(shape.rbegin(), shape.rend(), name.rbegin(), fits)) {
+      return name.substr(0, name.size() - shape.size());
+    }
+  }
+  return name;
+}
+
+// The name, then those of the models that it is a form of. Each is more general than the one before.
+std::vector<std::string> NamesOf(std::string_view model) {
+  constexpr std::string_view kRegions[] = {"us.", "us-gov.", "eu.", "apac.", "au.", "ca.", "jp.", "global."};
+  std::vector<std::string> names = {std::string(model)};
+  const auto then = [&names](std::string name) {
+    if (name != names.back()) {
+      names.push_back(std::move(name));
+    }
+  };
+  if (model.starts_with("arn:") || model.starts_with("models/") || model.find("/models/") != std::string_view::npos) {
+    then(std::string(model.substr(model.rfind('/') + 1)));
+  }
+  if (model.starts_with("ft:")) {  // "ft:BASE:ORGANIZATION:SUFFIX:ID"; tuned models have prices of their own
+    then(std::string(model.substr(0, model.find(':', 3))));
+    then(names.back().substr(3));
+  }
+  for (const std::string_view region : kRegions) {
+    then(names.back().substr(names.back().starts_with(region) ? region.size() : 0));
+  }
+  if (const size_t at = names.back().find('@'); at != std::string::npos && at > 0) {  // Vertex AI's versions
+    const std::string base = names.back().substr(0, at);
+    then(base + "-" + names.back().substr(at + 1));
+    then(base);
+  }
+  then(Undated(names.back()));
+  return names;
+}
+
 // The line of each service: {"kind":"Catalog","name":"openai","spec":{...}}
 const std::map<std::string_view, std::string_view>& Lines() {
   static const std::map<std::string_view, std::string_view> kLines = [] {
@@ -91,21 +130,25 @@ std::vector<Place> PlacesOf(std::string_view provider, std::string_view type, st
       places.push_back({std::string(service), std::string(name)});
     }
   };
-  add(provider, model);
-  add(type, model);
   if (IsLocal(type)) {
+    add(provider, model);
+    add(type, model);
     return places;
   }
-  const size_t slash = model.find('/');
-  std::string_view maker = model.substr(0, slash == std::string_view::npos ? 0 : slash);
-  for (const auto& [theirs, ours] : kOtherNames) {
-    maker = maker == theirs ? ours : maker;
-  }
-  if (std::find(std::begin(kMakers), std::end(kMakers), maker) != std::end(kMakers)) {
-    add(maker, model.substr(slash + 1));
-  }
-  for (const std::string_view service : kMakers) {
-    add(service, model);
+  for (const std::string& name : NamesOf(model)) {
+    add(provider, name);
+    add(type, name);
+    const size_t slash = name.find('/');
+    std::string_view maker = std::string_view(name).substr(0, slash == std::string_view::npos ? 0 : slash);
+    for (const auto& [theirs, ours] : kOtherNames) {
+      maker = maker == theirs ? ours : maker;
+    }
+    if (std::find(std::begin(kMakers), std::end(kMakers), maker) != std::end(kMakers)) {
+      add(maker, std::string_view(name).substr(slash + 1));
+    }
+    for (const std::string_view service : kMakers) {
+      add(service, name);
+    }
   }
   return places;
 }

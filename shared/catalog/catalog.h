@@ -26,7 +26,8 @@ struct Place {
 };
 
 // Where a model is looked for: under the provider's name, under its type, and then as a model of its maker, because
-// many services sell the models of others under the same names.
+// many services sell the models of others under the same names. Then the same for its base model, if the name is an
+// ARN or that of a tuned, regional or dated model.
 std::vector<Place> PlacesOf(std::string_view provider, std::string_view type, std::string_view model);
 
 }  // namespace aurora::catalog

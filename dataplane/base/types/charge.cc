@@ -62,7 +62,13 @@ bool IsUnpriced(const Catalog& catalog, const Provider& provider, std::string_vi
 
 const Facts* FactsOf(const Catalog& catalog, std::string_view provider, std::string_view name) {
   const auto found = catalog.model_by_qualified_name.find(std::string(provider).append("/").append(name));
-  return found == catalog.model_by_qualified_name.end() ? nullptr : catalog.models[found->second].facts.get();
+  if (found != catalog.model_by_qualified_name.end()) {
+    return catalog.models[found->second].facts.get();
+  }
+  const auto owner = catalog.provider_by_name.find(provider);
+  return catalog.facts == nullptr || owner == catalog.provider_by_name.end()
+             ? nullptr
+             : catalog.facts->Find(catalog.providers[owner->second], name).get();  // the index keeps it
 }
 
 }  // namespace aurora::model

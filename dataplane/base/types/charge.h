@@ -47,7 +47,7 @@ const CountedLimit* FindBudget(const Snapshot& snapshot, std::string_view key_id
 // Whether a request for this model would count 0 although it may cost money. `model` "": the request names none.
 bool IsUnpriced(const Catalog& catalog, const Provider& provider, std::string_view model, int64_t unix_s);
 
-// The facts of "provider/name"; null: there is no such model, or nothing is known of it.
+// The facts of "provider/name"; null: nothing is known of it.
 const Facts* FactsOf(const Catalog& catalog, std::string_view provider, std::string_view name);
 
 }  // namespace aurora::model

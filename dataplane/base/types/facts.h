@@ -3,7 +3,9 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "dataplane/base/types/price.h"
@@ -17,6 +19,14 @@ struct Facts {
   std::vector<std::string> output_modalities;
   std::vector<std::string> reasoning_levels;  // "low", "medium" and so on; empty: it does not reason, or unknown
   Versions prices;                            // of the provider; empty = unknown
+};
+
+// Finds the facts of a model by its name at a provider.
+class FactsIndex {
+ public:
+  virtual ~FactsIndex() = default;
+  // Null: the catalog does not know it.
+  virtual std::shared_ptr<const Facts> Find(const Provider& provider, std::string_view name) const = 0;
 };
 
 }  // namespace aurora::model

@@ -37,6 +37,8 @@ struct SecretHashHash {
 
 using KeyShard = absl::flat_hash_map<SecretHash, KeySecret, SecretHashHash>;
 
+class FactsIndex;  // dataplane/base/types/facts.h
+
 // The parts that change rarely. If any of them changes, the whole Catalog is replaced.
 struct Catalog {
   // first those from the environment, then the stored ones, each by name; models resolve in this order
@@ -50,6 +52,7 @@ struct Catalog {
   // What only nodes of other regions use: "provider/", the names of its models, aliases. The value says which regions.
   StringMap<std::string> elsewhere;
   Prices prices;  // those that the operator has stored
+  std::shared_ptr<const FactsIndex> facts;  // also of models that no provider lists; null: none are known
   bool has_tiers = false;  // a price in `prices` or in a model's facts depends on the service tier
   std::shared_ptr<const guard::Policy> guards;  // null: there are neither guardrails nor workflows
   uint64_t guards_number = 0;  // another one for each change of `guards`

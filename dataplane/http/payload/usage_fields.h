@@ -41,9 +41,12 @@ enum class UsageField : uint8_t {
   kOutputDetails,  // the same for output
   kModalities,     // an array of {modality, tokenCount}
   kOutputModalities,
-  kIterations,  // an array of usage objects, one for each run of a model
-  kCost,        // US dollars with decimals, or an object with their sum
-  kTicks,       // US dollars, each 10^10 ticks
+  kIterations,    // an array of usage objects, one for each run of a model
+  kCost,          // US dollars with decimals, or an object with their sum
+  kBilled,        // an object like kDetails, whose input is all that is billed
+  kOwnKey,        // true: the vendor bills the caller's own key, beside kCost
+  kUpstreamCost,  // what the vendor bills, in US dollars
+  kTicks,         // US dollars, each 10^10 ticks
   kNone,
 };
 inline constexpr size_t kUsageCounters = static_cast<size_t>(UsageField::kCharged) + 1;
@@ -100,7 +103,7 @@ inline constexpr UsageName kUsageNames[] = {
     {"cacheReadInputTokens", UsageField::kCacheRead},
     {"cacheWriteInputTokens", UsageField::kCacheWrite},
     // Cohere; it shares input_tokens, output_tokens and cached_tokens
-    {"billed_units", UsageField::kDetails},
+    {"billed_units", UsageField::kBilled},
     // Gemini's interactions
     {"total_input_tokens", UsageField::kPrompt},
     {"total_tool_use_tokens", UsageField::kToolInput},
@@ -110,6 +113,9 @@ inline constexpr UsageName kUsageNames[] = {
     // xAI's cost, and the sum in the object `cost` of Perplexity. OpenRouter's `cost` is too short for this table.
     {"cost_in_usd_ticks", UsageField::kTicks},
     {"total_cost", UsageField::kCost},
+    // OpenRouter
+    {"cost_details", UsageField::kDetails},
+    {"upstream_inference_cost", UsageField::kUpstreamCost},
 };
 
 // Finds a name by a hash without collisions. Its multiplier is searched for at compile time.
@@ -123,7 +129,7 @@ class UsageNameIndex {
 
   constexpr UsageField Find(std::string_view name) const {
     if (name.size() < kWord) {
-      return name == "cost" ? UsageField::kCost : UsageField::kNone;
+      return name == "cost" ? UsageField::kCost : name == "is_byok" ? UsageField::kOwnKey : UsageField::kNone;
     }
     const uint8_t row = rows_[Hash(name)];
     return row != kEmpty && Same(kUsageNames[row].name, name) ? kUsageNames[row].field : UsageField::kNone;

@@ -108,7 +108,7 @@ const char* ReadIterations(const char* at, const char* end, UsageReport& report)
 }
 
 // "0.0123" or "5.1e-05". Numbers that are longer or larger than any bill count as missing.
-const char* ReadCost(const char* at, const char* end, double usd, UsageReport& report) {
+const char* ReadCost(const char* at, const char* end, double usd, int64_t& charged, UsageReport& report) {
   constexpr double kUsdMax = 1e6;
   const char* const after = SkipValue(at, end);
   if (after == nullptr) {
@@ -118,7 +118,6 @@ const char* ReadCost(const char* at, const char* end, double usd, UsageReport& r
   if (const auto parsed = std::from_chars(at, after, value);
       parsed.ec == std::errc() && value > 0 && value * usd <= kUsdMax) {
     report.any = true;
-    int64_t& charged = report[UsageField::kCharged];
     charged = std::max<int64_t>(charged, std::llround(value * usd * 1e9));
   }
   return after;
@@ -164,9 +163,18 @@ const char* ReadOther(const char* at, const char* end, UsageField field, int lev
     case UsageField::kOutputModalities:
       return ReadModalities(at, end, UsageField::kAudioOutput, report);
     case UsageField::kCost:
-      return *at == '{' && level == 0 ? ReadObject(at, end, level + 1, report) : ReadCost(at, end, 1, report);
+      return *at == '{' && level == 0 ? ReadObject(at, end, level + 1, report)
+                                      : ReadCost(at, end, 1, report[UsageField::kCharged], report);
     case UsageField::kTicks:
-      return ReadCost(at, end, 1e-10, report);
+      return ReadCost(at, end, 1e-10, report[UsageField::kCharged], report);
+    case UsageField::kUpstreamCost:
+      return ReadCost(at, end, 1, report.upstream_nano_usd, report);
+    case UsageField::kOwnKey:
+      report.own_key = *at == 't';
+      return SkipValue(at, end);
+    case UsageField::kBilled:
+      report.billed = true;
+      return *at == '{' && level < kLevelsMax ? ReadObject(at, end, level + 1, report) : SkipValue(at, end);
     default:
       return SkipValue(at, end);
   }
@@ -218,8 +226,8 @@ size_t ReadUsageReport(std::string_view text, UsageReport& report) {
 
 void TakeUsageReport(const UsageReport& report, bool& apart, model::TokenCounts& tokens) {
   using Field = UsageField;
-  const int64_t cached = std::max(report[Field::kCached], report[Field::kCacheRead]);
-  const int64_t written = std::max(
+  int64_t cached = std::max(report[Field::kCached], report[Field::kCacheRead]);
+  int64_t written = std::max(
       {report[Field::kWritten], report[Field::kCacheWrite], report[Field::kWrittenPart] + report[Field::kWrittenHour]});
   const int64_t total = report[Field::kTotal];
   int64_t input =
@@ -233,8 +241,15 @@ void TakeUsageReport(const UsageReport& report, bool& apart, model::TokenCounts&
   if (cached + written > 0) {
     const bool named_apart = report[Field::kPrompt] == 0 && report[Field::kCached] + report[Field::kWritten] == 0;
     const int64_t missing = total - input - output;
-    apart = named_apart || input < cached + written ||
+    // Cohere's cache also holds tokens that it does not bill. OpenRouter reports tokens that Google has written to its
+    // cache and read from there in the same request as both.
+    const bool overlaps = report.billed || (cached == written && cached <= input && (total == 0 || missing == 0));
+    apart = named_apart || (input < cached + written && !overlaps) ||
             (missing == cached + written && missing != report[Field::kReasoning]);
+    if (!apart) {
+      cached = std::min(cached, input);
+      written = std::min(written, input - cached);
+    }
   }
   if (total > 0) {
     const int64_t all_input = input + (apart ? cached + written : 0);
@@ -250,12 +265,13 @@ void TakeUsageReport(const UsageReport& report, bool& apart, model::TokenCounts&
   take(tokens.cache_creation_input, written);
   take(tokens.reasoning, std::max(report[Field::kReasoning], report[Field::kThoughts]));
   take(tokens.output, output);
-  if ((report[Field::kWrittenHour] | report[Field::kAudioInput] | report[Field::kAudioOutput] |
-       report[Field::kCharged]) != 0) [[unlikely]] {
+  const int64_t charged = report[Field::kCharged] + (report.own_key ? report.upstream_nano_usd : 0);
+  if ((report[Field::kWrittenHour] | report[Field::kAudioInput] | report[Field::kAudioOutput] | charged) != 0)
+      [[unlikely]] {
     take(tokens.cache_creation_1h_input, report[Field::kWrittenHour]);
     take(tokens.audio_input, report[Field::kAudioInput]);
     take(tokens.audio_output, report[Field::kAudioOutput]);
-    take(tokens.charged_nano_usd, report[Field::kCharged]);
+    take(tokens.charged_nano_usd, charged);
   }
   tokens.input = (input > 0 ? input : plain_before) + (apart ? tokens.cached_input + tokens.cache_creation_input : 0);
 }

@@ -17,6 +17,9 @@ namespace aurora::llm {
 
 struct UsageReport {
   std::array<int64_t, kUsageCounters> counts{};
+  int64_t upstream_nano_usd = 0;
+  bool own_key = false;
+  bool billed = false;
   bool any = false;  // a field of the table was there, even if it was 0
 
   int64_t& operator[](UsageField field) { return counts[static_cast<size_t>(field)]; }

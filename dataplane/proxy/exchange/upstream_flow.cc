@@ -257,7 +257,7 @@ void Exchange::Coordinator::BeginRelay(const http::Head& head, Outbox& out) {
                                .credential = attempts_.credential(),
                                .pause = {},
                                .limited = settlement_.reservation().held(),
-                               .priced_by_tier = admission_.catalog().has_tiers};
+                               .priced_by_tier = admission_.catalog().has_tiers || attempts_.model() == nullptr};
   if (filters_.translation() != nullptr) [[unlikely]] {
     source.pause = PauseOf(head, context_.unix_us, Duration());
   }

@@ -231,6 +231,7 @@ std::shared_ptr<const model::Catalog> Builder::BuildCatalog() {
   });
   auto catalog = std::make_shared<model::Catalog>();
   AddProviders(*catalog);
+  catalog->facts = facts_.IndexFor(catalog->providers);
   AddModels(*catalog);
   AddAliases(*catalog);
   for (const auto& [id, bytes] : rows_[schema::kModelOverride]) {
@@ -353,7 +354,7 @@ void Builder::AddProviders(model::Catalog& catalog) {
 // What the operator has registered counts before the catalog.
 void Builder::AddFacts(model::Catalog& catalog, model::Model& m) {
   const std::shared_ptr<const model::Facts> registered = std::move(m.facts);
-  m.facts = facts_.Find(catalog.providers[m.provider_index], m);
+  m.facts = catalog.facts->Find(catalog.providers[m.provider_index], m.upstream_id);
   if (registered != nullptr) {
     auto both = std::make_shared<model::Facts>(m.facts == nullptr ? model::Facts{} : *m.facts);
     both->context_window = registered->context_window > 0 ? registered->context_window : both->context_window;

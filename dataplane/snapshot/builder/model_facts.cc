@@ -27,6 +27,28 @@ std::shared_ptr<const model::Facts> FactsOf(const v1::CatalogModel& from) {
   return facts;
 }
 
+class ServiceIndex final : public model::FactsIndex {
+ public:
+  explicit ServiceIndex(StringMap<std::shared_ptr<const ModelFacts::Service>> services)
+      : services_(std::move(services)) {}
+
+  std::shared_ptr<const model::Facts> Find(const model::Provider& provider, std::string_view name) const override {
+    for (const catalog::Place& place : catalog::PlacesOf(provider.name, provider::InfoOf(provider.type).name, name)) {
+      const auto service = services_.find(place.service);
+      if (service == services_.end()) {
+        continue;
+      }
+      if (const auto found = service->second->find(place.model); found != service->second->end()) {
+        return found->second;
+      }
+    }
+    return nullptr;
+  }
+
+ private:
+  const StringMap<std::shared_ptr<const ModelFacts::Service>> services_;
+};
+
 }  // namespace
 
 void ModelFacts::Apply(std::string_view service, std::optional<std::string_view> spec) {
@@ -43,10 +65,10 @@ void ModelFacts::Clear() {
   loaded_.clear();
 }
 
-const ModelFacts::Service& ModelFacts::Load(const std::string& service) {
-  const auto [place, is_new] = loaded_.try_emplace(service);
-  if (!is_new) {
-    return place->second;
+std::shared_ptr<const ModelFacts::Service> ModelFacts::Load(const std::string& service) {
+  std::shared_ptr<const Service>& place = loaded_[service];
+  if (place != nullptr) {
+    return place;
   }
   v1::CatalogSpec spec;
   if (const auto stored = stored_.find(service); stored != stored_.end()) {
@@ -54,21 +76,21 @@ const ModelFacts::Service& ModelFacts::Load(const std::string& service) {
   } else if (auto built_in = catalog::BuiltIn(service); built_in.ok()) {
     spec = *std::move(built_in);
   }
+  auto models = std::make_shared<Service>();
   for (const v1::CatalogModel& model : spec.models()) {
-    place->second.emplace(model.id(), FactsOf(model));
+    models->emplace(model.id(), FactsOf(model));
   }
-  return place->second;
+  return place = std::move(models);
 }
 
-std::shared_ptr<const model::Facts> ModelFacts::Find(const model::Provider& provider, const model::Model& model) {
-  const std::string_view type = provider::InfoOf(provider.type).name;
-  for (const catalog::Place& place : catalog::PlacesOf(provider.name, type, model.upstream_id)) {
-    const Service& service = Load(place.service);
-    if (const auto found = service.find(place.model); found != service.end()) {
-      return found->second;
+std::shared_ptr<const model::FactsIndex> ModelFacts::IndexFor(std::span<const model::Provider> providers) {
+  StringMap<std::shared_ptr<const Service>> services;
+  for (const model::Provider& provider : providers) {
+    for (const catalog::Place& place : catalog::PlacesOf(provider.name, provider::InfoOf(provider.type).name, "")) {
+      services.emplace(place.service, Load(place.service));
     }
   }
-  return nullptr;
+  return std::make_shared<const ServiceIndex>(std::move(services));
 }
 
 }  // namespace aurora::snapshot

@@ -1,10 +1,12 @@
 // ModelFacts: finds what the model catalog knows of each model. Source: the catalog in the binary
-// (shared/catalog/catalog.h) and the stored Catalogs, which replace its lists. Thread: the reader thread.
-// Memory: the lists of the services that were asked for. Errors: a list that cannot be read counts as empty.
+// (shared/catalog/catalog.h) and the stored Catalogs, which replace its lists. Thread: the reader thread; an index is
+// immutable. Memory: the lists in which the providers' models can be. Errors: a list that cannot be read counts as
+// empty.
 #pragma once
 
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -16,20 +18,20 @@ namespace aurora::snapshot {
 
 class ModelFacts {
  public:
+  using Service = StringMap<std::shared_ptr<const model::Facts>>;  // by the service's name of the model
+
   // `spec`: an aurora.v1.CatalogSpec; absent = nothing is stored.
   void Apply(std::string_view service, std::optional<std::string_view> spec);
   void Clear();
 
-  // Null: the catalog does not know the model.
-  std::shared_ptr<const model::Facts> Find(const model::Provider& provider, const model::Model& model);
+  // Knows every model of these providers that the catalog has, whether they list it or not.
+  std::shared_ptr<const model::FactsIndex> IndexFor(std::span<const model::Provider> providers);
 
  private:
-  using Service = StringMap<std::shared_ptr<const model::Facts>>;  // by the service's name of the model
-
-  const Service& Load(const std::string& service);
+  std::shared_ptr<const Service> Load(const std::string& service);
 
   StringMap<std::string> stored_;
-  StringMap<Service> loaded_;
+  StringMap<std::shared_ptr<const Service>> loaded_;
 };
 
 }  // namespace aurora::snapshot

@@ -241,6 +241,14 @@ TEST_CASE("tokens with prices of their own are told apart") {
   CHECK(google.input == 30);
 }
 
+TEST_CASE("cached tokens that overlap the input are not added to it") {
+  CHECK(Reading().Whole(Usage(R"("billed_units":{"input_tokens":2406,"output_tokens":9},"cached_tokens":2928)")) ==
+        Counts{2406, 9, 2406});
+  CHECK(Reading().Whole(Usage(R"("prompt_tokens":2168,"completion_tokens":9,"total_tokens":2177,)"
+                              R"("prompt_tokens_details":{"cached_tokens":2161,"cache_write_tokens":2161})")) ==
+        Counts{2168, 9, 2161, 7});
+}
+
 TEST_CASE("a provider's own figure of the cost is read, in dollars or in ticks") {
   const auto charged = [](std::string_view members) {
     Reading reading;
@@ -251,6 +259,7 @@ TEST_CASE("a provider's own figure of the cost is read, in dollars or in ticks")
   };
   CHECK(charged(R"("cost":0.00014,"cost_details":{"upstream_inference_cost":19})") == 140'000);
   CHECK(charged(R"("cost":5.1e-05,"is_byok":false)") == 51'000);
+  CHECK(charged(R"("cost":0.03,"is_byok":true,"cost_details":{"upstream_inference_cost":0.6})") == 630'000'000);
   CHECK(charged(R"("cost":2)") == 2'000'000'000);
   CHECK(charged(R"("cost_in_usd_ticks":37756000)") == 3'775'600);
   CHECK(charged(R"("cost":{"input_tokens_cost":0.001,"request_cost":0.005,"total_cost":0.006})") == 6'000'000);

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "dataplane/base/types/charge.h"
 #include "shared/schema/kinds.h"
 #include "tests/dataplane/snapshot/builder/policy.h"
 #include "tests/support/test.h"
@@ -182,6 +183,30 @@ TEST_CASE("each time-out of a stored provider arrives in its own place") {
   CHECK(timeouts.first_byte == Duration::Millis(2));
   CHECK(timeouts.idle == Duration::Millis(3));
   CHECK(timeouts.total == Duration::Millis(4));
+}
+
+TEST_CASE("a model that its provider does not list has the price of its base model") {
+  Builder builder({}, crypto::Secret());
+  for (const auto& [name, type] : {std::pair("openai", v1::PROVIDER_TYPE_OPENAI),
+                                   std::pair("bedrock", v1::PROVIDER_TYPE_BEDROCK),
+                                   std::pair("vertex", v1::PROVIDER_TYPE_VERTEX),
+                                   std::pair("vllm", v1::PROVIDER_TYPE_VLLM)}) {
+    builder.Apply(kProvider, name, ProviderOf(name, type, "https://provider.test").SerializeAsString());
+  }
+  const auto catalog = builder.Build(1, "1")->catalog;
+  const auto micro_usd = [&catalog](std::string_view provider, std::string_view name) {
+    const model::TokenCounts tokens{.input = 100'000, .output = 10'000};
+    const model::Facts* const facts = model::FactsOf(*catalog, provider, name);
+    return model::ChargeOf(*catalog, facts, {provider, name, 1'800'000'000, false, &tokens}).nano_usd / 1000;
+  };
+  CHECK(micro_usd("bedrock", "us.anthropic.claude-sonnet-4-6") == 495'000);
+  CHECK(micro_usd("bedrock", "arn:aws:bedrock:us-east-1:1:inference-profile/us.anthropic.claude-sonnet-4-6") ==
+        495'000);
+  CHECK(micro_usd("vertex", "claude-sonnet-4-5@20250929") == 450'000);
+  CHECK(micro_usd("openai", "ft:gpt-4o-2024-08-06:acme::a1") == 525'000);
+  CHECK(micro_usd("openai", "gpt-4o-2099-01-01") == micro_usd("openai", "gpt-4o"));
+  CHECK(micro_usd("openai", "of-my-own") == 0);
+  CHECK(micro_usd("vllm", "gpt-4o") == 0);
 }
 
 TEST_CASE("a model has the facts and prices of the catalog, and those that are stored come first") {
