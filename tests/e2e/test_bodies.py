@@ -133,7 +133,7 @@ def test_one_key_s_worst_inputs_neither_end_the_process_nor_fail_another_key(tmp
     listener = socket.create_server(("127.0.0.1", 0), backlog=1024)
     toml = "".join(
         f'[providers.{name}]\ntype = "{kind}"\nbase_url = "http://127.0.0.1:{listener.getsockname()[1]}"\n'
-        'api_key = "k"\nmodels = ["m"]\n'
+        'api_key = "k"\nmodels = ["m"]\ndeny_unowned_objects = true\n'  # so that bodies are searched for ids too
         for name, kind in (("sink", "openai"), ("other", "anthropic"))
     )
     node = Node(
@@ -147,7 +147,7 @@ def test_one_key_s_worst_inputs_neither_end_the_process_nor_fail_another_key(tmp
             resource.prlimit(pid, resource.RLIMIT_DATA, (GIB, GIB))
         (tmp_path / "policy.yaml").write_text(POLICY)
         node.ctl("apply", "-f", str(tmp_path / "policy.yaml"))
-        noisy, quiet = node.create_key("noisy")[1], node.create_key("quiet")[1]
+        noisy, quiet = node.create_key("noisy", "--user-path", "/noisy")[1], node.create_key("quiet")[1]
         command = [
             sys.executable,
             str(Path(__file__).with_name("worst_inputs.py")),

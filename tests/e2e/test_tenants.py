@@ -1,5 +1,6 @@
 """Two teams with the official SDKs on three nodes: neither reaches the other's stored objects."""
 
+import gzip
 import json
 from concurrent.futures import ThreadPoolExecutor
 from types import SimpleNamespace
@@ -176,6 +177,14 @@ def test_other_spellings_of_a_path_or_an_id_do_not_help(rig):
     assert call(rig.nodes[1], key, "POST", "/v1/chat/completions", escaped.encode()).status == 404
     wide = json.dumps({"file_ids": [file]}).encode("utf-16")
     assert call(rig.nodes[1], key, "POST", "/p/oa/v1/vector_stores", wide).status == 400
+
+
+def test_a_large_or_compressed_body_is_checked_too(rig):
+    made = rig.made["/a/app"]
+    body = json.dumps({"model": "oa/m", "user": "x" * 2_000_000, "previous_response_id": made.response}).encode()
+    for sent, headers in ((body, {}), (gzip.compress(body), {"content-encoding": "gzip"})):
+        for team, status in (("/a", 200), ("/ab", 404)):
+            assert call(rig.nodes[1], rig.keys[team], "POST", "/v1/responses", sent, **headers).status == status
 
 
 def test_the_output_of_a_batch_is_hidden_before_its_owner_has_seen_it(rig):

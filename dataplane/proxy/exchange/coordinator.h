@@ -85,6 +85,7 @@ class Exchange::Coordinator {
 
   // dataplane/proxy/exchange/request_flow.cc
   void RouteAndFilter(Outbox& out);
+  void BeginFilters(Outbox& out);
   bool AnswerPreflight(const http::Head& head, Outbox& out);
   void AnswerModels(std::string_view path, Outbox& out);
   Rejected AdmitEarly(const http::Head& head, const heads::Match& match);
@@ -93,7 +94,10 @@ class Exchange::Coordinator {
   Rejected RouteByPath();
 
   // dataplane/proxy/exchange/object_flow.cc
-  Rejected AdmitObjects();
+  bool CheckObjects(Outbox& out);
+  void OnObjectsChecked(steps::Job& job, Outbox& out);
+  void OnUnsealedScanned(steps::Job& job, Outbox& out);
+  void OnUnsealed(Outbox& out);
   void AddObjectFilters();
 
   // dataplane/proxy/exchange/policy_flow.cc

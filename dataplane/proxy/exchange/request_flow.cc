@@ -130,9 +130,13 @@ void Exchange::Coordinator::RouteAndFilter(Outbox& out) {
   context_.health->RequestStarted(context_.now);
   if (const Rejected rejected = Route()) {
     Reject(*rejected, out);
-  } else if (const Rejected hidden = AdmitObjects()) {
-    Reject(*hidden, out);
-  } else if (context_.steps != nullptr) {
+  } else if (!CheckObjects(out)) {
+    BeginFilters(out);
+  }
+}
+
+void Exchange::Coordinator::BeginFilters(Outbox& out) {
+  if (context_.steps != nullptr) {
     BeginWorkflow(out);
   } else if (objects_ != nullptr) [[unlikely]] {
     RunWorkflow(out);
