@@ -6,6 +6,8 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
+#include <vector>
 
 #include "dataplane/base/types/snapshot.h"
 #include "dataplane/filter/step.h"
@@ -69,6 +71,11 @@ class StepSource {
     bool budget = true;        // Features::budget
   };
   virtual Workflow WorkflowOf(const Request& /*request*/, const model::Snapshot& /*snapshot*/) const { return {}; }
+  // The other models of the target's provider whose workflow has guardrails that differ from this request's.
+  virtual std::vector<std::string_view> ModelsWithOtherGuardrails(const Request& /*request*/,
+                                                                  const model::Snapshot& /*snapshot*/) const {
+    return {};
+  }
   // Whether some workflow that can apply to this user path switches budgets off.
   virtual bool MayDisableBudgets(std::string_view /*user_path*/, const model::Snapshot& /*snapshot*/) const {
     return false;

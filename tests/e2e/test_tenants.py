@@ -199,6 +199,23 @@ def test_an_object_from_before_the_upgrade_stays_reachable(rig):
     assert rig.old in {file.id for file in client.files.list()}
 
 
+def test_a_batch_cannot_escape_the_guardrails_of_its_model(rig):
+    node = rig.nodes[0]
+    guardrail = {"type": "regex_block", "user_path": "/unused", "config": {"patterns": ["forbidden"]}}
+    admin(node, "PUT", "guardrails/words", guardrail)
+    for provider in ("oa", "an", "ge"):
+        scope = {"provider": provider, "model": "m", "user_path": "/guarded"}
+        admin(node, "POST", "workflows", {**scope, "guardrails": [{"ref": "words"}]})
+    key = new_key(node, "/guarded")
+    with pytest.raises(openai.PermissionDeniedError, match="workflow_not_enforceable"):
+        start_batch(sdk(node, key))
+    with pytest.raises(anthropic.PermissionDeniedError, match="guardrails of its own"):
+        start_message_batch(claude(node, key))
+    cached = {"model": "models/m", "contents": [{"parts": [{"text": "forbidden"}]}]}
+    assert call(node, key, "POST", "/p/ge/v1beta/cachedContents", cached).status == 400
+    assert sdk(node, key).chat.completions.create(model="oa/m", messages=HELLO).choices
+
+
 def test_chat_responses_cause_no_rows(rig):
     before = admin(rig.nodes[0], "GET", "node/status")["committed_seq"]
     client = sdk(rig.nodes[0], rig.keys["/a"])

@@ -91,10 +91,14 @@ void Unescaper::Read(std::string_view part) {
     if (Copies()) {
       const auto size = static_cast<size_t>(FindJsonSpecial(part.data(), part.data() + part.size()) - part.data());
       Emit(part.substr(0, size), 1);
+      const size_t last = part.substr(0, size).find_last_not_of(' ');
+      last_ = last == std::string_view::npos ? last_ : part[last];
       part.remove_prefix(size);
     }
     if (!part.empty()) {
       Feed(0, part.front(), 1);
+      last_ = part.front() == ' ' ? last_ : part.front();
+      unpaired_ = unpaired_ && part.front() != '\n';
       part.remove_prefix(1);
     }
   }
@@ -128,6 +132,10 @@ void Unescaper::Feed(size_t level, char c, uint32_t width) {
     Flush(level);
     depth_ = level;
     Emit({&c, 1}, width);
+    if (level == 0 && c == '"' && own.kind == Kind::kProse && (unpaired_ || last_ == '{' || last_ == '[')) {
+      unpaired_ = true;  // this quote is more likely to open a string than to close one
+      levels_[++depth_] = {.kind = Kind::kProse};
+    }
   } else {
     Feed(level + 1, c, width);
   }

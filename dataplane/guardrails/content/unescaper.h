@@ -79,6 +79,8 @@ class Unescaper {
 
   std::array<Level, kDepthMax + 1> levels_;
   size_t depth_ = 0;                // strings that are open
+  char last_ = ' ';                 // the last raw byte that is no space
+  bool unpaired_ = false;           // a line of prose has a quote without a partner, so any part may be a string
   std::string* decoded_ = nullptr;  // during Push
   std::string raw_;
   size_t taken_ = 0;  // of raw_

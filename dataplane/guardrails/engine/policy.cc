@@ -108,6 +108,25 @@ bool Policy::MayDisableBudgets(std::string_view user_path) const {
   return disables;
 }
 
+std::vector<std::string_view> Policy::ModelsWithOtherGuardrails(std::string_view user_path, std::string_view provider,
+                                                                std::string_view model) const {
+  std::vector<std::string_view> names;
+  Upwards(user_path, [&](std::string_view path) {
+    const auto providers = workflows_.find(path);
+    if (providers == workflows_.end() || !providers->second.by_name.contains(provider)) {
+      return false;
+    }
+    const Plan* const applied = Find(user_path, provider, model).plan;
+    for (const auto& [name, rule] : providers->second.by_name.find(provider)->second.by_name) {
+      if (const Plan* const plan = Find(user_path, provider, name).plan; plan != nullptr && plan != applied) {
+        names.push_back(name);
+      }
+    }
+    return false;
+  });
+  return names;
+}
+
 Choice Policy::Find(std::string_view user_path, std::string_view provider, std::string_view model) const {
   const Rule* rule = nullptr;
   Upwards(user_path, [&](std::string_view path) {

@@ -27,6 +27,9 @@ class Policy {
 
   // `provider` and `model`: those of the target that is tried.
   Choice Find(std::string_view user_path, std::string_view provider, std::string_view model) const;
+  // The provider's models whose workflow has guardrails, and other ones than `model` has.
+  std::vector<std::string_view> ModelsWithOtherGuardrails(std::string_view user_path, std::string_view provider,
+                                                          std::string_view model) const;
   // Whether a workflow of this path or of one above it switches budgets off, for any target.
   bool MayDisableBudgets(std::string_view user_path) const;
 

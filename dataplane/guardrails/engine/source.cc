@@ -13,6 +13,14 @@ steps::StepSource::Workflow Source::WorkflowOf(const steps::Request& request, co
   return {choice.workflow, choice.workflow == nullptr || choice.workflow->budget};
 }
 
+std::vector<std::string_view> Source::ModelsWithOtherGuardrails(const steps::Request& request,
+                                                                const model::Snapshot& snapshot) const {
+  const Policy* policy = snapshot.catalog->guards.get();
+  return policy == nullptr
+             ? std::vector<std::string_view>()
+             : policy->ModelsWithOtherGuardrails(request.key->user_path, request.provider, request.model_there);
+}
+
 bool Source::MayDisableBudgets(std::string_view user_path, const model::Snapshot& snapshot) const {
   return snapshot.catalog->guards != nullptr && snapshot.catalog->guards->MayDisableBudgets(user_path);
 }

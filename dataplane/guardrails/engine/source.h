@@ -15,6 +15,8 @@ class Source final : public steps::StepSource {
   explicit Source(model::TextKeeper keeper = {}) : keeper_(std::move(keeper)) {}
   void StepsFor(const steps::Request& request, const model::Snapshot& snapshot, steps::StepList& steps) override;
   StepSource::Workflow WorkflowOf(const steps::Request& request, const model::Snapshot& snapshot) const override;
+  std::vector<std::string_view> ModelsWithOtherGuardrails(const steps::Request& request,
+                                                          const model::Snapshot& snapshot) const override;
   bool MayDisableBudgets(std::string_view user_path, const model::Snapshot& snapshot) const override;
 
  private:

@@ -12,8 +12,9 @@ void ResultsFilter::AddLine(std::string_view line, Bill& bill) const {
   if (++bill.results <= bill.object->job->billed_results || !tree.Parse(line)) {
     return;
   }
-  const dialect::Json openai = tree.root()["response"]["body"];
-  AddUsage(scope_, *bill.object, openai ? openai : tree.root()["result"]["message"], 1, bill.usage);
+  const dialect::Json response = tree.root()["response"];  // Google's; OpenAI's has a body
+  const dialect::Json holder = response["body"] ? response["body"] : response;
+  AddUsage(scope_, *bill.object, holder ? holder : tree.root()["result"]["message"], 1, bill.usage);
 }
 
 void ResultsFilter::OnBytes(std::string_view bytes) {

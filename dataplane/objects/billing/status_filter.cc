@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "dataplane/http/payload/token_estimate.h"
 #include "dataplane/objects/billing/usage.h"
 #include "dataplane/objects/registry/object_json.h"
 
@@ -11,25 +12,32 @@ namespace aurora::objects {
 void StatusFilter::ChargeIfFinished(dialect::Json status) const {
   const std::string_view state = status["status"].text();
   const ObjectPtr object = scope_.registry().Find(scope_.provider().name, IdOf(status));
-  const bool finished =
-      state == "completed" || state == "incomplete" || state == "failed" || state == "cancelled" || state == "expired";
+  const bool finished = status["done"].is_true() || state == "completed" || state == "incomplete" ||
+                        state == "failed" || state == "cancelled" || state == "expired";
   // Once some results are charged, the sum in the status would count them again.
   if (!finished || object == nullptr || object->job == nullptr || object->job->billed ||
-      object->job->billed_results > 0) {
+      (object->job->batch && object->job->billed_results > 0)) {
     return;
   }
   Bill bill{.object = object, .last = true};
-  if (AddUsage(scope_, *object, status, status["request_counts"]["completed"].Int().value_or(1), bill.usage)) {
+  AddUsage(scope_, *object, status, status["request_counts"]["completed"].Int().value_or(1), bill.usage);
+  const dialect::Json inlined = status["response"]["inlinedResponses"];  // of a batch at Google
+  for (const dialect::Json result : inlined.is_array() ? inlined : inlined["inlinedResponses"]) {
+    AddUsage(scope_, *object, result["response"], 1, bill.usage);
+  }
+  if (!bill.usage.empty()) {
     scope_.ledger.Charge(std::move(bill));
   }
 }
 
 steps::Verdict StatusFilter::OnEvent(const steps::Event& event, steps::Work& /*work*/) {
+  quarters_ += llm::EventQuarters(event.raw);
   if (event.data.find("\"response\"") != std::string_view::npos && tree_.Parse(event.data)) {
     const dialect::Json response = tree_.root()["response"];
     if (!starts_) {
       ChargeIfFinished(response);
-    } else if (response.is_object()) {
+    }
+    if (response.is_object()) {
       running_ = IsRunning(response) ? IdOf(response) : "";
     }
   }
@@ -46,8 +54,28 @@ steps::Verdict StatusFilter::OnAnswer(int status, std::string_view body, steps::
   return steps::Verdict::kPass;
 }
 
+// The stream of a background response was read, but not up to its usage.
+void StatusFilter::ChargeWhatWasRead() const {
+  const ObjectPtr object = scope_.registry().Find(scope_.provider().name, running_);
+  const uint64_t tokens = quarters_ / llm::kQuartersPerToken;
+  if (object == nullptr || object->job == nullptr || object->job->batch || object->job->billed ||
+      static_cast<int64_t>(tokens) <= PaidOutput(*object->job)) {
+    return;
+  }
+  const std::string estimate = R"({"usage":{"output_tokens":)" + std::to_string(tokens) + "}}";
+  dialect::JsonTree tree;
+  Bill bill{.object = object, .results = tokens};
+  if (tree.Parse(estimate) && AddUsage(scope_, *object, tree.root(), 1, bill.usage)) {
+    scope_.ledger.Charge(std::move(bill));
+  }
+}
+
 void StatusFilter::Settle(model::UsageRecord& record) const {
   if (running_.empty()) {
+    return;
+  }
+  if (!starts_) {
+    ChargeWhatWasRead();
     return;
   }
   Job job = scope_.NewJob(false);

@@ -4,6 +4,7 @@
 
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "dataplane/filter/step.h"
 #include "dataplane/objects/registry/ledger.h"
@@ -15,7 +16,9 @@ class StatusFilter final : public steps::Step {
  public:
   // `starts`: the request starts a background response. As a stream it is charged like any other, and becomes a job
   // only if it ends early, because the provider continues it.
-  StatusFilter(const Scope& scope, bool starts) : scope_(scope), starts_(starts) {}
+  // `id`: the object in the path, or "".
+  StatusFilter(const Scope& scope, bool starts, std::string id)
+      : scope_(scope), starts_(starts), running_(std::move(id)) {}
 
   uint8_t sees() const override { return kEvents | kAnswer; }
   steps::Verdict OnEvent(const steps::Event& event, steps::Work& work) override;
@@ -25,10 +28,12 @@ class StatusFilter final : public steps::Step {
 
  private:
   void ChargeIfFinished(dialect::Json status) const;
+  void ChargeWhatWasRead() const;
 
   const Scope scope_;
   const bool starts_;
-  std::string running_;  // the id of the streamed response, until it has finished
+  std::string running_;    // the id of the streamed response, until it has finished
+  uint64_t quarters_ = 0;  // of the tokens in its events
   dialect::JsonTree tree_;
 };
 

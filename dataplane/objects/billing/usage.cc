@@ -11,9 +11,13 @@ namespace {
 
 constexpr size_t kModelsMax = 64;  // of one batch; the usage of further ones is added to the last
 
+dialect::Json UsageIn(dialect::Json holder) {
+  return holder["usage"] ? holder["usage"] : holder["usageMetadata"];
+}
+
 model::TokenCounts TokensOf(dialect::Json holder) {
   constexpr size_t kPadding = 64;  // the meter reads past the end
-  std::string document = "{\"usage\":" + std::string(holder["usage"].raw());
+  std::string document = "{\"usage\":" + std::string(UsageIn(holder).raw());
   if (const dialect::Json tier = holder["service_tier"]) {
     document.append(",\"service_tier\":").append(tier.raw());
   }
@@ -71,13 +75,14 @@ bool AddUsage(const Scope& scope, const Object& object, dialect::Json holder, in
               std::vector<Usage>& all) {
   constexpr int64_t kRequestsMax = 1'000'000;
   const Job& job = *object.job;
-  const std::string_view name = job.model.empty() ? holder["model"].text() : job.model;
-  model::TokenCounts tokens = holder["usage"].is_object() ? TokensOf(holder) : model::TokenCounts();
+  const std::string_view name =
+      job.model.empty() ? holder[holder["model"] ? "model" : "modelVersion"].text() : job.model;
+  model::TokenCounts tokens = UsageIn(holder).is_object() ? TokensOf(holder) : model::TokenCounts();
   if (name.empty() || tokens.input + tokens.output == 0) {
     return false;
   }
   tokens.input = std::max<int64_t>(tokens.input - job.paid_input_tokens, 0);
-  tokens.output = std::max<int64_t>(tokens.output - job.paid_output_tokens, 0);
+  tokens.output = std::max<int64_t>(tokens.output - PaidOutput(job), 0);
   tokens.cached_input = std::min(tokens.cached_input, tokens.input);
   tokens.reasoning = std::min(tokens.reasoning, tokens.output);
   tokens.tier = job.batch ? model::ServiceTier::kBatch : tokens.tier;

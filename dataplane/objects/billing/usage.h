@@ -1,6 +1,7 @@
 // The usage and the cost of a job, from what its provider reports. Thread: pure.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string_view>
 #include <vector>
@@ -9,6 +10,11 @@
 #include "dataplane/translate/ir/json.h"
 
 namespace aurora::objects {
+
+// For a background response, Job::billed_results counts the output tokens that aborted reads have been charged.
+inline int64_t PaidOutput(const Job& job) {
+  return job.batch ? 0 : std::max(job.paid_output_tokens, static_cast<int64_t>(job.billed_results));
+}
 
 // Adds what `holder` reports in its member "usage" to the entry of its model. `requests`: how many it is the sum of.
 // False: it reports no tokens, or no model is known.

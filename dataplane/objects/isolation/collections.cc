@@ -47,6 +47,8 @@ constexpr std::array kCollections = {
     Rows("vaults"),
     Rows("user_profiles"),
     // Only through /p/.
+    Collection{"interactions", Ownership::kSealedId, false},
+    Rows("operations"),
     Rows("cachedContents"),
     Rows("fileSearchStores"),
     Rows("corpora"),
@@ -100,6 +102,9 @@ std::vector<std::string> SegmentsOf(std::string_view path) {
 const Collection* CollectionAt(const std::vector<std::string>& segments, size_t at) {
   if (segments[at] == "batchGenerateContent" || segments[at] == "asyncBatchEmbedContent") {
     return CollectionNamed("batches");
+  }
+  if (segments[at] == "predictLongRunning") {
+    return CollectionNamed("operations");
   }
   const Collection* const collection = CollectionNamed(segments[at]);
   const bool in_chat = at > 0 && http::EqualsIgnoreCase(segments[at - 1], "chat");

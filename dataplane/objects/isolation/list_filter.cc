@@ -69,18 +69,25 @@ constexpr llm::ApiError kUnreadable{502, "provider_error", "A page of the provid
 
 }  // namespace
 
-bool IsVisible(const Registry& registry, const model::Provider& provider, std::string_view user_path, Json entry) {
-  if (const ObjectPtr known = registry.Find(provider.name, IdOf(entry)); known != nullptr) {
-    return Covers(user_path, known->owner);
+bool ListFilter::IsVisible(Json entry) const {
+  constexpr int64_t kClockErrorS = 600;
+  const Registry& registry = scope_.registry();
+  if (const ObjectPtr known = registry.Find(scope_.provider().name, IdOf(entry)); known != nullptr) {
+    return Covers(scope_.key.user_path, known->owner);
   }
-  // A newer one may be another team's whose row is on its way, or whose client left before it was recorded.
-  return !provider.deny_unowned_objects &&
-         (registry.keys().empty() ||
-          (CreatedAt(entry) <= registry.keys().front().created_unix_s && !IsOutputOfJob(entry)));
+  if (scope_.provider().deny_unowned_objects || registry.keys().empty()) {
+    return !scope_.provider().deny_unowned_objects;
+  }
+  // A newer one may be another team's whose row is on its way, or whose client left before it was recorded. Objects
+  // with sealed ids never get a row, so for them the provider's clock is not trusted either.
+  const int64_t since = registry.keys().front().created_unix_s - (ownership_ == Ownership::kRow ? 0 : kClockErrorS);
+  return CreatedAt(entry) <= since && !IsOutputOfJob(entry);
 }
 
 Verdict ListFilter::OnAnswer(int status, std::string_view body, steps::Work& work) {
-  return status >= 300 || body.empty() || scope_.provider().share_objects ? Verdict::kPass : OnPage(body, work);
+  const size_t start = body.find_first_not_of(" \t\r\n");
+  const bool json = start != std::string_view::npos && (body[start] == '{' || body[start] == '[');
+  return status >= 300 || !json || scope_.provider().share_objects ? Verdict::kPass : OnPage(body, work);
 }
 
 Verdict ListFilter::OnReply(int status, std::string_view body, steps::Work& work) {
@@ -103,7 +110,7 @@ Verdict ListFilter::OnPage(std::string_view body, steps::Work& work) {
   for (const Json entry : entries) {
     ++count;
     last_id = IdOf(entry);
-    if (IsVisible(scope_.registry(), scope_.provider(), scope_.key.user_path, entry)) {
+    if (IsVisible(entry)) {
       visible_.emplace_back(last_id, entry.raw());
     }
   }

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "dataplane/filter/step.h"
+#include "dataplane/objects/isolation/collections.h"
 #include "dataplane/objects/registry/ledger.h"
 #include "dataplane/translate/ir/json.h"
 
@@ -18,14 +19,11 @@ namespace aurora::objects {
 
 inline constexpr size_t kPagesMax = 200;
 
-// Whether a list may show this entry to a key that has a user path.
-bool IsVisible(const Registry& registry, const model::Provider& provider, std::string_view user_path,
-               dialect::Json entry);
-
 class ListFilter final : public steps::Step {
  public:
   // `sent`: the head of the request that the provider is responding to. It outlives the filter.
-  ListFilter(const Scope& scope, const std::string& sent) : scope_(scope), sent_(sent) {}
+  ListFilter(const Scope& scope, const std::string& sent, Ownership ownership)
+      : scope_(scope), sent_(sent), ownership_(ownership) {}
 
   uint8_t sees() const override { return kAnswer; }
   steps::Verdict OnAnswer(int status, std::string_view body, steps::Work& work) override;
@@ -33,6 +31,7 @@ class ListFilter final : public steps::Step {
   void LetGo() override { delete this; }
 
  private:
+  bool IsVisible(dialect::Json entry) const;
   steps::Verdict OnPage(std::string_view body, steps::Work& work);
   // "": there is none.
   std::string NextRequest(dialect::Json root, std::string_view last_id) const;
@@ -40,6 +39,7 @@ class ListFilter final : public steps::Step {
 
   const Scope scope_;
   const std::string& sent_;
+  const Ownership ownership_;
   std::vector<std::pair<std::string, std::string>> visible_;  // id and JSON
   size_t wanted_ = 0;
   size_t pages_ = 0;

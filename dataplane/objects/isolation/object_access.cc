@@ -33,9 +33,17 @@ bool InPath(const Call& call) {
 
 // Some servers accept JSON in UTF-16 and UTF-32.
 bool IsWideText(std::string_view body) {
-  const size_t start = body.substr(0, 8).find_first_not_of(std::string_view("\0\xff\xfe", 3));
-  return start != std::string_view::npos && (body[start] == '{' || body[start] <= ' ') &&
-         body.substr(0, 4).find('\0') != std::string_view::npos;
+  constexpr std::string_view kFiller("\0\xff\xfe \t\r\n", 7);
+  const size_t brace =
+      body.substr(0, 4).find('\0') == std::string_view::npos ? body.size() : body.find_first_not_of(kFiller);
+  const size_t quote =
+      brace < body.size() && body[brace] == '{' ? body.find_first_not_of(kFiller, brace + 1) : body.size();
+  return quote < body.size() && body[quote] == '"';
+}
+
+// Whether JSON may have this name. Any of its letters can be written as an escape.
+bool MayName(std::string_view json, std::string_view quoted) {
+  return Contains(json, quoted) || Contains(json, "\\u006") || Contains(json, "\\u007");
 }
 
 bool HasRange(std::string_view headers) {
@@ -91,13 +99,13 @@ bool MayConcernObjects(const Registry& registry, const model::Catalog& catalog, 
     return true;
   }
   if (objects == Objects::kStoresByDefault) {
-    return registry.has_teams() || Contains(call.body, "\"background\"") || Contains(call.body, kSealMark);
+    return registry.has_teams() || MayName(call.body, "\"background\"") || Contains(call.body, kSealMark);
   }
   if (objects == Objects::kInBody) {
     return !registry.keys().empty() && Contains(call.body, kSealMark);
   }
   return registry.has_teams() &&
-         Contains(call.body, objects == Objects::kStoresOnRequest ? "\"store\"" : "\"code_execution");
+         MayName(call.body, objects == Objects::kStoresOnRequest ? "\"store\"" : "\"code_execution");
 }
 
 Rejected ObjectAccess::Check(const Registry& registry, const model::Catalog& catalog, const Call& call,
@@ -172,7 +180,7 @@ void ObjectAccess::PlanGeneration(const Registry& registry, const Call& call, bo
   const bool by_default = objects == Objects::kStoresByDefault;
   bool stored = by_default;
   if ((by_default || objects == Objects::kStoresOnRequest) &&
-      (Contains(call.body, "\"store\"") || Contains(call.body, "\"background\""))) {
+      (MayName(call.body, "\"store\"") || MayName(call.body, "\"background\""))) {
     dialect::JsonTree tree;
     tree.Parse(call.body);
     record_.background = reads_status_ = by_default && tree.root()["background"].is_true();
@@ -193,14 +201,14 @@ void ObjectAccess::AddFilters(const Scope& scope, steps::StepList& filters) {
   if (results_of_ != nullptr) {
     filters.Add(*new ResultsFilter(scope, results_of_));
   } else if (reads_status_) {
-    filters.Add(*new StatusFilter(scope, record_.background));
+    filters.Add(*new StatusFilter(scope, record_.background, record_.location.id));
   }
   record_.required = isolates_ || scope.latest->counts;
   if (record_.prepares || record_.deletes || record_.reads) {
     filters.Add(*new RecordFilter(scope, record_, deferred_));
   }
   if (lists_) {
-    filters.Add(*new ListFilter(scope, sent_));
+    filters.Add(*new ListFilter(scope, sent_, record_.location.collection->ownership));
   }
 }
 

@@ -39,8 +39,8 @@ void RecordFilter::AddCreated(Json root) {
 }
 
 void RecordFilter::AddFilesOf(Json object, const std::string& owner) {
-  for (const std::string_view name : {"output_file_id", "output_file"}) {
-    if (Object* const results = Add(IdIn(object[name]), owner); results != nullptr) {
+  for (const Json file : {object["output_file_id"], object["output_file"], object["response"]["responsesFile"]}) {
+    if (Object* const results = Add(IdIn(file), owner); results != nullptr) {
       results->results_of = IdOf(object);
     }
   }

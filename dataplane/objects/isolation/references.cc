@@ -16,14 +16,20 @@ namespace {
 constexpr size_t kEscapedBytesMax = 6 * kSealedBytesMax;  // each character may be written as \uXXXX
 // A shorter id is looked for only where an id is expected, because it could be an ordinary word.
 constexpr size_t kDistinctIdBytes = 6;
+constexpr size_t kContainersMax = 1000;
 
 constexpr auto kReferenceMembers = std::to_array<std::string_view>(
     {"file_id", "file_ids", "input_file_id", "input_files", "training_file", "validation_file", "vector_store_id",
      "vector_store_ids", "container", "container_id", "previous_response_id", "conversation", "assistant_id",
-     "thread_id", "video_id", "cachedContent", "cached_content"});
+     "thread_id", "video_id", "previous_interaction_id", "cachedContent", "cached_content"});
 // Other members hold the client's own data, which must reach the provider unchanged.
-constexpr auto kSealedMembers = std::to_array<std::string_view>(
-    {"id", "previous_response_id", "conversation", "item_id", "approval_request_id", "response_id"});
+constexpr auto kSealedMembers =
+    std::to_array<std::string_view>({"id", "previous_response_id", "conversation", "item_id", "approval_request_id",
+                                     "response_id", "previous_interaction_id"});
+// Objects of these names hold the client's or the model's own JSON, in which a name means nothing.
+constexpr auto kFreeFormMembers =
+    std::to_array<std::string_view>({"metadata", "input", "args", "arguments", "response", "json", "parameters",
+                                     "input_schema", "schema", "json_schema", "attributes", "variables"});
 
 template <size_t kSize>
 bool IsListed(std::string_view name, const std::array<std::string_view, kSize>& names) {
@@ -60,6 +66,27 @@ class StringScanner {
     const char* const next = llm::SkipJsonSpace(at_, end_);
     return next != end_ && *next == ':';
   }
+  // After a name: if an object follows, the strings inside it are free-form.
+  void MarkFreeForm(bool by_line) {
+    const char* const value = llm::SkipJsonSpace(llm::SkipJsonSpace(at_, end_) + 1, end_);
+    if (free_form() || value == end_ || *value != '{') {
+      return;
+    }
+    const char* const name_end = std::exchange(at_, value);
+    for (size_t depth = 0; at_ != end_ && (!by_line || *at_ != '\n');) {
+      const char c = *at_++;
+      if (c == '"') {
+        by_line ? SkipInLine() : Skip();
+        at_ += at_ != end_ && *at_ == '"' ? 1 : 0;
+      }
+      depth += c == '{' ? 1 : 0;
+      if (c == '}' && --depth == 0) {
+        break;
+      }
+    }
+    free_form_end_ = std::exchange(at_, name_end);
+  }
+  bool free_form() const { return at_ <= free_form_end_; }
 
  private:
   void Skip() {
@@ -75,6 +102,7 @@ class StringScanner {
 
   const char* at_;
   const char* const end_;
+  const char* free_form_end_ = at_;
   bool follows_comma_ = false;
 };
 
@@ -175,7 +203,7 @@ std::optional<std::string> References::NoteMember(std::string_view name, std::st
     in_reference_ = false;
   }
   previous_id_ = name == "id" && !LooksSealed(value) ? value : std::string_view();
-  if (name == "container" || name == "container_id" || own_id) {
+  if ((name == "container" || name == "container_id" || own_id) && containers_.size() < kContainersMax) {
     containers_.emplace(value);
   }
   const bool google_file = (name == "fileUri" || name == "file_uri") &&
@@ -201,6 +229,7 @@ std::optional<std::string> References::ReadBody(std::string_view body, bool form
   if (form) {
     NoteLines(body);
   }
+  const bool plain_file = form && body.find("\r\n\r\nbatch\r\n") == std::string_view::npos;  // by its purpose
   Splicer splicer(body);
   StringScanner scanner(body);
   std::string name;
@@ -212,6 +241,11 @@ std::optional<std::string> References::ReadBody(std::string_view body, bool form
       in_reference_ = next == "id" && (in_reference_ || name == "conversation" || name == "container");
       previous_id_.resize(next == "type" && scanner.follows_comma() ? previous_id_.size() : 0);
       name = next;
+      if (IsListed(name, kFreeFormMembers)) {
+        scanner.MarkFreeForm(form);
+      }
+    } else if (fits && (plain_file || scanner.free_form())) {
+      Note(Unescaped(content, room), Place::kAny, false);
     } else if (const auto id = fits ? NoteMember(name, Unescaped(content, room), form) : std::nullopt) {
       splicer.Replace(content, *id);
     }

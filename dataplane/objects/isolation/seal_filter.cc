@@ -8,12 +8,14 @@ namespace {
 
 bool HoldsId(std::string_view name) {
   return name == "id" || name == "item_id" || name == "first_id" || name == "last_id" || name == "response_id" ||
-         name == "previous_response_id" || name == "approval_request_id" || name == "conversation";
+         name == "previous_response_id" || name == "approval_request_id" || name == "interaction_id" ||
+         name == "previous_interaction_id" || name == "conversation";
 }
 
 // Other members may hold the client's or the model's own JSON.
 bool HoldsObjects(std::string_view name) {
-  return name == "response" || name == "item" || name == "output" || name == "data" || name == "conversation";
+  return name == "response" || name == "item" || name == "output" || name == "data" || name == "interaction" ||
+         name == "conversation";
 }
 
 }  // namespace

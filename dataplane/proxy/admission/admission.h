@@ -88,6 +88,8 @@ class Admission {
   // another one that the body names, has no price, and rejects the request if none is left.
   Rejected CheckPrices(routing::Route& route, std::string_view json_body, std::string_view asked, bool has_model) const;
 
+  // One request runs one workflow, so it may not also run a model that has other guardrails.
+  Rejected CheckOtherWorkflows(const steps::Request& request, std::string_view json_body, bool has_model) const;
   // Then the workflow: adds its filters to `filters`, and switches off the features that it disables.
   void ApplyWorkflow(const steps::Request& request, steps::StepList& filters, model::UsageRecord& record) const;
 

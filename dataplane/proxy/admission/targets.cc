@@ -219,4 +219,23 @@ Rejected Admission::CheckOtherModels(const routing::Route& route, std::string_vi
   return std::nullopt;
 }
 
+Rejected Admission::CheckOtherWorkflows(const steps::Request& request, std::string_view json_body,
+                                        bool has_model) const {
+  const std::vector<std::string_view> guarded = environment_.steps->ModelsWithOtherGuardrails(request, *snapshot_);
+  if (guarded.empty() || !MayNameOtherModels(json_body, has_model)) [[likely]] {
+    return std::nullopt;
+  }
+  const OtherModels others = FindOtherModels(json_body);
+  for (const std::string_view model : guarded) {
+    if (!others.readable || others.names.contains(std::string(model)) ||
+        others.names.contains("models/" + std::string(model))) {
+      return Forbidden("workflow_not_enforceable",
+                       environment_.arena->Join({"The model '", model,
+                                                 "' has guardrails of its own, which cannot be applied to a batch or "
+                                                 "to a request for another model that may run it."}));
+    }
+  }
+  return std::nullopt;
+}
+
 }  // namespace aurora::admission

@@ -46,6 +46,10 @@ void Exchange::Coordinator::RunWorkflow(Outbox& out) {
   const steps::Request input = FilterInput(attempts_.target());
   if (context_.steps != nullptr) {
     admission_.ApplyWorkflow(input, filters_.policy(), record());
+    if (const Rejected rejected = admission_.CheckOtherWorkflows(input, request_.json(), request_.body_has_model())) {
+      Reject(*rejected, out);
+      return;
+    }
   }
   if (objects_ != nullptr) [[unlikely]] {
     AddObjectFilters();

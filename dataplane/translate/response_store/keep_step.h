@@ -51,6 +51,10 @@ class Source final : public steps::StepSource {
   Workflow WorkflowOf(const steps::Request& request, const model::Snapshot& snapshot) const override {
     return next_ == nullptr ? Workflow() : next_->WorkflowOf(request, snapshot);
   }
+  std::vector<std::string_view> ModelsWithOtherGuardrails(const steps::Request& request,
+                                                          const model::Snapshot& snapshot) const override {
+    return next_ == nullptr ? std::vector<std::string_view>() : next_->ModelsWithOtherGuardrails(request, snapshot);
+  }
   bool MayDisableBudgets(std::string_view user_path, const model::Snapshot& snapshot) const override {
     return next_ != nullptr && next_->MayDisableBudgets(user_path, snapshot);
   }

@@ -55,6 +55,14 @@ bool RefersToStoredObject(std::string_view body) {
                      [body](std::string_view member) { return FindBytes(body, member) != std::string_view::npos; });
 }
 
+// Google accepts a model as "models/NAME" and as "projects/…/models/NAME" too.
+std::string_view WithoutGooglePath(std::string_view model) {
+  constexpr std::string_view kModels = "models/";
+  const bool path = model.starts_with(kModels) || model.starts_with("projects/") || model.starts_with("publishers/");
+  const size_t at = path ? model.rfind(kModels) : std::string_view::npos;
+  return at == std::string_view::npos ? model : model.substr(at + kModels.size());
+}
+
 // The member of another protocol is ignored by the provider or dropped by the translator.
 bool LimitsOutput(const routes::RouteInfo& route, std::string_view member) {
   if (route.dialect == model::Dialect::kResponses) {
@@ -184,7 +192,7 @@ admission::NamedModels ClientRequest::FindModels(model::UsageRecord& record) {
     ScanJson(scan);
     if (scan.error == llm::ScanError::kNone) {
       TakeScan(scan);
-      models.in_body = arena.Copy(scan.model);
+      models.in_body = arena.Copy(WithoutGooglePath(scan.model));
     }
     models.readable = models.readable && json_;
     context_.tools->json.Trim();

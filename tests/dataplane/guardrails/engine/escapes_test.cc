@@ -60,6 +60,8 @@ TEST_CASE("escapes are decoded between quotes, at every depth") {
   CHECK(Unescaper::Decoded(R"({"a":"{\"b\":\"c\\nd\"}","e":"C:\\new"})") ==
         "{\"a\":\"{\"b\":\"c\nd\"}\",\"e\":\"C:\\new\"}");
   CHECK(Unescaper::Decoded(R"("\x \u12g \ud83d \ude00 \u12)") == "\"\\x \\u12g \uFFFD \uFFFD \\u12");
+  CHECK(Unescaper::Decoded(R"(a 5" pipe: { "b": "c\nd"})") == "a 5\" pipe: { \"b\": \"c\nd\"}");
+  CHECK(Unescaper::Decoded(R"(f("{", "c\nd"))") == "f(\"{\", \"c\nd\")");
   CHECK(Unescaper::Decoded("a 5\" disk\n\"b\\tc\"") == "a 5\" disk\n\"b\tc\"");
 }
 

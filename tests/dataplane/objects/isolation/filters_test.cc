@@ -167,6 +167,47 @@ TEST_CASE("the sum of a batch is priced by the size of its requests") {
   CHECK(h.exchange->record().tokens.input == 0);
 }
 
+TEST_CASE("a batch at Google is charged from the results in its status") {
+  Gateway h;
+  h.AddBatch(0);
+  const std::string result = R"({"response":{"modelVersion":"gpt-4o","usageMetadata":{"promptTokenCount":7}}})";
+  h.Call(Get("/p/openai/v1beta/batches/batch_1"),
+         Reply(200, R"({"name":"batches/batch_1","done":true,"response":{"inlinedResponses":{"inlinedResponses":[)" +
+                        result + "," + result + "]}}}"));
+  REQUIRE(h.bills.size() == 1);
+  CHECK(h.bills[0].usage.at(0).nano_usd == 14'000);
+}
+
+TEST_CASE("a background response whose stream is left before its usage is charged what was read, and the rest later") {
+  Gateway h;
+  Job job{"key-1", "/team", "gpt-4o"};
+  h.rows.Put({"openai", "resp_1", "/team", std::make_shared<const Job>(job)});
+  h.Call(Get("/v1/responses/resp_1?stream=true"),
+         std::string(exchange::kSseHead) + Chunk(R"(data: {"delta":")" + std::string(400, 'x') + "\"}\n\n"));
+  h.ClientLeaves();
+  REQUIRE(h.bills.size() == 1);
+  CHECK((h.bills[0].results == 100 && !h.bills[0].last && h.bills[0].usage.at(0).tokens.output == 100));
+  job.billed_results = 100;
+  h.rows.Put({"openai", "resp_1", "/team", std::make_shared<const Job>(job)});
+  h.Call(Get("/v1/responses/resp_1"),
+         Reply(200, R"({"id":"resp_1","status":"completed","usage":{"input_tokens":5,"output_tokens":130}})"));
+  REQUIRE(h.bills.size() == 2);
+  CHECK((h.bills[1].last && h.bills[1].usage.at(0).tokens.output == 30));
+}
+
+TEST_CASE("a list of objects with sealed ids shows only those from well before isolation began") {
+  Gateway h;
+  h.Call(Get("/p/openai/v1/chat/completions"),
+         Reply(200, R"({"data":[{"id":"a","created":)" + std::to_string(kSince - 2) + R"(},{"id":"b","created":5}]})"));
+  CHECK(BodyOf(h.client) == R"({"data":[{"id":"b","created":5}]})");
+}
+
+TEST_CASE("a video is not taken for UTF-16") {
+  Gateway h;
+  h.Call(Post("/p/openai/v1/anything", std::string_view("\0\0\0 ftypisom", 12)), Reply(200, "{}"));
+  CHECK(h.client.starts_with("HTTP/1.1 200"));
+}
+
 TEST_CASE("results are charged as far as they were read, and a later download continues there") {
   const std::string line = R"({"response":{"body":{"model":"gpt-4o","usage":{"prompt_tokens":7}}}})";
   const std::string head = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";

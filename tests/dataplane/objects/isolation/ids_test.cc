@@ -122,6 +122,15 @@ TEST_CASE("an unowned id is forbidden only where the provider says so, and only 
             .empty());
 }
 
+TEST_CASE("the names in tool arguments, metadata and plain files are not taken for references") {
+  const model::Provider strict = Named("openai", true);
+  CHECK(ForbiddenIn(R"({"input":{"a":{"b":"}"},"container":"nginx"},"metadata" : {"thread_id":"t"}})", strict).empty());
+  CHECK(ForbiddenIn(R"({"metadata":{},"file_id":"old"})", strict) == "old");
+  CHECK(ForbiddenIn(R"({"metadata":{"x":"file-abc123"}})", strict) == "file-abc123");
+  CHECK(ForbiddenIn(R"({"conversation":"hello"})", strict, true).empty());
+  CHECK(ForbiddenIn("\r\n\r\nbatch\r\n{\"file_id\":\"old\"}", strict, true) == "old");
+}
+
 TEST_CASE("sealed ids are opened in references, and left alone in the client's own data") {
   const auto registry = OneFileOfA();
   const std::string sealed = SealId(KeyOf('k'), "resp_1", "/a");
