@@ -42,6 +42,7 @@ class Plan:
     failures: int = 0
     stalls: str = ""  # "before" the response, or in the "stream"
     stalled: threading.Event = field(default_factory=threading.Event)
+    resumed: threading.Event = field(default_factory=threading.Event)  # a download continues after its first line
 
 
 def count_tokens(text):
@@ -223,7 +224,13 @@ class BillingProvider(Upstream):
         else:
             with self.lock:
                 result = self.account(line, path.replace("/messages/batches", "/message_batches"), body)
-            connection.answer(result if isinstance(result, str) else json.dumps(result))
+            if plan.stalls:
+                first = result.index("\n") + 1
+                connection.send(f"HTTP/1.1 200 OK\r\ncontent-length: {len(result)}\r\n\r\n{result[:first]}")
+                plan.resumed.wait(60)
+                connection.send(result[first:])
+            else:
+                connection.answer(result if isinstance(result, str) else json.dumps(result))
         return True
 
     def generate(self, connection, path, body, request_id):

@@ -1,6 +1,7 @@
 """Two teams with the official SDKs on three nodes: neither reaches the other's stored objects."""
 
 import gzip
+import http.client
 import json
 from concurrent.futures import ThreadPoolExecutor
 from types import SimpleNamespace
@@ -9,7 +10,7 @@ import anthropic
 import openai
 import pytest
 from billed_cluster import ProviderlessNode, admin, billed_cluster, logged, new_key, set_budget, spent
-from billing_provider import BillingProvider
+from billing_provider import BillingProvider, Plan
 from node import request, until
 
 HELLO = [{"role": "user", "content": "hello"}]
@@ -199,9 +200,10 @@ def test_an_object_from_before_the_upgrade_stays_reachable(rig):
     assert rig.old in {file.id for file in client.files.list()}
 
 
-def test_a_batch_cannot_escape_the_guardrails_of_its_model(rig):
+def test_a_job_cannot_escape_the_guardrails_of_its_model(rig):
     node = rig.nodes[0]
-    guardrail = {"type": "regex_block", "user_path": "/unused", "config": {"patterns": ["forbidden"]}}
+    config = {"patterns": ["forbidden", "quarterly"]}
+    guardrail = {"type": "regex_block", "direction": "both", "user_path": "/unused", "config": config}
     admin(node, "PUT", "guardrails/words", guardrail)
     for provider in ("oa", "an", "ge"):
         scope = {"provider": provider, "model": "m", "user_path": "/guarded"}
@@ -213,7 +215,9 @@ def test_a_batch_cannot_escape_the_guardrails_of_its_model(rig):
         start_message_batch(claude(node, key))
     cached = {"model": "models/m", "contents": [{"parts": [{"text": "forbidden"}]}]}
     assert call(node, key, "POST", "/p/ge/v1beta/cachedContents", cached).status == 400
-    assert sdk(node, key).chat.completions.create(model="oa/m", messages=HELLO).choices
+    running = sdk(node, key).responses.create(model="oa/m", input="hello", background=True)
+    with pytest.raises(openai.BadRequestError, match="guardrail_violation"):
+        sdk(rig.nodes[1], key).responses.retrieve(running.id)
 
 
 def test_chat_responses_cause_no_rows(rig):
@@ -263,6 +267,29 @@ def test_a_job_is_charged_once_to_its_creator_whoever_reads_it_wherever(rig, job
     for node in rig.nodes:
         until(lambda node=node: spent(node, path) >= cost, "the budget has the job")
         assert (logged(node, path), spent(node, path)) == (cost, cost)
+
+
+def test_a_download_that_overlaps_an_aborted_one_is_charged_the_rest(rig):
+    provider, path = rig.provider, "/jobs/overlap"
+    set_budget(rig.nodes[0], path)
+    key, billed_before = new_key(rig.nodes[0], path), sum(provider.bill.values())
+    batch = start_message_batch(claude(rig.nodes[0], key))
+    cost = sum(provider.bill.values()) - billed_before
+    downloads = []
+    for node in rig.nodes[:2]:
+        plan = provider.plans[f"download-{node.host}"] = Plan(stalls="stream")
+        connection = http.client.HTTPConnection(*node.proxy, timeout=30)
+        headers = {"x-api-key": key, "x-request-id": f"download-{node.host}"}
+        connection.request("GET", f"/v1/messages/batches/{batch}/results", headers=headers)
+        response = connection.getresponse()
+        assert response.readline()
+        downloads.append((connection, response, plan))
+    downloads[0][0].close()
+    until(lambda: logged(rig.nodes[0], path) == cost / 3, "the first line is charged")
+    for _, _, plan in downloads:
+        plan.resumed.set()
+    assert downloads[1][1].read()
+    until(lambda: (logged(rig.nodes[0], path), spent(rig.nodes[0], path)) == (cost, cost), "the rest is charged")
 
 
 def test_owners_outlast_a_restart_of_all_nodes_and_a_dead_control_plane(rig):

@@ -25,14 +25,27 @@ constexpr std::array<uint8_t, 256> kBase64Values = [] {
   return values;
 }();
 
-// The first bytes of PDF, ZIP (which Office uses), older Office files, gzip, and UTF-16 in both byte orders.
-constexpr std::string_view kDocumentMarks[] = {"%PDF-",    "PK\x03\x04", "\xD0\xCF\x11\xE0",
-                                               "\x1F\x8B", "\xFF\xFE",   "\xFE\xFF"};
+// The first bytes of PDF, ZIP (which Office uses), older Office files, gzip, UTF-16 in both byte orders, Parquet and
+// SQLite.
+constexpr std::string_view kDocumentMarks[] = {"%PDF-",    "PK\x03\x04", "\xD0\xCF\x11\xE0", "\x1F\x8B", "\xFF\xFE",
+                                               "\xFE\xFF", "PAR1",       "SQLite format"};
 
 // Control characters other than white space and the escape of terminal colors.
 bool IsBinaryByte(char c) {
   const auto byte = static_cast<uint8_t>(c);
   return byte < ' ' && (byte < '\t' || byte > '\r') && byte != 0x1B;
+}
+
+// Text with a stray control character, or UTF-16 without a mark. Of the bytes of sound or pixels, fewer than half are
+// printable, but a header followed by silence can look like text.
+bool IsMostlyText(std::string_view bytes) {
+  constexpr size_t kSampleBytes = 4096;
+  bytes = bytes.substr(0, kSampleBytes);
+  const auto zeros = static_cast<size_t>(std::count(bytes.begin(), bytes.end(), '\0'));
+  const auto text = static_cast<size_t>(
+      std::count_if(bytes.begin(), bytes.end(), [](char c) { return !IsBinaryByte(c) && (c & 0x80) == 0; }));
+  const bool container = bytes.starts_with("RIFF") || bytes.starts_with("ID3") || bytes.find("ftyp") == 4;
+  return !container && 3 * text >= bytes.size() && 20 * text >= 19 * (bytes.size() - zeros);
 }
 
 }  // namespace
@@ -55,7 +68,7 @@ FileKind KindOfFile(std::string_view type, std::string_view bytes) {
   }
   const auto names = [type](std::string_view format) { return type.find(format) != std::string_view::npos; };
   const bool has_text = http::StartsWithIgnoreCase(type, "text") || names("json") || names("xml") || names("pdf");
-  return has_text ? FileKind::kUnreadable : FileKind::kMedia;
+  return has_text || IsMostlyText(bytes) ? FileKind::kUnreadable : FileKind::kMedia;
 }
 
 bool AppendFromBase64(std::string& out, std::string_view content) {

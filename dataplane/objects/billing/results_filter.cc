@@ -14,7 +14,9 @@ void ResultsFilter::AddLine(std::string_view line, Bill& bill) const {
   }
   const dialect::Json response = tree.root()["response"];  // Google's; OpenAI's has a body
   const dialect::Json holder = response["body"] ? response["body"] : response;
-  AddUsage(scope_, *bill.object, holder ? holder : tree.root()["result"]["message"], 1, bill.usage);
+  if (AddUsage(scope_, *bill.object, holder ? holder : tree.root()["result"]["message"], 1, bill.usage)) {
+    bill.usage.back().line = bill.results;
+  }
 }
 
 void ResultsFilter::OnBytes(std::string_view bytes) {
@@ -33,7 +35,7 @@ void ResultsFilter::OnBytes(std::string_view bytes) {
 void ResultsFilter::Settle(model::UsageRecord& record) const {
   Bill bill = bill_;
   bill.last = record.outcome == model::Outcome::kSuccess;
-  if (bill.last && !line_.empty()) {
+  if (dialect::JsonTree().Parse(line_)) {  // the last line need not end
     AddLine(line_, bill);
   }
   if (!bill.usage.empty()) {

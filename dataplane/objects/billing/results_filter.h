@@ -1,6 +1,6 @@
 // ResultsFilter: charges the results of a batch as they pass, line by line. A download that ends early is charged as
 // far as it came, and a later one continues from there.
-// Thread: one loop. Lifetime: it deletes itself. Memory: one line, of at most kLineBytesMax.
+// Thread: one loop. Lifetime: it deletes itself. Memory: one line, of at most kLineBytesMax, and the usage of each.
 #pragma once
 
 #include <cstddef>

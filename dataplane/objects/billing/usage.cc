@@ -9,7 +9,9 @@
 namespace aurora::objects {
 namespace {
 
-constexpr size_t kModelsMax = 64;  // of one batch; the usage of further ones is added to the last
+// Of one batch. The usage of further ones is added to the last.
+constexpr size_t kModelsMax = 64;
+constexpr size_t kEntriesMax = 100'000;
 
 dialect::Json UsageIn(dialect::Json holder) {
   return holder["usage"] ? holder["usage"] : holder["usageMetadata"];
@@ -92,13 +94,29 @@ bool AddUsage(const Scope& scope, const Object& object, dialect::Json holder, in
     const Usage undated = Priced(scope, object.provider, WithoutDate(name), tokens, requests);
     usage = undated.cost_source == model::CostSource::kNone ? usage : undated;
   }
-  const auto same = std::find_if(all.begin(), all.end(), [&](const Usage& one) { return one.model == usage.model; });
-  if (same == all.end() && all.size() < kModelsMax) {
+  if (all.size() < kEntriesMax) {
     all.push_back(std::move(usage));
   } else {
-    Sum(usage, same == all.end() ? all.back() : *same);
+    Sum(usage, all.back());
   }
   return true;
+}
+
+std::vector<Usage> SumByModel(const std::vector<Usage>& all, uint64_t billed_results) {
+  std::vector<Usage> sums;
+  for (const Usage& usage : all) {
+    if (usage.line != 0 && usage.line <= billed_results) {
+      continue;
+    }
+    const auto same =
+        std::find_if(sums.begin(), sums.end(), [&](const Usage& one) { return one.model == usage.model; });
+    if (same == sums.end() && sums.size() < kModelsMax) {
+      sums.push_back(usage);
+    } else {
+      Sum(usage, same == sums.end() ? sums.back() : *same);
+    }
+  }
+  return sums;
 }
 
 }  // namespace aurora::objects

@@ -16,9 +16,12 @@ inline int64_t PaidOutput(const Job& job) {
   return job.batch ? 0 : std::max(job.paid_output_tokens, static_cast<int64_t>(job.billed_results));
 }
 
-// Adds what `holder` reports in its member "usage" to the entry of its model. `requests`: how many it is the sum of.
+// Adds what `holder` reports in its member "usage" to `all`. `requests`: how many it is the sum of.
 // False: it reports no tokens, or no model is known.
 bool AddUsage(const Scope& scope, const Object& object, dialect::Json holder, int64_t requests,
               std::vector<Usage>& all);
+
+// One entry for each model, without the lines up to `billed_results`.
+std::vector<Usage> SumByModel(const std::vector<Usage>& all, uint64_t billed_results);
 
 }  // namespace aurora::objects

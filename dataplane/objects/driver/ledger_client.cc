@@ -1,8 +1,10 @@
 #include "dataplane/objects/driver/ledger_client.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "aurora/v1/objects.pb.h"
+#include "dataplane/objects/billing/usage.h"
 #include "shared/crypto/random.h"
 #include "shared/log/log.h"
 
@@ -108,30 +110,48 @@ void LedgerClient::Forget(const Object& object) {
 }
 
 void LedgerClient::Charge(Bill bill) {
-  const std::string name = bill.object->provider + "/" + bill.object->id;
-  const Claim claim{std::move(bill), crypto::RandomU64() | 1, uv::Loop::Now() + kClaimPatience};
-  if (claims_.emplace(name, claim).second) {
-    SendClaim(name);
+  const bool covered = std::any_of(claims_.begin(), claims_.end(), [&bill](const auto& pending) {
+    const Bill& other = pending.second.bill;
+    return other.object->id == bill.object->id && other.object->provider == bill.object->provider &&
+           other.results >= bill.results && (other.last || !bill.last);
+  });
+  if (!covered) {
+    const uint64_t token = crypto::RandomU64() | 1;
+    const uint64_t from = bill.object->job->billed_results;
+    claims_.emplace(token, Claim{std::move(bill), from, uv::Loop::Now() + kClaimPatience});
+    SendClaim(token);
   }
 }
 
-void LedgerClient::SendClaim(const std::string& name) {
-  Claim& claim = claims_.at(name);
+void LedgerClient::SendClaim(uint64_t token) {
+  Claim& claim = claims_.at(token);
   claim.sent = true;
   v1::LedgerRequest request;
   v1::ClaimUsage* const wire = request.mutable_claim();
   wire->set_provider(claim.bill.object->provider);
   wire->set_id(claim.bill.object->id);
-  wire->set_from(claim.bill.object->job->billed_results);
+  wire->set_from(claim.from);
   wire->set_to(claim.bill.results);
   wire->set_last(claim.bill.last);
-  wire->set_token(claim.token);
-  Send(request, [this, name](int result) { OnClaimed(name, result); });
+  wire->set_token(token);
+  Send(request, [this, token](int result) { OnClaimed(token, result); });
 }
 
-void LedgerClient::OnClaimed(const std::string& name, int result) {
-  Claim& claim = claims_.at(name);
-  if (result == kFailed && uv::Loop::Now() < claim.give_up) {
+// Another read has been charged in the meantime. False: it has left nothing of this one.
+bool LedgerClient::Rebase(Claim& claim) const {
+  const Bill& bill = claim.bill;
+  const ObjectPtr latest = snapshot().objects->Find(bill.object->provider, bill.object->id);
+  if (latest == nullptr || latest->job == nullptr || latest->job->billed) {
+    return false;
+  }
+  claim.from = latest->job->billed_results;
+  return latest->job->batch ? bill.results > claim.from || claim.from == 0 : bill.last;
+}
+
+void LedgerClient::OnClaimed(uint64_t token, int result) {
+  Claim& claim = claims_.at(token);
+  const bool again = result == kFailed || (result == kDeclined && Rebase(claim));
+  if (again && uv::Loop::Now() < claim.give_up) {
     claim.sent = false;
     if (!tick_.active()) {
       tick_.StartRepeating(kTick);
@@ -139,17 +159,18 @@ void LedgerClient::OnClaimed(const std::string& name, int result) {
     return;
   }
   if (result == kDone) {
-    Spend(claim.bill);
-  } else if (result == kFailed) {
-    log::Warn("the usage of a job was not charged, because no node granted the claim", {{"object", name}});
+    Spend(claim.bill, claim.from);
+  } else if (again) {
+    log::Warn("the usage of a job was not charged, because no node granted the claim",
+              {{"provider", claim.bill.object->provider}, {"object", claim.bill.object->id}});
   }
-  claims_.erase(name);
+  claims_.erase(token);
 }
 
-void LedgerClient::Spend(const Bill& bill) const {
+void LedgerClient::Spend(const Bill& bill, uint64_t from) const {
   const Job& job = *bill.object->job;
   charges::Cost cost;
-  for (const Usage& usage : bill.usage) {
+  for (const Usage& usage : SumByModel(bill.usage, from)) {
     model::UsageRecord record;
     record.request_id = bill.object->id;
     record.auth_key_id = job.auth_key_id;
@@ -176,14 +197,14 @@ void LedgerClient::Tick() {
   while (!waiting_.empty() && waiting_.begin()->second.give_up <= uv::Loop::Now()) {
     waiting_.extract(waiting_.begin()).mapped().done(kFailed);
   }
-  std::vector<std::string> due;
-  for (const auto& [name, claim] : claims_) {
+  std::vector<uint64_t> due;
+  for (const auto& [token, claim] : claims_) {
     if (!claim.sent) {
-      due.push_back(name);
+      due.push_back(token);
     }
   }
-  for (const std::string& name : due) {
-    SendClaim(name);
+  for (const uint64_t token : due) {
+    SendClaim(token);
   }
   if (waiting_.empty() && claims_.empty()) {
     tick_.Stop();

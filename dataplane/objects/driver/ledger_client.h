@@ -46,7 +46,7 @@ class LedgerClient final : public Ledger, private uv::PacketObserver {
   };
   struct Claim {
     Bill bill;
-    uint64_t token = 0;
+    uint64_t from = 0;  // the job's billed_results, as far as this node knows
     Instant give_up;
     bool sent = false;
   };
@@ -54,9 +54,10 @@ class LedgerClient final : public Ledger, private uv::PacketObserver {
   const model::Snapshot& snapshot() const { return **options_.snapshot; }
   bool Connect();
   void Send(v1::LedgerRequest& request, Done done);
-  void SendClaim(const std::string& name);
-  void OnClaimed(const std::string& name, int result);
-  void Spend(const Bill& bill) const;
+  void SendClaim(uint64_t token);
+  void OnClaimed(uint64_t token, int result);
+  bool Rebase(Claim& claim) const;
+  void Spend(const Bill& bill, uint64_t from) const;
   void Tick();
   void OnPacket(std::string_view packet) override;
   void OnPacketsClosed() override;
@@ -65,7 +66,7 @@ class LedgerClient final : public Ledger, private uv::PacketObserver {
   const Options options_;
   std::unique_ptr<uv::PacketSocket> socket_;
   std::map<uint64_t, Waiting> waiting_;  // by number
-  std::map<std::string, Claim> claims_;  // by row
+  std::map<uint64_t, Claim> claims_;     // by token
   uint64_t number_ = 0;
   Instant declined_until_;  // spares the cluster a question for each request during an upgrade
   uv::Timer tick_;

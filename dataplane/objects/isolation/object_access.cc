@@ -168,7 +168,9 @@ void ObjectAccess::PlanCollection(const Registry& registry, const Call& call, co
   record_.reads = at.collection->makes_files && !download;
   lists_ = at.id.empty() && isolates_ && !IsRootPath(call.key.user_path);
   reads_status_ = (at.in("batches") || at.in("responses")) && !download && at.below != "input_items";
-  ObjectPtr batch = download ? registry.Find(provider.name, at.id) : nullptr;
+  const ObjectPtr subject = registry.Find(provider.name, at.id);
+  job_model_ = subject != nullptr && subject->job != nullptr ? subject->job->model : "";
+  ObjectPtr batch = download ? subject : nullptr;
   if (batch != nullptr && !batch->results_of.empty()) {
     batch = registry.Find(batch->provider, batch->results_of);
   }

@@ -46,6 +46,8 @@ class ObjectAccess {
   // A filtered list needs the head of the request that the provider gets.
   bool lists() const { return lists_; }
   void SetSent(std::string_view head) { sent_ = head; }
+  // The model of the background response that the request reads, whose workflow applies; or "".
+  std::string_view job_model() const { return job_model_; }
   // The request has started a job, which is charged when it has finished.
   bool defers_usage() const { return deferred_; }
 
@@ -58,6 +60,7 @@ class ObjectAccess {
   StringMap<std::string> known_ids_;
   ObjectPtr results_of_;  // the unbilled batch whose results the response holds
   std::string sent_;
+  std::string job_model_;
   bool isolates_ = false;
   bool lists_ = false;
   bool reads_status_ = false;

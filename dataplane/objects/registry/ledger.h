@@ -16,12 +16,13 @@
 
 namespace aurora::objects {
 
-// What a job has used of one model.
+// What a job, or one line of its results, has used of one model.
 struct Usage {
   std::string model;
   model::TokenCounts tokens;
   model::CostSource cost_source = model::CostSource::kNone;
   int64_t nano_usd = 0;
+  uint64_t line = 0;  // from 1; 0: it is no line
 };
 
 // The usage of a job's results from Job::billed_results up to `results`.

@@ -15,7 +15,9 @@ steps::Request Exchange::Coordinator::FilterInput(const routing::Candidate& targ
           .dialect = request_.route().dialect,
           .key = &admission_.key(),
           .provider = provider.name,
-          .model_there = routing::ModelName(catalog, target, request_.model()),
+          .model_there = objects_ != nullptr && !objects_->job_model().empty()
+                             ? objects_->job_model()
+                             : routing::ModelName(catalog, target, request_.model()),
           .dialect_there = provider.dialect,
           .known_route = &request_.rules(),
           .offloads = context_.options.offloads};
