@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "dataplane/guardrails/content/files.h"
 #include "dataplane/guardrails/content/unescaper.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "tests/dataplane/guardrails/engine/clients.h"
@@ -161,6 +162,15 @@ TEST_CASE("tool arguments and tool results are redacted decoded, and restored as
         request(filler + R"({"to":"\n[EMAIL_1]"})"));
   rig.h.Respond(Reply(200, R"({"choices":[{"message":)" + call(R"({"to":"\n[EMAIL_1]"})") + "}]}"));
   CHECK(Has(rig.h.client, call(R"({"to":"\njörg@example.org"})")));
+}
+
+TEST_CASE("text with a control character is not taken for media") {
+  using std::string_view_literals::operator""sv;
+  for (const std::string_view bytes : {"name,mail\nkim,kim@example.org\n\0"sv, "k\0i\0m\0@\0x\0"sv, "PAR1\1\2"sv}) {
+    CHECK(KindOfFile("application/octet-stream", bytes) == FileKind::kUnreadable);
+  }
+  CHECK(KindOfFile("application/octet-stream", "\0\0\0 ftypisom"sv) == FileKind::kMedia);
+  CHECK(KindOfFile("application/octet-stream", "\x89PNG\r\n\x1a\n\0\0\0\rIHDR"sv) == FileKind::kMedia);
 }
 
 }  // namespace aurora::guard
