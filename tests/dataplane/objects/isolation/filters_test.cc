@@ -2,6 +2,7 @@
 #include <string>
 #include <vector>
 
+#include "dataplane/objects/billing/usage.h"
 #include "dataplane/objects/registry/ledger.h"
 #include "tests/dataplane/proxy/exchange/harness.h"
 #include "tests/support/test.h"
@@ -175,7 +176,7 @@ TEST_CASE("a batch at Google is charged from the results in its status") {
          Reply(200, R"({"name":"batches/batch_1","done":true,"response":{"inlinedResponses":{"inlinedResponses":[)" +
                         result + "," + result + "]}}}"));
   REQUIRE(h.bills.size() == 1);
-  CHECK(h.bills[0].usage.at(0).nano_usd == 14'000);
+  CHECK(SumByModel(h.bills[0].usage, 0).at(0).nano_usd == 14'000);
 }
 
 TEST_CASE("a background response whose stream is left before its usage is charged what was read, and the rest later") {
@@ -220,7 +221,9 @@ TEST_CASE("results are charged as far as they were read, and a later download co
   h.AddBatch(1);
   h.Call(Get("/v1/files/file-out/content"), head + Chunk(line + "\n" + line + "\n" + line) + "0\r\n\r\n");
   REQUIRE(h.bills.size() == 2);
-  CHECK((h.bills[1].results == 3 && h.bills[1].last && h.bills[1].usage.at(0).tokens.input == 14));
+  CHECK((h.bills[1].results == 3 && h.bills[1].last));
+  CHECK(SumByModel(h.bills[1].usage, 1).at(0).tokens.input == 14);
+  CHECK(SumByModel(h.bills[1].usage, 2).at(0).tokens.input == 7);
 }
 
 }  // namespace
