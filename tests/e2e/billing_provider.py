@@ -224,7 +224,7 @@ class BillingProvider(Upstream):
         else:
             with self.lock:
                 result = self.account(line, path.replace("/messages/batches", "/message_batches"), body)
-            if plan.stalls:
+            if plan.stalls and isinstance(result, str):
                 first = result.index("\n") + 1
                 connection.send(f"HTTP/1.1 200 OK\r\ncontent-length: {len(result)}\r\n\r\n{result[:first]}")
                 plan.resumed.wait(60)

@@ -243,8 +243,8 @@ def test_a_provider_that_takes_no_connection_or_gives_no_answer_is_waited_for_as
                        f'timeouts.{key} = "500ms"\n' for name, s, key in (("full", full, "connect"), ("silent", silent, "first_byte"), ("long", silent, "total")))
         node = start(toml)
         _, key = node.create_key()
-        for name, what in (("full", b"did not accept a connection in time"), ("silent", b"did not answer in time"),
-                           ("long", b"did not answer in time")):
+        for name, what in (("full", b"did not accept a connection in time"), ("silent", b"did not respond in time"),
+                           ("long", b"did not respond in time")):
             began = time.monotonic()
             answer = node.chat(key, model=f"{name}/m")
             assert answer.status == 504 and what in answer.body, (name, answer.status, answer.body)

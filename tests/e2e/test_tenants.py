@@ -209,7 +209,7 @@ def test_a_job_cannot_escape_the_guardrails_of_its_model(rig):
         scope = {"provider": provider, "model": "m", "user_path": "/guarded"}
         admin(node, "POST", "workflows", {**scope, "guardrails": [{"ref": "words"}]})
     key = new_key(node, "/guarded")
-    with pytest.raises(openai.PermissionDeniedError, match="workflow_not_enforceable"):
+    with pytest.raises(openai.PermissionDeniedError, match="guardrails of its own"):
         start_batch(sdk(node, key))
     with pytest.raises(anthropic.PermissionDeniedError, match="guardrails of its own"):
         start_message_batch(claude(node, key))
