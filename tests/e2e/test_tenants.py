@@ -216,7 +216,7 @@ def test_a_job_cannot_escape_the_guardrails_of_its_model(rig):
     cached = {"model": "models/m", "contents": [{"parts": [{"text": "forbidden"}]}]}
     assert call(node, key, "POST", "/p/ge/v1beta/cachedContents", cached).status == 400
     running = sdk(node, key).responses.create(model="oa/m", input="hello", background=True)
-    with pytest.raises(openai.BadRequestError, match="guardrail_violation"):
+    with pytest.raises(openai.BadRequestError, match="Guardrail 'words' blocked"):
         sdk(rig.nodes[1], key).responses.retrieve(running.id)
 
 
