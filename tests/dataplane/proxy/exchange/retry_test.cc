@@ -170,7 +170,7 @@ TEST_CASE("the same provider is tried again after a short wait, at most max_retr
 }
 
 TEST_CASE("other statuses are the caller's, at once") {
-  for (const int status : {400, 401, 404, 409, 422}) {
+  for (const int status : {400, 403, 404, 409, 422}) {
     TwoProviders h;
     h.Send(Request());
     h.Ready();
