@@ -84,7 +84,7 @@ def kinds() -> list[Kind]:
         Kind(
             "form of carriage returns", form, path="/p/sink/v1/files", headers="content-type: multipart/form-data\r\n"
         ),
-        Kind("unread download", b"", 4, path="/p/sink/v1/files/large/content", manner="unread"),
+        Kind("unread download", b"", 4, path="/p/sink/v1/large/content", manner="unread"),
         Kind("60 KB of addresses", chat(emails[:60_000]), 100),
         Kind("small gzip of 60 KB", gzip.compress(chat(b"1 " * 30_000, "other/m")), 100, headers=gzipped),
         Kind("8 KB of digits", chat(b"1 " * 4000, "other/m"), 100),

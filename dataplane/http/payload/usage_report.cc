@@ -217,6 +217,11 @@ const char* ReadObject(const char* at, const char* end, int level, UsageReport& 
   return at != end && *at == '}' ? at + 1 : nullptr;
 }
 
+// OpenRouter reports tokens that Google has written to its cache and read from there in the same request as both.
+bool CountsOneCacheUseTwice(int64_t cached, int64_t written, int64_t input, bool total_agrees) {
+  return cached == written && cached <= input && total_agrees;
+}
+
 }  // namespace
 
 size_t ReadUsageReport(std::string_view text, UsageReport& report) {
@@ -241,12 +246,10 @@ void TakeUsageReport(const UsageReport& report, bool& apart, model::TokenCounts&
   if (cached + written > 0) {
     const bool named_apart = report[Field::kPrompt] == 0 && report[Field::kCached] + report[Field::kWritten] == 0;
     const int64_t missing = total - input - output;
-    // Cohere's cache also holds tokens that it does not bill. OpenRouter reports tokens that Google has written to its
-    // cache and read from there in the same request as both.
-    const bool overlaps = report.billed || (cached == written && cached <= input && (total == 0 || missing == 0));
+    const bool overlaps = report.billed || CountsOneCacheUseTwice(cached, written, input, total == 0 || missing == 0);
     apart = named_apart || (input < cached + written && !overlaps) ||
             (missing == cached + written && missing != report[Field::kReasoning]);
-    if (!apart) {
+    if (!apart) {  // Cohere's cache also holds tokens that it does not bill
       cached = std::min(cached, input);
       written = std::min(written, input - cached);
     }

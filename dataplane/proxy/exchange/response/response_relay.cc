@@ -17,6 +17,10 @@ answer::Passes PassesOf(bool decompressed, bool limited) {
   return limited ? heads::ToCountedClient : heads::ToClient;
 }
 
+bool RejectsBody(int status) {
+  return status == 400 || status == 422;
+}
+
 bool TranslatesResponse(const FilterChain& filters) {
   return filters.translation() != nullptr && !filters.translation()->relays_answer();
 }
@@ -85,7 +89,7 @@ ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const
                                                    Outbox& out) {
   const bool events = plain && answer::HasEvents(head);
   record_.stream = record_.stream || events;
-  suspect_options_ = (head.status == 400 || head.status == 422) && source.added_stream_options && plain;
+  suspect_options_ = RejectsBody(head.status) && source.added_stream_options && plain;
   const bool whole =
       !events && ((filters_.sees() & steps::Step::kAnswer) != 0 || client_.provisional() || suspect_options_);
   const answer::Passes passes = PassesOf(decompresses_, source.limited);
@@ -103,8 +107,10 @@ ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const
     client_.BeginRelayed(head, passes, events && (filters_.sees() & kAnyEvents) != 0, out);
     if (events) {
       reading_ = Reading::kEvents;
-    } else if (head.status < 300 && (plain || StartInflater(head))) {
-      reading_ = plain ? Reading::kJson : Reading::kCompressed;
+    } else if (head.status < 300 && plain) {
+      reading_ = Reading::kJson;
+    } else if (head.status < 300 && StartInflater(head)) {
+      reading_ = Reading::kCompressed;
     }
   }
   if (head.status < 400 && !undecided_) {  // otherwise the request may be sent again, or be quoted in the error
