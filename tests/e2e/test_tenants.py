@@ -265,8 +265,9 @@ def test_a_job_is_charged_once_to_its_creator_whoever_reads_it_wherever(rig, job
             if read == reads[-1]:
                 until(lambda: logged(rig.nodes[0], path) >= cost, "the job is in the log")
     for node in rig.nodes:
-        until(lambda node=node: spent(node, path) >= cost, "the budget has the job")
-        assert (logged(node, path), spent(node, path)) == (cost, cost)
+        # What the creating request had reserved comes back with a later frame.
+        until(lambda node=node: spent(node, path) == cost, lambda node=node: (spent(node, path), cost))
+        assert logged(node, path) == cost
 
 
 def test_a_download_that_overlaps_an_aborted_one_is_charged_the_rest(rig):
