@@ -134,7 +134,7 @@ absl::Status Totals::NoteOwnOrigin(sqlite::Database& traffic) {
   return PutOrigin(self_.uid, first_id / 1000);
 }
 
-// Nothing was served yet, as on a witness. An answer must still begin with this node.
+// Nothing was served yet, as on a witness. A response must still begin with this node.
 absl::Status Totals::PutIdleSelf(int64_t now_ms) {
   AURORA_ASSIGN_OR_RETURN(sqlite::Statement s, db_.Prepare("INSERT OR IGNORE INTO node VALUES (?1, ?2, 0, ?3, ?3, 0)"));
   return s.BindText(1, self_.uid).BindText(2, self_.node_id).Bind(3, now_ms).Run();

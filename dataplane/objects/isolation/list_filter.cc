@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/time/time.h"
 #include "dataplane/objects/registry/object_json.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "shared/http/url.h"
@@ -12,18 +13,11 @@ namespace {
 using dialect::Json;
 using steps::Verdict;
 
-// "2025-01-31T10:00:00Z" in seconds since 1970; 0 if it is no such text. Providers write UTC.
+// An RFC 3339 time in Unix seconds; 0 if it is none.
 int64_t SecondsOf(std::string_view text) {
-  constexpr std::string_view kShape = "0000-00-00T00:00:00";
-  const auto fits = [](char shape, char c) { return shape != '0' || (c >= '0' && c <= '9'); };
-  if (text.size() < kShape.size() || !std::equal(kShape.begin(), kShape.end(), text.begin(), fits)) {
-    return 0;
-  }
-  const auto two = [text](size_t at) { return int64_t{text[at] - '0'} * 10 + text[at + 1] - '0'; };
-  const int64_t month = (two(5) + 9) % 12;  // from March, so that a leap day ends the year
-  const int64_t year = two(0) * 100 + two(2) - month / 10;
-  const int64_t days = year * 365 + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 + two(8) - 719'469;
-  return ((days * 24 + two(11)) * 60 + two(14)) * 60 + two(17);
+  absl::Time time;
+  std::string error;
+  return absl::ParseTime(absl::RFC3339_full, std::string(text), &time, &error) ? absl::ToUnixSeconds(time) : 0;
 }
 
 int64_t CreatedAt(Json entry) {

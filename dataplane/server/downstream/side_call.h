@@ -25,7 +25,7 @@ class SideCall final : private upstream::UpstreamUser {
 
   // `key`: admission::ShareOf; the jobs of different keys take turns.
   SideCall(loop::LoopState& loop, const steps::Question& question, uint32_t key, Done done);
-  // Keeps the answer's head too. `lease` grows with the answer, and must outlive the call's reading.
+  // Also keeps the response headers. `lease` grows with the response, and must outlive the call's reading.
   SideCall(loop::LoopState& loop, const steps::Call& call, memory::BodyLease& lease, Done done);
   ~SideCall() override;
   // The server may have to be connected to first, or cannot be.

@@ -147,7 +147,7 @@ AnswerTranslator::State AnswerTranslator::End(Workspace& workspace, std::string&
   return Write(workspace, out);
 }
 
-// Beyond ResponseBytesMax it writes nothing, and the answer fails.
+// Beyond ResponseBytesMax it writes nothing, and the response fails.
 void AnswerTranslator::WriteEvents(Workspace& workspace, std::string& out) {
   const size_t before = out.size();
   const auto fits = [&] { return written_ + (out.size() - before) <= ResponseBytesMax(bytes_); };
