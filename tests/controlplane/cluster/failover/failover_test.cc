@@ -319,13 +319,11 @@ TEST_CASE("before it ends a node hands over, and without anyone to hand to it do
     Rig rig(3);
     REQUIRE(rig.Until([&] { return rig.Active() != nullptr; }));
     Host& old = *rig.Active();
+    // At first the other nodes have yet to accept its config. StepDown begins the shutdown, so it is called only once.
+    REQUIRE(rig.Until([&] { return old.failover->View().able.size() == 3; }));
     bool done = false;
-    // At first the other nodes have yet to accept its config; then there is nothing to wait for.
-    REQUIRE(rig.Until([&] {
-      done = false;
-      old.failover->StepDown("", [&] { done = true; });
-      return !done;
-    }));
+    old.failover->StepDown("", [&] { done = true; });
+    CHECK_FALSE(done);
     CHECK_FALSE(old.Open());
     REQUIRE(rig.Until([&] { return done; }));
     REQUIRE(rig.Until([&] { return rig.Active() != nullptr && rig.Active() != &old; }));
