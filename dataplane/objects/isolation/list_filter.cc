@@ -4,6 +4,7 @@
 
 #include "absl/time/time.h"
 #include "dataplane/objects/registry/object_json.h"
+#include "dataplane/routing/auth/access.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "shared/http/url.h"
 
@@ -67,7 +68,7 @@ bool ListFilter::IsVisible(Json entry) const {
   constexpr int64_t kClockErrorS = 600;
   const Registry& registry = scope_.registry();
   if (const ObjectPtr known = registry.Find(scope_.provider().name, IdOf(entry)); known != nullptr) {
-    return Covers(scope_.key.user_path, known->owner);
+    return policy::PathCovers(scope_.key.user_path, known->owner);
   }
   if (scope_.provider().deny_unowned_objects || registry.keys().empty()) {
     return !scope_.provider().deny_unowned_objects;

@@ -6,6 +6,7 @@
 
 #include "dataplane/http/payload/text_find.h"
 #include "dataplane/objects/isolation/sealed_id.h"
+#include "dataplane/routing/auth/access.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/openai/responses.h"
 #include "shared/http/url.h"
@@ -141,7 +142,7 @@ std::optional<std::string> References::Open(std::string_view text) {
   if (!opened.has_value()) {
     return std::nullopt;
   }
-  if (!Covers(user_path_, opened->owner)) {
+  if (!policy::PathCovers(user_path_, opened->owner)) {
     foreign_ = text;
   }
   sealed_.emplace(opened->id, Sealed{std::string(text), std::move(opened->owner)});
@@ -261,7 +262,7 @@ std::string_view References::Forbidden(const model::Provider& provider) const {
     return foreign_;
   }
   for (const std::string& id : recorded_) {
-    if (!Covers(user_path_, registry_.Find(provider.name, id)->owner)) {
+    if (!policy::PathCovers(user_path_, registry_.Find(provider.name, id)->owner)) {
       return id;
     }
   }

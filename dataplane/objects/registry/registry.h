@@ -54,12 +54,6 @@ constexpr bool IsRootPath(std::string_view user_path) {
   return user_path.empty() || user_path == "/";
 }
 
-// Whether a key with this user path may use what belongs to `owner`.
-constexpr bool Covers(std::string_view user_path, std::string_view owner) {
-  return IsRootPath(user_path) ||
-         (owner.starts_with(user_path) && (owner.size() == user_path.size() || owner[user_path.size()] == '/'));
-}
-
 class Registry {
  public:
   // The objects with this id, at any provider. Case is ignored, because some providers ignore it.

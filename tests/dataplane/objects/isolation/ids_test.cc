@@ -5,6 +5,7 @@
 #include "dataplane/objects/isolation/collections.h"
 #include "dataplane/objects/isolation/references.h"
 #include "dataplane/objects/isolation/sealed_id.h"
+#include "dataplane/routing/auth/access.h"
 #include "tests/support/test.h"
 
 namespace aurora::objects {
@@ -36,13 +37,13 @@ std::string ForbiddenIn(std::string_view body, const model::Provider& provider, 
 }
 
 TEST_CASE("a path covers itself and those below it, and the root covers all") {
-  CHECK(Covers("/a", "/a"));
-  CHECK(Covers("/a", "/a/b"));
-  CHECK(Covers("", "/a"));
-  CHECK(Covers("/", ""));
-  CHECK_FALSE(Covers("/a", "/ab"));
-  CHECK_FALSE(Covers("/a/b", "/a"));
-  CHECK_FALSE(Covers("/a", ""));
+  CHECK(policy::PathCovers("/a", "/a"));
+  CHECK(policy::PathCovers("/a", "/a/b"));
+  CHECK(policy::PathCovers("", "/a"));
+  CHECK(policy::PathCovers("/", ""));
+  CHECK_FALSE(policy::PathCovers("/a", "/ab"));
+  CHECK_FALSE(policy::PathCovers("/a/b", "/a"));
+  CHECK_FALSE(policy::PathCovers("/a", ""));
 }
 
 TEST_CASE("a built registry does not change, and equal ids at two providers keep their owners") {
