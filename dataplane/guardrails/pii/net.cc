@@ -80,6 +80,12 @@ bool IsVersion(std::string_view run) {
   return true;
 }
 
+// "x@self.weight" is a product of matrices. "self.com" is a domain.
+bool IsAttribute(std::string_view domain) {
+  constexpr size_t kUsualTopLevelMax = 3;
+  return domain.starts_with("self.") && domain.size() - domain.rfind('.') - 1 > kUsualTopLevelMax;
+}
+
 // Whether the path of a remote login follows, as git and scp write it: ":org/app.git", ":/srv", ":~/app". Any other
 // relative path could as well be a password.
 Match IsRemotePath(const Sight& s, size_t colon) {
@@ -113,7 +119,7 @@ Span MatchDomain(const Sight& s, size_t domain) {
   }
   const std::string_view run = s.text.substr(domain, at - domain);
   const size_t size = DomainSize(run);
-  if (size == 0 || IsVersion(run)) {
+  if (size == 0 || IsVersion(run) || IsAttribute(run.substr(0, size))) {
     return {};
   }
   const Match remote = IsRemotePath(s, domain + size);

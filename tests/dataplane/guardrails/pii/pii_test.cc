@@ -189,6 +189,7 @@ TEST_CASE("what only looks like personal data in source code stays, wherever the
                                       "logo@2x.png",
                                       "img/icon@1.5x.WEBP",
                                       "getty@tty1.service",
+                                      "y = x@self.weight",
                                       "lodash@4.17.21-rc.final",
                                       "vue@3.4.1.min.js"}) {
     for (size_t cut = 0; cut <= code.size(); ++cut) {
@@ -198,7 +199,7 @@ TEST_CASE("what only looks like personal data in source code stays, wherever the
   for (const std::string line :
        {"<<128.0.0.1>>", "<<10.0.0.1>>", "<<192.168.1.20>>", "<<2a02::1>>", "<<ann@163.com>>", "<<digit@example.com>>",
         "<<ann@example.com>>:secret", "<<ann@example.com>>: a/b", "<<ann@example.com>>:pass/word",
-        "<<ann@example.com>>:pass.git", "<<ann@example.com>>.pdf", "<<ann@example.zip>>"}) {
+        "<<ann@example.com>>:pass.git", "<<ann@example.com>>.pdf", "<<ann@example.zip>>", "<<ann@self.com>>"}) {
     const std::string text = Without(Without(line, "<<"), ">>");
     CHECK(Marked(text, kAllEntities) == line);
     CHECK(Redacted(guardrail, text, 0) == Redacted(guardrail, text, text.size()));
