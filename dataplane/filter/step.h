@@ -10,7 +10,6 @@
 #include <array>
 #include <cstdint>
 #include <functional>
-#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -90,8 +89,11 @@ class Calls {
 
 // The memory that a step may use, and the fields in which it returns what its verdict needs.
 struct Work {
-  explicit Work(memory::Arena& a) : arena(a) {}
+  explicit Work(memory::Arena& a, bool stays = false) : arena(a), input_stays(stays) {}
   memory::Arena& arena;
+  // The body that this call shows stays valid until the step's last OnReply, and until a job has ended. Copying a large
+  // one would stall the loop.
+  bool input_stays;
   std::string_view text;
   llm::ApiError error;
   model::Outcome outcome = model::Outcome::kRejected;  // with kBlock: how the request is counted

@@ -75,11 +75,18 @@ Verdict GuardStep::RejectAsBusy(bool output, steps::Work& work) {
 
 Verdict GuardStep::Begin(const Passage::Subject& subject, std::string_view content, steps::Work& work) {
   run_ = std::make_shared<Aside>(catalog_, plan_, subject, content, inline_bytes_max_);
+  borrows_ = work.input_stays;
   if (run_->large) {
-    run_->passage.Keep();
+    KeepContent();
     return RunAside(work);
   }
   return Act(run_->passage.Run(work_, report_), work);
+}
+
+void GuardStep::KeepContent() {
+  if (!borrows_) {
+    run_->passage.Keep();
+  }
 }
 
 Verdict GuardStep::RunAside(steps::Work& work) {
@@ -94,7 +101,7 @@ Verdict GuardStep::Act(Passage::State state, steps::Work& work) {
   Passage& passage = run_->passage;
   switch (state) {
     case Passage::State::kAsks:
-      passage.Keep();
+      KeepContent();
       work.question = passage.question();
       return Verdict::kAsk;
     case Passage::State::kBlocked:

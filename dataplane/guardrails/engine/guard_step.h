@@ -43,6 +43,7 @@ class GuardStep final : public steps::Step {
   class Aside;
 
   steps::Verdict Begin(const Passage::Subject& subject, std::string_view content, steps::Work& work);
+  void KeepContent();
   steps::Verdict RunAside(steps::Work& work);
   steps::Verdict Act(Passage::State state, steps::Work& work);
   steps::Verdict Block(bool output, steps::Work& work) const;
@@ -57,6 +58,7 @@ class GuardStep final : public steps::Step {
   std::shared_ptr<Aside> run_;
   size_t inline_bytes_max_ = kAsideBytes;
   Form response_form_ = Form::kBody;
+  bool borrows_ = false;      // the content of `run_` stays valid without a copy
   bool aside_ = false;        // another thread has `run_`
   steps::Question question_;  // that asks for it
   std::unique_ptr<StreamCheck> stream_;

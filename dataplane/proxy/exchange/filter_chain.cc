@@ -61,7 +61,7 @@ Filtered FilterChain::ContinueRequest(const steps::Request& request) {
     if ((At(filter).sees() & Step::kRequest) == 0) {
       continue;
     }
-    steps::Work work(*context_.arena);
+    steps::Work work(*context_.arena, true);
     const Verdict verdict = At(filter).OnRequest(request, work);
     if (verdict != Verdict::kPass) {
       return verdict == Verdict::kReplace ? Filtered{Filtered::kReplace, work.text} : Stop(filter, verdict, work);
@@ -171,20 +171,22 @@ Filtered FilterChain::OnEventReply(int status, std::string_view reply) {
   return filtered.kind == Filtered::kReplace ? RunEvents(filter - 1, filtered.text, ends) : filtered;
 }
 
-Filtered FilterChain::RunResponse(int filter, int status, std::string_view body) {
+Filtered FilterChain::RunResponse(int filter, int status, std::string_view body, bool original) {
   for (; filter >= 0; --filter) {
     if ((At(filter).sees() & Step::kAnswer) == 0) {
       continue;
     }
-    steps::Work work(*context_.arena);
+    steps::Work work(*context_.arena, original);
     const Verdict verdict = At(filter).OnAnswer(status, body, work);
     if (verdict == Verdict::kAsk) {
-      Hold(body, {});
+      Hold(original ? std::string_view() : body, {});
+      pending_->original = original ? std::optional(body) : std::nullopt;
     }
     if (verdict != Verdict::kPass && verdict != Verdict::kReplace) {
       return Stop(filter, verdict, work);
     }
     body = OutputOf(verdict, body, work);
+    original = original && verdict == Verdict::kPass;
   }
   return {Filtered::kReplace, body};
 }
@@ -196,8 +198,11 @@ Filtered FilterChain::OnResponseReply(int status, std::string_view reply, int re
   if (verdict != Verdict::kPass && verdict != Verdict::kReplace) {
     return Stop(filter, verdict, work);
   }
+  if (verdict == Verdict::kPass && pending_->original.has_value()) {
+    return RunResponse(filter - 1, response_status, *pending_->original, true);
+  }
   return RunResponse(filter - 1, response_status,
-                     verdict == Verdict::kPass ? context_.arena->Copy(pending_->input.view()) : work.text);
+                     verdict == Verdict::kPass ? context_.arena->Copy(pending_->input.view()) : work.text, false);
 }
 
 }  // namespace aurora::exchange

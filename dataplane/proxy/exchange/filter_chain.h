@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -48,7 +49,8 @@ class FilterChain {
   // A mask of Step::Sees.
   uint8_t sees() const { return list_.sees(); }
 
-  // The request. After kReplace the caller replaces the body and continues with the new request.
+  // The request. After kReplace the caller replaces the body and continues with the new request. Until then
+  // the body must stay where it is.
   Filtered BeginRequest(const steps::Request& request);
   Filtered ContinueRequest(const steps::Request& request);
   Filtered OnRequestReply(int status, std::string_view reply, const steps::Request& request);
@@ -101,8 +103,9 @@ class FilterChain {
   // Whether the question that was asked last came after OnStreamEnd.
   bool stream_ended() const { return pending_->stream_ends; }
 
-  // A complete response. Unless a filter asks or blocks, the result is kReplace.
-  Filtered OnResponse(int status, std::string_view body) { return RunResponse(last(), status, body); }
+  // A complete response. Unless a filter asks or blocks, the result is kReplace. `body` must stay valid as long as
+  // the chain.
+  Filtered OnResponse(int status, std::string_view body) { return RunResponse(last(), status, body, true); }
   Filtered OnResponseReply(int status, std::string_view reply, int response_status);
 
   bool waiting() const { return pending_ != nullptr && pending_->asking; }
@@ -123,6 +126,7 @@ class FilterChain {
   struct Pending {
     memory::BodyBuffer input;   // the response, or the events that the asking filter has not passed yet
     memory::BodyBuffer passed;  // the events that the running filter has let through
+    std::optional<std::string_view> original;  // instead of `input`: the response that no filter has changed
     admission::Rejection rejection;
     size_t asked_size = 0;  // of the event at the front of `input`, which the question is about
     int filter = 0;         // the one that asks or blocks
@@ -139,7 +143,7 @@ class FilterChain {
   Filtered RunEvents(int filter, std::string_view events, bool ends);
   Filtered RunFilter(int filter, std::string_view events, bool ends);
   void Hold(std::string_view asked, std::string_view rest);
-  Filtered RunResponse(int filter, int status, std::string_view body);
+  Filtered RunResponse(int filter, int status, std::string_view body, bool original);
 
   const Context& context_;
   std::unique_ptr<translation::Translation> translation_;  // list_ may refer to it

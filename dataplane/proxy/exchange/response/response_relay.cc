@@ -185,11 +185,7 @@ ResponseRelay::Result ResponseRelay::Read(std::string_view bytes, Outbox& out) {
     case Reading::kLongEvent:
       return ReadEvents(bytes, out);
     case Reading::kWhole:
-      if (held_->body.size() + bytes.size() > context_.options.body_bytes_max) {
-        return {Result::kUnusable, "it is larger than this gateway can check"};
-      }
-      held_->body.Append(*context_.buffers, bytes);
-      return {};
+      return Collect(bytes);
     case Reading::kJson:
     case Reading::kCompressed:
       ReadUsage(bytes);
@@ -198,6 +194,22 @@ ResponseRelay::Result ResponseRelay::Read(std::string_view bytes, Outbox& out) {
       break;
   }
   client_.Write(bytes, out);
+  return {};
+}
+
+size_t ResponseRelay::announced_bytes() const {
+  const bool known = reading_ == Reading::kWhole && !decompresses_;
+  return known ? std::min<size_t>(content_length_, context_.options.body_bytes_max) : 0;
+}
+
+ResponseRelay::Result ResponseRelay::Collect(std::string_view bytes) {
+  if (held_->body.size() + bytes.size() > context_.options.body_bytes_max) {
+    return {Result::kUnusable, "it is larger than this gateway can check"};
+  }
+  if (!held_->body.empty()) {  // after the first bytes the exchange has taken held_bytes() from the memory budget
+    held_->body.Reserve(*context_.buffers, announced_bytes());
+  }
+  held_->body.Append(*context_.buffers, bytes);
   return {};
 }
 
@@ -257,8 +269,8 @@ ResponseRelay::Result ResponseRelay::Complete(Outbox& out) {
   if (reading_ != Reading::kWhole) [[likely]] {
     return End(out);
   }
-  const std::string_view body = context_.arena->Copy(held_->body.view());
-  held_->body.Release();
+  held_->body.Reserve(*context_.buffers, 1);  // an empty body needs its padding too
+  const std::string_view body = held_->body.view();
   if (suspect_options_ && body.find("stream_options") != std::string_view::npos) {
     return {Result::kResendPlain};
   }

@@ -7,6 +7,7 @@
 // Errors: each call returns how the response stands; the exchange decides what follows a failure.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string_view>
@@ -85,8 +86,8 @@ class ResponseRelay {
   bool undecided() const { return undecided_; }
   // The client receives a provider's events. No total timeout applies to them.
   bool streaming() const { return streaming_; }
-  // Of a response that is collected for the filters.
-  size_t held_bytes() const { return held_ == nullptr ? 0 : held_->body.size(); }
+  // Of a response that is collected for the filters, with the rest that it has announced.
+  size_t held_bytes() const { return held_ == nullptr ? 0 : std::max(held_->body.size(), announced_bytes()); }
   bool client_blocked() const { return client_blocked_; }
   bool decompresses() const { return decompresses_; }
   // Whether a comment would neither add to a backlog nor split an event.
@@ -116,6 +117,8 @@ class ResponseRelay {
   bool StartInflater(const http::Head& head);
   Result Decompress(std::string_view bytes, Outbox& out);
   Result Read(std::string_view bytes, Outbox& out);
+  Result Collect(std::string_view bytes);
+  size_t announced_bytes() const;
   void ReadUsage(std::string_view bytes);
   Result Complete(Outbox& out);
   Result OnWhole(const Filtered& filtered, Outbox& out);

@@ -174,6 +174,15 @@ TEST_CASE("a translation that grows and a response that is collected count as we
   CHECK(h.log == "dial anthropic;close;done;");
 }
 
+TEST_CASE("a response that is collected counts with its announced size from its first bytes on") {
+  Bounded h;
+  h.Occupy(false, 19 * kMiB);
+  h.Send(Post(kChatPath, ChatOf(10, "claude")));
+  h.Ready();
+  h.Respond(Reply(200, std::string(kMiB, ' ')).substr(0, 1000));
+  CHECK(Has(h.client, "gateway_busy"));
+}
+
 // The key has a budget, and only gpt-4o of "openai" has a price.
 struct Budgeted : Harness {
   explicit Budgeted(int64_t max, bool reject_unpriced = false)

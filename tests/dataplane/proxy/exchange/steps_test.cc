@@ -40,6 +40,7 @@ class Scripted : public Step {
   void LetGo() override { log_.push_back(name_ + " gone"); }
 
   steps::Question question;
+  std::string_view borrowed;  // what it has asked about, if that stays valid
 
  private:
   Verdict Decide(const std::string& what, std::string_view seen, steps::Work& work) {
@@ -62,6 +63,7 @@ class Scripted : public Step {
       return Verdict::kBlock;
     }
     if (Has(seen, "ASK")) {
+      borrowed = work.input_stays ? seen : "";
       work.question = &question;
       return Verdict::kAsk;
     }
@@ -244,6 +246,26 @@ TEST_CASE("a whole answer is seen before the client gets its head") {
   CHECK(BodyOf(r.h.client) == R"({"x":"swapped","usage":{"prompt_tokens":3,"total_tokens":3}})");
   CHECK(r.h.exchange->record().tokens.input == 3);
   CHECK(r.log.at(0).substr(0, 13) == "b answer 200:");
+}
+
+TEST_CASE("a step that waits may borrow a request or an unchanged response, but not another step's text") {
+  Rig request(Step::kRequest, 0);
+  request.Ask("ASK");
+  CHECK(request.first.borrowed == R"({"model":"gpt-4o","x":"ASK"})");
+
+  const bool changed = GENERATE(false, true);
+  Rig r(Step::kAnswer, Step::kAnswer);
+  r.Ask("");
+  r.h.Ready();
+  const std::string filler(300'000, 'x');
+  r.h.Respond(exchange::Reply(200, (changed ? "SWAP ASK" : "ASK") + filler), 65536);
+  if (!changed) {
+    CHECK((r.second.borrowed == "ASK" + filler));
+    r.Reply(200, "");
+  }
+  CHECK((r.first.borrowed == (changed ? "" : "ASK" + filler)));
+  r.Reply(200, "");
+  CHECK((BodyOf(r.h.client) == (changed ? "swapped ASK" : "ASK") + filler));
 }
 
 TEST_CASE("a blocked answer reaches no client, not even in part") {
