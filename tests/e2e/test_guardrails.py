@@ -1,6 +1,7 @@
 """Guardrails and workflows with the official SDKs. The provider records what it was sent."""
 import json
 import os
+import threading
 from collections.abc import Iterator
 from typing import Any
 from unittest import mock
@@ -266,6 +267,33 @@ spec: {guardrails: [{ref: borrowed}]}
             answer = amazon.client.converse_stream(modelId=model, messages=said)
         deltas = [e["contentBlockDelta"]["delta"]["text"] for e in answer["stream"] if "contentBlockDelta" in e]
         assert "".join(deltas) == text
+
+
+def test_the_call_to_a_webhook_ends_at_its_timeout_while_the_request_goes_on() -> None:
+    """A call that stayed open could be repeated on a new connection, from memory that had been freed."""
+    closed = threading.Event()
+
+    def stall(connection: Connection) -> None:
+        connection.read_head()
+        if connection.wait_closed():
+            closed.set()
+
+    def respond(connection: Connection, _head: str, _body: bytes) -> bool:
+        connection.answer(json.dumps({"hook_closed": closed.wait(10)}))
+        return True
+
+    hook, upstream = Upstream(stall), Scripted({"m": respond})
+    node = Node(upstream.toml("up"))
+    try:
+        node.start()
+        config = {"url": f"http://{hook.host}:{hook.port}/", "timeout_ms": 1000}
+        spec = {"type": "webhook", "on_error": "allow", "config": config}
+        apply(node, json.dumps({"kind": "Guardrail", "name": "hook", "spec": spec}))
+        assert node.chat(node.create_key("k")[1], "up/m").json() == {"hook_closed": True}
+    finally:
+        node.stop()
+        hook.stop()
+        upstream.stop()
 
 
 def test_a_webhook_blocks_and_replaces_texts(guarded: Node, provider: Provider) -> None:

@@ -72,6 +72,8 @@ class Exchange {
 
   // The complete reply to Outbox::ask. Status 0: there is none.
   void Replied(int status, std::string_view body, Outbox& out);
+  // False: the last question has timed out or is no longer needed, and its request may have been freed.
+  bool awaits_reply() const;
   // All of Outbox::calls have ended.
   void CallsDone(Outbox& out);
 

@@ -33,6 +33,11 @@ void ClientConnection::Drain() {
       FinishExchange(close || delivery.client_lost);
       return;
     }
+    // A call that outlives its question could send memory that now belongs to another request. A job stays until the
+    // exchange is released, because it borrows from it.
+    if (side_call_ != nullptr && !side_call_->has_job() && !exchange_->awaits_reply()) [[unlikely]] {
+      side_call_.reset();
+    }
     again = delivery.client_lost || delivery.upstream_lost || delivery.client_blocked ||
             delivery.upstream_blocked || dial != nullptr;
     if (delivery.client_lost) {
