@@ -18,10 +18,14 @@ constexpr std::string_view kFileEndings[] = {
     "js",   "json", "jsx",   "mjs",  "pdf", "png", "scss", "svg",  "service", "socket", "tar",  "tgz",
     "tif",  "tiff", "timer", "toml", "ts",  "tsx", "txt",  "wasm", "webp",    "xml",    "yaml", "yml"};
 
-// Whether the character before a place belongs to the same word.
+// Whether the character before a place belongs to the same word. Punctuation does only if it follows a letter or a
+// digit: it joins "ann.lee", but it is not a part of "'ann" or "**ann".
 bool InWord(std::string_view text, size_t at) {
   if (at == 0 || !IsLocal(text[at - 1])) {
     return false;
+  }
+  if (!IsAlnum(text[at - 1]) && !IsWideLetter(text[at - 1])) {
+    return at > 1 && IsAlnum(text[at - 2]);
   }
   const bool rest_of_character = (static_cast<unsigned char>(text[at - 1]) & 0xC0) == 0x80;
   return !rest_of_character ||
@@ -80,10 +84,12 @@ bool IsVersion(std::string_view run) {
   return true;
 }
 
-// "x@self.weight" is a product of matrices. "self.com" is a domain.
-bool IsAttribute(std::string_view domain) {
+// "x@self.weight" and "q@k.transpose(" are products of matrices. "self.com" is a domain.
+bool IsAttribute(std::string_view domain, char next) {
   constexpr size_t kUsualTopLevelMax = 3;
-  return domain.starts_with("self.") && domain.size() - domain.rfind('.') - 1 > kUsualTopLevelMax;
+  constexpr size_t kVariableMax = 2;
+  const bool of_variable = domain.starts_with("self.") || (next == '(' && domain.find('.') <= kVariableMax);
+  return of_variable && domain.size() - domain.rfind('.') - 1 > kUsualTopLevelMax;
 }
 
 // Whether the path of a remote login follows, as git and scp write it: ":org/app.git", ":/srv", ":~/app". Any other
@@ -119,7 +125,7 @@ Span MatchDomain(const Sight& s, size_t domain) {
   }
   const std::string_view run = s.text.substr(domain, at - domain);
   const size_t size = DomainSize(run);
-  if (size == 0 || IsVersion(run) || IsAttribute(run.substr(0, size))) {
+  if (size == 0 || IsVersion(run) || IsAttribute(run.substr(0, size), s.At(domain + size))) {
     return {};
   }
   const Match remote = IsRemotePath(s, domain + size);
@@ -237,7 +243,7 @@ Span MatchEmail(const Sight& s) {
 Span MatchIpAddress(const Sight& s) {
   constexpr size_t kLongest = 45;  // an IPv6 address that ends in an IPv4 address
   const char before = s.begin > 0 ? s.text[s.begin - 1] : ' ';
-  if (before == ':' || before == '.' || before == '_' || before == '-') {
+  if (before == '.' || before == '_' || before == '-') {
     return {};
   }
   size_t at = s.begin;
@@ -268,7 +274,9 @@ Span MatchIpAddress(const Sight& s) {
   if (run.ends_with(':') && !run.ends_with("::")) {
     run.remove_suffix(1);
   }
-  return colon && IsIpv6(run) && !IsCommonIpv6(run) ? Span{Match::kYes, s.begin + run.size()} : Span{};
+  // "ip:2001:db8::1" has a label, but "ab:2001:db8::1" is one longer value.
+  const bool continues = before == ':' && (s.begin < 2 || s.text[s.begin - 2] == ':' || HexValue(s.text[s.begin - 2]) >= 0);
+  return colon && !continues && IsIpv6(run) && !IsCommonIpv6(run) ? Span{Match::kYes, s.begin + run.size()} : Span{};
 }
 
 }  // namespace aurora::pii
