@@ -207,6 +207,7 @@ void ReadEvent(Json event, std::string_view frame, EventTexts& out, Texts& texts
   } else if (type == "content_block_stop") {
     out.ended.push_back(GroupOf(event["index"]));
   } else if (type == "message_delta" || type == "message_stop") {
+    FindTextsBelow(event["delta"]["stop_details"], 0, texts);
     out.ended.push_back(kEverything);
   } else if (ReadByTable(event, out, texts)) {
     return;

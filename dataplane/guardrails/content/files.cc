@@ -51,8 +51,8 @@ bool IsMostlyText(std::string_view bytes) {
 }  // namespace
 
 bool IsMediaType(std::string_view type) {
-  return http::StartsWithIgnoreCase(type, "image") || http::StartsWithIgnoreCase(type, "audio") ||
-         http::StartsWithIgnoreCase(type, "video");
+  const bool picture = http::StartsWithIgnoreCase(type, "image") && !http::StartsWithIgnoreCase(type, "image/svg");
+  return picture || http::StartsWithIgnoreCase(type, "audio") || http::StartsWithIgnoreCase(type, "video");
 }
 
 FileKind KindOfFile(std::string_view type, std::string_view bytes) {

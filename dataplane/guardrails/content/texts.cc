@@ -130,6 +130,20 @@ bool IsKeyword(std::string_view content) {
   return std::none_of(content.begin(), content.end(), [](char c) { return c == ' ' || c == '@' || c == '\\'; });
 }
 
+// Clients also use "url" and "signature" as names in objects of their own.
+bool IsProseInstead(std::string_view name, std::string_view content) {
+  constexpr size_t kSchemeMax = 16;
+  const bool address = content.substr(0, kSchemeMax).find("://") != std::string_view::npos;
+  return (name == "signature" || (name == "url" && !address)) &&
+         (content.find(' ') != std::string_view::npos || content.find('@') != std::string_view::npos);
+}
+
+// The input of a batch that the provider reads from its own storage.
+bool IsStoredInput(std::string_view parent, std::string_view name) {
+  return name == "input_files" || name == "inputDataConfig" ||
+         ((parent == "input_config" || parent == "inputConfig") && name != "requests");
+}
+
 // A list of numbers, or of lists of numbers: a text that was cut into tokens.
 bool IsTokens(Json value) {
   while (value.is_array() && value.begin() != value.end()) {
@@ -277,6 +291,8 @@ struct Walk {
       Data(of, value);
     } else if (name == "file_data" || (name == "bytes" && document)) {
       AddFile(value.text(), kPlainText);
+    } else if (IsProseInstead(name, value.text())) {
+      Whole().Add(value, name);
     }
   }
 
@@ -292,6 +308,8 @@ struct Walk {
       const bool arguments = name == "input" && of.name == "toolUse";
       const bool thinking = name == "thinking" || of.name == "reasoningText" || of.name == "reasoningContent";
       Add(value, arguments ? "arguments" : name, thinking, thinking && of.has_signature);
+    } else if (IsProseInstead(name, value.text())) {
+      Whole().Add(value, name);
     }
   }
 
@@ -311,6 +329,8 @@ struct Walk {
       if (of.name == "properties" || (name != "headers" && name != "cache_control")) {
         Value(of, name, member);
       }
+    } else if (!answer && IsStoredInput(of.name, name)) {
+      out.unreadable = true;
     } else if (name == "logprobs" || name == "logprobsResult") {
       if (member.is_array() || member.is_object()) {
         out.logprobs.push_back(member.raw());

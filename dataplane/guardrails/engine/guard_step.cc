@@ -188,7 +188,8 @@ Verdict GuardStep::OnEnd(steps::Work& work) {
 }
 
 Verdict GuardStep::OnAnswer(int status, std::string_view body, steps::Work& work) {
-  if (status >= 300 || body.empty()) {
+  // An error is the provider's own text, unless it quotes the model's output as Groq does.
+  if (body.empty() || (status >= 300 && body.find("\"failed_generation\"") == std::string_view::npos)) {
     return Verdict::kPass;
   }
   return Begin({.output = true, .form = response_form_, .user_path = user_path_}, body, work);

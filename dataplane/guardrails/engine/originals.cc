@@ -20,9 +20,13 @@ std::string_view Originals::Replace(pii::Entity entity, std::string_view value) 
   return placeholders_.emplace(value, std::move(placeholder)).first->second;
 }
 
-std::string_view Originals::ValueOf(std::string_view placeholder) const {
+std::string_view Originals::Restore(std::string_view placeholder) {
   const auto found = values_.find(placeholder);
-  return found == values_.end() ? std::string_view() : std::string_view(found->second);
+  if (found == values_.end() || restored_bytes_ >= kRestoredBytesMax) {
+    return {};
+  }
+  restored_bytes_ += found->second.size();
+  return found->second;
 }
 
 // A value may be a part of a longer one, so the longest is taken.

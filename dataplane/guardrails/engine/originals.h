@@ -18,11 +18,13 @@ class Originals {
   static constexpr size_t kPlaceholderMax = 32;
   // Further values get a placeholder without a number, and are not restored.
   static constexpr size_t kValuesMax = 16384;
+  // Further placeholders of a response stay. A value can be 35 times as long as its placeholder.
+  static constexpr size_t kRestoredBytesMax = size_t{4} << 20;
 
   // "[EMAIL_1]". Valid as long as this object.
   std::string_view Replace(pii::Entity entity, std::string_view value);
-  // "": nothing was replaced by this.
-  std::string_view ValueOf(std::string_view placeholder) const;
+  // The value for a placeholder in the response. "": nothing was replaced by it, or kRestoredBytesMax is reached.
+  std::string_view Restore(std::string_view placeholder);
   // The text with the placeholders instead of the values.
   std::string TakenOutOf(std::string text) const;
   // Appends every placeholder with its value. Different originals give different bytes.
@@ -39,6 +41,7 @@ class Originals {
   std::map<std::string, std::string, std::less<>> values_;        // by placeholder
   std::map<pii::Entity, size_t> counts_;
   size_t bytes_ = 0;
+  size_t restored_bytes_ = 0;
 };
 
 }  // namespace aurora::guard

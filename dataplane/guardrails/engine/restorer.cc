@@ -28,7 +28,7 @@ Finding Restorer::Push(Flow& flow, std::string_view part, bool last, std::string
       break;  // more text may complete it
     }
     const bool closed = end != std::string_view::npos && text[end] == ']';
-    const std::string_view value = closed ? flow.originals->ValueOf(text.substr(at, end + 1 - at)) : "";
+    const std::string_view value = closed ? flow.originals->Restore(text.substr(at, end + 1 - at)) : "";
     if (value.empty()) {
       out += text[at++];
       continue;

@@ -59,6 +59,50 @@ TEST_CASE("through /p/ a known route says where the system prompt goes") {
   CHECK(Rig({prompt}).Sent("/p/openai/v1/unknown", embed).empty());
 }
 
+TEST_CASE("restoring makes a response only a bounded number of bytes longer") {
+  Guardrail pii = Rail("pii", Type::kPiiRedact, true, false);
+  pii.restore = true;
+  const std::string address = std::string(60, 'a') + "@" + std::string(60, 'b') + ".org";
+  std::string text;
+  for (int i = 0; i < 100'000; ++i) {
+    text += "[EMAIL_1]";
+  }
+  Rig rig({pii});
+  rig.h.on_drain = [](const exchange::Outbox& out) {
+    if (out.ask != nullptr) {
+      out.ask->job->Run();
+    }
+  };
+  rig.h.Send(Post("/v1/conversations", R"({"items":[")" + address + R"("]})"));
+  rig.h.Ready();
+  rig.h.Respond(Reply(200, R"({"data":[")" + text + R"("]})"), 65536);
+  rig.h.exchange->Replied(200, "", rig.h.out);
+  rig.h.Drain();
+  const std::string body = BodyOf(rig.h.client);
+  CHECK(body.find(address) < 20);
+  CHECK(body.ends_with(R"([EMAIL_1]"]})"));
+  CHECK(body.size() < text.size() + Originals::kRestoredBytesMax);
+}
+
+TEST_CASE("what a model has written is checked in an error and in the reason for a stop") {
+  const Guardrail pii = Rail("pii", Type::kPiiRedact);
+  const auto received = [&pii](const char* path, const char* request, const std::string& response) {
+    Rig rig({pii});
+    rig.h.Send(Post(path, request));
+    rig.h.Ready();
+    rig.h.Respond(response);
+    return rig.h.client;
+  };
+  const char* const chat = R"({"model":"gpt-4o"})";
+  CHECK(Has(received("/v1/chat/completions", chat, Reply(400, R"({"error":{"failed_generation":"a@example.org"}})")),
+            R"("failed_generation":"[EMAIL]")"));
+  CHECK(Has(received("/v1/chat/completions", chat, Reply(400, R"({"error":"Ask help@example.org"})")), "help@"));
+  const std::string stop = R"({"type":"message_delta","delta":{"stop_details":{"explanation":"a@example.org"}}})";
+  CHECK(Has(received("/v1/messages", R"({"model":"claude","stream":true})",
+                     std::string(exchange::kSseHead) + Chunk(Event("message_delta", stop))),
+            R"("explanation":"[EMAIL]")"));
+}
+
 TEST_CASE("beyond the most values that are restored, personal data is still redacted") {
   Originals originals;
   for (size_t i = 0; i < Originals::kValuesMax; ++i) {

@@ -115,6 +115,14 @@ TEST_CASE("a text in tokens or in a stored file cannot be read") {
   CHECK(Found(R"({"input":[[12,34],[5]]})") == "?");
   CHECK(Found(R"({"input_file_id":"file-1","endpoint":"/v1/chat/completions"})") == "/v1/chat/completions?");
   CHECK(Found(R"({"input":[]})").empty());
+  CHECK(Found(R"({"input_files":["f1"]})") == "?");
+  CHECK(Found(R"({"batch":{"input_config":{"file_name":"files/f1"}}})") == "?");
+  CHECK(Found(R"({"batch":{"inputConfig":{"requests":{"requests":[{"request":{"text":"A"}}]}}}})") == "A");
+}
+
+TEST_CASE("a member that is named like an address, a signature or a picture is a text if it is none") {
+  CHECK(Found(R"({"x":{"url":"A a","signature":"b@B"},"y":{"url":"https://h/@u","signature":"a\/b="}})") == "A a|b@B");
+  CHECK(Found(R"({"x":{"url":"data:image/svg+xml;base64,PHN2Zz4="}})") == "PHN2Zz4=");
 }
 
 TEST_CASE("the fields of a form are texts, and media is not") {
