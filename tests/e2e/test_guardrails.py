@@ -1,4 +1,5 @@
 """Guardrails and workflows with the official SDKs. The provider records what it was sent."""
+
 import json
 import os
 import threading
@@ -55,17 +56,32 @@ class Provider:
         words = SECRET if asked["model"] == "secret" else ANSWER
         if asked["model"] == "echo":
             said = asked["messages"][-1]["content"]
-            words = [said[at:at + 3] for at in range(0, len(said), 3)]
+            words = [said[at : at + 3] for at in range(0, len(said), 3)]
         messages = "/messages" in head.split("\r\n")[0]
         if not asked.get("stream"):
             text = "".join(words)
             message = {"role": "assistant", "content": text}
-            connection.answer(json.dumps(
-                {"id": "m", "type": "message", "role": "assistant", "model": "m", "stop_reason": "end_turn",
-                 "content": [{"type": "text", "text": text}], "usage": {"input_tokens": 1, "output_tokens": 1}}
-                if messages else
-                {"id": "c", "object": "chat.completion", "created": 1, "model": "m",
-                 "choices": [{"index": 0, "finish_reason": "stop", "message": message}]}))
+            connection.answer(
+                json.dumps(
+                    {
+                        "id": "m",
+                        "type": "message",
+                        "role": "assistant",
+                        "model": "m",
+                        "stop_reason": "end_turn",
+                        "content": [{"type": "text", "text": text}],
+                        "usage": {"input_tokens": 1, "output_tokens": 1},
+                    }
+                    if messages
+                    else {
+                        "id": "c",
+                        "object": "chat.completion",
+                        "created": 1,
+                        "model": "m",
+                        "choices": [{"index": 0, "finish_reason": "stop", "message": message}],
+                    }
+                )
+            )
             return True
         events = self.message_events(words) if messages else self.chat_events(words)
         connection.sse(*events)
@@ -74,10 +90,22 @@ class Provider:
 
     def chat_events(self, words: list[str]) -> list[str]:
         def chunk(delta: dict[str, str], finish: str | None = None) -> str:
-            return json.dumps({"id": "c", "object": "chat.completion.chunk", "created": 1, "model": "m",
-                               "choices": [{"index": 0, "delta": delta, "finish_reason": finish}]})
-        return [chunk({"role": "assistant", "content": ""}), *(chunk({"content": w}) for w in words),
-                chunk({}, "stop"), "[DONE]"]
+            return json.dumps(
+                {
+                    "id": "c",
+                    "object": "chat.completion.chunk",
+                    "created": 1,
+                    "model": "m",
+                    "choices": [{"index": 0, "delta": delta, "finish_reason": finish}],
+                }
+            )
+
+        return [
+            chunk({"role": "assistant", "content": ""}),
+            *(chunk({"content": w}) for w in words),
+            chunk({}, "stop"),
+            "[DONE]",
+        ]
 
     def message_events(self, words: list[str]) -> list[str]:
         usage = {"input_tokens": 1, "output_tokens": 1}
@@ -88,7 +116,8 @@ class Provider:
             *({"type": "content_block_delta", "index": 0, "delta": {"type": "text_delta", "text": w}} for w in words),
             {"type": "content_block_stop", "index": 0},
             {"type": "message_delta", "delta": {"stop_reason": "end_turn"}, "usage": usage},
-            {"type": "message_stop"}]
+            {"type": "message_stop"},
+        ]
         return [f"{json.dumps(event)}\nevent: {event['type']}" for event in events]
 
 
@@ -132,16 +161,20 @@ def apply(node: Node, documents: str) -> str:
 
 def wait_for_usage(node: Node, *expected: str) -> None:
     """Waits until the latest usage rows say this of the guardrails, the newest first."""
+
     def latest() -> tuple[str, ...]:
         log = request(node.rest, "GET", "/admin/api/v1/usage/log", None, {"authorization": f"Bearer {node.token}"})
-        return tuple(row["guardrails"] for row in log.json()["entries"][:len(expected)])
+        return tuple(row["guardrails"] for row in log.json()["entries"][: len(expected)])
+
     until(lambda: latest() == expected, f"the usage log says {expected}")
 
 
 def test_openai_s_client_gets_and_sends_no_personal_data(guarded: Node, secret: str, provider: Provider) -> None:
     client = openai.OpenAI(base_url=f"{guarded.url}/v1", api_key=secret, max_retries=0)
-    hello: Any = [{"role": "system", "content": "Own rules."},
-                  {"role": "user", "content": "I am bob@example.org, card 4111 1111 1111 1111"}]
+    hello: Any = [
+        {"role": "system", "content": "Own rules."},
+        {"role": "user", "content": "I am bob@example.org, card 4111 1111 1111 1111"},
+    ]
     whole = client.chat.completions.create(model="oai/answer", messages=hello)
     assert whole.choices[0].message.content == "Write to [EMAIL] or call nobody"
     sent = json.loads(provider.bodies[-1])["messages"]
@@ -161,7 +194,8 @@ def test_a_blocked_request_reaches_no_provider(guarded: Node, secret: str, provi
     assert "no-secrets" in e.value.message and "top secret" not in e.value.message
     with pytest.raises(anthropic.BadRequestError, match="no-secrets"):
         anthropic.Anthropic(base_url=guarded.url, api_key=secret, max_retries=0).messages.create(
-            model="ant/answer", max_tokens=9, messages=[{"role": "user", "content": "top secret 1"}])
+            model="ant/answer", max_tokens=9, messages=[{"role": "user", "content": "top secret 1"}]
+        )
     google = genai.Client(api_key=secret, http_options={"base_url": guarded.url})
     with pytest.raises(genai.errors.ClientError, match="no-secrets"):
         google.models.generate_content(model="oai/answer", contents="top secret 1")
@@ -243,7 +277,9 @@ def test_cohere_s_client_is_guarded_like_the_others(guarded: Node, secret: str, 
 
 
 def test_an_answer_gets_back_what_was_taken_out_of_its_request(guarded: Node, provider: Provider) -> None:
-    apply(guarded, """
+    apply(
+        guarded,
+        """
 kind: Guardrail
 name: borrowed
 spec: {type: pii_redact, user_path: /restored, config: {restore: true}}
@@ -251,7 +287,8 @@ spec: {type: pii_redact, user_path: /restored, config: {restore: true}}
 kind: Workflow
 name: /#/restored
 spec: {guardrails: [{ref: borrowed}]}
-""")
+""",
+    )
     key = guarded.create_key("restored", "--user-path", "/restored")[1]
     text = "Mail bob@example.org and ann@example.org, then bob@example.org"
     hello: Any = [{"role": "user", "content": text}]
@@ -311,7 +348,9 @@ def test_a_webhook_blocks_and_replaces_texts(guarded: Node, provider: Provider) 
                 connection.answer(json.dumps({"action": "replace", "texts": replaced}))
 
     hook = Upstream(check)
-    apply(guarded, f"""
+    apply(
+        guarded,
+        f"""
 kind: Guardrail
 name: hook
 spec: {{type: webhook, direction: both, user_path: /hooked, config: {{url: "http://{hook.host}:{hook.port}/v1/texts"}}}}
@@ -319,14 +358,16 @@ spec: {{type: webhook, direction: both, user_path: /hooked, config: {{url: "http
 kind: Workflow
 name: /#/hooked
 spec: {{guardrails: [{{ref: hook}}]}}
-""")
+""",
+    )
     key = guarded.create_key("hooked", "--user-path", "/hooked/x")[1]
     answer = guarded.chat(key, "oai/echo", "a colour")
     assert answer.json()["choices"][0]["message"]["content"] == "a color"
     assert "a color" in provider.bodies[-1]
     assert asked == [
         {"guardrail": "hook", "direction": "input", "user_path": "/hooked/x", "texts": ["a colour"]},
-        {"guardrail": "hook", "direction": "output", "user_path": "/hooked/x", "texts": ["a color"]}]
+        {"guardrail": "hook", "direction": "output", "user_path": "/hooked/x", "texts": ["a color"]},
+    ]
     until(lambda: b'provider="webhook/hook"' in request(guarded.dataplane_ops, "GET", "/metrics").body, "it is counted")
     seen = len(provider.bodies)
     refused = guarded.chat(key, "oai/echo", "forbidden")
@@ -348,7 +389,9 @@ def test_a_long_conversation_is_checked_too(guarded: Node, secret: str, provider
 
 
 def test_a_workflow_decides_for_its_path_and_model(guarded: Node, provider: Provider) -> None:
-    warned = apply(guarded, """
+    warned = apply(
+        guarded,
+        """
 kind: Workflow
 name: oai/answer#/free
 spec: {features: {usage: true, guardrails: false}}
@@ -356,7 +399,8 @@ spec: {features: {usage: true, guardrails: false}}
 kind: Workflow
 name: /#/free/strict
 spec: {guardrails: [{ref: no-secrets}]}
-""")
+""",
+    )
     assert "no guardrail checks the requests" in warned and "not enforced" not in warned
     free = guarded.create_key("free", "--user-path", "/free/x")[1]
     strict = guarded.create_key("strict", "--user-path", "/free/strict")[1]
@@ -381,11 +425,14 @@ def test_a_workflow_switches_budgets_off_and_leaves_rate_limits(guarded: Node) -
 
 
 def test_who_sends_too_much_is_told_how_much_may_be_sent(guarded: Node) -> None:
-    apply(guarded, """
+    apply(
+        guarded,
+        """
 kind: Guardrail
 name: short
 spec: {type: length_limit, user_path: /short, config: {max_characters: 20, max_messages: 1}}
-""")
+""",
+    )
     short = guarded.create_key("short", "--user-path", "/short")[1]
     assert guarded.chat(short, "ant/answer", "a short question").status == 200
     refused = guarded.chat(short, "ant/answer", "a question of more than twenty")
@@ -394,11 +441,14 @@ spec: {type: length_limit, user_path: /short, config: {max_characters: 20, max_m
 
 
 def test_a_judge_decides_before_the_provider_is_asked(guarded: Node, provider: Provider) -> None:
-    apply(guarded, """
+    apply(
+        guarded,
+        """
 kind: Guardrail
 name: quiet
 spec: {type: llm_judge, user_path: /judged, config: {model: oai/judge, prompt: "Is this loud? {{text}}"}}
-""")
+""",
+    )
     judged = guarded.create_key("judged", "--user-path", "/judged")[1]
     assert guarded.chat(judged, "ant/answer", "softly").status == 200
     assert "Is this loud? softly" in provider.bodies[-2] and "Is this loud" not in provider.bodies[-1]

@@ -241,6 +241,15 @@ def test_account_administration_needs_a_permission_that_a_team_cannot_grant(rig)
     assert refused.status == 403 and b"provider_admin" in refused.body
 
 
+def test_an_evaluation_of_the_whole_account_s_responses_needs_that_permission_too(rig):
+    def run(key, source):
+        body = {"data_source": {"type": "responses", "source": {"type": source}}}
+        return request(rig.nodes[0].proxy, "POST", "/p/oa/v1/evals/eval_1/runs", body, {"x-api-key": key}).status
+
+    assert [run(rig.keys["/a"], source) for source in ("responses", "stored_completions")] == [403, 403]
+    assert run(rig.keys["/a"], "file_content") == run(rig.keys[""], "responses") != 403
+
+
 @pytest.mark.parametrize("job", ["background", "batch-status", "batch-results", "message-batch"])
 def test_a_job_is_charged_once_to_its_creator_whoever_reads_it_wherever(rig, job):
     path, provider = f"/jobs/{job}", rig.provider

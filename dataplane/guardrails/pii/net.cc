@@ -275,7 +275,8 @@ Span MatchIpAddress(const Sight& s) {
     run.remove_suffix(1);
   }
   // "ip:2001:db8::1" has a label, but "ab:2001:db8::1" is one longer value.
-  const bool continues = before == ':' && (s.begin < 2 || s.text[s.begin - 2] == ':' || HexValue(s.text[s.begin - 2]) >= 0);
+  const bool continues =
+      before == ':' && (s.begin < 2 || s.text[s.begin - 2] == ':' || HexValue(s.text[s.begin - 2]) >= 0);
   return colon && !continues && IsIpv6(run) && !IsCommonIpv6(run) ? Span{Match::kYes, s.begin + run.size()} : Span{};
 }
 

@@ -135,6 +135,40 @@ Match FindEndpoint(std::string_view path, memory::Arena& arena) {
   return FindMended(path, arena);
 }
 
+std::string_view NormalizedPath(std::string_view path, memory::Arena& arena) {
+  if (path.find('%') == std::string_view::npos && path.find("//") == std::string_view::npos) {
+    return path;
+  }
+  const auto unreserved = [](char c) {
+    return (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || c == '-' || c == '_' || c == '.';
+  };
+  std::string out;
+  for (size_t at = 0; at < path.size(); ++at) {
+    std::string one;
+    if (path[at] == '%' && http::PercentDecode(path.substr(at, 3), one) && one.size() == 1 && unreserved(one[0])) {
+      out += one;
+      at += 2;
+    } else if (path[at] != '/' || !out.ends_with('/')) {
+      out += path[at];
+    }
+  }
+  return arena.Copy(out);
+}
+
+Match FindProviderEndpoint(std::string_view path, memory::Arena& arena) {
+  path = NormalizedPath(path, arena);
+  Match match = FindEndpoint(path, arena);
+  if (match.endpoint != nullptr) {
+    return match;
+  }
+  if (path.ends_with(routes::kChatCompletions.operation)) {  // "/v1beta/openai/chat/completions"
+    match.endpoint = &routes::kChatCompletions;
+  } else if (PrefixMatches("/v1beta/files", path) || PrefixMatches("/upload/v1beta/files", path)) {
+    match.endpoint = LookUp("/v1/files");
+  }
+  return match;
+}
+
 bool MethodAllowed(const EndpointInfo& info, http::Method method) {
   if (info.allow == "POST") {
     return method == http::Method::kPost;
@@ -156,11 +190,14 @@ model::Dialect DialectOfPath(std::string_view path) {
 
 std::string_view ModelInPath(std::string_view path) {
   // Amazon's names contain a colon, so they end only at a slash.
-  if (constexpr std::string_view kModel = "/model/"; path.starts_with(kModel)) {
+  if (constexpr std::string_view kModel = "/model/"; http::StartsWithIgnoreCase(path, kModel)) {
     return path.substr(kModel.size(), path.find('/', kModel.size()) - kModel.size());
   }
   for (const std::string_view marker : {std::string_view("/deployments/"), std::string_view("/models/")}) {
-    const size_t at = path.find(marker);
+    size_t at = path.find('/');
+    while (at != std::string_view::npos && !http::StartsWithIgnoreCase(path.substr(at), marker)) {
+      at = path.find('/', at + 1);
+    }
     if (at != std::string_view::npos) {
       const std::string_view rest = path.substr(at + marker.size());
       return rest.substr(0, rest.find_first_of("/:"));

@@ -25,6 +25,10 @@ Match FindEndpoint(std::string_view path, memory::Arena& arena);
 bool MethodAllowed(const EndpointInfo& info, http::Method method);
 // The dialect in which errors on this path are written, also if the path is unknown.
 model::Dialect DialectOfPath(std::string_view path);
+// A provider's path as its server may read it: without empty segments, and with escaped letters and digits decoded.
+std::string_view NormalizedPath(std::string_view path, memory::Arena& arena);
+// The route of a provider's path, which may have a prefix of the provider's own.
+Match FindProviderEndpoint(std::string_view path, memory::Arena& arena);
 // The model that a passthrough path names: "…/models/{m}:verb", "…/deployments/{m}/…"; "" if it names none.
 std::string_view ModelInPath(std::string_view path);
 

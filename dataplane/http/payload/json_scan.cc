@@ -66,18 +66,27 @@ class Scanner {
   // Reads one top-level member. False: stop. Keys are compared by length first, because most members are none of these.
   bool Field(std::string_view key, Value& value) {
     switch (key.size()) {
+      case 1:
+        return key != "n" || Choices(value);
       case 4:
         return key != "user" || Ignore(value.get_string().get(out_.user));
       case 5:
         return key != "model" || Model(value);
       case 6:
-        return key != "stream" || Stream(value);
+        return key == "prompt" ? Prompt(value) : key != "stream" || Stream(value);
+      case 7:
+        return key != "best_of" || Choices(value);
       case 10:
         return key != "max_tokens" || MaxTokens("max_tokens", value);
       case 14:
         return key != "stream_options" || Options(value);
+      case 15:
+        return key != "inferenceConfig" || Settings(value);
+      case 16:
+        return key != "generationConfig" || Settings(value);
       case 17:
-        return key != "max_output_tokens" || MaxTokens("max_output_tokens", value);
+        return key == "generation_config" ? Settings(value)
+                                          : key != "max_output_tokens" || MaxTokens("max_output_tokens", value);
       case 21:
         return key != "max_completion_tokens" || MaxTokens("max_completion_tokens", value);
       default:
@@ -93,6 +102,49 @@ class Scanner {
     out_.max_tokens = known && others_known ? std::max(out_.max_tokens, static_cast<uint32_t>(tokens)) : 0;
     out_.has_max_tokens = true;
     out_.max_tokens_name = name;
+    return true;
+  }
+
+  bool Choices(Value& value) {
+    constexpr uint64_t kChoicesMax = 65536;
+    uint64_t count = 0;
+    const bool known = value.get_uint64().get(count) == kOk && count <= kChoicesMax && out_.choices > 0;
+    out_.choices = known ? std::max(out_.choices, static_cast<uint32_t>(count)) : 0;
+    return true;
+  }
+
+  // A list of prompts has an output for each.
+  bool Prompt(Value& value) {
+    Type type{};
+    if (value.type().get(type) == kOk && type == Type::array) {
+      out_.choices = 0;
+    }
+    return true;
+  }
+
+  // Of Gemini and Converse.
+  bool Settings(Value& value) {
+    json::Object object;
+    if (value.get_object().get(object) != kOk) {
+      return true;
+    }
+    bool empty = true;
+    for (auto item : object) {
+      std::string_view key;
+      Value member;
+      empty = false;
+      if (item.unescaped_key().get(key) != kOk || item.value().get(member) != kOk) {
+        return Fail(ScanError::kInvalidJson, "");
+      }
+      if (key == "maxOutputTokens" || key == "max_output_tokens") {
+        MaxTokens("maxOutputTokens", member);
+      } else if (key == "maxTokens") {
+        MaxTokens("maxTokens", member);
+      } else if (key == "candidateCount" || key == "candidate_count") {
+        Choices(member);
+      }
+    }
+    out_.empty_settings = out_.empty_settings || empty;
     return true;
   }
 
@@ -223,7 +275,7 @@ bool ScanOutline(JsonParser& parser, std::string_view text, RequestScan& out) {
   }
   ScanWhole(parser, outline.text(), out);
   const bool cut_user = outline.cut_a_string() && out.user.data() != nullptr && out.user.empty();
-  if (cut_user || outline.IsCut(out.model_at.begin + 1) || outline.IsCut(out.usage_at.begin)) {
+  if (cut_user || out.empty_settings || outline.IsCut(out.model_at.begin + 1) || outline.IsCut(out.usage_at.begin)) {
     return false;
   }
   for (ByteRange* range : {&out.model_at, &out.usage_at}) {

@@ -40,6 +40,8 @@ struct RequestScan {
   bool has_max_tokens = false;
   bool empty_object = false;
   uint32_t max_tokens = 0;  // the largest output that the client allows; 0 = not known
+  uint32_t choices = 1;     // outputs that may each have that size; 0 = not known
+  bool empty_settings = false;  // an object that may hold these two has no members
   std::string_view max_tokens_name;  // the last member that set it
   std::string_view model;
   std::string_view user;

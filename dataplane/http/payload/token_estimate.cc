@@ -42,6 +42,10 @@ bool OpensMedia(std::string_view body, size_t quote) {
   if (member == "data" || member == "bytes" || member == "file_data" || member == "bytesBase64Encoded") {
     return true;
   }
+  if (member == "result") {  // an image that the Responses API has generated: PNG, JPEG or WebP
+    const std::string_view data = body.substr(quote + 1);
+    return data.starts_with("iVBOR") || data.starts_with("/9j/") || data.starts_with("UklGR");
+  }
   return (member == "url" || member == "image_url") && body.substr(quote + 1).starts_with("data:");
 }
 

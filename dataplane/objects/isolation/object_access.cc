@@ -67,6 +67,24 @@ Rejected CheckAdministration(const Call& call) {
                        ""};
 }
 
+// An evaluation can select its input from all responses and chat completions that the account has stored.
+bool EvaluatesAccount(const Call& call, const Location& at) {
+  if (!at.in("evals") || at.below != "runs" || call.method != http::Method::kPost) {
+    return false;
+  }
+  dialect::JsonTree tree;
+  bool all_files = tree.Parse(call.body) && !Contains(call.body, "\\u005") && !Contains(call.body, "\\u006") &&
+                   !Contains(call.body, "\\u007");
+  for (const dialect::Json data : tree.root()) {
+    for (const dialect::Json source : data.name() == "data_source" ? data : dialect::Json()) {
+      for (const dialect::Json member : source.name() == "source" ? source : dialect::Json()) {
+        all_files = all_files && (member.name() != "type" || member.text().starts_with("file_"));
+      }
+    }
+  }
+  return !all_files;
+}
+
 // Keeps the targets at which the key may use all that the request names.
 Rejected Narrow(const References& named, const model::Catalog& catalog, routing::Route& route, memory::Arena& arena) {
   std::string_view forbidden;
@@ -120,6 +138,12 @@ Rejected ObjectAccess::Check(const Registry& registry, const model::Catalog& cat
     return llm::ApiError{400, "invalid_json", "The body is UTF-16 or UTF-32, and must be UTF-8.", ""};
   }
   record_.location = InPath(call) ? Locate(call.path) : Location();
+  if (team && !call.key.provider_admin && EvaluatesAccount(call, record_.location)) {
+    return llm::ApiError{403, "provider_admin_required",
+                         "This evaluation reads stored responses of the provider's whole account. An API key with a "
+                         "user path needs the permission provider_admin for it, or a file as its source.",
+                         ""};
+  }
   References named(registry, call.key.user_path);
   unsealed.target = named.ReadTarget(call.target, record_.location.id);
   if (isolates_ || Contains(call.body, kSealMark)) {

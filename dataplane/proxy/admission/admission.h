@@ -14,6 +14,7 @@
 #include "dataplane/http/routes/route_info.h"
 #include "dataplane/proxy/admission/caller.h"
 #include "dataplane/proxy/admission/environment.h"
+#include "dataplane/proxy/admission/other_models.h"
 #include "dataplane/proxy/admission/rejection.h"
 #include "dataplane/proxy/admission/reservation.h"
 #include "dataplane/routing/auth/access.h"
@@ -73,23 +74,23 @@ class Admission {
   // For objects that are stored at a provider. Only a request with an id may mean several providers.
   Rejected RouteToAccounts(model::Dialect dialect, bool has_id, routing::Route& route,
                            model::UsageRecord& record) const;
-  // Must follow the last two, because their routes do not depend on a model.
+  // The catalog's spelling of a model, which rules and prices use. Providers may ignore case, as routing does.
+  std::string_view ListedName(const model::Provider& provider, std::string_view model) const;
+  // Must follow RouteToProvider and RouteToAccounts, because their routes do not depend on a model.
   Rejected CheckModels(const routing::Route& route, const NamedModels& models) const;
 
   // A body may name more models: fallbacks, the models of tools, the requests of a batch. If the key has model rules,
-  // each one must be allowed at every provider of the route. `asked` has been checked; `has_model`: the body has a
-  // top-level `model`.
-  Rejected CheckOtherModels(const routing::Route& route, std::string_view json_body, std::string_view asked,
-                            bool has_model) const;
+  // each one must be allowed at every provider of the route. `asked` has been checked.
+  Rejected CheckOtherModels(const routing::Route& route, const JsonBody& body, std::string_view asked) const;
 
   // Whether CheckPrices can reject any request.
   bool needs_prices() const { return snapshot_->shared_limits != nullptr && snapshot_->shared_limits->reject_unpriced; }
   // For a request that can cost. Under a budget with reject_unpriced, it removes the targets at which the model, or
   // another one that the body names, has no price, and rejects the request if none is left.
-  Rejected CheckPrices(routing::Route& route, std::string_view json_body, std::string_view asked, bool has_model) const;
+  Rejected CheckPrices(routing::Route& route, const JsonBody& body, std::string_view asked) const;
 
   // One request runs one workflow, so it may not also run a model that has other guardrails.
-  Rejected CheckOtherWorkflows(const steps::Request& request, std::string_view json_body, bool has_model) const;
+  Rejected CheckOtherWorkflows(const steps::Request& request, const JsonBody& body) const;
   // Then the workflow: adds its filters to `filters`, and switches off the features that it disables.
   void ApplyWorkflow(const steps::Request& request, steps::StepList& filters, model::UsageRecord& record) const;
 

@@ -19,36 +19,42 @@ std::string Decoded(std::string_view text) {
   return plain;
 }
 
+// A `model` below one of these is the user's data: a part of a message, a schema or a document.
+constexpr auto kUserData = std::to_array<std::string_view>(
+    {"$defs",       "args",           "arguments",       "attributes", "const",           "content",  "contents",
+     "default",     "definitions",    "documents",       "enum",       "example",         "examples", "filters",
+     "inputSchema", "input_examples", "input_schema",    "item",       "labels",          "messages", "metadata",
+     "output",      "parts",          "promptVariables", "properties", "requestMetadata", "schema",   "variables"});
+
 void AddName(Json value, OtherModels& out) {
-  if (value.is_string()) {
+  if (value.is_string() && out.readable) {
     out.names.insert(Decoded(value.text()));
+    out.readable = out.names.size() <= OtherModels::kNamesMax;
   }
 }
 
-// `value` is a request, a tool, a fallback, or a list of them. Only members that can hold further ones are entered,
-// because a `model` in a message or in a schema is the user's data.
-void Collect(Json value, bool top, OtherModels& out) {
+// Providers keep adding places for models, so every member is entered that is not known to hold data. `own`: the
+// `model` of this object is the request's own, or only says who wrote an item of the conversation.
+void Collect(Json value, bool own, OtherModels& out) {
   for (const Json member : value) {
     const std::string name = Decoded(member.name());
-    if (name == "model") {
-      AddName(top ? Json() : member, out);
+    if (name == "model" || name == "modelId") {
+      AddName(own && name == "model" ? Json() : member, out);
     } else if (name == "input_file_id") {
       out.readable = false;
-    } else if (name == "models" || name == "fallbacks") {
+    } else if (name == "models" || name.ends_with("_models") || name == "fallbacks") {
       AddName(member, out);
       for (const Json element : member) {
         AddName(element, out);
       }
       Collect(member, false, out);
-    } else if (value.is_array() || name == "tools" || name == "requests" || name == "params" || name == "body" ||
-               name == "generateContentRequest") {
-      Collect(member, false, out);
+    } else if (std::find(kUserData.begin(), kUserData.end(), name) == kUserData.end()) {
+      Collect(member, value.is_array() ? own : name == "input", out);
     }
   }
 }
 
-}  // namespace
-
+// A quick search that spares most requests the parser. False: Collect would find nothing.
 bool MayNameOtherModels(std::string_view body, bool has_model) {
   constexpr std::string_view kModel = "\"model";
   if (body.empty()) {
@@ -59,18 +65,26 @@ bool MayNameOtherModels(std::string_view body, bool has_model) {
     count += at == 0 || body[at - 1] != '\\' ? 1U : 0U;
   }
   // The last three are the escapes of the letters in these names.
-  constexpr std::array<std::string_view, 5> kSigns = {"\"fallbacks\"", "\"input_file_id\"", "\\u005", "\\u006",
-                                                      "\\u007"};
+  constexpr std::array<std::string_view, 6> kSigns = {"_models\"", "\"fallbacks\"", "\"input_file_id\"",
+                                                      "\\u005",    "\\u006",        "\\u007"};
   return count > (has_model ? 1U : 0U) || std::any_of(kSigns.begin(), kSigns.end(), [body](std::string_view sign) {
            return FindBytes(body, sign) != std::string_view::npos;
          });
 }
 
-OtherModels FindOtherModels(std::string_view body) {
+}  // namespace
+
+OtherModels FindOtherModels(const JsonBody& body) {
+  if (body.found != nullptr && !body.text.empty()) {
+    return *body.found;
+  }
   OtherModels out;
-  dialect::JsonTree tree;
-  out.readable = tree.Parse(body);
-  Collect(tree.root(), true, out);
+  if (MayNameOtherModels(body.text, body.has_model)) {
+    dialect::JsonTree tree;
+    out.readable = tree.Parse(body.text);
+    out.exceeded = out.readable ? dialect::JsonLimit::kNone : dialect::ExceededJsonLimit(body.text);
+    Collect(tree.root(), true, out);
+  }
   return out;
 }
 

@@ -1,21 +1,30 @@
 // The models that a JSON request names besides its top-level `model`: OpenRouter's `models`, fallbacks, the models of
-// tools, and those of the requests in a batch. Thread: pure. Bounds: linear in the body.
+// tools and graders, and those of the requests in a batch. Thread: pure. Bounds: linear in the body; kNamesMax.
 #pragma once
 
+#include <cstddef>
 #include <set>
 #include <string>
 #include <string_view>
 
+#include "dataplane/translate/ir/json_limits.h"
+
 namespace aurora::admission {
 
 struct OtherModels {
+  static constexpr size_t kNamesMax = 256;
+
   std::set<std::string> names;
-  bool readable = true;  // false: the body cannot be parsed, or a stored file names the models
+  bool readable = true;  // false: the body cannot be parsed, names too many, or a stored file names the models
+  dialect::JsonLimit exceeded = dialect::JsonLimit::kNone;  // why it cannot be parsed
 };
 
-// A quick search that spares most requests the parser. False: FindOtherModels would find nothing.
-// `has_model`: the body has a top-level `model`.
-bool MayNameOtherModels(std::string_view body, bool has_model);
-OtherModels FindOtherModels(std::string_view body);
+struct JsonBody {
+  std::string_view text;               // "": the body is not JSON
+  bool has_model = false;              // at its top level
+  const OtherModels* found = nullptr;  // if another thread has searched the text already
+};
+
+OtherModels FindOtherModels(const JsonBody& body);
 
 }  // namespace aurora::admission

@@ -44,13 +44,12 @@ Rejection NotPriced(const model::CountedLimit& budget, std::string_view provider
 
 }  // namespace
 
-Rejected Admission::CheckPrices(routing::Route& route, std::string_view json_body, std::string_view asked,
-                                bool has_model) const {
+Rejected Admission::CheckPrices(routing::Route& route, const JsonBody& body, std::string_view asked) const {
   const model::CountedLimit* const budget = model::FindBudget(*snapshot_, key().id, key().user_path, true);
   if (budget == nullptr) {
     return std::nullopt;
   }
-  OtherModels others = MayNameOtherModels(json_body, has_model) ? FindOtherModels(json_body) : OtherModels();
+  OtherModels others = FindOtherModels(body);
   others.names.erase(std::string(asked));
   others.names.erase("models/" + std::string(asked));
   Rejected first;

@@ -1,5 +1,7 @@
 // The providers and models that a request may be sent to.
+#include <algorithm>
 #include <array>
+#include <string>
 
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/http/payload/conversation.h"
@@ -15,6 +17,23 @@ constexpr std::string_view kModelNotReadable = "This API key has model rules, bu
 // Whether neither the key nor an override closes the whole provider to the key.
 bool ProviderOpen(const model::AuthKey& key, const model::Catalog& catalog, std::string_view provider) {
   return policy::ProviderAllowed(key, provider) && policy::OverridesAllow(catalog, key.user_path, {provider, "", ""});
+}
+
+Rejection Unreadable(const OtherModels& others) {
+  static_assert(dialect::kJsonDepthMax == 200 && dialect::kJsonValuesMax == 1048576 && OtherModels::kNamesMax == 256);
+  switch (others.exceeded) {
+    case dialect::JsonLimit::kDepth:
+      return ClientError(400, "json_too_deep",
+                         "This API key has model rules, so the body may be nested at most 200 levels deep.");
+    case dialect::JsonLimit::kValues:
+      return ClientError(400, "json_too_many_values",
+                         "This API key has model rules, so the body may have at most 1048576 JSON values.");
+    case dialect::JsonLimit::kNone:
+      break;
+  }
+  return Forbidden("model_not_readable", others.names.size() > OtherModels::kNamesMax
+                                             ? "This API key has model rules, so a request may name at most 256 models."
+                                             : kModelNotReadable);
 }
 
 }  // namespace
@@ -168,8 +187,18 @@ Rejected Admission::CheckProvider(const model::Provider& provider, model::UsageR
                                              "': it is not in allowed_providers."}));
 }
 
+std::string_view Admission::ListedName(const model::Provider& provider, std::string_view model) const {
+  if (model.empty()) {
+    return model;
+  }
+  const std::string_view qualified = environment_.arena->Join({provider.name, "/", model});
+  const std::string_view listed =
+      catalog().model_by_qualified_name.contains(qualified) ? "" : routing::NameInOtherCase(catalog(), qualified);
+  return listed.empty() ? model : listed.substr(provider.name.size() + 1);
+}
+
 Rejected Admission::CheckModel(const model::Provider& provider, std::string_view model) const {
-  const std::string_view why = policy::WhyNot(key(), catalog(), {provider.name, model, ""});
+  const std::string_view why = policy::WhyNot(key(), catalog(), {provider.name, ListedName(provider, model), ""});
   if (why.empty()) {
     return std::nullopt;
   }
@@ -197,15 +226,14 @@ Rejected Admission::CheckModels(const routing::Route& route, const NamedModels& 
   return std::nullopt;
 }
 
-Rejected Admission::CheckOtherModels(const routing::Route& route, std::string_view json_body, std::string_view asked,
-                                     bool has_model) const {
+Rejected Admission::CheckOtherModels(const routing::Route& route, const JsonBody& body, std::string_view asked) const {
   if ((!key().allowed_models && key().denied_models.empty() && catalog().overrides.empty()) ||
-      !MayNameOtherModels(json_body, has_model) || !policy::RulesNeedModel(key(), catalog())) [[likely]] {
+      !policy::RulesNeedModel(key(), catalog())) [[likely]] {
     return std::nullopt;
   }
-  const OtherModels others = FindOtherModels(json_body);
+  const OtherModels others = FindOtherModels(body);
   if (!others.readable) {
-    return Forbidden("model_not_readable", kModelNotReadable);
+    return Unreadable(others);
   }
   for (const std::string& model : others.names) {
     // Google's clients repeat the model of the path in each request of a batch.
@@ -219,16 +247,17 @@ Rejected Admission::CheckOtherModels(const routing::Route& route, std::string_vi
   return std::nullopt;
 }
 
-Rejected Admission::CheckOtherWorkflows(const steps::Request& request, std::string_view json_body,
-                                        bool has_model) const {
+Rejected Admission::CheckOtherWorkflows(const steps::Request& request, const JsonBody& body) const {
   const std::vector<std::string_view> guarded = environment_.steps->ModelsWithOtherGuardrails(request, *snapshot_);
-  if (guarded.empty() || !MayNameOtherModels(json_body, has_model)) [[likely]] {
+  if (guarded.empty()) [[likely]] {
     return std::nullopt;
   }
-  const OtherModels others = FindOtherModels(json_body);
+  const OtherModels others = FindOtherModels(body);
   for (const std::string_view model : guarded) {
-    if (!others.readable || others.names.contains(std::string(model)) ||
-        others.names.contains("models/" + std::string(model))) {
+    const auto is_model = [model](std::string_view name) {
+      return http::EqualsIgnoreCase(name.substr(name.starts_with("models/") ? 7 : 0), model) || name == model;
+    };
+    if (!others.readable || std::any_of(others.names.begin(), others.names.end(), is_model)) {
       return Forbidden("workflow_not_enforceable",
                        environment_.arena->Join({"The model '", model,
                                                  "' has guardrails of its own, which cannot be applied to a batch or "

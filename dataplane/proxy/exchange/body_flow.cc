@@ -118,6 +118,7 @@ void Exchange::Coordinator::OnDecompressed(steps::Job& job, Outbox& out) {
 
 // False: the body is scanned on the loop.
 bool Exchange::Coordinator::OffloadScan(void (Coordinator::*then)(steps::Job&, Outbox&), Outbox& out) {
+  other_models_.reset();
   if (!context_.options.offloads || request_.form() || request_.body().size() <= kScanBytesMax) {
     return false;
   }
@@ -125,13 +126,18 @@ bool Exchange::Coordinator::OffloadScan(void (Coordinator::*then)(steps::Job&, O
   return true;
 }
 
-void Exchange::Coordinator::OnScanned(steps::Job& job, Outbox& out) {
+void Exchange::Coordinator::TakeScan(steps::Job& job) {
   context_.tools->scanned = &static_cast<ScanJob&>(job).scan();
+  other_models_ = std::move(static_cast<ScanJob&>(job).other_models);
+}
+
+void Exchange::Coordinator::OnScanned(steps::Job& job, Outbox& out) {
+  TakeScan(job);
   RouteAndFilter(out);
 }
 
 void Exchange::Coordinator::OnRescanned(steps::Job& job, Outbox& out) {
-  context_.tools->scanned = &static_cast<ScanJob&>(job).scan();
+  TakeScan(job);
   OnBodyReplaced(out);
 }
 

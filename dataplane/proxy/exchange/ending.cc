@@ -223,7 +223,8 @@ void Exchange::Coordinator::Finish(model::Outcome outcome, Outbox& out) {
                       .usage_reported = usage_reported,
                       .unreported_output = relay_.unreported_output(),
                       .repeats_usage = paid_elsewhere || request_.reads_stored_object(),
-                      .streamed_output = relay_.streamed_output()});
+                      .streamed_output = relay_.streamed_output(),
+                      .discarded = relay_.unusable()});
   filters_.Settle(record());
   if (cache_.active()) [[unlikely]] {
     cache_.Store(context_, request_.route(), record(), filters_.translation(), client_);

@@ -124,8 +124,8 @@ class FilterChain {
 
  private:
   struct Pending {
-    memory::BodyBuffer input;   // the response, or the events that the asking filter has not passed yet
-    memory::BodyBuffer passed;  // the events that the running filter has let through
+    memory::BodyBuffer input;                  // the response, or the events that the asking filter has not passed yet
+    memory::BodyBuffer passed;                 // the events that the running filter has let through
     std::optional<std::string_view> original;  // instead of `input`: the response that no filter has changed
     admission::Rejection rejection;
     size_t asked_size = 0;  // of the event at the front of `input`, which the question is about

@@ -3,8 +3,6 @@
 
 #include "dataplane/objects/isolation/object_access.h"
 #include "dataplane/proxy/exchange/coordinator.h"
-#include "dataplane/proxy/exchange/request/body_jobs.h"
-#include "dataplane/proxy/exchange/tools.h"
 
 namespace aurora::exchange {
 namespace {
@@ -90,7 +88,7 @@ void Exchange::Coordinator::OnObjectsChecked(steps::Job& job, Outbox& out) {
 }
 
 void Exchange::Coordinator::OnUnsealedScanned(steps::Job& job, Outbox& out) {
-  context_.tools->scanned = &static_cast<ScanJob&>(job).scan();
+  TakeScan(job);
   OnUnsealed(out);
 }
 

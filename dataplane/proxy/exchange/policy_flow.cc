@@ -48,7 +48,7 @@ void Exchange::Coordinator::RunWorkflow(Outbox& out) {
   const steps::Request input = FilterInput(attempts_.target());
   if (context_.steps != nullptr) {
     admission_.ApplyWorkflow(input, filters_.policy(), record());
-    if (const Rejected rejected = admission_.CheckOtherWorkflows(input, request_.json(), request_.body_has_model())) {
+    if (const Rejected rejected = admission_.CheckOtherWorkflows(input, json_body())) {
       Reject(*rejected, out);
       return;
     }
@@ -58,7 +58,8 @@ void Exchange::Coordinator::RunWorkflow(Outbox& out) {
   }
   if (admission_.has_limits() && (filters_.sees() & steps::Step::kRequest) != 0 && !settlement_.reservation().held()) {
     // A request that the limits reject is not scanned, and calls no judge or webhook.
-    const admission::Demand demand = Demand(context_.cache != nullptr && filters_.features().cache);
+    const admission::Demand demand = Demand(context_.cache != nullptr && filters_.features().cache &&
+                                            request_.route().caching != routes::Caching::kNever);
     if (const Rejected rejected = admission_.Precheck(demand, settlement_.reservation(), record())) {
       AddLimitHeaders();
       Reject(*rejected, out);
@@ -111,7 +112,7 @@ void Exchange::Coordinator::OnBodyReplaced(Outbox& out) {
 Rejected Exchange::Coordinator::Rescan() {
   const std::string_view model = context_.arena->Copy(request_.model());
   if (!request_.by_model()) {
-    return admission_.CheckModels(attempts_.route(), request_.FindModels(record()));
+    return CheckNamedModels();
   }
   if (Rejected rejected = request_.Scan(record())) {
     return rejected;

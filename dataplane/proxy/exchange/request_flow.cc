@@ -150,12 +150,11 @@ Rejected Exchange::Coordinator::Route() {
     return rejected;
   }
   if (admission_.needs_prices() && request_.metering() != routes::Metering::kFree) [[unlikely]] {
-    if (Rejected rejected = admission_.CheckPrices(attempts_.mutable_route(), request_.json(), request_.model(),
-                                                   request_.body_has_model())) {
+    if (Rejected rejected = admission_.CheckPrices(attempts_.mutable_route(), json_body(), request_.model())) {
       return rejected;
     }
   }
-  return admission_.CheckOtherModels(attempts_.route(), request_.json(), request_.model(), request_.body_has_model());
+  return admission_.CheckOtherModels(attempts_.route(), json_body(), request_.model());
 }
 
 Rejected Exchange::Coordinator::RouteByModel() {
@@ -190,7 +189,17 @@ Rejected Exchange::Coordinator::RouteByPath() {
     const size_t name_end = path.size() - request_.upstream_path().size();
     rejected = admission_.RouteToProvider(path.substr(3, name_end - 3), route, record());
   }
-  return rejected ? rejected : admission_.CheckModels(route, request_.FindModels(record()));
+  return rejected ? rejected : CheckNamedModels();
+}
+
+Rejected Exchange::Coordinator::CheckNamedModels() {
+  const admission::NamedModels models = request_.FindModels(record());
+  const model::Provider& provider = admission_.catalog().providers[attempts_.route().candidates[0].provider];
+  if (const std::string_view listed = admission_.ListedName(provider, request_.model()); listed != request_.model()) {
+    record().model = listed;
+    request_.RenameModel(listed);
+  }
+  return admission_.CheckModels(attempts_.route(), models);
 }
 
 }  // namespace aurora::exchange

@@ -73,9 +73,11 @@ bool Settlement::NeedsEstimate(const Ending& ending) const {
   }
   if (ending.outcome == model::Outcome::kSuccess) {
     // Without a limit that needs a number, the row says that the usage is unknown.
-    return !ending.usage_reported && reservation_.held() && ending.metering != routes::Metering::kOpaque;
+    const bool has_tokens = ending.metering != routes::Metering::kOpaque || ending.unreported_output > 0;
+    return !ending.usage_reported && reservation_.held() && has_tokens;
   }
-  const bool ended_here = ending.outcome == model::Outcome::kCancelled || ending.outcome == model::Outcome::kRejected;
+  const bool ended_here =
+      ending.discarded || ending.outcome == model::Outcome::kCancelled || ending.outcome == model::Outcome::kRejected;
   return ending.unreported_output > 0 || (ended_here && !ending.usage_reported);
 }
 

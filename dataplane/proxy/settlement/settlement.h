@@ -27,6 +27,7 @@ struct Ending {
   uint64_t unreported_output = 0;  // estimated tokens of the text that passed after the last report
   bool repeats_usage = false;      // that is charged elsewhere: the response is cached or stored, or starts a job
   uint64_t streamed_output = 0;    // estimated tokens of all the text that passed in events
+  bool discarded = false;          // this node could not use the response
 };
 
 class Settlement {

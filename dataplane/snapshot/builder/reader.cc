@@ -388,10 +388,9 @@ class Reader::Thread {
     const absl::Status in_place = file_->db().CheckInPlace();
     if (!in_place.ok()) {
       file_ = nullptr;
-      // A missing file gets the state that TryOpen will find, so that it is reported once.
       const absl::Status there = sqlite::FileIdentity::OfPath(options_.path).status();
-      SetState(there.ok() ? FileState::kReplaced : StateOf(there),
-               std::string(Std((there.ok() ? in_place : there).message())));
+      // A missing file gets the state that TryOpen will find, so that it is reported once.
+      there.ok() ? SetState(FileState::kReplaced, std::string(Std(in_place.message()))) : (void)Lose(there);
     } else if (const Stamp now = Stamp::Of(options_.path); now != stamp_) {
       Recheck(now);
     }

@@ -18,11 +18,16 @@ void DecompressJob::Run() {
 }
 
 void ScanJob::Run() {
-  llm::JsonParser parser;
-  llm::ScanRequest(parser, body_, scan_);
-  model_ = scan_.model;  // it may lie in the parser
+  {
+    llm::JsonParser parser;
+    llm::ScanRequest(parser, body_, scan_);
+    model_ = scan_.model;  // it may lie in the parser
+  }
   scan_.model = model_;
   scan_.user = {};
+  if (scan_.error == llm::ScanError::kNone) {
+    other_models = std::make_unique<admission::OtherModels>(admission::FindOtherModels({body_, scan_.has_model}));
+  }
 }
 
 void TranslateJob::Run() {

@@ -12,6 +12,7 @@
 #include "dataplane/base/memory/buffer_pool.h"
 #include "dataplane/filter/step.h"
 #include "dataplane/http/payload/json_scan.h"
+#include "dataplane/proxy/admission/other_models.h"
 #include "dataplane/translate/translator/translation.h"
 #include "shared/http/decompress.h"
 
@@ -50,6 +51,8 @@ class ScanJob final : public steps::Job {
 
   // Valid as long as the job.
   const llm::RequestScan& scan() const { return scan_; }
+
+  std::unique_ptr<const admission::OtherModels> other_models;
 
  private:
   const std::string_view body_;

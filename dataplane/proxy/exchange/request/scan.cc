@@ -68,6 +68,12 @@ bool LimitsOutput(const routes::RouteInfo& route, std::string_view member) {
   if (route.dialect == model::Dialect::kResponses) {
     return member == "max_output_tokens";
   }
+  if (member == "maxOutputTokens") {
+    return route.dialect == model::Dialect::kGemini;
+  }
+  if (member == "maxTokens") {
+    return route.dialect == model::Dialect::kConverse;
+  }
   if (member == "max_completion_tokens") {
     return route.dialect == model::Dialect::kChat;
   }
@@ -79,9 +85,19 @@ bool IsServed(const heads::Match& match, http::Method method) {
          match.endpoint->handling != routes::Handling::kUnsupported;
 }
 
+// A POST on a route of stored objects that runs no model.
+bool OnlyStores(const routes::RouteInfo& rules, std::string_view path) {
+  if (rules.path == "/v1/threads" && (path.ends_with("/messages") || path == rules.path)) {
+    return true;
+  }
+  const size_t last = path.rfind('/');
+  const bool stored_chat = rules.path == "/v1/chat/completions/" && path.substr(last + 1).starts_with("chatcmpl");
+  return stored_chat || path.ends_with("/cancel") || path.ends_with("/pause");
+}
+
 routes::Metering MeteringOn(const routes::RouteInfo& rules, http::Method method, std::string_view path) {
   const bool idle =
-      rules.handling == routes::Handling::kAccount && (method != http::Method::kPost || path.ends_with("/cancel"));
+      rules.handling == routes::Handling::kAccount && (method != http::Method::kPost || OnlyStores(rules, path));
   return idle ? routes::Metering::kFree : rules.metering;
 }
 
@@ -117,7 +133,9 @@ void ClientRequest::TakeScan(const llm::RequestScan& scan) {
   usage_at_ = scan.usage_at;
   usage_edit_ = scan.usage_edit;
   empty_object_ = scan.empty_object;
-  max_tokens_ = scan.max_tokens > 0 && LimitsOutput(*rules_, scan.max_tokens_name) ? scan.max_tokens : 0;
+  const uint64_t of_all = uint64_t{scan.max_tokens} * scan.choices;
+  const bool known = of_all > 0 && of_all < UINT32_MAX && LimitsOutput(*rules_, scan.max_tokens_name);
+  max_tokens_ = known ? static_cast<uint32_t>(of_all) : 0;
   stream_ = scan.stream || rules_->streaming == routes::Streaming::kAlways;
 }
 
@@ -162,8 +180,9 @@ void ClientRequest::SetRules(const routes::RouteInfo& rules, std::string_view pa
 }
 
 routes::Metering ClientRequest::MeteringOf(std::string_view path) const {
-  const heads::Match match =
-      route_->handling == routes::Handling::kPassthrough ? heads::FindEndpoint(path, *context_.arena) : heads::Match();
+  const heads::Match match = route_->handling == routes::Handling::kPassthrough
+                                 ? heads::FindProviderEndpoint(path, *context_.arena)
+                                 : heads::Match();
   return MeteringOn(IsServed(match, method_) ? *match.endpoint : *route_, method_, path);
 }
 
@@ -172,12 +191,13 @@ admission::NamedModels ClientRequest::FindModels(model::UsageRecord& record) {
   memory::Arena& arena = *context_.arena;
   heads::Match match;
   if (route_->handling == routes::Handling::kPassthrough) {
-    match = heads::FindEndpoint(path, arena);
+    match = heads::FindProviderEndpoint(path, arena);
   }
   const bool known = IsServed(match, method_);
   SetRules(known ? *match.endpoint : *route_, path);
   admission::NamedModels models;
-  models.in_path = arena.Copy(known && !match.model.empty() ? match.model : heads::ModelInPath(path));
+  models.in_path =
+      arena.Copy(known && !match.model.empty() ? match.model : heads::ModelInPath(heads::NormalizedPath(path, arena)));
   models.readable = models.in_path.find('%') == std::string_view::npos;
   models.required = rules_->handling != routes::Handling::kAccount ||
                     (rules_->model_in != routes::ModelIn::kOptional && metering_ != routes::Metering::kFree);

@@ -96,6 +96,7 @@ ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const
   if (TranslatesResponse(filters_) && plain) [[unlikely]] {
     BeginTranslated(head, source.pause);
   } else if (whole && !plain) [[unlikely]] {
+    unusable_ = true;
     return {Result::kUnusable, "unexpected Content-Encoding"};
   } else if (whole && head.body != http::Head::Body::kNone) [[unlikely]] {
     reading_ = Reading::kWhole;
@@ -204,6 +205,7 @@ size_t ResponseRelay::announced_bytes() const {
 
 ResponseRelay::Result ResponseRelay::Collect(std::string_view bytes) {
   if (held_->body.size() + bytes.size() > context_.options.body_bytes_max) {
+    unusable_ = true;
     return {Result::kUnusable, "it is larger than this gateway can check"};
   }
   if (!held_->body.empty()) {  // after the first bytes the exchange has taken held_bytes() from the memory budget

@@ -75,6 +75,8 @@ class ResponseRelay {
 
   // The provider has responded with 2xx.
   bool accepted() const { return accepted_; }
+  // The result was kUnusable.
+  bool unusable() const { return unusable_; }
   // Estimated tokens of the output that has passed since the provider last reported any.
   uint64_t unreported_output() const { return (unreported_ + llm::kQuartersPerToken - 1) / llm::kQuartersPerToken; }
   // The same of all events.
@@ -161,6 +163,7 @@ class ResponseRelay {
   llm::UsageMeter meter_;
   Reading reading_ = Reading::kBytes;
   bool accepted_ = false;
+  bool unusable_ = false;
   bool undecided_ = false;
   bool streaming_ = false;
   bool decompresses_ = false;     // the client gets the response decompressed

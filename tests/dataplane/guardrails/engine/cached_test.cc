@@ -6,6 +6,7 @@
 
 #include "dataplane/cache/answers.h"
 #include "tests/dataplane/guardrails/engine/clients.h"
+#include "tests/dataplane/proxy/admission/counters.h"
 #include "tests/support/test.h"
 
 namespace aurora::guard {
@@ -64,6 +65,20 @@ TEST_CASE("restored personal data is served from the cache only to a request wit
   CHECK(Has(rig.Chat("Write to [EMAIL_1]", "Dear [EMAIL_1]"), "Dear [EMAIL_1]"));
   CHECK(Has(rig.Chat("Write to ann@example.com", "not sent"), "Dear ann@example.com"));
   CHECK(rig.record().cached == model::Cached::kHit);
+}
+
+TEST_CASE("a spent limit calls no webhook on a route that is never cached") {
+  admission::Counters counters;
+  Guardrail hook = ResponseWebhook();
+  hook.input = true;
+  CachingRig rig(hook);
+  rig.h.context.charges = counters.charges();
+  rig.h.key.counted = {counters.Limit(model::LimitUnit::kTokens, 1)};
+  auto snapshot = std::make_shared<model::Snapshot>(*rig.h.MakeSnapshot());
+  snapshot->counts = true;
+  rig.h.context.snapshot = snapshot;
+  rig.h.Send(Post("/v1/images/generations", R"({"model":"gpt-4o","prompt":"a cat"})"));
+  CHECK(Has(rig.h.client, "HTTP/1.1 429"));
 }
 
 TEST_CASE("what a webhook allowed for one user path is not served to another") {

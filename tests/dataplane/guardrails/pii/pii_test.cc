@@ -190,18 +190,37 @@ TEST_CASE("what only looks like personal data in source code stays, wherever the
                                       "img/icon@1.5x.WEBP",
                                       "getty@tty1.service",
                                       "y = x@self.weight",
-"q@k.transpose(1, 2)",
-"aa:bb:cc:dd:ee:ff:00:11:22:33:44:55:66:77:88:99",
+                                      "q@k.transpose(1, 2)",
+                                      "aa:bb:cc:dd:ee:ff:00:11:22:33:44:55:66:77:88:99",
                                       "lodash@4.17.21-rc.final",
                                       "vue@3.4.1.min.js"}) {
     for (size_t cut = 0; cut <= code.size(); ++cut) {
       CHECK(Redacted(guardrail, code, cut) == code);
     }
   }
-  for (const std::string line :
-       {"<<128.0.0.1>>", "<<10.0.0.1>>", "<<192.168.1.20>>", "<<2a02::1>>", "<<ann@163.com>>", "<<digit@example.com>>",
-        "<<ann@example.com>>:secret", "<<ann@example.com>>: a/b", "<<ann@example.com>>:pass/word",
-        "<<ann@example.com>>:pass.git", "<<ann@example.com>>.pdf", "<<ann@example.zip>>", "<<ann@self.com>>", "WHERE email = '<<kim@example.org>>'", "{'a': '<<o'neil@example.org>>'}", "**<<kim@example.org>>**", "-<<kim@example.org>>", "#<<kim@example.org>>", "see...<<kim@example.org>>", "~~<<kim@example.org>>~~", "<<ann@example.info>>(work)", "client_ip:<<203.0.113.7>>", "ip:<<2001:db8::7>>"}) {
+  for (const std::string line : {"<<128.0.0.1>>",
+                                 "<<10.0.0.1>>",
+                                 "<<192.168.1.20>>",
+                                 "<<2a02::1>>",
+                                 "<<ann@163.com>>",
+                                 "<<digit@example.com>>",
+                                 "<<ann@example.com>>:secret",
+                                 "<<ann@example.com>>: a/b",
+                                 "<<ann@example.com>>:pass/word",
+                                 "<<ann@example.com>>:pass.git",
+                                 "<<ann@example.com>>.pdf",
+                                 "<<ann@example.zip>>",
+                                 "<<ann@self.com>>",
+                                 "WHERE email = '<<kim@example.org>>'",
+                                 "{'a': '<<o'neil@example.org>>'}",
+                                 "**<<kim@example.org>>**",
+                                 "-<<kim@example.org>>",
+                                 "#<<kim@example.org>>",
+                                 "see...<<kim@example.org>>",
+                                 "~~<<kim@example.org>>~~",
+                                 "<<ann@example.info>>(work)",
+                                 "client_ip:<<203.0.113.7>>",
+                                 "ip:<<2001:db8::7>>"}) {
     const std::string text = Without(Without(line, "<<"), ">>");
     CHECK(Marked(text, kAllEntities) == line);
     CHECK(Redacted(guardrail, text, 0) == Redacted(guardrail, text, text.size()));

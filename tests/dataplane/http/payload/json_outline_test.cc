@@ -25,8 +25,9 @@ struct Both {
     }
     return quick.has_model == whole.has_model && quick.stream == whole.stream &&
            quick.has_max_tokens == whole.has_max_tokens && quick.empty_object == whole.empty_object &&
-           quick.model == whole.model && quick.user == whole.user && same(quick.model_at, whole.model_at) &&
-           quick.usage_edit == whole.usage_edit && same(quick.usage_at, whole.usage_at);
+           quick.max_tokens == whole.max_tokens && quick.choices == whole.choices && quick.model == whole.model &&
+           quick.user == whole.user && same(quick.model_at, whole.model_at) && quick.usage_edit == whole.usage_edit &&
+           same(quick.usage_at, whole.usage_at);
   }
 
   JsonParser by_outline;

@@ -131,6 +131,15 @@ TEST_CASE("a large body is decompressed, scanned and translated by jobs, with th
   CHECK(h.client == plain.client);
 }
 
+TEST_CASE("the job that scans a large body finds the other models that it names") {
+  Bounded h;
+  h.key.denied_models = {"big"};
+  h.context.snapshot = h.MakeSnapshot();
+  h.Send(Post(kChatPath, R"({"models":["big"],)" + ChatOf(2 * kMiB).substr(1)));
+  CHECK(h.RunJobs() == 1);
+  CHECK(Has(h.client, "model_not_allowed"));
+}
+
 TEST_CASE("a body that decompresses beyond the limit takes no memory, and its job stops when it is cancelled") {
   for (const bool cancelled : {false, true}) {
     Bounded h;

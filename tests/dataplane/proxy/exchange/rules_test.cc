@@ -1,6 +1,7 @@
 // Every route of the table against the limits and the model rules, directly and through /p/.
 #include <map>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "tests/dataplane/proxy/admission/counters.h"
@@ -137,13 +138,72 @@ TEST_CASE("a forbidden model is rejected on every route, wherever the request na
     for (const char* member :
          {R"("models":["gpt-4o","big"])", R"("tools":[{"type":"advisor","model":"big"}])",
           R"("fallbacks":[{"model":"big"}])", R"("fallbacks":["big"])", R"("requests":[{"params":{"model":"big"}}])",
-          R"("mod\u0065ls":["b\u0069g"])", R"("input_file_id":"file-1")"}) {
+          R"("mod\u0065ls":["b\u0069g"])", R"("input_file_id":"file-1")",
+          R"("items":[{"type":"additional_tools","tools":[{"model":"big"}]}])", R"("moderation":{"model":"big"})",
+          R"("method":{"reinforcement":{"grader":{"model":"big"}}})", R"("tools":[{"parameters":{"model":"big"}}])",
+          R"("plugins":[{"analysis_models":["big"]}])", R"("modelId":"big")"}) {
       CAPTURE(example.path, member);
       CHECK(with(member) == 403);
     }
     CAPTURE(example.path);
     CHECK(with(R"("models":["small"],"metadata":{"model":"big"},"tools":[{"input_schema":{"model":"big"}}])") == 0);
   }
+}
+
+TEST_CASE("a model in the tools of an input item is checked, and one in the user's data is not") {
+  Gateway gateway;
+  gateway.key.denied_models = {"big"};
+  const auto with = [&](const std::string& member) {
+    return gateway.Try(Post("/v1/responses", R"({"model":"gpt-4o",)" + member + "}"));
+  };
+  CHECK(with(R"("input":[{"type":"additional_tools","tools":[{"model":"big"}]}])") == 403);
+  CHECK(with(R"("input":[{"role":"assistant","model":"big","content":[{"model":"big"}]}])") == 0);
+  CHECK(with(R"("tools":[{"parameters":{"properties":{"car":{"default":{"model":"big"}}}}}])") == 0);
+  CHECK(with(R"("models":[],"x":)" + std::string(250, '[') + std::string(250, ']')) == 400);
+  CHECK(Has(gateway.client, "json_too_deep"));
+  std::string many;
+  for (int i = 0; i < 256; ++i) {
+    many += "\"m" + std::to_string(i) + "\",";
+  }
+  CHECK(with(R"("models":[)" + many + R"("m0"])") == 0);
+  CHECK(with(R"("models":[)" + many + R"("one more"])") == 403);
+}
+
+TEST_CASE("through /p/ the spelling of a model or a path changes no rule") {
+  Gateway denied;
+  denied.key.denied_models = {"gpt-4o", "big"};
+  CHECK(denied.Try(Post("/p/openai/v1/chat/completions", R"({"model":"GPT-4o"})")) == 403);
+  CHECK(denied.Try(Post("/p/openai/v1/chat/completions", R"({"model":"m","models":["GPT-4o"]})")) == 403);
+  for (const char* path : {"/p/bedrock//model/big/invoke", "/p/openai/Deployments/big/x", "/p/openai/%6dodels/big:x"}) {
+    CAPTURE(path);
+    CHECK(denied.Try(Post(path, R"({"model":"m"})")) == 403);
+  }
+  for (const char* path : {"/v1/chat/completions", "/v1beta/openai/chat/completions", "/v1/chat/%63ompletions"}) {
+    CAPTURE(path);
+    Gateway gateway;
+    REQUIRE(gateway.Try(Post(std::string("/p/openai") + path, R"({"model":"GPT-4o","stream":true})")) == 0);
+    gateway.Ready();
+    CHECK(Has(gateway.upstream, R"("include_usage":true},"model":"GPT-4o")"));
+    gateway.Respond(Reply(200, R"({"usage":{"prompt_tokens":3}})"));
+    CHECK(gateway.record().cost_nano_usd == 3000);
+  }
+}
+
+TEST_CASE("a stream without usage on an unknown path, and a response that is too large, are estimated") {
+  Gateway gateway;
+  gateway.Limit(LimitUnit::kTokens, 10'000);
+  REQUIRE(gateway.Try(Post("/p/openai/unknown", R"({"model":"gpt-4o"})")) == 0);
+  gateway.Ready();
+  gateway.Respond(std::string(kSseHead) + Chunk("data: {\"text\":\"wordword\"}\n\n") + "0\r\n\r\n");
+  CHECK(gateway.record().tokens.output == 2);
+
+  gateway.context.options.body_bytes_max = 1000;
+  REQUIRE(gateway.Try(
+              Post("/v1/chat/completions", R"({"model":"claude","messages":[{"role":"user","content":"hi"}]})")) == 0);
+  gateway.Ready();
+  gateway.Respond(Reply(200, std::string(2000, ' ')));
+  CHECK(gateway.record().status == 502);
+  CHECK(gateway.record().tokens.input > 0);
 }
 
 TEST_CASE("a key with allowed_models may make calls that run no model") {
@@ -159,6 +219,12 @@ TEST_CASE("a key with allowed_models may make calls that run no model") {
   CHECK(gateway.Try(Post("/v1/batches/b1/cancel", "")) == 0);
   CHECK(gateway.Try(Post("/v1beta/models/gemini:batchEmbedContents", R"({"requests":[{"model":"models/gemini"}]})")) ==
         0);
+  for (const char* path : {"/v1/threads", "/v1/threads/t1/messages", "/v1/fine_tuning/jobs/j1/pause",
+                           "/v1/chat/completions/chatcmpl-1", "/p/gemini/upload/v1beta/files"}) {
+    CAPTURE(path);
+    CHECK(gateway.Try(Post(path, "{}")) == 0);
+  }
+  CHECK(gateway.Try(Post("/v1/threads/runs", "{}")) == 403);
   CHECK(gateway.Try(Post("/v1/videos", "{}")) == 403);
   CHECK(gateway.Try(Post("/v1/threads/t1/runs", "{}")) == 403);
   CHECK(gateway.Try(Post("/p/openai/v1/unknown", "{}")) == 403);
@@ -212,12 +278,35 @@ TEST_CASE("only the protocol's own limit on output caps the estimate of a cancel
   }
 }
 
+TEST_CASE("the cap on an estimate covers all choices, and is read from the settings of Gemini and Converse") {
+  const std::string google = "/p/openai/v1beta/models/m:streamGenerateContent";
+  const std::string schema = R"("responseSchema":{"description":")" + std::string(9000, 'x') + R"("},)";
+  const std::vector<std::tuple<std::string, std::string, int64_t>> cases = {
+      {"/v1/chat/completions", R"("max_tokens":2,"n":3)", 6},
+      {"/v1/completions", R"("max_tokens":2,"prompt":["a","b"])", 10},
+      {google, R"("generationConfig":{"maxOutputTokens":2})", 2},
+      {google, R"("generationConfig":{)" + schema + R"("maxOutputTokens":2})", 2},
+      {google, R"("generation_config":{"candidate_count":2,"max_output_tokens":2})", 4},
+      {"/p/openai/model/m/converse-stream", R"("inferenceConfig":{"maxTokens":3})", 3},
+      {"/v1/chat/completions", R"("inferenceConfig":{"maxTokens":3})", 10}};
+  for (const auto& [path, members, output] : cases) {
+    CAPTURE(path, members.substr(0, 80));
+    Gateway gateway;
+    REQUIRE(gateway.Try(Post(path, R"({"model":"gpt-4o","stream":true,)" + members + "}")) == 0);
+    gateway.Ready();
+    gateway.Respond(std::string(kSseHead) + Chunk("data: {\"delta\":\"" + std::string(40, 'w') + "\"}\n\n"));
+    gateway.ClientLeaves();
+    CHECK(gateway.record().tokens.output == output);
+  }
+}
+
 TEST_CASE("a photo is estimated as an image, and base64 in a text as text") {
   const std::string base64(1'000'000, 'A');
   Gateway gateway;
   gateway.Limit(LimitUnit::kTokens, 50'000);
-  for (const std::string& part : {R"({"image_url":{"url":"data:image/png;base64,)" + base64 + "\"}}",
-                                  R"({"source": {"data": ")" + base64 + "\"}}"}) {
+  for (const std::string& part :
+       {R"({"image_url":{"url":"data:image/png;base64,)" + base64 + "\"}}",
+        R"({"source": {"data": ")" + base64 + "\"}}", R"({"result":"iVBOR)" + base64 + "\"}"}) {
     CHECK(gateway.Try(Post("/v1/chat/completions", R"({"model":"gpt-4o","messages":[)" + part + "]}")) == 0);
   }
   CHECK(gateway.Try(Post("/v1/chat/completions", R"({"model":"gpt-4o","messages":[{"content":")" + base64 + "\"}]}")) ==
