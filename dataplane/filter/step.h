@@ -34,7 +34,7 @@ enum class Verdict : uint8_t {
 };
 
 // Work that would keep a loop busy for too long. Run is called on another thread. The step must not touch the job
-// before OnReply. A job may outlive its exchange, so it owns or shares all that it uses.
+// before OnReply. It may borrow the request and the response: the driver keeps a finished exchange until its job ends.
 class Job {
  public:
   virtual ~Job() = default;

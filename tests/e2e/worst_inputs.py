@@ -78,6 +78,7 @@ def kinds() -> list[Kind]:
         Kind("wide JSON", chat(b"x", more=b'"model0":0,' * (large // 11))),
         Kind("a million values, translated", chat(b"x", "other/m", values)),
         Kind("99 000 named parts, translated", parts),
+        Kind("a million models", chat(b"x", more=b'"models":[%s""],' % (b'"a-model-name-of-usual-size",' * 1_000_000))),
         Kind("1.5 million addresses", chat(emails)),
         Kind("ACGT", chat(b"ACGT" * (large // 4))),
         Kind("escapes", chat(b"\\\\n1" * (large // 4))),

@@ -4,6 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "dataplane/guardrails/engine/event_check.h"
+
 namespace aurora::guard {
 namespace {
 
@@ -28,12 +30,7 @@ class GuardStep::Aside final : public steps::Job {
     work.cancelled = cancelled;
     state = reply ? passage.OnReply(reply->first, reply->second, work, report) : passage.Run(work, report);
   }
-  // Copies of the longest text for each stage, and the lists of values, texts and edits.
-  uint64_t work_bytes() const override {
-    constexpr uint64_t kListBytesMax = uint64_t{192} << 20;
-    const uint64_t size = passage.content().size();
-    return 6 * size + std::min(64 * size, kListBytesMax);
-  }
+  uint64_t work_bytes() const override { return WorkBytesFor(passage.content().size()); }
 
   Passage passage;
   const bool large;
@@ -74,8 +71,9 @@ Verdict GuardStep::RejectAsBusy(bool output, steps::Work& work) {
 }
 
 Verdict GuardStep::Begin(const Passage::Subject& subject, std::string_view content, steps::Work& work) {
-  run_ = std::make_shared<Aside>(catalog_, plan_, subject, content, inline_bytes_max_);
+  run_ = std::make_shared<Aside>(catalog_, plan_, subject, content, offloads_ ? kOffloadBytes : kAsideBytes);
   borrows_ = work.input_stays;
+  event_ = nullptr;  // of an attempt that failed while it was checked
   if (run_->large) {
     KeepContent();
     return RunAside(work);
@@ -118,6 +116,16 @@ Verdict GuardStep::Act(Passage::State state, steps::Work& work) {
 }
 
 Verdict GuardStep::OnReply(int status, std::string_view body, steps::Work& work) {
+  if (const std::shared_ptr<EventCheck> event = std::move(event_)) {
+    question_.job = nullptr;
+    if (status == 0) {
+      return RejectAsBusy(true, work);
+    }
+    stream_ = std::move(event->stream);
+    report_ = std::move(event->report);
+    text_ += event->out;
+    return AfterEvent(event->passed, event->raw, work);
+  }
   if (!aside_) {
     if (run_->large) {
       run_->reply.emplace(status, body);
@@ -135,7 +143,7 @@ Verdict GuardStep::OnReply(int status, std::string_view body, steps::Work& work)
 }
 
 Verdict GuardStep::OnRequest(const steps::Request& request, steps::Work& work) {
-  inline_bytes_max_ = request.offloads ? kOffloadBytes : kAsideBytes;
+  offloads_ = request.offloads;
   if (request.rules().response_text == routes::ResponseText::kReadIfText) {
     response_form_ = Form::kStored;
   }
@@ -162,14 +170,28 @@ Verdict GuardStep::OnEvent(const steps::Event& event, steps::Work& work) {
   if (!judged) {
     text_.clear();
   }
-  if (!stream_->Take(event.raw, event.data, text_, report_)) {
+  if (!offloads_ || event.raw.size() <= kAsideBytes) {
+    return AfterEvent(stream_->Take(event.raw, event.data, text_, report_), event.raw, work);
+  }
+  event_ = std::make_shared<EventCheck>();
+  event_->catalog = catalog_;
+  event_->stream = std::move(stream_);
+  event_->raw = event.raw;
+  event_->report = report_;
+  question_ = {.timeout = kAsideMax, .job = event_};
+  work.question = &question_;
+  return Verdict::kAsk;
+}
+
+Verdict GuardStep::AfterEvent(bool passed, std::string_view raw, steps::Work& work) {
+  if (!passed) {
     return Block(true, work);
   }
-  if (judged) {
+  if (!plan_.output.judges.empty()) {
     return text_.size() > kStreamMax && !Unreadable(plan_, true, report_) ? Block(true, work) : Verdict::kHold;
   }
   work.text = text_;
-  return text_ == event.raw ? Verdict::kPass : Verdict::kReplace;
+  return text_ == raw ? Verdict::kPass : Verdict::kReplace;
 }
 
 Verdict GuardStep::OnEnd(steps::Work& work) {

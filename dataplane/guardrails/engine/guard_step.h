@@ -19,6 +19,8 @@ inline constexpr size_t kAsideBytes = 64 * 1024;
 // With steps::Request::offloads. The worst text of this size takes a few milliseconds.
 inline constexpr size_t kOffloadBytes = 8 * 1024;
 
+struct EventCheck;
+
 class GuardStep final : public steps::Step {
  public:
   // `answers`: the answer of this endpoint has texts. `user_path` must live as long as the exchange.
@@ -46,6 +48,7 @@ class GuardStep final : public steps::Step {
   void KeepContent();
   steps::Verdict RunAside(steps::Work& work);
   steps::Verdict Act(Passage::State state, steps::Work& work);
+  steps::Verdict AfterEvent(bool passed, std::string_view raw, steps::Work& work);
   steps::Verdict Block(bool output, steps::Work& work) const;
   steps::Verdict RejectAsBusy(bool output, steps::Work& work);
 
@@ -56,7 +59,8 @@ class GuardStep final : public steps::Step {
   Workspace& work_;
   Report report_;  // empty while another thread has it
   std::shared_ptr<Aside> run_;
-  size_t inline_bytes_max_ = kAsideBytes;
+  std::shared_ptr<EventCheck> event_;  // while another thread checks it; it has `stream_` then
+  bool offloads_ = false;
   Form response_form_ = Form::kBody;
   bool borrows_ = false;      // the content of `run_` stays valid without a copy
   bool aside_ = false;        // another thread has `run_`

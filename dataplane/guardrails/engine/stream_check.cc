@@ -121,10 +121,10 @@ StreamCheck::Part* StreamCheck::PartOf(const Event& event, const Text& text) {
 
 // Checks one text of an event, and replaces it by what may go on.
 bool StreamCheck::Check(const Event& event, const Text& text, Edits& edits, Report& report) {
-  const std::string_view plain = PlainOf(text, work_.plain);
-  work_.checked.clear();
+  const std::string_view plain = PlainOf(text, work_->plain);
+  work_->checked.clear();
   if (text.stream == 0) {
-    if (!Filter(plan_.output, text.traits).Push(plain, true, work_.checked, report)) {
+    if (!Filter(plan_.output, text.traits).Push(plain, true, work_->checked, report)) {
       return false;
     }
   } else {
@@ -133,15 +133,15 @@ bool StreamCheck::Check(const Event& event, const Text& text, Edits& edits, Repo
       return Unreadable(plan_, true, report);
     }
     if (!CheckLength(plan_.output, plain, characters_, report) ||
-        !part->filter.Push(plain, event.last, work_.checked, report)) {
+        !part->filter.Push(plain, event.last, work_->checked, report)) {
       return false;
     }
     if (event.last) {
       std::erase_if(parts_, [part](const auto& one) { return one.get() == part; });
     }
   }
-  if (work_.checked != plain) {
-    edits.Replace(text, plain, work_.checked);
+  if (work_->checked != plain) {
+    edits.Replace(text, plain, work_->checked);
   }
   return true;
 }
@@ -152,15 +152,15 @@ bool StreamCheck::Finish(uint64_t group, std::string& out, Report& report) {
     if (group != kEverything && part->group != group) {
       continue;
     }
-    work_.checked.clear();
-    if (!part->filter.Push("", true, work_.checked, report)) {
+    work_->checked.clear();
+    if (!part->filter.Push("", true, work_->checked, report)) {
       return false;
     }
-    if (!work_.checked.empty()) {
+    if (!work_->checked.empty()) {
       const size_t begin = out.size();
       out += part->envelope.before;
       out += part->front;
-      dialect::AppendEscaped(out, work_.checked);
+      dialect::AppendEscaped(out, work_->checked);
       out += part->back;
       part->envelope.Close(begin, out);
     }
@@ -195,14 +195,14 @@ bool StreamCheck::Take(std::string_view raw, std::string_view data, std::string&
     out += raw;
     return true;
   }
-  if (!work_.json.Parse(data)) {
+  if (!work_->json.Parse(data)) {
     return TakeUnread(raw, out, report);
   }
-  work_.texts.Clear();
+  work_->texts.Clear();
   EventTexts read;
-  const dialect::Json root = work_.json.root();
-  ReadEvent(root, frame.type, read, work_.texts);
-  if (work_.texts.unreadable && !Unreadable(plan_, true, report)) {
+  const dialect::Json root = work_->json.root();
+  ReadEvent(root, frame.type, read, work_->texts);
+  if (work_->texts.unreadable && !Unreadable(plan_, true, report)) {
     return false;
   }
   report.checked = true;
@@ -218,13 +218,13 @@ bool StreamCheck::Take(std::string_view raw, std::string_view data, std::string&
       return false;
     }
   }
-  for (const Text& text : work_.texts.list) {
+  for (const Text& text : work_->texts.list) {
     if (!Check({root, 0, true, envelope}, text, edits, report)) {
       return false;
     }
   }
   if (!plan_.output.stages.empty()) {
-    edits.HideLogprobs(work_.texts);
+    edits.HideLogprobs(work_->texts);
   }
   if (edits.empty()) {
     out += raw;

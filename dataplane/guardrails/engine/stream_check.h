@@ -1,14 +1,16 @@
 // StreamCheck: checks the texts of an answer that comes event by event, in the protocols of all clients.
 // What may still become a find is kept back, and goes out with a later event. If its text ends before, it goes out in
-// an event of its own, in front of the event that ends the text. Thread: one loop. Bounds: kHeldMax for each text,
+// an event of its own, in front of the event that ends the text. Thread: one at a time. Bounds: kHeldMax for each text,
 // kPartsMax texts at a time.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "dataplane/guardrails/content/edits.h"
@@ -29,6 +31,13 @@ struct Workspace {
   bool stopped() const { return cancelled && cancelled(); }
 };
 
+// The most memory that checking this much content needs: copies of the longest text for each stage, and the lists of
+// values, texts and edits.
+constexpr uint64_t WorkBytesFor(uint64_t content_bytes) {
+  constexpr uint64_t kListBytesMax = uint64_t{192} << 20;
+  return 6 * content_bytes + std::min(64 * content_bytes, kListBytesMax);
+}
+
 // Adds the text to `characters`, those of the texts before it. False: a length limit blocks it, as `report` says.
 bool CheckLength(const Checks& checks, std::string_view plain, int64_t& characters, Report& report);
 // Reports that a text of this direction cannot be read. False: a guardrail blocks such texts.
@@ -40,7 +49,9 @@ class StreamCheck {
  public:
   static constexpr size_t kPartsMax = 256;
 
-  StreamCheck(const Plan& plan, Workspace& work) : plan_(plan), work_(work) {}
+  StreamCheck(const Plan& plan, Workspace& work) : plan_(plan), work_(&work) {}
+  // For a change of threads. Returns the workspace that was used so far.
+  Workspace& Use(Workspace& work) { return *std::exchange(work_, &work); }
 
   // Takes one event, and appends what its client gets instead. `raw`, `data`: as steps::Event. False: blocked.
   bool Take(std::string_view raw, std::string_view data, std::string& out, Report& report);
@@ -74,7 +85,7 @@ class StreamCheck {
   bool Finish(uint64_t group, std::string& out, Report& report);
 
   const Plan& plan_;
-  Workspace& work_;
+  Workspace* work_;
   std::vector<std::unique_ptr<Part>> parts_;
   int64_t characters_ = 0;
 };

@@ -118,7 +118,6 @@ void Exchange::Coordinator::OnDecompressed(steps::Job& job, Outbox& out) {
 
 // False: the body is scanned on the loop.
 bool Exchange::Coordinator::OffloadScan(void (Coordinator::*then)(steps::Job&, Outbox&), Outbox& out) {
-  other_models_.reset();
   if (!context_.options.offloads || request_.form() || request_.body().size() <= kScanBytesMax) {
     return false;
   }
@@ -128,7 +127,7 @@ bool Exchange::Coordinator::OffloadScan(void (Coordinator::*then)(steps::Job&, O
 
 void Exchange::Coordinator::TakeScan(steps::Job& job) {
   context_.tools->scanned = &static_cast<ScanJob&>(job).scan();
-  other_models_ = std::move(static_cast<ScanJob&>(job).other_models);
+  request_.SetOtherModels(std::move(static_cast<ScanJob&>(job).other_models));
 }
 
 void Exchange::Coordinator::OnScanned(steps::Job& job, Outbox& out) {

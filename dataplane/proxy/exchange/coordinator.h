@@ -155,7 +155,6 @@ class Exchange::Coordinator {
   Instant total_deadline() const { return relay_.streaming() ? Instant::Never() : attempts_.deadline(); }
   bool running() const { return phase_ != Phase::kIdle && phase_ != Phase::kHandedOver && phase_ != Phase::kFinished; }
   bool replayable() const { return request_.held() && !client_.committed(); }
-  admission::JsonBody json_body() const { return {request_.json(), request_.body_has_model(), other_models_.get()}; }
   UpstreamRequest upstream() { return {context_, request_, destination(), filters_, record(), tracer_}; }
   model::UsageRecord& record() { return settlement_.record(); }
 
@@ -176,7 +175,6 @@ class Exchange::Coordinator {
   std::unique_ptr<Workflows> workflows_;  // null: all targets have the same one
   std::unique_ptr<steps::Calls> calls_;   // in kFetch and kCalls
   std::unique_ptr<Offload> offload_;      // in kOffload, and after a request has ended in that phase
-  std::unique_ptr<const admission::OtherModels> other_models_;  // of a body that was scanned by a job
   memory::BodyLease lease_;
 };
 

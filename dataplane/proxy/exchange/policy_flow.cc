@@ -48,7 +48,7 @@ void Exchange::Coordinator::RunWorkflow(Outbox& out) {
   const steps::Request input = FilterInput(attempts_.target());
   if (context_.steps != nullptr) {
     admission_.ApplyWorkflow(input, filters_.policy(), record());
-    if (const Rejected rejected = admission_.CheckOtherWorkflows(input, json_body())) {
+    if (const Rejected rejected = admission_.CheckOtherWorkflows(input, request_.json())) {
       Reject(*rejected, out);
       return;
     }

@@ -150,11 +150,11 @@ Rejected Exchange::Coordinator::Route() {
     return rejected;
   }
   if (admission_.needs_prices() && request_.metering() != routes::Metering::kFree) [[unlikely]] {
-    if (Rejected rejected = admission_.CheckPrices(attempts_.mutable_route(), json_body(), request_.model())) {
+    if (Rejected rejected = admission_.CheckPrices(attempts_.mutable_route(), request_.json(), request_.model())) {
       return rejected;
     }
   }
-  return admission_.CheckOtherModels(attempts_.route(), json_body(), request_.model());
+  return admission_.CheckOtherModels(attempts_.route(), request_.json(), request_.model());
 }
 
 Rejected Exchange::Coordinator::RouteByModel() {

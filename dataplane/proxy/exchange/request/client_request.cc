@@ -192,6 +192,9 @@ void ClientRequest::SetBody(std::string_view body) {
   const std::string_view name = context_.arena->Copy(model());
   buffer_.Shorten(buffer_.size() - body_begin());
   expected_body_ = 0;
+  if (extras_ != nullptr) {
+    extras_->other_models.reset();
+  }
   buffer_.Reserve(*context_.buffers, buffer_.size() + body.size() + kModelNameMax);
   buffer_.Append(*context_.buffers, body);
   body_size_ = static_cast<uint32_t>(body.size());
@@ -211,20 +214,24 @@ void ClientRequest::Release(bool lent) {
   release_due_ = lent;
   if (!lent) {
     buffer_.Release();
-    files_.reset();
+    extras_.reset();
     path_model_size_ = target_size_ = headers_size_ = body_size_ = model_size_ = expected_body_ = 0;
   }
 }
 
 size_t ClientRequest::file_bytes() const {
-  return files_ == nullptr ? 0 : dialect::BytesOf(files_->list);
+  return extras_ == nullptr ? 0 : dialect::BytesOf(extras_->files);
+}
+
+ClientRequest::Extras& ClientRequest::extras() {
+  if (extras_ == nullptr) {
+    extras_ = std::make_unique<Extras>();
+  }
+  return *extras_;
 }
 
 dialect::Files& ClientRequest::files() {
-  if (files_ == nullptr) {
-    files_ = std::make_unique<Files>();
-  }
-  return files_->list;
+  return extras().files;
 }
 
 }  // namespace aurora::exchange

@@ -141,8 +141,14 @@ class ClientRequest {
     return route_->affinity == routes::Affinity::kByConversation && !multipart_ ? body() : std::string_view();
   }
   // The body, if it is a JSON object.
-  std::string_view json() const { return json_ ? body() : std::string_view(); }
-  bool body_has_model() const { return model_at_.end > 0; }
+  admission::JsonBody json() const {
+    return {json_ ? body() : std::string_view(), model_at_.end > 0,
+            extras_ == nullptr ? nullptr : extras_->other_models.get()};
+  }
+  // What a job has found in the present body.
+  void SetOtherModels(std::unique_ptr<const admission::OtherModels> models) {
+    extras().other_models = std::move(models);
+  }
   // The size of the text that would have as many tokens.
   uint64_t PromptBytes() const;
   uint32_t max_tokens() const { return max_tokens_; }  // 0: not known
@@ -156,9 +162,11 @@ class ClientRequest {
   static constexpr size_t kModelNameMax = 256;
   enum class Encoding : uint8_t { kIdentity, kGzip, kZstd, kUnknown };
   enum class Stage : uint8_t { kReceived, kMeasured, kDecompressed };
-  struct Files {
-    dialect::Files list;
-    [[gnu::noinline]] ~Files() {}  // inlined, it would lengthen the end of every request
+  // What few requests have.
+  struct Extras {
+    dialect::Files files;
+    std::unique_ptr<const admission::OtherModels> other_models;
+    [[gnu::noinline]] ~Extras() {}  // inlined, it would lengthen the end of every request
   };
 
   void SaveHeaders(const http::Head& head, const heads::Match& match, bool own_trace);
@@ -167,6 +175,7 @@ class ClientRequest {
   void ScanJson(llm::RequestScan& scan);
   void TakeScan(const llm::RequestScan& scan);
   void SetRules(const routes::RouteInfo& rules, std::string_view path);
+  Extras& extras();
   void SetBody(std::string_view body);
   size_t body_begin() const { return size_t{target_size_} + headers_size_; }
 
@@ -174,7 +183,7 @@ class ClientRequest {
   const routes::RouteInfo* route_ = nullptr;
   const routes::RouteInfo* rules_ = nullptr;
   memory::BodyBuffer buffer_;  // [model in the path][target][headers][body][model]
-  std::unique_ptr<Files> files_;
+  std::unique_ptr<Extras> extras_;
   Instant started_;
   uint32_t expected_body_ = 0;
   uint32_t path_model_size_ = 0;

@@ -188,9 +188,29 @@ TEST_CASE("another thread checks what is large, with the same result") {
   gone.h.Send(Post(client.whole_path, WithText(client.asks, filler)));
   const std::shared_ptr<steps::Job> job = gone.job;
   gone.h.ClientLeaves();
-  gone.h.exchange = nullptr;
   gone.h.context.snapshot = nullptr;
-  job->Run();  // it needs nothing of the exchange
+  job->Run();  // the body that it borrows outlives the end of the request
+}
+
+TEST_CASE("another thread checks a large event, and the stream goes on in order") {
+  const std::string filler(kAsideBytes, ' ');
+  for (const Client& client : Clients()) {
+    for (const bool secret : {false, true}) {
+      CAPTURE(client.name, secret);
+      Asking rig({NoSecrets(), Rail("pii", Type::kPiiRedact)});
+      rig.h.context.options.offloads = true;
+      REQUIRE(rig.Sent(client.path, StreamWith(client, "hi")) != "");
+      const std::string large = "@example.org" + filler + (secret ? "secret plan 7 " : "") + "bob@exa";
+      rig.h.Respond(std::string(client.head) + Chunk(client.events({"To ann", large, "mple.org."})) + "0\r\n\r\n");
+      REQUIRE(rig.RunJob());
+      while (rig.RunJob()) {
+      }
+      CHECK(rig.h.exchange->finished());
+      CHECK(rig.record().guarded == (secret ? Guarded::kBlocked : Guarded::kRedacted));
+      CHECK((secret || TextOf(client, BodyOf(rig.h.client)) == "To [EMAIL]" + filler + "[EMAIL]."));
+      CHECK_FALSE(Has(rig.h.client, "secret plan"));
+    }
+  }
 }
 
 TEST_CASE("a text that the other thread did not check in time never passes, whatever on_error says") {

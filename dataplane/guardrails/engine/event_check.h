@@ -1,0 +1,36 @@
+// EventCheck: checks one large event of a stream on another thread. It owns all that it uses.
+// Thread: made and read on the loop; Run on any thread.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "dataplane/base/types/snapshot.h"
+#include "dataplane/filter/step.h"
+#include "dataplane/guardrails/engine/stream_check.h"
+#include "dataplane/http/payload/sse.h"
+
+namespace aurora::guard {
+
+struct EventCheck final : steps::Job {
+  void Run() override {
+    Workspace work;
+    std::string scratch(raw.size(), '\0');
+    Workspace& before = stream->Use(work);
+    passed = stream->Take(raw, llm::ParseSseEvent(raw, scratch.data()).data, out, report);
+    stream->Use(before);
+  }
+  uint64_t work_bytes() const override { return WorkBytesFor(raw.size()); }
+
+  std::shared_ptr<const model::Catalog> catalog;  // holds the stream's plan
+  std::unique_ptr<StreamCheck> stream;
+  std::string raw;
+  Report report;
+  std::string out;  // what the client gets instead
+  bool passed = false;
+};
+
+}  // namespace aurora::guard
