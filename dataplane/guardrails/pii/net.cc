@@ -25,7 +25,8 @@ bool InWord(std::string_view text, size_t at) {
     return false;
   }
   if (!IsAlnum(text[at - 1]) && !IsWideLetter(text[at - 1])) {
-    return at > 1 && IsAlnum(text[at - 2]);
+    const std::string_view before = text.substr(0, at);
+    return (at > 1 && IsAlnum(text[at - 2])) || (before.ends_with("..") && !before.ends_with("..."));
   }
   const bool rest_of_character = (static_cast<unsigned char>(text[at - 1]) & 0xC0) == 0x80;
   return !rest_of_character ||

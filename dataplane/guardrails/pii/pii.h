@@ -19,7 +19,7 @@ inline constexpr std::array<Entity, 6> kEntities = {kEmail, kPhone, kCreditCard,
 
 inline constexpr size_t kPiiBytesMax = 400;
 // How many bytes before a text decide whether something may begin in it.
-inline constexpr size_t kPiiContext = 2;
+inline constexpr size_t kPiiContext = 3;
 
 enum class Match : uint8_t {
   kNo,

@@ -85,11 +85,13 @@ bool IsServed(const heads::Match& match, http::Method method) {
          match.endpoint->handling != routes::Handling::kUnsupported;
 }
 
-// A POST on a route of stored objects that runs no model.
+// A thread and its messages run no model, but their files can create a vector store, which costs.
+bool FillsThread(const routes::RouteInfo& rules, std::string_view path) {
+  return rules.path == "/v1/threads" && (path == rules.path || path.ends_with("/messages"));
+}
+
+// A POST on a route of stored objects that neither costs nor runs a model.
 bool OnlyStores(const routes::RouteInfo& rules, std::string_view path) {
-  if (rules.path == "/v1/threads" && (path.ends_with("/messages") || path == rules.path)) {
-    return true;
-  }
   const size_t last = path.rfind('/');
   const bool stored_chat = rules.path == "/v1/chat/completions/" && path.substr(last + 1).starts_with("chatcmpl");
   return stored_chat || path.ends_with("/cancel") || path.ends_with("/pause");
@@ -196,11 +198,12 @@ admission::NamedModels ClientRequest::FindModels(model::UsageRecord& record) {
   const bool known = IsServed(match, method_);
   SetRules(known ? *match.endpoint : *route_, path);
   admission::NamedModels models;
-  models.in_path =
-      arena.Copy(known && !match.model.empty() ? match.model : heads::ModelInPath(heads::NormalizedPath(path, arena)));
+  const std::string_view written = known && !match.model.empty() ? match.model : heads::ModelInPath(path);
+  models.in_path = arena.Copy(written.empty() ? heads::ModelInPath(heads::NormalizedPath(path, arena)) : written);
   models.readable = models.in_path.find('%') == std::string_view::npos;
   models.required = rules_->handling != routes::Handling::kAccount ||
-                    (rules_->model_in != routes::ModelIn::kOptional && metering_ != routes::Metering::kFree);
+                    (rules_->model_in != routes::ModelIn::kOptional && metering_ != routes::Metering::kFree &&
+                     !FillsThread(*rules_, path));
   json_ = false;
   usage_edit_ = llm::UsageEdit::kNone;
   if (multipart_) {
