@@ -391,7 +391,7 @@ struct Walk {
         out.unreadable = true;
       }
       const Walk walk{.out = out, .answer = answer, .system = kIsSystem.contains(name)};
-      if (kIsSetting.contains(name)) {
+      if (kIsSetting.contains(name) && !(name == "conversation" && member.is_array())) {
         Setting(member);
       } else if (kIsDefinition.contains(name)) {
         Definition(member);

@@ -235,9 +235,10 @@ Rejected Admission::CheckOtherModels(const routing::Route& route, const JsonBody
   if (!others.readable) {
     return Unreadable(others);
   }
-  for (const std::string& model : others.names) {
-    // Google's clients repeat the model of the path in each request of a batch.
-    const bool checked = model == asked || (model.starts_with("models/") && model.substr(7) == asked);
+  for (const std::string_view name : others.names) {
+    // Google's clients write "models/NAME", and repeat the model of the path in each request of a batch.
+    const std::string_view model = name.substr(name.starts_with("models/") ? 7 : 0);
+    const bool checked = name == asked || model == asked;
     for (uint32_t i = 0; !checked && i < route.count; ++i) {
       if (Rejected rejected = CheckModel(catalog().providers[route.candidates[i].provider], model)) {
         return rejected;

@@ -75,6 +75,7 @@ TEST_CASE("texts are what people and models wrote, in each protocol") {
 }
 
 TEST_CASE("a member that is not known counts as text") {
+  CHECK(Found(R"({"conversation":[{"content":"A"}]})") == "A");
   CHECK(Found(R"({"messages":[{"role":"user","new_field":{"deep":["A"]}}],"m\u0065ssages":"B","other":"C"})") ==
         R"(A|m\u0065ssages|B|C)");
   CHECK(Found(R"({"data":"A","x":{"data":["B"],"id":{"y":"C"},"status":"D d","type":"e@f",)"

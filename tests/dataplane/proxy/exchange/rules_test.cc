@@ -141,7 +141,8 @@ TEST_CASE("a forbidden model is rejected on every route, wherever the request na
           R"("mod\u0065ls":["b\u0069g"])", R"("input_file_id":"file-1")",
           R"("items":[{"type":"additional_tools","tools":[{"model":"big"}]}])", R"("moderation":{"model":"big"})",
           R"("method":{"reinforcement":{"grader":{"model":"big"}}})", R"("tools":[{"parameters":{"model":"big"}}])",
-          R"("plugins":[{"analysis_models":["big"]}])", R"("modelId":"big")"}) {
+          R"("plugins":[{"analysis_models":["big"]}])", R"("modelId":"big")",
+          R"("requests":[{"model":"models/big"}])"}) {
       CAPTURE(example.path, member);
       CHECK(with(member) == 403);
     }
