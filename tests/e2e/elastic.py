@@ -108,7 +108,7 @@ def admitted(nodes: Sequence[Node], secret: str, attempts: int) -> int:
             node = nodes[i % len(nodes)]  # its own request(), which enters its network namespace if it has one
             response = node.request(node.proxy, "POST", "/v1/chat/completions", CHAT, headers)
             assert response.status in (200, 429), response.body
-            return b"have not confirmed" not in response.body and response
+            return b"have not yet confirmed" not in response.body and response
 
         return bool(until(decided, "a decision", 30).status == 200)
 

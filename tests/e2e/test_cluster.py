@@ -78,7 +78,7 @@ def test_a_wrong_gossip_key_and_a_wrong_label_are_told_on_both_sides(members):
     c = members("c", [a.host], CLUSTER_GOSSIP_KEYS=key, CLUSTER_LABEL="y").start()
     until(lambda: {"gossip_refused_key", "gossip_refused_label"} <= set(a.events()), "a says what it refuses", 40)
     assert a.get("status")["node_count"] == 1
-    told = f"the seed {a.host}:7946 takes the connection but drops the exchange: set cluster.label and cluster.gossip_keys"
+    told = f"the seed {a.host}:7946 accepts the connection but drops the exchange: use its cluster.label and cluster.gossip_keys"
     for node in (b, c):
         until(lambda: told in " ".join(node.get("status").get("reasons", [])), f"the status of {node.id} says why it waits", 40)
         until(lambda: told in node.log(), f"the log of {node.id} says it too")

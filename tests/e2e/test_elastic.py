@@ -49,7 +49,7 @@ def test_the_share_of_a_killed_node_is_set_aside_and_then_free(cluster):
     assert limit["set_aside"] in (1, 2) and limit["left"] + limit["set_aside"] == 2  # a quarter of what was free
     assert admitted([first], secret, limit["left"]) == limit["left"]
     rejected = first.chat(secret)
-    assert rejected.status == 429 and "set aside for unreachable nodes" in rejected.json()["error"]["message"]
+    assert rejected.status == 429 and "reserved for unreachable nodes" in rejected.json()["error"]["message"]
     assert int(rejected.headers["retry-after"]) <= 4 and "x-should-retry" not in rejected.headers
     eventually(lambda: cluster.limit(first, key_id)["set_aside"], 0)
     assert admitted([first], secret, 3) == limit["set_aside"]

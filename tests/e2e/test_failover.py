@@ -159,7 +159,7 @@ def test_a_drained_node_hands_over_and_does_not_lead_again_until_undrained(well)
         return {v["node_id"] for v in json.loads(now.ctl("voters", "list").stdout)["voters"] if v["able"]}
     until(lambda: able() == {well.id(now), well.id(third)}, "the drained node is not able to serve")
     refused = now.ctl("failover", "to", well.id(active), check=False)
-    assert refused.returncode != 0 and "not able to serve" in refused.stderr
+    assert refused.returncode != 0 and "not ready to serve" in refused.stderr
     third.ctl("nodes", "undrain", well.id(active))
     until(lambda: well.id(active) in able(), "it is able again")
     until(lambda: all(drained(n) == set() for n in well.nodes), "no list names it any more", 10)
@@ -169,13 +169,13 @@ def test_a_drained_node_hands_over_and_does_not_lead_again_until_undrained(well)
 
 def test_a_wrong_target_is_refused_in_words(well):
     active = well.leader()
-    for target, words in ((well.id(active), "leads already"), ("n9", "has no vote")):
+    for target, words in ((well.id(active), "is already the leader"), ("n9", "is not a voter")):
         answer = active.ctl("failover", "to", target, check=False)
         assert answer.returncode != 0 and words in answer.stderr
     answer = active.ctl("voters", "add", "n1", "n1", check=False)
     assert answer.returncode != 0 and "two different nodes" in answer.stderr
     answer = active.ctl("voters", "unsafe-recover", "--cluster-id", "wrong", check=False)
-    assert answer.returncode != 0 and "is not this node's" in answer.stderr
+    assert answer.returncode != 0 and "does not match this node's cluster" in answer.stderr
 
 
 def test_a_node_with_a_lost_disk_gets_its_place_back_and_takes_over(well):

@@ -53,7 +53,7 @@ def test_with_a_full_disk_everywhere_nobody_follows_until_there_is_room(shimmed)
     def complained(node):
         return "election_disk" in [e["type"] for e in shimmed.rest(node, "GET", "events?page_size=1000").json()["events"]]
     until(lambda: any(complained(n) for n in others), "who campaigns says what is wrong", 30)
-    until(lambda: any("election.db does not take writes" in " ".join(shimmed.status(n).get("reasons", [])) for n in others),
+    until(lambda: any("writes to election.db fail" in " ".join(shimmed.status(n).get("reasons", [])) for n in others),
           "the status says it too", 30)
     assert shimmed.active() == []
     shimmed.disk("good")

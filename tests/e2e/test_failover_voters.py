@@ -39,7 +39,7 @@ def test_two_nodes_have_no_automatic_takeover_until_a_witness_comes(build):
     active = cluster.leader()
     other = next(n for n in cluster.nodes if n is not active)
     assert list(cluster.voters(active)) == [cluster.id(active)]
-    until(lambda: "no automatic takeover with two nodes: add a third or a witness" in reasons(cluster, active), "the status warns")
+    until(lambda: "no automatic failover with two nodes: add a third or a witness" in reasons(cluster, active), "the status warns")
     # The standby's death costs nothing.
     other.kill("dataplane"), other.kill("controlplane")
     began = time.monotonic()

@@ -76,9 +76,9 @@ def test_without_any_secret_nodes_form_a_cluster_and_are_told_that_it_is_open(me
     until(lambda: healthy(nodes), "three nodes in one cluster", 60)
     for node in nodes:
         view = cluster_of(node)
-        assert view["state"] == "healthy" and "whoever reaches port 7947 can join" in view["warnings"][0], view
+        assert view["state"] == "healthy" and "any host that reaches port 7947 can join" in view["warnings"][0], view
         assert "AURORA_MASTER_KEY" in view["warnings"][0]
-        until(lambda node=node: "whoever reaches port 7947" in node.log(), "the log tells it too")
+        until(lambda node=node: "any host that reaches port 7947" in node.log(), "the log tells it too")
 
 
 def test_a_strangers_node_joins_nothing_and_its_keys_are_unknown(home: Member, members: Make) -> None:
@@ -103,7 +103,7 @@ def test_a_token_lets_one_node_in_that_needs_it_no_more_afterwards(home: Member,
     until(lambda: state_of(home, token["id"]) == "used", "the token is used up", 10)
     assert token["token"] not in home.log() + guest.log()
     second = members("second", [home.host], **NO_KEY, CLUSTER_JOIN_TOKEN=token["token"]).start()
-    refused(home, second, f"the join token {token['id']} of second", "was used by guest")
+    refused(home, second, f"the join token {token['id']} of second", "was already used by guest")
     second.stop()
     until(lambda: members_key(home) and members_key(home) == members_key(guest), "the members have a key", 60)
     guest.stop()

@@ -55,7 +55,7 @@ def test_a_minute_s_requests_are_counted_and_the_caller_is_told(alone: Node) -> 
     refused = ask(alone, key)
     error = refused.json()["error"]
     assert (refused.status, error["code"]) == (429, "rate_limit_exceeded")
-    assert error["message"].startswith("This API key may make 3 requests a minute.")
+    assert error["message"].startswith("This API key is limited to 3 requests per minute.")
     assert refused.headers["x-ratelimit-limit-requests"] == "3"
     assert 50 <= int(refused.headers["retry-after"]) <= 62  # the first of them comes back after a minute
     with pytest.raises(openai.RateLimitError):
@@ -77,7 +77,7 @@ def test_requests_at_the_same_time_are_counted_until_they_end(alone: Node) -> No
     streams = [alone.open_stream(key) for _ in range(2)]
     refused = ask(alone, key)
     assert refused.status == 429
-    assert "may run 2 requests at the same time" in refused.json()["error"]["message"]
+    assert "is limited to 2 requests at the same time" in refused.json()["error"]["message"]
     streams[0][0].close()
     until(lambda: ask(alone, key).status == 200, "the place of a client that left is free")
     streams[1][0].close()
@@ -91,7 +91,7 @@ def test_parallel_calls_cannot_overspend_a_budget(alone: Node) -> None:
     assert burst([alone], key, 50) == {200: 4, 429: 46}
     refused = ask(alone, key)
     assert refused.json()["error"]["code"] == "insufficient_quota"
-    assert "Everybody below /team together may spend 2 USD a month" in refused.json()["error"]["message"]
+    assert "Everybody below /team together has a budget of 2 USD per month" in refused.json()["error"]["message"]
     assert refused.headers["x-should-retry"] == "false"
     assert ask(alone, new_key(alone, {}, user_path="/teams")).status == 200  # another path
 
@@ -128,7 +128,7 @@ def test_a_rate_limit_covers_all_keys_below_a_user_path(alone: Node) -> None:
     keys = [new_key(alone, {}, user_path=path) for path in ("/shared", "/shared/a", "/shared/b/c")]
     assert [ask(alone, key).status for key in keys] == [200, 200, 200]
     message = ask(alone, keys[1]).json()["error"]["message"]
-    assert message.startswith("Everybody below /shared together may make 3 requests a minute.")
+    assert message.startswith("Everybody below /shared together is limited to 3 requests per minute.")
     assert ask(alone, new_key(alone, {}, user_path="/sharedish")).status == 200
     admin(alone, "DELETE", "rate-limits/path:%2Fshared")
     assert ask(alone, keys[0]).status == 200

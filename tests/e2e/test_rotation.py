@@ -154,7 +154,7 @@ def test_three_nodes_are_rotated_one_by_one_and_no_request_in_between_fails():
         assert asked.failed == [] and asked.done > 100, asked.failed[:5]
         for node in nodes:
             assert metric(node, "aurora_secrets_decrypt_errors_total") == 0
-            assert "is sealed with another AURORA_ENCRYPTION_KEY" not in node.log("controlplane")
+            assert "is encrypted with another AURORA_ENCRYPTION_KEY" not in node.log("controlplane")
         assert len(json.loads(nodes[2].ctl("keyring", "list").stdout)["keys"]) == 2
     finally:
         if asked:

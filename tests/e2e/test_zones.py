@@ -53,12 +53,12 @@ def test_serving_nodes_in_one_zone_are_told_until_one_is_elsewhere(members: Call
         return members(name, [first.host], CLUSTER_FAILOVER_MODE=mode, CLUSTER_ZONE=zone, **env).start()
 
     def told() -> list[str]:
-        return [text for text in first.get("status").get("warnings", []) if "nodes that serve" in text]
+        return [text for text in first.get("status").get("warnings", []) if "serving nodes" in text]
 
     until(lambda: whole([first]), "founds alone", 40)
     assert told() == []
     join("n2", "a")
-    expected = ["losing zone a would stop the cluster: all 2 nodes that serve are there; run one in another zone"]
+    expected = ["losing zone a would stop the cluster: all 2 serving nodes are in it; run one in another zone"]
     until(lambda: told() == expected, "the status warns", 40)
     if mode == "active_active":
         join("w", "b", CLUSTER_ROLE="witness")

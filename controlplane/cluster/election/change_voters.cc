@@ -25,11 +25,11 @@ bool Election::ConfigOnQuorum() const {
 
 absl::Status Election::MayChange(Instant now) const {
   if (role_ != Role::kLeader) {
-    return FailedPrecondition("this node does not lead");
+    return FailedPrecondition("this node is not the leader");
   }
   if (now < lease_.barrier() || state().config.id.term != state().term || !disk_.ConfigIsDurable() ||
       !ConfigOnQuorum()) {
-    return Unavailable("a majority does not hold the present voters yet; try again");
+    return Unavailable("the previous voter change is not committed yet; try again");
   }
   const Duration since = now - config_taken_at_;
   if (since < ChangePace(now)) {
@@ -217,7 +217,7 @@ bool Election::SpreadVoters(Instant now, Outbox& out) {
 absl::Status Election::AddVoters(Instant now, std::string_view a, std::string_view b, Outbox& out) {
   AURORA_RETURN_IF_ERROR(MayChange(now));
   if (a == b || a.empty() || b.empty()) {
-    return InvalidArgument("two different nodes are needed: the number of voters stays odd");
+    return InvalidArgument("two different nodes are required, so that the number of voters stays odd");
   }
   if (state().config.slots.size() + 2 > kSlotsMax) {
     return ResourceExhausted("at most " + std::to_string(kSlotsMax) + " voters are possible");
@@ -225,10 +225,10 @@ absl::Status Election::AddVoters(Instant now, std::string_view a, std::string_vi
   for (const std::string_view node : {a, b}) {
     const Uid* uid = UidOf(peers_, node);
     if (state().config.FindNode(node) != nullptr) {
-      return AlreadyExists("node " + std::string(node) + " has a vote already");
+      return AlreadyExists("node " + std::string(node) + " is already a voter");
     }
     if (uid == nullptr || !Fresh(now, *uid)) {
-      return FailedPrecondition("node " + std::string(node) + " does not answer");
+      return FailedPrecondition("node " + std::string(node) + " is unreachable");
     }
   }
   Config next = state().config;
@@ -242,21 +242,21 @@ absl::Status Election::AddVoters(Instant now, std::string_view a, std::string_vi
 absl::Status Election::RemoveVoters(Instant now, std::string_view a, std::string_view b, Outbox& out) {
   AURORA_RETURN_IF_ERROR(MayChange(now));
   if (a == b) {
-    return InvalidArgument("two different nodes are needed: the number of voters stays odd");
+    return InvalidArgument("two different nodes are required, so that the number of voters stays odd");
   }
   Config next = state().config;
   for (const std::string_view node : {a, b}) {
     const auto slot =
         std::find_if(next.slots.begin(), next.slots.end(), [&](const Slot& s) { return s.node_id == node; });
     if (slot == next.slots.end()) {
-      return NotFound("node " + std::string(node) + " has no vote");
+      return NotFound("node " + std::string(node) + " is not a voter");
     }
     slot->leaving = true;
   }
   const bool stays = std::any_of(next.slots.begin(), next.slots.end(),
                                  [](const Slot& s) { return !s.leaving && !s.uid.empty(); });
   if (!stays) {
-    return FailedPrecondition("no voter would be left");
+    return FailedPrecondition("cannot remove the last voter");
   }
   // Vacant slots and one other voter leave now. The config records who leaves next.
   std::erase_if(next.slots, [](const Slot& s) { return s.leaving && s.uid.empty(); });
@@ -272,7 +272,7 @@ absl::Status Election::RemoveVoters(Instant now, std::string_view a, std::string
 
 absl::Status Election::UnsafeRecover(Instant now, Outbox& out) {
   if (role_ == Role::kLeader || role_ == Role::kDraining) {
-    return FailedPrecondition("this node leads: nothing is to be recovered");
+    return FailedPrecondition("this node is the leader: no recovery is needed");
   }
   if (role_ == Role::kHoldoff) {
     return Unavailable("this node has just started; try again in a moment");

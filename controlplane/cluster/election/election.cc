@@ -221,10 +221,10 @@ std::string Election::Warning(Instant now) const {
     return "no voters are known yet";
   }
   if (role_ != Role::kHoldoff && Voter() && Leader(now).empty() && now - led_at_ > kTransferTimeout) {
-    return "no majority of the voters answers; if it is gone for good: aurora-ctl voters unsafe-recover";
+    return "no quorum of voters is reachable; if it is lost permanently: aurora-ctl voters unsafe-recover";
   }
   if (voters == 1 && !Everyone().empty()) {
-    return "no automatic takeover with two nodes: add a third or a witness";
+    return "no automatic failover with two nodes: add a third or a witness";
   }
   if (voters % 2 == 0) {
     return "the voters are being changed";

@@ -102,7 +102,7 @@ void Election::TickLeader(Instant now, Outbox& out) {
   const Duration lease = LeaseOf(settings_.timers.promise);
   // Two leases have passed without a quorum. This is checked before the next Renew, which counts as our own ack.
   if (now > std::max(LeaseUntil(), lease_.elected_at() + lease) + lease) {
-    StandDown(now, "no majority of the voters answers", out);
+    StandDown(now, "no quorum of voters is reachable", out);
     return;
   }
   TickVoters(now, out);

@@ -79,7 +79,7 @@ Uid Election::BestTarget(Instant now) const {
 
 absl::Status Election::Transfer(Instant now, std::string_view node_id, Outbox& out) {
   if (role_ != Role::kLeader) {
-    return FailedPrecondition("this node does not lead");
+    return FailedPrecondition("this node is not the leader");
   }
   if (!MayRelease(now)) {
     return Unavailable("this node is not active yet");
@@ -91,18 +91,18 @@ absl::Status Election::Transfer(Instant now, std::string_view node_id, Outbox& o
   if (node_id.empty()) {
     target = BestTarget(now);
     if (target.empty()) {
-      return FailedPrecondition("no other voter is able to serve");
+      return FailedPrecondition("no other voter is ready to serve");
     }
   } else {
     const Slot* slot = state().config.FindNode(node_id);
     if (slot == nullptr || slot->uid.empty()) {
-      return FailedPrecondition("node " + std::string(node_id) + " has no vote");
+      return FailedPrecondition("node " + std::string(node_id) + " is not a voter");
     }
     if (slot->uid == settings_.uid) {
-      return FailedPrecondition("node " + std::string(node_id) + " leads already");
+      return FailedPrecondition("node " + std::string(node_id) + " is already the leader");
     }
     if (!GoodTarget(now, slot->uid)) {
-      return FailedPrecondition("node " + std::string(node_id) + " does not answer or is not able to serve");
+      return FailedPrecondition("node " + std::string(node_id) + " is unreachable or not ready to serve");
     }
     target = slot->uid;
   }
@@ -123,12 +123,12 @@ absl::Status Election::HandOver(Instant now, std::string_view node_id, Outbox& o
     }
   }
   if (best == nullptr) {
-    return FailedPrecondition(node_id.empty() ? std::string("no other node is able to serve")
+    return FailedPrecondition(node_id.empty() ? std::string("no other node is ready to serve")
                                               : "node " + std::string(node_id) +
-                                                    " does not answer or is not able to serve");
+                                                    " is unreachable or not ready to serve");
   }
   if (state().config.FindNode(best->node_id) != nullptr) {
-    return Unavailable("node " + best->node_id + " is about to get its vote back; try again");
+    return Unavailable("node " + best->node_id + " is about to become a voter again; try again");
   }
   Config next = state().config;
   for (Slot& slot : next.slots) {

@@ -62,7 +62,7 @@ absl::Status Validate(const Timers& t) {
   const Duration ms = Duration::Millis(1);
   // In a shorter lease, the gate's guard and late scheduling would leave too little time to serve.
   AURORA_RETURN_IF_ERROR(AtLeast("promise_ms", t.promise, ms * 300, ""));
-  AURORA_RETURN_IF_ERROR(AtMost("promise_ms", t.promise, kLargestPromise, " (a start waits that long)"));
+  AURORA_RETURN_IF_ERROR(AtMost("promise_ms", t.promise, kLargestPromise, " (a starting node waits that long)"));
   AURORA_RETURN_IF_ERROR(AtLeast("renew_ms", t.renew, ms * 20, ""));
   AURORA_RETURN_IF_ERROR(AtMost("renew_ms", t.renew, t.promise / 5, " (promise_ms / 5)"));
   AURORA_RETURN_IF_ERROR(AtLeast("suspect_ms", t.suspect, t.renew * 3, " (3 x renew_ms)"));

@@ -34,7 +34,7 @@ v1::FailoverAnswer AnswerOf(uint64_t id, const absl::Status& status) {
 void CommandRelay::Send(Instant now, const std::string& uid, const std::string& node_id, v1::FailoverCommand command,
                         Done done) {
   if (pending_.size() >= kCommandsMax) {
-    done(ResourceExhausted("too many commands are under way; try again"));
+    done(ResourceExhausted("too many commands are in progress; try again"));
     return;
   }
   const uint64_t id = next_id_++;
@@ -45,7 +45,7 @@ void CommandRelay::Send(Instant now, const std::string& uid, const std::string& 
   if (!send_(uid, frame)) {
     // The entry may be gone already: sending on a full stream closes it at once and ends its commands.
     if (const auto at = pending_.find(id); at != pending_.end()) {
-      End(at, Unavailable("this node has no stream to node " + node_id + "; ask another node"));
+      End(at, Unavailable("this node has no stream to node " + node_id + "; try another node"));
     }
   }
 }
@@ -72,7 +72,7 @@ void CommandRelay::OnDown(std::string_view uid) {
   }
   for (const uint64_t id : ids) {
     if (const auto at = pending_.find(id); at != pending_.end()) {
-      End(at, Unavailable("the stream to node " + at->second.node_id + " ended before it answered"));
+      End(at, Unavailable("the stream to node " + at->second.node_id + " closed before it responded"));
     }
   }
 }
@@ -82,7 +82,7 @@ void CommandRelay::OnSecond(Instant now) {
     return std::find_if(pending_.begin(), pending_.end(), [&](const auto& entry) { return now >= entry.second.until; });
   };
   for (auto at = late(); at != pending_.end(); at = late()) {
-    End(at, Unavailable("node " + at->second.node_id + " did not answer in time"));
+    End(at, Unavailable("node " + at->second.node_id + " did not respond in time"));
   }
 }
 

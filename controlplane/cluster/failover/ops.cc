@@ -13,7 +13,7 @@ using election::Uid;
 namespace {
 
 absl::Status NotBegun() {
-  return Unavailable("this node is of no cluster yet; `status` says what it waits for");
+  return Unavailable("this node has not joined a cluster yet; see `status` for the reason");
 }
 
 constexpr Duration kStepDownMax = Duration::Millis(500);
@@ -132,7 +132,7 @@ void Failover::OnEvent(const election::Event& event) {
   switch (event.kind) {
     case Kind::kElected:
       ++counters_.won;
-      log::Info("elected: waits for what was promised to the one before", {{"term", event.term}});
+      log::Info("elected leader; waiting for the previous lease to expire", {{"term", event.term}});
       break;
     case Kind::kActive:
       if (asked_at_ != Instant()) {
@@ -142,10 +142,10 @@ void Failover::OnEvent(const election::Event& event) {
       tell("info", "failover_active", "this node is active: " + term);
       break;
     case Kind::kLapsed:
-      tell("warning", "failover_lapsed", "the lease ran out: " + term + " has no majority that answers in time");
+      tell("warning", "failover_lapsed", "the lease expired: " + term + " has no quorum that responds in time");
       break;
     case Kind::kStoodDown:
-      tell("warning", "failover_stood_down", "this node leads no more (" + term + "): " + event.detail);
+      tell("warning", "failover_stood_down", "this node stepped down as leader (" + term + "): " + event.detail);
       break;
     case Kind::kReleased:
       tell("info", "failover_released",
@@ -153,10 +153,11 @@ void Failover::OnEvent(const election::Event& event) {
       break;
     case Kind::kNotReleased:
       tell("warning", "failover_not_released",
-           "the data plane did not say in time that it is closed (" + term + "): what was promised runs out");
+           "the data plane did not confirm in time that it stopped serving (" + term +
+               "): waiting for the lease to expire");
       break;
     case Kind::kLeader:
-      tell("info", "failover_leader", NodeOf(event.detail) + " leads: " + term);
+      tell("info", "failover_leader", NodeOf(event.detail) + " is the leader: " + term);
       break;
     case Kind::kConfig:
       tell("info", "voters_changed", "the voters are " + Voters() + " (config " +
@@ -165,16 +166,16 @@ void Failover::OnEvent(const election::Event& event) {
       break;
     case Kind::kDiskFailed:
       tell("warning", "election_disk",
-           "election.db fails or takes too long: this node gives no vote and does not campaign until it is well");
+           "writes to election.db fail or are too slow: this node does not vote or campaign until they recover");
       break;
     case Kind::kRolledBack:
     case Kind::kTwoLeaders: {
       const bool two = event.kind == Kind::kTwoLeaders;
-      const std::string text =
-          two ? NodeOf(event.detail) + " speaks as the leader of " + term + ", which has another: a disk was copied; " +
-                    "stop one of the two"
-              : "the disk of " + NodeOf(event.detail) + " (" + event.detail + ") went back: its vote counts no more; " +
-                    "wipe its state directory and start it again";
+      const std::string text = two ? NodeOf(event.detail) + " claims to be the leader of " + term +
+                                         ", which has another leader: a disk was copied; " + "stop one of the two"
+                                   : "the disk of " + NodeOf(event.detail) + " (" + event.detail +
+                                         ") was rolled back: its vote no longer counts; " +
+                                         "wipe its state directory and start it again";
       if (text != std::exchange(complaint_, text)) {
         deps_.tell(two ? "critical" : "warning", two ? "failover_two_leaders" : "election_rolled_back", text);
       }

@@ -62,7 +62,7 @@ absl::Status TokenBook::Add(Token token, int64_t now_ms) {
   Forget(now_ms);
   if (tokens_.size() >= kTokensMax) {
     return ResourceExhausted("there are " + std::to_string(kTokensMax) +
-                             " join tokens already; revoked and expired ones go after 30 days");
+                             " join tokens already; revoked and expired ones are deleted after 30 days");
   }
   const std::string id = token.id;
   tokens_[id] = std::move(token);

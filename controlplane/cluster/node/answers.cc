@@ -78,7 +78,7 @@ void ClusterImpl::SyncStatus(ClusterReply<v1::GetSyncStatusResponse> reply) {
     out.set_enabled(true);
     const replication::Replicator* core = sync_->core();
     if (core == nullptr) {
-      return Unavailable("the store is not open yet; `status` says why");
+      return Unavailable("the store is not open yet; see `status` for the reason");
     }
     const auto number = [](auto n) { return static_cast<int64_t>(n); };
     out.set_caught_up(core->caught_up());
@@ -159,16 +159,17 @@ void ClusterImpl::Remove(const std::string& actor, const std::string& node_id,
     Step([&](Instant now, int64_t wall, auto& out) { result = roster_->Remove(now, wall, node_id, out); });
     switch (result) {
       case roster::RemoveResult::kRemoved:
-        Tell(false, "node_remove_asked", "node " + node_id + " is removed by " + actor);
+        Tell(false, "node_remove_asked", "node " + node_id + " removed by " + actor);
         return v1::RemoveNodeResponse();
       case roster::RemoveResult::kUnknown:
-        return NotFound("node \"" + node_id + "\" is not known here; `nodes list` shows who is");
+        return NotFound("node \"" + node_id + "\" not found; `nodes list` shows the members");
       case roster::RemoveResult::kIsSelf:
-        return FailedPrecondition("node \"" + node_id + "\" is this one: stop it and ask another node to remove it");
+        return FailedPrecondition("node \"" + node_id + "\" is this node: stop it and run the command on another node");
       case roster::RemoveResult::kStillHere:
         break;
     }
-    return FailedPrecondition("node \"" + node_id + "\" is alive: stop it first; only who failed or left is removed");
+    return FailedPrecondition("node \"" + node_id +
+                              "\" is alive: stop it first; only a node that has failed or left can be removed");
   });
 }
 
@@ -200,7 +201,7 @@ void ClusterImpl::UseKey(const std::string& actor, const std::string& fingerprin
     const v1::GossipKeyInfo before = KeyInfo(fingerprint);
     if (before.missing_on_size() > 0) {
       return FailedPrecondition("fingerprint: key " + fingerprint + " is not on every member yet (missing on " +
-                                before.missing_on(0) + "); they could not read what this node seals with it");
+                                before.missing_on(0) + "); they could not decrypt this node's gossip");
     }
     ChangeRing(change, actor);
     v1::UseGossipKeyResponse out;
@@ -216,7 +217,7 @@ void ClusterImpl::RemoveKey(const std::string& actor, const std::string& fingerp
     for (const roster::NodeView& node : roster_->View(uv::Loop::Now()).nodes) {
       if (!node.self && !node.gossip_keys.empty() && node.gossip_keys.front() == fingerprint &&
           node.status == roster::Status::kAlive) {
-        return FailedPrecondition("fingerprint: node " + node.node_id + " still seals with key " + fingerprint +
+        return FailedPrecondition("fingerprint: node " + node.node_id + " still encrypts with key " + fingerprint +
                                   "; `keyring use` another one first");
       }
     }

@@ -300,7 +300,7 @@ void ClusterImpl::OnGossipEvents(std::span<const membership::Event> events) {
         break;
       case Kind::kConflict:
         Tell(true, "gossip_name_conflict",
-             "two nodes call themselves " + event.node + ", one at " + at + ": " + event.detail +
+             "two nodes have the id " + event.node + ", one at " + at + ": " + event.detail +
                  "; give each its own cluster.node_id");
         break;
       case Kind::kOneWayUdp:
@@ -311,7 +311,7 @@ void ClusterImpl::OnGossipEvents(std::span<const membership::Event> events) {
         Tell(true, "gossip_alarm", "gossip about " + event.node + " was ignored: " + event.detail);
         break;
       case Kind::kSelfAccused:
-        log::Warn("this node was thought dead and said that it lives", {{"accused_by", event.detail}});
+        log::Warn("this node was suspected to have failed and refuted it", {{"accused_by", event.detail}});
         break;
       default:
         log::Debug("gossip", {{"node", event.node}, {"kind", static_cast<int>(event.kind)}, {"address", at}});
@@ -469,8 +469,8 @@ void ClusterImpl::Leave(std::function<void()> done) {
   leaving_ = true;
   tick_.Stop();
   second_.Stop();
-  sync_->Stop(streams::ByeReason::kLeaving, "the node was asked to end");
-  links_->Shutdown(streams::ByeReason::kLeaving, "the node was asked to end");
+  sync_->Stop(streams::ByeReason::kLeaving, "the node is shutting down");
+  links_->Shutdown(streams::ByeReason::kLeaving, "the node is shutting down");
   if (!gossip_->Leave(kLeaveMax, done)) {
     done();
   }

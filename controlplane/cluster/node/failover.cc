@@ -172,7 +172,7 @@ absl::Status ClusterImpl::Execute(const v1::FailoverCommand& command) {
       TellLocal();
       return absl::OkStatus();
     default:
-      return absl::UnimplementedError("this node's version does not know the command");
+      return absl::UnimplementedError("this node's version does not support the command");
   }
 }
 
@@ -219,11 +219,11 @@ void ClusterImpl::Command(const Uid& to, v1::FailoverCommand command, failover::
 
 absl::StatusOr<Uid> ClusterImpl::LeaderToAsk() const {
   if (!Leads()) {
-    return FailedPrecondition("cluster.failover_mode is single_node: no node leads");
+    return FailedPrecondition("cluster.failover_mode is single_node: there is no leader");
   }
   const failover::FailoverView view = failover_->View();
   if (view.leader.empty()) {
-    return Unavailable("nobody leads at the moment; `failover explain` says why");
+    return Unavailable("there is currently no leader; see `failover explain` for the reason");
   }
   return view.leader;
 }
@@ -237,7 +237,7 @@ absl::StatusOr<Uid> ClusterImpl::UidOf(const std::string& node_id) const {
       return node.uid;
     }
   }
-  return NotFound("node \"" + node_id + "\" is not known here; `nodes list` shows who is");
+  return NotFound("node \"" + node_id + "\" not found; `nodes list` shows the members");
 }
 
 void ClusterImpl::Transfer(const std::string& actor, const v1::TransferLeadershipRequest& request,
@@ -295,9 +295,9 @@ void ClusterImpl::LookAtSwitches() {
     }
     if (now >= s.until) {
       (*s.reply)(FailedPrecondition(
-          "leadership was released, but " + (s.target.empty() ? std::string("nobody") : s.target) +
+          "leadership was released, but " + (s.target.empty() ? std::string("no node") : s.target) +
           " did not become active in time (leader now: " + (leader.empty() ? "none" : leader) +
-          "); `failover explain` says more"));
+          "); see `failover explain` for details"));
       return true;
     }
     return false;
@@ -370,7 +370,7 @@ void ClusterImpl::ChangeVoters(bool add, const std::string& actor, const std::ve
                                ClusterReply<Response> reply) {
   OnLoopLater(std::move(reply), [this, add, actor, pair](auto shared) {
     if (pair.size() != 2 || pair[0].empty() || pair[1].empty() || pair[0] == pair[1]) {
-      (*shared)(InvalidArgument("node_ids: must be two different nodes: the number of voters stays odd"));
+      (*shared)(InvalidArgument("node_ids: must be two different nodes, so that the number of voters stays odd"));
       return;
     }
     const absl::StatusOr<Uid> leader = LeaderToAsk();
@@ -412,13 +412,13 @@ void ClusterImpl::UnsafeRecover(const std::string& actor, const v1::UnsafeRecove
                                 ClusterReply<v1::UnsafeRecoverResponse> reply) {
   OnLoop(std::move(reply), [this, actor, request]() -> absl::StatusOr<v1::UnsafeRecoverResponse> {
     if (roster_->cluster_id().empty() || request.cluster_id() != roster_->cluster_id()) {
-      return InvalidArgument("cluster_id: is not this node's, which is \"" + roster_->cluster_id() +
-                             "\"; type it to show that you mean this cluster");
+      return InvalidArgument("cluster_id: does not match this node's cluster, \"" + roster_->cluster_id() +
+                             "\"; enter that id to confirm");
     }
     const absl::Status status = failover_->UnsafeRecover();
     Tell(true, "voters_unsafe_recover",
          "voters unsafe-recover by " + actor + (status.ok() ? ": this node is the only voter now"
-                                                            : " refused: " + std::string(status.message())));
+                                                            : " rejected: " + std::string(status.message())));
     AURORA_RETURN_IF_ERROR(status);
     v1::UnsafeRecoverResponse out;
     AddVotersTo(failover_->View(), out.mutable_voters());

@@ -22,10 +22,10 @@ std::string ConfigText(const election::ConfigId& id) {
 // observed.
 std::string Budget(const election::Timers& t, size_t voters) {
   const auto later = static_cast<int64_t>(voters > 1 ? voters - 1 : 0);
-  return "a crash of the leader: suspected after " + Ms(t.suspect) + " + rank (0 to " + std::to_string(later) +
+  return "if the leader crashes: detection takes " + Ms(t.suspect) + " + rank (0 to " + std::to_string(later) +
          ") x " + Ms(t.rank_slot) + " + up to " + Ms(t.jitter) +
-         ", then a vote (one fsync a voter); the new leader serves once what was promised to the old one has run " +
-         "out, " + Ms(t.promise) + " after its last renew";
+         ", then an election (one fsync per voter); the new leader serves once the old lease has " +
+         "expired, " + Ms(t.promise) + " after its last renewal";
 }
 
 // The nodes that can serve, if they are several and all name the same zone; otherwise none.
@@ -69,11 +69,11 @@ void ClusterImpl::AddVotersTo(const failover::FailoverView& view,
                                       [&](const roster::NodeView& n) { return n.node_id == slot.node_id; });
     voter->set_member(same_id != members.nodes.end() && same_id->uid == slot.uid);
     if (slot.uid.empty()) {
-      voter->set_note("waits for the node to come");
+      voter->set_note("waiting for the node to join");
     } else if (same_id != members.nodes.end() && !voter->member() && !same_id->uid.empty()) {
-      voter->set_note("the node came back with a new uid: the leader gives it this place");
+      voter->set_note("the node rejoined with a new uid; the leader will restore its vote");
     } else if (!voter->connected()) {
-      voter->set_note("no stream to it");
+      voter->set_note("not connected");
     }
   }
 }
@@ -98,17 +98,18 @@ std::vector<std::string> ClusterImpl::FailoverReasons(const failover::FailoverVi
       const streams::PeerState* peer = slot.uid.empty() ? nullptr : links_->Find(slot.uid);
       if (!slot.uid.empty() && slot.uid != deps_.node_uid && (peer == nullptr || !peer->up)) {
         reasons.push_back("voter " + slot.node_id + " is not connected: " +
-                          (reached == view.config.Quorum() ? "no further one may fail"
+                          (reached == view.config.Quorum() ? "one more failure loses quorum"
                                                            : std::to_string(reached - view.config.Quorum()) +
-                                                                 " more may fail"));
+                                                                 " more can fail without losing quorum"));
       }
     }
   }
   if (!view.disk_ok) {
-    reasons.push_back("election.db does not take writes in time: this node gives no vote and does not campaign");
+    reasons.push_back("writes to election.db fail or are too slow: this node does not vote or campaign");
   }
   if (view.drained) {
-    reasons.push_back("this node is drained: it does not lead until `nodes undrain " + settings_.node_id + "`");
+    reasons.push_back("this node is drained: it cannot become the leader until `nodes undrain " + settings_.node_id +
+                      "`");
   }
   return reasons;
 }
@@ -128,7 +129,7 @@ std::vector<std::string> ClusterImpl::ZoneWarnings(const failover::FailoverView&
     const std::string zone = ZoneIn(serving.front()->region, serving.front()->zone);
     if (std::find(fatal.begin(), fatal.end(), zone) == fatal.end()) {
       warnings.push_back("losing zone " + zone + " would stop the cluster: all " + std::to_string(serving.size()) +
-                         " nodes that serve are there; run one in another zone");
+                         " serving nodes are in it; run one in another zone");
     }
   }
   for (const std::string& zone : fatal) {
@@ -139,7 +140,7 @@ std::vector<std::string> ClusterImpl::ZoneWarnings(const failover::FailoverView&
       }
     }
     warnings.push_back("losing zone " + zone + " would stop the cluster: most of its " + std::to_string(voters) +
-                       " voters are there (" + there + "); run nodes or witnesses in three zones");
+                       " voters are in it (" + there + "); run nodes or witnesses in three zones");
   }
   return warnings;
 }
@@ -214,9 +215,9 @@ void ClusterImpl::FailoverStatus(ClusterReply<v1::GetFailoverStatusResponse> rep
     t->set_jitter_ms(timers.jitter.millis());
     t->set_vote_timeout_ms(timers.vote_timeout.millis());
     if (!Leads()) {
-      out.add_explain("cluster.failover_mode is single_node: every node serves, whoever leads");
+      out.add_explain("cluster.failover_mode is single_node: every node serves requests, and no leader is needed");
     } else if (!view.begun) {
-      out.add_explain("this node is of no cluster yet; `status` says what it waits for");
+      out.add_explain("this node has not joined a cluster yet; see `status` for the reason");
     }
     for (std::string& reason : FailoverReasons(view)) {
       out.add_explain(std::move(reason));

@@ -17,7 +17,7 @@ std::string_view Verb(RingChange::Action action) {
     case RingChange::Action::kInstall:
       return "installed";
     case RingChange::Action::kUse:
-      return "in use";
+      return "made primary";
     case RingChange::Action::kRemove:
       return "removed";
   }
@@ -65,7 +65,7 @@ void ClusterImpl::ApplyRing() {
   }
   deps_.election->Submit([records](identity::ElectionDb& db) { return db.SetGossipKeys(records); });
   if (const absl::Status status = gossip_->SetKeys(ring_.Keys()); !status.ok()) {
-    log::Error("gossip did not take the keyring", {{"status", status}});
+    log::Error("failed to update the gossip keyring", {{"status", status}});
   }
   TellLocal();
 }
@@ -94,7 +94,7 @@ void ClusterImpl::OnKeyChange(const streams::PeerState& from, const v1::GossipKe
     auto key = gossipwire::Unseal(ring_.keyring(), change.sealed_key(), kAad);
     if (!key.ok()) {
       Tell(true, "gossip_key_unreadable",
-           "node " + from.node_id + " installed gossip key " + told.fingerprint + " sealed with key " +
+           "node " + from.node_id + " installed gossip key " + told.fingerprint + " encrypted with key " +
                change.sealed_with() + ", which this node does not have: install it here too");
       return;
     }
@@ -108,7 +108,7 @@ void ClusterImpl::OnKeyChange(const streams::PeerState& from, const v1::GossipKe
   }
   ApplyRing();
   Tell(false, "gossip_key_changed",
-       "gossip key " + told.fingerprint + " " + std::string(Verb(told.action)) + ", told by " + from.node_id);
+       "gossip key " + told.fingerprint + " " + std::string(Verb(told.action)) + ", reported by " + from.node_id);
   if (sendable) {
     links_->SendAll(onward);  // a node that knows the change ignores it, so the relaying ends
   }

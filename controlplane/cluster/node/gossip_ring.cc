@@ -80,11 +80,11 @@ absl::StatusOr<RingChange> GossipRing::Install(const std::string& key_base64, in
                                                const std::string& uid) const {
   if (keyring_.empty()) {
     return FailedPrecondition(
-        "gossip is not encrypted: set cluster.gossip_keys on every node first; a key is never sent in clear");
+        "gossip is not encrypted: set cluster.gossip_keys on every node first; a key is never sent in plaintext");
   }
   const auto key = crypto::Base64Decode(key_base64);
   if (!key || (key->size() != 16 && key->size() != 24 && key->size() != 32)) {
-    return InvalidArgument("key: must be base64 of 16, 24 or 32 bytes (openssl rand -base64 32 makes one)");
+    return InvalidArgument("key: must be base64 of 16, 24 or 32 bytes (openssl rand -base64 32 generates one)");
   }
   Keyring trial = keyring_;
   AURORA_ASSIGN_OR_RETURN(const std::string fingerprint, trial.Install(*key));

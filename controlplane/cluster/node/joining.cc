@@ -57,7 +57,7 @@ std::string TokenTrouble(const joining::Token* token, const std::string& self, i
   if (token != nullptr) {
     switch (joining::TokenBook::StateOf(*token, now_ms)) {
       case joining::TokenState::kUsed:
-        return "was used by " + token->uses.front().node_id;
+        return "was already used by " + token->uses.front().node_id;
       case joining::TokenState::kExpired:
         return "has expired";
       case joining::TokenState::kRevoked:
@@ -134,18 +134,18 @@ std::string ClusterImpl::WhyUnproven(const v1::Hello& hello, const joining::Intr
   const std::string& shown = introduction.token_id.empty() ? introduction.claimed_token : introduction.token_id;
   if (!shown.empty() && !(roster_->cluster_id().empty() && shown == own_token_)) {
     return "the join token " + shown.substr(0, kTokenIdChars) + " of " + peer + " " +
-           TokenTrouble(tokens_.Find(shown), self, WallMs()) + ": set one that " + create + " prints on a member";
+           TokenTrouble(tokens_.Find(shown), self, WallMs()) + ": use one that " + create + " prints on a member";
   }
   if (introduction.session.empty()) {
-    return peer + " runs version " + hello.version() + ", which cannot prove that it belongs to the cluster of " +
+    return peer + " runs version " + hello.version() + ", which cannot authenticate to the cluster of " +
            self + ": upgrade it, or set cluster.admit_unproven on " + self + " until it has joined";
   }
   if (!own_token_.empty() && roster_->cluster_id().empty()) {
-    return "the join token " + own_token_ + " of " + self + " is not known to " + peer + ": set one that " + create +
+    return "the join token " + own_token_ + " of " + self + " is not known to " + peer + ": use one that " + create +
            " prints on a member";
   }
   return peer + " shares no secret with " + self + ": set the same " + std::string(kSecretSettings) +
-         " on both, or give the new one a CLUSTER_JOIN_TOKEN from " + create;
+         " on both, or give the new node a CLUSTER_JOIN_TOKEN from " + create;
 }
 
 // ---- tokens
@@ -206,7 +206,7 @@ void ClusterImpl::TellToken(const std::string& id) {
 void ClusterImpl::OnToken(const streams::PeerState& from, const v1::JoinToken& told) {
   auto key = crypto::Open(from.introduction.session.Reveal(), told.sealed_key(), TokenAad(told.id()));
   if (!key.ok()) {
-    log::Warn("a join token that cannot be read was ignored", {{"peer", from.node_id}, {"id", told.id()}});
+    log::Warn("ignored an invalid join token", {{"peer", from.node_id}, {"id", told.id()}});
     return;
   }
   joining::Token token;
@@ -232,7 +232,7 @@ void ClusterImpl::MakeMembersKey() {
   const std::string id = token.id;
   if (tokens_.Merge(token, WallMs())) {
     TellToken(id);
-    log::Info("the members have a key of their own", {{"id", id}});
+    log::Info("created the cluster membership key", {{"id", id}});
   }
 }
 
@@ -263,7 +263,7 @@ void ClusterImpl::CreateToken(const std::string& actor, const v1::CreateJoinToke
       return InvalidArgument("uses: is " + std::to_string(uses) + ", want 1 to " + std::to_string(joining::kUsesMax));
     }
     if (roster_->cluster_id().empty()) {
-      return FailedPrecondition("this node is of no cluster yet; `status` says what it waits for");
+      return FailedPrecondition("this node has not joined a cluster yet; see `status` for the reason");
     }
     const crypto::JoinTokenText text = crypto::NewJoinToken(RandomSecret(kTokenIdChars / 2 + crypto::kSealKeyBytes));
     joining::Token token;
@@ -318,17 +318,17 @@ void ClusterImpl::OnGossipRefused(const gossip::PeerRefused& refused) {
       what = "uses another cluster.label: set the same one on every node, or it belongs to another cluster";
       break;
     case gossip::Reason::kKey:
-      what = "uses a gossip key that is not in this node's ring (or none): compare `keyring list` on both nodes";
+      what = "uses a gossip key that is not in this node's keyring (or none): compare `keyring list` on both nodes";
       break;
     case gossip::Reason::kForeign:
     case gossip::Reason::kConflict:
       return;  // already reported as an event
     default:
-      what = "sent what cannot be used";
+      what = "sent an invalid message";
       break;
   }
   Tell(true, "gossip_refused_" + std::string(gossip::ReasonName(refused.reason)),
-       "gossip from " + who + " is refused: it " + what + (refused.detail.empty() ? "" : " (" + refused.detail + ")"));
+       "gossip from " + who + " is rejected: it " + what + (refused.detail.empty() ? "" : " (" + refused.detail + ")"));
 }
 
 void ClusterImpl::OnDroppingSeeds(const std::vector<std::string>& seeds) {
@@ -336,8 +336,8 @@ void ClusterImpl::OnDroppingSeeds(const std::vector<std::string>& seeds) {
   for (const std::string& seed : seeds) {
     const std::string& text = seed_troubles_.emplace_back(
         "the seed " + seed +
-        " takes the connection but drops the exchange: set cluster.label and cluster.gossip_keys as they are there "
-        "(its log says which one differs), or correct cluster.seed_nodes");
+        " accepts the connection but drops the exchange: use its cluster.label and cluster.gossip_keys "
+        "(its log shows which one differs), or correct cluster.seed_nodes");
     if (std::find(before.begin(), before.end(), text) == before.end()) {
       Tell(true, "gossip_seed_drops", text);
     }
@@ -353,18 +353,18 @@ std::vector<std::string> ClusterImpl::JoinWarnings() const {
   }
   const std::string port = "port " + std::to_string(server_->port());
   if (!Guarded()) {
-    warnings.push_back("whoever reaches " + port + " can join this cluster, read its policy and write it: set " +
+    warnings.push_back("any host that reaches " + port + " can join this cluster and read and write its policy: set " +
                        std::string(kSecretSettings) + ", the same on every node");
     return warnings;
   }
   if (settings_.admit_unproven) {
-    warnings.push_back("cluster.admit_unproven is set, so whoever reaches " + port +
-                       " can join this cluster: unset it once the new nodes are in");
+    warnings.push_back("cluster.admit_unproven is set, so any host that reaches " + port +
+                       " can join this cluster: unset it once the new nodes have joined");
   }
   for (const streams::PeerState* peer : links_->Peers()) {
     if (peer->up && !HelloOf(*peer->hello, peer->introduction).proven) {
-      warnings.push_back(peer->node_id + " has not proved that it belongs to this cluster (it runs version " +
-                         peer->hello->version() + "): upgrade it; after seven days away it is refused");
+      warnings.push_back(peer->node_id + " has not authenticated to this cluster (it runs version " +
+                         peer->hello->version() + "): upgrade it; it is rejected after seven days offline");
     }
   }
   return warnings;

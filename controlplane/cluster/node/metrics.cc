@@ -25,7 +25,7 @@ void Members(const ClusterNumbers& n, Families& out) {
     if (node.status != roster::Status::kLeft) {
       ++by_region[node.region];
     }
-    out.Gauge("aurora_cluster_node_info", "1 for each member that is known.",
+    out.Gauge("aurora_cluster_node_info", "1 for each known member.",
               {{"node_id", node.node_id},
                {"node_name", node.node_name},
                {"region", node.region},
@@ -33,7 +33,7 @@ void Members(const ClusterNumbers& n, Families& out) {
                {"advertise_url", node.advertise_url}},
               1);
     if (!node.self && node.last_heartbeat_ms > 0) {
-      out.Gauge("aurora_cluster_last_heartbeat_timestamp_seconds", "When the peer's last heartbeat came.",
+      out.Gauge("aurora_cluster_last_heartbeat_timestamp_seconds", "Time of the peer's last heartbeat.",
                 {{"peer", node.node_id}}, static_cast<double>(node.last_heartbeat_ms) / 1000);
     }
   }
@@ -42,10 +42,10 @@ void Members(const ClusterNumbers& n, Families& out) {
               {{"state", std::string(roster::Name(state))}}, count);
   }
   for (const auto& [region, count] : by_region) {
-    out.Gauge("aurora_cluster_members_by_region", "Members by region, those that left excluded.", {{"region", region}},
+    out.Gauge("aurora_cluster_members_by_region", "Members by region, excluding those that left.", {{"region", region}},
               count);
   }
-  out.Gauge("aurora_cluster_guests", "Gossip members that are no Aurora nodes.", {}, guests);
+  out.Gauge("aurora_cluster_guests", "Gossip members that are not Aurora nodes.", {}, guests);
 }
 
 void Gossip(const ClusterNumbers& n, Families& out) {
@@ -54,31 +54,31 @@ void Gossip(const ClusterNumbers& n, Families& out) {
     out.Counter(name, help, labels, static_cast<double>(value));
   };
   constexpr std::string_view kMessages = "aurora_cluster_gossip_messages_total";
-  constexpr std::string_view kMessagesHelp = "Datagrams and streams of gossip.";
+  constexpr std::string_view kMessagesHelp = "Gossip datagrams and streams.";
   count(kMessages, kMessagesHelp, {{"direction", "in"}, {"type", "datagram"}}, g.datagrams_in);
   count(kMessages, kMessagesHelp, {{"direction", "out"}, {"type", "datagram"}}, g.datagrams_out);
   count(kMessages, kMessagesHelp, {{"direction", "in"}, {"type", "stream"}}, g.streams_in);
   count(kMessages, kMessagesHelp, {{"direction", "out"}, {"type", "stream"}}, g.streams_out);
-  count("aurora_cluster_gossip_bytes_total", "Bytes of gossip.", {{"direction", "in"}}, g.bytes_in);
-  count("aurora_cluster_gossip_bytes_total", "Bytes of gossip.", {{"direction", "out"}}, g.bytes_out);
+  count("aurora_cluster_gossip_bytes_total", "Gossip traffic in bytes.", {{"direction", "in"}}, g.bytes_in);
+  count("aurora_cluster_gossip_bytes_total", "Gossip traffic in bytes.", {{"direction", "out"}}, g.bytes_out);
   for (size_t i = 0; i < gossip::kReasons; ++i) {
-    count("aurora_cluster_gossip_refused_total", "What gossip refused, by reason.",
+    count("aurora_cluster_gossip_refused_total", "Rejected gossip messages, by reason.",
           {{"reason", std::string(gossip::ReasonName(static_cast<gossip::Reason>(i)))}}, g.refused[i]);
   }
-  count("aurora_cluster_gossip_decrypt_failures_total", "Packets and streams that no key of ours opens.", {},
+  count("aurora_cluster_gossip_decrypt_failures_total", "Packets and streams that could not be decrypted.", {},
         g.refused[static_cast<size_t>(gossip::Reason::kKey)]);
   count("aurora_cluster_gossip_probes_total", "Probes sent.", {}, g.core.probes);
-  count("aurora_cluster_gossip_probe_failures_total", "Probes that nobody answered.", {}, g.core.probes_failed);
+  count("aurora_cluster_gossip_probe_failures_total", "Probes without a response.", {}, g.core.probes_failed);
   count("aurora_cluster_gossip_suspicions_total", "Members suspected.", {{"outcome", "started"}}, g.suspicions);
   count("aurora_cluster_gossip_suspicions_total", "Members suspected.", {{"outcome", "refuted"}}, g.suspicions_refuted);
   count("aurora_cluster_gossip_suspicions_total", "Members suspected.", {{"outcome", "failed"}}, g.failures);
-  count("aurora_cluster_gossip_stalls_total", "Times this process stood still and gave others more time.", {},
+  count("aurora_cluster_gossip_stalls_total", "Stalls of this process that extended timeouts.", {},
         g.core.stalls);
-  count("aurora_cluster_gossip_one_way_udp_total", "Members that only TCP reached.", {}, g.one_way_udp);
-  out.Gauge("aurora_cluster_gossip_health_score", "Lifeguard's local health: 0 is well.", {}, g.health);
-  out.Gauge("aurora_cluster_gossip_queue_length", "Broadcasts waiting.", {}, static_cast<double>(g.queued));
-  out.Gauge("aurora_cluster_gossip_keys", "Keys in the ring.", {}, static_cast<double>(n.gossip_keys));
-  out.Gauge("aurora_cluster_gossip_lateness_seconds", "99th percentile of how late gossip's timers ran.", {},
+  count("aurora_cluster_gossip_one_way_udp_total", "Members reachable only by TCP.", {}, g.one_way_udp);
+  out.Gauge("aurora_cluster_gossip_health_score", "Lifeguard's local health: 0 is healthy.", {}, g.health);
+  out.Gauge("aurora_cluster_gossip_queue_length", "Queued broadcasts.", {}, static_cast<double>(g.queued));
+  out.Gauge("aurora_cluster_gossip_keys", "Keys in the keyring.", {}, static_cast<double>(n.gossip_keys));
+  out.Gauge("aurora_cluster_gossip_lateness_seconds", "99th percentile of gossip timer delay.", {},
             g.lateness_p99.seconds());
   static constexpr std::array<double, gossip::RttHistogram::kBoundsMicros.size()> kBounds = [] {
     std::array<double, gossip::RttHistogram::kBoundsMicros.size()> bounds{};
@@ -87,7 +87,7 @@ void Gossip(const ClusterNumbers& n, Families& out) {
     }
     return bounds;
   }();
-  out.Histogram("aurora_cluster_gossip_probe_duration_seconds", "Round trips of answered probes.", {}, kBounds,
+  out.Histogram("aurora_cluster_gossip_probe_duration_seconds", "Round-trip time of successful probes.", {}, kBounds,
                 g.rtt.buckets, g.rtt.sum.seconds());
 }
 
@@ -95,13 +95,13 @@ void Sync(const ClusterNumbers& n, Families& out) {
   const auto count = [&](std::string_view name, std::string_view help, const metrics::Labels& labels, uint64_t value) {
     out.Counter(name, help, labels, static_cast<double>(value));
   };
-  out.Gauge("aurora_sync_converged", "1 while no linked member lacks rows of another's that this node knows of.", {},
+  out.Gauge("aurora_sync_converged", "1 while all connected members are known to be in sync.", {},
             n.converged ? 1 : 0);
   for (const SyncPeerNumbers& peer : n.sync_peers) {
     const metrics::Labels labels = {{"peer", peer.status.member.node_id}};
     out.Gauge("aurora_sync_streaming", "1 while policy is exchanged with the peer.", labels,
               peer.status.streaming ? 1 : 0);
-    out.Gauge("aurora_sync_replication_lag_seconds", "For how long this node has lacked rows of the peer.", labels,
+    out.Gauge("aurora_sync_replication_lag_seconds", "How long this node has been behind the peer.", labels,
               peer.status.lag.seconds());
     out.Gauge("aurora_sync_replication_lag_entries", "Changes of the peer that this node lacks.", labels,
               static_cast<double>(peer.status.lag_entries));
@@ -116,26 +116,28 @@ void Sync(const ClusterNumbers& n, Families& out) {
     count(kBytes, kBytesHelp, {{"direction", "in"}, {"peer", peer.status.member.node_id}}, peer.bytes_in);
     count(kBytes, kBytesHelp, {{"direction", "out"}, {"peer", peer.status.member.node_id}}, peer.bytes_out);
   }
-  out.Gauge("aurora_sync_feed_sequence", "The end of this node's change feed.", {}, static_cast<double>(n.feed_seq));
+  out.Gauge("aurora_sync_feed_sequence", "Latest sequence number of this node's change feed.", {},
+            static_cast<double>(n.feed_seq));
   out.Gauge("aurora_sync_applied_sequence", "How far the data plane has read the change feed; 0 while none runs.",
             {}, static_cast<double>(n.applied_seq));
   if (n.revocation_seconds != nullptr) {
     out.Histogram("aurora_sync_revocation_propagation_seconds",
-                  "From the commit of a write of the REVOKE lane here until another member enforces it.", {},
+                  "Time from committing a revocation on this node until another member enforces it.", {},
                   *n.revocation_seconds);
-    out.Histogram("aurora_sync_duration_seconds", "From the arrival of rows of a peer until they are on disk.", {},
+    out.Histogram("aurora_sync_duration_seconds", "Time from receiving a peer's rows until they are on disk.", {},
                   *n.merge_seconds);
   }
   constexpr std::string_view kEntries = "aurora_sync_entries_total";
   constexpr std::string_view kEntriesHelp = "Rows exchanged.";
   count(kEntries, kEntriesHelp, {{"direction", "in"}}, n.sync.rows_in);
   count(kEntries, kEntriesHelp, {{"direction", "out"}}, n.sync.rows_out);
-  count("aurora_sync_conflicts_total", "Rows that came to hold concurrent values.", {}, n.sync.conflicts);
-  count("aurora_sync_full_resync_total", "Feeds of peers read from the start.", {}, n.sync.full_syncs);
-  count("aurora_sync_digest_differences_total", "Rows that a comparison of digests found missing or old.", {},
+  count("aurora_sync_conflicts_total", "Rows with conflicting concurrent writes.", {}, n.sync.conflicts);
+  count("aurora_sync_full_resync_total", "Full resyncs from a peer.", {}, n.sync.full_syncs);
+  count("aurora_sync_digest_differences_total", "Rows that a comparison of digests found missing or stale.", {},
         n.sync.digest_differences);
-  count("aurora_sync_diverged_total", "Rows that differ under equal versions: a bug.", {}, n.sync.diverged);
-  count("aurora_sync_commit_failures_total", "Batches of peers that could not be stored.", {}, n.sync.commit_failures);
+  count("aurora_sync_diverged_total", "Rows that differ at the same version, which is a bug.", {}, n.sync.diverged);
+  count("aurora_sync_commit_failures_total", "Replicated batches that could not be stored.", {},
+        n.sync.commit_failures);
 }
 
 void Failover(const ClusterNumbers& n, Families& out) {
@@ -144,30 +146,31 @@ void Failover(const ClusterNumbers& n, Families& out) {
   }
   const failover::FailoverView& view = *n.failover;
   const auto flag = [](bool value) { return value ? 1.0 : 0.0; };
-  out.Gauge("aurora_cluster_is_leader", "1 while this node leads.", {}, flag(view.role == election::Role::kLeader));
+  out.Gauge("aurora_cluster_is_leader", "1 while this node is the leader.", {},
+            flag(view.role == election::Role::kLeader));
   out.Gauge("aurora_cluster_is_active", "1 while this node's lease admits requests.", {}, flag(view.active));
-  out.Gauge("aurora_cluster_has_leader", "1 while this node hears of a leader.", {}, flag(!view.leader.empty()));
-  out.Gauge("aurora_cluster_term", "The election term this node is in.", {}, static_cast<double>(view.term));
-  out.Counter("aurora_cluster_leader_changes_total", "Leaders after the first one that this node has seen.", {},
+  out.Gauge("aurora_cluster_has_leader", "1 while this node knows a leader.", {}, flag(!view.leader.empty()));
+  out.Gauge("aurora_cluster_term", "This node's election term.", {}, static_cast<double>(view.term));
+  out.Counter("aurora_cluster_leader_changes_total", "Leader changes that this node has seen.", {},
               static_cast<double>(n.failover_counters.switches));
   constexpr std::string_view kElections = "aurora_cluster_leader_elections_total";
-  constexpr std::string_view kElectionsHelp = "Candidacies of this node.";
+  constexpr std::string_view kElectionsHelp = "Elections started by this node.";
   out.Counter(kElections, kElectionsHelp, {{"result", "won"}}, static_cast<double>(n.failover_counters.won));
   out.Counter(kElections, kElectionsHelp, {{"result", "lost"}}, static_cast<double>(n.failover_counters.lost));
   if (n.election_seconds != nullptr) {
-    out.Histogram("aurora_cluster_election_duration_seconds", "From this node asking for votes until it serves.",
+    out.Histogram("aurora_cluster_election_duration_seconds", "Time from requesting votes until this node serves.",
                   {}, *n.election_seconds);
   }
-  out.Gauge("aurora_election_lease_remaining_seconds", "What is left of this node's lease.", {},
+  out.Gauge("aurora_election_lease_remaining_seconds", "Time until this node's lease expires.", {},
             view.lease_remaining.seconds());
-  out.Gauge("aurora_election_voters", "Members with a vote.", {}, static_cast<double>(view.config.VoterCount()));
-  out.Gauge("aurora_election_voters_reached", "Voters with a stream to this node, itself included.", {},
+  out.Gauge("aurora_election_voters", "Voting members.", {}, static_cast<double>(view.config.VoterCount()));
+  out.Gauge("aurora_election_voters_reached", "Connected voters, including this node.", {},
             static_cast<double>(n.voters_reached));
-  out.Gauge("aurora_election_disk_ok", "1 while election.db takes votes in time.", {}, flag(view.disk_ok));
-  out.Gauge("aurora_election_drained", "1 while this node is drained and does not lead.", {}, flag(view.drained));
-  out.Counter("aurora_election_frames_total", "Election frames that came.", {{"result", "used"}},
+  out.Gauge("aurora_election_disk_ok", "1 while election.db stores votes in time.", {}, flag(view.disk_ok));
+  out.Gauge("aurora_election_drained", "1 while this node is drained and cannot lead.", {}, flag(view.drained));
+  out.Counter("aurora_election_frames_total", "Election frames received.", {{"result", "used"}},
               static_cast<double>(n.failover_counters.frames_in - n.failover_counters.frames_bad));
-  out.Counter("aurora_election_frames_total", "Election frames that came.", {{"result", "refused"}},
+  out.Counter("aurora_election_frames_total", "Election frames received.", {{"result", "refused"}},
               static_cast<double>(n.failover_counters.frames_bad));
 }
 
@@ -189,9 +192,9 @@ void ClusterMetrics::CollectInto(Families& families) const {
     return;
   }
   families.Gauge("aurora_cluster_enabled", "1 while this node is part of a cluster.", {}, 1);
-  families.Gauge("aurora_cluster_founded", "1 once this node is in a cluster; 0 while it is fresh.", {},
+  families.Gauge("aurora_cluster_founded", "1 once this node has bootstrapped or joined a cluster.", {},
                  numbers->view.cluster_id.empty() ? 0 : 1);
-  families.Gauge("aurora_cluster_healthy", "1 while cluster/status says healthy.", {},
+  families.Gauge("aurora_cluster_healthy", "1 while the cluster status is healthy.", {},
                  numbers->view.state == "healthy" ? 1 : 0);
   Members(*numbers, families);
   Gossip(*numbers, families);
@@ -199,11 +202,11 @@ void ClusterMetrics::CollectInto(Families& families) const {
   Failover(*numbers, families);
   families.Gauge("aurora_cluster_control_streams", "Control streams that are up.", {},
                  static_cast<double>(numbers->streams_up));
-  families.Counter("aurora_cluster_heartbeats_total", "Heartbeats that came.", {{"direction", "in"}},
+  families.Counter("aurora_cluster_heartbeats_total", "Heartbeats received.", {{"direction", "in"}},
                    static_cast<double>(numbers->heartbeats_in));
-  families.Counter("aurora_sync_stream_reconnects_total", "Control streams that came up.", {},
+  families.Counter("aurora_sync_stream_reconnects_total", "Control streams established.", {},
                    static_cast<double>(numbers->stream_reconnects));
-  families.Counter("aurora_cluster_refusals_total", "Control streams that one side refused.", {},
+  families.Counter("aurora_cluster_refusals_total", "Control streams rejected by either side.", {},
                    static_cast<double>(numbers->refusals));
 }
 

@@ -75,7 +75,7 @@ void LimitsRelay::OnFrame(std::string_view from_uid, const std::string& frame) {
 void LimitsRelay::OnPacket(std::string_view packet) {
   v1::LimitsNote note;
   if (!note.ParseFromArray(packet.data(), static_cast<int>(packet.size())) || !note.has_envelope()) {
-    log::Warn("a message of the data plane about limits cannot be read", {{"bytes", packet.size()}});
+    log::Warn("invalid limits message from the data plane", {{"bytes", packet.size()}});
     return;
   }
   if (const auto to = uid_of_.find(note.envelope().node()); to != uid_of_.end()) {

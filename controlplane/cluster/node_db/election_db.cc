@@ -36,7 +36,7 @@ absl::Status OwnerOnly(const std::string& path) {
     std::error_code error;
     std::filesystem::permissions(path + suffix, perms::owner_read | perms::owner_write, error);
     if (error && error != std::errc::no_such_file_or_directory) {
-      return Internal(path + suffix + ": its mode cannot be set: " + error.message());
+      return Internal(path + suffix + ": cannot set the file mode: " + error.message());
     }
   }
   return absl::OkStatus();
@@ -209,7 +209,7 @@ absl::StatusOr<std::optional<schema::Position>> ElectionDb::FeedMark() {
   const std::optional<uint64_t> epoch = ParseNumber<uint64_t>(all.substr(0, colon));
   const std::optional<uint64_t> seq = ParseNumber<uint64_t>(all.substr(colon + 1));
   if (!epoch.has_value() || !seq.has_value()) {
-    return DataLoss(options_.path + ": the mark of the change feed in it is unreadable");
+    return DataLoss(options_.path + ": the change feed position is corrupt");
   }
   return std::optional(schema::Position{*epoch, *seq});
 }
@@ -320,7 +320,7 @@ absl::Status ElectionDb::LoadProposal(roster::FoundingRecord& out) {
     return absl::OkStatus();
   }
   if (!roster::WellFormed(proposal)) {
-    return DataLoss(options_.path + ": the founding proposal in it is unreadable");
+    return DataLoss(options_.path + ": the bootstrap proposal is corrupt");
   }
   out.proposal = std::move(proposal);
   return absl::OkStatus();

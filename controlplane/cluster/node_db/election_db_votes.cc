@@ -22,7 +22,7 @@ absl::StatusOr<uint64_t> ElectionDb::Number(std::string_view key) {
   uint64_t value = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
   if (!text.empty() && (error != std::errc() || end != text.data() + text.size())) {
-    return DataLoss(options_.path + ": meta." + std::string(key) + " = \"" + text + "\" is no number");
+    return DataLoss(options_.path + ": meta." + std::string(key) + " = \"" + text + "\" is not a number");
   }
   return value;
 }
@@ -52,7 +52,7 @@ absl::Status ElectionDb::SetElection(const election::Durable& durable) {
   const bool again = durable.term == before.term && !before.voted_for.empty() && !durable.voted_for.empty() &&
                      durable.voted_for != before.voted_for;
   if (durable.term < before.term || durable.config.id < before.config.id || again) {
-    return Internal(options_.path + ": a term, vote or config older than the stored one is not written");
+    return Internal(options_.path + ": cannot overwrite a term, vote or config with an older one");
   }
   return Write([&]() -> absl::Status {
     AURORA_RETURN_IF_ERROR(SetMeta(kTerm, std::to_string(durable.term)));

@@ -30,7 +30,7 @@ void ElectionThread::Submit(Work work, Done done) {
     }
   }
   if (full && done) {
-    done(ResourceExhausted("election.db: " + std::to_string(kElectionQueueMax) + " writes wait for the disk"));
+    done(ResourceExhausted("election.db: " + std::to_string(kElectionQueueMax) + " writes are waiting for the disk"));
   }
 }
 

@@ -57,17 +57,17 @@ AuroraFacts LookAt(const std::string& path) {
 // wrong; empty: nothing.
 std::string WentBack(const AuroraFacts& aurora, const schema::Position& mark) {
   if (aurora.presence == Presence::kMissing) {
-    return mark.seq == 0 ? "" : "aurora.db is gone; it had " + std::to_string(mark.seq) + " changes";
+    return mark.seq == 0 ? "" : "aurora.db is missing; it had " + std::to_string(mark.seq) + " changes";
   }
   for (const replication::FeedEpoch& epoch : aurora.history) {
     if (epoch.epoch == mark.epoch) {
       return epoch.last_seq >= mark.seq ? ""
                                         : "aurora.db is an older copy: it ends at change " +
-                                              std::to_string(epoch.last_seq) + " of a start in which this node had " +
+                                              std::to_string(epoch.last_seq) + " of a run in which this node reached " +
                                               std::to_string(mark.seq);
     }
   }
-  return "aurora.db is an older copy: it does not know a start in which this node had change " +
+  return "aurora.db is an older copy: it lacks the run in which this node reached change " +
          std::to_string(mark.seq);
 }
 
@@ -107,9 +107,10 @@ absl::Status TellAurora(const std::string& path, const NodeIdentity& identity) {
 
 absl::Status Refused(const ElectionDb& election, const std::string& aurora_path, std::string_view what,
                      const std::string& a, const std::string& b) {
-  return FailedPrecondition(election.path() + " has " + std::string(what) + " " + a + ", " + aurora_path + " has " + b +
-                            ": one of them is of another node or time; put back the one that fits, or move election.db "
-                            "away to go on with aurora.db under a new uid");
+  return FailedPrecondition(
+      election.path() + " has " + std::string(what) + " " + a + ", " + aurora_path + " has " + b +
+      ": one of them belongs to another node or backup; restore the matching file, or move election.db "
+      "away to continue with aurora.db under a new uid");
 }
 
 // For a new election.db.
@@ -119,7 +120,7 @@ absl::StatusOr<NodeIdentity> NewUid(ElectionDb& election, const AuroraFacts& aur
   identity.cluster_id = aurora.cluster_id;
   if (aurora.presence != Presence::kMissing) {
     std::string text = "election.db was missing: this node has the new uid " + identity.node_uid;
-    text += aurora.node_uid.empty() ? "" : ", before " + aurora.node_uid;
+    text += aurora.node_uid.empty() ? "" : ", previously " + aurora.node_uid;
     text += aurora.cluster_id.empty() ? "" : ", and stays in cluster " + aurora.cluster_id;
     identity.events.push_back({"election_db_missing", std::move(text)});
   }
@@ -152,7 +153,7 @@ absl::StatusOr<NodeIdentity> Known(ElectionDb& election, const std::string& auro
     identity.cluster_id = aurora.cluster_id;
     AURORA_RETURN_IF_ERROR(election.SetIdentity(identity.node_uid, identity.cluster_id, false));
     AURORA_RETURN_IF_ERROR(election.SetFounding({identity.cluster_id, std::nullopt, {}}));
-    identity.events.push_back({"election_db_older", "election.db knew no cluster, aurora.db does: takes over " +
+    identity.events.push_back({"election_db_older", "election.db has no cluster id; using that of aurora.db, " +
                                                         identity.cluster_id});
   } else if (aurora.cluster_id.empty()) {
     identity.aurora_lacks_cluster_id = !identity.cluster_id.empty();

@@ -31,7 +31,7 @@ absl::StatusOr<OpenedIdentity> OpenIdentity(const config::Config& config) {
     if (config.cluster.enabled || absl::IsFailedPrecondition(opened.status())) {
       return WithContext("election.db", opened.status());
     }
-    log::Error("election.db is not used", {{"reason", Std(opened.status().message())}});
+    log::Error("cannot open election.db", {{"reason", Std(opened.status().message())}});
     opened = OpenedIdentity();
     opened->identity.node_uid = fresh_uid;
   }
@@ -39,7 +39,7 @@ absl::StatusOr<OpenedIdentity> OpenIdentity(const config::Config& config) {
     log::Warn(event.message, {{"event", event.type}});
   }
   for (const std::string& fingerprint : opened->stored.sealed_keys) {
-    log::Warn("a gossip key in election.db is sealed with another AURORA_ENCRYPTION_KEY and is not used",
+    log::Warn("a gossip key in election.db is encrypted with another AURORA_ENCRYPTION_KEY and is not used",
               {{"fingerprint", fingerprint}});
   }
   return opened;

@@ -322,7 +322,7 @@ void PolicySync::TellSkew(const store::MergeResult& merged) {
   next_skew_ = now + kSkewAgain;
   const std::string text = "policy is dated " + std::to_string(merged.skewed_by_ms / 1000) +
                            " s ahead of this node's clock by node uid " + merged.skewed_node_uid +
-                           ": set the clock of one of the two (NTP)";
+                           ": synchronize the clocks (NTP)";
   log::Warn(text, {{"event", "policy_clock_skew"}});
   deps_.store->AppendEvent("warning", "policy_clock_skew", text);
 }

@@ -25,10 +25,10 @@ void PeerQuestions::Ask(const std::string& node_id, const std::string& method, c
     }
     const bool answers = answering_.contains(other.uid);
     if (!other.up || !answers || asked_.size() > kAskedMax) {
-      asked.answers.emplace_back(other.node_id, !other.up ? Unavailable("it is not connected")
-                                                : !answers
-                                                    ? Unavailable("its version answers no questions of others")
-                                                    : ResourceExhausted("too many questions wait for an answer"));
+      asked.answers.emplace_back(other.node_id,
+                                 !other.up  ? Unavailable("it is not connected")
+                                 : !answers ? Unavailable("its version does not support queries from other nodes")
+                                            : ResourceExhausted("too many queries are pending"));
       continue;
     }
     asked.waiting.emplace(other.uid, other.node_id);
@@ -41,7 +41,7 @@ void PeerQuestions::Ask(const std::string& node_id, const std::string& method, c
     question->set_method(method);
     question->set_request(request);
     if (!deps_.send(uid, std::move(frame))) {
-      Take(id, uid, Unavailable("its stream takes nothing more now"));
+      Take(id, uid, Unavailable("its send queue is full"));
     }
   }
   FinishIfComplete(id);
@@ -64,7 +64,7 @@ void PeerQuestions::OnDown(std::string_view uid) {
       ids.push_back(id);
     }
     for (const uint64_t id : ids) {
-      Take(id, peer, Unavailable("its stream ended meanwhile"));
+      Take(id, peer, Unavailable("its stream closed"));
       FinishIfComplete(id);
     }
   });
@@ -112,7 +112,7 @@ void PeerQuestions::FinishIfComplete(uint64_t id) {
 void PeerQuestions::OnQuestion(const std::string& uid, const v1::PeerQuestion& question) {
   const uint64_t id = question.id();
   if (!answerer_ || serving_[uid] >= kServedMax) {
-    SendAnswer(uid, id, ResourceExhausted("it answers too many questions of this node already"));
+    SendAnswer(uid, id, ResourceExhausted("it has too many pending queries from this node"));
     return;
   }
   ++serving_[uid];
@@ -130,7 +130,7 @@ void PeerQuestions::OnQuestion(const std::string& uid, const v1::PeerQuestion& q
 // If the link drops this answer, the peer's question times out.
 void PeerQuestions::SendAnswer(const std::string& uid, uint64_t id, absl::StatusOr<std::string> response) {
   if (response.ok() && response->size() > kAnswerBytesMax) {
-    response = ResourceExhausted("its answer is above 1 MB; ask for less");
+    response = ResourceExhausted("its response exceeds 1 MB; narrow the query");
   }
   v1::ReplicateFrame frame;
   v1::PeerAnswer* const answer = frame.mutable_answer();
@@ -149,7 +149,7 @@ void PeerQuestions::Tick(Instant now) {
   for (auto& [id, asked] : asked_) {
     if (now >= asked.until) {
       for (auto& [uid, node_id] : asked.waiting) {
-        asked.answers.emplace_back(node_id, absl::DeadlineExceededError("it did not answer in time"));
+        asked.answers.emplace_back(node_id, absl::DeadlineExceededError("it did not respond in time"));
       }
       asked.waiting.clear();
       late.push_back(id);

@@ -203,7 +203,7 @@ absl::StatusOr<replication::Frame> Ack(const v1::Ack& in) {
 absl::StatusOr<replication::Frame> Digest(v1::Digest& in) {
   if (static_cast<size_t>(in.entries_size()) > replication::kDigestEntriesMax ||
       in.level() < v1::Digest::LEVEL_KINDS || in.level() > v1::Digest::LEVEL_ROWS) {
-    return InvalidArgument("Digest of no level, or with more than 8192 entries");
+    return InvalidArgument("Digest without a level, or with more than 8192 entries");
   }
   replication::Digest out;
   out.level = static_cast<replication::DigestLevel>(in.level());

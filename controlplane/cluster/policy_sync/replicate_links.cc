@@ -125,7 +125,7 @@ void ReplicateLinks::Impl::PeerUp(const ReplicatePeer& peer) {
     mine.since = Now();
   }
   if (Entry* entry = UpEntry(peer.uid); entry != nullptr && other_life) {
-    CloseEntry(*entry, streams::ByeReason::kSupersededStream, "the stream was with another life of the peer");
+    CloseEntry(*entry, streams::ByeReason::kSupersededStream, "the peer has restarted");
   }
   SetTargets();
 }
@@ -214,7 +214,7 @@ void ReplicateLinks::Impl::OnSlowTimer() {
     slow_timer_.Stop();
   }
   for (const std::string& uid : slow) {
-    Close(uid, streams::ByeReason::kSlow, "does not read what is sent to it");
+    Close(uid, streams::ByeReason::kSlow, "send queue overflow");
   }
 }
 
@@ -239,7 +239,7 @@ void ReplicateLinks::Impl::Greet(Entry& entry) {
   v1::ReplicateFrame frame;
   *frame.mutable_hello() = *entry.ours;
   if (SendOn(entry, std::move(frame)) == streams::Sent::kTooLarge) {
-    log::Error("replication: this node's Hello is above 1 MiB", {{"epochs", entry.ours->history_size()}});
+    log::Error("replication: this node's Hello exceeds 1 MiB", {{"epochs", entry.ours->history_size()}});
   }
 }
 
@@ -248,14 +248,14 @@ streams::Verdict ReplicateLinks::Impl::Check(const Entry& entry, const v1::Repli
     return {streams::ByeReason::kWrongNode, "dialled " + hello.dialled_node_uid() + ", this is " + options_.node_uid};
   }
   if (entry.outbound && hello.node_uid() != entry.target_uid) {
-    return {streams::ByeReason::kWrongNode, "dialled " + entry.target_uid + ", " + hello.node_uid() + " answered"};
+    return {streams::ByeReason::kWrongNode, "dialled " + entry.target_uid + ", " + hello.node_uid() + " responded"};
   }
   const auto peer = peers_.find(hello.node_uid());
   if (peer == peers_.end() || peer->second.gone || peer->second.known.node_id != hello.node_id()) {
     return {streams::ByeReason::kNotLinked, "no Control stream to this node"};
   }
   if (hello.history().rbegin()->epoch() != peer->second.known.epoch) {
-    return {streams::ByeReason::kNotLinked, "the Control stream is with another life of this node"};
+    return {streams::ByeReason::kNotLinked, "the Control stream belongs to another run of this node"};
   }
   const crypto::Secret& session = peer->second.known.session;
   if (!session.empty() && !crypto::ConstantTimeEqual(
@@ -292,7 +292,7 @@ void ReplicateLinks::Impl::IsUp(Entry& entry, const streams::MeshAction& action)
   }
   Peer& peer = found->second;
   if (peer.link != 0) {
-    TellDown(peer, streams::ByeReason::kSupersededStream, "a newer stream links the two nodes");
+    TellDown(peer, streams::ByeReason::kSupersededStream, "a newer stream connects the two nodes");
     if (peer.gone || entry.closing) {
       return;
     }

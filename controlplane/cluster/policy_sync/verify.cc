@@ -29,7 +29,7 @@ void PutSums(const store::DigestTree& content, v1::CheckAnswer* out) {
         continue;
       }
       if (static_cast<size_t>(out->sums_size()) == kSumsMax || kind.size() > replication::kKindMax) {
-        out->set_error("it has rows of more kinds than can be compared");
+        out->set_error("it has too many kinds of rows to compare");
         return;
       }
       v1::ContentSum* sum = out->add_sums();
@@ -75,7 +75,7 @@ bool WithinBounds(const v1::CheckAnswer& answer) {
 
 void SyncVerify::Start(bool repair, Duration timeout, Reply reply) {
   if (run_.has_value()) {
-    reply(FailedPrecondition("a verification is under way on this node; wait for it"));
+    reply(FailedPrecondition("a verification is already in progress on this node"));
     return;
   }
   run_ = Run();  // not emplace(): clang evaluates its constraint before the class with its initializers is complete
@@ -86,9 +86,9 @@ void SyncVerify::Start(bool repair, Duration timeout, Reply reply) {
     Peer& peer = run_->peers[other.uid];
     peer.node_id = std::move(other.node_id);
     if (!other.up) {
-      GiveUp(peer, "no stream leads to it; `sync peers` says why");
+      GiveUp(peer, "it is not connected; see `sync peers` for the reason");
     } else if (!Ask(other.uid, peer, ++last_id_, {})) {
-      GiveUp(peer, "it does not read what is sent to it");
+      GiveUp(peer, "its send queue is full");
     }
   }
   const auto checked = [this, later = deps_.later, serial = ++serial_](absl::StatusOr<store::CheckReport> report) {
@@ -146,7 +146,7 @@ void SyncVerify::OnAnswer(std::string_view uid, v1::CheckAnswer& answer) {
   }
   peer.asked.erase(answer.id());
   if (!WithinBounds(answer)) {
-    GiveUp(peer, "its answer is out of bounds");
+    GiveUp(peer, "its response is invalid");
     Review();
     return;
   }
@@ -203,7 +203,7 @@ void SyncVerify::AskNext(const std::string& uid, Peer& peer) {
     const Place place = std::move(peer.todo.front());
     peer.todo.pop_front();
     if (!Ask(uid, peer, ++last_id_, place)) {
-      GiveUp(peer, "it does not read what is sent to it");
+      GiveUp(peer, "its send queue is full");
     }
   }
   if (!peer.done && peer.asked.empty()) {
@@ -266,7 +266,7 @@ void SyncVerify::OnBoth(const std::string& uid, const Place& place, const v1::Ch
       continue;
     }
     if (at->second != digest) {
-      add(id, "it is not the same on " + peer.node_id, digest, at->second);
+      add(id, "it differs on " + peer.node_id, digest, at->second);
     }
     there.erase(at);
   }
@@ -318,7 +318,7 @@ void SyncVerify::OnRequest(std::string_view uid, const v1::CheckRequest& request
     if (!serving_.insert(peer).second) {
       v1::CheckAnswer answer;
       answer.set_id(id);
-      answer.set_error("it is still busy with an earlier verification of this node's");
+      answer.set_error("it is still busy with an earlier verification from this node");
       Answer(peer, std::move(answer));
       return;
     }
@@ -392,7 +392,7 @@ void SyncVerify::OnDown(std::string_view uid) {
       return;
     }
     if (const auto at = run_->peers.find(peer); at != run_->peers.end() && !at->second.done) {
-      GiveUp(at->second, "its stream ended meanwhile");
+      GiveUp(at->second, "its stream closed");
       Review();
     }
   });
@@ -404,7 +404,7 @@ void SyncVerify::Tick(Instant now) {
   }
   for (auto& [uid, peer] : run_->peers) {
     if (!peer.done && now >= run_->until) {
-      GiveUp(peer, peer.report.has_value() ? "there was not time enough to compare all" : "it did not answer in time");
+      GiveUp(peer, peer.report.has_value() ? "the comparison timed out" : "it did not respond in time");
     } else if (!peer.done && peer.compared && peer.asked.empty() && now >= peer.next_round) {
       BeginRound(uid, peer);
     }

@@ -56,7 +56,7 @@ Admission Roster::OnHello(Instant now, int64_t wall_ms, const PeerHello& hello, 
     if (answer.reason == Refuse::kFull) {
       NoteStranger(hello.node);
     }
-    Complain(now, answer.reason, hello.node.node_id, hello.node.uid, "refused: " + answer.message, out);
+    Complain(now, answer.reason, hello.node.node_id, hello.node.uid, "rejected: " + answer.message, out);
   }
   return answer;
 }
@@ -101,7 +101,7 @@ Admission Roster::Judge(Instant now, int64_t wall_ms, const PeerHello& hello) co
   if (!hello.cluster_id.empty() && !cluster_id().empty() && hello.cluster_id != cluster_id()) {
     return {Refuse::kForeignCluster,
             node.node_id + " belongs to cluster " + hello.cluster_id + ", " + self_.node_id + " to " + cluster_id() +
-                ": clusters that meet stay apart; to move a node, wipe its state directory",
+                ": clusters never merge; to move a node, wipe its state directory",
             ""};
   }
   if (!hello.proven && !hello.unproven.empty() && !MayStay(wall_ms, node)) {
@@ -118,7 +118,7 @@ Admission Roster::JudgeIdentity(Instant now, const NodeInfo& node) const {
   }
   if (node.node_id == self_.node_id) {
     return {Refuse::kDuplicateNodeId,
-            "cluster.node_id " + node.node_id + " is taken: another node (uid " + self_.uid + ") is up under it", ""};
+            "cluster.node_id " + node.node_id + " is taken: another node (uid " + self_.uid + ") is using it", ""};
   }
   const auto at = peers_.find(node.node_id);
   const bool known = at != peers_.end() && at->second.known;
@@ -127,19 +127,20 @@ Admission Roster::JudgeIdentity(Instant now, const NodeInfo& node) const {
     const bool former = std::find(old.former_uids.begin(), old.former_uids.end(), node.uid) != old.former_uids.end();
     if (!Silent(now, old, node.uid) || (former && founding_.fresh())) {
       return {Refuse::kDuplicateNodeId,
-              "cluster.node_id " + node.node_id + " is taken: another node (uid " + old.node.uid + ") is up under it",
+              "cluster.node_id " + node.node_id + " is taken: another node (uid " + old.node.uid + ") is using it",
               ""};
     }
   }
   for (const auto& [id, peer] : peers_) {
     if (id != node.node_id && peer.linked && peer.node.uid == node.uid) {
       return {Refuse::kDuplicateNodeId,
-              "node uid " + node.uid + " is up as " + id + ": a copied state directory; remove its election.db", ""};
+              "node uid " + node.uid + " is in use by " + id + ": a copied state directory; remove its election.db",
+              ""};
     }
   }
   if (!known && !HasRoom()) {
     return {Refuse::kFull,
-            "the cluster has " + std::to_string(config_.nodes_max) + " nodes, the most it takes: remove one first", ""};
+            "the cluster has " + std::to_string(config_.nodes_max) + " nodes, the maximum: remove one first", ""};
   }
   return {};
 }
@@ -181,7 +182,8 @@ void Roster::MakeRoom(const NodeInfo& newcomer, Outbox& out) {
     return;
   }
   Emit(out, Event::Kind::kNodeForgotten, true, *failed,
-       failed->node.node_id + " is forgotten: it has failed, and " + newcomer.node_id + " needs its place");
+       failed->node.node_id + " was removed from the member list: it has failed, and " + newcomer.node_id +
+           " needs its slot");
   peers_.erase(std::string(failed->node.node_id));
 }
 
@@ -208,7 +210,7 @@ void Roster::OnRefused(Instant now, const Refusal& refusal, Outbox& out) {
     join_refusal_ = why;
   }
   NoteInitialised(now, refusal.reason, refusal.message.substr(0, kTextMax * 2));
-  std::string text = "refused by " + (refusal.node_id.empty() ? refusal.address : refusal.node_id) + ": " +
+  std::string text = "rejected by " + (refusal.node_id.empty() ? refusal.address : refusal.node_id) + ": " +
                      refusal.message.substr(0, kTextMax * 2);
   Complain(now, refusal.reason, refusal.node_id.empty() ? refusal.address : refusal.node_id, refusal.uid,
            std::move(text), out);
@@ -216,9 +218,9 @@ void Roster::OnRefused(Instant now, const Refusal& refusal, Outbox& out) {
 
 void Roster::OnGossipForeign(Instant now, std::string_view node_id, std::string_view detail, Outbox& out) {
   Complain(now, Refuse::kForeignCluster, node_id, "",
-           "gossip met " + std::string(node_id.substr(0, kTextMax)) + " of another cluster: " +
+           "gossip found " + std::string(node_id.substr(0, kTextMax)) + " of another cluster: " +
                std::string(detail.substr(0, kTextMax)) +
-               "; clusters that meet stay apart: correct cluster.seed_nodes, or wipe the state directory of the node "
+               "; clusters never merge: correct cluster.seed_nodes, or wipe the state directory of the node "
                "that is to move",
            out);
 }

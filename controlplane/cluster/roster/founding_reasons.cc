@@ -21,16 +21,16 @@ std::string Founding::Waiting(Instant now) const {
     return "";
   }
   if (persist_failed_) {
-    return "founding waits: election.db takes no writes (disk full or read-only?)";
+    return "bootstrap is blocked: election.db is not writable (disk full or read-only?)";
   }
   if (pending_.has_value()) {
-    return "founding waits for election.db";
+    return "bootstrap is waiting for election.db";
   }
   if (durable_.proposal.has_value()) {
     return WaitingForFounders();
   }
   if (now < seen_at_ + config_.alone_after) {
-    return "fresh, and an initialised node is there: " + seen_why_;
+    return "not in a cluster yet; found an existing member: " + seen_why_;
   }
   return config_.expect > 0 ? WaitingForPeers() : WaitingAlone(now);
 }
@@ -47,12 +47,12 @@ std::string Founding::WaitingForFounders() const {
       Append(missing, f.node_id);
     }
   }
-  std::string text = "founding with " + all;
+  std::string text = "bootstrapping with " + all;
   if (!renewed.empty()) {
-    text += ": " + renewed + " came back with an empty disk; waits until all of them are there and " +
-            mine.founders.front().node_id + " proposes anew";
+    text += ": " + renewed + " restarted with an empty disk; waiting until all are connected and " +
+            mine.founders.front().node_id + " proposes again";
   } else {
-    text += ": waits until " + (missing.empty() ? mine.founders.front().node_id : missing) + " has agreed";
+    text += ": waiting until " + (missing.empty() ? mine.founders.front().node_id : missing) + " has agreed";
   }
   return text + ". If one of them never comes back, start a node with its node_id";
 }
@@ -70,7 +70,7 @@ std::string Founding::WaitingForPeers() const {
     }
   }
   const std::string expect = std::to_string(config_.expect);
-  std::string text = "fresh, cluster.bootstrap_expect = " + expect + ": ";
+  std::string text = "not in a cluster yet; cluster.bootstrap_expect = " + expect + ": ";
   if (config_.expect > kFoundersMax) {
     return text + "more than " + std::to_string(kFoundersMax) + " nodes cannot form a cluster";
   }
@@ -81,43 +81,44 @@ std::string Founding::WaitingForPeers() const {
         Append(away, f.node_id);
       }
     }
-    text += "its earlier life proposed a cluster; waits for " + (away.empty() ? "election.db" : away);
+    text +=
+        "this node proposed a cluster before it lost its disk; waiting for " + (away.empty() ? "election.db" : away);
   } else if (!busy.empty()) {
-    text += "waits for the cluster that " + busy + " found";
+    text += "waiting for the cluster that " + busy + " will bootstrap";
   } else if (candidates_.size() < config_.expect) {
-    text += "waits for " + std::to_string(config_.expect - candidates_.size()) + " more fresh nodes (sees " + seen +
-            ") or for an initialised one";
+    text += "waiting for " + std::to_string(config_.expect - candidates_.size()) + " more new nodes (found " + seen +
+            ") or for an existing member";
   } else if (candidates_.front().uid != config_.uid) {
-    text += "waits for " + candidates_.front().node_id + " to propose the cluster";
+    text += "waiting for " + candidates_.front().node_id + " to propose the cluster";
   } else {
-    text += "waits until " + seen + " see each other";
+    text += "waiting until " + seen + " see each other";
   }
   if (!other.empty()) {
-    text += "; other settings of bootstrap_expect: " + other + ": make them equal";
+    text += "; bootstrap_expect differs on " + other + ": set the same value";
   }
   return text;
 }
 
 std::string Founding::WaitingAlone(Instant now) const {
   if (seed_.entry.empty()) {
-    return "fresh and without cluster.seed_nodes: waits to be found by an initialised node; to found a cluster set "
+    return "cluster.seed_nodes is empty: waiting for a member to connect; to bootstrap a cluster, set "
            "cluster.bootstrap_expect (1 for this node alone)";
   }
   if (AloneBlocked()) {
-    return "fresh, and other fresh nodes have cluster.bootstrap_expect set: set the same here";
+    return "not in a cluster yet; other new nodes set cluster.bootstrap_expect: set the same value here";
   }
   if (seed_.addresses == 0) {
-    return "fresh: waits for an initialised node; the first seed " + seed_.entry + " does not resolve yet";
+    return "waiting for an existing member; the first seed " + seed_.entry + " does not resolve yet";
   }
   if (seed_.addresses > 1) {
-    return "fresh: the first seed " + seed_.entry + " has " + std::to_string(seed_.addresses) +
-           " addresses, so nobody knows who founds: set cluster.bootstrap_expect to the number of first nodes, on each";
+    return "not in a cluster yet; the first seed " + seed_.entry + " has " + std::to_string(seed_.addresses) +
+           " addresses, so no node can bootstrap: set cluster.bootstrap_expect to the initial node count on each node";
   }
   if (!seed_.mine) {
-    return "fresh: waits for an initialised node; the node behind the first seed, " + seed_.entry + ", founds";
+    return "waiting for an existing member; the first seed, " + seed_.entry + ", bootstraps the cluster";
   }
   const Duration left = AloneAt() - now;
-  return "fresh: looks for an initialised node, founds a cluster in " +
+  return "looking for an existing member; bootstrapping a cluster in " +
          std::to_string(std::max<int64_t>(0, (left.millis() + 999) / 1000)) + " s";
 }
 

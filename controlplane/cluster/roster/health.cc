@@ -72,23 +72,23 @@ std::string_view Explain(const Evidence& e, Status status) {
     case Status::kAlive:
       return "";
     case Status::kLeft:
-      return "left by its own will";
+      return "it left gracefully";
     case Status::kFailed:
-      return e.gossip == GossipState::kFailed ? "gossip found it dead" : "nothing is heard from it";
+      return e.gossip == GossipState::kFailed ? "gossip declared it dead" : "it is unreachable";
     case Status::kSuspect:
       break;
   }
   if (e.other_uid) {
-    return "another disk answers under its node id";
+    return "a node with another uid uses its node id";
   }
   if (e.gossip == GossipState::kFailed) {
-    return "gossip found it dead, its Control stream still stands";
+    return "gossip declared it dead, but its Control stream is still up";
   }
   if (e.gossip == GossipState::kSuspect) {
-    return "it does not answer gossip's probes";
+    return "it does not respond to gossip probes";
   }
   return e.gossip == GossipState::kAlive ? "gossip sees it, but there is no Control stream (port 7947)"
-                                         : "no Control stream and no word from gossip";
+                                         : "no Control stream and no gossip";
 }
 
 }  // namespace aurora::roster

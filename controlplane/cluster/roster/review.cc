@@ -89,10 +89,10 @@ void Roster::ReviewStatus(Instant now, Peer& peer, Outbox& out) {
     Emit(out, Event::Kind::kNodeLeft, false, peer, id + " left");
     peer.ended = status;
   } else if (status == Status::kAlive && peer.ended == Status::kFailed) {
-    Emit(out, Event::Kind::kNodeRecovered, false, peer, id + " is back");
+    Emit(out, Event::Kind::kNodeRecovered, false, peer, id + " has recovered");
     peer.ended = status;
   } else if (status == Status::kAlive && peer.ended == Status::kLeft) {
-    Emit(out, Event::Kind::kNodeJoined, false, peer, id + " joined again");
+    Emit(out, Event::Kind::kNodeJoined, false, peer, id + " rejoined");
     peer.ended = status;
   }
 }
@@ -118,7 +118,7 @@ void Roster::ReviewSettings(Peer& peer, Outbox& out) {
   const std::string& id = peer.node.node_id;
   if (Flag(peer.clock_off, std::llabs(peer.skew_ms) > config_.clock_skew_max.millis())) {
     Emit(out, Event::Kind::kClockSkew, true, peer,
-         "the clock of " + id + " is " + std::to_string(peer.skew_ms / 1000) + " s off ours: check its time service");
+         "the clock of " + id + " is " + std::to_string(peer.skew_ms / 1000) + " s off: check NTP");
   }
   if (Flag(peer.key_differs, KeysDiffer(peer.node, self_))) {
     Emit(out, Event::Kind::kKeyDiffers, true, peer,
@@ -181,7 +181,8 @@ void Roster::Review(Instant now, int64_t wall_ms, Outbox& out) {
     next = settled ? next : std::min(next, now + kReviewSoon);
     if (now >= started_ + kForgetGrace && Forgettable(wall_ms, peer)) {
       if (peer.known) {
-        Emit(out, Event::Kind::kNodeForgotten, false, peer, peer.node.node_id + " is forgotten: away too long");
+        Emit(out, Event::Kind::kNodeForgotten, false, peer,
+             peer.node.node_id + " was removed from the member list: offline too long");
       }
       at = peers_.erase(at);
     } else {
@@ -320,7 +321,7 @@ void Roster::AddReasons(Instant now, ClusterView& view) const {
       view.reasons.push_back("the clock of " + id + " is " + std::to_string(peer.skew_ms / 1000) + " s off");
     }
     if (peer.key_differs) {
-      view.reasons.push_back("AURORA_ENCRYPTION_KEY differs on " + id + ": it cannot open credentials stored here");
+      view.reasons.push_back("AURORA_ENCRYPTION_KEY differs on " + id + ": it cannot decrypt credentials stored here");
     }
     if (peer.mode_differs) {
       view.reasons.push_back("mixed failover_mode: " + peer.node.failover_mode + " on " + id + ", " +

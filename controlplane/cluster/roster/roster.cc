@@ -87,13 +87,13 @@ void Roster::Supersede(Instant now, Peer& peer, const PeerHello& hello, Outbox& 
   const std::string old = peer.node.uid;
   const bool lost = hello.cluster_id.empty() && !cluster_id().empty();
   Emit(out, lost ? Event::Kind::kNodeDiskLost : Event::Kind::kNodeSuperseded, true, peer,
-       lost ? peer.node.node_id + " came back with an empty disk (uid " + hello.node.uid + ", before " + old +
-                  ") and joins again"
-            : "node uid " + hello.node.uid + " takes the place of " + old + ", which is silent, as " +
+       lost ? peer.node.node_id + " restarted with an empty disk (uid " + hello.node.uid + ", previously " + old +
+                  ") and rejoins"
+            : "node uid " + hello.node.uid + " replaces " + old + ", which is unreachable, as " +
                   peer.node.node_id);
   founding_.OnPeerGone(now, old);
   if (peer.linked) {
-    out.closes.push_back({old, Refuse::kDuplicateNodeId, "uid " + hello.node.uid + " took the place of this node"});
+    out.closes.push_back({old, Refuse::kDuplicateNodeId, "uid " + hello.node.uid + " replaced this node"});
   }
   std::erase(peer.former_uids, hello.node.uid);
   peer.former_uids.push_back(old);
@@ -112,7 +112,7 @@ void Roster::Supersede(Instant now, Peer& peer, const PeerHello& hello, Outbox& 
 void Roster::DropRenamed(Instant now, const NodeInfo& node, Outbox& out) {
   for (auto at = peers_.begin(); at != peers_.end();) {
     if (at->first != node.node_id && at->second.known && at->second.node.uid == node.uid) {
-      Emit(out, Event::Kind::kNodeForgotten, false, at->second, at->first + " is now called " + node.node_id);
+      Emit(out, Event::Kind::kNodeForgotten, false, at->second, at->first + " was renamed to " + node.node_id);
       founding_.OnPeerGone(now, node.uid);
       at = peers_.erase(at);
     } else {
@@ -200,7 +200,7 @@ bool Roster::DropForeign(Instant now, const Peer& peer, Outbox& out) {
   }
   const std::string text =
       peer.node.node_id + " belongs to cluster " + peer.cluster_id + ", " + self_.node_id + " to " + cluster_id() +
-      ": clusters that meet stay apart; to move a node, wipe its state directory";
+      ": clusters never merge; to move a node, wipe its state directory";
   Complain(now, Refuse::kForeignCluster, peer.node.node_id, peer.node.uid, text, out);
   if (peer.linked) {
     out.closes.push_back({peer.node.uid, Refuse::kForeignCluster, text});
@@ -315,7 +315,7 @@ void Roster::StepFounding(Instant now, Outbox& out) {
         founding_.OnInitialisedSeen(now, !peer.refusal.empty()
                                              ? peer.refusal
                                              : "gossip sees " + id + " of cluster " + peer.gossip_cluster +
-                                                   "; waits for the Control stream to it (port 7947)");
+                                                   "; waiting for the Control stream to it (port 7947)");
       }
     }
   }
@@ -331,21 +331,21 @@ void Roster::OnFoundingStored(Instant now, int64_t wall_ms, bool ok, Outbox& out
   };
   switch (outcome) {
     case Founding::Outcome::kFounded:
-      say(Event::Kind::kClusterFounded, "cluster " + cluster_id() + " is founded");
+      say(Event::Kind::kClusterFounded, "cluster " + cluster_id() + " bootstrapped");
       break;
     case Founding::Outcome::kJoined:
       say(Event::Kind::kClusterJoined, "joined cluster " + cluster_id() + " through " + founding_.joined_through());
       break;
     case Founding::Outcome::kProposed:
-      say(Event::Kind::kFoundingProposed, "proposes a cluster: " + founding_.Waiting(now));
+      say(Event::Kind::kFoundingProposed, "proposed a cluster: " + founding_.Waiting(now));
       break;
     case Founding::Outcome::kAccepted:
     case Founding::Outcome::kNone:
       break;
   }
   if (!ok && !persist_failed_) {
-    out.events.push_back(
-        {Event::Kind::kPersistFailed, true, self_.node_id, self_.uid, "election.db takes no writes: founding waits"});
+    out.events.push_back({Event::Kind::kPersistFailed, true, self_.node_id, self_.uid,
+                          "bootstrap is blocked: election.db is not writable"});
   }
   persist_failed_ = !ok;
   if (ok && !founding_.fresh()) {

@@ -68,7 +68,7 @@ std::string CheckJoinToken(const v1::JoinToken& token) {
 
 std::string CheckHello(const v1::ReplicateHello& hello) {
   if (hello.node_id().empty() || hello.node_id().size() > kIdMax || !Uid(hello.node_uid())) {
-    return "ReplicateHello names no node";
+    return "ReplicateHello has no node id";
   }
   if (hello.cluster_id().size() > kTextMax || hello.dialled_node_uid().size() > kTextMax) {
     return "a field of ReplicateHello is longer than 512 bytes";
@@ -81,7 +81,7 @@ std::string CheckHello(const v1::ReplicateHello& hello) {
   }
   for (const v1::Member& member : hello.members()) {
     if (!Uid(member.node_uid()) || member.node_id().size() > kIdMax) {
-      return "ReplicateHello.members holds an entry that names no node";
+      return "ReplicateHello.members has an entry without a node id";
     }
   }
   return "";
@@ -95,7 +95,7 @@ std::string CheckHeartbeat(const v1::Heartbeat& heartbeat) {
   for (const v1::RosterEntry& entry : heartbeat.roster()) {
     if (!Uid(entry.node_uid()) || entry.node_id().empty() || entry.node_id().size() > kIdMax ||
         entry.sync_addr().size() > kTextMax || entry.gossip_addr().size() > kTextMax) {
-      return "Heartbeat.roster holds an entry that names no node";
+      return "Heartbeat.roster has an entry without a node id";
     }
   }
   return "";
@@ -130,7 +130,7 @@ std::string CheckFrame(const v1::ControlFrame& frame, bool first) {
       if (!first) {
         return "a Challenge after the Hello";
       }
-      return frame.challenge().challenge().size() == kProofBytes ? "" : "Challenge.challenge has not 32 bytes";
+      return frame.challenge().challenge().size() == kProofBytes ? "" : "Challenge.challenge is not 32 bytes long";
     case v1::ControlFrame::kProof:
       return first ? "the first frame is not a Hello" : CheckProof(frame.proof());
     case v1::ControlFrame::kJoinToken:

@@ -41,7 +41,7 @@ bool Links::MayJudge(Entry& entry) {
   BeginMeeting(entry, joining::Side::kAccepter);
   Meeting& meeting = meetings_.at(entry.id);
   if (!meeting.exchange.Meet(hello.challenge())) {
-    CloseEntry(entry, ByeReason::kBadFrame, "Hello.challenge is no public key");
+    CloseEntry(entry, ByeReason::kBadFrame, "Hello.challenge is not a public key");
     return false;
   }
   meeting.waits = true;
@@ -54,7 +54,7 @@ bool Links::MayJudge(Entry& entry) {
 void Links::OnChallenge(Entry& entry, const v1::Challenge& challenge) {
   const auto at = meetings_.find(entry.id);
   if (!entry.outbound || at == meetings_.end() || !at->second.exchange.Meet(challenge.challenge())) {
-    CloseEntry(entry, ByeReason::kBadFrame, "a Challenge that nobody asked for, or that is no public key");
+    CloseEntry(entry, ByeReason::kBadFrame, "a Challenge that is unexpected or not a public key");
     return;
   }
   const Meeting& meeting = at->second;
@@ -72,7 +72,7 @@ void Links::OnChallenge(Entry& entry, const v1::Challenge& challenge) {
 void Links::OnProof(Entry& entry, const v1::Proof& proof) {
   const auto at = meetings_.find(entry.id);
   if (at == meetings_.end() || !std::exchange(at->second.waits, false)) {
-    CloseEntry(entry, ByeReason::kBadFrame, "a Proof that nobody asked for");
+    CloseEntry(entry, ByeReason::kBadFrame, "an unexpected Proof");
     return;
   }
   Meeting& meeting = at->second;

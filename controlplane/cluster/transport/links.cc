@@ -130,7 +130,7 @@ void Links::SendHeartbeat(Entry& entry) {
 bool Links::SendFrame(Entry& entry, v1::ControlFrame frame) {
   const Sent sent = SendOn(entry, std::move(frame));
   if (sent == Sent::kFull) {
-    CloseEntry(entry, ByeReason::kSlow, "does not read what is sent to it");
+    CloseEntry(entry, ByeReason::kSlow, "send queue overflow");
   }
   return sent == Sent::kQueued;
 }
@@ -262,7 +262,7 @@ void Links::Refused(const Entry& entry, bool by_peer, ByeReason reason, std::str
   refusal.message = std::string(message);
   // A node without a proof dials again and again. The roster tells it once in a while.
   const auto level = reason == ByeReason::kUnproven ? log::Level::kDebug : log::Level::kWarn;
-  log::Write(level, by_peer ? "peer refuses this node" : "peer refused", {{"peer", refusal.node_id},
+  log::Write(level, by_peer ? "peer rejected this node" : "rejected a peer", {{"peer", refusal.node_id},
                                                                          {"uid", refusal.uid},
                                                                          {"address", refusal.address},
                                                                          {"reason", Name(reason)},

@@ -141,10 +141,10 @@ void Mesh::SetTargets(Instant now, const std::vector<Target>& targets, MeshActio
   }
   for (const auto& [node_id, dial] : old) {
     if (const auto link = links_.find(dial.link); link != links_.end() && !link->second.up) {
-      out.push_back(CloseAction(dial.link, ByeReason::kSupersededStream, "no longer wanted"));
+      out.push_back(CloseAction(dial.link, ByeReason::kSupersededStream, "no longer needed"));
       const Link given_up = std::move(link->second);
       links_.erase(link);
-      TellDown(dial.link, given_up, ByeReason::kSupersededStream, "no longer wanted", out);
+      TellDown(dial.link, given_up, ByeReason::kSupersededStream, "no longer needed", out);
     }
   }
   DialDue(now, out);
@@ -337,7 +337,7 @@ void Mesh::OnHello(Instant now, LinkId id, const MeshPeer& peer, const Verdict& 
   if (peer.uid == config_.uid && (peer.node_id == config_.node_id || verdict.reason == ByeReason::kNone)) {
     Refuse(now, id, ByeReason::kWrongNode, "this is the dialling node itself", out);
   } else if (link.outbound && link.target != peer.node_id) {
-    Refuse(now, id, ByeReason::kWrongNode, "dialled " + link.target + ", " + peer.node_id + " answered", out);
+    Refuse(now, id, ByeReason::kWrongNode, "dialled " + link.target + ", " + peer.node_id + " responded", out);
   } else if (verdict.reason != ByeReason::kNone) {
     Refuse(now, id, verdict.reason, verdict.message, out);
   } else if (Full(peer)) {
@@ -356,7 +356,7 @@ void Mesh::Raise(Instant now, LinkId id, MeshActions& out) {
     const bool same_peer =
         old.up && (old.peer.uid == fresh.peer.uid || old.peer.node_id == fresh.peer.node_id);
     if (same_peer && Keeps(now, old, fresh)) {
-      Refuse(now, id, ByeReason::kSupersededStream, "another stream links the two nodes", out);
+      Refuse(now, id, ByeReason::kSupersededStream, "another stream connects the two nodes", out);
       return;
     }
   }
@@ -383,10 +383,10 @@ void Mesh::Raise(Instant now, LinkId id, MeshActions& out) {
     const bool needless_dial =
         !old.up && old.outbound && old.target == fresh.peer.node_id && DialsFirst(fresh);
     if (same_peer || needless_dial) {
-      Refuse(now, at->first, ByeReason::kSupersededStream, "another stream links the two nodes", out);
+      Refuse(now, at->first, ByeReason::kSupersededStream, "another stream connects the two nodes", out);
     }
   }
-  TellDown(id, as_dialled, ByeReason::kSupersededStream, "another life of the node answered", out);
+  TellDown(id, as_dialled, ByeReason::kSupersededStream, "the peer has restarted", out);
   fresh.owed_down.clear();
   if (const auto dial = dials_.find(fresh.peer.node_id); dial != dials_.end()) {
     dial->second.refused = false;
@@ -407,11 +407,11 @@ void Mesh::Tick(Instant now, MeshActions& out) {
     }
     const Link& link = found->second;
     if (link.up) {
-      Refuse(now, id, ByeReason::kIdle, "nothing came for three heartbeats", out);
+      Refuse(now, id, ByeReason::kIdle, "three heartbeats were missed", out);
     } else if (link.outbound) {
       // Either the connection failed or no Hello came. Neither counts as a refusal.
-      out.push_back(CloseAction(id, ByeReason::kNone, "no answer"));
-      Forget(now, found, ByeReason::kNone, "no answer", out);
+      out.push_back(CloseAction(id, ByeReason::kNone, "no response"));
+      Forget(now, found, ByeReason::kNone, "no response", out);
     } else {
       Refuse(now, id, ByeReason::kBadFrame, "no Hello in time", out);
     }

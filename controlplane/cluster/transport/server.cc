@@ -157,7 +157,7 @@ absl::StatusOr<std::unique_ptr<ControlServer>> ControlServer::Open(const Options
   builder.AddListeningPort(where, options.tls->server(), &state->port);
   state->server = builder.BuildAndStart();
   if (state->server == nullptr || state->port == 0) {
-    return AlreadyExists("cluster.sync_bind_addr " + where + ": cannot listen there (port taken?)");
+    return AlreadyExists("cluster.sync_bind_addr " + where + ": cannot listen (is the port in use?)");
   }
   return std::unique_ptr<ControlServer>(new ControlServer(std::move(state)));
 }

@@ -243,7 +243,7 @@ void BasicStream<F>::Take(Frame frame) {
     std::string wrong = CheckFrame(frame, first_);
     first_ = first_ && PrecedesHello(frame);
     if (wrong.empty() && Flooded()) {
-      wrong = "more than " + std::to_string(F::kPerSecond) + " frames a second";
+      wrong = "more than " + std::to_string(F::kPerSecond) + " frames per second";
     }
     if (!wrong.empty()) {
       BeginClose(ByeReason::kBadFrame, std::move(wrong));

@@ -16,7 +16,7 @@ namespace tls_api = grpc::experimental;
 // Checked here because gRPC would only log the error at the first connection.
 absl::Status Check(const config::TlsFiles& files) {
   if (files.key.empty() || files.ca.empty()) {
-    return InvalidArgument("cluster.tls: cert, key and ca belong together");
+    return InvalidArgument("cluster.tls: cert, key and ca must be set together");
   }
   AURORA_RETURN_IF_ERROR(WithContext("cluster.tls.cert, cluster.tls.key",
                                      tls::ServerContext::Load({files.cert, files.key}).status()));

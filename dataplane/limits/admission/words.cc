@@ -43,15 +43,14 @@ std::string Count(int64_t number, std::string_view thing) {
 std::string WhatIsUsedUp(const CountedLimit& limit) {
   switch (limit.unit) {
     case LimitUnit::kRequests:
-      return Text(limit.Scope(), " may make ", Count(limit.max, " request"), " a ", NameOf(limit.window), ".");
+      return Text(limit.Scope(), " is limited to ", Count(limit.max, " request"), " per ", NameOf(limit.window), ".");
     case LimitUnit::kTokens:
-      return Text(limit.Scope(), " may use ", Count(limit.max, " token"), " a ", NameOf(limit.window), ".");
+      return Text(limit.Scope(), " is limited to ", Count(limit.max, " token"), " per ", NameOf(limit.window), ".");
     case LimitUnit::kRunning:
-      return Text(limit.Scope(), " may run ", Count(limit.max, " request"), " at the same time.");
+      return Text(limit.Scope(), " is limited to ", Count(limit.max, " request"), " at the same time.");
     case LimitUnit::kMicroUsd:
-      return Text(limit.Scope(), " may spend ", UsdText(limit.max), " USD ",
-                  limit.window == LimitWindow::kHour ? "an " : "a ", NameOf(limit.window),
-                  ", and too little of it is left for this request.");
+      return Text(limit.Scope(), " has a budget of ", UsdText(limit.max), " USD per ", NameOf(limit.window),
+                  ", and the remainder does not cover this request.");
   }
   return "";
 }
@@ -132,13 +131,13 @@ RefusalText TextOf(const Refusal& refusal) {
       Text("Retry-After: ", std::max<int64_t>(1, (wait_ms + 999) / 1000), "\r\nretry-after-ms: ", wait_ms, "\r\n");
   if (refusal.unconfirmed) {
     text.code = "rate_limit_exceeded";
-    text.message = Text("Other nodes have not confirmed yet what is left of a limit. ", WhatIsUsedUp(limit),
+    text.message = Text("Other nodes have not yet confirmed the remaining quota. ", WhatIsUsedUp(limit),
                         " Try again in ", wait_ms, " ms.");
     return text;
   }
   if (refusal.set_aside) {
     text.code = "rate_limit_exceeded";  // not insufficient_quota, after which clients stop retrying
-    text.message = Text(WhatIsUsedUp(limit), " The rest is not spent, but set aside for unreachable nodes.",
+    text.message = Text(WhatIsUsedUp(limit), " The remaining quota is reserved for unreachable nodes.",
                         " Try again in ", Wait(refusal.retry_after), ".");
     return text;
   }

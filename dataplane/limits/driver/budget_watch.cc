@@ -44,7 +44,7 @@ void BudgetWatch::LookAt(const std::string& name, const model::CountedLimit& lim
     const std::string most = charges::UsdText(limit.max) + " USD";
     news.push_back(reached == 100
                        ? BudgetNews{"budget_spent", "budget " + name + ": all of its " + most +
-                                                        " is spent; its requests are refused until the next " +
+                                                        " is spent; its requests are rejected until the next " +
                                                         std::string(charges::NameOf(limit.window))}
                        : BudgetNews{"budget_alert", "budget " + name + ": " + std::to_string(percent) + " % of its " +
                                                         most + " is spent"});

@@ -78,7 +78,7 @@ void Driver::Begin(std::string_view node_uid) {
       totals = *std::move(loaded);
       file_ = *std::move(file);
     } else {
-      log::Warn("what was spent of limits before this start is unknown", {{"why", Std(loaded.status().message())}});
+      log::Warn("cannot load the stored limit counters", {{"why", Std(loaded.status().message())}});
     }
   }
   quota::Keeper::Settings settings;
@@ -106,7 +106,7 @@ void Driver::FindUnsaved(std::span<const quota::Total> saved) {
   }
   absl::StatusOr<Spending> spent = SpentBetween(options_.traffic, after_us, after_us + kRebuildSpan.micros());
   if (!spent.ok()) {
-    log::Warn("what was spent of limits just before this start is unknown", {{"why", Std(spent.status().message())}});
+    log::Warn("cannot recover limit usage from just before the restart", {{"why", Std(spent.status().message())}});
     return;
   }
   for (const quota::Total& total : saved) {
@@ -132,7 +132,7 @@ absl::StatusOr<Driver::Placed> Driver::Place(std::span<const quota::Limit> limit
                                              std::span<const quota::LimitId> gone) {
   const std::lock_guard lock(mu_);
   if (keeper_ == nullptr) {
-    return FailedPrecondition("limits are placed before the node is known");
+    return FailedPrecondition("limits were configured before the node id was known");
   }
   AURORA_ASSIGN_OR_RETURN(quota::Keeper::Placed placed, keeper_->SetLimits(Now(), limits, gone));
   placed_ = true;
@@ -234,7 +234,7 @@ void Driver::CountAlone() {
     return;
   }
   told_members_ = true;
-  log::Warn("limits are counted on this node alone: its control plane names no other nodes", {});
+  log::Warn("limits are counted on this node alone: its control plane reports no other nodes", {});
   With([](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox& out) {
     keeper.SetMembers(now, {}, out).IgnoreError();
   });
@@ -252,7 +252,7 @@ void Driver::Save(bool all) {
     keeper_->TakeTotals(all || file_ == nullptr, totals);
   }
   if (const absl::Status saved = Write(totals, until_us); !saved.ok()) {
-    log::Warn("what was spent of limits was not stored", {{"why", Std(saved.message())}});
+    log::Warn("cannot store the limit counters", {{"why", Std(saved.message())}});
     file_ = nullptr;  // SQLite's handles do not recover
   }
 }

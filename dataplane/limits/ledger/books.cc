@@ -22,7 +22,7 @@ absl::StatusOr<Keeper::Placed> Keeper::SetLimits(const Moment& now, std::span<co
   const auto missing =
       std::count_if(limits.begin(), limits.end(), [&](const Limit& limit) { return !place_of_.contains(limit.id); });
   if (!HasRoom(static_cast<size_t>(missing))) {
-    return ResourceExhausted("more limits than this node can count");
+    return ResourceExhausted("too many limits for this node");
   }
   for (const LimitId id : gone) {
     if (const auto found = place_of_.find(id); found != place_of_.end()) {

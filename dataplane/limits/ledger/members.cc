@@ -20,7 +20,7 @@ Keeper::Member* Keeper::Find(NodeId node) {
 
 absl::Status Keeper::SetMembers(const Moment& now, std::span<const NodeId> others, Outbox& out) {
   if (others.size() >= kMembersMax) {
-    return ResourceExhausted("more members than can share a limit");
+    return ResourceExhausted("too many members to share a limit");
   }
   Advance(now);
   std::vector<Member> members;

@@ -126,10 +126,10 @@ TEST_CASE("a switchover to who cannot serve is refused and changes nothing") {
   bench.Run(1000);
   bench.dead.insert("b");
   bench.Run(1000);
-  CHECK(Transfer(bench, "a", "b").message() == "node b does not answer or is not able to serve");
-  CHECK(Transfer(bench, "a", "d").message() == "node d has no vote");
-  CHECK(Transfer(bench, "a", "a").message() == "node a leads already");
-  CHECK(Transfer(bench, "c", "a").message() == "this node does not lead");
+  CHECK(Transfer(bench, "a", "b").message() == "node b is unreachable or not ready to serve");
+  CHECK(Transfer(bench, "a", "d").message() == "node d is not a voter");
+  CHECK(Transfer(bench, "a", "a").message() == "node a is already the leader");
+  CHECK(Transfer(bench, "c", "a").message() == "this node is not the leader");
   CHECK(bench.Active() == "a");
 }
 

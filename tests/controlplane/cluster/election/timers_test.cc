@@ -39,7 +39,8 @@ TEST_CASE("a broken rule names the field, its value and what is allowed") {
 TEST_CASE("no promise is longer than what a start waits out") {
   Timers t = LanTimers();
   t.promise = kLargestPromise + Duration::Millis(1);
-  CHECK(Refusal(t) == "cluster.failover.promise_ms is 1501 ms; at most 1500 ms is allowed (a start waits that long)");
+  CHECK(Refusal(t) ==
+        "cluster.failover.promise_ms is 1501 ms; at most 1500 ms is allowed (a starting node waits that long)");
 }
 
 }  // namespace

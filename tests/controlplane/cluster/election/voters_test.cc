@@ -53,7 +53,7 @@ TEST_CASE("two nodes have one voter, and the status says what that means") {
   REQUIRE(bench.RunUntilActive("a"));
   bench.Run(30'000);
   CHECK(Voters(bench, "a") == "a");
-  CHECK(bench.core("a").Warning(bench.now) == "no automatic takeover with two nodes: add a third or a witness");
+  CHECK(bench.core("a").Warning(bench.now) == "no automatic failover with two nodes: add a third or a witness");
   bench.dead.insert("b");
   bench.Run(30'000);
   CHECK(bench.Active() == "a");  // the standby's death costs nothing
@@ -106,11 +106,11 @@ TEST_CASE("no change within ten seconds of the last, and none without two differ
   };
   CHECK(add("d", "e").find("the next change is possible after 10000 ms") != std::string::npos);
   bench.Run(11'000);
-  CHECK(add("d", "d") == "two different nodes are needed: the number of voters stays odd");
-  CHECK(add("d", "a") == "node a has a vote already");
-  CHECK(add("d", "x") == "node x does not answer");
+  CHECK(add("d", "d") == "two different nodes are required, so that the number of voters stays odd");
+  CHECK(add("d", "a") == "node a is already a voter");
+  CHECK(add("d", "x") == "node x is unreachable");
   bench.Call("b", [&](Election& e, Outbox& out) { status = e.AddVoters(bench.now, "d", "e", out); });
-  CHECK(Std(status.message()) == "this node does not lead");
+  CHECK(Std(status.message()) == "this node is not the leader");
 }
 
 TEST_CASE("a node that lost its disk gets its slot back under its new uid, out first and then in") {
@@ -160,7 +160,7 @@ TEST_CASE("unsafe-recover makes the survivor the only voter, after everyone's le
   bench.Run(1000);
   absl::Status status;
   bench.Call("a", [&](Election& e, Outbox& out) { status = e.UnsafeRecover(bench.now, out); });
-  CHECK(Std(status.message()) == "this node leads: nothing is to be recovered");
+  CHECK(Std(status.message()) == "this node is the leader: no recovery is needed");
   bench.dead = {"a", "b"};
   bench.Run(30'000);
   CHECK(bench.Active().empty());

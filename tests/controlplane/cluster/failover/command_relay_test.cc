@@ -33,10 +33,10 @@ TEST_CASE("the answer of the node asked is the command's, with its words") {
   rig.Send("ub");
   REQUIRE(rig.sent.size() == 2);
   CHECK(rig.Id(0) != rig.Id(1));
-  rig.relay.OnAnswer("ub", AnswerOf(rig.Id(1), FailedPrecondition("node n9 has no vote")));
+  rig.relay.OnAnswer("ub", AnswerOf(rig.Id(1), FailedPrecondition("node n9 is not a voter")));
   REQUIRE(rig.answers.size() == 1);
   CHECK(rig.answers[0].code() == absl::StatusCode::kFailedPrecondition);
-  CHECK(rig.answers[0].message() == "node n9 has no vote");
+  CHECK(rig.answers[0].message() == "node n9 is not a voter");
   rig.relay.OnAnswer("ua", AnswerOf(rig.Id(0), absl::OkStatus()));
   CHECK(rig.answers.at(1).ok());
 }

@@ -124,7 +124,7 @@ TEST_CASE("a node that cannot answer has an error in its place") {
     net.At("a").questions->OnUp("c", false);
     net.Ask();
     net.Deliver();
-    CHECK(net.heard == "node-c!its version answers no questions of others node-b=Echo hi from b");
+    CHECK(net.heard == "node-c!its version does not support queries from other nodes node-b=Echo hi from b");
   }
   SECTION("its stream ends") {
     std::vector<PeerQuestions::Respond> never;
@@ -136,7 +136,7 @@ TEST_CASE("a node that cannot answer has an error in its place") {
     CHECK(net.done == 0);
     net.At("a").questions->OnDown("c");
     net.Deliver();
-    CHECK(net.heard == "node-b=Echo hi from b node-c!its stream ended meanwhile");
+    CHECK(net.heard == "node-b=Echo hi from b node-c!its stream closed");
     never[0]("too late");
     net.Deliver();
     CHECK(net.done == 1);
@@ -148,7 +148,7 @@ TEST_CASE("a node that cannot answer has an error in its place") {
     net.At("a").questions->Tick(net.now + Duration::Millis(1999));
     CHECK(net.done == 0);
     net.At("a").questions->Tick(net.now + Duration::Seconds(2));
-    CHECK(net.heard == "node-b=Echo hi from b node-c!it did not answer in time");
+    CHECK(net.heard == "node-b=Echo hi from b node-c!it did not respond in time");
   }
   SECTION("its answer is too large for a frame") {
     net.At("c").questions->SetAnswerer([](const std::string&, const std::string&, PeerQuestions::Respond respond) {
@@ -156,7 +156,7 @@ TEST_CASE("a node that cannot answer has an error in its place") {
     });
     net.Ask("node-c");
     net.Deliver();
-    CHECK(net.heard == "node-c!its answer is above 1 MB; ask for less");
+    CHECK(net.heard == "node-c!its response exceeds 1 MB; narrow the query");
   }
   CHECK(net.done == 1);
 }

@@ -176,7 +176,7 @@ TEST_CASE("rows that differ or are missing are named, with the side that has the
     CHECK(finding.kind() == schema::kAlias);
     said[finding.id()] = finding.what();
   }
-  CHECK(said == std::map<std::string, std::string>{{"row7", "it is not the same on n2"},
+  CHECK(said == std::map<std::string, std::string>{{"row7", "it differs on n2"},
                                                    {"here", "n2 does not have it"},
                                                    {"there", "only n2 has it"}});
   CHECK(n1.compares == 0);
@@ -254,8 +254,8 @@ TEST_CASE("who cannot be reached or does not answer is named, and what was compa
   CHECK_FALSE(all.complete());
   REQUIRE(all.nodes_size() == 4);
   CHECK(all.nodes(1).compared());
-  CHECK(all.nodes(2).trouble().find("no stream") != std::string::npos);
-  CHECK(all.nodes(3).trouble().find("did not answer in time") != std::string::npos);
+  CHECK(all.nodes(2).trouble().find("not connected") != std::string::npos);
+  CHECK(all.nodes(3).trouble().find("did not respond in time") != std::string::npos);
 }
 
 TEST_CASE("an answer to nothing that was asked, out of bounds or late harms nobody but who sent it") {
@@ -279,19 +279,19 @@ TEST_CASE("an answer to nothing that was asked, out of bounds or late harms nobo
   CHECK(all.good());
   CHECK_FALSE(all.complete());
   CHECK(all.nodes(1).compared());
-  CHECK(all.nodes(2).trouble().find("out of bounds") != std::string::npos);
+  CHECK(all.nodes(2).trouble().find("response is invalid") != std::string::npos);
 
   // too late: that run has ended
   from_n3([](v1::CheckAnswer* answer) { answer->set_id(2), answer->mutable_report(); });
   const v1::VerifySyncResponse again = world->Verify(n1, false, Duration::Millis(800));
   CHECK(again.nodes(1).compared());
-  CHECK(again.nodes(2).trouble().find("did not answer in time") != std::string::npos);
+  CHECK(again.nodes(2).trouble().find("did not respond in time") != std::string::npos);
 
   // Within bounds but invalid: a wrong hash, of an unknown kind. The other values are correct.
   from_n3([&](v1::CheckAnswer* answer) { answer->set_id(6), sum(answer, "Nonsense", 7, "short"); });
   const v1::VerifySyncResponse odd = world->Verify(n1, false, Duration::Millis(800));
   CHECK(odd.nodes(1).compared());
-  CHECK(odd.nodes(2).trouble().find("not time enough") != std::string::npos);
+  CHECK(odd.nodes(2).trouble().find("comparison timed out") != std::string::npos);
 }
 
 TEST_CASE("one verification at a time, and a node that stops answers the one under way") {
@@ -320,7 +320,7 @@ TEST_CASE("a stream that ends meanwhile ends the comparison with that member alo
   CHECK(all.good());
   CHECK_FALSE(all.complete());
   CHECK(all.nodes(1).compared());
-  CHECK(all.nodes(2).trouble().find("stream ended") != std::string::npos);
+  CHECK(all.nodes(2).trouble().find("stream closed") != std::string::npos);
 }
 
 }  // namespace

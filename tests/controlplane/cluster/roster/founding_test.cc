@@ -80,21 +80,21 @@ TEST_CASE("a node with a higher id proposes nothing and says whom it waits for")
   Founding b(At(0), Config("b", 2), {}, 1);
   b.OnPeer(At(0), Fresh("a", 2, kAll));
   CHECK(!b.Step(At(60'000)).has_value());
-  CHECK(b.Waiting(At(0)).find("waits for a to propose") != std::string::npos);
+  CHECK(b.Waiting(At(0)).find("waiting for a to propose") != std::string::npos);
 }
 
 TEST_CASE("too few fresh nodes wait and say how many are missing") {
   Founding a(At(0), Config("a", 3), {}, 1);
   a.OnPeer(At(0), Fresh("b", 3, kAll));
   CHECK(!a.Step(At(60'000)).has_value());
-  CHECK(a.Waiting(At(0)).find("1 more fresh nodes (sees a, b)") != std::string::npos);
+  CHECK(a.Waiting(At(0)).find("1 more new nodes (found a, b)") != std::string::npos);
 }
 
 TEST_CASE("nodes that expect different numbers do not found together and say so") {
   Founding a(At(0), Config("a", 2), {}, 1);
   a.OnPeer(At(0), Fresh("b", 3, kAll));
   CHECK(!a.Step(At(60'000)).has_value());
-  CHECK(a.Waiting(At(0)).find("b (3): make them equal") != std::string::npos);
+  CHECK(a.Waiting(At(0)).find("b (3): set the same value") != std::string::npos);
 }
 
 TEST_CASE("a fresh node that meets an initialised one joins it, a durable proposal notwithstanding") {
@@ -178,7 +178,7 @@ TEST_CASE("without bootstrap_expect the node behind the only address of the firs
   a.OnSeed({"a.example:7946", 1, true});
   CHECK(a.NextDeadline() == At(10'000));
   CHECK(!a.Step(At(9'999)).has_value());
-  CHECK(a.Waiting(At(9'500)).find("founds a cluster in 1 s") != std::string::npos);
+  CHECK(a.Waiting(At(9'500)).find("bootstrapping a cluster in 1 s") != std::string::npos);
   a.OnPeer(At(9'000), Fresh("b", 0, kAll));
   const auto record = a.Step(At(10'000));
   REQUIRE(record.has_value());

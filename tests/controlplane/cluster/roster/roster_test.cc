@@ -34,7 +34,7 @@ TEST_CASE("three fresh nodes that expect three become one healthy cluster") {
   }
   rig.StartAll();
   CHECK(rig.View("a").state == "degraded");
-  CHECK(Says(rig.View("a"), "2 more fresh nodes"));
+  CHECK(Says(rig.View("a"), "2 more new nodes"));
   rig.LinkAll();
   rig.Run(Duration::Seconds(5));
   const std::string cluster = rig.View("a").cluster_id;
@@ -90,7 +90,7 @@ TEST_CASE("a wiped first seed that its old peers still refuse as a duplicate doe
     b.core->OnRefused(rig.now, {answer.reason, "a", "uid-a", "a:7947", answer.message}, b.out);
   }
   CHECK(b.core->cluster_id().empty());
-  CHECK(Says(rig.View("b"), "an initialised node is there: cluster.node_id b is taken"));
+  CHECK(Says(rig.View("b"), "found an existing member: cluster.node_id b is taken"));
 }
 
 TEST_CASE("a fresh node whom gossip shows an initialised one waits for the stream to it") {
@@ -316,7 +316,7 @@ TEST_CASE("a node that gossip finds dead and whose stream is gone has failed, an
   CHECK(view.state == "degraded");
   CHECK(view.node_count == 3);
   CHECK(view.healthy_count == 2);
-  CHECK(Says(view, "c has failed: gossip found it dead; start it again or run `aurora-ctl nodes remove c`"));
+  CHECK(Says(view, "c has failed: gossip declared it dead; start it again or run `aurora-ctl nodes remove c`"));
   rig.Start("c");
   rig.LinkAll();
   rig.Gossip("a", "c", GossipState::kAlive);

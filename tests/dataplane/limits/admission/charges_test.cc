@@ -201,7 +201,7 @@ TEST_CASE("a caller is told which limit is used up, what is left, and when to co
   Hold* const late = rig.Start();
   const RefusalText text = TextOf(rig.charges.Admit(*late));
   CHECK(text.code == "rate_limit_exceeded");
-  CHECK(text.message == "This API key may make 1 request a minute. Try again in 61 s.");
+  CHECK(text.message == "This API key is limited to 1 request per minute. Try again in 61 s.");
   CHECK(text.lines.starts_with("Retry-After: 61\r\n"));
   rig.charges.Cancel(late);
   rig.charges.Cancel(hold);
@@ -210,12 +210,13 @@ TEST_CASE("a caller is told which limit is used up, what is left, and when to co
   const RefusalText spent = TextOf({.limit = &budget, .unconfirmed = false, .retry_after = Duration::Seconds(90'000)});
   CHECK(spent.code == "insufficient_quota");
   CHECK(spent.message ==
-        "This API key may spend 12.50 USD a month, and too little of it is left for this request. Try again in 25 "
+        "This API key has a budget of 12.50 USD per month, and the remainder does not cover this request. Try again in "
+        "25 "
         "hours.");
   const RefusalText days = TextOf({.limit = &budget, .unconfirmed = false, .retry_after = Duration::Seconds(630'000)});
   CHECK(days.message.ends_with("Try again in 8 days."));
   budget.window = LimitWindow::kHour;
-  CHECK(TextOf({.limit = &budget, .unconfirmed = false, .retry_after = {}}).message.find("12.50 USD an hour") !=
+  CHECK(TextOf({.limit = &budget, .unconfirmed = false, .retry_after = {}}).message.find("12.50 USD per hour") !=
         std::string::npos);
   CHECK(spent.lines == "Retry-After: 90000\r\nretry-after-ms: 90000000\r\nx-should-retry: false\r\n");
 }
