@@ -50,7 +50,7 @@ class Reader {
 absl::StatusOr<Assets> Assets::Parse(std::string_view blob) {
   Reader reader(blob);
   if (reader.Take(kMagic.size()) != kMagic) {
-    return DataLoss("the dashboard's files do not begin as such");
+    return DataLoss("the dashboard's files have an invalid header");
   }
   Assets out;
   const uint32_t count = reader.Number();
@@ -65,7 +65,7 @@ absl::StatusOr<Assets> Assets::Parse(std::string_view blob) {
     out.files_.emplace(path, asset);
   }
   if (!reader.good() || !reader.at_end()) {
-    return DataLoss("the dashboard's files are cut or followed by something else");
+    return DataLoss("the dashboard's files are truncated or have trailing data");
   }
   return out;
 }

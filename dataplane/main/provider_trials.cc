@@ -75,7 +75,7 @@ void ProviderTrials::Run(const std::shared_ptr<const model::Catalog>& catalog, s
   }
   Lane* const lane = FreeLane();
   if (lane == nullptr) {
-    done(Problem("other tests still run; try again"));
+    done(Problem("other tests are still running; try again"));
     return;
   }
   const uint64_t id = next_id_++;

@@ -314,7 +314,7 @@ void CheckTrust(Loading& loading, std::string_view key, const std::string& path)
   if (!text.ok()) {
     loading.Refuse(key, path, "cannot be read: " + std::string(Std(status.message())) + ", want a readable PEM file");
   } else if (!status.ok()) {
-    loading.Refuse(key, path, "holds no certificates: " + std::string(Std(status.message())) + ", want a PEM file");
+    loading.Refuse(key, path, "contains no certificates: " + std::string(Std(status.message())) + ", want a PEM file");
   }
 }
 

@@ -137,7 +137,7 @@ class Connection::Channel {
     }
     const bool tunnels = head.starts_with("HTTP/1.1 2") || head.starts_with("HTTP/1.0 2");
     if (!tunnels || !head.ends_with("\r\n\r\n")) {
-      return Unavailable("the proxy answered CONNECT with: " + head.substr(0, head.find('\r')));
+      return Unavailable("the proxy responded to CONNECT with: " + head.substr(0, head.find('\r')));
     }
     return absl::OkStatus();
   }

@@ -16,7 +16,7 @@ std::chrono::microseconds Span(Duration duration) {
 absl::StatusOr<std::string> GetDocument(const std::string& url, const std::string& ca_file) {
   AURORA_ASSIGN_OR_RETURN(httpclient::Answer answer, httpclient::SendTo(url, "", ca_file));
   return answer.status == 200 ? absl::StatusOr<std::string>(std::move(answer.body))
-                              : Unavailable(url + " answered " + std::to_string(answer.status));
+                              : Unavailable(url + " returned " + std::to_string(answer.status));
 }
 
 }  // namespace

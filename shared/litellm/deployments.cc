@@ -324,7 +324,7 @@ void ReadDeployment(const Json& entry, const std::string& field, Draft& draft) {
     connection.any_model = true;
     if (group_name != connection.name + "/*") {
       draft.Say(field + ".model_name",
-                "stands for many models; clients ask for MODEL, or for " + connection.name + "/MODEL");
+                "stands for many models; clients request MODEL, or " + connection.name + "/MODEL");
     }
     return;
   }

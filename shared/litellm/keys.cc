@@ -148,7 +148,7 @@ void SayOtherFields(const Json& key, const std::string& field, Draft& draft) {
 void ReadKey(const Json& key, const std::string& field, Draft& draft) {
   const std::string hash = Text(key, "token");
   if (!key.is_object() || hash.size() != kHashDigits) {
-    draft.Say(field, "is not imported: it has no token; ask for /key/list?return_full_object=true");
+    draft.Say(field, "is not imported: it has no token; request /key/list?return_full_object=true");
     return;
   }
   const std::string alias = Text(key, "key_alias");

@@ -65,7 +65,7 @@ absl::StatusOr<Discovery> ParseDiscovery(std::string_view json, std::string_view
   Discovery out{Member(document, "issuer"), Member(document, "authorization_endpoint"),
                 Member(document, "token_endpoint"), Member(document, "jwks_uri")};
   if (out.issuer != issuer) {
-    return InvalidArgument("the discovery document is of the issuer \"" + out.issuer.substr(0, kReasonMax) +
+    return InvalidArgument("the discovery document names the issuer \"" + out.issuer.substr(0, kReasonMax) +
                            "\"; write the setting exactly like that");
   }
   const std::array<std::pair<std::string_view, const std::string*>, 3> endpoints = {

@@ -82,7 +82,7 @@ absl::StatusOr<BootId> ReadBootId() {
   }
   if (digits != 32) {
     return FailedPrecondition(std::string(kPath) +
-                              " is not readable: a page of an earlier boot cannot be told");
+                              " is not readable: a page from an earlier boot cannot be detected");
   }
   return id;
 }

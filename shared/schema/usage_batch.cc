@@ -226,11 +226,11 @@ std::string_view UsageBatchEncoder::Finish() {
 absl::Status DecodeUsageBatch(std::string_view blob, std::vector<UsageRow>* rows) {
   rows->clear();
   if (blob.size() < 1 + kChecksumBytes) {
-    return DataLoss("a usage batch is cut short");
+    return DataLoss("a usage batch is truncated");
   }
   std::string_view left = blob.substr(0, blob.size() - kChecksumBytes);
   if (UsageBatchChecksum(left) != Word(blob.data() + left.size())) {
-    return DataLoss("a usage batch is damaged: its checksum is not that of its bytes");
+    return DataLoss("a usage batch is damaged: checksum mismatch");
   }
   if (left[0] != kVersion) {
     return DataLoss("a usage batch is of a version that this program does not know");

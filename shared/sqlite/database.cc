@@ -306,7 +306,7 @@ absl::Status Database::QuickCheck() {
   AURORA_ASSIGN_OR_RETURN(Statement s, Prepare("PRAGMA quick_check(1)"));
   AURORA_ASSIGN_OR_RETURN(const bool row, s.Step());
   if (!row || s.Text(0) != "ok") {
-    return DataLoss(path_ + " is corrupt: " + std::string(row ? s.Text(0) : "no answer"));
+    return DataLoss(path_ + " is corrupt: " + std::string(row ? s.Text(0) : "no result"));
   }
   return absl::OkStatus();
 }

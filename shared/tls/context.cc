@@ -74,7 +74,7 @@ absl::StatusOr<std::shared_ptr<ServerContext>> ServerContext::Load(const Options
     return TakeErrors("key " + options.key_file);
   }
   if (SSL_CTX_check_private_key(raw) != 1) {
-    return TakeErrors("key " + options.key_file + " does not fit " + options.certificate_file);
+    return TakeErrors("key " + options.key_file + " does not match " + options.certificate_file);
   }
   if (!options.client_ca_file.empty()) {
     if (SSL_CTX_load_verify_file(raw, options.client_ca_file.c_str()) != 1) {

@@ -349,17 +349,17 @@ REFUSED_TOGETHER = [
     ({"providers": {"existingSecret": "x", "existingSecretKeys": ["A_API_KEY"], "apiKeys": {"A_API_KEY": "y"}}}, "want one of them"),
     ({"extraEnv": [{"name": "AURORA_MASTER_KEY", "value": "x"}]}, "AURORA_MASTER_KEY is a secret"),
     ({"dataPlane": {"extraEnv": [{"name": "OPENAI_API_KEY", "value": "x"}]}}, "OPENAI_API_KEY is a secret"),
-    ({"config": '[providers.x]\n  api_key = "sk"\n'}, "no place for secrets"),
+    ({"config": '[providers.x]\n  api_key = "sk"\n'}, "must not contain secrets"),
     ({"config": 'providers = {x = {type = "openai", "api_key" = "sk"}}\n'}, "it becomes a ConfigMap"),
     ({"cluster": {"failoverMode": "active_passive"}, "persistence": {"enabled": False}}, "needs persistence.enabled=true"),
-    ({"autoscaling": {"enabled": True, "minReplicas": 2}, "cluster": {"failoverMode": "active_passive"}}, "want at least 3, those vote"),
+    ({"autoscaling": {"enabled": True, "minReplicas": 2}, "cluster": {"failoverMode": "active_passive"}}, "want at least 3, the number of voters"),
     ({"autoscaling": {"enabled": True, "maxReplicas": 2}}, "below autoscaling.minReplicas 3"),
     ({"autoscaling": {"enabled": True}, "replicaCount": 1, "cluster": {"enabled": False}}, "autoscaling.enabled needs cluster.enabled"),
     ({"autoscaling": {"enabled": True}, "controlPlane": {"resources": {"requests": {"cpu": None}}}}, "needs controlPlane.resources.requests.cpu"),
     ({"ingress": {"enabled": True}}, "ingress.enabled needs ingress.host"),
     ({"encryption": {"existingSecret": "mine", "previousKey": "cHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHBwcHA="}}, "name its entry in encryption.existingSecretPreviousKey"),
     ({"encryption": {"existingSecretPreviousKey": "before"}}, "want encryption.previousKey"),
-    ({"config": "[storage]\nencryption_key_previous = \"x\"\n"}, "no place for secrets"),
+    ({"config": "[storage]\nencryption_key_previous = \"x\"\n"}, "must not contain secrets"),
     ({"cluster": {"zone": "a", "zoneFromPodLabel": "b"}}, "both set")]
 
 

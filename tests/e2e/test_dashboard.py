@@ -187,7 +187,7 @@ def test_a_typed_switchover_moves_the_lead_and_a_drained_node_gives_it_away(brow
         browser.see("dl.facts:has-text('2 of 3')")
         look(browser, "active-passive")
         confirm(browser, target, "Make leader")
-        browser.see(f"text=/{target} leads now, after/", 30)
+        browser.see(f"text=/{target} became the leader after/", 30)
         browser.click("dialog button.primary")
         browser.press("Escape")
         browser.see(f"{row(target)} .chip:has-text('Leader')")

@@ -75,7 +75,7 @@ def test_a_token_is_made_used_and_revoked(browser: Browser, shared: Node) -> Non
     quiet(browser)
     sign_in(browser, url, team, "limits")
     browser.see("nav >> text=API keys")
-    assert browser.evaluate("document.querySelector('nav').innerText.includes('Changes')") is False
+    assert browser.evaluate("document.querySelector('nav').innerText.includes('Audit log')") is False
     quiet(browser)
     sign_in(browser, url, shared.token, "access")
     browser.click("li[data-token='search'] >> text=Revoke…")

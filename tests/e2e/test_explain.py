@@ -46,7 +46,7 @@ def test_the_rule_that_refuses_is_named_to_the_operator_and_to_the_client(shared
         answer.json()["error"]["message"]
         == "This API key may not use the model 'demo/demo': the model is in its denied_models."
     )
-    assert told["result"] == "refused: " + answer.json()["error"]["message"]
+    assert told["result"] == "rejected: " + answer.json()["error"]["message"]
 
 
 def test_a_disabled_provider_is_named(shared: Node, key: str) -> None:
@@ -84,7 +84,7 @@ def test_wrong_questions_say_what_is_missing(shared: Node) -> None:
     admin = {"authorization": f"Bearer {shared.token}"}
     for body, words in (
         ({}, "auth_key: is required"),
-        ({"auth_key": "nobody", "body": "{}"}, "no key is called"),
+        ({"auth_key": "nobody", "body": "{}"}, "no key is named"),
         ({"auth_key": "a", "path": "chat"}, "does not begin with /"),
         ({"auth_key": "a\nb"}, "control characters"),
     ):

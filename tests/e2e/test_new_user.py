@@ -159,12 +159,12 @@ PAGES = {
     "Budgets and limits": "li[data-limit='/serach micro_usd month']",
     "Guardrails": "text=No guardrail yet",
     "Cluster": "text=/n3 has failed|n3 does not answer/",
-    "Changes": "ol.cards li >> nth=0",
+    "Audit log": "ol.cards li >> nth=0",
     "Access": "text=No admin tokens yet",
     "Settings": "[data-key='cluster.node_id']",
 }
 FORMS = {"Providers": "Add a provider…", "API keys": "Create key", "Guardrails": "Add a workflow…"}
-OF_ALL_NODES = {"Overview", "Requests", "Changes"}
+OF_ALL_NODES = {"Overview", "Requests", "Audit log"}
 
 
 @needs_browser

@@ -49,7 +49,7 @@ def test_a_list_of_models_that_fails_is_told_once_and_again_when_it_works(start)
         said = "a provider's list of models cannot be read"
         until(lambda: node.provider("together").get("discovery_error"), "the status says why")
         problem = node.provider("together")["discovery_error"]
-        assert problem == f"GET 127.0.0.1:{provider.port}/v1/models: answered 500"
+        assert problem == f"GET 127.0.0.1:{provider.port}/v1/models: returned 500"
         assert len(until(lambda: lines(node, said), "the log says why")) == 1
         works.append(True)
         until(lambda: lines(node, "list of models can be read again"), "it works again", 30)

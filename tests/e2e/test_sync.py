@@ -265,7 +265,7 @@ def test_what_is_kept_beside_the_rows_is_verified_and_repaired_on_every_node(own
     wrong = {n["node_id"]: n["check"] for n in said["nodes"]}
     assert [int(wrong[n]["wrong"]) for n in ("n1", "n2", "n3")] == [0, 1, 0], said
     finding = wrong["n2"]["findings"][0]
-    assert finding["kind"] == "AuthKey" and finding["id"] == made["id"] and "kept digest" in finding["what"] and "effective value" in finding["what"]
+    assert finding["kind"] == "AuthKey" and finding["id"] == made["id"] and "stored digest" in finding["what"] and "effective value" in finding["what"]
     code, said, told = verify(n1, "--repair")
     assert code == 0 and said["good"], (said, told)
     for node in (n1, n2):

@@ -121,7 +121,7 @@ absl::StatusOr<ClientOptions> Connect(const Session& session, Globals globals, b
       return WithContext("--ca-cert: " + globals.ca_cert, pem.status());
     }
     if (pem->find("-----BEGIN CERTIFICATE-----") == std::string::npos) {
-      return InvalidArgument("--ca-cert: " + globals.ca_cert + " holds no PEM certificate");
+      return InvalidArgument("--ca-cert: " + globals.ca_cert + " contains no PEM certificate");
     }
     out.ca_pem = *std::move(pem);
   }

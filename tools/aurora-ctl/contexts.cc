@@ -159,7 +159,7 @@ int ContextAdd(Session& session, const std::string& name, const Context& context
   if (contexts->current.empty()) {
     contexts->current = name;
   }
-  return SaveAndSay(session, *contexts, "context " + name + " is kept; in use: " + contexts->current);
+  return SaveAndSay(session, *contexts, "context " + name + " saved; current context: " + contexts->current);
 }
 
 int ContextUse(Session& session, const std::string& name) {
@@ -171,7 +171,7 @@ int ContextUse(Session& session, const std::string& name) {
     return session.Fail(kNotFound, "no context " + config::Quoted(name) + "; aurora-ctl context list");
   }
   contexts->current = name;
-  return SaveAndSay(session, *contexts, "in use: " + name);
+  return SaveAndSay(session, *contexts, "current context: " + name);
 }
 
 int ContextRemove(Session& session, const std::string& name) {
@@ -185,7 +185,7 @@ int ContextRemove(Session& session, const std::string& name) {
   if (contexts->current == name) {
     contexts->current.clear();
   }
-  return SaveAndSay(session, *contexts, "context " + name + " is removed");
+  return SaveAndSay(session, *contexts, "context " + name + " removed");
 }
 
 }  // namespace aurora::ctl

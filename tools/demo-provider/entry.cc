@@ -16,7 +16,7 @@ namespace aurora::demo {
 
 int Main(int argc, char** argv) {
   std::string listen = "127.0.0.1:9400";
-  CLI::App app("A local provider in three dialects: OpenAI, Anthropic, Gemini.");
+  CLI::App app("A local provider for three APIs: OpenAI, Anthropic, Gemini.");
   app.add_option("--listen", listen, "IP:PORT to listen on (port 0: any, printed)")->capture_default_str();
   CLI11_PARSE(app, argc, argv);
 

@@ -344,7 +344,7 @@ absl::Status GrpcFace::State::OpenTcp(const Options& options) {
   tcp = builder.BuildAndStart();
   if (tcp == nullptr || port == 0) {
     return AlreadyExists("admin.grpc_listen " + listen.ToString() +
-                         ": cannot listen there (port taken?)");
+                         ": cannot listen (is the port in use?)");
   }
   return absl::OkStatus();
 }

@@ -40,8 +40,8 @@ absl::Status CheckDirectory(const std::string& path, uid_t owner) {
                          ": want a directory of this process's user (chown, chmod 0700)");
   }
   if ((found.st_mode & 022) != 0) {
-    return Bad(path, directory + " may be written by others: chmod 0700 it, or name a directory of "
-                                 "the socket's own");
+    return Bad(path, directory + " is writable by others: chmod 0700 it, or use a dedicated "
+                                 "directory");
   }
   return absl::OkStatus();
 }

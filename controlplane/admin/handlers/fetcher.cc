@@ -24,7 +24,7 @@ void Fetcher::Post(const Job& job, std::function<void()> step) {
     run ? step() : done(Unavailable("this node is stopping"));
   };
   if (!worker_.Post(task)) {
-    job.done(ResourceExhausted("too many questions wait for their answer"));
+    job.done(ResourceExhausted("too many queries are pending"));
   }
 }
 
@@ -56,7 +56,7 @@ void Fetcher::Finish(Job job, const PeerAnswers& answers) {
   if (!more) {
     job.done(status);
   } else if (++job.round > kRoundsMax) {
-    job.done(ResourceExhausted("more is left than one call fetches"));
+    job.done(ResourceExhausted("too many records for one call"));
   } else {
     Round(job);
   }

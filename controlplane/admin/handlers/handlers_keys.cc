@@ -177,7 +177,7 @@ MaybeKeyWrite DocumentEdit(const store::EditContext& ctx, const v1::AuthKey& in,
   const absl::StatusOr<v1::AuthKeyResolved> resolved = Current(ctx);
   if (!resolved.ok() || resolved->has_deactivated_at()) {
     state.warnings.emplace_back(std::string(resolved.ok() ? "was deactivated" : "was deleted") +
-                                ", which is final; take it out of the file, or give the new key another name");
+                                ", which is final; remove it from the file, or give the new key another name");
     return std::nullopt;
   }
   if (!resolved->enabled() && !in.has_enabled()) {

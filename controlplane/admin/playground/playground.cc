@@ -53,7 +53,7 @@ class Playground::Trial final : public uv::StreamObserver {
     if (owner_.port_.tls) {
       auto session = tls::Session::Client(owner_.context_, "");
       if (!session.ok()) {
-        Fail("no TLS session could be made");
+        Fail("cannot create a TLS session");
         return;
       }
       tls_ = *std::move(session);
@@ -188,7 +188,7 @@ Playground::~Playground() = default;
 void Playground::Run(const httpd::Request& request, const httpd::Responder& responder) {
   const std::string_view key = request.Header(kKeyHeader);
   if (!IsKey(key)) {
-    responder.Send(Failure(400, "no_key", std::string(kKeyHeader) + ": must hold an API key"));
+    responder.Send(Failure(400, "no_key", std::string(kKeyHeader) + ": must contain an API key"));
     return;
   }
   if (trials_.size() >= kRunningMax) {
@@ -201,7 +201,7 @@ void Playground::Run(const httpd::Request& request, const httpd::Responder& resp
     // The port belongs to this node itself, and its certificate names other hosts than loopback.
     auto context = tls::ClientContext::Create({.verify = false});
     if (!context.ok()) {
-      responder.Send(Failure(502, "data_plane_unreachable", "no TLS context could be made"));
+      responder.Send(Failure(502, "data_plane_unreachable", "cannot create a TLS context"));
       return;
     }
     context_ = *std::move(context);

@@ -99,7 +99,7 @@ void RestSessions::Callback(const httpd::Request& request, int64_t now,
   if (!attempt.ok() || code.empty()) {
     const std::string reason = openid::Parameter(request.query, "error");
     send(Say(attempt.ok()
-                 ? PermissionDenied("the provider says " + (reason.empty() ? "nothing" : reason.substr(0, 100)))
+                 ? PermissionDenied("the provider returned " + (reason.empty() ? "no reason" : reason.substr(0, 100)))
                  : attempt.status()));
     return;
   }

@@ -137,8 +137,8 @@ std::string ClusterImpl::WhyUnproven(const v1::Hello& hello, const joining::Intr
            TokenTrouble(tokens_.Find(shown), self, WallMs()) + ": use one that " + create + " prints on a member";
   }
   if (introduction.session.empty()) {
-    return peer + " runs version " + hello.version() + ", which cannot authenticate to the cluster of " +
-           self + ": upgrade it, or set cluster.admit_unproven on " + self + " until it has joined";
+    return peer + " runs version " + hello.version() + ", which cannot authenticate to the cluster of " + self +
+           ": upgrade it, or set cluster.admit_unproven on " + self + " until it has joined";
   }
   if (!own_token_.empty() && roster_->cluster_id().empty()) {
     return "the join token " + own_token_ + " of " + self + " is not known to " + peer + ": use one that " + create +

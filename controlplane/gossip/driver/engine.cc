@@ -41,7 +41,7 @@ absl::Status CheckOptions(const GossipOptions& options) {
   }
   if (options.meta.size() > gossipwire::kMaxMeta) {
     return InvalidArgument("gossip meta has " + std::to_string(options.meta.size()) +
-                           " bytes; the most is 512");
+                           " bytes; the maximum is 512");
   }
   return WithContext("cluster.label", gossipwire::CheckLabel(options.label));
 }

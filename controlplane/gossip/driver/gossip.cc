@@ -72,14 +72,14 @@ absl::Status Gossip::SetKeys(const std::vector<crypto::Secret>& keys, gossipwire
   const bool posted = Post([this, ring = std::move(ring), verify]() mutable {
     engine_->SetKeys(std::move(ring), verify);
   });
-  return posted ? absl::OkStatus() : ResourceExhausted("the gossip thread does not answer");
+  return posted ? absl::OkStatus() : ResourceExhausted("the gossip thread does not respond");
 }
 
 absl::Status Gossip::SetSeeds(const std::vector<std::string>& seeds) {
   AURORA_ASSIGN_OR_RETURN(auto parsed, GossipSeeds::Parse(seeds, port()));
   const bool posted =
       Post([this, parsed = std::move(parsed)]() mutable { engine_->SetSeeds(std::move(parsed)); });
-  return posted ? absl::OkStatus() : ResourceExhausted("the gossip thread does not answer");
+  return posted ? absl::OkStatus() : ResourceExhausted("the gossip thread does not respond");
 }
 
 bool Gossip::Contact(gossipwire::Address address) {

@@ -37,7 +37,7 @@ Reason ReasonOf(Refusal refusal) {
 std::string_view Explain(Reason reason) {
   switch (reason) {
     case Reason::kLabel:
-      return "its cluster label is not ours (cluster.label)";
+      return "its cluster label differs (cluster.label)";
     case Reason::kKey:
       return "it cannot be decrypted, or is not encrypted (cluster.gossip_keys)";
     case Reason::kCrc:
@@ -149,7 +149,7 @@ std::optional<Message> GossipEngine::OnStreamRequest(const Address& from, Messag
     OnUser(from, true, std::move(user->payload));
     return std::nullopt;
   }
-  Refused(Reason::kMalformed, from, true, {}, "a stream that begins with an answer");
+  Refused(Reason::kMalformed, from, true, {}, "a stream that begins with a response");
   return std::nullopt;
 }
 
@@ -176,7 +176,7 @@ void GossipEngine::OnStreamEnd(const StreamRequest& request, absl::StatusOr<Mess
     core_->OnStreamFailed(now, request.id, out_);
     if (const auto* error = answer.ok() ? std::get_if<gossipwire::Error>(&*answer) : nullptr;
         error != nullptr) {
-      Refused(Reason::kMalformed, request.to, true, {}, "it answers: " + error->text);
+      Refused(Reason::kMalformed, request.to, true, {}, "it responded: " + error->text);
     }
   }
   Settle();
@@ -204,7 +204,7 @@ void GossipEngine::Refused(Reason reason, const Address& from, bool stream, std:
     return;
   }
   const std::string text(detail.empty() ? Explain(reason) : detail);
-  log::Warn("gossip: refused", {{"reason", ReasonName(reason)},
+  log::Warn("gossip: rejected a message", {{"reason", ReasonName(reason)},
                                 {"peer", gossipwire::FormatAddress(from)},
                                 {"node", node},
                                 {"stream", stream},

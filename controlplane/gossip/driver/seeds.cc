@@ -21,7 +21,7 @@ GossipSeeds::GossipSeeds(uv::Loop& loop, Address bound, Address advertised, Foun
 absl::StatusOr<std::vector<JoinAddress>> GossipSeeds::Parse(const std::vector<std::string>& seeds,
                                                             uint16_t default_port) {
   if (seeds.size() > kMaxSeeds) {
-    return InvalidArgument(std::to_string(seeds.size()) + " seeds; the most is " +
+    return InvalidArgument(std::to_string(seeds.size()) + " seeds; the maximum is " +
                            std::to_string(kMaxSeeds));
   }
   std::vector<JoinAddress> parsed;

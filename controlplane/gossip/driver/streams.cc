@@ -97,7 +97,7 @@ class GossipStreams::Conversation final : public uv::StreamObserver {
     if (done_) {
       Remove();
     } else {
-      Fail(Closed(Unavailable("the peer closed in the middle")));
+      Fail(Closed(Unavailable("the peer closed in the middle of a message")));
     }
   }
 

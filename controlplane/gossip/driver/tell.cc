@@ -17,7 +17,7 @@ std::string_view LineOf(Event::Kind kind) {
     case Event::Kind::kJoin:
       return "gossip: a node joined";
     case Event::Kind::kRejoin:
-      return "gossip: a node is back";
+      return "gossip: a node recovered";
     case Event::Kind::kFailed:
       return "gossip: a node failed";
     case Event::Kind::kLeave:
@@ -25,7 +25,7 @@ std::string_view LineOf(Event::Kind kind) {
     case Event::Kind::kSelfAccused:
       return "gossip: this node was suspected and refuted it";
     case Event::Kind::kOneWayUdp:
-      return "gossip: a node answers over TCP only; is UDP blocked?";
+      return "gossip: a node responds over TCP only; is UDP blocked?";
     case Event::Kind::kAlarm:
       return "gossip: ignored an invalid message";
     case Event::Kind::kUpdate:

@@ -57,7 +57,7 @@ bool Membership::OnCheckAck(Instant now, uint32_t sequence, Outbox& out) {
     return true;
   }
   out.events.push_back({Event::Kind::kConflict, check->claim.node, check->claim.address, check->claim.incarnation,
-                        false, "the old address answers"});
+                        false, "the old address responds"});
   if (record->state == NodeState::kAlive) {
     Broadcast(now, record->name, AliveOf(*record));  // replaces the claim that was passed on
   }

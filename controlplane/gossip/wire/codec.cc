@@ -213,7 +213,7 @@ absl::StatusOr<Message> Decode(std::string_view map, MapResult (*read)(std::stri
   M message;
   const MapResult result = read(map, &message);
   if (result.parse == Parse::kMore) {
-    return InvalidArgument(std::string(MessageName(Message(message))) + ": cut short");
+    return InvalidArgument(std::string(MessageName(Message(message))) + ": truncated");
   }
   if (result.parse == Parse::kBad) {
     return InvalidArgument(std::string(MessageName(Message(message))) + ": malformed");
@@ -273,7 +273,7 @@ absl::StatusOr<Message> DecodeMessage(std::string_view bytes) {
     case Type::kLabel:
       break;
   }
-  return InvalidArgument("message type " + std::to_string(static_cast<uint8_t>(bytes[0])) + " has no place here");
+  return InvalidArgument("message type " + std::to_string(static_cast<uint8_t>(bytes[0])) + " is not allowed here");
 }
 
 std::string_view MessageName(const Message& message) {

@@ -143,7 +143,7 @@ absl::StatusOr<Unsealed> Unseal(const Keyring& keys, std::string_view sealed, st
     }
     return Unsealed{*std::move(plain), i};
   }
-  return Unauthenticated("no gossip key fits");
+  return Unauthenticated("no gossip key decrypts it");
 }
 
 }  // namespace aurora::gossipwire

@@ -40,7 +40,7 @@ absl::StatusOr<Compound> SplitCompound(std::string_view body) {
   }
   const size_t count = static_cast<uint8_t>(body[0]);
   if (body.size() < 1 + 2 * count) {
-    return InvalidArgument("compound: cut in its lengths");
+    return InvalidArgument("compound: truncated lengths");
   }
   Compound out;
   std::string_view rest = body.substr(1 + 2 * count);

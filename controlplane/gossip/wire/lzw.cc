@@ -142,7 +142,7 @@ class Decoder {
       }
       Piece piece{0, 0};
       if (!Expand(code, &piece)) {
-        return InvalidArgument("LZW: a code that stands for nothing");
+        return InvalidArgument("LZW: undefined code");
       }
       if (piece.size > limit_ - out_.size()) {
         return ResourceExhausted("LZW: more than " + std::to_string(limit_) + " bytes");

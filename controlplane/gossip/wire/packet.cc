@@ -132,7 +132,7 @@ absl::StatusOr<std::string> PacketCodec::Seal(std::span<const std::string> messa
   }
   for (const std::string& message : messages) {
     if (message.size() > kMaxCompoundPart) {
-      return ResourceExhausted("a message of " + std::to_string(message.size()) + " bytes fits no datagram");
+      return ResourceExhausted("a message of " + std::to_string(message.size()) + " bytes does not fit a datagram");
     }
   }
   return Seal(MakeCompound(messages), options);

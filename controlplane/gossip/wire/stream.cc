@@ -201,7 +201,7 @@ bool StreamDecoder::ReadPacked() {
     return Refuse(bomb ? Refusal::kTooMuch : Refusal::kMalformed, Std(plain.status().message()));
   }
   if (plain->empty()) {
-    return Refuse(Refusal::kMalformed, "compression of nothing");
+    return Refuse(Refusal::kMalformed, "empty compressed message");
   }
   compressed_ = true;
   Replace(*std::move(plain));
@@ -246,7 +246,7 @@ bool StreamDecoder::ReadMessage() {
       break;
     }
     default:
-      return Refuse(Refusal::kMalformed, "message type " + std::to_string(type) + " has no place in a stream");
+      return Refuse(Refusal::kMalformed, "message type " + std::to_string(type) + " is not allowed in a stream");
   }
   if (result.parse == Parse::kMore) {
     return Wait();

@@ -154,7 +154,7 @@ absl::StatusOr<Report> Verify(sqlite::Database& db, const std::vector<Mark>& mar
     if (!more) {
       return checker.End();
     }
-    checker.report().Add(unlinked.Int64(0), "was added without a place in the chain");
+    checker.report().Add(unlinked.Int64(0), "was added outside the hash chain");
   }
 }
 

@@ -50,7 +50,7 @@ void BackupThread::Push(Job job) {
     if (stop_) {
       refused = absl::CancelledError("the process is shutting down");
     } else if (jobs_.size() >= kBackupQueueMax) {
-      refused = ResourceExhausted(std::to_string(kBackupQueueMax) + " backups wait already");
+      refused = ResourceExhausted(std::to_string(kBackupQueueMax) + " backups are already queued");
     } else {
       jobs_.push_back(std::move(job));
       changed_.notify_all();  // under the lock: once the job is done, its owner may destroy this object
@@ -137,8 +137,8 @@ absl::Status BackupThread::CheckCluster(const RestoreRequest& request, const Bac
     return absl::OkStatus();
   }
   const auto name = [](const std::string& id) { return id.empty() ? "no cluster" : "cluster " + id; };
-  return FailedPrecondition(request.path + " is of " + name(backup.cluster_id) + ", this node of " + name(cluster_id) +
-                            "; --new-cluster restores it anyway");
+  return FailedPrecondition(request.path + " belongs to " + name(backup.cluster_id) + ", this node to " +
+                            name(cluster_id) + "; --new-cluster restores it anyway");
 }
 
 absl::StatusOr<RestoreResult> BackupThread::RestoreOne(const RestoreRequest& request) {

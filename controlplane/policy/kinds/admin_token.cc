@@ -12,7 +12,7 @@ namespace aurora::kinds {
 absl::Status Validate(const v1::AdminTokenSpec& spec) {
   AURORA_RETURN_IF_ERROR(CheckSegment("name", spec.name()));
   if (spec.name() == "token" || spec.name() == "dashboard") {
-    return Bad("name", Quote(spec.name()) + " is how the audit log names the master key; choose another");
+    return Bad("name", Quote(spec.name()) + " is reserved for the master key in the audit log; choose another");
   }
   if (!access::IsRole(spec.role())) {
     return Bad("role", Quote(spec.role()) + " is unknown; allowed are " + access::RoleNames());

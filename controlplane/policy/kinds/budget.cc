@@ -39,7 +39,7 @@ absl::Status Validate(const v1::BudgetSpec& spec) {
   if (spec.limit_usd() > 0 && spec.limit_usd() <= kBudgetUsdMax) {
     return absl::OkStatus();
   }
-  return Bad("limit_usd", "must be more than 0 and at most 1000000000 US dollars; for no limit, have no budget");
+  return Bad("limit_usd", "must be more than 0 and at most 1000000000 US dollars; for no limit, delete the budget");
 }
 
 absl::Status BudgetRules::Complete(std::string_view name, int64_t, Spec* spec) {

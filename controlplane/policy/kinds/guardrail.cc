@@ -169,7 +169,7 @@ absl::Status CheckConfig(const v1::GuardrailSpec& spec) {
 absl::Status Validate(const v1::GuardrailSpec& spec) {
   AURORA_RETURN_IF_ERROR(CheckSegment("name", spec.name()));
   if (spec.name() == "types") {
-    return Bad("name", "\"types\" is the list of types (GET guardrails/types); choose another");
+    return Bad("name", "\"types\" is reserved (GET guardrails/types); choose another");
   }
   if (spec.type() == v1::GUARDRAIL_TYPE_UNSPECIFIED || !v1::GuardrailType_IsValid(spec.type())) {
     return Bad("type", "is required; allowed are " + std::string(kTypes));

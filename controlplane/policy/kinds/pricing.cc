@@ -42,7 +42,7 @@ absl::StatusOr<Name> Split(std::string_view name) {
   if (!absl::ParseTime(absl::RFC3339_full, Absl(name.substr(at + 1)), &time, &why) &&
       !absl::ParseTime("%Y-%m-%d", Absl(name.substr(at + 1)), &time, &why)) {
     return Bad("effective_from",
-               Quote(name.substr(at + 1)) + " is not a time; allowed are such as 2026-08-01T00:00:00Z and 2026-08-01");
+               Quote(name.substr(at + 1)) + " is not a time; want one such as 2026-08-01T00:00:00Z or 2026-08-01");
   }
   const int64_t seconds = absl::ToUnixSeconds(time);
   if (absl::FromUnixSeconds(seconds) != time) {

@@ -75,7 +75,7 @@ absl::Status Validate(const v1::AuthKeySpec& spec) {
 absl::Status Validate(const v1::ProviderSpec& spec) {
   AURORA_RETURN_IF_ERROR(CheckSegment("name", spec.name()));
   if (spec.name() == "status") {
-    return Bad("name", "\"status\" is how all of them do (GET providers/status); choose another");
+    return Bad("name", "\"status\" is reserved (GET providers/status); choose another");
   }
   if (!provider::Known(spec.type())) {
     return Bad("type", "is required; allowed are " + absl::StrReplaceAll(Absl(provider::kTypeNames), {{"|", ", "}}));
@@ -170,7 +170,7 @@ absl::Status Validate(const v1::ModelOverrideSpec& spec) {
   }
   return CheckEach("user_paths", spec.user_paths().values(),
                    [](std::string_view field, std::string_view path) {
-                     return path.empty() ? Bad(field, "is empty; \"/\" means everybody")
+                     return path.empty() ? Bad(field, "is empty; \"/\" means all users")
                                          : CheckUserPath(field, path);
                    });
 }

@@ -12,7 +12,7 @@ namespace {
 
 constexpr size_t kGuardrailsMax = 64;
 constexpr std::string_view kScopes =
-    "allowed are /, provider/ and provider/model, each with #/user/path behind it or not";
+    "allowed are /, provider/ and provider/model, each optionally followed by #/user/path";
 
 struct Scope {
   std::string provider;

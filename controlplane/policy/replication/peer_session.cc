@@ -197,7 +197,7 @@ void PeerSession::OnFeedOpened(Instant now, absl::StatusOr<FeedOpened> opened, O
   SendFrame(std::move(cursor), out);
   if (opened->rolled_back_epoch != 0) {
     out.events.push_back({Severity::kWarning, "peer_rolled_back",
-                          member_.node_id + " has less of its feed than it once sent: its disk is an older copy"});
+                          member_.node_id + "'s change feed is shorter than before: its disk is an older copy"});
   }
   if (opened->seq[Lane::kBulk] == 0 && target_ > 0) {
     ++owner_.counters_.full_syncs;

@@ -305,7 +305,7 @@ void Replicator::Settle(Instant now, Outbox& out) {
     }
   }
   for (std::string& uid : silent) {
-    CloseOf(now, std::move(uid), CloseReason::kIdle, "nothing came on the Replicate stream", out);
+    CloseOf(now, std::move(uid), CloseReason::kIdle, "the Replicate stream timed out", out);
   }
   Review(now, out);
   for (const auto& [uid, peer] : peers_) {

@@ -93,8 +93,9 @@ void Replicator::NoteRolledBack(uint64_t epoch, std::string_view by, Outbox& out
   }
   rolled_back_ = true;
   out.events.push_back({Severity::kWarning, "disk_rolled_back",
-                        std::string(by) + " holds more of our policy feed than our disk does: this is an older copy; "
-                        "admission waits for every member"});
+                        std::string(by) +
+                            " has more of this node's change feed than its disk does: the disk is an older copy; "
+                            "requests wait until it has caught up with every member"});
 }
 
 bool Replicator::SyncedWithAll() const {
@@ -156,7 +157,7 @@ void Replicator::Review(Instant now, Outbox& out) {
       now >= lonely_since_ + config_.join_sync_timeout) {
     Admit(now, Admission::kStale, out);
     out.events.push_back({Severity::kWarning, "admits_stale",
-                          "no other member could be reached: requests are admitted by the policy that is on disk"});
+                          "no other member could be reached: serving with the policy on disk"});
   }
   if (!may_admit_ && admission_ != Admission::kWaiting && applied_.up && AppliedSeq() >= admit_seq_) {
     may_admit_ = true;

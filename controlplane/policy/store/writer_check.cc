@@ -132,24 +132,24 @@ std::string Writer::WrongWith(const Kept& kept, Entry& right) const {
     }
   }
   if (right.resolved != kept.entry.resolved) {
-    Append(wrong, "the effective value is not what the row says");
+    Append(wrong, "the effective value does not match the row");
   }
   if (right.parked.has_value() != kept.entry.parked.has_value()) {
-    Append(wrong, right.parked.has_value() ? "its newest value is not in effect, and it is not said to be parked"
-                                           : "it is said to be parked, and is not");
+    Append(wrong, right.parked.has_value() ? "its newest value is not in effect, but it is not marked as parked"
+                                           : "it is wrongly marked as parked");
   }
   if (kept.digest != DigestOf(right.id, row)) {
-    Append(wrong, "the kept digest is not the row's");
+    Append(wrong, "the stored digest does not match the row");
   }
   if (kept.bucket != int64_t{BucketOf(right.id)}) {
-    Append(wrong, "it is kept under another bucket than its own");
+    Append(wrong, "it is stored in the wrong bucket");
   }
   if (kept.siblings != static_cast<int64_t>(row.siblings.size()) || kept.dead != (IsTombstone(row) ? 1 : 0) ||
       kept.hlc != HlcColumn(row)) {
-    Append(wrong, "the kept time or number of values is not the row's");
+    Append(wrong, "the stored time or value count does not match the row");
   }
   if (!kept.placed) {
-    Append(wrong, "the change feed does not hold it");
+    Append(wrong, "it is missing from the change feed");
   } else if (kept.urgent != row.Urgent()) {
     Append(wrong, "the change feed has it in the wrong lane");
   }
@@ -229,7 +229,7 @@ absl::Status Writer::CheckSum(const RowSet& set, bool repair, bool untold, Check
     return absl::OkStatus();
   }
   if (!repair || untold) {
-    report.Add(set.kind, "", "the kept digest of bucket " + std::to_string(set.bucket) + " is not that of its rows");
+    report.Add(set.kind, "", "the stored digest of bucket " + std::to_string(set.bucket) + " does not match its rows");
   }
   if (!repair) {
     return absl::OkStatus();
@@ -268,13 +268,13 @@ absl::Status Writer::CheckRest(bool repair, uint64_t wall_ms, CheckReport& repor
     if (repair) {
       counts_ = *counts;
     } else {
-      report.Add("", "", "the numbers kept of all rows are not those of the rows");
+      report.Add("", "", "the stored row counts do not match the rows");
     }
   }
   if (report.wrong == 0) {
     return absl::OkStatus();
   }
-  std::string text = std::to_string(report.wrong) + " things kept beside the policy rows did not follow from them";
+  std::string text = std::to_string(report.wrong) + " derived values did not match the policy rows";
   text += repair ? ", " + std::to_string(report.repaired) + " were repaired"
                  : "; `sync verify --repair` repairs them";
   if (!report.findings.empty() && !report.findings.front().row.kind.empty()) {

@@ -33,7 +33,7 @@ std::optional<std::string_view> FindUnpriced(const model::Catalog& catalog, cons
 Rejection NotPriced(const model::CountedLimit& budget, std::string_view provider, std::string_view model,
                     memory::Arena& arena) {
   const std::string_view what =
-      model.empty() ? arena.Join({"This request does not show a model of provider '", provider, "' with a price"})
+      model.empty() ? arena.Join({"This request does not name a model of provider '", provider, "' with a price"})
                     : arena.Join({"The model '", model.substr(0, 128), "' of provider '", provider, "' has no price"});
   return Forbidden(
       "model_not_priced",

@@ -80,7 +80,7 @@ void ReadAnswer(const exchange::Outbox& outbox, int status, Explanation& out) {
   if (const std::string_view message = error["message"].text(); !message.empty()) {
     const std::string_view code = error["code"].text();
     out.code = code.empty() ? error["type"].text() : code;
-    out.result = "refused: ";
+    out.result = "rejected: ";
     dialect::AppendUnescaped(out.result, message);
   } else {
     out.result = "served by this node without a provider";
@@ -171,7 +171,7 @@ void JudgeLimits(const exchange::Context& loop, const model::AuthKey& key, const
     const charges::RefusalText text = charges::TextOf(refusal);
     out.status = 429;
     out.code = text.code;
-    out.result = "refused: " + std::string(text.message);
+    out.result = "rejected: " + std::string(text.message);
   }
   loop.charges->Cancel(hold);
 }

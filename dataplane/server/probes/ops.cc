@@ -135,7 +135,7 @@ OpsAnswer Ops::Answer(std::string_view path, Instant now) const {
   }
   std::vector<std::string> warnings;
   if (stale_) {
-    warnings.emplace_back("stale: no member was heard for cluster.max_staleness; policy may be old");
+    warnings.emplace_back("stale: no contact with any member for cluster.max_staleness; policy may be old");
   }
   std::lock_guard lock(mutex_);
   if (!policy_warning_.empty()) {

@@ -30,7 +30,7 @@ std::string_view WhyNot(Admission admission, bool unstored) {
       if (unstored) {
         return "stale: policy from other nodes cannot be written to aurora.db; the disk may be full or read-only";
       }
-      return "stale: no member was heard for cluster.max_staleness, and cluster.stale_policy is refuse";
+      return "stale: no contact with any member for cluster.max_staleness, and cluster.stale_policy is refuse";
   }
   return "";
 }

@@ -302,7 +302,7 @@ void UpstreamConnection::TunnelData(std::string_view in) {
   }
   if (decoder_.head().status / 100 != 2) {
     Fail(UpstreamFailure::kProxy,
-         "the proxy answered CONNECT with " + std::to_string(decoder_.head().status));
+         "the proxy responded to CONNECT with " + std::to_string(decoder_.head().status));
     return;
   }
   if (decoder_.Next(in) != http::Decoder::Event::kEnd || !in.empty()) {

@@ -13,7 +13,7 @@ constexpr size_t kBodyMax = 4 << 20;
 constexpr Duration kTotal = Duration::Seconds(10);
 
 absl::Status StatusOfAnswer(int status) {
-  const std::string text = "answered " + std::to_string(status);
+  const std::string text = "returned " + std::to_string(status);
   switch (status) {
     case 200:
       return absl::OkStatus();

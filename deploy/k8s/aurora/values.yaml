@@ -98,24 +98,24 @@ cluster:
   advertiseUrl: ""
   # Seconds between heartbeat records.
   heartbeatIntervalSeconds: 30
-  # serve or refuse when no member was reachable for `maxStaleness`, 15s or more (and at the start, if none answers).
+  # serve or refuse when no member was reachable for `maxStaleness`, 15s or more (and at startup, if none responds).
   stalePolicy: serve
   maxStaleness: 5m
   gossip:
     # Encrypt gossip. The key is generated once, unless you supply it.
     encryption: true
-    # Secret with the key ring: base64 keys of 16, 24 or 32 bytes, comma-separated, the first one encrypts.
+    # Secret with the keyring: base64 keys of 16, 24 or 32 bytes, comma-separated, the first one encrypts.
     existingSecret: ""
     existingSecretKey: gossip-keys
-    # Or the ring itself; the chart puts it into its own secret.
+    # Or the keyring itself; the chart puts it into its own secret.
     keys: ""
   tls:
     # Mutual TLS between nodes (7947) and TLS for the admin API (7949). Turning it on or off cuts links between old and new
     # pods until all have rolled; traffic continues.
     enabled: true
-    # selfSigned: the chart makes a CA and a certificate once and keeps them. existingSecret: tls.crt, tls.key and ca.crt in
-    # your secret. certManager: a Certificate for your issuer. Use one of the last two where `helm template` renders what is
-    # applied: there is no cluster to keep the generated one in, so each rendering makes another.
+    # selfSigned: the chart generates a CA and a certificate once and keeps them. existingSecret: tls.crt, tls.key and ca.crt in
+    # your secret. certManager: a Certificate for your issuer. Use one of the last two with `helm template` or
+    # Argo CD: without access to the cluster, each rendering generates a new certificate.
     mode: selfSigned
     existingSecret: ""
     # certManager: {name: …, kind: Issuer}. Use a dedicated CA.
@@ -242,7 +242,7 @@ httpRoute:
   timeouts: {request: 0s}
 
 # A HorizontalPodAutoscaler on CPU (needs metrics-server, and a CPU request of both containers). An upgrade keeps the number it
-# chose; where something else applies what `helm template` renders, tell that to ignore the StatefulSet's `replicas`.
+# chose; configure a GitOps tool to ignore the StatefulSet's `replicas`.
 autoscaling:
   enabled: false
   # With active_passive at least the number of voters, min(replicaCount, 3).

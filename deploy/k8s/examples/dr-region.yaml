@@ -1,15 +1,15 @@
-# A region for disasters, with less of everything: one node that joins the cluster of another region, has all of its policy
-# at every moment, and serves whoever is sent to it. Until then nobody is: point DNS at it when the other region is lost.
-# Its provider keys may be others, with their own quotas. Secrets: aurora-secrets and aurora-tls of that region, provider-keys.
+# A small disaster recovery region: one node that joins the cluster of another region and replicates its policy.
+# It can serve at any time. Point DNS at it when the other region is lost.
+# It may use other provider keys, with their own quotas. Secrets: aurora-secrets and aurora-tls of that region, provider-keys.
 replicaCount: 1
 cluster:
   region: dr-central-1
   nodeIdPrefix: dr-
   failoverMode: active_active
   seedNodes: ["aurora-0.eu.example.net:7946", "aurora-1.eu.example.net:7946"]
-  # More than there ever are: it joins, and never founds a cluster of its own when it sees nobody.
+  # Higher than the node count, so that this node only joins and never bootstraps a second cluster.
   bootstrapExpect: 16
-  # Cut off from everyone it serves what it knew: that is what it is for.
+  # Keep serving with the last known policy when the other region is unreachable.
   stalePolicy: serve
   gossip: {existingSecret: aurora-secrets}
   tls: {mode: existingSecret, existingSecret: aurora-tls}
@@ -24,6 +24,6 @@ controlPlane:
 networkPolicy:
   nodesFrom:
     - {ipBlock: {cidr: 10.10.0.0/16}}
-# When it has to carry the load, it grows, and keeps its seeds, region and secrets:
+# To take over the load, scale it up. This keeps its seeds, region and secrets:
 # helm upgrade gw deploy/k8s/aurora --namespace ai --reset-then-reuse-values --set autoscaling.enabled=true
 autoscaling: {enabled: false, minReplicas: 1, maxReplicas: 6}

@@ -1,4 +1,4 @@
-# A load balancer of the cloud in front of the client API, TLS on the nodes. Give it an idle timeout above 15 s (streams) and
+# A cloud load balancer in front of the client API, TLS on the nodes. Give it an idle timeout above 15 s (streams) and
 # no total timeout; it may check /readyz on 443. Secrets: aurora-secrets, aurora-public-tls (tls.crt, tls.key), provider-keys.
 replicaCount: 3
 service:
@@ -14,6 +14,6 @@ cluster:
 auth: {existingSecret: aurora-secrets}
 encryption: {existingSecret: aurora-secrets}
 providers: {existingSecret: provider-keys, existingSecretKeys: [OPENAI_API_KEY]}
-# The balancer's addresses, and whoever may scrape.
+# The load balancer's addresses, and the peers that may scrape metrics.
 networkPolicy:
   clientsFrom: [{ipBlock: {cidr: 10.0.0.0/8}}]

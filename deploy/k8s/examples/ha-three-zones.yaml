@@ -7,7 +7,7 @@ cluster:
 auth: {existingSecret: aurora-secrets}
 encryption: {existingSecret: aurora-secrets}
 providers: {existingSecret: provider-keys, existingSecretKeys: [OPENAI_API_KEY]}
-# A pod that finds no zone of its own waits rather than sharing one: two voters in one zone would fall together.
+# A pod that finds no zone of its own waits rather than sharing one: two voters in one zone would fail together.
 topologySpreadConstraints:
   - {maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: DoNotSchedule}
 podAntiAffinity: hard

@@ -36,7 +36,7 @@ absl::StatusOr<std::string> FromUtf16(std::string_view bytes, bool big_endian) {
     const bool pair = at + 1 < bytes.size() && (unit(at) & 0xfc00) == 0xd800;
     if (bytes.size() - at < (pair ? 4U : 2U) || (unit(at) & 0xfc00) == 0xdc00 ||
         (pair && (unit(at + 2) & 0xfc00) != 0xdc00)) {
-      return InvalidArgument("the text begins as UTF-16 and is none at byte " + std::to_string(at) +
+      return InvalidArgument("the text begins as UTF-16 but is invalid at byte " + std::to_string(at) +
                              "; save the file as UTF-8");
     }
     Append(pair ? 0x10000 + ((unit(at) & 0x3ff) << 10) + (unit(at + 2) & 0x3ff) : unit(at), out);

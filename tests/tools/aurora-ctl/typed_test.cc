@@ -127,7 +127,7 @@ TEST_CASE("a name stands for the key that still works, but for no single key in 
   CHECK(f.out.str().find("a-name") != std::string::npos);
   CHECK(f.Ctl({"usage", "summary"}) == 0);
   CHECK(f.out.str().find("a-name") == std::string::npos);
-  CHECK(f.err.str() == "since 1970-01-02T00:00:00Z; --since 30d asks for more\n");
+  CHECK(f.err.str() == "since 1970-01-02T00:00:00Z; use --since 30d for more\n");
 }
 
 TEST_CASE("a text that is one key's id and another's name is an error in every command, and id: is exact") {
@@ -197,7 +197,7 @@ TEST_CASE("an address without a host and a CA file without a certificate are mis
   CHECK(f.Ctl({"--addr", ":7948", "status"}) == 2);
   CHECK(f.err.str().find("want HOST:PORT") != std::string::npos);
   CHECK(f.Ctl({"--ca-cert", "/dev/null", "status"}) == 2);
-  CHECK(f.err.str().find("--ca-cert: /dev/null holds no PEM certificate") != std::string::npos);
+  CHECK(f.err.str().find("--ca-cert: /dev/null contains no PEM certificate") != std::string::npos);
 }
 
 }  // namespace

@@ -153,7 +153,7 @@ absl::StatusOr<KeptLogin> SignIn(const Session& session, const LoginFlags& flags
   AURORA_ASSIGN_OR_RETURN(const std::string query, port.Await(attempt.state));
   const std::string code = openid::Parameter(query, "code");
   if (code.empty()) {
-    return Unauthenticated("the provider says " + openid::Parameter(query, "error"));
+    return Unauthenticated("the provider returned " + openid::Parameter(query, "error"));
   }
   AURORA_ASSIGN_OR_RETURN(
       const httpclient::Answer answer,

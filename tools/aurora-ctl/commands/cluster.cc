@@ -148,7 +148,9 @@ int SyncVerify(Session& session, bool repair) {
     return session.Fail(kDiff, repair ? "some of it could not be repaired; see `events tail`"
                                       : "the members or their digests differ; `sync verify --repair` repairs them");
   }
-  return response.complete() ? kOk : session.Fail(kPartial, "what was compared is equal, but not every member was");
+  return response.complete()
+             ? kOk
+             : session.Fail(kPartial, "the compared members are equal, but not every member was compared");
 }
 
 int SyncConflicts(Session& session) {

@@ -70,7 +70,7 @@ int UsageReprice(Session& session, const std::string& since, const std::string& 
       if (nodes.size() == 1) {
         return failed;
       }
-      session.err << "aurora-ctl: the costs on " << node << " stay as they are\n";
+      session.err << "aurora-ctl: the costs on " << node << " are unchanged\n";
       code = kPartial;
     }
   }

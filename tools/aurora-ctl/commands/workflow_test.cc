@@ -137,7 +137,7 @@ int WorkflowTest(Session& session, const TestedRequest& tested) {
   }
   const Json json = Json::parse(*body, nullptr, false);
   if (!json.is_object()) {
-    return session.Fail(ExitCode::kUsage, tested.file + " holds no JSON object; give the body of a request");
+    return session.Fail(ExitCode::kUsage, tested.file + " contains no JSON object; give the body of a request");
   }
   memory::Arena arena;
   const heads::Match match = heads::FindEndpoint(tested.path, arena);

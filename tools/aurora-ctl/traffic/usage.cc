@@ -158,7 +158,7 @@ int UsageSummary(Session& session, const TrafficFlags& flags, const std::string&
   columns[1].wide = request.group_by() != "auth_key";  // people know their keys by name
   Print(session.out, session.format, body, rows, columns);
   if (flags.since.empty() && response.has_since() && session.format == Format::kTable) {
-    session.err << "since " << protojson::FormatTime(response.since().seconds(), 0) << "; --since 30d asks for more\n";
+    session.err << "since " << protojson::FormatTime(response.since().seconds(), 0) << "; use --since 30d for more\n";
   }
   WarnOfMissing(session, response);
   return kOk;

@@ -201,7 +201,7 @@ absl::Status BoundApply(const v1::ApplyRequest& request) {
   if (!request.owner().empty()) {
     return PermissionDenied(
         "owner: the role team cannot apply files under a name, because that may delete what "
-        "others made; leave it out");
+        "others created; omit it");
   }
   for (const v1::ApplyDocument& document : request.documents()) {
     AURORA_RETURN_IF_ERROR(BoundKind(document.kind()));

@@ -56,7 +56,7 @@ absl::StatusOr<std::vector<audit::ChainEntry>> EntriesOf(const v1::AuditCopy& co
 absl::StatusOr<audit::Copies*> AuditKeeper::Opened() {
   if (!copies_.has_value()) {
     if (deps().cluster == nullptr || deps().audit_copies_path.empty()) {
-      return Unavailable("the audit logs of other nodes are not kept here");
+      return Unavailable("the audit logs of other nodes are not stored here");
     }
     AURORA_ASSIGN_OR_RETURN(sqlite::Database db, schema::OpenAuditCopies(deps().audit_copies_path));
     copies_.emplace(std::move(db));

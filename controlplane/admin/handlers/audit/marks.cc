@@ -70,8 +70,7 @@ void AuditMarks::Tell(const audit::Mark& known) {
     return;
   }
   const std::string text = "the audit log of " + known.node_id + " no longer has its entry " +
-                           std::to_string(known.seq) +
-                           " as this node remembers it; `aurora-ctl audit verify` says more";
+                           std::to_string(known.seq) + " as this node recorded it; see `aurora-ctl audit verify`";
   log::Warn(text, {{"event", "audit_log_changed"}});
   deps_.store->AppendEvent("critical", "audit_log_changed", text);
 }

@@ -123,7 +123,7 @@ absl::Status CheckApply(const v1::ApplyRequest& r) {
     return kinds::CheckSegment("owner", r.owner());
   }
   if (r.prune()) {
-    return kinds::Bad("owner", "is required with prune: it says whose rows may be deleted");
+    return kinds::Bad("owner", "is required with prune: it selects the rows that may be deleted");
   }
   return r.documents().empty() ? kinds::Bad("documents", "at least one is required") : absl::OkStatus();
 }

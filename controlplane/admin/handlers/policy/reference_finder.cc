@@ -159,8 +159,8 @@ void ReferenceFinder::LookAtAll(std::function<void(std::vector<std::string>)> do
     std::vector<std::string> warnings = all_;
     if (const auto models = traffic::UnpricedModels(traffic_path_); models.ok() && !models->empty()) {
       warnings.push_back(absl::StrCat("Unpriced models: keys with a budget use ", absl::StrJoin(*models, ", "),
-                                      ", and no budget counts that; store prices with aurora-ctl pricing set, or give "
-                                      "the budgets reject_unpriced"));
+                                      ", which budgets cannot count; store prices with aurora-ctl pricing set, or set "
+                                      "reject_unpriced on the budgets"));
     }
     done(std::move(warnings));
   });

@@ -208,7 +208,7 @@ class Collector {
     const std::string_view home =
         provider::Known(spec.type()) ? provider::InfoOf(static_cast<provider::Type>(spec.type())).base_url : "";
     if (spec.credentials().empty() && spec.base_url().empty() && home.starts_with("https://")) {
-      Add("credentials", "there is no api_key, which " + spec.name() + " wants", ", so this provider cannot serve");
+      Add("credentials", "there is no api_key, which " + spec.name() + " requires", ", so this provider cannot serve");
     }
   }
 
@@ -222,9 +222,9 @@ class Collector {
     }
     if (prefix || slash == entry.size() - 1) {
       const std::string why = WhyNoProvider(policy_, entry.substr(0, slash));
-      Add(field, prefix && ListsMissing(policy_) && !why.ends_with('?') ? "" : why, ", so this names nothing");
+      Add(field, prefix && ListsMissing(policy_) && !why.ends_with('?') ? "" : why, ", so this matches nothing");
     } else {
-      Add(field, WhyNoModel(policy_, entry, Want::kThere), ", so this names nothing");
+      Add(field, WhyNoModel(policy_, entry, Want::kThere), ", so this matches nothing");
     }
   }
 

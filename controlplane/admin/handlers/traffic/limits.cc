@@ -49,7 +49,7 @@ absl::StatusOr<Limits> AskForLimits(const config::HostPort& listen, const std::s
   const std::string lines = key.empty() ? "" : "x-aurora-key: " + key + "\r\n";
   AURORA_ASSIGN_OR_RETURN(const std::string json, traffic::AskDataPlane(listen, "/limits", "GET", lines));
   if (json.empty()) {
-    return NotFound("auth_key: no key is called \"" + key.substr(0, 100) + "\"");
+    return NotFound("auth_key: no key is named \"" + key.substr(0, 100) + "\"");
   }
   Limits out;
   AURORA_RETURN_IF_ERROR(protojson::FromJsonText(json, &out).status());
@@ -60,7 +60,7 @@ absl::StatusOr<Limits> AskForLimits(const config::HostPort& listen, const std::s
 
 void Handlers::Handle(const Caller& c, const v1::ListLimitsRequest& r, Reply<Limits> reply) {
   if (std::any_of(r.auth_key().begin(), r.auth_key().end(), [](unsigned char k) { return k < ' ' || k == 0x7f; })) {
-    reply(InvalidArgument("auth_key: must not hold control characters"));
+    reply(InvalidArgument("auth_key: must not contain control characters"));
     return;
   }
   Reply<Limits> named = [store = deps_.store, c, of_all = r.auth_key().empty(),

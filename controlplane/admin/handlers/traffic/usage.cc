@@ -83,7 +83,7 @@ absl::StatusOr<v1::ExplainResponse> AskToExplain(const config::HostPort& listen,
   v1::ExplainResponse out;
   AURORA_RETURN_IF_ERROR(protojson::FromJsonText(json, &out).status());
   if (out.code() == "no_such_key") {  // dataplane/proxy/explain/explain.h
-    return NotFound("auth_key: no key is called \"" + key.substr(0, 100) + "\"");
+    return NotFound("auth_key: no key is named \"" + key.substr(0, 100) + "\"");
   }
   return out;
 }
@@ -97,7 +97,7 @@ v1::ExplainResponse Explained(v1::UsageEntry entry) {
   v1::ExplainResponse out;
   out.set_result(entry.cache_hit() ? "served from the response cache"
                  : entry.guardrails().starts_with(kBlocked)
-                     ? "refused: guardrail " + entry.guardrails().substr(kBlocked.size()) + " blocked it"
+                     ? "rejected: guardrail " + entry.guardrails().substr(kBlocked.size()) + " blocked it"
                  : entry.attempts() > 0              ? provider + " was called" + times + ": " + entry.outcome()
                  : entry.outcome() == "rate_limited" ? "rejected: a limit or budget of its key or path was exhausted"
                  : entry.status() >= 400 ? "rejected by this node before a provider was called: " + entry.outcome()
@@ -262,7 +262,7 @@ void Handlers::Handle(const Caller& c, const v1::ExplainRequest& r, Reply<v1::Ex
   const bool plain = IsPlain(r.auth_key()) && IsPlain(path);
   if (r.auth_key().empty() || !plain || path.front() != '/') {
     reply(InvalidArgument(r.auth_key().empty() ? "auth_key: is required; give the id or the name of a key"
-                          : !plain             ? "auth_key and path: must not hold control characters"
+                          : !plain             ? "auth_key and path: must not contain control characters"
                                                : "path: \"" + path.substr(0, 100) + "\" does not begin with /"));
     return;
   }

@@ -84,13 +84,13 @@ export function SwitchoverDialog({ target, leader, onClose }: { target: string; 
       path="failover/transfer"
       body={target === "" ? {} : { node_id: target }}
       done={({ leader_id, took_ms }) =>
-        leader_id === undefined ? "The switchover was requested." : `${leader_id} leads now, after ${millis(took_ms ?? 0)}.`
+        leader_id === undefined ? "The switchover was requested." : `${leader_id} became the leader after ${millis(took_ms ?? 0)}.`
       }
       danger={false}
       onClose={onClose}
     >
       <p>
-        {leader === "" ? "No node leads now. " : `${leader} leads now. It stops accepting requests, finishes the running ones, and transfers the lease. `}
+        {leader === "" ? "There is no leader. " : `${leader} is the leader. It stops accepting requests, finishes the running ones, and transfers the lease. `}
         {target === "" ? "The most up-to-date node takes over." : `${target} takes it if it is caught up.`} Clients may see a short pause.
       </p>
     </ConfirmDialog>

@@ -38,9 +38,9 @@ export function stateOf(status: ClusterOn): { tone: Tone; text: string } {
 }
 
 export const kModes: Record<string, string> = {
-  single_node: "Each node on its own",
-  active_passive: "One active, the others stand by",
-  active_active: "All serve, one leads",
+  single_node: "Independent nodes",
+  active_passive: "Active-passive",
+  active_active: "Active-active",
 };
 
 // True if the text contains the node's id as a whole word.

@@ -33,7 +33,7 @@ function Name({ node, open }: { node: ClusterNode; open: (id: string) => void })
           Leader
         </Chip>
       )}
-      {node.role === "witness" && <Chip title="It votes and serves nothing">Witness</Chip>}
+      {node.role === "witness" && <Chip title="It votes but serves no requests">Witness</Chip>}
       {node.role === "active" && !node.is_leader && <Chip>Active</Chip>}
       {node.role === "standby" && <Chip>Standby</Chip>}
       {node.drained === true && <Chip title="It does not lead until it is undrained or restarted">Drained</Chip>}

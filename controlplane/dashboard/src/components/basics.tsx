@@ -130,7 +130,7 @@ export function Trouble({ error, retry, labels = {} }: { error: ApiError; retry?
         <strong>{title}.</strong> {text}
         <div className="muted small-text">
           {error.status === 0 ? "" : `HTTP ${error.status}${error.code === "" ? "" : ` · ${error.code}`}`}
-          {error.node === "" ? "" : ` · answered by ${error.node}`}
+          {error.node === "" ? "" : ` · from node ${error.node}`}
         </div>
       </div>
       {retry !== undefined && (

@@ -152,7 +152,7 @@ export function RevokeDialog({ of, onClose }: { of: AuthKey; onClose: () => void
         >
           <p>
             <strong>This is final.</strong> The key <span className="mono">{of.redacted_value}</span> stops working on every node, and streams
-            that use it are cut. It cannot be turned on again.
+            that use it are aborted. It cannot be enabled again.
           </p>
           <Field label={`Type ${word} to confirm`}>
             {(id) => (

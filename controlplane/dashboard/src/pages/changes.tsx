@@ -103,7 +103,7 @@ export default function Changes() {
   const shown = fitting(all);
   return (
     <>
-      <PageHead title="Changes" about="The audit log of all nodes.">
+      <PageHead title="Audit log" about="Changes made on all nodes.">
         <RefreshBar refresh={refresh} query={log} keys={kKeys} />
       </PageHead>
       <ChangeTabs current="/changes" />

@@ -124,7 +124,7 @@ function Failover({ status, nodes, cluster, node, whyNot, onSwitch }: FailoverPr
                 <Badge
                   key={voter.node_id}
                   tone={voter.note !== "" ? "warn" : voter.connected || voter.self ? "ok" : "bad"}
-                  title={voter.note || (voter.connected || voter.self ? "Connected" : "No stream to it")}
+                  title={voter.note || (voter.connected || voter.self ? "Connected" : "Not connected")}
                 >
                   {voter.node_id}
                   {voter.leader ? " leads" : voter.leaving ? " is leaving" : ""}
@@ -138,7 +138,7 @@ function Failover({ status, nodes, cluster, node, whyNot, onSwitch }: FailoverPr
             <dt>{node || "This node"}</dt>
             <dd>
               {status?.state}
-              {status?.active === true ? ", serves by its lease" : ""}
+              {status?.active === true ? ", holds the lease" : ""}
               {status?.drained === true ? ", drained" : ""}
             </dd>
           </dl>

@@ -79,7 +79,7 @@ function Notes({ of }: { of: Converted["notes"] }) {
   return (
     <div className="notice" role="status">
       <div>
-        <strong>This is the file for Aurora.</strong> Put the key itself in the place of each <code>env:</code>.{of.length > 0 && " Not imported:"}
+        <strong>This is the file for Aurora.</strong> Put the key itself in place of each <code>env:</code>.{of.length > 0 && " Not imported:"}
         <ul className="small-text">
           {of.map((note) => (
             <li key={note.field}>
@@ -143,7 +143,7 @@ function Apply() {
       {convert.error !== null && <Trouble error={convert.error} />}
       {convert.isSuccess && <Notes of={convert.data.data.notes} />}
       <details>
-        <summary>Delete what the file no longer has</summary>
+        <summary>Delete entities that are no longer in the file</summary>
         <div className="fields">
           <Field label="Owner" hint="A label for these files, such as the team's name. The cluster records which entities they created.">
             {(id, hint) => <input id={id} value={owner} autoComplete="off" aria-describedby={hint} onChange={(event) => change(() => setOwner(event.target.value))} />}
@@ -175,7 +175,7 @@ export default function Files() {
   const [kind, setKind] = useState("");
   return (
     <>
-      <PageHead title="Changes" about="The policy as a file, to keep it in git or to bring it to another cluster." />
+      <PageHead title="Policy as a file" about="Export the policy to keep it in git or copy it to another cluster, or apply a file." />
       <ChangeTabs current="/files" />
       <section className="card padded" aria-labelledby="export">
         <div className="section-head flush">

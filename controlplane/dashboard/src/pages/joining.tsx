@@ -31,7 +31,7 @@ interface GossipKey {
 type Opened = { action: "join" | "key" } | { action: "revoke" | "use" | "remove"; id: string } | null;
 
 const kTones: Record<string, Tone> = { usable: "ok", members: "info" };
-const kStates: Record<string, string> = { usable: "Can be used", used: "Used up", expired: "Expired", revoked: "Revoked", members: "Of the members" };
+const kStates: Record<string, string> = { usable: "Usable", used: "Used up", expired: "Expired", revoked: "Revoked", members: "Membership key" };
 
 function useList<T>(path: string) {
   return useQuery<Answer<T>, ApiError>({ queryKey: ["cluster", path], queryFn: ({ signal }) => get(path, signal) });
@@ -100,7 +100,7 @@ function GossipKeys({ open }: { open: (opened: Opened) => void }) {
           <div className="card-top">
             <span className="names">
               <strong className="mono">{key.fingerprint}</strong>
-              <Badge tone={key.primary ? "ok" : "idle"}>{key.primary ? "In use" : "Accepted"}</Badge>
+              <Badge tone={key.primary ? "ok" : "idle"}>{key.primary ? "Primary" : "Accepted"}</Badge>
               {key.missing_on.length > 0 && <Badge tone="warn">Not yet on {key.missing_on.join(", ")}</Badge>}
             </span>
             {!key.primary && (
@@ -213,7 +213,7 @@ export default function Joining() {
       )}
       {opened?.action === "remove" && (
         <ConfirmDialog<unknown> title={`Remove ${id}`} word={id} action="Remove" method="DELETE" path={key} done={() => "No member accepts it any more."} onClose={close}>
-          <p>A node that knows only this key cannot talk to the others then. Take it out of the settings as well.</p>
+          <p>A node that knows only this key cannot talk to the others then. Remove it from the settings as well.</p>
         </ConfirmDialog>
       )}
     </>

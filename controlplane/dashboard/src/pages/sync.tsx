@@ -52,7 +52,7 @@ function stateOf(peer: Peer): { tone: Tone; text: string } {
   if (!peer.streaming) return { tone: "bad", text: peer.trouble || "No connection" };
   if (peer.parked > 0) return { tone: "warn", text: `${count(peer.parked)} rows are not enforced there` };
   if (!peer.synced) return { tone: "warn", text: `Reads ${count(peer.lag_entries)} changes, ${millis(peer.lag_ms)} behind` };
-  return { tone: "ok", text: "Has everything" };
+  return { tone: "ok", text: "Up to date" };
 }
 
 function Nodes({ parts }: { parts: Part<SyncState>[] }) {
@@ -97,7 +97,7 @@ function Compare() {
       <div className="section-head flush">
         <div>
           <h2 id="compare">Compare the nodes</h2>
-          <p className="muted">Each reads all that it has stored, and compares it with the others. A repair loses no writes.</p>
+          <p className="muted">Each node reads its stored policy and compares it with the others. A repair loses no writes.</p>
         </div>
         <span className="row-actions">
           <ActionButton needs="operate" disabled={run.isPending} onClick={() => run.mutate(false)}>
@@ -169,7 +169,7 @@ export default function Sync() {
   const alone = parts.length === 1 && parts[0]!.said?.enabled === false;
   return (
     <>
-      <PageHead title="Cluster" about="Every node keeps the whole policy. Here is what each of them still lacks.">
+      <PageHead title="Cluster" about="Every node stores the whole policy. This page shows the replication lag of each.">
         <RefreshBar refresh={refresh} query={states} keys={kKeys} />
       </PageHead>
       <ClusterTabs current="/sync" />

@@ -137,7 +137,7 @@ export const kFields = {
       label: "Routing strategy",
       at: "strategy",
       as: "choice",
-      choices: { order: "The first; the next one if it fails", weighted: "Any of them, by their weights", latency: "Lowest latency", cost: "The cheapest" },
+      choices: { order: "Fallback: in order", weighted: "Load balancing by weight", latency: "Lowest latency", cost: "Lowest cost" },
       read: (entity) => (inOrder(targetsOf(entity)) || targetsOf(entity).length < 2 ? "order" : String(entity.strategy || "weighted")),
       write: (entity, text) => ({
         ...entity,
@@ -155,13 +155,13 @@ export const kFields = {
   ],
   "model-overrides": [
     { label: "Model", at: "selector", as: "models", required: true, fixed: true, hint: "provider/model, or provider/ for all of its models" },
-    { label: "Who may use it", at: "user_paths", as: "list", placeholder: "/team, /lab", hint: "User paths, separated by commas; each with everything below it" },
+    { label: "Allowed user paths", at: "user_paths", as: "list", placeholder: "/team, /lab", hint: "User paths, separated by commas; each with everything below it" },
     { label: "Enabled", at: "enabled", as: "choice", choices: kOnOff },
   ],
   guardrails: [
     { label: "Name", at: "name", required: true, fixed: true },
     {
-      label: "What it does",
+      label: "Type",
       at: "type",
       as: "choice",
       choices: {
@@ -175,13 +175,13 @@ export const kFields = {
       },
       write: (entity, text) => ({ ...entity, type: text, config: {}, direction: text === "system_prompt" ? "input" : entity.direction }),
     },
-    { label: "Patterns", at: "config.patterns", as: "lines", required: true, when: ofType("regex_block"), hint: "One a line, in RE2 syntax" },
+    { label: "Patterns", at: "config.patterns", as: "lines", required: true, when: ofType("regex_block"), hint: "One per line, in RE2 syntax" },
     { label: "PII entities", at: "config.entities", as: "list", when: ofType("pii_redact"), hint: "email, phone, credit_card, iban, ip_address, us_ssn; empty: all" },
     { label: "Maximum characters", at: "config.max_characters", as: "number", when: ofType("length_limit") },
     { label: "Model", at: "config.model", as: "models", required: true, when: ofType("llm_judge") },
     { label: "Question", at: "config.prompt", as: "long", required: true, when: ofType("llm_judge"), hint: "{{text}} stands for the text. The answer yes blocks it" },
     { label: "URL", at: "config.url", required: true, when: ofType("webhook"), placeholder: "https://…" },
-    { label: "Instructions", at: "config.text", as: "long", required: true, when: ofType("system_prompt") },
+    { label: "System prompt", at: "config.text", as: "long", required: true, when: ofType("system_prompt") },
     {
       label: "Applies to",
       at: "direction",
@@ -225,7 +225,7 @@ export const kFields = {
   ],
   "model-pricing": [
     { label: "Model", at: "selector", as: "models", required: true, placeholder: "provider/model" },
-    { label: "Input", at: "input_per_mtok", as: "number", required: true, hint: "US dollars for a million tokens" },
+    { label: "Input", at: "input_per_mtok", as: "number", required: true, hint: "US dollars per million tokens" },
     { label: "Output", at: "output_per_mtok", as: "number", required: true },
     { label: "Cached input", at: "cached_input_per_mtok", as: "number", hint: "Empty: as other input" },
   ],

@@ -43,7 +43,7 @@ export async function readLog<Entry>(path: string, query: Record<string, string>
     nodes.push(...data.nodes);
     token = data.next_page_token;
   } while (token !== "" && entries.length < kEntriesMax);
-  return { rows: pick(entries), nodes, cut: token === "" ? "" : `It is cut after the latest ${count(entries.length)} entries: choose a shorter time.` };
+  return { rows: pick(entries), nodes, cut: token === "" ? "" : `It is truncated to the latest ${count(entries.length)} entries: choose a shorter time.` };
 }
 
 function lacks({ cut, nodes }: Sheet): string {

@@ -58,7 +58,7 @@ export function Reprice() {
     <section className="card padded fields" aria-labelledby="reprice">
       <div>
         <h2 id="reprice">Recalculate past costs with current prices</h2>
-        <p className="muted">For requests that came before their model had the right price.</p>
+        <p className="muted">For requests that were served before their model had the right price.</p>
       </div>
       <form className="toolbar" onSubmit={submit}>
         <select aria-label="Requests of" value={span} onChange={(event) => setSpan(event.target.value)}>

@@ -59,7 +59,7 @@ function Advice({ of }: { of: LoggedRequest }) {
   if (of.outcome === "rate_limited" && of.provider === "") return <>A budget or limit is used up. <Link to={`/limits?key=${key}`}>See budget usage</Link></>;
   if (of.outcome === "rate_limited") return <>The provider is rate limiting this key. <Link to="/providers">See its keys</Link></>;
   if (of.outcome === "connect_error" || of.outcome === "timeout") return <>The provider did not respond. <Link to="/providers">Test it</Link></>;
-  if (of.outcome === "server_error") return <>The provider returned a server error. An <Link to="/policy?kind=aliases">alias</Link> with a second model keeps clients away from it.</>;
+  if (of.outcome === "server_error") return <>The provider returned a server error. An <Link to="/policy?kind=aliases">alias</Link> with a fallback model would hide such errors from clients.</>;
   if (of.status === 401 && of.outcome === "rejected") return <>The client needs a key that works. <Link to="/keys">See the keys</Link></>;
   if (of.status === 404) return <>No provider has this model. <Link to="/providers">See the providers</Link></>;
   if (of.outcome === "client_error") return <>The provider rejected the request.</>;

@@ -11,7 +11,7 @@ const kOfChanges = [
 ] as const;
 
 export const ChangeTabs = ({ current }: { current: (typeof kOfChanges)[number]["to"] }) => (
-  <Tabs label="Changes" of={kOfChanges.map((tab) => ({ ...tab, current: tab.to === current }))} />
+  <Tabs label="Audit log" of={kOfChanges.map((tab) => ({ ...tab, current: tab.to === current }))} />
 );
 
 export const RequestTabs = ({ current }: { current: (typeof kTabs)[number]["to"] }) => (

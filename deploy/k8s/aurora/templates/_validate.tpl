@@ -8,7 +8,7 @@
 {{- fail (printf "replicaCount is %d but cluster.enabled is false: nodes would not share policy. Set cluster.enabled=true or replicaCount=1" (int $v.replicaCount)) -}}
 {{- end -}}
 {{- if and $v.cluster.enabled (eq $v.cluster.failoverMode "active_passive") (not $v.persistence.enabled) -}}
-{{- fail "cluster.failoverMode=active_passive needs persistence.enabled=true: a node that forgets its votes at every start comes back as another one, and a cluster that restarts whole has no majority" -}}
+{{- fail "cluster.failoverMode=active_passive needs persistence.enabled=true: without it a node loses its votes and identity at every start, and a cluster that restarts completely has no quorum" -}}
 {{- end -}}
 {{- if $v.autoscaling.enabled -}}
 {{- if not $v.cluster.enabled -}}
@@ -19,12 +19,12 @@
 {{- end -}}
 {{- range $name, $own := dict "dataPlane" $v.dataPlane.resources "controlPlane" $v.controlPlane.resources -}}
 {{- if not (dig "requests" "cpu" "" $own) -}}
-{{- fail (printf "autoscaling.enabled needs %s.resources.requests.cpu: utilization is a share of what every container of the pod asks for" $name) -}}
+{{- fail (printf "autoscaling.enabled needs %s.resources.requests.cpu: utilization is a share of the requests of all containers" $name) -}}
 {{- end -}}
 {{- end -}}
 {{- $voters := min 3 (int $v.replicaCount) -}}
 {{- if and (eq $v.cluster.failoverMode "active_passive") (lt (int $v.autoscaling.minReplicas) (int $voters)) -}}
-{{- fail (printf "autoscaling.minReplicas is %d: with active_passive want at least %d, those vote" (int $v.autoscaling.minReplicas) (int $voters)) -}}
+{{- fail (printf "autoscaling.minReplicas is %d: with active_passive want at least %d, the number of voters" (int $v.autoscaling.minReplicas) (int $voters)) -}}
 {{- end -}}
 {{- end -}}
 {{- if and $v.ingress.enabled (not $v.ingress.host) (not $v.ingress.hosts) -}}
@@ -37,7 +37,7 @@
 {{- fail (printf "controlPlane.mode=native needs Kubernetes 1.29, this is %s: set controlPlane.mode=container" .Capabilities.KubeVersion.Version) -}}
 {{- end -}}
 {{- if and $v.adminService.enabled (not $v.cluster.tls.enabled) -}}
-{{- fail "adminService.enabled needs cluster.tls.enabled: the admin token would travel in clear. Turn TLS on or the service off" -}}
+{{- fail "adminService.enabled needs cluster.tls.enabled: the admin token would be sent in plaintext. Turn TLS on or the service off" -}}
 {{- end -}}
 {{- if $v.cluster.tls.enabled -}}
 {{- if and (eq $v.cluster.tls.mode "existingSecret") (not $v.cluster.tls.existingSecret) -}}
@@ -101,14 +101,14 @@
 {{- end -}}
 {{- range concat $v.extraEnv $v.dataPlane.extraEnv $v.controlPlane.extraEnv -}}
 {{- if eq .name "POD_NAME" -}}
-{{- fail "extraEnv: POD_NAME is the pod's own name, which other variables are made of: want another name" -}}
+{{- fail "extraEnv: POD_NAME is the pod's own name, which other variables refer to: want another name" -}}
 {{- end -}}
 {{- if or (has .name (list "AURORA_MASTER_KEY" "AURORA_ENCRYPTION_KEY" "AURORA_ENCRYPTION_KEY_PREVIOUS" "CLUSTER_GOSSIP_KEYS" "OTEL_EXPORTER_OTLP_HEADERS")) (hasSuffix "_API_KEY" .name) -}}
 {{- fail (printf "extraEnv: %s is a secret: use auth, encryption, cluster.gossip, providers or telemetry" .name) -}}
 {{- end -}}
 {{- end -}}
 {{- if regexMatch "(?m)^([^#\\n]*[\\s{,.\"'])?(api_key|master_key|encryption_key|encryption_key_previous|gossip_keys)[\"']?\\s*=" $v.config -}}
-{{- fail "config: it becomes a ConfigMap, which is no place for secrets: use auth, encryption, cluster.gossip or providers" -}}
+{{- fail "config: it becomes a ConfigMap, which must not contain secrets: use auth, encryption, cluster.gossip or providers" -}}
 {{- end -}}
 {{- if and $v.cluster.zone $v.cluster.zoneFromPodLabel -}}
 {{- fail "cluster.zone and cluster.zoneFromPodLabel are both set: want one of them" -}}

@@ -110,7 +110,7 @@ TEST_CASE("a browser that leaves ends the trial, and a key that no header may ho
     return world.playground.running() == 0;
   }));
   Browser other(world.admin->port(), "a b", "{}");
-  CHECK(RunUntil(world.loop, [&] { return other.Has("x-aurora-playground-key: must hold an API key"); }));
+  CHECK(RunUntil(world.loop, [&] { return other.Has("x-aurora-playground-key: must contain an API key"); }));
 }
 
 }  // namespace aurora::playground

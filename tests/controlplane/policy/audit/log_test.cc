@@ -140,7 +140,7 @@ TEST_CASE("entries of a program that knows no chain are linked when the log is o
   file.Add(2);
   file.Sql(
       "INSERT INTO audit_admin (at_ms, actor, action, kind, id, detail) VALUES (3000, 'old', 'put', 'Alias', 'x', '')");
-  CHECK(file.Wrong() == "3 was added without a place in the chain\n");
+  CHECK(file.Wrong() == "3 was added outside the hash chain\n");
   file.Reopen();
   file.Add(1);
   CHECK(file.Wrong().empty());

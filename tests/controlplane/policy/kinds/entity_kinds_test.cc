@@ -241,7 +241,7 @@ TEST_CASE("a budget says whose it is, for how long, and how much, which is more 
   for (const double usd : {-1.0, 0.0, 2e9}) {
     spec.set_limit_usd(usd);
     CHECK(Validate(spec).message() ==
-          "limit_usd: must be more than 0 and at most 1000000000 US dollars; for no limit, have no budget");
+          "limit_usd: must be more than 0 and at most 1000000000 US dollars; for no limit, delete the budget");
   }
   spec.set_limit_usd(0.01);
   CHECK(Validate(spec).ok());

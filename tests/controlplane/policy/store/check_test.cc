@@ -73,17 +73,17 @@ TEST_CASE("nothing is wrong with what a store has written itself, and equal rows
 
 TEST_CASE("whatever kept beside a row does not follow from it is named, and repaired without a change to the row") {
   const std::vector<std::pair<std::string, std::string>> cases = {
-      {"UPDATE row SET digest = x'00112233445566778899aabbccddeeff' WHERE id = 'row7'", "kept digest"},
-      {"UPDATE row SET bucket = (bucket + 1) % 256 WHERE id = 'row7'", "another bucket"},
-      {"UPDATE row SET bucket = -3 WHERE id = 'row7'", "another bucket"},
-      {"UPDATE row SET dead = 1, siblings = 4 WHERE id = 'row7'", "number of values"},
-      {"UPDATE row SET hlc = 5 WHERE id = 'row7'", "kept time"},
+      {"UPDATE row SET digest = x'00112233445566778899aabbccddeeff' WHERE id = 'row7'", "stored digest"},
+      {"UPDATE row SET bucket = (bucket + 1) % 256 WHERE id = 'row7'", "wrong bucket"},
+      {"UPDATE row SET bucket = -3 WHERE id = 'row7'", "wrong bucket"},
+      {"UPDATE row SET dead = 1, siblings = 4 WHERE id = 'row7'", "value count"},
+      {"UPDATE row SET hlc = 5 WHERE id = 'row7'", "stored time"},
       {"UPDATE resolved SET spec = x'00' WHERE id = 'row7'", "effective value"},
       {"DELETE FROM resolved WHERE id = 'row7'", "effective value"},
       {"UPDATE change SET urgent = 1 WHERE id = 'row7'", "wrong lane"},
-      {"DELETE FROM change WHERE id = 'row7'", "change feed does not hold it"},
+      {"DELETE FROM change WHERE id = 'row7'", "missing from the change feed"},
       {"UPDATE row SET seq = (SELECT seq FROM row WHERE id = 'row8') WHERE id = 'row7'; "
-       "DELETE FROM change WHERE id = 'row7'", "change feed does not hold it"},
+       "DELETE FROM change WHERE id = 'row7'", "missing from the change feed"},
   };
   for (const auto& [sql, what] : cases) {
     INFO(sql);

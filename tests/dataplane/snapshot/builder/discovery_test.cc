@@ -489,7 +489,7 @@ TEST_CASE("a list that cannot be read is told once with address and reason, and 
     return failing.size() == 3;
   }));
   const std::lock_guard lock(mu);
-  CHECK(changes[0] == "GET 127.0.0.1:" + std::to_string(server.port()) + "/v1/models: answered 500");
+  CHECK(changes[0] == "GET 127.0.0.1:" + std::to_string(server.port()) + "/v1/models: returned 500");
   CHECK(changes[1].empty());
   CHECK(failing == std::vector<size_t>{0, 1, 0});  // first what an earlier run left is cleared
 }
