@@ -110,16 +110,16 @@ std::string_view ProtocolOf(const provider::TypeInfo& type) {
 }
 
 std::string Types() {
-  std::string out = "| type | protocol | `api_key` | list of models |\n|---|---|---|---|\n";
+  std::string out = "| type | protocol | `api_key` | model discovery |\n|---|---|---|---|\n";
   for (const provider::TypeInfo& type : provider::kTypes) {
     const std::string key =
         type.tokens == provider::TokenSource::kGoogle  ? "a service account's file, an access token, or `instance`"
         : type.tokens == provider::TokenSource::kEntra ? "a key, or `TENANT_ID:CLIENT_ID:CLIENT_SECRET`"
         : !type.signing_name.empty()                   ? "`ACCESS_KEY_ID:SECRET`, a key, and [more](#amazon-bedrock)"
         : type.needs_key                               ? "a key"
-                                                       : "a key, if it wants one";
+                                                       : "optional";
     out += "| `" + std::string(type.name) + "` | " + std::string(ProtocolOf(type)) + " | " + key + " | " +
-           (type.models->path.empty() ? "none: set `models`, or ask for `PROVIDER/MODEL`" : "asked for") + " |\n";
+           (type.models->path.empty() ? "no" : "yes") + " |\n";
   }
   return out;
 }

@@ -32,7 +32,7 @@ def test_a_conversation_streams_and_leads_to_its_request(browser: Browser, share
     browser.fill("textarea", "good morning")
     browser.click("text=Send")
     browser.see(".turn.assistant >> text=good morning")
-    browser.see("text=First words after")
+    browser.see("text=First token after")
     browser.fill("textarea", "project-x")
     browser.click("text=Send")
     browser.see("[role=alert] >> text=no-x")

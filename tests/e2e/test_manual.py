@@ -1,35 +1,60 @@
 """The manual's shell examples work, and its CLI reference is what the program prints.
 
-Blocks marked `sh` run, page by page, against a fresh `aurora run --demo`. Blocks marked `bash` need root, a cluster or
-other hosts; their `aurora-ctl` commands and flags are compared with the reference.
+Blocks marked `sh` run, page by page, against a fresh `aurora run --demo`, or against a cluster if they need one.
+test_up.py runs the quickstart. Blocks marked `bash` need root, Kubernetes, another host or a build; their syntax,
+commands, flags, paths and chart values are checked.
 """
 
 from __future__ import annotations
 
+import base64
+import itertools
 import json
 import os
 import re
+import shlex
+import signal
 import subprocess
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+import yaml
+from failover import ActivePassive
+from manual import PAGES, ROOT, blocks, name_of
 from node import BIN, until
 from test_run import Gateway, answers
 
-ROOT = Path(__file__).resolve().parents[2]
-PAGES = [ROOT / "README.md", *sorted((ROOT / "docs").glob("*.md")), *sorted((ROOT / "docs/operations").glob("*.md"))]
 FILES = {
     "openai.key": "demo",
     "new.key": "demo-2",
     "policy.yaml": "kind: Alias\nname: chat\nspec: {targets: [{model: demo}]}\n",
+    "config.yaml": "model_list:\n- {model_name: chat, litellm_params: {model: openai/gpt-4o}}\n",
+    "litellm/key/list": json.dumps({"keys": [{"token": "ab" * 32, "key_alias": "app"}]}),
+    "aurora.token": "demo",
+    "ca.pem": "",
 }
+NEEDS_CLUSTER = re.compile(r"ctl (cluster|nodes|keyring|voters) |^ctl\(\)", re.M)
+# Exit codes 6 and 7 mean "not on every member yet", so a reader would repeat the command.
+CLUSTER_SHELL = """
+aurora-ctl() {
+  local code deadline=$((SECONDS + 30))
+  until command aurora-ctl "$@"; do
+    code=$?
+    [[ $code == [67] && $SECONDS -lt $deadline ]] || return $code
+    sleep 0.1
+  done
+}
+kubectl() { [ "$1" = exec ] && while [ "$1" != -- ]; do shift; done && shift && "$@"; }
+"""
+# Programs that the `bash` blocks may call, besides those in tools/.
+PROGRAMS = {"apt", "aurora", "aurora-ctl", "cd", "docker", "helm", "kubectl", "npm", "pip", "ssh", "systemctl"}
 
 
-def blocks(page: Path, language: str) -> list[str]:
-    found = re.findall(r"^```(\w*)\n(.*?)^```", page.read_text(), re.S | re.M)
-    return [text for marked, text in found if marked == language]
+def examples(page: Path, cluster: bool) -> str:
+    found = [] if page.name == "quickstart.md" else blocks(page, "sh")
+    return "".join(text for text in found if bool(NEEDS_CLUSTER.search(text)) == cluster)
 
 
 class Shell:
@@ -65,10 +90,12 @@ def shell() -> Iterator[Shell]:
             made.gateway.interrupt()
 
 
-@pytest.mark.parametrize("page", [p for p in PAGES if blocks(p, "sh")], ids=lambda page: page.stem)
+@pytest.mark.parametrize("page", [p for p in PAGES if examples(p, cluster=False)], ids=name_of)
 def test_the_examples_of_a_page_run(shell: Shell, page: Path) -> None:
-    script = "".join(blocks(page, "sh"))
+    script = examples(page, cluster=False)
+    shell.environment |= {"LITELLM": f"file://{shell.home}/litellm", "MASTER_KEY": "demo"}
     for name, text in FILES.items():
+        Path(shell.home, name).parent.mkdir(parents=True, exist_ok=True)
         Path(shell.home, name).write_text(text)
     if "search" in script and "keys create --name search" not in script:
         shell.check("aurora-ctl keys create --name search --user-path /search")
@@ -79,6 +106,43 @@ def test_the_examples_of_a_page_run(shell: Shell, page: Path) -> None:
         entries = until(lambda: json.loads(shell.check(listed))["entries"], "the request is in the log")
         shell.environment["REQUEST_ID"] = entries[0]["request_id"]
     shell.check(script)
+
+
+def test_the_examples_for_a_cluster_run(tmp_path: Path) -> None:
+    scripts = {page.name: script for page in PAGES if (script := examples(page, cluster=True))}
+    recovery = scripts.pop("regions.md")
+    cluster = ActivePassive(CLUSTER_GOSSIP_KEYS=base64.b64encode(b"g" * 32).decode())
+    first = cluster.nodes[0]
+    environment = {
+        "HOME": str(tmp_path),
+        "PATH": f"{os.path.abspath(BIN)}:{os.environ['PATH']}",
+        "AURORA_CTL_ADDR": f"unix://{first.socket}",
+        "AURORA_STORAGE_STATE_DIR": first.state,
+    }
+
+    def check(script: str, typed: str = "") -> None:
+        command = ["bash", "-euo", "pipefail", "-c", CLUSTER_SHELL + script]
+        done = subprocess.run(
+            command, env=environment, cwd=tmp_path, input=typed, capture_output=True, text=True, timeout=120
+        )
+        assert done.returncode == 0, script + done.stdout + done.stderr
+
+    try:
+        cluster.start()
+        gone = cluster.add("n4")
+        gone.kill("dataplane")
+        gone.kill("controlplane", signal.SIGTERM)
+        environment["TOKEN_ID"] = json.loads(first.ctl("cluster", "token", "create").stdout)["id"]
+        for script in scripts.values():
+            check(script)
+        cluster_id = cluster.status(first)["cluster_id"]
+        for lost in cluster.nodes[1:]:
+            lost.stop()
+        until(lambda: cluster.status(first).get("state") == "partitioned", "the majority is lost", 60)
+        check(recovery, typed=cluster_id)
+        until(lambda: first.chat(cluster.key).status == 200, "the survivor serves", 30)
+    finally:
+        cluster.stop()
 
 
 def test_a_backup_of_several_chunks_is_downloaded_and_imported_unchanged(shell: Shell) -> None:
@@ -112,19 +176,49 @@ def test_the_cli_reference_is_what_the_program_prints() -> None:
     assert (ROOT / "docs/cli.md").read_text() == printed, "run: aurora-ctl reference > docs/cli.md"
 
 
-def test_examples_that_cannot_run_here_use_commands_and_flags_that_exist() -> None:
-    sections = re.split(r"^##+ ", (ROOT / "docs/cli.md").read_text(), flags=re.M)[1:]
-    commands = {" ".join(re.findall(r"(?<!\S)[a-z][a-z-]*", text.split("\n")[0])): text for text in sections}
-    checked = 0
+def commands_of(script: str) -> list[list[str]]:
+    """The words of each simple command, without leading variables and redirections."""
+    lines = [shlex.split(line, comments=True) for line in script.replace("\\\n", " ").split("\n")]
+    commands: list[list[str]] = []
+    for words in filter(None, lines):
+        commands.append([])
+        for word in words[: words.index(">") if ">" in words else None]:
+            if word in ("&&", "|") or (word == "--" and "exec" in commands[-1]):
+                commands.append([])
+            elif commands[-1] or not re.match(r"[A-Z_]+=", word):
+                commands[-1].append(word)
+    return commands
+
+
+def check_command(page: Path, words: list[str]) -> None:
+    program, flags = words[0], [word for word in words[1:] if word.startswith("--")]
+    assert program in PROGRAMS or os.access(ROOT / program, os.X_OK), "no such program"
+    if program.startswith("aurora"):
+        verbs = list(itertools.takewhile(lambda word: not word.startswith("-"), words[1:]))
+        usage = subprocess.run([f"{BIN}/{program}", *verbs, "--help"], capture_output=True, text=True).stdout
+        assert " ".join([program, *verbs]) in usage and all(flag in usage for flag in flags)
+    if program.startswith("tools/"):
+        assert all(f'"{flag}"' in (ROOT / program).read_text() for flag in flags)
+    for word in words:
+        assert not word.startswith("deploy/") or (ROOT / word).exists()
+        assert not word.startswith("../") or (page.parent / word).exists()
+    for flag, setting in itertools.pairwise(words):
+        if program == "helm" and flag == "--set":
+            values = yaml.safe_load((ROOT / "deploy/k8s/aurora/values.yaml").read_text())
+            for name in setting.split("=")[0].split("."):
+                assert name in values, "no such chart value"
+                values = values[name]
+
+
+@pytest.mark.parametrize("page", [p for p in PAGES if blocks(p, "bash")], ids=name_of)
+def test_examples_that_cannot_run_here_use_what_exists(page: Path) -> None:
+    for script in blocks(page, "bash"):
+        subprocess.run(["bash", "-n"], input=script, text=True, check=True)
+        for words in commands_of(script):
+            check_command(page, words)
+
+
+def test_no_example_escapes_by_an_unmarked_block() -> None:
     for page in PAGES:
-        for line in "".join(blocks(page, "bash")).split("\n"):
-            call = re.search(r"(?:^|[ (])(?:aurora-)?ctl ([a-z][^#|)]*)", line)
-            if not call:
-                continue
-            words = call[1].split()
-            leaves = [name for name in commands if words[: len(name.split())] == name.split()]
-            assert leaves and not any(name.startswith(leaves[-1] + " ") for name in commands), f"{page.name}: {line}"
-            for flag in (word for word in words if re.match(r"--?[a-z]", word)):
-                assert re.search(f"[`,]{flag}[`,]", commands[leaves[-1]] + sections[0]), f"{page.name}: {line}"
-            checked += 1
-    assert checked > 20
+        for text in blocks(page, "") + blocks(page, "shell") + blocks(page, "console"):
+            assert text.split()[0] not in {*PROGRAMS, "curl", "$"}, f"{name_of(page)}: mark it sh or bash: {text}"

@@ -1,8 +1,9 @@
 """tools/up and tools/down: what they print works, and up.json is enough to start a killed process again."""
-import json, os, re, shutil, socket, subprocess, tempfile
+import json, os, pathlib, re, shutil, socket, subprocess, tempfile
 
 import pytest
 
+from manual import blocks
 from node import BIN, request, until
 
 ROOT = os.path.abspath(os.path.join(os.path.dirname(__file__), "../.."))
@@ -68,6 +69,9 @@ def test_up_json_is_enough_to_start_a_killed_process_again(up, process):
     again = subprocess.Popen(node["commands"][process], env={**os.environ, **node["env"]}, stdin=subprocess.DEVNULL,
                              stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True)
 
+    node["pids"][process] = again.pid
+    pathlib.Path(up[0], "up.json").write_text(json.dumps(spec))
+
     ops = re.match("http://(.*):(.*)/metrics", node[f"{process}_metrics"])
 
     def back():
@@ -76,3 +80,31 @@ def test_up_json_is_enough_to_start_a_killed_process_again(up, process):
         except OSError:
             return False
     until(back, f"the {process} serves again", 20)
+
+
+def test_the_quickstart_runs_and_another_node_takes_over(up, tmp_path):
+    start, *rest = blocks(pathlib.Path(ROOT, "docs/quickstart.md"), "sh")
+    assert start == "tools/up --detach\n", "the fixture has run this"
+    (tmp_path / ".aurora").symlink_to(up[0])
+    script = "".join(rest).replace("build/release/bin", os.path.abspath(BIN)).replace("127.0.0.", f"{NET}.")
+    script = script.replace("$PWD/.aurora", up[0])  # the path of a socket must be short
+
+    def active():
+        found = []
+        for k in (1, 2, 3):
+            try:
+                response = request((f"{NET}.{k}", 8080), "GET", "/active", timeout=5)
+            except OSError:
+                continue
+            found += [f"n{k}"] if response.status == 200 else []
+        return found
+
+    def agreed():
+        named = {request((f"{NET}.{k}", 8080), "GET", "/leader", timeout=5).json()["leader_id"] for k in (1, 2, 3)}
+        return len(named) == 1 and active() == list(named)
+
+    until(agreed, "all nodes name the active one", 30)
+    r = subprocess.run(["bash", "-euo", "pipefail", "-c", script + 'echo "$ACTIVE"'], cwd=tmp_path,
+                       env={"PATH": os.environ["PATH"]}, capture_output=True, text=True, timeout=60)
+    assert r.returncode == 0 and '"content":"hello"' in r.stdout, r.stdout + r.stderr
+    until(lambda: set(active()) - {r.stdout.split()[-1]}, "another node is active", 30)

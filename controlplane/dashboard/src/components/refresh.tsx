@@ -38,7 +38,7 @@ export function RefreshBar({ refresh, query, keys }: Props) {
       <span className="refresh-text">
         {query.data?.node !== undefined && query.data.node !== "" && (
           <span className="answered">
-            Answered by <strong>{query.data.node}</strong>
+            Node <strong>{query.data.node}</strong>
           </span>
         )}
         <span className="countdown" data-testid="countdown">

@@ -22,7 +22,7 @@ function Said({ turn }: { turn: Turn }) {
       <div className="said">{turn.content}</div>
       {turn.reply !== undefined && (
         <div className="muted small-text">
-          First words after {millis(turn.first ?? 0)}, all after {millis(turn.whole ?? 0)}
+          First token after {millis(turn.first ?? 0)}, complete after {millis(turn.whole ?? 0)}
           {turn.reply.tokens === null ? "" : `, ${turn.reply.tokens} tokens`}.{" "}
           {turn.reply.requestId !== "" && <Link to={`/requests?id=${encodeURIComponent(turn.reply.requestId)}`}>How it was served</Link>}
         </div>
