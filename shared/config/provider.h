@@ -39,6 +39,7 @@ struct ProviderConfig {
   std::string organization;  // for OpenAI only, as is the project; both are sent with the key
   std::string project;       // for Vertex, too: Google's
   std::vector<std::string> models;
+  std::vector<std::string> capability_overrides;  // "NAME=VALUE"
   std::string api_version;  // for Azure only
   std::string region;       // for Bedrock and Vertex only
   std::string token_url;    // "" = the account's own

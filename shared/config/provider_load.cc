@@ -9,6 +9,7 @@
 #include "shared/config/registry.h"
 #include "shared/provider/identity.h"
 #include "shared/provider/placeholder.h"
+#include "shared/provider/capabilities.h"
 
 namespace aurora::config {
 namespace {
@@ -178,6 +179,11 @@ void CheckProvider(Loading& loading, const std::string& prefix, ProviderConfig& 
     loading.config.warnings.push_back(prefix + "api_key is the name of a variable and not its value, so the provider " +
                                       "rejects every request; give the key itself, or api_key_file (" +
                                       loading.SourceOf(prefix + "api_key") + ")");
+  }
+  for (const std::string& text : provider.capability_overrides) {
+    if (const std::string problem = provider::CheckOverride(text); !problem.empty()) {
+      loading.Refuse(prefix + "capability_overrides", text, problem);
+    }
   }
   if (!provider.token_url.empty() && !IsBaseUrl(provider.token_url)) {
     loading.Refuse(prefix + "token_url", provider.token_url,

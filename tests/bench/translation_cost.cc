@@ -78,6 +78,17 @@ std::string Translated(Workspace& workspace, Protocol from, Protocol to, std::st
   RequestFacts facts;
   facts.model = kModels[static_cast<size_t>(to)];
   facts.provider = "provider";
+  // As in a snapshot, the capabilities are known before the request.
+  static const auto kCapabilities = [] {
+    std::array<Capabilities, kProtocols> all;
+    for (size_t i = 0; i < kProtocols; ++i) {
+      const Protocol family = aurora::provider::FamilyOf(static_cast<Protocol>(i));
+      all[i] = aurora::provider::CapabilitiesOf(
+          std::ranges::find(aurora::provider::kTypes, family, &aurora::provider::TypeInfo::dialect)->type, kModels[i]);
+    }
+    return all;
+  }();
+  facts.capabilities = &kCapabilities[static_cast<size_t>(to)];
   TranslatedRequest out;
   return TranslateRequest(workspace, from, to, body, facts, out) ? out.body : std::string();
 }

@@ -26,6 +26,7 @@ struct ModelTraits {
     s.set_context_window(v.context_window());
     s.set_max_output_tokens(v.max_output_tokens());
     *s.mutable_capabilities() = v.capabilities();
+    *s.mutable_capability_overrides() = v.capability_overrides();
     *s.mutable_modalities() = v.modalities();
     s.set_enabled(!v.has_enabled() || v.enabled());
     return s;
@@ -38,6 +39,7 @@ struct ModelTraits {
     v->set_context_window(s.context_window());
     v->set_max_output_tokens(s.max_output_tokens());
     *v->mutable_capabilities() = s.capabilities();
+    *v->mutable_capability_overrides() = s.capability_overrides();
     *v->mutable_modalities() = s.modalities();
     v->set_enabled(s.enabled());
   }

@@ -31,6 +31,7 @@ struct ProviderTraits {
     s.set_token_url(v.token_url());
     *s.mutable_only_in_regions() = v.only_in_regions();
     *s.mutable_models() = v.models();
+    *s.mutable_capability_overrides() = v.capability_overrides();
     *s.mutable_timeouts() = v.timeouts();
     *s.mutable_resilience() = v.resilience();
     s.set_ca_file(v.ca_file());
@@ -55,6 +56,7 @@ struct ProviderTraits {
       out->set_redacted_value(c.redacted());
     }
     *v->mutable_models() = s.models();
+    *v->mutable_capability_overrides() = s.capability_overrides();
     *v->mutable_timeouts() = s.timeouts();
     *v->mutable_resilience() = s.resilience();
     v->set_ca_file(s.ca_file());
@@ -93,6 +95,7 @@ void EnvironmentToView(const config::ProviderConfig& p, v1::Provider* v) {
   v->mutable_resilience()->set_breaker_open_ms(p.resilience.breaker_open.millis());
   v->mutable_resilience()->set_cooldown_ms(p.resilience.cooldown.millis());
   v->mutable_resilience()->set_resend_unanswered(p.resilience.resend_unanswered);
+  v->mutable_capability_overrides()->Add(p.capability_overrides.begin(), p.capability_overrides.end());
   v->set_ca_file(p.ca_file);
   v->set_stamp(p.stamp);
   v->set_share_objects(p.share_objects);

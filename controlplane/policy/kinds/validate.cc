@@ -7,6 +7,7 @@
 #include "shared/base/status.h"
 #include "shared/http/url.h"
 #include "shared/provider/types.h"
+#include "shared/provider/capabilities.h"
 
 namespace aurora::kinds {
 namespace {
@@ -29,6 +30,11 @@ absl::Status CheckRegion(std::string_view field, std::string_view value) {
     return Bad(field, Quote(value) + " is not allowed, want the cluster.region of some nodes, such as eu-west");
   }
   return CheckText(field, value, kNameBytesMax);
+}
+
+absl::Status CheckCapability(std::string_view field, std::string_view value) {
+  const std::string problem = provider::CheckOverride(value);
+  return problem.empty() ? absl::OkStatus() : Bad(field, Quote(value) + " " + problem);
 }
 
 absl::Status CheckTimeouts(const v1::ProviderTimeouts& t) {
@@ -105,6 +111,7 @@ absl::Status Validate(const v1::ProviderSpec& spec) {
   AURORA_RETURN_IF_ERROR(CheckText("api_version", spec.api_version(), 64));
   AURORA_RETURN_IF_ERROR(CheckText("ca_file", spec.ca_file(), 4096));
   AURORA_RETURN_IF_ERROR(CheckEach("models", spec.models(), CheckName));
+  AURORA_RETURN_IF_ERROR(CheckEach("capability_overrides", spec.capability_overrides(), CheckCapability));
   AURORA_RETURN_IF_ERROR(CheckEach("only_in_regions", spec.only_in_regions(), CheckRegion));
   AURORA_RETURN_IF_ERROR(CheckTimeouts(spec.timeouts()));
   AURORA_RETURN_IF_ERROR(CheckResilience(spec.resilience()));
@@ -130,6 +137,7 @@ absl::Status Validate(const v1::ModelSpec& spec) {
   AURORA_RETURN_IF_ERROR(CheckRange("context_window", spec.context_window(), 0, kLimitMax));
   AURORA_RETURN_IF_ERROR(CheckRange("max_output_tokens", spec.max_output_tokens(), 0, kLimitMax));
   AURORA_RETURN_IF_ERROR(CheckEach("capabilities", spec.capabilities(), CheckSegment));
+  AURORA_RETURN_IF_ERROR(CheckEach("capability_overrides", spec.capability_overrides(), CheckCapability));
   return CheckEach("modalities", spec.modalities(), CheckSegment);
 }
 

@@ -15,6 +15,7 @@
 #include "shared/base/time.h"
 #include "shared/crypto/secret.h"
 #include "shared/provider/types.h"
+#include "shared/provider/capabilities.h"
 
 namespace aurora::model {
 
@@ -89,6 +90,7 @@ struct Provider {
   std::string ca_file;
   std::vector<Credential> credentials;  // empty: the provider needs none (Ollama)
   std::vector<std::string> models;      // the configured list; if it is empty, the discovered models count
+  std::vector<std::string> capability_overrides;
   Timeouts timeouts;
   Resilience resilience;
   // "Host: …\r\n" and all other header lines that are the same for each request, without the credential.
@@ -141,6 +143,7 @@ struct Model {
   bool enabled = true;
   bool registered = false;
   std::shared_ptr<const Facts> facts;  // null: the model catalog does not know it
+  provider::Capabilities capabilities;
 };
 
 struct AliasTarget {

@@ -79,7 +79,8 @@ const steps::Question* Judge::Ask(const Guardrail& guardrail, std::string_view t
                                .model = model->id,
                                .model_there = model->upstream_id,
                                .provider = &provider,
-                               .output_max = model->output_max};
+                               .output_max = model->output_max,
+                               .capabilities = &model->capabilities};
   translation_.reset();
   if (translation::Needed(task)) {
     translation_.emplace(workspace_, task);

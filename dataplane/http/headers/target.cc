@@ -19,16 +19,24 @@ void AppendDeployment(const Target& target, std::string_view operation, http::Bu
     buffer.Append(operation);
     return;
   }
+  const std::string_view version = provider.api_version.empty() ? type.api_version : provider.api_version;
   if (!provider.base_path.ends_with("/openai")) {
     buffer.Append("/openai");
   }
-  if (!operation.starts_with("/responses")) {  // the only operations whose path names no deployment
+  constexpr std::string_view kFirstWithResponses = "2025-03-01";
+  const bool responses = operation.starts_with("/responses");  // the only operations whose path names no deployment
+  if (responses && version < kFirstWithResponses) {
+    buffer.Append("/v1");
+    buffer.Append(operation);
+    return;
+  }
+  if (!responses) {
     buffer.Append("/deployments/");
     AppendPathSegment(buffer, target.model);
   }
   buffer.Append(operation);
   buffer.Append("?api-version=");
-  buffer.Append(provider.api_version.empty() ? type.api_version : std::string_view(provider.api_version));
+  buffer.Append(version);
 }
 
 // "/p/PROVIDER/rest". "/p/openai/v1/models" and "/p/openai/models" mean the same.

@@ -140,18 +140,24 @@ void Exchange::Coordinator::OnRescanned(steps::Job& job, Outbox& out) {
   OnBodyReplaced(out);
 }
 
+translation::Task Exchange::Coordinator::Task() const {
+  translation::Task task = TaskOf(request_, destination(), attempts_.model());
+  task.chat_only = (without_responses_ & attempts_.target_bit()) != 0;
+  return task;
+}
+
 // False: another thread translates the request.
 bool Exchange::Coordinator::Translate(Outbox& out) {
-  const int64_t output_max = attempts_.model() == nullptr ? 0 : attempts_.model()->output_max;
-  const std::optional<translation::Task> task = TranslationTask(context_, request_, destination(), output_max);
+  translation::Task task = Task();
+  if (!PrepareTranslation(context_, request_, task)) {
+    return true;
+  }
   dialect::Workspace& workspace = context_.tools->translation;
-  if (task && context_.options.offloads && task->body.size() + request_.file_bytes() > kTranslateBytesMax) {
-    RunOffloaded(std::make_shared<TranslateJob>(*task, workspace), &Coordinator::OnTranslateJob, out);
+  if (context_.options.offloads && task.body.size() + request_.file_bytes() > kTranslateBytesMax) {
+    RunOffloaded(std::make_shared<TranslateJob>(task, workspace), &Coordinator::OnTranslateJob, out);
     return false;
   }
-  if (task) {
-    filters_.SetTranslation(std::make_unique<translation::Translation>(workspace, *task));
-  }
+  filters_.SetTranslation(std::make_unique<translation::Translation>(workspace, task));
   return true;
 }
 

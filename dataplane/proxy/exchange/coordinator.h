@@ -79,6 +79,7 @@ class Exchange::Coordinator {
   void TakeScan(steps::Job& job);
   void OnScanned(steps::Job& job, Outbox& out);
   void OnRescanned(steps::Job& job, Outbox& out);
+  translation::Task Task() const;
   bool Translate(Outbox& out);
   void OnTranslateJob(steps::Job& job, Outbox& out);
   void RunOffloaded(std::shared_ptr<steps::Job> job, void (Coordinator::*then)(steps::Job&, Outbox&), Outbox& out);
@@ -160,7 +161,8 @@ class Exchange::Coordinator {
 
   Context& context_;
   Phase phase_ = Phase::kIdle;
-  uint32_t discard_left_ = 0;  // bytes, in kDiscard
+  uint8_t without_responses_ = 0;  // bit mask: the targets that have responded to /responses with 404
+  uint32_t discard_left_ = 0;      // bytes, in kDiscard
   Instant deadline_ = Instant::Never();
   admission::Admission admission_{context_};  // first, because the others point into its snapshot
   settlement::Settlement settlement_{context_};

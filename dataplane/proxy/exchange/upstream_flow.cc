@@ -72,7 +72,8 @@ void Exchange::Coordinator::RecordTarget() {
 void Exchange::Coordinator::ContinueAttempt(Outbox& out) {
   if (request_.by_model()) {
     filters_.SetTranslation(nullptr);
-    if (MayNeedTranslation(request_, *attempts_.provider()) && !Translate(out)) {
+    if ((without_responses_ != 0 || MayNeedTranslation(request_, *attempts_.provider(), attempts_.model())) &&
+        !Translate(out)) {
       return;
     }
   }
@@ -263,6 +264,9 @@ void Exchange::Coordinator::BeginRelay(const http::Head& head, Outbox& out) {
   }
   if (head.status >= 400) [[unlikely]] {
     source.added_stream_options = AddsStreamOptions(context_, request_, *source.provider, filters_);
+    source.may_lack_responses = head.status == 404 && request_.by_model() && replayable() &&
+                                !request_.MayBelongToOtherAccount(head.status) &&
+                                translation::MayFallBackToChat(Task());
     if (attempts_.ForbidsClientRetry(head)) {
       client_.ForbidRetry();
     }
@@ -342,7 +346,12 @@ void Exchange::Coordinator::OnRelayed(ResponseRelay::Result result, Outbox& out)
       OnBroken(result.detail, model::Outcome::kServerError, out);
       return;
     case Result::kResendPlain:
-      context_.health->StreamOptionsRefused(attempts_.provider()->slot);
+    case Result::kResendAsChat:
+      if (result.kind == Result::kResendPlain) {
+        context_.health->StreamOptionsRefused(attempts_.provider()->slot);
+      } else {
+        without_responses_ |= attempts_.target_bit();  // for this request only, because a client can provoke a 404
+      }
       relay_.Abandon();
       record().error = "";
       StartAttempt(out);

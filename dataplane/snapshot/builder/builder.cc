@@ -369,7 +369,8 @@ void Builder::AddFacts(model::Catalog& catalog, model::Model& m) {
   }
 }
 
-void Builder::AddModel(model::Catalog& catalog, uint32_t provider_index, model::Model m) {
+void Builder::AddModel(model::Catalog& catalog, uint32_t provider_index, model::Model m,
+                       std::span<const std::string> overrides) {
   const std::string qualified = catalog.providers[provider_index].name + "/" + m.id;
   const auto index = static_cast<uint32_t>(catalog.models.size());
   if (!catalog.model_by_qualified_name.emplace(qualified, index).second) {
@@ -378,6 +379,12 @@ void Builder::AddModel(model::Catalog& catalog, uint32_t provider_index, model::
   m.slot = slots_.models.Of(qualified);
   m.provider_index = provider_index;
   AddFacts(catalog, m);
+  const model::Provider& owner = catalog.providers[provider_index];
+  m.capabilities = provider::CapabilitiesOf(
+      owner.type, m.upstream_id,
+      {.catalog_levels = m.facts == nullptr ? std::span<const std::string>() : m.facts->reasoning_levels,
+       .provider_overrides = owner.capability_overrides,
+       .model_overrides = overrides});
   catalog.models_by_name[m.id].push_back(index);
   catalog.models.push_back(std::move(m));
 }
@@ -396,7 +403,7 @@ void Builder::AddModels(model::Catalog& catalog) {
       }
       continue;  // disabled, misspelt or not there yet: the control plane warns of it, and nothing here is damaged
     }
-    AddModel(catalog, provider->second, std::move(registered->model));
+    AddModel(catalog, provider->second, std::move(registered->model), registered->capability_overrides);
   }
   for (uint32_t i = 0; i < catalog.providers.size(); ++i) {
     const model::Provider& provider = catalog.providers[i];

@@ -15,6 +15,7 @@
 #include <string_view>
 #include <utility>
 #include <vector>
+#include <span>
 
 #include "absl/container/inlined_vector.h"
 #include "dataplane/base/types/snapshot.h"
@@ -79,7 +80,8 @@ class Builder {
   void AddPrices(model::Catalog& catalog);
   void BuildGuards();
   void AddFacts(model::Catalog& catalog, model::Model& m);
-  void AddModel(model::Catalog& catalog, uint32_t provider_index, model::Model m);
+  void AddModel(model::Catalog& catalog, uint32_t provider_index, model::Model m,
+                std::span<const std::string> overrides = {});
 
   Slots slots_;
   const crypto::SealKeys keys_;

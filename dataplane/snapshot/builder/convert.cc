@@ -213,6 +213,7 @@ absl::StatusOr<model::Provider> ConvertProvider(std::string_view spec,
   p.region = proto.region();
   p.ca_file = proto.ca_file();
   p.models.assign(proto.models().begin(), proto.models().end());
+  p.capability_overrides.assign(proto.capability_overrides().begin(), proto.capability_overrides().end());
   p.timeouts = TimeoutsOf(proto.timeouts());
   p.resilience = ResilienceOf(proto.resilience());
   AURORA_RETURN_IF_ERROR(SetUrl(
@@ -260,6 +261,7 @@ absl::StatusOr<model::Provider> ConvertProvider(const config::ProviderConfig& co
   p.region = config.region;
   p.ca_file = config.ca_file;
   p.models = config.models;
+  p.capability_overrides = config.capability_overrides;
   p.timeouts = {config.timeouts.connect, config.timeouts.first_byte, config.timeouts.idle,
                 config.timeouts.total};
   p.resilience = {std::max(config.resilience.max_retries, 0), std::max(config.resilience.breaker_failures, 0),
@@ -295,6 +297,7 @@ absl::StatusOr<RegisteredModel> ConvertModel(std::string_view spec) {
   AURORA_ASSIGN_OR_RETURN(auto proto, Parse<aurora::v1::ModelSpec>(spec, "Model"));
   RegisteredModel out;
   out.provider = proto.provider();
+  out.capability_overrides.assign(proto.capability_overrides().begin(), proto.capability_overrides().end());
   out.model.id = proto.id();
   out.model.upstream_id = proto.upstream_id().empty() ? proto.id() : proto.upstream_id();
   out.model.display_name = proto.display_name();

@@ -43,6 +43,7 @@ absl::Status SetUrl(std::string_view base_url, model::Provider& p);
 struct RegisteredModel {
   std::string provider;
   model::Model model;  // provider_index and slot are not set; `facts` has what the operator registered
+  std::vector<std::string> capability_overrides;
 };
 absl::StatusOr<RegisteredModel> ConvertModel(std::string_view spec);
 // Puts the latest token of the credential's account in force; "": there is none yet.

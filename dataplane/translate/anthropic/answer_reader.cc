@@ -2,6 +2,7 @@
 
 #include "dataplane/translate/anthropic/messages.h"
 #include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/translate/ir/stop_reason.h"
 
 namespace aurora::dialect {
 namespace {
@@ -24,38 +25,12 @@ constexpr MessagesError kMessagesErrors[] = {
     {"overloaded_error", 529, "server_is_overloaded"},
 };
 
-Stop StopOf(std::string_view reason) {
-  if (reason == "stop_sequence") {
-    return Stop::kStopString;
+// The summary with which Claude has replaced earlier turns. Other protocols have no block for it, and clients return
+// text with the next request.
+void AddSummary(uint32_t key, Json summary, AnswerSink& sink) {
+  if (!summary.text().empty()) {
+    sink.Delta(key, Join(summary.text(), R"(\n\n)", sink.arena()));
   }
-  if (reason == "max_tokens") {
-    return Stop::kLimit;
-  }
-  if (reason == "model_context_window_exceeded") {
-    return Stop::kContext;
-  }
-  if (reason == "tool_use") {
-    return Stop::kToolCalls;
-  }
-  if (reason == "pause_turn") {
-    return Stop::kPaused;
-  }
-  return reason == "refusal" ? Stop::kFiltered : Stop::kEnd;
-}
-
-// The counts of an event replace those before it.
-void ReadMessagesUsage(Json usage, Usage& out) {
-  if (!usage) {
-    return;
-  }
-  out.known = true;
-  if (const std::optional<int64_t> input = usage["input_tokens"].Int()) {
-    out.cache_read = usage["cache_read_input_tokens"].Int().value_or(0);
-    out.cache_write = usage["cache_creation_input_tokens"].Int().value_or(0);
-    out.input = *input + out.cache_read + out.cache_write;
-  }
-  out.output = usage["output_tokens"].Int().value_or(out.output);
-  out.reasoning = usage["output_tokens_details"]["thinking_tokens"].Int().value_or(out.reasoning);
 }
 
 void OpenBlock(uint32_t key, Json block, AnswerSink& sink) {
@@ -63,6 +38,9 @@ void OpenBlock(uint32_t key, Json block, AnswerSink& sink) {
   if (type == "text") {
     sink.Open(key, BlockKind::kText);
     sink.Delta(key, block["text"].text());
+  } else if (type == "compaction") {
+    sink.Open(key, BlockKind::kText);
+    AddSummary(key, block["content"], sink);
   } else if (type == "thinking") {
     sink.Open(key, BlockKind::kThinking);
     sink.Delta(key, block["thinking"].text());
@@ -85,6 +63,8 @@ void ReadDelta(uint32_t key, Json delta, AnswerSink& sink) {
     sink.Delta(key, delta["text"].text());
   } else if (type == "input_json_delta") {
     sink.Delta(key, delta["partial_json"].text());
+  } else if (type == "compaction_delta") {
+    AddSummary(key, delta["content"], sink);
   } else if (type == "thinking_delta") {
     sink.Delta(key, delta["thinking"].text());
   } else if (type == "signature_delta") {
@@ -94,7 +74,7 @@ void ReadDelta(uint32_t key, Json delta, AnswerSink& sink) {
 
 void ReadStop(Json holder, AnswerSink& sink) {
   if (!holder["stop_reason"].text().empty()) {
-    sink.StopFor(StopOf(holder["stop_reason"].text()));
+    ReadStopReason(holder["stop_reason"].text(), sink);
     sink.answer().stop_string = holder["stop_sequence"].text();
   }
 }
@@ -105,7 +85,7 @@ void ReadWholeMessage(Json message, AnswerSink& sink) {
     OpenBlock(key, block, sink);
     sink.Close(key++);
   }
-  ReadMessagesUsage(message["usage"], sink.answer().usage);
+  ReadUsage(message["usage"], sink.answer().usage);
   ReadStop(message, sink);
   sink.End();
 }
@@ -123,9 +103,9 @@ void ReadMessagesAnswer(Json document, AnswerSink& sink) {
     sink.Close(key);
   } else if (type == "message_start") {
     sink.answer().begun = true;
-    ReadMessagesUsage(document["message"]["usage"], sink.answer().usage);
+    ReadUsage(document["message"]["usage"], sink.answer().usage);
   } else if (type == "message_delta") {
-    ReadMessagesUsage(document["usage"], sink.answer().usage);
+    ReadUsage(document["usage"], sink.answer().usage);
     ReadStop(document["delta"], sink);
   } else if (type == "message_stop") {
     sink.End();

@@ -25,7 +25,7 @@ extern const ErrorFormat kMessagesErrorFormat;
 
 void ReadMessagesRequest(Json body, Request& request, memory::Arena& arena, Losses& losses);
 // Reads the member `thinking`, which Converse passes on, too.
-void ReadMessagesThinking(Json thinking, Thinking& out);
+void ReadMessagesThinking(Json thinking, Thinking& out, Losses& losses);
 
 // Appends the body. `names` receives the tools whose names the answer must translate back.
 void WriteMessagesRequest(const Request& request, const Target& target, memory::Arena& arena, Losses& losses,

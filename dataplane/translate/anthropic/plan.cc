@@ -8,20 +8,19 @@
 namespace aurora::dialect {
 namespace {
 
-constexpr int64_t kBudgetMin = 1024;
+constexpr int64_t kUnknownOutputMax = 32'000;
 
 class Planner {
  public:
   Planner(const Request& request, const Target& target, Losses& losses)
-      : request_(request), target_(target), losses_(losses) {
-    plan_.facts = ClaudeFactsOf(target.model);
-  }
+      : request_(request), target_(target), can_(target.capabilities), losses_(losses) {}
 
   ClaudePlan Make() {
     Turns();
     Limit();
     Thinking();
     Sampling();
+    Stops();
     return std::move(plan_);
   }
 
@@ -42,9 +41,14 @@ class Planner {
       }
       plan_.turns.back().last = i;
     }
+    if (std::ranges::any_of(request_.blocks, [this](const Block& block) {
+          return block.kind == BlockKind::kThinking && !Carries(block, target_.provider);
+        })) {
+      losses_.Drop(request_.fields->list, "thinking");
+    }
     if (plan_.turns.empty()) {
       losses_.Refuse(request_.fields->list, "The request has no message.", "invalid_value");
-    } else if (plan_.turns.back().assistant && !plan_.facts.continues && plan_.facts.known) {
+    } else if (plan_.turns.back().assistant && can_.prefill == Capabilities::Prefill::kNo) {
       losses_.RefuseItem(request_.fields->list, messages[plan_.turns.back().last].index,
                          "This model does not support assistant prefill. The last message must be from the user.");
     }
@@ -52,40 +56,34 @@ class Planner {
 
   // A limit is required. Without one from the client it is the largest, because a smaller one cuts answers.
   void Limit() {
-    const ClaudeFacts& facts = plan_.facts;
-    plan_.output_max = OutputLimit(request_.output_max, target_, facts.known ? facts.output_max : 0);
+    plan_.output_max = OutputLimit(request_.output_max, target_);
     if (plan_.output_max <= 0) {
-      plan_.output_max = target_.output_max > 0 ? target_.output_max : facts.output_max;
+      plan_.output_max = can_.max_output_tokens > 0 ? can_.max_output_tokens : kUnknownOutputMax;
     }
   }
 
   void Thinking() {
-    const ClaudeFacts& facts = plan_.facts;
-    plan_.thinks = request_.thinking.asked();
-    if (plan_.thinks && !facts.thinking) {
-      DropThinking();
+    const dialect::Thinking& thinking = request_.thinking;
+    const bool adaptive = can_.reasoning == Capabilities::Reasoning::kAdaptive;
+    if (!adaptive && can_.reasoning != Capabilities::Reasoning::kBudget) {
+      return;
     }
-    if (plan_.thinks && !facts.effort) {
-      const int64_t asked = request_.thinking.budget;
-      plan_.budget = std::max(asked > 0 ? asked : BudgetOf(EffortAsked(request_.thinking)), kBudgetMin);
+    plan_.thinks = thinking.asked() && !thinking.off();
+    plan_.disabled =
+        thinking.off() && (adaptive || can_.reasons_by_default) && can_.reasoning_levels.Has(Effort::kNone);
+    if (adaptive) {
+      plan_.effort = plan_.disabled ? Effort::kUnset : EffortFor(thinking, can_);
+    } else if (plan_.thinks) {
+      const int64_t least = std::max(can_.reasoning_budget_min, 1);
+      plan_.budget = std::max(BudgetFor(thinking, can_), least);
       if (plan_.budget >= plan_.output_max) {
         plan_.budget = plan_.output_max / 2;
       }
-      if (plan_.budget < kBudgetMin || ThinkingIsMissing()) {
-        DropThinking();
+      if (plan_.budget < least || ThinkingIsMissing()) {
+        plan_.thinks = false;
+        losses_.Drop(request_.fields->thinking);
       }
     }
-    if (request_.choice.choice == Choice::kAny && (plan_.thinks || !facts.forced_tool)) {
-      losses_.Refuse(request_.fields->choice, "This model does not support forced tool calls with thinking enabled.");
-    }
-    plan_.format_tool = request_.format.format == Format::kSchema && facts.known && !facts.schema;
-    if (plan_.format_tool && plan_.thinks) {
-      DropThinking();
-    }
-  }
-  void DropThinking() {
-    plan_.thinks = false;
-    losses_.Drop(request_.fields->thinking);
   }
 
   // With a fixed budget, the turn that calls tools must start with its thinking. If a client did not return it, this
@@ -104,9 +102,8 @@ class Planner {
   }
 
   void Sampling() {
-    const ClaudeFacts& facts = plan_.facts;
     const double temperature = request_.temperature.Number().value_or(1.0);
-    const bool fixed = !facts.sampling || (plan_.thinks && facts.known);
+    const bool fixed = !Allows(can_.sampling, plan_.thinks);
     if (request_.temperature) {
       if (temperature > 1.0 || (fixed && temperature != 1.0)) {
         losses_.Drop("temperature");
@@ -116,16 +113,16 @@ class Planner {
       }
     }
     if (request_.top_p) {
-      const bool both = facts.one_of_sampling && request_.temperature;
-      const bool too_low = plan_.thinks && facts.known && request_.top_p.Number().value_or(0) < 0.95;
-      if (!facts.sampling || both || too_low) {
+      const bool both = !can_.temperature_with_top_p && request_.temperature;
+      const bool too_low = fixed && request_.top_p.Number().value_or(0) < 0.95;
+      if (can_.sampling == Capabilities::When::kNever || both || too_low) {
         losses_.Drop(request_.fields->top_p);
       } else {
         plan_.top_p = request_.top_p.raw();
       }
     }
     if (request_.top_k) {
-      if (!facts.sampling || plan_.thinks) {
+      if (fixed || plan_.thinks) {
         losses_.Drop(request_.fields->top_k);
       } else {
         plan_.top_k = request_.top_k.raw();
@@ -133,8 +130,20 @@ class Planner {
     }
   }
 
+  // Claude rejects a stop string of white space.
+  void Stops() {
+    for (const std::string_view stop : request_.stop) {
+      if (Blank(stop)) {
+        losses_.Drop(request_.fields->stop);
+      } else {
+        plan_.stop.push_back(stop);
+      }
+    }
+  }
+
   const Request& request_;
   const Target& target_;
+  const Capabilities& can_;
   Losses& losses_;
   ClaudePlan plan_;
 };
@@ -160,6 +169,16 @@ bool Carries(const Request& request, const Message& message, std::string_view pr
 
 ClaudePlan PlanClaude(const Request& request, const Target& target, Losses& losses) {
   return Planner(request, target, losses).Make();
+}
+
+void WriteClaudeThinking(const ClaudePlan& plan, bool show, JsonWriter& writer) {
+  if (plan.thinks && plan.budget > 0) {
+    writer.Object("thinking").Text("type", "enabled").Number("budget_tokens", plan.budget).EndObject();
+  } else if (plan.thinks) {
+    writer.Raw("thinking", show ? R"({"type":"adaptive","display":"summarized"})" : R"({"type":"adaptive"})");
+  } else if (plan.disabled) {
+    writer.Raw("thinking", R"({"type":"disabled"})");
+  }
 }
 
 }  // namespace aurora::dialect

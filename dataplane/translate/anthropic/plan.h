@@ -14,6 +14,8 @@
 
 namespace aurora::dialect {
 
+inline constexpr size_t kStrictToolsMax = 20;
+
 // Messages of the same role in a row, which the model takes as one.
 struct Turn {
   bool assistant = false;
@@ -22,17 +24,18 @@ struct Turn {
 };
 
 struct ClaudePlan {
-  ClaudeFacts facts;
   std::vector<Turn> turns;  // without empty messages
   size_t system = 0;        // how many messages at the start are the system's
   int64_t output_max = 0;
-  int64_t budget = 0;  // of thinking, if it has one
+  int64_t budget = 0;  // of thinking; 0 = it is adaptive
   bool thinks = false;
-  bool format_tool = false;  // a forced tool stands for the schema of the answer
+  bool disabled = false;           // thinking must be turned off explicitly
+  Effort effort = Effort::kUnset;  // of adaptive thinking
   // The values to write; "" = leave the field out.
   std::string_view temperature;
   std::string_view top_p;
   std::string_view top_k;
+  std::vector<std::string_view> stop;
 };
 
 // Whether the block is written at all. Empty text is refused, and so is thinking that another provider signed.
@@ -40,5 +43,8 @@ bool Carries(const Block& block, std::string_view provider);
 bool Carries(const Request& request, const Message& message, std::string_view provider);
 
 ClaudePlan PlanClaude(const Request& request, const Target& target, Losses& losses);
+
+// Writes the member `thinking`, if the plan needs it.
+void WriteClaudeThinking(const ClaudePlan& plan, bool show, JsonWriter& writer);
 
 }  // namespace aurora::dialect

@@ -12,7 +12,6 @@ constexpr FieldRule kMessagesFields[] = {
     {"container", "", kRefuse, {}},        {"mcp_servers", "", kRefuse, {}},
     {"context_management", "", kDrop, {}}, {"service_tier", "\"auto\"", kDrop, {}},
     {"speed", "\"standard\"", kDrop, {}},  {"inference_geo", "", kRefuse, {}},
-    {"cache_control", "", kSilent, {}},
 };
 
 constexpr std::string_view kMessagesPromptMembers[] = {"system"};
@@ -119,7 +118,11 @@ constinit const ProtocolInfo kMessagesProtocol{
                  .stream_type = kServerSentEvents,
                  .stream_end = StreamEnd::kLastEvent,
                  .has_end = HasMessagesEnd,
-                 .locate_text = nullptr},
+                 .locate_text = nullptr,
+                 .repeat_settings = nullptr,
+                 .blocks = BlockOrder::kSequential,
+                 .images = ImageOutput::kMarkdown,
+                 .context_overflow = "prompt is too long"},
     .errors = &kMessagesErrorFormat,
     .counter = &kMessagesCounter,
     .embedding_client = nullptr,

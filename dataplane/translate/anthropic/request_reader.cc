@@ -1,4 +1,5 @@
 #include "dataplane/translate/anthropic/messages.h"
+#include "dataplane/translate/ir/cache_marks.h"
 #include "dataplane/translate/ir/fields.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/ir/request_base.h"
@@ -44,6 +45,7 @@ class RequestReader : RequestReaderBase {
       index_ = index;
       request_.Add(role == "user" ? Role::kUser : role == "system" ? Role::kSystem : Role::kAssistant, index++);
       Contents(message["content"]);
+      DropOthers(message, "messages", {"role", "content"}, losses_);
     }
   }
 
@@ -66,7 +68,8 @@ class RequestReader : RequestReaderBase {
       out.description = tool["description"].text();
       out.schema = {tool["input_schema"], false};
       out.strict = tool["strict"].is_true();
-      out.cache = CacheOf(tool);
+      out.cache = CacheMarkOf(tool);
+      DropOthers(tool, "tools", {"type", "name", "description", "input_schema", "strict", "cache_control"}, losses_);
     }
   }
 
@@ -77,6 +80,9 @@ class RequestReader : RequestReaderBase {
                              : type == "none"                  ? Choice::kNone
                              : type == "any" || type == "tool" ? Choice::kAny
                                                                : Choice::kUnset;
+    if (choice && request_.choice.choice == Choice::kUnset) {
+      losses_.Drop("tool_choice");
+    }
     if (type == "tool") {
       request_.choice.only.push_back(Plain(choice["name"].text(), arena_));
     }
@@ -85,22 +91,20 @@ class RequestReader : RequestReaderBase {
   void ReadFormat(Json format) {
     if (format["type"].text() == "json_schema") {
       request_.format = {.format = Format::kSchema, .name = {}, .schema = {format["schema"], false}, .strict = true};
+    } else if (format) {
+      losses_.Drop(request_.fields->format);
     }
   }
 
   void OutputConfig(Json config) {
     ReadFormat(config["format"]);
     if (!request_.thinking.off()) {
-      request_.thinking.effort = EffortOf(config["effort"].text());
+      request_.thinking.effort = ReadEffort(config["effort"], request_, losses_);
     }
+    DropOthers(config, "output_config", {"format", "effort"}, losses_);
   }
 
  private:
-  static std::string_view CacheOf(Json block) {
-    const Json cache = block["cache_control"];
-    return cache ? cache.raw() : std::string_view();
-  }
-
   void Contents(Json content) {
     if (content.is_string()) {
       request_.Add(BlockKind::kText).text = content.text();
@@ -118,7 +122,12 @@ class RequestReader : RequestReaderBase {
     if (type == "text") {
       Block& out = request_.Add(BlockKind::kText);
       out.text = block["text"].text();
-      out.cache = CacheOf(block);
+      out.cache = CacheMarkOf(block);
+      DropOthers(block, "messages.content", {"type", "text", "cache_control"}, losses_);
+    } else if (type == "compaction") {  // a summary of earlier turns, which the client may have removed
+      Block& out = request_.Add(BlockKind::kText);
+      out.text = block["content"].text();
+      out.cache = CacheMarkOf(block);
     } else if (type == "image" || type == "document") {
       Media(block, type == "image" ? BlockKind::kImage : BlockKind::kDocument);
     } else if (type == "tool_use") {
@@ -126,7 +135,7 @@ class RequestReader : RequestReaderBase {
       out.id = Plain(block["id"].text(), arena_);
       out.name = Plain(block["name"].text(), arena_);
       out.json = block["input"].is_object() ? block["input"].raw() : "{}";
-      out.cache = CacheOf(block);
+      out.cache = CacheMarkOf(block);
     } else if (type == "tool_result") {
       Result(block);
     } else if (type == "thinking") {
@@ -148,7 +157,7 @@ class RequestReader : RequestReaderBase {
     Block& out = request_.Add(BlockKind::kToolResult);
     out.id = Plain(block["tool_use_id"].text(), arena_);
     out.failed = block["is_error"].is_true();
-    out.cache = CacheOf(block);
+    out.cache = CacheMarkOf(block);
     Contents(block["content"]);
     request_.blocks[at].inside = static_cast<uint32_t>(request_.blocks.size() - at - 1);
   }
@@ -162,13 +171,14 @@ class RequestReader : RequestReaderBase {
                          "provider.");
       return;
     }
+    DropOthers(block, "messages.content", {"type", "source", "title", "cache_control"}, losses_);
     if (type == "content") {
       Contents(source["content"]);
       return;
     }
     Block& out = request_.Add(kind);
     out.name = block["title"].text();
-    out.cache = CacheOf(block);
+    out.cache = CacheMarkOf(block);
     if (type == "url") {
       out.url = Plain(source["url"].text(), arena_);
     } else if (type == "text") {
@@ -182,7 +192,7 @@ class RequestReader : RequestReaderBase {
 
 }  // namespace
 
-void ReadMessagesThinking(Json thinking, Thinking& out) {
+void ReadMessagesThinking(Json thinking, Thinking& out, Losses& losses) {
   const std::string_view type = thinking["type"].text();
   const bool enabled = type == "enabled";
   out.adaptive = type == "adaptive";
@@ -191,14 +201,17 @@ void ReadMessagesThinking(Json thinking, Thinking& out) {
     out.budget = 0;
   } else if (enabled) {
     out.budget = thinking["budget_tokens"].Int().value_or(BudgetOf(Effort::kHigh));
+  } else if (thinking && !out.adaptive) {
+    losses.Drop("thinking");
   }
+  DropOthers(thinking, "thinking", {"type", "budget_tokens", "display"}, losses);
 }
 
 void ReadMessagesRequest(Json body, Request& request, memory::Arena& arena, Losses& losses) {
   RequestReader reader(request, arena, losses);
   reader.System(body["system"]);
   reader.Messages(body["messages"]);
-  ReadMessagesThinking(body["thinking"], request.thinking);
+  ReadMessagesThinking(body["thinking"], request.thinking, losses);
   for (const Json member : body) {
     const std::string_view name = member.name();
     if (name == "model" || name == "system" || name == "messages" || name == "thinking") {
@@ -228,6 +241,10 @@ void ReadMessagesRequest(Json body, Request& request, memory::Arena& arena, Loss
       reader.ReadFormat(member);
     } else if (name == "metadata") {
       request.user = Plain(member["user_id"].text(), arena);
+      request.user_field = "metadata.user_id";
+      DropOthers(member, name, {"user_id"}, losses);
+    } else if (name == "cache_control") {
+      request.cache = CacheMarkOf(body);
     } else {
       ReadPlain(member, request);
     }

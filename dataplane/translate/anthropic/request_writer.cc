@@ -11,18 +11,13 @@
 namespace aurora::dialect {
 namespace {
 
-constexpr size_t kCacheMarksMax = 4;
 constexpr size_t kIdMax = 64;
-constexpr size_t kStrictToolsMax = 20;
-// The tool that stands for a JSON schema at models without structured outputs.
-constexpr std::string_view kFormatTool = "answer";
 
 class MessagesRequestWriter : RequestWriterBase {
  public:
   using RequestWriterBase::RequestWriterBase;
 
   void Write() {
-    CountCacheMarks();
     writer_.Object();
     WriteModel(target_, writer_);
     writer_.Number("max_tokens", plan_.output_max);
@@ -32,12 +27,9 @@ class MessagesRequestWriter : RequestWriterBase {
     Sampling();
     Thinking();
     if (!request_.user.empty()) {
-      writer_.Object("metadata").Text("user_id", request_.user).EndObject();
+      writer_.Object("metadata").Text("user_id", SentUser(request_.user, arena_)).EndObject();
     }
-    if (!request_.verbosity.empty()) {
-      losses_.Drop("verbosity");
-    }
-    WritePlain(request_, Protocol::kMessages, writer_, losses_);
+    WritePlain(request_, Protocol::kMessages, target_, writer_, losses_);
     if (request_.stream) {
       writer_.Bool("stream", true);
     }
@@ -48,55 +40,32 @@ class MessagesRequestWriter : RequestWriterBase {
   bool Written(const Block& block) const { return Carries(block, target_.provider); }
 
   void Thinking() {
-    const Effort effort = EffortAsked(request_.thinking);
-    const bool writes_effort = facts_.effort && plan_.thinks && effort > Effort::kNone;
-    if (plan_.thinks && facts_.effort) {
-      writer_.Object("thinking").Text("type", "adaptive");
-      if (request_.thinking.show) {
-        writer_.Text("display", "summarized");
-      }
-      writer_.EndObject();
-    } else if (plan_.thinks) {
-      writer_.Object("thinking").Text("type", "enabled").Number("budget_tokens", plan_.budget).EndObject();
-    } else if (request_.thinking.off() && facts_.always_thinks) {
-      losses_.Drop(request_.fields->thinking);
-    } else if (request_.thinking.off() && facts_.effort) {
-      writer_.Object("thinking").Text("type", "disabled").EndObject();
-    }
-    const bool schema = request_.format.format == Format::kSchema && !plan_.format_tool;
+    WriteClaudeThinking(plan_, request_.thinking.show, writer_);
+    const bool writes_effort = plan_.effort > Effort::kNone;
+    const bool schema = request_.format.format == Format::kSchema;
     if (!writes_effort && !schema) {
       return;
     }
     writer_.Object("output_config");
     if (writes_effort) {
-      const Effort lowest = std::max(effort, Effort::kLow);
-      writer_.Text("effort", EffortWord(lowest == Effort::kXhigh && !facts_.xhigh ? Effort::kHigh : lowest));
+      writer_.Text("effort", EffortWord(plan_.effort));
     }
     if (schema) {
       writer_.Object("format").Text("type", "json_schema").Name("schema");
-      WriteSchema(request_.format.schema, SchemaForm::kStrict, writer_);
+      WriteSchema(request_.format.schema, SchemaForm::kStrict, writer_, losses_);
       writer_.EndObject();
     }
     writer_.EndObject();
   }
 
-  void CountCacheMarks() {
-    for (const Block& block : request_.blocks) {
-      cache_marks_ += block.cache.empty() ? 0u : 1u;
-    }
-    for (const Tool& tool : request_.tools) {
-      cache_marks_ += tool.cache.empty() ? 0u : 1u;
-    }
-  }
-  // Anthropic takes four marks, and the last ones cover the longest prefixes.
   void Cache(std::string_view mark) {
-    if (!mark.empty() && cache_marks_-- <= kCacheMarksMax) {
+    if (!mark.empty()) {
       writer_.Raw("cache_control", mark);
     }
   }
 
   void Tools() {
-    if (request_.tools.empty() && !plan_.format_tool) {
+    if (request_.tools.empty()) {
       return;
     }
     const ToolChoice& choice = request_.choice;
@@ -109,33 +78,22 @@ class MessagesRequestWriter : RequestWriterBase {
       if (!tool.description.empty() || !tool.grammar.empty()) {
         writer_.Text("description", Description(tool, arena_, losses_));
       }
-      const bool strict = tool.strict && facts_.schema && !tool.free_text && request_.tools.size() <= kStrictToolsMax;
+      const bool strict = tool.strict && request_.tools.size() <= kStrictToolsMax;
       if (tool.strict && !strict) {
         losses_.Drop("tools.strict");
       }
       writer_.Name("input_schema");
-      WriteParameters(tool, strict ? SchemaForm::kStrict : SchemaForm::kPlain, writer_);
+      WriteParameters(tool, strict ? SchemaForm::kStrict : SchemaForm::kPlain, target_, writer_, losses_);
       if (strict) {
         writer_.Bool("strict", true);
       }
       Cache(tool.cache);
       writer_.EndObject();
     }
-    if (plan_.format_tool) {
-      FormatTool();
-    }
     writer_.EndArray();
-    if (plan_.format_tool) {
-      writer_.Object("tool_choice").Text("type", "tool").Text("name", kFormatTool).EndObject();
-    } else if (choice.choice != Choice::kUnset || choice.one_call) {
+    if (choice.choice != Choice::kUnset || choice.one_call) {
       Choose(choice);
     }
-  }
-  void FormatTool() {
-    names_.push_back({.sent = std::string(kFormatTool), .name = {}, .space = {}, .is_format = true});
-    writer_.Object().Text("name", kFormatTool).Text("description", "Gives the answer.").Name("input_schema");
-    WriteParameters(request_.format.schema, SchemaForm::kPlain, writer_);
-    writer_.EndObject();
   }
   void Choose(const ToolChoice& choice) {
     writer_.Object("tool_choice");
@@ -151,20 +109,15 @@ class MessagesRequestWriter : RequestWriterBase {
   }
 
   void System() {
-    const bool json = request_.format.format == Format::kJson;
     const bool any =
         std::any_of(request_.messages.begin(), request_.messages.begin() + static_cast<long>(plan_.system),
                     [this](const Message& message) { return Carries(request_, message, target_.provider); });
-    if (!any && !json) {
+    if (!any) {
       return;
     }
     writer_.Array("system");
     for (size_t i = 0; i < plan_.system; ++i) {
       Contents(request_.messages[i], false, false);
-    }
-    if (json) {
-      losses_.Drop(request_.fields->format);
-      writer_.Object().Text("type", "text").Text("text", "Answer with one JSON object and nothing else.").EndObject();
     }
     writer_.EndArray();
   }
@@ -191,16 +144,12 @@ class MessagesRequestWriter : RequestWriterBase {
   }
 
   void Contents(const Message& message, bool results, bool last) {
-    const bool later_system =
-        message.role == Role::kSystem && static_cast<size_t>(&message - request_.messages.data()) >= plan_.system;
     for (const Block* block = request_.begin(message); block != request_.end(message); block += 1 + block->inside) {
       if (!Written(*block) || (block->kind == BlockKind::kToolResult) != results) {
         continue;
       }
-      if (later_system) {
-        Text(Join("[System message]\\n", block->text, arena_), block->cache);
-      } else if (last && message.role == Role::kAssistant && block->kind == BlockKind::kText &&
-                 block + 1 == request_.end(message)) {
+      if (last && message.role == Role::kAssistant && block->kind == BlockKind::kText &&
+          block + 1 == request_.end(message)) {
         Text(TrimEnd(block->text), block->cache);  // a text to continue must not end in white space
       } else {
         Content(message, *block);
@@ -218,7 +167,7 @@ class MessagesRequestWriter : RequestWriterBase {
     switch (block.kind) {
       case BlockKind::kText:
       case BlockKind::kRefusal:
-        Text(message.name.empty() ? block.text : Join(message.name, ": ", arena_, block.text), block.cache);
+        Text(block.text, block.cache);
         return;
       case BlockKind::kThinking:
         writer_.Object().Text("type", block.hidden ? "redacted_thinking" : "thinking");
@@ -239,7 +188,7 @@ class MessagesRequestWriter : RequestWriterBase {
       case BlockKind::kToolCall:
         writer_.Object()
             .Text("type", "tool_use")
-            .Text("id", SentId(block.id, kIdMax, arena_))
+            .Text("id", SentId(block.id, kIdMax, target_, arena_))
             .Text("name", SentName(block.space, block.name, arena_))
             .Raw("input", CallArguments(block, arena_));
         Cache(block.cache);
@@ -251,9 +200,9 @@ class MessagesRequestWriter : RequestWriterBase {
   }
 
   void Result(const Message& message, const Block& result) {
-    writer_.Object().Text("type", "tool_result").Text("tool_use_id", SentId(result.id, kIdMax, arena_));
+    writer_.Object().Text("type", "tool_result").Text("tool_use_id", SentId(result.id, kIdMax, target_, arena_));
     const Block* inside = &result + 1;
-    if (result.inside == 1 && inside->kind == BlockKind::kText && inside->cache.empty()) {
+    if (result.inside == 1 && inside->kind == BlockKind::kText) {
       writer_.Text("content", inside->text);
     } else if (result.inside > 0) {
       writer_.Array("content");
@@ -307,23 +256,16 @@ class MessagesRequestWriter : RequestWriterBase {
         writer_.Raw(name, value);
       }
     }
-    if (std::any_of(request_.stop.begin(), request_.stop.end(), Blank)) {
-      losses_.Drop(request_.fields->stop);  // Anthropic refuses white space
-    }
-    if (!std::all_of(request_.stop.begin(), request_.stop.end(), Blank)) {
+    if (!plan_.stop.empty()) {
       writer_.Array("stop_sequences");
-      for (const std::string_view stop : request_.stop) {
-        if (!Blank(stop)) {
-          writer_.Text(stop);
-        }
+      for (const std::string_view stop : plan_.stop) {
+        writer_.Text(stop);
       }
       writer_.EndArray();
     }
   }
 
   const ClaudePlan plan_ = PlanClaude(request_, target_, losses_);
-  const ClaudeFacts& facts_ = plan_.facts;
-  size_t cache_marks_ = 0;
 };
 
 }  // namespace

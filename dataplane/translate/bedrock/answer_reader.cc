@@ -1,5 +1,6 @@
 #include "dataplane/translate/bedrock/converse.h"
 #include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/translate/ir/stop_reason.h"
 
 namespace aurora::dialect {
 namespace {
@@ -41,31 +42,10 @@ const BedrockException* ExceptionOf(std::string_view type) {
   return nullptr;
 }
 
-void ReadConverseStop(std::string_view reason, AnswerSink& sink) {
-  if (reason.starts_with("malformed")) {
-    sink.Fail(502, "", "The model wrote a tool call that its provider could not read.");
-  } else {
-    sink.StopFor(reason == "max_tokens"                                             ? Stop::kLimit
-                 : reason == "stop_sequence"                                        ? Stop::kStopString
-                 : reason == "model_context_window_exceeded"                        ? Stop::kContext
-                 : reason == "guardrail_intervened" || reason == "content_filtered" ? Stop::kFiltered
-                 : reason == "tool_use"                                             ? Stop::kToolCalls
-                                                                                    : Stop::kEnd);
-  }
-}
-
-void ReadConverseUsage(Json usage, Usage& out) {
-  if (!usage) {
-    return;
-  }
-  out.known = true;
-  out.cache_read = usage["cacheReadInputTokens"].Int().value_or(0);
-  out.cache_write = usage["cacheWriteInputTokens"].Int().value_or(0);
-  out.input = usage["inputTokens"].Int().value_or(0) + out.cache_read + out.cache_write;
-  out.output = usage["outputTokens"].Int().value_or(0);
-}
-
 void OpenToolUse(uint32_t key, Json call, AnswerSink& sink) {
+  if (call["type"].text() == "server_tool_use") {
+    return;  // Bedrock has run it
+  }
   sink.Open(key, BlockKind::kToolCall, Plain(call["toolUseId"].text(), sink.arena()),
             Plain(call["name"].text(), sink.arena()));
 }
@@ -86,6 +66,11 @@ void ReadConverseDelta(uint32_t key, Json delta, AnswerSink& sink) {
       sink.Open(key, BlockKind::kText);
     }
     sink.Delta(key, text.text());
+  } else if (const Json cited = delta["citationsContent"]) {
+    sink.Open(key, BlockKind::kText);
+    for (const Json part : cited["content"]) {
+      sink.Delta(key, part["text"].text());
+    }
   } else if (const Json call = delta["toolUse"]) {
     sink.Delta(key, call["input"].text());
   } else if (const Json reasoning = delta["reasoningContent"]) {
@@ -114,8 +99,8 @@ void ReadConverseAnswer(Json document, AnswerSink& sink) {
     }
     sink.Close(key++);
   }
-  ReadConverseUsage(document["usage"], sink.answer().usage);
-  ReadConverseStop(document["stopReason"].text(), sink);
+  ReadUsage(document["usage"], sink.answer().usage);
+  ReadStopReason(document["stopReason"].text(), sink);
 }
 
 void ReadConverseEvent(const llm::Frame& frame, Json payload, AnswerSink& sink) {
@@ -134,10 +119,10 @@ void ReadConverseEvent(const llm::Frame& frame, Json payload, AnswerSink& sink) 
   } else if (frame.type == "messageStart") {
     sink.answer().begun = true;
   } else if (frame.type == "messageStop") {
-    ReadConverseStop(payload["stopReason"].text(), sink);
+    ReadStopReason(payload["stopReason"].text(), sink);
   } else if (frame.type == "metadata") {
     // The usage comes after the reason to stop, and nothing comes after the usage.
-    ReadConverseUsage(payload["usage"], sink.answer().usage);
+    ReadUsage(payload["usage"], sink.answer().usage);
     if (sink.answer().stop != Stop::kNone) {
       sink.End();
     }

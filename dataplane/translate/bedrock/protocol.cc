@@ -12,7 +12,7 @@ constexpr FieldRule kConverseFields[] = {
     {"additionalModelResponseFieldPaths", "", kDrop, {}},
     {"performanceConfig", "", kDrop, {}},
     {"serviceTier", "", kDrop, {}},
-    {"requestMetadata", "", kSilent, {}},
+    {"requestMetadata", "", kDrop, {}},
 };
 
 constexpr std::string_view kConversePromptMembers[] = {"messages", "system"};
@@ -97,7 +97,11 @@ constinit const ProtocolInfo kConverseProtocol{
                  .stream_type = "application/vnd.amazon.eventstream",
                  .stream_end = StreamEnd::kStopReason,
                  .has_end = HasConverseEnd,
-                 .locate_text = nullptr},
+                 .locate_text = nullptr,
+                 .repeat_settings = nullptr,
+                 .blocks = BlockOrder::kSequential,
+                 .images = ImageOutput::kMarkdown,
+                 .context_overflow = "Input is too long for requested model"},
     .errors = &kConverseErrorFormat,
     .counter = &kConverseCounter,
     .embedding_client = nullptr,

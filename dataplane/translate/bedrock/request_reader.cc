@@ -2,6 +2,7 @@
 #include "dataplane/translate/bedrock/converse.h"
 #include "dataplane/translate/bedrock/formats.h"
 #include "dataplane/translate/ir/bounds.h"
+#include "dataplane/translate/ir/cache_marks.h"
 #include "dataplane/translate/ir/fields.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/ir/request_base.h"
@@ -51,9 +52,10 @@ class ConverseRequestReader : RequestReaderBase {
         out.description = spec["description"].text();
         out.schema = {spec["inputSchema"]["json"], false};
         out.strict = spec["strict"].is_true();
+        DropOthers(spec, "toolSpec", {"name", "description", "inputSchema", "strict"}, losses_);
       } else if (tool["cachePoint"]) {
         if (!request_.tools.empty()) {
-          request_.tools.back().cache = kCacheMark;
+          request_.tools.back().cache = MarkOf(tool["cachePoint"]);
         }
       } else {
         losses_.Drop("toolConfig.tools");  // a tool of the provider
@@ -72,6 +74,7 @@ class ConverseRequestReader : RequestReaderBase {
     request_.output_max = config["maxTokens"].Int().value_or(0);
     request_.temperature = config["temperature"];
     request_.top_p = config["topP"];
+    DropOthers(config, "inferenceConfig", {"maxTokens", "temperature", "topP", "stopSequences"}, losses_);
     for (const Json stop : config["stopSequences"]) {
       request_.stop.push_back(stop.text());
     }
@@ -82,22 +85,24 @@ class ConverseRequestReader : RequestReaderBase {
     for (const Json field : fields) {
       const std::string_view name = field.name();
       if (name == "thinking") {
-        ReadMessagesThinking(field, request_.thinking);
+        ReadMessagesThinking(field, request_.thinking, losses_);
+      } else if (name == "output_config") {
+        DropOthers(field, name, {"effort"}, losses_);
       } else if (name == "top_k") {
         request_.top_k = field;
       } else if (name == "tool_choice") {
         request_.choice.one_call = field["disable_parallel_tool_use"].is_true();
-      } else if (name != "anthropic_beta") {
+      } else {
         losses_.Drop(name);
       }
     }
+    SetEffort(fields["output_config"]["effort"]);
   }
 
   // Requires: More was read, which may turn thinking off.
   void Output(Json config) {
-    if (!request_.thinking.off()) {
-      request_.thinking.effort = EffortOf(config["effort"].text());
-    }
+    SetEffort(config["effort"]);
+    DropOthers(config, "outputConfig", {"effort", "textFormat"}, losses_);
     const std::string_view schema = config["textFormat"]["structure"]["jsonSchema"]["schema"].text();
     if (schema.empty()) {
       return;
@@ -112,7 +117,13 @@ class ConverseRequestReader : RequestReaderBase {
   }
 
  private:
-  static constexpr std::string_view kCacheMark = R"({"type":"ephemeral"})";
+  static std::string_view MarkOf(Json point) { return point["ttl"].text() == "1h" ? kHourCacheMark : kCacheMark; }
+
+  void SetEffort(Json word) {
+    if (word && !request_.thinking.off()) {
+      request_.thinking.effort = ReadEffort(word, request_, losses_);
+    }
+  }
 
   void Contents(Json contents) {
     for (const Json block : contents) {
@@ -126,6 +137,9 @@ class ConverseRequestReader : RequestReaderBase {
   void Content(Json block) {
     if (const Json text = block["text"]) {
       request_.Add(BlockKind::kText).text = text.text();
+    } else if (block["toolUse"]["type"].text() == "server_tool_use" ||
+               (block["toolResult"] && request_.messages.back().role == Role::kAssistant)) {
+      losses_.Drop("server_tool_use");  // what tools of the provider have left in the conversation
     } else if (const Json call = block["toolUse"]) {
       Block& out = request_.Add(BlockKind::kToolCall);
       out.id = Plain(call["toolUseId"].text(), arena_);
@@ -138,8 +152,8 @@ class ConverseRequestReader : RequestReaderBase {
     } else if (const Json json = block["json"]) {
       request_.Add(BlockKind::kText).text = Escape(json.raw(), arena_);
     } else if (block["cachePoint"]) {
-      if (request_.messages.back().count > 0) {
-        request_.blocks.back().cache = kCacheMark;
+      if (!request_.blocks.empty()) {
+        request_.blocks.back().cache = MarkOf(block["cachePoint"]);
       }
     } else if (block["image"]) {
       Media(BlockKind::kImage, block["image"]);
@@ -172,6 +186,7 @@ class ConverseRequestReader : RequestReaderBase {
 
   void Media(BlockKind kind, Json media) {
     const Json source = media["source"];
+    DropOthers(media, "messages.content", {"format", "name", "source"}, losses_);
     if (source["s3Location"]) {
       losses_.RefuseItem("messages", index_, "A file in S3 cannot be sent to this model's provider.");
       return;

@@ -1,9 +1,12 @@
 #include <algorithm>
 #include <array>
+#include <map>
+#include <string>
 
 #include "dataplane/translate/anthropic/plan.h"
 #include "dataplane/translate/bedrock/converse.h"
 #include "dataplane/translate/bedrock/formats.h"
+#include "dataplane/translate/ir/cache_marks.h"
 #include "dataplane/translate/ir/fields.h"
 #include "dataplane/translate/ir/names.h"
 #include "dataplane/translate/ir/request_base.h"
@@ -13,8 +16,7 @@ namespace aurora::dialect {
 namespace {
 
 constexpr size_t kConverseIdMax = 64;
-constexpr size_t kDocumentNameMax = 200;
-constexpr size_t kConverseStopsMax = 2500;
+constexpr size_t kDocumentNameMax = 190;  // of 200; a number may follow
 
 class ConverseRequestWriter : RequestWriterBase {
  public:
@@ -28,10 +30,7 @@ class ConverseRequestWriter : RequestWriterBase {
     Tools();
     Extra();
     AnswerFormat();
-    if (!request_.verbosity.empty()) {
-      losses_.Drop("verbosity");
-    }
-    WritePlain(request_, Protocol::kConverse, writer_, losses_);
+    WritePlain(request_, Protocol::kConverse, target_, writer_, losses_);
     writer_.EndObject();
   }
 
@@ -47,6 +46,7 @@ class ConverseRequestWriter : RequestWriterBase {
           }
           any = true;
           Text(block->text);
+          CachePoint(block->cache);
         }
       }
     }
@@ -57,6 +57,13 @@ class ConverseRequestWriter : RequestWriterBase {
 
   void Text(std::string_view text) { writer_.Object().Text("text", text).EndObject(); }
 
+  void CachePoint(std::string_view mark) {
+    if (!mark.empty()) {
+      writer_.Raw(LastsAnHour(mark) ? R"({"cachePoint":{"type":"default","ttl":"1h"}})"
+                                    : R"({"cachePoint":{"type":"default"}})");
+    }
+  }
+
   void Messages() {
     writer_.Array("messages");
     if (!plan_.turns.empty() && plan_.turns.front().assistant) {
@@ -64,38 +71,71 @@ class ConverseRequestWriter : RequestWriterBase {
       writer_.Raw(R"({"role":"user","content":[{"text":"Continue."}]})");
     }
     for (const Turn& turn : plan_.turns) {
-      writer_.Object().Text("role", turn.assistant ? "assistant" : "user").Array("content");
-      bool text = turn.assistant;
-      bool document = false;
-      // The results of tools stand before everything else of their turn.
-      for (const bool results : {true, false}) {
-        for (size_t i = turn.first; i <= turn.last; ++i) {
-          const Message& message = request_.messages[i];
-          for (const Block* block = request_.begin(message); block != request_.end(message);
-               block += 1 + block->inside) {
-            if (Carries(*block, target_.provider) && (block->kind == BlockKind::kToolResult) == results) {
-              Content(message, *block);
-              text = text || block->kind == BlockKind::kText;
-              document = document || block->kind == BlockKind::kDocument;
-            }
+      WriteTurn(turn);
+    }
+    writer_.EndArray();
+  }
+
+  struct Part {
+    const Message* message;
+    const Block* block;
+  };
+
+  bool FitsResult(const Block& block) const {
+    using Media = Capabilities::ResultMedia;
+    return (block.kind != BlockKind::kImage && block.kind != BlockKind::kDocument) ||
+           can_.tool_result_media == Media::kAll ||
+           can_.tool_result_media == (block.kind == BlockKind::kImage ? Media::kImages : Media::kDocuments);
+  }
+
+  // The results of tools stand before everything else of their turn, and files that they cannot hold follow them.
+  void WriteTurn(const Turn& turn) {
+    results_.clear();
+    others_.clear();
+    for (size_t i = turn.first; i <= turn.last; ++i) {
+      const Message& message = request_.messages[i];
+      for (const Block* block = request_.begin(message); block != request_.end(message); block += 1 + block->inside) {
+        if (Carries(*block, target_.provider)) {
+          (block->kind == BlockKind::kToolResult ? results_ : others_).push_back({&message, block});
+        }
+        for (const Block* inside = block + 1; inside != block + 1 + block->inside; ++inside) {
+          if (!FitsResult(*inside)) {
+            others_.push_back({&message, inside});
           }
         }
       }
-      if (document && !text) {
-        Text("See the document.");  // Bedrock wants a text beside it
-      }
-      writer_.EndArray().EndObject();
     }
-    writer_.EndArray();
+    const auto has = [this](BlockKind kind) {
+      return std::ranges::any_of(others_, [kind](const Part& part) { return part.block->kind == kind; });
+    };
+    writer_.Object().Text("role", turn.assistant ? "assistant" : "user").Array("content");
+    WriteParts(results_);
+    using After = Capabilities::AfterResults;
+    if (tools_ && !turn.assistant && !results_.empty() && !others_.empty() &&
+        (can_.after_tool_results == After::kAssistant ||
+         (can_.after_tool_results == After::kNoDocuments && has(BlockKind::kDocument)))) {
+      writer_.EndArray().EndObject().Raw(R"({"role":"assistant","content":[{"text":"OK."}]})");
+      writer_.Object().Text("role", "user").Array("content");
+    }
+    WriteParts(others_);
+    if (!turn.assistant && has(BlockKind::kDocument) && !has(BlockKind::kText)) {
+      Text("See the document.");  // Bedrock wants a text beside it
+    }
+    writer_.EndArray().EndObject();
+  }
+
+  void WriteParts(const std::vector<Part>& parts) {
+    for (const Part& part : parts) {
+      Content(*part.message, *part.block);
+      CachePoint(part.block->cache);
+    }
   }
 
   void Content(const Message& message, const Block& block) {
     switch (block.kind) {
       case BlockKind::kText:
       case BlockKind::kRefusal:
-        Text(message.role == Role::kSystem ? Join("[System message]\\n", block.text, arena_)
-             : message.name.empty()        ? block.text
-                                           : Join(message.name, ": ", arena_, block.text));
+        Text(block.text);
         return;
       case BlockKind::kThinking:
         Thought(block);
@@ -133,26 +173,38 @@ class ConverseRequestWriter : RequestWriterBase {
       Text(Join(Join("[Called ", name, arena_, " with "), Escape(arguments, arena_), arena_, "]"));
       return;
     }
-    writer_.Object().Object("toolUse").Text("toolUseId", SentId(block.id, kConverseIdMax, arena_));
+    writer_.Object().Object("toolUse").Text("toolUseId", SentId(block.id, kConverseIdMax, target_, arena_));
     writer_.Text("name", name).Raw("input", arguments).EndObject().EndObject();
   }
 
   void Result(const Message& message, const Block& result) {
     const Block* inside = &result + 1;
     if (tools_) {
-      writer_.Object().Object("toolResult").Text("toolUseId", SentId(result.id, kConverseIdMax, arena_));
+      writer_.Object().Object("toolResult").Text("toolUseId", SentId(result.id, kConverseIdMax, target_, arena_));
       writer_.Array("content");
     }
+    bool any = false;
     for (const Block* block = inside; block != inside + result.inside; ++block) {
-      if (Carries(*block, target_.provider)) {
+      if (Carries(*block, target_.provider) && FitsResult(*block)) {
         Content(message, *block);
-      } else if (!tools_) {
-        Text("[No result]");
+        any = true;
       }
     }
-    if (tools_) {
-      writer_.EndArray().Text("status", result.failed ? "error" : "success").EndObject().EndObject();
+    if (!any) {
+      Text(std::all_of(inside, inside + result.inside, [this](const Block& block) { return FitsResult(block); })
+               ? "[No result]"
+               : "See the file below.");
     }
+    if (!tools_) {
+      return;
+    }
+    writer_.EndArray();
+    if (can_.tool_result_status) {
+      writer_.Text("status", result.failed ? "error" : "success");
+    } else if (result.failed) {
+      losses_.Drop(request_.fields->list, "is_error");
+    }
+    writer_.EndObject().EndObject();
   }
 
   void Media(const Message& message, const Block& block) {
@@ -176,7 +228,7 @@ class ConverseRequestWriter : RequestWriterBase {
     writer_.EndObject().EndObject().EndObject();
   }
 
-  // Letters, digits, single blanks, hyphens and brackets.
+  // Letters, digits, single blanks, hyphens and brackets. No two documents of a request may have the same name.
   std::string_view DocumentName(std::string_view name) {
     std::string clean;
     for (const char c : name.substr(0, kDocumentNameMax)) {
@@ -190,12 +242,21 @@ class ConverseRequestWriter : RequestWriterBase {
     while (!clean.empty() && clean.back() == ' ') {
       clean.pop_back();
     }
-    return clean.empty() ? "document" : arena_.Copy(clean);
+    clean = clean.empty() ? "document" : clean;
+    size_t& uses = document_names_[clean];
+    std::string unique = clean;
+    while (++uses > 1) {
+      unique = clean + " (" + std::to_string(uses) + ")";
+      if (document_names_.emplace(unique, 1).second) {
+        break;
+      }
+    }
+    return arena_.Copy(unique);
   }
 
   void Inference() {
     writer_.Object("inferenceConfig");
-    if (request_.output_max > 0 || plan_.facts.known) {
+    if (request_.output_max > 0 || budgeted_) {
       writer_.Number("maxTokens", plan_.output_max);
     }
     if (!plan_.temperature.empty()) {
@@ -204,7 +265,13 @@ class ConverseRequestWriter : RequestWriterBase {
     if (!plan_.top_p.empty()) {
       writer_.Raw("topP", plan_.top_p);
     }
-    Stops("stopSequences", kConverseStopsMax);
+    if (!plan_.stop.empty()) {
+      writer_.Array("stopSequences");
+      for (const std::string_view stop : plan_.stop) {
+        writer_.Text(stop);
+      }
+      writer_.EndArray();
+    }
     writer_.EndObject();
   }
 
@@ -221,9 +288,17 @@ class ConverseRequestWriter : RequestWriterBase {
       writer_.Object().Object("toolSpec").Text("name", NameTool(tool, names_, arena_));
       const std::string_view description = Description(tool, arena_, losses_);
       writer_.Text("description", description.empty() ? tool.name : description);  // an empty one is refused
+      const bool strict = tool.strict && request_.tools.size() <= kStrictToolsMax;
       writer_.Object("inputSchema").Name("json");
-      WriteParameters(tool, SchemaForm::kPlain, writer_);
-      writer_.EndObject().EndObject().EndObject();
+      WriteParameters(tool, strict ? SchemaForm::kStrict : SchemaForm::kPlain, target_, writer_, losses_);
+      writer_.EndObject();
+      if (strict) {
+        writer_.Bool("strict", true);
+      } else if (tool.strict) {
+        losses_.Drop("tools.strict");
+      }
+      writer_.EndObject().EndObject();
+      CachePoint(tool.cache);
     }
     writer_.EndArray();
     if (const Tool* tool = ChosenTool(request_); tool != nullptr) {
@@ -235,29 +310,34 @@ class ConverseRequestWriter : RequestWriterBase {
     writer_.EndObject();
   }
 
-  // Fields that only Claude has.
+  // Converse has no field for an effort, so each vendor has its own.
+  void WriteEffort(Effort effort) {
+    const std::string_view word = EffortWord(effort);
+    if (can_.reasoning_field == Capabilities::ReasoningField::kNovaConfig) {
+      writer_.Object("reasoningConfig").Text("type", effort == Effort::kNone ? "disabled" : "enabled");
+      if (effort != Effort::kNone) {
+        writer_.Text("maxReasoningEffort", word);
+      }
+      writer_.EndObject();
+    } else {
+      const bool qwen = can_.reasoning_field == Capabilities::ReasoningField::kQwenConfig;
+      writer_.Text(qwen ? "reasoning_config" : "reasoning_effort", word);
+    }
+  }
+
+  // Fields that Bedrock passes on to the model.
   void Extra() {
     const bool one_call = tools_ && request_.choice.one_call;
-    if (!plan_.facts.known) {
-      if (plan_.thinks) {
-        losses_.Drop(request_.fields->thinking);
-      }
-      if (!plan_.top_k.empty()) {
-        losses_.Drop(request_.fields->top_k);
-      }
-      if (one_call) {
-        losses_.Drop("parallel_tool_calls");
-      }
-      return;
-    }
-    if (!plan_.thinks && plan_.top_k.empty() && !one_call) {
+    const Effort effort = budgeted_ ? plan_.effort : EffortFor(request_.thinking, can_);
+    if (!plan_.thinks && !plan_.disabled && effort == Effort::kUnset && plan_.top_k.empty() && !one_call) {
       return;
     }
     writer_.Object("additionalModelRequestFields");
-    if (plan_.thinks && plan_.facts.effort) {
-      writer_.Raw("thinking", R"({"type":"adaptive"})");
-    } else if (plan_.thinks) {
-      writer_.Object("thinking").Text("type", "enabled").Number("budget_tokens", plan_.budget).EndObject();
+    WriteClaudeThinking(plan_, request_.thinking.show, writer_);
+    if (effort != Effort::kUnset && budgeted_) {
+      writer_.Object("output_config").Text("effort", EffortWord(effort)).EndObject();
+    } else if (effort != Effort::kUnset) {
+      WriteEffort(effort);
     }
     if (!plan_.top_k.empty()) {
       writer_.Raw("top_k", plan_.top_k);
@@ -274,35 +354,25 @@ class ConverseRequestWriter : RequestWriterBase {
   }
 
   void AnswerFormat() {
-    if (request_.format.format == Format::kJson) {
-      losses_.Drop(request_.fields->format);
-    }
-    if (plan_.format_tool) {
-      losses_.Refuse(request_.fields->format, "This model does not support structured output.");
-    }
-    const Effort effort = EffortAsked(request_.thinking);
-    const bool writes_effort = plan_.thinks && plan_.facts.known && plan_.facts.effort && effort > Effort::kNone;
-    const bool schema = request_.format.format == Format::kSchema;
-    if (!writes_effort && !schema) {
+    if (request_.format.format != Format::kSchema) {
       return;
     }
-    writer_.Object("outputConfig");
-    if (writes_effort) {
-      writer_.Text("effort", EffortWord(std::max(effort, Effort::kLow)));
-    }
-    if (schema) {
-      std::string text;
-      JsonWriter json(text);
-      WriteSchema(request_.format.schema, SchemaForm::kStrict, json);
-      writer_.Object("textFormat").Text("type", "json_schema").Object("structure").Object("jsonSchema");
-      writer_.Text("schema", Escape(text, arena_)).EndObject().EndObject().EndObject();
-    }
-    writer_.EndObject();
+    std::string text;
+    JsonWriter json(text);
+    WriteSchema(request_.format.schema, SchemaForm::kStrict, json, losses_);
+    writer_.Object("outputConfig").Object("textFormat").Text("type", "json_schema").Object("structure");
+    writer_.Object("jsonSchema").Text("schema", Escape(text, arena_)).EndObject().EndObject().EndObject().EndObject();
   }
 
   const ClaudePlan plan_ = PlanClaude(request_, target_, losses_);
   // The request has tools that may be called.
   const bool tools_ = !request_.tools.empty() && request_.choice.choice != Choice::kNone;
+  // The model thinks as Claude does. Bedrock's default limit would cut that off.
+  const bool budgeted_ =
+      can_.reasoning == Capabilities::Reasoning::kBudget || can_.reasoning == Capabilities::Reasoning::kAdaptive;
+  std::vector<Part> results_;
+  std::vector<Part> others_;
+  std::map<std::string, size_t> document_names_;  // how often each was used
 };
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "dataplane/translate/cohere/cohere.h"
 #include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/translate/ir/stop_reason.h"
 
 namespace aurora::dialect {
 namespace {
@@ -7,27 +8,8 @@ namespace {
 // Calls and contents are numbered apart.
 constexpr uint32_t kCallKeys = 0x1000000;
 
-void ReadCohereStop(std::string_view reason, std::string_view error, AnswerSink& sink) {
-  if (reason == "ERROR" || reason == "TIMEOUT") {
-    sink.Fail(reason == "ERROR" ? 502 : 504, "", error.empty() ? "The provider's model failed." : error);
-  } else if (!reason.empty()) {
-    sink.CloseAll();
-    sink.StopFor(reason == "MAX_TOKENS"      ? Stop::kLimit
-                 : reason == "STOP_SEQUENCE" ? Stop::kStopString
-                 : reason == "TOOL_CALL"     ? Stop::kToolCalls
-                                             : Stop::kEnd);
-  }
-}
-
 void ReadCohereUsage(Json usage, Usage& out) {
-  const Json tokens = usage["tokens"] ? usage["tokens"] : usage["billed_units"];
-  if (!tokens) {
-    return;
-  }
-  out.known = true;
-  out.input = tokens["input_tokens"].Int().value_or(0);
-  out.output = tokens["output_tokens"].Int().value_or(0);
-  out.cache_read = usage["cached_tokens"].Int().value_or(0);
+  ReadUsage(usage["billed_units"] ? usage : usage["tokens"], out);
 }
 
 void OpenCall(uint32_t key, Json call, AnswerSink& sink) {
@@ -58,7 +40,7 @@ void ReadWholeMessage(Json document, AnswerSink& sink) {
     sink.Close(kCallKeys + key++);
   }
   ReadCohereUsage(document["usage"], sink.answer().usage);
-  ReadCohereStop(document["finish_reason"].text(), {}, sink);
+  ReadStopReason(document["finish_reason"].text(), sink);
 }
 
 }  // namespace
@@ -90,7 +72,7 @@ void ReadCohereAnswer(Json document, AnswerSink& sink) {
     sink.answer().begun = true;
   } else if (type == "message-end") {
     ReadCohereUsage(delta["usage"], sink.answer().usage);
-    ReadCohereStop(delta["finish_reason"].text(), delta["error"].text(), sink);
+    ReadStopReason(delta["finish_reason"].text(), sink, delta["error"].text());
     sink.End();
   }
 }

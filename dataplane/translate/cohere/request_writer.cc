@@ -32,10 +32,7 @@ class CohereRequestWriter : RequestWriterBase {
     Sampling();
     AnswerFormat();
     Thinking();
-    if (!request_.verbosity.empty()) {
-      losses_.Drop("verbosity");
-    }
-    WritePlain(request_, Protocol::kCohere, writer_, losses_);
+    WritePlain(request_, Protocol::kCohere, target_, writer_, losses_);
     writer_.Bool("stream", request_.stream).EndObject();
   }
 
@@ -50,7 +47,7 @@ class CohereRequestWriter : RequestWriterBase {
       if (!text) {
         losses_.RefuseItem(request_.fields->list, message.index, "This model supports only text in tool results.");
       }
-      writer_.Object().Text("role", "tool").Text("tool_call_id", SentId(block->id, kCohereIdMax, arena_));
+      writer_.Object().Text("role", "tool").Text("tool_call_id", SentId(block->id, kCohereIdMax, target_, arena_));
       writer_.Text("content", ResultText(*block, arena_)).EndObject();
     }
   }
@@ -84,7 +81,7 @@ class CohereRequestWriter : RequestWriterBase {
     } else if (block.kind == BlockKind::kDocument && !block.name.empty()) {
       Text(Join(block.name, "\\n\\n", arena_, block.text));
     } else {
-      Text(message.name.empty() ? block.text : Join(message.name, ": ", arena_, block.text));
+      Text(block.text);
     }
   }
 
@@ -100,6 +97,8 @@ class CohereRequestWriter : RequestWriterBase {
         thinking += block->text;
       } else if (block->kind == BlockKind::kToolCall) {
         calls = true;
+      } else {
+        DropHistory(*block);
       }
     }
     if (!calls && Blank(text)) {
@@ -119,7 +118,7 @@ class CohereRequestWriter : RequestWriterBase {
     writer_.Array("tool_calls");
     for (const Block* block = request_.begin(message); block != request_.end(message); ++block) {
       if (block->kind == BlockKind::kToolCall) {
-        writer_.Object().Text("id", SentId(block->id, kCohereIdMax, arena_)).Text("type", "function");
+        writer_.Object().Text("id", SentId(block->id, kCohereIdMax, target_, arena_)).Text("type", "function");
         writer_.Object("function").Text("name", SentName(block->space, block->name, arena_));
         writer_.Text("arguments", Escape(CallArguments(*block, arena_), arena_)).EndObject().EndObject();
       }
@@ -133,43 +132,53 @@ class CohereRequestWriter : RequestWriterBase {
     }
     const ToolChoice& choice = request_.choice;
     bool strict = true;
+    bool any_strict = false;
     writer_.Array("tools");
     for (const Tool& tool : request_.tools) {
       if (!MayCall(choice, tool)) {
         continue;  // there is no choice of one tool, so only that one is sent
       }
       strict = strict && tool.strict;
+      any_strict = any_strict || tool.strict;
       writer_.Object().Text("type", "function").Object("function").Text("name", NameTool(tool, names_, arena_));
       if (const std::string_view description = Description(tool, arena_, losses_); !description.empty()) {
         writer_.Text("description", description);
       }
       writer_.Name("parameters");
-      WriteParameters(tool, SchemaForm::kPlain, writer_);
+      WriteParameters(tool, SchemaForm::kPlain, target_, writer_, losses_);
       writer_.EndObject().EndObject();
     }
     writer_.EndArray();
     if (strict) {
       writer_.Bool("strict_tools", true);
+    } else if (any_strict) {
+      losses_.Drop("tools.strict");
     }
     if (choice.choice == Choice::kAny || choice.choice == Choice::kNone) {
       writer_.Text("tool_choice", choice.choice == Choice::kAny ? "REQUIRED" : "NONE");
     }
-    if (choice.one_call) {
-      losses_.Drop("parallel_tool_calls");
+  }
+
+  struct Bound {
+    double number;
+    std::string_view text;
+  };
+  void WriteClamped(std::string_view name, Json value, Bound least, Bound most) {
+    if (value) {
+      const double number = value.Number().value_or(least.number);
+      writer_.Raw(name, number < least.number ? least.text : number > most.number ? most.text : value.raw());
     }
   }
 
   void Sampling() {
-    if (const int64_t limit = OutputLimit(request_.output_max, target_, 0); limit > 0) {
+    if (const int64_t limit = OutputLimit(request_.output_max, target_); limit > 0) {
       writer_.Number("max_tokens", limit);
     }
-    for (const auto& [name, value] : {std::pair(std::string_view("temperature"), request_.temperature),
-                                      {"p", request_.top_p},
-                                      {"k", request_.top_k}}) {
-      if (value) {
-        writer_.Raw(name, value.raw());
-      }
+    if (request_.temperature) {
+      writer_.Raw("temperature", request_.temperature.raw());
     }
+    WriteClamped("p", request_.top_p, {0.01, "0.01"}, {0.99, "0.99"});
+    WriteClamped("k", request_.top_k, {0, "0"}, {500, "500"});
     Stops("stop_sequences", kCohereStopsMax);
   }
 
@@ -180,23 +189,19 @@ class CohereRequestWriter : RequestWriterBase {
     writer_.Object("response_format").Text("type", "json_object");
     if (request_.format.format == Format::kSchema) {
       writer_.Name("json_schema");
-      WriteSchema(request_.format.schema, SchemaForm::kPlain, writer_);
+      WriteSchema(request_.format.schema, SchemaForm::kPlain, writer_, losses_);
     }
     writer_.EndObject();
   }
 
   void Thinking() {
-    const bool reasons = target_.model.find("reasoning") != std::string_view::npos;
-    const Effort effort = EffortAsked(request_.thinking);
-    if (!reasons) {
-      if (request_.thinking.asked()) {
-        losses_.Drop(request_.fields->thinking);
-      }
-    } else if (request_.thinking.off()) {
+    const int64_t budget = BudgetFor(request_.thinking, can_);
+    if (budget == 0) {
       writer_.Raw("thinking", R"({"type":"disabled"})");
-    } else if (request_.thinking.asked()) {
-      const int64_t budget = request_.thinking.budget > 0 ? request_.thinking.budget : BudgetOf(effort);
+    } else if (budget > 0) {
       writer_.Object("thinking").Text("type", "enabled").Number("token_budget", budget).EndObject();
+    } else if (request_.thinking.asked()) {
+      writer_.Raw("thinking", R"({"type":"enabled"})");
     }
   }
 };

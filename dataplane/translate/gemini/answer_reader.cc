@@ -1,40 +1,13 @@
 #include <algorithm>
 #include <charconv>
-#include <iterator>
 #include <vector>
 
 #include "dataplane/translate/gemini/gemini.h"
+#include "dataplane/translate/ir/stop_reason.h"
+#include "dataplane/translate/ir/text.h"
 
 namespace aurora::dialect {
 namespace {
-
-constexpr std::string_view kFiltered[] = {
-    "SAFETY",   "RECITATION",  "BLOCKLIST",    "PROHIBITED_CONTENT",       "SPII",
-    "LANGUAGE", "MODEL_ARMOR", "IMAGE_SAFETY", "IMAGE_PROHIBITED_CONTENT", "IMAGE_RECITATION"};
-// The model wrote a call that Google could not read. A retry often helps.
-constexpr std::string_view kBroken[] = {"MALFORMED_FUNCTION_CALL", "UNEXPECTED_TOOL_CALL", "TOO_MANY_TOOL_CALLS",
-                                        "MISSING_THOUGHT_SIGNATURE", "MALFORMED_RESPONSE"};
-
-template <size_t N>
-bool IsOneOf(const std::string_view (&list)[N], std::string_view word) {
-  return std::find(std::begin(list), std::end(list), word) != std::end(list);
-}
-
-void ReadGeminiUsage(Json usage, Usage& out) {
-  if (!usage) {
-    return;
-  }
-  const auto count = [usage](std::string_view name) { return usage[name].Int().value_or(0); };
-  const int64_t thoughts = count("thoughtsTokenCount");
-  const int64_t candidates = count("candidatesTokenCount");
-  out.known = true;
-  out.input = count("promptTokenCount") + count("toolUsePromptTokenCount");
-  out.cache_read = count("cachedContentTokenCount");
-  out.reasoning = thoughts;
-  // Some answers count the thoughts among the candidates, which the total shows.
-  const bool inside = out.input + candidates == count("totalTokenCount");
-  out.output = inside ? std::max(candidates, thoughts) : candidates + thoughts;
-}
 
 void ReadPart(Json part, AnswerSink& sink) {
   const std::string_view signature = Plain(part["thoughtSignature"].text(), sink.arena());
@@ -47,6 +20,9 @@ void ReadPart(Json part, AnswerSink& sink) {
   sink.Run(BlockKind::kText, part["text"].text());
   if (Answer& answer = sink.answer(); answer.searches && answer.text.size() < Answer::kTextMax) {
     AppendUnescaped(answer.text, part["text"].text());
+  }
+  if (const Json file = part["inlineData"]) {
+    sink.Image(file["mimeType"].text(), CommonBase64(file["data"].text(), sink.arena()));
   }
   if (const Json call = part["functionCall"]) {
     sink.Call(Plain(call["id"].text(), sink.arena()), Plain(call["name"].text(), sink.arena()),
@@ -115,7 +91,7 @@ void ReadGeminiAnswer(Json document, AnswerSink& sink) {
     sink.Fail(failure.status, failure.code, Escape(failure.message, sink.arena()));
     return;
   }
-  ReadGeminiUsage(document["usageMetadata"], sink.answer().usage);
+  ReadUsage(document["usageMetadata"], sink.answer().usage);
   if (document["promptFeedback"]["blockReason"]) {
     sink.answer().begun = true;
     sink.StopFor(Stop::kFiltered);
@@ -131,12 +107,7 @@ void ReadGeminiAnswer(Json document, AnswerSink& sink) {
     if (sink.answer().searches) {
       ReadGrounding(candidate["groundingMetadata"], sink.answer());
     }
-    const std::string_view reason = candidate["finishReason"].text();
-    if (IsOneOf(kBroken, reason)) {
-      sink.Fail(502, "", Join("The model wrote a tool call that its provider could not read: ", reason, sink.arena()));
-    } else if (!reason.empty()) {
-      sink.StopFor(IsOneOf(kFiltered, reason) ? Stop::kFiltered : reason == "MAX_TOKENS" ? Stop::kLimit : Stop::kEnd);
-    }
+    ReadStopReason(candidate["finishReason"].text(), sink);
   }
 }
 

@@ -91,6 +91,17 @@ void GeminiAnswerWriter::WriteParts(const AnswerHead& head, const Event& event, 
     WriteCall(event, writer);
     return;
   }
+  if (event.block == BlockKind::kImage) {
+    if (event.kind == Event::Kind::kDelta) {
+      writer.Object()
+          .Object("inlineData")
+          .Text("mimeType", event.name)
+          .Text("data", event.text)
+          .EndObject()
+          .EndObject();
+    }
+    return;
+  }
   const bool thinking = event.block == BlockKind::kThinking;
   if (thinking) {
     thinking_.See(head.provider, event);

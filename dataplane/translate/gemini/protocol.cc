@@ -23,7 +23,7 @@ constexpr FieldRule kGeminiFields[] = {
     {"cachedContent", "", kRefuse, {}},
     {"mediaResolution", "", kDrop, {}},
     {"serviceTier", "\"standard\"", kDrop, {}},
-    {"labels", "", kSilent, {}},
+    {"labels", "", kDrop, {}},
 };
 
 constexpr std::string_view kGeminiPromptMembers[] = {"systemInstruction", "system_instruction"};
@@ -58,7 +58,7 @@ void AppendGeminiCall(const Call& call, std::string& out) {
 }
 
 bool GeminiNeedsBytes(const Target& target, std::string_view address) {
-  return !GeminiFactsOf(target.model).fetches || !address.starts_with("https://");
+  return !target.capabilities.file_urls || !address.starts_with("https://");
 }
 
 void WriteGeminiCounter(Json request, const Call& call, memory::Arena& arena, JsonWriter& writer) {
@@ -133,7 +133,11 @@ constinit const ProtocolInfo kGeminiProtocol{
                  .stream_type = kServerSentEvents,
                  .stream_end = StreamEnd::kStopReason,
                  .has_end = HasGeminiEnd,
-                 .locate_text = nullptr},
+                 .locate_text = nullptr,
+                 .repeat_settings = nullptr,
+                 .blocks = BlockOrder::kSequential,
+                 .images = ImageOutput::kNative,
+                 .context_overflow = "The input token count exceeds the maximum number of tokens allowed"},
     .errors = &kGeminiErrorFormat,
     .counter = &kGeminiCounter,
     .embedding_client = &kGeminiEmbeddingClient,

@@ -94,6 +94,11 @@ class GeminiRequestReader : RequestReaderBase {
                              : mode == "NONE"                        ? Choice::kNone
                              : mode == "AUTO" || mode == "VALIDATED" ? Choice::kAuto
                                                                      : Choice::kUnset;
+    DropOthers(config, "toolConfig", {"functionCallingConfig"}, losses_);
+    DropOthers(calling, "toolConfig", {"mode", "allowedFunctionNames"}, losses_);
+    if (mode == "VALIDATED" || (!mode.empty() && request_.choice.choice == Choice::kUnset)) {
+      losses_.Drop("toolConfig", "mode");
+    }
     for (const Json name : GeminiMember(calling, "allowedFunctionNames")) {
       request_.choice.only.push_back(Plain(name.text(), arena_));
     }
@@ -117,6 +122,8 @@ class GeminiRequestReader : RequestReaderBase {
       } else if (SameName(name, "responseMimeType")) {
         if (member.text() == "application/json" && request_.format.format == Format::kText) {
           request_.format.format = Format::kJson;
+        } else if (member && member.text() != "application/json" && member.text() != "text/plain") {
+          losses_.Drop(name);
         }
       } else if (SameName(name, "responseSchema") || SameName(name, "responseJsonSchema")) {
         request_.format.format = Format::kSchema;
@@ -151,6 +158,8 @@ class GeminiRequestReader : RequestReaderBase {
       out.name = Plain(function["name"].text(), arena_);
       out.description = function["description"].text();
       out.schema = schema ? Schema{schema, false} : Schema{function["parameters"], true};
+      DropOthers(function, "functionDeclarations", {"name", "description", "parameters", "parametersJsonSchema"},
+                 losses_);
     }
   }
 
@@ -168,6 +177,10 @@ class GeminiRequestReader : RequestReaderBase {
                    [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c; });
     Thinking& out = request_.thinking;
     out.effort = EffortOf(level);
+    if (!level.empty() && out.effort == Effort::kUnset) {
+      losses_.Drop(request_.fields->thinking);
+    }
+    DropOthers(config, "thinkingConfig", {"thinkingLevel", "thinkingBudget", "includeThoughts"}, losses_);
     out.show = GeminiMember(config, "includeThoughts").is_true();
     const int64_t budget = GeminiMember(config, "thinkingBudget").Int().value_or(-2);
     if (budget == -1) {
@@ -227,11 +240,9 @@ class GeminiRequestReader : RequestReaderBase {
       Call(call);
     } else if (const Json response = GeminiMember(part, "functionResponse")) {
       Response(response);
-    } else {
-      for (const Json member : part) {
-        losses_.Drop(member.name());  // what tools of the provider have left in the conversation
-      }
     }
+    DropOthers(part, "parts",
+               {"text", "thoughtSignature", "inlineData", "fileData", "functionCall", "functionResponse"}, losses_);
   }
 
   Block& Media(std::string_view type) {
@@ -281,7 +292,10 @@ class GeminiRequestReader : RequestReaderBase {
     out.id = calls_.Take(name, Plain(response["id"].text(), arena_));
     const Json body = response["response"];
     out.failed = static_cast<bool>(body["error"]);
-    const Json value = out.failed ? body["error"] : body["output"] ? body["output"] : body["result"];
+    Json value = out.failed ? body["error"] : body["output"] ? body["output"] : body["result"];
+    for (const Json member : body) {
+      value = member.name() == value.name() ? value : Json();  // beside other members it is only a part of the result
+    }
     request_.Add(BlockKind::kText).text = value.is_string() ? value.text()
                                           : value           ? Escape(value.raw(), arena_)
                                                             : Escape(body.raw(), arena_);

@@ -38,6 +38,12 @@ class GeminiRequestWriter : RequestWriterBase {
     return block.kind == BlockKind::kImage || block.kind == BlockKind::kDocument || block.kind == BlockKind::kAudio;
   }
 
+  // A function response holds images and PDF files. Text joins its output, and other files follow it.
+  bool FitsResult(const Block& block) const {
+    return can_.tool_result_media == Capabilities::ResultMedia::kAll && Media(block) && block.text.empty() &&
+           block.kind != BlockKind::kAudio;
+  }
+
   void System() {
     const std::vector<Message>& messages = request_.messages;
     system_ = LeadingSystem(request_);
@@ -61,6 +67,10 @@ class GeminiRequestWriter : RequestWriterBase {
   void Contents() {
     writer_.Array("contents");
     const std::vector<Message>& messages = request_.messages;
+    if (system_ < messages.size() && messages[system_].role == Role::kAssistant) {
+      losses_.Drop(request_.fields->list);  // a call must follow a user's turn
+      writer_.Raw(R"({"role":"user","parts":[{"text":"Continue."}]})");
+    }
     for (size_t i = system_; i < messages.size();) {
       const size_t first = i;
       const bool model = messages[i].role == Role::kAssistant;
@@ -101,13 +111,15 @@ class GeminiRequestWriter : RequestWriterBase {
       if (block->kind == BlockKind::kThinking) {
         if (block->maker == target_.provider || block->maker == kGoogleMaker) {
           signature = block->signature;
+        } else {
+          DropHistory(*block);
         }
       } else if (block->kind == BlockKind::kToolCall) {
         const std::string_view name = SentName(block->space, block->name, arena_);
         part().Object("functionCall").Text("name", name);
         writer_.Raw("args", CallArguments(*block, arena_)).EndObject();
         // Only the first call of a step has a signature.
-        Signature(signature.empty() && call_count_ == 0 && facts_.signatures ? kNoSignature : signature);
+        Signature(signature.empty() && call_count_ == 0 && can_.call_signatures ? kNoSignature : signature);
         signature = {};
         writer_.EndObject();
         calls_.emplace(block->id, SentCall{call_count_++, name});
@@ -119,6 +131,8 @@ class GeminiRequestWriter : RequestWriterBase {
           signature = {};
         }
         writer_.EndObject();
+      } else if (Media(*block)) {
+        DropHistory(*block);
       }
     }
     if (!signature.empty()) {
@@ -138,14 +152,12 @@ class GeminiRequestWriter : RequestWriterBase {
 
   void User(size_t first, size_t last) {
     Blocks results;
-    bool media = false;
     for (size_t i = first; i < last; ++i) {
       const Message& message = request_.messages[i];
       for (const Block* block = request_.begin(message); block != request_.end(message); block += 1 + block->inside) {
         if (block->kind == BlockKind::kToolResult) {
           results.push_back(block);
         }
-        media = media || Media(*block) || (!facts_.media_results && block->inside > 0 && HoldsMedia(*block));
       }
     }
     if (results.size() > kToolsMax || call_count_ > kToolsMax) {
@@ -154,14 +166,11 @@ class GeminiRequestWriter : RequestWriterBase {
                          "too_many_tool_calls");
       return;
     }
-    bool open = !results.empty();
-    if (open) {
+    if (!results.empty()) {  // Gemini rejects other parts beside them
       Results(results, request_.messages[first]);
-      if (media) {  // older models refuse media beside the results
-        writer_.EndArray().EndObject();
-        open = false;
-      }
+      writer_.EndArray().EndObject();
     }
+    bool open = false;
     for (size_t i = first; i < last; ++i) {
       Said(request_.messages[i], open);
     }
@@ -169,8 +178,6 @@ class GeminiRequestWriter : RequestWriterBase {
       writer_.EndArray().EndObject();
     }
   }
-
-  static bool HoldsMedia(const Block& result) { return std::any_of(&result + 1, &result + 1 + result.inside, Media); }
 
   // Writes the results in the order of the calls.
   void Results(const Blocks& results, const Message& message) {
@@ -191,10 +198,10 @@ class GeminiRequestWriter : RequestWriterBase {
       }
       writer_.Object().Object("functionResponse").Text("name", call.name);
       writer_.Object("response").Text(result->failed ? "error" : "output", ResultText(*result)).EndObject();
-      if (facts_.media_results && HoldsMedia(*result)) {
+      if (std::any_of(result + 1, result + 1 + result->inside, [this](const Block& b) { return FitsResult(b); })) {
         writer_.Array("parts");
         for (const Block* block = result + 1; block != result + 1 + result->inside; ++block) {
-          if (Media(*block)) {
+          if (FitsResult(*block)) {
             Data(message, *block);
           }
         }
@@ -228,8 +235,8 @@ class GeminiRequestWriter : RequestWriterBase {
     };
     for (const Block* block = request_.begin(message); block != request_.end(message); block += 1 + block->inside) {
       if (block->kind == BlockKind::kToolResult) {
-        for (const Block* part = block + 1; !facts_.media_results && part != block + 1 + block->inside; ++part) {
-          if (Media(*part)) {
+        for (const Block* part = block + 1; part != block + 1 + block->inside; ++part) {
+          if (Media(*part) && !FitsResult(*part)) {
             begin();
             Data(message, *part);
           }
@@ -239,9 +246,7 @@ class GeminiRequestWriter : RequestWriterBase {
         Data(message, *block);
       } else if (!block->text.empty()) {
         begin();
-        Text(message.role == Role::kSystem ? Join("[System message]\\n", block->text, arena_)
-             : message.name.empty()        ? block->text
-                                           : Join(message.name, ": ", arena_, block->text));
+        Text(block->text);
       }
     }
   }
@@ -250,7 +255,7 @@ class GeminiRequestWriter : RequestWriterBase {
     if (!block.text.empty()) {
       Text(block.name.empty() ? block.text : Join(block.name, "\\n\\n", arena_, block.text));
     } else if (!block.url.empty()) {
-      if (!facts_.fetches || !block.url.starts_with("https://")) {
+      if (!can_.file_urls || !block.url.starts_with("https://")) {
         losses_.RefuseItem(request_.fields->list, message.index,
                            "This model accepts files only as public https URLs or base64.");
       }
@@ -283,17 +288,11 @@ class GeminiRequestWriter : RequestWriterBase {
         writer_.Raw("parametersJsonSchema", kFreeTextSchema);
       } else if (tool.schema && !tool.schema.json.empty()) {
         writer_.Name("parametersJsonSchema");
-        WriteParameters(tool.schema, SchemaForm::kGemini, writer_);
-      }
-      if (tool.strict) {
-        losses_.Drop("tools.strict");
+        WriteParameters(tool, SchemaForm::kGemini, target_, writer_, losses_);
       }
       writer_.EndObject();
     }
     writer_.EndArray().EndObject().EndArray();
-    if (choice.one_call) {
-      losses_.Drop("parallel_tool_calls");
-    }
     if (choice.choice == Choice::kUnset || choice.choice == Choice::kAuto) {
       return;
     }
@@ -313,7 +312,7 @@ class GeminiRequestWriter : RequestWriterBase {
 
   void Config() {
     writer_.Object("generationConfig");
-    if (const int64_t limit = OutputLimit(request_.output_max, target_, facts_.output_max); limit > 0) {
+    if (const int64_t limit = OutputLimit(request_.output_max, target_); limit > 0) {
       writer_.Number("maxOutputTokens", limit);
     }
     if (request_.temperature) {
@@ -332,43 +331,28 @@ class GeminiRequestWriter : RequestWriterBase {
     }
     if (request_.format.format == Format::kSchema) {
       writer_.Name("responseJsonSchema");
-      WriteSchema(request_.format.schema, SchemaForm::kGemini, writer_);
+      WriteSchema(request_.format.schema, SchemaForm::kGemini, writer_, losses_);
     }
     WriteThinking();
-    if (!request_.verbosity.empty()) {
-      losses_.Drop("verbosity");
-    }
-    WritePlain(request_, Protocol::kGemini, writer_, losses_, facts_.penalties);
+    WritePlain(request_, Protocol::kGemini, target_, writer_, losses_);
     writer_.EndObject();
   }
 
   void WriteThinking() {
     const Thinking& thinking = request_.thinking;
-    const Effort effort = EffortAsked(thinking);
     if (!thinking.asked() && !thinking.off() && !thinking.show) {
       return;
     }
-    if (!facts_.thinking) {
-      if (thinking.asked()) {
-        losses_.Drop(request_.fields->thinking);
-      }
-      return;
-    }
     writer_.Object("thinkingConfig");
-    if (facts_.levels && effort != Effort::kUnset) {
-      const Effort level = std::clamp(effort, Effort::kMinimal, Effort::kHigh);
-      // Only the smaller models know "minimal".
-      const bool minimal = target_.model.find("flash") != std::string_view::npos;
-      writer_.Text("thinkingLevel", EffortWord(level == Effort::kMinimal && !minimal ? Effort::kLow : level));
-    } else if (!facts_.levels) {
-      writer_.Number("thinkingBudget", thinking.budget >= 0       ? thinking.budget
-                                       : effort != Effort::kUnset ? BudgetOf(effort)
-                                                                  : -1);
+    const Effort level = EffortFor(thinking, can_);
+    if (can_.reasoning == Capabilities::Reasoning::kBudget || level == Effort::kNone) {
+      writer_.Number("thinkingBudget", BudgetFor(thinking, can_));
+    } else if (level != Effort::kUnset) {
+      writer_.Text("thinkingLevel", EffortWord(level));
     }
     writer_.Bool("includeThoughts", thinking.show && !thinking.off()).EndObject();
   }
 
-  const GeminiFacts facts_ = GeminiFactsOf(target_.model);
   size_t system_ = 0;  // how many messages at the start are the system's
   // Of the latest model content: the first call with each id, and the number of all.
   std::map<std::string_view, SentCall> calls_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "dataplane/http/payload/usage_report.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/ir/text.h"
 
@@ -18,6 +19,26 @@ uint32_t HashOf(std::string_view id) {
 }
 
 }  // namespace
+
+void ReadUsage(Json report, Usage& usage) {
+  llm::UsageReport numbers;
+  if (!report.is_object() || llm::ReadUsageReport(report.raw(), numbers) == 0 || !numbers.any) {
+    return;
+  }
+  model::TokenCounts tokens;
+  tokens.input = usage.input;
+  tokens.output = usage.output;
+  tokens.cached_input = usage.cache_read;
+  tokens.cache_creation_input = usage.cache_write;
+  tokens.reasoning = usage.reasoning;
+  llm::TakeUsageReport(numbers, usage.apart, tokens);
+  usage.known = true;
+  usage.input = tokens.input;
+  usage.output = tokens.output;
+  usage.cache_read = tokens.cached_input;
+  usage.cache_write = tokens.cache_creation_input;
+  usage.reasoning = tokens.reasoning;
+}
 
 size_t WholeCharacters(std::string_view content) {
   const size_t size = content.size();
@@ -54,11 +75,6 @@ OpenBlocks::Entry* AnswerSink::Find(uint32_t key) {
   return nullptr;
 }
 
-bool AnswerSink::Calls(uint32_t key, std::string_view id) const {
-  const OpenBlocks::Entry* entry = const_cast<AnswerSink*>(this)->Find(key);
-  return entry != nullptr && entry->id_hash == HashOf(id);
-}
-
 bool AnswerSink::Has(uint32_t key) const {
   return const_cast<AnswerSink*>(this)->Find(key) != nullptr;
 }
@@ -90,11 +106,67 @@ void AnswerSink::Sign(std::string_view signature) {
   Close(kRunning, signature);
 }
 
+void AnswerSink::Image(std::string_view media_type, std::string_view data) {
+  if (data.empty()) {
+    return;
+  }
+  if (answer_.images == ImageOutput::kNative && media_type.starts_with("image/")) {
+    Open(kRunning, BlockKind::kImage, {}, media_type);
+    if (const OpenBlocks::Entry* entry = Find(kRunning); entry != nullptr) {
+      Emit(*entry, data);
+      events_.back().name = media_type;
+    }
+  } else {
+    Open(kRunning, BlockKind::kText);
+    Delta(kRunning,
+          Join(media_type.starts_with("image/") ? "![image](data:" : "[file](data:", media_type, arena_, ";base64,"));
+    Delta(kRunning, data);
+    Delta(kRunning, ")");
+  }
+  Close(kRunning);
+}
+
+// Some servers give every call the index 0, some repeat the id in every piece or change it, and some send the name
+// after the id.
+void AnswerSink::AddToCall(uint32_t key, CallPiece piece) {
+  auto unnamed = std::ranges::find(open_.unnamed, key, &OpenBlocks::Unnamed::key);
+  const OpenBlocks::Entry* const entry = Find(key);
+  if (entry != nullptr && unnamed == open_.unnamed.end()) {
+    const bool other_id = !piece.id.empty() && entry->id_hash != HashOf(piece.id);
+    if (!other_id || (piece.name.empty() && (entry->own_id || !piece.arguments.empty()))) {
+      Delta(key, piece.arguments);
+      return;
+    }
+  }
+  if (!piece.name.empty()) {
+    if (unnamed != open_.unnamed.end()) {
+      piece.id = unnamed->id.empty() ? piece.id : arena_.Copy(unnamed->id);
+      piece.arguments = Join(unnamed->arguments, piece.arguments, arena_);
+      open_.unnamed.erase(unnamed);
+    }
+    Open(key, BlockKind::kToolCall, piece.id, piece.name, piece.form);
+    Delta(key, piece.arguments);
+    return;
+  }
+  if (piece.id.empty() && piece.arguments.empty()) {
+    return;
+  }
+  if (unnamed == open_.unnamed.end()) {
+    unnamed = open_.unnamed.insert(unnamed, {.key = key, .id = {}, .arguments = {}});
+  }
+  if (open_.unnamed.size() > OpenBlocks::kMax || unnamed->arguments.size() + piece.arguments.size() > kInputMax) {
+    open_.unnamed.clear();
+    Fail(502, "", "A tool call of the provider's response has no name.");
+    return;
+  }
+  if (unnamed->id.empty()) {
+    unnamed->id = piece.id;
+  }
+  unnamed->arguments += piece.arguments;
+}
+
 void AnswerSink::Call(std::string_view id, std::string_view name, std::string_view arguments_json) {
   constexpr uint32_t kKey = kRunning - 1;
-  if (id.empty()) {
-    id = Join(Join("call_", answer_id_, arena_, "_"), arena_.Copy(std::to_string(open_.next)), arena_);
-  }
   Open(kKey, BlockKind::kToolCall, id, name);
   Delta(kKey, Escape(arguments_json, arena_));
   Close(kKey);
@@ -106,6 +178,10 @@ void AnswerSink::Open(uint32_t key, BlockKind kind, std::string_view id, std::st
   if (open_.list.size() >= OpenBlocks::kMax || open_.next >= kBlocksMax) {
     Fail(502, "", "The provider's response has too many blocks.");
     return;
+  }
+  const bool own_id = kind == BlockKind::kToolCall && id.empty();
+  if (own_id) {
+    id = Join(Join("call_", answer_id_, arena_, "_"), arena_.Copy(std::to_string(open_.next)), arena_);
   }
   Event event;
   event.kind = Event::Kind::kOpen;
@@ -136,6 +212,7 @@ void AnswerSink::Open(uint32_t key, BlockKind kind, std::string_view id, std::st
   entry.hidden = event.hidden;
   entry.wrapped = event.free_text && form != Form::kFreeText;
   entry.id_hash = HashOf(id);
+  entry.own_id = own_id;
   open_.list.push_back(entry);
   events_.push_back(event);
 }
@@ -240,6 +317,9 @@ void AnswerSink::StopFor(Stop stop) {
 }
 
 void AnswerSink::End() {
+  if (!open_.unnamed.empty() && answer_.stop != Stop::kLimit) {
+    Fail(502, "", "A tool call of the provider's response has no name.");
+  }
   CloseAll();
   if (answer_.stop == Stop::kNone) {
     StopFor(Stop::kEnd);

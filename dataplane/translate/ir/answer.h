@@ -2,6 +2,7 @@
 // is the same list as the events of a stream, so readers and writers treat both alike.
 // Thread: pure. Always: blocks are numbered from 0 without gaps. Every block is opened once, before its deltas, and
 // closed once. A tool call has at least one delta. Text is the content of a JSON string; it ends between characters.
+// An image has exactly one delta, with its media type.
 // Calls may be open side by side. In a whole answer the events of each block stand together.
 #pragma once
 
@@ -30,12 +31,20 @@ enum class Stop : uint8_t {
 
 struct Usage {
   bool known = false;
-  int64_t input = 0;  // all input tokens, cached ones included
+  bool apart = false;  // see llm::TakeUsageReport
+  int64_t input = 0;   // all input tokens, cached ones included
   int64_t cache_read = 0;
   int64_t cache_write = 0;
   int64_t output = 0;  // all output tokens, reasoning included
   int64_t reasoning = 0;
 };
+
+// Reads a provider's usage object as the meter does, so that a client sees what is billed. What the object leaves out
+// keeps its value.
+void ReadUsage(Json report, Usage& usage);
+
+// How a generated image reaches a client: as a block of kind kImage, or as text with a data URL.
+enum class ImageOutput : uint8_t { kNative, kMarkdown };
 
 // An error, in the neutral form of a status and OpenAI's code.
 struct Failure {
@@ -59,6 +68,7 @@ struct Answer {
   static constexpr size_t kTextMax = 1u << 18;
 
   Usage usage;
+  ImageOutput images = ImageOutput::kNative;
   bool searches = false;  // the model may search the web: `text` is kept up to kTextMax, to count its characters
   std::string text;
   std::vector<Citation> citations;
@@ -78,7 +88,7 @@ struct Event {
   uint32_t index = 0;
   std::string_view text;                             // of a delta
   std::string_view id;                               // of a call
-  std::string_view name;                             // of the tool
+  std::string_view name;                             // of the tool; the media type of an image
   std::string_view space;                            // its namespace
   std::string_view signature;                        // when thinking closes
   const std::vector<Citation>* citations = nullptr;  // when text closes; null = none
@@ -105,10 +115,18 @@ struct OpenBlocks {
     bool free_text = false;
     bool wrapped = false;  // free text that comes as the field `input` of a JSON object
     bool hidden = false;
+    bool own_id = false;  // the provider gave the call no id
     uint8_t held = 0;
     std::array<char, 6> half{};  // the first half of a character, until the other half arrives
   };
+  // A call whose name has not arrived yet.
+  struct Unnamed {
+    uint32_t key = 0;
+    std::string id;
+    std::string arguments;
+  };
   std::vector<Entry> list;
+  std::vector<Unnamed> unnamed;
   uint32_t next = 0;
   bool called = false;    // the answer holds a tool call
   std::string input;      // of an open call with wrapped text
@@ -134,14 +152,24 @@ class AnswerSink {
   // The running thinking ends with this signature. Without running thinking, it is hidden thinking of its own.
   void Sign(std::string_view signature);
 
-  // Adds a whole call. Without an id it gets one that no other call of the conversation has.
+  // Adds a generated file, given as base64.
+  void Image(std::string_view media_type, std::string_view data);
+
+  // Adds a whole call.
   void Call(std::string_view id, std::string_view name, std::string_view arguments_json);
-  // Opens a block under the reader's key; this closes the running block.
+  // Opens a block under the reader's key; this closes the running block. A call without an id gets one that no other
+  // call of the conversation has.
   enum class Form : uint8_t { kPlain, kHidden, kFreeText };
   void Open(uint32_t key, BlockKind kind, std::string_view id = {}, std::string_view name = {},
             Form form = Form::kPlain);
-  // Whether the call with this id is open under the key.
-  bool Calls(uint32_t key, std::string_view id) const;
+  // Adds a piece of a call, for protocols in which any piece may bring its id and name.
+  struct CallPiece {
+    std::string_view id;
+    std::string_view name;
+    std::string_view arguments;
+    Form form = Form::kPlain;
+  };
+  void AddToCall(uint32_t key, CallPiece piece);
   bool Has(uint32_t key) const;
   bool Empty(uint32_t key) const;
   void Delta(uint32_t key, std::string_view text);

@@ -13,6 +13,7 @@ struct AnswerHead {
   std::string id;             // letters and digits, without the prefix of a protocol
   int64_t created_s = 0;      // Unix time
   bool stream_usage = false;  // a Chat client wants usage in the stream
+  std::string settings;       // for a Responses client: the members that repeat the request's settings
 };
 
 }  // namespace aurora::dialect

@@ -1,5 +1,7 @@
 #include "dataplane/translate/ir/fields.h"
 
+#include <algorithm>
+
 #include "dataplane/translate/ir/text.h"
 
 namespace aurora::dialect {
@@ -27,6 +29,18 @@ bool Unused(const FieldRule& rule, Json value) {
   return value.is_string() ? value.text().empty() : !value.is_true() && value.empty();
 }
 
+// `name` is that of the provider's protocol.
+bool ModelTakes(std::string_view name, const Request& request, Protocol to, const Capabilities& capabilities) {
+  if (name.ends_with("enalty")) {
+    return capabilities.penalties && Allows(capabilities.sampling, Reasons(request.thinking, capabilities));
+  }
+  if (name == "seed") {
+    return capabilities.seed;
+  }
+  // The other fields of OpenAI's two protocols are its own, and compatible providers reject them.
+  return capabilities.openai_options || to == request.client;
+}
+
 }  // namespace
 
 void ReadPlain(Json member, Request& request) {
@@ -44,7 +58,30 @@ void ReadPlain(Json member, Request& request) {
   }
 }
 
-void WritePlain(const Request& request, Protocol to, JsonWriter& writer, Losses& losses, bool penalties) {
+void DropOthers(Json object, std::string_view path, std::initializer_list<std::string_view> known, Losses& losses) {
+  if (!object.is_object()) {
+    return;
+  }
+  for (const Json member : object) {
+    const auto is_member = [&member](std::string_view name) {
+      return member.name() == name || SameName(member.name(), name);
+    };
+    if (std::ranges::find(known, member.name()) == known.end() && !Unused({}, member) &&
+        std::ranges::none_of(known, is_member)) {
+      losses.Drop(path, member.name());
+    }
+  }
+}
+
+Effort ReadEffort(Json word, Request& request, Losses& losses) {
+  const Effort effort = EffortOf(word.text());
+  if (word && effort == Effort::kUnset) {
+    losses.Drop(request.fields->thinking);
+  }
+  return effort;
+}
+
+void WritePlain(const Request& request, Protocol to, const Target& target, JsonWriter& writer, Losses& losses) {
   for (const PlainField& field : request.plain) {
     if (field.rule == nullptr) {  // a field that appeared after this table was written
       if (to == request.client && request.fields->unknown == UnknownFields::kKept) {
@@ -54,13 +91,14 @@ void WritePlain(const Request& request, Protocol to, JsonWriter& writer, Losses&
       }
       continue;
     }
-    const std::string_view target = NameAt(*field.rule, request.client, to);
-    if (target == kRefuse) {
+    const std::string_view name = NameAt(*field.rule, request.client, to);
+    const bool taken = name != kRefuse && name != kDrop && ModelTakes(name, request, to, target.capabilities);
+    if (!taken && field.rule->elsewhere == kRefuse) {
       losses.Refuse(field.rule->name, "The model's provider does not support this field.");
-    } else if (target == kDrop || (!penalties && target.ends_with("Penalty"))) {
+    } else if (!taken) {
       losses.Drop(field.rule->name);
-    } else if (target != kSilent) {
-      writer.Raw(target, field.value.raw());
+    } else {
+      writer.Raw(name, field.value.raw());
     }
   }
 }

@@ -3,6 +3,7 @@
 // dropped and named. Thread: constant data.
 #pragma once
 
+#include <initializer_list>
 #include <span>
 #include <string_view>
 
@@ -10,6 +11,7 @@
 #include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/ir/losses.h"
 #include "dataplane/translate/ir/message.h"
+#include "dataplane/translate/ir/models.h"
 
 namespace aurora::dialect {
 
@@ -18,7 +20,6 @@ using model::kRequired;
 // What becomes of a field at a protocol that does not have it.
 inline constexpr std::string_view kDrop = "-";    // named in the list of dropped fields
 inline constexpr std::string_view kRefuse = "!";  // status 400
-inline constexpr std::string_view kSilent = "";   // the answer stays the same without it
 
 struct FieldRule {
   struct Known {
@@ -28,7 +29,7 @@ struct FieldRule {
 
   std::string_view name;       // at the client's protocol
   std::string_view unused;     // a value that has no effect, beside null, false, "", [] and {}
-  std::string_view elsewhere;  // kDrop, kRefuse or kSilent
+  std::string_view elsewhere;  // kDrop or kRefuse
   Known known[kProtocols];     // the other protocols that have the field
 };
 
@@ -52,7 +53,11 @@ struct RequestFields {
 
 // Adds a member of the client's request to `request.plain`, unless it has no effect.
 void ReadPlain(Json member, Request& request);
-// Writes the plain fields that `to` knows, and refuses or drops the others. Newer Gemini models take no penalties.
-void WritePlain(const Request& request, Protocol to, JsonWriter& writer, Losses& losses, bool penalties = true);
+// Names the members of an object that its reader does not know, unless they are empty.
+void DropOthers(Json object, std::string_view path, std::initializer_list<std::string_view> known, Losses& losses);
+// Reads a reasoning effort, and names a word that is none.
+Effort ReadEffort(Json word, Request& request, Losses& losses);
+// Writes the plain fields that `to` and the model know, and rejects or drops the others.
+void WritePlain(const Request& request, Protocol to, const Target& target, JsonWriter& writer, Losses& losses);
 
 }  // namespace aurora::dialect

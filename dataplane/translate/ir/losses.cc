@@ -5,6 +5,8 @@
 namespace aurora::dialect {
 namespace {
 
+constexpr size_t kDroppedNameMax = 64;
+
 // A request can have a million fields, so this is one pass over the list, whatever the name.
 bool IsListed(const std::string& list, const std::string& name) {
   const std::string inside = " " + name + ",";
@@ -31,9 +33,12 @@ void Losses::RefuseItem(std::string_view list, size_t index, std::string_view me
   }
 }
 
+void Losses::Drop(std::string_view object, std::string_view member) {
+  Drop(std::string(object).append(".").append(member.substr(0, kDroppedNameMax)));
+}
+
 void Losses::Drop(std::string_view field) {
-  constexpr size_t kNameMax = 64;
-  std::string name(field.substr(0, kNameMax));
+  std::string name(field.substr(0, kDroppedNameMax));
   for (char& c : name) {
     const bool clean = (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || c == '_' || c == '-' ||
                        c == '.' || c == '[' || c == ']';

@@ -20,6 +20,8 @@ class Losses {
   void RefuseItem(std::string_view list, size_t index, std::string_view message,
                   std::string_view code = "unsupported_parameter");
   void Drop(std::string_view field);
+  // The same for a member of an object: "tools.strict".
+  void Drop(std::string_view object, std::string_view member);
 
   bool refused() const { return refused_; }
   std::string_view param() const { return param_; }

@@ -13,10 +13,14 @@
 
 #include "dataplane/translate/ir/json.h"
 #include "dataplane/translate/ir/schema.h"
+#include "shared/provider/capabilities.h"
 #include "shared/provider/protocol.h"
 
 namespace aurora::dialect {
 
+using provider::Effort;
+using provider::EffortOf;
+using provider::EffortWord;
 using provider::kProtocols;
 using provider::Protocol;
 
@@ -74,6 +78,7 @@ struct Tool {
   Schema schema;  // null = no parameters
   bool free_text = false;
   bool strict = false;
+  bool is_format = false;  // not a tool of the client: its input is the text of the response
 };
 
 enum class Choice : uint8_t { kUnset, kAuto, kNone, kAny };
@@ -91,7 +96,6 @@ struct AnswerFormat {
   bool strict = false;
 };
 
-enum class Effort : uint8_t { kUnset, kNone, kMinimal, kLow, kMedium, kHigh, kXhigh, kMax };
 struct Thinking {
   Effort effort = Effort::kUnset;
   int64_t budget = -1;    // tokens; -1 = not given
@@ -124,7 +128,9 @@ struct Request {
   Json temperature, top_p, top_k;
   int64_t output_max = 0;  // tokens; 0 = not given
   std::string_view user;
-  std::string_view search;  // the client's name of the web search that it allows; "" = none
+  std::string_view user_field;  // the client's name of `user`
+  std::string_view cache;       // a mark for the end of the conversation, as in Block
+  std::string_view search;      // the client's name of the web search that it allows; "" = none
   std::string_view verbosity;
   bool stream = false;
   bool stream_usage = false;  // a Chat client wants usage in the stream

@@ -46,22 +46,44 @@ std::string_view SentName(std::string_view space, std::string_view name, memory:
   return Join(readable, "_", arena, {digits.data(), digits.size()});
 }
 
-std::string_view SentId(std::string_view id, size_t size_max, memory::Arena& arena) {
-  if (Fits(id, size_max)) {
+std::string_view SentId(std::string_view id, size_t size_max, const Target& target, memory::Arena& arena) {
+  constexpr size_t kShortIdBytes = 9;
+  const bool is_short = target.capabilities.tool_ids == Capabilities::ToolIds::kNineAlphanumeric;
+  if (Fits(id, size_max) &&
+      (!is_short || (id.size() == kShortIdBytes && id.find_first_of("_-") == std::string_view::npos))) {
     return id;
   }
   const std::array<char, 16> digits = HashDigits(id);
+  return is_short ? arena.Copy({digits.data(), kShortIdBytes}) : Join("call_", {digits.data(), digits.size()}, arena);
+}
+
+std::string_view RepeatedId(std::string_view id, size_t repetition, memory::Arena& arena) {
+  if (repetition == 0) {
+    return id;
+  }
+  const std::array<char, 16> digits = HashDigits(Join(id, "#", arena, std::to_string(repetition)));
   return Join("call_", {digits.data(), digits.size()}, arena);
+}
+
+std::string_view SentUser(std::string_view user, memory::Arena& arena) {
+  constexpr size_t kUserMax = 64;
+  constexpr size_t kPhoneDigitsMin = 7;
+  const bool phone = user.size() >= kPhoneDigitsMin && user.find_first_not_of("0123456789-") == std::string_view::npos;
+  if (Fits(user, kUserMax) && !phone) {
+    return user;
+  }
+  const std::array<char, 16> digits = HashDigits(user);
+  return Join("user_", {digits.data(), digits.size()}, arena);
 }
 
 std::string_view NameTool(const Tool& tool, std::vector<ToolName>& names, memory::Arena& arena) {
   const std::string_view sent = SentName(tool.space, tool.name, arena);
-  if (sent != tool.name || tool.free_text) {
+  if (sent != tool.name || tool.free_text || tool.is_format) {
     names.push_back({.sent = std::string(sent),
                      .name = std::string(tool.name),
                      .space = std::string(tool.space),
                      .free_text = tool.free_text,
-                     .is_format = false});
+                     .is_format = tool.is_format});
   }
   return sent;
 }
@@ -79,11 +101,11 @@ const Tool* ChosenTool(const Request& request) {
                         [&choice](const Tool& tool) { return tool.name == choice.only[0]; });
 }
 
-void WriteParameters(const Tool& tool, SchemaForm form, JsonWriter& writer) {
+void WriteParameters(const Tool& tool, SchemaForm form, const Target& target, JsonWriter& writer, Losses& losses) {
   if (tool.free_text) {
     writer.Raw(kFreeTextSchema);
   } else {
-    WriteParameters(tool.schema, form, writer);
+    WriteParameters(tool.schema, form, target.capabilities.root_unions, writer, losses);
   }
 }
 

@@ -12,6 +12,7 @@
 #include "dataplane/translate/ir/answer.h"
 #include "dataplane/translate/ir/losses.h"
 #include "dataplane/translate/ir/message.h"
+#include "dataplane/translate/ir/models.h"
 
 namespace aurora::dialect {
 
@@ -19,7 +20,11 @@ inline constexpr size_t kToolNameMax = 64;
 
 // "space__name", shortened to a hash where it does not fit.
 std::string_view SentName(std::string_view space, std::string_view name, memory::Arena& arena);
-std::string_view SentId(std::string_view id, size_t size_max, memory::Arena& arena);
+std::string_view SentId(std::string_view id, size_t size_max, const Target& target, memory::Arena& arena);
+// The id of the call that is the `repetition`th with the same id; 0 is the first.
+std::string_view RepeatedId(std::string_view id, size_t repetition, memory::Arena& arena);
+// The id of an end user. Providers reject an email address or a phone number, which therefore becomes a hash.
+std::string_view SentUser(std::string_view user, memory::Arena& arena);
 
 // The provider's name of a tool. Remembers it in `names` if the answer must translate it back.
 std::string_view NameTool(const Tool& tool, std::vector<ToolName>& names, memory::Arena& arena);
@@ -36,7 +41,7 @@ inline constexpr std::string_view kFreeTextSchema =
     R"({"type":"object","properties":{"input":{"type":"string"}},"required":["input"]})";
 inline constexpr std::string_view kNoParameters = R"({"type":"object","properties":{}})";
 // The parameters of a tool, or those of the function that stands for it.
-void WriteParameters(const Tool& tool, SchemaForm form, JsonWriter& writer);
+void WriteParameters(const Tool& tool, SchemaForm form, const Target& target, JsonWriter& writer, Losses& losses);
 // The description of a tool. That of a free text tool gets the grammar, which the provider cannot enforce.
 std::string_view Description(const Tool& tool, memory::Arena& arena, Losses& losses);
 // The arguments of a call as a JSON object, for free text as {"input":"…"}.

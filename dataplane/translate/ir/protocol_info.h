@@ -81,6 +81,9 @@ struct EventText {
   Json delta = {};
 };
 
+// Whether a client accepts a block that starts before the previous one has ended.
+enum class BlockOrder : uint8_t { kSequential, kInterleaved };
+
 struct ResponseFormat {
   // Reads a whole response, or the data of one server-sent event.
   void (*read)(Json document, AnswerSink& sink) = kRequired;
@@ -94,6 +97,11 @@ struct ResponseFormat {
   // It also gets the events of other protocols, because /p/ does not name one. Null: the events need more than
   // EventText can say, and dataplane/guardrails/content/events.cc reads them.
   EventText (*locate_text)(Json event) = kRequired;
+  // The members with which a response repeats its request. Null: it has none.
+  std::string (*repeat_settings)(Json request) = kRequired;
+  BlockOrder blocks = kRequired;
+  ImageOutput images = kRequired;
+  std::string_view context_overflow = kRequired;  // the words on which the protocol's clients compact a conversation
 };
 
 // A provider's translated errors keep the vendor's own types and order of members. Those of this node have a form that

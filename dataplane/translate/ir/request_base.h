@@ -34,9 +34,20 @@ class RequestWriterBase {
   // `names` receives the tools whose names the answer must translate back. The body is appended to `out`.
   RequestWriterBase(const Request& request, const Target& target, memory::Arena& arena, Losses& losses,
                     std::vector<ToolName>& names, std::string& out)
-      : request_(request), target_(target), arena_(arena), losses_(losses), names_(names), writer_(out) {}
+      : request_(request),
+        target_(target),
+        can_(target.capabilities),
+        arena_(arena),
+        losses_(losses),
+        names_(names),
+        writer_(out) {}
 
  protected:
+  // Names content of the conversation that the model does not take back.
+  void DropHistory(const Block& block) {
+    losses_.Drop(request_.fields->list, block.kind == BlockKind::kThinking ? "thinking" : "content");
+  }
+
   // Writes the stop strings as the member `name`, and refuses more than `most`.
   void Stops(std::string_view name, size_t most) {
     if (request_.stop.size() > most) {
@@ -54,6 +65,7 @@ class RequestWriterBase {
 
   const Request& request_;
   const Target& target_;
+  const Capabilities& can_;
   memory::Arena& arena_;
   Losses& losses_;
   std::vector<ToolName>& names_;

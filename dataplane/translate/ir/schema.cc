@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "dataplane/translate/ir/schema_merge.h"
+
 namespace aurora::dialect {
 namespace {
 
@@ -50,12 +52,17 @@ size_t CountOf(Json list) {
 
 class SchemaWriter {
  public:
-  SchemaWriter(SchemaForm form, bool open_api, JsonWriter& writer)
-      : form_(form), open_api_(open_api), writer_(writer) {}
+  SchemaWriter(const Schema& root, SchemaForm form, JsonWriter& writer, Losses& losses)
+      : form_(form), open_api_(root.open_api), writer_(writer), losses_(losses), merger_(root.json, losses) {}
 
   void Write(Json schema) {
-    if (!schema.is_object()) {
+    if (!schema.is_object() || (form_ == SchemaForm::kPlain && !open_api_)) {
       writer_.Raw(schema.raw());
+      return;
+    }
+    // Gemini has no allOf, and closed objects cannot be combined by it.
+    if (form_ != SchemaForm::kPlain && schema["allOf"]) {
+      WriteMerged(schema, false);
       return;
     }
     writer_.Object();
@@ -64,25 +71,85 @@ class SchemaWriter {
     for (const Json member : schema) {
       Member(member, nullable, limits);
     }
-    if (form_ == SchemaForm::kStrict) {
-      Closing(schema, limits);
+    Closing(schema["description"], schema["properties"] || IsObjectType(schema["type"]), limits);
+    writer_.EndObject();
+  }
+
+  // `root`: the schema is that of a tool's parameters, so it becomes an object without alternatives.
+  void WriteMerged(Json schema, bool root) {
+    const MergedSchema merged = merger_.Merge(schema, root);
+    writer_.Object();
+    if (root) {
+      writer_.Text("type", "object");
     }
+    std::string limits;
+    for (const Json keyword : merged.keywords) {
+      if (!root || keyword.name() != "type") {
+        Member(keyword, false, limits);
+      }
+    }
+    const bool object = root || !merged.properties.empty();
+    if (object) {
+      Properties(merged);
+    }
+    Closing(merged.Keyword("description"), object || IsObjectType(merged.Keyword("type")), limits);
     writer_.EndObject();
   }
 
  private:
+  static bool IsObjectType(Json type) { return type.text() == "object" || type.text() == "OBJECT"; }
+
+  void Properties(const MergedSchema& merged) {
+    writer_.Object("properties");
+    for (const MergedSchema::Property& property : merged.properties) {
+      writer_.Name(property.name);
+      if (property.schemas.size() == 1) {
+        Write(property.schemas.front());
+        continue;
+      }
+      writer_.Object().Array("anyOf");
+      for (const Json alternative : property.schemas) {
+        Write(alternative);
+      }
+      writer_.EndArray().EndObject();
+    }
+    writer_.EndObject();
+    if (!merged.required.empty()) {
+      writer_.Array("required");
+      for (const std::string_view name : merged.required) {
+        writer_.Raw(name);
+      }
+      writer_.EndArray();
+    }
+  }
+
+  // Writes what Gemini knows under another name. False: the member is written as it is.
+  bool GeminiMember(Json member) {
+    constexpr std::string_view kOldReference = "#/definitions/";
+    const std::string_view name = member.name();
+    if (name == "const") {
+      writer_.Array("enum").Raw(member.raw()).EndArray();
+    } else if (name == "definitions") {
+      writer_.Name("$defs");
+      Value(member, false);
+    } else if (name == "$ref" && member.text().starts_with(kOldReference)) {
+      writer_.Text("$ref", std::string("#/$defs/").append(member.text().substr(kOldReference.size())));
+    } else if (Among(kGeminiKeywords, name)) {
+      return false;
+    } else if (name != "$schema" && name != "$comment") {
+      losses_.Drop("schema", name);
+    }
+    return true;
+  }
+
   void Member(Json member, bool nullable, std::string& limits) {
     const std::string_view name = member.name();
-    if (open_api_ && (name == "nullable" || name == "example" || name == "propertyOrdering")) {
+    if (open_api_ && (name == "example" || name == "propertyOrdering")) {
+      losses_.Drop("schema", name);
       return;
     }
-    if (form_ == SchemaForm::kGemini) {
-      if (name == "const") {
-        writer_.Array("enum").Raw(member.raw()).EndArray();
-      }
-      if (!Among(kGeminiKeywords, name)) {
-        return;
-      }
+    if ((open_api_ && name == "nullable") || (form_ == SchemaForm::kGemini && GeminiMember(member))) {
+      return;
     }
     if (form_ == SchemaForm::kStrict) {
       if (name == "description" || name == "additionalProperties" || name == "$schema") {
@@ -133,8 +200,10 @@ class SchemaWriter {
     }
   }
 
-  void Closing(Json schema, const std::string& limits) {
-    const Json description = schema["description"];
+  void Closing(Json description, bool object, const std::string& limits) {
+    if (form_ != SchemaForm::kStrict) {
+      return;
+    }
     if (description || !limits.empty()) {
       std::string text(description.text());
       if (!limits.empty()) {
@@ -144,7 +213,7 @@ class SchemaWriter {
       }
       writer_.Text("description", text);
     }
-    if (schema["properties"] || schema["type"].text() == "object" || schema["type"].text() == "OBJECT") {
+    if (object) {
       writer_.Bool("additionalProperties", false);
     }
   }
@@ -152,6 +221,8 @@ class SchemaWriter {
   const SchemaForm form_;
   const bool open_api_;
   JsonWriter& writer_;
+  Losses& losses_;
+  SchemaMerger merger_;
 };
 
 }  // namespace
@@ -186,17 +257,16 @@ bool FitsStrict(Json schema) {
   return true;
 }
 
-void WriteSchema(const Schema& schema, SchemaForm form, JsonWriter& writer) {
-  if (form == SchemaForm::kPlain && !schema.open_api) {
-    writer.Raw(schema.json.raw());
-  } else {
-    SchemaWriter(form, schema.open_api, writer).Write(schema.json);
-  }
+void WriteSchema(const Schema& schema, SchemaForm form, JsonWriter& writer, Losses& losses) {
+  SchemaWriter(schema, form, writer, losses).Write(schema.json);
 }
 
-void WriteParameters(const Schema& schema, SchemaForm form, JsonWriter& writer) {
+void WriteParameters(const Schema& schema, SchemaForm form, bool root_unions, JsonWriter& writer, Losses& losses) {
+  const Json root = schema.json;
   if (!schema.json.is_object() || schema.json.empty()) {
     writer.Raw(R"({"type":"object","properties":{}})");
+  } else if (!root_unions && (root["anyOf"] || root["oneOf"] || root["allOf"] || root["$ref"])) {
+    SchemaWriter(schema, form, writer, losses).WriteMerged(root, true);
   } else if (!schema.json["type"] && form == SchemaForm::kPlain && !schema.open_api) {
     writer.Object().Text("type", "object");
     for (const Json member : schema.json) {
@@ -204,7 +274,7 @@ void WriteParameters(const Schema& schema, SchemaForm form, JsonWriter& writer) 
     }
     writer.EndObject();
   } else {
-    WriteSchema(schema, form, writer);
+    WriteSchema(schema, form, writer, losses);
   }
 }
 

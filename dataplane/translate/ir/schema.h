@@ -1,11 +1,12 @@
 // JSON schemas in the form that a protocol accepts.
 // Source: Anthropic's structured outputs and the transformation that its SDKs make; Google's list of keywords for
 // parametersJsonSchema and responseJsonSchema; the OpenAPI subset of Gemini's `parameters`.
-// Thread: pure. Errors: none. A keyword that only restricts values is left out where it would be refused.
+// Thread: pure. Errors: none. A keyword that the provider would reject is named in Losses as "schema.KEYWORD".
 #pragma once
 
 #include "dataplane/translate/ir/json.h"
 #include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/translate/ir/losses.h"
 
 namespace aurora::dialect {
 
@@ -22,9 +23,10 @@ struct Schema {
   explicit operator bool() const { return static_cast<bool>(json); }
 };
 
-void WriteSchema(const Schema& schema, SchemaForm form, JsonWriter& writer);
-// The same for the parameters of a tool, which must be an object.
-void WriteParameters(const Schema& schema, SchemaForm form, JsonWriter& writer);
+void WriteSchema(const Schema& schema, SchemaForm form, JsonWriter& writer, Losses& losses);
+// The same for the parameters of a tool, which must be an object. Without `root_unions`, the branches of a root with
+// anyOf, oneOf, allOf or $ref are merged into one object.
+void WriteParameters(const Schema& schema, SchemaForm form, bool root_unions, JsonWriter& writer, Losses& losses);
 
 // Whether OpenAI takes the schema with `strict`: every object is closed and requires all its properties.
 bool FitsStrict(Json schema);

@@ -37,6 +37,10 @@ bool AddChatPrompt(PromptFor prompt_for, Json body, JsonEdits& edits);
 void WriteChatRequest(const Request& request, const Target& target, memory::Arena& arena, Losses& losses,
                       std::vector<ToolName>& names, std::string& out);
 
+// The same for the member `messages` alone.
+void WriteChatMessages(const Request& request, const Target& target, memory::Arena& arena, Losses& losses,
+                       std::vector<ToolName>& names, std::string& out);
+
 // Reads a whole answer, or the data of one event other than [DONE].
 void ReadChatAnswer(Json document, AnswerSink& sink);
 

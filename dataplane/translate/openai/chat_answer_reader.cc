@@ -1,33 +1,11 @@
 #include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/translate/ir/stop_reason.h"
+#include "dataplane/translate/ir/text.h"
 #include "dataplane/translate/openai/chat.h"
 #include "dataplane/translate/openai/errors.h"
 
 namespace aurora::dialect {
 namespace {
-
-Stop ChatStopOf(std::string_view reason) {
-  if (reason == "length") {
-    return Stop::kLimit;
-  }
-  if (reason == "content_filter") {
-    return Stop::kFiltered;
-  }
-  return reason == "tool_calls" || reason == "function_call" ? Stop::kToolCalls : Stop::kEnd;
-}
-
-void ReadChatUsage(Json usage, Usage& out) {
-  if (!usage.is_object()) {
-    return;
-  }
-  const Json details = usage["prompt_tokens_details"];
-  out.known = true;
-  out.input = usage["prompt_tokens"].Int().value_or(0);
-  out.output = usage["completion_tokens"].Int().value_or(0);
-  // DeepSeek has a name of its own.
-  out.cache_read = details["cached_tokens"].Int().value_or(usage["prompt_cache_hit_tokens"].Int().value_or(0));
-  out.cache_write = details["cache_write_tokens"].Int().value_or(0);
-  out.reasoning = usage["completion_tokens_details"]["reasoning_tokens"].Int().value_or(0);
-}
 
 void ReadCalls(Json calls, AnswerSink& sink) {
   uint32_t position = 0;
@@ -36,14 +14,30 @@ void ReadCalls(Json calls, AnswerSink& sink) {
     ++position;
     const bool custom = static_cast<bool>(call["custom"]);
     const Json body = call[custom ? "custom" : "function"];
-    const std::string_view id = Plain(call["id"].text(), sink.arena());
-    // Some servers give every call the index 0, and some repeat the id in every piece.
-    if (!sink.Has(key) || (!id.empty() && !sink.Calls(key, id))) {
-      sink.Open(key, BlockKind::kToolCall, id, Plain(body["name"].text(), sink.arena()),
-                custom ? AnswerSink::Form::kFreeText : AnswerSink::Form::kPlain);
-    }
     const Json arguments = body[custom ? "input" : "arguments"];
-    sink.Delta(key, arguments.is_object() ? Escape(arguments.raw(), sink.arena()) : arguments.text());
+    sink.AddToCall(key, {.id = Plain(call["id"].text(), sink.arena()),
+                         .name = Plain(body["name"].text(), sink.arena()),
+                         .arguments = arguments.is_object() ? Escape(arguments.raw(), sink.arena()) : arguments.text(),
+                         .form = custom ? AnswerSink::Form::kFreeText : AnswerSink::Form::kPlain});
+  }
+}
+
+// OpenRouter's signed reasoning. Each detail becomes a signature without its text, which the client returns anyway.
+void ReadReasoningDetails(Json details, AnswerSink& sink) {
+  for (const Json detail : details) {
+    if (!detail["signature"].text().empty() || !detail["data"].text().empty()) {
+      std::string json;
+      JsonWriter(json).Object().Members(detail, {"type", "id", "format", "index", "signature", "data"}).EndObject();
+      sink.Sign(Escape(sink.arena().Copy(json), sink.arena()));
+    }
+  }
+}
+
+void ReadImages(Json images, AnswerSink& sink) {
+  for (const Json image : images) {
+    Block file;
+    ReadAddress(Plain(image["image_url"]["url"].text(), sink.arena()), file);
+    sink.Image(file.media_type, file.data);
   }
 }
 
@@ -71,7 +65,8 @@ void ReadChatAnswer(Json document, AnswerSink& sink) {
     sink.Fail(failure.status, failure.code, Escape(failure.message, sink.arena()));
     return;
   }
-  ReadChatUsage(document["usage"], sink.answer().usage);
+  ReadUsage(document["x_groq"]["usage"], sink.answer().usage);
+  ReadUsage(document["usage"], sink.answer().usage);
   for (const Json choice : document["choices"]) {
     if (choice["index"].Int().value_or(0) != 0) {
       continue;
@@ -81,12 +76,14 @@ void ReadChatAnswer(Json document, AnswerSink& sink) {
     const Json message = choice[whole ? "message" : "delta"];
     const Json thinking = message["reasoning_content"];
     sink.Run(BlockKind::kThinking, thinking ? thinking.text() : message["reasoning"].text());
+    ReadReasoningDetails(message["reasoning_details"], sink);
     ReadContent(message["content"], sink);
+    ReadImages(message["images"], sink);
     sink.Run(BlockKind::kRefusal, message["refusal"].text());
     ReadCalls(message["tool_calls"], sink);
     if (Given(choice["finish_reason"])) {
       sink.CloseAll();
-      sink.StopFor(ChatStopOf(choice["finish_reason"].text()));
+      ReadStopReason(choice["finish_reason"].text(), sink, choice["error"]["message"].text());
     }
     if (whole) {
       sink.End();

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <utility>
 
 #include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/openai/chat.h"
@@ -67,6 +68,24 @@ void WriteAnnotations(const Answer& answer, JsonWriter& writer) {
     writer.EndObject().EndObject();
   }
   writer.EndArray();
+}
+
+// The form of OpenRouter and LiteLLM.
+void WriteImages(std::span<const Event> events, JsonWriter& writer) {
+  bool any = false;
+  for (const Event& event : events) {
+    if (event.block == BlockKind::kImage && event.kind == Event::Kind::kDelta) {
+      if (!std::exchange(any, true)) {
+        writer.Array("images");
+      }
+      writer.Object().Text("type", "image_url").Object("image_url").Name("url");
+      writer.out().append("\"data:").append(event.name).append(";base64,").append(event.text).append("\"");
+      writer.EndObject().EndObject();
+    }
+  }
+  if (any) {
+    writer.EndArray();
+  }
 }
 
 // A member of the message that joins all blocks of one kind.
@@ -147,6 +166,13 @@ void ChatAnswerWriter::Write(const AnswerHead& head, const Event& event, std::st
     return;
   }
   out += front_;
+  if (event.block == BlockKind::kImage) {
+    JsonWriter writer(out);
+    WriteImages({&event, 1}, writer.Object());
+    writer.EndObject();
+    out += kChunkEnd;
+    return;
+  }
   out += thinking                             ? R"({"reasoning_content":")"
          : event.block == BlockKind::kRefusal ? R"({"refusal":")"
                                               : R"({"content":")";
@@ -221,6 +247,7 @@ void ChatAnswerWriter::WriteWhole(const AnswerHead& head, const Answer& answer, 
   WriteJoined(events, BlockKind::kRefusal, "refusal", true, writer);
   WriteJoined(events, BlockKind::kThinking, "reasoning_content", false, writer);
   WriteCalls(head, events, writer);
+  WriteImages(events, writer);
   if (!answer.citations.empty()) {
     WriteAnnotations(answer, writer);
   }

@@ -26,10 +26,10 @@ constexpr FieldRule kChatFields[] = {
     {"prediction", "", kDrop, {}},
     {"service_tier", "\"auto\"", kDrop, {{Protocol::kResponses, "service_tier"}}},
     {"store", "", kDrop, {}},
-    {"metadata", "", kSilent, {{Protocol::kResponses, "metadata"}}},
-    {"prompt_cache_key", "", kSilent, {{Protocol::kResponses, "prompt_cache_key"}}},
-    {"prompt_cache_retention", "", kSilent, {{Protocol::kResponses, "prompt_cache_retention"}}},
-    {"prompt_cache_options", "", kSilent, {{Protocol::kResponses, "prompt_cache_options"}}},
+    {"metadata", "", kDrop, {{Protocol::kResponses, "metadata"}}},
+    {"prompt_cache_key", "", kDrop, {{Protocol::kResponses, "prompt_cache_key"}}},
+    {"prompt_cache_retention", "", kDrop, {{Protocol::kResponses, "prompt_cache_retention"}}},
+    {"prompt_cache_options", "", kDrop, {{Protocol::kResponses, "prompt_cache_options"}}},
 };
 
 constexpr std::string_view kChatPromptMembers[] = {"messages"};
@@ -140,7 +140,11 @@ constinit const ProtocolInfo kChatProtocol{
                  .stream_type = kServerSentEvents,
                  .stream_end = StreamEnd::kStopReason,
                  .has_end = HasChatEnd,
-                 .locate_text = nullptr},
+                 .locate_text = nullptr,
+                 .repeat_settings = nullptr,
+                 .blocks = BlockOrder::kInterleaved,
+                 .images = ImageOutput::kNative,
+                 .context_overflow = "This model's maximum context length is exceeded"},
     .errors = &kOpenAiErrorFormat,
     .counter = nullptr,
     .embedding_client = &kOpenAiEmbeddingClient,

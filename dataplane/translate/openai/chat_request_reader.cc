@@ -1,5 +1,6 @@
 #include <span>
 
+#include "dataplane/translate/ir/cache_marks.h"
 #include "dataplane/translate/ir/fields.h"
 #include "dataplane/translate/ir/request_base.h"
 #include "dataplane/translate/ir/text.h"
@@ -32,6 +33,13 @@ class ChatRequestReader : RequestReaderBase {
       } else {
         losses_.RefuseItem("messages", index_, "This message has an unknown role.", "invalid_value");
       }
+      if (const std::string_view mark = CacheMarkOf(message); !mark.empty() && !request_.blocks.empty()) {
+        request_.blocks.back().cache = mark;
+      }
+      DropOthers(message, "messages",
+                 {"role", "content", "name", "tool_calls", "tool_call_id", "refusal", "reasoning_content", "tool_plan",
+                  "cache_control"},
+                 losses_);
       ++index_;
     }
     ForgetSingleName(std::span(request_.messages).subspan(before));
@@ -57,8 +65,9 @@ class ChatRequestReader : RequestReaderBase {
       out.free_text = custom;
       out.grammar = body["format"]["grammar"]["definition"].text();
       out.syntax = body["format"]["grammar"]["syntax"].text();
-      const Json cache = tool["cache_control"];
-      out.cache = cache ? cache.raw() : std::string_view();
+      out.cache = CacheMarkOf(tool);
+      DropOthers(tool, "tools", {"type", type, "cache_control"}, losses_);
+      DropOthers(body, "tools", {"name", "description", "parameters", "strict", "format"}, losses_);
     }
   }
 
@@ -83,6 +92,8 @@ class ChatRequestReader : RequestReaderBase {
       } else {
         out.only.push_back(Plain(choice[type]["name"].text(), arena_));
       }
+    } else if (choice) {
+      losses_.Drop("tool_choice");
     }
   }
 
@@ -96,6 +107,9 @@ class ChatRequestReader : RequestReaderBase {
                          .name = schema["name"].text(),
                          .schema = {schema["schema"], false},
                          .strict = schema["strict"].is_true()};
+      DropOthers(schema, "response_format", {"name", "schema", "strict"}, losses_);
+    } else if (format && type != "text") {
+      losses_.Drop("response_format");
     }
   }
 
@@ -103,13 +117,16 @@ class ChatRequestReader : RequestReaderBase {
   void Add(Role role, Json message) { request_.Add(role, index_).name = Plain(message["name"].text(), arena_); }
 
   // A name tells speakers apart. A single one is not worth a text that providers would have to repeat.
-  static void ForgetSingleName(std::span<Message> messages) {
+  void ForgetSingleName(std::span<Message> messages) {
     std::string_view first;
     for (const Message& message : messages) {
       if (!message.name.empty() && !first.empty() && message.name != first) {
         return;
       }
       first = message.name.empty() ? first : message.name;
+    }
+    if (!first.empty()) {
+      losses_.Drop("messages", "name");
     }
     for (Message& message : messages) {
       message.name = {};
@@ -124,19 +141,24 @@ class ChatRequestReader : RequestReaderBase {
       if (request_.full()) {
         return;
       }
+      const size_t before = request_.blocks.size();
       Content(part);
+      if (request_.blocks.size() > before) {
+        request_.blocks.back().cache = CacheMarkOf(part);
+      }
+      DropOthers(part, "messages.content", {"type", part["type"].text(), "cache_control"}, losses_);
     }
   }
 
   void Content(Json part) {
     const std::string_view type = part["type"].text();
     if (type == "text" || type == "refusal") {
-      Block& out = request_.Add(type == "text" ? BlockKind::kText : BlockKind::kRefusal);
-      out.text = part[type].text();
-      const Json cache = part["cache_control"];
-      out.cache = cache ? cache.raw() : std::string_view();
+      request_.Add(type == "text" ? BlockKind::kText : BlockKind::kRefusal).text = part[type].text();
     } else if (type == "image_url") {
       const Json image = part["image_url"];
+      if (image["detail"] && image["detail"].text() != "auto") {
+        losses_.Drop("image_url", "detail");
+      }
       ReadAddress(Plain(image.is_string() ? image.text() : image["url"].text(), arena_),
                   request_.Add(BlockKind::kImage));
     } else if (type == "input_audio") {
@@ -273,6 +295,7 @@ void ReadChatRequest(Json body, Request& request, memory::Arena& arena, Losses& 
       request.stream = member.is_true();
     } else if (name == "stream_options") {
       request.stream_usage = member["include_usage"].is_true();
+      DropOthers(member, name, {"include_usage"}, losses);
     } else if (name == "tools") {
       reader.Tools(member);
     } else if (name == "tool_choice") {
@@ -282,13 +305,17 @@ void ReadChatRequest(Json body, Request& request, memory::Arena& arena, Losses& 
     } else if (name == "response_format") {
       reader.ReadFormat(member);
     } else if (name == "reasoning_effort") {
-      request.thinking.effort = EffortOf(member.text());
+      request.thinking.effort = ReadEffort(member, request, losses);
     } else if (name == "verbosity") {
       request.verbosity = Plain(member.text(), arena);
     } else if (name == "user" || name == "safety_identifier") {
       request.user = Plain(member.text(), arena);
+      request.user_field = name;
+    } else if (name == "cache_control") {
+      request.cache = CacheMarkOf(body);
     } else if (name == "web_search_options") {
       request.search = member ? name : std::string_view();
+      DropOthers(member, name, {}, losses);
     } else if (name == "modalities" || name == "functions" || name == "function_call") {
       losses.Refuse(name, "The model's provider does not support this field.");
     } else if (!ReadChatSampling(member, request)) {

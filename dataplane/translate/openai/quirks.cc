@@ -5,39 +5,26 @@
 
 namespace aurora::dialect {
 
-bool IsOpenAi(provider::Type type) {
-  return type == provider::Type::kOpenAi || type == provider::Type::kAzure;
-}
-
-bool TakesNewLimit(provider::Type type) {
-  switch (type) {
-    case provider::Type::kDeepSeek:
-    case provider::Type::kMistral:
-    case provider::Type::kTogether:
-    case provider::Type::kFireworks:
-    case provider::Type::kOllama:
-      return false;
-    default:
-      return true;
-  }
-}
-
-void WriteSampling(const Request& request, const OpenAiFacts& facts, JsonWriter& writer, Losses& losses) {
-  const bool off = facts.version > 50 && EffortAsked(request.thinking) == Effort::kNone;
-  const bool fixed = facts.reasons && facts.version > 0 && !off;
+void WriteSampling(const Request& request, const Capabilities& capabilities, JsonWriter& writer, Losses& losses) {
+  const bool fixed = !Allows(capabilities.sampling, Reasons(request.thinking, capabilities));
   if (request.temperature && (!fixed || request.temperature.Number() == 1.0)) {
     writer.Raw("temperature", request.temperature.raw());
   } else if (request.temperature) {
     losses.Drop("temperature");
   }
-  if (request.top_p && (!fixed || request.top_p.Number() == 1.0)) {
+  if (request.top_p && !fixed && (capabilities.temperature_with_top_p || !request.temperature)) {
     writer.Raw("top_p", request.top_p.raw());
   } else if (request.top_p) {
     losses.Drop(request.fields->top_p);
   }
-  if (request.top_k) {
-    losses.Drop(request.fields->top_k);
+}
+
+bool StaysStrict(bool strict, const Schema& schema, std::string_view field, Losses& losses) {
+  const bool fits = strict && FitsStrict(schema.json);
+  if (strict && !fits) {
+    losses.Drop(field, "strict");
   }
+  return fits;
 }
 
 std::string_view ChoiceWord(Choice choice) {

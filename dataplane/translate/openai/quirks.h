@@ -12,14 +12,12 @@
 namespace aurora::dialect {
 
 inline constexpr size_t kCallIdMax = 40;
-inline constexpr size_t kUserMax = 64;
-
-bool IsOpenAi(provider::Type type);
-// Whether the provider knows max_completion_tokens; others take max_tokens.
-bool TakesNewLimit(provider::Type type);
 
 // temperature and top_p, which models refuse while they reason.
-void WriteSampling(const Request& request, const OpenAiFacts& facts, JsonWriter& writer, Losses& losses);
+void WriteSampling(const Request& request, const Capabilities& capabilities, JsonWriter& writer, Losses& losses);
+
+// Whether `strict` can be sent with the schema. If the client wanted it in vain, `field` is named.
+bool StaysStrict(bool strict, const Schema& schema, std::string_view field, Losses& losses);
 
 // "auto", "none" or "required".
 std::string_view ChoiceWord(Choice choice);

@@ -31,6 +31,9 @@ void ReadResponsesRequest(Json body, Request& request, memory::Arena& arena, Los
 void WriteResponsesRequest(const Request& request, const Target& target, memory::Arena& arena, Losses& losses,
                            std::vector<ToolName>& names, std::string& out);
 
+// The members with which a response repeats the settings of its request. `body` may be null.
+std::string ResponsesSettings(Json body);
+
 // Reads a whole answer, or the data of one event.
 void ReadResponsesAnswer(Json document, AnswerSink& sink);
 

@@ -1,26 +1,27 @@
+#include <utility>
+
+#include "dataplane/translate/ir/stop_reason.h"
+#include "dataplane/translate/ir/text.h"
 #include "dataplane/translate/openai/errors.h"
 #include "dataplane/translate/openai/responses.h"
 
 namespace aurora::dialect {
 namespace {
 
-void ReadResponsesUsage(Json usage, Usage& out) {
-  if (!usage) {
-    return;
-  }
-  const Json details = usage["input_tokens_details"];
-  out.known = true;
-  out.input = usage["input_tokens"].Int().value_or(0);
-  out.output = usage["output_tokens"].Int().value_or(0);
-  out.cache_read = details["cached_tokens"].Int().value_or(0);
-  out.cache_write = details["cache_write_tokens"].Int().value_or(0);
-  out.reasoning = usage["output_tokens_details"]["reasoning_tokens"].Int().value_or(0);
-}
-
 void OpenCall(uint32_t key, Json item, AnswerSink& sink) {
   const bool custom = item["type"].text() == "custom_tool_call";
   sink.Open(key, BlockKind::kToolCall, Plain(item["call_id"].text(), sink.arena()),
             Plain(item["name"].text(), sink.arena()), custom ? AnswerSink::Form::kFreeText : AnswerSink::Form::kPlain);
+}
+
+constexpr std::string_view kParagraphBreak = R"(\n\n)";
+
+void ReadThoughts(Json parts, AnswerSink& sink) {
+  std::string_view separator;
+  for (const Json part : parts) {
+    sink.Run(BlockKind::kThinking, std::exchange(separator, kParagraphBreak));
+    sink.Run(BlockKind::kThinking, part["text"].text());
+  }
 }
 
 // Reads what is known only when an item is complete. `whole` = there were no events about it.
@@ -35,12 +36,12 @@ void EndItem(uint32_t key, Json item, bool whole, AnswerSink& sink) {
     }
     sink.Close(key);
   } else if (type == "reasoning") {
-    for (const Json part : item["summary"]) {
-      if (whole) {
-        sink.Run(BlockKind::kThinking, part["text"].text());
-      }
+    if (whole) {
+      ReadThoughts(item["summary"].empty() ? item["content"] : item["summary"], sink);
     }
     sink.Sign(Plain(item["encrypted_content"].text(), sink.arena()));
+  } else if (type == "image_generation_call") {
+    sink.Image(MediaTypeOf(item["result"].text(), "image/png"), item["result"].text());
   } else if (type == "message" && whole) {
     for (const Json part : item["content"]) {
       sink.Run(BlockKind::kText, part["text"].text());
@@ -50,7 +51,7 @@ void EndItem(uint32_t key, Json item, bool whole, AnswerSink& sink) {
 }
 
 void EndResponse(Json response, AnswerSink& sink) {
-  ReadResponsesUsage(response["usage"], sink.answer().usage);
+  ReadUsage(response["usage"], sink.answer().usage);
   const std::string_view status = response["status"].text();
   if (status == "failed" || response["error"]) {
     const Failure failure = ReadOpenAiError(0, response);
@@ -61,7 +62,7 @@ void EndResponse(Json response, AnswerSink& sink) {
     const bool filtered = response["incomplete_details"]["reason"].text() == "content_filter";
     sink.StopFor(filtered ? Stop::kFiltered : Stop::kLimit);
   } else {
-    sink.StopFor(Stop::kEnd);
+    ReadStopReason(status, sink);
   }
   sink.End();
 }
@@ -77,6 +78,8 @@ void ReadResponsesAnswer(Json document, AnswerSink& sink) {
     sink.Delta(key, document["delta"].text());
   } else if (type == "response.reasoning_summary_text.delta" || type == "response.reasoning_text.delta") {
     sink.Run(BlockKind::kThinking, document["delta"].text());
+  } else if (type == "response.reasoning_summary_part.added" && document["summary_index"].Int().value_or(0) > 0) {
+    sink.Run(BlockKind::kThinking, kParagraphBreak);
   } else if (type == "response.refusal.delta") {
     sink.Run(BlockKind::kRefusal, document["delta"].text());
   } else if (type == "response.created") {

@@ -11,6 +11,8 @@ std::string_view ItemPrefix(const Event& event) {
       return event.free_text ? "ctc_" : "fc_";
     case BlockKind::kThinking:
       return "rs_";
+    case BlockKind::kImage:
+      return "ig_";
     default:
       return "msg_";
   }
@@ -62,6 +64,8 @@ void ResponsesAnswerWriter::WriteItem(const Item& item, bool complete, std::stri
       writer.Text("namespace", item.space);
     }
     writer.Text(item.free_text ? "input" : "arguments", item.text);
+  } else if (item.kind == BlockKind::kImage) {
+    writer.Text("type", "image_generation_call").Text("status", status).Text("result", item.text);
   } else if (item.kind == BlockKind::kThinking) {
     writer.Text("type", "reasoning").Array("summary");
     if (!item.text.empty()) {
@@ -85,6 +89,11 @@ void ResponsesAnswerWriter::WriteResponse(const AnswerHead& head, const Answer& 
                                           JsonWriter& writer) const {
   writer.Object().Text("id", std::string(kOwnResponse) + head.id).Text("object", "response");
   writer.Number("created_at", head.created_s);
+  if (status == "completed") {
+    writer.Number("completed_at", head.created_s);  // a translation has no clock
+  } else {
+    writer.Raw("completed_at", "null");
+  }
   writer.Text("status", status).Text("model", head.model);
   if (status == "failed") {
     writer.Object("error").Text("code", answer.failure.code.empty() ? "server_error" : answer.failure.code);
@@ -108,8 +117,8 @@ void ResponsesAnswerWriter::WriteResponse(const AnswerHead& head, const Answer& 
       writer.Raw(item.text);
     }
   }
-  writer.EndArray().Raw("instructions", "null").Raw("metadata", "{}").Bool("parallel_tool_calls", true);
-  writer.Raw("previous_response_id", "null").Bool("store", false).Text("tool_choice", "auto").Raw("tools", "[]");
+  writer.EndArray().Raw(head.settings.empty() ? ResponsesSettings(Json()) : head.settings);
+  writer.Raw("previous_response_id", "null").Bool("store", false);
   if (status == "in_progress") {
     writer.Raw("usage", "null").EndObject();
     return;
@@ -160,6 +169,9 @@ void ResponsesAnswerWriter::Delta(const Event& event, std::string& out) {
     EndEvent(part);
   }
   item.text += event.text;
+  if (item.kind == BlockKind::kImage) {
+    return;
+  }
   const std::string_view type = item.kind == BlockKind::kThinking   ? "response.reasoning_summary_text.delta"
                                 : item.kind == BlockKind::kRefusal  ? "response.refusal.delta"
                                 : item.kind != BlockKind::kToolCall ? "response.output_text.delta"
@@ -204,7 +216,7 @@ void ResponsesAnswerWriter::Close(const AnswerHead& head, const Event& event, st
     }
     writer.Text(item.free_text ? "input" : "arguments", item.text);
     EndEvent(writer);
-  } else if (item.kind != BlockKind::kThinking || !item.text.empty()) {
+  } else if (item.kind != BlockKind::kImage && (item.kind != BlockKind::kThinking || !item.text.empty())) {
     const bool thinking = item.kind == BlockKind::kThinking;
     const bool refusal = item.kind == BlockKind::kRefusal;
     if (event.citations != nullptr) {

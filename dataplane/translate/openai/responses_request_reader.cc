@@ -61,6 +61,7 @@ class ResponsesRequestReader : RequestReaderBase {
       out.free_text = type == "custom";
       out.grammar = tool["format"]["definition"].text();
       out.syntax = tool["format"]["syntax"].text();
+      DropOthers(tool, "tools", {"type", "name", "description", "parameters", "strict", "format"}, losses_);
     }
   }
 
@@ -72,6 +73,9 @@ class ResponsesRequestReader : RequestReaderBase {
                    : word == "auto"     ? Choice::kAuto
                    : word == "required" ? Choice::kAny
                                         : Choice::kUnset;
+      if (choice && out.choice == Choice::kUnset) {
+        losses_.Drop("tool_choice");
+      }
       return;
     }
     const std::string_view type = choice["type"].text();
@@ -96,7 +100,11 @@ class ResponsesRequestReader : RequestReaderBase {
                          .name = format["name"].text(),
                          .schema = {format["schema"], false},
                          .strict = format["strict"].is_true()};
+    } else if (format && type != "text") {
+      losses_.Drop(request_.fields->format);
     }
+    DropOthers(text, "text", {"verbosity", "format"}, losses_);
+    DropOthers(format, request_.fields->format, {"type", "name", "schema", "strict"}, losses_);
   }
 
  private:
@@ -117,6 +125,7 @@ class ResponsesRequestReader : RequestReaderBase {
         request_.Add(role == "user" ? Role::kUser : Role::kSystem, index_);
       }
       Contents(item["content"]);
+      DropOthers(item, "input", {"type", "role", "content", "id", "status"}, losses_);
     } else if (type == "function_call" || type == "custom_tool_call") {
       Call(item, type == "custom_tool_call");
     } else if (type == "function_call_output" || type == "custom_tool_call_output") {
@@ -131,6 +140,8 @@ class ResponsesRequestReader : RequestReaderBase {
       if (!item["id"].text().starts_with("rs_")) {
         losses_.RefuseItem("input", index_,
                            "The gateway does not have this item. Send the item itself, or set store to false.");
+      } else {
+        losses_.Drop("input", "thinking");
       }
     } else if (type == "compaction") {
       losses_.RefuseItem("input", index_, "Only the provider that has compacted the conversation can read it.");
@@ -187,6 +198,11 @@ class ResponsesRequestReader : RequestReaderBase {
         return;
       }
       Content(part);
+      DropOthers(part, "input.content",
+                 {"type", "text", "refusal", "image_url", "detail", "file_data", "file_url", "filename"}, losses_);
+      if (part["detail"] && part["detail"].text() != "auto") {
+        losses_.Drop("input.content", "detail");
+      }
     }
   }
 
@@ -236,8 +252,9 @@ void ReadResponsesRequest(Json body, Request& request, memory::Arena& arena, Los
     } else if (name == "text") {
       reader.Text(member);
     } else if (name == "reasoning") {
-      request.thinking.effort = EffortOf(member["effort"].text());
+      request.thinking.effort = ReadEffort(member["effort"], request, losses);
       request.thinking.show = static_cast<bool>(member["summary"]);
+      DropOthers(member, name, {"effort", "summary"}, losses);
     } else if (name == "max_output_tokens") {
       request.output_max = member.Int().value_or(0);
     } else if (name == "temperature") {
@@ -248,6 +265,7 @@ void ReadResponsesRequest(Json body, Request& request, memory::Arena& arena, Los
       request.stream = member.is_true();
     } else if (name == "user" || name == "safety_identifier") {
       request.user = Plain(member.text(), arena);
+      request.user_field = name;
     } else if (name == "previous_response_id" && member) {
       losses.Refuse(name, member.text().starts_with(kOwnResponse)
                               ? "Only /v1/responses can continue a response that the gateway has stored. Send the "

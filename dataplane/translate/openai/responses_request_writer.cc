@@ -10,6 +10,8 @@
 namespace aurora::dialect {
 namespace {
 
+constexpr size_t kResponsesIdMax = 64;
+
 class ResponsesRequestWriter : RequestWriterBase {
  public:
   using RequestWriterBase::RequestWriterBase;
@@ -21,20 +23,17 @@ class ResponsesRequestWriter : RequestWriterBase {
     }
     writer_.EndArray();
     Tools();
-    if (const int64_t limit = OutputLimit(request_.output_max, target_, facts_.output_max); limit > 0) {
+    if (const int64_t limit = OutputLimit(request_.output_max, target_); limit > 0) {
       constexpr int64_t kOutputMin = 16;
       writer_.Number("max_output_tokens", std::max(limit, kOutputMin));
     }
-    WriteSampling(request_, facts_, writer_, losses_);
-    if (!request_.stop.empty()) {
-      losses_.Refuse(request_.fields->stop, "The model's provider does not support stop sequences.");
-    }
+    WriteSampling(request_, can_, writer_, losses_);
     Text();
     Reasoning();
-    if (!request_.user.empty() && IsOpenAi(target_.type)) {
-      writer_.Text("safety_identifier", SentId(request_.user, kUserMax, arena_));
+    if (!request_.user.empty()) {
+      writer_.Text("safety_identifier", SentUser(request_.user, arena_));
     }
-    WritePlain(request_, Protocol::kResponses, writer_, losses_);
+    WritePlain(request_, Protocol::kResponses, target_, writer_, losses_);
     writer_.Bool("store", false);
     if (request_.stream) {
       writer_.Bool("stream", true);
@@ -52,7 +51,16 @@ class ResponsesRequestWriter : RequestWriterBase {
       }
       open = false;
     };
-    for (const Block* block = request_.begin(message); block != request_.end(message); block += 1 + block->inside) {
+    // OpenAI rejects reasoning that no text or call follows.
+    const Block* last = request_.end(message);
+    while (last != request_.begin(message) && (last - 1)->kind == BlockKind::kThinking) {
+      DropHistory(*--last);
+    }
+    for (const Block* block = request_.begin(message); block < last; block += 1 + block->inside) {
+      if (assistant && (block->kind == BlockKind::kImage || block->kind == BlockKind::kDocument)) {
+        DropHistory(*block);
+        continue;
+      }
       if (block->kind == BlockKind::kToolCall || block->kind == BlockKind::kToolResult ||
           block->kind == BlockKind::kThinking) {
         end();
@@ -73,6 +81,7 @@ class ResponsesRequestWriter : RequestWriterBase {
   void Item(const Message& message, const Block& block) {
     if (block.kind == BlockKind::kThinking) {
       if (block.maker != target_.provider || block.signature.empty()) {
+        DropHistory(block);
         return;
       }
       writer_.Object().Text("type", "reasoning").Array("summary");
@@ -82,16 +91,16 @@ class ResponsesRequestWriter : RequestWriterBase {
       writer_.EndArray().Text("encrypted_content", block.signature).EndObject();
       return;
     }
-    const std::string_view id = SentId(block.id, kUserMax, arena_);
+    const bool custom = block.free_text && can_.free_text_tools;
+    const std::string_view id = SentId(block.id, kResponsesIdMax, target_, arena_);
     if (block.kind == BlockKind::kToolCall) {
-      writer_.Object().Text("type", block.free_text ? "custom_tool_call" : "function_call").Text("call_id", id);
+      writer_.Object().Text("type", custom ? "custom_tool_call" : "function_call").Text("call_id", id);
       writer_.Text("name", SentName(block.space, block.name, arena_));
-      writer_.Text(block.free_text ? "input" : "arguments",
-                   block.free_text ? block.text : Escape(CallArguments(block, arena_), arena_));
+      writer_.Text(custom ? "input" : "arguments", custom ? block.text : Escape(CallArguments(block, arena_), arena_));
       writer_.EndObject();
       return;
     }
-    writer_.Object().Text("type", block.free_text ? "custom_tool_call_output" : "function_call_output");
+    writer_.Object().Text("type", custom ? "custom_tool_call_output" : "function_call_output");
     writer_.Text("call_id", id);
     const Block* inside = &block + 1;
     if (std::all_of(inside, inside + block.inside, [](const Block& b) { return b.kind == BlockKind::kText; })) {
@@ -153,7 +162,7 @@ class ResponsesRequestWriter : RequestWriterBase {
     }
     writer_.EndArray();
     if (const Tool* tool = ChosenTool(request_); tool != nullptr) {
-      writer_.Object("tool_choice").Text("type", tool->free_text ? "custom" : "function");
+      writer_.Object("tool_choice").Text("type", tool->free_text && can_.free_text_tools ? "custom" : "function");
       writer_.Text("name", SentName(tool->space, tool->name, arena_)).EndObject();
     } else if (choice.choice != Choice::kUnset) {
       writer_.Text("tool_choice", ChoiceWord(choice.choice));
@@ -164,14 +173,15 @@ class ResponsesRequestWriter : RequestWriterBase {
   }
 
   void WriteTool(const Tool& tool) {
-    Tool native = tool;
-    native.free_text = false;  // the protocol has free text tools, so their input needs no translation back
-    writer_.Object().Text("type", tool.free_text ? "custom" : "function");
-    writer_.Text("name", NameTool(native, names_, arena_)).Text("description", tool.description);
-    if (!tool.free_text) {
+    const bool custom = tool.free_text && can_.free_text_tools;
+    Tool sent = tool;
+    sent.free_text = tool.free_text && !custom;  // only a function's input needs translation back
+    writer_.Object().Text("type", custom ? "custom" : "function").Text("name", NameTool(sent, names_, arena_));
+    writer_.Text("description", custom ? tool.description : Description(tool, arena_, losses_));
+    if (!custom) {
       writer_.Name("parameters");
-      WriteParameters(tool.schema, SchemaForm::kPlain, writer_);
-      writer_.Bool("strict", tool.strict && FitsStrict(tool.schema.json));
+      WriteParameters(tool, SchemaForm::kPlain, target_, writer_, losses_);
+      writer_.Bool("strict", StaysStrict(tool.strict, tool.schema, "tools", losses_));
     } else if (!tool.grammar.empty()) {
       writer_.Object("format").Text("type", "grammar").Text("syntax", tool.syntax);
       writer_.Text("definition", tool.grammar).EndObject();
@@ -192,20 +202,19 @@ class ResponsesRequestWriter : RequestWriterBase {
     } else if (request_.format.format == Format::kSchema) {
       writer_.Object("format").Text("type", "json_schema");
       writer_.Text("name", request_.format.name.empty() ? "answer" : request_.format.name).Name("schema");
-      WriteSchema(request_.format.schema, SchemaForm::kPlain, writer_);
-      writer_.Bool("strict", request_.format.strict && FitsStrict(request_.format.schema.json)).EndObject();
+      WriteSchema(request_.format.schema, SchemaForm::kPlain, writer_, losses_);
+      writer_
+          .Bool("strict", StaysStrict(request_.format.strict, request_.format.schema, request_.fields->format, losses_))
+          .EndObject();
     }
     writer_.EndObject();
   }
 
   void Reasoning() {
-    const std::string_view effort = OpenAiEffort(facts_, EffortAsked(request_.thinking));
-    if (!facts_.reasons) {
-      if (request_.thinking.asked()) {
-        losses_.Drop(request_.fields->thinking);
-      }
+    if (!can_.controls_reasoning()) {
       return;
     }
+    const std::string_view effort = EffortWord(EffortFor(request_.thinking, can_));
     if (!effort.empty() || request_.thinking.show) {
       writer_.Object("reasoning");
       if (!effort.empty()) {
@@ -218,8 +227,6 @@ class ResponsesRequestWriter : RequestWriterBase {
     }
     writer_.Raw("include", R"(["reasoning.encrypted_content"])");
   }
-
-  const OpenAiFacts facts_ = OpenAiFactsOf(target_.model);
 };
 
 }  // namespace

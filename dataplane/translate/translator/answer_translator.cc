@@ -42,7 +42,9 @@ AnswerTranslator::AnswerTranslator(AnswerFacts facts)
   head_.id = IdOf(facts.random);
   head_.created_s = facts.unix_time_s;
   head_.stream_usage = facts.plan.stream_usage;
+  head_.settings = std::move(facts.plan.settings);
   answer_.searches = facts.plan.searches;
+  answer_.images = client_.response.images;
 }
 
 std::string_view AnswerTranslator::content_type() const {
@@ -69,12 +71,13 @@ int AnswerTranslator::ReadWhole(Workspace& workspace, int status, std::string_vi
   if (answer_.failure.status == 0 && !answer_.begun) {
     sink.Fail(502, "", "The provider's response could not be read.");
   }
+  sink.End();
   if (answer_.failure.status != 0) {
+    RewordContextOverflow(client_.protocol, answer_.failure);
     answer_.failure.status = ClientStatus(client_.protocol, answer_.failure.status);
     WriteError(client_.protocol, answer_.failure, out);
     return answer_.failure.status;
   }
-  sink.End();
   // The writers of whole answers need the events of each block together. Calls may have been open side by side.
   std::stable_sort(workspace.events.begin(), workspace.events.end(),
                    [](const Event& a, const Event& b) { return a.index < b.index; });
@@ -124,7 +127,8 @@ void AnswerTranslator::ReadFrameOrEvent(Workspace& workspace, std::string_view e
     return;
   }
   if (parsed.data == kEndOfStream) {
-    if (answer_.stop != Stop::kNone) {
+    // Snowflake sends no stop reason. Its usage shows that the response is complete.
+    if (answer_.stop != Stop::kNone || (answer_.begun && answer_.usage.output > 0)) {
       sink.End();
     }
   } else if (workspace.tree.Parse(parsed.data)) {
@@ -156,7 +160,11 @@ void AnswerTranslator::WriteEvents(Workspace& workspace, std::string& out) {
     writer_->Start(head_, answer_, out);
   }
   for (auto event = workspace.events.begin(); event != workspace.events.end() && fits(); ++event) {
-    writer_->Write(head_, *event, out);
+    if (client_.response.blocks == BlockOrder::kInterleaved) {
+      writer_->Write(head_, *event, out);
+    } else {
+      queue_.Push(*event, [&](const Event& next) { writer_->Write(head_, next, out); });
+    }
   }
   if (answer_.failure.status == 0 && answer_.ended && fits()) {
     writer_->Finish(head_, answer_, out);
@@ -173,6 +181,9 @@ AnswerTranslator::State AnswerTranslator::Write(Workspace& workspace, std::strin
     WriteEvents(workspace, out);
   }
   const bool failed = answer_.failure.status != 0;
+  if (failed) {
+    RewordContextOverflow(client_.protocol, answer_.failure);
+  }
   if (failed && !sent_) {
     answer_.failure.status = ClientStatus(client_.protocol, answer_.failure.status);
     return State::kFailed;

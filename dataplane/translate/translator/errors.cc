@@ -1,3 +1,5 @@
+#include <algorithm>
+
 #include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/translator/translate.h"
 
@@ -6,20 +8,41 @@ namespace {
 
 constexpr size_t kMessageMax = 4096;
 constexpr std::string_view kContextCode = "context_length_exceeded";
-// Coding agents shorten the conversation when they read this.
-constexpr std::string_view kContextText = "prompt is too long";
+// In lower case.
+constexpr std::string_view kContextPhrases[] = {
+    "prompt is too long",                        // Anthropic
+    "exceed context limit",                      // Anthropic, of input and max_tokens together
+    "maximum context length",                    // OpenAI, vLLM, SGLang, DeepSeek, Mistral, OpenRouter
+    "exceeds the context window",                // OpenAI's Responses
+    "input tokens exceed the configured limit",  // OpenAI
+    "exceeds the maximum number of tokens",      // Gemini
+    "input is too long",                         // Bedrock
+    "too many input tokens",                     // Bedrock
+    "maximum prompt length",                     // xAI
+    "too many tokens",                           // Cohere
+    "exceeds the available context size",        // llama.cpp
+    "context size has been exceeded",            // llama.cpp
+    "longer than the model's context length",    // SGLang
+    "exceeds the maximum allowed length",        // SGLang
+    "longer than the maximum model length",      // vLLM
+    "reduce the length of the messages",         // Groq, Cerebras
+    "`inputs` tokens + `max_new_tokens`",        // Together, Hugging Face
+    "greater than the context length",           // LM Studio
+    "exceeds the context length",                // Ollama
+};
 
 bool SaysContextIsFull(const Failure& failure) {
-  if (failure.code == kContextCode) {
-    return true;
+  // A rate limit may speak of too many tokens too.
+  if (failure.status != 400 && failure.status != 413 && failure.status != 422 && failure.status != 500) {
+    return false;
   }
-  for (const std::string_view text : {kContextText, std::string_view("maximum context length"),
-                                      std::string_view("exceeds the maximum number of tokens")}) {
-    if (failure.message.find(text) != std::string::npos) {
-      return true;
-    }
+  std::string message = failure.message.substr(0, kMessageMax);
+  for (char& c : message) {
+    c = c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c;
   }
-  return false;
+  return failure.code == kContextCode || std::ranges::any_of(kContextPhrases, [&message](std::string_view phrase) {
+           return message.find(phrase) != std::string::npos;
+         });
 }
 
 // Hides what looks like a key, because providers repeat it.
@@ -36,6 +59,19 @@ void HideKeys(std::string& message) {
 }
 
 }  // namespace
+
+bool RewordContextOverflow(Protocol client, Failure& failure) {
+  if (!SaysContextIsFull(failure)) {
+    return false;
+  }
+  const std::string_view words = InfoOf(client).response.context_overflow;
+  failure.status = 400;
+  failure.code = kContextCode;
+  if (failure.message.find(words) == std::string::npos) {
+    failure.message.insert(0, std::string(words) + ": ");
+  }
+  return true;
+}
 
 int ClientStatus(Protocol client, int status) {
   if (status == 529 || status == 503) {
@@ -60,12 +96,7 @@ Failure TranslateError(Workspace& workspace, Protocol provider, Protocol client,
     failure.message = "The provider rejected the gateway's credential.";
     return failure;
   }
-  if (failure.status == 400 && SaysContextIsFull(failure)) {
-    failure.code = kContextCode;
-    if (client == Protocol::kMessages && failure.message.find(kContextText) == std::string::npos) {
-      failure.message.insert(0, std::string(kContextText) + ": ");
-    }
-  }
+  RewordContextOverflow(client, failure);
   if (failure.message.empty()) {
     failure.message = "The provider returned status " + std::to_string(status) + ".";
   }

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "dataplane/translate/ir/cache_marks.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/ir/text.h"
 #include "dataplane/translate/ir/thinking.h"
@@ -92,6 +93,12 @@ bool HoldsForeignThinking(std::string_view body) {
          std::string_view::npos;
 }
 
+bool NeedsCacheMark(Protocol protocol, const Capabilities& capabilities, std::string_view body) {
+  return capabilities.auto_cache && capabilities.cache_marks != Capabilities::CacheMarks::kNone &&
+         (protocol == Protocol::kChat || protocol == Protocol::kMessages) &&
+         FindBytes(body, R"("cache_control")") == std::string_view::npos;
+}
+
 void CopyRequest(Json body, Protocol protocol, const Target& target, const Files& files, memory::Arena& arena,
                  std::string& out) {
   JsonWriter writer(out);
@@ -109,6 +116,9 @@ void CopyRequest(Json body, Protocol protocol, const Target& target, const Files
       writer.Name(member.name());
       (member.name() == "messages" ? messages : others).Copy(member, 1);
     }
+  }
+  if (NeedsCacheMark(protocol, target.capabilities, body.raw())) {
+    writer.Raw("cache_control", kCacheMark);
   }
   writer.EndObject();
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "dataplane/translate/ir/adapt.h"
 #include "dataplane/translate/ir/bounds.h"
 #include "dataplane/translate/ir/fields.h"
 #include "dataplane/translate/ir/json_writer.h"
@@ -40,6 +41,15 @@ void RejectNestedResults(const Request& request, Losses& losses) {
       }
     }
   }
+}
+
+Capabilities CapabilitiesFor(const RequestFacts& facts) {
+  Capabilities capabilities =
+      facts.capabilities != nullptr ? *facts.capabilities : provider::CapabilitiesOf(facts.type, facts.model);
+  if (facts.output_max > 0) {
+    capabilities.max_output_tokens = static_cast<int32_t>(std::min<int64_t>(facts.output_max, INT32_MAX));
+  }
+  return capabilities;
 }
 
 }  // namespace
@@ -85,7 +95,7 @@ bool TranslateRequest(Workspace& workspace, Protocol client, Protocol provider, 
   target.model = Escape(facts.model, workspace.arena);
   target.provider = Escape(facts.provider, workspace.arena);
   target.type = facts.type;
-  target.output_max = facts.output_max;
+  target.capabilities = CapabilitiesFor(facts);
   Request& request = workspace.request;
   const RequestFormat& from = InfoOf(client).request;
   const RequestFormat& to = InfoOf(provider).request;
@@ -105,10 +115,14 @@ bool TranslateRequest(Workspace& workspace, Protocol client, Protocol provider, 
         facts.files != nullptr && !losses.refused() && !PutFiles(request, provider, target, *facts.files, losses);
     CheckContent(ContentBytes(request), body.size(), facts.files, losses);
     if (!losses.refused() && !out.waits) {
+      AdaptRequest(request, provider, target.capabilities, workspace.arena, losses);
       to.write(request, target, workspace.arena, losses, out.plan.tools, out.body);
     }
     out.dropped = losses.dropped();
     out.plan.stream_usage = request.stream_usage;
+    if (const auto settings = InfoOf(client).response.repeat_settings; settings != nullptr) {
+      out.plan.settings = settings(root);
+    }
   }
   CheckWritten(BytesOf(out), body.size(), facts.files, losses);
   if (losses.refused()) {

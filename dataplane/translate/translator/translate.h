@@ -22,6 +22,7 @@
 #include "dataplane/http/payload/errors.h"
 #include "dataplane/translate/ir/answer.h"
 #include "dataplane/translate/ir/answer_head.h"
+#include "dataplane/translate/ir/block_queue.h"
 #include "dataplane/translate/ir/files.h"
 #include "dataplane/translate/ir/message.h"
 #include "dataplane/translate/protocols/errors.h"
@@ -60,8 +61,9 @@ struct RequestFacts {
   std::string_view model;     // the provider's name of the model
   std::string_view provider;  // the name of the provider in this gateway; it tags the signatures of thinking
   provider::Type type = provider::Type::kOpenAi;
-  int64_t output_max = 0;  // the model's largest output in tokens; 0 = unknown
-  bool stream = false;     // for clients of Gemini and Converse, whose URL says whether they want a stream
+  int64_t output_max = 0;                      // the model's largest output in tokens; 0 = unknown
+  const Capabilities* capabilities = nullptr;  // null: those that follow from `type` and `model`
+  bool stream = false;  // for clients of Gemini and Converse, whose URL says whether they want a stream
   // What was fetched for this request, and what must be fetched (TranslatedRequest::waits). Null: nothing is fetched.
   // Then files by address are refused if the provider takes only bytes.
   Files* files = nullptr;
@@ -73,6 +75,7 @@ struct AnswerPlan {
   bool stream = false;        // the client wants a stream
   bool stream_usage = false;  // a Chat client wants usage in the stream
   bool searches = false;      // the model may search the web, and cite what it finds
+  std::string settings;       // see AnswerHead
 };
 
 struct TranslatedRequest {
@@ -106,6 +109,10 @@ Failure RefusalOf(const Losses& losses);
 // Whether a conversation contains thinking that this gateway translated from another protocol. A provider of the
 // client's own protocol would refuse it, so such a request must pass through TranslateRequest.
 bool HoldsForeignThinking(std::string_view body);
+
+// Whether a request in the provider's own protocol lacks the cache mark that `auto_cache` adds. It must then pass
+// through TranslateRequest too.
+bool NeedsCacheMark(Protocol protocol, const Capabilities& capabilities, std::string_view body);
 
 struct AnswerFacts {
   Protocol client = Protocol::kChat;
@@ -168,6 +175,7 @@ class AnswerTranslator {
   AnswerHead head_;
   Answer answer_;
   OpenBlocks open_;
+  BlockQueue queue_;
   WriterSlot writer_;
 };
 
@@ -175,6 +183,10 @@ class AnswerTranslator {
 // the gateway's own key becomes 502.
 Failure TranslateError(Workspace& workspace, Protocol provider, Protocol client, int status, std::string_view body,
                        std::string_view kind = {});
+
+// If the failure says that the context window is full, it gets the code and the words that clients of this protocol
+// know, and true is returned.
+bool RewordContextOverflow(Protocol client, Failure& failure);
 
 // The status that a client of this protocol knows for an error: an overloaded provider is 529 for Messages, and 503 for
 // the others.

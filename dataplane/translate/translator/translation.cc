@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "shared/base/find_bytes.h"
 #include "shared/provider/types.h"
 
 namespace aurora::translation {
@@ -11,12 +12,51 @@ namespace {
 using dialect::Protocol;
 using routes::Action;
 
-Protocol ProviderProtocol(const Task& task, Protocol client) {
+using Api = provider::Capabilities::Api;
+
+provider::Capabilities CapabilitiesOfTask(const Task& task) {
+  const model::Provider& provider = *task.provider;
+  return task.capabilities != nullptr ? *task.capabilities
+                                      : provider::CapabilitiesOf(provider.type, task.model_there,
+                                                                 {.provider_overrides = provider.capability_overrides});
+}
+
+// Of a Chat Completions request, without parsing it. Inside a text, the quotes of these names would be escaped.
+bool UsesToolsWithReasoning(std::string_view body, const provider::Capabilities& capabilities) {
+  constexpr std::string_view kEffort = R"("reasoning_effort")";
+  if (FindBytes(body, R"("tools")") == std::string_view::npos) {
+    return false;
+  }
+  const size_t name = FindBytes(body, kEffort);
+  const size_t value =
+      name == std::string_view::npos ? name : body.find_first_not_of(": \t\r\n", name + kEffort.size());
+  if (value == std::string_view::npos || body[value] != '"') {
+    return capabilities.reasons_by_default;
+  }
+  return !body.substr(value).starts_with(R"("none")");
+}
+
+Protocol ProviderProtocol(const Task& task, const provider::Capabilities& capabilities, Protocol client) {
   const model::Provider& provider = *task.provider;
   if (provider.dialect == Protocol::kVertex) {
-    return task.model_there.starts_with("claude") ? Protocol::kMessages : Protocol::kGemini;
+    return capabilities.api == Api::kMessages ? Protocol::kMessages : Protocol::kGemini;
   }
-  return provider.Speaks(client) ? client : provider.dialect;
+  if (!provider.Speaks(Protocol::kResponses) || task.chat_only) {
+    return provider.dialect;
+  }
+  switch (capabilities.api) {
+    case Api::kChat:
+      return Protocol::kChat;
+    case Api::kResponses:
+      return Protocol::kResponses;
+    case Api::kResponsesForTools:
+      return client != Protocol::kChat || UsesToolsWithReasoning(task.body, capabilities) ? Protocol::kResponses
+                                                                                          : client;
+    case Api::kBoth:
+    case Api::kMessages:
+      break;
+  }
+  return client == Protocol::kResponses ? client : Protocol::kChat;
 }
 
 bool IsEmbedding(const Task& task) {
@@ -32,11 +72,14 @@ bool IsCount(const Task& task) {
 }
 
 // Only OpenAI and Azure have a counter among those that speak OpenAI's protocol.
-Protocol CounterProtocol(const Task& task) {
+Protocol CounterProtocol(const Task& task, const provider::Capabilities& capabilities) {
   const provider::Type type = task.provider->type;
-  return task.provider->dialect != model::Dialect::kOpenAi                   ? ProviderProtocol(task, Protocol::kChat)
-         : type == provider::Type::kOpenAi || type == provider::Type::kAzure ? Protocol::kResponses
-                                                                             : Protocol::kChat;
+  if (task.provider->dialect != model::Dialect::kOpenAi) {
+    return ProviderProtocol(task, capabilities, Protocol::kChat);
+  }
+  const bool counts =
+      (type == provider::Type::kOpenAi || type == provider::Type::kAzure) && capabilities.api != Api::kChat;
+  return counts ? Protocol::kResponses : Protocol::kChat;
 }
 
 // Without alt=sse Google streams an array of answers. Such a client gets an array of one, when the answer is complete.
@@ -64,12 +107,41 @@ bool Needed(const Task& task) {
   if (task.route->action == Action::kNone) {
     return false;
   }
-  if (IsCount(task)) {
-    return client == Protocol::kResponses || CounterProtocol(task) != client ||
-           task.provider->dialect == model::Dialect::kVertex;
+  if (task.provider->dialect == model::Dialect::kVertex) {
+    return true;
   }
-  return ProviderProtocol(task, client) != client || task.provider->dialect == model::Dialect::kVertex ||
-         (!IsOther(task) && dialect::HoldsForeignThinking(task.body));
+  if (IsOther(task)) {
+    return !task.provider->Speaks(client);
+  }
+  const provider::Capabilities capabilities = CapabilitiesOfTask(task);
+  if (IsCount(task)) {
+    return client == Protocol::kResponses || CounterProtocol(task, capabilities) != client;
+  }
+  return ProviderProtocol(task, capabilities, client) != client || dialect::HoldsForeignThinking(task.body) ||
+         dialect::NeedsCacheMark(client, capabilities, task.body);
+}
+
+bool MayFallBackToChat(const Task& task) {
+  if (task.route->action != Action::kGenerate) {
+    return false;
+  }
+  const provider::Capabilities capabilities = CapabilitiesOfTask(task);
+  return capabilities.api != Api::kResponses &&
+         ProviderProtocol(task, capabilities, task.route->dialect) == Protocol::kResponses;
+}
+
+std::string RewordRelayedError(Protocol client, std::string_view body) {
+  constexpr size_t kErrorBytesMax = size_t{16} << 10;
+  dialect::JsonTree tree;
+  std::string out;
+  if (body.size() <= kErrorBytesMax && tree.Parse(body)) {
+    dialect::Failure failure = dialect::InfoOf(client).errors->read(400, "", tree.root());
+    const std::string code = failure.code;
+    if (dialect::RewordContextOverflow(client, failure) && failure.code != code) {
+      dialect::WriteError(client, failure, out);
+    }
+  }
+  return out;
 }
 
 Translation::Translation(dialect::Workspace& workspace, const Task& task)
@@ -80,6 +152,15 @@ Translation::Translation(dialect::Workspace& workspace, const Task& task)
       embeddings_(IsEmbedding(task)),
       counts_(IsCount(task)),
       array_(WantsArray(task)) {
+  Translate(task);
+  // Only OpenAI's errors have a member for the name of the field.
+  if (dialect::Failure& refusal = request_.refusal;
+      !refusal.param.empty() && provider::FamilyOf(client_) != Protocol::kChat) {
+    refusal.message.insert(0, std::exchange(refusal.param, {}) + ": ");
+  }
+}
+
+void Translation::Translate(const Task& task) {
   workspace_->Reset();
   if (IsOther(task) || (embeddings_ && !dialect::HasEmbeddings(task.provider->dialect))) {
     request_.refusal = {400, "unsupported_operation",
@@ -89,10 +170,12 @@ Translation::Translation(dialect::Workspace& workspace, const Task& task)
                         "", -1};
     return;
   }
+  const provider::Capabilities capabilities = CapabilitiesOfTask(task);
   const dialect::RequestFacts facts{.model = task.model_there,
                                     .provider = provider_name_,
                                     .type = task.provider->type,
                                     .output_max = task.output_max,
+                                    .capabilities = &capabilities,
                                     .stream = task.stream && !array_,
                                     .files = task.files};
   if (embeddings_) {
@@ -102,14 +185,14 @@ Translation::Translation(dialect::Workspace& workspace, const Task& task)
     return;
   }
   if (counts_) {
-    count_.provider = CounterProtocol(task);
+    count_.provider = CounterProtocol(task, capabilities);
     served_ = dialect::TranslateCount(*workspace_, client_, task.body, facts, count_, request_);
     if (served_ && count_.provider == client_ && !task.query.empty()) {
       request_.operation.append("?").append(task.query);
     }
     return;
   }
-  const Protocol provider = ProviderProtocol(task, client_);
+  const Protocol provider = ProviderProtocol(task, capabilities, client_);
   served_ = dialect::TranslateRequest(*workspace_, client_, provider, task.body, facts, request_);
   if (served_ && provider == client_ && array_) {  // the provider's own array is relayed
     request_.operation.replace(request_.operation.rfind(':'), std::string::npos, task.route->suffix);

@@ -29,7 +29,9 @@ struct Task {
   std::string_view model;        // the name that the client used
   std::string_view model_there;  // the name that the provider uses
   const model::Provider* provider = nullptr;
-  int64_t output_max = 0;  // the model's largest output in tokens; 0 = unknown
+  int64_t output_max = 0;                                // the model's largest output in tokens; 0 = unknown
+  const provider::Capabilities* capabilities = nullptr;  // null: the catalog does not list the model
+  bool chat_only = false;                                // the provider has responded to /responses with 404
   bool stream = false;
   int64_t unix_s = 0;
   uint64_t random = 0;
@@ -39,6 +41,13 @@ struct Task {
 // Whether a request for this endpoint must be translated for this provider. The body decides too: thinking that another
 // protocol's provider has signed must be taken out.
 bool Needed(const Task& task);
+
+// Whether the task goes to the provider's /responses although the model may be served by Chat Completions too.
+bool MayFallBackToChat(const Task& task);
+
+// For the body of a 400 that is relayed in one of OpenAI's protocols: if a compatible server reports a full context
+// window in its own way, the error as OpenAI's clients know it. "": the body stays.
+std::string RewordRelayedError(dialect::Protocol client, std::string_view body);
 
 class Translation final : public steps::Step {
  public:
@@ -95,6 +104,7 @@ class Translation final : public steps::Step {
   steps::Verdict OnAnswer(int status, std::string_view body, steps::Work& work) override;
 
  private:
+  void Translate(const Task& task);
   steps::Verdict Take(dialect::AnswerTranslator::State state, steps::Work& work);
 
   dialect::Workspace* workspace_;

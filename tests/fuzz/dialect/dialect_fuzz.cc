@@ -8,6 +8,8 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <tuple>
+#include <utility>
 #include <vector>
 
 #include "dataplane/translate/bedrock/converse.h"
@@ -40,9 +42,18 @@ void CheckResponseSize(const AnswerTranslator& translator, std::string_view out,
 void CheckRequest(Protocol client, Protocol provider, std::string_view body) {
   Workspace workspace;
   RequestFacts facts;
-  constexpr std::string_view kModels[] = {
-      "gpt-5.6", "o3", "claude-sonnet-4-5", "gemini-3-pro", "claude-opus-4-8", "command-a-reasoning"};
-  facts.model = kModels[static_cast<size_t>(provider)];
+  // By protocol; the size of the body chooses among them.
+  using Type = aurora::provider::Type;
+  constexpr std::pair<Type, std::string_view> kModels[][3] = {
+      {{Type::kOpenAi, "gpt-5.6"}, {Type::kMistral, "mistral-large"}, {Type::kOpenRouter, "claude-sonnet-4.6"}},
+      {{Type::kOpenAi, "o3"}, {Type::kOpenAi, "gpt-5-codex"}, {Type::kOpenAi, "m"}},
+      {{Type::kAnthropic, "claude-sonnet-4-5"},
+       {Type::kAnthropic, "claude-opus-4"},
+       {Type::kAnthropic, "claude-opus-5"}},
+      {{Type::kGemini, "gemini-3-pro"}, {Type::kGemini, "gemini-2.5-pro"}, {Type::kGemini, "gemma-3"}},
+      {{Type::kBedrock, "claude-opus-4-8"}, {Type::kBedrock, "llama4"}, {Type::kBedrock, "nova-2-lite"}},
+      {{Type::kCohere, "command-a-reasoning"}, {Type::kCohere, "command-a"}, {Type::kCohere, "m"}}};
+  std::tie(facts.type, facts.model) = kModels[static_cast<size_t>(provider)][body.size() % 3];
   facts.provider = "p";
   TranslatedRequest out;
   if (!TranslateRequest(workspace, client, provider, body, facts, out)) {

@@ -96,6 +96,7 @@ class Attempts {
   // The target of this attempt, or of the next one once that is decided.
   const routing::Candidate& target() const { return route_.candidates[current_]; }
   bool on_first_target() const { return current_ == 0; }
+  uint8_t target_bit() const { return static_cast<uint8_t>(1U << current_); }
   // Null: there is no target, or the catalog does not list its model.
   const model::Model* model() const {
     return route_.count == 0 || target().model == routing::kNoModel ? nullptr : &catalog_->models[target().model];

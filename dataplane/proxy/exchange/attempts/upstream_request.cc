@@ -11,34 +11,40 @@
 
 namespace aurora::exchange {
 
-bool MayNeedTranslation(const ClientRequest& request, const model::Provider& provider) {
-  return !routing::Relays(provider, request.route()) || dialect::HoldsForeignThinking(request.body());
+bool MayNeedTranslation(const ClientRequest& request, const model::Provider& provider, const model::Model* listed) {
+  return !routing::Relays(provider, request.route()) || listed == nullptr ||
+         listed->capabilities.api != provider::Capabilities::Api::kBoth || listed->capabilities.auto_cache ||
+         dialect::HoldsForeignThinking(request.body());
 }
 
-std::optional<translation::Task> TranslationTask(Context& context, ClientRequest& request,
-                                                 const Destination& destination, int64_t output_max) {
+translation::Task TaskOf(const ClientRequest& request, const Destination& destination, const model::Model* listed) {
   translation::Task task{.route = &request.route(),
                          .query = {},
                          .body = request.body(),
                          .model = request.model(),
                          .model_there = destination.model,
                          .provider = &destination.provider,
-                         .output_max = output_max,
+                         .output_max = listed == nullptr ? 0 : listed->output_max,
+                         .capabilities = listed == nullptr ? nullptr : &listed->capabilities,
                          .stream = request.stream()};
   if (request.route().matching == routes::Matching::kGoogleMethod) {
     task.query = http::QueryOf(request.target());
   } else if (request.route().relayed_by == routes::RelayedBy::kNone) {  // the translator relays it, with its query
     task.query = request.path_names_model() ? http::QueryOf(request.target()) : request.target();
   }
+  return task;
+}
+
+bool PrepareTranslation(Context& context, ClientRequest& request, translation::Task& task) {
   if (!translation::Needed(task)) {
-    return std::nullopt;
+    return false;
   }
   task.unix_s = context.unix_us / 1'000'000;
   task.random = context.rng.Next();
   if (context.options.fetches_files) {
     task.files = &request.files();
   }
-  return task;
+  return true;
 }
 
 bool AddsStreamOptions(const Context& context, const ClientRequest& request, const model::Provider& provider,

@@ -4,7 +4,6 @@
 // Memory: the headers are rendered in the arena. A large body is sent from where it lies.
 #pragma once
 
-#include <optional>
 #include <span>
 #include <string_view>
 
@@ -24,11 +23,12 @@ struct Destination {
   std::string_view location;            // the path and query that a redirect named; "": none did
 };
 
-// A quick check that spares most requests the call of TranslationTask.
-bool MayNeedTranslation(const ClientRequest& request, const model::Provider& provider);
-// Empty: the provider takes the request as it is. `output_max` is the model's largest output in tokens; 0: unknown.
-std::optional<translation::Task> TranslationTask(Context& context, ClientRequest& request,
-                                                 const Destination& destination, int64_t output_max);
+// A quick check that spares most requests the calls below.
+bool MayNeedTranslation(const ClientRequest& request, const model::Provider& provider, const model::Model* listed);
+// `listed` is null if the catalog does not list the model.
+translation::Task TaskOf(const ClientRequest& request, const Destination& destination, const model::Model* listed);
+// Completes the task. False: the provider takes the request as it is.
+bool PrepareTranslation(Context& context, ClientRequest& request, translation::Task& task);
 
 // Whether this gateway adds `stream_options` to the request, to learn the usage of a stream.
 bool AddsStreamOptions(const Context& context, const ClientRequest& request, const model::Provider& provider,

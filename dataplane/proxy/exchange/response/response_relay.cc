@@ -21,6 +21,11 @@ bool RejectsBody(int status) {
   return status == 400 || status == 422;
 }
 
+// A 404 for an unknown model or deployment would be the same at another path.
+bool IsAboutModel(std::string_view error) {
+  return error.find("odel") != std::string_view::npos || error.find("eployment") != std::string_view::npos;
+}
+
 bool TranslatesResponse(const FilterChain& filters) {
   return filters.translation() != nullptr && !filters.translation()->relays_answer();
 }
@@ -90,8 +95,11 @@ ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const
   const bool events = plain && answer::HasEvents(head);
   record_.stream = record_.stream || events;
   suspect_options_ = RejectsBody(head.status) && source.added_stream_options && plain;
-  const bool whole =
-      !events && ((filters_.sees() & steps::Step::kAnswer) != 0 || client_.provisional() || suspect_options_);
+  suspect_path_ = source.may_lack_responses && plain;
+  rewords_ = head.status == 400 && plain && request_.route().action == routes::Action::kGenerate &&
+             provider_->dialect == model::Dialect::kChat && !TranslatesResponse(filters_);
+  const bool whole = !events && ((filters_.sees() & steps::Step::kAnswer) != 0 || client_.provisional() ||
+                                 suspect_options_ || suspect_path_ || rewords_);
   const answer::Passes passes = PassesOf(decompresses_, source.limited);
   if (TranslatesResponse(filters_) && plain) [[unlikely]] {
     BeginTranslated(head, source.pause);
@@ -276,8 +284,14 @@ ResponseRelay::Result ResponseRelay::Complete(Outbox& out) {
   if (suspect_options_ && body.find("stream_options") != std::string_view::npos) {
     return {Result::kResendPlain};
   }
-  meter_.ReadWhole(body, record_.tokens);
-  return OnWhole(filters_.OnResponse(record_.status, body), out);
+  if (suspect_path_ && !IsAboutModel(body)) {
+    return {Result::kResendAsChat};
+  }
+  if (!rewords_) {  // an error costs nothing
+    meter_.ReadWhole(body, record_.tokens);
+  }
+  const std::string reworded = rewords_ ? translation::RewordRelayedError(request_.route().dialect, body) : "";
+  return OnWhole(filters_.OnResponse(record_.status, reworded.empty() ? body : context_.arena->Copy(reworded)), out);
 }
 
 ResponseRelay::Result ResponseRelay::OnReply(int status, std::string_view body, Outbox& out) {

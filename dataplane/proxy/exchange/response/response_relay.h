@@ -37,6 +37,7 @@ class ResponseRelay {
     bool limited = false;               // this node reports its own rate limits instead of the provider's
     bool priced_by_tier = false;        // the service tier must be read too
     bool added_stream_options = false;  // needed only for an error
+    bool may_lack_responses = false;    // a 404 of /responses, for a request that Chat Completions could serve
   };
 
   struct Result {
@@ -49,6 +50,7 @@ class ResponseRelay {
       kUnusable,         // a filter cannot read it, because of `detail`
       kBroken,           // it cannot be continued, because of `detail`
       kResendPlain,      // the provider rejects the `stream_options` that this gateway added
+      kResendAsChat,     // the provider has no /responses
     };
     Kind kind = kRunning;
     const char* detail = "";
@@ -168,6 +170,8 @@ class ResponseRelay {
   bool streaming_ = false;
   bool decompresses_ = false;     // the client gets the response decompressed
   bool suspect_options_ = false;  // an error that may be due to `stream_options`
+  bool suspect_path_ = false;     // see Source::may_lack_responses
+  bool rewords_ = false;          // see translation::RewordRelayedError
   bool provider_done_ = false;
   bool client_blocked_ = false;
   bool event_dropped_ = false;  // the last one; if it ended in CR, the LF in the next read is dropped too

@@ -176,9 +176,10 @@ TEST_CASE("a model's id may hold its slash as it is or encoded") {
   const HttpAnswer got = rest.Call("GET", "models/openai%2fgpt-4o");
   CHECK(
       got.body ==
-      R"({"id":"gpt-4o","provider":"openai","upstream_id":"gpt-4o","display_name":"","context_window":0,)"
+      R"({"id":"gpt-4o","provider":"openai","upstream_id":"gpt-4o","base_model":"",)"
+      R"("display_name":"","context_window":0,)"
       R"("max_output_tokens":0,"capabilities":[],"modalities":[],"enabled":true,)"
-      R"("created_at":"2023-11-14T22:13:20Z","updated_at":"2023-11-14T22:13:20Z"})");
+      R"("created_at":"2023-11-14T22:13:20Z","updated_at":"2023-11-14T22:13:20Z","capability_overrides":[]})");
   CHECK(rest.Call("PUT", "models/openai/gpt-4o",
                   R"({"id":"gpt-4o","provider":"openai","upstream_id":"gpt-4o"})")
             .status == 200);

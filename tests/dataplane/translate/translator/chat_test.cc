@@ -60,7 +60,8 @@ TEST_CASE("results of tools stand before the user's text, in one message", "[dia
                           R"("thoughtSignature":"c2tpcF90aG91Z2h0X3NpZ25hdHVyZV92YWxpZGF0b3I="},)"
                           R"({"functionCall":{"name":"g","args":{}}}]},{"role":"user","parts":[)"
                           R"({"functionResponse":{"name":"f","response":{"output":"[1,2]"}}},)"
-                          R"({"functionResponse":{"name":"g","response":{"output":"2"}}},{"text":"Go on"}]}],)"
+                          R"({"functionResponse":{"name":"g","response":{"output":"2"}}}]},)"
+                          R"({"role":"user","parts":[{"text":"Go on"}]}],)"
                           R"("generationConfig":{"maxOutputTokens":9}})");
 }
 
@@ -139,7 +140,8 @@ TEST_CASE("what changes the meaning of a request is refused, unless it has no ef
             .starts_with("{"));
   CHECK(dropped.empty());
   Exchange responses(C, R, "gpt-5.6", "openai");
-  CHECK(responses.Ask(with(R"("stop":["X"])")) == "400 stop");
+  CHECK(responses.Ask(with(R"("stop":["X"])")).starts_with("{"));
+  CHECK(responses.sent.dropped == "stop");
   CHECK(responses.Ask(with(R"("stop":[])")).starts_with("{"));
 }
 

@@ -34,8 +34,8 @@ TEST_CASE("a Cohere answer reaches a Chat client, whole and streamed", "[dialect
         R"({"role":"assistant","content":null,"refusal":null,"reasoning_content":"I will","tool_calls":[{"id":"f_1",)"
         R"("type":"function","extra_content":{"google":{"thought_signature":"YXVyb3JhLTEKY29oZXJlCnIKCkkgd2lsbAoK"}},)"
         R"("function":{"name":"f","arguments":"{\"a\":1}"}}]},"logprobs":null,"finish_reason":"tool_calls"}],)"
-        R"("usage":{"prompt_tokens":10,"completion_tokens":12,"total_tokens":22,"prompt_tokens_details":)"
-        R"({"cached_tokens":4},"completion_tokens_details":{"reasoning_tokens":0}}})");
+        R"("usage":{"prompt_tokens":1,"completion_tokens":2,"total_tokens":3,"prompt_tokens_details":)"
+        R"({"cached_tokens":1},"completion_tokens_details":{"reasoning_tokens":0}}})");
   const std::string text = exchange.Stream(
       {R"({"type":"message-start","id":"1","delta":{"message":{"role":"assistant"}}})",
        R"({"type":"content-start","index":0,"delta":{"message":{"content":{"type":"text","text":""}}}})",
@@ -94,6 +94,7 @@ TEST_CASE("a Cohere client returns the thinking of a compatible server, and Open
   exchange.facts.type = provider::Type::kDeepSeek;
   CHECK(exchange.Ask(turn).find(R"("reasoning_content":"T")") != std::string::npos);
   exchange.facts.type = provider::Type::kOpenAi;
+  exchange.facts.model = "gpt-4o";
   CHECK(exchange.Ask(turn).find("reasoning_content") == std::string::npos);
 }
 

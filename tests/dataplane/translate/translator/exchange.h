@@ -2,6 +2,7 @@
 // Thread: one. Errors: a refused request is returned as "400 PARAM".
 #pragma once
 
+#include <algorithm>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -20,11 +21,16 @@ inline constexpr Protocol B = Protocol::kConverse;
 inline constexpr Protocol H = Protocol::kCohere;
 // NOLINTEND(readability-identifier-naming)
 
+inline provider::Type TypeOf(Protocol protocol) {
+  return std::ranges::find(provider::kTypes, provider::FamilyOf(protocol), &provider::TypeInfo::dialect)->type;
+}
+
 struct Exchange {
   Exchange(Protocol client_protocol, Protocol provider_protocol, std::string_view model, std::string_view provider)
       : client(client_protocol), from(provider_protocol) {
     facts.model = model;
     facts.provider = provider;
+    facts.type = provider::TypeFromName(provider).value_or(TypeOf(provider_protocol));
   }
 
   std::string Ask(std::string_view body) {

@@ -33,7 +33,7 @@ TEST_CASE("a Messages request becomes a Chat request", "[dialect]") {
         R"("tools":[{"type":"function","function":{"name":"f","description":"d","parameters":{"type":"object"}}}],)"
         R"("tool_choice":"auto","parallel_tool_calls":false,"max_completion_tokens":100,"reasoning_effort":"xhigh",)"
         R"("safety_identifier":"u","stream":true,"stream_options":{"include_usage":true}})");
-  CHECK(exchange.sent.dropped == "top_k");
+  CHECK(exchange.sent.dropped == "top_k, cache_control");
 }
 
 TEST_CASE("a compatible server gets the fields that it knows", "[dialect]") {
@@ -104,7 +104,7 @@ TEST_CASE("Codex reaches Claude with its namespaces, free text tools and provide
         R"({"role":"user","content":[{"type":"tool_result","tool_use_id":"c1","content":"1"},)"
         R"({"type":"tool_result","tool_use_id":"c2","content":"2"}]}],)"
         R"("thinking":{"type":"adaptive","display":"summarized"},"output_config":{"effort":"medium"},"stream":true})");
-  CHECK(exchange.sent.dropped == "web_search, tools.format, verbosity");
+  CHECK(exchange.sent.dropped == "web_search, verbosity, input.thinking, tools.format, prompt_cache_key");
 
   const std::string answer = exchange.Stream(
       {R"({"type":"message_start","message":{}})",
@@ -134,7 +134,7 @@ TEST_CASE("state that only OpenAI keeps is refused by name", "[dialect]") {
 }
 
 TEST_CASE("a Gemini request becomes a Chat request", "[dialect]") {
-  Exchange exchange(G, C, "gpt-5.6", "openai");
+  Exchange exchange(G, C, "gpt-4.1", "openai");
   exchange.facts.stream = true;
   CHECK(exchange.Ask(
             R"({"system_instruction":{"parts":[{"text":"Be brief."}]},"contents":[{"parts":[{"text":"Hi"}]},)"
@@ -145,7 +145,7 @@ TEST_CASE("a Gemini request becomes a Chat request", "[dialect]") {
             R"({"a":{"type":"STRING","nullable":true}}}}]},{"googleSearch":{}}],"generationConfig":)"
             R"({"maxOutputTokens":9,"top_k":3,"candidateCount":1,"stopSequences":["X"]},)"
             R"("safetySettings":[{"category":"a","threshold":"BLOCK_NONE"}]})") ==
-        R"({"model":"gpt-5.6","messages":[{"role":"system","content":"Be brief."},{"role":"user","content":"Hi"},)"
+        R"({"model":"gpt-4.1","messages":[{"role":"system","content":"Be brief."},{"role":"user","content":"Hi"},)"
         R"({"role":"assistant","content":null,"tool_calls":[{"id":"call_1_0","type":"function","function":)"
         R"({"name":"f","arguments":"{}"}},{"id":"call_1_1","type":"function","function":{"name":"f",)"
         R"("arguments":"{\"a\":1}"}}]},{"role":"tool","tool_call_id":"call_1_0","content":"1"},)"

@@ -38,7 +38,7 @@ TEST_CASE("thinking of Claude returns through a Chat client", "[dialect]") {
   const std::string elsewhere = other.Ask(turn);
   CHECK(elsewhere.find("EqQx") == std::string::npos);
   CHECK(elsewhere.find(R"("thinking":)") == std::string::npos);
-  CHECK(other.sent.dropped == "reasoning_effort");
+  CHECK(other.sent.dropped == "messages.thinking, reasoning_effort");
 }
 
 TEST_CASE("thinking of Claude returns through a Responses client", "[dialect]") {

@@ -1,0 +1,274 @@
+// What a writer sends follows from the model's capabilities: options, cache marks, schemas and the order of messages.
+#include <set>
+
+#include "tests/dataplane/translate/translator/exchange.h"
+#include "tests/support/test.h"
+
+namespace aurora::dialect {
+namespace {
+
+struct Case {
+  Protocol client;
+  Protocol provider;
+  std::string_view type;
+  std::string_view model;
+  std::string body;
+  std::string_view sent;           // a part of the body, or the rejection
+  std::string_view absent = "\n";  // no part of the body
+  std::string_view dropped = "";
+};
+
+void Check(const std::vector<Case>& cases, const std::vector<std::string>& overrides = {}) {
+  for (const Case& row : cases) {
+    Exchange exchange(row.client, row.provider, row.model, row.type);
+    const Capabilities capabilities = provider::CapabilitiesOf(exchange.facts.type, row.model, {{}, overrides});
+    exchange.facts.capabilities = &capabilities;
+    const std::string sent = exchange.Ask(row.body);
+    INFO(row.type << " " << row.model << " " << row.body << "\n" << sent);
+    CHECK(sent.find(row.sent) != std::string::npos);
+    CHECK(sent.find(row.absent) == std::string::npos);
+    CHECK(exchange.sent.dropped == row.dropped);
+  }
+}
+
+std::string Hi(std::string_view members) {
+  return R"({"messages":[{"role":"user","content":"Hi"}],)" + std::string(members) + "}";
+}
+
+std::string WithTool(std::string_view members, std::string_view schema = "{}") {
+  return Hi(R"("tools":[{"type":"function","function":{"name":"f","parameters":)" + std::string(schema) + "}}]," +
+            std::string(members));
+}
+
+constexpr std::string_view kBedrockClaude = "us.anthropic.claude-sonnet-4-6";
+
+TEST_CASE("reasoning stays within the model's levels and budget", "[dialect]") {
+  const std::string off = Hi(R"("thinking":{"type":"disabled"})");
+  const std::string most = Hi(R"("thinking":{"type":"enabled","budget_tokens":31999})");
+  const std::string adaptive = Hi(R"("thinking":{"type":"adaptive"})");
+  const std::string none = Hi(R"("reasoning_effort":"none")");
+  Check({
+      {A, G, "gemini", "gemini-2.5-pro", off, R"("thinkingBudget":128,)", "\n", "thinking"},
+      {A, G, "gemini", "gemini-2.5-flash", off, R"("thinkingBudget":0,)"},
+      {A, G, "gemini", "gemini-2.5-flash", most, R"("thinkingBudget":24576,)"},
+      {A, G, "gemini", "gemini-2.5-pro", most, R"("thinkingBudget":31999,)"},
+      {C, G, "gemini", "gemini-2.5-flash-lite", Hi(R"("reasoning_effort":"minimal")"), R"("thinkingBudget":512,)"},
+      {A, G, "gemini", "gemini-3.8-flash", off, R"("thinkingLevel":"low")", "\n", "thinking"},
+      {A, G, "gemini", "gemini-3.5-flash", off, R"("thinkingLevel":"minimal")", "\n", "thinking"},
+      {C, G, "gemini", "gemini-3-pro-preview", Hi(R"("reasoning_effort":"medium")"), R"("thinkingLevel":"low")"},
+      {A, G, "gemini", "gemini-2.5-flash-image", most, "{", "thinkingConfig", "thinking"},
+      {A, R, "openai", "gpt-5-pro", off, R"("effort":"high")", "\n", "thinking"},
+      {A, R, "openai", "gpt-5.1-codex", off, R"("effort":"low")", "\n", "thinking"},
+      {A, R, "openai", "gpt-5.6", off, R"("effort":"none")"},
+      {A, R, "openai", "gpt-5.4", adaptive, R"("effort":"medium")"},
+      {A, C, "openai", "gpt-4o", most, "{", "reasoning", "thinking"},
+      {A, C, "openrouter", "anthropic/claude-sonnet-4.5", most, R"("reasoning":{"effort":"high"})"},
+      {A, C, "deepseek", "deepseek-v4-pro", off, R"("thinking":{"type":"disabled"})", "reasoning_effort"},
+      {C, B, "bedrock", kBedrockClaude, none, R"("additionalModelRequestFields":{"thinking":{"type":"disabled"}})"},
+      {C, B, "bedrock", kBedrockClaude, Hi(R"("reasoning_effort":"xhigh")"), R"("output_config":{"effort":"high"})"},
+      {A, B, "bedrock", "openai.gpt-oss-120b-1:0", most, R"({"reasoning_effort":"high"})"},
+      {A, B, "bedrock", "qwen.qwen3-32b-v1:0", most, R"({"reasoning_config":"high"})"},
+      {C, A, "anthropic", "claude-opus-5-5", none, R"("effort":"low")", "disabled", "reasoning_effort"},
+      {A, H, "cohere", "command-a-reasoning-08-2025", adaptive, R"("thinking":{"type":"enabled"})"},
+  });
+}
+
+TEST_CASE("an option that the model rejects is dropped and named, or brought into its range", "[dialect]") {
+  const std::string stop = Hi(R"("stop_sequences":["X"])");
+  const std::string codex = R"({"input":"Hi","prompt_cache_key":"k","text":{"verbosity":"low"}})";
+  Check({
+      {A, C, "openai", "o3", stop, "{", "stop", "stop_sequences"},
+      {A, R, "openai", "gpt-5.6", stop, "{", "stop", "stop_sequences"},
+      {A, C, "xai", "grok-4", stop, "{", "stop", "stop_sequences"},
+      {A, C, "openai", "gpt-4o", stop, R"("stop":["X"])"},
+      {A, C, "openai", "gpt-5.2", Hi(R"("temperature":0.2)"), R"("temperature":0.2)"},
+      {A, R, "openai", "gpt-5.6", Hi(R"("temperature":0.2,"top_p":1)"), "{", "top_p", "temperature, top_p"},
+      {A, C, "vllm", "qwen3", Hi(R"("top_k":5)"), R"("top_k":5)"},
+      {C, H, "cohere", "command-a", Hi(R"("top_p":1)"), R"("p":0.99)"},
+      {C, H, "cohere", "command-a", Hi(R"("top_p":0,"top_k":900)"), R"("p":0.01,"k":500)"},
+      {C, G, "gemini", "gemini-2.5-flash", Hi(R"("presence_penalty":1)"), "{", "Penalty", "presence_penalty"},
+      {C, A, "anthropic", "claude-sonnet-4-6", Hi(R"("user":"ann@example.com")"), R"("user_id":"user_)", "ann"},
+      {C, A, "anthropic", "claude-sonnet-4-6", Hi(R"("user":"555-123-4567")"), R"("user_id":"user_)", "555-"},
+      {C, G, "gemini", "gemini-2.5-flash", Hi(R"("user":"ann")"), "{", "ann", "user"},
+      {R, C, "mistral", "mistral-large", codex, R"("content":"Hi"}]})", "\n", "verbosity, prompt_cache_key"},
+      {R, C, "mistral", "mistral-large", R"({"input":"Hi","moderation":{"model":"m"}})", "400 moderation"},
+      {R, C, "openai", "gpt-5", codex, R"("verbosity":"low","prompt_cache_key":"k")"},
+  });
+}
+
+TEST_CASE("a forced tool is sent wherever the model takes it", "[dialect]") {
+  const std::string both = WithTool(R"("tool_choice":"required","reasoning_effort":"high")");
+  Check({
+      {C, A, "anthropic", "claude-sonnet-4-6", both, R"("tool_choice":{"type":"any"})"},
+      {C, B, "bedrock", kBedrockClaude, both, R"("toolChoice":{"any":{}})"},
+      {C, A, "anthropic", "claude-sonnet-4-5", both, "400 tool_choice"},
+      {C, A, "anthropic", "claude-opus-5-5", WithTool(R"("tool_choice":"required")"), "400 tool_choice"},
+      {A, C, "deepseek", "deepseek-v4-pro", Hi(R"("tools":[{"name":"f"}],"tool_choice":{"type":"any"})"),
+       R"("thinking":{"type":"disabled"})"},
+  });
+}
+
+TEST_CASE("cache marks reach every provider that takes them", "[dialect]") {
+  const std::string marked =
+      R"({"tools":[{"name":"f","cache_control":{"type":"ephemeral"}}],"system":[{"type":"text","text":"S",)"
+      R"("cache_control":{"type":"ephemeral","ttl":"1h"}}],"messages":[{"role":"user","content":"Hi"},)"
+      R"({"role":"assistant","content":[{"type":"tool_use","id":"t","name":"f"}]},{"role":"user","content":[)"
+      R"({"type":"tool_result","tool_use_id":"t","content":[{"type":"text","text":"1",)"
+      R"("cache_control":{"type":"ephemeral"}}]}]}]})";
+  const std::string_view routed = "anthropic/claude-sonnet-4.6";
+  Check({
+      {A, B, "bedrock", kBedrockClaude, marked, R"([{"text":"S"},{"cachePoint":{"type":"default","ttl":"1h"}}])"},
+      {A, B, "bedrock", kBedrockClaude, marked, R"("status":"success"}},{"cachePoint":{"type":"default"}}])"},
+      {A, B, "bedrock", kBedrockClaude, marked, R"("properties":{}}}}},{"cachePoint":{"type":"default"}}])"},
+      {A, B, "bedrock", "amazon.nova-pro-v1:0", marked, R"("S"},{"cachePoint":{"type":"default"}})", "ttl",
+       "cache_control.ttl, cache_control"},
+      {A, B, "bedrock", "meta.llama3-70b", marked, "{", "cachePoint", "cache_control"},
+      {A, C, "openrouter", routed, marked, R"("text":"S","cache_control":{"type":"ephemeral","ttl":"1h"})"},
+      {A, C, "openrouter", routed, marked, R"("t","content":[{"type":"text","text":"1","cache_control":)"},
+      {A, C, "openai", "gpt-4o", marked, "{", "cache_control", "cache_control"},
+      {A, B, "bedrock", kBedrockClaude, Hi(R"("cache_control":{"type":"ephemeral"})"), R"("Hi"},{"cachePoint")"},
+      {C, A, "anthropic", "claude-sonnet-4-6",
+       R"({"messages":[{"role":"user","content":"Hi","cache_control":{"type":"ephemeral"}}]})",
+       R"("Hi","cache_control")"},
+  });
+}
+
+TEST_CASE("auto_cache marks the system prompt and the last message, unless the client has marks", "[dialect]") {
+  const std::string plain = R"({"messages":[{"role":"system","content":"S"},{"role":"user","content":"Hi"}]})";
+  const std::string own = R"({"messages":[{"role":"system","content":"S"},{"role":"user","content":"Hi",)"
+                          R"("cache_control":{"type":"ephemeral"}}]})";
+  Check({{C, A, "anthropic", "claude-sonnet-4-6", plain, R"("S","cache_control")"},
+         {C, A, "anthropic", "claude-sonnet-4-6", plain, R"("Hi","cache_control")"},
+         {C, A, "anthropic", "claude-sonnet-4-6", own, R"("S"}])"},
+         {C, B, "bedrock", kBedrockClaude, plain, R"("Hi"},{"cachePoint")"},
+         {C, C, "openrouter", "anthropic/claude-sonnet-4.6", plain, R"(],"cache_control":{"type":"ephemeral"}})"},
+         {C, G, "gemini", "gemini-2.5-pro", plain, "{", "cache"}},
+        {"auto_cache=true"});
+}
+
+TEST_CASE("a schema keeps its meaning in the subset that the provider takes", "[dialect]") {
+  const auto tool = [](std::string_view schema) { return WithTool(R"("stream":false)", schema); };
+  const std::string alternatives =
+      tool(R"({"anyOf":[{"$ref":"#/$defs/a"},{"properties":{"k":{"const":2},"y":{}},"required":["k","y"]}],)"
+           R"("$defs":{"a":{"properties":{"k":{"const":1},"x":{}},"required":["k","x"]}}})");
+  const std::string_view merged =
+      R"("properties":{"k":{"anyOf":[{"const":1},{"const":2}]},"x":{},"y":{}},"required":["k"]})";
+  const std::string strict = Hi(R"("tools":[{"type":"function","function":{"name":"f","strict":true}}])");
+  const std::string format = Hi(R"("output_config":{"format":{"type":"json_schema","schema":{"type":"object"}}})");
+  Check({
+      {C, A, "anthropic", "claude-sonnet-4-6", alternatives, merged, R"({"anyOf":[{"$ref")", "schema.anyOf"},
+      {C, B, "bedrock", kBedrockClaude, alternatives, merged, "\n", "schema.anyOf"},
+      {C, R, "openai", "gpt-5.6", alternatives, merged, "\n", "schema.anyOf"},
+      {C, G, "gemini", "gemini-2.5-pro",
+       tool(R"({"properties":{"a":{"allOf":[{"type":"object","properties":{"x":{}},"required":["x"]},)"
+            R"({"properties":{"y":{}}}],"description":"d"}}})"),
+       R"("a":{"description":"d","type":"object","properties":{"x":{},"y":{}},"required":["x"]})"},
+      {C, G, "gemini", "gemini-2.5-pro",
+       tool(R"({"properties":{"a":{"$ref":"#/definitions/t"}},"definitions":{"t":{"type":"string","pattern":"x"}}})"),
+       R"({"a":{"$ref":"#/$defs/t"}},"$defs":{"t":{"type":"string"}})", "definitions", "schema.pattern"},
+      {C, G, "gemini", "gemini-2.5-pro",
+       tool(R"({"properties":{"a":{"allOf":[{"$ref":"#/$defs/n"}]}},)"
+            R"("$defs":{"n":{"properties":{"next":{"allOf":[{"$ref":"#/$defs/n"}]}}}}})"),
+       R"("next":{"$ref":"#/$defs/n"})", "allOf"},
+      {C, B, "bedrock", kBedrockClaude, strict, R"("strict":true)"},
+      {C, B, "bedrock", "anthropic.claude-opus-4-7", strict, "{", "strict", "tools.strict"},
+      {A, B, "bedrock", "amazon.nova-pro-v1:0", format, R"("toolChoice":{"tool":{"name":"answer"}})", "textFormat"},
+      {A, C, "deepseek", "deepseek-chat", format, R"(this schema:\n{\"type\":\"object\"})", "json_schema",
+       "output_config.format"},
+      {G, C, "openai", "gpt-4o",
+       R"({"contents":[{"parts":[{"text":"Hi"}]}],"generationConfig":{"responseMimeType":"application/json"}})",
+       R"({"role":"system","content":"Answer with one JSON object)"},
+      {C, A, "anthropic", "claude-opus-4-1",
+       WithTool(R"("response_format":{"type":"json_schema","json_schema":{"schema":{"type":"object"}}})"),
+       R"("tool_choice":{"type":"any"})"},
+  });
+}
+
+constexpr std::string_view kResultThenText =
+    R"({"tools":[{"name":"f"}],"messages":[{"role":"user","content":"Hi"},{"role":"assistant","content":[)"
+    R"({"type":"thinking","thinking":"Hm"},{"type":"tool_use","id":"toolu_1","name":"f"}]},{"role":"user","content":[)"
+    R"({"type":"tool_result","tool_use_id":"toolu_1","content":"1"},{"type":"text","text":"Go"}]}]})";
+
+TEST_CASE("a conversation has the shape that the provider takes", "[dialect]") {
+  const std::string codex = R"({"instructions":"A","input":[{"role":"developer","content":"B"},)"
+                            R"({"role":"user","content":"Hi"},{"role":"developer","content":"C"}]})";
+  const std::string turn(kResultThenText);
+  const std::string pdf = R"({"type":"document","source":{"type":"base64","data":"JVBERi0x"}})";
+  Check({
+      {R, C, "vllm", "Qwen/Qwen3.5-9B", codex,
+       R"([{"role":"system","content":"A\n\nB"},{"role":"user","content":"Hi"},)"
+       R"({"role":"user","content":"[System message]\nC"}])"},
+      {R, C, "vllm", "google/gemma-3-4b-it", codex, R"({"role":"user","content":"Hi\n\n[System message]\nC"}])"},
+      {R, C, "openai", "gpt-4o", codex, R"({"role":"system","content":"A"},{"role":"system","content":"B"})"},
+      {R, C, "openai", "o1-mini", codex, "{", R"("system")"},
+      {A, B, "bedrock", kBedrockClaude, R"({"messages":[{"role":"user","content":[)" + pdf + "," + pdf + "]}]}",
+       R"x("name":"document (2)")x"},
+      {A, G, "gemini", "gemini-2.5-pro", turn, R"({"output":"1"}}}]},{"role":"user","parts":[{"text":"Go"}]})", "\n",
+       "messages.thinking"},
+      {A, C, "groq", "openai/gpt-oss-120b", turn, "{", "reasoning", "messages.thinking"},
+      {A, C, "mistral", "mistral-large", turn, R"("1"},{"role":"assistant","content":"OK."},{"role":"user")", "toolu_1",
+       "messages.thinking"},
+      {A, B, "bedrock", "meta.llama4-scout", turn, R"({"role":"assistant","content":[{"text":"OK."}]})", "\n",
+       "messages.thinking"},
+      {A, C, "deepseek", "deepseek-reasoner", turn, R"("reasoning_content":"Hm")"},
+      {A, C, "openai", "gpt-4o",
+       R"({"messages":[{"role":"assistant","content":[{"type":"tool_use","id":"a","name":"f"}]},)"
+       R"({"role":"assistant","content":[{"type":"tool_use","id":"b","name":"f"}]}]})",
+       R"("arguments":"{}"}},{"id":"b")"},
+      {B, C, "openai", "gpt-4o",
+       R"({"messages":[{"role":"assistant","content":[{"toolUse":{"toolUseId":"a","type":"server_tool_use"}},)"
+       R"({"toolResult":{"toolUseId":"a"}},{"text":"A"}]}]})",
+       R"("content":"A"}])", "tool_calls", "server_tool_use"},
+      {A, C, "cerebras", "zai-glm-4.7", turn, "Hm"},
+      {R, C, "deepseek", "deepseek-reasoner", R"({"input":[{"type":"function_call","call_id":"c","name":"f"}]})",
+       R"("reasoning_content":" ")"},
+      {A, C, "mistral", "mistral-large",
+       R"({"messages":[{"role":"user","content":"Hi"},{"role":"assistant","content":"A"}]})", R"("A","prefix":true)"},
+      {A, C, "openai", "gpt-4o",
+       R"({"messages":[{"role":"assistant","content":[{"type":"compaction","content":"So far"}]}]})", "So far"},
+      {G, C, "openai", "gpt-4o",
+       R"({"contents":[{"parts":[{"functionResponse":{"name":"f","response":{"result":"ok","celsius":21}}}]}]})",
+       R"({\"result\":\"ok\",\"celsius\":21})"},
+  });
+}
+
+std::vector<std::string> ValuesOf(const std::string& json, std::string_view name) {
+  std::vector<std::string> values;
+  const std::string start = "\"" + std::string(name) + "\":\"";
+  for (size_t at = json.find(start); at != std::string::npos; at = json.find(start, at)) {
+    at += start.size();
+    values.push_back(json.substr(at, json.find('"', at) - at));
+  }
+  return values;
+}
+
+TEST_CASE("calls with the same id get unique ones, which their results share and later turns keep", "[dialect]") {
+  const std::string call = R"({"id":"call_0","function":{"name":"f"}})";
+  const std::string result = R"(,{"role":"tool","tool_call_id":"call_0","content":"1"})";
+  const std::string turn = R"(,{"role":"assistant","tool_calls":[)" + call + "," + call + "]}" + result + result;
+  const std::string start = R"({"messages":[{"role":"user","content":"Hi"})";
+  Exchange exchange(C, A, "claude-sonnet-4-6", "anthropic");
+  const std::string sent = exchange.Ask(start + turn + turn + "]}");
+  const std::vector<std::string> ids = ValuesOf(sent, "id");
+  CHECK(std::set(ids.begin(), ids.end()).size() == 4);
+  CHECK(ValuesOf(sent, "tool_use_id") == ids);
+  CHECK(ValuesOf(exchange.Ask(start + turn + "]}"), "id") == std::vector(ids.begin(), ids.begin() + 2));
+}
+
+TEST_CASE("Mistral gets call ids of nine letters or digits", "[dialect]") {
+  const std::string sent = Exchange(A, C, "mistral-large", "mistral").Ask(kResultThenText);
+  const std::vector<std::string> ids = ValuesOf(sent, "id");
+  REQUIRE(ids.size() == 1);
+  CHECK(ids[0].size() == 9);
+  CHECK(ids[0].find_first_of("_-") == std::string::npos);
+  CHECK(ValuesOf(sent, "tool_call_id") == ids);
+}
+
+TEST_CASE("an override changes what is sent, whatever the model's name", "[dialect]") {
+  Check({{A, C, "openai", "gpt-5.6", Hi(R"("stop_sequences":["X"],"max_tokens":9)"), R"("max_tokens":5,"stop":["X"])"},
+         {A, C, "vllm", "smol", Hi(R"("thinking":{"type":"disabled"})"), R"("reasoning_effort":"none")"}},
+        {"stop=true", "max_completion_tokens=false", "max_output_tokens=5", "reasoning_levels=none+high"});
+}
+
+}  // namespace
+}  // namespace aurora::dialect
