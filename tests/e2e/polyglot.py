@@ -1,12 +1,14 @@
-"""One model behind the protocols of five providers: Chat Completions, Messages, Gemini, Converse and Cohere's chat.
+"""One model behind six protocols: Chat Completions, Responses, Messages, Gemini, Converse and Cohere's chat.
+
+Each provider first rejects what the real one rejects (strict/).
 
 What it answers follows from what it was asked, so a test sees in the answer what has arrived:
 tools: it calls each of them for two cities at once; results: it repeats them; a schema: it fills it in; files: it names
-their types and sizes; "fail 429": it fails like that; anything else: it repeats the text. It thinks if it was asked to,
-and wants its thinking back, signed, with the results of its calls.
+their types and sizes; "fail 429" or "fail context": it fails like that; anything else: it repeats the text. It thinks
+if it was asked to, and wants its thinking back, signed, with the results of its calls.
 
-The model "three-steps" works for coding agents: it runs two commands, one after the other, and tells what came out. An
-agent without tools is given a file instead, until its tests pass. As a program it serves such agents on a port.
+As a program it serves coding agents on a port: it runs two commands in parallel, then a third, and tells what came
+out. An agent without tools is given a file instead, until its tests pass.
 """
 
 import base64
@@ -14,24 +16,47 @@ import json
 import re
 import sys
 import threading
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from typing import Any
+from urllib.parse import unquote
 
+import strict
 from converse import frame
 from upstream import Connection, Upstream
 
 MODELS = {
-    "chat": ("deepseek", "/v1", "gpt-5.1"),  # this type has no Responses API of its own
+    "chat": ("together", "/v1", "openai/gpt-oss-120b"),  # this type has no Responses API of its own
+    "responses": ("openai", "/v1", "gpt-5.1-codex"),
     "messages": ("anthropic", "", "claude-sonnet-4-5"),
     "gemini": ("gemini", "", "gemini-3-pro"),
     "converse": ("bedrock", "", "anthropic.claude-sonnet-4-5-v1:0"),
     "cohere": ("cohere", "", "command-a-reasoning-08-2025"),
 }
+# Providers with other rules for the same protocols.
+MORE_MODELS = {
+    "gpt-4o": ("openai", "/v1", "gpt-4o"),
+    "o3": ("openai", "/v1", "o3"),
+    "gpt-5-6": ("openai", "/v1", "gpt-5.6"),
+    "azure": ("azure", "", "gpt-5-pro"),
+    "deepseek": ("deepseek", "/v1", "deepseek-v4-pro"),
+    "groq": ("groq", "/v1", "openai/gpt-oss-120b"),
+    "mistral": ("mistral", "/v1", "mistral-medium-latest"),
+    "xai": ("xai", "/v1", "grok-4"),
+    "qwen": ("openai", "/v1", "Qwen/Qwen3.5-9B"),  # a server without Responses
+    "openrouter": ("openrouter", "/v1", "anthropic/claude-sonnet-4.6"),
+    "sonnet-4-6": ("anthropic", "", "claude-sonnet-4-6"),
+    "opus-5-5": ("anthropic", "", "claude-opus-5-5"),
+    "gemini-2-5-pro": ("gemini", "", "gemini-2.5-pro"),
+    "gemini-2-5-flash": ("gemini", "", "gemini-2.5-flash"),
+    "gemini-3-8": ("gemini", "", "gemini-3.8-flash"),
+    "nova": ("bedrock", "", "us.amazon.nova-pro-v1:0"),
+    "llama": ("bedrock", "", "us.meta.llama4-maverick-17b-instruct-v1:0"),
+}
+ALL_MODELS = MODELS | MORE_MODELS
 CITIES = ("Paris", "Rome")
-STEPS = "three-steps"
-COMMANDS = ("echo one two > steps.txt", "cat steps.txt")
-SHELLS = ("shell", "shell_command", "exec_command", "bash")
+STEPS = (("echo one > a.txt", "echo two > b.txt"), ("paste -d ' ' a.txt b.txt",))
+SHELLS = ("shell", "shell_command", "exec_command", "bash", "Bash", "run_shell_command")
 THOUGHT = "They want to know more."
 SIGNATURE = base64.b64encode(b"signed by the model").decode()
 SCHEMA: dict[str, Any] = {
@@ -72,9 +97,9 @@ def read_chat(body: dict[str, Any], cohere: bool = False) -> Asked:
     for message in body["messages"]:
         content = message.get("content") or ""
         if message["role"] == "assistant":
-            asked.thought = message.get("tool_plan" if cohere else "reasoning_content", "")
+            asked.thought = message.get("tool_plan" if cohere else "reasoning_content", "").strip()
         elif message["role"] == "tool":
-            asked.results.append(content)
+            asked.results.append(text_of(content))
         elif message["role"] == "user":
             for part in blocks_of(message):
                 if part["type"] == "text":
@@ -92,8 +117,31 @@ def blocks_of(message: dict[str, Any]) -> list[dict[str, Any]]:
     return [{"type": "text", "text": content}] if isinstance(content, str) else content
 
 
+def text_of(content: Any) -> str:
+    return content if isinstance(content, str) else "".join(part.get("text", "") for part in content)
+
+
+def read_responses(body: dict[str, Any]) -> Asked:
+    functions = [tool for tool in body.get("tools", []) if tool["type"] == "function"]
+    asked = Asked(tools={tool["name"]: tool["parameters"] for tool in functions})
+    asked.thinks = bool((body.get("reasoning") or {}).get("effort"))
+    asked.schema = body.get("text", {}).get("format", {}).get("schema")
+    for item in strict.items_of(body):
+        if item.get("type") == "reasoning":
+            asked.thought = item["encrypted_content"]
+        elif item.get("type") == "function_call_output":
+            asked.results.append(text_of(item["output"]))
+        elif item.get("role") == "user":
+            for part in blocks_of(item):
+                if "text" in part:
+                    asked.text = part["text"]
+                else:
+                    asked.add_uri(part.get("image_url") or part.get("file_data") or part["file_url"])
+    return asked
+
+
 def read_messages(body: dict[str, Any]) -> Asked:
-    asked = Asked(tools={tool["name"]: tool["input_schema"] for tool in body.get("tools", [])})
+    asked = Asked(tools={tool["name"]: tool.get("input_schema") for tool in body.get("tools", [])})
     asked.thinks = "thinking" in body
     asked.schema = body.get("output_config", {}).get("format", {}).get("schema")
     for message in body["messages"]:
@@ -103,7 +151,7 @@ def read_messages(body: dict[str, Any]) -> Asked:
             elif block["type"] == "thinking":
                 asked.thought = block["signature"] if block["thinking"] == THOUGHT else "changed"
             elif block["type"] == "tool_result":
-                asked.results.append(block.get("content", ""))
+                asked.results.append(text_of(block.get("content", "")))
             elif block["type"] in ("image", "document"):
                 asked.add_file(block["source"]["media_type"], block["source"]["data"])
     return asked
@@ -113,7 +161,7 @@ def read_gemini(body: dict[str, Any]) -> Asked:
     config = body.get("generationConfig", {})
     asked = Asked(schema=config.get("responseJsonSchema"), thinks="thinkingConfig" in config)
     for group in body.get("tools", []):
-        asked.tools |= {f["name"]: f.get("parametersJsonSchema", {}) for f in group["functionDeclarations"]}
+        asked.tools |= {f["name"]: f.get("parametersJsonSchema", {}) for f in group.get("functionDeclarations", [])}
     for content in body["contents"]:
         for part in content["parts"]:
             asked.thought = part.get("thoughtSignature", asked.thought)
@@ -122,7 +170,8 @@ def read_gemini(body: dict[str, Any]) -> Asked:
                 data = file["data"].replace("-", "+").replace("_", "/")
                 asked.add_file(file.get("mimeType") or file["mime_type"], data)
             elif "functionResponse" in part:
-                asked.results.append(part["functionResponse"]["response"]["output"])
+                response = part["functionResponse"]["response"]
+                asked.results.append(response.get("output") or json.dumps(response))
             elif "text" in part and content["role"] == "user":
                 asked.text = part["text"]
     return asked
@@ -142,7 +191,7 @@ def read_converse(body: dict[str, Any]) -> Asked:
                 text = block["reasoningContent"]["reasoningText"]
                 asked.thought = text["signature"] if text["text"] == THOUGHT else "changed"
             elif "toolResult" in block:
-                asked.results.append("".join(part["text"] for part in block["toolResult"]["content"]))
+                asked.results.append(text_of(block["toolResult"]["content"]))
             elif "image" in block:
                 asked.add_file(f"image/{block['image']['format']}", block["image"]["source"]["bytes"])
             elif "document" in block:
@@ -168,7 +217,7 @@ def answer_to(asked: Asked) -> Said:
     if asked.results:
         return Said(thought, "It is " + " and ".join(asked.results), [])
     if asked.tools:
-        calls = [(f"call_{city}", name, {"city": city}) for name in asked.tools for city in CITIES]
+        calls = [(f"call{city:0<5}", name, {"city": city}) for name in asked.tools for city in CITIES]
         return Said(thought, "", calls)
     if asked.schema:
         return Said(thought, json.dumps({name: CITIES[0] for name in asked.schema["properties"]}), [])
@@ -192,8 +241,12 @@ def next_step(asked: Asked) -> Said:
     if not shell:
         wanted = re.findall(r"wants (\d+)", asked.text)
         return Said("", f"steps.txt\n```\n{wanted[-1] if wanted else 1}\n```\n", [])
-    if done < len(COMMANDS):
-        return Said("", "", [(f"call_{done}", shell, arguments_for(asked.tools[shell], COMMANDS[done]))])
+    for commands in STEPS:
+        if done < len(commands):
+            first = len(asked.results)
+            calls = [(f"call_{first + i}", shell, arguments_for(asked.tools[shell], c)) for i, c in enumerate(commands)]
+            return Said(THOUGHT if asked.thinks else "", "", calls)
+        done -= len(commands)
     return Said("", f"It says: {asked.results[-1]}", [])
 
 
@@ -235,6 +288,43 @@ def chat_whole(said: Said) -> dict[str, Any]:
         "choices": [choice],
         "usage": {"prompt_tokens": 7, "completion_tokens": 5},
     }
+
+
+def responses_whole(said: Said) -> dict[str, Any]:
+    output: list[dict[str, Any]] = []
+    if said.thought:
+        summary = [{"type": "summary_text", "text": said.thought}]
+        output.append({"id": "rs_1", "type": "reasoning", "summary": summary, "encrypted_content": SIGNATURE})
+    if said.text:
+        content = [{"type": "output_text", "text": said.text, "annotations": []}]
+        output.append(
+            {"id": "msg_1", "type": "message", "role": "assistant", "status": "completed", "content": content}
+        )
+    for id, name, arguments in said.calls:
+        call = {"call_id": id, "name": name, "arguments": json.dumps(arguments)}
+        output.append({"id": f"fc_{id}", "type": "function_call", "status": "completed", **call})
+    usage = {"input_tokens": 7, "output_tokens": 5, "total_tokens": 12}
+    return {"id": "resp_1", "object": "response", "model": "m", "status": "completed", "output": output, "usage": usage}
+
+
+def responses_events(said: Said) -> Iterator[str]:
+    whole = responses_whole(said)
+    yield json.dumps({"type": "response.created", "response": {**whole, "status": "in_progress", "output": []}})
+    for index, item in enumerate(whole["output"]):
+        place = {"output_index": index, "item_id": item["id"], "content_index": 0, "summary_index": 0}
+        blank, kind, pieces = {
+            "reasoning": ({"summary": []}, "reasoning_summary_text", [said.thought]),
+            "message": ({"content": []}, "output_text", said.pieces),
+            "function_call": ({"arguments": ""}, "function_call_arguments", [item.get("arguments")]),
+        }[item["type"]]
+        yield json.dumps({"type": "response.output_item.added", **place, "item": {**item, **blank}})
+        if item["type"] == "message":
+            part = {**item["content"][0], "text": ""}
+            yield json.dumps({"type": "response.content_part.added", **place, "part": part})
+        for piece in pieces:
+            yield json.dumps({"type": f"response.{kind}.delta", **place, "delta": piece})
+        yield json.dumps({"type": "response.output_item.done", **place, "item": item})
+    yield json.dumps({"type": "response.completed", "response": whole})
 
 
 def messages_whole(said: Said) -> dict[str, Any]:
@@ -376,6 +466,7 @@ def cohere_events(said: Said) -> Iterator[str]:
 # What the provider's own client would read of an error.
 ERRORS = {
     "chat": {"error": {"message": "busy on purpose"}},
+    "responses": {"error": {"message": "busy on purpose"}},
     "messages": {"type": "error", "error": {"type": "rate_limit_error", "message": "busy on purpose"}},
     "gemini": {"error": {"code": 429, "message": "busy on purpose", "status": "RESOURCE_EXHAUSTED"}},
     "converse": {"message": "busy on purpose", "__type": "ThrottlingException"},
@@ -383,45 +474,69 @@ ERRORS = {
 }
 
 
+def error_of(protocol: str, message: str) -> str:
+    """A 400 in the provider's own form."""
+    error = {"type": "invalid_request_error", "message": message, "code": 400 if protocol == "gemini" else None}
+    return json.dumps({"message": message} if protocol in ("converse", "cohere") else {"error": error})
+
+
+PATHS = {
+    "chat": r"/v1/chat/completions",
+    "responses": r"(?:/openai)?/v1/responses",
+    "messages": r"/v1/messages(?:\?beta=true)?",
+    "gemini": r"/v1beta/models/([^:]+):\w*[gG]enerateContent.*",
+    "converse": r"/model/([^/]+)/converse.*",
+    "cohere": r"/v2/chat",
+}
+
+
 class Polyglot(Upstream):
-    def __init__(self, port: int = 0) -> None:
+    def __init__(self, port: int = 0, respond: Callable[[Asked], Said] | None = answer_to) -> None:
+        """Without `respond` a request is only checked, and gets the same text whatever it says."""
+        self.respond = respond
         self.asked: list[Asked] = []
+        self.paths: list[str] = []
         # By protocol, how it fails from now on: "status", "event" (the first one of a stream), "silent".
         self.faults: dict[str, str] = {}
         self.lock = threading.Lock()
         super().__init__(self.serve_requests, port=port)
 
     @staticmethod
-    def toml(address: str) -> str:
+    def toml(address: str, first_byte: str = "1s") -> str:
+        """The first segment of a path names the provider."""
         return "".join(
-            f'[providers.{name}]\ntype = "{kind}"\nbase_url = "http://{address}{base}"\n'
-            f'region = "eu-west-1"\napi_key = "a-key"\nmodels = ["{model}", "{STEPS}"]\n'
-            f'[providers.{name}.timeouts]\nfirst_byte = "1s"\n'
+            f'[providers.{name}]\ntype = "{kind}"\nbase_url = "http://{address}/{name}{base}"\n'
+            f'region = "eu-west-1"\napi_key = "a-key"\nmodels = ["{model}"]\n'
+            f'[providers.{name}.timeouts]\nfirst_byte = "{first_byte if name in MODELS else "60s"}"\n'
             f"[providers.{name}.resilience]\nmax_retries = 3\nbreaker_failures = 0\nresend_unanswered = true\n"
             'cooldown = "0s"\n'
-            for name, (kind, base, model) in MODELS.items()
+            for name, (kind, base, model) in ALL_MODELS.items()
         )
 
     def serve_requests(self, connection: Connection) -> None:
         while head := connection.read_head():
-            body = json.loads(connection.read_body(head))
-            path = head.split(" ")[1]
-            protocol = next(
-                name
-                for name, part in {
-                    "chat": "/v1/chat/completions",
-                    "messages": "/v1/messages",
-                    "gemini": "/v1beta/models/",
-                    "converse": "/model/",
-                    "cohere": "/v2/chat",
-                }.items()
-                if path.startswith(part)
-            )
-            self.serve_one(connection, protocol, path, body)
+            data = connection.read_body(head)
+            method, target, _ = head.split(" ", 2)
+            self.paths += [target] if method == "POST" else []
+            _, name, path = target.split("/", 2)
+            found = [(protocol, m) for protocol, form in PATHS.items() if (m := re.fullmatch(form, f"/{path}"))]
+            if not found or (name == "qwen" and found[0][0] == "responses"):
+                connection.answer('{"error":{"message":"File Not Found","type":"not_found_error","code":404}}', 404)
+                continue
+            (protocol, match), body = found[0], json.loads(data)
+            model = unquote(match[1]) if match.groups() else body["model"]
+            if problem := strict.problem_of(strict.Request(protocol, ALL_MODELS[name][0], model, body)):
+                connection.answer(error_of(protocol, problem), 400)
+            else:
+                self.serve_one(connection, protocol, path, body)
 
     def serve_one(self, connection: Connection, protocol: str, path: str, body: dict[str, Any]) -> None:
         readers = {"messages": read_messages, "gemini": read_gemini, "converse": read_converse}
-        asked = readers[protocol](body) if protocol in readers else read_chat(body, protocol == "cohere")
+        readers["responses"] = read_responses
+        if not self.respond:
+            asked = Asked(text="accepted")
+        else:
+            asked = readers[protocol](body) if protocol in readers else read_chat(body, protocol == "cohere")
         asked.protocol = protocol
         with self.lock:
             self.asked.append(asked)
@@ -437,13 +552,17 @@ class Polyglot(Upstream):
             connection.sse(json.dumps(ERRORS[protocol]))
             connection.send("0\r\n\r\n")
             return
+        if asked.text == "fail context":
+            connection.answer(error_of(protocol, "the request exceeds the available context size"), 400)
+            return
         if asked.text == "fail 429":
             connection.answer(json.dumps(ERRORS[protocol]), 429)
             return
-        said = next_step(asked) if STEPS in body.get("model", path) else answer_to(asked)
+        said = (self.respond or answer_to)(asked)
         if not streams:
             whole: Any = {
                 "chat": chat_whole,
+                "responses": responses_whole,
                 "messages": messages_whole,
                 "gemini": lambda s: gemini_chunk(gemini_parts(s), True),
                 "converse": converse_whole,
@@ -456,20 +575,25 @@ class Polyglot(Upstream):
             connection.send(f"HTTP/1.1 200 OK\r\ncontent-type: {kind}\r\ncontent-length: {len(data)}\r\n\r\n")
             connection.send(data)
         else:
-            events = {"chat": chat_events, "messages": messages_events, "cohere": cohere_events}
+            events = {
+                "chat": chat_events,
+                "responses": responses_events,
+                "messages": messages_events,
+                "cohere": cohere_events,
+            }
             if protocol == "gemini":
                 parts = gemini_parts(said)
                 connection.sse(*(json.dumps(gemini_chunk([p], p is parts[-1])) for p in parts))
             else:
                 connection.sse()
                 for event in events[protocol](said):
-                    named = protocol == "messages" and f"event: {json.loads(event)['type']}\n"  # its SDKs need the name
+                    named = protocol in ("messages", "responses") and f"event: {json.loads(event)['type']}\n"
                     text = f"{named or ''}data: {event}\n\n".encode()
                     connection.send(f"{len(text):x}\r\n".encode() + text + b"\r\n")
             connection.send("0\r\n\r\n")
 
 
 if __name__ == "__main__":
-    Polyglot(int(sys.argv[1]))
+    Polyglot(int(sys.argv[1]), next_step)
     print("ready", flush=True)
     sys.stdin.read()

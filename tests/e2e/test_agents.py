@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 import pytest
 from netns import LoopbackNode
-from polyglot import STEPS, Polyglot
+from polyglot import MODELS, Polyglot
 from test_clients import Program, codex, opencode, run
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -24,7 +24,7 @@ def place() -> Iterator[tuple[LoopbackNode, str]]:
         node = LoopbackNode()
     except OSError as e:
         pytest.skip(f"no network namespace: {e}")
-    node.toml = Polyglot.toml(f"127.0.0.1:{PORT}")
+    node.toml = Polyglot.toml(f"127.0.0.1:{PORT}", first_byte="60s")
     command = [*node.enter(), sys.executable, f"{HERE}/polyglot.py", str(PORT)]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as models:
         assert models.stdout and models.stdin
@@ -38,10 +38,10 @@ def place() -> Iterator[tuple[LoopbackNode, str]]:
 
 @pytest.mark.parametrize("maker", MAKERS)
 @pytest.mark.parametrize("program", (codex, opencode))
-def test_an_agent_runs_two_commands_and_tells_what_came_out(
+def test_an_agent_runs_parallel_commands_and_tells_what_came_out(
     place: tuple[LoopbackNode, str], program: Program, maker: str
 ) -> None:
-    events = run(program, place, f"{maker}/{STEPS}")
+    events = run(program, place, f"{maker}/{MODELS[maker][2]}")
     said = json.dumps(events[-3:])
     assert "It says: " in said and "one two" in said, events
 
@@ -66,7 +66,7 @@ def test_aider_edits_a_file_until_its_tests_pass(place: tuple[LoopbackNode, str]
             with open(f"{home}/{name}", "w", encoding="utf-8") as f:
                 f.write(text)
         switches = "--no-git --yes-always --no-check-update --analytics-disable --no-show-model-warnings --auto-test"
-        command = [aider, "--model", f"openai/{maker}/{STEPS}", "--edit-format", "whole", *switches.split()]
+        command = [aider, "--model", f"openai/{maker}/{MODELS[maker][2]}", "--edit-format", "whole", *switches.split()]
         command += ["--test-cmd", "sh check.sh", "--message", "Make the tests pass.", "steps.txt"]
         done = subprocess.run(
             [*node.enter(), *command],

@@ -395,6 +395,8 @@ def test_a_text_is_the_same_whole_and_streamed(client: AnyClient, provider: str)
 @pytest.mark.parametrize("stream", (False, True), ids=("whole", "streamed"))
 def test_a_kept_response_is_continued_by_its_id(node: Node, secret: str, provider: str, stream: bool) -> None:
     """The results of the calls come alone, so the model knows of the calls only from what the node has kept."""
+    if provider == "responses":
+        pytest.skip("a provider with this API stores its own responses")
     client = Responses(node.url, secret).client
     tools: Any = [{"type": "function", "name": "weather", "parameters": SCHEMA, "strict": True}]
     more: Any = {"model": model_of(provider), "tools": tools}
