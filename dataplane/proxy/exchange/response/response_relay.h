@@ -168,10 +168,10 @@ class ResponseRelay {
   bool unusable_ = false;
   bool undecided_ = false;
   bool streaming_ = false;
-  bool decompresses_ = false;     // the client gets the response decompressed
-  bool suspect_options_ = false;  // an error that may be due to `stream_options`
-  bool suspect_path_ = false;     // see Source::may_lack_responses
-  bool rewords_ = false;          // see translation::RewordRelayedError
+  bool decompresses_ = false;         // the client gets the response decompressed
+  bool suspect_options_ : 1 = false;  // an error that may be due to `stream_options`
+  bool suspect_path_ : 1 = false;     // see Source::may_lack_responses
+  bool rewords_ : 1 = false;          // see translation::RewordRelayedError
   bool provider_done_ = false;
   bool client_blocked_ = false;
   bool event_dropped_ = false;  // the last one; if it ended in CR, the LF in the next read is dropped too
