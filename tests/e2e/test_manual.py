@@ -50,6 +50,7 @@ kubectl() { [ "$1" = exec ] && while [ "$1" != -- ]; do shift; done && shift && 
 """
 # Programs that the `bash` blocks may call, besides those in tools/.
 PROGRAMS = {"apt", "aurora", "aurora-ctl", "cd", "docker", "helm", "kubectl", "npm", "pip", "ssh", "systemctl"}
+PROGRAMS |= {"claude", "curl", "llama-server", "ollama"}
 
 
 def examples(page: Path, cluster: bool) -> str:
