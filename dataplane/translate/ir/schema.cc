@@ -60,11 +60,20 @@ class SchemaWriter {
       writer_.Raw(schema.raw());
       return;
     }
+    // Definitions that are written in place of their references nest deeper than the document does.
+    if (++depth_ > kJsonDepthMax) {
+      merger_.StopResolving();
+    }
     // Gemini has no allOf, and closed objects cannot be combined by it.
     if (form_ != SchemaForm::kPlain && schema["allOf"]) {
       WriteMerged(schema, false);
-      return;
+    } else {
+      WriteObject(schema);
     }
+    --depth_;
+  }
+
+  void WriteObject(Json schema) {
     writer_.Object();
     std::string limits;  // for the description
     const bool nullable = open_api_ && schema["nullable"].is_true();
@@ -223,6 +232,7 @@ class SchemaWriter {
   JsonWriter& writer_;
   Losses& losses_;
   SchemaMerger merger_;
+  int depth_ = 0;
 };
 
 }  // namespace

@@ -29,12 +29,14 @@ struct MergedSchema {
 
 class SchemaMerger {
  public:
-  static constexpr size_t kReferencesMax = 256;
+  static constexpr size_t kReferencesMax = 64;
 
   SchemaMerger(Json root, Losses& losses) : root_(root), losses_(losses), bytes_left_(2 * root.raw().size()) {}
 
   // With `unions`, anyOf and oneOf are merged too. The result then also accepts mixtures of their branches.
   MergedSchema Merge(Json schema, bool unions);
+  // From now on references stay as they are.
+  void StopResolving() { references_ = kReferencesMax; }
 
  private:
   using Names = std::set<std::string_view>;

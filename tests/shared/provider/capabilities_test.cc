@@ -1,5 +1,6 @@
 #include "shared/provider/capabilities.h"
 
+#include <fstream>
 #include <sstream>
 
 #include "shared/provider/capability_rules.h"
@@ -87,6 +88,15 @@ TEST_CASE("a model's override takes precedence over its provider's, and one of a
   CHECK(found.api == Api::kResponses);
   CHECK(found.stop);
   CHECK(LevelsOf(found) == "low max");
+}
+
+TEST_CASE("the manual describes every capability") {
+  std::ostringstream page;
+  page << std::ifstream("docs/capabilities.md").rdbuf();
+  for (const std::string_view name : CapabilityNames()) {
+    INFO(name);
+    CHECK(page.str().find("`" + std::string(name) + "`") != std::string::npos);
+  }
 }
 
 TEST_CASE("an invalid override is explained with what is allowed") {

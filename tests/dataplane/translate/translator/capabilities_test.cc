@@ -184,6 +184,22 @@ TEST_CASE("a schema keeps its meaning in the subset that the provider takes", "[
   });
 }
 
+TEST_CASE("a chain of deep definitions is not written into one another", "[dialect]") {
+  constexpr int kLevels = 150;
+  std::string definitions;
+  for (int i = 0; i < 300; ++i) {
+    definitions += (i == 0 ? "\"d" : ",\"d") + std::to_string(i) + "\":";
+    for (int level = 0; level < kLevels; ++level) {
+      definitions += R"({"items":)";
+    }
+    definitions += R"({"allOf":[{"$ref":"#/$defs/d)" + std::to_string(i + 1) + "\"}]}" + std::string(kLevels, '}');
+  }
+  const std::string sent = Exchange(C, G, "gemini-2.5-pro", "gemini")
+                               .Ask(WithTool(R"("stream":false)", R"({"$defs":{)" + definitions + "}}"));
+  CHECK(sent.starts_with("{"));
+  CHECK(sent.find(std::string(size_t{3} * kJsonDepthMax, '}')) == std::string::npos);
+}
+
 constexpr std::string_view kResultThenText =
     R"({"tools":[{"name":"f"}],"messages":[{"role":"user","content":"Hi"},{"role":"assistant","content":[)"
     R"({"type":"thinking","thinking":"Hm"},{"type":"tool_use","id":"toolu_1","name":"f"}]},{"role":"user","content":[)"
