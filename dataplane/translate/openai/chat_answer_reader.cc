@@ -12,7 +12,8 @@ void ReadCalls(Json calls, AnswerSink& sink) {
   for (const Json call : calls) {
     const auto key = static_cast<uint32_t>(call["index"].Int().value_or(position) & 0xffffff);
     ++position;
-    const bool custom = static_cast<bool>(call["custom"]);
+    // Snowflake writes both members, one of them empty.
+    const bool custom = call["custom"] && (!call["function"] || call["type"].text() == "custom");
     const Json body = call[custom ? "custom" : "function"];
     const Json arguments = body[custom ? "input" : "arguments"];
     sink.AddToCall(key, {.id = Plain(call["id"].text(), sink.arena()),

@@ -42,6 +42,8 @@ TEST_CASE("a call is whole in whichever pieces its id and name arrive", "[dialec
        rest},
       {CallChunk(R"({"index":0,"id":"a","function":{"name":"","arguments":"{\"x\""}})"), rest,
        CallChunk(R"({"index":0,"function":{"name":"f"}})")},
+      {CallChunk(R"({"id":"a","type":"function","custom":{"name":""},"function":{"name":"f","arguments":"{\"x\""}})"),
+       rest},
       {CallChunk(R"({"index":0,"id":"a","function":{"name":"f"}})"),
        CallChunk(R"({"index":0,"id":"other","function":{"arguments":"{\"x\""}})"), rest},
   };
