@@ -5,4 +5,4 @@ add_library(aurora_catalog_text STATIC embed.S)
 aurora_module(catalog
               SOURCES catalog.cc
               DEPS aurora::base aurora::proto
-              PRIVATE_DEPS aurora::protojson aurora_catalog_text)
+              PRIVATE_DEPS aurora::protojson aurora::provider aurora_catalog_text)

@@ -5,6 +5,7 @@
 
 #include "shared/base/status.h"
 #include "shared/protojson/protojson.h"
+#include "shared/provider/types.h"
 
 extern "C" {
 extern const char aurora_catalog_text[];
@@ -21,7 +22,8 @@ constexpr std::pair<std::string_view, std::string_view> kOtherNames[] = {
 
 // Models on the operator's own machines: what others charge for a model of that name does not concern them.
 bool IsLocal(std::string_view type) {
-  return type == "ollama" || type == "vllm";
+  const std::optional<provider::Type> known = provider::TypeFromName(type);
+  return known.has_value() && provider::InfoOf(*known).self_hosted;
 }
 
 // Without the version at its end: "gpt-4o-2024-08-06", "claude-sonnet-4-5-20250929".

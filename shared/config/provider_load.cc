@@ -149,9 +149,11 @@ void CheckSigning(Loading& loading, const std::string& prefix, const ProviderCon
 
 // Vertex AI's paths name the project. A service account's file has it, but a machine's identity does not.
 void CheckProject(Loading& loading, const std::string& prefix, const ProviderConfig& provider) {
-  const bool instance = provider.type == ProviderType::kVertex && provider.api_key.Reveal() == provider::kInstance;
-  if (instance && provider.project.empty() && provider.base_url.find("/projects/") == std::string::npos) {
-    loading.Refuse(prefix + "project", "", "is not allowed, want Google's project, because api_key is \"instance\"");
+  const bool identity = provider.type == ProviderType::kVertex &&
+                        provider::IsIdentity(provider::TokenSource::kGoogle, provider.api_key.Reveal());
+  if (identity && provider.project.empty() && provider.base_url.find("/projects/") == std::string::npos) {
+    const std::string what = provider.api_key.Reveal() == provider::kInstance ? "\"instance\"" : "an external_account";
+    loading.Refuse(prefix + "project", "", "is not allowed, want Google's project, because api_key is " + what);
   }
 }
 

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "shared/config/registry.h"
+#include "shared/provider/identity.h"
 
 namespace aurora::config {
 namespace {
@@ -114,6 +115,11 @@ bool ReadAccountFile(Loading& loading, std::string_view variable, Raw* raw) {
 bool ReadSdkVariable(Loading& loading, const SdkVariable& v, std::string_view key, Raw* raw) {
   if (v.variable == kAwsKeys || v.variable == kAzureApplication) {
     return ReadParts(loading, v.variable, raw);
+  }
+  if (v.variable == kAzureTokenFile) {
+    raw->text = provider::kWorkloadIdentity;
+    raw->source = "environment " + std::string(v.variable);
+    return IsSet(loading, std::string(v.variable));
   }
   if (v.variable == kGoogleAccount) {
     return ReadAccountFile(loading, v.variable, raw);

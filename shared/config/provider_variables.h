@@ -32,19 +32,22 @@ struct SdkVariable {
 // These credentials have three variables each, or are files.
 inline constexpr std::string_view kAwsKeys = "AWS_ACCESS_KEY_ID";
 inline constexpr std::string_view kAzureApplication = "AZURE_CLIENT_ID";
+inline constexpr std::string_view kAzureTokenFile = "AZURE_FEDERATED_TOKEN_FILE";
 inline constexpr std::string_view kGoogleAccount = "GOOGLE_APPLICATION_CREDENTIALS";
 // If two fill in the same key, the first one that is set does.
-inline constexpr std::array<SdkVariable, 18> kSdkVariables = {
+inline constexpr std::array<SdkVariable, 20> kSdkVariables = {
     {{"anthropic", kAuthToken, "ANTHROPIC_AUTH_TOKEN"},
      {"azure", "api_key", "AZURE_OPENAI_API_KEY"},
      {"azure", "base_url", "AZURE_OPENAI_ENDPOINT"},
      {"azure", "api_version", "OPENAI_API_VERSION"},
      {"azure", "api_version", "AZURE_OPENAI_API_VERSION"},
      {"azure", "api_key", kAzureApplication, true},
+     {"azure", "api_key", kAzureTokenFile, true},
      {"gemini", "api_key", "GOOGLE_API_KEY"},
      {"gemini", "base_url", "GOOGLE_GEMINI_BASE_URL"},
      {"cohere", "api_key", "CO_API_KEY"},
      {"cohere", "base_url", "CO_API_URL"},
+     {"huggingface", "api_key", "HF_TOKEN", true},
      {"bedrock", "api_key", "AWS_BEARER_TOKEN_BEDROCK", true},
      {"bedrock", "api_key", kAwsKeys, true},
      {"bedrock", "base_url", "AWS_ENDPOINT_URL_BEDROCK_RUNTIME", true},

@@ -195,13 +195,16 @@ void AddProviders(std::string& out) {
            (v.key == kAuthToken               ? ", sent as `Authorization: Bearer`"
             : v.variable == kAwsKeys          ? ", with `AWS_SECRET_ACCESS_KEY` and `AWS_SESSION_TOKEN`"
             : v.variable == kAzureApplication ? ", with `AZURE_TENANT_ID` and `AZURE_CLIENT_SECRET`"
-            : v.variable == kGoogleAccount    ? ": the path of a service account's file"
+            : v.variable == kGoogleAccount    ? ": the path of a service account or `external_account` file"
+            : v.variable == kAzureTokenFile   ? ": selects `workload-identity`"
                                               : "") +
            (v.shared ? " | yes |\n" : " | |\n");
   }
   out += "\n| type | `base_url` by default |\n|---|---|\n";
   for (const provider::TypeInfo& type : provider::kTypes) {
-    const std::string none = "none: must be set; one that ends in " + Code(type.version_path) + " is of the newer API";
+    const std::string none =
+        "required, such as " + Code(type.example_url) +
+        (type.deployments ? "; one that ends in " + Code(type.version_path) + " selects the newer API" : "");
     out += "| " + Code(type.name) + " | " + (type.base_url.empty() ? none : Code(type.base_url)) + " |\n";
   }
 }

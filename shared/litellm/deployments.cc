@@ -40,10 +40,21 @@ constexpr std::array kServices = {
     Service{"ollama_chat", "ollama", ""},
     Service{"hosted_vllm", "vllm", ""},
     Service{"vllm", "vllm", ""},
+    Service{"nvidia_nim", "nvidia", "NVIDIA_NIM_API_KEY"},
+    Service{"cerebras", "cerebras", "CEREBRAS_API_KEY"},
+    Service{"github", "githubmodels", "GITHUB_API_KEY"},
+    Service{"cloudflare", "cloudflare", "CLOUDFLARE_API_KEY"},
+    Service{"huggingface", "huggingface", "HF_TOKEN"},
+    Service{"perplexity", "perplexity", "PERPLEXITYAI_API_KEY"},
+    Service{"lm_studio", "lmstudio", ""},
 };
 
 // Parameters that are read below, or that change nothing here.
-constexpr std::array<std::string_view, 28> kRead = {"model",
+constexpr std::array<std::string_view, 32> kRead = {"model",
+                                                    "base_model",
+                                                    "reasoning_effort",
+                                                    "max_tokens",
+                                                    "extra_body",
                                                     "api_key",
                                                     "api_base",
                                                     "base_url",
@@ -192,7 +203,8 @@ std::string KeyOf(const Deployment& d, const std::string& provider, Draft& draft
   }
   // LiteLLM does the same, but an operator may not know that the vendor's key goes to this address.
   const bool own_address = !Get(d.params, "api_base").is_null() || !Get(d.params, "base_url").is_null();
-  if (own_address && d.service.key.ends_with("_API_KEY") && d.service.type != "azure") {
+  if (own_address && (d.service.key.ends_with("_API_KEY") || d.service.key == "HF_TOKEN") &&
+      d.service.type != "azure") {
     draft.Say(d.field, "has an api_base but no api_key, so that server gets the key in " + std::string(d.service.key) +
                            "; write api_key: none if it must not");
   }
@@ -244,6 +256,9 @@ Connection& ConnectionOf(const Deployment& d, Draft& draft) {
   if (const std::string key = KeyOf(d, made.name, draft); !key.empty()) {
     made.spec["credentials"] = Json::array({{{"id", "key-1"}, {"api_key", key}}});
   }
+  if (d.service.type == "cloudflare" && !made.spec.contains("base_url")) {
+    draft.Say(d.field, "has no api_base: add the base_url with your account id to the document");
+  }
   SetTimes(d, made.spec);
   return made;
 }
@@ -267,6 +282,13 @@ void AddFacts(const Deployment& d, const std::string& name, Draft& draft) {
   if (const Json& output = Get(d.info, "max_output_tokens"); output.is_number_integer()) {
     sizes["max_output_tokens"] = output;
   }
+  for (const Json* const holder : {&d.params, &d.info}) {
+    if (const Json& base = Get(*holder, "base_model"); base.is_string()) {
+      const auto& text = base.get_ref<const std::string&>();
+      const size_t slash = text.find('/');
+      sizes["base_model"] = FindService(text.substr(0, slash)) == nullptr ? text : text.substr(slash + 1);
+    }
+  }
   if (!sizes.empty()) {
     draft.Add("Model", name, std::move(sizes));
   }
@@ -282,6 +304,16 @@ void SayWhatIsLeft(const Deployment& d, Draft& draft) {
   if (Get(d.params, "rpm").is_number()) {
     draft.Say(d.field + ".rpm", "is imported as the target's weight, not as a limit");
   }
+}
+
+Json DefaultsOf(const Json& params) {
+  Json defaults = Json::object();
+  for (const char* name : {"reasoning_effort", "max_tokens", "extra_body"}) {
+    if (const Json& value = Get(params, name); !value.is_null()) {
+      defaults[name] = value;
+    }
+  }
+  return defaults;
 }
 
 int64_t WeightOf(const Json& params) {
@@ -336,7 +368,8 @@ void ReadDeployment(const Json& entry, const std::string& field, Draft& draft) {
     group = &draft.AddGroup({group_name, field + ".model_name", {}});
   }
   const Json& order = Get(d.params, "order");
-  group->targets.push_back({target, WeightOf(d.params), order.is_number_integer() ? order.get<int64_t>() : 0});
+  group->targets.push_back(
+      {target, WeightOf(d.params), order.is_number_integer() ? order.get<int64_t>() : 0, DefaultsOf(d.params)});
 }
 
 }  // namespace

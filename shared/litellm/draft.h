@@ -15,10 +15,12 @@ namespace aurora::litellm {
 
 using Json = nlohmann::ordered_json;
 
+// NOLINTNEXTLINE(bugprone-exception-escape): moving a value of the JSON library throws nothing
 struct Target {
   std::string model;  // PROVIDER/MODEL
   int64_t weight = 0;
   int64_t order = 0;
+  Json defaults = Json::object();  // further members of the AliasTarget
 };
 
 // The deployments that share a model_name.
@@ -26,6 +28,7 @@ struct Group {
   std::string name;
   std::string field;  // of the first one
   std::vector<Target> targets;
+  std::map<std::string, std::vector<std::string>> class_fallbacks = {};  // models, by the field of the AliasSpec
 };
 
 // One connection: deployments with the same address and key share it.

@@ -25,7 +25,8 @@ bool IsName(std::string_view text) {
 }
 
 // Settings that are numbers, also if the file has them in quotes or as "3.0".
-constexpr std::array<std::string_view, 22> kNumbers = {"timeout",
+constexpr std::array<std::string_view, 23> kNumbers = {"timeout",
+                                                       "max_tokens",
                                                        "stream_timeout",
                                                        "request_timeout",
                                                        "cooldown_time",
@@ -76,6 +77,9 @@ void WriteConnections(Draft& draft) {
 void WriteGroups(Draft& draft) {
   for (const Group& group : draft.groups) {
     if (group.targets.size() == 1 && group.targets.front().model == group.name) {
+      if (!group.targets.front().defaults.empty() || !group.class_fallbacks.empty()) {
+        draft.Say(group.field, "is the model's own name, so its default parameters and fallbacks are not imported");
+      }
       continue;  // the provider's own name for it
     }
     if (!IsName(group.name)) {
@@ -95,7 +99,11 @@ void WriteGroups(Draft& draft) {
       if (target.order > 0) {
         out["order"] = target.order;
       }
+      out.update(target.defaults);
       spec["targets"].push_back(std::move(out));
+    }
+    for (const auto& [name, models] : group.class_fallbacks) {
+      spec[name] = models;
     }
     draft.out.documents.push_back({"Alias", group.name, std::move(spec)});
   }

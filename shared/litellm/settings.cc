@@ -27,8 +27,6 @@ constexpr std::array kElsewhere = {
     Elsewhere{"callbacks", "is not imported: every node has metrics and a usage log"},
     Elsewhere{"alerting*", "is not imported: see the alert rules for Prometheus"},
     Elsewhere{"set_verbose", "is a node setting: log.level"},
-    Elsewhere{"context_window_fallbacks", "is not imported: a request that is too long is not sent elsewhere"},
-    Elsewhere{"content_policy_fallbacks", "is not imported: a rejected request is not sent elsewhere"},
 };
 
 std::string_view WhyNotTaken(std::string_view name) {
@@ -106,6 +104,31 @@ void ReadFallbacks(const Json& list, const std::string& field, Draft& draft) {
   }
 }
 
+// [{"gpt-4o": ["claude"]}], for the field `name` of the aliases.
+void ReadClassFallbacks(const std::string& name, const Json& list, const std::string& field, Draft& draft) {
+  constexpr size_t kModelsMax = 4;
+  for (size_t i = 0; i < list.size(); ++i) {
+    const std::string at = field + "[" + std::to_string(i) + "]";
+    for (const auto& [group_name, fallbacks] : list[i].items()) {
+      Group* const group = draft.FindGroup(group_name);
+      if (group == nullptr) {
+        draft.Say(at, "is not imported: \"" + group_name + "\" is not a model_name");
+        continue;
+      }
+      std::vector<std::string>& models = group->class_fallbacks[name];
+      for (const size_t fallback : FallbacksOf(fallbacks, at, draft)) {
+        for (const Target& target : draft.groups[fallback].targets) {
+          models.push_back(target.model);
+        }
+      }
+      if (models.size() > kModelsMax) {
+        draft.Say(at, "is imported with its first four deployments only");
+        models.resize(kModelsMax);
+      }
+    }
+  }
+}
+
 void ReadDefaultFallbacks(const Json& names, const std::string& field, Draft& draft) {
   const std::vector<Group> before = draft.groups;
   const std::vector<size_t> fallbacks = FallbacksOf(names, field, draft);
@@ -121,7 +144,7 @@ void ReadAliases(const Json& aliases, const std::string& field, Draft& draft) {
     if (group == nullptr) {
       draft.Say(absl::StrCat(field, ".", name), "is not imported: it refers to no model_name");
     } else {
-      draft.AddGroup({name, absl::StrCat(field, ".", name), std::vector<Target>(group->targets)});
+      draft.AddGroup({name, absl::StrCat(field, ".", name), group->targets, group->class_fallbacks});
     }
   }
 }
@@ -151,6 +174,8 @@ bool ReadSetting(const std::string& name, const Json& value, const std::string& 
     ReadFallbacks(value, field, draft);
   } else if (name == "default_fallbacks") {
     ReadDefaultFallbacks(value, field, draft);
+  } else if ((name == "context_window_fallbacks" || name == "content_policy_fallbacks") && value.is_array()) {
+    ReadClassFallbacks(name, value, field, draft);
   } else if (name == "model_group_alias" && value.is_object()) {
     ReadAliases(value, field, draft);
   } else if (name == "routing_strategy") {

@@ -177,6 +177,14 @@ absl::Status FromValue(const Json& json, std::string_view path, Message* out) {
   if (IsTimestamp(*out->GetDescriptor())) {
     return FromTime(json, path, out);
   }
+  if (IsJsonObject(*out->GetDescriptor())) {
+    if (!json.is_object()) {
+      return Wrong(path, "an object, or null");
+    }
+    out->GetReflection()->SetString(out, out->GetDescriptor()->FindFieldByName("text"),
+                                    json.dump(-1, ' ', false, Json::error_handler_t::replace));
+    return absl::OkStatus();
+  }
   return IsStringList(*out->GetDescriptor()) ? FromList(json, path, out)
                                              : MergeObject(json, path, out);
 }

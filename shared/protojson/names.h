@@ -18,5 +18,9 @@ inline bool IsTimestamp(const google::protobuf::Descriptor& type) {
 inline bool IsStringList(const google::protobuf::Descriptor& type) {
   return type.full_name() == "aurora.v1.StringList";
 }
+// A message whose JSON is the object that it holds as text.
+inline bool IsJsonObject(const google::protobuf::Descriptor& type) {
+  return type.full_name() == "aurora.v1.JsonObject";
+}
 
 }  // namespace aurora::protojson

@@ -29,6 +29,9 @@ Json MessageJson(const Message& message) {
   if (IsStringList(type)) {
     return ToJson(message)["values"];
   }
+  if (IsJsonObject(type)) {
+    return Parse(r.GetString(message, type.FindFieldByName("text"))).value_or(Json());
+  }
   return ToJson(message);
 }
 
@@ -130,8 +133,8 @@ Json ToShortJson(const Message& message) {
   const auto& type = *message.GetDescriptor();
   const Reflection& reflection = *message.GetReflection();
   const auto short_of = [](const Message& inner) {
-    return IsTimestamp(*inner.GetDescriptor()) || IsStringList(*inner.GetDescriptor()) ? MessageJson(inner)
-                                                                                        : ToShortJson(inner);
+    const auto& of = *inner.GetDescriptor();
+    return IsTimestamp(of) || IsStringList(of) || IsJsonObject(of) ? MessageJson(inner) : ToShortJson(inner);
   };
   Json out = Json::object();
   for (int i = 0; i < type.field_count(); ++i) {

@@ -11,6 +11,9 @@ namespace aurora::provider {
 inline constexpr std::string_view kInstance = "instance";         // the role or account of the machine or pod
 inline constexpr std::string_view kWebIdentity = "web-identity";  // a role that a signed token in a file gives
 inline constexpr std::string_view kProfile = "profile:";          // and a name, of Amazon's credentials file
+inline constexpr std::string_view kWorkloadIdentity = "workload-identity";  // Entra's federated token in a file
+// The type of a Google credential file that names where the machine's own token is.
+inline constexpr std::string_view kExternalAccount = "\"external_account\"";
 
 // For error messages.
 inline constexpr std::string_view kIdentityRefused =
@@ -19,7 +22,10 @@ inline constexpr std::string_view kIdentityRefused =
 constexpr bool IsIdentity(TokenSource source, std::string_view api_key) {
   return (source == TokenSource::kAmazon &&
           (api_key == kInstance || api_key == kWebIdentity || api_key.starts_with(kProfile))) ||
-         (source == TokenSource::kGoogle && api_key == kInstance);
+         (source == TokenSource::kGoogle &&
+          (api_key == kInstance ||
+           (api_key.starts_with('{') && api_key.find(kExternalAccount) != std::string_view::npos))) ||
+         (source == TokenSource::kEntra && api_key == kWorkloadIdentity);
 }
 
 }  // namespace aurora::provider

@@ -34,13 +34,22 @@ enum class Type : uint8_t {
   kBedrock = 14,
   kCohere = 15,
   kVertex = 16,
+  kNvidia = 17,
+  kCerebras = 18,
+  kGitHubModels = 19,
+  kCloudflare = 20,
+  kHuggingFace = 21,
+  kPerplexity = 22,
+  kLlamaCpp = 23,
+  kSglang = 24,
+  kLmStudio = 25,
 };
 
 // How a credential becomes the token that requests carry; tokens are fetched before they are needed.
 enum class TokenSource : uint8_t {
   kNone,    // the credential itself is sent
-  kGoogle,  // the file of a service account
-  kEntra,   // TENANT_ID:CLIENT_ID:CLIENT_SECRET, of an application in Microsoft's Entra
+  kGoogle,  // the file of a service account, or an identity
+  kEntra,   // TENANT_ID:CLIENT_ID:CLIENT_SECRET of an application in Microsoft's Entra, or an identity
   kAmazon,  // an identity (shared/provider/identity.h); its keys sign the requests
 };
 
@@ -61,6 +70,7 @@ struct TypeInfo {
   Type type;
   std::string_view name;      // in settings and in the API; in capitals also in environment variables
   std::string_view base_url;  // the default (DefaultUrl); "" = the operator must set one
+  std::string_view example_url = {};  // for error messages, if there is no default
   Dialect dialect = Dialect::kOpenAi;
   std::string_view key_header = "Authorization: Bearer ";  // header name and text before the key
   // The header that names the API's version; "" = none. It is left out if the client or the operator sets that header.
@@ -72,6 +82,7 @@ struct TypeInfo {
   bool version_required = false;
   const ModelList* models;
   bool needs_key = true;             // a base URL without a key is not enough to configure the provider
+  bool self_hosted = false;          // its models need no price, and those of vendors do not apply
   bool takes_stream_options = true;  // supports stream_options.include_usage
   bool responses = true;             // serves OpenAI's /responses
   // The path names the model as a deployment, and the query contains api-version. A base URL that ends in version_path
@@ -115,7 +126,7 @@ inline constexpr ModelList kCohereList = {.path = "/models?page_size=1000",
                                           .more = "",
                                           .cursor = "next_page_token",
                                           .cursor_parameter = "page_token="};
-// Azure, Bedrock and Vertex list their models in a separate API.
+// For providers that list their models in a separate API, or not at all.
 inline constexpr ModelList kNoList = {};
 
 // Sorted by number.
@@ -147,6 +158,7 @@ inline constexpr TypeInfo kTypes[] = {
     {.type = Type::kAzure,
      .name = "azure",
      .base_url = "",
+     .example_url = "https://NAME.openai.azure.com",
      .key_header = "api-key: ",
      .version_path = "/openai/v1",
      .version_required = true,
@@ -190,12 +202,14 @@ inline constexpr TypeInfo kTypes[] = {
      .name = "ollama",
      .base_url = "http://127.0.0.1:11434/v1",
      .models = &kOpenAiList,
-     .needs_key = false},
+     .needs_key = false,
+     .self_hosted = true},
     {.type = Type::kVllm,
      .name = "vllm",
      .base_url = "http://127.0.0.1:8000/v1",
      .models = &kOpenAiList,
-     .needs_key = false},
+     .needs_key = false,
+     .self_hosted = true},
     {.type = Type::kBedrock,
      .name = "bedrock",
      .base_url = "https://bedrock-runtime.{region}.amazonaws.com",
@@ -225,6 +239,63 @@ inline constexpr TypeInfo kTypes[] = {
      .takes_stream_options = false,
      .responses = false,
      .tokens = TokenSource::kGoogle},
+    {.type = Type::kNvidia,
+     .name = "nvidia",
+     .base_url = "https://integrate.api.nvidia.com/v1",
+     .models = &kOpenAiList,
+     .needs_key = false,  // a NIM container takes none
+     .responses = false},
+    {.type = Type::kCerebras,
+     .name = "cerebras",
+     .base_url = "https://api.cerebras.ai/v1",
+     .models = &kOpenAiList,
+     .responses = false},
+    {.type = Type::kGitHubModels,
+     .name = "githubmodels",
+     .base_url = "https://models.github.ai/inference",
+     .version_path = "/inference",
+     .models = &kNoList,
+     .responses = false},
+    {.type = Type::kCloudflare,
+     .name = "cloudflare",
+     .base_url = "",
+     .example_url = "https://api.cloudflare.com/client/v4/accounts/ACCOUNT_ID/ai/v1",
+     .models = &kNoList,
+     .responses = false},
+    {.type = Type::kHuggingFace,
+     .name = "huggingface",
+     .base_url = "https://router.huggingface.co/v1",
+     .models = &kOpenAiList,
+     .responses = false},
+    {.type = Type::kPerplexity,
+     .name = "perplexity",
+     .base_url = "https://api.perplexity.ai",
+     .version_path = "",
+     .models = &kNoList,
+     .takes_stream_options = false,
+     .responses = false},
+    {.type = Type::kLlamaCpp,
+     .name = "llamacpp",
+     .base_url = "",  // llama-server's default port is also this gateway's
+     .example_url = "http://127.0.0.1:8081/v1",
+     .models = &kOpenAiList,
+     .needs_key = false,
+     .self_hosted = true,
+     .responses = false},
+    {.type = Type::kSglang,
+     .name = "sglang",
+     .base_url = "http://127.0.0.1:30000/v1",
+     .models = &kOpenAiList,
+     .needs_key = false,
+     .self_hosted = true,
+     .responses = false},
+    {.type = Type::kLmStudio,
+     .name = "lmstudio",
+     .base_url = "http://127.0.0.1:1234/v1",
+     .models = &kOpenAiList,
+     .needs_key = false,
+     .self_hosted = true,
+     .responses = false},
 };
 
 constexpr bool InOrder() {

@@ -23,6 +23,7 @@ struct VarintCount {
   constexpr void Name(size_t, std::string_view) { count += 2; }
   constexpr void Number(int64_t) { ++count; }
   constexpr void End(const UsageRow&) { ++count; }
+  static constexpr bool Rare(const UsageRow&) { return true; }
   size_t count = 1;  // of the id
 };
 constexpr size_t kVarints = [] {
@@ -99,6 +100,7 @@ class Reader {
     Text(name);
     known.push_back(name);
   }
+  bool Rare(const UsageRow&) const { return at_ != end_; }
   void End(UsageRow& row) {
     const int64_t after = Unzigzag(Varint());
     row.started_at_us = Less(Less(row.id, row.latency_us), after);
@@ -173,6 +175,10 @@ struct UsageBatchEncoder::Writer {
     Text(name);
   }
   void End(const UsageRow& row) { Number(Less(Less(row.id, row.latency_us), row.started_at_us)); }
+  static bool Rare(const UsageRow& row) {
+    return (row.image_input_tokens | row.image_output_tokens | row.web_searches | row.images | row.speech_characters |
+            row.audio_seconds | row.partly_priced) != 0;
+  }
 
   char* at;
   std::array<Names, kUsageNames>& names;
@@ -197,7 +203,8 @@ void UsageBatchEncoder::Clear() {
 void UsageBatchEncoder::Add(const UsageRow& row) {
   const size_t texts = row.request_id.size() + row.auth_key_id.size() + row.user_path.size() +
                        row.endpoint.size() + row.provider.size() + row.model.size() +
-                       row.outcome.size() + row.node_id.size();
+                       row.outcome.size() + row.node_id.size() + row.upstream_request_id.size() +
+                       row.guardrails.size() + row.error.size();
   const size_t most = size_ + 2 + texts + kVarints * kVarintMax + kChecksumBytes;
   if (most > data_.size()) {
     data_.resize(2 * most);

@@ -47,6 +47,13 @@ struct UsageRow {
   int64_t cost_source = 0;       // CostSource
   std::string_view guardrails;
   std::string_view error;
+  int64_t image_input_tokens = 0;
+  int64_t image_output_tokens = 0;
+  int64_t web_searches = 0;
+  int64_t images = 0;
+  int64_t speech_characters = 0;
+  int64_t audio_seconds = 0;
+  int64_t partly_priced = 0;
 };
 
 // A cost_source beyond those of CostSource: the response cache gave the answer, so there was no cost.
@@ -54,7 +61,7 @@ inline constexpr int64_t kCostOfCacheHit = 4;
 
 inline constexpr size_t kUsageNames = 7;
 
-// Add new fields at the end only.
+// Add new fields at the end only. Those behind Rare are 0 in most rows, which then end before them.
 template <class Row, class Visitor>
 constexpr void ForEachField(Row& row, Visitor& visit) {
   visit.Text(row.request_id);
@@ -88,6 +95,15 @@ constexpr void ForEachField(Row& row, Visitor& visit) {
   visit.Number(row.cost_source);
   visit.Text(row.guardrails);
   visit.Text(row.error);
+  if (visit.Rare(row)) {
+    visit.Number(row.image_input_tokens);
+    visit.Number(row.image_output_tokens);
+    visit.Number(row.web_searches);
+    visit.Number(row.images);
+    visit.Number(row.speech_characters);
+    visit.Number(row.audio_seconds);
+    visit.Number(row.partly_priced);
+  }
 }
 
 class UsageBatchEncoder {

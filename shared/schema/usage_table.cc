@@ -55,6 +55,13 @@ Cell Field(const UsageRow& r, int column) {
     case 31: return r.guardrails;
     case 32: return int64_t{r.cost_source == kCostOfCacheHit};
     case 33: return r.error;
+    case 34: return r.image_input_tokens;
+    case 35: return r.image_output_tokens;
+    case 36: return r.web_searches;
+    case 37: return r.images;
+    case 38: return r.speech_characters;
+    case 39: return r.audio_seconds;
+    case 40: return r.partly_priced;
     default: break;
   }
   AURORA_CHECK(false);
@@ -145,8 +152,8 @@ class Source final : public sqlite::RowSource {
     const std::string order = range.descending ? " DESC" : "";
     AURORA_ASSIGN_OR_RETURN(Statement old,
                             db.Prepare("SELECT id, " + std::string(kUsageRowColumns) +
-                                       ", 0, '', 0, 0, 0, 0, 0, 0, 0, '', 0 FROM usage_row WHERE id >= ?1 AND id <= ?2 "
-                                       "ORDER BY id" + order));
+                                       std::string(kLaterUsageDefaults) +
+                                       " FROM usage_row WHERE id >= ?1 AND id <= ?2 ORDER BY id" + order));
     AURORA_ASSIGN_OR_RETURN(Statement batches,
                             db.Prepare("SELECT last_id, data FROM usage_batch WHERE last_id >= ?1 AND "
                                        "first_id <= ?2 ORDER BY last_id" + order));

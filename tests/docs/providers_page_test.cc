@@ -113,8 +113,8 @@ std::string Types() {
   std::string out = "| type | protocol | `api_key` | model discovery |\n|---|---|---|---|\n";
   for (const provider::TypeInfo& type : provider::kTypes) {
     const std::string key =
-        type.tokens == provider::TokenSource::kGoogle  ? "a service account's file, an access token, or `instance`"
-        : type.tokens == provider::TokenSource::kEntra ? "a key, or `TENANT_ID:CLIENT_ID:CLIENT_SECRET`"
+        type.tokens == provider::TokenSource::kGoogle  ? "a credential file, an access token, or `instance`"
+        : type.tokens == provider::TokenSource::kEntra ? "a key, or an [Entra identity](#azure-openai-with-entra)"
         : !type.signing_name.empty()                   ? "`ACCESS_KEY_ID:SECRET`, a key, and [more](#amazon-bedrock)"
         : type.needs_key                               ? "a key"
                                                        : "optional";

@@ -91,7 +91,7 @@ def test_parallel_calls_cannot_overspend_a_budget(alone: Node) -> None:
     assert burst([alone], key, 50) == {200: 4, 429: 46}
     refused = ask(alone, key)
     assert refused.json()["error"]["code"] == "insufficient_quota"
-    assert "Everybody below /team together has a budget of 2 USD per month" in refused.json()["error"]["message"]
+    assert "User path /team has a budget of 2 USD per month" in refused.json()["error"]["message"]
     assert refused.headers["x-should-retry"] == "false"
     assert ask(alone, new_key(alone, {}, user_path="/teams")).status == 200  # another path
 
@@ -128,7 +128,7 @@ def test_a_rate_limit_covers_all_keys_below_a_user_path(alone: Node) -> None:
     keys = [new_key(alone, {}, user_path=path) for path in ("/shared", "/shared/a", "/shared/b/c")]
     assert [ask(alone, key).status for key in keys] == [200, 200, 200]
     message = ask(alone, keys[1]).json()["error"]["message"]
-    assert message.startswith("Everybody below /shared together is limited to 3 requests per minute.")
+    assert message.startswith("User path /shared is limited to 3 requests per minute.")
     assert ask(alone, new_key(alone, {}, user_path="/sharedish")).status == 200
     admin(alone, "DELETE", "rate-limits/path:%2Fshared")
     assert ask(alone, keys[0]).status == 200

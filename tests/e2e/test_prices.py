@@ -198,7 +198,7 @@ def test_a_mistake_in_a_catalog_is_named_and_nothing_of_it_is_stored(rig: Rig) -
     for model, said in (
         ({"id": "m", "context_window": -1}, "models[0].context_window: -1"),
         ({"id": "m", "prices": [{"input_per_mtok": -2}]}, "models[0].prices[0].input_per_mtok: -2"),
-        ({"id": "m", "prices": [{"tiers": [{"service_tier": "fast"}]}]}, 'service_tier: "fast" is unknown'),
+        ({"id": "m", "prices": [{"tiers": [{"service_tier": "slow"}]}]}, 'service_tier: "slow" is unknown'),
         ({"id": ""}, "models[0].id: is required"),
         ({"id": "m", "context": 5}, "context"),
     ):

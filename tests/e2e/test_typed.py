@@ -35,7 +35,8 @@ def test_a_file_means_the_same_however_it_was_saved(
 ) -> None:
     assert apply(shared, tmp_path / "a.yaml", text.replace("{name}", f"typed-{name}"), encoding) == ""
     stored = json.loads(shared.ctl("aliases", "get", f"typed-{name}").stdout)
-    assert stored["targets"] == [{"model": "demo/demo", "weight": 3, "order": 0, "only_in_regions": []}]
+    unset = {"only_in_regions": [], "reasoning_effort": "", "max_tokens": 0, "extra_body": None, "timeout_ms": 0}
+    assert stored["targets"] == [{"model": "demo/demo", "weight": 3, "order": 0, **unset}]
 
 
 def test_a_file_in_another_encoding_is_refused_with_its_line(shared: Node, tmp_path: Path) -> None:

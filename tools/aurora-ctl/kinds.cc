@@ -25,14 +25,12 @@ constexpr std::array kProviderFlags = {
     FieldFlag{"--enabled", "enabled", FlagForm::kBoolean, "true or false"},
 };
 
-constexpr std::array kModelColumns = {Column{"PROVIDER", "provider"},
-                                      Column{"ID", "id"},
-                                      Column{"UPSTREAM", "upstream_id"},
-                                      Column{"ENABLED", "enabled"},
-                                      Column{"CONTEXT", "context_window"},
-                                      Column{"MAX-OUTPUT", "max_output_tokens", true},
-                                      Column{"CAPABILITIES", "capabilities", true},
-                                      Column{"UPDATED", "updated_at", true}};
+constexpr std::array kModelColumns = {
+    Column{"PROVIDER", "provider"},           Column{"ID", "id"},
+    Column{"UPSTREAM", "upstream_id"},        Column{"ENABLED", "enabled"},
+    Column{"CONTEXT", "context_window"},      Column{"MAX-OUTPUT", "max_output_tokens", true},
+    Column{"BASE-MODEL", "base_model", true}, Column{"CAPABILITIES", "capabilities", true},
+    Column{"UPDATED", "updated_at", true}};
 
 constexpr std::array kAliasColumns = {Column{"NAME", "name"}, Column{"STRATEGY", "strategy"},
                                       Column{"TARGETS", "targets"}, Column{"UPDATED", "updated_at", true}};
@@ -40,6 +38,10 @@ constexpr std::array kAliasFlags = {
     FieldFlag{"--models", "", FlagForm::kList, "Comma-separated: the primary model, then its fallbacks"},
     FieldFlag{"--strategy", "strategy", FlagForm::kText,
               "Balance across the models instead: weighted, latency or cost"},
+    FieldFlag{"--context-window-fallbacks", "context_window_fallbacks", FlagForm::kList,
+              "Comma-separated models for prompts that are too long"},
+    FieldFlag{"--content-policy-fallbacks", "content_policy_fallbacks", FlagForm::kList,
+              "Comma-separated models for prompts that a provider's content filter rejects"},
 };
 
 constexpr std::array kModelOverrideColumns = {Column{"SELECTOR", "selector"}, Column{"ENABLED", "enabled"},

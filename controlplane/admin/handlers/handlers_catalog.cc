@@ -22,6 +22,7 @@ struct ModelTraits {
     s.set_id(v.id());
     s.set_provider(v.provider());
     s.set_upstream_id(v.upstream_id());
+    s.set_base_model(v.base_model());
     s.set_display_name(v.display_name());
     s.set_context_window(v.context_window());
     s.set_max_output_tokens(v.max_output_tokens());
@@ -35,6 +36,7 @@ struct ModelTraits {
     v->set_id(s.id());
     v->set_provider(s.provider());
     v->set_upstream_id(s.upstream_id());
+    v->set_base_model(s.base_model());
     v->set_display_name(s.display_name());
     v->set_context_window(s.context_window());
     v->set_max_output_tokens(s.max_output_tokens());
@@ -57,12 +59,16 @@ struct AliasTraits {
     Spec s;
     s.set_name(v.name());
     *s.mutable_targets() = v.targets();
+    *s.mutable_context_window_fallbacks() = v.context_window_fallbacks();
+    *s.mutable_content_policy_fallbacks() = v.content_policy_fallbacks();
     s.set_strategy(v.strategy() == v1::ALIAS_STRATEGY_WEIGHTED ? v1::ALIAS_STRATEGY_UNSPECIFIED : v.strategy());
     return s;
   }
   static void ToView(const Spec& s, View* v) {
     v->set_name(s.name());
     *v->mutable_targets() = s.targets();
+    *v->mutable_context_window_fallbacks() = s.context_window_fallbacks();
+    *v->mutable_content_policy_fallbacks() = s.content_policy_fallbacks();
     v->set_strategy(s.strategy() == v1::ALIAS_STRATEGY_UNSPECIFIED ? v1::ALIAS_STRATEGY_WEIGHTED : s.strategy());
   }
 };

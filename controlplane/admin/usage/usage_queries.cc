@@ -7,6 +7,7 @@
 #include <charconv>
 #include <iterator>
 #include <map>
+#include <span>
 
 #include "shared/base/status.h"
 #include "shared/schema/traffic_db.h"
@@ -24,10 +25,10 @@ constexpr std::string_view kTokens =
 constexpr std::string_view kRange = "FROM usage WHERE id >= ?1 AND started_at_us >= ?1 AND started_at_us < ?2";
 
 // The numbers are those of ServiceTier and CostSource in dataplane/base/types/usage_record.h.
-constexpr std::array<const char*, 4> kTiers = {"", "flex", "priority", "batch"};
+constexpr std::array<const char*, 6> kTiers = {"", "flex", "priority", "batch", "fast", "ultrafast"};
 constexpr std::array<const char*, 4> kCostSources = {"", "stored", "provider", "catalog"};
 
-std::string NameOf(const std::array<const char*, 4>& names, int64_t number) {
+std::string NameOf(std::span<const char* const> names, int64_t number) {
   return number > 0 && number < std::ssize(names) ? names[static_cast<size_t>(number)] : "";
 }
 
@@ -211,7 +212,7 @@ namespace {
 
 // What ReadEntry reads.
 std::string EntryColumns(bool has_cost) {
-  const std::string old = std::string(schema::kUsageRowColumns) + ", 0, '', 0, 0, 0, 0, 0, 0, 0, '', 0, ''";
+  const std::string old = std::string(schema::kUsageRowColumns) + std::string(schema::kLaterUsageDefaults);
   return (has_cost ? std::string(schema::kUsageColumns) : old) + ", id";
 }
 
@@ -253,6 +254,13 @@ int64_t ReadEntry(const sqlite::Statement& s, v1::UsageEntry* e) {
   e->set_guardrails(std::string(s.Text(c++)));
   e->set_cache_hit(s.Int64(c++) != 0);
   e->set_error(std::string(s.Text(c++)));
+  e->set_image_input_tokens(s.Int64(c++));
+  e->set_image_output_tokens(s.Int64(c++));
+  e->set_web_searches(s.Int64(c++));
+  e->set_images(s.Int64(c++));
+  e->set_speech_characters(s.Int64(c++));
+  e->set_audio_seconds(s.Int64(c++));
+  e->set_partly_priced(s.Int64(c++) != 0);
   e->set_id(s.Int64(c));
   return e->id();
 }

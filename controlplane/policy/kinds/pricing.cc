@@ -62,7 +62,9 @@ absl::Status CheckPrices(const std::string& prefix, const Spec& spec) {
            {"cache_write_1h_per_mtok", spec.cache_write_1h_per_mtok()},
            {"reasoning_output_per_mtok", spec.reasoning_output_per_mtok()},
            {"audio_input_per_mtok", spec.audio_input_per_mtok()},
-           {"audio_output_per_mtok", spec.audio_output_per_mtok()}}) {
+           {"audio_output_per_mtok", spec.audio_output_per_mtok()},
+           {"image_input_per_mtok", spec.image_input_per_mtok()},
+           {"image_output_per_mtok", spec.image_output_per_mtok()}}) {
     AURORA_RETURN_IF_ERROR(CheckUsd(prefix + field, usd, kPriceUsdMax));
   }
   return absl::OkStatus();
@@ -75,8 +77,10 @@ absl::Status CheckTiers(const std::string& before, const v1::PricingSpec& spec) 
     const v1::PricingTier& tier = spec.tiers(i);
     const std::string prefix = Indexed(before + "tiers", i) + ".";
     const std::string& name = tier.service_tier();
-    if (!name.empty() && name != "flex" && name != "priority" && name != "batch") {
-      return Bad(prefix + "service_tier", Quote(name) + " is unknown; allowed are flex, priority, batch, or none");
+    if (!name.empty() && name != "flex" && name != "priority" && name != "batch" && name != "fast" &&
+        name != "ultrafast") {
+      return Bad(prefix + "service_tier",
+                 Quote(name) + " is unknown; allowed are flex, priority, batch, fast, ultrafast, or none");
     }
     AURORA_RETURN_IF_ERROR(
         CheckRange(prefix + "above_input_tokens", tier.above_input_tokens(), name.empty() ? 1 : 0, kTokensMax));
@@ -110,6 +114,10 @@ absl::Status Validate(const v1::PricingSpec& spec) {
 absl::Status ValidatePrices(const std::string& prefix, const v1::PricingSpec& spec) {
   AURORA_RETURN_IF_ERROR(CheckPrices(prefix, spec));
   AURORA_RETURN_IF_ERROR(CheckUsd(prefix + "per_request", spec.per_request(), kPriceUsdMax));
+  AURORA_RETURN_IF_ERROR(CheckUsd(prefix + "per_web_search", spec.per_web_search(), kPriceUsdMax));
+  AURORA_RETURN_IF_ERROR(CheckUsd(prefix + "per_image", spec.per_image(), kPriceUsdMax));
+  AURORA_RETURN_IF_ERROR(CheckUsd(prefix + "per_mchar", spec.per_mchar(), kPriceUsdMax));
+  AURORA_RETURN_IF_ERROR(CheckUsd(prefix + "per_audio_minute", spec.per_audio_minute(), kPriceUsdMax));
   return CheckTiers(prefix, spec);
 }
 

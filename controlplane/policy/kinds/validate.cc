@@ -1,6 +1,10 @@
 #include "controlplane/policy/kinds/validate.h"
 
+#include <algorithm>
+#include <array>
 #include <set>
+
+#include <nlohmann/json.hpp>
 
 #include "absl/strings/str_replace.h"
 #include "controlplane/policy/kinds/field.h"
@@ -53,6 +57,53 @@ absl::Status CheckResilience(const v1::ProviderResilience& r) {
   return CheckRange("resilience.cooldown_ms", r.cooldown_ms(), 0, kDayMs);
 }
 
+// Cloudflare's models have names such as "@cf/meta/llama-3.1-8b-instruct".
+absl::Status CheckModelId(std::string_view field, std::string_view value) {
+  return value.starts_with('@') && CheckName(field, value.substr(1)).ok() ? absl::OkStatus() : CheckName(field, value);
+}
+
+absl::Status CheckExtraBody(const std::string& field, const std::string& text) {
+  constexpr size_t kExtraBodyBytesMax = 8192;
+  constexpr int kExtraBodyDepthMax = 8;
+  if (text.size() > kExtraBodyBytesMax) {
+    return Bad(field, "has " + std::to_string(text.size()) + " bytes; at most 8192 are allowed");
+  }
+  int deepest = 0;
+  const auto measure = [&deepest](int depth, nlohmann::json::parse_event_t, const nlohmann::json&) {
+    deepest = std::max(deepest, depth);
+    return true;
+  };
+  const nlohmann::json json = nlohmann::json::parse(text, measure, false);
+  if (!json.is_object() || deepest > kExtraBodyDepthMax) {
+    return Bad(field, json.is_object() ? "is nested deeper than 8 levels" : "is not a JSON object");
+  }
+  for (const char* name : {"model", "stream", "stream_options"}) {
+    if (json.contains(name)) {
+      return Bad(field + "." + name, "is not allowed, because the client's request decides it");
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckTargetDefaults(const std::string& field, const v1::AliasTarget& t) {
+  constexpr std::array<std::string_view, 8> kEfforts = {"", "none", "minimal", "low", "medium", "high", "xhigh", "max"};
+  if (std::find(kEfforts.begin(), kEfforts.end(), t.reasoning_effort()) == kEfforts.end()) {
+    return Bad(field + ".reasoning_effort",
+               Quote(t.reasoning_effort()) + " is unknown; allowed are none, minimal, low, medium, high, xhigh, max");
+  }
+  AURORA_RETURN_IF_ERROR(CheckRange(field + ".max_tokens", t.max_tokens(), 0, 100'000'000));
+  AURORA_RETURN_IF_ERROR(CheckRange(field + ".timeout_ms", t.timeout_ms(), 0, kDayMs));
+  return t.has_extra_body() ? CheckExtraBody(field + ".extra_body", t.extra_body().text()) : absl::OkStatus();
+}
+
+template <class List>
+absl::Status CheckFallbacks(std::string_view field, const List& models, const std::string& alias) {
+  AURORA_RETURN_IF_ERROR(CheckCount(field, models.size(), 4));
+  return CheckEach(field, models, [&alias](std::string_view at, std::string_view model) {
+    return model == alias ? Bad(at, "an alias cannot point at itself") : CheckName(at, model);
+  });
+}
+
 }  // namespace
 
 absl::Status Validate(const v1::AuthKeySpec& spec) {
@@ -94,7 +145,7 @@ absl::Status Validate(const v1::ProviderSpec& spec) {
     return Bad("region", "is required for " + std::string(type.name) + " without a base_url, e.g. eu-west-1");
   }
   if (spec.base_url().empty() && type.base_url.empty()) {
-    return Bad("base_url", "is required for " + std::string(type.name) + ", e.g. https://NAME.openai.azure.com");
+    return Bad("base_url", "is required for " + std::string(type.name) + ", e.g. " + std::string(type.example_url));
   }
   if (!spec.base_url().empty()) {
     AURORA_RETURN_IF_ERROR(CheckText("base_url", spec.base_url(), kUrlBytesMax));
@@ -110,7 +161,7 @@ absl::Status Validate(const v1::ProviderSpec& spec) {
   }
   AURORA_RETURN_IF_ERROR(CheckText("api_version", spec.api_version(), 64));
   AURORA_RETURN_IF_ERROR(CheckText("ca_file", spec.ca_file(), 4096));
-  AURORA_RETURN_IF_ERROR(CheckEach("models", spec.models(), CheckName));
+  AURORA_RETURN_IF_ERROR(CheckEach("models", spec.models(), CheckModelId));
   AURORA_RETURN_IF_ERROR(CheckEach("capability_overrides", spec.capability_overrides(), CheckCapability));
   AURORA_RETURN_IF_ERROR(CheckEach("only_in_regions", spec.only_in_regions(), CheckRegion));
   AURORA_RETURN_IF_ERROR(CheckTimeouts(spec.timeouts()));
@@ -130,9 +181,10 @@ absl::Status Validate(const v1::ProviderSpec& spec) {
 }
 
 absl::Status Validate(const v1::ModelSpec& spec) {
-  AURORA_RETURN_IF_ERROR(CheckName("id", spec.id()));
+  AURORA_RETURN_IF_ERROR(CheckModelId("id", spec.id()));
   AURORA_RETURN_IF_ERROR(CheckSegment("provider", spec.provider()));
   AURORA_RETURN_IF_ERROR(CheckText("upstream_id", spec.upstream_id(), kPathBytesMax));
+  AURORA_RETURN_IF_ERROR(CheckText("base_model", spec.base_model(), kPathBytesMax));
   AURORA_RETURN_IF_ERROR(CheckText("display_name", spec.display_name(), kPathBytesMax));
   AURORA_RETURN_IF_ERROR(CheckRange("context_window", spec.context_window(), 0, kLimitMax));
   AURORA_RETURN_IF_ERROR(CheckRange("max_output_tokens", spec.max_output_tokens(), 0, kLimitMax));
@@ -157,8 +209,10 @@ absl::Status Validate(const v1::AliasSpec& spec) {
     if (t.model() == spec.name()) {
       return Bad(field + ".model", "an alias cannot point at itself");
     }
+    AURORA_RETURN_IF_ERROR(CheckTargetDefaults(field, t));
   }
-  return absl::OkStatus();
+  AURORA_RETURN_IF_ERROR(CheckFallbacks("context_window_fallbacks", spec.context_window_fallbacks(), spec.name()));
+  return CheckFallbacks("content_policy_fallbacks", spec.content_policy_fallbacks(), spec.name());
 }
 
 absl::Status Validate(const v1::ApplySetSpec& spec) {

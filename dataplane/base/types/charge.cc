@@ -3,19 +3,67 @@
 #include <string>
 
 namespace aurora::model {
+namespace {
+
+// A tier that costs more than the standard one, and whose price is unknown.
+bool LacksTier(const Price& price, ServiceTier tier) {
+  const bool premium = tier == ServiceTier::kPriority || tier == ServiceTier::kFast || tier == ServiceTier::kUltrafast;
+  return premium && !HasTier(price, PricedTier(price, tier));
+}
+
+void AddUnits(int64_t count, int64_t rate, Charge& charge) {
+  if (count > 0 && rate == UnitRates::kNone) {
+    charge.partly = true;
+  } else if (count > 0) {
+    const absl::int128 sum = charge.nano_usd + (absl::int128(count) * rate + 500) / 1000;
+    charge.nano_usd = static_cast<int64_t>(std::min<absl::int128>(sum, kCostMax));
+  }
+}
+
+Charge ChargeFrom(CostSource source, const Price& price, const TokenCounts& tokens) {
+  Charge charge = ChargeAt(price, tokens);
+  charge.source = source;
+  return charge;
+}
+
+}  // namespace
+
+Charge ChargeAt(const Price& price, const TokenCounts& tokens) {
+  Charge charge{.nano_usd = CostOf(price, tokens), .partly = LacksTier(price, tokens.tier)};
+  const UnitRates& rates = price.units;
+  const UnitCounts& units = tokens.units;
+  const bool by_tokens = tokens.input + tokens.output > 0 && (price.rates.input > 0 || price.rates.output > 0);
+  if (by_tokens && units.web_searches == 0) [[likely]] {
+    return charge;
+  }
+  AddUnits(units.web_searches, rates.web_search, charge);
+  // Images and audio are billed in tokens or in units, never in both.
+  const bool by_units = std::max({rates.speech_character, rates.audio_second, rates.image}) > 0;
+  if (by_tokens || (price.per_request > 0 && !by_units)) {
+    return charge;
+  }
+  if (!by_units && price.rates.input == 0 && price.rates.output == 0) {
+    return charge;  // the model is free
+  }
+  AddUnits(units.speech_characters, rates.speech_character, charge);
+  AddUnits(units.audio_seconds, rates.audio_second, charge);
+  AddUnits(units.images, rates.image, charge);
+  charge.partly = charge.partly || (by_units && !units.any());  // the response did not report them
+  return charge;
+}
 
 Charge ChargeOf(const Catalog& catalog, const Facts* facts, const Bill& bill) {
-  if (bill.failed && bill.tokens->input == 0 && bill.tokens->output == 0) {
+  if (bill.failed && bill.tokens->input == 0 && bill.tokens->output == 0 && !bill.tokens->units.any()) {
     return {};
   }
   if (const Price* stored = FindPrice(catalog.prices, bill.provider, bill.model, bill.began_s); stored != nullptr) {
-    return {CostSource::kStored, CostOf(*stored, *bill.tokens)};
+    return ChargeFrom(CostSource::kStored, *stored, *bill.tokens);
   }
   if (bill.tokens->charged_nano_usd > 0) {
     return {CostSource::kProvider, bill.tokens->charged_nano_usd};
   }
   const Price* listed = facts == nullptr ? nullptr : InForce(facts->prices, bill.began_s);
-  return listed == nullptr ? Charge{} : Charge{CostSource::kCatalog, CostOf(*listed, *bill.tokens)};
+  return listed == nullptr ? Charge{} : ChargeFrom(CostSource::kCatalog, *listed, *bill.tokens);
 }
 
 const Price* PriceOf(const Catalog& catalog, const Facts* facts, std::string_view provider, std::string_view model,

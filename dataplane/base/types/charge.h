@@ -14,6 +14,7 @@ namespace aurora::model {
 struct Charge {
   CostSource source = CostSource::kNone;
   int64_t nano_usd = 0;
+  bool partly = false;  // the price lacks something that the request used, so the cost is too low
 };
 
 struct Bill {
@@ -23,6 +24,9 @@ struct Bill {
   bool failed = false;  // a failed request that used no tokens costs nothing
   const TokenCounts* tokens = nullptr;
 };
+
+// Tokens and other units at this price. The source is left to the caller.
+Charge ChargeAt(const Price& price, const TokenCounts& tokens);
 
 // `facts`: those of the model; null: nothing is known of it.
 Charge ChargeOf(const Catalog& catalog, const Facts* facts, const Bill& bill);
@@ -36,8 +40,8 @@ const Price* PriceOf(const Catalog& catalog, const Facts* facts, std::string_vie
 int64_t TypicalCost(const Price* price, ProviderType type);
 
 // Whether models of this type run on the operator's own machines, so that nobody needs to store a price for them.
-constexpr bool IsOwnMachine(ProviderType type) {
-  return type == ProviderType::kOllama || type == ProviderType::kVllm;
+inline bool IsOwnMachine(ProviderType type) {
+  return provider::InfoOf(type).self_hosted;
 }
 
 // A budget that covers this key; null: there is none. `rejecting`: only one with reject_unpriced counts.

@@ -26,7 +26,7 @@ struct CountedLimit {
   std::shared_ptr<const std::string> path;  // whose users share it; null: it is one API key's own
 
   // How a sentence about it begins.
-  std::string Scope() const { return path == nullptr ? "This API key" : "Everybody below " + *path + " together"; }
+  std::string Scope() const { return path == nullptr ? "This API key" : "User path " + *path; }
 };
 using CountedLimits = std::vector<CountedLimit>;
 

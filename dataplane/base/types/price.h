@@ -29,6 +29,18 @@ struct Rates {
   int64_t reasoning = 0;
   int64_t audio_input = 0;
   int64_t audio_output = 0;
+  int64_t image_input = 0;
+  int64_t image_output = 0;
+};
+
+// Pico-USD for one of each of the UnitCounts.
+struct UnitRates {
+  static constexpr int64_t kNone = -1;  // the price does not have it
+
+  int64_t speech_character = kNone;
+  int64_t audio_second = kNone;
+  int64_t web_search = kNone;
+  int64_t image = kNone;
 };
 
 // What a request costs that was served in another tier, or that is longer than others.
@@ -43,6 +55,7 @@ struct Price {
   int64_t per_request = 0;  // nano-USD
   Rates rates;
   std::vector<OtherRates> others;
+  UnitRates units = {};
 };
 
 using Versions = std::vector<Price>;
@@ -80,15 +93,26 @@ inline const Price* FindPrice(const Prices& prices, std::string_view provider, s
   return nullptr;
 }
 
+inline bool HasTier(const Price& price, ServiceTier tier) {
+  return std::any_of(price.others.begin(), price.others.end(),
+                     [tier](const OtherRates& other) { return other.tier == tier; });
+}
+
+// OpenAI also calls its priority tier "fast".
+inline ServiceTier PricedTier(const Price& price, ServiceTier tier) {
+  return tier == ServiceTier::kFast && !HasTier(price, tier) ? ServiceTier::kPriority : tier;
+}
+
 // The rates of the request's tier, or the standard ones if the price does not know that tier. Of several, those for the
 // longest input that the request exceeds.
 inline const Rates& RatesFor(const Price& price, const TokenCounts& tokens) {
+  const ServiceTier tier = PricedTier(price, tokens.tier);
   const OtherRates* best = nullptr;
   for (const OtherRates& other : price.others) {
-    const bool fits = (other.tier == tokens.tier || other.tier == ServiceTier::kStandard) &&
+    const bool fits = (other.tier == tier || other.tier == ServiceTier::kStandard) &&
                       (other.above_input == 0 || tokens.input > other.above_input);
     const bool better = best == nullptr ||
-                        (other.tier != best->tier ? other.tier == tokens.tier : other.above_input > best->above_input);
+                        (other.tier != best->tier ? other.tier == tier : other.above_input > best->above_input);
     best = fits && better ? &other : best;
   }
   return best == nullptr ? price.rates : best->rates;
@@ -104,19 +128,22 @@ Int SumOf(const Rates& r, const TokenCounts& tokens) {
   const Int audio_in = count(tokens.audio_input);
   const Int reasoning = count(tokens.reasoning);
   const Int audio_out = count(tokens.audio_output);
-  const Int plain_input = std::max(count(tokens.input) - cached - written - audio_in, Int(0));
-  const Int plain_output = std::max(count(tokens.output) - reasoning - audio_out, Int(0));
-  return plain_input * r.input + cached * r.cached_input + (written - long_written) * r.cache_write +
-         long_written * r.cache_write_1h + audio_in * r.audio_input + plain_output * r.output +
-         reasoning * r.reasoning + audio_out * r.audio_output;
+  const Int input = std::max(count(tokens.input) - cached - written - audio_in, Int(0));
+  const Int output = std::max(count(tokens.output) - reasoning - audio_out, Int(0));
+  const Int image_in = std::min(count(tokens.image_input), input);  // the others were cached
+  const Int image_out = std::min(count(tokens.image_output), output);
+  return (input - image_in) * r.input + image_in * r.image_input + cached * r.cached_input +
+         (written - long_written) * r.cache_write + long_written * r.cache_write_1h + audio_in * r.audio_input +
+         (output - image_out) * r.output + image_out * r.image_output + reasoning * r.reasoning +
+         audio_out * r.audio_output;
 }
 
-// A token costs up to 10^12 pico-USD, and an answer may report 10^15 tokens.
+// Without the UnitCounts (charge.h). A token costs up to 10^12 pico-USD, and an answer may report 10^15 tokens.
 inline int64_t CostOf(const Price& price, const TokenCounts& tokens) {
   constexpr int64_t kFewTokens = 1 << 20;  // then 64 bits hold every sum
   const Rates& rates = RatesFor(price, tokens);
   const int64_t special = tokens.cached_input | tokens.cache_creation_input | tokens.audio_input |
-                          tokens.audio_output | tokens.reasoning;
+                          tokens.audio_output | tokens.reasoning | tokens.image_input | tokens.image_output;
   const int64_t plain = tokens.input | tokens.output;
   if (special == 0 && plain >= 0 && plain < kFewTokens) [[likely]] {
     return (tokens.input * rates.input + tokens.output * rates.output + 500) / 1000 + price.per_request;

@@ -38,6 +38,7 @@ struct TokenAccount {
   std::string id;  // Google's client_email, or the application's client id
   crypto::Secret secret;
   std::string url;  // of the token server
+  bool identity = false;  // of the machine (shared/provider/identity.h); never true for a stored credential
 };
 
 struct Credential {
@@ -135,6 +136,7 @@ struct Facts;  // dataplane/base/types/facts.h
 struct Model {
   std::string id;           // the name that callers use, without the provider
   std::string upstream_id;  // the name that the provider uses
+  std::string base_model;   // the name in the model catalog; "": upstream_id
   Slot slot = kNoSlot;      // of provider/id
   uint32_t provider_index = 0;
   std::string display_name;
@@ -146,17 +148,32 @@ struct Model {
   provider::Capabilities capabilities;
 };
 
+// When an alias's target is tried.
+enum class TargetRole : uint8_t { kRegular, kContextWindow, kContentPolicy };
+
+// What an alias's target adds to requests that do not set it.
+struct TargetDefaults {
+  std::string reasoning_effort;  // "": none
+  int64_t max_tokens = 0;        // 0: none
+  std::string extra_body;        // a JSON object; "": none
+
+  bool operator==(const TargetDefaults&) const = default;
+};
+
 struct AliasTarget {
   std::string model;
   uint32_t weight = 1;
   uint32_t order = 0;
+  TargetRole role = TargetRole::kRegular;
+  Duration timeout = {};  // until the response begins; 0: the provider's
+  std::optional<TargetDefaults> defaults = {};
 };
 
 enum class Strategy : uint8_t { kWeighted, kLatency, kCost };  // v1::AliasStrategy
 
 struct Alias {
   std::string name;
-  std::vector<AliasTarget> targets;  // sorted by `order`
+  std::vector<AliasTarget> targets;  // sorted by `role`, then by `order`
   Strategy strategy = Strategy::kWeighted;  // among targets of the same order
 };
 

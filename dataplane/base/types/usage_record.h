@@ -34,8 +34,20 @@ class FixedString {
   std::array<char, N> data_;
 };
 
-// The service tier that an answer names. Prices depend on it.
-enum class ServiceTier : uint8_t { kStandard, kFlex, kPriority, kBatch };
+// The service tier that a response names. Prices depend on it. The numbers are stored in traffic.db.
+enum class ServiceTier : uint8_t { kStandard, kFlex, kPriority, kBatch, kFast, kUltrafast };
+inline constexpr std::array<std::string_view, 6> kServiceTierNames = {"",      "flex", "priority",
+                                                                      "batch", "fast", "ultrafast"};
+
+// What providers bill in other units than tokens.
+struct UnitCounts {
+  uint32_t speech_characters = 0;  // converted to speech
+  uint32_t audio_seconds = 0;      // transcribed
+  uint16_t web_searches = 0;
+  uint16_t images = 0;  // generated
+
+  bool any() const { return (speech_characters | audio_seconds | web_searches | images) != 0; }
+};
 
 // What a provider reports about the use of a request. Each number is 0 if the provider does not report it.
 struct TokenCounts {
@@ -49,6 +61,9 @@ struct TokenCounts {
   int64_t audio_output = 0;             // part of `output`
   int64_t charged_nano_usd = 0;         // the provider's own figure of the cost
   ServiceTier tier = ServiceTier::kStandard;
+  UnitCounts units = {};
+  int64_t image_input = 0;   // part of `input`
+  int64_t image_output = 0;  // part of `output`
 };
 
 // Where a cost comes from (docs/pricing.md).
@@ -108,6 +123,7 @@ struct UsageRecord {
   bool metered = false;  // a usage row is written only for requests with a known key
   CostSource cost_source = CostSource::kNone;
   bool unread = false;   // the provider did not report all tokens; those below are an estimate, or 0
+  bool partly_priced = false;  // the price lacks something that the request used
   Guarded guarded = Guarded::kNot;
   Limited limited = Limited::kNot;
   Cached cached = Cached::kNot;

@@ -5,6 +5,7 @@
 #include <iterator>
 
 #include "dataplane/http/payload/json_skip.h"
+#include "shared/base/find_bytes.h"
 
 namespace aurora::llm {
 namespace {
@@ -114,7 +115,8 @@ uint64_t HashOf(std::string_view body, size_t begin, size_t end) {
 }  // namespace
 
 uint64_t ConversationOf(std::string_view body) {
-  if (body.size() < kCachedBytesMin || !CanSkipJson()) {
+  const auto has = [body](std::string_view text) { return FindBytes(body, text) != std::string_view::npos; };
+  if ((body.size() < kCachedBytesMin && !has("encrypted_content\"") && !has("\"thinking\"")) || !CanSkipJson()) {
     return 0;
   }
   Cursor cursor(body, 0);

@@ -1,6 +1,6 @@
 // Finds the service tier that an answer names, at once or while the answer passes. OpenAI and Anthropic call the
-// member service_tier, Google serviceTier; it may stand anywhere in a document. The last one counts, because the first
-// events of a stream repeat what was asked for.
+// member service_tier, Google and Amazon serviceTier; it may stand anywhere in a document. The last one counts,
+// because the first events of a stream repeat what was asked for.
 // Thread: pure. Memory: one byte between the parts of an answer. Errors: an unknown tier is the standard one.
 // Always: what is found does not depend on how the bytes are divided. Text of the model is not taken for a member,
 // because the quotes in it are escaped.
@@ -21,6 +21,8 @@ class ServiceTierScan {
   void Read(std::string_view bytes, model::ServiceTier& tier);
 
  private:
+  void ReadValue(char c, model::ServiceTier& tier);
+
   uint8_t state_ = 0;  // how much of the name was read; then kColon and kValue
 };
 

@@ -107,4 +107,40 @@ inline bool HasBrackets(const char* at, const char* end) {
   return at != end;
 }
 
+// The position of the quote that ends the string which `at` is inside of. Null: the text ends before it.
+inline const char* ReadToQuote(const char* at, const char* end) {
+  while ((at = FindQuoteOrEscape(at, end)) != end) {
+    if (*at == '"') [[likely]] {
+      return at;
+    }
+    at += end - at > 1 ? 2 : 1;
+  }
+  return nullptr;
+}
+
+// The position of the comma or bracket that follows the JSON value at `at`. Null: the text ends before it.
+inline const char* SkipValue(const char* at, const char* end) {
+  int depth = 0;
+  while (at != end) {
+    const char c = *at;
+    if (c == '"') {
+      at = ReadToQuote(at + 1, end);
+      if (at == nullptr) {
+        return nullptr;
+      }
+    } else if (c == '{' || c == '[') {
+      ++depth;
+    } else if (c == '}' || c == ']') {
+      if (depth == 0) {
+        return at;
+      }
+      --depth;
+    } else if (c == ',' && depth == 0) {
+      return at;
+    }
+    ++at;
+  }
+  return nullptr;
+}
+
 }  // namespace aurora::llm

@@ -35,6 +35,10 @@ enum class UsageField : uint8_t {
   kWrittenHour,  // a part of kCacheWrite, written for an hour
   kAudioInput,
   kAudioOutput,
+  kImageInput,
+  kImageOutput,
+  // Other units than tokens:
+  kWebSearches,
   kCharged,  // what the provider charges, in nano-USD
   // These are no numbers of tokens:
   kDetails,        // an object with further fields of this table
@@ -47,6 +51,8 @@ enum class UsageField : uint8_t {
   kOwnKey,        // true: the vendor bills the caller's own key, beside kCost
   kUpstreamCost,  // what the vendor bills, in US dollars
   kTicks,         // US dollars, each 10^10 ticks
+  kSeconds,       // of audio, with decimals
+  kTier,          // a word that names the service tier
   kNone,
 };
 inline constexpr size_t kUsageCounters = static_cast<size_t>(UsageField::kCharged) + 1;
@@ -68,6 +74,7 @@ inline constexpr UsageName kUsageNames[] = {
     {"cache_write_tokens", UsageField::kWritten},
     {"reasoning_tokens", UsageField::kReasoning},
     {"audio_tokens", UsageField::kAudioInput},
+    {"image_tokens", UsageField::kImageInput},
     // OpenAI's responses, images and transcriptions
     {"input_tokens", UsageField::kInput},
     {"output_tokens", UsageField::kOutput},
@@ -79,6 +86,7 @@ inline constexpr UsageName kUsageNames[] = {
     {"prompt_token_details", UsageField::kDetails},
     {"num_cached_tokens", UsageField::kCached},
     {"connector_tokens", UsageField::kToolInput},
+    {"prompt_audio_seconds", UsageField::kSeconds},
     // Anthropic; it shares input_tokens and output_tokens with OpenAI's responses
     {"cache_read_input_tokens", UsageField::kCacheRead},
     {"cache_creation_input_tokens", UsageField::kCacheWrite},
@@ -87,6 +95,8 @@ inline constexpr UsageName kUsageNames[] = {
     {"ephemeral_1h_input_tokens", UsageField::kWrittenHour},
     {"thinking_tokens", UsageField::kReasoning},
     {"iterations", UsageField::kIterations},
+    {"server_tool_use", UsageField::kDetails},
+    {"web_search_requests", UsageField::kWebSearches},
     // Gemini's generateContent and embedContent
     {"promptTokenCount", UsageField::kPrompt},
     {"toolUsePromptTokenCount", UsageField::kToolInput},
@@ -96,6 +106,7 @@ inline constexpr UsageName kUsageNames[] = {
     {"totalTokenCount", UsageField::kTotal},
     {"promptTokensDetails", UsageField::kModalities},
     {"candidatesTokensDetails", UsageField::kOutputModalities},
+    {"trafficType", UsageField::kTier},  // Vertex AI
     // Bedrock's Converse
     {"inputTokens", UsageField::kInput},
     {"outputTokens", UsageField::kOutput},
@@ -129,7 +140,11 @@ class UsageNameIndex {
 
   constexpr UsageField Find(std::string_view name) const {
     if (name.size() < kWord) {
-      return name == "cost" ? UsageField::kCost : name == "is_byok" ? UsageField::kOwnKey : UsageField::kNone;
+      return name == "cost"      ? UsageField::kCost
+             : name == "is_byok" ? UsageField::kOwnKey
+             : name == "speed"   ? UsageField::kTier     // Anthropic
+             : name == "seconds" ? UsageField::kSeconds  // OpenAI's transcriptions
+                                 : UsageField::kNone;
     }
     const uint8_t row = rows_[Hash(name)];
     return row != kEmpty && Same(kUsageNames[row].name, name) ? kUsageNames[row].field : UsageField::kNone;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <cmath>
+#include <limits>
 #include <utility>
 
 #include "dataplane/http/payload/text_find.h"
@@ -23,41 +24,6 @@ inline const char* Take(char c, const char* at, const char* end) {
   }
   at = SkipJsonSpace(at, end);
   return at != end && *at == c ? at + 1 : nullptr;
-}
-
-// Reads on to the quote that ends a string. Escapes are left as they are, because none of the known names contains one.
-inline const char* ReadToQuote(const char* at, const char* end) {
-  while ((at = FindQuoteOrEscape(at, end)) != end) {
-    if (*at == '"') [[likely]] {
-      return at;
-    }
-    at += end - at > 1 ? 2 : 1;
-  }
-  return nullptr;
-}
-
-const char* SkipValue(const char* at, const char* end) {
-  int depth = 0;
-  while (at != end) {
-    const char c = *at;
-    if (c == '"') {
-      at = ReadToQuote(at + 1, end);
-      if (at == nullptr) {
-        return nullptr;
-      }
-    } else if (c == '{' || c == '[') {
-      ++depth;
-    } else if (c == '}' || c == ']') {
-      if (depth == 0) {
-        return at;
-      }
-      --depth;
-    } else if (c == ',' && depth == 0) {
-      return at;
-    }
-    ++at;
-  }
-  return nullptr;
 }
 
 // If a field occurs under two names, the larger number counts, because gateways leave one of them at 0.
@@ -123,45 +89,79 @@ const char* ReadCost(const char* at, const char* end, double usd, int64_t& charg
   return after;
 }
 
-// Gemini's [{"modality":"TEXT","tokenCount":9},{"modality":"AUDIO","tokenCount":5}]
-const char* ReadModalities(const char* at, const char* end, UsageField audio, UsageReport& report) {
+// The count of one element of Gemini's [{"modality":"TEXT","tokenCount":9},{"modality":"AUDIO","tokenCount":5}].
+int64_t CountOfModality(std::string_view list, std::string_view modality) {
   constexpr std::string_view kCount = "\"tokenCount\"";
-  const char* const after = SkipValue(at, end);
-  if (after == nullptr) {
-    return nullptr;
+  constexpr int64_t kCountMax = 999'999'999'999'999;
+  const size_t name = list.find(modality);
+  const size_t begin = name == std::string_view::npos ? name : list.rfind('{', name);
+  const std::string_view element = list.substr(std::min(begin, list.size()), list.find('}', name) - begin);
+  const size_t count = element.find(kCount);
+  const size_t digit =
+      count == std::string_view::npos ? count : element.find_first_not_of(": \n\r\t", count + kCount.size());
+  int64_t number = 0;
+  if (digit != std::string_view::npos) {
+    std::from_chars(element.data() + digit, element.data() + element.size(), number);
   }
-  std::string_view rest(at, static_cast<size_t>(after - at));
-  rest.remove_prefix(std::min(rest.find("\"AUDIO\""), rest.size()));
-  rest = rest.substr(0, rest.find('}'));
-  if (const size_t name = rest.find(kCount); name != std::string_view::npos) {
-    const std::string_view value = rest.substr(name + kCount.size());
-    const size_t digit = value.find_first_not_of(": \n\r\t");
-    int64_t number = 0;
-    if (digit != std::string_view::npos && value.size() - digit <= kDigitsMax) {
-      std::from_chars(value.data() + digit, value.data() + value.size(), number);
-    }
-    report[audio] = std::max(report[audio], number);
+  return number <= kCountMax ? number : 0;
+}
+
+const char* ReadModalities(const char* at, const char* end, UsageField audio, UsageField image, UsageReport& report) {
+  const char* const after = SkipValue(at, end);
+  if (after != nullptr) {
+    const std::string_view list(at, static_cast<size_t>(after - at));
+    report[audio] = std::max(report[audio], CountOfModality(list, "\"AUDIO\""));
+    report[image] = std::max(report[image], CountOfModality(list, "\"IMAGE\""));
   }
   return after;
+}
+
+// Providers bill every second that has begun.
+const char* ReadSeconds(const char* at, const char* end, UsageReport& report) {
+  constexpr double kSecondsMax = 1e9;
+  const char* const after = SkipValue(at, end);
+  double seconds = 0;
+  if (after != nullptr && std::from_chars(at, after, seconds).ec == std::errc() && seconds > 0 &&
+      seconds < kSecondsMax) {
+    report.any = true;
+    report.audio_seconds = static_cast<uint32_t>(std::ceil(seconds));
+  }
+  return after;
+}
+
+const char* ReadTier(const char* at, const char* end, UsageReport& report) {
+  const std::string_view value(at, static_cast<size_t>(end - at));
+  report.tier = value.starts_with("\"fast\"")                 ? model::ServiceTier::kFast
+                : value.starts_with("\"ON_DEMAND_PRIORITY\"") ? model::ServiceTier::kPriority
+                : value.starts_with("\"ON_DEMAND_FLEX\"")     ? model::ServiceTier::kFlex
+                                                              : report.tier;
+  return SkipValue(at, end);
 }
 
 // The fields that most answers do not have.
 const char* ReadOther(const char* at, const char* end, UsageField field, int level, UsageReport& report) {
   switch (field) {
     case UsageField::kOutputDetails: {
-      // Input and output have the same name for their audio.
+      // Input and output have the same names for their audio and images.
       const int64_t input = std::exchange(report[UsageField::kAudioInput], 0);
+      const int64_t images = std::exchange(report[UsageField::kImageInput], 0);
       at = *at == '{' && level < kLevelsMax ? ReadObject(at, end, level + 1, report) : SkipValue(at, end);
       report[UsageField::kAudioOutput] =
           std::max(report[UsageField::kAudioOutput], std::exchange(report[UsageField::kAudioInput], input));
+      report[UsageField::kImageOutput] =
+          std::max(report[UsageField::kImageOutput], std::exchange(report[UsageField::kImageInput], images));
       return at;
     }
     case UsageField::kIterations:
       return *at == '[' && level == 0 ? ReadIterations(at, end, report) : SkipValue(at, end);
     case UsageField::kModalities:
-      return ReadModalities(at, end, UsageField::kAudioInput, report);
+      return ReadModalities(at, end, UsageField::kAudioInput, UsageField::kImageInput, report);
     case UsageField::kOutputModalities:
-      return ReadModalities(at, end, UsageField::kAudioOutput, report);
+      return ReadModalities(at, end, UsageField::kAudioOutput, UsageField::kImageOutput, report);
+    case UsageField::kSeconds:
+      return ReadSeconds(at, end, report);
+    case UsageField::kTier:
+      return ReadTier(at, end, report);
     case UsageField::kCost:
       return *at == '{' && level == 0 ? ReadObject(at, end, level + 1, report)
                                       : ReadCost(at, end, 1, report[UsageField::kCharged], report);
@@ -222,6 +222,31 @@ bool CountsOneCacheUseTwice(int64_t cached, int64_t written, int64_t input, bool
   return cached == written && cached <= input && total_agrees;
 }
 
+template <class Count>
+void TakeCount(Count& count, int64_t reported) {
+  count = reported > 0 ? static_cast<Count>(std::min<int64_t>(reported, std::numeric_limits<Count>::max())) : count;
+}
+
+// What most reports do not have.
+void TakeRareCounts(const UsageReport& report, model::TokenCounts& tokens) {
+  using Field = UsageField;
+  const int64_t charged = report[Field::kCharged] + (report.own_key ? report.upstream_nano_usd : 0);
+  if ((report[Field::kWrittenHour] | report[Field::kAudioInput] | report[Field::kAudioOutput] |
+       report[Field::kImageInput] | report[Field::kImageOutput] | report[Field::kWebSearches] | report.audio_seconds |
+       static_cast<int64_t>(report.tier) | charged) == 0) [[likely]] {
+    return;
+  }
+  TakeCount(tokens.cache_creation_1h_input, report[Field::kWrittenHour]);
+  TakeCount(tokens.audio_input, report[Field::kAudioInput]);
+  TakeCount(tokens.audio_output, report[Field::kAudioOutput]);
+  TakeCount(tokens.image_input, report[Field::kImageInput]);
+  TakeCount(tokens.image_output, report[Field::kImageOutput]);
+  TakeCount(tokens.units.web_searches, report[Field::kWebSearches]);
+  TakeCount(tokens.units.audio_seconds, report.audio_seconds);
+  TakeCount(tokens.charged_nano_usd, charged);
+  tokens.tier = report.tier == model::ServiceTier::kStandard ? tokens.tier : report.tier;
+}
+
 }  // namespace
 
 size_t ReadUsageReport(std::string_view text, UsageReport& report) {
@@ -263,19 +288,11 @@ void TakeUsageReport(const UsageReport& report, bool& apart, model::TokenCounts&
     }
   }
 
-  const auto take = [](int64_t& count, int64_t reported) { count = reported > 0 ? reported : count; };
-  take(tokens.cached_input, cached);
-  take(tokens.cache_creation_input, written);
-  take(tokens.reasoning, std::max(report[Field::kReasoning], report[Field::kThoughts]));
-  take(tokens.output, output);
-  const int64_t charged = report[Field::kCharged] + (report.own_key ? report.upstream_nano_usd : 0);
-  if ((report[Field::kWrittenHour] | report[Field::kAudioInput] | report[Field::kAudioOutput] | charged) != 0)
-      [[unlikely]] {
-    take(tokens.cache_creation_1h_input, report[Field::kWrittenHour]);
-    take(tokens.audio_input, report[Field::kAudioInput]);
-    take(tokens.audio_output, report[Field::kAudioOutput]);
-    take(tokens.charged_nano_usd, charged);
-  }
+  TakeCount(tokens.cached_input, cached);
+  TakeCount(tokens.cache_creation_input, written);
+  TakeCount(tokens.reasoning, std::max(report[Field::kReasoning], report[Field::kThoughts]));
+  TakeCount(tokens.output, output);
+  TakeRareCounts(report, tokens);
   tokens.input = (input > 0 ? input : plain_before) + (apart ? tokens.cached_input + tokens.cache_creation_input : 0);
 }
 

@@ -55,8 +55,8 @@ Usage Priced(const Scope& scope, std::string_view provider, std::string_view nam
     // The rates for long inputs depend on the size of one request, not on that of the batch.
     model::TokenCounts average = tokens;
     average.input /= requests;
-    const model::Price flat{0, price->per_request * requests, model::RatesFor(*price, average), {}};
-    usage.nano_usd = model::CostOf(flat, tokens);
+    const model::Price flat{0, price->per_request * requests, model::RatesFor(*price, average), {}, price->units};
+    usage.nano_usd = model::ChargeAt(flat, tokens).nano_usd;
   }
   return usage;
 }
@@ -65,7 +65,8 @@ void Sum(const Usage& part, Usage& sum) {
   for (const auto count : {&model::TokenCounts::input, &model::TokenCounts::output, &model::TokenCounts::cached_input,
                            &model::TokenCounts::cache_creation_input, &model::TokenCounts::reasoning,
                            &model::TokenCounts::cache_creation_1h_input, &model::TokenCounts::audio_input,
-                           &model::TokenCounts::audio_output, &model::TokenCounts::charged_nano_usd}) {
+                           &model::TokenCounts::audio_output, &model::TokenCounts::charged_nano_usd,
+                           &model::TokenCounts::image_input, &model::TokenCounts::image_output}) {
     sum.tokens.*count = std::min(sum.tokens.*count, model::kCostMax - part.tokens.*count) + part.tokens.*count;
   }
   sum.nano_usd = std::min(sum.nano_usd, model::kCostMax - part.nano_usd) + part.nano_usd;

@@ -96,7 +96,7 @@ Rejected Narrow(const References& named, const model::Catalog& catalog, routing:
       forbidden = id;
     }
   }
-  if (kept == 0) {
+  if (kept == 0 || route.RoleAt(0) != model::TargetRole::kRegular) {
     const std::string_view message = arena.Join({"There is no stored object '", forbidden.substr(0, 128), "'."});
     return llm::ApiError{404, "object_not_found", message, ""};
   }

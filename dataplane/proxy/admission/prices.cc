@@ -68,7 +68,7 @@ Rejected Admission::CheckPrices(routing::Route& route, const JsonBody& body, std
       first = NotPriced(*budget, provider.name, *unpriced, *environment_.arena);
     }
   }
-  if (kept == 0) {
+  if (kept == 0 || route.RoleAt(0) != model::TargetRole::kRegular) {
     return first;
   }
   route.count = kept;

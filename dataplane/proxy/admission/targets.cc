@@ -56,7 +56,7 @@ Rejected Admission::RouteByModel(ModelCall& call, routing::Route& route, model::
   routing::Question question{call.model, call.route, &key(), environment_.now};
   question.unix_us = environment_.unix_us;
   question.stream = call.stream;
-  if (call.conversation.size() >= llm::kCachedBytesMin && catalog().aliases.contains(call.model)) {
+  if (!catalog().aliases.empty() && catalog().aliases.contains(call.model)) {
     question.conversation = llm::ConversationOf(call.conversation);
   }
   routing::Resolve(catalog(), question, *environment_.health, route);
@@ -137,6 +137,7 @@ Rejected Admission::RouteToProvider(std::string_view name, routing::Route& route
                                                      "', not this one."}));
   }
   route.count = 1;
+  route.alias = nullptr;
   route.error = routing::RouteError::kNone;
   route.candidates[0] = {found->second, routing::kNoModel, 0};
   return CheckProvider(catalog().providers[found->second], record);
@@ -154,6 +155,7 @@ Rejected Admission::RouteToAccounts(model::Dialect dialect, bool has_id, routing
 Rejected Admission::FindProviders(model::Dialect dialect, bool several, routing::Route& route) const {
   memory::Arena& arena = *environment_.arena;
   route.count = 0;
+  route.alias = nullptr;
   route.error = routing::RouteError::kNone;
   std::string_view names;
   for (uint32_t i = 0; i < catalog().providers.size() && route.count < routing::kCandidatesMax; ++i) {

@@ -149,12 +149,14 @@ translation::Task Exchange::Coordinator::Task() const {
 // False: another thread translates the request.
 bool Exchange::Coordinator::Translate(Outbox& out) {
   translation::Task task = Task();
+  const std::string with_defaults = BodyWithDefaults(request_, destination());
+  task.body = with_defaults.empty() ? task.body : context_.arena->Copy(with_defaults);
   if (!PrepareTranslation(context_, request_, task)) {
     return true;
   }
   dialect::Workspace& workspace = context_.tools->translation;
   if (context_.options.offloads && task.body.size() + request_.file_bytes() > kTranslateBytesMax) {
-    RunOffloaded(std::make_shared<TranslateJob>(task, workspace), &Coordinator::OnTranslateJob, out);
+    RunOffloaded(std::make_shared<TranslateJob>(task, with_defaults, workspace), &Coordinator::OnTranslateJob, out);
     return false;
   }
   filters_.SetTranslation(std::make_unique<translation::Translation>(workspace, task));

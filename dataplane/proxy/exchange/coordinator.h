@@ -1,8 +1,8 @@
 // Exchange::Coordinator: the state machine behind an Exchange. It knows the phase and passes each event to the part
 // that handles it. The parts have private state and do not know the coordinator:
-// ClientRequest, Admission, FilterChain, CacheLookup, Attempts, ResponseRelay, ClientResponse and Settlement, in the
-// order in which a request meets them.
-// Thread: one loop. Bounds: at most 1.75 KiB, so that an idle stream needs no more than 4 KiB in total.
+// ClientRequest, Admission, FilterChain, CacheLookup, Attempts, ResponsePreview, ResponseRelay, ClientResponse and
+// Settlement, in the order in which a request meets them.
+// Thread: one loop. Bounds: at most 1920 bytes, so that an idle stream needs no more than 4 KiB in total.
 // Always: every way out leads through Finish, which settles the request, or through the hand-over in GateClosed.
 #pragma once
 
@@ -16,6 +16,7 @@
 #include "dataplane/proxy/exchange/attempts/upstream_request.h"
 #include "dataplane/proxy/exchange/exchange.h"
 #include "dataplane/proxy/exchange/response/cache_lookup.h"
+#include "dataplane/proxy/exchange/response/preview.h"
 #include "dataplane/proxy/exchange/response/response_relay.h"
 #include "dataplane/proxy/settlement/settlement.h"
 
@@ -136,6 +137,11 @@ class Exchange::Coordinator {
   void ScheduleRetry(Outbox& out);
   Destination destination() const;
 
+  // dataplane/proxy/exchange/preview_flow.cc
+  void OnFinalHead(const http::Head& head, Outbox& out);
+  void ContinuePreview(std::string_view bytes, bool last, Outbox& out);
+  void RelayOrRetry(const http::Head& head, llm::FailureClass in_body, Outbox& out);
+
   // dataplane/proxy/exchange/ending.cc
   void OnTimeout(Outbox& out);
   void OnRelayTimeout(Outbox& out);
@@ -171,6 +177,7 @@ class Exchange::Coordinator {
   std::unique_ptr<objects::ObjectAccess> objects_;  // null: no stored object is concerned
   FilterChain filters_{context_};
   CacheLookup cache_;
+  ResponsePreview preview_;
   Tracer tracer_;
   ClientResponse client_{context_, record()};
   ResponseRelay relay_{context_, request_, filters_, client_, record(), tracer_};

@@ -44,6 +44,7 @@ void Exchange::Coordinator::OnTimeout(Outbox& out) {
       return;
     case Phase::kDial:
     case Phase::kAwaitHead:
+    case Phase::kPreview:
       out.close_upstream = true;
       AttemptFailed(phase_ == Phase::kDial ? AttemptFailure::kConnectTimeout : AttemptFailure::kFirstByteTimeout, "",
                     out);
@@ -209,8 +210,9 @@ void Exchange::Coordinator::Responded(model::Outcome outcome, Outbox& out) {
 
 void Exchange::Coordinator::Finish(model::Outcome outcome, Outbox& out) {
   const bool in_flight = phase_ == Phase::kAwaitHead || phase_ == Phase::kCalls;
-  const bool executed =
-      phase_ == Phase::kRelay ? relay_.accepted() : in_flight && outcome == model::Outcome::kCancelled;
+  const bool executed = phase_ == Phase::kRelay     ? relay_.accepted()
+                        : phase_ == Phase::kPreview ? preview_.accepted()
+                                                    : in_flight && outcome == model::Outcome::kCancelled;
   const bool usage_reported = relay_.FinishUsage();
   const bool paid_elsewhere = cache_.hit() || (objects_ != nullptr && objects_->defers_usage());
   phase_ = Phase::kFinished;

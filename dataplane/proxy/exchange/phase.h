@@ -16,6 +16,7 @@ enum class Phase : uint8_t {
   kCalls,       // several requests run at the provider, and make up one answer
   kDial,        // waiting for UpstreamReady
   kAwaitHead,   // request written; waiting for the response head
+  kPreview,     // the start of the response is held back until it shows whether another attempt follows
   kDiscard,     // a retry follows; the rest of this response is read, so that its connection can be reused
   kBackoff,     // waiting before the same provider is tried again
   kRelay,       // the response is being relayed to the client
@@ -25,9 +26,9 @@ enum class Phase : uint8_t {
 };
 
 constexpr std::string_view NameOf(Phase phase) {
-  constexpr std::string_view kNames[] = {"idle",    "read_body", "await_memory", "offload", "ask",
-                                         "fetch",   "calls",     "dial",         "await_head", "discard",
-                                         "backoff", "relay",     "handed_over",  "swallow", "finished"};
+  constexpr std::string_view kNames[] = {"idle",  "read_body",   "await_memory", "offload", "ask",     "fetch",
+                                         "calls", "dial",        "await_head",   "preview", "discard", "backoff",
+                                         "relay", "handed_over", "swallow",      "finished"};
   return kNames[static_cast<size_t>(phase)];
 }
 

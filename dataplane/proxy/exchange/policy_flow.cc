@@ -149,7 +149,11 @@ void Exchange::Coordinator::Proceed(Outbox& out) {
   const bool first = workflows_ == nullptr || !workflows_->switched;
   if (context_.cache != nullptr && filters_.features().cache && request_.by_model() && first) [[unlikely]] {
     const model::Catalog& catalog = admission_.catalog();
-    const std::string of_filters = filters_.CacheKey();
+    std::string of_filters = filters_.CacheKey();
+    if (const model::TargetDefaults* const defaults = attempts_.defaults(); defaults != nullptr) {
+      of_filters +=
+          "\n" + defaults->reasoning_effort + " " + std::to_string(defaults->max_tokens) + defaults->extra_body;
+    }
     const cache::Question question{.route = &request_.route(),
                                    .path = request_.route().path,
                                    .target = request_.target(),

@@ -24,6 +24,8 @@ std::string_view SpanErrorOf(AttemptFailure failure) {
     case AttemptFailure::kCredentialRejected:
     case AttemptFailure::kModelFailed:
     case AttemptFailure::kWrongAccount:
+    case AttemptFailure::kContextWindow:
+    case AttemptFailure::kContentPolicy:
       break;  // the status says it
   }
   return "";

@@ -10,26 +10,16 @@
 namespace aurora::exchange {
 namespace {
 
-// Before a retry, this much of the failed response is read so that its connection can be reused.
-constexpr uint32_t kDiscardBytesMax = 64 * 1024;
-constexpr Duration kDiscardTimeMax = Duration::Millis(500);
-
 bool IsRedirect(int status) {
   return status == 301 || status == 302 || status == 303 || status == 307 || status == 308;
-}
-
-// The class of a provider's error event.
-AttemptFailure FailureOfEvent(int status) {
-  return status == 429   ? AttemptFailure::kRateLimited
-         : status >= 500 ? AttemptFailure::kServerError
-                         : AttemptFailure::kNone;
 }
 
 }  // namespace
 
 Destination Exchange::Coordinator::destination() const {
   return {*attempts_.provider(), attempts_.credential(),
-          routing::UpstreamName(admission_.catalog(), attempts_.target(), request_.model()), attempts_.location()};
+          routing::UpstreamName(admission_.catalog(), attempts_.target(), request_.model()), attempts_.location(),
+          attempts_.defaults()};
 }
 
 void Exchange::Coordinator::StartAttempt(Outbox& out) {
@@ -96,7 +86,7 @@ void Exchange::Coordinator::SendAttempt(Outbox& out) {
     calls_ = std::make_unique<TextCalls>(*attempts_.provider(), *translation,
                                          [this](std::string_view body) { return upstream().WithBody(body); });
     attempts_.Written();
-    Await(Phase::kCalls, attempts_.provider()->timeouts.first_byte);
+    Await(Phase::kCalls, attempts_.first_byte_timeout());
     out.calls = calls_.get();
   }
 }
@@ -168,7 +158,7 @@ void Exchange::Coordinator::OnUpstreamReady(bool reused, Outbox& out) {
   if (context_.buffers->bytes_in_use() > context_.options.kept_bytes_max) {
     request_.Release(true);  // there is no room to keep it for a retry
   }
-  Await(Phase::kAwaitHead, attempts_.provider()->timeouts.first_byte);
+  Await(Phase::kAwaitHead, attempts_.first_byte_timeout());
 }
 
 // Called directly before a write, because the gate reads the clock. False: nothing may be sent.
@@ -236,20 +226,7 @@ void Exchange::Coordinator::OnResponseHead(const http::Head& head, Outbox& out) 
     }
     return;
   }
-  if (!attempts_.OnResponse(head, replayable(), head.status >= 400 && request_.MayBelongToOtherAccount(head.status))) {
-    BeginRelay(head, out);
-    return;
-  }
-  if (tracer_.active()) [[unlikely]] {
-    tracer_.EndAttempt(AttemptFailure::kNone, request_.age());
-  }
-  if (head.body == http::Head::Body::kUntilClose || head.content_length > kDiscardBytesMax) {
-    out.close_upstream = true;
-    ScheduleRetry(out);
-  } else {
-    discard_left_ = kDiscardBytesMax;
-    Await(Phase::kDiscard, kDiscardTimeMax);
-  }
+  OnFinalHead(head, out);
 }
 
 void Exchange::Coordinator::BeginRelay(const http::Head& head, Outbox& out) {
@@ -286,6 +263,8 @@ void Exchange::Coordinator::OnResponseBody(std::string_view bytes, Outbox& out) 
     if ((lease_.bytes() > 0 || relay_.held_bytes() > memory::kUncountedBytes) && phase_ == Phase::kRelay) [[unlikely]] {
       FitResponseMemory(out);
     }
+  } else if (phase_ == Phase::kPreview) {
+    ContinuePreview(bytes, false, out);
   } else if (phase_ == Phase::kDiscard) {
     discard_left_ -= static_cast<uint32_t>(std::min<size_t>(discard_left_, bytes.size()));
     if (discard_left_ == 0) {
@@ -296,6 +275,9 @@ void Exchange::Coordinator::OnResponseBody(std::string_view bytes, Outbox& out) 
 }
 
 void Exchange::Coordinator::OnResponseEnd(bool reusable, Outbox& out) {
+  if (phase_ == Phase::kPreview) [[unlikely]] {
+    ContinuePreview("", true, out);
+  }
   if (phase_ != Phase::kRelay && phase_ != Phase::kDiscard) {
     return;  // the end of a 1xx, or of a response that has been given up
   }
@@ -361,7 +343,8 @@ void Exchange::Coordinator::OnRelayed(ResponseRelay::Result result, Outbox& out)
 
 void Exchange::Coordinator::OnStreamBlocked(const Rejection& rejection, Outbox& out) {
   if (relay_.undecided()) {
-    StreamFailedEarly(filters_.blocked_by_policy() ? AttemptFailure::kNone : FailureOfEvent(rejection.error.status),
+    const bool of_provider = !filters_.blocked_by_policy();
+    StreamFailedEarly(of_provider ? FailureOf(llm::ClassOfStatus(rejection.error.status)) : AttemptFailure::kNone,
                       rejection, out);
     return;
   }
@@ -379,8 +362,9 @@ void Exchange::Coordinator::OnUpstreamFailed(UpstreamFailure failure, std::strin
   const AttemptFailure lost = late ? AttemptFailure::kFirstByteTimeout : AttemptFailure::kReset;
   if (phase_ == Phase::kDial) {
     AttemptFailed(late ? AttemptFailure::kConnectTimeout : AttemptFailure::kConnect, detail, out);
-  } else if (phase_ == Phase::kAwaitHead) {
-    if (failure == UpstreamFailure::kReset && attempts_.ReplaceStaleConnection(replayable())) {
+  } else if (phase_ == Phase::kAwaitHead || phase_ == Phase::kPreview) {
+    if (phase_ == Phase::kAwaitHead && failure == UpstreamFailure::kReset &&
+        attempts_.ReplaceStaleConnection(replayable())) {
       Dial(out);
       out.fresh_connection = true;
     } else {
@@ -411,6 +395,7 @@ void Exchange::Coordinator::OnBroken(std::string_view detail, model::Outcome out
 
 // The driver has closed the connection, or `out` tells it to.
 void Exchange::Coordinator::AttemptFailed(AttemptFailure failure, std::string_view detail, Outbox& out) {
+  preview_.Discard();
   if (tracer_.active()) [[unlikely]] {
     tracer_.EndAttempt(failure, request_.age());
   }

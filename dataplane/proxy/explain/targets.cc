@@ -19,7 +19,7 @@ std::string Resting(const model::Provider& provider, const health::Health& healt
                     [&](const model::Credential& one) { return !health.CredentialReady(one.slot, now); });
   return resting == 0 ? ""
                       : "; " + std::to_string(resting) + " of its " + std::to_string(provider.credentials.size()) +
-                            " credentials are in cooldown after a 429";
+                            " credentials are in cooldown";
 }
 
 // What the alias's strategy has compared.
@@ -44,6 +44,18 @@ std::string Compared(const model::Catalog& catalog, const routing::Question& que
   return "; a million tokens cost " + usd(price->rates.input) + " in and " + usd(price->rates.output) + " out";
 }
 
+const char* WhenTried(const routing::Route& route, uint32_t i) {
+  switch (route.RoleAt(i)) {
+    case model::TargetRole::kContextWindow:
+      return "tried if the prompt exceeds a context window";
+    case model::TargetRole::kContentPolicy:
+      return "tried if a content filter rejects the request";
+    case model::TargetRole::kRegular:
+      break;
+  }
+  return i == 0 ? "tried first" : "tried if earlier targets fail";
+}
+
 Target Chosen(const model::Catalog& catalog, const routing::Question& question, const routing::Route& route, uint32_t i,
               const health::Health& health) {
   const Candidate& candidate = route.candidates[i];
@@ -51,7 +63,7 @@ Target Chosen(const model::Catalog& catalog, const routing::Question& question, 
   Target out{.provider = provider.name,
              .model = std::string(routing::ModelName(catalog, candidate, question.asked)),
              .place = static_cast<int>(i) + 1,
-             .reason = i == 0 ? "tried first" : "tried if earlier targets fail"};
+             .reason = WhenTried(route, i)};
   out.open = health.Breaker(routing::TargetOf(catalog, candidate), question.now) == health::BreakerState::kOpen;
   out.reason += Compared(catalog, question, candidate, out.model, health);
   out.reason += out.open ? "; its circuit is open, so it comes last" : "";

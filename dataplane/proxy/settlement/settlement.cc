@@ -111,6 +111,7 @@ void Settlement::Price(const Ending& ending) {
                                                 .tokens = &record_.tokens});
   record_.cost_source = charge.source;
   record_.cost_nano_usd = charge.nano_usd;
+  record_.partly_priced = charge.partly;
 }
 
 }  // namespace aurora::settlement

@@ -4,8 +4,7 @@
 
 namespace aurora::health {
 
-void CredentialWatch::Answered(model::Slot credential, int status, Instant now) {
-  const bool refused = status == 401 || status == 403;
+void CredentialWatch::Count(model::Slot credential, int status, bool refused, Instant now) {
   const bool limited = status == 429;
   auto at = std::find_if(entries_.begin(), entries_.end(),
                          [credential](const Entry& entry) { return entry.report.slot == credential; });

@@ -15,7 +15,7 @@ namespace aurora::health {
 
 struct CredentialReport {
   model::Slot slot = model::kNoSlot;
-  uint32_t refused = 0;  // answers 401 and 403
+  uint32_t refused = 0;  // responses 401 and 403, and others that reject the credential
   uint32_t limited = 0;  // answers 429
   int status = 0;        // of the latest refusal
   bool works = false;    // again
@@ -27,7 +27,11 @@ class CredentialWatch {
 
   // Whether there is a credential that was refused or limited. While there is none, only such answers matter.
   bool troubled() const { return !entries_.empty(); }
-  void Answered(model::Slot credential, int status, Instant now);
+  void Answered(model::Slot credential, int status, Instant now) {
+    Count(credential, status, status == 401 || status == 403, now);
+  }
+  // The response rejects the credential, whatever its status.
+  void Rejected(model::Slot credential, int status, Instant now) { Count(credential, status, true, now); }
   // What happened since the last call.
   std::vector<CredentialReport> Take();
 
@@ -36,6 +40,9 @@ class CredentialWatch {
     CredentialReport report;
     Instant latest;  // time of the latest refusal
   };
+
+  void Count(model::Slot credential, int status, bool refused, Instant now);
+
   std::vector<Entry> entries_;
 };
 

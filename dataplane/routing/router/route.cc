@@ -25,6 +25,9 @@ class Resolver {
     group_ = out_.count;
   }
 
+  // At most this many candidates are kept.
+  void set_room(uint32_t room) { room_ = room; }
+
   // Adds the candidates for `name`. It is question.asked, or the name that the alias's target with index `target`
   // contains.
   void Name(std::string_view name, uint32_t target) {
@@ -103,15 +106,26 @@ class Resolver {
     for (uint32_t i = 0; i < out_.count; ++i) {
       const Candidate& other = out_.candidates[i];
       if (other.provider == candidate.provider && other.model == candidate.model &&
-          (candidate.model != kNoModel || UpstreamName(catalog_, other, question_.asked) == model)) {
+          (candidate.model != kNoModel || UpstreamName(catalog_, other, question_.asked) == model) &&
+          SameUse(other, candidate)) {
         return;
       }
     }
     if (strategy_ != model::Strategy::kWeighted) [[unlikely]] {
       Insert(candidate, RankOf(candidate, model));
-    } else if (out_.count < kCandidatesMax) {
+    } else if (out_.count < room_) {
       out_.candidates[out_.count++] = candidate;
     }
+  }
+
+  // An alias may name one model twice, with other defaults or for another class of failure.
+  bool SameUse(const Candidate& a, const Candidate& b) const {
+    if (out_.alias == nullptr) {
+      return true;
+    }
+    const model::AliasTarget& one = out_.alias->targets[a.target];
+    const model::AliasTarget& other = out_.alias->targets[b.target];
+    return one.role == other.role && one.defaults == other.defaults;
   }
 
   int64_t RankOf(const Candidate& candidate, std::string_view model) const {
@@ -131,10 +145,10 @@ class Resolver {
     while (at > group_ && ranks_[at - 1] > rank) {
       --at;
     }
-    if (at == kCandidatesMax) {
+    if (at == room_) {
       return;
     }
-    out_.count = std::min<uint32_t>(out_.count + 1, kCandidatesMax);
+    out_.count = std::min<uint32_t>(out_.count + 1, room_);
     for (uint32_t i = out_.count - 1; i > at; --i) {
       out_.candidates[i] = out_.candidates[i - 1];
       ranks_[i] = ranks_[i - 1];
@@ -148,6 +162,7 @@ class Resolver {
   const health::Health& health_;
   Route& out_;
   model::Strategy strategy_ = model::Strategy::kWeighted;
+  uint32_t room_ = kCandidatesMax;
   uint32_t group_ = 0;                         // index of the group's first candidate
   std::array<int64_t, kCandidatesMax> ranks_;  // of the group's candidates, ascending
   bool found_ = false;
@@ -181,9 +196,20 @@ void Draw(const model::Alias& alias, Rng& rng, uint8_t* begin, uint8_t* end) {
   }
 }
 
+size_t RegularTargets(const model::Alias& alias) {
+  size_t count = alias.targets.size();
+  while (count > 0 && alias.targets[count - 1].role != model::TargetRole::kRegular) {
+    --count;
+  }
+  return count;
+}
+
 void ResolveAlias(const model::Alias& alias, uint64_t conversation, health::Health& health, Resolver& resolver) {
   std::array<uint8_t, kTargetsMax> order;
-  const size_t n = std::min(alias.targets.size(), kTargetsMax);
+  const size_t regular = RegularTargets(alias);
+  const size_t n = std::min(regular, kTargetsMax);
+  const size_t kept_free = std::min(alias.targets.size() - regular, kCandidatesMax / 2);
+  resolver.set_room(static_cast<uint32_t>(kCandidatesMax - kept_free));
   for (size_t i = 0; i < n; ++i) {
     order[i] = static_cast<uint8_t>(i);
   }
@@ -201,6 +227,20 @@ void ResolveAlias(const model::Alias& alias, uint64_t conversation, health::Heal
     for (; begin < end; ++begin) {
       resolver.Name(alias.targets[order[begin]].model, order[begin]);
     }
+  }
+}
+
+// Each role has at least half of the remaining room, so that the second one is not crowded out.
+void AddClassFallbacks(const model::Alias& alias, const Route& route, Resolver& resolver) {
+  const auto most = static_cast<uint32_t>(kCandidatesMax);
+  const auto second = static_cast<uint32_t>(
+      std::count_if(alias.targets.begin(), alias.targets.end(),
+                    [](const model::AliasTarget& one) { return one.role == model::TargetRole::kContentPolicy; }));
+  const uint32_t first_room = most - std::min(second, (most - route.count) / 2);
+  resolver.BeginGroup(model::Strategy::kWeighted);
+  for (auto i = static_cast<uint32_t>(RegularTargets(alias)); i < alias.targets.size(); ++i) {
+    resolver.set_room(alias.targets[i].role == model::TargetRole::kContextWindow ? first_room : most);
+    resolver.Name(alias.targets[i].model, i);
   }
 }
 
@@ -243,9 +283,11 @@ void Resolve(const model::Catalog& catalog, const Question& question, health::He
   out.error = RouteError::kNone;
   out.blocking_provider = kNoModel;
   out.by_latency = false;
+  out.alias = nullptr;
   Resolver resolver(catalog, question, health, out);
   const auto alias = catalog.aliases.find(question.asked);
   if (alias != catalog.aliases.end()) {
+    out.alias = &alias->second;
     out.by_latency = alias->second.strategy == model::Strategy::kLatency;
     ResolveAlias(alias->second, question.conversation, health, resolver);
   } else {
@@ -270,6 +312,9 @@ void Resolve(const model::Catalog& catalog, const Question& question, health::He
       }
     }
     std::copy_n(last.begin(), moved, out.candidates.begin() + kept);
+  }
+  if (out.alias != nullptr && out.alias->targets.back().role != model::TargetRole::kRegular) {
+    AddClassFallbacks(*out.alias, out, resolver);
   }
 }
 

@@ -4,7 +4,7 @@
 // Thread: pure. Bounds: at most kCandidatesMax, stored in place; nothing is allocated.
 // Order: an alias's targets by `order`. Those of one order by the alias's strategy, and at random by weight if they are
 // equal; a conversation always gets the same ones. Of a model's providers first those that need no translation.
-// Providers with an open circuit breaker come last.
+// Providers with an open circuit breaker come last. Behind them are the alias's fallbacks for a class of failure.
 // Errors: kNotFound; kForbidden: the model exists, but the key may not use it; kUnsupported: no provider of the model
 // serves this endpoint.
 // Always: the key may use every candidate, and every candidate serves the endpoint. Views are valid as long as the
@@ -41,6 +41,15 @@ struct Route {
   // with kUnsupported: a provider that has the model but does not serve the endpoint
   uint32_t blocking_provider = kNoModel;
   bool by_latency = false;  // report to Health::latencies what is asked and when its answer begins
+  const model::Alias* alias = nullptr;  // null: the name is none
+
+  // Null: the candidate does not come from an alias.
+  const model::AliasTarget* AliasTargetAt(uint32_t index) const {
+    return alias == nullptr ? nullptr : &alias->targets[candidates[index].target];
+  }
+  model::TargetRole RoleAt(uint32_t index) const {
+    return alias == nullptr ? model::TargetRole::kRegular : AliasTargetAt(index)->role;
+  }
 };
 
 struct Question {

@@ -354,7 +354,8 @@ void Builder::AddProviders(model::Catalog& catalog) {
 // What the operator has registered counts before the catalog.
 void Builder::AddFacts(model::Catalog& catalog, model::Model& m) {
   const std::shared_ptr<const model::Facts> registered = std::move(m.facts);
-  m.facts = catalog.facts->Find(catalog.providers[m.provider_index], m.upstream_id);
+  m.facts =
+      catalog.facts->Find(catalog.providers[m.provider_index], m.base_model.empty() ? m.upstream_id : m.base_model);
   if (registered != nullptr) {
     auto both = std::make_shared<model::Facts>(m.facts == nullptr ? model::Facts{} : *m.facts);
     both->context_window = registered->context_window > 0 ? registered->context_window : both->context_window;
@@ -381,7 +382,7 @@ void Builder::AddModel(model::Catalog& catalog, uint32_t provider_index, model::
   AddFacts(catalog, m);
   const model::Provider& owner = catalog.providers[provider_index];
   m.capabilities = provider::CapabilitiesOf(
-      owner.type, m.upstream_id,
+      owner.type, m.base_model.empty() ? m.upstream_id : m.base_model,
       {.catalog_levels = m.facts == nullptr ? std::span<const std::string>() : m.facts->reasoning_levels,
        .provider_overrides = owner.capability_overrides,
        .model_overrides = overrides});

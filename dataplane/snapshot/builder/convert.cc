@@ -71,7 +71,7 @@ absl::StatusOr<std::shared_ptr<const model::TokenAccount>> AccountOf(std::string
   if (!parsed->project.empty()) {
     SetVertexPath(parsed->project, p);
   }
-  if (parsed->account.id == provider::kWebIdentity && parsed->account.url.empty()) {
+  if (secret == provider::kWebIdentity && parsed->account.url.empty()) {
     parsed->account.url = "https://sts." + RegionOf(p) + ".amazonaws.com";
   }
   const crypto::Digest digest = crypto::Sha256Of(std::string(secret) + "\n" + parsed->account.url);
@@ -130,6 +130,18 @@ model::Resilience ResilienceOf(const aurora::v1::ProviderResilience& r) {
   out.breaker_open = Or(r.breaker_open_ms(), out.breaker_open);
   out.cooldown = Or(r.cooldown_ms(), out.cooldown);
   out.resend_unanswered = r.resend_unanswered();
+  return out;
+}
+
+model::AliasTarget AliasTargetOf(const aurora::v1::AliasTarget& t) {
+  model::AliasTarget out{.model = t.model(),
+                         .weight = t.weight() == 0 ? 1 : t.weight(),
+                         .order = t.order(),
+                         .timeout = Duration::Millis(t.timeout_ms())};
+  model::TargetDefaults defaults{t.reasoning_effort(), t.max_tokens(), t.extra_body().text()};
+  if (defaults != model::TargetDefaults()) {
+    out.defaults = std::move(defaults);
+  }
   return out;
 }
 
@@ -300,6 +312,7 @@ absl::StatusOr<RegisteredModel> ConvertModel(std::string_view spec) {
   out.capability_overrides.assign(proto.capability_overrides().begin(), proto.capability_overrides().end());
   out.model.id = proto.id();
   out.model.upstream_id = proto.upstream_id().empty() ? proto.id() : proto.upstream_id();
+  out.model.base_model = proto.base_model();
   out.model.display_name = proto.display_name();
   if (proto.context_window() > 0 || proto.max_output_tokens() > 0 || !proto.modalities().empty()) {
     auto facts = std::make_shared<model::Facts>();
@@ -323,13 +336,19 @@ absl::StatusOr<model::Alias> ConvertAlias(std::string_view spec, std::string_vie
                                                                         : model::Strategy::kWeighted;
   for (const aurora::v1::AliasTarget& t : proto.targets()) {
     if (UsedIn(t.only_in_regions(), region)) {
-      out.targets.push_back({t.model(), t.weight() == 0 ? 1 : t.weight(), t.order()});
+      out.targets.push_back(AliasTargetOf(t));
     } else {
       AddRegions(t.only_in_regions(), elsewhere);
     }
   }
   std::stable_sort(out.targets.begin(), out.targets.end(),
                    [](const auto& a, const auto& b) { return a.order < b.order; });
+  for (const std::string& name : proto.context_window_fallbacks()) {
+    out.targets.push_back({.model = name, .role = model::TargetRole::kContextWindow});
+  }
+  for (const std::string& name : proto.content_policy_fallbacks()) {
+    out.targets.push_back({.model = name, .role = model::TargetRole::kContentPolicy});
+  }
   return out;
 }
 

@@ -1,5 +1,7 @@
 // Converts prices from USD per million tokens, with any number of decimals, into whole pico-USD per token.
+#include <algorithm>
 #include <cmath>
+#include <optional>
 
 #include "aurora/v1/policy.pb.h"
 #include "dataplane/snapshot/builder/convert.h"
@@ -12,11 +14,19 @@ int64_t PerToken(double usd_per_mtok) {
   return std::llround(usd_per_mtok * 1e6);
 }
 
-model::ServiceTier TierOf(std::string_view name) {
-  return name == "flex"       ? model::ServiceTier::kFlex
-         : name == "priority" ? model::ServiceTier::kPriority
-         : name == "batch"    ? model::ServiceTier::kBatch
-                              : model::ServiceTier::kStandard;
+// Empty: a later version has stored it.
+std::optional<model::ServiceTier> TierOf(std::string_view name) {
+  const auto& names = model::kServiceTierNames;
+  const auto* const at = std::find(names.begin(), names.end(), name);
+  return at == names.end() ? std::nullopt : std::optional(static_cast<model::ServiceTier>(at - names.begin()));
+}
+
+model::UnitRates UnitRatesOf(const v1::PricingSpec& spec) {
+  const auto pico = [](bool set, double usd) { return set ? std::llround(usd * 1e12) : model::UnitRates::kNone; };
+  return {.speech_character = pico(spec.has_per_mchar(), spec.per_mchar() / 1e6),
+          .audio_second = pico(spec.has_per_audio_minute(), spec.per_audio_minute() / 60),
+          .web_search = pico(spec.has_per_web_search(), spec.per_web_search()),
+          .image = pico(spec.has_per_image(), spec.per_image())};
 }
 
 double InputOf(const v1::PricingSpec& spec, const v1::PricingSpec&) {
@@ -53,6 +63,10 @@ model::Rates RatesOf(const Spec& spec, const v1::PricingSpec& standard) {
                          standard.has_audio_input_per_mtok(), standard.audio_input_per_mtok(), r.input);
   r.audio_output = choose(spec.has_audio_output_per_mtok(), spec.audio_output_per_mtok(),
                           standard.has_audio_output_per_mtok(), standard.audio_output_per_mtok(), r.output);
+  r.image_input = choose(spec.has_image_input_per_mtok(), spec.image_input_per_mtok(),
+                         standard.has_image_input_per_mtok(), standard.image_input_per_mtok(), r.input);
+  r.image_output = choose(spec.has_image_output_per_mtok(), spec.image_output_per_mtok(),
+                          standard.has_image_output_per_mtok(), standard.image_output_per_mtok(), r.output);
   return r;
 }
 
@@ -63,8 +77,11 @@ model::Price ConvertPrice(const v1::PricingSpec& spec) {
   out.effective_from_s = spec.effective_from().seconds();
   out.per_request = std::llround(spec.per_request() * 1e9);
   out.rates = RatesOf(spec, spec);
+  out.units = UnitRatesOf(spec);
   for (const v1::PricingTier& tier : spec.tiers()) {
-    out.others.push_back({TierOf(tier.service_tier()), tier.above_input_tokens(), RatesOf(tier, spec)});
+    if (const std::optional<model::ServiceTier> known = TierOf(tier.service_tier())) {
+      out.others.push_back({*known, tier.above_input_tokens(), RatesOf(tier, spec)});
+    }
   }
   return out;
 }

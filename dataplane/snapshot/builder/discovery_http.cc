@@ -66,10 +66,13 @@ absl::StatusOr<std::string> Get(const model::Provider& provider, std::string_vie
 
 absl::StatusOr<std::string> SendCall(const accounts::Call& call, const Via* via) {
   model::Provider server;
-  AURORA_RETURN_IF_ERROR(SetUrl(call.url, server));
+  const size_t query = std::min(call.url.find('?'), call.url.size());
+  const std::string_view url = std::string_view(call.url).substr(0, query);
+  AURORA_RETURN_IF_ERROR(SetUrl(url, server));
   std::string rest = call.lines + "\r\n" + call.body;
   // ParseBaseUrl takes the slash at the end off
-  auto answer = Send(call.method, server, server.base_path.empty() || call.url.ends_with('/') ? "/" : "", rest, via);
+  const std::string tail = (server.base_path.empty() || url.ends_with('/') ? "/" : "") + call.url.substr(query);
+  auto answer = Send(call.method, server, tail, rest, via);
   crypto::Wipe(rest);
   return answer.ok() ? std::move(answer)
                      : WithContext(call.method + " " + server.authority + server.base_path, answer.status());

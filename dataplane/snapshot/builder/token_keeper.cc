@@ -9,7 +9,6 @@
 #include "shared/base/status.h"
 #include "shared/config/config.h"
 #include "shared/config/toml_file.h"
-#include "shared/provider/identity.h"
 
 namespace aurora::snapshot {
 namespace {
@@ -27,15 +26,20 @@ absl::StatusOr<model::Provider> TokenServer(const model::Provider& provider, con
   return server;
 }
 
-// Metadata services belong to the machine, so they are asked without a proxy.
-accounts::IdentityTools MachineTools(int64_t now_s) {
+// Metadata services belong to the machine, so they are called without a proxy.
+accounts::IdentityTools MachineTools(const TokenKeeperOptions& options, int64_t now_s) {
   accounts::IdentityTools tools;
   tools.variable = [environment = config::ProcessEnvironment()](const char* name) {
     const auto value = environment.find(name);
     return value == environment.end() ? std::string() : value->second;
   };
   tools.read = [](const std::string& path) { return config::ReadFile(path, kFileMax); };
-  tools.call = [](const accounts::Call& call) { return SendCall(call); };
+  tools.call = [&options](const accounts::Call& call) {
+    model::Provider server;
+    const bool proxied = call.remote && options.via && SetUrl(call.url, server).ok();
+    const std::optional<Via> via = proxied ? options.via(server) : std::nullopt;
+    return SendCall(call, via.has_value() ? &*via : nullptr);
+  };
   tools.unix_s = now_s;
   return tools;
 }
@@ -74,8 +78,9 @@ Jobs TokenKeeper::Plan(const std::shared_ptr<const model::Catalog>& catalog) con
 absl::StatusOr<Duration> TokenKeeper::Renew(const model::Provider& provider, const model::TokenAccount& account) const {
   const int64_t now_s =
       std::chrono::duration_cast<std::chrono::seconds>(std::chrono::system_clock::now().time_since_epoch()).count();
-  if (provider::IsIdentity(account.source, account.id)) {
-    AURORA_ASSIGN_OR_RETURN(const accounts::Token token, accounts::FetchIdentity(account, MachineTools(now_s)));
+  if (account.identity) {
+    AURORA_ASSIGN_OR_RETURN(const accounts::Token token,
+                            accounts::FetchIdentity(account, MachineTools(options_, now_s)));
     return Take(account, token);
   }
   AURORA_ASSIGN_OR_RETURN(const model::Provider server, TokenServer(provider, account));

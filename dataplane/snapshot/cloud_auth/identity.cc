@@ -6,6 +6,7 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/time/time.h"
+#include "dataplane/snapshot/cloud_auth/federation.h"
 #include "shared/base/status.h"
 #include "shared/http/message.h"
 #include "shared/http/url.h"
@@ -194,8 +195,11 @@ absl::StatusOr<Token> FetchOfGoogle(const model::TokenAccount& account, const Id
 }  // namespace
 
 absl::StatusOr<Token> FetchIdentity(const model::TokenAccount& account, const IdentityTools& tools) {
+  if (account.source == provider::TokenSource::kEntra) {
+    return FetchWorkloadIdentity(account, tools);
+  }
   if (account.source == provider::TokenSource::kGoogle) {
-    return FetchOfGoogle(account, tools);
+    return account.id == provider::kInstance ? FetchOfGoogle(account, tools) : FetchExternalAccount(account, tools);
   }
   if (account.id == provider::kInstance) {
     return FetchOfMachine(account, tools);

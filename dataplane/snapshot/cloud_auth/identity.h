@@ -19,6 +19,7 @@ struct Call {
   std::string url;
   std::string lines;  // header lines, each with its end
   std::string body;
+  bool remote = false;  // a service on the Internet, which may need the outbound proxy
 };
 
 struct IdentityTools {

@@ -4,10 +4,11 @@
 
 #include <nlohmann/json.hpp>
 
+#include "dataplane/snapshot/cloud_auth/federation.h"
+#include "dataplane/snapshot/cloud_auth/oauth.h"
 #include "shared/base/status.h"
 #include "shared/crypto/encoding.h"
 #include "shared/crypto/rsa.h"
-#include "shared/http/url.h"
 #include "shared/provider/identity.h"
 
 namespace aurora::accounts {
@@ -17,11 +18,6 @@ constexpr int64_t kAssertionLivesS = 3600;  // the longest that Google accepts
 constexpr size_t kTokenMax = 16 * 1024;
 constexpr double kLifeMaxS = 86'400;
 constexpr int64_t kUnknownLifeS = 600;
-
-std::string TextOf(const nlohmann::json& object, const char* name) {
-  const auto at = object.find(name);
-  return at != object.end() && at->is_string() ? at->get<std::string>() : std::string();
-}
 
 // Some of Microsoft's endpoints write the number as a text.
 int64_t LifeOf(const nlohmann::json& answer) {
@@ -58,14 +54,8 @@ ParsedAccount ParseEntra(std::string_view credential) {
   ParsedAccount out;
   out.account.id = credential.substr(first + 1, second - first - 1);
   out.account.secret = crypto::Secret(credential.substr(second + 1));
-  out.account.url =
-      "https://login.microsoftonline.com/" + std::string(credential.substr(0, first)) + "/oauth2/v2.0/token";
+  out.account.url = EntraTokenUrl("", credential.substr(0, first));
   return out;
-}
-
-void AddField(std::string_view name, std::string_view value, std::string& form) {
-  form.append(form.empty() ? "" : "&").append(name).append("=");
-  http::PercentEncode(value, [&form](std::string_view part) { form += part; });
 }
 
 }  // namespace
@@ -79,7 +69,7 @@ bool IsAccount(provider::TokenSource source, std::string_view credential) {
     case provider::TokenSource::kAmazon:
       return provider::IsIdentity(source, credential);
     case provider::TokenSource::kEntra:
-      return std::count(credential.begin(), credential.end(), ':') == 2;
+      return std::count(credential.begin(), credential.end(), ':') == 2 || provider::IsIdentity(source, credential);
   }
   return false;
 }
@@ -88,7 +78,13 @@ absl::StatusOr<ParsedAccount> ParseAccount(provider::TokenSource source, std::st
                                            std::string_view token_url) {
   ParsedAccount out;
   if (provider::IsIdentity(source, credential)) {
-    out.account.id = credential;
+    out.account.identity = true;
+    if (credential.starts_with('{')) {
+      AURORA_RETURN_IF_ERROR(CheckExternalAccount(credential));
+      out.account.secret = crypto::Secret(credential);
+    } else {
+      out.account.id = credential;
+    }
   } else if (source == provider::TokenSource::kGoogle) {
     AURORA_ASSIGN_OR_RETURN(out, ParseGoogle(credential));
   } else {
@@ -107,11 +103,11 @@ absl::StatusOr<std::string> TokenForm(const model::TokenAccount& account, int64_
     AddField("grant_type", "client_credentials", form);
     AddField("client_id", account.id, form);
     AddField("client_secret", account.secret.Reveal(), form);
-    AddField("scope", "https://cognitiveservices.azure.com/.default", form);
+    AddField("scope", kAzureScope, form);
     return form;
   }
   const nlohmann::json claims = {{"iss", account.id},
-                                 {"scope", "https://www.googleapis.com/auth/cloud-platform"},
+                                 {"scope", kGoogleScope},
                                  {"aud", account.url},
                                  {"iat", unix_s},
                                  {"exp", unix_s + kAssertionLivesS}};

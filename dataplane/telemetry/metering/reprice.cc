@@ -1,6 +1,5 @@
 #include "dataplane/telemetry/metering/reprice.h"
 
-#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -24,7 +23,14 @@ model::TokenCounts TokensOf(const schema::UsageRow& row) {
           .audio_input = row.audio_input_tokens,
           .audio_output = row.audio_output_tokens,
           .charged_nano_usd = row.charged_nano_usd,
-          .tier = static_cast<model::ServiceTier>(std::clamp<int64_t>(row.service_tier, 0, 3))};
+          .tier = static_cast<model::ServiceTier>(
+              row.service_tier > 0 && row.service_tier < std::ssize(model::kServiceTierNames) ? row.service_tier : 0),
+          .units = {.speech_characters = static_cast<uint32_t>(row.speech_characters),
+                    .audio_seconds = static_cast<uint32_t>(row.audio_seconds),
+                    .web_searches = static_cast<uint16_t>(row.web_searches),
+                    .images = static_cast<uint16_t>(row.images)},
+          .image_input = row.image_input_tokens,
+          .image_output = row.image_output_tokens};
 }
 
 // True if a row has another cost now.
@@ -47,7 +53,9 @@ bool RepriceRows(const RepriceRange& range, const ChargeFunction& charge, std::v
     out.before_nano_usd += row.cost_nano_usd;
     out.after_nano_usd += now.nano_usd;
     out.without_price += now.source == model::CostSource::kNone && row.input_tokens + row.output_tokens > 0 ? 1 : 0;
-    out.changed += row.cost_nano_usd != now.nano_usd || row.cost_source != source ? 1 : 0;
+    const int64_t partly = now.partly ? 1 : 0;
+    out.changed += row.cost_nano_usd != now.nano_usd || row.cost_source != source || row.partly_priced != partly;
+    row.partly_priced = partly;
     row.cost_nano_usd = now.nano_usd;
     row.cost_source = source;
   }

@@ -97,6 +97,13 @@ absl::Status TrafficFile::Add(const UsageRing& ring, size_t count, std::string_v
     row.cache_creation_1h_input_tokens = r.tokens.cache_creation_1h_input;
     row.audio_input_tokens = r.tokens.audio_input;
     row.audio_output_tokens = r.tokens.audio_output;
+    row.image_input_tokens = r.tokens.image_input;
+    row.image_output_tokens = r.tokens.image_output;
+    row.web_searches = r.tokens.units.web_searches;
+    row.images = r.tokens.units.images;
+    row.speech_characters = r.tokens.units.speech_characters;
+    row.audio_seconds = r.tokens.units.audio_seconds;
+    row.partly_priced = r.partly_priced ? 1 : 0;
     row.charged_nano_usd = r.tokens.charged_nano_usd;
     row.service_tier = static_cast<int64_t>(r.tokens.tier);
     row.cost_source =

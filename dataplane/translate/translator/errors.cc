@@ -1,5 +1,4 @@
-#include <algorithm>
-
+#include "dataplane/http/payload/failure_class.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/translator/translate.h"
 
@@ -8,41 +7,13 @@ namespace {
 
 constexpr size_t kMessageMax = 4096;
 constexpr std::string_view kContextCode = "context_length_exceeded";
-// In lower case.
-constexpr std::string_view kContextPhrases[] = {
-    "prompt is too long",                        // Anthropic
-    "exceed context limit",                      // Anthropic, of input and max_tokens together
-    "maximum context length",                    // OpenAI, vLLM, SGLang, DeepSeek, Mistral, OpenRouter
-    "exceeds the context window",                // OpenAI's Responses
-    "input tokens exceed the configured limit",  // OpenAI
-    "exceeds the maximum number of tokens",      // Gemini
-    "input is too long",                         // Bedrock
-    "too many input tokens",                     // Bedrock
-    "maximum prompt length",                     // xAI
-    "too many tokens",                           // Cohere
-    "exceeds the available context size",        // llama.cpp
-    "context size has been exceeded",            // llama.cpp
-    "longer than the model's context length",    // SGLang
-    "exceeds the maximum allowed length",        // SGLang
-    "longer than the maximum model length",      // vLLM
-    "reduce the length of the messages",         // Groq, Cerebras
-    "`inputs` tokens + `max_new_tokens`",        // Together, Hugging Face
-    "greater than the context length",           // LM Studio
-    "exceeds the context length",                // Ollama
-};
 
 bool SaysContextIsFull(const Failure& failure) {
   // A rate limit may speak of too many tokens too.
   if (failure.status != 400 && failure.status != 413 && failure.status != 422 && failure.status != 500) {
     return false;
   }
-  std::string message = failure.message.substr(0, kMessageMax);
-  for (char& c : message) {
-    c = c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c;
-  }
-  return failure.code == kContextCode || std::ranges::any_of(kContextPhrases, [&message](std::string_view phrase) {
-           return message.find(phrase) != std::string::npos;
-         });
+  return failure.code == kContextCode || llm::SaysContextIsFull(failure.message);
 }
 
 // Hides what looks like a key, because providers repeat it.

@@ -5,8 +5,11 @@
 #include <vector>
 
 #include "dataplane/http/payload/error_text.h"
+#include "dataplane/http/payload/failure_class.h"
+#include "dataplane/http/payload/json_members.h"
 #include "dataplane/http/payload/sse.h"
 #include "dataplane/http/payload/token_estimate.h"
+#include "dataplane/http/payload/unit_count.h"
 #include "dataplane/http/payload/usage.h"
 #include "shared/base/check.h"
 #include "tests/fuzz/linear.h"
@@ -91,6 +94,31 @@ void CheckEstimates(std::string_view text) {
   AURORA_CHECK(aurora::llm::PromptQuarters(exact) <= aurora::llm::kQuartersPerToken * text.size());
 }
 
+void CheckFailureClass(std::string_view text, size_t piece) {
+  using Detector = aurora::llm::FailureDetector;
+  const std::vector<char> copy(text.begin(), text.end());
+  const std::string_view exact(copy.data(), copy.size());
+  for (const auto& [status, body] : {std::pair(400, Detector::Body::kWhole),
+                                     {200, Detector::Body::kWhole},
+                                     {200, Detector::Body::kEvents},
+                                     {200, Detector::Body::kEventsAfterOpening}}) {
+    Detector detector(status, body);
+    std::optional<aurora::llm::FailureClass> split;
+    for (size_t size = piece; !split; size += piece) {
+      split = detector.Read(exact.substr(0, size), size > exact.size());
+    }
+    AURORA_CHECK(split == Detector(status, body).Read(exact, true));
+  }
+}
+
+void CheckMembers(std::string_view text) {
+  const std::vector<char> copy(text.begin(), text.end());
+  const std::string_view exact(copy.data(), copy.size());
+  constexpr std::string_view kDefaults = R"({"usage":{"cost":1},"type":2})";
+  AURORA_CHECK(aurora::llm::MergeDefaults(exact, kDefaults).size() <= text.size() + kDefaults.size());
+  AURORA_CHECK(aurora::llm::SpeechCharacters(exact) <= text.size());
+}
+
 }  // namespace
 
 static int CheckInput(const uint8_t* data, size_t size) {
@@ -108,6 +136,8 @@ static int CheckInput(const uint8_t* data, size_t size) {
   CheckUsage(text, 1 + data[0] % 16);
   CheckError(text);
   CheckEstimates(text);
+  CheckFailureClass(text, 1 + data[0] % 16);
+  CheckMembers(text);
   return 0;
 }
 

@@ -150,6 +150,23 @@ TEST_CASE("one account is one provider, and a server that wants no key gets none
   CHECK(got.secrets.empty());
 }
 
+TEST_CASE("default parameters, base models and fallbacks by class are imported") {
+  const Imported imported = Read(R"(model_list:
+  - model_name: small
+    litellm_params: {model: cerebras/gpt-oss-120b, reasoning_effort: low, max_tokens: 99, extra_body: {top_k: 4}}
+  - model_name: large
+    litellm_params: {model: azure/prod, api_base: "https://eu.openai.azure.com", api_key: os.environ/AZURE_EU}
+    model_info: {base_model: azure/gpt-4o}
+litellm_settings:
+  context_window_fallbacks: [{small: [large]}]
+)");
+  const Json alias = Json::parse(Spec(imported, "Alias", "small"));
+  CHECK(alias["targets"].dump() ==
+        R"([{"model":"cerebras/gpt-oss-120b","reasoning_effort":"low","max_tokens":99,"extra_body":{"top_k":4}}])");
+  REQUIRE(alias["context_window_fallbacks"].size() == 1);
+  CHECK(Json::parse(Spec(imported, "Model", alias["context_window_fallbacks"][0]))["base_model"] == "gpt-4o");
+}
+
 TEST_CASE("a number in quotes is a number") {
   const Imported got = Read(
       "model_list: [{model_name: a, litellm_params: {model: gpt-4o, rpm: \"6\", weight: 3.0}}]\n"

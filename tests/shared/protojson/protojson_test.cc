@@ -145,7 +145,8 @@ TEST_CASE("a wrong type is named with what is wanted") {
   CHECK(MistakeOf(R"({"type":"OPEN AI"})", &provider)
             .starts_with("type: \"OPEN AI\" is not allowed, want one of openai, anthropic, "));
   v1::Alias alias;
-  constexpr std::string_view kTarget = "an object with model, weight, order, only_in_regions";
+  constexpr std::string_view kTarget =
+      "an object with model, weight, order, only_in_regions, reasoning_effort, max_tokens, extra_body, timeout_ms";
   CHECK(MistakeOf(R"({"targets":"a/b"})", &alias) == "targets: want an array, each element " + std::string(kTarget));
   CHECK(MistakeOf(R"({"targets":["a/b"]})", &alias) == "targets[0]: want " + std::string(kTarget) + ", or null");
 }

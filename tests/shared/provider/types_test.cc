@@ -52,7 +52,7 @@ TEST_CASE("a row says all that its type needs") {
     CHECK(info.models != nullptr);
     CHECK(info.key_header.substr(info.key_header.size() - 1) == " ");
     CHECK((info.base_url.empty() || info.base_url.substr(0, 4) == "http"));
-    CHECK(info.base_url.empty() == info.deployments);
+    CHECK(info.base_url.empty() == !info.example_url.empty());
     CHECK(info.api_version.empty() != info.deployments);
     CHECK((info.version_header.empty() || info.version_header.substr(info.version_header.size() - 2) == "\r\n"));
   }

@@ -120,11 +120,15 @@ void WarnOfProvider(Session& session, const std::string& name) {
 }  // namespace
 
 Json ShownRequest(Format format, Json entry) {
-  const bool used = entry["input_tokens"] != 0 || entry["output_tokens"] != 0;
+  const bool used = entry["input_tokens"] != 0 || entry["output_tokens"] != 0 || entry.value("images", 0) != 0 ||
+                    entry.value("speech_characters", 0) != 0 || entry.value("audio_seconds", 0) != 0;
   if (used && entry["cost_source"] == "" && entry["cache_hit"] == false) {
     entry["cost_usd"] = entry["cost_nano_usd"] = Unpriced(format);
   } else {
     entry["cost_usd"] = entry["cost_nano_usd"].get<double>() / 1e9;
+  }
+  if (entry.value("partly_priced", false) && format != Format::kCsv) {
+    entry["cost_usd"] = entry["cost_usd"].dump() + " (partly priced)";
   }
   return entry;
 }

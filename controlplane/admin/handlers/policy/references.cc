@@ -170,19 +170,27 @@ class Collector {
     }
   }
 
+  void AliasTarget(const std::string& field, const std::string& model) {
+    const std::string why = WhyNoModel(policy_, model, Want::kServing);
+    const bool alias = !why.empty() && policy_.aliases.contains(model);
+    Add(field, alias ? kinds::Quote(model) + " is an alias, and a target must be a model" : why,
+        ", so this target cannot serve");
+    if (why.empty()) {
+      Add(field, WhyClosed(policy_, model), ", so this target cannot serve");
+    }
+  }
+
   void Alias(const v1::AliasSpec& spec) {
     for (int i = 0; i < spec.targets_size(); ++i) {
-      const std::string& model = spec.targets(i).model();
-      const std::string why = WhyNoModel(policy_, model, Want::kServing);
-      const bool alias = !why.empty() && policy_.aliases.contains(model);
-      Add(kinds::Indexed("targets", i) + ".model",
-          alias ? kinds::Quote(model) + " is an alias, and a target must be a model" : why,
-          ", so this target cannot serve");
-      if (why.empty()) {
-        Add(kinds::Indexed("targets", i) + ".model", WhyClosed(policy_, model), ", so this target cannot serve");
-      }
+      AliasTarget(kinds::Indexed("targets", i) + ".model", spec.targets(i).model());
       Regions(kinds::Indexed("targets", i) + ".only_in_regions", spec.targets(i).only_in_regions(),
               ", so no node uses this target");
+    }
+    for (int i = 0; i < spec.context_window_fallbacks_size(); ++i) {
+      AliasTarget(kinds::Indexed("context_window_fallbacks", i), spec.context_window_fallbacks(i));
+    }
+    for (int i = 0; i < spec.content_policy_fallbacks_size(); ++i) {
+      AliasTarget(kinds::Indexed("content_policy_fallbacks", i), spec.content_policy_fallbacks(i));
     }
   }
 

@@ -26,6 +26,7 @@ const kPhases: Record<string, string> = {
   offload: "Processing a large body",
   dial: "Connecting to the provider",
   await_head: "Waiting for the provider",
+  preview: "Waiting for the provider",
   relay: "Receiving the response",
 };
 

@@ -104,6 +104,15 @@ const kProviderTypes = {
   together: "Together",
   vllm: "vLLM",
   xai: "xAI",
+  nvidia: "NVIDIA NIM",
+  cerebras: "Cerebras",
+  githubmodels: "GitHub Models",
+  cloudflare: "Cloudflare Workers AI",
+  huggingface: "Hugging Face",
+  perplexity: "Perplexity",
+  llamacpp: "llama.cpp",
+  sglang: "SGLang",
+  lmstudio: "LM Studio",
 };
 
 export const kFields = {
@@ -145,11 +154,14 @@ export const kFields = {
         targets: targetsOf(entity).map((target, i) => ({ ...target, order: text === "order" ? i : 0 })),
       }),
     },
+    { label: "Context window fallbacks", at: "context_window_fallbacks", as: "list", hint: "Models for prompts that are too long" },
+    { label: "Content policy fallbacks", at: "content_policy_fallbacks", as: "list", hint: "Models for prompts that a provider's filter rejects" },
   ],
   models: [
     { label: "Provider", at: "provider", required: true, fixed: true },
     { label: "Name", at: "id", required: true, fixed: true, hint: "The model name that clients request" },
     { label: "Upstream model name", at: "upstream_id", hint: "Empty: the same" },
+    { label: "Base model", at: "base_model", hint: "For a deployment: the model whose price and capabilities it has" },
     { label: "Display name", at: "display_name" },
     { label: "Enabled", at: "enabled", as: "choice", choices: kOnOff },
   ],

@@ -34,6 +34,7 @@ export interface LoggedRequest {
   attempts: number;
   cost_nano_usd: number;
   cost_source: string;
+  partly_priced?: boolean; // the price lacks something that the request used
   guardrails: string;
   cache_hit: boolean;
   upstream_request_id: string;

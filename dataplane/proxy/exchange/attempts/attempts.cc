@@ -21,23 +21,24 @@ Duration ResetOf(const http::Head& head) {
 
 // `routed`: this gateway has chosen the path. On one that the client chose, a status may only mean that the credential
 // lacks a permission.
-AttemptFailure FailureOf(int status, bool routed) {
-  if (status < 400) [[likely]] {
+AttemptFailure FailureOfStatus(int status, bool routed) {
+  if (status < 400 || (!routed && status != 429 && status < 500)) [[likely]] {
     return AttemptFailure::kNone;
   }
-  if (status == 429 || status >= 500) {
-    return status == 429 ? AttemptFailure::kRateLimited : AttemptFailure::kServerError;
-  }
-  if (routed && (status == 401 || status == 402)) {
-    return AttemptFailure::kCredentialRejected;
-  }
-  return routed && (status == 408 || status == 424) ? AttemptFailure::kModelFailed : AttemptFailure::kNone;
+  return FailureOf(llm::ClassOfStatus(status));
+}
+
+// The request does not suit this target or account, which is no sign of a fault.
+bool IsMismatch(AttemptFailure failure) {
+  return failure == AttemptFailure::kWrongAccount || failure == AttemptFailure::kContextWindow ||
+         failure == AttemptFailure::kContentPolicy;
 }
 
 // The provider itself has worked.
 bool SparesBreaker(AttemptFailure failure) {
   return failure == AttemptFailure::kNone || failure == AttemptFailure::kRateLimited ||
-         failure == AttemptFailure::kCredentialRejected || failure == AttemptFailure::kModelFailed;
+         failure == AttemptFailure::kCredentialRejected || failure == AttemptFailure::kModelFailed ||
+         IsMismatch(failure);
 }
 
 }  // namespace
@@ -67,12 +68,21 @@ void Attempts::Start(bool stream, std::string_view conversation) {
   }
 }
 
+uint32_t Attempts::EndOfRole() const {
+  uint32_t end = route_.count;
+  while (end > current_ + 1U && RoleAt(end - 1) != RoleAt(current_)) {
+    --end;
+  }
+  return end;
+}
+
 // The Pick methods set current_ and return the index of a credential, or -1.
 // This one takes the first target whose breaker lets the request pass and that has a credential which is ready.
 int Attempts::PickHealthy(std::string_view conversation) {
   health::Health& health = *context_.health;
   const uint32_t first = current_;
-  for (; current_ < route_.count; ++current_, tried_ = 0) {
+  const uint32_t end = EndOfRole();
+  for (; current_ < end; ++current_, tried_ = 0) {
     const model::Provider& provider = ProviderAt(current_);
     const size_t credentials = provider.credentials.size();
     const uint64_t affinity = credentials > 1 ? llm::ConversationOf(conversation) : 0;
@@ -81,18 +91,18 @@ int Attempts::PickHealthy(std::string_view conversation) {
       return index;
     }
   }
-  return PickLeastBad(first);
+  return PickLeastBad(first, end);
 }
 
 // The provider's own error helps a client more than ours. So the request is sent all the same: to a target whose
 // breaker is closed if there is one, and with the credential whose cooldown ends first.
-int Attempts::PickLeastBad(uint32_t first) {
+int Attempts::PickLeastBad(uint32_t first, uint32_t end) {
   health::Health& health = *context_.health;
   Instant soonest = Instant::Never();
   bool chosen_open = true;
   int credential = -1;
   uint32_t chosen = first;
-  for (uint32_t i = first; i < route_.count; ++i) {
+  for (uint32_t i = first; i < end; ++i) {
     Instant ready;
     const int index = health.SoonestCredential(ProviderAt(i), context_.now, ready);
     const bool open = health.Breaker(TargetAt(i), context_.now) == health::BreakerState::kOpen;
@@ -126,7 +136,7 @@ void Attempts::Cancel() {
 }
 
 bool Attempts::SkipTarget() {
-  if (current_ + 1U >= route_.count) {
+  if (current_ + 1U >= EndOfRole()) {
     Withdraw();
     return false;
   }
@@ -151,12 +161,15 @@ void Attempts::Drop(Outbox& out) {
   }
 }
 
-bool Attempts::OnResponse(const http::Head& head, bool replayable, bool maybe_other_account) {
+bool Attempts::OnResponse(const http::Head& head, llm::FailureClass in_body, bool replayable,
+                          bool maybe_other_account) {
   health::Health& health = *context_.health;
   connection_ = Connection::kResponding;
-  last_ = FailureOf(head.status, routed_);
+  last_ = in_body == llm::FailureClass::kNone ? FailureOfStatus(head.status, routed_) : FailureOf(in_body);
   if (credential_ != nullptr) {
-    if (head.status >= 400 || health.credentials().troubled()) [[unlikely]] {
+    if (last_ == AttemptFailure::kCredentialRejected) [[unlikely]] {
+      health.credentials().Rejected(credential_->slot, head.status, context_.now);
+    } else if (head.status >= 400 || health.credentials().troubled()) [[unlikely]] {
       health.credentials().Answered(credential_->slot, head.status, context_.now);
     }
     if (last_ == AttemptFailure::kNone && in_cooldown_) {
@@ -164,11 +177,12 @@ bool Attempts::OnResponse(const http::Head& head, bool replayable, bool maybe_ot
     }
   }
   ReportHealth(last_);
-  if (head.status < 400) {
+  if (head.status < 400 && last_ == AttemptFailure::kNone) {
     health.latencies().Answered(TargetAt(current_).model, stream_, context_.now - written_);
     return false;
   }
-  return (maybe_other_account && Retry(AttemptFailure::kWrongAccount, replayable)) ||
+  return (maybe_other_account && in_body == llm::FailureClass::kNone &&
+          Retry(AttemptFailure::kWrongAccount, replayable)) ||
          (ResponseAllowsRetry(head, last_) &&
           Retry(last_ == AttemptFailure::kNone ? AttemptFailure::kServerError : last_, replayable));
 }
@@ -189,7 +203,8 @@ bool Attempts::ResponseAllowsRetry(const http::Head& head, AttemptFailure failur
     }
   }
   const std::string_view should = head.Value("x-should-retry");
-  if (failure == AttemptFailure::kCredentialRejected || failure == AttemptFailure::kModelFailed) {
+  if (failure == AttemptFailure::kCredentialRejected || failure == AttemptFailure::kModelFailed ||
+      IsMismatch(failure)) {
     return true;  // the header is about the same request again, and the next attempt goes elsewhere
   }
   return failure == AttemptFailure::kNone ? should == "true" : should != "false";
@@ -241,9 +256,12 @@ uint32_t Attempts::NextTarget(AttemptFailure failure) const {
   if (by_account_) {
     return failure == AttemptFailure::kWrongAccount ? next : route_.count;
   }
+  const model::TargetRole role = failure == AttemptFailure::kContextWindow   ? model::TargetRole::kContextWindow
+                                 : failure == AttemptFailure::kContentPolicy ? model::TargetRole::kContentPolicy
+                                                                             : RoleAt(current_);
   for (; next < route_.count; ++next) {
     const model::Provider& other = ProviderAt(next);
-    if (context_.health->Breaker(TargetAt(next), context_.now) != health::BreakerState::kOpen &&
+    if (RoleAt(next) == role && context_.health->Breaker(TargetAt(next), context_.now) != health::BreakerState::kOpen &&
         (other.credentials.empty() || context_.health->HasCredential(other, 0, context_.now))) {
       break;
     }
@@ -256,7 +274,8 @@ bool Attempts::Retry(AttemptFailure failure, bool replayable) {
   const RetryAction action = DecideRetry(
       failure,
       {.replayable = replayable,
-       .resend_unanswered = provider_->resilience.resend_unanswered,
+       .resend_unanswered = provider_->resilience.resend_unanswered ||
+                            (failure == AttemptFailure::kFirstByteTimeout && has_own_timeout()),
        .since_write = context_.now - written_,
        .attempts = count_,
        .max_retries = provider_->resilience.max_retries,
@@ -268,11 +287,10 @@ bool Attempts::Retry(AttemptFailure failure, bool replayable) {
   if (action == RetryAction::kGiveUp) {
     return false;
   }
-  // Looking for an object in the next account is no sign of a fault, so it is neither limited nor logged as one.
-  if (failure != AttemptFailure::kWrongAccount) {
-    if (!context_.health->TryRetry(context_.now)) {
-      return false;
-    }
+  if (!IsMismatch(failure) && !context_.health->TryRetry(context_.now)) {
+    return false;
+  }
+  if (failure != AttemptFailure::kWrongAccount) {  // looking for the right account is not logged
     const uint32_t shift = current_ * kFailureBits;
     failures_ = (failures_ & ~(kFailureMask << shift)) | static_cast<uint32_t>(failure) << shift;
   }
@@ -290,7 +308,7 @@ bool Attempts::Retry(AttemptFailure failure, bool replayable) {
 
 std::optional<Duration> Attempts::RetryDelay() {
   if (&ProviderAt(current_) != provider_ || last_ == AttemptFailure::kRateLimited ||
-      last_ == AttemptFailure::kCredentialRejected) {
+      last_ == AttemptFailure::kCredentialRejected || IsMismatch(last_)) {
     return std::nullopt;
   }
   const int64_t half = (int64_t{25'000} << std::min<int>(count_, 4)) / 2;

@@ -60,8 +60,8 @@ class Attempts {
   bool any_written() const { return writes_ > 0; }
 
   // `replayable` in these methods: see RetryState. True: another attempt follows, after RetryDelay().
-  // The headers of a final response that is no redirect have arrived.
-  bool OnResponse(const http::Head& head, bool replayable, bool maybe_other_account);
+  // A final response that is no redirect has arrived. `in_body`: the failure that the start of its body shows.
+  bool OnResponse(const http::Head& head, llm::FailureClass in_body, bool replayable, bool maybe_other_account);
   // The attempt has ended without a response that can be relayed. kNone: it is nobody's fault, and is not repeated.
   bool OnFailure(AttemptFailure failure, bool replayable);
   // Empty: at once, because the next attempt goes elsewhere.
@@ -97,6 +97,20 @@ class Attempts {
   const routing::Candidate& target() const { return route_.candidates[current_]; }
   bool on_first_target() const { return current_ == 0; }
   uint8_t target_bit() const { return static_cast<uint8_t>(1U << current_); }
+  // Whether a failure could lead elsewhere, so that it is worth looking for one in the body of a response.
+  bool has_alternative() const {
+    return routed_ && (route_.count > 1 || provider_->credentials.size() > 1 || has_own_timeout());
+  }
+  // Whether there are targets for context overflow or content policy.
+  bool has_class_fallbacks() const { return RoleAt(route_.count - 1) != model::TargetRole::kRegular; }
+  bool has_own_timeout() const { return alias_target() != nullptr && alias_target()->timeout > Duration(); }
+  Duration first_byte_timeout() const {
+    return has_own_timeout() ? alias_target()->timeout : provider_->timeouts.first_byte;
+  }
+  // Null: the target has none.
+  const model::TargetDefaults* defaults() const {
+    return alias_target() == nullptr || !alias_target()->defaults ? nullptr : &*alias_target()->defaults;
+  }
   // Null: there is no target, or the catalog does not list its model.
   const model::Model* model() const {
     return route_.count == 0 || target().model == routing::kNoModel ? nullptr : &catalog_->models[target().model];
@@ -117,8 +131,12 @@ class Attempts {
     return catalog_->providers[route_.candidates[index].provider];
   }
   health::Target TargetAt(uint32_t index) const { return routing::TargetOf(*catalog_, route_.candidates[index]); }
+  const model::AliasTarget* alias_target() const { return route_.AliasTargetAt(current_); }
+  model::TargetRole RoleAt(uint32_t index) const { return route_.RoleAt(index); }
+  // The index behind the last target that has the role of the current one.
+  uint32_t EndOfRole() const;
   int PickHealthy(std::string_view conversation);
-  int PickLeastBad(uint32_t first);
+  int PickLeastBad(uint32_t first, uint32_t end);
   int PickAccount();
   void ReportHealth(AttemptFailure failure);
   bool ResponseAllowsRetry(const http::Head& head, AttemptFailure failure);

@@ -8,7 +8,7 @@ namespace aurora::exchange {
 namespace {
 
 // In the order of AttemptFailure.
-constexpr std::array<std::string_view, 11> kFailureWords = {"",
+constexpr std::array<std::string_view, 13> kFailureWords = {"",
                                                             "unreachable",
                                                             "connection lost",
                                                             "no connection in time",
@@ -18,8 +18,10 @@ constexpr std::array<std::string_view, 11> kFailureWords = {"",
                                                             "invalid response",
                                                             "credential rejected",
                                                             "model failed",
-                                                            "wrong account"};
-static_assert(static_cast<size_t>(AttemptFailure::kWrongAccount) + 1 == kFailureWords.size());
+                                                            "wrong account",
+                                                            "context window exceeded",
+                                                            "content policy"};
+static_assert(static_cast<size_t>(AttemptFailure::kContentPolicy) + 1 == kFailureWords.size());
 
 // Whether a provider's error says that a later attempt may succeed, or whether there should be one.
 bool AdvisesOnRetry(const http::Head& head) {

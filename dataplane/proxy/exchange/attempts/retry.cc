@@ -41,11 +41,36 @@ constexpr FailureRule RuleOf(AttemptFailure failure) {
       return {.ran = Ran::kMaybe, .counts = true, .next_credential = false, .same_target = true};
     case AttemptFailure::kWrongAccount:
       return {.ran = Ran::kNo, .counts = false, .next_credential = true, .same_target = false};
+    case AttemptFailure::kContextWindow:
+    case AttemptFailure::kContentPolicy:
+      return {.ran = Ran::kNo, .counts = false, .next_credential = false, .same_target = false};
   }
   __builtin_unreachable();
 }
 
 }  // namespace
+
+AttemptFailure FailureOf(llm::FailureClass failure) {
+  switch (failure) {
+    case llm::FailureClass::kNone:
+      return AttemptFailure::kNone;
+    case llm::FailureClass::kRateLimited:
+      return AttemptFailure::kRateLimited;
+    case llm::FailureClass::kServerError:
+      return AttemptFailure::kServerError;
+    case llm::FailureClass::kCredential:
+      return AttemptFailure::kCredentialRejected;
+    case llm::FailureClass::kModel:
+      return AttemptFailure::kModelFailed;
+    case llm::FailureClass::kContextWindow:
+      return AttemptFailure::kContextWindow;
+    case llm::FailureClass::kContentPolicy:
+      return AttemptFailure::kContentPolicy;
+    case llm::FailureClass::kOtherAccount:
+      return AttemptFailure::kWrongAccount;
+  }
+  __builtin_unreachable();
+}
 
 bool MayHaveRun(AttemptFailure failure, Duration since_write) {
   const Ran ran = RuleOf(failure).ran;

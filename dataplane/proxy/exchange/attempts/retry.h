@@ -3,6 +3,7 @@
 
 #include <cstdint>
 
+#include "dataplane/http/payload/failure_class.h"
 #include "shared/base/time.h"
 
 namespace aurora::exchange {
@@ -19,12 +20,16 @@ enum class AttemptFailure : uint8_t {
   kBadResponse,
   kCredentialRejected,  // it is revoked, or its account has no credit
   kModelFailed,         // the provider works, but its model has timed out or failed on this request
-  kWrongAccount,        // the request names a stored object that this account does not have
+  kWrongAccount,        // the request has a stored object or encrypted reasoning of another account
+  kContextWindow,       // the prompt is too long for the model
+  kContentPolicy,       // the provider's content filter has rejected the request
 };
+
+AttemptFailure FailureOf(llm::FailureClass failure);
 
 struct RetryState {
   bool replayable = false;  // the request is still held, and the client has received nothing of a provider's response
-  bool resend_unanswered = false;  // the provider's setting
+  bool resend_unanswered = false;  // the provider's setting, or the target has a timeout of its own
   Duration since_write;
   int attempts = 0;  // so far
   int max_retries = 0;

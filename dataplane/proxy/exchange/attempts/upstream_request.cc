@@ -6,6 +6,8 @@
 #include "dataplane/filter/stream_usage.h"
 #include "dataplane/http/headers/signature.h"
 #include "dataplane/http/headers/target.h"
+#include "dataplane/http/payload/json_members.h"
+#include "dataplane/proxy/exchange/attempts/target_defaults.h"
 #include "dataplane/proxy/exchange/tools.h"
 #include "shared/http/url.h"
 
@@ -47,6 +49,14 @@ bool PrepareTranslation(Context& context, ClientRequest& request, translation::T
   return true;
 }
 
+std::string BodyWithDefaults(const ClientRequest& request, const Destination& destination) {
+  const std::string added = destination.defaults == nullptr
+                                ? ""
+                                : ParameterDefaults(*destination.defaults, request.route(), destination.provider,
+                                                    request.body());
+  return added.empty() ? "" : llm::MergeDefaults(request.body(), added);
+}
+
 bool AddsStreamOptions(const Context& context, const ClientRequest& request, const model::Provider& provider,
                        const FilterChain& filters) {
   return request.lacks_stream_usage() && filters.translation() == nullptr &&
@@ -79,6 +89,29 @@ std::span<const std::string_view> UpstreamRequest::BodyPieces(std::span<std::str
   }
   room[count++] = body.substr(from);
   return room.first(count);
+}
+
+// A translation has the default parameters already.
+std::string_view UpstreamRequest::WithDefaults(std::span<const std::string_view> pieces) const {
+  std::string body;
+  for (const std::string_view piece : pieces) {
+    body += piece;
+  }
+  if (filters_.translation() == nullptr) {
+    if (const std::string added = ParameterDefaults(*to_.defaults, request_.route(), to_.provider, body);
+        !added.empty()) {
+      body = llm::MergeDefaults(body, added);
+    }
+  }
+  if (!to_.defaults->extra_body.empty() && request_.route().action != routes::Action::kCountTokens) {
+    body = llm::MergeDefaults(body, to_.defaults->extra_body);
+  }
+  return context_.arena->Copy(body);
+}
+
+std::string_view UpstreamRequest::WithBody(std::string_view body) const {
+  body = to_.defaults == nullptr ? body : WithDefaults({&body, 1});
+  return Render({&body, 1}, body.size(), true);
 }
 
 void UpstreamRequest::AppendHeaders(http::Buffer& buffer) const {
@@ -154,7 +187,11 @@ std::string_view UpstreamRequest::Render(std::span<const std::string_view> body,
 void UpstreamRequest::Write(memory::Pieces& upstream) {
   constexpr size_t kJoinBytesMax = 8 * 1024;  // a smaller body is copied behind the headers, to make one piece
   std::array<std::string_view, kBodyPieces> room;
-  const std::span<const std::string_view> body = BodyPieces(room);
+  std::span<const std::string_view> body = BodyPieces(room);
+  if (to_.defaults != nullptr && !request_.form()) [[unlikely]] {
+    room[0] = WithDefaults(body);
+    body = {room.data(), 1};
+  }
   size_t size = 0;
   for (const std::string_view piece : body) {
     size += piece.size();

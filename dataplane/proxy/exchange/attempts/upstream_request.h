@@ -5,6 +5,7 @@
 #pragma once
 
 #include <span>
+#include <string>
 #include <string_view>
 
 #include "dataplane/base/memory/pieces.h"
@@ -18,9 +19,10 @@ namespace aurora::exchange {
 // Where an attempt goes.
 struct Destination {
   const model::Provider& provider;
-  const model::Credential* credential;  // null: the provider needs none
-  std::string_view model;               // the provider's name of it
-  std::string_view location;            // the path and query that a redirect named; "": none did
+  const model::Credential* credential;              // null: the provider needs none
+  std::string_view model;                           // the provider's name of it
+  std::string_view location;                        // the path and query that a redirect named; "": none did
+  const model::TargetDefaults* defaults = nullptr;  // null: the target has none
 };
 
 // A quick check that spares most requests the calls below.
@@ -29,6 +31,9 @@ bool MayNeedTranslation(const ClientRequest& request, const model::Provider& pro
 translation::Task TaskOf(const ClientRequest& request, const Destination& destination, const model::Model* listed);
 // Completes the task. False: the provider takes the request as it is.
 bool PrepareTranslation(Context& context, ClientRequest& request, translation::Task& task);
+
+// The body for a translation, with the default parameters of its target. "": there are none to add.
+std::string BodyWithDefaults(const ClientRequest& request, const Destination& destination);
 
 // Whether this gateway adds `stream_options` to the request, to learn the usage of a stream.
 bool AddsStreamOptions(const Context& context, const ClientRequest& request, const model::Provider& provider,
@@ -43,13 +48,14 @@ class UpstreamRequest {
   // Also adds the filters of this attempt to the chain.
   void Write(memory::Pieces& upstream);
   // The whole request with another body.
-  std::string_view WithBody(std::string_view body) const { return Render({&body, 1}, body.size(), true); }
+  std::string_view WithBody(std::string_view body) const;
 
  private:
   // Every edit splits the body once more.
   static constexpr size_t kBodyPieces = 2 * steps::Edits::kMax + 1;
 
   std::span<const std::string_view> BodyPieces(std::span<std::string_view, kBodyPieces> room);
+  std::string_view WithDefaults(std::span<const std::string_view> pieces) const;
   std::string_view Render(std::span<const std::string_view> body, size_t body_size, bool with_body) const;
   void AppendHeaders(http::Buffer& buffer) const;
 

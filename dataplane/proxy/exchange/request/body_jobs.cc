@@ -30,6 +30,15 @@ void ScanJob::Run() {
   }
 }
 
+TranslateJob::TranslateJob(const translation::Task& task, std::string_view other_body, dialect::Workspace& workspace)
+    : task_(task), workspace_(workspace) {
+  if (!other_body.empty()) {
+    other_body_.reserve(other_body.size() + memory::kPaddingBytes);
+    other_body_.append(other_body).append(memory::kPaddingBytes, '\0');
+    task_.body = std::string_view(other_body_).substr(0, other_body.size());
+  }
+}
+
 void TranslateJob::Run() {
   const auto own = std::make_unique<dialect::Workspace>();
   translation_ = std::make_unique<translation::Translation>(*own, task_);

@@ -63,7 +63,8 @@ class ScanJob final : public steps::Job {
 class TranslateJob final : public steps::Job {
  public:
   // `workspace` is the loop's, in which the response will be translated.
-  TranslateJob(const translation::Task& task, dialect::Workspace& workspace) : task_(task), workspace_(workspace) {}
+  // `other_body` replaces that of the task unless it is empty.
+  TranslateJob(const translation::Task& task, std::string_view other_body, dialect::Workspace& workspace);
 
   void Run() override;
   uint64_t work_bytes() const override;
@@ -71,7 +72,8 @@ class TranslateJob final : public steps::Job {
   std::unique_ptr<translation::Translation> Take() { return std::move(translation_); }
 
  private:
-  const translation::Task task_;
+  std::string other_body_;  // with padding
+  translation::Task task_;
   dialect::Workspace& workspace_;
   std::unique_ptr<translation::Translation> translation_;
 };

@@ -67,6 +67,31 @@ bool ResponseRelay::StartInflater(const http::Head& head) {
   return true;
 }
 
+// Called while the request is still held.
+void ResponseRelay::BeginUnits() {
+  const routes::RouteInfo& route = request_.rules();
+  if (request_.metering() == routes::Metering::kFree) {
+    return;
+  }
+  if (route.operation == "/audio/speech") {
+    record_.tokens.units.speech_characters = llm::SpeechCharacters(request_.body());
+  } else if (route.endpoint == model::Endpoint::kImages || route.suffix == ":predict") {
+    units_ = std::make_unique<llm::UnitCounter>(llm::UnitCounter::Of::kImages);
+  } else if (route.action == routes::Action::kGenerate &&
+             (route.dialect != model::Dialect::kMessages || filters_.translation() != nullptr) &&
+             (!request_.held() || llm::MayAskForSearch(request_.body()))) {
+    units_ = std::make_unique<llm::UnitCounter>(llm::UnitCounter::Of::kSearches);
+  }
+}
+
+void ResponseRelay::FinishUnits() {
+  model::TokenCounts& tokens = record_.tokens;
+  units_->AddTo(tokens.units);
+  if (request_.rules().endpoint == model::Endpoint::kImages && tokens.image_output == 0) {
+    tokens.image_output = tokens.output;  // gpt-image-1 reports no details of its output
+  }
+}
+
 ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source& source, Outbox& out) {
   provider_ = source.provider;
   credential_ = source.credential;
@@ -79,6 +104,9 @@ ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source&
   record_.upstream_request_id = id_header.empty() ? head.Value(http::HeaderId::kXRequestId) : head.Value(id_header);
   if (source.priced_by_tier) {
     meter_.WatchTier();
+  }
+  if (accepted_ && (request_.rules().endpoint != model::Endpoint::kChatCompletions || filters_.translation())) {
+    BeginUnits();
   }
   const bool identity = answer::IsIdentity(head);
   if (!identity) [[unlikely]] {
@@ -178,6 +206,9 @@ ResponseRelay::Result ResponseRelay::Read(std::string_view bytes, Outbox& out) {
   if ((filters_.sees() & steps::Step::kBytes) != 0) [[unlikely]] {
     filters_.OnBytes(bytes);
   }
+  if (units_ != nullptr) [[unlikely]] {
+    units_->Read(bytes);
+  }
   if (filters_.waiting()) [[unlikely]] {
     held().body.Append(*context_.buffers, bytes);  // the provider is paused, but these bytes were on their way
     return {};
@@ -241,6 +272,9 @@ void ResponseRelay::ReadUsage(std::string_view bytes) {
 bool ResponseRelay::FinishUsage() {
   if (reading_ == Reading::kJson || reading_ == Reading::kCompressed) {
     meter_.End(carry_, record_.tokens);
+  }
+  if (units_ != nullptr) [[unlikely]] {
+    FinishUnits();
   }
   // The text of a response that is no stream has not been counted, but it is most of the response.
   const bool whole = reading_ != Reading::kEvents && reading_ != Reading::kLongEvent;
@@ -388,6 +422,7 @@ void ResponseRelay::Abandon() {
   splitter_ = {};
   held_.reset();
   inflater_.reset();
+  units_.reset();
   filters_.DropResponse();
   record_.time_to_first_token_us = 0;
 }

@@ -15,6 +15,7 @@
 #include "dataplane/http/payload/echoes.h"
 #include "dataplane/http/payload/sse.h"
 #include "dataplane/http/payload/token_estimate.h"
+#include "dataplane/http/payload/unit_count.h"
 #include "dataplane/http/payload/usage.h"
 #include "dataplane/proxy/exchange/filter_chain.h"
 #include "dataplane/proxy/exchange/request/client_request.h"
@@ -118,6 +119,8 @@ class ResponseRelay {
   // dataplane/proxy/exchange/response/response_relay.cc
   Result ChooseReading(const http::Head& head, const Source& source, bool plain, Outbox& out);
   void BeginTranslated(const http::Head& head, Duration pause);
+  void BeginUnits();
+  void FinishUnits();
   bool StartInflater(const http::Head& head);
   Result Decompress(std::string_view bytes, Outbox& out);
   Result Read(std::string_view bytes, Outbox& out);
@@ -161,6 +164,7 @@ class ResponseRelay {
   memory::BodyBuffer carry_;  // the start of an event, or the meter's
   std::unique_ptr<Held> held_;
   std::unique_ptr<http::Inflater> inflater_;
+  std::unique_ptr<llm::UnitCounter> units_;  // null: the response has none that its usage omits
   llm::SseSplitter splitter_;
   llm::UsageMeter meter_;
   Reading reading_ = Reading::kBytes;

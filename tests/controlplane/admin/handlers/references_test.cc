@@ -65,7 +65,7 @@ TEST_CASE("a provider without a key is told, unless its server may want none") {
     const std::string value = spec.SerializeAsString();
     return MayWarn(schema::kProvider, value) ? WarningsOf(Small(), schema::kProvider, "claude", value) : Lines{};
   };
-  CHECK(warnings() == Lines{"credentials: there is no api_key, which claude wants, so this provider cannot serve"});
+  CHECK(warnings() == Lines{"credentials: there is no api_key, which claude requires, so this provider cannot serve"});
   spec.set_type(v1::PROVIDER_TYPE_OLLAMA);
   CHECK(warnings().empty());
   spec.set_type(v1::PROVIDER_TYPE_ANTHROPIC);

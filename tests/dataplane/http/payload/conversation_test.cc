@@ -40,6 +40,15 @@ TEST_CASE("what is too short for a prompt cache, or no conversation, has no numb
   CHECK(Of("[\"" + kLong + "\"]") == 0);
 }
 
+TEST_CASE("a short conversation with encrypted reasoning has a number from its first turn on", "[conversation]") {
+  if (!CanSkipJson()) {
+    return;
+  }
+  const uint64_t number = Of(R"({"include":["reasoning.encrypted_content"],"input":"Hi"})");
+  CHECK(number != 0);
+  CHECK(Of(R"({"input":[{"role":"user","content":"Hi"},{"type":"reasoning","encrypted_content":"gA"}]})") == number);
+}
+
 TEST_CASE("a damaged body ends the search", "[conversation]") {
   for (const std::string body : {"{\"messages\":[{\"role\":\"", "{\"messages\":[{", "{\"messages\":", "{\"a\":\""}) {
     Of(body + kLong);

@@ -106,7 +106,7 @@ struct AttemptsRig {
       attempts.Start(false, "");
       attempts.Written();
       slots.push_back(attempts.credential()->slot);
-    } while (attempts.OnResponse(head, true, maybe_other_account));
+    } while (attempts.OnResponse(head, llm::FailureClass::kNone, true, maybe_other_account));
     return slots;
   }
 

@@ -43,6 +43,10 @@ Recorded Chat(const std::string& usage, const Tokens& tokens, const std::string&
           tokens};
 }
 
+Recorded Plain() {
+  return Chat(R"({"prompt_tokens":26,"completion_tokens":298,"total_tokens":324})", {26, 298, 0, 0, 0});
+}
+
 const std::map<Type, Recorded>& RecordedAnswers() {  // NOLINT(readability-function-size): a table
   static const std::map<Type, Recorded> kAnswers = {
       {Type::kOpenAi,
@@ -104,9 +108,25 @@ const std::map<Type, Recorded>& RecordedAnswers() {  // NOLINT(readability-funct
       {Type::kFireworks, Chat(R"({"prompt_tokens":21,"total_tokens":33,"completion_tokens":12,)"
                               R"("prompt_tokens_details":{"cached_tokens":20}})",
                               {21, 12, 20, 0, 0}, R"(,"perf_metrics":{"prompt-tokens":"21"})")},
-      {Type::kOllama, Chat(R"({"prompt_tokens":26,"completion_tokens":298,"total_tokens":324})", {26, 298, 0, 0, 0})},
+      {Type::kOllama, Plain()},
       {Type::kVllm, Chat(R"({"prompt_tokens":5,"total_tokens":12,"completion_tokens":7,"prompt_tokens_details":null})",
                          {5, 7, 0, 0, 0}, R"(,"kv_transfer_params":null)")},
+      {Type::kNvidia, Plain()},
+      {Type::kGitHubModels, Plain()},
+      {Type::kCloudflare, Plain()},
+      {Type::kHuggingFace, Plain()},
+      {Type::kLmStudio, Plain()},
+      {Type::kCerebras, Chat(R"({"total_tokens":22,"completion_tokens":10,"prompt_tokens":12,"prompt_tokens_details":)"
+                             R"({"cached_tokens":4}})",
+                             {12, 10, 4, 0, 0}, R"(,"time_info":{"queue_time":0.001,"total_time":0.02})")},
+      {Type::kPerplexity, Chat(R"({"prompt_tokens":8,"completion_tokens":9,"total_tokens":17,)"
+                               R"("search_context_size":"low","cost":{"request_cost":0.005,"total_cost":0.006}})",
+                               {8, 9, 0, 0, 0})},
+      {Type::kLlamaCpp, Chat(R"({"completion_tokens":9,"prompt_tokens":31,"total_tokens":40})", {31, 9, 0, 0, 0},
+                             R"(,"timings":{"cache_n":0,"prompt_n":31,"predicted_n":9})")},
+      {Type::kSglang,
+       Chat(R"({"prompt_tokens":5,"total_tokens":12,"completion_tokens":7,"prompt_tokens_details":null})",
+            {5, 7, 0, 0, 0})},
       {Type::kCohere,
        {"/v2/chat",
         R"({"id":"1","message":{"role":"assistant","content":[{"type":"text","text":"hi"}]},)"

@@ -184,7 +184,8 @@ TEST_CASE("nothing is retried once a byte went to the client") {
   TwoProviders h;
   h.Send(Request());
   h.Ready();
-  h.Respond("HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\n");
+  h.Respond("HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\n{}");
+  REQUIRE_FALSE(h.client.empty());
   h.UpstreamFails(UpstreamFailure::kReset);
   CHECK(h.log == "dial openai;hangup;done;");
 }

@@ -57,7 +57,7 @@ TEST_CASE("an open circuit and a resting credential are named, and a probe is no
   const Explanation out = node.Ask();
   REQUIRE(out.targets.size() == 2);
   CHECK(out.targets[0].provider == "backup");
-  CHECK(Has(out.targets[0].reason, "1 of its 1 credentials are in cooldown after a 429"));
+  CHECK(Has(out.targets[0].reason, "1 of its 1 credentials are in cooldown"));
   CHECK(Has(out.targets[1].reason, "its circuit is open"));
   node.context.now = node.context.now + openai.resilience.breaker_open;
   CHECK(Has(node.Ask().result, "sent to provider openai"));

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "dataplane/snapshot/builder/builder.h"
+#include "dataplane/snapshot/cloud_auth/token.h"
 #include "shared/provider/identity.h"
 #include "tests/support/test.h"
 
@@ -23,9 +24,11 @@ struct Machine {
   std::vector<Call> calls;
 
   absl::StatusOr<Token> Fetch(TokenSource source, std::string_view credential, std::string url = "") {
-    model::TokenAccount account;
-    account.source = source;
-    account.id = credential;
+    absl::StatusOr<accounts::ParsedAccount> parsed = accounts::ParseAccount(source, credential, "");
+    if (!parsed.ok()) {
+      return parsed.status();
+    }
+    model::TokenAccount& account = parsed->account;
     account.url = std::move(url);
     IdentityTools tools;
     tools.unix_s = 1'700'000'000;  // 2023-11-14T22:13:20Z
@@ -69,6 +72,53 @@ TEST_CASE("a pod's identity comes from its own address, with the token of its fi
   machine.answers["http://127.0.0.1:1/v1/credentials"] = kAnswer;
   CHECK(machine.Fetch(TokenSource::kAmazon, "instance")->text == "AKID:s/+:t==");
   CHECK(machine.calls.at(0).lines == "Authorization: pod-token\r\n");
+}
+
+TEST_CASE("Azure's workload identity exchanges the pod's token") {
+  Machine machine;
+  CHECK(machine.Fetch(TokenSource::kEntra, "workload-identity").status().message().find("AZURE_TENANT_ID") !=
+        std::string::npos);
+  machine.variables = {{"AZURE_TENANT_ID", "tenant"},
+                       {"AZURE_CLIENT_ID", "app"},
+                       {"AZURE_FEDERATED_TOKEN_FILE", "/token"},
+                       {"AZURE_AUTHORITY_HOST", "http://127.0.0.1:1/"}};
+  machine.files["/token"] = "a.b+c\n";
+  machine.answers["http://127.0.0.1:1/tenant/oauth2/v2.0/token"] = R"({"access_token":"entra","expires_in":3599})";
+  const auto token = machine.Fetch(TokenSource::kEntra, "workload-identity");
+  REQUIRE(token.ok());
+  CHECK(token->text == "entra");
+  CHECK(machine.calls.at(0).body.starts_with("grant_type=client_credentials&client_id=app&client_assertion_type="));
+  CHECK(machine.calls[0].body.find("&client_assertion=a.b%2Bc&scope=") != std::string::npos);
+}
+
+TEST_CASE("Google's external_account exchanges the platform's token, and may impersonate a service account") {
+  const std::string front =
+      R"({"type":"external_account","audience":"pool","subject_token_type":"jwt",)"
+      R"("token_url":"http://127.0.0.1:1/sts",)";
+  Machine machine;
+  machine.files["/token"] = "from-file\n";
+  machine.answers = {{"http://127.0.0.1:1/sts", R"({"access_token":"federated","expires_in":3600})"},
+                     {"http://127.0.0.1:1/own", R"({"value":"from-url"})"},
+                     {"http://127.0.0.1:1/iam", R"({"accessToken":"account","expireTime":"2023-11-14T22:43:20Z"})"}};
+  const auto direct = machine.Fetch(TokenSource::kGoogle, front + R"("credential_source":{"file":"/token"}})");
+  REQUIRE(direct.ok());
+  CHECK(direct->text == "federated");
+  CHECK(machine.calls.at(0).body.ends_with("&subject_token_type=jwt&subject_token=from-file"));
+
+  const auto impersonated = machine.Fetch(
+      TokenSource::kGoogle,
+      front + R"("service_account_impersonation_url":"http://127.0.0.1:1/iam","credential_source":{"headers":)" +
+          R"({"Metadata":"True"},"url":"http://127.0.0.1:1/own","format":{"type":"json",)" +
+          R"("subject_token_field_name":"value"}}})");
+  REQUIRE(impersonated.ok());
+  CHECK(impersonated->text == "account");
+  CHECK(impersonated->lives_s == 1800);
+  CHECK(machine.calls.at(1).lines == "Metadata: True\r\n");
+  CHECK(machine.calls.at(2).body.ends_with("&subject_token=from-url"));
+  CHECK(machine.calls.at(3).lines.ends_with("Authorization: Bearer federated\r\n"));
+
+  const auto program = machine.Fetch(TokenSource::kGoogle, front + R"("credential_source":{"executable":{}}})");
+  CHECK(program.status().message().find("must have a file or a url") != std::string::npos);
 }
 
 TEST_CASE("a signed token assumes a role") {

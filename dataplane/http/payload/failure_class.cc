@@ -1,0 +1,305 @@
+#include "dataplane/http/payload/failure_class.h"
+
+#include <algorithm>
+#include <charconv>
+#include <string>
+
+#include "dataplane/http/payload/frame.h"
+#include "dataplane/http/payload/json_members.h"
+#include "shared/base/find_bytes.h"
+
+namespace aurora::llm {
+namespace {
+
+struct FailureSign {
+  std::string_view text;
+  FailureClass failure;
+};
+
+// Values of an error's `code`, `type` or `status`, and the types of Amazon's exception frames.
+constexpr FailureSign kFailureCodes[] = {
+    {"context_length_exceeded", FailureClass::kContextWindow},    // OpenAI, Azure, Groq, Cerebras
+    {"exceed_context_size_error", FailureClass::kContextWindow},  // llama.cpp
+    {"tokens_limit_reached", FailureClass::kContextWindow},       // GitHub Models
+    {"content_filter", FailureClass::kContentPolicy},             // Azure
+    {"content_policy_violation", FailureClass::kContentPolicy},   // OpenAI
+    {"moderation_blocked", FailureClass::kContentPolicy},
+    {"cyber_policy", FailureClass::kContentPolicy},
+    {"data_inspection_failed", FailureClass::kContentPolicy},    // Alibaba
+    {"invalid_encrypted_content", FailureClass::kOtherAccount},  // OpenAI
+    {"invalid_api_key", FailureClass::kCredential},
+    {"billing_hard_limit_reached", FailureClass::kCredential},
+    {"billing_not_active", FailureClass::kCredential},
+    {"billing_error", FailureClass::kCredential},            // Anthropic
+    {"organization_restricted", FailureClass::kCredential},  // Groq
+    {"Arrearage", FailureClass::kCredential},                // Alibaba
+};
+
+// The same for an error inside a response with status 200. Any other name is a server error.
+constexpr FailureSign kEventCodes[] = {
+    {"rate_limit_exceeded", FailureClass::kRateLimited},
+    {"rate_limit_error", FailureClass::kRateLimited},
+    {"too_many_requests", FailureClass::kRateLimited},
+    {"insufficient_quota", FailureClass::kRateLimited},
+    {"RESOURCE_EXHAUSTED", FailureClass::kRateLimited},
+    {"throttlingException", FailureClass::kRateLimited},
+    {"authentication_error", FailureClass::kCredential},
+    {"modelTimeoutException", FailureClass::kModel},
+    {"modelStreamErrorException", FailureClass::kModel},
+    {"invalid_request_error", FailureClass::kNone},
+    {"invalid_prompt", FailureClass::kNone},
+    {"INVALID_ARGUMENT", FailureClass::kNone},
+    {"validationException", FailureClass::kNone},
+    {"not_found_error", FailureClass::kNone},
+    {"permission_error", FailureClass::kNone},
+    {"request_too_large", FailureClass::kNone},
+};
+
+// How the messages begin that reject a credential with status 400 or 403.
+constexpr std::string_view kCredentialMessages[] = {
+    "Your credit balance is too low",  // Anthropic
+    "You have reached your specified",
+    "This organization has been disabled",
+    "API key not valid",  // Google
+    "API key expired",
+    "Your API key was reported as leaked",
+    "Incorrect API key provided",  // xAI
+    "Your API key is currently blocked",
+    "Your newly created team doesn't have any credits",
+    "The security token included in the request is",  // Amazon
+    "The request signature we calculated does not match",
+    "Authentication failed: Please make sure your API Key",
+    "Invalid API Key format",
+    "Bearer Token has expired",
+    "Authorization failed",  // NVIDIA
+    "Key limit exceeded",    // OpenRouter
+};
+
+// In lower case.
+constexpr std::string_view kContextPhrases[] = {
+    "prompt is too long",                        // Anthropic
+    "exceed context limit",                      // Anthropic, of input and max_tokens together
+    "maximum context length",                    // OpenAI, vLLM, SGLang, DeepSeek, Mistral, OpenRouter
+    "exceeds the context window",                // OpenAI's Responses
+    "input tokens exceed the configured limit",  // OpenAI
+    "exceeds the maximum number of tokens",      // Gemini
+    "input is too long",                         // Bedrock
+    "too many input tokens",                     // Bedrock
+    "maximum prompt length",                     // xAI
+    "too many tokens",                           // Cohere
+    "exceeds the available context size",        // llama.cpp
+    "context size has been exceeded",            // llama.cpp
+    "longer than the model's context length",    // SGLang
+    "exceeds the maximum allowed length",        // SGLang
+    "longer than the maximum model length",      // vLLM
+    "reduce the length of the messages",         // Groq, Cerebras
+    "`inputs` tokens + `max_new_tokens`",        // Together, Hugging Face
+    "greater than the context length",           // LM Studio
+    "exceeds the context length",                // Ollama
+};
+
+constexpr FailureSign kFailureMessages[] = {
+    {"content filtering policy", FailureClass::kContentPolicy},                // Anthropic
+    {"content management policy", FailureClass::kContentPolicy},               // Azure
+    {"violating our usage policy", FailureClass::kContentPolicy},              // OpenAI
+    {"Content violates usage guidelines", FailureClass::kContentPolicy},       // xAI
+    {"Content Exists Risk", FailureClass::kContentPolicy},                     // DeepSeek
+    {"Your input was flagged", FailureClass::kContentPolicy},                  // OpenRouter
+    {"Invalid `signature` in `thinking` block", FailureClass::kOtherAccount},  // Anthropic
+    {"Corrupted thought signature", FailureClass::kOtherAccount},              // Google
+};
+
+std::string_view Unquoted(std::string_view value) {
+  return value.size() >= 2 && value.front() == '"' ? value.substr(1, value.size() - 2) : std::string_view();
+}
+
+// The parts of an error in any protocol. Texts keep their escapes.
+struct ErrorParts {
+  std::string_view names[4];
+  std::string_view message;
+  int status = 0;  // if the error states one
+};
+
+// `error` is the object that has the code and the message, or the message alone.
+ErrorParts PartsOf(std::string_view error) {
+  ErrorParts parts{.names = {}, .message = Unquoted(error)};
+  size_t count = 0;
+  for (const std::string_view member : {"code", "type", "status"}) {
+    const std::string_view value = FindMember(error, member);
+    const std::string_view name = parts.names[count++] = value.starts_with('"') ? Unquoted(value) : value;
+    int status = 0;
+    if (name.size() == 3 && std::from_chars(name.data(), name.data() + 3, status).ec == std::errc() && status >= 400 &&
+        status < 600) {
+      parts.status = status;
+    }
+  }
+  for (const std::string_view member : {"message", "Message", "detail"}) {
+    parts.message = parts.message.empty() ? Unquoted(FindMember(error, member)) : parts.message;
+  }
+  return parts;
+}
+
+template <size_t N>
+std::optional<FailureClass> ClassOfNames(const ErrorParts& parts, const FailureSign (&signs)[N]) {
+  for (const std::string_view name : parts.names) {
+    for (const FailureSign& sign : signs) {
+      if (name == sign.text) {
+        return sign.failure;
+      }
+    }
+  }
+  return std::nullopt;
+}
+
+FailureClass ClassOfRejection(const ErrorParts& parts) {
+  if (const std::optional<FailureClass> named = ClassOfNames(parts, kFailureCodes)) {
+    return *named;
+  }
+  for (const std::string_view start : kCredentialMessages) {
+    // Validation errors begin with the name of the client's field: "NAME: Extra inputs are not permitted".
+    if (parts.message.starts_with(start) &&
+        FindBytes(parts.message, "Extra inputs are not permitted") == std::string_view::npos) {
+      return FailureClass::kCredential;
+    }
+  }
+  for (const FailureSign& sign : kFailureMessages) {
+    if (FindBytes(parts.message, sign.text) != std::string_view::npos) {
+      return sign.failure;
+    }
+  }
+  return SaysContextIsFull(parts.message) ? FailureClass::kContextWindow : FailureClass::kNone;
+}
+
+FailureClass ClassOfErrorInSuccess(const ErrorParts& parts) {
+  const FailureClass stated = parts.status != 0 ? ClassOfStatus(parts.status)
+                                                : ClassOfNames(parts, kEventCodes).value_or(FailureClass::kServerError);
+  // A rate limit may speak of too many tokens too.
+  const FailureClass rejection = stated == FailureClass::kRateLimited ? stated : ClassOfRejection(parts);
+  return rejection == FailureClass::kNone ? stated : rejection;
+}
+
+// Some servers write an empty `error` into every response.
+bool HoldsError(std::string_view value) {
+  return value.starts_with('"') ? value.size() > 2
+                                : value.starts_with('{') && value.find('"') != std::string_view::npos;
+}
+
+// A body, or the data of an event.
+FailureClass ClassOfObject(std::string_view object, bool success) {
+  if (success && FindBytes(object, "\"error\"") == std::string_view::npos) [[likely]] {
+    const bool blocked = FindBytes(object, "\"blockReason\"") != std::string_view::npos &&
+                         !FindMember(object, "promptFeedback.blockReason").empty();  // Google
+    return blocked ? FailureClass::kContentPolicy : FailureClass::kNone;
+  }
+  for (const std::string_view member : {"error", "response.error"}) {
+    if (const std::string_view error = FindMember(object, member); HoldsError(error)) {
+      return success ? ClassOfErrorInSuccess(PartsOf(error)) : ClassOfRejection(PartsOf(error));
+    }
+  }
+  if (!success) {
+    return ClassOfRejection(PartsOf(object));
+  }
+  const bool error = FindMember(object, "type") == "\"error\"" || FindMember(object, "object") == "\"error\"";
+  return error ? ClassOfErrorInSuccess(PartsOf(object)) : FailureClass::kNone;
+}
+
+bool OpensStream(std::string_view data) {
+  const std::string_view type = Unquoted(FindMember(data, "type"));
+  return type == "response.created" || type == "response.queued" || type == "response.in_progress" ||
+         type == "message_start" || type == "ping";
+}
+
+// Empty: the event does not tell.
+std::optional<FailureClass> ClassOfEvent(std::string_view raw, bool skips_opening) {
+  if (raw.starts_with('\0')) {
+    const Frame frame = ReadFrame(raw);
+    if (!frame.valid || !frame.exception) {
+      return skips_opening && frame.type == "messageStart" ? std::nullopt : std::optional(FailureClass::kNone);
+    }
+    ErrorParts parts = PartsOf(frame.payload);
+    parts.names[3] = frame.type;
+    return ClassOfErrorInSuccess(parts);
+  }
+  const size_t line = FindBytes(raw, "data");
+  if (line == std::string_view::npos) {
+    return std::nullopt;
+  }
+  // Only data of several lines needs to be joined.
+  std::string joined(FindBytes(raw, "data", line + 1) == std::string_view::npos ? 0 : raw.size(), '\0');
+  const SseEvent event = ParseSseEvent(raw, joined.data());
+  if (!event.has_data || (skips_opening && OpensStream(event.data))) {
+    return std::nullopt;
+  }
+  const FailureClass failure = ClassOfObject(event.data, true);
+  const bool named = event.event == "error" && FindBytes(event.data, "\"error\"") == std::string_view::npos;
+  return named ? ClassOfErrorInSuccess(PartsOf(event.data)) : failure;
+}
+
+}  // namespace
+
+FailureClass ClassOfStatus(int status) {
+  if (status == 429 || status >= 500) {
+    return status == 429 ? FailureClass::kRateLimited : FailureClass::kServerError;
+  }
+  if (status == 401 || status == 402) {
+    return FailureClass::kCredential;
+  }
+  return status == 408 || status == 424 ? FailureClass::kModel : FailureClass::kNone;
+}
+
+bool SaysContextIsFull(std::string_view message) {
+  std::string lower(message.substr(0, kErrorBytesMax));
+  for (char& c : lower) {
+    c = c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c;
+  }
+  return std::any_of(std::begin(kContextPhrases), std::end(kContextPhrases),
+                     [&lower](std::string_view phrase) { return FindBytes(lower, phrase) != std::string_view::npos; });
+}
+
+std::optional<FailureClass> FailureDetector::Read(std::string_view start, bool complete) {
+  const size_t most = body_ == Body::kEventsAfterOpening ? kFailureStartMax : kErrorBytesMax;
+  const std::string_view part = start.substr(0, most);
+  std::optional<FailureClass> failure = body_ == Body::kWhole ? ReadObject(part) : ReadEvents(part);
+  if (!failure && complete && body_ != Body::kWhole && start.size() <= most) {
+    failure = ClassOfEvent(part.substr(begin_), false);  // the last event may lack its blank line
+  }
+  return failure || (!complete && start.size() <= most) ? failure : FailureClass::kNone;
+}
+
+std::optional<FailureClass> FailureDetector::ReadEvents(std::string_view start) {
+  while (read_ < start.size()) {
+    const SseSplitter::Step step = splitter_.Next(start.substr(read_));
+    read_ += static_cast<uint32_t>(step.bytes);
+    if (!step.complete) {
+      break;
+    }
+    const std::string_view event = start.substr(begin_, read_ - begin_);
+    begin_ = read_;
+    if (const std::optional<FailureClass> failure = ClassOfEvent(event, body_ == Body::kEventsAfterOpening)) {
+      return failure;
+    }
+  }
+  return std::nullopt;
+}
+
+// Google's streams and some of its errors are arrays, of which the first object is read.
+std::optional<FailureClass> FailureDetector::ReadObject(std::string_view start) {
+  for (; read_ < start.size(); ++read_) {
+    const char c = start[read_];
+    if (in_string_) {
+      in_string_ = escaped_ || c != '"';
+      escaped_ = !escaped_ && c == '\\';
+    } else if (c == '{') {
+      begin_ = depth_++ == 0 ? read_ : begin_;
+    } else if (depth_ == 0 && std::string_view("[ \t\r\n").find(c) == std::string_view::npos) {
+      return FailureClass::kNone;
+    } else if (c == '}' && --depth_ == 0) {
+      return ClassOfObject(start.substr(begin_, read_ + 1 - begin_), status_ < 300);
+    } else {
+      in_string_ = c == '"';
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace aurora::llm

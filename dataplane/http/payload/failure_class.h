@@ -1,0 +1,71 @@
+// The class of a provider's failure, from the status and the start of the body. The class decides where the request
+// goes next (docs/request.md#retries).
+// Source: the error responses of the providers that are named in the tables of failure_class.cc.
+// Thread: pure. Bounds: reads at most kFailureStartMax bytes, each a constant number of times.
+// Always: the result does not depend on how the body is divided into reads. A client cannot cause kCredential by a text
+// that the provider quotes, because only codes and the start of the message are compared.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "dataplane/http/payload/sse.h"
+
+namespace aurora::llm {
+
+enum class FailureClass : uint8_t {
+  kNone,  // a success, or a fault of the request
+  kRateLimited,
+  kServerError,
+  kCredential,  // it is revoked, or its account has no credit
+  kModel,       // the provider works, but its model has timed out or failed on this request
+  kContextWindow,
+  kContentPolicy,
+  kOtherAccount,  // the request contains reasoning that another account has encrypted or signed
+};
+
+inline constexpr size_t kErrorBytesMax = 16 * 1024;  // a larger body or event is no error
+inline constexpr size_t kFailureStartMax = 256 * 1024;
+
+// As far as the status alone shows it.
+FailureClass ClassOfStatus(int status);
+// Whether a response with this status can have a class that only its body shows.
+inline bool BodyMayShowFailure(int status) {
+  return status == 200 || status == 400 || status == 403 || status == 413 || status == 422;
+}
+// Whether an error message says that the prompt exceeds the model's context window.
+bool SaysContextIsFull(std::string_view message);
+
+// Reads a response until its class is known: an error's whole body, the first JSON object of a success, or the first
+// event of a stream.
+class FailureDetector {
+ public:
+  enum class Body : uint8_t {
+    kWhole,
+    kEvents,
+    kEventsAfterOpening,  // the events with which every stream opens are skipped, such as response.created
+  };
+
+  FailureDetector() = default;
+  FailureDetector(int status, Body body) : status_(static_cast<uint16_t>(status)), body_(body) {}
+
+  // `start` is all of the body that has arrived; `complete`: there is no more. Empty: more is needed.
+  std::optional<FailureClass> Read(std::string_view start, bool complete);
+
+ private:
+  std::optional<FailureClass> ReadEvents(std::string_view start);
+  std::optional<FailureClass> ReadObject(std::string_view start);
+
+  SseSplitter splitter_;
+  uint32_t begin_ = 0;  // of the event or the object that is being read
+  uint32_t read_ = 0;
+  uint16_t depth_ = 0;
+  uint16_t status_ = 0;
+  Body body_ = Body::kWhole;
+  bool in_string_ = false;
+  bool escaped_ = false;
+};
+
+}  // namespace aurora::llm

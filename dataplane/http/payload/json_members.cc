@@ -1,0 +1,104 @@
+#include "dataplane/http/payload/json_members.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "dataplane/http/payload/text_find.h"
+
+namespace aurora::llm {
+namespace {
+
+// Walks over the members of an object.
+class MemberReader {
+ public:
+  explicit MemberReader(std::string_view object)
+      : end_(object.data() + object.size()), at_(SkipJsonSpace(object.data(), end_)) {}
+
+  bool Next() {
+    if (at_ == nullptr || at_ == end_ || *at_ != separator_) {
+      return false;
+    }
+    separator_ = ',';
+    const char* const name = SkipJsonSpace(at_ + 1, end_);
+    const char* const quote = name != end_ && *name == '"' ? ReadToQuote(name + 1, end_) : nullptr;
+    const char* const colon = quote == nullptr ? end_ : SkipJsonSpace(quote + 1, end_);
+    if (colon == end_ || *colon != ':') {
+      return false;
+    }
+    const char* const value = SkipJsonSpace(colon + 1, end_);
+    at_ = SkipValue(value, end_);
+    name_ = {name + 1, quote};
+    value_ = {value, at_ == nullptr ? value : at_};
+    value_ = value_.substr(0, value_.find_last_not_of(" \t\r\n") + 1);
+    return at_ != nullptr;
+  }
+  std::string_view name() const { return name_; }
+  std::string_view value() const { return value_; }
+
+ private:
+  const char* const end_;
+  const char* at_;
+  char separator_ = '{';
+  std::string_view name_;
+  std::string_view value_;
+};
+
+struct DefaultMember {
+  std::string_view name;
+  std::string_view value;
+  bool present = false;
+};
+
+}  // namespace
+
+std::string_view FindMember(std::string_view object, std::string_view name) {
+  const size_t dot = name.find('.');
+  for (MemberReader members(object); members.Next();) {
+    if (members.name() == name.substr(0, dot)) {
+      return dot == std::string_view::npos ? members.value() : FindMember(members.value(), name.substr(dot + 1));
+    }
+  }
+  return {};
+}
+
+std::string MergeDefaults(std::string_view object, std::string_view defaults) {
+  const size_t open = object.find_first_not_of(" \t\r\n");
+  if (open == std::string_view::npos || object[open] != '{') {
+    return std::string(object);
+  }
+  std::vector<DefaultMember> wanted;
+  for (MemberReader members(defaults); members.Next();) {
+    wanted.push_back({members.name(), members.value()});
+  }
+  std::string out;
+  out.reserve(object.size() + defaults.size());
+  size_t copied = 0;
+  bool any = false;
+  for (MemberReader members(object); members.Next();) {
+    any = true;
+    const auto match = std::find_if(wanted.begin(), wanted.end(),
+                                    [&members](const DefaultMember& m) { return m.name == members.name(); });
+    if (match == wanted.end() || std::exchange(match->present, true)) {
+      continue;
+    }
+    const std::string_view own = members.value();
+    if (own == "null" || (own.starts_with('{') && match->value.starts_with('{'))) {
+      const auto at = static_cast<size_t>(own.data() - object.data());
+      out.append(object.substr(copied, at - copied));
+      out.append(own == "null" ? std::string(match->value) : MergeDefaults(own, match->value));
+      copied = at + own.size();
+    }
+  }
+  out.append(object.substr(copied));
+  // They go first. So a member whose name is spelled with escapes still wins at a provider that takes the last one.
+  std::string missing;
+  for (const DefaultMember& member : wanted) {
+    if (!member.present) {
+      missing.append("\"").append(member.name).append("\":").append(member.value).append(",");
+    }
+  }
+  return out.insert(open + 1, missing, 0, any || missing.empty() ? missing.size() : missing.size() - 1);
+}
+
+}  // namespace aurora::llm

@@ -1,0 +1,84 @@
+#include "dataplane/http/payload/unit_count.h"
+
+#include <algorithm>
+
+#include "dataplane/http/payload/json_members.h"
+#include "shared/base/find_bytes.h"
+
+namespace aurora::llm {
+namespace {
+
+using CountedWords = std::array<std::string_view, 3>;
+// An item of a response; the event for one, since a stream repeats its items; a grounded response of Gemini.
+constexpr CountedWords kSearchWords = {R"("web_search_call")", R"("response.web_search_call.completed")",
+                                       R"("webSearchQueries")"};
+// Some providers write the unused one of the first two as null, so the largest count is taken.
+constexpr CountedWords kImageWords = {R"("b64_json")", R"("url")", R"("bytesBase64Encoded")"};
+
+uint32_t Occurrences(std::string_view text, std::string_view word) {
+  uint32_t count = 0;
+  for (size_t at = FindBytes(text, word); at != std::string_view::npos; at = FindBytes(text, word, at + 1)) {
+    ++count;
+  }
+  return count;
+}
+
+std::string_view LastBytes(std::string_view text, size_t count) {
+  return text.substr(text.size() - std::min(text.size(), count));
+}
+
+}  // namespace
+
+void UnitCounter::Read(std::string_view bytes) {
+  const CountedWords& words = of_ == Of::kSearches ? kSearchWords : kImageWords;
+  const size_t before = tail_.size();
+  tail_.append(bytes.substr(0, kWordMax));
+  for (size_t i = 0; i < kWords; ++i) {
+    const size_t reach = words[i].size() - 1;  // so that only a word with bytes in both parts fits
+    const size_t begin = before - std::min(before, reach);
+    const std::string_view border = std::string_view(tail_).substr(begin, before - begin + reach);
+    found_[i] += Occurrences(border, words[i]) + Occurrences(bytes, words[i]);
+  }
+  if (bytes.size() > kWordMax) {
+    tail_ = LastBytes(bytes, kWordMax);
+  } else {
+    tail_.erase(0, tail_.size() - std::min(tail_.size(), kWordMax));
+  }
+}
+
+void UnitCounter::AddTo(model::UnitCounts& units) const {
+  const auto raise = [](uint16_t& count, uint32_t found) {
+    count = std::max(count, static_cast<uint16_t>(std::min<uint32_t>(found, UINT16_MAX)));
+  };
+  if (of_ == Of::kImages) {
+    raise(units.images, *std::max_element(found_.begin(), found_.end()));
+  } else {
+    raise(units.web_searches, std::max(found_[1] > 0 ? found_[1] : found_[0], std::min(found_[2], 1U)));
+  }
+}
+
+// "web_search", "web_search_preview", "google_search" and "googleSearch". A stored prompt may have tools too, and any
+// letter can be written as an escape.
+bool MayAskForSearch(std::string_view body) {
+  constexpr std::string_view kSigns[] = {"_search", "Search", "\"prompt\"", "\\u00"};
+  return std::any_of(std::begin(kSigns), std::end(kSigns),
+                     [body](std::string_view sign) { return FindBytes(body, sign) != std::string_view::npos; });
+}
+
+uint32_t SpeechCharacters(std::string_view body) {
+  const std::string_view text = FindMember(body, "input");
+  uint32_t count = 0;
+  for (size_t i = 1; text.starts_with('"') && i + 1 < text.size(); ++i) {
+    if (text[i] == '\\' && text[++i] == 'u') {
+      const std::string_view code = text.substr(i + 1, 4);
+      const bool low_surrogate = code.size() == 4 && (code[0] | 0x20) == 'd' && (code[1] | 0x20) >= 'c';
+      count += low_surrogate ? 0 : 1;
+      i += code.size();
+    } else if ((text[i] & 0xc0) != 0x80) {
+      ++count;
+    }
+  }
+  return count;
+}
+
+}  // namespace aurora::llm

@@ -1,0 +1,43 @@
+// Counts what providers bill but do not report in a usage object: web searches, generated images, and the characters
+// of a text that is converted to speech.
+// Source: the responses of OpenAI's Responses and Images APIs, and of Google's generateContent and predict.
+// Thread: pure. Memory: the end of the previous part, at most kWordMax bytes.
+// Always: the result does not depend on how the bytes are divided. The model's text is not taken for a member, because
+// the quotes in it are escaped.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "dataplane/base/types/usage_record.h"
+
+namespace aurora::llm {
+
+class UnitCounter {
+ public:
+  enum class Of : uint8_t { kSearches, kImages };
+  explicit UnitCounter(Of of) : of_(of) {}
+
+  // The next bytes of a successful response, whether it is a stream or not.
+  void Read(std::string_view bytes);
+  // Raises `units` to what was counted.
+  void AddTo(model::UnitCounts& units) const;
+
+ private:
+  static constexpr size_t kWords = 3;
+  static constexpr size_t kWordMax = 40;
+
+  const Of of_;
+  std::array<uint32_t, kWords> found_{};
+  std::string tail_;
+};
+
+// False: the request has no tool for web searches, in any protocol.
+bool MayAskForSearch(std::string_view body);
+
+// The characters of `input` in a request to /v1/audio/speech. Requires: `body` is a JSON object.
+uint32_t SpeechCharacters(std::string_view body);
+
+}  // namespace aurora::llm

@@ -1,0 +1,18 @@
+// The default parameters of an alias's target, as members of a request in the client's protocol. They are added before
+// a translation, which then treats them like the client's own.
+// Thread: pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "dataplane/base/types/types.h"
+#include "dataplane/http/routes/route_info.h"
+
+namespace aurora::exchange {
+
+// A JSON object for llm::MergeDefaults. "": there is nothing to add to `body`.
+std::string ParameterDefaults(const model::TargetDefaults& defaults, const routes::RouteInfo& route,
+                              const model::Provider& provider, std::string_view body);
+
+}  // namespace aurora::exchange
