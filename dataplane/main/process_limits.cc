@@ -31,7 +31,7 @@ void Process::WatchBudgets() {
   std::shared_ptr<const model::Snapshot> snapshot;
   {
     const std::lock_guard lock(mutex_);
-    if (published_.empty() || !limits_->ready()) {
+    if (published_.empty() || !limits_->ready() || limits_->hub() != nullptr) {
       return;
     }
     snapshot = published_.back();

@@ -42,8 +42,10 @@ void Process::WatchRolePage() {
 }
 
 void Process::WatchSync() {
-  const probes::SyncSays says{page_->problem().empty(), page_->synced(), page_->sync_ok_until(), page_->unstored()};
+  const probes::SyncSays says{page_->problem().empty(), page_->synced(), page_->sync_ok_until(), page_->unstored(),
+                              page_->leaf()};
   const exchange::Admission admission = sync_gate_.Look(says, rolepage::BoottimeNs());
+  limits_->ExpectHub(sync_gate_.leaf());
   if (admission != ops_->admission()) {
     admission == exchange::Admission::kOpen
         ? log::Info("requests are admitted")

@@ -24,6 +24,7 @@ namespace aurora::config {
 
 enum class FailoverMode { kSingleNode, kActivePassive, kActiveActive };
 enum class ClusterRole { kMember, kWitness };
+enum class HubChoice : uint8_t { kAuto, kAlways, kNever };
 enum class PassiveBehavior { kForward, kReject };
 enum class ElectionProfile { kLan, kAggressive };
 enum class StalePolicy { kServe, kRefuse };
@@ -61,6 +62,8 @@ struct Cluster {
   crypto::Secret join_token;                // for the first contact with a cluster; empty: none
   bool admit_unproven = false;              // let nodes in that prove no shared secret
   ClusterRole role = ClusterRole::kMember;
+  HubChoice hub = HubChoice::kAuto;
+  Duration leaf_timeout = Duration::Seconds(30);
   int bootstrap_expect = 0;
   int priority = 100;
   PassiveBehavior passive_behavior = PassiveBehavior::kForward;

@@ -131,6 +131,11 @@ constexpr Setting kSettings[] = {
      "Admits nodes that do not prove a shared secret; for new nodes of version 0.1"},
     {"cluster.role", Enum("member|witness"), "member", INT(cluster.role),
      "A `witness` votes, never leads and runs without a data plane"},
+    {"cluster.hub", Enum("auto|always|never"), "auto", INT(cluster.hub),
+     "Whether the node is one of the at most 16 hubs or a leaf of two of them; `auto`: a hub while there is room"},
+    // At least 15 s, for the same reason as max_staleness.
+    {"cluster.leaf_timeout", Time(15 * kS, 300 * kS), "30s", TIME(cluster.leaf_timeout),
+     "Time without contact to a hub after which a leaf returns 503, and `wait=all` no longer waits for it"},
     {"cluster.bootstrap_expect", Int(0, 1000), "0", INT(cluster.bootstrap_expect),
      "Number of nodes that bootstrap the cluster; 0: the first seed bootstraps alone, if it resolves to one address"},
     {"cluster.priority", Int(0, 1000), "100", INT(cluster.priority),

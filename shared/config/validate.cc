@@ -264,6 +264,9 @@ void CheckClusterAddresses(Loading& loading) {
 
 void CheckCluster(Loading& loading) {
   const Cluster& cluster = loading.config.cluster;
+  if (cluster.role == ClusterRole::kWitness && cluster.hub == HubChoice::kNever) {
+    loading.Refuse("cluster.hub", "never", "is not allowed for a witness, which has to vote; want auto or always");
+  }
   if (!ValidId(cluster.node_id)) {
     loading.Refuse("cluster.node_id", cluster.node_id,
                    "is not allowed, want 1 to 128 of A-Z a-z 0-9 - _ .");

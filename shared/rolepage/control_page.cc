@@ -123,6 +123,11 @@ void ControlPage::SetUnstored(bool unstored) {
   page.control.unstored.store(unstored ? page.data.start_nonce.load() : 0, std::memory_order_release);
 }
 
+void ControlPage::SetLeaf(bool leaf) {
+  Page& page = mapped_.page();
+  page.control.leaf.store(leaf ? page.data.start_nonce.load() : 0, std::memory_order_release);
+}
+
 bool ControlPage::unstored() const {
   return IsUnstored(mapped_.page());
 }

@@ -66,6 +66,8 @@ class ControlPage {
   // While it is set, the running data plane admits no requests. It outlasts this process, but not a start of the node.
   void SetUnstored(bool unstored);
   bool unstored() const;
+  // Holds for the data plane that runs now.
+  void SetLeaf(bool leaf);
   void SetLeader(const Leader& leader);
   // The nearest node that serves; only id and address count.
   void SetNearest(const Leader& node);

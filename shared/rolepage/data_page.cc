@@ -101,6 +101,12 @@ uint64_t DataPage::active_until() const {
   return problem().empty() ? until : 0;
 }
 
+bool DataPage::leaf() const {
+  const Page& page = mapped_.page();
+  const uint64_t nonce = problem().empty() ? page.control.leaf.load(std::memory_order_acquire) : 0;
+  return nonce != 0 && nonce == page.data.start_nonce.load();
+}
+
 uint64_t DataPage::sync_ok_until() const {
   return problem().empty() ? mapped_.page().control.sync_ok_until_ns.load(std::memory_order_acquire)
                            : 0;

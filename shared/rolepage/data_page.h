@@ -52,6 +52,7 @@ class DataPage {
   // The control plane has caught up since this data plane started.
   bool synced() const;
   // The control plane has received policy that it cannot store.
+  bool leaf() const;  // read it after synced()
   bool unstored() const { return problem().empty() && IsUnstored(mapped_.page()); }
   // Absent if the page is, or if it was being written.
   std::optional<Leader> leader() const;

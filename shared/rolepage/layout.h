@@ -49,6 +49,8 @@ struct ControlHalf {
   // Equal to start_nonce while the node has received policy that it cannot store, and so must not serve. Version 0.2
   // leaves it 0.
   Word unstored;
+  // Equal to start_nonce while the node is a leaf, which must not serve after sync_ok_until_ns. Set before `synced`.
+  Word leaf;
 };
 
 struct DataHalf {

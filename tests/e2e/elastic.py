@@ -55,6 +55,9 @@ class Elastic(Cluster):
 
         until(lambda: all(seen(node) for node in at), f"{name} is {status}", 60)
 
+    def hubs_of(self, leaf: Node) -> list[str]:
+        return [peer["node_id"] for peer in self.get(leaf, "sync/status")["peers"] if peer["caught_up"]]
+
     def limit(self, node: Node, key_id: str) -> dict[str, Any]:
         """The first limit of this key."""
         return dict(self.get(node, f"limits?auth_key={key_id}")["limits"][0])

@@ -74,7 +74,7 @@ def test_killed_nodes_cost_neither_limits_nor_places():
             for i in wave:
                 cluster.await_status(cluster.nodes, f"spot{i}", "failed")
         newcomer = cluster.join("newcomer")
-        assert cluster.status(cluster.nodes[0])["node_count"] == 16
+        assert cluster.status(cluster.nodes[0])["node_count"] == 17
         for node in (*cluster.nodes, newcomer):
             eventually(lambda node=node: cluster.limit(node, key_id)["left"], 60)
         assert 60 <= admitted([*cluster.nodes, newcomer], secret, 80) <= 63
@@ -83,11 +83,9 @@ def test_killed_nodes_cost_neither_limits_nor_places():
 def test_a_node_that_was_not_accepted_counts_for_nothing():
     with elastic() as cluster:
         first = cluster.nodes[0]
-        for i in range(13):
-            cluster.launch(f"member{i}", programs=["controlplane"])
-        eventually(lambda: [cluster.status(n).get("healthy_count") for n in cluster.running()], [16] * 16, 120)
-        rejected = cluster.launch("seventeenth")
-        until(lambda: "16 nodes" in str(cluster.status(rejected).get("reasons")), "its status names the cause", 60)
+        other_keys = {"AURORA_MASTER_KEY": "another-master-key-0123456789", "AURORA_ENCRYPTION_KEY": ""}
+        rejected = cluster.launch("stranger", **other_keys)
+        until(lambda: "shares no secret" in rejected.log("controlplane"), "it is rejected", 60)
         _, secret = new_key(first, "limited", "--rpm", "60")
         assert 60 <= admitted(cluster.nodes, secret, 80) <= 62
 

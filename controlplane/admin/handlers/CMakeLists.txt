@@ -1,5 +1,6 @@
 aurora_module(admin_handlers PCH messages
-  SOURCES access/forwarded.cc access/handlers_tokens.cc access/key_lookup.cc access/team.cc access/token_book.cc
+  SOURCES access/forwarded.cc access/handlers_tokens.cc access/key_lookup.cc access/leaf_calls.cc access/team.cc
+       access/token_book.cc
        audit/keeper.cc audit/log.cc audit/marks.cc audit/sign_ins.cc audit/teach.cc chores.cc fetcher.cc
        handlers.cc handlers_backup.cc
        handlers_catalog.cc handlers_cluster.cc handlers_entities.cc handlers_failover.cc handlers_guardrails.cc

@@ -20,11 +20,12 @@ constexpr int64_t kPruneEveryMs = 86'400'000;
 
 void Chores::Tick(int64_t now_ms) {
   WriteSignIns(now_ms, false);
-  if (now_ms >= ask_marks_at_) {
+  const bool hub = deps_.cluster == nullptr || !deps_.cluster->IsLeaf();  // a leaf keeps no records of others
+  if (hub && now_ms >= ask_marks_at_) {
     ask_marks_at_ = now_ms + kAskMarksEveryMs;
     marks_.Ask();
   }
-  if (now_ms >= fetch_at_) {
+  if (hub && now_ms >= fetch_at_) {
     fetch_at_ = now_ms + kFetchEveryMs;
     usage_.Poll();
     audit_.Poll();
@@ -45,8 +46,8 @@ void Chores::HandOver(std::function<void()> done) {
   audit_.Close();
   v1::HandoverRequest request;
   request.set_node_id(deps_.config->cluster.node_id);
-  deps_.cluster->AskPeers(
-      "", "Handover", request.SerializeAsString(), kHandOverWithin,
+  deps_.cluster->AskGroup(
+      ClusterApi::Group::kHubs, "Handover", request.SerializeAsString(), kHandOverWithin,
       [done = std::move(done)](const PeerAnswers& answers) {
         const auto taken = [](const auto& answer) { return answer.second.ok(); };
         if (!answers.empty() && std::none_of(answers.begin(), answers.end(), taken)) {

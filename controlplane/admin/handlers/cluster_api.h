@@ -5,7 +5,9 @@
 // Errors: InvalidArgument "field: …", NotFound, FailedPrecondition (says what must be true first).
 #pragma once
 
+#include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
@@ -22,6 +24,9 @@ using PeerAnswerer = std::function<void(const std::string& method, const std::st
 
 inline constexpr Duration kPeersAnswerWithin = Duration::Seconds(6);  // one more than a query of usage rows may take
 
+// The method under which a PeerAnswerer gets an encoded v1::LeafCall.
+inline constexpr std::string_view kLeafCall = "LeafCall";
+
 class ClusterApi {
  public:
   template <class Response>
@@ -31,6 +36,16 @@ class ClusterApi {
   // Asks other nodes for what only they know. `node_id`: "" = all. An error stands for each that does not answer.
   virtual void AskPeers(const std::string& node_id, const std::string& method, const std::string& request,
                         Duration within, absl::AnyInvocable<void(PeerAnswers)> done) = 0;
+  enum class Group : uint8_t {
+    kAll,
+    kHubs,
+    kNeighbors,  // the nodes whose records this one keeps: all hubs and its own leaves; on a leaf none
+  };
+  virtual void AskGroup(Group group, const std::string& method, const std::string& request, Duration within,
+                        absl::AnyInvocable<void(PeerAnswers)> done) = 0;
+  virtual bool IsLeaf() const = 0;
+  // On a leaf: has a hub carry out an encoded v1::LeafCall. It is never sent twice.
+  virtual void CallHub(const std::string& call, ClusterReply<std::string> reply) = 0;
   // Who answers such questions here. Call it once, before the first stream comes up.
   virtual void SetAnswerer(PeerAnswerer answerer) = 0;
   virtual void Status(ClusterReply<v1::GetClusterStatusResponse> reply) = 0;

@@ -35,9 +35,14 @@ void Fetcher::Round(const Job& job) {
       job.done(request.status());
       return;
     }
-    deps_.cluster->AskPeers(job.node_id, method_, *request, kPeersAnswerWithin, [this, job](PeerAnswers answers) {
+    const auto finish = [this, job](PeerAnswers answers) {
       Post(job, [this, job, answers = std::move(answers)] { Finish(job, answers); });
-    });
+    };
+    if (job.node_id.empty()) {
+      deps_.cluster->AskGroup(ClusterApi::Group::kNeighbors, method_, *request, kPeersAnswerWithin, finish);
+    } else {
+      deps_.cluster->AskPeers(job.node_id, method_, *request, kPeersAnswerWithin, finish);
+    }
   });
 }
 

@@ -24,7 +24,7 @@ class Fetcher {
       : deps_(deps), worker_(worker), method_(std::move(method)) {}
   virtual ~Fetcher() = default;
 
-  // Asks all other nodes. Returns at once; does nothing while an earlier call is at work.
+  // Asks the other hubs and this hub's leaves. Returns at once; does nothing while an earlier call is at work.
   void Poll();
   // Fetches everything that one node has, also about others. OK: it is stored.
   void Fetch(const std::string& node_id, Done done) { Round({node_id, true, 1, std::move(done)}); }

@@ -94,6 +94,9 @@ class Handlers {
   void AnswerPeer(const std::string& method, const std::string& request, Reply<std::string> reply);
   // Has the node `caller.node_id` answer a call. `request` and the answer are encoded messages.
   void Forward(const Caller& caller, const std::string& method, const std::string& request, Reply<std::string> reply);
+  // True on a leaf, for the methods that its hub answers. PassToHub is then used like Forward.
+  bool PassesToHub(std::string_view method) const;
+  void PassToHub(const Caller& caller, const std::string& method, const std::string& request, Reply<std::string> reply);
   const std::string& node_id() const { return deps_.config->cluster.node_id; }
   // Does what is due of the work that nobody asks for. Call it about once a second, always on the same thread.
   void Tick();
@@ -195,6 +198,7 @@ class Handlers {
 
  private:
   void AnswerForwarded(const std::string& bytes, Reply<std::string> reply);
+  void AnswerLeaf(const std::string& bytes, Reply<std::string> reply);
   // Queries traffic.db on the worker's thread. `ask`: absl::StatusOr<Response>().
   template <class Response, class Ask, class Then>
   void AskTraffic(Reply<Response> reply, Ask ask, Then then);

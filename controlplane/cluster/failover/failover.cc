@@ -257,6 +257,9 @@ void Failover::NoteLeader() {
 // one attempt. A silent leader stays named until another one is known, because its data plane may serve until the lease
 // ends. A leader that released its lease is dropped at once.
 void Failover::TellPage(Instant now, const Heard& heard) {
+  if (follows_hubs_) {
+    return;
+  }
   const bool ours = role_ == Role::kLeader || role_ == Role::kDraining;
   if (heard.leader.empty() && role_ == Role::kHoldoff) {
     return;  // the page still names the leader from before this start
@@ -274,7 +277,17 @@ void Failover::TellPage(Instant now, const Heard& heard) {
     page_leader_ = leader;
     page_term_ = term;
     page_address_ = address;
-    deps_.page->SetLeader({term, leader.empty() ? std::string() : NodeOf(leader), address});
+    on_page_ = {term, leader.empty() ? std::string() : NodeOf(leader), address};
+    deps_.page->SetLeader({on_page_.term, on_page_.node_id, on_page_.address});
+  }
+}
+
+void Failover::Follow(std::optional<LeaderAddress> leader) {
+  follows_hubs_ = leader.has_value();
+  if (follows_hubs_ && *leader != on_page_) {
+    page_leader_.clear();
+    on_page_ = *std::move(leader);
+    deps_.page->SetLeader({on_page_.term, on_page_.node_id, on_page_.address});
   }
 }
 

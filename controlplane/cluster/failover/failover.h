@@ -100,6 +100,10 @@ class Failover {
   // After StepDown: false while the other nodes need this one's vote to keep a leader.
   bool MayStop() const { return core_ == nullptr || core_->MayStop(Now()); }
 
+  // A leaf hears no leader itself; its data plane gets the address that its hubs report. Absent: this node is a hub.
+  void Follow(std::optional<LeaderAddress> leader);
+  const LeaderAddress& leader_address() const { return on_page_; }
+
   FailoverView View() const;
   // The term on disk, for our Hello. Absent before Begin.
   std::optional<election::Term> durable_term() const;
@@ -177,6 +181,8 @@ class Failover {
   bool leader_active_ = false;
   election::Term leader_term_ = 0;
   std::string page_address_;
+  LeaderAddress on_page_;
+  bool follows_hubs_ = false;
   election::Role role_ = election::Role::kHoldoff;
   bool active_ = false;
   Instant leaderless_since_;

@@ -11,6 +11,14 @@
 
 namespace aurora::failover {
 
+// Where a data plane forwards requests. An empty node id: no leader is known.
+struct LeaderAddress {
+  election::Term term = 0;
+  std::string node_id;
+  std::string address;
+  bool operator==(const LeaderAddress&) const = default;
+};
+
 struct FailoverView {
   bool begun = false;
   election::Role role = election::Role::kHoldoff;

@@ -6,10 +6,11 @@ aurora_module(limits_relay SOURCES relay.cc
               DEPS aurora::base aurora::uv absl::any_invocable PRIVATE_DEPS aurora::log aurora::proto)
 if(NOT AURORA_GRPC_FREE)
   aurora_module(cluster_node PCH messages
-    SOURCES answers.cc cluster.cc failover.cc failover_status.cc frames.cc gossip_keys.cc joining.cc limits.cc
-         streams.cc
+    SOURCES answers.cc cluster.cc failover.cc failover_status.cc frames.cc gossip_keys.cc gossip_news.cc joining.cc
+         leaf_codec.cc leaf_waits.cc leaves.cc limits.cc questions.cc role.cc router.cc streams.cc
     DEPS aurora::admin_handlers aurora::base aurora::config aurora::cluster_node_db
-    PRIVATE_DEPS aurora::cluster_parts aurora::crypto aurora::cluster_failover aurora::gossip_driver
+    PRIVATE_DEPS aurora::cluster_parts aurora::crypto aurora::cluster_failover aurora::cluster_hubs
+         aurora::gossip_driver
          aurora::cluster_join_auth aurora::limits_relay aurora::log aurora::gossip_swim aurora::cluster_roster
          aurora::cluster_transport aurora::cluster_policy_sync)
 endif()

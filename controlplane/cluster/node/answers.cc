@@ -9,66 +9,101 @@
 namespace aurora::cluster {
 namespace {
 
+constexpr Duration kHubShowsWithin = Duration::Seconds(2);
+
+// The cluster as the hub sees it, under the name of the leaf.
+v1::GetClusterStatusResponse LeafStatus(const v1::GetClusterStatusResponse& own, v1::GetClusterStatusResponse of_hub) {
+  of_hub.set_node_id(own.node_id());
+  of_hub.set_node_name(own.node_name());
+  of_hub.set_region(own.region());
+  of_hub.set_zone(own.zone());
+  of_hub.set_role(own.role());
+  of_hub.set_converged(of_hub.converged() && own.converged());
+  return of_hub;
+}
 
 }  // namespace
 
+v1::GetClusterStatusResponse ClusterImpl::OwnStatus() const {
+  const roster::ClusterView view = ViewWithLeaves();
+  const roster::NodeInfo& self = roster_->self();
+  v1::GetClusterStatusResponse out;
+  out.set_enabled(true);
+  out.set_cluster_id(view.cluster_id);
+  out.set_node_id(self.node_id);
+  out.set_node_name(self.node_name);
+  out.set_region(self.region);
+  out.set_zone(self.zone);
+  out.set_failover_mode(self.failover_mode);
+  out.set_node_count(view.node_count);
+  out.set_healthy_count(view.healthy_count);
+  for (const std::string& reason : view.reasons) {
+    out.add_reasons(reason);
+  }
+  // Such a seed is why a fresh node waits. A member works without it.
+  for (const std::string& trouble : seed_troubles_) {
+    *(view.cluster_id.empty() ? out.add_reasons() : out.add_warnings()) = trouble;
+  }
+  AddFailoverTo(&out);
+  for (std::string& warning : JoinWarnings()) {
+    out.add_warnings(std::move(warning));
+  }
+  out.set_converged(sync_->Converged());
+  out.set_max_lag_ms(std::max(view.max_lag_ms, sync_->Lag().millis()));
+  return out;
+}
+
+v1::ListNodesResponse ClusterImpl::OwnNodes() const {
+  v1::ListNodesResponse out;
+  const failover::FailoverView leads = failover_->View();
+  for (const roster::NodeView& node : ViewWithLeaves().nodes) {
+    v1::ClusterNode* to = out.add_nodes();
+    to->set_node_id(node.node_id);
+    to->set_node_name(node.node_name);
+    to->set_region(node.region);
+    to->set_zone(node.zone);
+    to->set_status(std::string(roster::Name(node.status)));
+    to->set_role(node.role);
+    to->set_data_plane(node.data_plane);
+    to->set_drained(node.drained);
+    to->set_advertise_url(node.advertise_url);
+    to->set_gossip_addr(node.gossip_addr);
+    to->set_sync_addr(node.sync_addr);
+    if (node.last_heartbeat_ms > 0) {
+      to->mutable_last_heartbeat()->set_seconds(node.last_heartbeat_ms / 1000);
+      to->mutable_last_heartbeat()->set_nanos(static_cast<int32_t>(node.last_heartbeat_ms % 1000) * 1'000'000);
+    }
+    to->set_lag_ms(node.lag_ms);
+    to->set_version(node.version);
+    AddFailoverTo(node, leads, to);
+  }
+  return out;
+}
+
+// A leaf knows only its own hubs, so it asks one. Without a response it shows what it knows.
 void ClusterImpl::Status(ClusterReply<v1::GetClusterStatusResponse> reply) {
-  OnLoop(std::move(reply), [this]() -> absl::StatusOr<v1::GetClusterStatusResponse> {
-    const roster::ClusterView view = roster_->View(uv::Loop::Now());
-    const roster::NodeInfo& self = roster_->self();
-    v1::GetClusterStatusResponse out;
-    out.set_enabled(true);
-    out.set_cluster_id(view.cluster_id);
-    out.set_node_id(self.node_id);
-    out.set_node_name(self.node_name);
-    out.set_region(self.region);
-    out.set_zone(self.zone);
-    out.set_failover_mode(self.failover_mode);
-    out.set_node_count(view.node_count);
-    out.set_healthy_count(view.healthy_count);
-    for (const std::string& reason : view.reasons) {
-      out.add_reasons(reason);
+  OnLoopLater(std::move(reply), [this](auto shared) {
+    if (!leaf_) {
+      (*shared)(OwnStatus());
+      return;
     }
-    // Such a seed is why a fresh node waits. A member works without it.
-    for (const std::string& trouble : seed_troubles_) {
-      *(view.cluster_id.empty() ? out.add_reasons() : out.add_warnings()) = trouble;
-    }
-    AddFailoverTo(&out);
-    for (std::string& warning : JoinWarnings()) {
-      out.add_warnings(std::move(warning));
-    }
-    out.set_converged(sync_->Converged());
-    out.set_max_lag_ms(std::max(view.max_lag_ms, sync_->Lag().millis()));
-    return out;
+    AskOwnHub(std::string(kStatusQuestion), "", kHubShowsWithin, [this, shared](const auto& bytes) {
+      v1::GetClusterStatusResponse of_hub;
+      (*shared)(bytes.ok() && of_hub.ParseFromString(*bytes) ? LeafStatus(OwnStatus(), of_hub) : OwnStatus());
+    });
   });
 }
 
 void ClusterImpl::Nodes(ClusterReply<v1::ListNodesResponse> reply) {
-  OnLoop(std::move(reply), [this]() -> absl::StatusOr<v1::ListNodesResponse> {
-    v1::ListNodesResponse out;
-    const failover::FailoverView leads = failover_->View();
-    for (const roster::NodeView& node : roster_->View(uv::Loop::Now()).nodes) {
-      v1::ClusterNode* to = out.add_nodes();
-      to->set_node_id(node.node_id);
-      to->set_node_name(node.node_name);
-      to->set_region(node.region);
-      to->set_zone(node.zone);
-      to->set_status(std::string(roster::Name(node.status)));
-      to->set_role(node.role);
-      to->set_data_plane(node.data_plane);
-      to->set_drained(node.drained);
-      to->set_advertise_url(node.advertise_url);
-      to->set_gossip_addr(node.gossip_addr);
-      to->set_sync_addr(node.sync_addr);
-      if (node.last_heartbeat_ms > 0) {
-        to->mutable_last_heartbeat()->set_seconds(node.last_heartbeat_ms / 1000);
-        to->mutable_last_heartbeat()->set_nanos(static_cast<int32_t>(node.last_heartbeat_ms % 1000) * 1'000'000);
-      }
-      to->set_lag_ms(node.lag_ms);
-      to->set_version(node.version);
-      AddFailoverTo(node, leads, to);
+  OnLoopLater(std::move(reply), [this](auto shared) {
+    if (!leaf_) {
+      (*shared)(OwnNodes());
+      return;
     }
-    return out;
+    AskOwnHub(std::string(kNodesQuestion), "", kHubShowsWithin, [this, shared](const auto& bytes) {
+      v1::ListNodesResponse of_hub;
+      (*shared)(bytes.ok() && of_hub.ParseFromString(*bytes) ? of_hub : OwnNodes());
+    });
   });
 }
 
@@ -136,27 +171,17 @@ void ClusterImpl::VerifySync(bool repair, Duration timeout, ClusterReply<v1::Ver
   });
 }
 
-void ClusterImpl::AskPeers(const std::string& node_id, const std::string& method, const std::string& request,
-                           Duration within, absl::AnyInvocable<void(admin::PeerAnswers)> done) {
-  OnLoopLater<admin::PeerAnswers>(
-      [done = std::move(done)](absl::StatusOr<admin::PeerAnswers> answers) mutable {
-        done(answers.ok() ? *std::move(answers) : admin::PeerAnswers());
-      },
-      [this, node_id, method, request, within](auto shared) {
-        sync_->questions().Ask(node_id, method, request, within,
-                               [shared](admin::PeerAnswers answers) { (*shared)(std::move(answers)); });
-      });
-}
-
-void ClusterImpl::SetAnswerer(admin::PeerAnswerer answerer) {
-  sync_->questions().SetAnswerer(std::move(answerer));
-}
-
 void ClusterImpl::Remove(const std::string& actor, const std::string& node_id,
                          ClusterReply<v1::RemoveNodeResponse> reply) {
   OnLoop(std::move(reply), [this, actor, node_id]() -> absl::StatusOr<v1::RemoveNodeResponse> {
     roster::RemoveResult result = roster::RemoveResult::kUnknown;
     Step([&](Instant now, int64_t wall, auto& out) { result = roster_->Remove(now, wall, node_id, out); });
+    if (const hubs::Directory::Entry* leaf = directory_.Find(node_id); leaf != nullptr) {
+      result = leaf->IsMember() ? roster::RemoveResult::kStillHere : roster::RemoveResult::kRemoved;
+      if (!leaf->IsMember()) {
+        directory_.Forget(node_id);
+      }
+    }
     switch (result) {
       case roster::RemoveResult::kRemoved:
         Tell(false, "node_remove_asked", "node " + node_id + " removed by " + actor);
@@ -214,7 +239,7 @@ void ClusterImpl::RemoveKey(const std::string& actor, const std::string& fingerp
                             ClusterReply<v1::RemoveGossipKeyResponse> reply) {
   OnLoop(std::move(reply), [this, actor, fingerprint]() -> absl::StatusOr<v1::RemoveGossipKeyResponse> {
     AURORA_ASSIGN_OR_RETURN(const RingChange change, ring_.Remove(fingerprint, WallMs(), deps_.node_uid));
-    for (const roster::NodeView& node : roster_->View(uv::Loop::Now()).nodes) {
+    for (const roster::NodeView& node : ViewWithLeaves().nodes) {
       if (!node.self && !node.gossip_keys.empty() && node.gossip_keys.front() == fingerprint &&
           node.status == roster::Status::kAlive) {
         return FailedPrecondition("fingerprint: node " + node.node_id + " still encrypts with key " + fingerprint +

@@ -57,34 +57,6 @@ std::vector<RingChange> StoredRing(const std::vector<identity::GossipKeyRecord>&
   return out;
 }
 
-roster::GossipState StateOf(gossipwire::NodeState state) {
-  switch (state) {
-    case gossipwire::NodeState::kAlive:
-      return roster::GossipState::kAlive;
-    case gossipwire::NodeState::kSuspect:
-      return roster::GossipState::kSuspect;
-    case gossipwire::NodeState::kDead:
-      return roster::GossipState::kFailed;
-    case gossipwire::NodeState::kLeft:
-      return roster::GossipState::kLeft;
-  }
-  return roster::GossipState::kUnknown;
-}
-
-roster::GossipNews NewsOf(const gossip::Member& member) {
-  roster::GossipNews news;
-  news.node_id = member.name;
-  news.state = StateOf(member.state);
-  news.guest = member.guest;
-  news.gossip_addr = gossipwire::FormatAddress(member.address);
-  if (const auto meta = membership::ParseMeta(member.meta); meta && !member.guest) {
-    news.uid = meta->uid;
-    news.cluster_id = meta->cluster_id;
-    news.sync_addr = gossipwire::FormatAddress({member.address.ip, meta->sync_port});
-  }
-  return news;
-}
-
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Cluster>> Cluster::Open(ClusterDeps deps) {
@@ -129,12 +101,18 @@ absl::Status ClusterImpl::Open() {
       gossip::AdvertisedIp(settings_.bind_addr, settings_.advertise_addr, gossip::LocalIps()));
   advertised_ip_ = gossipwire::FormatIp(advertised);
   sync_ip_ = IsWildcard(settings_.sync_bind_addr) ? advertised_ip_ : settings_.sync_bind_addr;
+  LoadRole();
   failover_ = MakeFailover();
   AURORA_RETURN_IF_ERROR(OpenLinks());
+  OpenQuestions();
   AURORA_RETURN_IF_ERROR(OpenGossip());
   OpenRoster(server_->port());
   AURORA_RETURN_IF_ERROR(OpenLimits());
   OpenJoining();
+  FollowLeader();
+  for (const hubs::Leaf& leaf : stored_role_.leaves) {
+    MeetInGossip(leaf.node_id, leaf.gossip_addr);
+  }
   second_.StartRepeating(kSecond);
   OnSecond();
   LookAtSeed();
@@ -147,6 +125,8 @@ absl::Status ClusterImpl::OpenLinks() {
   streams::LinksOptions options;
   options.mesh.node_id = settings_.node_id;
   options.mesh.uid = deps_.node_uid;
+  options.mesh.peers_max = kPeersMax;
+  options.mesh.inbound_max = kPeersMax;
   options.seed = crypto::RandomU64();
   options.heartbeat_interval = settings_.heartbeat_interval;
   options.tls = tls;
@@ -155,7 +135,10 @@ absl::Status ClusterImpl::OpenLinks() {
   listen.host = settings_.sync_bind_addr;
   listen.port = settings_.sync_bind_port;
   sync_ = MakeSync(tls);
-  AURORA_ASSIGN_OR_RETURN(server_, streams::ControlServer::Open({listen, tls}, *links_, &sync_->acceptor()));
+  sync_->SetLeafTimeout(LeafTimeout());
+  sync_->SetHasLeaves(!directory_.entries().empty());
+  AURORA_ASSIGN_OR_RETURN(server_,
+                          streams::ControlServer::Open({listen, tls, kPeersMax}, *links_, &sync_->acceptor()));
   return absl::OkStatus();
 }
 
@@ -164,11 +147,13 @@ membership::NodeMeta ClusterImpl::GossipMeta() const {
   meta.uid = deps_.node_uid;
   meta.cluster_id = roster_ == nullptr ? deps_.cluster_id : roster_->cluster_id();
   meta.sync_port = server_->port();
+  meta.placement = Placement();
   return meta;
 }
 
 absl::Status ClusterImpl::OpenGossip() {
   gossip::GossipOptions options = gossip::GossipOptionsFrom(settings_, GossipMeta(), deps_.stored.incarnation);
+  meta_ = options.meta;
   options.advertise_addr = advertised_ip_;
   options.keys = ring_.Keys();
   AURORA_ASSIGN_OR_RETURN(gossip_, gossip::Gossip::Start(*deps_.mailbox, std::move(options), GossipHooks()));
@@ -193,6 +178,7 @@ roster::NodeInfo ClusterImpl::SelfInfo() const {
   self.protocol_min = streams::kControlProtocol;
   self.protocol_max = streams::kControlProtocol;
   self.epoch = deps_.epoch;
+  self.leaf_timeout = LeafTimeout();
   return self;
 }
 
@@ -205,6 +191,8 @@ void ClusterImpl::OpenRoster(uint16_t sync_port) {
   roster::RosterConfig config;
   config.bootstrap_expect = static_cast<uint32_t>(std::max(0, settings_.bootstrap_expect));
   config.heartbeat_interval = settings_.heartbeat_interval;
+  config.nodes_max = hubs::kMeshMax;
+  config.leaves_max = hubs::kLeavesPerHubMax;
   roster::FoundingRecord founding = deps_.stored.founding;
   founding.cluster_id = deps_.cluster_id;
   roster_ = std::make_unique<roster::Roster>(uv::Loop::Now(), WallMs(), config, std::move(self), std::move(founding),
@@ -213,17 +201,15 @@ void ClusterImpl::OpenRoster(uint16_t sync_port) {
   links_->Broadcast(ToFrame());
 }
 
-v1::Heartbeat ClusterImpl::ToFrame() const { return ToProto(roster_->Heartbeat(), RoleNow()); }
-
-gossip::GossipCallbacks ClusterImpl::GossipHooks() {
-  gossip::GossipCallbacks callbacks;
-  callbacks.on_events = [this](std::span<const membership::Event> events) { OnGossipEvents(events); };
-  callbacks.on_refused = [this](const gossip::PeerRefused& refused) { OnGossipRefused(refused); };
-  callbacks.on_dropping_seeds = [this](const std::vector<std::string>& seeds) { OnDroppingSeeds(seeds); };
-  callbacks.on_persist = [this](uint32_t incarnation) {
-    deps_.election->Submit([incarnation](identity::ElectionDb& db) { return db.SetIncarnation(incarnation); });
-  };
-  return callbacks;
+v1::Heartbeat ClusterImpl::ToFrame() const {
+  v1::Heartbeat heartbeat = ToProto(roster_->Heartbeat(), RoleNow());
+  if (Exclusive() && !attached_.empty()) {
+    const failover::LeaderAddress& leader = failover_->leader_address();
+    heartbeat.mutable_leader()->set_term(leader.term);
+    heartbeat.mutable_leader()->set_node_id(leader.node_id);
+    heartbeat.mutable_leader()->set_peer_addr(leader.address);
+  }
+  return heartbeat;
 }
 
 void ClusterImpl::Enqueue(roster::Outbox out) {
@@ -253,7 +239,7 @@ void ClusterImpl::Carry(roster::Outbox& out) {
                            });
   }
   if (out.cluster_id_changed) {
-    gossip_->UpdateMeta(membership::EncodeMeta(GossipMeta()));
+    PublishMeta();
     deps_.store->SetMeta(std::string(schema::kMetaClusterId), roster_->cluster_id());
     const bool founded = std::any_of(out.events.begin(), out.events.end(), [](const roster::Event& event) {
       return event.kind == roster::Event::Kind::kClusterFounded;
@@ -271,7 +257,7 @@ void ClusterImpl::Carry(roster::Outbox& out) {
   if (out.heartbeat_changed) {
     links_->Broadcast(ToFrame());
   }
-  if (out.targets_changed) {
+  if (out.targets_changed && !leaf_) {
     std::vector<streams::Target> targets;
     for (const roster::DialTarget& target : roster_->Targets()) {
       targets.push_back({target.node_id, target.uid, target.address});
@@ -288,76 +274,6 @@ void ClusterImpl::TellAs(std::string_view severity, std::string_view type, const
   : severity == "warning" ? log::Warn(text, {{"event", type}})
                           : log::Error(text, {{"event", type}});
   deps_.store->AppendEvent(std::string(severity), std::string(type), text);
-}
-
-void ClusterImpl::OnGossipEvents(std::span<const membership::Event> events) {
-  for (const membership::Event& event : events) {
-    using Kind = membership::Event::Kind;
-    const std::string at = gossipwire::FormatAddress(event.address);
-    switch (event.kind) {
-      case Kind::kForeign:
-        Step([&](Instant now, int64_t, auto& out) { roster_->OnGossipForeign(now, event.node, event.detail, out); });
-        break;
-      case Kind::kConflict:
-        Tell(true, "gossip_name_conflict",
-             "two nodes have the id " + event.node + ", one at " + at + ": " + event.detail +
-                 "; give each its own cluster.node_id");
-        break;
-      case Kind::kOneWayUdp:
-        Tell(true, "gossip_udp_blocked",
-             "only TCP reaches " + event.node + " at " + at + ": open UDP on the gossip port between the nodes");
-        break;
-      case Kind::kAlarm:
-        Tell(true, "gossip_alarm", "gossip about " + event.node + " was ignored: " + event.detail);
-        break;
-      case Kind::kSelfAccused:
-        log::Warn("this node was suspected to have failed and refuted it", {{"accused_by", event.detail}});
-        break;
-      default:
-        log::Debug("gossip", {{"node", event.node}, {"kind", static_cast<int>(event.kind)}, {"address", at}});
-        break;
-    }
-  }
-  SyncMembers();
-  for (const membership::Event& event : events) {
-    if (event.kind == membership::Event::Kind::kJoin || event.kind == membership::Event::Kind::kRejoin) {
-      links_->DialNow(event.node);
-    }
-  }
-}
-
-// Passes on the whole list; the roster keeps what is new.
-void ClusterImpl::SyncMembers() {
-  std::set<std::string> seen;
-  const std::shared_ptr<const gossip::MemberList> members = gossip_->Members();
-  Step([&](Instant now, int64_t wall, auto& out) {
-    for (const gossip::Member& member : *members) {
-      if (!member.self) {
-        seen.insert(member.name);
-        roster_->OnGossip(now, wall, NewsOf(member), out);
-      }
-    }
-    for (const std::string& name : seen_in_gossip_) {
-      if (!seen.contains(name)) {
-        roster::GossipNews forgotten;
-        forgotten.node_id = name;
-        roster_->OnGossip(now, wall, forgotten, out);
-      }
-    }
-  });
-  seen_in_gossip_ = std::move(seen);
-}
-
-// Introduce every peer we have a stream to, or this node cannot confirm suspicions yet. After a start, gossip asks only
-// the seeds, and the first node's only seed may be itself.
-void ClusterImpl::MeetInGossip(const roster::NodeInfo& peer) {
-  const auto members = gossip_->Members();
-  const bool known = std::any_of(members->begin(), members->end(), [&](const gossip::Member& m) {
-    return m.name == peer.node_id && m.state == gossipwire::NodeState::kAlive;
-  });
-  if (const auto address = gossipwire::ParseAddress(peer.gossip_addr); address && !known) {
-    gossip_->Contact(*address);
-  }
 }
 
 // A node that founds a cluster alone must be the one behind the first seed entry. This matters only while the node is
@@ -410,15 +326,23 @@ void ClusterImpl::OnSecond() {
   if (seconds_ % kSeedEverySeconds == 0) {
     LookAtSeed();
   }
-  if (seconds_ % kMembersEverySeconds == 0) {
+  if (ReviewRole() || seconds_ % kMembersEverySeconds == 0) {
     SyncMembers();
+  } else {
+    ReviewLeaves();
+    ReviewUplinks();
+  }
+  TellAttached();
+  StoreRole();
+  if (!attached_.empty()) {
+    links_->Broadcast(ToFrame());  // the leader's address may change without an event
   }
   Publish();
 }
 
 void ClusterImpl::Publish() {
   ClusterNumbers numbers;
-  numbers.view = roster_->View(uv::Loop::Now());
+  numbers.view = ViewWithLeaves();
   numbers.node_id = settings_.node_id;
   numbers.gossip = gossip_->Stats();
   numbers.gossip_keys = ring_.keyring().size();
@@ -427,7 +351,7 @@ void ClusterImpl::Publish() {
   numbers.stream_reconnects = links_up_;
   numbers.refusals = refusals_;
   numbers.converged = sync_->Converged();
-  if (Leads()) {
+  if (Leads() && !leaf_) {
     numbers.failover = failover_->View();
     numbers.failover_counters = failover_->counters();
     numbers.voters_reached = VotersReached(numbers.failover->config);
@@ -455,7 +379,7 @@ void ClusterImpl::Publish() {
       numbers.sync_peers.push_back({std::move(peer), traffic.bytes_in, traffic.bytes_out, synced_at});
     }
   }
-  TellNearest(numbers.view);
+  TellNearest(roster_->View(uv::Loop::Now()));
   metrics_->Publish(std::move(numbers));
 }
 
@@ -469,6 +393,7 @@ void ClusterImpl::Leave(std::function<void()> done) {
   leaving_ = true;
   tick_.Stop();
   second_.Stop();
+  leaf_waits_->Stop();
   sync_->Stop(streams::ByeReason::kLeaving, "the node is shutting down");
   links_->Shutdown(streams::ByeReason::kLeaving, "the node is shutting down");
   if (!gossip_->Leave(kLeaveMax, done)) {

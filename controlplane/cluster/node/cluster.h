@@ -62,7 +62,7 @@ class Cluster : public admin::ClusterApi {
   virtual void Leave(std::function<void()> done) = 0;
   // Hands leadership over if this node leads and another node can lead, then runs `done`, after half a second at most.
   virtual void StepDown(std::function<void()> done) = 0;
-  // After StepDown: false while the nodes that keep serving need this node's vote.
+  // After StepDown: false while the nodes that keep serving need this node's vote, or need it as their last hub.
   virtual bool MayStop() = 0;
   // Why policy from other nodes is not stored; empty: it is.
   virtual std::string SyncProblem() const = 0;

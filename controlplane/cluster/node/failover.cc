@@ -96,7 +96,7 @@ void ClusterImpl::TellFailover(const roster::ClusterView& view) {
   BeginFailover();
   std::vector<election::Member> members;
   for (const roster::NodeView& node : view.nodes) {
-    if (!node.self && !node.guest && !node.uid.empty() && node.status != roster::Status::kLeft) {
+    if (!leaf_ && !node.self && !node.guest && !node.uid.empty() && node.status != roster::Status::kLeft) {
       members.push_back({node.uid, node.node_id, node.region, ZoneIn(node.region, node.zone)});
     }
   }
@@ -122,7 +122,7 @@ void ClusterImpl::TellNearest(const roster::ClusterView& view) {
 
 std::string ClusterImpl::RoleNow() const {
   const std::string role = roster::RoleOf(roster_->self());
-  if (role == "witness" || !Exclusive()) {
+  if (role == "witness" || leaf_ || !Exclusive()) {
     return role;
   }
   return failover_ != nullptr && failover_->View().active ? "active" : "standby";
@@ -131,6 +131,8 @@ std::string ClusterImpl::RoleNow() const {
 // Hands over to the voter that started last. Then a restart of all nodes, one after the other, moves leadership at most
 // twice.
 void ClusterImpl::StepDown(std::function<void()> done) {
+  stopping_ = true;
+  PublishMeta();
   const streams::PeerState* youngest = nullptr;
   for (const Uid& uid : failover_->View().able) {
     const streams::PeerState* peer = uid == deps_.node_uid ? nullptr : links_->Find(uid);
@@ -142,7 +144,10 @@ void ClusterImpl::StepDown(std::function<void()> done) {
 }
 
 bool ClusterImpl::MayStop() {
-  if (!Leads() || failover_->MayStop()) {
+  if (AwaitsSuccessor()) {
+    return false;
+  }
+  if (!Leads() || leaf_ || failover_->MayStop()) {
     return true;
   }
   TellLocal();  // if all nodes are shutting down, none should wait a second to hear that of another
@@ -236,6 +241,9 @@ absl::StatusOr<Uid> ClusterImpl::UidOf(const std::string& node_id) const {
     if (node.node_id == node_id && !node.uid.empty() && !node.guest) {
       return node.uid;
     }
+  }
+  if (directory_.Find(node_id) != nullptr) {
+    return FailedPrecondition("node \"" + node_id + "\" is a leaf, and a leaf never leads");
   }
   return NotFound("node \"" + node_id + "\" not found; `nodes list` shows the members");
 }
@@ -414,6 +422,9 @@ void ClusterImpl::UnsafeRecover(const std::string& actor, const v1::UnsafeRecove
     if (roster_->cluster_id().empty() || request.cluster_id() != roster_->cluster_id()) {
       return InvalidArgument("cluster_id: does not match this node's cluster, \"" + roster_->cluster_id() +
                              "\"; enter that id to confirm");
+    }
+    if (leaf_) {
+      return FailedPrecondition("this node is a leaf and cannot vote; run the command on a hub");
     }
     const absl::Status status = failover_->UnsafeRecover();
     Tell(true, "voters_unsafe_recover",

@@ -81,7 +81,7 @@ void ClusterImpl::AddVotersTo(const failover::FailoverView& view,
 // Everything that an operator should know about the election, with what to do about it.
 std::vector<std::string> ClusterImpl::FailoverReasons(const failover::FailoverView& view) const {
   std::vector<std::string> reasons;
-  if (!Leads() || !view.begun) {
+  if (!Leads() || !view.begun || leaf_) {
     return reasons;
   }
   const size_t voters = view.config.VoterCount();
@@ -117,7 +117,7 @@ std::vector<std::string> ClusterImpl::FailoverReasons(const failover::FailoverVi
 std::vector<std::string> ClusterImpl::ZoneWarnings(const failover::FailoverView& view) const {
   std::vector<std::string> warnings;
   const size_t voters = view.config.VoterCount();
-  const roster::ClusterView members = roster_->View(uv::Loop::Now());
+  const roster::ClusterView members = ViewWithLeaves();
   std::map<election::Uid, std::string> zone_of;
   for (const roster::NodeView& node : members.nodes) {
     zone_of[node.uid] = ZoneIn(node.region, node.zone);
@@ -147,7 +147,7 @@ std::vector<std::string> ClusterImpl::ZoneWarnings(const failover::FailoverView&
 
 // The states no_leader and partitioned take precedence over other problems.
 std::string ClusterImpl::ClusterState(const failover::FailoverView& view, const std::string& otherwise) const {
-  if (!Exclusive() || !view.begun) {
+  if (!Exclusive() || !view.begun || leaf_) {
     return otherwise;
   }
   const Duration patience = failover_->settings().timers.promise * 2;

@@ -120,8 +120,10 @@ v1::GossipKeyInfo ClusterImpl::KeyInfo(const std::string& fingerprint) const {
   const std::vector<std::string> ring = ring_.Fingerprints();
   info.set_primary(!ring.empty() && ring.front() == fingerprint);
   info.set_source(ring_.IsConfigured(fingerprint) ? "config" : "installed");
-  for (const roster::NodeView& node : roster_->View(uv::Loop::Now()).nodes) {
-    const bool counts = !node.self && !node.guest && node.status != roster::Status::kLeft;
+  for (const roster::NodeView& node : ViewWithLeaves().nodes) {
+    const bool gone = node.status == roster::Status::kLeft ||
+                      (node.status == roster::Status::kFailed && node.role == "leaf");
+    const bool counts = !node.self && !node.guest && !gone;
     if (counts && std::find(node.gossip_keys.begin(), node.gossip_keys.end(), fingerprint) == node.gossip_keys.end()) {
       info.add_missing_on(node.node_id);
     }

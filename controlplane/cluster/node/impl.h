@@ -1,7 +1,8 @@
 // ClusterImpl: the implementation of Cluster. Internal to controlplane/cluster/node; the interface is cluster.h.
-// cluster.cc opens the parts and drives the roster, gossip and seeds; streams.cc the peer streams; limits.cc the frames
-// about limits; gossip_keys.cc the keyring; joining.cc who may join; answers.cc the admin API; failover.cc and
-// failover_status.cc the election.
+// cluster.cc opens the parts and drives the roster and seeds; gossip_news.cc gossip; streams.cc the peer streams;
+// limits.cc the frames about limits; gossip_keys.cc the keyring; joining.cc who may join; answers.cc the admin API;
+// failover.cc and failover_status.cc the election; role.cc hub or leaf; leaves.cc a hub's leaves; questions.cc calls
+// between nodes.
 // Thread: the control loop's. Errors: cluster.h.
 #pragma once
 
@@ -16,7 +17,13 @@
 #include <utility>
 
 #include "controlplane/cluster/node/cluster.h"
+#include "controlplane/cluster/hubs/directory.h"
+#include "controlplane/cluster/hubs/role.h"
+#include "controlplane/cluster/hubs/uplinks.h"
 #include "controlplane/cluster/node/gossip_ring.h"
+#include "controlplane/cluster/node/leaf_codec.h"
+#include "controlplane/cluster/node/leaf_waits.h"
+#include "controlplane/cluster/node/router.h"
 #include "controlplane/cluster/node/metrics.h"
 #include "controlplane/cluster/failover/command_relay.h"
 #include "controlplane/cluster/failover/failover.h"
@@ -50,9 +57,7 @@ class ClusterImpl final : public Cluster {
   std::string SyncProblem() const override { return sync_->Problem(); }
   std::shared_ptr<metrics::Source> metrics() override { return metrics_; }
   void OnHead(uint64_t head, uint64_t urgent) override { sync_->OnHead(head, urgent); }
-  void Report(replication::RowRef row, Duration timeout, std::function<void(v1::Propagation)> done) override {
-    sync_->Report(std::move(row), timeout, std::move(done));
-  }
+  void Report(replication::RowRef row, Duration timeout, std::function<void(v1::Propagation)> done) override;
 
   void Status(ClusterReply<v1::GetClusterStatusResponse> reply) override;
   void Nodes(ClusterReply<v1::ListNodesResponse> reply) override;
@@ -60,7 +65,15 @@ class ClusterImpl final : public Cluster {
   void SyncStatus(ClusterReply<v1::GetSyncStatusResponse> reply) override;
   void VerifySync(bool repair, Duration timeout, ClusterReply<v1::VerifySyncResponse> reply) override;
   void AskPeers(const std::string& node_id, const std::string& method, const std::string& request, Duration within,
-                absl::AnyInvocable<void(admin::PeerAnswers)> done) override;
+                absl::AnyInvocable<void(admin::PeerAnswers)> done) override {
+    Ask(Group::kAll, node_id, method, request, within, std::move(done));
+  }
+  void AskGroup(Group group, const std::string& method, const std::string& request, Duration within,
+                absl::AnyInvocable<void(admin::PeerAnswers)> done) override {
+    Ask(group, "", method, request, within, std::move(done));
+  }
+  bool IsLeaf() const override { return leaf_; }
+  void CallHub(const std::string& call, ClusterReply<std::string> reply) override;
   void SetAnswerer(admin::PeerAnswerer answerer) override;
   void Remove(const std::string& actor, const std::string& node_id,
               ClusterReply<v1::RemoveNodeResponse> reply) override;
@@ -90,6 +103,9 @@ class ClusterImpl final : public Cluster {
                      ClusterReply<v1::UnsafeRecoverResponse> reply) override;
 
  private:
+  // Streams of each kind. The roster has the exact limits; the rest is for streams that are not accepted yet.
+  static constexpr size_t kPeersMax = hubs::kMeshMax + hubs::kLeavesPerHubMax + 32;
+
   // A switchover that an operator has started.
   struct Switch {
     election::Uid from;
@@ -113,7 +129,6 @@ class ClusterImpl final : public Cluster {
   void OpenRoster(uint16_t sync_port);
   roster::NodeInfo SelfInfo() const;
   streams::LinksCallbacks LinkCallbacks();
-  gossip::GossipCallbacks GossipHooks();
   // Calls the roster and carries out its outbox. A call made meanwhile is carried out afterwards.
   template <class F>
   void Step(F&& call) {
@@ -127,13 +142,10 @@ class ClusterImpl final : public Cluster {
   void Tell(bool warning, std::string_view type, const std::string& text) {
     TellAs(warning ? "warning" : "info", type, text);
   }
-  void OnGossipEvents(std::span<const membership::Event> events);
-  void SyncMembers();
   std::unique_ptr<sync::PolicySync> MakeSync(std::shared_ptr<const streams::ControlTls> tls);
   // Passes on the members that count for wait=all: all that have not left.
   void TellLocal();
   void TellSync();
-  void MeetInGossip(const roster::NodeInfo& peer);
   membership::NodeMeta GossipMeta() const;
   void LookAtSeed();
   void OnFoundingStored(bool ok);
@@ -143,7 +155,62 @@ class ClusterImpl final : public Cluster {
   static int64_t WallMs();
   static bool IsWildcard(const std::string& host);
 
+  // gossip_news.cc
+  gossip::GossipCallbacks GossipHooks();
+  void OnGossipEvents(std::span<const membership::Event> events);
+  void SyncMembers();
+  void MeetInGossip(const std::string& node_id, const std::string& gossip_addr);
+
+  // role.cc
+  std::string RolePath() const;
+  void LoadRole();
+  void StoreRole();
+  Duration LeafTimeout() const { return leaf_ ? settings_.leaf_timeout : Duration(); }
+  membership::Placement Placement() const;
+  void PublishMeta();
+  void ReadNodes(const gossip::MemberList& members);
+  bool ReviewRole();
+  void ChangeRole();
+  std::vector<std::string> LinkedUids() const;
+  std::vector<const streams::PeerState*> CaughtUpHubs() const;
+  const hubs::Node* LegacyMember() const;
+  bool MayAttachTo(const std::string& uid) const;
+  void ReviewUplinks();
+  void FollowLeader();
+  bool AwaitsSuccessor() const;
+  std::string LeafProblem() const;
+
+  // leaves.cc
+  static bool IsLeafPeer(const streams::PeerState& peer);
+  void TellAttached();
+  void SendAttached(const std::string& uid);
+  void OnReplicateStream(const std::string& uid, bool up);
+  void OnReplicateFrame(const std::string& uid, const v1::ReplicateFrame& frame);
+  void ReviewLeaves();
+  roster::ClusterView ViewWithLeaves() const;
+
+  // questions.cc
+  static constexpr std::string_view kNodesQuestion = "Nodes";
+  static constexpr std::string_view kStatusQuestion = "Status";
+  void OpenQuestions();
+  std::optional<sync::SyncVerify::Other> NextHop(const std::string& node_id) const;
+  std::vector<std::string> RoutedNodes(Group group, const std::string& node_id) const;
+  void Ask(Group group, const std::string& node_id, const std::string& method, const std::string& request,
+           Duration within, absl::AnyInvocable<void(admin::PeerAnswers)> done);
+  void AskOwnHub(const std::string& method, const std::string& request, Duration within,
+                 sync::PeerQuestions::Respond done);
+  void OnRoutedQuestion(const std::string& method, const std::string& request, sync::PeerQuestions::Respond respond);
+  void OnLeafCall(const std::string& request, sync::PeerQuestions::Respond respond);
+  void OnRowQuestion(bool own_leaves, const std::string& request, sync::PeerQuestions::Respond respond);
+  void ReportThroughHub(const replication::RowRef& row, Instant until, v1::Propagation own,
+                        const std::function<void(v1::Propagation)>& done);
+
+  // answers.cc
+  v1::GetClusterStatusResponse OwnStatus() const;
+  v1::ListNodesResponse OwnNodes() const;
+
   // limits.cc
+  std::vector<limits::Member> HubsForLimits() const;
   absl::Status OpenLimits();
   void TellLimits();
 
@@ -275,6 +342,24 @@ class ClusterImpl final : public Cluster {
   uint64_t links_up_ = 0;
   std::map<std::string, double> synced_at_;  // by uid, Unix seconds
   uint64_t refusals_ = 0;
+
+  // Hubs and leaves.
+  const int64_t started_ms_ = WallMs();
+  std::atomic<bool> leaf_{false};  // written on the loop
+  bool stopping_ = false;
+  Instant change_at_ = Instant::Never();  // set once a change of the role is decided
+  bool changing_role_ = false;  // the roster has not been told the members for the new role yet
+  StoredRole stored_role_;
+  std::string meta_;                                          // as last given to gossip
+  std::vector<hubs::Node> nodes_ = std::vector<hubs::Node>(1);  // the live nodes by gossip, this one first
+  hubs::Role role_;
+  hubs::Uplinks uplinks_;
+  std::vector<streams::Target> hubs_;  // of a leaf: the hubs that it dials, the preferred one first
+  hubs::Directory directory_;          // empty on a leaf
+  std::vector<hubs::Leaf> attached_;   // as last sent to the other hubs
+  admin::PeerAnswerer answerer_;
+  std::unique_ptr<Router> router_;
+  std::unique_ptr<LeafWaits> leaf_waits_;
 };
 
 }  // namespace aurora::cluster

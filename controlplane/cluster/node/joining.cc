@@ -239,11 +239,12 @@ void ClusterImpl::MakeMembersKey() {
 // With this key, members know each other after their other secrets have changed. Of the members that are connected, the
 // one with the lowest node id makes it.
 void ClusterImpl::KeepMembersKey() {
-  if (seconds_ < kMembersKeyAfterSeconds || roster_->cluster_id().empty() || !Guarded() || tokens_.HasMembersKey()) {
+  if (seconds_ < kMembersKeyAfterSeconds || roster_->cluster_id().empty() || !Guarded() || tokens_.HasMembersKey() ||
+      leaf_) {
     return;
   }
   for (const streams::PeerState* peer : links_->Peers()) {
-    if (peer->up && !peer->introduction.session.empty() && peer->node_id < settings_.node_id) {
+    if (peer->up && !IsLeafPeer(*peer) && !peer->introduction.session.empty() && peer->node_id < settings_.node_id) {
       return;
     }
   }

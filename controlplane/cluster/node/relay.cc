@@ -39,10 +39,23 @@ absl::StatusOr<std::unique_ptr<LimitsRelay>> LimitsRelay::Open(uv::Loop& loop, c
   return relay;
 }
 
-void LimitsRelay::SetMembers(const std::vector<Member>& members, bool joining) {
+void LimitsRelay::SetMembers(const std::vector<Member>& members, const std::vector<std::string>& leaves, Phase phase) {
+  Set(members, phase);
+  for (const std::string& uid : leaves) {
+    uid_of_.emplace(NodeNumber(uid), uid);
+  }
+}
+
+void LimitsRelay::SetHubs(const std::vector<Member>& hubs) {
+  Set(hubs, Phase::kLeaf);
+}
+
+void LimitsRelay::Set(const std::vector<Member>& members, Phase phase) {
   v1::LimitsNote note;
   v1::LimitsMembers* const all = note.mutable_members();
-  all->set_joining(joining);
+  all->set_joining(phase == Phase::kJoining || phase == Phase::kLeaf);
+  all->set_leaf(phase == Phase::kLeaf);
+  all->set_stepping_down(phase == Phase::kSteppingDown);
   uid_of_.clear();
   for (const Member& member : members) {
     const uint64_t number = NodeNumber(member.uid);
@@ -62,24 +75,29 @@ void LimitsRelay::TellMembers() {
   }
 }
 
-void LimitsRelay::OnFrame(std::string_view from_uid, const std::string& frame) {
+void LimitsRelay::Deliver(std::string_view from_uid, const std::string& frame, bool claims) {
   if (data_plane_ == nullptr) {
     return;
   }
   v1::LimitsNote note;
-  note.mutable_envelope()->set_node(NodeNumber(from_uid));
-  note.mutable_envelope()->set_frame(frame);
+  v1::LimitsEnvelope& envelope = claims ? *note.mutable_claims() : *note.mutable_envelope();
+  envelope.set_node(NodeNumber(from_uid));
+  envelope.set_frame(frame);
   (void)data_plane_->Send(note.SerializeAsString());
 }
 
 void LimitsRelay::OnPacket(std::string_view packet) {
   v1::LimitsNote note;
-  if (!note.ParseFromArray(packet.data(), static_cast<int>(packet.size())) || !note.has_envelope()) {
+  if (!note.ParseFromArray(packet.data(), static_cast<int>(packet.size())) ||
+      (!note.has_envelope() && !note.has_claims())) {
     log::Warn("invalid limits message from the data plane", {{"bytes", packet.size()}});
     return;
   }
-  if (const auto to = uid_of_.find(note.envelope().node()); to != uid_of_.end()) {
-    callbacks_.send(to->second, std::move(*note.mutable_envelope()->mutable_frame()));
+  const bool claims = note.has_claims();
+  v1::LimitsEnvelope& envelope = claims ? *note.mutable_claims() : *note.mutable_envelope();
+  if (const auto to = uid_of_.find(envelope.node()); to != uid_of_.end()) {
+    const std::string uid = to->second;  // sending may close a stream, which changes the members
+    (claims ? callbacks_.send_claims : callbacks_.send)(uid, std::move(*envelope.mutable_frame()));
   }
 }
 

@@ -25,25 +25,39 @@ struct Member {
   uint64_t link = 0;  // another number after each interruption
 };
 
+// Of this node.
+enum class Phase : uint8_t {
+  kJoining,  // it belongs to no cluster yet, so there may be more members
+  kHub,
+  kSteppingDown,
+  kLeaf,
+};
+
 class LimitsRelay final : private uv::PacketObserver {
  public:
   struct Callbacks {
     // Sends a frame to a peer's control plane.
     absl::AnyInvocable<void(std::string_view uid, std::string frame)> send;
+    absl::AnyInvocable<void(std::string_view uid, std::string frame)> send_claims;  // between a leaf and a hub
     absl::AnyInvocable<void()> data_plane_started;
   };
   static absl::StatusOr<std::unique_ptr<LimitsRelay>> Open(uv::Loop& loop, const std::string& path,
                                                            Callbacks callbacks);
 
   // All other nodes that admit requests. Call it after each change, and each second: a message may be lost.
-  // `joining`: this node belongs to no cluster yet, so there may be more.
-  void SetMembers(const std::vector<Member>& members, bool joining);
-  void OnFrame(std::string_view from_uid, const std::string& frame);
+  // `leaves`: uids of the nodes that may send claims.
+  void SetMembers(const std::vector<Member>& members, const std::vector<std::string>& leaves, Phase phase);
+  // Instead of SetMembers on a leaf.
+  void SetHubs(const std::vector<Member>& hubs);
+  void OnFrame(std::string_view from_uid, const std::string& frame) { Deliver(from_uid, frame, false); }
+  void OnClaims(std::string_view from_uid, const std::string& frame) { Deliver(from_uid, frame, true); }
 
  private:
   LimitsRelay(uv::Loop& loop, Callbacks callbacks) : loop_(loop), callbacks_(std::move(callbacks)) {}
   void OnPacket(std::string_view packet) override;
   void OnPacketsClosed() override;
+  void Set(const std::vector<Member>& members, Phase phase);
+  void Deliver(std::string_view from_uid, const std::string& frame, bool claims);
   void TellMembers();
 
   uv::Loop& loop_;

@@ -21,7 +21,10 @@ streams::LinksCallbacks ClusterImpl::LinkCallbacks() {
     }
   };
   callbacks.secrets = [this] { return Secrets(); };
-  callbacks.admit = [this](const v1::Hello& hello, const joining::Introduction& introduction, bool) {
+  callbacks.admit = [this](const v1::Hello& hello, const joining::Introduction& introduction, bool outbound) {
+    if (leaf_ && !outbound && !MayAttachTo(hello.node_uid())) {
+      return streams::Admission{streams::ByeReason::kNotLinked, settings_.node_id + " is a leaf", ""};
+    }
     roster::Outbox out;
     const roster::Admission admission =
         roster_->OnHello(uv::Loop::Now(), WallMs(), HelloOf(hello, introduction), out);
@@ -33,6 +36,7 @@ streams::LinksCallbacks ClusterImpl::LinkCallbacks() {
     const std::string uid = peer.uid;
     const roster::PeerHello hello = HelloOf(*peer.hello, peer.introduction);
     Step([&](Instant now, int64_t wall, auto& out) { roster_->OnLinkUp(now, wall, hello, out); });
+    TellAttached();
     if (peer.hello->counts_limits()) {
       uncounted_.erase(uid);
     } else {
@@ -41,25 +45,27 @@ streams::LinksCallbacks ClusterImpl::LinkCallbacks() {
     TellLimits();
     SendRing(uid);
     OnJoined(peer);
-    MeetInGossip(hello.node);
+    MeetInGossip(hello.node.node_id, hello.node.gossip_addr);
     TellSync();
-    if (peer.hello->has_election_term()) {
+    if (peer.hello->has_election_term() && !leaf_ && !hello.node.leaf()) {
       failover_->OnPeerTerm(uid, peer.hello->epoch(), peer.hello->election_term());
     }
     sync_->ControlUp({uid, peer.node_id, peer.outbound ? peer.address : peer.hello->sync_addr(), peer.hello->epoch(),
-                      peer.outbound, peer.introduction.session});
+                      peer.outbound, peer.introduction.session, hello.node.leaf()});
   };
   callbacks.frame = [this](const streams::PeerState& peer, const v1::ControlFrame& frame) {
     if (frame.has_heartbeat()) {
       ++heartbeats_in_;
       const roster::PeerHeartbeat heartbeat = FromProto(frame.heartbeat());
       Step([&](Instant now, int64_t wall, auto& out) { roster_->OnHeartbeat(now, wall, peer.uid, heartbeat, out); });
+      TellAttached();
+      FollowLeader();
       TellLimits();  // a data plane may have gone or come
     } else if (frame.has_gossip_key_change()) {
       OnKeyChange(peer, frame.gossip_key_change());
     } else if (frame.has_join_token()) {
       OnToken(peer, frame.join_token());
-    } else if (frame.has_election()) {
+    } else if (frame.has_election() && !leaf_ && !IsLeafPeer(peer)) {
       failover_->OnFrame(peer.uid, frame.election());
     } else if (frame.has_failover_command()) {
       OnCommand(peer, frame.failover_command());
@@ -76,6 +82,10 @@ streams::LinksCallbacks ClusterImpl::LinkCallbacks() {
     // otherwise this node is the one that leaves
     const bool leaving = reason == streams::ByeReason::kLeaving && !leaving_;
     Step([&](Instant now, int64_t wall, auto& out) { roster_->OnLinkClosed(now, wall, peer.uid, leaving, out); });
+    TellAttached();
+    if (leaving) {
+      directory_.OnLeft(uv::Loop::Now(), peer.node_id, peer.uid);
+    }
     TellLimits();
   };
   callbacks.refused = [this](const streams::Refusal& refusal) {
@@ -103,9 +113,12 @@ std::unique_ptr<sync::PolicySync> ClusterImpl::MakeSync(std::shared_ptr<const st
   deps.links.node_uid = deps_.node_uid;
   deps.links.seed = crypto::RandomU64();
   deps.links.tls = std::move(tls);
+  deps.links.peers_max = kPeersMax;
+  deps.on_stream = [this](const std::string& uid, bool up) { OnReplicateStream(uid, up); };
+  deps.on_frame = [this](const std::string& uid, const v1::ReplicateFrame& frame) { OnReplicateFrame(uid, frame); };
   deps.seed = crypto::RandomU64();
   deps.rolled_back = deps_.rolled_back;
-  deps.may_serve = [this] { return !Exclusive() || failover_->counts(); };
+  deps.may_serve = [this] { return !Exclusive() || leaf_ || failover_->counts(); };
   deps.cluster_id = [this] { return roster_ == nullptr ? deps_.cluster_id : roster_->cluster_id(); };
   return std::make_unique<sync::PolicySync>(std::move(deps));
 }
@@ -123,7 +136,7 @@ void ClusterImpl::TellLocal() {
 }
 
 void ClusterImpl::TellSync() {
-  if (roster_->cluster_id().empty()) {
+  if (roster_->cluster_id().empty() || changing_role_) {
     return;  // the members belong to another cluster, or to none yet
   }
   const roster::ClusterView view = roster_->View(uv::Loop::Now());
@@ -139,6 +152,10 @@ void ClusterImpl::TellSync() {
   }
   for (const roster::RemovedNode& node : roster_->Heartbeat().removed) {
     removed.push_back(node.uid);
+  }
+  // Other hubs may name a hub that has stepped down for a little longer.
+  for (const roster::LeafView& leaf : view.leaves) {
+    removed.push_back(leaf.node.uid);
   }
   sync_->SetMembers(std::move(members), std::move(removed));
 }

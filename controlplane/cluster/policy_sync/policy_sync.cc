@@ -177,6 +177,8 @@ void PolicySync::Begin(replication::StartState start) {
     log::Warn("this node's policy is an older copy: it catches up with every member before it serves");
   }
   core_ = std::make_unique<replication::Replicator>(uv::Loop::Now(), deps_.core, std::move(start), deps_.seed);
+  core_->SetLeaf(leaf_timeout_ > Duration());
+  core_->SetHasLeaves(has_leaves_);
   Step([this](Instant now, auto& out) {
     if (members_.has_value()) {
       core_->SetMembers(now, *members_, removed_, out);
@@ -189,12 +191,18 @@ void PolicySync::Begin(replication::StartState start) {
   links_.DialNow();
 }
 
-void PolicySync::ControlUp(const sync::ReplicatePeer& peer) {
-  links_.PeerUp(peer);
+void PolicySync::SetLeafTimeout(Duration timeout) {
+  leaf_timeout_ = timeout;
+  if (core_ != nullptr) {
+    core_->SetLeaf(timeout > Duration());
+  }
 }
 
-void PolicySync::ControlDown(std::string_view uid) {
-  links_.PeerDown(uid);
+void PolicySync::SetHasLeaves(bool has) {
+  has_leaves_ = has;
+  if (core_ != nullptr) {
+    core_->SetHasLeaves(has);
+  }
 }
 
 void PolicySync::SetMembers(std::vector<replication::Member> members, std::vector<std::string> removed) {
@@ -405,8 +413,13 @@ void PolicySync::PublishGate(const std::optional<rolepage::DataState>& data) {
     return;
   }
   const Instant now = uv::Loop::Now();
-  if (const std::optional<Instant> last = core_->last_synced(now); last.has_value()) {
-    const int64_t left_us = (deps_.max_staleness - (now - *last)).micros();
+  const bool leaf = leaf_timeout_ > Duration();
+  const std::optional<Instant> last = core_->last_synced(now);
+  const bool stale = !last.has_value() || now - *last >= deps_.max_staleness;
+  core_->SetFitForLeaves(!unstored_.Blocks(now) && (deps_.core.admit_stale || !stale));
+  deps_.page->SetLeaf(leaf);
+  if (last.has_value()) {
+    const int64_t left_us = ((leaf ? leaf_timeout_ : deps_.max_staleness) - (now - *last)).micros();
     deps_.page->SetSyncOkUntil(static_cast<uint64_t>(static_cast<int64_t>(rolepage::BoottimeNs()) + left_us * 1000));
   }
   if (data.has_value() && core_->may_admit() && deps_.may_serve() && data->start_nonce != synced_nonce_) {

@@ -16,6 +16,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -50,6 +51,10 @@ struct PolicySyncDeps {
   bool rolled_back = false;  // rollback found at this start; aurora.db may not say so yet
   // "" until this node has founded or joined a cluster.
   std::function<std::string()> cluster_id;
+  // A Replicate stream has come up or ended. What on_stream sends precedes the first Ack.
+  std::function<void(const std::string& uid, bool up)> on_stream;
+  // Receives the frames `leaves` and `claims`.
+  std::function<void(const std::string& uid, const v1::ReplicateFrame& frame)> on_frame;
 };
 
 // Forwards the store's commits. The store starts before PolicySync exists, so it reports to this object.
@@ -90,6 +95,11 @@ class PolicySync {
   void ControlDown(std::string_view uid);
   void SetMembers(std::vector<replication::Member> members, std::vector<std::string> removed);
   void ClusterIdChanged(bool founded);
+  // Not 0: this node is a leaf, and must not serve when it has heard no hub for this long.
+  void SetLeafTimeout(Duration timeout);
+  void SetHasLeaves(bool has);
+  // For the frames of PolicySyncDeps::on_frame. A stream that has no room is closed, so that no frame is skipped.
+  void Send(const std::string& uid, v1::ReplicateFrame frame);
   // The store has merged the rows of a backup. Any thread.
   void Restored();
   // Sends Bye to everyone and answers waiting reports. The loop continues.
@@ -100,6 +110,13 @@ class PolicySync {
   // Reports which members enforce the present state of the row: as soon as all do, or after `timeout`. `done` runs on
   // the loop.
   void Report(replication::RowRef row, Duration timeout, std::function<void(v1::Propagation)> done);
+
+  // The same for the leaves that are connected to this hub. Call it on the loop.
+  void ReportLeaves(replication::RowRef row, Duration timeout, std::function<void(replication::WaitReport)> done);
+  // Waits until the peer enforces everything that is committed here now. Call it on the loop.
+  void AwaitPeer(const std::string& uid, Duration timeout, std::function<void()> done);
+  // Runs `task` on the loop, unless this object is gone by then. The function may be called on any thread.
+  const std::function<void(std::function<void()>)>& later() const { return later_; }
 
   // Runs `sync verify`. Call it on the loop.
   void Verify(bool repair, Duration timeout, SyncVerify::Reply done) {
@@ -137,10 +154,10 @@ class PolicySync {
     bool parked = false;
   };
   struct Wait {
-    replication::RowRef row;
+    replication::RowRef row;  // without a kind: the head of the feed
     Instant until;
-    std::function<void(v1::Propagation)> done;
-    replication::Waiter latched;
+    // True: the wait is over. That must be so if `late`, and only then can `row` be absent. It begins no other wait.
+    std::function<bool(const std::optional<RowNow>& row, bool late)> judge;
     bool reading = false;
     uint64_t serial = 0;
   };
@@ -188,7 +205,7 @@ class PolicySync {
   void LookAtLate();
   void ReadRow(Wait& wait);
   void RowRead(uint64_t serial, std::optional<RowNow> row);
-  void Answer(Wait& wait, const replication::WaitReport& report);
+  void AddWait(Wait wait);
   v1::Propagation Unknown() const;
   void DropAnswered();
 
@@ -207,6 +224,9 @@ class PolicySync {
   bool asking_ = false;
   bool stopped_ = false;
   bool founded_ = false;
+  bool has_leaves_ = false;
+  Duration leaf_timeout_;
+  std::set<std::string, std::less<>> leaves_;  // uids of the peers that are leaves
   std::optional<std::vector<replication::Member>> members_;
   std::vector<std::string> removed_;
   replication::Applied applied_;

@@ -16,20 +16,73 @@ void Add(const std::vector<replication::Member>& from, google::protobuf::Repeate
   }
 }
 
+v1::Propagation PropagationOf(const replication::WaitReport& report) {
+  v1::Propagation out;
+  out.set_members(static_cast<int32_t>(report.members.size()));
+  out.set_enforced(static_cast<int32_t>(report.enforced.size()));
+  Add(report.pending, out.mutable_pending());
+  Add(report.unreachable, out.mutable_unreachable());
+  Add(report.not_serving, out.mutable_not_serving());
+  return out;
+}
+
 }  // namespace
 
 void PolicySync::Report(replication::RowRef row, Duration timeout, std::function<void(v1::Propagation)> done) {
-  Later([this, row = std::move(row), timeout, done = std::move(done)] {
-    Wait wait;
-    wait.row = row;
-    wait.until = uv::Loop::Now() + timeout;
-    wait.done = done;
-    wait.serial = ++last_serial_;
-    waits_.push_back(std::move(wait));
-    Look(waits_.back());
-    DropAnswered();
-    look_.Start(Duration::Millis(1));
+  auto judge = [this, row, done = std::move(done), latched = replication::Waiter()](const std::optional<RowNow>& now,
+                                                                                    bool late) mutable {
+    if (!now.has_value()) {
+      done(Unknown());
+      return true;
+    }
+    const replication::WaitReport report = core_->Report(row, now->seq, now->urgent, now->parked, latched);
+    if (late || report.complete()) {
+      done(PropagationOf(report));
+    }
+    return late || report.complete();
+  };
+  Later([this, row = std::move(row), timeout, judge = std::move(judge)] {
+    AddWait({.row = row, .until = uv::Loop::Now() + timeout, .judge = judge});
   });
+}
+
+void PolicySync::ReportLeaves(replication::RowRef row, Duration timeout,
+                              std::function<void(replication::WaitReport)> done) {
+  auto judge = [this, row, done = std::move(done)](const std::optional<RowNow>& now, bool late) {
+    const replication::WaitReport report =
+        now.has_value() ? core_->ReportLeaves(row, now->seq, now->urgent) : replication::WaitReport();
+    if (late || report.complete()) {
+      done(report);
+    }
+    return late || report.complete();
+  };
+  AddWait({.row = std::move(row), .until = uv::Loop::Now() + timeout, .judge = std::move(judge)});
+}
+
+void PolicySync::AwaitPeer(const std::string& uid, Duration timeout, std::function<void()> done) {
+  auto judge = [this, uid, done = std::move(done), head = uint64_t{0}](const std::optional<RowNow>& now,
+                                                                       bool late) mutable {
+    bool behind = false;
+    if (!late) {
+      head = head == 0 ? now->seq : head;  // later writes are not waited for
+      for (const replication::PeerStatus& peer : core_->Peers(uv::Loop::Now())) {
+        behind |= peer.member.uid == uid && std::cmp_less(peer.enforced[replication::Lane::kBulk], head);
+      }
+    }
+    if (!behind) {
+      done();
+    }
+    return !behind;
+  };
+  AddWait({.row = {}, .until = uv::Loop::Now() + timeout, .judge = std::move(judge)});
+}
+
+void PolicySync::AddWait(Wait wait) {
+  wait.serial = ++last_serial_;
+  waits_.push_back(std::move(wait));
+  Look(waits_.back());
+  DropAnswered();
+  look_.Start(Duration::Millis(1));
 }
 
 void PolicySync::WatchRevocation(uint64_t seq, Instant at) {
@@ -95,11 +148,11 @@ void PolicySync::LookAtLate() {
 }
 
 void PolicySync::Look(Wait& wait) {
-  if (wait.done == nullptr) {
+  if (wait.judge == nullptr) {
     return;
   }
   if (core_ == nullptr || stopped_) {
-    std::exchange(wait.done, nullptr)(Unknown());
+    std::exchange(wait.judge, nullptr)(std::nullopt, true);
     return;
   }
   if (!wait.reading) {
@@ -112,6 +165,11 @@ void PolicySync::ReadRow(Wait& wait) {
   auto row = std::make_shared<std::optional<RowNow>>();
   deps_.store->Read(
       [row, ref = wait.row](store::Reader& reader) -> absl::Status {
+        if (ref.kind.empty()) {
+          AURORA_ASSIGN_OR_RETURN(const schema::Position head, reader.Head());
+          *row = RowNow{.seq = head.seq};
+          return absl::OkStatus();
+        }
         AURORA_ASSIGN_OR_RETURN(const store::Entry entry, reader.Get(ref.kind, ref.id));
         *row = RowNow{entry.seq, entry.row.Urgent(), entry.parked.has_value()};
         return absl::OkStatus();
@@ -124,30 +182,16 @@ void PolicySync::ReadRow(Wait& wait) {
 void PolicySync::RowRead(uint64_t serial, std::optional<RowNow> row) {
   LookAtPage();  // a data plane that has just started enforces only what it has loaded
   const auto at = std::find_if(waits_.begin(), waits_.end(), [&](const Wait& w) { return w.serial == serial; });
-  if (at == waits_.end() || at->done == nullptr) {
+  if (at == waits_.end() || at->judge == nullptr) {
     return;
   }
-  at->reading = false;
-  const bool late = uv::Loop::Now() >= at->until;
-  if (row.has_value()) {
-    const replication::WaitReport report = core_->Report(at->row, row->seq, row->urgent, row->parked, at->latched);
-    if (late || report.complete()) {
-      Answer(*at, report);
-    }
-  } else if (late) {
-    std::exchange(at->done, nullptr)(Unknown());
+  Wait& wait = *at;
+  wait.reading = false;
+  const bool late = uv::Loop::Now() >= wait.until;
+  if ((row.has_value() || late) && wait.judge(row, late)) {
+    wait.judge = nullptr;
   }
   DropAnswered();
-}
-
-void PolicySync::Answer(Wait& wait, const replication::WaitReport& report) {
-  v1::Propagation out;
-  out.set_members(static_cast<int32_t>(report.members.size()));
-  out.set_enforced(static_cast<int32_t>(report.enforced.size()));
-  Add(report.pending, out.mutable_pending());
-  Add(report.unreachable, out.mutable_unreachable());
-  Add(report.not_serving, out.mutable_not_serving());
-  std::exchange(wait.done, nullptr)(std::move(out));
 }
 
 // Lists the members and claims nothing else about them.
@@ -164,7 +208,7 @@ v1::Propagation PolicySync::Unknown() const {
 }
 
 void PolicySync::DropAnswered() {
-  while (!waits_.empty() && waits_.front().done == nullptr) {
+  while (!waits_.empty() && waits_.front().judge == nullptr) {
     waits_.pop_front();
   }
 }

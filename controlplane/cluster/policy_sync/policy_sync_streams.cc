@@ -8,6 +8,27 @@
 
 namespace aurora::sync {
 
+void PolicySync::ControlUp(const sync::ReplicatePeer& peer) {
+  if (peer.leaf != leaves_.contains(peer.uid)) {
+    ControlDown(peer.uid);  // a stream belongs to one role of the peer
+  }
+  if (peer.leaf) {
+    leaves_.insert(peer.uid);
+  }
+  links_.PeerUp(peer);
+}
+
+void PolicySync::ControlDown(std::string_view uid) {
+  leaves_.erase(std::string(uid));
+  links_.PeerDown(uid);
+}
+
+void PolicySync::Send(const std::string& uid, v1::ReplicateFrame frame) {
+  if (links_.Send(uid, std::move(frame)) == streams::Sent::kFull) {
+    links_.Close(uid, streams::ByeReason::kSlow, "its send queue is full");
+  }
+}
+
 sync::ReplicateCallbacks PolicySync::Hooks() {
   sync::ReplicateCallbacks hooks;
   hooks.hello = [this](v1::ReplicateHello& hello) {
@@ -24,11 +45,17 @@ sync::ReplicateCallbacks PolicySync::Hooks() {
       links_.Close(std::string(uid), streams::ByeReason::kBadFrame, std::string(hello.status().message()));
       return;
     }
+    hello->leaf = leaves_.contains(uid);
     questions_.OnUp(uid, proto.answers_questions());
+    deps_.on_stream(std::string(uid), true);
     Step([&](Instant now, auto& out) { core_->PeerUp(now, *std::move(hello), out); });
   };
   hooks.frame = [this](std::string_view uid, v1::ReplicateFrame& proto) {
     if (verify_.OnFrame(uid, proto) || questions_.OnFrame(uid, proto)) {
+      return;
+    }
+    if (proto.has_leaves() || proto.has_claims()) {
+      deps_.on_frame(std::string(uid), proto);
       return;
     }
     absl::StatusOr<std::optional<replication::Frame>> frame = sync::DecodeFrame(proto);
@@ -45,6 +72,7 @@ sync::ReplicateCallbacks PolicySync::Hooks() {
     verify_.OnDown(uid);
     questions_.OnDown(uid);
     Step([&](Instant now, auto& out) { core_->PeerDown(now, uid, out); });
+    deps_.on_stream(std::string(uid), false);
   };
   hooks.writable = [this](std::string_view uid) {
     Step([&](Instant now, auto& out) { core_->Writable(now, uid, out); });

@@ -15,16 +15,29 @@ constexpr size_t kAnswerBytesMax = 1'000'000;  // what fits into a frame of 1 Mi
 
 void PeerQuestions::Ask(const std::string& node_id, const std::string& method, const std::string& request,
                         Duration timeout, Done done) {
+  std::vector<SyncVerify::Other> peers = deps_.others();
+  std::erase_if(peers, [&](const SyncVerify::Other& peer) { return !node_id.empty() && peer.node_id != node_id; });
+  Send(peers, method, request, timeout, std::move(done));
+}
+
+void PeerQuestions::AskRouted(const SyncVerify::Other& peer, const std::string& request, Duration timeout,
+                              Respond done) {
+  Send({peer}, kRouted, request, timeout,
+       [done = std::move(done)](Answers answers) mutable { done(std::move(answers.front().second)); });
+}
+
+void PeerQuestions::Send(const std::vector<SyncVerify::Other>& peers, std::string_view method,
+                         const std::string& request, Duration timeout, Done done) {
   const uint64_t id = ++last_id_;
   Asked& asked = asked_[id];
   asked.until = deps_.now() + timeout;
   asked.done = std::move(done);
-  for (const SyncVerify::Other& other : deps_.others()) {
-    if (!node_id.empty() && other.node_id != node_id) {
-      continue;
-    }
+  asked.routed = method == kRouted;
+  routed_asked_ += asked.routed ? 1U : 0U;
+  const bool full = asked.routed ? routed_asked_ > kRoutedMax : asked_.size() - routed_asked_ > kAskedMax;
+  for (const SyncVerify::Other& other : peers) {
     const bool answers = answering_.contains(other.uid);
-    if (!other.up || !answers || asked_.size() > kAskedMax) {
+    if (!other.up || !answers || full) {
       asked.answers.emplace_back(other.node_id,
                                  !other.up  ? Unavailable("it is not connected")
                                  : !answers ? Unavailable("its version does not support queries from other nodes")
@@ -38,7 +51,7 @@ void PeerQuestions::Ask(const std::string& node_id, const std::string& method, c
     v1::ReplicateFrame frame;
     v1::PeerQuestion* const question = frame.mutable_question();
     question->set_id(id);
-    question->set_method(method);
+    question->set_method(std::string(method));
     question->set_request(request);
     if (!deps_.send(uid, std::move(frame))) {
       Take(id, uid, Unavailable("its send queue is full"));
@@ -56,6 +69,7 @@ void PeerQuestions::OnUp(std::string_view uid, bool answers) {
 }
 
 void PeerQuestions::OnDown(std::string_view uid) {
+  answering_.erase(std::string(uid));
   // Runs later, because a stream may end inside the call that sends on it.
   deps_.later([this, peer = std::string(uid)] {
     std::vector<uint64_t> ids;
@@ -106,20 +120,25 @@ void PeerQuestions::FinishIfComplete(uint64_t id) {
   }
   Asked asked = std::move(found->second);
   asked_.erase(found);
+  routed_asked_ -= asked.routed ? 1U : 0U;
   asked.done(std::move(asked.answers));
 }
 
 void PeerQuestions::OnQuestion(const std::string& uid, const v1::PeerQuestion& question) {
   const uint64_t id = question.id();
-  if (!answerer_ || serving_[uid] >= kServedMax) {
+  const bool routed = question.method() == kRouted;
+  if (!answerer_ || (routed ? routed_served_ >= kRoutedMax : serving_[uid] >= kServedMax)) {
     SendAnswer(uid, id, ResourceExhausted("it has too many pending queries from this node"));
     return;
   }
-  ++serving_[uid];
+  ++(routed ? routed_served_ : serving_[uid]);
   answerer_(question.method(), question.request(),
-            [this, later = deps_.later, uid, id](absl::StatusOr<std::string> response) {
-              later([this, uid, id, kept = std::make_shared<absl::StatusOr<std::string>>(std::move(response))] {
-                if (--serving_[uid] == 0) {
+            [this, later = deps_.later, uid, id, routed](absl::StatusOr<std::string> response) {
+              auto kept = std::make_shared<absl::StatusOr<std::string>>(std::move(response));
+              later([this, uid, id, routed, kept] {
+                if (routed) {
+                  --routed_served_;
+                } else if (--serving_[uid] == 0) {
                   serving_.erase(uid);
                 }
                 SendAnswer(uid, id, std::move(*kept));

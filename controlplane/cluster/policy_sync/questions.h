@@ -31,6 +31,9 @@ class PeerQuestions {
  public:
   static constexpr size_t kAskedMax = 64;
   static constexpr size_t kServedMax = 16;
+  // One question to all nodes becomes one of these for each leaf, so they have a bound of their own.
+  static constexpr std::string_view kRouted = "Routed";
+  static constexpr size_t kRoutedMax = 8192;
 
   using Answers = std::vector<std::pair<std::string, absl::StatusOr<std::string>>>;  // by node id
   using Done = absl::AnyInvocable<void(Answers)>;
@@ -52,6 +55,8 @@ class PeerQuestions {
   // `node_id`: only this node; "": all others.
   void Ask(const std::string& node_id, const std::string& method, const std::string& request, Duration timeout,
            Done done);
+  // Sends a RoutedQuestion to a peer, which need not be a member.
+  void AskRouted(const SyncVerify::Other& peer, const std::string& request, Duration timeout, Respond done);
   // A stream is up. `answers`: the peer's version knows questions.
   void OnUp(std::string_view uid, bool answers);
   void OnDown(std::string_view uid);
@@ -63,11 +68,14 @@ class PeerQuestions {
  private:
   struct Asked {
     Instant until;
+    bool routed = false;
     Done done;
     std::map<std::string, std::string> waiting;  // uid to node id
     Answers answers;
   };
 
+  void Send(const std::vector<SyncVerify::Other>& peers, std::string_view method, const std::string& request,
+            Duration timeout, Done done);
   void Take(uint64_t id, const std::string& uid, absl::StatusOr<std::string> response);
   void OnQuestion(const std::string& uid, const v1::PeerQuestion& question);
   void SendAnswer(const std::string& uid, uint64_t id, absl::StatusOr<std::string> response);
@@ -77,6 +85,8 @@ class PeerQuestions {
   Answerer answerer_;
   uint64_t last_id_ = 0;
   std::map<uint64_t, Asked> asked_;
+  size_t routed_asked_ = 0;  // of asked_
+  size_t routed_served_ = 0;
   std::set<std::string, std::less<>> answering_;        // uids of peers that know questions
   std::map<std::string, size_t, std::less<>> serving_;  // by uid: questions of that peer that are being answered
 };

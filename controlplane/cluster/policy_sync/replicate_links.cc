@@ -20,7 +20,8 @@ streams::MeshConfig MeshOf(const ReplicateOptions& options) {
   streams::MeshConfig config;
   config.node_id = options.node_id;
   config.uid = options.node_uid;
-  config.peers_max = streams::kPeersRemembered;
+  config.peers_max = options.peers_max;
+  config.inbound_max = options.peers_max;
   config.hello_timeout = options.hello_timeout;
   config.refusal_min = Duration::Seconds(1);  // Control has already admitted the peer, so a refusal here is temporary
   config.refusal_max = Duration::Seconds(5);

@@ -47,6 +47,7 @@ struct ReplicatePeer {
   uint64_t epoch = 0;   // from the peer's Control Hello; must equal the last epoch of its ReplicateHello.history
   bool dial = false;    // this node dialled the Control stream (PeerState.outbound)
   crypto::Secret session = {};  // of the Control stream; the Hello here must prove it. Empty: version 0.1 has none
+  bool leaf = false;
 };
 
 struct ReplicateState {
@@ -84,6 +85,7 @@ struct ReplicateOptions {
   // A peer is disconnected with SLOW if for this long the queue has no room for a largest frame and no frame goes out.
   Duration slow_limit = Duration::Seconds(30);
   Duration hello_timeout = Duration::Seconds(5);
+  size_t peers_max = streams::kPeersRemembered;
 };
 
 class ReplicateLinks {

@@ -27,6 +27,7 @@ std::optional<Event::Kind> KindOf(Refuse reason) {
     case Refuse::kLeaving:
     case Refuse::kBadFrame:
     case Refuse::kWrongNode:
+    case Refuse::kNotLinked:
       return std::nullopt;
   }
   return std::nullopt;
@@ -138,7 +139,15 @@ Admission Roster::JudgeIdentity(Instant now, const NodeInfo& node) const {
               ""};
     }
   }
-  if (!known && !HasRoom()) {
+  if (node.leaf() && self_.leaf()) {
+    return {Refuse::kNotLinked, node.node_id + " and " + self_.node_id + " are both leaves", ""};
+  }
+  if (node.leaf() && !(known && at->second.node.leaf()) && LeafCount() >= config_.leaves_max) {
+    return {Refuse::kFull,
+            self_.node_id + " has " + std::to_string(config_.leaves_max) + " leaves, the most for one hub: add hubs",
+            ""};
+  }
+  if (!node.leaf() && !known && !HasRoom()) {
     return {Refuse::kFull,
             "the cluster has " + std::to_string(config_.nodes_max) + " nodes, the maximum: remove one first", ""};
   }
@@ -155,6 +164,11 @@ size_t Roster::MemberCount() const {
   return 1 + static_cast<size_t>(std::count_if(peers_.begin(), peers_.end(), [&](const auto& entry) {
            return entry.second.known && IsMember(entry.second) && entry.second.status != Status::kLeft;
          }));
+}
+
+size_t Roster::LeafCount() const {
+  return static_cast<size_t>(
+      std::count_if(peers_.begin(), peers_.end(), [](const auto& entry) { return entry.second.node.leaf(); }));
 }
 
 bool Roster::HasRoom() const { return MemberCount() < config_.nodes_max || LongestFailed() != nullptr; }
@@ -178,7 +192,8 @@ const Roster::Peer* Roster::LongestFailed() const {
 void Roster::MakeRoom(const NodeInfo& newcomer, Outbox& out) {
   const auto at = peers_.find(newcomer.node_id);
   const Peer* failed = LongestFailed();
-  if ((at != peers_.end() && at->second.known) || MemberCount() < config_.nodes_max || failed == nullptr) {
+  if (newcomer.leaf() || (at != peers_.end() && at->second.known) || MemberCount() < config_.nodes_max ||
+      failed == nullptr) {
     return;
   }
   Emit(out, Event::Kind::kNodeForgotten, true, *failed,

@@ -20,6 +20,9 @@ std::string RoleOf(const NodeInfo& node) {
   if (node.cluster_role == "witness") {
     return "witness";
   }
+  if (node.leaf()) {
+    return "leaf";
+  }
   return node.failover_mode == "single_node" ? "single" : "peer";
 }
 

@@ -51,7 +51,7 @@ struct NodeView {
   std::string region;
   std::string zone;
   Status status = Status::kAlive;
-  std::string role;  // single | peer | witness | guest
+  std::string role;  // single | peer | leaf | witness | guest
   std::string data_plane;
   bool drained = false;
   std::string advertise_url;
@@ -69,6 +69,12 @@ struct NodeView {
   std::vector<std::string> gossip_keys;  // from the node's last heartbeat
 };
 
+struct LeafView {
+  NodeView node;
+  Duration timeout;
+  std::vector<std::string> problems;
+};
+
 // The content of cluster/status, except what comes from the configuration.
 struct ClusterView {
   std::string cluster_id;  // empty: a fresh node
@@ -80,6 +86,7 @@ struct ClusterView {
   bool converged = true;
   int64_t max_lag_ms = 0;
   std::vector<NodeView> nodes;  // by node id
+  std::vector<LeafView> leaves;  // those attached to this hub; they are in none of the fields above
 };
 
 // The role that a node has by its settings alone, without an election.

@@ -64,7 +64,7 @@ Evidence Roster::EvidenceOf(const Peer& peer) const {
 }
 
 bool Roster::IsMember(const Peer& peer) const {
-  return !peer.guest && (peer.known || !peer.gossip_uid.empty()) &&
+  return !peer.guest && !peer.node.leaf() && (peer.known || !peer.gossip_uid.empty()) &&
          (peer.cluster_id.empty() || cluster_id().empty() || peer.cluster_id == cluster_id());
 }
 
@@ -78,7 +78,7 @@ void Roster::ReviewStatus(Instant now, Peer& peer, Outbox& out) {
   const Evidence evidence = EvidenceOf(peer);
   const Status status = roster::Judge(now, evidence);
   const Status before = std::exchange(peer.status, status);
-  if (status == before || peer.guest || !peer.known) {
+  if (status == before || peer.guest || !peer.known || peer.node.leaf()) {
     return;
   }
   const std::string& id = peer.node.node_id;
@@ -155,7 +155,7 @@ bool Roster::Forgettable(int64_t wall_ms, const Peer& peer) const {
 RosterRecord Roster::Record() const {
   RosterRecord record;
   for (const auto& [id, peer] : peers_) {
-    if (peer.known && !cluster_id().empty() && peer.cluster_id == cluster_id()) {
+    if (peer.known && !cluster_id().empty() && peer.cluster_id == cluster_id() && !self_.leaf() && !peer.node.leaf()) {
       record.peers.push_back(
           {peer.node, peer.last_seen_ms, peer.status == Status::kLeft, peer.former_uids, peer.unproven_ms});
     }
@@ -221,11 +221,11 @@ PeerHeartbeat Roster::Heartbeat() const {
   out.load = local_.load;
   out.lag_ms = local_.lag_ms;
   out.cluster_id = cluster_id();
-  out.expect = config_.bootstrap_expect;
+  out.expect = self_.leaf() ? 0 : config_.bootstrap_expect;
   out.proposal = founding_.durable().proposal;
   out.gossip_keys = local_.gossip_keys;
   for (const auto& [id, peer] : peers_) {
-    if (peer.linked) {
+    if (peer.linked && !peer.node.leaf()) {
       out.roster.push_back({peer.node.uid, id, peer.node.sync_addr, peer.node.gossip_addr});
     }
   }
@@ -237,7 +237,7 @@ std::vector<DialTarget> Roster::Targets() const {
   std::vector<DialTarget> out;
   std::vector<const Peer*> failed;
   for (const auto& [id, peer] : peers_) {
-    if (!IsMember(peer) || peer.gossip == GossipState::kLeft) {
+    if (self_.leaf() || !IsMember(peer) || peer.gossip == GossipState::kLeft) {
       continue;
     }
     // While gossip sees the node, gossip's address is newer than the one in the Hello. If gossip sees another uid, the
@@ -287,6 +287,26 @@ NodeView Roster::ViewOf(Instant now, const Peer& peer) const {
   return view;
 }
 
+void Roster::AddProblems(const Peer& peer, std::vector<std::string>& problems) const {
+  const std::string& id = peer.node.node_id;
+  if (peer.heartbeat.has_value() && !peer.heartbeat->problem.empty()) {
+    problems.push_back(id + ": " + peer.heartbeat->problem);
+  }
+  if (peer.clock_off) {
+    problems.push_back("the clock of " + id + " is " + std::to_string(peer.skew_ms / 1000) + " s off");
+  }
+  if (peer.key_differs) {
+    problems.push_back("AURORA_ENCRYPTION_KEY differs on " + id + ": it cannot decrypt credentials stored here");
+  }
+  if (peer.mode_differs) {
+    problems.push_back("mixed failover_mode: " + peer.node.failover_mode + " on " + id + ", " +
+                           self_.failover_mode + " here");
+  }
+  if (const std::string ring = RingDifference(peer); peer.ring_differs && !ring.empty()) {
+    problems.push_back("gossip keys differ: " + ring);
+  }
+}
+
 void Roster::AddReasons(Instant now, ClusterView& view) const {
   if (std::string waiting = founding_.Waiting(now); !waiting.empty()) {
     // Founding names one peer, which need not be the one that has refused.
@@ -314,22 +334,7 @@ void Roster::AddReasons(Instant now, ClusterView& view) const {
     if (status == Status::kFailed || status == Status::kLeft) {
       continue;
     }
-    if (peer.heartbeat.has_value() && !peer.heartbeat->problem.empty()) {
-      view.reasons.push_back(id + ": " + peer.heartbeat->problem);
-    }
-    if (peer.clock_off) {
-      view.reasons.push_back("the clock of " + id + " is " + std::to_string(peer.skew_ms / 1000) + " s off");
-    }
-    if (peer.key_differs) {
-      view.reasons.push_back("AURORA_ENCRYPTION_KEY differs on " + id + ": it cannot decrypt credentials stored here");
-    }
-    if (peer.mode_differs) {
-      view.reasons.push_back("mixed failover_mode: " + peer.node.failover_mode + " on " + id + ", " +
-                             self_.failover_mode + " here");
-    }
-    if (const std::string ring = RingDifference(peer); peer.ring_differs && !ring.empty()) {
-      view.reasons.push_back("gossip keys differ: " + ring);
-    }
+    AddProblems(peer, view.reasons);
   }
 }
 
@@ -340,6 +345,11 @@ ClusterView Roster::View(Instant now) const {
   view.node_count = 1;
   view.healthy_count = 1;
   for (const auto& [id, peer] : peers_) {
+    if (peer.node.leaf()) {
+      LeafView& leaf = view.leaves.emplace_back(LeafView{ViewOf(now, peer), peer.node.leaf_timeout, {}});
+      AddProblems(peer, leaf.problems);
+      continue;
+    }
     view.nodes.push_back(ViewOf(now, peer));
     const Status status = view.nodes.back().status;
     if (IsMember(peer) && status != Status::kLeft) {

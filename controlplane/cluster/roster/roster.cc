@@ -26,8 +26,8 @@ Roster::Roster(Instant now, int64_t wall_ms, RosterConfig config, NodeInfo self,
       self_(std::move(self)),
       founding_(now, FoundingOf(config_, self_), std::move(founding), seed),
       next_review_(now) {
-  if (founding_.fresh()) {
-    return;  // this node has no cluster, so it has no members
+  if (founding_.fresh() || self_.leaf()) {
+    return;  // this node has no cluster, so it has no members; a leaf learns its hubs from gossip
   }
   for (KnownPeer& known : roster.peers) {
     if (known.node.node_id == self_.node_id || known.node.uid == self_.uid || peers_.size() >= kTrackedMax) {
@@ -60,11 +60,11 @@ Roster::Peer* Roster::FindUid(std::string_view uid) {
 }
 
 // If the list is full, strangers and guests are removed first, then nodes that have left.
-Roster::Peer* Roster::Slot(Instant now, std::string_view node_id) {
+Roster::Peer* Roster::Slot(Instant now, std::string_view node_id, bool leaf) {
   if (const auto at = peers_.find(node_id); at != peers_.end()) {
     return &at->second;
   }
-  if (peers_.size() >= kTrackedMax) {
+  if (!leaf && peers_.size() - LeafCount() >= kTrackedMax) {
     auto victim = std::find_if(peers_.begin(), peers_.end(),
                                [](const auto& e) { return !e.second.linked && !e.second.known; });
     if (victim == peers_.end()) {
@@ -128,7 +128,7 @@ void Roster::OnLinkUp(Instant now, int64_t wall_ms, const PeerHello& hello, Outb
   }
   DropRenamed(now, hello.node, out);
   MakeRoom(hello.node, out);
-  Peer* peer = Slot(now, hello.node.node_id);
+  Peer* peer = Slot(now, hello.node.node_id, hello.node.leaf());
   if (peer == nullptr) {
     return;
   }
@@ -159,7 +159,10 @@ void Roster::OnLinkUp(Instant now, int64_t wall_ms, const PeerHello& hello, Outb
   peer->skew_ms = hello.wall_ms - wall_ms;
   std::erase_if(removed_, [&](const RemovedNode& r) { return r.uid == peer->node.uid; });
   if (first) {
-    Emit(out, Event::Kind::kNodeJoined, false, *peer, peer->node.node_id + " joined");
+    const char* const how = self_.leaf()        ? " is a hub of this leaf"
+                            : peer->node.leaf() ? " joined as a leaf"
+                                                : " joined";
+    Emit(out, Event::Kind::kNodeJoined, false, *peer, peer->node.node_id + how);
     peer->status = Status::kAlive;
   }
   TellFounding(now, *peer);
@@ -215,6 +218,9 @@ void Roster::TellFounding(Instant now, const Peer& peer) {
   if (!peer.linked || !founding_.fresh() || !peer.heartbeat.has_value()) {
     return;
   }
+  if ((self_.leaf() || peer.node.leaf()) && peer.cluster_id.empty()) {
+    return;
+  }
   FoundingPeer word{
       peer.node.uid, peer.node.node_id, peer.cluster_id, peer.heartbeat->expect, peer.heartbeat->proposal, {}};
   for (const RosterEntry& entry : peer.heartbeat->roster) {
@@ -254,8 +260,36 @@ void Roster::OnLinkClosed(Instant now, int64_t wall_ms, std::string_view uid, bo
       peer->gossip = GossipState::kLeft;
       peer->gossip_since = now;
     }
+    if (self_.leaf() || peer->node.leaf()) {
+      peers_.erase(std::string(peer->node.node_id));
+    }
   }
   Settle(now, wall_ms, out);
+}
+
+void Roster::SetLeafTimeout(Duration timeout) {
+  self_.leaf_timeout = timeout;
+  peers_.clear();
+}
+
+// True if the news is about a leaf, or this node is one, and the two are not connected.
+bool Roster::Ignores(Instant now, int64_t wall_ms, const GossipNews& news, Outbox& out) {
+  const auto at = peers_.find(news.node_id);
+  if ((!self_.leaf() && !news.leaf) || (at != peers_.end() && at->second.linked)) {
+    return false;
+  }
+  if (news.state != GossipState::kAlive) {
+    return true;
+  }
+  if (founding_.fresh() && !self_.leaf() && !news.cluster_id.empty()) {
+    founding_.OnInitialisedSeen(now, "gossip sees the leaf " + news.node_id + "; waiting for a stream from a member");
+  }
+  // A hub has stepped down. A stranger that only has its node id does not count.
+  if (at != peers_.end() && (!at->second.known || at->second.node.uid == news.uid || !news.cluster_id.empty())) {
+    peers_.erase(at);
+    Settle(now, wall_ms, out);
+  }
+  return true;
 }
 
 void Roster::OnGossip(Instant now, int64_t wall_ms, const GossipNews& news, Outbox& out) {
@@ -266,11 +300,14 @@ void Roster::OnGossip(Instant now, int64_t wall_ms, const GossipNews& news, Outb
     OnGossipForeign(now, news.node_id, "cluster " + news.cluster_id.substr(0, kTextMax), out);
     return;
   }
+  if (Ignores(now, wall_ms, news, out)) {
+    return;
+  }
   const bool here = news.state == GossipState::kAlive || news.state == GossipState::kSuspect;
   if (!here && !peers_.contains(news.node_id)) {
     return;  // the node was removed or never known, so its end is not reported
   }
-  Peer* peer = Slot(now, news.node_id);
+  Peer* peer = Slot(now, news.node_id, false);
   if (peer == nullptr) {
     return;
   }
@@ -308,7 +345,9 @@ void Roster::NoteInitialised(Instant now, Refuse reason, std::string_view text) 
 }
 
 void Roster::StepFounding(Instant now, Outbox& out) {
-  if (founding_.fresh()) {
+  if (founding_.fresh() && self_.leaf()) {
+    founding_.OnInitialisedSeen(now, "this node is a leaf and waits for a hub");
+  } else if (founding_.fresh()) {
     for (const auto& [id, peer] : peers_) {
       const bool here = peer.gossip == GossipState::kAlive || peer.gossip == GossipState::kSuspect;
       if (here && !peer.linked && !peer.refused && !peer.gossip_cluster.empty()) {

@@ -11,6 +11,9 @@
 //
 // Streams: OnHello only judges. A peer is connected from OnLinkUp to OnLinkClosed. OnLinkUp may come again for another
 // stream or Hello of the same uid.
+//
+// Leaves (docs/protocols/hubs.md): a hub tracks a leaf, and a leaf a hub, only while they are connected. The roster
+// neither dials nor stores such a peer, and a leaf takes no part in founding.
 #pragma once
 
 #include <cstdint>
@@ -34,6 +37,7 @@ struct RosterConfig {
   uint32_t bootstrap_expect = 0;
   Duration heartbeat_interval = Duration::Seconds(30);
   size_t nodes_max = kNodesMax;
+  size_t leaves_max = 0;
   Duration clock_skew_max = Duration::Seconds(60);
   Duration failed_memory = Duration::Seconds(24 * 3600);
   Duration left_memory = Duration::Seconds(3600);
@@ -81,6 +85,8 @@ class Roster {
   void OnSeed(Instant now, int64_t wall_ms, const SeedFacts& facts, Outbox& out);
   void OnFoundingStored(Instant now, int64_t wall_ms, bool ok, Outbox& out);
   void SetLocal(Instant now, int64_t wall_ms, LocalState local, Outbox& out);
+  // Makes this node a leaf, or with 0 a hub, and forgets all peers. Close their streams first.
+  void SetLeafTimeout(Duration timeout);
   // Forgets a node that failed or left, here and, through heartbeats, on every member.
   RemoveResult Remove(Instant now, int64_t wall_ms, std::string_view node_id, Outbox& out);
   void Tick(Instant now, int64_t wall_ms, Outbox& out);
@@ -95,6 +101,8 @@ class Roster {
   const std::string& cluster_id() const { return founding_.durable().cluster_id; }
   // The founders of this cluster, if this node is one of them; otherwise empty.
   const std::vector<Founder>& founders() const { return founding_.durable().founders; }
+  // A bootstrap proposal names this node, so the other founders wait for it.
+  bool founding() const { return founding_.durable().proposal.has_value(); }
   size_t tracked() const { return peers_.size(); }
 
  private:
@@ -140,6 +148,7 @@ class Roster {
   Admission JudgeIdentity(Instant now, const NodeInfo& node) const;
   bool Silent(Instant now, const Peer& peer, std::string_view newcomer) const;
   size_t MemberCount() const;
+  size_t LeafCount() const;
   bool HasRoom() const;
   static bool FailedEarlier(const Peer* a, const Peer* b);
   const Peer* LongestFailed() const;
@@ -150,7 +159,8 @@ class Roster {
 
   // roster.cc
   Peer* FindUid(std::string_view uid);
-  Peer* Slot(Instant now, std::string_view node_id);
+  Peer* Slot(Instant now, std::string_view node_id, bool leaf);
+  bool Ignores(Instant now, int64_t wall_ms, const GossipNews& news, Outbox& out);
   void Supersede(Instant now, Peer& peer, const PeerHello& hello, Outbox& out);
   void DropRenamed(Instant now, const NodeInfo& node, Outbox& out);
   bool DropForeign(Instant now, const Peer& peer, Outbox& out);
@@ -170,6 +180,7 @@ class Roster {
   bool Flag(bool& flag, bool value);
   RosterRecord Record() const;
   std::string RingDifference(const Peer& peer) const;
+  void AddProblems(const Peer& peer, std::vector<std::string>& problems) const;
   void AddReasons(Instant now, ClusterView& view) const;
   NodeView ViewOf(Instant now, const Peer& peer) const;
   void Emit(Outbox& out, Event::Kind kind, bool warning, const Peer& peer, std::string text) const;
@@ -182,7 +193,7 @@ class Roster {
 
   const Instant started_;
   const RosterConfig config_;
-  const NodeInfo self_;
+  NodeInfo self_;
   Founding founding_;
   LocalState local_;
   Peers peers_;

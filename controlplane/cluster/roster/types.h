@@ -15,8 +15,8 @@
 
 namespace aurora::roster {
 
-inline constexpr size_t kNodesMax = 16;      // members, including this node
-inline constexpr size_t kTrackedMax = 64;    // entries, including guests and strangers
+inline constexpr size_t kNodesMax = 16;      // hubs, including this node; see RosterConfig::nodes_max
+inline constexpr size_t kTrackedMax = 64;    // entries, including guests and strangers, besides attached leaves
 inline constexpr size_t kTextMax = 255;      // bytes of any text from a peer
 inline constexpr size_t kKeysMax = 16;       // gossip key fingerprints of one node
 inline constexpr size_t kRemovedMax = 64;    // removals that are remembered
@@ -37,6 +37,7 @@ enum class Refuse : uint8_t {
   kLeaving = 8,
   kBadFrame = 9,
   kWrongNode = 10,
+  kNotLinked = 13,
   kUnproven = 14,
 };
 
@@ -61,6 +62,9 @@ struct NodeInfo {
   uint32_t schema_min = 1;
   uint32_t schema_max = 1;
   uint64_t epoch = 0;
+  Duration leaf_timeout;  // of a leaf; 0: the node is a hub
+
+  bool leaf() const { return leaf_timeout > Duration(); }
   bool operator==(const NodeInfo&) const = default;
 };
 
@@ -121,6 +125,7 @@ struct GossipNews {
   std::string cluster_id;
   std::string gossip_addr;
   std::string sync_addr;
+  bool leaf = false;
 };
 
 // The data about a member that election.db keeps.

@@ -2,7 +2,7 @@
 // transports. Source: docs/protocols/sync.md#control.
 // Thread: the control loop's, callbacks included. A callback may run inside the call that caused it. It may call any
 // method, but must not destroy the Links.
-// Bounds: 15 peers up, 64 accepted streams, 64 peers remembered. Errors: peers that cannot be reached are dialled
+// Bounds: those of MeshConfig; 64 peers are remembered. Errors: peers that cannot be reached are dialled
 // again; refusals are reported to `refused`.
 // Always: at most one link for each peer is up. `down` follows the last `up` of a peer once, unless the Links are
 // destroyed first.
@@ -112,8 +112,8 @@ class Links final : public LinkDriver<ControlFrames> {
  public:
   Links(uv::Loop& loop, LinksOptions options, LinksCallbacks callbacks);
 
-  // Pass the stored roster and all nodes that gossip sees alive. At most 15 count; former targets and linked peers have
-  // precedence. A stream that is up stays, even if its peer is not in the list.
+  // Pass the stored roster and all nodes that gossip sees alive. At most peers_max count; former targets and linked
+  // peers have precedence. A stream that is up stays, even if its peer is not in the list.
   void SetTargets(const std::vector<Target>& targets);
   void DialNow(std::string_view node_id);
 

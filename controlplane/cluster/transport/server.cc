@@ -19,11 +19,13 @@ constexpr int kStreamsPerConnection = 4;
 constexpr int kIdleConnectionMs = 30'000;
 constexpr int kHandshakeMs = 5'000;
 
-// Counts the open streams, up to kInboundStreamsMax.
+// Counts the open streams.
 class Slots : public std::enable_shared_from_this<Slots> {
  public:
+  explicit Slots(int max) : max_(max) {}
+
   std::shared_ptr<void> Take() {
-    if (taken_.fetch_add(1) >= kInboundStreamsMax) {
+    if (taken_.fetch_add(1) >= max_) {
       taken_.fetch_sub(1);
       return nullptr;
     }
@@ -31,6 +33,7 @@ class Slots : public std::enable_shared_from_this<Slots> {
   }
 
  private:
+  const int max_;
   std::atomic<int> taken_{0};
 };
 
@@ -80,7 +83,8 @@ class ServerCall final : public Reactor<F>, public BasicWire<F> {
 template <class F>
 class Door {
  public:
-  explicit Door(BasicAcceptor<F>* acceptor) : acceptor_(acceptor) {}
+  Door(BasicAcceptor<F>* acceptor, int streams_max)
+      : acceptor_(acceptor), slots_(std::make_shared<Slots>(streams_max)) {}
 
   Reactor<F>* Open(grpc::CallbackServerContext* context) {
     if (acceptor_ == nullptr) {
@@ -100,12 +104,13 @@ class Door {
 
  private:
   BasicAcceptor<F>* const acceptor_;
-  const std::shared_ptr<Slots> slots_ = std::make_shared<Slots>();
+  const std::shared_ptr<Slots> slots_;
 };
 
 class Service final : public v1::SyncService::CallbackService {
  public:
-  Service(StreamAcceptor& control, ReplicateAcceptor* replicate) : control_(&control), replicate_(replicate) {}
+  Service(StreamAcceptor& control, ReplicateAcceptor* replicate, int streams_max)
+      : control_(&control, streams_max), replicate_(replicate, streams_max) {}
 
   Reactor<ControlFrames>* Control(grpc::CallbackServerContext* context) override { return control_.Open(context); }
   Reactor<ReplicateFrames>* Replicate(grpc::CallbackServerContext* context) override {
@@ -120,7 +125,8 @@ class Service final : public v1::SyncService::CallbackService {
 }  // namespace
 
 struct ControlServer::State {
-  State(StreamAcceptor& control, ReplicateAcceptor* replicate) : service(control, replicate) {}
+  State(StreamAcceptor& control, ReplicateAcceptor* replicate, int streams_max)
+      : service(control, replicate, streams_max) {}
   Service service;
   std::unique_ptr<grpc::Server> server;
   int port = 0;
@@ -135,7 +141,7 @@ absl::StatusOr<std::unique_ptr<ControlServer>> ControlServer::Open(const Options
   // gRPC only says that binding failed; this probe finds out why.
   AURORA_RETURN_IF_ERROR(WithContext("cluster.sync_bind_addr " + where,
                                      uv::TcpListener::Probe(options.listen.host, options.listen.port)));
-  auto state = std::make_unique<State>(control, replicate);
+  auto state = std::make_unique<State>(control, replicate, options.streams_max);
   grpc::ServerBuilder builder;
   builder.RegisterService(&state->service);
   builder.SetMaxReceiveMessageSize(static_cast<int>(kMessageBytesMax));

@@ -2,7 +2,7 @@
 // proto/aurora/v1/sync.proto.
 // Thread: Open, Shutdown and destruction on the control loop. Calls run on gRPC's threads and reach their acceptor
 // through its mailbox.
-// Bounds: 64 streams of each kind, 1 MiB a frame, 4 streams a connection. A connection without a stream is closed after
+// Bounds: Options::streams_max, 1 MiB a frame, 4 streams a connection. A connection without a stream is closed after
 // 30 s. A ping every 10 s must be answered within 5 s.
 // Errors of Open: AlreadyExists names the taken port (during a take-over the caller tries again); InvalidArgument.
 #pragma once
@@ -26,6 +26,7 @@ class ControlServer {
   struct Options {
     config::HostPort listen;
     std::shared_ptr<const ControlTls> tls;
+    int streams_max = kInboundStreamsMax;  // of each kind
   };
   // The acceptors must outlive the server. Without `replicate` that method answers UNIMPLEMENTED.
   static absl::StatusOr<std::unique_ptr<ControlServer>> Open(const Options& options, StreamAcceptor& control,

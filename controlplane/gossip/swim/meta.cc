@@ -7,15 +7,6 @@ namespace {
 
 constexpr std::string_view kMagic("\xA7ur\x01", 4);
 
-void PutU16(std::string& out, uint16_t v) {
-  out.push_back(static_cast<char>(v >> 8));
-  out.push_back(static_cast<char>(v & 0xff));
-}
-
-uint16_t GetU16(std::string_view in) {
-  return static_cast<uint16_t>((static_cast<uint8_t>(in[0]) << 8) | static_cast<uint8_t>(in[1]));
-}
-
 bool TakeText(std::string_view& in, std::string& out) {
   if (in.empty()) {
     return false;
@@ -29,16 +20,53 @@ bool TakeText(std::string_view& in, std::string& out) {
   return true;
 }
 
+constexpr size_t kPlacementBytes = 15;
+
+void PutNumber(std::string& out, uint64_t v, size_t bytes) {
+  while (bytes-- > 0) {
+    out.push_back(static_cast<char>((v >> (8 * bytes)) & 0xff));
+  }
+}
+
+uint64_t GetNumber(std::string_view in) {
+  uint64_t v = 0;
+  for (const char c : in) {
+    v = (v << 8) | static_cast<uint8_t>(c);
+  }
+  return v;
+}
+
+void PutPlacement(std::string& out, const Placement& p) {
+  PutNumber(out, (p.leaf ? 1U : 0U) | (p.fixed ? 2U : 0U) | (p.witness ? 4U : 0U) | (p.stopping ? 8U : 0U), 1);
+  PutNumber(out, p.region, 4);
+  PutNumber(out, p.zone, 4);
+  PutNumber(out, static_cast<uint64_t>(p.started_ms), 6);
+}
+
+Placement GetPlacement(std::string_view in) {
+  const uint64_t flags = GetNumber(in.substr(0, 1));
+  return {.leaf = (flags & 1) != 0,
+          .fixed = (flags & 2) != 0,
+          .witness = (flags & 4) != 0,
+          .stopping = (flags & 8) != 0,
+          .region = static_cast<uint32_t>(GetNumber(in.substr(1, 4))),
+          .zone = static_cast<uint32_t>(GetNumber(in.substr(5, 4))),
+          .started_ms = static_cast<int64_t>(GetNumber(in.substr(9, 6)))};
+}
+
 }  // namespace
 
 std::string EncodeMeta(const NodeMeta& meta) {
   AURORA_CHECK(meta.uid.size() <= kMaxMetaText && meta.cluster_id.size() <= kMaxMetaText);
   std::string out(kMagic);
-  PutU16(out, meta.sync_port);
-  PutU16(out, meta.data_version);
+  PutNumber(out, meta.sync_port, 2);
+  PutNumber(out, meta.data_version, 2);
   for (const std::string* text : {&meta.uid, &meta.cluster_id}) {
     out.push_back(static_cast<char>(text->size()));
     out += *text;
+  }
+  if (meta.placement.has_value()) {
+    PutPlacement(out, *meta.placement);
   }
   return out;
 }
@@ -49,11 +77,14 @@ std::optional<NodeMeta> ParseMeta(std::string_view bytes) {
   }
   NodeMeta meta;
   bytes.remove_prefix(kMagic.size());
-  meta.sync_port = GetU16(bytes);
-  meta.data_version = GetU16(bytes.substr(2));
+  meta.sync_port = static_cast<uint16_t>(GetNumber(bytes.substr(0, 2)));
+  meta.data_version = static_cast<uint16_t>(GetNumber(bytes.substr(2, 2)));
   bytes.remove_prefix(4);
   if (!TakeText(bytes, meta.uid) || !TakeText(bytes, meta.cluster_id)) {
     return std::nullopt;
+  }
+  if (bytes.size() >= kPlacementBytes) {
+    meta.placement = GetPlacement(bytes);
   }
   return meta;
 }

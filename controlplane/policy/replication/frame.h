@@ -86,6 +86,7 @@ struct Hello {
   std::vector<Member> members;
   uint32_t schema_min = 0;
   uint32_t schema_max = 0;
+  bool leaf = false;  // not in the frame: the driver knows it from the Control stream
   bool operator==(const Hello&) const = default;
 };
 

@@ -13,6 +13,7 @@ PeerSession::PeerSession(Replicator& owner, uint64_t serial, Hello hello, Instan
     : owner_(owner),
       serial_(serial),
       member_{hello.node_uid, hello.node_id},
+      leaf_(hello.leaf),
       history_(std::move(hello.history)),
       epoch_(history_.back().epoch),
       target_(history_.back().last_seq),
@@ -89,7 +90,9 @@ std::string PeerSession::OnAck(Instant now, Ack ack, Outbox& out) {
     return "Ack of another epoch of ours";
   }
   // First, because the positions are judged against the members (rule A14).
-  owner_.Learn(member_.uid, std::move(ack.members), out);
+  if (!leaf_) {
+    owner_.Learn(member_.uid, std::move(ack.members), out);
+  }
   NotePeerHead(now, ack.head);
   if (!ack.caught_up) {
     caught_up_head_.reset();
@@ -389,8 +392,10 @@ Ack PeerSession::MakeAck() {
     ack.lanes[lane] = {in_[lane].cursor, Enforced(lane)};
   }
   ack.serving = owner_.applied_.up;
-  ack.caught_up = owner_.caught_up_;
-  ack.members = owner_.Announced();
+  ack.caught_up = owner_.caught_up_ && (!leaf_ || owner_.fit_for_leaves_);
+  if (!leaf_) {
+    ack.members = owner_.Announced();
+  }
   ack.parked = owner_.parked_.rows;
   ack.parked_overflow = owner_.parked_.overflow;
   ack.head = owner_.head();
@@ -449,6 +454,7 @@ bool PeerSession::Enforces(const RowRef& row, uint64_t seq, bool urgent) const {
 PeerStatus PeerSession::Status(Instant now) const {
   PeerStatus s;
   s.member = member_;
+  s.leaf = leaf_;
   s.streaming = streaming_;
   s.caught_up = caught_up();
   s.serving = serving_;

@@ -80,6 +80,7 @@ class PeerSession {
   // True once we hold everything that the peer held when it first said on this stream that it is caught up.
   bool ReachedCaughtUp() const { return opened_ && caught_up() && in_[Lane::kBulk].cursor >= *caught_up_head_; }
   bool serving() const { return serving_; }
+  bool leaf() const { return leaf_; }
   uint64_t serial() const { return serial_; }
   const Member& member() const { return member_; }
   Instant last_heard() const { return last_heard_; }
@@ -115,6 +116,7 @@ class PeerSession {
   Replicator& owner_;
   const uint64_t serial_;
   const Member member_;
+  const bool leaf_;
   const std::vector<FeedEpoch> history_;
   const uint64_t epoch_;   // the peer's running epoch
   const uint64_t target_;  // the peer's head in its Hello

@@ -68,7 +68,9 @@ void Replicator::PeerUp(Instant now, Hello hello, Outbox& out) {
   }
   std::vector<Member> members = std::move(hello.members);
   members.push_back({hello.node_uid, hello.node_id});
-  Learn(uid, std::move(members), out);
+  if (!hello.leaf) {
+    Learn(uid, std::move(members), out);
+  }
   auto session = std::make_unique<PeerSession>(*this, next_serial_++, std::move(hello), now);
   PeerSession& peer = *session;
   peers_[std::move(uid)] = std::move(session);
@@ -87,8 +89,9 @@ void Replicator::Drop(Instant now, std::string_view uid) {
   if (it == peers_.end()) {
     return;
   }
+  const bool leaf = it->second->leaf();
   peers_.erase(it);
-  if (peers_.empty()) {
+  if (!leaf && !HearsHub()) {
     lonely_since_ = now;
   }
 }
@@ -287,7 +290,7 @@ void Replicator::BeginRound(Instant now, Outbox& out) {
   next_round_ = now + Jitter(config_.anti_entropy);
   std::vector<PeerSession*> quiet;
   for (const auto& [uid, peer] : peers_) {
-    if (peer->Quiet()) {
+    if (peer->Quiet() && !peer->leaf()) {  // a leaf begins its own rounds
       quiet.push_back(peer.get());
     }
   }
@@ -318,7 +321,7 @@ Instant Replicator::NextDeadline() const {
   for (const auto& [uid, peer] : peers_) {
     at = std::min(at, peer->NextDeadline());
   }
-  if (admission_ == Admission::kWaiting && config_.admit_stale && members_known_ && peers_.empty()) {
+  if (MayAdmitStale()) {
     at = std::min(at, lonely_since_ + config_.join_sync_timeout);
   }
   return at;

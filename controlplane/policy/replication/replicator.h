@@ -132,6 +132,7 @@ enum class Admission : uint8_t {
 
 struct PeerStatus {
   Member member;
+  bool leaf = false;
   bool streaming = false;  // the peer's Cursor arrived
   bool caught_up = false;
   bool serving = false;
@@ -175,6 +176,14 @@ class Replicator {
   // count as caught up. `removed`: uids that left or that an operator removed; they are not learned from peers again.
   // If two uids share a node id, the roster's uid counts.
   void SetMembers(Instant now, std::vector<Member> members, std::vector<std::string> removed, Outbox& out);
+  // Leaves (docs/protocols/hubs.md) exchange rows like any peer, but are no members. The members of a leaf are its
+  // hubs. Change the role only while no stream is up.
+  void SetLeaf(bool leaf);
+  // True while the cluster has leaves. If all hubs were replaced at once, only the leaves have the policy, so this
+  // hub has caught up with all members only once it has also read the feed of a leaf.
+  void SetHasLeaves(bool has) { leaves_have_policy_ = has; }
+  // False: this hub's policy may be old, so its leaves are told that it has not caught up.
+  void SetFitForLeaves(bool fit) { fit_for_leaves_ = fit; }
   // Call this when a fresh node has found its cluster, before any peer is up.
   void SetClusterId(std::string cluster_id) { cluster_id_ = std::move(cluster_id); }
   // This start has founded the cluster, so there is no older state to catch up with.
@@ -228,6 +237,9 @@ class Replicator {
   // A11). `parked_here`: the row's newest value is not in force on this node.
   WaitReport Report(const RowRef& row, uint64_t seq, bool urgent, bool parked_here, Waiter& waiter) const;
 
+  // The same for the leaves that are connected to this hub.
+  WaitReport ReportLeaves(const RowRef& row, uint64_t seq, bool urgent) const;
+
   // All members sorted by uid, this node included.
   std::vector<Member> Members() const;
   std::vector<PeerStatus> Peers(Instant now) const;
@@ -268,6 +280,8 @@ class Replicator {
   void Admit(Instant now, Admission admission, Outbox& out);
   bool SyncedWithAll() const;
   bool Alone() const;
+  bool HearsHub() const;
+  bool MayAdmitStale() const;
   void BeginRound(Instant now, Outbox& out);
   uint64_t AppliedSeq() const;
   Duration Jitter(Duration d);
@@ -283,11 +297,15 @@ class Replicator {
   Parked parked_;
   Applied applied_;
 
+  bool leaf_ = false;
+  bool fit_for_leaves_ = true;
   bool members_known_ = false;
   std::map<std::string, std::string> roster_;   // uid -> node id
   std::map<std::string, std::string> learned_;  // uid -> node id of members that only peers have named
   std::map<std::string, std::vector<Member>> named_by_;  // uid of a peer -> the members in its latest frame
   std::set<std::string> removed_;
+  bool leaves_have_policy_ = false;
+  bool synced_with_leaf_ = false;
   std::set<std::string> synced_;  // Uids of the members whose data we have held up to at least one of their Hellos.
 
   std::map<std::string, std::unique_ptr<PeerSession>, std::less<>> peers_;

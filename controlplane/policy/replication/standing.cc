@@ -26,7 +26,16 @@ void Replicator::SetMembers(Instant now, std::vector<Member> members, std::vecto
   Settle(now, out);
 }
 
+void Replicator::SetLeaf(bool leaf) {
+  leaf_ = leaf;
+  named_by_.clear();
+  learned_.clear();
+}
+
 void Replicator::Learn(const std::string& peer, std::vector<Member> members, Outbox& out) {
+  if (leaf_) {
+    return;
+  }
   if (std::vector<Member>& named = named_by_[peer]; named != members) {
     named = std::move(members);
     UpdateLearned(out);
@@ -78,7 +87,15 @@ std::vector<Member> Replicator::Members() const {
 }
 
 bool Replicator::Alone() const {
-  return members_known_ && Members().size() == 1;
+  return members_known_ && !leaf_ && Members().size() == 1;
+}
+
+bool Replicator::HearsHub() const {
+  return std::any_of(peers_.begin(), peers_.end(), [](const auto& peer) { return !peer.second->leaf(); });
+}
+
+bool Replicator::MayAdmitStale() const {
+  return admission_ == Admission::kWaiting && members_known_ && config_.admit_stale && !leaf_ && !HearsHub();
 }
 
 // ---- Caught up (rule A12) ----
@@ -130,6 +147,10 @@ void Replicator::Admit(Instant now, Admission admission, Outbox& out) {
 void Replicator::Review(Instant now, Outbox& out) {
   bool one = false;
   for (const auto& [uid, peer] : peers_) {
+    if (peer->leaf()) {
+      synced_with_leaf_ = synced_with_leaf_ || peer->ReachedTarget();
+      continue;
+    }
     if (peer->ReachedTarget()) {
       synced_.insert(uid);
     }
@@ -140,7 +161,7 @@ void Replicator::Review(Instant now, Outbox& out) {
   }
   const bool proven_older = restored_ || rolled_back_;
   if (members_known_ && (!caught_up_ || proven_older)) {
-    const bool all = SyncedWithAll();
+    const bool all = SyncedWithAll() && (leaf_ ? one : !leaves_have_policy_ || synced_with_leaf_ || one);
     if (all || (one && !proven_older)) {
       if (!caught_up_) {
         caught_up_ = true;
@@ -153,8 +174,7 @@ void Replicator::Review(Instant now, Outbox& out) {
       }
     }
   }
-  if (admission_ == Admission::kWaiting && members_known_ && config_.admit_stale && peers_.empty() &&
-      now >= lonely_since_ + config_.join_sync_timeout) {
+  if (MayAdmitStale() && now >= lonely_since_ + config_.join_sync_timeout) {
     Admit(now, Admission::kStale, out);
     out.events.push_back({Severity::kWarning, "admits_stale",
                           "no other member could be reached: serving with the policy on disk"});
@@ -190,6 +210,18 @@ WaitReport Replicator::Report(const RowRef& row, uint64_t seq, bool urgent, bool
     }
     const bool serving = self ? applied_.up : peer == nullptr || peer->serving();
     (serving ? report.enforced : report.not_serving).push_back(member);
+  }
+  return report;
+}
+
+WaitReport Replicator::ReportLeaves(const RowRef& row, uint64_t seq, bool urgent) const {
+  WaitReport report;
+  for (const auto& [uid, peer] : peers_) {
+    if (peer->leaf()) {
+      report.members.push_back(peer->member());
+      std::vector<Member>& done = peer->serving() ? report.enforced : report.not_serving;
+      (peer->Enforces(row, seq, urgent) ? done : report.pending).push_back(peer->member());
+    }
   }
   return report;
 }

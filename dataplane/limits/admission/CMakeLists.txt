@@ -1,1 +1,2 @@
-aurora_module(limits_admission SOURCES charges.cc words.cc DEPS aurora::base aurora::base_types aurora::limits_ledger)
+aurora_module(limits_admission SOURCES charges.cc words.cc DEPS aurora::base aurora::base_types aurora::limits_ledger
+  aurora::limits_remote)

@@ -3,12 +3,15 @@
 #include <algorithm>
 #include <string_view>
 
+#include "dataplane/limits/admission/hub.h"
+
 namespace aurora::charges {
 namespace {
 
 constexpr int64_t kNanoPerMicro = 1000;
 constexpr size_t kUnusedMax = 1024;
 constexpr int64_t kGuessPart = 8;
+constexpr Duration kUnconfirmedRetry = Duration::Millis(200);
 
 int64_t Units(const model::CountedLimit& limit, const Cost& cost) {
   switch (limit.unit) {
@@ -34,6 +37,22 @@ void Add(const model::CountedLimits& limits, bool budgets, Hold& hold) {
       hold.bookings.push_back({.limit = limit.place, .running = limit.unit == model::LimitUnit::kRunning});
     }
   }
+}
+
+std::vector<remote::Part> PartsOf(const Hold& hold, bool counted) {
+  std::vector<remote::Part> parts;
+  for (size_t i = 0; i < hold.bookings.size(); ++i) {
+    parts.push_back({hold.limits[i]->id, hold.bookings[i].units, counted ? hold.bookings[i].units : 0});
+  }
+  return parts;
+}
+
+void TellHub(const Hold& hold, bool end) {
+  std::vector<int64_t> units;
+  for (const quota::Booking& booking : hold.bookings) {
+    units.push_back(booking.units);
+  }
+  hold.hub->Update(hold.ticket, units, end);
 }
 
 }  // namespace
@@ -116,9 +135,49 @@ void Charges::EstimateUnpriced(Hold& hold, const model::AuthKey& key) {
   }
 }
 
+// Until the verdict has come, the request waits as it does for confirmations.
+Refusal Charges::AdmitAtHub(Hold& hold) {
+  using Kind = remote::Grant::Kind;
+  if (hold.ticket == 0) {
+    hold.ticket = hold.hub->Ask(PartsOf(hold, false));
+  }
+  std::optional<remote::Grant> grant = hold.hub->TakeVerdict(hold.ticket);
+  if (!grant.has_value()) {
+    return {.limit = hold.limits.front(), .unconfirmed = true, .retry_after = kUnconfirmedRetry};
+  }
+  hold.left = std::move(grant->left);
+  hold.admitted = grant->kind == Kind::kAdmitted;
+  if (hold.admitted) {
+    return {};
+  }
+  hold.ticket = 0;
+  return {.limit = hold.limits[std::min(grant->position, hold.limits.size() - 1)],
+          .unconfirmed = grant->kind == Kind::kUnconfirmed,
+          .retry_after = grant->kind == Kind::kUnconfirmed ? kUnconfirmedRetry : grant->retry_after,
+          .set_aside = grant->kind == Kind::kSetAside,
+          .no_hub = grant->kind == Kind::kNoHub};
+}
+
+// This node has become a leaf while the request ran, or the cost has no request.
+void Charges::MoveToHub(Hold& hold, Hub& hub) {
+  hold.hub = &hub;
+  hold.ticket = hub.Adopt(PartsOf(hold, true));
+  for (quota::Booking booking : hold.bookings) {
+    if (booking.running) {
+      admission_.Release(booking);
+    }
+  }
+}
+
 Refusal Charges::Admit(Hold& hold) {
+  if (hold.ticket == 0) {
+    hold.hub = keeper_.hub();
+  }
+  if (hold.hub != nullptr) [[unlikely]] {
+    return AdmitAtHub(hold);
+  }
   if (!keeper_.ready()) {
-    return {.limit = hold.limits.front(), .unconfirmed = true, .retry_after = Duration::Millis(200)};
+    return {.limit = hold.limits.front(), .unconfirmed = true, .retry_after = kUnconfirmedRetry};
   }
   const quota::Verdict verdict = admission_.Admit(hold.bookings);
   if (verdict.wake) {
@@ -134,7 +193,7 @@ Refusal Charges::Admit(Hold& hold) {
   refusal.set_aside = verdict.kind == quota::Verdict::Kind::kAside;
   if (refusal.unconfirmed) {
     keeper_.Wake();  // its next frame asks the others for an answer at once
-    refusal.retry_after = Duration::Millis(200);
+    refusal.retry_after = kUnconfirmedRetry;
   } else {
     const quota::Booking& booking = hold.bookings[verdict.booking];
     refusal.retry_after = keeper_.RetryAfter(booking.limit, booking.units);
@@ -144,7 +203,7 @@ Refusal Charges::Admit(Hold& hold) {
 
 Refusal Charges::Foresee(const Hold& hold) {
   for (size_t i = 0; i < hold.bookings.size(); ++i) {
-    if (hold.bookings[i].units > Left(*hold.limits[i])) {
+    if (hold.bookings[i].units > Left(*hold.limits[i]) && keeper_.hub() == nullptr) {
       return {.limit = hold.limits[i],
               .retry_after = keeper_.RetryAfter(hold.bookings[i].limit, hold.bookings[i].units),
               .set_aside = words_[hold.bookings[i].limit].Unspent() >= hold.bookings[i].units};
@@ -154,6 +213,9 @@ Refusal Charges::Foresee(const Hold& hold) {
 }
 
 bool Charges::MayPark(Hold& hold, Instant now) const {
+  if (hold.ticket != 0) {
+    return true;  // the hub's client has a deadline of its own
+  }
   if (hold.parked_until == Instant::Never()) {
     hold.parked_until = now + options_.park;
   }
@@ -161,9 +223,14 @@ bool Charges::MayPark(Hold& hold, Instant now) const {
 }
 
 void Charges::Settle(Hold& hold, const Cost& cost) {
+  if (Hub* const hub = hold.hub == nullptr ? keeper_.hub() : nullptr; hub != nullptr) [[unlikely]] {
+    MoveToHub(hold, *hub);
+  }
   bool wake = false;
   for (size_t i = 0; i < hold.bookings.size(); ++i) {
-    if (IsCost(*hold.limits[i])) {
+    if (IsCost(*hold.limits[i]) && hold.hub != nullptr) {
+      hold.bookings[i].units = Units(*hold.limits[i], cost);
+    } else if (IsCost(*hold.limits[i])) {
       wake |= admission_.Settle(hold.bookings[i], Units(*hold.limits[i], cost));
     }
   }
@@ -176,6 +243,9 @@ void Charges::Settle(Hold& hold, const Cost& cost) {
 void Charges::Progress(Hold& hold, const Cost& cost) {
   if (hold.admitted && (cost.tokens > hold.booked.tokens || cost.nano_usd > hold.booked.nano_usd)) {
     Settle(hold, {std::max(cost.tokens, hold.booked.tokens), std::max(cost.nano_usd, hold.booked.nano_usd)});
+    if (hold.hub != nullptr) {
+      TellHub(hold, false);
+    }
   }
 }
 
@@ -192,6 +262,8 @@ void Charges::End(Hold* hold, const Cost& cost, uint64_t answer_tokens) {
             static_cast<uint32_t>((usual.tokens_per_kib * uint64_t{7} + std::min<uint64_t>(seen, 4096)) / 8);
       }
     }
+  } else if (hold->hub != nullptr) {
+    hold->bookings.clear();  // an admission that is still on its way is refunded
   }
   Release(hold);
 }
@@ -204,7 +276,9 @@ void Charges::Spend(const model::Snapshot& snapshot, const model::AuthKey& key, 
 }
 
 void Charges::Cancel(Hold* hold) {
-  if (hold->admitted) {
+  if (hold->hub != nullptr) {
+    hold->bookings.clear();
+  } else if (hold->admitted) {
     for (size_t i = 0; i < hold->bookings.size(); ++i) {
       if (!hold->bookings[i].running) {
         (void)admission_.Settle(hold->bookings[i], 0);
@@ -216,7 +290,12 @@ void Charges::Cancel(Hold* hold) {
 
 void Charges::Release(Hold* hold) {
   std::unique_ptr<Hold> owned(hold);
-  if (owned->admitted) {
+  if (owned->hub != nullptr) [[unlikely]] {
+    TellHub(*owned, true);
+    owned->hub = nullptr;
+    owned->ticket = 0;
+    owned->left.clear();
+  } else if (owned->admitted) {
     for (quota::Booking& booking : owned->bookings) {
       if (booking.running) {
         admission_.Release(booking);

@@ -20,6 +20,8 @@
 
 namespace aurora::charges {
 
+class Hub;  // dataplane/limits/admission/hub.h
+
 // What a request cost, or will cost.
 struct Cost {
   int64_t tokens = 0;
@@ -36,7 +38,11 @@ struct Hold {
   bool admitted = false;
   Instant parked_until = Instant::Never();
   Instant settle_at;
-  std::string lines;  // of the answer's head
+  // On a leaf.
+  Hub* hub = nullptr;         // counts this request; null: this node does
+  uint64_t ticket = 0;        // 0: the hub has no claim of this request
+  std::vector<int64_t> left;  // of `limits`, by the hub's verdict
+  std::string lines;          // of the answer's head
 };
 
 struct Refusal {
@@ -44,6 +50,7 @@ struct Refusal {
   bool unconfirmed = false;                    // it would fit; only confirmations by other nodes are missing
   Duration retry_after;
   bool set_aside = false;  // it would fit, but for the share of nodes that are unreachable
+  bool no_hub = false;     // on a leaf: no hub has responded
 };
 
 // The keeper's side, which has a thread of its own. Any loop may call it.
@@ -54,6 +61,8 @@ class Keeper {
   virtual bool ready() const = 0;
   virtual void Wake() = 0;
   virtual Duration RetryAfter(quota::Index limit, int64_t units) = 0;
+  // Not null on a leaf, which has no books.
+  virtual Hub* hub() { return nullptr; }
 };
 
 class Charges {
@@ -106,6 +115,8 @@ class Charges {
 
   void Settle(Hold& hold, const Cost& cost);
   void Release(Hold* hold);
+  Refusal AdmitAtHub(Hold& hold);
+  void MoveToHub(Hold& hold, Hub& hub);
 
   quota::Admission admission_;
   quota::Words& words_;

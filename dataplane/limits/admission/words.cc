@@ -97,14 +97,19 @@ std::string UsdText(int64_t micro_usd) {
 }
 
 void AppendLimitLines(const Charges& charges, const Hold& hold, bool anthropic, int64_t unix_s, std::string& lines) {
+  const size_t known = hold.hub == nullptr ? hold.limits.size() : std::min(hold.limits.size(), hold.left.size());
   for (const LimitUnit unit : {LimitUnit::kRequests, LimitUnit::kTokens}) {
     const CountedLimit* tightest = nullptr;
     int64_t left = 0;
-    for (const CountedLimit* limit : hold.limits) {
-      if (limit->unit == unit && limit->window == LimitWindow::kMinute &&
-          (tightest == nullptr || charges.Left(*limit) < left)) {
+    for (size_t i = 0; i < known; ++i) {
+      const CountedLimit* const limit = hold.limits[i];
+      if (limit->unit != unit || limit->window != LimitWindow::kMinute) {
+        continue;
+      }
+      const int64_t its_left = hold.hub == nullptr ? charges.Left(*limit) : hold.left[i];
+      if (tightest == nullptr || its_left < left) {
         tightest = limit;
-        left = charges.Left(*limit);
+        left = its_left;
       }
     }
     if (tightest == nullptr) {

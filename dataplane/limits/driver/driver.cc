@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "aurora/v1/limits.pb.h"
+#include "dataplane/limits/driver/claims_codec.h"
 #include "dataplane/limits/driver/frame_codec.h"
 #include "dataplane/limits/driver/hint_codec.h"
 #include "dataplane/limits/driver/unsaved_spending.h"
@@ -27,13 +28,18 @@ constexpr Duration kRebuildSpan = kSaveEvery * 3;
 constexpr Duration kAloneAfter = Duration::Seconds(10);
 constexpr Duration kAloneWithoutControlAfter = Duration::Seconds(3);
 constexpr Duration kBusyRetry = Duration::Seconds(1);
+constexpr Duration kSettleAtExit = Duration::Millis(500);
+// As a hub of HubLink: this node's own books. Requests that began on a leaf end there after it has become a hub.
+constexpr quota::NodeId kOwnBooks = 0;
 
 }  // namespace
 
 Driver::Driver(DriverOptions options)
     : options_(std::move(options)),
-      words_(options_.loops),
+      words_(options_.loops + 1),  // one more for the requests of leaves
       mailbox_(loop_, kMailboxMax),
+      hub_link_(loop_, mailbox_, options_.rules.policy == Policy::kFailOpen,
+                [this](quota::NodeId hub, const remote::Batch& batch) { SendClaims(hub, batch); }),
       step_(loop_, [this] { Step(); }),
       connect_(loop_, [this] { Connect(); }),
       save_(loop_, [this] { Save(false); }) {
@@ -41,6 +47,10 @@ Driver::Driver(DriverOptions options)
 }
 
 Driver::~Driver() {
+  // On a leaf, the costs of the last requests exist nowhere else.
+  for (const Instant until = uv::Loop::Now() + kSettleAtExit; hub_link_.unsettled() && uv::Loop::Now() < until;) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  }
   while (!mailbox_.Post([this] { loop_.Stop(); })) {
     std::this_thread::yield();
   }
@@ -89,6 +99,7 @@ void Driver::Begin(std::string_view node_uid) {
   settings.counted = !totals.empty();
   own_ = settings.node;
   keeper_ = std::make_unique<quota::Keeper>(settings, words_, now);
+  server_ = std::make_unique<remote::Server>(*keeper_, words_, options_.loops);
   keeper_->Restore(now, totals);
   FindUnsaved(totals);
   if (options_.socket.empty()) {
@@ -178,11 +189,17 @@ void Driver::With(F&& call) {
   }
   Send(out_);
   Arm();
+  if ((asks_hub_ || stepping_down_) && !leaf_) {
+    ChooseHubs();
+  }
 }
 
 void Driver::Step() {
   woken_ = false;
-  With([](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox& out) { keeper.Step(now, out); });
+  With([this](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox& out) {
+    server_->Expire(now.at);
+    keeper.Step(now, out);
+  });
 }
 
 void Driver::Arm() {
@@ -206,6 +223,65 @@ void Driver::SendTo(quota::NodeId node, std::string frame) {
   (void)control_->Send(note.SerializeAsString());  // the receiver notices that a frame about limits is missing
 }
 
+void Driver::SendClaims(quota::NodeId node, const remote::Batch& batch) {
+  if (node == kOwnBooks) {
+    hub_link_.Receive(kOwnBooks, Serve(kOwnBooks, batch));
+  } else if (control_ != nullptr) {
+    v1::LimitsNote note;
+    note.mutable_claims()->set_node(node);
+    note.mutable_claims()->set_frame(EncodeBatch(batch));
+    (void)control_->Send(note.SerializeAsString());  // the leaf repeats a batch that has no response
+  }
+}
+
+void Driver::OnClaims(const v1::LimitsEnvelope& envelope) {
+  const std::optional<remote::Batch> batch = DecodeBatch(envelope.frame());
+  if (batch.has_value() && batch->from_leaf()) {
+    SendClaims(envelope.node(), Serve(envelope.node(), *batch));
+  } else if (batch.has_value()) {
+    hub_link_.Receive(envelope.node(), *batch);
+  }
+}
+
+remote::Batch Driver::Serve(quota::NodeId leaf, const remote::Batch& batch) {
+  remote::Batch response{.kind = remote::Batch::Kind::kNotReady, .number = batch.number};
+  With([&](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox& out) {
+    if (counting_ && !stepping_down_) {
+      response = server_->Receive(now, leaf, batch);
+      keeper.Step(now, out);
+    }
+  });
+  return response;
+}
+
+void Driver::OnHubs(const v1::LimitsMembers& hubs) {
+  asks_hub_ = true;
+  leaf_ = true;
+  if (std::exchange(told_members_, false)) {
+    known_.clear();
+    With([](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox&) { keeper.Resign(now); });
+  }
+  std::vector<quota::NodeId> ids;
+  for (const v1::LimitsMember& hub : hubs.members()) {
+    ids.push_back(hub.node());
+  }
+  has_hub_ = !ids.empty();
+  hub_link_.SetHubs(std::move(ids));
+}
+
+// A hub asks the other hubs while it steps down, and after its promotion until its own books are complete.
+void Driver::ChooseHubs() {
+  std::vector<quota::NodeId> ids;
+  for (const auto& [node, known] : known_) {
+    if (known.state == v1::LimitsMember::LINKED) {
+      ids.push_back(node);
+    }
+  }
+  asks_hub_ = !ready_ || stepping_down_;
+  has_hub_ = asks_hub_ && !ids.empty();
+  hub_link_.SetHubs(asks_hub_ ? ids : std::vector{kOwnBooks});
+}
+
 void Driver::TellNodes(const health::Hint& hint) {
   (void)mailbox_.Post([this, frame = EncodeHint(hint)] {
     for (const auto& [node, known] : known_) {
@@ -223,7 +299,8 @@ void Driver::Connect() {
       control_ = *std::move(socket);
     }
   }
-  if (!told_members_ && uv::Loop::Now() - began_ > (control_ == nullptr ? kAloneWithoutControlAfter : kAloneAfter)) {
+  if (!told_members_ && hub() == nullptr &&
+      uv::Loop::Now() - began_ > (control_ == nullptr ? kAloneWithoutControlAfter : kAloneAfter)) {
     CountAlone();
   }
 }
@@ -274,6 +351,10 @@ void Driver::OnPacket(std::string_view packet) {
     OnMembers(note.members());
     return;
   }
+  if (note.has_claims()) {
+    OnClaims(note.claims());
+    return;
+  }
   quota::Head head;
   if (note.has_envelope() && Decode(note.envelope().frame(), head, entries_)) {
     With([&](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox& out) {
@@ -286,6 +367,9 @@ void Driver::OnPacket(std::string_view packet) {
 
 void Driver::OnPacketsClosed() {
   loop_.Retire(std::move(control_));
+  if (leaf_) {
+    OnHubs(v1::LimitsMembers());
+  }
   With([this](quota::Keeper& keeper, const quota::Moment&, quota::Outbox&) {
     for (auto& [node, known] : known_) {
       if (known.state == v1::LimitsMember::LINKED) {
@@ -297,6 +381,12 @@ void Driver::OnPacketsClosed() {
 }
 
 void Driver::OnMembers(const v1::LimitsMembers& members) {
+  if (members.leaf()) {
+    OnHubs(members);
+    return;
+  }
+  leaf_ = false;
+  stepping_down_ = members.stepping_down();
   if (members.joining()) {
     began_ = uv::Loop::Now();  // the members will follow, so this node does not count alone
     return;

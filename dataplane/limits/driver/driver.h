@@ -17,16 +17,19 @@
 
 #include "dataplane/limits/admission/charges.h"
 #include "dataplane/limits/config/limits.h"
+#include "dataplane/limits/driver/hub_link.h"
 #include "dataplane/limits/driver/totals_file.h"
 #include "dataplane/limits/ledger/driver.h"
+#include "dataplane/limits/remote/server.h"
 #include "dataplane/routing/health/hint.h"
 #include "shared/uv/mailbox.h"
 #include "shared/uv/packets.h"
 #include "shared/uv/timer.h"
 
 namespace aurora::v1 {
+class LimitsEnvelope;
 class LimitsMembers;
-}
+}  // namespace aurora::v1
 
 namespace aurora::limits {
 
@@ -50,9 +53,14 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   // No request and no snapshot of an older generation is left.
   void Reclaim(uint32_t oldest);
 
-  bool ready() const override { return ready_.load(std::memory_order_relaxed); }
+  bool ready() const override {
+    return ready_.load(std::memory_order_relaxed) || has_hub_.load(std::memory_order_relaxed);
+  }
   void Wake() override;
   Duration RetryAfter(quota::Index limit, int64_t units) override;
+  charges::Hub* hub() override { return expects_hub_ || asks_hub_ ? &hub_link_ : nullptr; }
+  // The role page says whether this node is a leaf. It does so before the first request; the socket may be later.
+  void ExpectHub(bool leaf) { expects_hub_ = leaf; }
 
   // Tells all nodes that are connected now. From any thread. A hint that is lost is not repeated.
   void TellNodes(const health::Hint& hint);
@@ -76,6 +84,11 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   void With(F&& call);
   void Send(const quota::Outbox& out);
   void SendTo(quota::NodeId node, std::string frame);
+  void SendClaims(quota::NodeId node, const remote::Batch& batch);
+  void OnClaims(const v1::LimitsEnvelope& envelope);
+  remote::Batch Serve(quota::NodeId leaf, const remote::Batch& batch);
+  void OnHubs(const v1::LimitsMembers& hubs);
+  void ChooseHubs();
   void Arm();
   void Connect();
   void CountAlone();
@@ -95,6 +108,11 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   std::atomic<bool> ready_{false};
   std::atomic<bool> woken_{false};
   std::atomic<bool> speaks_{true};
+  std::atomic<bool> expects_hub_{false};
+  // This node is a leaf, is about to be one, or was one and does not have the other hubs' books yet.
+  std::atomic<bool> asks_hub_{false};
+  std::atomic<bool> has_hub_{false};
+  HubLink hub_link_;
 
   // Used on the thread only.
   uv::Timer step_;
@@ -103,14 +121,17 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   std::unique_ptr<uv::PacketSocket> control_;
   std::map<quota::NodeId, Known> known_;
   bool told_members_ = false;
+  bool leaf_ = false;
+  bool stepping_down_ = false;
   Instant began_;
   std::unique_ptr<TotalsFile> file_;  // null: the last totals were not written, so all are taken again
   quota::Outbox out_;
   std::vector<quota::Entry> entries_;
 
   mutable std::mutex mu_;
-  std::unique_ptr<quota::Keeper> keeper_;  // guarded by mu_; null until Begin
-  quota::NodeId own_ = 0;                  // guarded by mu_
+  std::unique_ptr<quota::Keeper> keeper_;   // guarded by mu_; null until Begin
+  std::unique_ptr<remote::Server> server_;  // guarded by mu_; made with keeper_
+  quota::NodeId own_ = 0;                   // guarded by mu_
   // What earlier runs spent by the usage rows, until the keeper can take it. Guarded by mu_.
   std::vector<quota::Total> rebuilt_;
   bool placed_ = false;    // guarded by mu_

@@ -49,6 +49,11 @@ absl::StatusOr<Keeper::Placed> Keeper::SetLimits(const Moment& now, std::span<co
   return placed;
 }
 
+std::optional<Index> Keeper::PlaceOfNamed(LimitId id) const {
+  const auto found = place_of_.find(id);
+  return found != place_of_.end() && places_[*found].generation == kNamed ? std::optional(*found) : std::nullopt;
+}
+
 void Keeper::Reclaim(uint32_t oldest) {
   oldest_ = std::max(oldest_, oldest);
   for (Index i = 0; i < places_.size(); ++i) {

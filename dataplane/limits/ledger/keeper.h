@@ -14,6 +14,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -60,6 +61,8 @@ class Keeper {
   };
   absl::StatusOr<Placed> SetLimits(const Moment& now, std::span<const Limit> limits,
                                    std::span<const LimitId> gone = {});
+  // Absent if the latest snapshot does not have the limit.
+  std::optional<Index> PlaceOfNamed(LimitId id) const;
   // No snapshot of a generation before `oldest` is in use any more, and no request that began with one.
   void Reclaim(uint32_t oldest);
   void SetRules(const Moment& now, const Rules& rules);
@@ -67,6 +70,8 @@ class Keeper {
   // Members. `others`: all that admit requests, except this node. One that the first call does not name has no share
   // until its data plane is known to have run. ResourceExhausted: too many; nothing has changed.
   absl::Status SetMembers(const Moment& now, std::span<const NodeId> others, Outbox& out);
+  // This node has become a leaf. It has no members, and is ready again only as after a start.
+  void Resign(const Moment& now);
   // A link is there, in both directions, and nothing of an older one will still arrive.
   void Connected(const Moment& now, NodeId node, Outbox& out);
   void Disconnected(NodeId node);

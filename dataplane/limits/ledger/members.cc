@@ -55,6 +55,18 @@ absl::Status Keeper::SetMembers(const Moment& now, std::span<const NodeId> other
   return absl::OkStatus();
 }
 
+void Keeper::Resign(const Moment& now) {
+  Advance(now);
+  for (const Member& member : members_) {
+    ForgetRunning(member, UINT64_MAX);
+  }
+  members_.clear();
+  has_members_ = false;
+  ready_ = false;
+  SetAside();
+  Release();
+}
+
 // A member is removed. The others are told, as they may have adopted it.
 void Keeper::Forget(const Member& member) {
   ForgetRunning(member, UINT64_MAX);

@@ -96,6 +96,9 @@ bool Admission::Estimate(const Demand& demand, Reservation& reservation, int64_t
 }
 
 Rejection Admission::OverLimit(const charges::Refusal& refusal, model::UsageRecord& record) const {
+  if (refusal.no_hub) {
+    return Unavailable("limits_unavailable", "This node cannot reach a node that counts the limits of this API key.");
+  }
   record.limited = LimitedBy(refusal);
   const charges::RefusalText text = charges::TextOf(refusal);
   return {{429, text.code, environment_.arena->Copy(text.message), ""},

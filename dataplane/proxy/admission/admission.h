@@ -105,6 +105,7 @@ class Admission {
   // Last the limits. If the result is empty and `reservation` is held but not granted, other nodes have yet to confirm
   // their counts; call it again after kReserveAgain.
   static constexpr Duration kReserveAgain = Duration::Millis(3);
+  static constexpr Duration kAskHubAgain = Duration::Millis(1);  // instead, on a leaf
   Rejected Reserve(const Demand& demand, Reservation& reservation, model::UsageRecord& record) const;
 
   // Applies a later policy to a running request. `target` is null before the first attempt.

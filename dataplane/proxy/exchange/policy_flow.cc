@@ -208,7 +208,8 @@ bool Exchange::Coordinator::Reserve(Outbox& out) {
   admission::Reservation& reservation = settlement_.reservation();
   const Rejected rejected = admission_.Reserve(Demand(cache_.hit()), reservation, record());
   if (!rejected && reservation.held() && !reservation.granted()) {
-    Await(Phase::kBackoff, admission::Admission::kReserveAgain);
+    const bool asked = reservation.hold().ticket != 0;
+    Await(Phase::kBackoff, asked ? admission::Admission::kAskHubAgain : admission::Admission::kReserveAgain);
     return false;
   }
   AddLimitHeaders();

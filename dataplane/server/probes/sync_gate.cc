@@ -11,13 +11,14 @@ Admission SyncGate::Look(const SyncSays& says, uint64_t now_ns) {
   if (says.present) {
     synced_ = synced_ || says.synced;
     unstored_ = says.unstored;
+    leaf_ = says.leaf;
     ok_until_ns_ = says.ok_until_ns == 0 ? ok_until_ns_ : says.ok_until_ns;
   }
   if (!synced_) {
     return Admission::kUnsynced;
   }
   stale_ = now_ns >= ok_until_ns_;
-  return unstored_ || (stale_ && settings_.refuse_when_stale) ? Admission::kStale : Admission::kOpen;
+  return unstored_ || (stale_ && (settings_.refuse_when_stale || leaf_)) ? Admission::kStale : Admission::kOpen;
 }
 
 std::string_view WhyNot(Admission admission, bool unstored) {
@@ -30,7 +31,8 @@ std::string_view WhyNot(Admission admission, bool unstored) {
       if (unstored) {
         return "stale: policy from other nodes cannot be written to aurora.db; the disk may be full or read-only";
       }
-      return "stale: no contact with any member for cluster.max_staleness, and cluster.stale_policy is refuse";
+      return "stale: no contact with any member for cluster.max_staleness, and cluster.stale_policy is refuse; or, on "
+             "a leaf, with any hub for cluster.leaf_timeout";
   }
   return "";
 }

@@ -17,6 +17,7 @@ struct SyncSays {
   bool synced = false;
   uint64_t ok_until_ns = 0;  // 0: not set yet
   bool unstored = false;     // policy has arrived that the node cannot store
+  bool leaf = false;         // wait=all relies on a leaf not serving stale policy
 };
 
 class SyncGate {
@@ -34,12 +35,14 @@ class SyncGate {
   bool stale() const { return stale_; }
   // At the last Look the node knew that it lacks policy. It does not serve then, whatever stale_policy says.
   bool unstored() const { return unstored_; }
+  bool leaf() const { return leaf_; }
 
  private:
   const Settings settings_;
   bool synced_ = false;
   bool stale_ = false;
   bool unstored_ = false;
+  bool leaf_ = false;
   uint64_t ok_until_ns_ = 0;
 };
 

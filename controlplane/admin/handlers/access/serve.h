@@ -34,14 +34,20 @@ std::string_view MethodOf() {
   return message.substr(0, message.size() - kSuffix.size());
 }
 
-// Handles the call here, or has the node that the caller names do it.
+// Handles the call here, or has the node that the caller names do it. A leaf passes most calls to its hub.
 template <class Request, class Response>
 void HandleOrForward(Handlers& handlers, const Caller& caller, const Request& request, Reply<Response> reply) {
-  if (caller.node_id.empty() || caller.node_id == handlers.node_id()) {
+  const bool here = caller.node_id.empty() || caller.node_id == handlers.node_id();
+  if (here && !handlers.PassesToHub(MethodOf<Request>())) {
     handlers.Handle(caller, request, std::move(reply));
     return;
   }
-  handlers.Forward(caller, std::string(MethodOf<Request>()), request.SerializeAsString(),
+  Request sent = request;
+  if constexpr (std::is_same_v<Request, v1::DrainNodeRequest> || std::is_same_v<Request, v1::UndrainNodeRequest>) {
+    sent.set_node_id(request.node_id().empty() ? handlers.node_id() : request.node_id());  // not the hub
+  }
+  const auto send = here ? &Handlers::PassToHub : &Handlers::Forward;
+  (handlers.*send)(caller, std::string(MethodOf<Request>()), sent.SerializeAsString(),
                    [reply = std::move(reply)](absl::StatusOr<std::string> bytes) mutable {
                      Response response;
                      if (!bytes.ok()) {

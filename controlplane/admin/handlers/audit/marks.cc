@@ -57,7 +57,8 @@ void AuditMarks::Ask() {
       ToProto(mark, request.add_known());
       request.mutable_known()->rbegin()->clear_hash();
     }
-    deps_.cluster->AskPeers("", "AuditMarks", request.SerializeAsString(), kPeersAnswerWithin,
+    deps_.cluster->AskGroup(ClusterApi::Group::kNeighbors, "AuditMarks", request.SerializeAsString(),
+                            kPeersAnswerWithin,
                             [this, known = std::move(known)](const PeerAnswers& answers) { Learn(known, answers); });
   };
   if (!worker_.Post(task)) {

@@ -44,6 +44,8 @@ void Handlers::AnswerPeer(const std::string& method, const std::string& request,
     Decoded<v1::HandoverRequest, v1::HandoverResponse>(request, own, std::move(reply));
   } else if (method == "CheckAudit") {
     Decoded<v1::CheckAuditRequest, v1::VerifyAuditResponse>(request, own, std::move(reply));
+  } else if (method == kLeafCall) {
+    AnswerLeaf(request, std::move(reply));
   } else if (method == "Forwarded") {
     AnswerForwarded(request, std::move(reply));
   } else if (!deps_.other_questions || !deps_.other_questions(method, request, reply)) {

@@ -9,6 +9,7 @@ export interface Health {
 }
 
 export function healthOf(node: ClusterNode): Health {
+  if (node.role === "leaf" && node.status === "suspect") return { tone: "warn", text: "Suspect", title: "It is connected to no hub and may still serve." };
   if (node.status === "failed") return { tone: "bad", text: "Failed", title: "It does not respond to direct or indirect probes." };
   if (node.status === "left") return { tone: "idle", text: "Left", title: "It shut down cleanly." };
   if (node.status === "suspect") return { tone: "warn", text: "Suspect", title: "It missed its last probe and may still respond." };

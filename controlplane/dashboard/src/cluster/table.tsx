@@ -9,7 +9,7 @@ import {
   type Row,
   type SortingState,
 } from "@tanstack/react-table";
-import { Fragment, useMemo } from "react";
+import { Fragment, useMemo, useState } from "react";
 
 import type { ClusterNode } from "../api/types";
 import { Badge, Chip, Empty, Time } from "../components/basics";
@@ -20,6 +20,9 @@ import { healthOf, nameOf } from "./nodes";
 
 const column = createColumnHelper<ClusterNode>();
 const kRank: Record<string, number> = { bad: 0, warn: 1, info: 2, idle: 3, ok: 4 };
+// A larger cluster is grouped by zone, and each group shows only its hubs and unhealthy nodes until it is expanded.
+const kFlatMax = 24;
+const kUnhealthyShown = 10;
 
 function Name({ node, open }: { node: ClusterNode; open: (id: string) => void }) {
   return (
@@ -34,6 +37,7 @@ function Name({ node, open }: { node: ClusterNode; open: (id: string) => void })
         </Chip>
       )}
       {node.role === "witness" && <Chip title="It votes but serves no requests">Witness</Chip>}
+      {node.role === "leaf" && <Chip title="It serves requests, and gets policy and limits from two hubs">Leaf</Chip>}
       {node.role === "active" && !node.is_leader && <Chip>Active</Chip>}
       {node.role === "standby" && <Chip>Standby</Chip>}
       {node.drained === true && <Chip title="It does not lead until it is undrained or restarted">Drained</Chip>}
@@ -82,25 +86,59 @@ function parseSort(text: string): SortingState {
   return text === "" ? [] : [{ id: text.replace(/^-/, ""), desc: text.startsWith("-") }];
 }
 
-// Groups consecutive rows of one region; the order of the rows stays.
-function grouped(rows: Row<ClusterNode>[], by: boolean): [string, Row<ClusterNode>[]][] {
-  if (!by) return [["", rows]];
-  const groups = new Map<string, Row<ClusterNode>[]>();
-  for (const row of rows) {
-    const region = row.original.region || "No region";
-    groups.set(region, [...(groups.get(region) ?? []), row]);
-  }
-  return [...groups].sort(([a], [b]) => a.localeCompare(b));
+interface Group {
+  name: string; // "" if there are no groups
+  rows: Row<ClusterNode>[];
+  shown: Row<ClusterNode>[];
 }
 
-const summary = (rows: Row<ClusterNode>[]) =>
-  `${rows.filter((row) => healthOf(row.original).tone === "ok").length} of ${rows.length} healthy`;
+const isHealthy = (row: Row<ClusterNode>) => healthOf(row.original).tone === "ok";
+
+function groupOf(node: ClusterNode, by: string): string {
+  const region = node.region || "No region";
+  return by === "zone" ? `${region} / ${node.zone || "no zone"}` : by === "region" ? region : "";
+}
+
+// The order of the rows stays within each group.
+function grouped(rows: Row<ClusterNode>[], by: string, expanded: string[]): Group[] {
+  const groups = new Map<string, Row<ClusterNode>[]>();
+  for (const row of rows) {
+    const name = groupOf(row.original, by);
+    groups.set(name, [...(groups.get(name) ?? []), row]);
+  }
+  return [...groups]
+    .sort(([a], [b]) => a.localeCompare(b))
+    .map(([name, all]) => {
+      const whole = name === "" || rows.length <= kFlatMax || expanded.includes(name);
+      const unhealthy = all.filter((row) => !isHealthy(row)).slice(0, kUnhealthyShown);
+      return { name, rows: all, shown: all.filter((row) => whole || row.original.role !== "leaf" || unhealthy.includes(row)) };
+    });
+}
+
+function GroupTitle({ group, expand }: { group: Group; expand: (name: string) => void }) {
+  const hidden = group.rows.length - group.shown.length;
+  return (
+    <>
+      {group.name} · {group.rows.filter(isHealthy).length} of {group.rows.length} healthy
+      {hidden > 0 && (
+        <>
+          {" · "}
+          <button type="button" className="link" onClick={() => expand(group.name)}>
+            Show {hidden} more
+          </button>
+        </>
+      )}
+    </>
+  );
+}
 
 export function NodeTable({ nodes, opened, open }: { nodes: ClusterNode[]; opened: string; open: (id: string) => void }) {
   const [filter, setFilter] = useParam("q", "");
   const [health, setHealth] = useParam("health", "all");
   const [sort, setSort] = useParam("sort", "node_id");
-  const [group, setGroup] = useParam("group", "");
+  const [group, setGroup] = useParam("group", nodes.length > kFlatMax ? "zone" : "none");
+  const [expanded, setExpanded] = useState<string[]>([]);
+  const expand = (name: string) => setExpanded([...expanded, name]);
   const narrow = useNarrow();
   const shown = useMemo(
     () => nodes.filter((node) => health === "all" || (healthOf(node).tone === "ok") === (health === "healthy")),
@@ -125,7 +163,7 @@ export function NodeTable({ nodes, opened, open }: { nodes: ClusterNode[]; opene
     getRowId: (node) => node.node_id,
     enableSortingRemoval: false,
   });
-  const groups = grouped(table.getRowModel().rows, group === "region");
+  const groups = grouped(table.getRowModel().rows, group, expanded);
   const none = table.getRowModel().rows.length === 0;
   return (
     <section aria-labelledby="nodes-title">
@@ -139,8 +177,9 @@ export function NodeTable({ nodes, opened, open }: { nodes: ClusterNode[]; opene
             <option value="unhealthy">Not healthy</option>
           </select>
           <select aria-label="Group" value={group} onChange={(event) => setGroup(event.target.value)}>
-            <option value="">No groups</option>
+            <option value="none">No groups</option>
             <option value="region">By region</option>
+            <option value="zone">By zone</option>
           </select>
         </div>
       </div>
@@ -150,7 +189,7 @@ export function NodeTable({ nodes, opened, open }: { nodes: ClusterNode[]; opene
             {nodes.length > 0 && <p>Change the filter to see the other {nodes.length}.</p>}
           </Empty>
         ) : narrow ? (
-          <Cards groups={groups} open={open} />
+          <Cards groups={groups} open={open} expand={expand} />
         ) : (
           <div className="table-wrap">
             <table>
@@ -182,16 +221,16 @@ export function NodeTable({ nodes, opened, open }: { nodes: ClusterNode[]; opene
                 </tr>
               </thead>
               <tbody>
-                {groups.map(([region, rows]) => (
-                  <Fragment key={region}>
-                    {region !== "" && (
+                {groups.map((each) => (
+                  <Fragment key={each.name}>
+                    {each.name !== "" && (
                       <tr className="group">
                         <th colSpan={defs.length} scope="colgroup">
-                          {region} · {summary(rows)}
+                          <GroupTitle group={each} expand={expand} />
                         </th>
                       </tr>
                     )}
-                    {rows.map((row) => (
+                    {each.shown.map((row) => (
                       <tr key={row.id} className="row" data-node={row.id} data-open={opened === row.id}>
                         {row.getVisibleCells().map((cell) => (
                           <td key={cell.id} className={cell.column.id === "lag" ? "number" : undefined}>
@@ -211,17 +250,17 @@ export function NodeTable({ nodes, opened, open }: { nodes: ClusterNode[]; opene
   );
 }
 
-function Cards({ groups, open }: { groups: [string, Row<ClusterNode>[]][]; open: (id: string) => void }) {
+function Cards({ groups, open, expand }: { groups: Group[]; open: (id: string) => void; expand: (name: string) => void }) {
   return (
     <ul className="cards">
-      {groups.map(([region, rows]) => (
-        <Fragment key={region}>
-          {region !== "" && (
+      {groups.map((each) => (
+        <Fragment key={each.name}>
+          {each.name !== "" && (
             <li className="group">
-              {region} · {summary(rows)}
+              <GroupTitle group={each} expand={expand} />
             </li>
           )}
-          {rows.map(({ original: node }) => (
+          {each.shown.map(({ original: node }) => (
             <li key={node.node_id} data-node={node.node_id}>
               <div className="card-top">
                 <Name node={node} open={open} />

@@ -79,7 +79,7 @@ interface Props {
 export function VoterActions({ voters, nodes, cluster, led }: Props) {
   const [opened, setOpened] = useState<"add" | "remove" | "recover" | null>(null);
   const voting = voters.filter((voter) => !voter.leaving).map((voter) => voter.node_id);
-  const alive = nodes.filter((node) => node.status === "alive" && node.role !== "guest").map((node) => node.node_id);
+  const alive = nodes.filter((node) => node.status === "alive" && node.role !== "guest" && node.role !== "leaf").map((node) => node.node_id);
   const others = alive.filter((node) => !voting.includes(node));
   const leader = voters.find((voter) => voter.leader)?.node_id;
   const close = () => setOpened(null);

@@ -304,6 +304,16 @@ TEST_CASE("meta survives its encoding, and anything else is no meta of ours", "[
   CHECK(!ParseMeta("consul"));
 }
 
+TEST_CASE("a placement follows the meta of version 0.2, and fits beside the longest texts", "[membership]") {
+  NodeMeta meta{std::string(kMaxMetaText, 'u'), std::string(kMaxMetaText, 'c'), 7947, 1};
+  const std::string older = EncodeMeta(meta);
+  meta.placement = {.leaf = true, .stopping = true, .region = 0xfedcba98, .zone = 2, .started_ms = 1'800'000'000'123};
+  const std::string bytes = EncodeMeta(meta);
+  CHECK(bytes.size() <= kMaxMeta);
+  CHECK(bytes.starts_with(older));
+  CHECK(ParseMeta(bytes + "later versions") == meta);
+}
+
 TEST_CASE("a message's size by arithmetic is its size on the wire", "[membership]") {
   Rng rng(3);
   auto text = [&](size_t below) { return std::string(rng.Below(below), 'x'); };

@@ -38,6 +38,7 @@ class Rig {
     bool hold_commits = false;
     absl::Status fail_commits;
     bool auto_apply = true;
+    bool leaf = false;
     bool mute = false;  // its frames are lost
     size_t learned = 0;
     std::vector<std::pair<std::string, Frame>> sent;
@@ -106,8 +107,10 @@ class Rig {
   void Link(int a, int b) {
     up_.push_back({a, b});
     up_.push_back({b, a});
-    const Hello to_b = core(a).MakeHello();
-    const Hello to_a = core(b).MakeHello();
+    Hello to_b = core(a).MakeHello();
+    Hello to_a = core(b).MakeHello();
+    to_b.leaf = node(a).leaf;
+    to_a.leaf = node(b).leaf;
     Do(a, [&](Outbox& out) { core(a).PeerUp(now_, to_a, out); });
     Do(b, [&](Outbox& out) { core(b).PeerUp(now_, to_b, out); });
   }

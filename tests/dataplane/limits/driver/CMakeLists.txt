@@ -1,1 +1,2 @@
-aurora_test(limits_driver_test SOURCES budget_watch_test.cc hint_codec_test.cc DEPS aurora::limits_driver)
+aurora_test(limits_driver_test SOURCES budget_watch_test.cc claims_codec_test.cc hint_codec_test.cc
+  DEPS aurora::limits_driver)

@@ -24,6 +24,12 @@ TEST_CASE("nothing is admitted before the control plane has caught up, and a los
   CHECK_FALSE(gate.stale());
 }
 
+TEST_CASE("a leaf does not serve stale policy, also after the page is lost") {
+  SyncGate gate({.clustered = true, .refuse_when_stale = false});
+  CHECK(gate.Look({.present = true, .synced = true, .ok_until_ns = 100, .leaf = true}, 99) == Admission::kOpen);
+  CHECK(gate.Look({}, 100) == Admission::kStale);
+}
+
 TEST_CASE("past the last word of the control plane the policy is stale, and refused only where it was asked for") {
   SyncGate serves({.clustered = true, .refuse_when_stale = false});
   SyncGate refuses({.clustered = true, .refuse_when_stale = true});

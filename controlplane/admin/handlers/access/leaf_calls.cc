@@ -1,0 +1,82 @@
+// Calls that a leaf passes to its hub. So no acknowledged write is only on a disk that may go with its node, and only
+// hubs enter version vectors and audit logs. Source: docs/protocols/hubs.md#admin-calls.
+#include <algorithm>
+#include <array>
+#include <string_view>
+#include <utility>
+
+#include "aurora/v1/hubs.pb.h"
+#include "controlplane/admin/handlers/cluster_api.h"
+#include "controlplane/admin/handlers/methods.h"
+#include "controlplane/admin/handlers/traffic/everywhere.h"
+#include "shared/base/status.h"
+
+namespace aurora::admin {
+namespace {
+
+// These are about the node itself, or work without a hub. Any other call is passed on.
+constexpr auto kAnsweredByLeaf = std::to_array<std::string_view>(
+    {"GetNodeStatus",   "GetEffectiveConfig", "GetProviderStatus", "TestProvider",  "ListExchanges", "ListEvents",
+     "GetSyncStatus",   "GetClusterStatus",   "ListNodes",         "UnsafeRecover", "RepriceUsage",  "WhoAmI",
+     "GetCatalogModel", "ListGuardrailTypes", "CreateBackup",      "ListBackups",   "VerifyBackup",  "RestoreBackup",
+     "DeleteBackup",    "DownloadBackup"});
+
+// The leaf has checked the caller's permissions, and has bounded the request of a team.
+template <class Request, class Response>
+void HandleForLeaf(Handlers& handlers, const Caller& caller, const std::string& bytes, Reply<std::string> reply) {
+  Decoded<Request, Response>(
+      bytes, [&](const Request& request, Reply<Response> done) { handlers.Handle(caller, request, std::move(done)); },
+      std::move(reply));
+}
+
+struct LeafMethod {
+  std::string_view name;
+  void (*handle)(Handlers& handlers, const Caller& caller, const std::string& bytes, Reply<std::string> reply);
+};
+#define AURORA_LEAF_METHOD(name) LeafMethod{#name, HandleForLeaf<v1::name##Request, v1::name##Response>},
+constexpr std::array kLeafMethods = {AURORA_ADMIN_METHODS(AURORA_LEAF_METHOD)};
+#undef AURORA_LEAF_METHOD
+
+}  // namespace
+
+bool Handlers::PassesToHub(std::string_view method) const {
+  return deps_.cluster != nullptr && deps_.cluster->IsLeaf() &&
+         std::find(kAnsweredByLeaf.begin(), kAnsweredByLeaf.end(), method) == kAnsweredByLeaf.end();
+}
+
+void Handlers::PassToHub(const Caller& caller, const std::string& method, const std::string& request,
+                         Reply<std::string> reply) {
+  v1::LeafCall call;
+  call.set_method(method);
+  call.set_request(request);
+  call.set_actor(caller.actor);
+  call.set_address(caller.address);
+  call.set_role(caller.role);
+  call.set_user_path(caller.user_path);
+  call.set_token_id(caller.token_id);
+  call.set_expires_ms(caller.expires_ms);
+  deps_.cluster->CallHub(call.SerializeAsString(), std::move(reply));
+}
+
+void Handlers::AnswerLeaf(const std::string& bytes, Reply<std::string> reply) {
+  v1::LeafCall call;
+  if (!call.ParseFromString(bytes)) {
+    reply(InvalidArgument("the call of the leaf cannot be read"));
+    return;
+  }
+  const Caller caller{.actor = call.actor(),
+                      .address = call.address(),
+                      .role = call.role(),
+                      .user_path = call.user_path(),
+                      .token_id = call.token_id(),
+                      .expires_ms = call.expires_ms()};
+  for (const LeafMethod& method : kLeafMethods) {
+    if (method.name == call.method()) {
+      method.handle(*this, caller, call.request(), std::move(reply));
+      return;
+    }
+  }
+  reply(absl::UnimplementedError("the version of this leaf's hub does not know " + call.method().substr(0, 100)));
+}
+
+}  // namespace aurora::admin

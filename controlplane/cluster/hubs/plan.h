@@ -1,0 +1,29 @@
+// Plan: which nodes should change their role, and which hubs a leaf prefers. Source: docs/protocols/hubs.md#roles.
+// Thread: pure functions. Bounds: O(n log n) for n nodes. Errors: none.
+// Always: the result does not depend on the order of the nodes, so nodes with the same view agree without a message.
+#pragma once
+
+#include <functional>
+#include <set>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "controlplane/cluster/hubs/node.h"
+
+namespace aurora::hubs {
+
+struct Plan {
+  std::set<std::string, std::less<>> promote;  // uids
+  std::set<std::string, std::less<>> urgent;   // those of `promote` whose region has at most one hub left
+  std::set<std::string, std::less<>> demote;
+};
+
+// Each region gets kHubsPerRegion hubs, or its part of kHubsMax if there are many regions. Hubs beyond kHubsMax step
+// down. With `members_only`, nodes that have not joined are ignored: a stranger must not change the role of a member.
+Plan MakePlan(std::span<const Node> nodes, bool members_only);
+
+// The hubs to which `leaf` may attach, the best one first. The results point into `nodes`.
+std::vector<const Node*> RankHubs(const Node& leaf, std::span<const Node> nodes);
+
+}  // namespace aurora::hubs

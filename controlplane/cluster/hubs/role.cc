@@ -1,0 +1,33 @@
+#include "controlplane/cluster/hubs/role.h"
+
+#include <algorithm>
+
+#include "controlplane/cluster/hubs/plan.h"
+
+namespace aurora::hubs {
+
+bool Role::ShouldChange(Instant now, const Node& self, std::span<const Node> nodes, bool has_hub) {
+  const auto any = [&](auto matches) { return std::any_of(nodes.begin(), nodes.end(), matches); };
+  const Plan plan = MakePlan(nodes, self.member);
+  bool wanted = false;
+  bool at_once = false;
+  if (self.leaf) {
+    const bool bootstraps = !any([](const Node& node) { return node.member; });
+    wanted = plan.promote.contains(self.uid) && (bootstraps || (self.member && has_hub));
+    // At bootstrap the hubs are there, but gossip may not report yet that they have joined.
+    at_once = wanted && plan.urgent.contains(self.uid) && MakePlan(nodes, false).urgent.contains(self.uid);
+  } else {
+    // An older member would go on waiting for a hub that has stepped down.
+    const bool mixed = self.member && any([](const Node& node) { return node.member && node.legacy; });
+    wanted = plan.demote.contains(self.uid) && !mixed;
+    at_once = !self.member;  // no node depends on it yet
+  }
+  due_ = wanted ? std::min(due_, at_once ? now : now + kRoleDelay) : Instant::Never();
+  if (now < due_) {
+    return false;
+  }
+  due_ = Instant::Never();
+  return true;
+}
+
+}  // namespace aurora::hubs

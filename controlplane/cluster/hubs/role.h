@@ -1,0 +1,26 @@
+// Role: decides when this node turns from a hub into a leaf, or back. Source: docs/protocols/hubs.md#roles.
+// Pure. Thread: one owner. Units: `now` is monotonic. Errors: none.
+// Always: a leaf that has joined becomes a hub only while it is caught up with a hub. Otherwise leaves that are cut off
+// would serve old policy, and count budgets from zero.
+#pragma once
+
+#include <span>
+
+#include "controlplane/cluster/hubs/node.h"
+#include "shared/base/time.h"
+
+namespace aurora::hubs {
+
+// How long the plan must call for a change. A restart of a hub takes less, and gossip has spread by then.
+inline constexpr Duration kRoleDelay = Duration::Seconds(10);
+
+class Role {
+ public:
+  // `nodes`: all live nodes, `self` among them. Call it after each change, and each second. True: change the role now.
+  bool ShouldChange(Instant now, const Node& self, std::span<const Node> nodes, bool has_hub);
+
+ private:
+  Instant due_ = Instant::Never();
+};
+
+}  // namespace aurora::hubs

@@ -1,0 +1,174 @@
+// ClusterImpl, the leaves as a hub knows them: the directory, and their part of the status. Source:
+// docs/protocols/hubs.md#the-directory.
+#include <algorithm>
+#include <utility>
+
+#include "aurora/v1/sync.pb.h"
+#include "controlplane/cluster/node/impl.h"
+
+namespace aurora::cluster {
+namespace {
+
+using LeafState = hubs::Directory::State;
+
+hubs::Leaf LeafOf(const roster::LeafView& view) {
+  const roster::NodeView& node = view.node;
+  return {.uid = node.uid,
+          .node_id = node.node_id,
+          .node_name = node.node_name,
+          .region = node.region,
+          .zone = node.zone,
+          .version = node.version,
+          .advertise_url = node.advertise_url,
+          .gossip_addr = node.gossip_addr,
+          .sync_addr = node.sync_addr,
+          .data_plane = node.data_plane,
+          .problem = view.problems.empty() ? "" : view.problems.front(),
+          .gossip_keys = node.gossip_keys,
+          .timeout = view.timeout};
+}
+
+roster::Status StatusOf(LeafState state) {
+  switch (state) {
+    case LeafState::kAttached:
+      return roster::Status::kAlive;
+    case LeafState::kDetached:
+      return roster::Status::kSuspect;
+    case LeafState::kFailed:
+      return roster::Status::kFailed;
+    case LeafState::kLeft:
+      return roster::Status::kLeft;
+  }
+  return roster::Status::kFailed;
+}
+
+roster::NodeView ViewOf(const hubs::Directory::Entry& entry) {
+  const hubs::Leaf& leaf = entry.leaf;
+  roster::NodeView node;
+  node.uid = leaf.uid;
+  node.node_id = leaf.node_id;
+  node.node_name = leaf.node_name.empty() ? leaf.node_id : leaf.node_name;
+  node.region = leaf.region;
+  node.zone = leaf.zone;
+  node.status = StatusOf(entry.state);
+  node.role = "leaf";
+  node.data_plane = entry.IsMember() ? leaf.data_plane : "down";
+  node.advertise_url = leaf.advertise_url;
+  node.gossip_addr = leaf.gossip_addr;
+  node.sync_addr = leaf.sync_addr;
+  node.version = leaf.version;
+  node.gossip_keys = leaf.gossip_keys;
+  return node;
+}
+
+}  // namespace
+
+bool ClusterImpl::IsLeafPeer(const streams::PeerState& peer) {
+  return peer.hello != nullptr && peer.hello->leaf_timeout_ms() != 0;
+}
+
+// Call it before the leaf's Replicate stream can come up: the other hubs must hear of a leaf before it serves.
+void ClusterImpl::TellAttached() {
+  if (leaf_ || leaving_) {
+    return;
+  }
+  std::vector<hubs::Leaf> attached;
+  for (const roster::LeafView& leaf : roster_->View(uv::Loop::Now()).leaves) {
+    attached.push_back(LeafOf(leaf));
+  }
+  if (attached == attached_) {
+    return;
+  }
+  attached_ = std::move(attached);
+  directory_.SetAttached(uv::Loop::Now(), deps_.node_uid, attached_);
+  for (const std::string& uid : LinkedUids()) {
+    SendAttached(uid);
+  }
+  links_->Broadcast(ToFrame());  // it names the leader while there are leaves
+}
+
+void ClusterImpl::SendAttached(const std::string& uid) {
+  if (const streams::PeerState* peer = links_->Find(uid); peer != nullptr && !IsLeafPeer(*peer)) {
+    v1::ReplicateFrame frame;
+    frame.set_leaves(EncodeLeaves(attached_));
+    sync_->Send(uid, std::move(frame));
+  }
+}
+
+void ClusterImpl::OnReplicateStream(const std::string& uid, bool up) {
+  if (leaf_) {
+    TellLimits();
+  } else if (!up) {
+    directory_.SetAttached(uv::Loop::Now(), uid, {});
+  } else if (!attached_.empty()) {
+    SendAttached(uid);
+  }
+}
+
+void ClusterImpl::OnReplicateFrame(const std::string& uid, const v1::ReplicateFrame& frame) {
+  if (frame.has_claims() && limits_ != nullptr) {
+    limits_->OnClaims(uid, frame.claims());
+  } else if (frame.has_leaves() && !leaf_) {
+    if (const auto leaves = DecodeLeaves(frame.leaves()); leaves.has_value()) {
+      directory_.SetAttached(uv::Loop::Now(), uid, *leaves);
+    }
+  }
+}
+
+void ClusterImpl::ReviewLeaves() {
+  if (leaf_) {
+    return;
+  }
+  const Instant now = uv::Loop::Now();
+  for (const hubs::Node& node : std::span(nodes_).subspan(1)) {
+    if (node.leaf && node.member) {
+      directory_.OnSeen(now, {.uid = node.uid, .node_id = node.node_id, .timeout = settings_.leaf_timeout});
+    } else if (!node.leaf && node.member) {
+      directory_.Forget(node.node_id);
+    }
+  }
+  const auto is_member = [](const auto& each) { return each.second.IsMember(); };
+  sync_->SetHasLeaves(std::ranges::any_of(directory_.entries(), is_member));
+  if (directory_.entries().empty()) {
+    return;
+  }
+  const std::shared_ptr<const gossip::MemberList> members = gossip_->Members();
+  for (const gossip::Member& member : *members) {
+    if (member.state == gossipwire::NodeState::kLeft) {
+      directory_.OnLeft(now, member.name, membership::ParseMeta(member.meta).value_or(membership::NodeMeta()).uid);
+    }
+  }
+  for (const std::string& node_id : directory_.Tick(now)) {
+    Tell(true, "node_failed", "the leaf " + node_id + " has failed: no hub has been connected to it for its timeout");
+  }
+}
+
+// A leaf that has failed degrades nothing: it does not serve, and no node depends on it.
+roster::ClusterView ClusterImpl::ViewWithLeaves() const {
+  roster::ClusterView view = roster_->View(uv::Loop::Now());
+  std::set<std::string> listed;
+  for (const roster::NodeView& node : view.nodes) {
+    listed.insert(node.node_id);
+  }
+  for (const auto& [node_id, entry] : directory_.entries()) {
+    if (listed.contains(node_id)) {
+      continue;  // it is changing its role
+    }
+    view.nodes.push_back(ViewOf(entry));
+    view.node_count += entry.IsMember() ? 1 : 0;
+    view.healthy_count += entry.state == LeafState::kAttached ? 1 : 0;
+    if (entry.state == LeafState::kDetached) {
+      view.reasons.push_back("the leaf " + node_id + " is suspect: it is connected to no hub");
+    } else if (entry.state == LeafState::kAttached && !entry.leaf.problem.empty()) {
+      view.reasons.push_back(entry.leaf.problem);
+    }
+  }
+  if (leaf_ && CaughtUpHubs().empty()) {
+    view.reasons.push_back(LeafProblem());
+  }
+  std::sort(view.nodes.begin(), view.nodes.end(), [](const auto& a, const auto& b) { return a.node_id < b.node_id; });
+  view.state = view.reasons.empty() ? "healthy" : "degraded";
+  return view;
+}
+
+}  // namespace aurora::cluster

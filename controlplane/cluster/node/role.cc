@@ -1,0 +1,257 @@
+// ClusterImpl, hub or leaf: this node's role, and the hubs to which it attaches as a leaf. Source:
+// docs/protocols/hubs.md.
+#include <algorithm>
+#include <utility>
+
+#include "aurora/v1/sync.pb.h"
+#include "controlplane/cluster/hubs/plan.h"
+#include "controlplane/cluster/node/impl.h"
+#include "controlplane/cluster/node_db/election_thread.h"
+#include "controlplane/gossip/wire/address.h"
+
+namespace aurora::cluster {
+namespace {
+
+// How long a hub that books nothing more stays one, so that its last frames about limits arrive.
+constexpr Duration kStepDown = Duration::Seconds(1);
+
+hubs::Node NodeOf(const membership::NodeMeta& meta, const std::string& node_id, std::string sync_addr) {
+  const membership::Placement placement = meta.placement.value_or(membership::Placement{.fixed = true});
+  return {.uid = meta.uid,
+          .node_id = node_id,
+          .sync_addr = std::move(sync_addr),
+          .region = placement.region,
+          .zone = placement.zone,
+          .started_ms = placement.started_ms,
+          .leaf = placement.leaf,
+          .member = !meta.cluster_id.empty(),
+          .fixed = placement.fixed,
+          .witness = placement.witness,
+          .stopping = placement.stopping,
+          .legacy = !meta.placement.has_value()};
+}
+
+}  // namespace
+
+std::string ClusterImpl::RolePath() const {
+  return deps_.config->storage.state_dir + "/role.pb";
+}
+
+void ClusterImpl::LoadRole() {
+  stored_role_ = deps_.cluster_id.empty() ? StoredRole() : ReadRole(RolePath());
+  // Also under `always`: a former leaf knows no hubs, and would take itself for the only one.
+  leaf_ = settings_.hub == config::HubChoice::kNever || stored_role_.leaf;
+  if (!leaf_) {
+    for (const hubs::Leaf& leaf : stored_role_.leaves) {
+      directory_.OnSeen(uv::Loop::Now(), leaf);
+    }
+  }
+}
+
+void ClusterImpl::StoreRole() {
+  StoredRole role{.leaf = leaf_, .leaves = {}};
+  for (const auto& [node_id, entry] : directory_.entries()) {
+    if (entry.IsMember()) {
+      const hubs::Leaf& leaf = entry.leaf;
+      role.leaves.push_back(
+          {.uid = leaf.uid, .node_id = node_id, .gossip_addr = leaf.gossip_addr, .timeout = leaf.timeout});
+    }
+  }
+  if (role != stored_role_) {
+    stored_role_ = role;
+    deps_.election->Submit(
+        [path = RolePath(), role = std::move(role)](identity::ElectionDb&) { return WriteRole(path, role); });
+  }
+}
+
+membership::Placement ClusterImpl::Placement() const {
+  membership::Placement placement;
+  placement.leaf = leaf_;
+  placement.witness = settings_.role == config::ClusterRole::kWitness;
+  placement.fixed = placement.witness || settings_.hub != config::HubChoice::kAuto;
+  placement.region = static_cast<uint32_t>(hubs::Hash(settings_.region));
+  placement.zone = static_cast<uint32_t>(hubs::Hash(settings_.zone));
+  placement.started_ms = started_ms_;
+  // Each change of the meta is gossiped, so a cluster in which no role can change is spared these.
+  if (leaf_ || nodes_.size() > hubs::kHubsMax || !directory_.entries().empty()) {
+    placement.stopping = stopping_;
+    placement.fixed |=
+        !leaf_ && roster_ != nullptr && (roster_->founding() || failover_->View().config.Votes(deps_.node_uid));
+  }
+  return placement;
+}
+
+void ClusterImpl::PublishMeta() {
+  if (std::string meta = membership::EncodeMeta(GossipMeta()); meta != meta_ && gossip_->UpdateMeta(meta)) {
+    meta_ = std::move(meta);
+  }
+}
+
+void ClusterImpl::ReadNodes(const gossip::MemberList& members) {
+  nodes_.assign(1, hubs::Node());  // this node; ReviewRole fills it in
+  for (const gossip::Member& member : members) {
+    const std::optional<membership::NodeMeta> meta = membership::ParseMeta(member.meta);
+    const bool live = member.state == gossipwire::NodeState::kAlive || member.state == gossipwire::NodeState::kSuspect;
+    if (live && meta.has_value() && !member.self && !member.guest) {
+      nodes_.push_back(NodeOf(*meta, member.name, gossipwire::FormatAddress({member.address.ip, meta->sync_port})));
+    }
+  }
+}
+
+// True: the role has changed, and the roster has to be told the members of gossip again.
+bool ClusterImpl::ReviewRole() {
+  nodes_.front() = NodeOf(GossipMeta(), settings_.node_id, "");
+  if (leaving_ || stopping_) {
+    return false;
+  }
+  const bool has_hub = leaf_ && !CaughtUpHubs().empty() && sync_->core()->caught_up();
+  const Instant now = uv::Loop::Now();
+  const bool must_be_hub =
+      settings_.hub == config::HubChoice::kAlways || settings_.role == config::ClusterRole::kWitness;
+  if (change_at_ == Instant::Never() &&
+      ((must_be_hub && has_hub) || role_.ShouldChange(now, nodes_.front(), nodes_, has_hub))) {
+    change_at_ = !leaf_ && nodes_.front().member ? now + kStepDown : now;
+    TellLimits();
+  }
+  const bool change = now >= change_at_;
+  if (change) {
+    change_at_ = Instant::Never();
+    ChangeRole();
+  }
+  PublishMeta();
+  return change;
+}
+
+// A stream belongs to one role, so all are closed and the peers get a new Hello.
+void ClusterImpl::ChangeRole() {
+  changing_role_ = true;
+  links_->SetTargets({});
+  for (const std::string& uid : LinkedUids()) {
+    links_->Close(uid, streams::ByeReason::kShutdown, leaf_ ? "this node becomes a hub" : "this node becomes a leaf");
+  }
+  leaf_ = !leaf_;
+  directory_ = {};
+  attached_.clear();
+  hubs_.clear();
+  roster_->SetLeafTimeout(LeafTimeout());
+  sync_->SetLeafTimeout(LeafTimeout());
+  failover_->Follow(leaf_ ? std::optional(failover_->leader_address()) : std::nullopt);
+  nodes_.front() = NodeOf(GossipMeta(), settings_.node_id, "");
+  StoreRole();
+  Tell(false, leaf_ ? "became_leaf" : "became_hub",
+       leaf_ ? "this node is a leaf now: the cluster has " + std::to_string(hubs::kHubsMax) + " hubs"
+             : "this node is a hub now");
+}
+
+std::vector<std::string> ClusterImpl::LinkedUids() const {
+  std::vector<std::string> uids;
+  for (const streams::PeerState* peer : links_->Peers()) {
+    if (peer->up) {
+      uids.push_back(peer->uid);
+    }
+  }
+  return uids;
+}
+
+// On a leaf: its hubs that have caught up, the preferred one first.
+std::vector<const streams::PeerState*> ClusterImpl::CaughtUpHubs() const {
+  std::vector<const streams::PeerState*> found;
+  if (sync_->core() != nullptr) {
+    for (const replication::PeerStatus& status : sync_->core()->Peers(uv::Loop::Now())) {
+      const streams::PeerState* peer = links_->Find(status.member.uid);
+      if (status.caught_up && !status.leaf && peer != nullptr && peer->up) {
+        found.push_back(peer);
+      }
+    }
+  }
+  const auto place = [this](const streams::PeerState* peer) {
+    return std::find_if(hubs_.begin(), hubs_.end(), [&](const streams::Target& hub) { return hub.uid == peer->uid; });
+  };
+  std::stable_sort(found.begin(), found.end(), [&](const auto* a, const auto* b) { return place(a) < place(b); });
+  return found;
+}
+
+// An older member would count a leaf as a member that never responds.
+const hubs::Node* ClusterImpl::LegacyMember() const {
+  const auto found = std::find_if(nodes_.begin(), nodes_.end(), [](const auto& n) { return n.member && n.legacy; });
+  return found == nodes_.end() || !hubs_.empty() ? nullptr : &*found;
+}
+
+bool ClusterImpl::MayAttachTo(const std::string& uid) const {
+  return LegacyMember() == nullptr && std::any_of(nodes_.begin(), nodes_.end(), [&](const hubs::Node& node) {
+           return node.uid == uid && !node.legacy && !node.witness;
+         });
+}
+
+void ClusterImpl::ReviewUplinks() {
+  if (!leaf_ || leaving_ || LegacyMember() != nullptr) {
+    return;
+  }
+  std::set<std::string, std::less<>> working;
+  for (const streams::PeerState* hub : CaughtUpHubs()) {
+    if (hub->heartbeat != nullptr && hub->heartbeat->data_plane() == "up") {
+      working.insert(hub->uid);
+    }
+  }
+  std::vector<streams::Target> chosen;
+  for (const hubs::Node* hub : uplinks_.Choose(uv::Loop::Now(), hubs::RankHubs(nodes_.front(), nodes_), working)) {
+    chosen.push_back({hub->node_id, hub->uid, hub->sync_addr});
+  }
+  if (chosen.empty()) {
+    return;  // the last hubs are still dialled: a hub that restarts may have no seed but itself
+  }
+  hubs_ = std::move(chosen);
+  links_->SetTargets(hubs_);
+  const auto is_chosen = [this](const std::string& uid) {
+    return std::any_of(hubs_.begin(), hubs_.end(), [&](const streams::Target& hub) { return hub.uid == uid; });
+  };
+  if (std::any_of(working.begin(), working.end(), is_chosen)) {
+    for (const std::string& uid : LinkedUids()) {
+      if (!is_chosen(uid)) {
+        links_->Close(uid, streams::ByeReason::kShutdown, "this leaf uses other hubs");
+      }
+    }
+  }
+}
+
+void ClusterImpl::FollowLeader() {
+  if (!leaf_) {
+    return;
+  }
+  std::optional<failover::LeaderAddress> best;
+  for (const streams::PeerState* hub : links_->Peers()) {
+    if (hub->up && hub->heartbeat != nullptr && hub->heartbeat->has_leader()) {
+      const v1::LeaderAddress& told = hub->heartbeat->leader();
+      if (!best || std::pair(told.term(), !told.node_id().empty()) > std::pair(best->term, !best->node_id.empty())) {
+        best = {told.term(), told.node_id(), told.peer_addr()};
+      }
+    }
+  }
+  failover_->Follow(best.value_or(failover_->leader_address()));
+}
+
+// Without a hub no leaf can become one, so the last hub stays until a leaf has taken over.
+bool ClusterImpl::AwaitsSuccessor() const {
+  if (leaf_ || directory_.entries().empty()) {
+    return false;
+  }
+  bool possible = false;
+  for (const hubs::Node& node : std::span(nodes_).subspan(1)) {
+    if (node.member && !node.stopping && !node.witness) {
+      if (!node.leaf && sync_->links().up(node.uid) && directory_.Find(node.node_id) == nullptr) {
+        return false;
+      }
+      possible = possible || !node.leaf || !node.fixed;
+    }
+  }
+  return possible;
+}
+
+std::string ClusterImpl::LeafProblem() const {
+  if (const hubs::Node* legacy = LegacyMember(); legacy != nullptr) {
+    return "this node is a leaf, and " + legacy->node_id + " runs a version without leaves: upgrade it first";
+  }
+  return "this leaf is not connected to a hub that has caught up; it returns 503 after cluster.leaf_timeout";
+}
+
+}  // namespace aurora::cluster

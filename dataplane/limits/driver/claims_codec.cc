@@ -1,0 +1,77 @@
+#include "dataplane/limits/driver/claims_codec.h"
+
+#include <algorithm>
+
+#include "aurora/v1/limits.pb.h"
+
+namespace aurora::limits {
+namespace {
+
+int64_t BoundedUnits(uint64_t units) {
+  return static_cast<int64_t>(std::min<uint64_t>(units, quota::kUnitsMax));
+}
+
+}  // namespace
+
+std::string EncodeBatch(const remote::Batch& batch) {
+  v1::ClaimsFrame out;
+  out.set_kind(static_cast<v1::ClaimsFrame::Kind>(batch.kind));
+  out.set_number(batch.number);
+  for (const remote::Claim& claim : batch.claims) {
+    v1::LimitClaim& to = *out.add_claims();
+    to.set_ticket(claim.ticket);
+    to.set_kind(static_cast<v1::LimitClaim::Kind>(claim.kind));
+    for (const remote::Part& part : claim.parts) {
+      to.add_limit(part.limit);
+      to.add_units(static_cast<uint64_t>(std::max<int64_t>(part.units, 0)));
+      to.add_counted(static_cast<uint64_t>(std::max<int64_t>(part.counted, 0)));
+    }
+  }
+  for (const remote::Grant& grant : batch.grants) {
+    v1::LimitGrant& to = *out.add_grants();
+    to.set_ticket(grant.ticket);
+    to.set_kind(static_cast<v1::LimitGrant::Kind>(grant.kind));
+    to.set_position(static_cast<uint32_t>(grant.position));
+    to.set_retry_after_ms(static_cast<uint64_t>(grant.retry_after.millis()));
+    for (const int64_t left : grant.left) {
+      to.add_left(static_cast<uint64_t>(left));
+    }
+  }
+  return out.SerializeAsString();
+}
+
+std::optional<remote::Batch> DecodeBatch(std::string_view bytes) {
+  v1::ClaimsFrame in;
+  if (!in.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())) || !v1::ClaimsFrame::Kind_IsValid(in.kind())) {
+    return std::nullopt;
+  }
+  remote::Batch batch{.kind = static_cast<remote::Batch::Kind>(in.kind()), .number = in.number()};
+  for (const v1::LimitClaim& from : in.claims()) {
+    const int parts = from.limit_size();
+    if (!v1::LimitClaim::Kind_IsValid(from.kind()) || from.units_size() != parts || from.counted_size() != parts) {
+      return std::nullopt;
+    }
+    remote::Claim& claim = batch.claims.emplace_back();
+    claim.ticket = from.ticket();
+    claim.kind = static_cast<remote::Claim::Kind>(from.kind());
+    for (int i = 0; i < parts; ++i) {
+      claim.parts.push_back({from.limit(i), BoundedUnits(from.units(i)), BoundedUnits(from.counted(i))});
+    }
+  }
+  for (const v1::LimitGrant& from : in.grants()) {
+    if (!v1::LimitGrant::Kind_IsValid(from.kind())) {
+      return std::nullopt;
+    }
+    remote::Grant& grant = batch.grants.emplace_back();
+    grant.ticket = from.ticket();
+    grant.kind = static_cast<remote::Grant::Kind>(from.kind());
+    grant.position = from.position();
+    grant.retry_after = Duration::Millis(BoundedUnits(from.retry_after_ms()));
+    for (const uint64_t left : from.left()) {
+      grant.left.push_back(BoundedUnits(left));
+    }
+  }
+  return batch;
+}
+
+}  // namespace aurora::limits

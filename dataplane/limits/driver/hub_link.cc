@@ -1,0 +1,82 @@
+#include "dataplane/limits/driver/hub_link.h"
+
+#include <utility>
+
+#include "shared/crypto/random.h"
+
+namespace aurora::limits {
+
+HubLink::HubLink(uv::Loop& loop, uv::Mailbox& mailbox, bool fail_open, Send send)
+    : mailbox_(mailbox),
+      send_(std::move(send)),
+      timer_(loop, [this] { Flush(); }),
+      client_(fail_open, crypto::RandomU64()) {}
+
+remote::Ticket HubLink::Ask(std::vector<remote::Part> parts) {
+  std::unique_lock lock(mu_);
+  const remote::Ticket ticket = client_.Ask(uv::Loop::Now(), std::move(parts));
+  lock.unlock();
+  Wake();
+  return ticket;
+}
+
+std::optional<remote::Grant> HubLink::TakeVerdict(remote::Ticket ticket) {
+  std::unique_lock lock(mu_);
+  std::optional<remote::Grant> verdict = client_.TakeVerdict(ticket);
+  lock.unlock();
+  if (verdict.has_value() && verdict->kind == remote::Grant::Kind::kNoHub) {
+    Wake();  // a hub may have admitted the request meanwhile
+  }
+  return verdict;
+}
+
+remote::Ticket HubLink::Adopt(std::vector<remote::Part> parts) {
+  const std::lock_guard lock(mu_);
+  return client_.Adopt(std::move(parts));
+}
+
+void HubLink::Update(remote::Ticket ticket, std::span<const int64_t> units, bool end) {
+  std::unique_lock lock(mu_);
+  client_.Update(ticket, units, end);
+  lock.unlock();
+  Wake();
+}
+
+void HubLink::SetHubs(std::vector<quota::NodeId> hubs) {
+  const std::lock_guard lock(mu_);
+  client_.SetHubs(std::move(hubs));
+  if (!client_.idle()) {
+    Wake();
+  }
+}
+
+void HubLink::Receive(quota::NodeId from, const remote::Batch& batch) {
+  const std::lock_guard lock(mu_);
+  client_.Receive(uv::Loop::Now(), from, batch);
+  Wake();
+}
+
+bool HubLink::unsettled() const {
+  const std::lock_guard lock(mu_);
+  return client_.has_hub() && !client_.idle();
+}
+
+void HubLink::Wake() {
+  if (!woken_.exchange(true) && !mailbox_.Post([this] { Flush(); })) {
+    woken_ = false;
+  }
+}
+
+void HubLink::Flush() {
+  woken_ = false;
+  std::unique_lock lock(mu_);
+  const auto next = client_.Next(uv::Loop::Now());
+  const Instant deadline = client_.NextDeadline();
+  lock.unlock();
+  deadline == Instant::Never() ? timer_.Stop() : timer_.StartAt(deadline);
+  if (next.has_value()) {
+    send_(next->first, next->second);
+  }
+}
+
+}  // namespace aurora::limits

@@ -1,0 +1,84 @@
+// Client: a leaf's side of the limits: it sends its requests' claims to one hub, and changes the hub if that one fails.
+// Source: docs/protocols/hubs.md#limits. Pure: after any call the driver calls Next(), and again at NextDeadline().
+// Thread: one at a time. Bounds: kRequestsMax requests; one batch is on its way.
+// Errors: a request that no hub has judged within kVerdictWithin gets Grant::Kind::kNoHub.
+// Always: a claim is repeated until a hub has confirmed it. So a request may count twice, but never not at all.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "dataplane/limits/remote/messages.h"
+
+namespace aurora::remote {
+
+inline constexpr size_t kRequestsMax = 200'000;
+inline constexpr Duration kResponseWithin = Duration::Seconds(1);
+inline constexpr Duration kVerdictWithin = Duration::Seconds(3);
+inline constexpr Duration kKeepalive = Duration::Seconds(1);  // while a hub holds requests of this leaf
+inline constexpr Duration kAskAgainAfter = Duration::Millis(20);
+
+class Client {
+ public:
+  // `fail_open`: without a hub a request is admitted, and counted later. `first_number`: differs between starts.
+  Client(bool fail_open, uint64_t first_number) : fail_open_(fail_open), number_(first_number) {}
+
+  // The preferred hub first. The hub in use stays while it is listed.
+  void SetHubs(std::vector<quota::NodeId> hubs);
+  bool has_hub() const { return !hubs_.empty(); }
+
+  Ticket Ask(Instant now, std::vector<Part> parts);
+  // The verdict, once. Unless it admits the request, the ticket has ended.
+  std::optional<Grant> TakeVerdict(Ticket ticket);
+  // For a request that was admitted without a hub, or a cost that has no request. Follow it with Update.
+  Ticket Adopt(std::vector<Part> parts);
+  // What the request has cost so far, one value for each part. With `end` the ticket ends, also one without a verdict.
+  void Update(Ticket ticket, std::span<const int64_t> units, bool end);
+
+  void Receive(Instant now, quota::NodeId from, const Batch& batch);
+  // The batch to send now, and its receiver.
+  std::optional<std::pair<quota::NodeId, Batch>> Next(Instant now);
+  Instant NextDeadline() const;
+  // No request runs, and every cost has been confirmed.
+  bool idle() const { return requests_.empty(); }
+
+ private:
+  struct Request {
+    std::vector<Part> parts;
+    bool asking = false;  // it needs a verdict of a hub
+    bool ended = false;
+    bool queued = false;
+    bool sent = false;  // it is in sent_
+    bool held = false;  // by the hub in use
+    std::optional<Grant> verdict = std::nullopt;
+  };
+  using Requests = std::map<Ticket, Request>;
+
+  void Queue(Ticket ticket, Request& request);
+  void Erase(Requests::iterator request);
+  void Expire(Instant now);
+  void StartOver();
+  void ChangeHub();
+  void Confirm(Instant now, const Claim& claim, const Grant* grant);
+
+  const bool fail_open_;
+  uint64_t number_;
+  Ticket last_ticket_ = 0;
+  std::vector<quota::NodeId> hubs_;
+  quota::NodeId hub_ = 0;  // one of hubs_, unless that is empty
+  Requests requests_;
+  size_t held_ = 0;
+  std::deque<Ticket> queue_;
+  std::deque<std::pair<Instant, Ticket>> expiring_;
+  std::deque<std::pair<Instant, Ticket>> repeating_;
+  std::optional<std::vector<Claim>> sent_;
+  Instant sent_at_;
+  Instant paused_until_;
+};
+
+}  // namespace aurora::remote

@@ -1,0 +1,71 @@
+// What a leaf and its hub send about limits. A leaf has no books: its hub admits each request that a limit covers.
+// Source: docs/protocols/hubs.md#limits. Thread: values. Units: those of the limits. Bounds: kPartsMax.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "dataplane/limits/ledger/types.h"
+#include "shared/base/time.h"
+
+namespace aurora::remote {
+
+using Ticket = uint64_t;  // one request of a leaf; 0: none
+
+// A batch takes no further claim once it has this many parts, so that it fits a packet.
+inline constexpr size_t kPartsMax = 2000;
+
+// What a request takes of one limit.
+struct Part {
+  quota::LimitId limit = 0;
+  int64_t units = 0;
+  int64_t counted = 0;  // what a hub has booked already, perhaps another one than the receiver
+  bool operator==(const Part&) const = default;
+};
+
+struct Claim {
+  enum class Kind : uint8_t { kAdmit, kUpdate, kEnd };
+  Ticket ticket = 0;
+  Kind kind = Kind::kAdmit;
+  std::vector<Part> parts;
+  bool operator==(const Claim&) const = default;
+};
+
+// The response to Claim::Kind::kAdmit.
+struct Grant {
+  enum class Kind : uint8_t {
+    kUnknownLimit,  // the hub's policy is behind the leaf's, or ahead of it
+    kAdmitted,
+    kExhausted,
+    kUnconfirmed,
+    kSetAside,
+    kNoHub,  // never sent: no hub has responded in time
+  };
+  Ticket ticket = 0;
+  Kind kind = Kind::kUnknownLimit;
+  size_t position = 0;  // of the part that does not fit
+  Duration retry_after = {};
+  std::vector<int64_t> left = {};  // of each limit, over all nodes
+  bool operator==(const Grant&) const = default;
+};
+
+// A leaf sends one batch at a time, and the hub responds to each with the same number.
+struct Batch {
+  enum class Kind : uint8_t {
+    kClaims,
+    kFirstClaims,  // the hub forgets the earlier requests of this leaf; those that still run are claimed again
+    kGrants,
+    kUnknownLeaf,  // the hub has forgotten the leaf, and has ignored the claims
+    kNotReady,     // the hub does not count yet, and has ignored the claims
+  };
+  Kind kind = Kind::kClaims;
+  uint64_t number = 0;
+  std::vector<Claim> claims = {};
+  std::vector<Grant> grants = {};
+
+  bool from_leaf() const { return kind == Kind::kClaims || kind == Kind::kFirstClaims; }
+  bool operator==(const Batch&) const = default;
+};
+
+}  // namespace aurora::remote

@@ -1,0 +1,130 @@
+#include "dataplane/limits/remote/server.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+namespace aurora::remote {
+namespace {
+
+constexpr quota::Index kNoPlace = UINT32_MAX;
+
+bool IsRunning(quota::LimitId limit) {
+  return quota::WindowOf(limit) == quota::Window::kRunning;
+}
+
+Grant::Kind KindOf(quota::Verdict::Kind kind) {
+  switch (kind) {
+    case quota::Verdict::Kind::kAdmitted:
+      return Grant::Kind::kAdmitted;
+    case quota::Verdict::Kind::kLimit:
+      return Grant::Kind::kExhausted;
+    case quota::Verdict::Kind::kUnconfirmed:
+      return Grant::Kind::kUnconfirmed;
+    case quota::Verdict::Kind::kAside:
+      return Grant::Kind::kSetAside;
+  }
+  return Grant::Kind::kExhausted;
+}
+
+}  // namespace
+
+Batch Server::Receive(const quota::Moment& now, quota::NodeId leaf_id, const Batch& batch) {
+  if (!keeper_.ready()) {
+    return {.kind = Batch::Kind::kNotReady, .number = batch.number};
+  }
+  if (batch.kind != Batch::Kind::kFirstClaims && !leaves_.contains(leaf_id)) {
+    return {.kind = Batch::Kind::kUnknownLeaf, .number = batch.number};
+  }
+  Leaf& leaf = leaves_[leaf_id];
+  leaf.heard = now.at;
+  if (batch.kind == Batch::Kind::kFirstClaims) {
+    Forget(leaf);
+  }
+  Batch response{.kind = Batch::Kind::kGrants, .number = batch.number};
+  for (const Claim& claim : batch.claims) {
+    if (claim.kind == Claim::Kind::kAdmit) {
+      response.grants.push_back(Admit(now, claim, leaf));
+    } else {
+      Settle(claim, leaf);
+    }
+  }
+  return response;
+}
+
+Grant Server::Admit(const quota::Moment& now, const Claim& claim, Leaf& leaf) {
+  Grant grant{.ticket = claim.ticket};
+  Held held;
+  for (const Part& part : claim.parts) {
+    const std::optional<quota::Index> place = keeper_.PlaceOfNamed(part.limit);
+    if (!place.has_value() || leaf.requests.contains(claim.ticket)) {
+      return grant;
+    }
+    held.bookings.push_back({.limit = *place, .running = IsRunning(part.limit), .units = part.units});
+  }
+  const quota::Verdict verdict = admission_.Admit(held.bookings);
+  grant.kind = KindOf(verdict.kind);
+  grant.position = verdict.booking;
+  if (grant.kind == Grant::Kind::kExhausted || grant.kind == Grant::Kind::kSetAside) {
+    const quota::Booking& booking = held.bookings[verdict.booking];
+    grant.retry_after = keeper_.RetryAfter(now, booking.limit, booking.units);
+  }
+  for (const quota::Booking& booking : held.bookings) {
+    grant.left.push_back(std::max<int64_t>(0, words_[booking.limit].LeftNow()));
+  }
+  if (grant.kind == Grant::Kind::kAdmitted) {
+    leaf.requests.emplace(claim.ticket, std::move(held));
+  }
+  return grant;
+}
+
+// A request that another hub has admitted is charged only what it costs beyond that, and gets no refund.
+void Server::Settle(const Claim& claim, Leaf& leaf) {
+  const auto [request, adopted] = leaf.requests.try_emplace(claim.ticket);
+  Held& held = request->second;
+  for (size_t i = 0; i < claim.parts.size(); ++i) {
+    const Part& part = claim.parts[i];
+    const quota::Index place = keeper_.PlaceOfNamed(part.limit).value_or(kNoPlace);
+    const bool running = IsRunning(part.limit);
+    if (adopted) {
+      held.bookings.push_back({.limit = place, .running = running, .units = running ? 0 : part.counted});
+    }
+    // The place of a limit that was deleted may belong to another one now.
+    const bool counts = i < held.bookings.size() && place != kNoPlace && place == held.bookings[i].limit;
+    if (counts && (!running || (adopted && claim.kind == Claim::Kind::kUpdate))) {
+      (void)admission_.Settle(held.bookings[i], part.units);
+    }
+  }
+  if (claim.kind == Claim::Kind::kEnd) {
+    Release(held);
+    leaf.requests.erase(request);
+  }
+}
+
+// A place with running requests is not reused, also if its limit was deleted.
+void Server::Release(Held& held) {
+  for (quota::Booking& booking : held.bookings) {
+    if (booking.running && booking.limit != kNoPlace) {
+      admission_.Release(booking);
+    }
+  }
+}
+
+void Server::Forget(Leaf& leaf) {
+  for (auto& [ticket, held] : leaf.requests) {
+    Release(held);
+  }
+  leaf.requests.clear();
+}
+
+void Server::Expire(Instant now) {
+  for (auto at = leaves_.begin(); at != leaves_.end();) {
+    const bool silent = now - at->second.heard >= kLeafSilence;
+    if (silent) {
+      Forget(at->second);
+    }
+    at = silent ? leaves_.erase(at) : std::next(at);
+  }
+}
+
+}  // namespace aurora::remote

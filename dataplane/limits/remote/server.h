@@ -1,0 +1,50 @@
+// Server: a hub's side of the limits of its leaves. It admits their requests as one more loop of this node would.
+// Source: docs/protocols/hubs.md#limits. Pure. Thread: the keeper's, which it must own during each call.
+// Bounds: the running requests of each leaf. Errors: a limit that this node's policy lacks is not counted.
+// Always: the concurrency of a leaf that is silent for kLeafSilence is given back; what it has spent stays.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <vector>
+
+#include "dataplane/limits/ledger/admission.h"
+#include "dataplane/limits/ledger/keeper.h"
+#include "dataplane/limits/remote/messages.h"
+
+namespace aurora::remote {
+
+inline constexpr Duration kLeafSilence = Duration::Seconds(5);
+
+class Server {
+ public:
+  // `ring`: a loop number of `words` that no loop uses.
+  Server(quota::Keeper& keeper, quota::Words& words, size_t ring)
+      : keeper_(keeper), words_(words), admission_(words, ring) {}
+
+  // Returns the response. Call Keeper::Step() afterwards: the other hubs may have to confirm at once.
+  Batch Receive(const quota::Moment& now, quota::NodeId leaf, const Batch& batch);
+  // Call it about once a second.
+  void Expire(Instant now);
+
+ private:
+  struct Held {
+    std::vector<quota::Booking> bookings;  // one for each part of the claim
+  };
+  struct Leaf {
+    std::map<Ticket, Held> requests;
+    Instant heard;
+  };
+
+  Grant Admit(const quota::Moment& now, const Claim& claim, Leaf& leaf);
+  void Settle(const Claim& claim, Leaf& leaf);
+  void Release(Held& held);
+  void Forget(Leaf& leaf);
+
+  quota::Keeper& keeper_;
+  quota::Words& words_;
+  quota::Admission admission_;
+  std::map<quota::NodeId, Leaf> leaves_;
+};
+
+}  // namespace aurora::remote

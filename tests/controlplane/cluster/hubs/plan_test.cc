@@ -1,0 +1,128 @@
+// Who is a hub, and which hubs a leaf uses.
+#include "controlplane/cluster/hubs/plan.h"
+
+#include <algorithm>
+#include <map>
+
+#include "controlplane/cluster/hubs/role.h"
+#include "controlplane/cluster/hubs/uplinks.h"
+#include "tests/support/test.h"
+
+namespace aurora::hubs {
+namespace {
+
+using Uids = std::set<std::string, std::less<>>;
+const Instant kStart = Instant::FromMicros(1'000'000);
+
+// Members that started one after the other.
+void AddNodes(std::vector<Node>& nodes, int count, bool leaf, uint32_t region = 0) {
+  for (int i = 0; i < count; ++i) {
+    Node& node = nodes.emplace_back();
+    node.uid = node.node_id = "n" + std::to_string(nodes.size() - 1);
+    node.region = region;
+    node.started_ms = static_cast<int64_t>(nodes.size());
+    node.leaf = leaf;
+    node.member = true;
+  }
+}
+
+std::vector<Node> HubsAndLeaves(int hubs, int leaves) {
+  std::vector<Node> nodes;
+  AddNodes(nodes, hubs, false);
+  AddNodes(nodes, leaves, true);
+  return nodes;
+}
+
+Uids UidsOf(const std::vector<const Node*>& nodes) {
+  Uids uids;
+  for (const Node* node : nodes) {
+    uids.insert(node->uid);
+  }
+  return uids;
+}
+
+}  // namespace
+
+TEST_CASE("sixteen nodes stay hubs, and the youngest of seventeen steps down") {
+  CHECK(MakePlan(HubsAndLeaves(16, 0), true).demote.empty());
+  std::vector<Node> nodes = HubsAndLeaves(17, 0);
+  CHECK(MakePlan(nodes, true).demote == Uids{"n16"});
+  nodes[16].fixed = true;
+  CHECK(MakePlan(nodes, true).demote == Uids{"n15"});
+}
+
+TEST_CASE("a newcomer steps down at once, also if its clock is behind, and never moves a member") {
+  std::vector<Node> nodes = HubsAndLeaves(17, 0);
+  nodes[0].member = false;
+  CHECK(MakePlan(nodes, true).demote.empty());
+  CHECK(Role().ShouldChange(kStart, nodes[0], nodes, false));
+}
+
+TEST_CASE("a region without hubs gets three, at the cost of the region that has the most") {
+  std::vector<Node> nodes = HubsAndLeaves(16, 0);
+  AddNodes(nodes, 5, true, 1);
+  nodes[20].zone = 1;
+  const Plan plan = MakePlan(nodes, true);
+  CHECK(plan.promote == Uids{"n16", "n17", "n20"});  // the youngest for its zone
+  CHECK(plan.demote == Uids{"n13", "n14", "n15"});
+}
+
+TEST_CASE("witnesses and stopping hubs do not count for a region, and a leaf by its settings stays one") {
+  std::vector<Node> nodes = HubsAndLeaves(3, 4);
+  CHECK(MakePlan(nodes, true).promote.empty());
+  nodes[0].witness = true;
+  nodes[1].stopping = true;
+  nodes[3].fixed = true;
+  const Plan plan = MakePlan(nodes, true);
+  CHECK(plan.promote == Uids{"n4", "n5"});
+  CHECK(plan.urgent == plan.promote);
+}
+
+TEST_CASE("a leaf becomes a hub after a delay, and never while it has no hub") {
+  const std::vector<Node> nodes = HubsAndLeaves(2, 2);
+  Role role;
+  CHECK(!role.ShouldChange(kStart, nodes[2], nodes, true));
+  CHECK(role.ShouldChange(kStart + kRoleDelay, nodes[2], nodes, true));
+  const std::vector<Node> cut_off = HubsAndLeaves(0, 2);
+  CHECK(!role.ShouldChange(kStart + kRoleDelay * 2, cut_off[0], cut_off, false));
+  CHECK(!role.ShouldChange(kStart + kRoleDelay * 9, cut_off[0], cut_off, false));
+}
+
+TEST_CASE("no member steps down while an older version is a member") {
+  std::vector<Node> nodes = HubsAndLeaves(17, 0);
+  nodes[0].legacy = nodes[0].fixed = true;
+  Role role;
+  CHECK(!role.ShouldChange(kStart, nodes[16], nodes, false));
+  CHECK(!role.ShouldChange(kStart + kRoleDelay * 2, nodes[16], nodes, false));
+}
+
+TEST_CASE("leaves spread over the hubs of their region, the first one from their zone") {
+  std::vector<Node> nodes = HubsAndLeaves(4, 400);
+  AddNodes(nodes, 3, false, 1);
+  std::map<std::string, int> second;
+  for (size_t i = 0; i < 404; ++i) {
+    nodes[i].zone = i % 4;
+  }
+  for (size_t i = 4; i < 404; ++i) {
+    const std::vector<const Node*> ranked = RankHubs(nodes[i], nodes);
+    REQUIRE(ranked.size() == 7);
+    CHECK(ranked[0]->zone == nodes[i].zone);
+    CHECK(ranked[3]->region == 0);
+    ++second[ranked[1]->uid];
+  }
+  for (const auto& [uid, leaves] : second) {
+    CHECK((leaves > 70 && leaves < 130));
+  }
+}
+
+TEST_CASE("a leaf keeps its hubs until better ones work, and dials further ones while its own do not") {
+  const std::vector<Node> nodes = HubsAndLeaves(4, 0);
+  const std::vector<const Node*> ranked = {&nodes[0], &nodes[1], &nodes[2], &nodes[3]};
+  Uplinks uplinks;
+  CHECK(UidsOf(uplinks.Choose(kStart, ranked, {})) == Uids{"n0", "n1"});
+  CHECK(UidsOf(uplinks.Choose(kStart + kUplinkPatience, ranked, {"n1"})) == Uids{"n0", "n1", "n2"});
+  CHECK(UidsOf(uplinks.Choose(kStart + kUplinkPatience, ranked, {"n0", "n1", "n2"})) == Uids{"n0", "n1"});
+  CHECK(UidsOf(Uplinks().Choose(kStart, ranked, {"n2", "n3"})) == Uids{"n0", "n1", "n2", "n3"});
+}
+
+}  // namespace aurora::hubs

@@ -1,0 +1,39 @@
+#include "dataplane/limits/driver/claims_codec.h"
+
+#include "shared/base/rng.h"
+#include "tests/support/test.h"
+
+namespace aurora::limits {
+namespace {
+
+remote::Batch FullBatch() {
+  return {.kind = remote::Batch::Kind::kFirstClaims,
+          .number = UINT64_MAX,
+          .claims = {{7, remote::Claim::Kind::kEnd, {{UINT64_MAX, 30, 100}, {8, 1, 1}}}},
+          .grants = {{9, remote::Grant::Kind::kSetAside, 1, Duration::Seconds(4), {0, 12}}}};
+}
+
+}  // namespace
+
+TEST_CASE("a batch survives its encoding") {
+  CHECK(DecodeBatch(EncodeBatch(FullBatch())) == FullBatch());
+}
+
+TEST_CASE("a damaged batch is rejected or has its units within bounds") {
+  Rng rng(1);
+  int rejected = 0;
+  for (int i = 0; i < 5000; ++i) {
+    std::string bytes = EncodeBatch(FullBatch());
+    bytes[rng.Below(bytes.size())] = static_cast<char>(rng.Below(256));
+    const std::optional<remote::Batch> batch = DecodeBatch(bytes);
+    rejected += batch.has_value() ? 0 : 1;
+    for (const remote::Claim& claim : batch.value_or(remote::Batch()).claims) {
+      for (const remote::Part& part : claim.parts) {
+        REQUIRE((part.units >= 0 && part.units <= quota::kUnitsMax && part.counted >= 0));
+      }
+    }
+  }
+  CHECK(rejected > 0);
+}
+
+}  // namespace aurora::limits

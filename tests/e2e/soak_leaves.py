@@ -1,0 +1,261 @@
+"""Hubs and leaves, in runs that are too long for the suite: tests/e2e/run soak_leaves.py -s"""
+
+import json
+import re
+import signal
+import sqlite3
+import statistics
+import subprocess
+import time
+from contextlib import closing, suppress
+from pathlib import Path
+
+import pytest
+from elastic import PLANES, admitted, elastic, eventually, kill, new_key, shut_down
+from failover import ActivePassive
+from load import Load
+from node import until
+
+PATIENT = ("--wait-timeout-ms", "9000")
+IDLE_SECONDS = 30
+
+
+def name_of(node):
+    return node.extra_env["CLUSTER_NODE_ID"]
+
+
+def grow(cluster, count, **env):
+    """Starts further nodes at once, and returns (hubs, leaves) when all are healthy."""
+    seeds = ",".join(f"{n.host}:7946" for n in cluster.nodes)
+    for i in range(len(cluster.running()), count):
+        cluster.launch(f"n{i + 1}", CLUSTER_SEED_NODES=seeds, **env)
+    for node in cluster.running():
+        node.wait_ready(240)
+
+    def by_role():
+        nodes = cluster.running()
+        statuses = [cluster.status(node) for node in nodes]
+        leaves = [node for node, status in zip(nodes, statuses, strict=True) if status.get("role") == "leaf"]
+        settled = all(s.get("healthy_count") == count for s in statuses) and count - len(leaves) <= 16
+        settled = settled and all(len(cluster.hubs_of(leaf)) == 2 for leaf in leaves)
+        return settled and ([node for node in nodes if node not in leaves], leaves)
+
+    return until(by_role, f"{count} healthy nodes", 240)
+
+
+def sample(node):
+    """CPU seconds of both processes, and the bytes sent on each of its connections between nodes."""
+    pids = [node.children[plane].pid for plane in PLANES]
+    tasks = [task for pid in pids for task in Path(f"/proc/{pid}/task").iterdir()]
+    seconds = sum(int((task / "schedstat").read_text().split()[0]) for task in tasks) / 1e9
+    listed = subprocess.run(["ss", "-tnpiHO", "sport = :7947 or dport = :7947"], capture_output=True, text=True).stdout
+    own = [line for line in listed.splitlines() if f"pid={pids[1]}," in line]
+    return seconds, [int(n) for line in own for n in re.findall(r"bytes_sent:(\d+)", line)]
+
+
+def private_mb(node):
+    rollups = [Path(f"/proc/{node.children[plane].pid}/smaps_rollup").read_text() for plane in PLANES]
+    return sum(int(kb) for text in rollups for kb in re.findall(r"Private_\w+:\s+(\d+)", text)) / 1000
+
+
+def is_copied(cluster, leaf, requests):
+    """Whether a hub has stored the usage of this leaf."""
+    query = "SELECT SUM(requests) FROM total JOIN node ON uid = node_uid WHERE node_id = ?"
+    for hub in cluster.nodes:
+        uri = f"file:{hub.state}/usage_totals.db?mode=rw"
+        with suppress(sqlite3.OperationalError), closing(sqlite3.connect(uri, uri=True)) as db:
+            if (db.execute(query, (name_of(leaf),)).fetchone()[0] or 0) >= requests:
+                return True
+    return False
+
+
+def succeeded(cluster, node):
+    total = cluster.get(node, "usage/summary")["total"]
+    return int(total["requests"]) - int(total["errors"])
+
+
+def assert_counted(cluster, node, key_id, served):
+    """A request may count twice when its leaf changes the hub, but never not at all."""
+
+    def counted():
+        limit = cluster.limit(node, key_id)
+        return limit["max"] - limit["left"] - limit["set_aside"]
+
+    until(lambda: served <= counted() <= served * 1.1, lambda: f"{counted()} of {served} requests are counted")
+
+
+def median_ms(node, secret):
+    def one():
+        began = time.monotonic()
+        assert node.chat(secret).status == 200
+        return (time.monotonic() - began) * 1000
+
+    return statistics.median(one() for _ in range(200))
+
+
+@pytest.mark.parametrize("count", [3, 16, 64])
+def test_a_cluster_of_any_size_keeps_its_guarantees(count):
+    with elastic(CLUSTER_HEARTBEAT_INTERVAL_SECONDS="30") as cluster:
+        hubs, leaves = grow(cluster, count)
+        measured = {"hub": hubs[1], **({"leaf": leaves[0]} if leaves else {})}
+        before = {role: sample(node) for role, node in measured.items()}
+        time.sleep(IDLE_SECONDS)  # the interval that is measured
+        for role, node in measured.items():
+            seconds, sent = sample(node)
+            print(
+                f"\n{count} nodes, {len(hubs)} hubs; an idle {role}: {len(sent)} connections,"
+                f" {private_mb(node):.0f} MB,"
+                f" {(seconds - before[role][0]) * 1000 / IDLE_SECONDS:.0f} ms of CPU per second,"
+                f" {(sum(sent) - sum(before[role][1])) / 1000 / IDLE_SECONDS:.1f} kB/s sent on 7947"
+            )
+            assert role == "hub" or len(sent) == 4
+
+        last = cluster.running()[-1]
+        key_id, secret = new_key(last, "limited", "--rpd", "600", *PATIENT)
+        served = admitted(cluster.running(), secret, 700)
+        assert 570 <= served <= 600 + len(hubs)
+        for node in (hubs[0], last):
+            eventually(lambda node=node: succeeded(cluster, node), served)
+        began = time.monotonic()
+        revoked = json.loads(last.ctl("keys", "deactivate", key_id, *PATIENT).stdout)
+        took = time.monotonic() - began
+        assert revoked["propagation"]["enforced"] == count
+        assert {node.models(secret).status for node in cluster.running()} == {401}
+        plain, limited = (new_key(last, "timed", *flags, *PATIENT)[1] for flags in ((), ("--rpd", "100000")))
+        print(
+            f"a limit of 600 admitted {served}; a revocation with wait=all took {took:.2f} s; the median request on the"
+            f" last node took {median_ms(last, plain):.1f} ms, and {median_ms(last, limited):.1f} ms with a limit"
+        )
+
+
+@pytest.mark.parametrize("together", [False, True])
+def test_leaves_take_over_from_all_hubs_without_a_failed_request(together):
+    with elastic(AURORA_SERVER_DRAIN_GRACE="5s") as cluster:
+        hubs, leaves = grow(cluster, 7, CLUSTER_HUB="never")
+        for leaf in leaves:  # a node that was a leaf stays one under `auto`; this spares the test 13 hubs
+            until((Path(leaf.state) / "role.pb").exists, "it has stored its role")
+            leaf.extra_env["CLUSTER_HUB"] = "auto"
+            leaf.kill("controlplane")
+            leaf.spawn("controlplane")
+        assert grow(cluster, 7) == (hubs, leaves)
+        key_id, secret = new_key(leaves[0], "limited", "--rpd", "1000000", *PATIENT)
+        assert admitted(hubs, secret, 32) == 32
+        with Load([leaf.proxy for leaf in leaves], secret, rate=10) as load:
+            for wave in [hubs] if together else [[hub] for hub in hubs]:
+                shut_down(*wave)
+            eventually(lambda: [cluster.status(leaf).get("role") for leaf in leaves].count("leaf") <= 1, True, 60)
+            eventually(lambda: {cluster.status(leaf).get("healthy_count") for leaf in leaves}, {4}, 60)
+        assert not load.bad()
+        served = 32 + len(load.good())
+        for node in leaves:
+            eventually(lambda node=node: cluster.requests(node), served)
+            assert_counted(cluster, node, key_id, served)
+        assert cluster.audited(leaves[0], "limited") == {"limited"}
+        assert json.loads(leaves[0].ctl("keys", "deactivate", key_id).stdout)["propagation"]["enforced"] == 4
+
+
+def test_a_hub_steps_down_for_another_region_and_its_limits_stay_counted():
+    with elastic() as cluster:
+        hubs, _ = grow(cluster, 16)
+        key_id, secret = new_key(hubs[0], "limited", "--rpd", "1000000", *PATIENT)
+        with Load([hub.proxy for hub in hubs[-4:]], secret, rate=10) as load:
+            hubs, leaves = grow(cluster, 18, CLUSTER_REGION="other")
+        assert not load.bad()
+        assert len(leaves) == 2 and not any("CLUSTER_REGION" in leaf.extra_env for leaf in leaves)
+        served = len(load.good())
+        eventually(lambda: cluster.requests(hubs[-1]), served)
+        assert_counted(cluster, hubs[-1], key_id, served)
+
+
+def test_wait_all_ignores_a_leaf_only_when_it_no_longer_serves():
+    with elastic(CLUSTER_LEAF_TIMEOUT="15s") as cluster:
+        first, leaf = cluster.nodes[0], cluster.join("leaf", CLUSTER_HUB="never")
+        key_id, secret = new_key(first, "revoked")
+        leaf.kill("controlplane")
+        early = first.ctl("keys", "deactivate", key_id, "--wait-timeout-ms", "1000", check=False)
+        assert early.returncode != 0 and "leaf" in early.stdout + early.stderr
+        assert leaf.chat(secret).status == 200
+        later = ("keys", "create", "--name", "later", "--wait", "all", "--wait-timeout-ms", "500")
+        until(lambda: first.ctl(*later, check=False).returncode == 0, "wait=all ends", 30)
+        assert leaf.chat(secret).json()["error"]["code"] == "stale_policy"
+        assert cluster.status(first)["state"] == "healthy"
+        leaf.spawn("controlplane")
+        eventually(lambda: leaf.chat(secret).status, 401)
+
+
+def test_a_frozen_hub_delays_a_limited_request_but_does_not_fail_it():
+    with elastic() as cluster:
+        _, (leaf,) = grow(cluster, 4, CLUSTER_HUB="never")
+        _, secret = new_key(leaf, "limited", "--rpd", "1000")
+        for hub in cluster.nodes:
+            hub.children["dataplane"].send_signal(signal.SIGSTOP)
+            try:
+                assert leaf.chat(secret).status == 200
+            finally:
+                hub.children["dataplane"].send_signal(signal.SIGCONT)
+
+
+def test_a_restarted_hub_waits_for_its_leaves_and_a_new_one_reads_the_policy_from_them():
+    with elastic(names=("n1",), AURORA_QUOTA_KEEP_LOST="1s") as cluster:
+        hub, leaf = cluster.nodes[0], cluster.join("leaf", CLUSTER_HUB="never")
+        _, secret = new_key(hub, "kept", "--rpd", "1000")
+        until((Path(hub.state) / "role.pb").exists, "the hub has stored its leaves")
+        hub.kill("controlplane")
+        hub.spawn("controlplane")
+        until(lambda: hub.get_status(hub.controlplane_ops) == 200, "the hub is back")
+        made = json.loads(hub.ctl("keys", "create", "--name", "after", "--wait", "all", *PATIENT).stdout)
+        assert made["propagation"]["enforced"] == 2
+        kill(hub)
+        successor = cluster.join("successor")
+        assert successor.models(secret).status == 200
+        eventually(lambda: leaf.chat(secret).status, 200)
+
+
+def test_a_leaf_that_restarts_with_hub_always_is_promoted():
+    with elastic(names=("n1",)) as cluster:
+        leaf = cluster.join("leaf", CLUSTER_HUB="never")
+        until((Path(leaf.state) / "role.pb").exists, "it has stored its role")
+        leaf.extra_env["CLUSTER_HUB"] = "always"
+        leaf.kill("controlplane")
+        leaf.spawn("controlplane")
+        eventually(lambda: cluster.status(leaf).get("role"), "peer")
+        eventually(lambda: [cluster.status(node)["healthy_count"] for node in cluster.running()], [2, 2])
+        _, secret = new_key(leaf, "limited", "--rpd", "10")
+        assert 10 <= admitted(cluster.running(), secret, 20) <= 11
+
+
+def test_forty_leaves_come_and_go_and_half_of_them_are_killed():
+    with elastic(CLUSTER_LEAF_TIMEOUT="15s") as cluster:
+        first = cluster.nodes[0]
+        key_id, secret = new_key(first, "limited", "--rpd", "1000")
+        for wave in range(5):
+            leaves = [cluster.launch(f"spot{wave}-{i}", CLUSTER_HUB="never") for i in range(8)]
+            for leaf in leaves:
+                leaf.wait_ready(60)
+            assert admitted(leaves, secret, 80) == 80
+            for leaf in leaves[4:]:
+                until(lambda leaf=leaf: is_copied(cluster, leaf, 10), "a hub has its usage", 60)
+            shut_down(*leaves[:4])
+            for leaf in leaves[4:]:
+                kill(leaf)
+        for node in cluster.nodes:
+            eventually(lambda node=node: cluster.requests(node), 400, 60)
+            limit = cluster.limit(node, key_id)
+            assert limit["set_aside"] == 0 and 570 <= limit["left"] <= 600
+        eventually(lambda: cluster.status(first)["node_count"], 3)
+        assert json.loads(first.ctl("keys", "deactivate", key_id).stdout)["propagation"]["members"] == 3
+
+
+def test_a_leaf_of_active_passive_follows_the_leader():
+    cluster = ActivePassive()
+    try:
+        cluster.start()
+        leaf = cluster.add("leaf", CLUSTER_HUB="never")
+        eventually(lambda: leaf.chat(cluster.key).status, 200)
+        (active,) = cluster.active()
+        kill(active)
+        eventually(lambda: leaf.chat(cluster.key).status, 200)
+        voters = json.loads(leaf.ctl("voters", "list").stdout)["voters"]
+        assert "leaf" not in {voter["node_id"] for voter in voters} and leaf not in cluster.active()
+    finally:
+        cluster.stop()
