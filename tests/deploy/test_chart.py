@@ -298,7 +298,7 @@ def test_helm_test_asks_the_services_and_fails_where_nobody_is_ready():
 
 
 REFUSED_BY_SCHEMA = [
-    ({"replicaCount": 0}, "replicaCount"), ({"replicaCount": 17}, "replicaCount"), ({"replicaCount": "3"}, "replicaCount"),
+    ({"replicaCount": 0}, "replicaCount"), ({"leaves": {"replicaCount": -1}}, "leaves/replicaCount"), ({"replicaCount": "3"}, "replicaCount"),
     ({"replicas": 3}, "replicas"), ({"cluster": {"failoverMode": "both"}}, "cluster/failoverMode"),
     ({"cluster": {"seedNodes": ["10.0.0.1"]}}, "cluster/seedNodes/0"), ({"cluster": {"advertiseUrl": "ai.example.com"}}, "cluster/advertiseUrl"),
     ({"cluster": {"heartbeatIntervalSeconds": 0}}, "heartbeatIntervalSeconds"), ({"cluster": {"tls": {"mode": "auto"}}}, "cluster/tls/mode"),
@@ -316,7 +316,7 @@ REFUSED_BY_SCHEMA = [
     ({"ingress": {"tlsSecret": "Tls_Secret"}}, "ingress/tlsSecret"),
     ({"ingress": {"hosts": ["https://ai.example.com"]}}, "ingress/hosts/0"), ({"ingress": "nginx"}, "ingress"),
     ({"autoscaling": {"enabled": 1}}, "autoscaling/enabled"), ({"autoscaling": {"minReplicas": 0}}, "autoscaling/minReplicas"),
-    ({"autoscaling": {"maxReplicas": 17}}, "autoscaling/maxReplicas"), ({"autoscaling": {"maxReplicas": "8"}}, "autoscaling/maxReplicas"),
+    ({"autoscaling": {"maxReplicas": 0}}, "autoscaling/maxReplicas"), ({"autoscaling": {"maxReplicas": "8"}}, "autoscaling/maxReplicas"),
     ({"autoscaling": {"targetCPUUtilizationPercentage": 0}}, "autoscaling/targetCPUUtilizationPercentage"),
     ({"autoscaling": {"targetCPUUtilizationPercentage": 101}}, "autoscaling/targetCPUUtilizationPercentage"),
     ({"autoscaling": {"targetMemoryUtilizationPercentage": 80}}, "targetMemoryUtilizationPercentage"),

@@ -215,6 +215,7 @@ SINCE_0_1_0: dict[str, tuple[str, ...]] = {
         "initContainers",
         "httpRoute",
         "headlessService",
+        "leaves",
         "extraObjects",
         "telemetry",
     ),
@@ -307,3 +308,19 @@ def test_the_network_policy_lets_the_data_plane_reach_its_collector_and_no_metad
 def test_headers_for_a_collector_come_from_one_place() -> None:
     both = {"telemetry": {"endpoint": "http://c", "headers": "a=b", "existingSecret": "own"}}
     assert "telemetry.headers and telemetry.existingSecret are both set" in refusal(both)
+
+
+def test_leaves_are_the_same_pod_without_a_claim_and_the_autoscaler_scales_them():
+    docs = render("leaves")
+    deployment = one(docs, "Deployment")
+    leaf = deployment["spec"]["template"]
+    assert deployment["spec"]["selector"]["matchLabels"] == {**SELECT, "app.kubernetes.io/component": "leaf"}
+    assert deployment["spec"]["selector"]["matchLabels"].items() <= leaf["metadata"]["labels"].items()
+    assert "emptyDir" in next(volume for volume in leaf["spec"]["volumes"] if volume["name"] == "state")
+    for container in leaf["spec"]["initContainers"] + leaf["spec"]["containers"]:
+        of_hub = containers(docs)[container["name"]]
+        assert container == {**of_hub, "env": [*of_hub["env"], {"name": "CLUSTER_HUB", "value": "never"}]}
+    assert one(docs, "StatefulSet")["spec"]["volumeClaimTemplates"]
+    target = one(docs, "HorizontalPodAutoscaler")["spec"]["scaleTargetRef"]
+    assert (target["kind"], target["name"]) == ("Deployment", deployment["metadata"]["name"])
+    assert "cluster.enabled" in refusal({"leaves": {"enabled": True}, "cluster": {"enabled": False}, "replicaCount": 1})

@@ -12,8 +12,14 @@ commonAnnotations: {}
 # Annotations of the StatefulSet only.
 statefulSetAnnotations: {}
 
-# Number of nodes. More than 1 needs `cluster.enabled`; a cluster has 16 members at most. Scaling down leaves the claims in place.
+# Number of nodes in the StatefulSet. More than 1 needs `cluster.enabled`; those beyond 16 are leaves. Scaling down leaves the claims in place.
 replicaCount: 3
+
+# Further nodes as a Deployment without claims (CLUSTER_HUB=never). They serve like the others, and the pods of the StatefulSet are
+# their hubs. `autoscaling` then scales the leaves. Enable them after all pods run this version.
+leaves:
+  enabled: false
+  replicaCount: 3
 
 # The image, see deploy/images/Containerfile.
 image:
@@ -242,7 +248,7 @@ httpRoute:
   timeouts: {request: 0s}
 
 # A HorizontalPodAutoscaler on CPU (needs metrics-server, and a CPU request of both containers). An upgrade keeps the number it
-# chose; configure a GitOps tool to ignore the StatefulSet's `replicas`.
+# chose; configure a GitOps tool to ignore `replicas` of the scaled object.
 autoscaling:
   enabled: false
   # With active_passive at least the number of voters, min(replicaCount, 3).

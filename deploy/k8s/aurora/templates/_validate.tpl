@@ -10,6 +10,9 @@
 {{- if and $v.cluster.enabled (eq $v.cluster.failoverMode "active_passive") (not $v.persistence.enabled) -}}
 {{- fail "cluster.failoverMode=active_passive needs persistence.enabled=true: without it a node loses its votes and identity at every start, and a cluster that restarts completely has no quorum" -}}
 {{- end -}}
+{{- if and ($v.leaves).enabled (not $v.cluster.enabled) -}}
+{{- fail "leaves.enabled needs cluster.enabled=true: a leaf gets its policy from the hubs" -}}
+{{- end -}}
 {{- if $v.autoscaling.enabled -}}
 {{- if not $v.cluster.enabled -}}
 {{- fail "autoscaling.enabled needs cluster.enabled=true: nodes would not share policy" -}}
@@ -23,7 +26,7 @@
 {{- end -}}
 {{- end -}}
 {{- $voters := min 3 (int $v.replicaCount) -}}
-{{- if and (eq $v.cluster.failoverMode "active_passive") (lt (int $v.autoscaling.minReplicas) (int $voters)) -}}
+{{- if and (eq $v.cluster.failoverMode "active_passive") (not ($v.leaves).enabled) (lt (int $v.autoscaling.minReplicas) (int $voters)) -}}
 {{- fail (printf "autoscaling.minReplicas is %d: with active_passive want at least %d, the number of voters" (int $v.autoscaling.minReplicas) (int $voters)) -}}
 {{- end -}}
 {{- end -}}
