@@ -92,9 +92,8 @@ TEST_CASE("Azure's workload identity exchanges the pod's token") {
 }
 
 TEST_CASE("Google's external_account exchanges the platform's token, and may impersonate a service account") {
-  const std::string front =
-      R"({"type":"external_account","audience":"pool","subject_token_type":"jwt",)"
-      R"("token_url":"http://127.0.0.1:1/sts",)";
+  const std::string front = R"({"type":"external_account","audience":"pool","subject_token_type":"jwt",)"
+                            R"("token_url":"http://127.0.0.1:1/sts",)";
   Machine machine;
   machine.files["/token"] = "from-file\n";
   machine.answers = {{"http://127.0.0.1:1/sts", R"({"access_token":"federated","expires_in":3600})"},
