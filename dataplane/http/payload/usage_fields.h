@@ -129,7 +129,8 @@ inline constexpr UsageName kUsageNames[] = {
     {"upstream_inference_cost", UsageField::kUpstreamCost},
 };
 
-// Finds a name by a hash without collisions. Its multiplier is searched for at compile time.
+// Finds a name by a hash without collisions. Its multiplier is searched for at compile time. The search starts at one
+// that fits today's names, because clang limits the steps of a constant expression.
 class UsageNameIndex {
  public:
   constexpr UsageNameIndex() {
@@ -194,7 +195,7 @@ class UsageNameIndex {
     return true;
   }
 
-  uint64_t multiplier_ = 0x9e3779b97f4a7c15;
+  uint64_t multiplier_ = 0xec78d604baebbae9;
   std::array<uint8_t, 256> rows_{};
 };
 inline constexpr UsageNameIndex kUsageNameIndex;
