@@ -67,7 +67,7 @@ def test_guardrails_are_tried_without_a_provider(browser: Browser, shared: Node,
     assert "ann@example.com" not in browser.call("innerText", "dialog [role=status]")
     browser.fill("dialog textarea", "project-x")
     browser.click("dialog button[type=submit]")
-    browser.see("dialog >> text=refused")
+    browser.see("dialog >> text=rejected")
     assert shared.demo_json("/stats")["requests"] == before
     quiet(browser)
 

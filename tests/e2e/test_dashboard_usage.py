@@ -158,7 +158,7 @@ def test_a_file_that_is_cut_or_lacks_a_node_says_so(browser: Browser, shared: No
     browser.send(fulfil={"url": "**/audit/log?page_size=1000*", "json": page})
     file, rows = saved(browser, "changes")
     assert (file, len(rows)) == ("aurora-changes-incomplete.csv", 10_000)
-    browser.see("text=/cut after the latest 10,000 entries.* n9 did not respond/")
+    browser.see("text=/truncated to the latest 10,000 entries.* n9 did not respond/")
     quiet(browser)
 
 

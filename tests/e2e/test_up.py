@@ -51,7 +51,7 @@ def test_three_nodes_are_the_default_and_one_of_them_is_active(up):
 
 
 def test_the_printed_aurora_ctl_line_works(up):
-    line = next(line for line in up[1].splitlines() if "aurora-ctl" in line)
+    line = next(line for line in up[1].splitlines() if "aurora-ctl --addr" in line)  # not a line of the build
     r = subprocess.run(["bash", "-c", line[line.index(re.search(r"\S*aurora-ctl", line)[0]):]], capture_output=True, text=True, timeout=30)
     assert r.returncode == 0, r.stdout + r.stderr
 

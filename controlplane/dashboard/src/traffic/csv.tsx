@@ -48,7 +48,7 @@ export async function readLog<Entry>(path: string, query: Record<string, string>
 
 function lacks({ cut, nodes }: Sheet): string {
   const silent = new Set(nodes.filter((node) => node.trouble !== "" || typeof node.as_of === "string").map((node) => node.node_id));
-  return `${cut}${silent.size === 0 ? "" : ` It may lack what ${[...silent].join(", ")} did not respond.`}`.trim();
+  return `${cut}${silent.size === 0 ? "" : ` It may be incomplete, because ${[...silent].join(", ")} did not respond.`}`.trim();
 }
 
 interface Props {
