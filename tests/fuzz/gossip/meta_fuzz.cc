@@ -11,7 +11,12 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (const auto meta = ParseMeta(bytes)) {
     AURORA_CHECK(meta->uid.size() <= kMaxMetaText && meta->cluster_id.size() <= kMaxMetaText);
     const std::string encoded = EncodeMeta(*meta);
-    AURORA_CHECK(encoded.size() <= kMaxMeta && bytes.substr(0, encoded.size()) == encoded);
+    std::string expected(bytes.substr(0, encoded.size()));
+    if (meta->placement.has_value()) {  // the upper four flags belong to later versions
+      constexpr size_t kPlacementBytes = 15;
+      expected[encoded.size() - kPlacementBytes] &= 0x0f;
+    }
+    AURORA_CHECK(encoded.size() <= kMaxMeta && expected == encoded);
   }
   return 0;
 }
