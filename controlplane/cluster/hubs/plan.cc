@@ -55,7 +55,7 @@ Plan MakePlan(std::span<const Node> nodes, bool members_only) {
     if (node.stopping || (members_only && !node.member) || (node.leaf && node.fixed)) {
       continue;
     }
-    total += node.leaf ? 0U : 1U;
+    total += static_cast<size_t>(!node.leaf);
     if (!node.witness) {
       Region& region = regions[node.region];
       (node.leaf ? region.candidates : region.hubs).push_back(&node);

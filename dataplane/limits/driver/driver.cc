@@ -413,10 +413,11 @@ void Driver::OnMembers(const v1::LimitsMembers& members) {
       Known& known = known_[member.node()];
       const bool linked = member.state() == v1::LimitsMember::LINKED;
       const bool was_linked = known.state == v1::LimitsMember::LINKED;
-      if (was_linked && (!linked || known.link != member.link())) {
+      const bool changed = linked != was_linked || known.link != member.link();
+      if (was_linked && changed) {
         keeper.Disconnected(member.node());
       }
-      if (linked && (!was_linked || known.link != member.link())) {
+      if (linked && changed) {
         keeper.Connected(now, member.node(), out);
       } else if (member.state() == v1::LimitsMember::FAILED && known.state != v1::LimitsMember::FAILED) {
         keeper.Failed(now, member.node(), out);

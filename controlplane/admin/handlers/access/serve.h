@@ -42,7 +42,7 @@ void HandleOrForward(Handlers& handlers, const Caller& caller, const Request& re
     handlers.Handle(caller, request, std::move(reply));
     return;
   }
-  Request sent = request;
+  Request sent = request;  // NOLINT(performance-unnecessary-copy-initialization): two types change it
   if constexpr (std::is_same_v<Request, v1::DrainNodeRequest> || std::is_same_v<Request, v1::UndrainNodeRequest>) {
     sent.set_node_id(request.node_id().empty() ? handlers.node_id() : request.node_id());  // not the hub
   }

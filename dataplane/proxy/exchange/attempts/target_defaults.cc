@@ -25,7 +25,7 @@ class DefaultsWriter {
     }
     while (!path.empty()) {
       const size_t name = path.rfind('.') + 1;
-      value = "{\"" + std::string(path.substr(name)) + "\":" + value + "}";
+      value = std::string("{\"").append(path.substr(name)).append("\":").append(value).append("}");
       path = path.substr(0, name == 0 ? 0 : name - 1);
     }
     object_ = object_.empty() ? value : llm::MergeDefaults(object_, value);

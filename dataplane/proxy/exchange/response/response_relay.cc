@@ -121,7 +121,7 @@ ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source&
 ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const Source& source, bool plain,
                                                    Outbox& out) {
   const bool events = plain && answer::HasEvents(head);
-  record_.stream = record_.stream || events;
+  record_.stream |= events;
   suspect_options_ = RejectsBody(head.status) && source.added_stream_options && plain;
   suspect_path_ = source.may_lack_responses && plain;
   rewords_ = head.status == 400 && plain && request_.route().action == routes::Action::kGenerate &&
