@@ -138,7 +138,7 @@ Int SumOf(const Rates& r, const TokenCounts& tokens) {
          audio_out * r.audio_output;
 }
 
-// Without the UnitCounts (charge.h). A token costs up to 10^12 pico-USD, and an answer may report 10^15 tokens.
+// Without the UnitCounts (charge.h). A token costs up to 10^12 pico-USD, and a response may report 10^15 tokens.
 inline int64_t CostOf(const Price& price, const TokenCounts& tokens) {
   constexpr int64_t kFewTokens = 1 << 20;  // then 64 bits hold every sum
   const Rates& rates = RatesFor(price, tokens);

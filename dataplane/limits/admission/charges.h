@@ -42,7 +42,7 @@ struct Hold {
   Hub* hub = nullptr;         // counts this request; null: this node does
   uint64_t ticket = 0;        // 0: the hub has no claim of this request
   std::vector<int64_t> left;  // of `limits`, by the hub's verdict
-  std::string lines;          // of the answer's head
+  std::string lines;          // response header lines
 };
 
 struct Refusal {
