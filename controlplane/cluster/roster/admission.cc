@@ -72,7 +72,15 @@ bool Roster::MayStay(int64_t wall_ms, const NodeInfo& node) const {
 
 // Gossip may see the node. It is listed as a guest then, and neither counted nor dialled.
 void Roster::NoteStranger(const NodeInfo& node) {
-  if (const auto at = peers_.find(node.node_id); at != peers_.end() && !at->second.known) {
+  const auto at = peers_.find(node.node_id);
+  if (at == peers_.end()) {
+    std::string uid = node.uid.substr(0, kTextMax);
+    std::erase(early_rejections_, uid);
+    early_rejections_.push_back(std::move(uid));
+    if (early_rejections_.size() > kTrackedMax) {
+      early_rejections_.pop_front();
+    }
+  } else if (!at->second.known) {
     at->second.refused = true;
     at->second.guest = true;
   }

@@ -318,6 +318,9 @@ void Roster::OnGossip(Instant now, int64_t wall_ms, const GossipNews& news, Outb
     peer->gossip = news.state;
     peer->gossip_since = now;
   }
+  if (std::erase(early_rejections_, news.uid) > 0 && !peer->known) {
+    peer->refused = true;
+  }
   peer->guest = (news.guest || peer->refused) && !peer->known;
   peer->gossip_uid = news.uid.substr(0, kTextMax);
   peer->gossip_cluster = news.cluster_id.substr(0, kTextMax);

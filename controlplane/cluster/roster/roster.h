@@ -199,6 +199,7 @@ class Roster {
   Peers peers_;
   std::vector<RemovedNode> removed_;
   std::deque<Complaint> complaints_;
+  std::deque<std::string> early_rejections_;  // uids of nodes that were rejected before gossip reported them
   std::string join_refusal_;  // why this node, while fresh, and a cluster did not take each other's proof
   bool persist_failed_ = false;
   // The values last put into an Outbox.

@@ -58,6 +58,18 @@ TEST_CASE("a stranger without a proof is refused, told once, and neither counted
   }
 }
 
+TEST_CASE("a node that is rejected before gossip reports it is not counted either") {
+  Rig rig;
+  RigNode& a = Member(rig, 0);
+  const int before = rig.View("a").node_count;
+  CHECK(Ask(rig, Unproven(rig, "x", "")).reason == Refuse::kUnproven);
+  rig.Gossip("a", "x", GossipState::kAlive);
+  CHECK(rig.View("a").node_count == before);
+  for (const DialTarget& target : a.core->Targets()) {
+    CHECK(target.node_id != "x");
+  }
+}
+
 TEST_CASE("without secrets in the cluster nobody has to prove anything") {
   Rig rig;
   Member(rig, 0);
