@@ -101,3 +101,9 @@ def whole(nodes, count=None):
     views = [n.get("status") for n in nodes]
     ids = {v.get("cluster_id") for v in views}
     return len(ids) == 1 and ids != {""} and ids != {None} and all(v["healthy_count"] == count and v["state"] == "healthy" for v in views) and ids.pop()
+
+
+def linked(nodes):
+    """Every pair has its streams. whole() can be true earlier: a node that only gossip sees counts as alive for a while."""
+    return all({p["node_id"] for p in n.rest("sync/status").get("peers", []) if p["streaming"]} == {m.id for m in nodes if m is not n}
+               for n in nodes)

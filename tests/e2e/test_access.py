@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
-from member import Member, three, whole
+from member import Member, linked, three, whole
 from node import BIN, request, until
 
 
@@ -17,7 +17,7 @@ def nodes(module_members: Callable[..., Member]) -> Iterator[list[Member]]:
     made = three(module_members)
     for node in made:
         node.start()
-    until(lambda: whole(made), "one cluster", 60)
+    until(lambda: whole(made) and linked(made), "one cluster", 60)
     yield made
 
 

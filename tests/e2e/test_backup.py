@@ -3,7 +3,7 @@ import json, os, shutil, sqlite3
 
 import pytest
 from cluster import Cluster
-from member import TOKEN, three, whole
+from member import TOKEN, linked, three, whole
 from node import request, until
 
 
@@ -221,7 +221,7 @@ def test_a_state_directory_copied_twice_is_refused_until_the_copies_are_made_nod
     for clone in clones:
         shutil.copytree(state(nodes[2]), state(clone), ignore=shutil.ignore_patterns("*.lock"))
     nodes[2].start()
-    until(lambda: whole(nodes), "n3 is back", 60)
+    until(lambda: whole(nodes) and linked(nodes), "n3 is back", 60)  # or a copy could take its place
     for clone in clones:
         clone.start()
         up(clone)

@@ -109,7 +109,7 @@ def test_a_key_installed_at_run_time_reaches_all_outlives_restarts_and_can_be_us
     until(lambda: all(ring(n)[0]["fingerprint"] == fingerprint for n in nodes), "all seal with it", 20)
     old = ring(nodes[0])[1]["fingerprint"]
     assert nodes[0].ctl("keyring", "remove", fingerprint).returncode != 0  # the one in use
-    assert nodes[2].ctl("keyring", "remove", old).returncode == 0
+    until(lambda: nodes[2].ctl("keyring", "remove", old).returncode == 0, "n3 has heard that nobody uses the old key", 20)
     until(lambda: all([k["fingerprint"] for k in ring(n)] == [fingerprint] for n in nodes), "the old one is gone", 20)
     nodes[2].kill()
     nodes[2].start()
@@ -120,6 +120,6 @@ def test_a_key_installed_at_run_time_reaches_all_outlives_restarts_and_can_be_us
 def test_cluster_metrics_exist(members):
     node = members("solo").start()
     until(lambda: node.get("status").get("cluster_id"), "founds alone", 40)
-    text = until(lambda: "aurora_cluster_members" in (t := request((node.host, 9092), "GET", "/metrics").body.decode()) and t, "metrics", 10)
-    assert 'aurora_cluster_members{state="alive"} 1' in text and "aurora_cluster_founded 1" in text
+    text = until(lambda: "\naurora_cluster_founded 1" in (t := request((node.host, 9092), "GET", "/metrics").body.decode()) and t, "metrics", 10)
+    assert 'aurora_cluster_members{state="alive"} 1' in text
     assert "aurora_cluster_is_leader" not in text  # single_node: nobody leads

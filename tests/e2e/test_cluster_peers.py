@@ -3,7 +3,7 @@ import random, shutil, socket, time
 
 import grpc
 import pytest
-from member import whole
+from member import linked, whole
 from node import until
 from syncpeer import Stream, hello, sync_pb2
 
@@ -162,7 +162,7 @@ def copied(members):
 def test_a_copied_state_directory_is_told_on_both_sides(members):
     first, second, copy = copied(members)
     second.start()
-    until(lambda: whole([first, second]), "two nodes again", 60)
+    until(lambda: whole([first, second]) and linked([first, second]), "two nodes again", 60)
     copy.start()
     said(first, "duplicate_node_id", "copied state directory")
     said(copy, "duplicate_node_id", "copied state directory")

@@ -45,7 +45,7 @@ def test_the_share_of_a_node_outlasts_the_node(trio: Cluster) -> None:
         return bool(known["total"]["requests"] == 3 and known["nodes"][0]["as_of"])
     gone.kill("dataplane")
     # Its control plane still answers. It tells the others what it has served, then it goes too.
-    until(lambda: all(len(shares(node)) == 3 for node in trio.nodes[:2]), "the others keep its share", 60)
+    until(lambda: all(shares(node) == [1, 2, 3] for node in trio.nodes[:2]), "the others keep its share", 60)
     gone.kill("controlplane")
     until(kept, "its share is used", 60)
     sums, nodes, warnings = summary(first)
@@ -62,7 +62,7 @@ def test_the_share_of_a_node_outlasts_the_node(trio: Cluster) -> None:
         assert summary(node)[0] == {"red": 6}
 
 
-def shares(node: Node) -> list[str]:
-    """The nodes whose sums this one keeps."""
+def shares(node: Node) -> list[int]:
+    """The requests of each node in the sums that this one keeps, sorted."""
     with sqlite3.connect(f"{node.state}/usage_totals.db") as db:
-        return [row[0] for row in db.execute("SELECT node_uid FROM total GROUP BY node_uid HAVING SUM(requests) > 0")]
+        return sorted(row[0] for row in db.execute("SELECT SUM(requests) FROM total GROUP BY node_uid"))

@@ -71,7 +71,6 @@ def test_the_labels_are_those_promised(busy):
 
 
 def test_what_the_metrics_say_is_what_happened(busy):
-    until(lambda: value(scrape(busy), "aurora_provider_key_up", provider="demo", key_id="environment") == 0, "the rested key")
     samples = scrape(busy)
     assert value(samples, "aurora_fallbacks_total", from_provider="a-dead", to_provider="demo", reason="connect") == 1
     assert value(samples, "aurora_upstream_requests_total", provider="demo", outcome="rate_limited") == 1
@@ -83,6 +82,12 @@ def test_what_the_metrics_say_is_what_happened(busy):
     assert value(samples, "aurora_request_overhead_duration_seconds_count") == 3
     assert value(samples, "aurora_usage_records_dropped_total") == 0
     until(lambda: value(scrape(busy), "aurora_usage_records_written_total") >= 3, "the usage rows are counted")
+    _, key = busy.create_key("limited")
+
+    def in_cooldown():  # a cooldown lasts a second, and the gauge is sampled no more often, so it can miss one
+        assert busy.chat(key, "demo/demo-429").status == 429
+        return ("aurora_provider_key_up", 0) in [(n, v) for n, l, v in scrape(busy) if (l.get("provider"), l.get("key_id")) == ("demo", "environment")]
+    until(in_cooldown, "the rested key")
 
 
 def test_the_store_counts_its_writes(busy):

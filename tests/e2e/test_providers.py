@@ -30,7 +30,8 @@ def lines(node, part):
 
 def test_a_key_without_an_endpoint_stops_neither_process_and_is_told_once(start):
     node = start(AZURE_OPENAI_API_KEY="k")
-    for process in ("dataplane", "controlplane"):
+    for process, started in (("dataplane", "policy loaded"), ("controlplane", "control plane is up")):
+        until(lambda process=process, started=started: started in node.log(process), "the start is logged")
         warnings = [line for line in node.log(process).splitlines() if "AZURE_OPENAI_ENDPOINT" in line]
         assert len(warnings) == 1, warnings
 

@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 from cluster import Cluster
 from node import Node, request, until
 
 REGIONS = {"n1": "eu-west", "n2": "us-east", "n3": "us-east"}
+NEAR_ID = 832  # the offset of near_id in shared/rolepage/layout.h
 
 
 def in_its_region(host: str, **env: str) -> Node:
@@ -74,11 +76,17 @@ def test_the_nearest_node_serves_while_one_has_not_caught_up(cluster: Cluster) -
     _, neighbour, fresh = cluster.nodes
     made = json.loads(fresh.ctl("keys", "create", "--name", "early", "--wait", "all").stdout)
     until(lambda: cluster.status(fresh).get("healthy_count") == 3, "all are well", 20)
+    role_page = Path(fresh.runtime, "role.page")
+    until(lambda: role_page.read_bytes().startswith(b"n2\0", NEAR_ID), "n3 has chosen its nearest node", 20)
     # Without its control plane a data plane that starts cannot catch up.
     fresh.kill("controlplane")
     fresh.kill("dataplane")
     fresh.spawn("dataplane")
     until(lambda: fresh.get_status(fresh.dataplane_ops) == 503, "the data plane has started, and is not ready", 20)
+    until(
+        lambda: b"policy is not loaded" not in request(fresh.dataplane_ops, "GET", "/readyz").body,
+        "it has loaded its policy",
+    )
     before = neighbour.demo_json("/stats")["requests"]
     answer = fresh.chat(made["value"])
     assert answer.status == 200, answer.body

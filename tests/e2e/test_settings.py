@@ -140,7 +140,8 @@ def test_a_drain_takes_connections_for_its_grace_and_cuts_what_runs_after_its_ti
 def test_the_log_is_as_terse_and_in_the_format_asked_for(start):
     text = start(AURORA_LOG_FORMAT="text")
     for name in ("dataplane", "controlplane"):
-        assert text.log(name).startswith('time="') and 'level="info"' in text.log(name)
+        until(lambda: 'level="info"' in text.log(name), "the start is logged")
+        assert text.log(name).startswith('time="')
     terse = start(AURORA_LOG_LEVEL="error")
     assert terse.log("dataplane") == terse.log("controlplane") == ""
 

@@ -47,8 +47,11 @@ def test_the_state_of_the_exchange_can_be_looked_at(trio):
     status = json.loads(n1.ctl("sync", "status").stdout)
     assert (status["enabled"], status["caught_up"], status["admission"], status["converged"]) == (True, True, "caught_up", True)
     assert json.loads(n1.ctl("sync", "conflicts").stdout)["conflicts"] == []
-    metrics = request(n1.controlplane_ops, "GET", "/metrics").body.decode()
-    assert 'aurora_sync_streaming{peer="n2"} 1' in metrics and "aurora_sync_converged 1" in metrics
+
+    def published():  # once a second, so the page may be from the middle of an earlier write
+        metrics = request(n1.controlplane_ops, "GET", "/metrics").body.decode()
+        return 'aurora_sync_streaming{peer="n2"} 1' in metrics and "\naurora_sync_converged 1" in metrics
+    until(published, "the metrics say the same")
     assert trio.status(n1)["converged"] is True
 
 

@@ -214,7 +214,8 @@ def test_a_stopping_node_sends_what_is_left() -> None:
 
 @pytest.mark.parametrize("silent", [False, True])
 def test_a_dead_or_silent_collector_delays_no_request_and_is_told_once(silent: bool) -> None:
-    setup = Setup(OTEL_BSP_MAX_QUEUE_SIZE="20", OTEL_BSP_EXPORT_TIMEOUT="500", OTEL_EXPORTER_OTLP_TIMEOUT="300")
+    # A working collector on a busy machine must not time out, and a request that waited for an export must be too slow.
+    setup = Setup(OTEL_BSP_MAX_QUEUE_SIZE="20", OTEL_BSP_EXPORT_TIMEOUT="3500", OTEL_EXPORTER_OTLP_TIMEOUT="3000")
     node, speaks = setup.node, threading.Event()
 
     def dropped() -> float:
@@ -257,7 +258,8 @@ def test_without_an_endpoint_the_context_passes_and_nothing_runs() -> None:
         assert setup.chat("m", traceparent=PARENT).status == 200
         assert f"traceparent: {PARENT}" in setup.second.heads[-1]
         assert "aurora_telemetry" not in request(setup.node.dataplane_ops, "GET", "/metrics").body.decode()
-        assert "OTEL_TRACES_EXPORTER" in setup.node.log("dataplane")  # a warning, because others may need the value
+        # Only a warning, because others may need the value.
+        until(lambda: "OTEL_TRACES_EXPORTER" in setup.node.log("dataplane"), "the warning is logged")
         assert setup.collector.headers == []
     finally:
         setup.stop()

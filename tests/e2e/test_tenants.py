@@ -9,7 +9,7 @@ from types import SimpleNamespace
 import anthropic
 import openai
 import pytest
-from billed_cluster import ProviderlessNode, admin, billed_cluster, logged, new_key, set_budget, spent
+from billed_cluster import ProviderlessNode, admin, billed_cluster, logged, new_key, set_budget, spent, usage_rows
 from billing_provider import BillingProvider, Plan
 from node import request, until
 
@@ -218,6 +218,8 @@ def test_a_job_cannot_escape_the_guardrails_of_its_model(rig):
     running = sdk(node, key).responses.create(model="oa/m", input="hello", background=True)
     with pytest.raises(openai.BadRequestError, match="Guardrail 'words' blocked"):
         sdk(rig.nodes[1], key).responses.retrieve(running.id)
+    # The claim for the charge writes a row of policy after the response, and the next test counts such writes.
+    until(lambda: any(row["request_id"].startswith("resp_") for row in usage_rows(node, "/guarded")), "it is charged")
 
 
 def test_chat_responses_cause_no_rows(rig):

@@ -9,6 +9,7 @@ from upstream import Scripted
 ABORTS = int(os.environ.get("AURORA_E2E_ABORTS", 30))
 EVENT = '{"id":"1","choices":[{"delta":{"content":"a"}}]}'
 DONE_AT = {}  # what a behaviour measured, by the request's word
+KEPT_ALIVE = threading.Event()
 
 
 def word(body):
@@ -111,7 +112,7 @@ def one_event(c, head, body):
 
 def late_event(c, head, body):
     c.sse()
-    time.sleep(2.5)  # it is silence that is the test
+    KEPT_ALIVE.wait(10)
     c.event(EVENT)
     c.event("[DONE]")
     c.send("0\r\n\r\n")
@@ -239,8 +240,14 @@ def test_a_client_that_leaves_cancels_the_provider_s_request(rig, model):
 
 
 def test_a_silent_provider_s_stream_is_kept_alive_by_comments(rig):
-    r = ask(rig, "up/late_event", stream=True)
-    lines = r.body.decode().splitlines()
+    connection, lines = begin(rig, "up/late_event", "x"), []
+    stream = http.client.HTTPResponse(connection)
+    stream.begin()
+    for line in stream:
+        lines.append(line.decode().rstrip("\n"))
+        if lines.count(": keep-alive") == 2:
+            KEPT_ALIVE.set()
+    connection.close()
     assert lines.count(": keep-alive") >= 2 and lines.index(": keep-alive") < lines.index("data: " + EVENT)
     assert [line for line in lines if line.startswith("data: ")] == ["data: " + EVENT, "data: [DONE]"]
 
