@@ -42,8 +42,10 @@ def confirm(browser: Browser, word: str) -> None:
 
 def saved(browser: Browser) -> None:
     """The page's link makes the browser save a file."""
-    browser.evaluate("void setTimeout(() => document.querySelector('a[download]').click(), 200)")
+    # The click is repeated, because a download that begins before waitForEvent has arrived is not reported to it.
+    timer = browser.evaluate("setInterval(() => document.querySelector('a[download]').click(), 500)")
     browser.call("waitForEvent", "download", {"timeout": 10000})
+    browser.evaluate(f"clearInterval({timer})")
 
 
 def test_the_policy_is_taken_as_a_file_changed_and_applied(

@@ -107,6 +107,10 @@ def test_a_new_node_gets_its_variables_and_a_token(browser: Browser, balanced: B
 
 
 def test_a_node_that_does_not_answer_is_named(browser: Browser, own: Cluster) -> None:
+    def failed_for_both() -> bool:
+        lists = [own.rest(node, "GET", "cluster/nodes").json()["nodes"] for node in own.nodes[:2]]
+        return all(rows[2]["status"] == "failed" for rows in lists)
+
     own.nodes[2].kill("controlplane")
     balancer = balancer_of(own.nodes[:2])
     try:
@@ -114,6 +118,7 @@ def test_a_node_that_does_not_answer_is_named(browser: Browser, own: Cluster) ->
         browser.see("text=/(Without|No response from) n3/")
         browser.goto(f"{balancer.url}/admin/dashboard/cluster?refresh=2")
         browser.see("tr[data-node=n3] >> text=Failed", 30)
+        until(failed_for_both, "either node can remove n3", 30)
         browser.click("tr[data-node=n3] button.link")
         browser.click("dialog >> text=Remove…")
         browser.fill("dialog input", "n3")

@@ -112,6 +112,8 @@ def test_the_job_in_the_dashboard_alone(browser: Browser, balanced: Balancer, tr
         browser.fill("textarea", "good morning")
         browser.click("text=Send")
         browser.see("text=Why it failed" if "fail" in model else "button:text-is('Send')")
+    log = "usage/log?user_path=/search&errors=true"
+    until(lambda: trio.rest(trio.nodes[0], "GET", log).json()["entries"], "the failure is logged")
     browser.click("text=Why it failed")
     browser.see("dialog >> text=/It failed: provider bolt was called/")
     browser.see("dialog >> text=The provider returned a server error")
