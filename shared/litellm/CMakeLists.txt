@@ -1,2 +1,4 @@
-aurora_module(litellm PCH messages SOURCES deployments.cc import.cc keys.cc settings.cc
-              DEPS aurora::policyfile PRIVATE_DEPS aurora::crypto aurora::protojson)
+aurora_module(litellm PCH messages
+              SOURCES advice.cc aliases.cc deployments.cc endpoints.cc guardrails.cc import.cc keys.cc limits.cc
+                      parameters.cc providers.cc services.cc settings.cc source.cc summary.cc teams.cc variables.cc
+              DEPS aurora::policyfile PRIVATE_DEPS aurora::crypto aurora::http aurora::protojson aurora::provider)

@@ -1,398 +1,223 @@
-// model_list: each deployment is a target of the alias with its model_name, at the provider that its address and key
-// make.
+// Reads model_list: which model each deployment is, what it costs, and its share of the requests.
 #include <algorithm>
-#include <array>
+#include <cmath>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
-#include "shared/crypto/sha256.h"
 #include "shared/litellm/draft.h"
 
 namespace aurora::litellm {
 namespace {
 
-constexpr std::string_view kVariable = "os.environ/";
+// Leaves room for "PROVIDER/" in a name of 128 bytes.
+constexpr size_t kModelBytesMax = 110;
+constexpr Service kUnknownService = {"", provider::Type::kOpenAi, "", "", Join::kOperation, "", true};
 
-// What LiteLLM calls a provider, its type here, and the variable that LiteLLM takes the key from by itself.
-struct Service {
-  std::string_view prefix;
-  std::string_view type;
-  std::string_view key;
-};
-constexpr std::array kServices = {
-    Service{"openai", "openai", "OPENAI_API_KEY"},
-    Service{"text-completion-openai", "openai", "OPENAI_API_KEY"},
-    Service{"azure", "azure", "AZURE_API_KEY"},
-    Service{"anthropic", "anthropic", "ANTHROPIC_API_KEY"},
-    Service{"gemini", "gemini", "GEMINI_API_KEY"},
-    Service{"vertex_ai", "vertex", "GOOGLE_APPLICATION_CREDENTIALS"},
-    Service{"bedrock", "bedrock", "AWS_ACCESS_KEY_ID:AWS_SECRET_ACCESS_KEY"},
-    Service{"groq", "groq", "GROQ_API_KEY"},
-    Service{"deepseek", "deepseek", "DEEPSEEK_API_KEY"},
-    Service{"openrouter", "openrouter", "OPENROUTER_API_KEY"},
-    Service{"xai", "xai", "XAI_API_KEY"},
-    Service{"mistral", "mistral", "MISTRAL_API_KEY"},
-    Service{"together_ai", "together", "TOGETHERAI_API_KEY"},
-    Service{"fireworks_ai", "fireworks", "FIREWORKS_AI_API_KEY"},
-    Service{"cohere", "cohere", "COHERE_API_KEY"},
-    Service{"cohere_chat", "cohere", "COHERE_API_KEY"},
-    Service{"ollama", "ollama", ""},
-    Service{"ollama_chat", "ollama", ""},
-    Service{"hosted_vllm", "vllm", ""},
-    Service{"vllm", "vllm", ""},
-    Service{"nvidia_nim", "nvidia", "NVIDIA_NIM_API_KEY"},
-    Service{"cerebras", "cerebras", "CEREBRAS_API_KEY"},
-    Service{"github", "githubmodels", "GITHUB_API_KEY"},
-    Service{"cloudflare", "cloudflare", "CLOUDFLARE_API_KEY"},
-    Service{"huggingface", "huggingface", "HF_TOKEN"},
-    Service{"perplexity", "perplexity", "PERPLEXITYAI_API_KEY"},
-    Service{"lm_studio", "lmstudio", ""},
-};
+// USD per token, and USD per million tokens.
+constexpr std::pair<const char*, const char*> kPrices[] = {
+    {"input_cost_per_token", "input_per_mtok"},
+    {"output_cost_per_token", "output_per_mtok"},
+    {"cache_read_input_token_cost", "cached_input_per_mtok"},
+    {"cache_creation_input_token_cost", "cache_write_per_mtok"},
+    {"cache_creation_input_token_cost_above_1hr", "cache_write_1h_per_mtok"},
+    {"output_cost_per_reasoning_token", "reasoning_output_per_mtok"},
+    {"input_cost_per_audio_token", "audio_input_per_mtok"},
+    {"output_cost_per_audio_token", "audio_output_per_mtok"}};
 
-// Parameters that are read below, or that change nothing here.
-constexpr std::array<std::string_view, 32> kRead = {"model",
-                                                    "base_model",
-                                                    "reasoning_effort",
-                                                    "max_tokens",
-                                                    "extra_body",
-                                                    "api_key",
-                                                    "api_base",
-                                                    "base_url",
-                                                    "api_version",
-                                                    "custom_llm_provider",
-                                                    "aws_access_key_id",
-                                                    "aws_secret_access_key",
-                                                    "aws_session_token",
-                                                    "aws_region_name",
-                                                    "vertex_credentials",
-                                                    "vertex_location",
-                                                    "weight",
-                                                    "order",
-                                                    "rpm",
-                                                    "timeout",
-                                                    "stream_timeout",
-                                                    "max_retries",
-                                                    "input_cost_per_token",
-                                                    "output_cost_per_token",
-                                                    "cache_read_input_token_cost",
-                                                    "cache_creation_input_token_cost",
-                                                    "drop_params",
-                                                    "use_in_pass_through",
-                                                    "merge_reasoning_content_in_choices",
-                                                    "id",
-                                                    "region_name",
-                                                    "mock_response"};
-
-struct Price {
-  std::string_view theirs;  // USD per token
-  std::string_view ours;    // USD per million tokens
-};
-constexpr std::array kPrices = {Price{"input_cost_per_token", "input_per_mtok"},
-                                Price{"output_cost_per_token", "output_per_mtok"},
-                                Price{"cache_read_input_token_cost", "cached_input_per_mtok"},
-                                Price{"cache_creation_input_token_cost", "cache_write_per_mtok"}};
-
-struct Deployment {
-  const Json& params;
-  const Json& info;
-  std::string field;  // of litellm_params
-  Service service;
-  std::string model;
-};
-
-const Service* FindService(std::string_view prefix) {
-  const auto found =
-      std::find_if(kServices.begin(), kServices.end(), [prefix](const Service& s) { return s.prefix == prefix; });
-  return found == kServices.end() ? nullptr : &*found;
-}
-
-// Splits "azure/my-deployment" into the service and the model. False: this gateway does not know the service.
-bool SetModel(const std::string& text, const std::string& provider, Deployment& out) {
-  const size_t slash = text.find('/');
-  const std::string prefix = !provider.empty() ? provider : text.substr(0, slash == std::string::npos ? 0 : slash);
-  const Service* service = prefix.empty() ? nullptr : FindService(prefix);
-  const bool named = slash != std::string::npos && text.substr(0, slash) == prefix;
-  if (service == nullptr && slash == std::string::npos) {
-    service = FindService(text.starts_with("claude")    ? "anthropic"
-                          : text.starts_with("gemini")  ? "vertex_ai"
-                          : text.starts_with("command") ? "cohere"
-                                                        : "openai");
-  }
-  out.model = named ? text.substr(slash + 1) : text;
-  if (service != nullptr) {
-    out.service = *service;
-    if (out.service.type == "bedrock" && out.model.starts_with("converse/")) {
-      out.model.erase(0, std::string_view("converse/").size());
-    }
-    return true;
-  }
-  out.service = Service{"openai", "openai", ""};  // a server of its own speaks OpenAI's protocol
-  return !Get(out.params, "api_base").is_null() || !Get(out.params, "base_url").is_null();
-}
-
-// The name of a new variable for `secret`. If anything else read or set it, a key would go to the wrong server. So the
-// name has neither the form of a provider's variable nor that of a setting, and neither the file nor the environment
-// uses it for something else.
-std::string NewVariable(const std::string& stem, const std::string& secret, const Draft& draft) {
-  for (int number = 1;; ++number) {
-    std::string name = stem + (number == 1 ? "" : "_" + std::to_string(number));
-    const auto set = draft.environment.find(name);
-    if (!draft.variables.contains(name) && (set == draft.environment.end() || set->second == secret)) {
-      return name;
-    }
-  }
-}
-
-// "IMPORTED_OPENAI_2_1A2B3C4D". The digits are a hash of the server's address, so that the imports of two files do not
-// share a variable between two servers.
-std::string VariableStem(const Deployment& d, const std::string& provider) {
-  std::string stem = "IMPORTED_" + provider;
-  if (const Json address = {Get(d.params, "api_base"), Get(d.params, "base_url")}; address != Json{nullptr, nullptr}) {
-    const crypto::Digest hash = crypto::Sha256Of(address.dump(-1, ' ', false, Json::error_handler_t::replace));
-    stem += "_" + absl::BytesToHexString({reinterpret_cast<const char*>(hash.data()), 4});
-  }
-  std::replace(stem.begin(), stem.end(), '-', '_');
-  return absl::AsciiStrToUpper(stem);
-}
-
-// "env:NAME" for a secret. One that is written out gets a variable of its own.
-std::string Reference(const Json& value, const std::string& field, const std::string& stem, Draft& draft) {
-  const std::string text = value.is_string() ? value.get<std::string>() : value.dump();
-  if (text.starts_with(kVariable)) {
-    return "env:" + text.substr(kVariable.size());
-  }
-  const std::string variable = NewVariable(stem, text, draft);
-  draft.out.secrets[variable] = text;
-  draft.Say(field, "is a secret that is written out; the document names the variable " + variable +
-                       ", which must be set where it is applied");
-  return "env:" + variable;
-}
-
-// What people write for a server of their own that wants no key, because LiteLLM asks for one.
-bool IsNoKey(const Json& key, const Deployment& d) {
-  constexpr std::array<std::string_view, 7> kWords = {"none",     "empty",  "dummy",     "fake",
-                                                      "fake-key", "no-key", "not-needed"};
-  const bool own_server = !Get(d.params, "api_base").is_null() || !Get(d.params, "base_url").is_null();
-  const std::string word = key.is_string() ? absl::AsciiStrToLower(key.get_ref<const std::string&>()) : "";
-  return own_server && std::find(kWords.begin(), kWords.end(), word) != kWords.end();
-}
-
-std::string KeyOf(const Deployment& d, const std::string& provider, Draft& draft) {
-  const std::string variable = VariableStem(d, provider) + "_KEY";
-  if (const Json& key = Get(d.params, "api_key"); !key.is_null()) {
-    return IsNoKey(key, d) ? "" : Reference(key, d.field + ".api_key", variable, draft);
-  }
-  if (const Json& id = Get(d.params, "aws_access_key_id"); !id.is_null()) {
-    std::string joined = Reference(id, d.field + ".aws_access_key_id", variable + "_ID", draft);
-    for (const char* name : {"aws_secret_access_key", "aws_session_token"}) {
-      if (const Json& part = Get(d.params, name); !part.is_null()) {
-        const std::string stem = variable + "_" + absl::AsciiStrToUpper(name);
-        joined += ":" + Reference(part, d.field + "." + name, stem, draft).substr(4);
+// Removes the prefixes by which LiteLLM selects an API of the service.
+void RemoveApiPrefix(Deployment& d) {
+  using provider::Type;
+  constexpr std::pair<Type, std::string_view> kPrefixes[] = {
+      {Type::kBedrock, "converse/"},  {Type::kBedrock, "invoke/"},  {Type::kBedrock, "converse_like/"},
+      {Type::kOpenAi, "responses/"},  {Type::kAzure, "responses/"}, {Type::kAzure, "o_series/"},
+      {Type::kAzure, "gpt5_series/"}, {Type::kCohere, "v1/"},       {Type::kCohere, "v2/"}};
+  for (const auto& [type, prefix] : kPrefixes) {
+    if (d.service->type == type && d.model.starts_with(prefix)) {
+      d.model.erase(0, prefix.size());
+      if (prefix != "converse/" && prefix != "v2/") {
+        d.params["model"].Say(Severity::kChanged, "loses " + std::string(prefix) +
+                                                      ": Aurora selects the API from the model's capabilities");
       }
     }
-    return joined;
-  }
-  if (const Json& file = Get(d.params, "vertex_credentials"); file.is_string()) {
-    const auto& text = file.get_ref<const std::string&>();
-    const bool path = !text.starts_with('{') && !text.starts_with(kVariable);
-    return path ? "file:" + text : Reference(file, d.field + ".vertex_credentials", variable, draft);
-  }
-  if (d.service.type == "vertex") {
-    draft.Say(d.field,
-              "has no vertex_credentials: add the service account's file to the document, as api_key: file:PATH");
-  }
-  // LiteLLM does the same, but an operator may not know that the vendor's key goes to this address.
-  const bool own_address = !Get(d.params, "api_base").is_null() || !Get(d.params, "base_url").is_null();
-  if (own_address && (d.service.key.ends_with("_API_KEY") || d.service.key == "HF_TOKEN") &&
-      d.service.type != "azure") {
-    draft.Say(d.field, "has an api_base but no api_key, so that server gets the key in " + std::string(d.service.key) +
-                           "; write api_key: none if it must not");
-  }
-  return d.service.key.empty()                               ? ""
-         : d.service.key == "GOOGLE_APPLICATION_CREDENTIALS" ? ""
-                                                             : "env:" + std::string(d.service.key);
-}
-
-void SetTimes(const Deployment& d, Json& spec) {
-  if (const Json& total = Get(d.params, "timeout"); total.is_number()) {
-    spec["timeouts"]["total_ms"] = Millis(total);
-  }
-  if (const Json& first = Get(d.params, "stream_timeout"); first.is_number()) {
-    spec["timeouts"]["first_byte_ms"] = Millis(first);
-  }
-  if (const Json& retries = Get(d.params, "max_retries"); retries.is_number_integer()) {
-    spec["resilience"]["max_retries"] = Retries(retries);
   }
 }
 
-Connection& ConnectionOf(const Deployment& d, Draft& draft) {
-  std::string identity(d.service.type);
-  for (const char* name : {"api_base", "base_url", "api_version", "aws_region_name", "vertex_location", "api_key",
-                           "aws_access_key_id", "vertex_credentials"}) {
-    const Json& value = Get(d.params, name);
-    const bool usual = value.is_null() && std::string_view(name) == "api_key" && !d.service.key.empty();
-    identity += "\n" + (usual ? Json(std::string(kVariable) + std::string(d.service.key)) : value).dump();
+// Splits "azure/my-deployment" into the service and the model. False: the deployment has been skipped.
+bool ReadService(const std::string& text, Deployment& d) {
+  const size_t slash = text.find('/');
+  const std::string written = slash == std::string::npos ? "" : text.substr(0, slash);
+  const std::string prefix = d.Param("custom_llm_provider").Text().value_or(written);
+  d.model = !prefix.empty() && prefix == written ? text.substr(slash + 1) : text;
+  d.service = prefix.empty() ? &GuessService(text) : FindService(prefix);
+  if (d.service == nullptr) {
+    const bool has_base = d.Param("api_base").present() || d.Param("base_url").present();
+    d.params["model"].Say(Severity::kChanged,
+                          has_base ? "is imported as an OpenAI-compatible server: no provider type here is " + prefix
+                                   : "is not imported: no provider type here is " + prefix +
+                                         "; with an api_base it would be imported as an OpenAI-compatible server");
+    if (!has_base) {
+      d.entry.Skip(Severity::kChanged, "is not imported: its provider is unknown");
+      return false;
+    }
+    d.service = &kUnknownService;
   }
-  const auto [found, is_new] = draft.connection_at.emplace(std::move(identity), draft.connections.size());
-  if (!is_new) {
-    return draft.connections[found->second];
+  if (!d.service->difference.empty()) {
+    d.params["model"].Say(Severity::kChanged, std::string(d.service->difference));
   }
-  const int number = ++draft.connections_of[std::string(d.service.type)];
-  Connection& made = draft.connections.emplace_back();
-  made.name = std::string(d.service.type) + (number == 1 ? "" : "-" + std::to_string(number));
-  made.spec["type"] = d.service.type;
-  const std::array<std::array<const char*, 2>, 5> members = {{{"api_base", "base_url"},
-                                                              {"base_url", "base_url"},
-                                                              {"api_version", "api_version"},
-                                                              {"aws_region_name", "region"},
-                                                              {"vertex_location", "region"}}};
-  for (const auto& [theirs, ours] : members) {
-    if (const Json& value = Get(d.params, theirs); !value.is_null()) {
-      // An empty address or region would mean the maker's own. The variable's name stays, which `apply` refuses.
-      const std::string text = TextOf(value, d.field + "." + theirs, draft);
-      made.spec[ours] = text.empty() && std::string_view(ours) != "api_version" ? value : Json(text);
+  RemoveApiPrefix(d);
+  if (d.service->type == provider::Type::kFireworks && !d.model.starts_with("accounts/")) {
+    d.model.insert(0, "accounts/fireworks/models/");
+  }
+  return true;
+}
+
+// litellm_params takes precedence over model_info.
+Node ParamOrInfo(const Deployment& d, std::string_view name) {
+  Node info = d.entry["model_info"][name];
+  if (!d.params[name].present()) {
+    return info;
+  }
+  info.Ignore();
+  return d.params[name];
+}
+
+void ReadPrice(Deployment& d) {
+  for (const auto& [theirs, ours] : kPrices) {
+    const Node node = ParamOrInfo(d, theirs);
+    if (const std::optional<double> usd = node.Number(); usd.has_value() && *usd >= 0 && *usd <= 1) {
+      d.price[ours] = std::round(*usd * 1e15) / 1e9;  // rounding removes the error of the multiplication
+    } else if (usd.has_value()) {
+      node.Say(Severity::kProtection, "is not imported: a price is 0 to 1 USD per token");
     }
   }
-  if (const std::string key = KeyOf(d, made.name, draft); !key.empty()) {
-    made.spec["credentials"] = Json::array({{{"id", "key-1"}, {"api_key", key}}});
-  }
-  if (d.service.type == "cloudflare" && !made.spec.contains("base_url")) {
-    draft.Say(d.field, "has no api_base: add the base_url with your account id to the document");
-  }
-  SetTimes(d, made.spec);
-  return made;
-}
-
-void AddFacts(const Deployment& d, const std::string& name, Draft& draft) {
-  Json price = Json::object();
-  for (const Price& p : kPrices) {
-    const Json& own = Get(d.params, p.theirs);
-    const Json& value = own.is_number() ? own : Get(d.info, p.theirs);
-    if (value.is_number()) {
-      price[std::string(p.ours)] = value.get<double>() * 1e6;
-    }
-  }
-  if (!price.empty()) {
-    draft.Add("Pricing", name, std::move(price));
-  }
-  Json sizes = Json::object();
-  if (const Json& input = Get(d.info, "max_input_tokens"); input.is_number_integer()) {
-    sizes["context_window"] = input;
-  }
-  if (const Json& output = Get(d.info, "max_output_tokens"); output.is_number_integer()) {
-    sizes["max_output_tokens"] = output;
-  }
-  for (const Json* const holder : {&d.params, &d.info}) {
-    if (const Json& base = Get(*holder, "base_model"); base.is_string()) {
-      const auto& text = base.get_ref<const std::string&>();
-      const size_t slash = text.find('/');
-      sizes["base_model"] = FindService(text.substr(0, slash)) == nullptr ? text : text.substr(slash + 1);
-    }
-  }
-  if (!sizes.empty()) {
-    draft.Add("Model", name, std::move(sizes));
+  const bool embeds = d.entry["model_info"]["mode"].Text() == "embedding";
+  if (!d.price.empty() && (!d.price.contains("input_per_mtok") || (!embeds && !d.price.contains("output_per_mtok")))) {
+    d.entry.Say(Severity::kProtection,
+                "lacks input_cost_per_token or output_cost_per_token, so budgets count these "
+                "tokens as free; complete its Pricing document");
   }
 }
 
-void SayWhatIsLeft(const Deployment& d, Draft& draft) {
-  for (const auto& [name, value] : d.params.items()) {
-    if (std::find(kRead.begin(), kRead.end(), name) == kRead.end()) {
-      draft.Say(d.field + "." + name,
-                name == "tpm" ? "is not imported: limits belong to keys and user paths here" : "is not imported");
+void ReadFacts(Deployment& d) {
+  const Node info = d.entry["model_info"];
+  for (const auto& [theirs, ours] :
+       {std::pair{"max_input_tokens", "context_window"}, {"max_output_tokens", "max_output_tokens"}}) {
+    if (const std::optional<double> tokens = info[theirs].Number(); tokens.has_value()) {
+      d.facts[ours] = static_cast<int64_t>(std::clamp(*tokens, 0.0, 1e12));
     }
   }
-  if (Get(d.params, "rpm").is_number()) {
-    draft.Say(d.field + ".rpm", "is imported as the target's weight, not as a limit");
+  if (const std::optional<std::string> base = ParamOrInfo(d, "base_model").Text(); base.has_value()) {
+    const size_t slash = base->find('/');
+    d.facts["base_model"] = FindService(base->substr(0, slash)) == nullptr ? *base : base->substr(slash + 1);
+  }
+  info["id"].Skip(Severity::kInfo, "is not imported: clients request one deployment as PROVIDER/MODEL");
+}
+
+void ReadShares(Deployment& d) {
+  d.order = d.params["order"].Number();
+  for (const std::string_view name : {"weight", "rpm", "tpm"}) {
+    const Node node = d.params[name].present() || name == "weight" ? d.params[name] : d.entry[name];
+    if (const std::optional<double> share = node.Number(); share.has_value()) {
+      d.shares[name] = std::max(*share, 0.0);
+      if (name != "weight") {
+        node.Say(Severity::kProtection,
+                 "is not imported as a limit, only as a weight: limits belong to keys and user "
+                 "paths, and a provider that returns 429 gets a cooldown");
+      }
+    }
   }
 }
 
-Json DefaultsOf(const Json& params) {
-  Json defaults = Json::object();
-  for (const char* name : {"reasoning_effort", "max_tokens", "extra_body"}) {
-    if (const Json& value = Get(params, name); !value.is_null()) {
-      defaults[name] = value;
-    }
+// Aurora has one timeout for streams and other requests. The longer one cuts off no response that LiteLLM delivers.
+void ReadTimeout(Deployment& d, const Router& router) {
+  const Node node = d.params["timeout"].present() ? d.params["timeout"] : d.params["request_timeout"];
+  const int64_t own = MillisOf(node, kTimeoutMaxMs);
+  const int64_t stream = MillisOf(d.params["stream_timeout"], kTimeoutMaxMs);
+  const int64_t other = own > 0 ? own : router.timeout_ms;
+  d.timeout_ms = other == 0 ? 0 : std::max(other, stream);
+  d.own_timeout = own > 0;
+  if (stream > 0 && stream != other) {
+    d.params["stream_timeout"].Say(Severity::kChanged,
+                                   "is not separate: streams and other requests share the longer timeout");
   }
-  return defaults;
 }
 
-int64_t WeightOf(const Json& params) {
-  for (const char* name : {"weight", "rpm"}) {
-    if (const Json& value = Get(params, name); value.is_number()) {
-      return std::clamp<int64_t>(static_cast<int64_t>(value.get<double>()), 1, 1'000'000);
+// Why the entry cannot be imported; "" = it can.
+std::string WhyNotImported(const Deployment& d, const std::string& model) {
+  if (d.group.empty() || model.empty() || model.starts_with(kVariablePrefix)) {
+    return "it has no model_name, or no litellm_params.model";
+  }
+  for (const Node& param : d.params.Members()) {
+    if (param.name().starts_with("mock_") && param.present() && param.Bool() != false) {
+      return "with " + param.name() +
+             " LiteLLM calls no provider, but Aurora would call and pay it; use aurora-demo-provider for tests";
     }
   }
-  return 0;
+  if (IsBlocked(d.entry["model_info"])) {
+    return "it is blocked";
+  }
+  if (d.params["litellm_credential_name"].present() && !d.credential.present()) {  // its address may be a private one
+    return "credential_list lacks its litellm_credential_name; write the address and key into its litellm_params";
+  }
+  return d.group.find('*') != std::string::npos || IsName(d.group)
+             ? ""
+             : "a model_name has 1 to 128 of A-Z a-z 0-9 . _ : / @ + -; rename it here and in its clients";
 }
 
-void ReadDeployment(const Json& entry, const std::string& field, Draft& draft) {
-  Deployment d{Get(entry, "litellm_params"), Get(entry, "model_info"), field + ".litellm_params", {}, ""};
-  const Json& name = Get(entry, "model_name");
-  if (!name.is_string() || !Get(d.params, "model").is_string()) {
-    draft.Say(field, "is not imported: it has no model_name, or no litellm_params.model");
+bool HasValidModel(const Deployment& d) {
+  const std::string_view name = std::string_view(d.model).substr(d.model.starts_with('@') ? 1 : 0);
+  if (d.wildcard || (IsName(name) && name.size() <= kModelBytesMax)) {
+    return true;
+  }
+  d.entry.Skip(Severity::kChanged,
+               "is not imported: a model has 1 to 110 of A-Z a-z 0-9 . _ : / @ + -; register it "
+               "under such a name with a Model document and upstream_id");
+  return false;
+}
+
+void ReadDeployment(const Node& entry, const std::map<std::string, Node>& credentials, Draft& draft) {
+  Deployment d;
+  d.entry = entry;
+  d.params = entry["litellm_params"];
+  d.group = draft.variables.Text(entry["model_name"]).value_or("");
+  if (const auto found = credentials.find(d.params["litellm_credential_name"].Text().value_or(""));
+      found != credentials.end()) {
+    d.credential = found->second;
+  }
+  const std::string model = draft.variables.Text(d.params["model"]).value_or("");
+  if (const std::string why = WhyNotImported(d, model); !why.empty()) {
+    entry.Skip(Severity::kChanged, "is not imported: " + why);
     return;
   }
-  const std::string model = TextOf(Get(d.params, "model"), d.field + ".model", draft);
-  if (model.empty()) {
-    draft.Say(field, "is not imported: its litellm_params.model is empty");
+  d.wildcard = model.find('*') != std::string::npos || d.group.find('*') != std::string::npos;
+  if (!ReadService(model, d) || !ReadEndpoint(d, draft) || !HasValidModel(d)) {
     return;
   }
-  if (!Get(d.params, "litellm_credential_name").is_null()) {  // its address may be a private one
-    draft.Say(field,
-              "is not imported: write the address and key of its litellm_credential_name into its "
-              "litellm_params");
-    return;
+  ReadTimeout(d, draft.router);
+  d.resilience = draft.router.resilience;
+  ReadResilience([&d](std::string_view name) { return d.params[name]; }, d.resilience);
+  for (const Node& name : entry["model_info"]["access_groups"].Elements()) {
+    draft.access_groups[name.Text().value_or("")].insert(d.group);
   }
-  const Json& provider = Get(d.params, "custom_llm_provider");
-  if (!SetModel(model, provider.is_string() ? provider.get<std::string>() : "", d)) {
-    draft.Say(d.field + ".model", "is not imported: no provider type here is " + model.substr(0, model.find('/')) +
-                                      "; with an api_base it would be imported as one that speaks OpenAI's protocol");
-    return;
+  if (!d.wildcard) {  // a wildcard has no alias target and no single model, so these stay unread
+    ReadDefaults(d);
+    ReadPrice(d);
+    ReadFacts(d);
+    ReadShares(d);
+    draft.groups[d.group].push_back(draft.deployments.size());
   }
-  SayWhatIsLeft(d, draft);
-  Connection& connection = ConnectionOf(d, draft);
-  const auto group_name = name.get<std::string>();
-  if (d.model.find('*') != std::string::npos || group_name.find('*') != std::string::npos) {
-    connection.any_model = true;
-    if (group_name != connection.name + "/*") {
-      draft.Say(field + ".model_name",
-                "stands for many models; clients request MODEL, or " + connection.name + "/MODEL");
-    }
-    return;
-  }
-  connection.models.insert(d.model);
-  const std::string target = connection.name + "/" + d.model;
-  AddFacts(d, target, draft);
-  Group* group = draft.FindGroup(group_name);
-  if (group == nullptr) {
-    group = &draft.AddGroup({group_name, field + ".model_name", {}});
-  }
-  const Json& order = Get(d.params, "order");
-  group->targets.push_back(
-      {target, WeightOf(d.params), order.is_number_integer() ? order.get<int64_t>() : 0, DefaultsOf(d.params)});
+  draft.deployments.push_back(std::move(d));
 }
 
 }  // namespace
 
-void FindVariables(const Json& value, Draft& draft) {
-  if (value.is_structured()) {
-    for (const Json& member : value) {
-      FindVariables(member, draft);
+void ReadModelList(Draft& draft) {
+  std::map<std::string, Node> credentials;
+  for (const Node& credential : draft.sections.List("credential_list")) {
+    if (const std::optional<std::string> name = credential["credential_name"].Text(); name.has_value()) {
+      credentials.emplace(*name, credential["credential_values"]);
     }
-  } else if (value.is_string() && value.get_ref<const std::string&>().starts_with(kVariable)) {
-    draft.variables.insert(value.get_ref<const std::string&>().substr(kVariable.size()));
   }
-}
-
-void ReadModelList(const Json& list, Draft& draft) {
-  // "openai/*" first: its provider gets the name that clients use already.
-  for (const bool all_models : {true, false}) {
-    for (size_t i = 0; list.is_array() && i < list.size(); ++i) {
-      const Json& name = Get(list[i], "model_name");
-      if ((name.is_string() && name.get_ref<const std::string&>().ends_with("/*")) == all_models) {
-        ReadDeployment(list[i], "model_list[" + std::to_string(i) + "]", draft);
-      }
-    }
+  for (const Node& entry : draft.sections.List("model_list")) {
+    ReadDeployment(entry, credentials, draft);
   }
 }
 

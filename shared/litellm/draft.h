@@ -1,94 +1,171 @@
-// Draft: what the files of this folder have read so far. Internal to this folder. Thread: pure.
+// Draft: what the readers have taken from the input, and the functions that fill it and write it as documents.
+// Internal to this folder. Thread: pure.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
-#include "shared/litellm/import.h"
+#include "shared/litellm/services.h"
+#include "shared/litellm/source.h"
+#include "shared/litellm/variables.h"
 
 namespace aurora::litellm {
 
-using Json = nlohmann::ordered_json;
+// The top-level members of all files, merged as LiteLLM merges included files.
+class Sections {
+ public:
+  void Add(const Node& root);
+  // Of the last file that has it.
+  Node Object(std::string_view name) const;
+  // The elements in all files.
+  std::vector<Node> List(std::string_view name) const;
+
+ private:
+  std::vector<Node> roots_;
+};
+
+// A part of a credential, as the file has it: the secret itself or "os.environ/NAME".
+struct KeyPart {
+  std::string text;
+  Node node;
+  std::string suffix = {};  // of the variable, if it needs a new one
+};
 
 // NOLINTNEXTLINE(bugprone-exception-escape): moving a value of the JSON library throws nothing
+struct Deployment {
+  Node entry;
+  Node params;
+  Node credential;    // the values that litellm_credential_name refers to
+  std::string group;  // the model_name
+  const Service* service = nullptr;
+  std::string model;
+  bool wildcard = false;
+
+  Json endpoint = Json::object();    // members of the ProviderSpec: type, address, region
+  Json resilience = Json::object();  // the same
+  std::vector<KeyPart> key;
+  std::string key_file;
+
+  Json defaults = Json::object();   // members of the AliasTarget
+  std::vector<Node> default_nodes;  // where they come from
+  int64_t timeout_ms = 0;           // of one attempt; 0 = not set
+  bool own_timeout = false;
+  Json price = Json::object();
+  Json facts = Json::object();  // members of the ModelSpec
+
+  std::optional<double> order;
+  std::map<std::string_view, double> shares;  // "weight", "rpm", "tpm"
+  std::string target;                         // PROVIDER/MODEL, once WriteProviders has run
+
+  // A member of litellm_params, or of its credential.
+  Node Param(std::string_view name) const {
+    return params[name].present() || !credential[name].present() ? params[name] : credential[name];
+  }
+};
+
 struct Target {
-  std::string model;  // PROVIDER/MODEL
-  int64_t weight = 0;
+  size_t deployment = 0;
+  int64_t weight = 0;  // 0 = the default
   int64_t order = 0;
-  Json defaults = Json::object();  // further members of the AliasTarget
 };
 
-// The deployments that share a model_name.
-struct Group {
+// What becomes an alias.
+struct Route {
   std::string name;
-  std::string field;  // of the first one
   std::vector<Target> targets;
-  std::map<std::string, std::vector<std::string>> class_fallbacks = {};  // models, by the field of the AliasSpec
+  std::map<std::string, std::vector<size_t>> class_fallbacks = {};  // deployments, by the field of the AliasSpec
 };
 
-// One connection: deployments with the same address and key share it.
+// The names that a model_name falls back to. "*" stands for all without an entry.
+using Fallbacks = std::map<std::string, std::vector<std::string>>;
+
 // NOLINTNEXTLINE(bugprone-exception-escape): moving a value of the JSON library throws nothing
-struct Connection {
-  std::string name;
-  Json spec;
-  std::set<std::string> models;
-  bool any_model = false;
+struct Router {
+  std::string strategy;  // "" = weighted
+  Fallbacks fallbacks;
+  std::map<std::string, Fallbacks> class_fallbacks;
+  std::map<std::string, std::string> aliases;  // model_group_alias
+  Json resilience = Json::object();
+  int64_t timeout_ms = 0;
+};
+
+struct Team {
+  std::string path;
+  bool listed = false;  // its own rules were in the input
+  bool usable = true;
+  std::optional<std::set<std::string>> models = {};  // absent = all
 };
 
 struct Draft {
-  explicit Draft(const Environment& given) : environment(given) {}
+  Draft(const Source& source, const Sections& all, const Environment& environment)
+      : sections(all), variables(source, environment, all.Object("environment_variables")) {}
 
-  void Say(std::string field, std::string text) { out.notes.push_back({std::move(field), std::move(text)}); }
   void Add(std::string kind, std::string name, Json spec) {
-    more.push_back({std::move(kind), std::move(name), std::move(spec)});
+    documents.push_back({std::move(kind), std::move(name), std::move(spec)});
   }
 
-  Group* FindGroup(const std::string& name) {
-    const auto found = group_at.find(name);
-    return found == group_at.end() ? nullptr : &groups[found->second];
-  }
-  Group& AddGroup(Group group) {
-    group_at.emplace(group.name, groups.size());
-    return groups.emplace_back(std::move(group));
-  }
+  const Sections& sections;
+  Variables variables;
+  Node router_settings = sections.Object("router_settings");
+  Node litellm_settings = sections.Object("litellm_settings");
 
-  const Environment& environment;
-  Imported out;
-  std::vector<Connection> connections;
-  std::map<std::string, size_t> connection_at;  // by address and key
-  std::map<std::string, int> connections_of;    // how many there are of a type
-  std::vector<Group> groups;
-  std::map<std::string, size_t> group_at;
-  std::vector<policyfile::Document> more;  // everything but providers and aliases
-  std::string strategy;
-  std::set<std::string> teams;      // user paths that a note has named
-  std::set<std::string> variables;  // that the file refers to
+  Router router;
+  std::vector<Deployment> deployments;
+  std::map<std::string, std::vector<size_t>> groups;           // deployments without wildcards, by model_name
+  std::map<std::string, std::set<std::string>> access_groups;  // model names
+  std::vector<Route> routes;
+  std::map<std::string, Team> teams;  // by id
+  std::set<std::string> team_paths;
+  std::vector<policyfile::Document> documents;
 };
 
-// The member, or null.
-const Json& Get(const Json& object, std::string_view name);
-// The text of a setting that is no secret; "os.environ/NAME" is looked up.
-std::string TextOf(const Json& value, const std::string& field, Draft& draft);
+// In the order in which they run.
+void ReadRouterDefaults(Draft& draft);  // settings.cc
+void ReadModelList(Draft& draft);       // deployments.cc
+void ReadRouting(Draft& draft);         // settings.cc
+void PlanRoutes(Draft& draft);          // aliases.cc
+void WriteProviders(Draft& draft);      // providers.cc
+void WriteAliases(Draft& draft);        // aliases.cc
+void ReadProxyLimits(Draft& draft);     // limits.cc
+void ReadGuardrails(Draft& draft);      // guardrails.cc
+void ReadTeams(Draft& draft);           // teams.cc
+void ReadKeys(Draft& draft);            // keys.cc
+
+// endpoints.cc. False: the deployment cannot be imported, and has a note.
+bool ReadEndpoint(Deployment& deployment, Draft& draft);
+// parameters.cc
+void ReadDefaults(Deployment& deployment);
+// settings.cc: retries and cooldowns. `setting` finds one by its name.
+void ReadResilience(const std::function<Node(std::string_view)>& setting, Json& resilience);
+// Seconds as milliseconds, 1 to `max_ms`. 0 = not set.
+int64_t MillisOf(const Node& seconds, int64_t max_ms);
+inline constexpr int64_t kTimeoutMaxMs = 86'400'000;
+
+// limits.cc: of a key or a team. They return false if a value allows no request, because 0 means no limit in Aurora.
+bool ReadRateLimits(const Node& holder, Json& limits);
+bool ReadBudget(const Node& holder, const std::string& scope, Draft& draft);
+bool IsBlocked(const Node& holder);
+
+// teams.cc. Null: the key has no team.
+const Team* TeamOf(const Node& key, Draft& draft);
+// The patterns of a key's or a team's `models`. Absent = all.
+std::optional<std::set<std::string>> ReadModels(const Node& models, const Team* team, const Draft& draft);
+// Accounts for the fields of a key or a team that LiteLLM lists although they are not set or have no effect.
+void IgnoreBookkeeping(const Node& holder);
+
+// import.cc. Whether an alias or a model may have this name.
+bool IsName(std::string_view text);
 // Letters, digits and . _ - only, so that it can be an id.
 std::string Slug(std::string_view text);
-// The period of a budget for "30d" and the like; "" = there is none of this length.
-std::string_view PeriodOf(const std::string& duration);
-// Whole milliseconds of a number of seconds.
-int64_t Millis(const Json& seconds);
-// In Aurora's documents -1 means none, and 0 means the default.
-int64_t Retries(const Json& count);
-
-// Fills Draft::variables.
-void FindVariables(const Json& value, Draft& draft);
-void ReadModelList(const Json& list, Draft& draft);
-// `answer`: of /key/list.
-void ReadKeys(const Json& answer, Draft& draft);
-// router_settings, litellm_settings and general_settings. `section`: the name, for notes.
-void ReadSettings(const Json& settings, const std::string& section, Draft& draft);
+// Eight hexadecimal digits.
+std::string ShortHash(std::string_view text);
+// Compact, and safe for any text.
+std::string Dump(const Json& value);
 
 }  // namespace aurora::litellm

@@ -1,230 +1,155 @@
-// The settings of the proxy and its router: fallbacks, retries, budgets, and what belongs to the nodes.
+// Reads the settings of LiteLLM's router: strategy, fallbacks, retries and timeouts.
 #include <algorithm>
-#include <array>
+#include <cmath>
 
-#include "absl/strings/str_cat.h"
 #include "shared/litellm/draft.h"
 
 namespace aurora::litellm {
 namespace {
 
-// Settings that become no document, and why.
-struct Elsewhere {
-  std::string_view name;  // with a trailing '*': all that begin so
-  std::string_view why;
-};
-constexpr std::array kElsewhere = {
-    Elsewhere{"master_key", "is a node setting: AURORA_MASTER_KEY"},
-    Elsewhere{"salt_key", "is not needed: AURORA_ENCRYPTION_KEY of the nodes encrypts credentials"},
-    Elsewhere{"database_*", "is not needed: each node keeps its own SQLite"},
-    Elsewhere{"store_model_in_db", "is not needed: documents are stored on all nodes"},
-    Elsewhere{"redis_*", "is not needed: the nodes count limits together without Redis"},
-    Elsewhere{"cache*", "is a node setting: see the settings of the response cache"},
-    Elsewhere{"drop_params", "is not needed: requests are translated for each provider"},
-    Elsewhere{"modify_params", "is not needed: requests are translated for each provider"},
-    Elsewhere{"success_callback", "is not imported: every node has metrics and a usage log"},
-    Elsewhere{"failure_callback", "is not imported: every node has metrics and a usage log"},
-    Elsewhere{"callbacks", "is not imported: every node has metrics and a usage log"},
-    Elsewhere{"alerting*", "is not imported: see the alert rules for Prometheus"},
-    Elsewhere{"set_verbose", "is a node setting: log.level"},
-};
+constexpr int64_t kBreakerOpenMaxMs = 3'600'000;
 
-std::string_view WhyNotTaken(std::string_view name) {
-  for (const Elsewhere& e : kElsewhere) {
-    const bool prefix = e.name.ends_with('*');
-    if (prefix ? name.starts_with(e.name.substr(0, e.name.size() - 1)) : name == e.name) {
-      return e.why;
-    }
+// router_settings takes precedence over litellm_settings.
+Node RouterSetting(const Draft& draft, std::string_view name) {
+  if (!draft.router_settings[name].present()) {
+    return draft.litellm_settings[name];
   }
-  return "is not imported";
+  draft.litellm_settings[name].Skip(Severity::kInfo, "is ignored, as in LiteLLM: router_settings has it too");
+  return draft.router_settings[name];
 }
 
-// The groups that `names` lead to, as indexes. A single name counts as a list.
-std::vector<size_t> FallbacksOf(const Json& names, const std::string& field, Draft& draft) {
-  std::vector<size_t> found;
-  for (const Json& name : names.is_array() ? names : Json::array({names})) {
-    const auto fallback = draft.group_at.find(name.is_string() ? name.get<std::string>() : "");
-    if (fallback == draft.group_at.end()) {
-      draft.Say(field, "names " + name.dump() + ", which is not a model_name");
-    } else {
-      found.push_back(fallback->second);
-    }
+std::optional<int64_t> CountOf(const Node& node, int64_t max) {
+  const std::optional<double> count = node.Number();
+  if (!count.has_value()) {
+    return std::nullopt;
   }
-  return found;
+  if (*count > static_cast<double>(max)) {
+    node.Say(Severity::kChanged, "is lowered to " + std::to_string(max) + ", the largest value here");
+  }
+  return static_cast<int64_t>(std::clamp(*count, 0.0, static_cast<double>(max)));
 }
 
-// Puts the targets of the fallbacks behind the group's own. `before`: the groups as they were without any fallback.
-void AddFallbacks(const std::vector<size_t>& fallbacks, const std::vector<Group>& before, Group& group) {
-  for (const size_t fallback : fallbacks) {
-    int64_t order = 0;
-    for (const Target& target : group.targets) {
-      order = std::max(order, target.order + 1);
-    }
-    for (Target target : before[fallback].targets) {
-      target.order += order;
-      const bool known = std::any_of(group.targets.begin(), group.targets.end(),
-                                     [&](const Target& t) { return t.model == target.model; });
-      if (!known) {
-        group.targets.push_back(std::move(target));
-      }
-    }
-  }
+// The model_name that `name` is or stands for; "" = none that is imported.
+std::string GroupOf(const std::string& name, const Draft& draft) {
+  const auto alias = draft.router.aliases.find(name);
+  return alias != draft.router.aliases.end() ? alias->second : draft.groups.contains(name) ? name : "";
 }
 
-// [{"gpt-4o": ["claude", "gemini"]}, {"*": ["claude"]}]. "*" stands for each model_name without an entry of its own.
-void ReadFallbacks(const Json& list, const std::string& field, Draft& draft) {
-  if (!list.is_array() && !list.is_null()) {
-    draft.Say(field, "is not imported: it is not a list");
-    return;
-  }
-  const std::vector<Group> before = draft.groups;
-  std::set<std::string> named;
-  std::vector<size_t> of_others;
-  for (size_t i = 0; i < list.size(); ++i) {
-    const std::string at = field + "[" + std::to_string(i) + "]";
-    if (!list[i].is_object()) {
-      draft.Say(at, "is not imported: it is not an object");
-      continue;
+std::vector<std::string> ReadGroupNames(const Node& names, const Draft& draft) {
+  std::vector<std::string> out;
+  for (const Node& node : names.Elements()) {
+    const std::optional<std::string> name = node.Text();
+    if (name.has_value() && !GroupOf(*name, draft).empty()) {
+      out.push_back(GroupOf(*name, draft));
+    } else if (name.has_value()) {
+      node.Say(Severity::kChanged, "is not imported: \"" + *name + "\" is not an imported model_name");
     }
-    for (const auto& [name, fallbacks] : list[i].items()) {
-      if (name == "*") {
-        of_others = FallbacksOf(fallbacks, at, draft);
-      } else if (Group* const group = draft.FindGroup(name); group != nullptr) {
-        named.insert(name);
-        AddFallbacks(FallbacksOf(fallbacks, at, draft), before, *group);
+  }
+  return out;
+}
+
+// [{"gpt-4o": ["claude", "gemini"]}, {"*": ["claude"]}]
+Fallbacks ReadFallbacks(const Node& list, const Draft& draft) {
+  Fallbacks out;
+  for (const Node& entry : list.Elements()) {
+    bool first = true;
+    for (const Node& member : entry.Members()) {
+      if (!std::exchange(first, false) || out.contains(member.name())) {
+        member.Skip(Severity::kChanged,
+                    "is ignored, as in LiteLLM: only the first name of an entry and the first entry of a name count");
+      } else if (member.name() != "*" && GroupOf(member.name(), draft).empty()) {
+        member.Skip(Severity::kChanged, "is not imported: it is not an imported model_name");
       } else {
-        draft.Say(at, "is not imported: \"" + name + "\" is not a model_name");
+        out[member.name()] = ReadGroupNames(member, draft);
       }
     }
   }
-  for (Group& group : draft.groups) {
-    if (!named.contains(group.name)) {
-      AddFallbacks(of_others, before, group);
-    }
-  }
+  return out;
 }
 
-// [{"gpt-4o": ["claude"]}], for the field `name` of the aliases.
-void ReadClassFallbacks(const std::string& name, const Json& list, const std::string& field, Draft& draft) {
-  constexpr size_t kModelsMax = 4;
-  for (size_t i = 0; i < list.size(); ++i) {
-    const std::string at = field + "[" + std::to_string(i) + "]";
-    for (const auto& [group_name, fallbacks] : list[i].items()) {
-      Group* const group = draft.FindGroup(group_name);
-      if (group == nullptr) {
-        draft.Say(at, "is not imported: \"" + group_name + "\" is not a model_name");
-        continue;
-      }
-      std::vector<std::string>& models = group->class_fallbacks[name];
-      for (const size_t fallback : FallbacksOf(fallbacks, at, draft)) {
-        for (const Target& target : draft.groups[fallback].targets) {
-          models.push_back(target.model);
-        }
-      }
-      if (models.size() > kModelsMax) {
-        draft.Say(at, "is imported with its first four deployments only");
-        models.resize(kModelsMax);
-      }
-    }
-  }
-}
-
-void ReadDefaultFallbacks(const Json& names, const std::string& field, Draft& draft) {
-  const std::vector<Group> before = draft.groups;
-  const std::vector<size_t> fallbacks = FallbacksOf(names, field, draft);
-  for (Group& group : draft.groups) {
-    AddFallbacks(fallbacks, before, group);
-  }
-}
-
-void ReadAliases(const Json& aliases, const std::string& field, Draft& draft) {
-  for (const auto& [name, value] : aliases.items()) {
-    const Json& meant = value.is_object() ? Get(value, "model") : value;
-    const Group* const group = meant.is_string() ? draft.FindGroup(meant.get<std::string>()) : nullptr;
-    if (group == nullptr) {
-      draft.Say(absl::StrCat(field, ".", name), "is not imported: it refers to no model_name");
+void ReadGroupAliases(Draft& draft) {
+  for (const Node& alias : RouterSetting(draft, "model_group_alias").Members()) {
+    const std::string group = (alias.is_object() ? alias["model"] : alias).Text().value_or("");
+    if (!draft.groups.contains(group) || !IsName(alias.name())) {
+      alias.Skip(Severity::kChanged, "is not imported: it is not a valid name, or refers to no imported model_name");
     } else {
-      draft.AddGroup({name, absl::StrCat(field, ".", name), group->targets, group->class_fallbacks});
+      draft.router.aliases[alias.name()] = group;
     }
   }
 }
 
-// Sets a field of each provider that its own deployments do not set.
-void SetEverywhere(const char* part, const char* name, const Json& value, Draft& draft) {
-  for (Connection& connection : draft.connections) {
-    if (Json& object = connection.spec[part]; !object.contains(name)) {
-      object[name] = value;
-    }
-  }
-}
-
-void ReadStrategy(const Json& value, const std::string& field, Draft& draft) {
-  const std::string strategy = value.is_string() ? value.get<std::string>() : "";
+void ReadStrategy(const Node& node, Router& router) {
+  const std::optional<std::string> strategy = node.Text();
   if (strategy == "latency-based-routing") {
-    draft.strategy = "latency";
+    router.strategy = "latency";
   } else if (strategy == "cost-based-routing") {
-    draft.strategy = "cost";
-  } else if (strategy != "simple-shuffle") {
-    draft.Say(field, "is imported as weighted: there is no " + value.dump() + " here");
-  }
-}
-
-bool ReadSetting(const std::string& name, const Json& value, const std::string& field, Draft& draft) {
-  if (name == "fallbacks") {
-    ReadFallbacks(value, field, draft);
-  } else if (name == "default_fallbacks") {
-    ReadDefaultFallbacks(value, field, draft);
-  } else if ((name == "context_window_fallbacks" || name == "content_policy_fallbacks") && value.is_array()) {
-    ReadClassFallbacks(name, value, field, draft);
-  } else if (name == "model_group_alias" && value.is_object()) {
-    ReadAliases(value, field, draft);
-  } else if (name == "routing_strategy") {
-    ReadStrategy(value, field, draft);
-  } else if (name == "num_retries" && value.is_number_integer()) {
-    SetEverywhere("resilience", "max_retries", Retries(value), draft);
-  } else if (name == "allowed_fails" && value.is_number_integer()) {
-    SetEverywhere("resilience", "breaker_failures", std::max<int64_t>(value.get<int64_t>(), 0) + 1, draft);
-  } else if (name == "cooldown_time" && value.is_number()) {
-    SetEverywhere("resilience", "breaker_open_ms", Millis(value), draft);
-  } else if ((name == "timeout" || name == "request_timeout") && value.is_number()) {
-    SetEverywhere("timeouts", "total_ms", Millis(value), draft);
-  } else {
-    return false;
-  }
-  return true;
-}
-
-// The budget of the whole proxy.
-void ReadBudget(const Json& settings, const std::string& field, Draft& draft) {
-  const Json& budget = Get(settings, "max_budget");
-  const Json& duration = Get(settings, "budget_duration");
-  const std::string_view period = PeriodOf(duration.is_string() ? duration.get<std::string>() : "");
-  if (budget.is_null()) {
-    return;
-  }
-  if (!budget.is_number()) {
-    draft.Say(field, "is not imported: it is not a number");
-  } else if (budget.get<double>() <= 0) {
-    draft.Say(field, "is " + budget.dump() + ", which LiteLLM treats as no budget: there is none here either");
-  } else if (period.empty()) {
-    draft.Say(field, "is not imported: budgets are for an hour, a day, a week or a month");
-  } else {
-    draft.Add("Budget", "path:/@" + std::string(period), Json{{"limit_usd", budget}});
+    router.strategy = "cost";
+  } else if (strategy.has_value() && strategy != "simple-shuffle") {
+    node.Say(Severity::kChanged, "is imported as weighted; the other strategies here are latency and cost");
   }
 }
 
 }  // namespace
 
-void ReadSettings(const Json& settings, const std::string& section, Draft& draft) {
-  if (!settings.is_object()) {
-    return;
+int64_t MillisOf(const Node& seconds, int64_t max_ms) {
+  const std::optional<double> value = seconds.Number();
+  if (!value.has_value()) {
+    return 0;
   }
-  ReadBudget(settings, section + ".max_budget", draft);
-  for (const auto& [name, value] : settings.items()) {
-    const std::string field = absl::StrCat(section, ".", name);
-    if (name != "max_budget" && name != "budget_duration" && !ReadSetting(name, value, field, draft)) {
-      draft.Say(field, std::string(WhyNotTaken(name)));
-    }
+  if (*value <= 0) {
+    seconds.Say(Severity::kChanged, "is not imported: it is not above 0, so the default applies");
+    return 0;
+  }
+  if (*value * 1000 > static_cast<double>(max_ms)) {
+    seconds.Say(Severity::kChanged, "is lowered to " + std::to_string(max_ms / 1000) + " s, the largest value here");
+  }
+  return std::llround(std::clamp(*value * 1000, 1.0, static_cast<double>(max_ms)));
+}
+
+void ReadResilience(const std::function<Node(std::string_view)>& setting, Json& resilience) {
+  const Node retries = setting("num_retries").present() ? setting("num_retries") : setting("max_retries");
+  if (const std::optional<int64_t> count = CountOf(retries, 10); count.has_value()) {
+    resilience["max_retries"] = *count == 0 ? -1 : *count;  // 0 would mean the default
+  }
+  if (const std::optional<int64_t> count = CountOf(setting("allowed_fails"), 9999); count.has_value()) {
+    resilience["breaker_failures"] = *count + 1;
+  }
+  const Node cooldown = setting("cooldown_time");
+  if (cooldown.Number() == 0.0 || setting("disable_cooldowns").Bool() == true) {
+    resilience["breaker_failures"] = -1;
+  } else if (const int64_t ms = MillisOf(cooldown, kBreakerOpenMaxMs); ms > 0) {
+    resilience["breaker_open_ms"] = ms;
+  }
+}
+
+void ReadRouterDefaults(Draft& draft) {
+  ReadStrategy(draft.router_settings["routing_strategy"], draft.router);
+  ReadResilience([&draft](std::string_view name) { return RouterSetting(draft, name); }, draft.router.resilience);
+  Node timeout = draft.litellm_settings["request_timeout"];
+  if (draft.router_settings["timeout"].present()) {
+    timeout.Skip(Severity::kInfo, "is ignored, as in LiteLLM: router_settings has a timeout");
+    timeout = draft.router_settings["timeout"];
+  }
+  draft.router.timeout_ms = MillisOf(timeout, kTimeoutMaxMs);
+}
+
+void ReadRouting(Draft& draft) {
+  ReadGroupAliases(draft);
+  Router& router = draft.router;
+  const Node fallbacks = RouterSetting(draft, "fallbacks");
+  const Node defaults = RouterSetting(draft, "default_fallbacks");
+  router.fallbacks = ReadFallbacks(fallbacks, draft);
+  if (defaults.present()) {
+    router.fallbacks["*"] = ReadGroupNames(defaults, draft);
+  }
+  if (!router.fallbacks.empty()) {
+    (fallbacks.present() ? fallbacks : defaults)
+        .Say(Severity::kInfo,
+             "apply to outages, timeouts and rate limits, but not to a 400; for long prompts and "
+             "content filters the alias needs context_window_fallbacks and content_policy_fallbacks");
+  }
+  for (const char* name : {"context_window_fallbacks", "content_policy_fallbacks"}) {
+    router.class_fallbacks[name] = ReadFallbacks(RouterSetting(draft, name), draft);
   }
 }
 

@@ -185,6 +185,32 @@ general_settings:
     shared.ctl("providers", "delete", "openai")
 
 
+def test_included_files_teams_and_guardrails_of_litellm_can_be_applied(shared: Node, tmp_path: Path) -> None:
+    (tmp_path / "config.yaml").write_text("""include: [more/models.yaml]
+guardrails:
+- {guardrail_name: pii, litellm_params: {guardrail: presidio, mode: pre_call}}
+- guardrail_name: words
+  litellm_params: {guardrail: litellm_content_filter, mode: post_call, blocked_words: [{keyword: a-b, action: BLOCK}]}
+""")
+    (tmp_path / "more").mkdir()
+    (tmp_path / "more/models.yaml").write_text("""include: [../config.yaml]
+model_list:
+- model_name: moved
+  litellm_params: {model: azure/prod, api_base: "http://127.0.0.1:9", api_key: none, timeout: 700, temperature: 0}
+  model_info: {base_model: azure/gpt-4o}
+""")
+    teams = [
+        {"team_id": str(i), "team_alias": name, "max_budget": 1, "budget_duration": "30d", "rpm_limit": 5}
+        | {"keys": [{"token": f"{i}" * 64, "key_alias": name}]}
+        for i, name in enumerate(("研究", "営業", "R&D / a@b"))
+    ]
+    done = ctl(shared, "import", "litellm", str(tmp_path / "config.yaml"), "-", "--dry-run", text=json.dumps(teams))
+    assert done.returncode == 0, done.stderr
+    for name in ("azure/prod", "moved", "words", "path:/研究@month", "path:/営業@month", "path:/R&D %2F a%40b"):
+        assert name in done.stdout
+    assert done.stderr.splitlines()[-1].startswith("Documents: 14. Lost protections: 2.")
+
+
 def test_a_key_of_litellm_goes_on_working(shared: Node) -> None:
     keys = {"keys": [{"token": hashlib.sha256(b"sk-of-a-client").hexdigest(), "key_alias": "moved", "models": []}]}
     assert ctl(shared, "import", "litellm", "-", "--apply", text=json.dumps(keys)).returncode == 0

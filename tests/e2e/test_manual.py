@@ -31,6 +31,7 @@ FILES = {
     "new.key": "demo-2",
     "policy.yaml": "kind: Alias\nname: chat\nspec: {targets: [{model: demo}]}\n",
     "config.yaml": "model_list:\n- {model_name: chat, litellm_params: {model: openai/gpt-4o}}\n",
+    "litellm/team/list": json.dumps([{"team_id": "search", "rpm_limit": 60}]),
     "litellm/key/list": json.dumps({"keys": [{"token": "ab" * 32, "key_alias": "app"}]}),
     "aurora.token": "demo",
     "ca.pem": "",

@@ -68,7 +68,7 @@ struct Flags {
   bool slow = false;   // the command reads or writes much
   ApplyFlags apply;
   std::vector<std::string> kinds;
-  bool apply_now = false;
+  ImportFlags import;
 };
 
 class Builder {
@@ -156,12 +156,11 @@ class Builder {
          [this](Session& s) { return Export(s, f_.kinds); })
         ->add_option("KIND", f_.kinds, "Kinds to export, such as Alias");
     CLI::App* litellm = Leaf(Group("import", "Convert the configuration of another gateway"), "litellm",
-                             "Convert a LiteLLM config.yaml or /key/list response",
-                             [this](Session& s) {
-                               return ImportLiteLlm(s, f_.file, f_.apply_now, f_.apply, f_.write);
-                             });
-    litellm->add_option("CONFIG", f_.file, "File; - for stdin")->required();
-    litellm->add_flag("--apply", f_.apply_now, "Apply the documents instead of printing them");
+                             "Convert a LiteLLM config.yaml, /team/list and /key/list",
+                             [this](Session& s) { return ImportLiteLlm(s, f_.import, f_.apply, f_.write); });
+    litellm->add_option("CONFIG", f_.import.paths, "Files; - for stdin")->required();
+    litellm->add_flag("--apply", f_.import.apply, "Apply the documents instead of printing them");
+    litellm->add_flag("--all-notes", f_.import.all_notes, "Do not fold repeated notes");
     AddWriteFlags(litellm, f_.write);
     AddApplyFlags(litellm, f_.apply, true);
   }

@@ -7,6 +7,7 @@
 
 #include "controlplane/admin/rest/routes.h"
 #include "shared/config/encoding/text_file.h"
+#include "shared/litellm/summary.h"
 #include "shared/policyfile/form.h"
 #include "shared/policyfile/yaml.h"
 #include "shared/schema/kinds.h"
@@ -31,24 +32,28 @@ void PutSecrets(const litellm::Environment& secrets, policyfile::Document& docum
   }
 }
 
+Json NotesJson(const std::vector<litellm::Note>& notes) {
+  Json out = Json::array();
+  for (const litellm::Note& note : notes) {
+    out.push_back({{"line", note.line},
+                   {"field", note.field},
+                   {"text", note.text},
+                   {"severity", litellm::NameOf(note.severity)}});
+  }
+  return out;
+}
+
 absl::StatusOr<Json> ReadLiteLlm(const std::string& body) {
   AURORA_ASSIGN_OR_RETURN(const std::string text, config::ToUtf8(body));
-  AURORA_ASSIGN_OR_RETURN(const auto values, policyfile::ParseValues(text));
-  if (values.size() != 1 || !values.front().is_object()) {
-    return InvalidArgument("want one object with model_list, or with keys");
-  }
-  litellm::Imported imported = litellm::FromLiteLlm(values.front(), {});
+  AURORA_ASSIGN_OR_RETURN(litellm::Imported imported, litellm::Import({{"", text}}, {}, nullptr));
   Json documents = Json::array();
   for (policyfile::Document& document : imported.documents) {
     PutSecrets(imported.secrets, document);
     documents.push_back(policyfile::ToJson(document));
   }
-  Json notes = Json::array();
-  const policyfile::Lines lines(text);
-  for (const litellm::Note& note : imported.notes) {
-    notes.push_back({{"line", lines.Of(0, note.field)}, {"field", note.field}, {"text", note.text}});
-  }
-  return Json{{"file", policyfile::FileOf(documents)}, {"notes", notes}};
+  return Json{{"file", policyfile::FileOf(documents)},
+              {"notes", NotesJson(imported.notes)},
+              {"summary", NotesJson(litellm::Fold(imported.notes))}};
 }
 
 void ImportLiteLlm(Call call) {  // NOLINT(performance-unnecessary-value-param): the signature of the table

@@ -1,37 +1,11 @@
 // Documents from configurations of a LiteLLM proxy, as people write them.
 #include <algorithm>
 
-#include "shared/litellm/import.h"
+#include "tests/shared/litellm/support.h"
 #include "tests/support/test.h"
 
 namespace aurora::litellm {
 namespace {
-
-using Json = nlohmann::ordered_json;
-
-Imported Read(const std::string& yaml, const Environment& environment = {}) {
-  const auto values = policyfile::ParseValues(yaml);
-  REQUIRE(values.ok());
-  return FromLiteLlm(values->at(0), environment);
-}
-
-std::string Spec(const Imported& imported, const std::string& kind, const std::string& name) {
-  for (const policyfile::Document& document : imported.documents) {
-    if (document.kind == kind && document.name == name) {
-      return document.spec.dump();
-    }
-  }
-  return "none";
-}
-
-std::string Said(const Imported& imported, const std::string& field) {
-  for (const Note& note : imported.notes) {
-    if (note.field == field) {
-      return note.text;
-    }
-  }
-  return "nothing";
-}
 
 constexpr const char* kConfig = R"(model_list:
   - model_name: gpt-4o
@@ -74,11 +48,13 @@ TEST_CASE("deployments become providers, and their shared name an alias with the
   CHECK(Spec(got, "Provider", "azure") ==
         R"({"type":"azure","base_url":"https://eu.openai.azure.com","api_version":"2024-10-21",)"
         R"("credentials":[{"id":"key-1","api_key":"env:AZURE_EU"}],)"
-        R"("resilience":{"max_retries":-1,"breaker_open_ms":30000},"timeouts":{"total_ms":60000},)"
+        R"("resilience":{"max_retries":2,"breaker_open_ms":30000},"timeouts":{"first_byte_ms":60000},)"
         R"("models":["gpt-4o-eu"]})");
-  CHECK(Spec(got, "Alias", "gpt-4o") == R"({"strategy":"latency","targets":[{"model":"azure/gpt-4o-eu","weight":6},)"
-                                        R"({"model":"openai-2/gpt-4o","weight":2},)"
-                                        R"({"model":"anthropic/claude-sonnet-4-5","order":1}]})");
+  CHECK(Spec(got, "Alias", "gpt-4o") ==
+        R"({"strategy":"latency","targets":[{"model":"azure/gpt-4o-eu","weight":6,"timeout_ms":60000},)"
+        R"({"model":"openai-2/gpt-4o","weight":2,"timeout_ms":60000},)"
+        R"({"model":"anthropic/claude-sonnet-4-5","order":1,"timeout_ms":60000}]})");
+  CHECK(Has(Spec(got, "Provider", "openai-3"), R"("max_retries":-1)"));  // it has no fallback
   CHECK(Spec(got, "Alias", "gpt-4") == Spec(got, "Alias", "gpt-4o"));
   CHECK(Spec(got, "Provider", "anthropic").find("env:ANTHROPIC_API_KEY") != std::string::npos);
   CHECK(Spec(got, "Provider", "openai-3").find("http://127.0.0.1:8000/v1") != std::string::npos);
@@ -97,7 +73,7 @@ TEST_CASE("what is not imported is said at its place, and no document holds a se
   CHECK(Said(got, "model_list[3].litellm_params.api_base").find("LOCAL_URL is not set") != std::string::npos);
   CHECK(Said(got, "model_list[5].litellm_params.model").find("no provider type here is sagemaker") !=
         std::string::npos);
-  CHECK(Said(got, "router_settings.fallbacks[0]") == "names \"gone\", which is not a model_name");
+  CHECK(Has(Said(got, "router_settings.fallbacks[0].gpt-4o[1]"), "\"gone\" is not an imported model_name"));
   CHECK(Said(got, "router_settings.redis_host").find("without Redis") != std::string::npos);
   CHECK(Said(got, "general_settings.master_key") == "is a node setting: AURORA_MASTER_KEY");
   CHECK(got.secrets == Environment{{"IMPORTED_OPENAI_2_KEY", "sk-written-out"}});
@@ -171,8 +147,8 @@ TEST_CASE("a number in quotes is a number") {
   const Imported got = Read(
       "model_list: [{model_name: a, litellm_params: {model: gpt-4o, rpm: \"6\", weight: 3.0}}]\n"
       "router_settings: {num_retries: \"3\", timeout: \"30.5\"}\n");
-  CHECK(Spec(got, "Alias", "a") == R"({"targets":[{"model":"openai/gpt-4o","weight":3}]})");
-  CHECK(Spec(got, "Provider", "openai").find(R"("resilience":{"max_retries":3},"timeouts":{"total_ms":30500})") !=
+  CHECK(Spec(got, "Alias", "a") == R"({"targets":[{"model":"openai/gpt-4o","weight":3,"timeout_ms":30500}]})");
+  CHECK(Spec(got, "Provider", "openai").find(R"("resilience":{"max_retries":3},"timeouts":{"first_byte_ms":30500})") !=
         std::string::npos);
 }
 
@@ -191,10 +167,6 @@ TEST_CASE("keys keep their secrets, models, limits and budgets") {
 // One key, named k, with these fields.
 Imported Key(const std::string& fields) {
   return Read(R"({"keys":[{"token":")" + std::string(64, 'a') + R"(","key_alias":"k",)" + fields + "}]}");
-}
-
-bool Has(const std::string& text, std::string_view part) {
-  return text.find(part) != std::string::npos;
 }
 
 TEST_CASE("a key whose limit or budget allows nothing is disabled, and that is said") {
@@ -225,7 +197,7 @@ TEST_CASE("each field of a key that is set and not taken is said, and no other")
 TEST_CASE("a key gets no models for those of its team, and the team's own limits are asked for") {
   const Imported got = Key(R"("models":["all-team-models"],"team_id":"t")");
   CHECK(Has(Spec(got, "AuthKey", "k"), R"("allowed_models":[])"));
-  CHECK(Has(Said(got, "keys[0].models"), "add the team's models"));
+  CHECK(Has(Said(got, "keys[0].models[0]"), "add the team's models"));
   CHECK(Has(Said(got, "keys[0].team_id"), "set them for that path"));
   CHECK(Has(Spec(Key(R"("models":"a")"), "AuthKey", "k"), R"("allowed_models":["a"])"));
   CHECK_FALSE(Has(Spec(Key(R"("models":["all-proxy-models"])"), "AuthKey", "k"), "allowed_models"));
@@ -252,8 +224,9 @@ TEST_CASE("the fallbacks of * go to each model without fallbacks of its own") {
   CHECK(Spec(got, "Alias", "a") == R"({"targets":[{"model":"openai/a"},{"model":"openai/c","order":1}]})");
   CHECK(Spec(got, "Alias", "b") == R"({"targets":[{"model":"openai/b"},{"model":"openai/a","order":1}]})");
   CHECK(Spec(got, "Alias", "c") == R"({"targets":[{"model":"openai/c"}]})");
-  CHECK(Said(got, "router_settings.fallbacks[2]") == "is not imported: \"d\" is not a model_name");
-  CHECK(got.notes.size() == 2);
+  CHECK(Said(got, "router_settings.fallbacks[2].d") == "is not imported: it is not an imported model_name");
+  CHECK(Has(Said(got, "router_settings.fallbacks"), "not to a 400"));
+  CHECK(got.notes.size() == 3);
 }
 
 TEST_CASE("a deployment whose credentials stand elsewhere is not sent to the public address") {

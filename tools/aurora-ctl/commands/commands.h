@@ -90,9 +90,12 @@ int ApplyFiles(Session& session, const std::string& kind, const std::vector<std:
 int DiffFiles(Session& session, const std::vector<std::string>& paths, const ApplyFlags& flags);
 // Empty `kinds`: all.
 int Export(Session& session, const std::vector<std::string>& kinds);
-// Prints the documents, or applies them if `apply` is set.
-int ImportLiteLlm(Session& session, const std::string& path, bool apply, const ApplyFlags& flags,
-                  const WriteFlags& write);
+struct ImportFlags {
+  std::vector<std::string> paths;
+  bool apply = false;  // apply the documents instead of printing them
+  bool all_notes = false;
+};
+int ImportLiteLlm(Session& session, const ImportFlags& import, const ApplyFlags& flags, const WriteFlags& write);
 
 // --- the cluster ---
 int NodesList(Session& session);

@@ -1,45 +1,74 @@
-// import: documents from the configuration of another gateway, and a line for everything that could not be taken over.
+// import: documents from the configuration of another gateway, and a summary of what could not be imported.
 #include "shared/litellm/import.h"
 
+#include <climits>
+#include <cstdlib>
+
 #include "shared/base/status.h"
+#include "shared/litellm/summary.h"
 #include "shared/policyfile/form.h"
 #include "tools/aurora-ctl/apply.h"
 
 namespace aurora::ctl {
+namespace {
 
-int ImportLiteLlm(Session& session, const std::string& path, bool apply, const ApplyFlags& flags,
-                  const WriteFlags& write) {
-  const absl::StatusOr<std::string> text = session.ReadText(path);
-  if (!text.ok()) {
-    return session.Fail(kError, Std(text.status().message()));
+// Reads the files of an import. A file keeps the path by which it was first read, however others spell it.
+class ImportFiles {
+ public:
+  explicit ImportFiles(const Session& session) : session_(session) {}
+
+  absl::StatusOr<litellm::File> Read(const std::string& path) {
+    AURORA_ASSIGN_OR_RETURN(std::string text, session_.ReadText(path));
+    char real[PATH_MAX];
+    const auto known = paths_.emplace(::realpath(path.c_str(), real) == nullptr ? path : real, path).first;
+    return litellm::File{known->second, std::move(text)};
   }
-  const auto values = policyfile::ParseValues(*text);
-  if (!values.ok()) {
-    return session.Fail(kUsage, path + ": " + std::string(Std(values.status().message())));
+
+  absl::StatusOr<litellm::File> ReadIncluded(const std::string& name, const std::string& parent) {
+    const size_t slash = parent.rfind('/');
+    const std::string folder = slash == std::string::npos ? "./" : parent.substr(0, slash + 1);
+    return Read(name.starts_with('/') ? name : folder + name);
   }
-  if (values->size() != 1 || !values->front().is_object()) {
-    return session.Fail(kUsage, path + ": want one object with model_list, or with keys");
+
+ private:
+  const Session& session_;
+  std::map<std::string, std::string> paths_;
+};
+
+}  // namespace
+
+int ImportLiteLlm(Session& session, const ImportFlags& import, const ApplyFlags& flags, const WriteFlags& write) {
+  ImportFiles reader(session);
+  std::vector<litellm::File> files;
+  for (const std::string& path : import.paths) {
+    absl::StatusOr<litellm::File> file = reader.Read(path);
+    if (!file.ok()) {
+      return session.Fail(kError, Std(file.status().message()));
+    }
+    files.push_back(*std::move(file));
   }
-  litellm::Imported imported = litellm::FromLiteLlm(values->front(), session.environment);
-  const policyfile::Lines lines(*text);
-  for (const litellm::Note& note : imported.notes) {
-    const int line = lines.Of(0, note.field);
-    session.err << "aurora-ctl: " << path << (line > 0 ? " line " + std::to_string(line) : "") << ": " << note.field
-                << ": " << note.text << "\n";
+  const absl::StatusOr<litellm::Imported> imported = litellm::Import(
+      files, session.environment,
+      [&reader](const std::string& name, const std::string& parent) { return reader.ReadIncluded(name, parent); });
+  if (!imported.ok()) {
+    return session.Fail(kUsage, Std(imported.status().message()));
   }
-  if (imported.documents.empty()) {
-    return session.Fail(kUsage, path + ": has no model_list and no keys that can be imported");
+  int code = kOk;
+  if (imported->documents.empty()) {
+    code = session.Fail(kUsage, import.paths.front() + ": has no model_list and no keys that can be imported");
+  } else if (import.apply || flags.dry_run) {
+    session.environment.insert(imported->secrets.begin(), imported->secrets.end());
+    code = ApplyDocuments(session, {{}, imported->documents}, flags, write);
+  } else {
+    nlohmann::ordered_json documents = nlohmann::ordered_json::array();
+    for (const policyfile::Document& document : imported->documents) {
+      documents.push_back(policyfile::ToJson(document));
+    }
+    PrintDocuments(session.out, session.format, documents);
   }
-  if (apply || flags.dry_run) {
-    session.environment.insert(imported.secrets.begin(), imported.secrets.end());
-    return ApplyDocuments(session, {{}, std::move(imported.documents)}, flags, write);
-  }
-  nlohmann::ordered_json documents = nlohmann::ordered_json::array();
-  for (const policyfile::Document& document : imported.documents) {
-    documents.push_back(policyfile::ToJson(document));
-  }
-  PrintDocuments(session.out, session.format, documents);
-  return kOk;
+  session.out.flush();  // the summary comes last on a terminal
+  session.err << litellm::Summary(*imported, !import.all_notes);
+  return code;
 }
 
 }  // namespace aurora::ctl

@@ -71,18 +71,19 @@ function Differences({ of }: { of: Applied[] }) {
 
 interface Converted {
   file: string;
-  notes: { line: number; field: string; text: string }[];
+  summary: { line: number; field: string; text: string; severity: string }[];
 }
 
 // What of another gateway's configuration has no place here.
-function Notes({ of }: { of: Converted["notes"] }) {
+function Notes({ of }: { of: Converted["summary"] }) {
   return (
     <div className="notice" role="status">
       <div>
-        <strong>This is the file for Aurora.</strong> Put the key itself in place of each <code>env:</code>.{of.length > 0 && " Not imported:"}
+        <strong>This is the file for Aurora.</strong> Put the key itself in place of each <code>env:</code>.{of.length > 0 && " Differences from LiteLLM:"}
         <ul className="small-text">
           {of.map((note) => (
-            <li key={note.field}>
+            <li key={note.field + note.text}>
+              {note.severity === "protection" && <strong>Lost protection. </strong>}
               {note.line > 0 && `Line ${note.line}: `}
               <span className="mono">{note.field}</span>: {note.text}
             </li>
@@ -141,7 +142,7 @@ function Apply() {
         </div>
       )}
       {convert.error !== null && <Trouble error={convert.error} />}
-      {convert.isSuccess && <Notes of={convert.data.data.notes} />}
+      {convert.isSuccess && <Notes of={convert.data.data.summary} />}
       <details>
         <summary>Delete entities that are no longer in the file</summary>
         <div className="fields">

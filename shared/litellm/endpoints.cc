@@ -1,0 +1,209 @@
+// Reads where a deployment sends its requests, and with which credential.
+// Always: an address that is not known never becomes the vendor's public one. It stays "os.environ/NAME", which `apply`
+// rejects.
+#include <algorithm>
+#include <array>
+
+#include "absl/strings/ascii.h"
+#include "shared/base/status.h"
+#include "shared/http/url.h"
+#include "shared/litellm/draft.h"
+
+namespace aurora::litellm {
+namespace {
+
+constexpr std::string_view kAzureApiVersion = "2025-02-01-preview";  // LiteLLM's default
+
+using Names = std::initializer_list<std::string_view>;
+
+// The first of these that is present; else the position of the first.
+Node FirstParam(const Deployment& d, Names names) {
+  for (const std::string_view name : names) {
+    if (d.Param(name).present()) {
+      return d.Param(name);
+    }
+  }
+  return d.params[*names.begin()];
+}
+
+// The value of `node`, or of the first of the variables that LiteLLM reads in its place; "" = none.
+std::string SettingOr(const Node& node, Names variables, const Draft& draft) {
+  std::string text = draft.variables.Text(node).value_or("");
+  for (const std::string_view name : variables) {
+    if (text.empty() && !name.empty() && draft.variables.IsSet(name)) {
+      text = draft.variables.Get(name);
+      node.Say(Severity::kInfo, "is taken from the environment variable " + std::string(name) + ", as in LiteLLM");
+    }
+  }
+  return text;
+}
+
+std::string Required(const Node& node, std::string_view variable) {
+  node.Say(Severity::kChanged, "has no value: write it out or set " + std::string(variable) + ", and import again");
+  return std::string(kVariablePrefix) + std::string(variable);
+}
+
+std::string ApiBaseOf(const Deployment& d, const Node& node, const Draft& draft) {
+  const Service& service = *d.service;
+  const std::string_view sdk_variable = service.base == "OPENAI_API_BASE"      ? "OPENAI_BASE_URL"
+                                        : service.base == "ANTHROPIC_API_BASE" ? "ANTHROPIC_BASE_URL"
+                                                                               : "";
+  const bool global = !node.present() && draft.litellm_settings["api_base"].present();
+  if (global) {
+    node.Say(Severity::kChanged,
+             "is taken from litellm_settings.api_base; check that LiteLLM uses it for this service");
+  }
+  std::string base = SettingOr(global ? draft.litellm_settings["api_base"] : node, {sdk_variable, service.base}, draft);
+  return base.empty() && service.needs_base ? Required(node, service.base) : base;
+}
+
+// False: the deployment has been skipped.
+bool SetBaseUrl(std::string base, const Node& node, Deployment& d) {
+  if (base.empty() || base.starts_with(kVariablePrefix)) {
+    if (!base.empty() || !d.service->url.empty()) {
+      d.endpoint["base_url"] = base.empty() ? std::string(d.service->url) : base;
+    }
+    return true;
+  }
+  if (const size_t query = base.find('?'); query != std::string::npos) {
+    base.erase(query);
+    node.Say(Severity::kChanged, "loses its query, which a base_url cannot have");
+  }
+  if (const auto url = http::ParseBaseUrl(base); !url.ok()) {
+    d.entry.Skip(Severity::kChanged,
+                 "is not imported: its api_base is not valid: " + std::string(Std(url.status().message())));
+    return false;
+  }
+  const Address address = AddressOf(*d.service, std::move(base));
+  d.endpoint["base_url"] = address.base_url;
+  d.model = address.deployment.empty() ? d.model : address.deployment;
+  if (!address.difference.empty()) {
+    node.Say(Severity::kChanged, address.difference);
+  }
+  return true;
+}
+
+void SetAzureVersion(Deployment& d, const Draft& draft) {
+  const std::string version = SettingOr(d.Param("api_version"), {"AZURE_API_VERSION"}, draft);
+  const std::string base = d.endpoint.value("base_url", "");
+  if (base.ends_with("/openai/v1")) {
+    return;
+  }
+  if (version == "v1" || version == "preview" || version == "latest") {
+    d.endpoint["base_url"] = base + (base.ends_with("/openai") ? "/v1" : "/openai/v1");
+  } else {
+    d.endpoint["api_version"] = version.empty() ? std::string(kAzureApiVersion) : version;
+  }
+}
+
+void SetRegion(Deployment& d, const Draft& draft) {
+  if (d.service->type == provider::Type::kBedrock) {
+    const Node node = d.Param("aws_region_name");
+    const std::string region = SettingOr(node, {"AWS_REGION_NAME", "AWS_REGION", "AWS_DEFAULT_REGION"}, draft);
+    d.endpoint["region"] = region.empty() ? Required(node, "AWS_REGION_NAME") : region;
+  } else if (d.service->type == provider::Type::kVertex) {
+    const Node own = FirstParam(d, {"vertex_location", "vertex_ai_location"});
+    const Node node = own.present() ? own : draft.litellm_settings["vertex_location"];
+    const std::string region = SettingOr(node, {"VERTEXAI_LOCATION", "VERTEX_LOCATION"}, draft);
+    d.endpoint["region"] = region.empty() ? "us-central1" : region;  // LiteLLM's default; Aurora's is global
+  }
+}
+
+// What people write for a server that wants no key, because LiteLLM asks for one.
+bool IsPlaceholder(const std::string& key) {
+  constexpr std::array<std::string_view, 7> kWords = {"none",     "empty",  "dummy",     "fake",
+                                                      "fake-key", "no-key", "not-needed"};
+  return std::find(kWords.begin(), kWords.end(), absl::AsciiStrToLower(key)) != kWords.end();
+}
+
+// Joins the parts of a credential that are present. False: the first is not.
+bool ReadKeyParts(Names names, Deployment& d) {
+  for (const std::string_view name : names) {
+    const std::string text = d.Param(name).Text().value_or("");
+    if (text.empty()) {
+      break;
+    }
+    const std::string suffix = name == "aws_access_key_id" ? "_ID" : "_" + absl::AsciiStrToUpper(Absl(name));
+    d.key.push_back({text, d.Param(name), suffix});
+  }
+  return !d.key.empty();
+}
+
+void ReadVertexKey(Deployment& d, const Draft& draft) {
+  const Node node = FirstParam(d, {"vertex_credentials", "vertex_ai_credentials"});
+  const std::string text = node.Text().value_or("");
+  const bool is_variable = text.starts_with(kVariablePrefix);
+  const std::string value = text.empty()  ? draft.variables.Get("GOOGLE_APPLICATION_CREDENTIALS")
+                            : is_variable ? draft.variables.Get(text.substr(kVariablePrefix.size()))
+                                          : text;
+  // Anything that may be the file's content is treated as a secret.
+  if (value.find('{') == std::string::npos && (value.starts_with('/') || value.ends_with(".json"))) {
+    d.key_file = value;
+  } else if (!text.empty()) {
+    d.key.push_back({text, node});
+  } else {
+    d.params.Say(Severity::kChanged,
+                 "has no vertex_credentials: add the service account's file to the document, as api_key: file:PATH");
+  }
+}
+
+// LiteLLM reads the vendor's variable even for another address. An operator may not know that.
+void UseVendorKey(bool own_address, Deployment& d) {
+  std::string_view names = d.service->key;
+  if (names.empty()) {
+    return;
+  }
+  if (own_address) {
+    d.params.Say(Severity::kChanged, "has an api_base but no api_key, so that server gets the key in " +
+                                         std::string(names) + ", as in LiteLLM; write api_key: none if it must not");
+  }
+  while (!names.empty()) {
+    const size_t end = std::min(names.find(':'), names.size());
+    d.key.push_back({std::string(kVariablePrefix) + std::string(names.substr(0, end)), d.params});
+    names.remove_prefix(std::min(end + 1, names.size()));
+  }
+}
+
+void ReadCredential(bool own_address, Deployment& d, const Draft& draft) {
+  const provider::Type type = d.service->type;
+  if (type == provider::Type::kVertex) {
+    ReadVertexKey(d, draft);
+    return;
+  }
+  const Node node = d.Param("api_key");
+  const std::string key = node.Text().value_or("");
+  if (own_address && IsPlaceholder(key)) {
+    node.Say(Severity::kInfo, "is a placeholder, so the server gets no key");
+  } else if (!key.empty()) {
+    d.key.push_back({key, node});
+  } else if (!(type == provider::Type::kBedrock &&
+               ReadKeyParts({"aws_access_key_id", "aws_secret_access_key", "aws_session_token"}, d)) &&
+             !(type == provider::Type::kAzure && ReadKeyParts({"tenant_id", "client_id", "client_secret"}, d))) {
+    UseVendorKey(own_address, d);
+  }
+}
+
+}  // namespace
+
+bool ReadEndpoint(Deployment& deployment, Draft& draft) {
+  deployment.endpoint["type"] = provider::InfoOf(deployment.service->type).name;
+  const Node node = deployment.service->type == provider::Type::kBedrock
+                        ? FirstParam(deployment, {"api_base", "base_url", "aws_bedrock_runtime_endpoint"})
+                        : FirstParam(deployment, {"api_base", "base_url"});
+  if (node.present() && !node.Text().has_value()) {
+    deployment.entry.Skip(Severity::kChanged, "is not imported: its api_base is not text");
+    return false;
+  }
+  const std::string base = ApiBaseOf(deployment, node, draft);
+  if (!SetBaseUrl(base, node, deployment)) {
+    return false;
+  }
+  if (deployment.service->type == provider::Type::kAzure) {
+    SetAzureVersion(deployment, draft);
+  }
+  SetRegion(deployment, draft);
+  ReadCredential(!base.empty(), deployment, draft);
+  return true;
+}
+
+}  // namespace aurora::litellm

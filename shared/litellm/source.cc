@@ -1,0 +1,222 @@
+#include "shared/litellm/source.h"
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "shared/base/status.h"
+#include "shared/litellm/advice.h"
+#include "shared/protojson/typed.h"
+
+namespace aurora::litellm {
+namespace {
+
+bool IsBlank(const Json& value) {
+  return value.empty() || (value.is_string() && value.get_ref<const std::string&>().empty());
+}
+
+// "teams[3].spend" is the field ".spend" of the fourth value in the file.
+int LineInTeamList(const policyfile::Lines& lines, std::string_view field) {
+  size_t index = 0;
+  size_t at = std::min(std::string_view("teams[").size(), field.size());
+  for (; at < field.size() && field[at] != ']'; ++at) {
+    index = index * 10 + static_cast<size_t>(field[at] - '0');
+  }
+  return lines.Of(index, field.substr(std::min(at + 1, field.size())));
+}
+
+}  // namespace
+
+Node Node::Child(const Json* value, std::string field, std::string name) const {
+  Node child;
+  child.source_ = source_;
+  child.value_ = value;
+  child.file_ = file_;
+  child.field_ = std::move(field);
+  child.name_ = std::move(name);
+  return child;
+}
+
+void Node::Settle() const {
+  source_->settled_.insert(value_);
+}
+
+Node Node::operator[](std::string_view member) const {
+  const std::string name(member);
+  const Json* value = nullptr;
+  if (is_object()) {
+    source_->entered_.insert(value_);
+    const auto found = value_->find(name);
+    value = found == value_->end() ? nullptr : &*found;
+  }
+  return Child(value, field_.empty() ? name : field_ + "." + name, name);
+}
+
+std::vector<Node> Node::Members() const {
+  std::vector<Node> out;
+  if (is_object()) {
+    source_->entered_.insert(value_);
+    for (auto it = value_->begin(); it != value_->end(); ++it) {
+      out.push_back(Child(&*it, field_.empty() ? it.key() : field_ + "." + it.key(), it.key()));
+    }
+  }
+  return out;
+}
+
+std::vector<Node> Node::Elements() const {
+  if (!is_list()) {
+    return present() ? std::vector{*this} : std::vector<Node>();
+  }
+  source_->entered_.insert(value_);
+  std::vector<Node> out;
+  for (size_t i = 0; i < value_->size(); ++i) {
+    out.push_back(Child(&(*value_)[i], field_ + "[" + std::to_string(i) + "]", ""));
+  }
+  return out;
+}
+
+std::optional<std::string> Node::Text() const {
+  if (!present() || (!value_->is_string() && !value_->is_number_integer())) {
+    return std::nullopt;
+  }
+  Settle();
+  return value_->is_string() ? value_->get<std::string>() : value_->dump();
+}
+
+std::optional<double> Node::Number() const {
+  if (!present() || (!value_->is_string() && !value_->is_number())) {
+    return std::nullopt;
+  }
+  const absl::StatusOr<double> number =
+      value_->is_string() ? protojson::ReadNumber(value_->get_ref<const std::string&>()) : value_->get<double>();
+  if (!number.ok() || !std::isfinite(*number)) {
+    return std::nullopt;
+  }
+  Settle();
+  return *number;
+}
+
+std::optional<bool> Node::Bool() const {
+  if (!present() || (!value_->is_string() && !value_->is_boolean())) {
+    return std::nullopt;
+  }
+  // LiteLLM reads YAML 1.1, which has more spellings.
+  const std::string word = absl::AsciiStrToLower(value_->is_string() ? value_->get<std::string>() : value_->dump());
+  const bool on = word == "true" || word == "yes" || word == "on";
+  if (!on && word != "false" && word != "no" && word != "off") {
+    return std::nullopt;
+  }
+  Settle();
+  return on;
+}
+
+Json Node::Copy() const {
+  if (!present()) {
+    return nullptr;
+  }
+  Settle();
+  return *value_;
+}
+
+void Node::Ignore() const {
+  if (present() && value_->is_primitive()) {
+    Settle();
+  }
+}
+
+void Node::IgnoreIfOff() const {
+  if (present() && (*value_ == Json(false) || *value_ == Json(0))) {
+    Settle();
+  }
+}
+
+void Node::Say(Severity severity, std::string text) const {
+  if (source_ != nullptr) {
+    source_->files_[file_].notes.push_back({field_, std::move(text), severity});
+  }
+}
+
+void Node::Skip(Severity severity, std::string text) const {
+  if (present() && !IsBlank(*value_)) {
+    Settle();
+    Say(severity, std::move(text));
+  }
+}
+
+absl::StatusOr<Node> Source::Parse(const File& file) {
+  absl::StatusOr<std::vector<Json>> values = policyfile::ParseValues(file.text);
+  const auto is_team = [](const Json& value) { return value.is_object() && value.contains("team_id"); };
+  const bool teams = values.ok() && !values->empty() && std::all_of(values->begin(), values->end(), is_team);
+  if (values.ok() && !teams && (values->size() != 1 || !values->front().is_object())) {
+    values = InvalidArgument("want one object with model_list, or with keys, or a list of teams");
+  }
+  if (!values.ok()) {
+    return file.path.empty() ? values.status() : WithContext(file.path, values.status());
+  }
+  const Node root = Add(teams ? Json::object({{"teams", *std::move(values)}}) : std::move(values->front()));
+  files_.back().file = file;
+  files_.back().is_team_list = teams;
+  return root;
+}
+
+Node Source::Add(Json value) {
+  CollectTexts(value);
+  files_.push_back({{}, std::move(value)});
+  return RootOf(files_.size() - 1);
+}
+
+Node Source::RootOf(size_t file) {
+  Node root;
+  root.source_ = this;
+  root.value_ = &files_[file].value;
+  root.file_ = file;
+  return root;
+}
+
+void Source::CollectTexts(const Json& value) {
+  if (value.is_structured()) {
+    for (const Json& child : value) {
+      CollectTexts(child);
+    }
+  } else if (value.is_string()) {
+    texts_.insert(value.get<std::string>());
+  }
+}
+
+void Source::Walk(const Node& node) {
+  if (!node.present() || IsBlank(*node.value_) || settled_.contains(node.value_)) {
+    return;
+  }
+  if (!entered_.contains(node.value_)) {
+    const Advice advice = AdviceFor(node.field_);
+    node.Say(advice.severity, std::string(advice.text));
+    return;
+  }
+  for (const Node& child : node.is_object() ? node.Members() : node.Elements()) {
+    Walk(child);
+  }
+}
+
+std::vector<Note> Source::ReportUnread() {
+  std::vector<Note> out;
+  for (size_t i = 0; i < files_.size(); ++i) {
+    Walk(RootOf(i));
+    Parsed& parsed = files_[i];
+    const policyfile::Lines lines(parsed.notes.empty() ? "" : parsed.file.text);
+    std::unordered_set<std::string> seen;  // a value that several deployments share is read once for each
+    const auto first = static_cast<std::ptrdiff_t>(out.size());
+    for (Note& note : parsed.notes) {
+      if (seen.insert(note.field + '\n' + note.text).second) {
+        note.file = parsed.file.path;
+        note.line = parsed.is_team_list ? LineInTeamList(lines, note.field) : lines.Of(0, note.field);
+        out.push_back(std::move(note));
+      }
+    }
+    std::stable_sort(out.begin() + first, out.end(), [](const Note& a, const Note& b) { return a.line < b.line; });
+  }
+  std::stable_sort(out.begin(), out.end(), [](const Note& a, const Note& b) { return a.severity < b.severity; });
+  return out;
+}
+
+}  // namespace aurora::litellm

@@ -1,0 +1,163 @@
+// Reads teams. Each becomes a user path with the team's limits and budget. Its models restrict each of its keys.
+// Always: two teams never share a path.
+#include <algorithm>
+
+#include "shared/litellm/draft.h"
+
+namespace aurora::litellm {
+namespace {
+
+constexpr size_t kSegmentBytesMax = 200;
+
+// The team's name in any script. What has a meaning in a path or in a budget's name is percent-encoded.
+std::string SegmentOf(const std::string& name) {
+  constexpr std::string_view kDigits = "0123456789ABCDEF";
+  const bool dots = name == "." || name == "..";
+  std::string out;
+  for (size_t i = 0; i < name.size(); ++i) {
+    const auto c = static_cast<unsigned char>(name[i]);
+    if (out.size() >= kSegmentBytesMax && (c & 0xc0) != 0x80) {
+      return out + "-" + ShortHash(name);
+    }
+    const bool outer_space = c == ' ' && (i == 0 || i + 1 == name.size());
+    if (dots || outer_space || c < 0x20 || std::string_view("/%@#*\x7f").find(name[i]) != std::string_view::npos) {
+      out.append({'%', kDigits[c >> 4], kDigits[c & 0xf]});
+    } else {
+      out += name[i];
+    }
+  }
+  return out;
+}
+
+// The team of a key or an entry of /team/list. Null: it names none.
+Team* FindOrAddTeam(const Node& holder, Draft& draft, bool* is_new) {
+  const std::string alias = holder["team_alias"].Text().value_or("");
+  const std::string id = holder["team_id"].Text().value_or(alias);
+  if (id.empty() && alias.empty()) {
+    return nullptr;
+  }
+  const auto [found, added] = draft.teams.try_emplace(id.empty() ? alias : id);
+  *is_new = added;
+  if (added) {
+    std::string path = "/" + SegmentOf(alias.empty() ? id : alias);
+    while (!draft.team_paths.insert(path).second) {  // LiteLLM allows one alias for several teams
+      path += "-" + ShortHash(id);
+    }
+    found->second.path = std::move(path);
+  }
+  return &found->second;
+}
+
+void ReadTeam(const Node& entry, Draft& draft) {
+  bool is_new = false;
+  Team* const team = FindOrAddTeam(entry, draft, &is_new);
+  if (team == nullptr || !is_new) {
+    entry.Skip(Severity::kProtection, "is not imported: it has no team_id, or that of an earlier team");
+    return;
+  }
+  team->listed = true;
+  team->models = ReadModels(entry["models"], nullptr, draft);
+  Json limits = Json::object();
+  const bool has_requests = ReadRateLimits(entry, limits);
+  if (!limits.empty()) {
+    draft.Add("RateLimit", "path:" + team->path, std::move(limits));
+  }
+  const bool has_money = ReadBudget(entry, "path:" + team->path, draft);
+  team->usable = !IsBlocked(entry) && has_requests && has_money;
+  if (team->models.has_value() || !team->usable) {
+    entry[team->usable ? "models" : "team_id"].Say(
+        Severity::kProtection, "restricts only the team's keys in this import; give later keys the same rules");
+  }
+  IgnoreBookkeeping(entry);
+}
+
+bool Covers(const std::set<std::string>& patterns, const std::string& model) {
+  for (size_t size = 0; size <= model.size(); ++size) {
+    if (patterns.contains(model.substr(0, size) + "*")) {
+      return true;
+    }
+  }
+  return patterns.contains(model);
+}
+
+std::set<std::string> Intersection(const std::set<std::string>& a, const std::set<std::string>& b) {
+  std::set<std::string> out;
+  std::copy_if(a.begin(), a.end(), std::inserter(out, out.end()), [&b](const auto& name) { return Covers(b, name); });
+  std::copy_if(b.begin(), b.end(), std::inserter(out, out.end()), [&a](const auto& name) { return Covers(a, name); });
+  return out;
+}
+
+// Adds what one element of `models` allows. False: it allows everything that the team may use.
+bool AddModel(const Node& node, const Team* team, const Draft& draft, std::set<std::string>& out) {
+  const std::string name = node.Text().value_or("no-default-models");
+  const bool of_team = name == "all-team-models";
+  if (name == "all-proxy-models" || name == "*" || (of_team && team != nullptr && team->listed)) {
+    return false;
+  }
+  const auto group = draft.access_groups.find(name);
+  const std::set<std::string> own = {name};
+  for (const std::string& model : group == draft.access_groups.end() ? own : group->second) {
+    if (of_team) {
+      node.Say(Severity::kChanged, "allows no model: import /team/list too, or add the team's models to the key");
+    } else if (model != "*" &&
+               !IsName(std::string_view(model).substr(0, model.size() - (model.ends_with('*') ? 1 : 0)))) {
+      node.Say(Severity::kChanged, "is not allowed for the key: a model is a name with an optional trailing *");
+    } else if (model != "no-default-models") {
+      out.insert(model);
+    }
+  }
+  return true;
+}
+
+}  // namespace
+
+std::optional<std::set<std::string>> ReadModels(const Node& models, const Team* team, const Draft& draft) {
+  const std::vector<Node> elements = models.Elements();
+  std::set<std::string> own;
+  bool restricted = !elements.empty();
+  for (const Node& node : elements) {
+    restricted = AddModel(node, team, draft, own) && restricted;
+  }
+  if (team != nullptr && team->models.has_value()) {
+    return restricted ? Intersection(own, *team->models) : team->models;
+  }
+  return restricted ? std::optional(std::move(own)) : std::nullopt;
+}
+
+const Team* TeamOf(const Node& key, Draft& draft) {
+  bool is_new = false;
+  const Team* const team = FindOrAddTeam(key, draft, &is_new);
+  if (is_new) {
+    key[key["team_id"].present() ? "team_id" : "team_alias"].Say(
+        Severity::kProtection, "is imported as the user path " + team->path +
+                                   " without the team's models, limits and budget: import /team/list in the same "
+                                   "command, or set them for that path");
+  }
+  return team;
+}
+
+void IgnoreBookkeeping(const Node& holder) {
+  for (const char* name : {"key_name", "created_at", "created_by", "updated_at", "updated_by", "last_active",
+                           "budget_reset_at", "rotation_count", "last_rotation_at", "settings_updated_at"}) {
+    holder[name].Ignore();
+  }
+  for (const char* name : {"spend", "soft_budget_cooldown", "auto_rotate", "allow_team_guardrail_config"}) {
+    holder[name].IgnoreIfOff();
+  }
+  holder["metadata"].Members();  // reported one by one, because some are limits
+}
+
+void ReadTeams(Draft& draft) {
+  for (const Node& entry : draft.sections.List("teams")) {
+    ReadTeam(entry, draft);
+  }
+  for (const Node& entry : draft.litellm_settings["default_team_settings"].Elements()) {
+    if (entry["team_id"].Text() == "default-settings") {
+      entry.Skip(Severity::kProtection, "is not imported: a new user path has no rules; set them for each team");
+    } else {
+      ReadTeam(entry, draft);
+    }
+  }
+}
+
+}  // namespace aurora::litellm
