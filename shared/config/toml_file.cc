@@ -148,7 +148,8 @@ absl::StatusOr<std::string> ReadFile(const std::string& path, size_t max_bytes) 
   struct stat info {};
   std::string out;
   std::string error;
-  if (::fstat(fd, &info) != 0) {
+  // Opening must not wait for a pipe's writer. Reading must, or `<(slow command)` fails with EAGAIN.
+  if (::fcntl(fd, F_SETFL, O_RDONLY) != 0 || ::fstat(fd, &info) != 0) {
     error = std::strerror(errno);
   } else if (S_ISDIR(info.st_mode)) {
     error = "is a directory";
