@@ -1,8 +1,8 @@
 """The manual's shell examples work, and its CLI reference is what the program prints.
 
 Blocks marked `sh` run, page by page, against a fresh `aurora run --demo`, or against a cluster if they need one.
-test_up.py runs the quickstart. Blocks marked `bash` need root, Kubernetes, another host or a build; their syntax,
-commands, flags, paths and chart values are checked.
+test_up.py runs the quickstart. Blocks marked `bash` need root, Kubernetes, another host or a build. The tests in RUN_BY
+run them; here their syntax, commands, flags, paths and chart values are checked.
 """
 
 from __future__ import annotations
@@ -50,8 +50,20 @@ aurora-ctl() {
 kubectl() { [ "$1" = exec ] && while [ "$1" != -- ]; do shift; done && shift && "$@"; }
 """
 # Programs that the `bash` blocks may call, besides those in tools/.
-PROGRAMS = {"apt", "aurora", "aurora-ctl", "cd", "docker", "helm", "kubectl", "npm", "pip", "ssh", "systemctl"}
+PROGRAMS = {"apt", "aurora", "aurora-ctl", "cd", "docker", "helm", "kubectl", "pip", "ssh", "systemctl"}
 PROGRAMS |= {"claude", "curl", "llama-server", "ollama"}
+# The test that runs the `bash` blocks of each page, and how many it expects. README's first block is the test run itself.
+RUN_BY = {
+    "README.md": ("tests/e2e/soak_manual.py", 2),
+    "docs/install.md": ("tests/deploy/boot", 1),
+    "docs/kubernetes.md": ("tests/deploy/kube/cases.py", 1),
+    "docs/local-models.md": ("tests/e2e/soak_manual.py", 4),
+    "docs/operations/access.md": ("tests/e2e/soak_manual.py", 1),
+    "deploy/k8s/aurora/README.md": ("tests/deploy/kube/cases.py", 4),
+    "deploy/k8s/examples/README.md": ("tests/deploy/kube/cases.py", 1),
+    "deploy/k8s/manifests/README.md": ("tests/deploy/kube/cases.py", 2),
+    "deploy/packages/README.md": ("tests/e2e/soak_manual.py", 1),
+}
 
 
 def examples(page: Path, cluster: bool) -> str:
@@ -218,6 +230,13 @@ def test_examples_that_cannot_run_here_use_what_exists(page: Path) -> None:
         subprocess.run(["bash", "-n"], input=script, text=True, check=True)
         for words in commands_of(script):
             check_command(page, words)
+
+
+def test_every_bash_example_has_a_test_that_runs_it() -> None:
+    found = {name_of(page): len(blocks(page, "bash")) for page in PAGES if blocks(page, "bash")}
+    assert found == {name: count for name, (_, count) in RUN_BY.items()}
+    for name, (test, _) in RUN_BY.items():
+        assert name in (ROOT / test).read_text()
 
 
 def test_no_example_escapes_by_an_unmarked_block() -> None:

@@ -11,6 +11,7 @@ from pathlib import Path
 
 import yaml
 from api import path_of
+from examples import run_examples
 from release import CHART, ROOT, Failure, Release, until
 
 Case = Callable[[Release], None]
@@ -312,3 +313,33 @@ def plain(r: Release) -> None:
     generation = r.state()["metadata"]["generation"]
     apply()
     must(r.state()["metadata"]["generation"] == generation, "the same file has changed the StatefulSet")
+
+
+@case("the examples of docs/kubernetes.md")
+def guide_examples(r: Release) -> None:
+    r.install("--set", ONE_NODE)
+    run_examples(r, "docs/kubernetes.md")
+    r.settled()
+    must(r.values()["cluster"]["enabled"] and r.values()["replicaCount"] == 1, f"the values are {r.values()}")
+
+
+@case("the examples of the chart's README")
+def chart_examples(r: Release) -> None:
+    r.api.call("DELETE", path_of("Secret", r.namespace, "provider-keys"))
+    run_examples(r, "deploy/k8s/aurora/README.md")
+    r.settled()
+    must(r.values()["persistence"]["size"] == "20Gi" and r.values()["providers"], f"the values are {r.values()}")
+
+
+@case("the examples of the README of the values files")
+def values_examples(r: Release) -> None:
+    run_examples(r, "deploy/k8s/examples/README.md")
+    r.namespace = "ai"
+    r.settled()
+
+
+@case("the examples of the manifests' README")
+def manifest_examples(r: Release) -> None:
+    run_examples(r, "deploy/k8s/manifests/README.md", folder="deploy/k8s/manifests")
+    r.namespace = r.name = r.full = "aurora"
+    r.settled()
