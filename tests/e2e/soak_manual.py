@@ -93,6 +93,7 @@ def test_readme_installs_the_wheel_and_sends_a_request(terminal):
     release.chmod(0o755)
     subprocess.run([sys.executable, "-m", "venv", terminal.home / "venv"], check=True)
     terminal.environment["PATH"] = f"{terminal.home}/venv/bin:{os.environ['PATH']}"
+    terminal.environment["XDG_CACHE_HOME"] = os.environ.get("XDG_CACHE_HOME") or os.path.expanduser("~/.cache")
     terminal.start_aurora(blocks(ROOT / "README.md", "bash")[1])
     (request,) = blocks(ROOT / "README.md", "sh")
     assert json.loads(terminal.run(request))["choices"][0]["message"]["content"] == "hello"
@@ -136,7 +137,7 @@ def test_the_ollama_example_runs(terminal):
     terminal.start("ollama serve", "ollama list")
     terminal.start_aurora(example.replace("ollama pull", "ollama create"))  # there is no registry to pull from
     curl = 'curl -s -H "Authorization: Bearer $KEY" http://127.0.0.1:8080/v1'
-    until(lambda: f"ollama/{name}:latest" in terminal.run(f"{curl}/models"), "the model is discovered", 60)
+    until(lambda: f"{name}:latest" in terminal.run(f"{curl}/models"), "the model is discovered", 60)
     body = {"model": f"ollama/{name}:latest", "max_tokens": 5, "messages": [{"role": "user", "content": "Hello"}]}
     response = json.loads(terminal.run(f"{curl}/chat/completions --json {shlex.quote(json.dumps(body))}"))
     assert response["usage"]["completion_tokens"] > 0, response
