@@ -1,5 +1,5 @@
 """When certificates end, as each process tells it: that of the pair which new connections get, also after it was replaced."""
-import os, re, shutil, socket, ssl, tempfile
+import os, re, shutil, socket, ssl, tempfile, time
 
 import pytest
 
@@ -20,7 +20,7 @@ class Files:
         for source, target in zip(files, (self.cert, self.key)):
             shutil.copyfile(source, target + ".new")
             os.utime(target + ".new", (1_700_000_000, 1_700_000_000))
-        for target in (self.cert, self.key):  # back to back: gRPC may read a new certificate beside the old key
+        for target in (self.cert, self.key):
             os.rename(target + ".new", target)
 
     def make(self, host, days):
@@ -87,6 +87,24 @@ def test_a_pair_that_does_not_fit_changes_nothing(served):
     until(lambda: all("not reloaded" in node.log(p) for p in ("dataplane", "controlplane")), "both refuse it aloud")
     assert {**ends(node, "dataplane"), **ends(node, "controlplane")} == before
     assert (shown(8080), shown(7949)) == (before["server"], before["admin"])
+
+
+def test_grpc_keeps_the_old_pair_while_the_new_one_does_not_match(served):
+    node, files, shown = served
+    ports = {"admin": 7948, "cluster": 7947}
+    before = {role: shown(port) for role, port in ports.items()}
+    renewed = {role: files[role].make(node.host, 20) for role in ports}
+    for role in ports:
+        files[role].install(renewed[role][0], files["server"].key)
+    reloads = time.monotonic() + 2.5  # gRPC reads its files once a second and reports nothing
+
+    def unchanged():
+        assert {role: shown(port) for role, port in ports.items()} == before
+        return time.monotonic() > reloads
+    until(unchanged, "two reloads have passed")
+    for role, port in ports.items():
+        files[role].install(*renewed[role])
+        until(lambda: shown(port) != before[role], f"the matching pair of {role} serves", 20)
 
 
 def test_without_certificates_there_is_no_such_metric():

@@ -6,7 +6,7 @@ include_guard()
 set(AURORA_LIGHT_MODULES
     admin_grpc admin_handlers admin_login_throttle admin_oidc admin_playground admin_rest admin_usage catalog
     cluster_failover cluster_join_auth cluster_node cluster_node_db cluster_parts cluster_policy_sync cluster_transport
-    config controlplane ctl dashboard dataplane demo gossip_driver guardrails_config httpclient idprovider launcher
+    config controlplane ctl dashboard dataplane demo gossip_driver guardrails_config httpclient idprovider key_pair launcher
     limits_config limits_relay litellm main_parts objects_driver policy_audit policy_backup policy_objects policy_rbac
     policyfile process protojson proxy_explain server_harness snapshot_cloud_auth streams_mesh sync_parts)
 

@@ -25,9 +25,9 @@
 #include "controlplane/admin/handlers/access/serve.h"
 #include "controlplane/admin/handlers/methods.h"
 #include "controlplane/admin/grpc/own_socket.h"
+#include "controlplane/key_pair/checked_pair.h"
 #include "shared/log/log.h"
 #include "shared/protojson/valid_text.h"
-#include "shared/tls/context.h"
 #include "shared/uv/loop.h"
 #include "shared/uv/tcp.h"
 
@@ -246,21 +246,13 @@ class Service final : public grpc::Service {
 
 namespace tls_api = grpc::experimental;
 
-// The files are read again every kCertificateSeconds, and a renewed pair serves later connections. If certificate and
-// key do not match, the old pair stays.
-absl::StatusOr<std::shared_ptr<grpc::ServerCredentials>> Credentials(
-    const config::TlsFiles& files) {
-  if (!files.enabled()) {
+// A renewed pair serves later connections. Without a pair, connections are plain.
+std::shared_ptr<grpc::ServerCredentials> Credentials(const key_pair::CheckedPair* pair) {
+  if (pair == nullptr) {
     return grpc::InsecureServerCredentials();
   }
-  // gRPC itself only says that it failed.
-  AURORA_RETURN_IF_ERROR(WithContext(
-      "admin.tls", tls::ServerContext::Load(
-                       {.certificate_file = files.cert, .key_file = files.key})
-                       .status()));
   tls_api::TlsServerCredentialsOptions options(
-      std::make_shared<tls_api::FileWatcherCertificateProvider>(files.key, files.cert,
-                                                                kCertificateSeconds));
+      std::make_shared<tls_api::FileWatcherCertificateProvider>(pair->path(), pair->path(), kCertificateSeconds));
   options.watch_identity_key_cert_pairs();
   options.set_cert_request_type(GRPC_SSL_DONT_REQUEST_CLIENT_CERTIFICATE);
   return tls_api::TlsServerCredentials(options);
@@ -285,6 +277,7 @@ void Common(grpc::ServerBuilder& builder, Service* service) {
 }  // namespace
 
 struct GrpcFace::State {
+  std::unique_ptr<key_pair::CheckedPair> pair;  // first, because it must outlive `tcp`
   std::unique_ptr<Service> tcp_service;
   std::unique_ptr<Service> socket_service;
   std::unique_ptr<grpc::Server> tcp;
@@ -312,13 +305,16 @@ absl::Status GrpcFace::State::OpenTcp(const Options& options) {
   // gRPC only says that binding failed; this probe finds out why.
   AURORA_RETURN_IF_ERROR(WithContext("admin.grpc_listen " + listen.ToString(),
                                      uv::TcpListener::Probe(listen.host, listen.port)));
-  AURORA_ASSIGN_OR_RETURN(std::shared_ptr<grpc::ServerCredentials> credentials,
-                          Credentials(options.admin.tls));
+  if (options.admin.tls.enabled()) {
+    auto watched = key_pair::CheckedPair::Watch(options.admin.tls.cert, options.admin.tls.key);
+    AURORA_RETURN_IF_ERROR(WithContext("admin.tls", watched.status()));
+    pair = *std::move(watched);
+  }
   tcp_service = std::make_unique<Service>(options.handlers, options.token, options.logins, options.counts, nullptr,
                                           options.admin.oidc);
   grpc::ServerBuilder builder;
   Common(builder, tcp_service.get());
-  builder.AddListeningPort(listen.ToString(), std::move(credentials), &port);
+  builder.AddListeningPort(listen.ToString(), Credentials(pair.get()), &port);
   tcp = builder.BuildAndStart();
   if (tcp == nullptr || port == 0) {
     return AlreadyExists("admin.grpc_listen " + listen.ToString() +

@@ -4,5 +4,5 @@ if(NOT AURORA_GRPC_FREE)
   aurora_module(cluster_transport PCH messages
     SOURCES client.cc driver.cc frame.cc grpc_log.cc introduction.cc links.cc server.cc stream.cc tls.cc
     DEPS aurora::base aurora::config aurora::crypto aurora::cluster_join_auth aurora::streams_mesh aurora::uv
-    PRIVATE_DEPS aurora::log aurora::sync_grpc aurora::tls)
+    PRIVATE_DEPS aurora::key_pair aurora::log aurora::sync_grpc aurora::tls)
 endif()

@@ -6,6 +6,7 @@
 #include <grpcpp/security/tls_certificate_verifier.h>
 #include <grpcpp/security/tls_credentials_options.h>
 
+#include "controlplane/key_pair/checked_pair.h"
 #include "shared/tls/context.h"
 
 namespace aurora::streams {
@@ -43,8 +44,9 @@ absl::StatusOr<std::shared_ptr<const ControlTls>> ControlTls::Load(const config:
     return tls;
   }
   AURORA_RETURN_IF_ERROR(Check(files));
+  AURORA_ASSIGN_OR_RETURN(tls->pair_, key_pair::CheckedPair::Watch(files.cert, files.key));
   const auto provider = std::make_shared<tls_api::FileWatcherCertificateProvider>(
-      files.key, files.cert, files.ca, static_cast<unsigned>(kTlsReload.millis() / 1000));
+      tls->pair_->path(), tls->pair_->path(), files.ca, static_cast<unsigned>(kTlsReload.millis() / 1000));
   tls_api::TlsServerCredentialsOptions server(provider);
   Common(server);
   server.set_cert_request_type(GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY);

@@ -3,8 +3,8 @@
 // Thread: any; shared. Errors: InvalidArgument names the setting.
 // Always: with TLS both sides show a certificate and check the other's against `ca`. Names are not checked, because
 // peers are dialled by the address they announce. So the CA should sign certificates for this cluster only.
-// Files are read again every kTlsReload and apply to new connections. While a certificate does not match its key, new
-// connections fail.
+// Files are read again every kTlsReload and apply to new connections. While a certificate does not match its key, the
+// previous pair stays.
 #pragma once
 
 #include <memory>
@@ -17,6 +17,10 @@ namespace grpc {
 class ChannelCredentials;
 class ServerCredentials;
 }  // namespace grpc
+
+namespace aurora::key_pair {
+class CheckedPair;
+}  // namespace aurora::key_pair
 
 namespace aurora::streams {
 
@@ -32,6 +36,7 @@ class ControlTls {
 
  private:
   ControlTls() = default;
+  std::shared_ptr<key_pair::CheckedPair> pair_;  // first, because the credentials read its file
   std::shared_ptr<grpc::ServerCredentials> server_;
   std::shared_ptr<grpc::ChannelCredentials> client_;
 };
