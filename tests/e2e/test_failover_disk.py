@@ -1,5 +1,5 @@
 """election.db on a disk that takes a second or is full: renewing a lease writes nothing, so whoever is active stays so."""
-import os, shutil, subprocess, tempfile, time
+import json, os, shutil, subprocess, tempfile, time
 
 import pytest
 from failover import ActivePassive
@@ -41,6 +41,18 @@ def test_a_bad_disk_under_election_db_costs_nobody_the_lead(shimmed, what):
         until(lambda: time.monotonic() > began + 8, "eight seconds of it", 10)
     assert load.bad() == [] and shimmed.leader() is active
     assert shimmed.status(active)["term"] == term, "no churn"
+
+
+def test_a_join_token_is_acknowledged_only_once_it_is_stored(shimmed):
+    node = shimmed.nodes[0]
+    shimmed.disk("good")
+    token = json.loads(node.ctl("cluster", "token", "create").stdout)["id"]
+    shimmed.disk("full")
+    for words in (("create",), ("revoke", token)):
+        done = node.ctl("cluster", "token", *words)
+        assert done.returncode != 0 and "could not store it" in done.stderr, done.stdout + done.stderr
+    shimmed.disk("good")
+    assert node.ctl("cluster", "token", "revoke", token).returncode == 0
 
 
 def test_with_a_full_disk_everywhere_nobody_follows_until_there_is_room(shimmed):

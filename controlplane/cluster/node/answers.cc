@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "controlplane/cluster/node/impl.h"
+#include "controlplane/cluster/node_db/election_thread.h"
 
 namespace aurora::cluster {
 namespace {
@@ -171,9 +172,26 @@ void ClusterImpl::VerifySync(bool repair, Duration timeout, ClusterReply<v1::Ver
   });
 }
 
+// Writes run in order, so this one ends after those of the change. It repeats them to learn whether they succeed.
+void ClusterImpl::AfterStored(std::function<void(const absl::Status&)> done) {
+  const auto write = [ring = RingWrite(), tokens = TokensWrite()](identity::ElectionDb& db) {
+    AURORA_RETURN_IF_ERROR(ring(db));
+    return tokens(db);
+  };
+  deps_.election->Submit(write, [mailbox = deps_.mailbox, done = std::move(done)](absl::Status status) {
+    if (!status.ok()) {
+      status = Unavailable("the change is in effect, but this node could not store it and loses it at a restart: " +
+                           std::string(status.message()));
+    }
+    if (!mailbox->Post([done, status] { done(status); })) {
+      done(status);
+    }
+  });
+}
+
 void ClusterImpl::Remove(const std::string& actor, const std::string& node_id,
                          ClusterReply<v1::RemoveNodeResponse> reply) {
-  OnLoop(std::move(reply), [this, actor, node_id]() -> absl::StatusOr<v1::RemoveNodeResponse> {
+  ChangeOnLoop(std::move(reply), [this, actor, node_id]() -> absl::StatusOr<v1::RemoveNodeResponse> {
     roster::RemoveResult result = roster::RemoveResult::kUnknown;
     Step([&](Instant now, int64_t wall, auto& out) { result = roster_->Remove(now, wall, node_id, out); });
     if (const hubs::Directory::Entry* leaf = directory_.Find(node_id); leaf != nullptr) {
@@ -210,7 +228,7 @@ void ClusterImpl::Keys(ClusterReply<v1::ListGossipKeysResponse> reply) {
 
 void ClusterImpl::InstallKey(const std::string& actor, const std::string& key_base64,
                              ClusterReply<v1::InstallGossipKeyResponse> reply) {
-  OnLoop(std::move(reply), [this, actor, key_base64]() -> absl::StatusOr<v1::InstallGossipKeyResponse> {
+  ChangeOnLoop(std::move(reply), [this, actor, key_base64]() -> absl::StatusOr<v1::InstallGossipKeyResponse> {
     AURORA_ASSIGN_OR_RETURN(const RingChange change, ring_.Install(key_base64, WallMs(), deps_.node_uid));
     ChangeRing(change, actor);
     v1::InstallGossipKeyResponse out;
@@ -221,7 +239,7 @@ void ClusterImpl::InstallKey(const std::string& actor, const std::string& key_ba
 
 void ClusterImpl::UseKey(const std::string& actor, const std::string& fingerprint,
                          ClusterReply<v1::UseGossipKeyResponse> reply) {
-  OnLoop(std::move(reply), [this, actor, fingerprint]() -> absl::StatusOr<v1::UseGossipKeyResponse> {
+  ChangeOnLoop(std::move(reply), [this, actor, fingerprint]() -> absl::StatusOr<v1::UseGossipKeyResponse> {
     AURORA_ASSIGN_OR_RETURN(const RingChange change, ring_.Use(fingerprint, WallMs(), deps_.node_uid));
     const v1::GossipKeyInfo before = KeyInfo(fingerprint);
     if (before.missing_on_size() > 0) {
@@ -237,7 +255,7 @@ void ClusterImpl::UseKey(const std::string& actor, const std::string& fingerprin
 
 void ClusterImpl::RemoveKey(const std::string& actor, const std::string& fingerprint,
                             ClusterReply<v1::RemoveGossipKeyResponse> reply) {
-  OnLoop(std::move(reply), [this, actor, fingerprint]() -> absl::StatusOr<v1::RemoveGossipKeyResponse> {
+  ChangeOnLoop(std::move(reply), [this, actor, fingerprint]() -> absl::StatusOr<v1::RemoveGossipKeyResponse> {
     AURORA_ASSIGN_OR_RETURN(const RingChange change, ring_.Remove(fingerprint, WallMs(), deps_.node_uid));
     for (const roster::NodeView& node : ViewWithLeaves().nodes) {
       if (!node.self && !node.gossip_keys.empty() && node.gossip_keys.front() == fingerprint &&

@@ -57,13 +57,17 @@ void ClusterImpl::ChangeRing(const RingChange& change, const std::string& actor)
        "gossip key " + change.fingerprint + " " + std::string(Verb(change.action)) + " by " + actor);
 }
 
-void ClusterImpl::ApplyRing() {
+identity::ElectionThread::Work ClusterImpl::RingWrite() const {
   std::vector<identity::GossipKeyRecord> records;
   for (const RingChange& change : ring_.Records()) {
     records.push_back({static_cast<uint8_t>(change.action), change.fingerprint, change.key, change.unix_ms,
                        change.node_uid});
   }
-  deps_.election->Submit([records](identity::ElectionDb& db) { return db.SetGossipKeys(records); });
+  return [records](identity::ElectionDb& db) { return db.SetGossipKeys(records); };
+}
+
+void ClusterImpl::ApplyRing() {
+  deps_.election->Submit(RingWrite());
   if (const absl::Status status = gossip_->SetKeys(ring_.Keys()); !status.ok()) {
     log::Error("failed to update the gossip keyring", {{"status", status}});
   }

@@ -30,6 +30,7 @@
 #include "controlplane/gossip/driver/gossip.h"
 #include "controlplane/cluster/join_auth/tokens.h"
 #include "controlplane/cluster/node/relay.h"
+#include "controlplane/cluster/node_db/election_db.h"
 #include "controlplane/gossip/swim/meta.h"
 #include "controlplane/cluster/transport/links.h"
 #include "controlplane/cluster/transport/server.h"
@@ -218,6 +219,7 @@ class ClusterImpl final : public Cluster {
   // An operator's change: applies it here, stores it and sends it to everyone.
   void ChangeRing(const RingChange& change, const std::string& actor);
   void ApplyRing();
+  std::function<absl::Status(identity::ElectionDb&)> RingWrite() const;
   void SendRing(std::string_view uid);
   bool ToFrame(const RingChange& change, v1::ControlFrame* frame) const;
   void OnKeyChange(const streams::PeerState& from, const v1::GossipKeyChange& change);
@@ -235,6 +237,7 @@ class ClusterImpl final : public Cluster {
   void SendToken(const streams::PeerState& peer, const joining::Token& token);
   // Stores the tokens and sends this one to every member.
   void TellToken(const std::string& id);
+  std::function<absl::Status(identity::ElectionDb&)> TokensWrite() const;
   void OnToken(const streams::PeerState& from, const v1::JoinToken& told);
   void MakeMembersKey();
   void KeepMembersKey();
@@ -299,6 +302,21 @@ class ClusterImpl final : public Cluster {
   void OnLoop(ClusterReply<Response> reply, F answer) {
     OnLoopLater(std::move(reply), [answer = std::move(answer)](const auto& shared) mutable { (*shared)(answer()); });
   }
+  // The same for changes to election.db: the reply waits until the change is on disk.
+  template <class Response, class F>
+  void ChangeOnLoop(ClusterReply<Response> reply, F change) {
+    OnLoopLater(std::move(reply), [this, change = std::move(change)](const auto& shared) mutable {
+      absl::StatusOr<Response> response = change();
+      if (!response.ok()) {
+        (*shared)(std::move(response));
+        return;
+      }
+      AfterStored([shared, response = std::move(response)](const absl::Status& stored) {
+        (*shared)(stored.ok() ? response : stored);
+      });
+    });
+  }
+  void AfterStored(std::function<void(const absl::Status&)> done);
 
   ClusterDeps deps_;
   const config::Cluster& settings_;

@@ -188,13 +188,17 @@ void ClusterImpl::SendToken(const streams::PeerState& peer, const joining::Token
   (void)links_->Send(std::string(peer.uid), frame);
 }
 
-void ClusterImpl::TellToken(const std::string& id) {
+identity::ElectionThread::Work ClusterImpl::TokensWrite() const {
   std::vector<joining::Token> all;
   all.reserve(tokens_.tokens().size());
   for (const auto& [other, token] : tokens_.tokens()) {
     all.push_back(token);
   }
-  deps_.election->Submit([all = std::move(all)](identity::ElectionDb& db) { return db.SetJoinTokens(all); });
+  return [all = std::move(all)](identity::ElectionDb& db) { return db.SetJoinTokens(all); };
+}
+
+void ClusterImpl::TellToken(const std::string& id) {
+  deps_.election->Submit(TokensWrite());
   const joining::Token* token = tokens_.Find(id);
   for (const streams::PeerState* peer : links_->Peers()) {
     if (token != nullptr) {
@@ -253,7 +257,7 @@ void ClusterImpl::KeepMembersKey() {
 
 void ClusterImpl::CreateToken(const std::string& actor, const v1::CreateJoinTokenRequest& request,
                               ClusterReply<v1::CreateJoinTokenResponse> reply) {
-  OnLoop(std::move(reply), [this, actor, request]() -> absl::StatusOr<v1::CreateJoinTokenResponse> {
+  ChangeOnLoop(std::move(reply), [this, actor, request]() -> absl::StatusOr<v1::CreateJoinTokenResponse> {
     const int64_t seconds = request.valid_seconds() == 0 ? kTokenValidSeconds : request.valid_seconds();
     if (seconds < 1 || seconds > kTokenValidMaxSeconds) {
       return InvalidArgument("valid_seconds: is " + std::to_string(seconds) + ", want 1 to " +
@@ -295,7 +299,7 @@ void ClusterImpl::Tokens(ClusterReply<v1::ListJoinTokensResponse> reply) {
 
 void ClusterImpl::RevokeToken(const std::string& actor, const std::string& id,
                               ClusterReply<v1::RevokeJoinTokenResponse> reply) {
-  OnLoop(std::move(reply), [this, actor, id]() -> absl::StatusOr<v1::RevokeJoinTokenResponse> {
+  ChangeOnLoop(std::move(reply), [this, actor, id]() -> absl::StatusOr<v1::RevokeJoinTokenResponse> {
     const joining::Token* token = tokens_.Find(id);
     if (token != nullptr && token->members() && !token->revoked) {
       MakeMembersKey();  // before the old one goes, so that members always have one
