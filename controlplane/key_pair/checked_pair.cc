@@ -1,15 +1,15 @@
 #include "controlplane/key_pair/checked_pair.h"
 
-#include <fcntl.h>
-#include <sys/mman.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <array>
 #include <cerrno>
 #include <cstring>
 #include <string_view>
 #include <utility>
+
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "absl/cleanup/cleanup.h"
 #include "shared/config/toml_file.h"
@@ -21,9 +21,13 @@ namespace {
 constexpr absl::Duration kRereadAfter = absl::Milliseconds(500);
 constexpr size_t kFileMaxBytes = size_t{1} << 20;
 
-std::string PathOf(int fd) { return "/proc/self/fd/" + std::to_string(fd); }
+std::string PathOf(int fd) {
+  return "/proc/self/fd/" + std::to_string(fd);
+}
 
-absl::Status SystemError() { return Unavailable(std::string("cannot copy the key pair: ") + std::strerror(errno)); }
+absl::Status SystemError() {
+  return Unavailable(std::string("cannot copy the key pair: ") + std::strerror(errno));
+}
 
 // A key file may also contain certificates, which must not become part of the chain.
 std::string KeyBlock(const std::string& pem) {
@@ -37,7 +41,9 @@ std::string KeyBlock(const std::string& pem) {
   return pem.substr(begin, last + kLabelEnd.size() - begin) + "\n";
 }
 
-std::string_view WithoutBom(std::string_view text) { return text.starts_with("\xEF\xBB\xBF") ? text.substr(3) : text; }
+std::string_view WithoutBom(std::string_view text) {
+  return text.starts_with("\xEF\xBB\xBF") ? text.substr(3) : text;
+}
 
 }  // namespace
 

@@ -52,7 +52,7 @@ kubectl() { [ "$1" = exec ] && while [ "$1" != -- ]; do shift; done && shift && 
 # Programs that the `bash` blocks may call, besides those in tools/.
 PROGRAMS = {"apt", "aurora", "aurora-ctl", "cd", "docker", "helm", "kubectl", "pip", "ssh", "systemctl"}
 PROGRAMS |= {"claude", "curl", "llama-server", "ollama"}
-# The test that runs the `bash` blocks of each page, and how many it expects. README's first block is the test run itself.
+# The test that runs each page's `bash` blocks, and how many it expects. README's first block is the test run itself.
 RUN_BY = {
     "README.md": ("tests/e2e/soak_manual.py", 2),
     "docs/install.md": ("tests/deploy/boot", 1),
