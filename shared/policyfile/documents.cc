@@ -10,6 +10,7 @@
 #include "shared/base/status.h"
 #include "shared/config/value.h"
 #include "shared/http/message.h"
+#include "shared/policyfile/spaces.h"
 #include "shared/protojson/protojson.h"
 #include "shared/schema/kinds.h"
 
@@ -275,7 +276,8 @@ absl::StatusOr<std::optional<std::vector<Json>>> ReadJson(std::string_view text)
 
 }  // namespace
 
-absl::StatusOr<std::vector<Json>> ParseValues(std::string_view text) {
+absl::StatusOr<std::vector<Json>> ParseValues(std::string_view saved) {
+  const std::string text = WithPlainSpaces(saved);
   const std::string_view trimmed = config::Trim(text);
   if (trimmed.size() > kMaxDocumentBytes) {
     return InvalidArgument("larger than 4 MiB");
@@ -408,7 +410,9 @@ struct Lines::Place {
   int before;  // lines above the text that the node was read from
 };
 
-Lines::Lines(std::string_view text) {
+Lines::Lines(std::string_view saved) {
+  const std::string plain = WithPlainSpaces(saved);
+  const std::string_view text = plain;
   const std::string_view trimmed = config::Trim(text);
   // JSON objects in a row are no YAML, so each is looked at alone.
   const bool in_a_row = trimmed.starts_with('{') && trimmed.find("\n---") == std::string_view::npos;

@@ -25,7 +25,7 @@ struct Document {
 };
 
 // The values of a JSON or YAML text, of which each document is one. A list counts as its elements.
-absl::StatusOr<std::vector<nlohmann::ordered_json>> ParseValues(std::string_view text);
+absl::StatusOr<std::vector<nlohmann::ordered_json>> ParseValues(std::string_view saved);
 
 // `default_kind`: for commands such as `models apply`. A document may leave out its kind, but may not name another one.
 absl::StatusOr<std::vector<Document>> ParseDocuments(std::string_view text, std::string_view default_kind);
@@ -37,7 +37,7 @@ std::string KindOf(const std::string& text);
 // Finds the lines of fields in a text, which is read once for all of them.
 class Lines {
  public:
-  explicit Lines(std::string_view text);
+  explicit Lines(std::string_view saved);
   ~Lines();
   Lines(const Lines&) = delete;
   Lines& operator=(const Lines&) = delete;

@@ -80,6 +80,28 @@ def test_a_kind_is_added_changed_and_deleted(browser: Browser, balanced: Balance
     quiet(browser)
 
 
+def test_a_concurrent_edit_is_not_overwritten_and_a_delete_names_dependents(
+    browser: Browser, balanced: Balancer, trio: Cluster
+) -> None:
+    def put(path: str, entity: dict[str, Any]) -> None:
+        assert trio.rest(trio.nodes[0], "PUT", f"{path}?wait=all&timeout_ms=30000", entity).status in (200, 201)
+
+    put("aliases/contested", {"targets": [{"model": "demo/demo"}]})
+    put("model-overrides/contested", {"enabled": True})
+    sign_in(browser, balanced.url, trio.nodes[0].token, "policy?kind=aliases")
+    edit(browser, "contested")
+    put("aliases/contested", {"targets": [{"model": "demo/demo"}], "strategy": "cost"})
+    browser.click("dialog button[type=submit]")
+    browser.see("dialog >> text=Someone else has changed this")
+    assert trio.rest(trio.nodes[0], "GET", "aliases/contested").json()["strategy"] == "cost"
+    browser.click("dialog >> text=Cancel")
+    browser.click("li:has-text('contested') >> text=Delete…")
+    browser.see("dialog li:has-text('ModelOverride contested')")
+    for path in ("model-overrides/contested", "aliases/contested"):
+        assert trio.rest(trio.nodes[0], "DELETE", f"{path}?wait=all&timeout_ms=30000").status == 200
+    quiet(browser)
+
+
 def test_a_workflow_warns_and_a_mistake_is_named(browser: Browser, balanced: Balancer, trio: Cluster) -> None:
     sign_in(browser, balanced.url, trio.nodes[0].token, "policy?kind=workflows", dark=True, width=390, height=800)
     add(browser)
@@ -93,7 +115,7 @@ def test_a_workflow_warns_and_a_mistake_is_named(browser: Browser, balanced: Bal
     save(browser, {"user_path": "/shown", "features": {"guardrails": True}, "guardrails": [{"ref": "gone", "step": 1}]})
     browser.see('text=no guardrail "gone" here')
     browser.click("text=Done")
-    browser.see("li:has-text('/shown')")
+    browser.see("li strong:text-is('/#/shown')")
     quiet(browser, "400")
 
 

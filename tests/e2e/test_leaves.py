@@ -54,6 +54,17 @@ def test_a_hub_makes_the_write_of_a_leaf_with_the_callers_permissions(cluster):
     assert "never leads" in leaf.ctl("nodes", "drain", "leaf1", check=False).stderr
 
 
+def test_a_hub_checks_the_condition_of_a_leafs_write(cluster):
+    leaf = cluster.leaves[0]
+
+    def put(condition):
+        headers = {"authorization": f"Bearer {leaf.token}", **condition}
+        body = {"targets": [{"model": "demo/demo"}]}
+        return leaf.request(leaf.rest, "PUT", "/admin/api/v1/aliases/conditional", body, headers).status
+
+    assert [put({"if-match": "*"}), put({"if-none-match": "*"}), put({"if-match": '"old"'})] == [412, 201, 412]
+
+
 def test_leaves_and_hubs_share_one_limit(cluster):
     key_id, secret = new_key(cluster.nodes[0], "limited", "--rpd", "20", "--rpm", "1000", "--wait-timeout-ms", "9000")
     first = cluster.leaves[0].chat(secret)

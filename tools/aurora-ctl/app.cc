@@ -69,6 +69,7 @@ struct Flags {
   ApplyFlags apply;
   std::vector<std::string> kinds;
   ImportFlags import;
+  bool confirmed = false;
 };
 
 class Builder {
@@ -203,10 +204,12 @@ class Builder {
     AddSet(*app, kind, action_);
     File(Leaf(app, "apply", "Create or replace entries from files",
               [this, kind](Session& s) { return ApplyFiles(s, kind, f_.files, f_.apply, f_.write); }));
-    AddWriteFlags(
-        WithId(Leaf(app, "delete", "Delete an entry",
-                    [this, kind](Session& s) { return EntityDelete(s, kind, f_.id, f_.write); })),
-        f_.write);
+    CLI::App* remove = WithId(Leaf(app, "delete", "Delete an entry", [this, kind](Session& s) {
+      return ConfirmDelete(s, kind, f_.id, f_.confirmed) ? EntityDelete(s, kind, f_.id, f_.write)
+                                                         : s.Fail(kError, "nothing was deleted");
+    }));
+    AddWriteFlags(remove, f_.write);
+    remove->add_flag("-y,--yes", f_.confirmed, "Do not ask if it is in use");
     return app;
   }
 

@@ -120,8 +120,8 @@ void PutKind(const Deps& deps, const Caller& caller, const typename Traits::View
     reply(status);
     return;
   }
-  ReplyToWrite<Response>(deps, PutWrite<Traits>(caller, Traits::Id(in), std::move(spec), deps.unix_ms()), options,
-                         v1::WAIT_FOR_LOCAL, std::move(reply), FillPut<Traits, Response>(view));
+  ReplyToWrite<Response>(deps, caller, PutWrite<Traits>(caller, Traits::Id(in), std::move(spec), deps.unix_ms()),
+                         options, v1::WAIT_FOR_LOCAL, std::move(reply), FillPut<Traits, Response>(view));
 }
 
 }  // namespace aurora::admin

@@ -339,7 +339,7 @@ void Handlers::Handle(const Caller& c, const v1::PutEntityRequest& r, Reply<v1::
   store::WriteRequest request =
       EntityWrite(c, state, ReadEntity(*state->kind, r.name(), r.entity(), now_ms / 1000 + 1), now_ms);
   ReplyToWrite<v1::PutEntityResponse>(
-      deps_, std::move(request), r.options(), v1::WAIT_FOR_LOCAL, std::move(reply),
+      deps_, c, std::move(request), r.options(), v1::WAIT_FOR_LOCAL, std::move(reply),
       [state](const store::WriteResult& result, v1::PutEntityResponse* out) { return FillPut(*state, result, out); });
 }
 

@@ -10,6 +10,7 @@
 
 #include "controlplane/admin/handlers/access/team.h"
 #include "controlplane/admin/handlers/handlers.h"
+#include "controlplane/admin/handlers/policy/precondition.h"
 #include "controlplane/admin/handlers/policy/reference_finder.h"
 #include "google/protobuf/timestamp.pb.h"
 #include "shared/base/status.h"
@@ -110,13 +111,16 @@ void AddWarnings(const Deps& deps, const store::Entry& entry, Response response,
 // Submits the write, then answers with the response that `fill` makes and the propagation that `options` ask for. fill:
 // absl::Status(const store::WriteResult&, Response*).
 template <class Response, class Fill>
-void ReplyToWrite(const Deps& deps, store::WriteRequest request, const v1::WriteOptions& options,
+void ReplyToWrite(const Deps& deps, const Caller& caller, store::WriteRequest request, const v1::WriteOptions& options,
                   v1::WaitFor wait_default, Reply<Response> reply, Fill fill) {
   if (absl::Status status = CheckOptions(options); !status.ok()) {
     reply(std::move(status));
     return;
   }
   auto shared = std::make_shared<Reply<Response>>(std::move(reply));
+  const std::string kind = request.kind;
+  const std::string id = request.id;
+  request = WithPrecondition(deps.entity_kinds, caller, kind, id, std::move(request));
   deps.store->Submit(std::move(request), [shared, fill, options, wait_default,
                                           &deps](absl::StatusOr<store::WriteResult> result) {
     if (!result.ok()) {
@@ -213,7 +217,7 @@ inline store::WriteRequest DeleteWrite(const Caller& caller, std::string_view ki
 template <class Response>
 void DeleteRow(const Deps& deps, const Caller& caller, std::string_view kind,
                const std::string& id, const v1::WriteOptions& options, Reply<Response> reply) {
-  ReplyToWrite<Response>(deps, DeleteWrite(caller, kind, id), options, v1::WAIT_FOR_LOCAL, std::move(reply),
+  ReplyToWrite<Response>(deps, caller, DeleteWrite(caller, kind, id), options, v1::WAIT_FOR_LOCAL, std::move(reply),
                          [](const store::WriteResult&, Response*) { return absl::OkStatus(); });
 }
 

@@ -313,7 +313,7 @@ void Handlers::Handle(const Caller& c, const v1::CreateAuthKeyRequest& r,
     return write;
   };
   edit = team::ProtectJwtNames(c, deps_.config->server.jwt, std::move(edit));
-  ReplyToWrite<v1::CreateAuthKeyResponse>(deps_, Request(c, "create", id, std::move(edit)),
+  ReplyToWrite<v1::CreateAuthKeyResponse>(deps_, c, Request(c, "create", id, std::move(edit)),
                                           r.options(), v1::WAIT_FOR_LOCAL, std::move(reply),
                                           FillKey<v1::CreateAuthKeyResponse>(secret.value));
 }
@@ -331,7 +331,7 @@ void Handlers::Handle(const Caller& c, const v1::UpdateAuthKeyRequest& r,
   };
   edit = team::ProtectJwtNames(c, deps_.config->server.jwt, std::move(edit));
   ReplyToWrite<v1::UpdateAuthKeyResponse>(
-      deps_, Request(c, "update", r.auth_key().id(), std::move(edit)), r.options(),
+      deps_, c, Request(c, "update", r.auth_key().id(), std::move(edit)), r.options(),
       v1::WAIT_FOR_LOCAL, std::move(reply), FillKey<v1::UpdateAuthKeyResponse>());
 }
 
@@ -348,7 +348,7 @@ void Handlers::Handle(const Caller& c, const v1::DeactivateAuthKeyRequest& r,
     return write;
   };
   ReplyToWrite<v1::DeactivateAuthKeyResponse>(
-      deps_, Request(c, "deactivate", r.id(), std::move(edit)), r.options(), v1::WAIT_FOR_ALL,
+      deps_, c, Request(c, "deactivate", r.id(), std::move(edit)), r.options(), v1::WAIT_FOR_ALL,
       std::move(reply), FillKey<v1::DeactivateAuthKeyResponse>());
 }
 
@@ -372,7 +372,7 @@ void Handlers::Handle(const Caller& c, const v1::RotateAuthKeyRequest& r,
     write.spec = spec.SerializeAsString();
     return write;
   };
-  ReplyToWrite<v1::RotateAuthKeyResponse>(deps_, Request(c, "rotate", r.id(), std::move(edit)),
+  ReplyToWrite<v1::RotateAuthKeyResponse>(deps_, c, Request(c, "rotate", r.id(), std::move(edit)),
                                           r.options(), v1::WAIT_FOR_ALL, std::move(reply),
                                           FillKey<v1::RotateAuthKeyResponse>(secret.value));
 }
@@ -392,7 +392,7 @@ void Handlers::Handle(const Caller& c, const v1::DeleteAuthKeyRequest& r,
     return write;
   };
   ReplyToWrite<v1::DeleteAuthKeyResponse>(
-      deps_, Request(c, "delete", r.id(), std::move(edit)), r.options(), v1::WAIT_FOR_LOCAL,
+      deps_, c, Request(c, "delete", r.id(), std::move(edit)), r.options(), v1::WAIT_FOR_LOCAL,
       std::move(reply),
       [](const store::WriteResult&, v1::DeleteAuthKeyResponse*) { return absl::OkStatus(); });
 }

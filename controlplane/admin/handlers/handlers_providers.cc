@@ -331,7 +331,7 @@ void Handlers::Handle(const Caller& c, const v1::PutProviderRequest& r,
     return;
   }
   ReplyToWrite<v1::PutProviderResponse>(
-      deps_,
+      deps_, c,
       ProviderWrite(deps_, c, r),
       r.options(), v1::WAIT_FOR_LOCAL, std::move(reply),
       FillPut<ProviderTraits, v1::PutProviderResponse>(

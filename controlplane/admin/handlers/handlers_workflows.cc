@@ -121,7 +121,9 @@ void FindAndDeactivate(const Deps& deps, const Caller& caller, const std::string
           (*reply)(std::move(found));
           return;
         }
-        deps.store->Submit(DeactivateWrite(caller, WorkflowRules::Id(version->spec), version->id),
+        store::WriteRequest request = DeactivateWrite(caller, WorkflowRules::Id(version->spec), version->id);
+        deps.store->Submit(WithPrecondition(deps.entity_kinds, caller, std::string(schema::kWorkflow), version->id,
+                                            std::move(request)),
                            [version, reply, then](absl::StatusOr<store::WriteResult> result) {
                              if (!result.ok()) {
                                (*reply)(result.status());
@@ -163,7 +165,9 @@ void PutVersion(const Deps& deps, const Caller& caller, const v1::PutEntityReque
                 std::shared_ptr<PutState> state, Reply<v1::PutEntityResponse> reply) {
   using Response = v1::PutEntityResponse;
   auto shared = std::make_shared<Reply<Response>>(std::move(reply));
-  store::WriteRequest request = VersionWrite(caller, state, deps.unix_ms());
+  store::WriteRequest request =
+      WithPrecondition(deps.entity_kinds, caller, std::string(schema::kWorkflow), state->kind->id(*state->entity),
+                       VersionWrite(caller, state, deps.unix_ms()));
   const auto answer = [state](const store::Entry& entry, bool changed, Response* out) -> absl::Status {
     AURORA_ASSIGN_OR_RETURN(auto spec, DecodeStored<v1::WorkflowSpec>(*entry.resolved));
     out->set_entity(EntityJson(Shown(std::move(spec), entry.id, true)));
@@ -213,7 +217,9 @@ void DeleteVersion(const Deps& deps, const Caller& caller, const v1::DeleteEntit
   auto shared = std::make_shared<Reply<Response>>(std::move(reply));
   FindAndDeactivate(deps, caller, r.name(), shared,
                     [&deps, caller, r, shared](const Version& v, const store::WriteResult&) {
-                      DeleteRow<Response>(deps, caller, r.kind(), v.id, r.options(), std::move(*shared));
+                      Caller checked = caller;  // the deactivation has met the condition, and changed the tag
+                      checked.if_match.clear();
+                      DeleteRow<Response>(deps, checked, r.kind(), v.id, r.options(), std::move(*shared));
                     });
 }
 

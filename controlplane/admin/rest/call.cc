@@ -6,6 +6,8 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_split.h"
+#include "controlplane/admin/handlers/policy/precondition.h"
+#include "shared/schema/kinds.h"
 
 namespace aurora::admin::rest {
 namespace {
@@ -39,6 +41,21 @@ std::string_view ParamOf(std::string_view message) {
 }
 
 }  // namespace
+
+std::string_view EntityKindOf(const Route& route) {
+  constexpr std::pair<std::string_view, std::string_view> kOwnRoutes[] = {
+      {"auth-keys/", schema::kAuthKey}, {"providers/", schema::kProvider},           {"models/", schema::kModel},
+      {"aliases/", schema::kAlias},     {"model-overrides/", schema::kModelOverride}};
+  if (route.method == http::Method::kGet || route.query.empty()) {  // every write has the parameter `wait`
+    return "";
+  }
+  for (const auto& [prefix, kind] : kOwnRoutes) {
+    if (route.pattern.starts_with(prefix)) {
+      return kind;
+    }
+  }
+  return route.kind == nullptr ? "" : route.kind->name;
+}
 
 bool Matches(std::string_view pattern, std::string_view path, std::string_view* captured) {
   const size_t mark = pattern.find_first_of(":*");
@@ -163,6 +180,9 @@ httpd::Response ErrorResponse(const Failure& failure, std::string_view message,
 
 httpd::Response ErrorResponse(const absl::Status& status, bool store_open) {
   const std::string_view message = Std(status.message());
+  if (IsFailedPrecondition(status)) {
+    return ErrorResponse({412, "conflict_error", "precondition_failed"}, message, "");
+  }
   return ErrorResponse(FailureOf(status.code(), store_open), message,
                        absl::IsInvalidArgument(status) ? ParamOf(message) : std::string_view());
 }

@@ -54,6 +54,12 @@ std::span<const Route> ExportRoutes();
 std::span<const Route> ImportRoutes();
 std::span<const Route> TokenRoutes();
 std::span<const Route> AuditRoutes();
+std::span<const Route> DependentRoutes();
+
+// The kind of the one entity that the route writes; "" = it writes none, or several.
+std::string_view EntityKindOf(const Route& route);
+// Runs the DELETE of an entity, and names the entities that used it in the response's "warnings".
+void DeleteWithDependents(const Route& route, const Call& call);
 
 // True if `path` (relative to the prefix, still encoded) matches `pattern`; `captured` stays encoded.
 bool Matches(std::string_view pattern, std::string_view path, std::string_view* captured);

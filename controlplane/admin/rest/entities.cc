@@ -55,7 +55,8 @@ void GetEntity(Call call) {
   request.set_name(call.id);
   using Response = v1::GetEntityResponse;
   Run<v1::GetEntityRequest, Response>(
-      call, request, [](const Response& r) { return JsonResponse(200, EntityOf(r.entity())); });
+      call, request,
+      [](const Response& r) { return WithEntityTag(JsonResponse(200, EntityOf(r.entity())), r.entity()); });
 }
 
 void PutEntity(Call call) {
@@ -69,7 +70,8 @@ void PutEntity(Call call) {
   }
   using Response = v1::PutEntityResponse;
   Run<v1::PutEntityRequest, Response>(
-      call, request, [](const Response& r) { return JsonResponse(r.created() ? 201 : 200, Written(r)); });
+      call, request,
+      [](const Response& r) { return WithEntityTag(JsonResponse(r.created() ? 201 : 200, Written(r)), r.entity()); });
 }
 
 // A request that names a row and says whether to wait for the other members.

@@ -50,6 +50,19 @@ httpd::Response NotJson(bool or_file = false) {
                              "");
 }
 
+// A condition that no handler would check is an error, so that it never seems to have held.
+absl::Status ReadConditions(const rest::Route& route, const httpd::Request& request, Caller& caller) {
+  if (route.method == http::Method::kGet) {
+    return absl::OkStatus();
+  }
+  caller.if_match = request.Header("if-match");
+  caller.if_none_match = request.Header("if-none-match");
+  if (rest::EntityKindOf(route).empty() && (!caller.if_match.empty() || !caller.if_none_match.empty())) {
+    return InvalidArgument("If-Match and If-None-Match apply only to writes of one policy entity");
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 struct RestFace::State {
@@ -265,6 +278,10 @@ void RestFace::State::Dispatch(const rest::Route& route, std::string_view captur
     Send(responder, Error(!query.ok() ? query.status() : id.status()));
     return;
   }
+  if (const absl::Status status = ReadConditions(route, request, admitted.caller); !status.ok()) {
+    Send(responder, Error(status));
+    return;
+  }
   rest::Call call;
   call.handlers = options.handlers;
   call.kind = route.kind;
@@ -290,6 +307,10 @@ void RestFace::State::Dispatch(const rest::Route& route, std::string_view captur
   call.error = [open = options.store_open](const absl::Status& status) {
     return rest::ErrorResponse(status, open());
   };
+  if (route.method == http::Method::kDelete && !rest::EntityKindOf(route).empty()) {
+    rest::DeleteWithDependents(route, call);
+    return;
+  }
   call.is_file ? RunFile(route, std::move(call)) : route.run(std::move(call));
 }
 

@@ -62,7 +62,8 @@ absl::StatusOr<std::vector<std::string>> Body(const Call& call, const char* id_f
 template <class Request, class Response, auto entity>
 void ShowEntity(const Call& call, const Request& request) {
   Run<Request, Response>(call, request, [](const Response& answer) {
-    return JsonResponse(200, protojson::ToJson((answer.*entity)()));
+    const auto& shown = (answer.*entity)();
+    return WithEntityTag(JsonResponse(200, protojson::ToJson(shown)), protojson::ToJsonText(shown));
   });
 }
 
@@ -409,7 +410,8 @@ absl::Status Options(const Call& call, v1::WriteOptions* options) {
 
 std::vector<std::span<const Route>> Tables(const EntityRoutes& kinds) {
   return {Routes(),       LogRoutes(),   BackupRoutes(), SyncRoutes(),      ApplyRoutes(), ExportRoutes(),
-          ImportRoutes(), TokenRoutes(), AuditRoutes(),  GossipKeyRoutes(), kinds.routes()};
+          ImportRoutes(), TokenRoutes(), AuditRoutes(),  GossipKeyRoutes(), DependentRoutes(),
+          kinds.routes()};
 }
 
 std::span<const Route> Routes() {

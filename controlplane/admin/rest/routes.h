@@ -13,6 +13,7 @@
 #include <nlohmann/json.hpp>
 
 #include "absl/strings/numbers.h"
+#include "controlplane/admin/handlers/policy/precondition.h"
 #include "controlplane/admin/rest/call.h"
 #include "shared/protojson/protojson.h"
 
@@ -26,6 +27,12 @@ inline httpd::Response JsonResponse(int status, const nlohmann::ordered_json& bo
   response.status = status;
   response.content_type = "application/json";
   response.body = body.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
+  return response;
+}
+
+// `entity`: as JSON text.
+inline httpd::Response WithEntityTag(httpd::Response response, std::string_view entity) {
+  response.headers.emplace_back("ETag", EntityTag(entity));
   return response;
 }
 
@@ -87,7 +94,11 @@ void Write(const Call& call, const Request& request) {
       }
     }
     body["propagation"] = protojson::ToJson(answer.propagation());
-    return JsonResponse(WrittenStatus(answer), body);
+    auto stored = (answer.*entity)();
+    if constexpr (requires { stored.clear_value(); }) {
+      stored.clear_value();  // a secret is shown once, and is no part of the entity
+    }
+    return WithEntityTag(JsonResponse(WrittenStatus(answer), body), protojson::ToJsonText(stored));
   });
 }
 

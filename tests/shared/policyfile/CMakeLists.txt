@@ -1,1 +1,2 @@
-aurora_test(policyfile_test SOURCES documents_test.cc form_test.cc yaml_test.cc DEPS aurora::policyfile)
+aurora_test(policyfile_test SOURCES dependents_test.cc documents_test.cc form_test.cc spaces_test.cc yaml_test.cc
+            DEPS aurora::policyfile)

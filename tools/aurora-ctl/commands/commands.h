@@ -51,6 +51,8 @@ int KeysDelete(Session& session, const std::string& id, const WriteFlags& write)
 // --- All other kinds; `kind` as in documents: Provider, Guardrail, … ---
 int EntityList(Session& session, const std::string& kind);
 int EntityGet(Session& session, const std::string& kind, const std::string& id);
+// Warns of the entities that use this one. False: asked on a terminal, the user does not want it deleted.
+bool ConfirmDelete(Session& session, const std::string& kind, const std::string& id, bool yes);
 int EntityDelete(Session& session, const std::string& kind, const std::string& id,
                  const WriteFlags& write);
 // Encrypts the credentials of each stored provider with the node's present key, if they use another one.

@@ -14,6 +14,9 @@ struct Caller {
   std::string token_id = {};   // the admin token's row; "" = another way to sign in
   std::string node_id = {};    // the node that shall answer; "" = the one that was called
   int64_t expires_ms = 0;      // Unix time at which the right to call ends; 0 = never
+  // The headers of a conditional write; "" = absent.
+  std::string if_match = {};
+  std::string if_none_match = {};
 };
 
 }  // namespace aurora::admin

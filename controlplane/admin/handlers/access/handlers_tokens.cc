@@ -158,7 +158,7 @@ void Handlers::Handle(const Caller& c, const v1::CreateAdminTokenRequest& r,
   store::WriteRequest request{std::string(schema::kAdminToken), crypto::UuidV4(), std::move(edit),
                               AuditOf(c, "create")};
   request.audit->detail = spec.name() + ", " + spec.role() + (spec.user_path().empty() ? "" : " " + spec.user_path());
-  ReplyToWrite<v1::CreateAdminTokenResponse>(deps_, std::move(request), r.options(), v1::WAIT_FOR_LOCAL,
+  ReplyToWrite<v1::CreateAdminTokenResponse>(deps_, c, std::move(request), r.options(), v1::WAIT_FOR_LOCAL,
                                              AfterBook(deps_, std::move(reply)),
                                              FillToken<v1::CreateAdminTokenResponse>(std::move(secret.value)));
 }
@@ -184,7 +184,7 @@ void Handlers::Handle(const Caller& c, const v1::RotateAdminTokenRequest& r,
       write.spec = spec.SerializeAsString();
       return write;
     };
-    ReplyToWrite<Response>(deps_, {std::string(schema::kAdminToken), id, std::move(edit), AuditOf(c, "rotate")},
+    ReplyToWrite<Response>(deps_, c, {std::string(schema::kAdminToken), id, std::move(edit), AuditOf(c, "rotate")},
                            r.options(), v1::WAIT_FOR_ALL, AfterBook(deps_, std::move(done)),
                            FillToken<Response>(std::move(secret.value)));
   });
@@ -208,7 +208,7 @@ void Handlers::Handle(const Caller& c, const v1::RevokeAdminTokenRequest& r,
       }
       return write;
     };
-    ReplyToWrite<Response>(deps_, {std::string(schema::kAdminToken), id, std::move(edit), AuditOf(c, "revoke")},
+    ReplyToWrite<Response>(deps_, c, {std::string(schema::kAdminToken), id, std::move(edit), AuditOf(c, "revoke")},
                            r.options(), v1::WAIT_FOR_ALL, AfterBook(deps_, std::move(done)),
                            [](const store::WriteResult&, Response*) { return absl::OkStatus(); });
   });

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/strings/str_split.h"
 #include "aurora/v1/hubs.pb.h"
 #include "controlplane/admin/handlers/cluster_api.h"
 #include "controlplane/admin/handlers/methods.h"
@@ -47,7 +48,9 @@ bool Handlers::PassesToHub(std::string_view method) const {
 void Handlers::PassToHub(const Caller& caller, const std::string& method, const std::string& request,
                          Reply<std::string> reply) {
   v1::LeafCall call;
-  call.set_method(method);
+  // Conditions are lines after the method, so that an older hub rejects the call instead of ignoring them.
+  const bool conditional = !caller.if_match.empty() || !caller.if_none_match.empty();
+  call.set_method(conditional ? method + "\n" + caller.if_match + "\n" + caller.if_none_match : method);
   call.set_request(request);
   call.set_actor(caller.actor);
   call.set_address(caller.address);
@@ -64,14 +67,18 @@ void Handlers::AnswerLeaf(const std::string& bytes, Reply<std::string> reply) {
     reply(InvalidArgument("the call of the leaf cannot be read"));
     return;
   }
+  std::vector<std::string> lines = absl::StrSplit(call.method(), '\n');
+  lines.resize(3);
   const Caller caller{.actor = call.actor(),
                       .address = call.address(),
                       .role = call.role(),
                       .user_path = call.user_path(),
                       .token_id = call.token_id(),
-                      .expires_ms = call.expires_ms()};
+                      .expires_ms = call.expires_ms(),
+                      .if_match = lines[1],
+                      .if_none_match = lines[2]};
   for (const LeafMethod& method : kLeafMethods) {
-    if (method.name == call.method()) {
+    if (method.name == lines[0]) {
       method.handle(*this, caller, call.request(), std::move(reply));
       return;
     }

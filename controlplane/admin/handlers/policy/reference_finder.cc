@@ -258,6 +258,10 @@ absl::Status ReferenceFinder::CollectIdle(std::vector<std::string>& out) {
   KnownPolicy policy;
   policy.paths = &paths_;
   policy.idle = IdleScopes(rows, *reader_);
+  // A revoked or deleted key never returns, so its budget waits for nothing.
+  std::erase_if(policy.idle, [this](const std::string& scope) {
+    return scope.starts_with("key:") && reader_->Get(schema::kAuthKey, scope.substr(4)).ok();
+  });
   for (const Row& row : rows) {
     for (const std::string& warning : WarningsOf(policy, row.kind, row.id, row.value.value_or(""))) {
       out.push_back(absl::StrCat(row.kind, " ", row.id, ": ", warning));

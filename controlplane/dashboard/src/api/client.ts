@@ -22,6 +22,7 @@ export interface Answer<T> {
   data: T;
   node: string; // the node that answered; "" if unknown
   at: number;
+  etag?: string; // of one entity
 }
 
 let csrfToken = "";
@@ -66,12 +67,12 @@ function failure(response: Response, parsed: unknown, path: string): ApiError {
   return new ApiError(response.status, error.code ?? "", error.message ?? `HTTP ${response.status}`, response.headers.get("x-aurora-node") ?? "", error.param, response.headers.get("x-request-id") ?? "");
 }
 
-export async function call<T>(method: string, path: string, body?: unknown, signal?: AbortSignal, on = ""): Promise<Answer<T>> {
+export async function call<T>(method: string, path: string, body?: unknown, signal?: AbortSignal, on = "", headers: Record<string, string> = {}): Promise<Answer<T>> {
   const deadline = AbortSignal.timeout(kDeadlineMs);
   let response: Response;
   let text: string;
   try {
-    response = await ask(method, path, body, headersOf(method, body, on), signal === undefined ? deadline : AbortSignal.any([signal, deadline]));
+    response = await ask(method, path, body, { ...headersOf(method, body, on), ...headers }, signal === undefined ? deadline : AbortSignal.any([signal, deadline]));
     text = await response.text();
   } catch (error) {
     if (signal?.aborted) throw error;
@@ -85,7 +86,7 @@ export async function call<T>(method: string, path: string, body?: unknown, sign
     throw new ApiError(response.status || 502, "not_json", `The response was not JSON (HTTP ${response.status}).`, node);
   }
   if (!response.ok) throw failure(response, parsed, path);
-  return { data: parsed as T, node, at: Date.now() };
+  return { data: parsed as T, node, at: Date.now(), etag: response.headers.get("etag") ?? undefined };
 }
 
 // Posts, and returns the answer while its body still comes.

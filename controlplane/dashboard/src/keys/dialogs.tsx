@@ -4,6 +4,7 @@ import { useState, type FormEvent } from "react";
 
 import { call, post, type Answer, type ApiError } from "../api/client";
 import type { AuthKey, WrittenKey } from "../api/types";
+import { writeIfUnchanged } from "../api/unchanged";
 import { Dialog, Field, Trouble } from "../components/basics";
 import { OverlapField } from "../components/overlap";
 import { bodyOf, changesOf, kKeyLabels, KeyFields, textOf, type Budget, type KeyText } from "./form";
@@ -16,7 +17,7 @@ function useWrite<T = unknown>(path: string, write?: (input: T) => Promise<Answe
   return useMutation<Answer<WrittenKey>, ApiError, T>({
     mutationFn: write ?? ((body) => post<WrittenKey>(path, body)),
     gcTime: 0,
-    onSuccess: () => Promise.all([["keys"], ["limits"], ["policy", "budgets"]].map((queryKey) => queries.invalidateQueries({ queryKey }))),
+    onSettled: () => Promise.all([["keys"], ["limits"], ["policy", "budgets"]].map((queryKey) => queries.invalidateQueries({ queryKey }))),
   });
 }
 
@@ -83,8 +84,9 @@ export function CreateDialog({ onClose }: { onClose: () => void }) {
 
 export function ChangeDialog({ of, budget, onClose }: { of: AuthKey; budget: Budget | undefined; onClose: () => void }) {
   const [text, setText] = useState(() => textOf(of, budget));
+  const path = `auth-keys/${encodeURIComponent(of.id)}`;
   const run = useWrite<KeyText>("", async (typed) =>
-    withBudget(await call<WrittenKey>("PATCH", `auth-keys/${encodeURIComponent(of.id)}?${kWait}`, changesOf(typed, of)), typed, budget),
+    withBudget(await writeIfUnchanged<WrittenKey>(path, of, { method: "PATCH", path: `${path}?${kWait}`, body: changesOf(typed, of) }), typed, budget),
   );
   return (
     <Dialog title={run.isSuccess ? "Saved" : `Edit ${of.name || of.id}`} onClose={onClose} sticky={run.isPending}>

@@ -5,7 +5,7 @@ import { ActionButton } from "../components/action";
 import { Empty, Skeleton, Time, Trouble } from "../components/basics";
 import { DeleteDialog, EditDialog } from "../policy/dialogs";
 import { readField } from "../policy/fields";
-import { addOf, kKinds, sectionOf, type Entity, type Kind } from "../policy/kinds";
+import { addOf, kKinds, labelOf, sectionOf, type Entity, type Kind } from "../policy/kinds";
 import { SectionHead } from "../policy/section";
 import { PolicyWarnings } from "../policy/warnings";
 import { GuardrailTrial } from "../policy/trial";
@@ -32,7 +32,7 @@ function summaryOf(kind: Kind, entity: Entity): string {
 // "path:/team@month" as people say it.
 function titleOf(kind: Kind, entity: Entity, keys: Map<string, string>): string {
   const scope = String(entity.scope ?? "");
-  if (!kind.scoped) return typeof entity.name === "string" && entity.name !== "" ? entity.name : kind.name(entity);
+  if (!kind.scoped) return labelOf(kind, entity);
   const whose = scope.startsWith("key:") ? `key ${keys.get(scope.slice(4)) ?? scope.slice(4)}` : scope.replace("path:", "");
   return entity.period === undefined ? whose : `${whose}, a ${String(entity.period)}`;
 }

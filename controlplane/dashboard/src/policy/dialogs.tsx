@@ -3,11 +3,13 @@ import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { useState, type FormEvent } from "react";
 
 import { ApiError, call, type Answer } from "../api/client";
+import { writeIfAbsent, writeIfUnchanged } from "../api/unchanged";
 import { Dialog, Field, Trouble } from "../components/basics";
 import { Actions, Done, type Written } from "../keys/result";
+import { Dependents, useDependents } from "./dependents";
 import { labelsOf } from "./fields";
 import { EntityForm } from "./form";
-import { addOf, complete, editable, type Entity, type Kind } from "./kinds";
+import { addOf, complete, editable, labelOf, type Entity, type Kind } from "./kinds";
 
 const kWait = "wait=all&timeout_ms=3000";
 
@@ -24,14 +26,27 @@ function parse(text: string): Entity {
   return value as Entity;
 }
 
-const pathOf = (kind: Kind, entity: Entity) => `${kind.path}/${encodeURIComponent(kind.name(entity))}?${kWait}`;
+const pathOf = (kind: Kind, entity: Entity) => `${kind.path}/${encodeURIComponent(kind.name(entity))}`;
+
+const sameScope = (a: Entity, b: Entity) => ["provider", "model", "user_path"].every((field) => (a[field] ?? "") === (b[field] ?? ""));
+
+// `of`: what the form began with; null for a new entity.
+function save(kind: Kind, made: Entity, of: Entity | null): Promise<Answer<Written>> {
+  if (kind.versions !== true) {
+    const request = { method: "PUT", path: `${pathOf(kind, made)}?${kWait}`, body: made };
+    return of !== null && kind.name(of) === kind.name(made) ? writeIfUnchanged(pathOf(kind, of), of, request) : writeIfAbsent(request);
+  }
+  // Saving an earlier version of a workflow activates it again, and a price only ever gains versions.
+  const request = { method: "POST", path: `${kind.path}?${kWait}`, body: made };
+  return of?.active === true && sameScope(of, made) ? writeIfUnchanged(pathOf(kind, of), of, request) : call<Written>(request.method, request.path, made);
+}
 
 function useWrite<T>(kind: Kind, write: (input: T) => Promise<Answer<Written>>) {
   const queries = useQueryClient();
   return useMutation<Answer<Written>, ApiError, T>({
     mutationFn: write,
     gcTime: 0,
-    onSuccess: () =>
+    onSettled: () =>
       Promise.all([["policy", kind.path], ["node", "status"], ["providers"], ["limits"]].map((queryKey) => queries.invalidateQueries({ queryKey }))),
   });
 }
@@ -40,10 +55,7 @@ export function EditDialog({ kind, of, onClose }: { kind: Kind; of: Entity | nul
   const [entity, setEntity] = useState<Entity>(() => editable(kind, of ?? kind.sample));
   const [text, setText] = useState<string | null>(null); // null: the form is shown
   const [mistake, setMistake] = useState<ApiError | null>(null);
-  const run = useWrite(kind, async (typed: string | null) => {
-    const made = complete(kind, typed === null ? entity : parse(typed));
-    return kind.versions === true ? call<Written>("POST", `${kind.path}?${kWait}`, made) : call<Written>("PUT", pathOf(kind, made), made);
-  });
+  const run = useWrite(kind, async (typed: string | null) => save(kind, complete(kind, typed === null ? entity : parse(typed)), of));
   const submit = (event: FormEvent) => {
     event.preventDefault();
     run.mutate(text);
@@ -64,7 +76,7 @@ export function EditDialog({ kind, of, onClose }: { kind: Kind; of: Entity | nul
   };
   const error = run.error ?? mistake;
   return (
-    <Dialog title={run.isSuccess ? "Saved" : of === null ? addOf(kind).replace("…", "") : `Edit ${kind.name(of)}`} onClose={onClose} sticky={run.isPending}>
+    <Dialog title={run.isSuccess ? "Saved" : of === null ? addOf(kind).replace("…", "") : `Edit ${labelOf(kind, of)}`} onClose={onClose} sticky={run.isPending}>
       {run.isSuccess ? (
         <Done written={run.data.data} onClose={onClose} />
       ) : (
@@ -100,9 +112,10 @@ export function EditDialog({ kind, of, onClose }: { kind: Kind; of: Entity | nul
 }
 
 export function DeleteDialog({ kind, of, onClose }: { kind: Kind; of: Entity; onClose: () => void }) {
-  const run = useWrite(kind, () => call<Written>("DELETE", pathOf(kind, of)));
+  const run = useWrite(kind, () => writeIfUnchanged<Written>(pathOf(kind, of), of, { method: "DELETE", path: `${pathOf(kind, of)}?${kWait}` }));
+  const dependents = useDependents(kind, kind.name(of));
   return (
-    <Dialog title={run.isSuccess ? "Deleted" : `Delete ${kind.name(of)}?`} onClose={onClose} sticky={run.isPending}>
+    <Dialog title={run.isSuccess ? "Deleted" : `Delete ${labelOf(kind, of)}?`} onClose={onClose} sticky={run.isPending}>
       {run.isSuccess ? (
         <Done written={run.data.data} onClose={onClose} />
       ) : (
@@ -114,8 +127,9 @@ export function DeleteDialog({ kind, of, onClose }: { kind: Kind; of: Entity; on
           }}
         >
           <p>It stops applying to requests on all nodes.</p>
+          <Dependents of={dependents} />
           {run.error !== null && <Trouble error={run.error} />}
-          <Actions onClose={onClose} busy={run.isPending} action="Delete" danger />
+          <Actions onClose={onClose} busy={run.isPending || dependents.isLoading} action="Delete" danger />
         </form>
       )}
     </Dialog>

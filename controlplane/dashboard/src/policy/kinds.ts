@@ -159,3 +159,10 @@ export function complete(kind: Kind, entity: Entity): Entity {
   const credentials = (entity.credentials as Entity[]).filter((one) => Object.keys(one).length > 0).map((one, i) => ({ id: i === 0 ? "main" : `key-${i + 1}`, ...one }));
   return { ...entity, credentials };
 }
+
+// What people call the entity. A workflow's id is generated, so its scope stands for it.
+export function labelOf(kind: Kind, entity: Entity): string {
+  if (kind.path !== "workflows") return text(entity.name) || kind.name(entity);
+  const scope = text(entity.name) === "" ? text(entity.scope) : `${text(entity.name)} (${text(entity.scope)})`;
+  return entity.active === true ? scope : `${scope}, inactive`;
+}

@@ -86,6 +86,7 @@ TEST_CASE("a team has its own routes and no others") {
                                       "GET auth-keys/:id",
                                       "GET budgets",
                                       "GET catalog-models",
+                                      "GET dependents",  // it reads with the permissions of the caller
                                       "GET limits",
                                       "GET models",
                                       "GET models/*id",

@@ -1,0 +1,99 @@
+#include "controlplane/admin/rest/entity_walk.h"
+
+#include <memory>
+#include <utility>
+
+#include <nlohmann/json.hpp>
+
+#include "controlplane/admin/rest/routes.h"
+#include "shared/schema/kinds.h"
+
+namespace aurora::admin::rest {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+constexpr int kWalkPage = 200;
+
+struct EntityWalk {
+  Handlers* handlers;
+  Caller caller;
+  std::vector<std::string_view> kinds;
+  PageVisitor visit;
+  std::function<void(const absl::Status&)> done;
+  size_t at = 0;
+};
+using Running = std::shared_ptr<EntityWalk>;
+
+void ReadKind(const Running& job);
+
+// `entities`: turns the answer into an array.
+template <class Request, class Response, class Entities>
+void ReadPage(const Running& job, Request request, Entities entities) {
+  request.set_page_size(kWalkPage);
+  Serve(*job->handlers, job->caller, request,
+        Reply<Response>([job, request, entities](absl::StatusOr<Response> page) mutable {
+          const absl::Status status = page.ok() ? job->visit(job->kinds[job->at], entities(*page)) : page.status();
+          if (!status.ok()) {
+            job->done(status);
+          } else if (!page->next_page_token().empty()) {
+            request.set_page_token(page->next_page_token());
+            ReadPage<Request, Response>(job, std::move(request), entities);
+          } else {
+            ++job->at;
+            ReadKind(job);
+          }
+        }));
+}
+
+// For kinds with calls of their own. `list`: the member with the entities.
+template <class Request, class Response>
+void ReadOwn(const Running& job, const char* list) {
+  ReadPage<Request, Response>(job, Request(), [list](const Response& page) { return protojson::ToJson(page)[list]; });
+}
+
+void ReadShared(const Running& job) {
+  v1::ListEntitiesRequest request;
+  request.set_kind(std::string(job->kinds[job->at]));
+  ReadPage<v1::ListEntitiesRequest, v1::ListEntitiesResponse>(job, request, [](const v1::ListEntitiesResponse& page) {
+    Json out = Json::array();
+    for (const std::string& entity : page.entities()) {
+      out.push_back(Json::parse(entity, nullptr, false));
+    }
+    return out;
+  });
+}
+
+void ReadKind(const Running& job) {
+  if (job->at == job->kinds.size()) {
+    job->done(absl::OkStatus());
+    return;
+  }
+  const std::string_view kind = job->kinds[job->at];
+  if (kind == schema::kProvider) {
+    ReadOwn<v1::ListProvidersRequest, v1::ListProvidersResponse>(job, "providers");
+  } else if (kind == schema::kModel) {
+    ReadOwn<v1::ListModelsRequest, v1::ListModelsResponse>(job, "models");
+  } else if (kind == schema::kAlias) {
+    ReadOwn<v1::ListAliasesRequest, v1::ListAliasesResponse>(job, "aliases");
+  } else if (kind == schema::kAuthKey) {
+    ReadOwn<v1::ListAuthKeysRequest, v1::ListAuthKeysResponse>(job, "auth_keys");
+  } else if (kind == schema::kModelOverride) {
+    ReadOwn<v1::ListModelOverridesRequest, v1::ListModelOverridesResponse>(job, "model_overrides");
+  } else {
+    ReadShared(job);
+  }
+}
+
+}  // namespace
+
+void WalkEntities(const Call& call, std::vector<std::string_view> kinds, PageVisitor visit,
+                  std::function<void(const absl::Status&)> done) {
+  Caller caller = call.caller;
+  caller.if_match.clear();
+  caller.if_none_match.clear();
+  ReadKind(std::make_shared<EntityWalk>(
+      EntityWalk{call.handlers, std::move(caller), std::move(kinds), std::move(visit), std::move(done)}));
+}
+
+}  // namespace aurora::admin::rest
