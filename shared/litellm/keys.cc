@@ -85,9 +85,8 @@ void ReadPaging(const Sections& sections) {
   const std::vector<Node> totals = sections.List("total_pages");
   for (const Node& node : totals) {
     if (node.Number() > static_cast<double>(totals.size())) {
-      const std::string pages = Dump(node.Copy());
       node.Say(Severity::kChanged,
-               "is " + pages + ", so pages are missing: import each, with &page=1 to &page=" + pages);
+               "shows that pages are missing: import all, with &page=1 to &page=" + Dump(node.Copy()));
     }
   }
 }

@@ -180,7 +180,7 @@ httpd::Response ErrorResponse(const Failure& failure, std::string_view message,
 
 httpd::Response ErrorResponse(const absl::Status& status, bool store_open) {
   const std::string_view message = Std(status.message());
-  if (IsFailedPrecondition(status)) {
+  if (admin::IsFailedPrecondition(status)) {
     return ErrorResponse({412, "conflict_error", "precondition_failed"}, message, "");
   }
   return ErrorResponse(FailureOf(status.code(), store_open), message,
