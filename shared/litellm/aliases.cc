@@ -185,7 +185,9 @@ void PlanRoutes(Draft& draft) {
       continue;
     }
     if (draft.router.aliases.contains(d.group)) {
-      d.entry["model_name"].Say(Severity::kInfo, "is hidden by the model_group_alias of this name, as in LiteLLM");
+      for (const size_t index : draft.groups.at(d.group)) {
+        draft.deployments[index].entry.Say(Severity::kInfo, "is hidden by a model_group_alias, as in LiteLLM");
+      }
     } else {
       draft.routes.push_back(planner.Plan(d.group, d.group));
     }

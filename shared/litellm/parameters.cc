@@ -92,10 +92,15 @@ void AddToBody(Json addition, const Node& node, Deployment& d) {
 
 void ReadBodyParameters(Deployment& d) {
   const Placement placement = PlacementOf(d);
+  const Node extra = d.params["extra_body"];
   for (const Parameter& parameter : kParameters) {
     const std::string member(parameter.*placement.column);
     const Node node = d.params[parameter.name];
     if (member.empty() || !node.present()) {
+      continue;
+    }
+    if ((placement.object.empty() ? extra : extra[placement.object])[member].present()) {
+      node.Skip(Severity::kInfo, "is replaced by the same member of extra_body");
       continue;
     }
     Json value = node.Copy();
@@ -105,7 +110,7 @@ void ReadBodyParameters(Deployment& d) {
     const Json addition = Json::object({{member, std::move(value)}});
     AddToBody(placement.object.empty() ? addition : Json::object({{std::string(placement.object), addition}}), node, d);
   }
-  if (const Node extra = d.params["extra_body"]; extra.is_object()) {
+  if (extra.is_object()) {
     AddToBody(extra.Copy(), extra, d);
   }
 }

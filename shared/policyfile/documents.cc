@@ -282,6 +282,12 @@ absl::StatusOr<std::vector<Json>> ParseValues(std::string_view saved) {
   if (trimmed.size() > kMaxDocumentBytes) {
     return InvalidArgument("larger than 4 MiB");
   }
+  if (trimmed.starts_with("```")) {
+    return InvalidArgument("is a Markdown code block; remove the lines with ```");
+  }
+  if (trimmed.starts_with("//")) {
+    return InvalidArgument("begins with a // comment, which JSON and YAML do not have; remove it, or use # in YAML");
+  }
   if (trimmed.starts_with('{') || trimmed.starts_with('[')) {
     AURORA_ASSIGN_OR_RETURN(std::optional<std::vector<Json>> values, ReadJson(trimmed));
     if (values.has_value()) {

@@ -115,10 +115,13 @@ TEST_CASE("addresses and keys come from where LiteLLM takes them") {
 }
 
 TEST_CASE("sampling parameters get the names of the provider's protocol") {
-  const Imported got = Read(ModelList({{"a", "model: openai/a, temperature: 0, extra_body: {think: False}"},
-                                       {"b", "model: gemini/b, top_p: 0.5, stop: END"},
-                                       {"c", "model: anthropic/c, seed: 1"}}));
-  CHECK(SpecJson(got, "Alias", "a")["targets"][0]["extra_body"].dump() == R"({"temperature":0,"think":false})");
+  const Imported got =
+      Read(ModelList({{"a", "model: openai/a, temperature: 0, seed: 1, extra_body: {think: False, seed: {a: 1}}"},
+                      {"b", "model: gemini/b, top_p: 0.5, stop: END"},
+                      {"c", "model: anthropic/c, seed: 1"}}));
+  CHECK(SpecJson(got, "Alias", "a")["targets"][0]["extra_body"].dump() ==
+        R"({"temperature":0,"think":false,"seed":{"a":1}})");
+  CHECK(Has(Said(got, "model_list[0].litellm_params.seed"), "is replaced"));
   CHECK(SpecJson(got, "Alias", "b")["targets"][0]["extra_body"].dump() ==
         R"({"generationConfig":{"topP":0.5,"stopSequences":["END"]}})");
   CHECK(Said(got, "model_list[2].litellm_params.seed").starts_with("is not imported"));

@@ -42,5 +42,10 @@ TEST_CASE("no-break spaces are accepted between the tokens of JSON, and kept in 
   CHECK(WithPlainSpaces(french) == french);
 }
 
+TEST_CASE("a code fence or a // comment is named as the cause") {
+  CHECK(ParseValues("```yaml\na: 1\n```\n").status().ToString().find("Markdown") != std::string::npos);
+  CHECK(ParseValues("// keys\n{\"a\": 1}").status().ToString().find("// comment") != std::string::npos);
+}
+
 }  // namespace
 }  // namespace aurora::policyfile
