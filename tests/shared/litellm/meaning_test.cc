@@ -1,4 +1,6 @@
 // Imported documents behave as the configuration did in LiteLLM.
+#include <set>
+
 #include "tests/shared/litellm/support.h"
 
 namespace aurora::litellm {

@@ -1,5 +1,6 @@
 // Every key of the input is imported or named, in a summary that puts lost protections first.
 #include <algorithm>
+#include <set>
 
 #include "shared/base/status.h"
 #include "shared/litellm/summary.h"
