@@ -126,3 +126,8 @@ def test_a_file_is_read_from_a_pipe_that_is_still_empty(shared):
             json.dump({"kind": "Alias", "name": "piped", "spec": {"targets": [{"model": "demo/demo"}]}}, pipe)
     os.close(reader)
     assert child.returncode == 0 and rest(shared, "GET", "aliases/piped").status == 200
+
+
+def test_apply_shows_a_workflow_by_its_scope(shared):
+    done = ctl(shared, "apply", "-f", "-", text='{"kind": "Workflow", "name": "/#/scoped", "spec": {}}')
+    assert done.stdout.splitlines()[1].split() == ["Workflow", "/#/scoped", "created"]

@@ -133,6 +133,7 @@ int FailCall(const Session& session, const Source& source, const grpc::Status& s
 
 struct Applied {
   Json rows = Json::array();
+  Json shown = Json::array();  // for people
   int code = kOk;
 
   void Add(const Session& session, const std::string& kind, const std::string& title, const Step& step) {
@@ -146,13 +147,17 @@ struct Applied {
     for (const std::string& warning : step.warnings) {
       PrintWarning(session, title, warning);
     }
-    rows.push_back(std::move(row));
+    rows.push_back(row);
+    if (kind == schema::kWorkflow && title.size() > kind.size() + 1) {
+      row["name"] = title.substr(kind.size() + 1);  // its scope, instead of the generated id of the version
+    }
+    shown.push_back(std::move(row));
   }
 
   int Print(const Session& session) const {
     Json body;
     body["applied"] = rows;
-    ctl::Print(session.out, session.format, body, rows, {{"KIND", "kind"}, {"NAME", "name"}, {"RESULT", "result"}});
+    ctl::Print(session.out, session.format, body, shown, {{"KIND", "kind"}, {"NAME", "name"}, {"RESULT", "result"}});
     return code;
   }
 };
