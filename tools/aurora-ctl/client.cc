@@ -21,6 +21,17 @@ const google::protobuf::MethodDescriptor* FindMethod(const google::protobuf::Mes
   return nullptr;
 }
 
+// How long the node may wait for other members before it responds to a write.
+int64_t WaitTimeoutMs(const google::protobuf::Message& request) {
+  const google::protobuf::FieldDescriptor* const field = request.GetDescriptor()->FindFieldByName("options");
+  if (field == nullptr || field->message_type() != v1::WriteOptions::descriptor()) {
+    return 0;
+  }
+  v1::WriteOptions options;
+  options.CopyFrom(request.GetReflection()->GetMessage(request, field));
+  return options.timeout_ms();
+}
+
 }  // namespace
 
 Client::Client(ClientOptions options) : options_(std::move(options)) {
@@ -45,7 +56,8 @@ grpc::Status Client::Call(const google::protobuf::Message& request, google::prot
     return {grpc::StatusCode::INTERNAL, "no method maps " + request.GetTypeName() + " to " + response->GetTypeName()};
   }
   grpc::ClientContext context;
-  context.set_deadline(std::chrono::system_clock::now() + std::chrono::milliseconds(options_.timeout_ms));
+  const std::chrono::milliseconds timeout(options_.timeout_ms + WaitTimeoutMs(request));
+  context.set_deadline(std::chrono::system_clock::now() + timeout);
   if (!options_.token.empty()) {
     context.AddMetadata("authorization", "Bearer " + std::string(options_.token.Reveal()));
   }

@@ -1,5 +1,6 @@
 // Client: one gRPC connection to a control plane's AdminService.
-// Source: proto/aurora/v1/admin.proto. Thread: one. Units: timeout in milliseconds per call.
+// Source: proto/aurora/v1/admin.proto. Thread: one. Units: timeout in milliseconds per call; the wait
+// timeout of a write is added to it.
 // Errors: grpc::Status of the call; a deadline counts as unreachable.
 #pragma once
 

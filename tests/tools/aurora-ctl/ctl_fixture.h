@@ -1,6 +1,7 @@
 // A server that records the requests of aurora-ctl, and a call of aurora-ctl with it.
 #pragma once
 
+#include <chrono>
 #include <memory>
 #include <sstream>
 #include <string>
@@ -56,6 +57,7 @@ class Admin : public v1::AdminService::Service {
     const auto at = c->client_metadata().find("authorization");
     token = at == c->client_metadata().end() ? "" : std::string(at->second.data(), at->second.size());
     created = *q;
+    time_left = c->deadline() - std::chrono::system_clock::now();
     *r->mutable_auth_key() = q->auth_key();
     r->mutable_auth_key()->set_id("new");
     r->mutable_auth_key()->set_value("sk_aur_x");
@@ -205,6 +207,7 @@ class Admin : public v1::AdminService::Service {
   std::string asked_key;
   std::vector<v1::AuthKey> more_keys;
   v1::CreateAuthKeyRequest created;
+  std::chrono::system_clock::duration time_left{};  // of that call
   v1::UpdateAuthKeyRequest updated;
   std::string stored;
   v1::Model model;

@@ -17,6 +17,12 @@ using testing::Admin;
 using testing::Fixture;
 using testing::Json;
 
+TEST_CASE("a write may take its wait timeout in addition to the timeout of the call") {
+  Fixture f;
+  CHECK(f.Ctl({"keys", "create", "--name", "k", "--wait", "all", "--wait-timeout-ms", "60000"}) == 0);
+  CHECK(f.admin.time_left > std::chrono::seconds(60));
+}
+
 TEST_CASE("keys create sends what the flags say and prints the entity with its propagation") {
   Fixture f;
   CHECK(f.Ctl({"keys", "create", "--name", "n", "--models", "a, b", "--providers", "none", "--rpm",
