@@ -5,7 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include "aurora/v1/forwarded.pb.h"
+#include "controlplane/admin/handlers/access/call_codec.h"
 #include "controlplane/admin/handlers/access/serve.h"
 #include "controlplane/admin/handlers/cluster_api.h"
 #include "controlplane/admin/handlers/traffic/everywhere.h"
@@ -19,7 +19,7 @@ constexpr Duration kForwardedWithin = Duration::Seconds(600);
 
 template <class Request, class Response>
 void AnswerOf(Handlers& handlers, const v1::ForwardedCall& call, Reply<std::string> reply) {
-  const Caller caller{.actor = call.actor(), .address = call.address(), .role = call.role()};
+  const Caller caller = CallerOf(call);
   Decoded<Request, Response>(
       call.request(),
       [&](const Request& request, Reply<Response> done) { Serve(handlers, caller, request, std::move(done)); },
@@ -72,14 +72,8 @@ void Handlers::Forward(const Caller& caller, const std::string& method, const st
     reply(unknown);
     return;
   }
-  v1::ForwardedCall call;
-  call.set_method(method);
-  call.set_request(request);
-  call.set_actor(caller.actor);
-  call.set_address(caller.address);
-  call.set_role(caller.role);
   deps_.cluster->AskPeers(
-      caller.node_id, "Forwarded", call.SerializeAsString(), kForwardedWithin,
+      caller.node_id, "Forwarded", EncodeCall(caller, method, request), kForwardedWithin,
       [unknown, node = caller.node_id, reply = std::move(reply)](const PeerAnswers& answers) mutable {
         absl::StatusOr<std::string> answer = answers.empty() ? unknown : answers.front().second;
         if (absl::IsUnavailable(answer.status()) || absl::IsUnimplemented(answer.status())) {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_split.h"
-#include "aurora/v1/hubs.pb.h"
+#include "controlplane/admin/handlers/access/call_codec.h"
 #include "controlplane/admin/handlers/cluster_api.h"
 #include "controlplane/admin/handlers/methods.h"
 #include "controlplane/admin/handlers/traffic/everywhere.h"
@@ -47,36 +47,23 @@ bool Handlers::PassesToHub(std::string_view method) const {
 
 void Handlers::PassToHub(const Caller& caller, const std::string& method, const std::string& request,
                          Reply<std::string> reply) {
-  v1::LeafCall call;
   // Conditions are lines after the method, so that an older hub rejects the call instead of ignoring them.
   const bool conditional = !caller.if_match.empty() || !caller.if_none_match.empty();
-  call.set_method(conditional ? method + "\n" + caller.if_match + "\n" + caller.if_none_match : method);
-  call.set_request(request);
-  call.set_actor(caller.actor);
-  call.set_address(caller.address);
-  call.set_role(caller.role);
-  call.set_user_path(caller.user_path);
-  call.set_token_id(caller.token_id);
-  call.set_expires_ms(caller.expires_ms);
-  deps_.cluster->CallHub(call.SerializeAsString(), std::move(reply));
+  const std::string lines = conditional ? method + "\n" + caller.if_match + "\n" + caller.if_none_match : method;
+  deps_.cluster->CallHub(EncodeCall(caller, lines, request), std::move(reply));
 }
 
 void Handlers::AnswerLeaf(const std::string& bytes, Reply<std::string> reply) {
-  v1::LeafCall call;
+  v1::ForwardedCall call;
   if (!call.ParseFromString(bytes)) {
     reply(InvalidArgument("the call of the leaf cannot be read"));
     return;
   }
   std::vector<std::string> lines = absl::StrSplit(call.method(), '\n');
   lines.resize(3);
-  const Caller caller{.actor = call.actor(),
-                      .address = call.address(),
-                      .role = call.role(),
-                      .user_path = call.user_path(),
-                      .token_id = call.token_id(),
-                      .expires_ms = call.expires_ms(),
-                      .if_match = lines[1],
-                      .if_none_match = lines[2]};
+  Caller caller = CallerOf(call);
+  caller.if_match = lines[1];
+  caller.if_none_match = lines[2];
   for (const LeafMethod& method : kLeafMethods) {
     if (method.name == lines[0]) {
       method.handle(*this, caller, call.request(), std::move(reply));
