@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "controlplane/cluster/election/election.h"
 
@@ -103,8 +104,16 @@ const Peer* Election::SpareFor(Instant now, const Slot& slot) const {
   if (const auto old = peers_.find(slot.uid); old != peers_.end() && !old->second.region.empty()) {
     regions = {old->second.region};
   }
+  std::vector<const Peer*> candidates = Steady(now);
+  if (candidates.empty() && StopAwaitsChange(now)) {  // a new member is better than a vacant slot
+    for (const auto& [uid, peer] : peers_) {
+      if (peer.member && peer.can_lead && Stays(now, uid) && state().config.FindNode(peer.node_id) == nullptr) {
+        candidates.push_back(&peer);
+      }
+    }
+  }
   const Peer* spare = nullptr;
-  for (const Peer* peer : Steady(now)) {
+  for (const Peer* peer : candidates) {
     if (regions.contains(peer->region) && (spare == nullptr || votes[peer->zone] < votes[spare->zone])) {
       spare = peer;
     }
@@ -137,6 +146,15 @@ bool Election::MoveAbandonedVote(Instant now, Outbox& out) {
 bool Election::ShrinkForStop(Instant now, Outbox& out) {
   if (stopping_since_ || !StopAwaitsChange(now)) {
     return false;
+  }
+  // A slot that is about to be filled comes first. Otherwise the leader could be left as the only voter, and then has
+  // no successor if it is the next to stop.
+  const auto fills = [&](const Slot& slot) {
+    const Uid* uid = slot.uid.empty() ? UidOf(peers_, slot.node_id) : nullptr;
+    return uid != nullptr && !state().config.Votes(*uid) && Stays(now, *uid);
+  };
+  if (std::ranges::any_of(state().config.slots, fills)) {
+    return true;
   }
   const auto use = [&](const Slot& slot) {
     if (slot.uid.empty() || Stays(now, slot.uid)) {

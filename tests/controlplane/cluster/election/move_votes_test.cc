@@ -99,6 +99,18 @@ TEST_CASE("the votes of nodes that left move to the nodes that replace them") {
   CHECK(bench.core("a").config().Voters() == Names{"a", "d", "e"});
 }
 
+TEST_CASE("all voters may be replaced by new members without a pause between them") {
+  Bench bench({"a", "b", "c", "d", "e", "f"}, 3);
+  REQUIRE(bench.RunUntilActive("a"));
+  for (const std::string& name : GENERATE(Names{"a", "b", "c"}, Names{"c", "b", "a"})) {
+    ShutDown(bench, {name});
+    REQUIRE(bench.RunUntil([&] { return !bench.Active().empty(); }, 5000));
+    CHECK(bench.core(bench.Active()).config().VoterCount() > 1);
+  }
+  bench.Run(60'000);
+  CHECK(bench.core(bench.Active()).config().Voters() == Names{"d", "e", "f"});
+}
+
 TEST_CASE("a silent voter loses its vote after voter_timeout, and only to a node of its region") {
   const std::string region = GENERATE("east", "west");
   Bench bench({"a", "b", "c"});
