@@ -188,6 +188,7 @@ Node::Impl::~Impl() {
   metrics_.reset();
   if (handlers_ != nullptr) {
     handlers_->Stop();
+    objects_->Stop();
   }
   traffic_events_.reset();
   head_signal_->Set(nullptr);

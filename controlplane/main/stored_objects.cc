@@ -1,9 +1,12 @@
 #include "controlplane/main/stored_objects.h"
 
+#include <functional>
 #include <utility>
 #include <vector>
 
 #include "controlplane/admin/handlers/cluster_api.h"
+#include "controlplane/admin/usage/data_plane.h"
+#include "shared/base/status.h"
 #include "shared/log/log.h"
 
 namespace aurora::node {
@@ -12,6 +15,7 @@ namespace {
 using objects::ObjectLedger;
 
 constexpr Duration kPeerWithin = Duration::Seconds(2);
+constexpr size_t kPagesWaiting = 1024;
 
 void UseCluster(admin::ClusterApi* cluster, ObjectLedger::Deps& deps) {
   deps.ask_peers = [cluster](const std::string& node_id, const std::string& method, const std::string& request,
@@ -55,11 +59,29 @@ ObjectLedger::Deps LedgerDeps(uv::Mailbox& mailbox, const admin::Deps& handlers)
   return deps;
 }
 
+// The response of the data plane: dataplane/main/process_explain.cc.
+absl::StatusOr<std::string> ReadPage(const config::HostPort& data_plane, const v1::ReadResponse& read) {
+  if (read.id().find_first_of("\r\n") != std::string::npos) {
+    return InvalidArgument("id: contains a line break");
+  }
+  const std::string lines =
+      "x-aurora-id: " + read.id() + "\r\nx-aurora-offset: " + std::to_string(read.offset()) + "\r\n";
+  AURORA_ASSIGN_OR_RETURN(const std::string body,
+                          traffic::AskDataPlane(data_plane, "/responses", "POST", lines, read.auth_key_id()));
+  v1::LedgerResponse response;
+  response.set_result(body.empty() ? v1::LedgerResponse::DECLINED : v1::LedgerResponse::DONE);
+  response.set_page(body.empty() ? "" : body.substr(1));
+  return response.SerializeAsString();
+}
+
 }  // namespace
 
 StoredObjects::StoredObjects(uv::Loop& loop, uv::Mailbox& mailbox, const admin::Deps& handlers)
-    : ledger_(LedgerDeps(mailbox, handlers)) {
-  auto socket = objects::LedgerSocket::Open(loop, handlers.config->storage.runtime_dir + "/objects.sock", ledger_);
+    : data_plane_(handlers.config->metrics.dataplane_listen),
+      ledger_(LedgerDeps(mailbox, handlers)),
+      reader_(LedgerDeps(mailbox, handlers)) {
+  auto socket = objects::LedgerSocket::Open(loop, handlers.config->storage.runtime_dir + "/objects.sock",
+                                            std::bind_front(&StoredObjects::Handle, this));
   if (socket.ok()) {
     socket_ = *std::move(socket);
   } else {
@@ -67,7 +89,35 @@ StoredObjects::StoredObjects(uv::Loop& loop, uv::Mailbox& mailbox, const admin::
   }
 }
 
+void StoredObjects::Handle(const v1::LedgerRequest& request, const objects::LedgerSocket::Respond& respond) {
+  if (request.has_read()) {
+    reader_.Read(request.read(), respond);
+    return;
+  }
+  ledger_.Handle(request, [respond](ObjectLedger::Result result) {
+    v1::LedgerResponse response;
+    response.set_result(result);
+    respond(std::move(response));
+  });
+}
+
+void StoredObjects::ServePage(v1::ReadResponse read, admin::Reply<std::string> reply) {
+  if (pages_ == nullptr) {
+    pages_ = std::make_unique<traffic::Worker>(kPagesWaiting);
+  }
+  traffic::Worker::Task task = [this, read = std::move(read), reply = std::move(reply)](bool run) mutable {
+    reply(run ? ReadPage(data_plane_, read) : Unavailable("it is stopping or overloaded"));
+  };
+  if (!pages_->Post(task)) {
+    task(false);
+  }
+}
+
 bool StoredObjects::Respond(const std::string& method, const std::string& request, admin::Reply<std::string>& reply) {
+  if (v1::ReadResponse read; method == objects::ResponseReader::kQuestion && read.ParseFromString(request)) {
+    ServePage(std::move(read), std::move(reply));
+    return true;
+  }
   v1::ClaimUsage claim;
   if (method != ObjectLedger::kClaimQuestion || !claim.ParseFromString(request)) {
     return false;

@@ -1,4 +1,5 @@
-// Connects the ledger of stored objects to the other parts of the control plane.
+// Connects the ledger of stored objects, and the reads of translated responses, to the other parts of the control
+// plane.
 // Thread: the control loop. Lifetime: `handlers` is copied; what it points to, and the mailbox, outlive the ledger's
 // use.
 #pragma once
@@ -7,8 +8,10 @@
 #include <string>
 
 #include "controlplane/admin/handlers/handlers.h"
+#include "controlplane/admin/usage/worker.h"
 #include "controlplane/policy/objects/ledger.h"
 #include "controlplane/policy/objects/ledger_socket.h"
+#include "controlplane/policy/objects/response_reader.h"
 #include "shared/uv/mailbox.h"
 
 namespace aurora::node {
@@ -19,9 +22,17 @@ class StoredObjects {
 
   // For admin::Deps::other_questions.
   bool Respond(const std::string& method, const std::string& request, admin::Reply<std::string>& reply);
+  // Ends the reads for other nodes. Call it before the cluster is destroyed.
+  void Stop() { pages_.reset(); }
 
  private:
+  void Handle(const v1::LedgerRequest& request, const objects::LedgerSocket::Respond& respond);
+  void ServePage(v1::ReadResponse read, admin::Reply<std::string> reply);
+
+  const config::HostPort data_plane_;
   objects::ObjectLedger ledger_;
+  objects::ResponseReader reader_;
+  std::unique_ptr<traffic::Worker> pages_;         // asks the data plane; null until another node reads a response
   std::unique_ptr<objects::LedgerSocket> socket_;  // null: it could not be opened
 };
 

@@ -173,6 +173,7 @@ Worker::Options Process::WorkerOptions(size_t index, const loop::ServerOptions& 
   worker.keeper = limits_.get();
   worker.park = config_.quota.park;
   worker.responses = responses_.get();
+  worker.clustered = config_.cluster.enabled;
   worker.objects_socket = config_.storage.runtime_dir + "/objects.sock";
   // There is no policy, and so no such text, before metering has started.
   worker.texts = {[this](model::KeptText text) { metering_->SaveText(std::move(text)); },
@@ -272,6 +273,8 @@ void Process::Answer(const httpd::Request& request, const httpd::Responder& resp
     AnswerReprice(request, responder);
   } else if (request.path == "/explain") {
     AnswerExplain(request, responder);
+  } else if (request.path == "/responses") {
+    AnswerResponsePage(request, responder);
   } else if (request.path == "/limits") {
     AnswerLimits(request, responder);
   } else if (request.path == "/providers") {

@@ -110,6 +110,7 @@ class Process {
   void TellUnpriced(const model::UsageRecord& record);
   void AnswerLimits(const httpd::Request& request, const httpd::Responder& responder);
   void AnswerExplain(const httpd::Request& request, const httpd::Responder& responder);
+  void AnswerResponsePage(const httpd::Request& request, const httpd::Responder& responder);
   void AnswerReprice(const httpd::Request& request, const httpd::Responder& responder);
   void AnswerProviders(const httpd::Request& request, const httpd::Responder& responder);
   void AnswerTrial(const httpd::Request& request, const httpd::Responder& responder);

@@ -1,4 +1,5 @@
 // Process, what operators ask of it through the control plane: what runs now, and what would become of a request.
+#include <charconv>
 #include <mutex>
 
 #include "dataplane/main/process.h"
@@ -63,6 +64,21 @@ void Process::AnswerLimits(const httpd::Request& request, const httpd::Responder
     worker->state().Refresh();
     done(explain::StateOfLimits(worker->state().context, key));
   });
+}
+
+// The body is "+" and the page, or empty if this node does not have the response.
+void Process::AnswerResponsePage(const httpd::Request& request, const httpd::Responder& responder) {
+  if (!config::IsLoopbackHost(request.peer) || request.method != http::Method::kPost) {
+    responder.Send(403, "this is for the control plane of this machine\n");
+    return;
+  }
+  const std::string_view text = request.Header("x-aurora-offset");
+  size_t offset = 0;
+  std::from_chars(text.data(), text.data() + text.size(), offset);
+  const std::optional<std::string> page =
+      responses_ == nullptr ? std::nullopt
+                            : responses_->Page(request.body, request.Header("x-aurora-id"), uv::Loop::Now(), offset);
+  responder.Send(200, page.has_value() ? "+" + *page : "");
 }
 
 void Process::AnswerExplain(const httpd::Request& request, const httpd::Responder& responder) {

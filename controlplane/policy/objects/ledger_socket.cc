@@ -16,11 +16,9 @@ class LedgerSocket::Connection final : public uv::PacketObserver, public std::en
     if (!request.ParseFromArray(packet.data(), static_cast<int>(packet.size()))) {
       return;
     }
-    owner_.ledger_.Handle(request, [weak = weak_from_this(), number = request.number()](ObjectLedger::Result result) {
+    owner_.handler_(request, [weak = weak_from_this(), number = request.number()](v1::LedgerResponse response) {
       if (const std::shared_ptr<Connection> self = weak.lock()) {
-        v1::LedgerResponse response;
         response.set_number(number);
-        response.set_result(result);
         (void)self->socket_->Send(response.SerializeAsString());  // the data plane has a timeout
       }
     });
@@ -35,8 +33,8 @@ class LedgerSocket::Connection final : public uv::PacketObserver, public std::en
 LedgerSocket::~LedgerSocket() = default;
 
 absl::StatusOr<std::unique_ptr<LedgerSocket>> LedgerSocket::Open(uv::Loop& loop, const std::string& path,
-                                                                 ObjectLedger& ledger) {
-  std::unique_ptr<LedgerSocket> result(new LedgerSocket(ledger));
+                                                                 Handler handler) {
+  std::unique_ptr<LedgerSocket> result(new LedgerSocket(std::move(handler)));
   uv::PacketListener::Callbacks callbacks;
   callbacks.observer = [self = result.get()]() -> uv::PacketObserver* {
     const auto connection = std::make_shared<Connection>(*self);

@@ -120,4 +120,14 @@ std::vector<Usage> SumByModel(const std::vector<Usage>& all, uint64_t billed_res
   return sums;
 }
 
+std::optional<uint64_t> UnchargedFrom(const Bill& bill, const Registry& registry) {
+  const ObjectPtr latest = registry.Find(bill.object->provider, bill.object->id);
+  if (latest == nullptr || latest->job == nullptr || latest->job->billed) {
+    return std::nullopt;
+  }
+  const uint64_t from = latest->job->billed_results;
+  const bool left = latest->job->batch ? bill.results > from || from == 0 : bill.last;
+  return left ? std::optional(from) : std::nullopt;
+}
+
 }  // namespace aurora::objects

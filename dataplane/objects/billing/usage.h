@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -23,5 +24,9 @@ bool AddUsage(const Scope& scope, const Object& object, dialect::Json holder, in
 
 // One entry for each model, without the lines up to `billed_results`.
 std::vector<Usage> SumByModel(const std::vector<Usage>& all, uint64_t billed_results);
+
+// After a claim was declined because another read was charged first: the position from which `bill` is still to be
+// charged. Absent: nothing of it is left.
+std::optional<uint64_t> UnchargedFrom(const Bill& bill, const Registry& registry);
 
 }  // namespace aurora::objects

@@ -64,10 +64,10 @@ bool LedgerClient::Connect() {
   return socket_ != nullptr;
 }
 
-void LedgerClient::Send(v1::LedgerRequest& request, Done done) {
+void LedgerClient::Send(v1::LedgerRequest& request, Replied done) {
   request.set_number(++number_);
   if (!Connect() || !socket_->Send(request.SerializeAsString())) {
-    done(kFailed);
+    done(kFailed, {});
     return;
   }
   waiting_.emplace(number_, Waiting{std::move(done), uv::Loop::Now() + kTimeout});
@@ -91,7 +91,7 @@ void LedgerClient::Record(std::vector<Object> objects, Done done) {
     ToSpec(objects.back(), request.add_record());
     objects.pop_back();
   }
-  Send(request, [this, rest = std::move(objects), done = std::move(done)](int result) {
+  Send(request, [this, rest = std::move(objects), done = std::move(done)](int result, std::string_view /*page*/) {
     if (result == kDeclined) {
       declined_until_ = uv::Loop::Now() + kTick;
     }
@@ -106,7 +106,7 @@ void LedgerClient::Record(std::vector<Object> objects, Done done) {
 void LedgerClient::Forget(const Object& object) {
   v1::LedgerRequest request;
   ToSpec(object, request.mutable_forget());
-  Send(request, [](int /*result*/) {});  // a row that stays does no harm
+  Send(request, [](int /*result*/, std::string_view /*page*/) {});  // a row that stays does no harm
 }
 
 void LedgerClient::Charge(Bill bill) {
@@ -123,6 +123,19 @@ void LedgerClient::Charge(Bill bill) {
   }
 }
 
+void LedgerClient::ReadPage(uint32_t node_tag, std::string_view owner, std::string_view id, size_t offset,
+                            Peers::Done done) {
+  v1::LedgerRequest request;
+  v1::ReadResponse* const read = request.mutable_read();
+  read->set_node_tag(node_tag);
+  read->set_auth_key_id(std::string(owner));
+  read->set_id(std::string(id));
+  read->set_offset(offset);
+  Send(request, [done = std::move(done)](int result, std::string_view page) {
+    done(result == kDone ? Result::kFound : result == kDeclined ? Result::kNotFound : Result::kUnavailable, page);
+  });
+}
+
 void LedgerClient::SendClaim(uint64_t token) {
   Claim& claim = claims_.at(token);
   claim.sent = true;
@@ -134,23 +147,17 @@ void LedgerClient::SendClaim(uint64_t token) {
   wire->set_to(claim.bill.results);
   wire->set_last(claim.bill.last);
   wire->set_token(token);
-  Send(request, [this, token](int result) { OnClaimed(token, result); });
-}
-
-// Another read has been charged in the meantime. False: it has left nothing of this one.
-bool LedgerClient::Rebase(Claim& claim) const {
-  const Bill& bill = claim.bill;
-  const ObjectPtr latest = snapshot().objects->Find(bill.object->provider, bill.object->id);
-  if (latest == nullptr || latest->job == nullptr || latest->job->billed) {
-    return false;
-  }
-  claim.from = latest->job->billed_results;
-  return latest->job->batch ? bill.results > claim.from || claim.from == 0 : bill.last;
+  Send(request, [this, token](int result, std::string_view /*page*/) { OnClaimed(token, result); });
 }
 
 void LedgerClient::OnClaimed(uint64_t token, int result) {
   Claim& claim = claims_.at(token);
-  const bool again = result == kFailed || (result == kDeclined && Rebase(claim));
+  std::optional<uint64_t> from;
+  if (result == kDeclined) {
+    from = UnchargedFrom(claim.bill, *snapshot().objects);
+    claim.from = from.value_or(claim.from);
+  }
+  const bool again = result == kFailed || from.has_value();
   if (again && uv::Loop::Now() < claim.give_up) {
     claim.sent = false;
     if (!tick_.active()) {
@@ -195,7 +202,7 @@ void LedgerClient::Spend(const Bill& bill, uint64_t from) const {
 void LedgerClient::Tick() {
   options_.refresh();
   while (!waiting_.empty() && waiting_.begin()->second.give_up <= uv::Loop::Now()) {
-    waiting_.extract(waiting_.begin()).mapped().done(kFailed);
+    waiting_.extract(waiting_.begin()).mapped().done(kFailed, {});
   }
   std::vector<uint64_t> due;
   for (const auto& [token, claim] : claims_) {
@@ -220,7 +227,8 @@ void LedgerClient::OnPacket(std::string_view packet) {
   if (const auto waiting = waiting_.extract(response.number())) {
     waiting.mapped().done(response.result() == v1::LedgerResponse::DONE       ? kDone
                           : response.result() == v1::LedgerResponse::DECLINED ? kDeclined
-                                                                              : kFailed);
+                                                                              : kFailed,
+                          response.page());
   }
 }
 
@@ -228,7 +236,7 @@ void LedgerClient::OnPacketsClosed() {
   options_.refresh();
   socket_.reset();
   for (const auto& [number, waiting] : std::exchange(waiting_, {})) {
-    waiting.done(kFailed);
+    waiting.done(kFailed, {});
   }
 }
 

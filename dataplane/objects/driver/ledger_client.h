@@ -1,5 +1,5 @@
 // LedgerClient: one loop's connection to the control plane, which stores and replicates the owners of objects. It also
-// charges the usage of jobs once their claim is granted.
+// charges the usage of jobs once their claim is granted, and reads translated responses from other nodes.
 // Source: proto/aurora/v1/objects.proto. Thread: the loop's. It connects when it is first needed.
 // Errors: a claim that fails is repeated for kClaimPatience; after that, the next read of the job makes a new one.
 #pragma once
@@ -13,6 +13,7 @@
 
 #include "dataplane/limits/admission/charges.h"
 #include "dataplane/objects/registry/ledger.h"
+#include "dataplane/translate/response_store/peers.h"
 #include "shared/uv/packets.h"
 #include "shared/uv/timer.h"
 
@@ -22,9 +23,10 @@ class LedgerRequest;
 
 namespace aurora::objects {
 
-class LedgerClient final : public Ledger, private uv::PacketObserver {
+class LedgerClient final : public Ledger, public responses::Peers, private uv::PacketObserver {
  public:
   static constexpr Duration kClaimPatience = Duration::Seconds(600);
+  using Done = Ledger::Done;
 
   struct Options {
     std::string socket;
@@ -38,10 +40,13 @@ class LedgerClient final : public Ledger, private uv::PacketObserver {
   void Record(std::vector<Object> objects, Done done) override;
   void Forget(const Object& object) override;
   void Charge(Bill bill) override;
+  void ReadPage(uint32_t node_tag, std::string_view owner, std::string_view id, size_t offset,
+                Peers::Done done) override;
 
  private:
+  using Replied = std::function<void(int result, std::string_view page)>;
   struct Waiting {
-    Done done;
+    Replied done;
     Instant give_up;
   };
   struct Claim {
@@ -53,10 +58,9 @@ class LedgerClient final : public Ledger, private uv::PacketObserver {
 
   const model::Snapshot& snapshot() const { return **options_.snapshot; }
   bool Connect();
-  void Send(v1::LedgerRequest& request, Done done);
+  void Send(v1::LedgerRequest& request, Replied done);
   void SendClaim(uint64_t token);
   void OnClaimed(uint64_t token, int result);
-  bool Rebase(Claim& claim) const;
   void Spend(const Bill& bill, uint64_t from) const;
   void Tick();
   void OnPacket(std::string_view packet) override;

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -31,6 +32,14 @@ class SharedStore final : public responses::Store {
   bool Output(std::string_view owner, std::string_view id, Instant now, std::string& items) override {
     const std::lock_guard<std::mutex> lock(mu_);
     return store_.Output(owner, id, now, items);
+  }
+  std::optional<std::string> Previous(std::string_view owner, std::string_view id, Instant now) override {
+    const std::lock_guard<std::mutex> lock(mu_);
+    return store_.Previous(owner, id, now);
+  }
+  std::optional<std::string> Page(std::string_view owner, std::string_view id, Instant now, size_t offset) override {
+    const std::lock_guard<std::mutex> lock(mu_);
+    return store_.Page(owner, id, now, offset);
   }
 
  private:

@@ -51,7 +51,8 @@ Worker::Worker(Options options)
     state_.context.ledger = ledger_.get();
   }
   if (options_.responses != nullptr) {
-    responses_ = std::make_unique<responses::Source>(*options_.responses, state_.context.now);
+    responses_ = std::make_unique<responses::Source>(*options_.responses, state_.context.now,
+                                                     options_.clustered ? ledger_.get() : nullptr);
   }
   if (options_.failover.has_value()) {
     loop::FailoverOptions failover = *options_.failover;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 #include "dataplane/http/routes/route_info.h"
 #include "dataplane/translate/ir/bounds.h"
@@ -26,6 +27,11 @@ std::string ResponseOf(std::string_view item) {
   return begin >= end || end == std::string_view::npos
              ? std::string()
              : std::string(kOwnResponse) + std::string(item.substr(begin + 1, end - begin - 1));
+}
+
+bool IsReference(Json item) {
+  const std::string_view type = item["type"].text();
+  return type == "item_reference" || (type.empty() && !item["role"] && item["id"]);
 }
 
 // The stored items that one request refers to. Each response is read once, however many references lead to it.
@@ -76,9 +82,7 @@ KeepStep::Input KeepStep::ReadInput(Json input) {
   StoredItems stored(store_, owner_, now_);
   Input result = Input::kUnchanged;
   for (const Json item : input) {
-    const std::string_view type = item["type"].text();
-    const bool reference = type == "item_reference" || (type.empty() && !item["role"] && item["id"]);
-    const std::string_view kept = reference ? stored.Find(item["id"].text()) : std::string_view();
+    const std::string_view kept = IsReference(item) ? stored.Find(item["id"].text()) : std::string_view();
     if (input_.size() + kept.size() > dialect::ContentBytesMax(input.raw().size() + stored.bytes())) {
       return Input::kTooLarge;
     }
@@ -93,7 +97,53 @@ Verdict KeepStep::OnRequest(const steps::Request& request, steps::Work& work) {
   if (!tree.Parse(request.body) || !tree.root().is_object()) {
     return Verdict::kPass;
   }
-  const Json root = tree.root();
+  if (peers_ != nullptr) {
+    BeginFetch(tree.root());
+    if (Fetches(work)) {
+      body_ = request.body;
+      return Verdict::kAsk;
+    }
+    fetch_.reset();
+  }
+  return Expand(tree.root(), work);
+}
+
+void KeepStep::BeginFetch(Json root) {
+  fetch_ = std::make_unique<Fetch>(store_, *peers_, owner_);
+  if (const std::string_view previous = root["previous_response_id"].text(); previous.starts_with(kOwnResponse)) {
+    fetch_->Want(previous, true);
+  }
+  for (const Json item : root["input"]) {
+    if (IsReference(item)) {
+      fetch_->Want(ResponseOf(item["id"].text()), false);
+    }
+  }
+}
+
+bool KeepStep::Fetches(steps::Work& work) {
+  work.question = fetch_->Next(now_);
+  return work.question != nullptr;
+}
+
+Verdict KeepStep::OnReply(int /*status*/, std::string_view /*body*/, steps::Work& work) {
+  fetch_->OnReply(now_);
+  if (Fetches(work)) {
+    return Verdict::kAsk;
+  }
+  if (std::exchange(fetch_, nullptr)->unavailable()) {
+    work.error = {503, "previous_response_unavailable",
+                  "The node that stores the earlier response cannot be reached. Try again, or send the whole "
+                  "conversation.",
+                  ""};
+    return Verdict::kBlock;
+  }
+  JsonTree tree;
+  tree.Parse(body_);
+  return Expand(tree.root(), work);
+}
+
+// Replaces the ids in the request with the stored items.
+Verdict KeepStep::Expand(Json root, steps::Work& work) {
   const std::string_view previous = root["previous_response_id"].text();
   keeps_ = !root["store"].is_false() && (previous.empty() || previous.starts_with(kOwnResponse));
   std::string items;
@@ -102,8 +152,8 @@ Verdict KeepStep::OnRequest(const steps::Request& request, steps::Work& work) {
     if (!store_.Recall(owner_, previous, now_, items)) {
       work.error = {
           400, "previous_response_not_found",
-          "This node does not have this response. Responses are stored for an hour, for the same key. Send the whole "
-          "conversation instead.",
+          "This response was not found. Responses are stored for an hour, for the same key, and are lost when their "
+          "node stops. Send the whole conversation instead.",
           "previous_response_id"};
       work.outcome = model::Outcome::kClientError;
       return Verdict::kBlock;
@@ -180,7 +230,7 @@ Verdict KeepStep::OnAnswer(int status, std::string_view body, steps::Work& work)
 
 void Source::StepsFor(const steps::Request& request, const model::Snapshot& snapshot, steps::StepList& steps) {
   if (request.route->response_store == routes::ResponseStore::kUsed && !request.body.empty()) {
-    steps.Add(*new KeepStep(store_, now_, request.key->id));  // deletes itself in LetGo
+    steps.Add(*new KeepStep(store_, peers_, now_, request.key->id));  // deletes itself in LetGo
   }
   if (next_ != nullptr) {
     next_->StepsFor(request, snapshot, steps);

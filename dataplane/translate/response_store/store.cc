@@ -1,5 +1,6 @@
 #include "dataplane/translate/response_store/store.h"
 
+#include <algorithm>
 #include <vector>
 
 namespace aurora::responses {
@@ -7,6 +8,8 @@ namespace {
 
 // What an entry costs beside its texts: its nodes in the list and in the map.
 constexpr size_t kEntryBytes = 320;
+// Between the parts of an encoded turn. JSON text does not contain it.
+constexpr std::string_view kSeparator("\0", 1);
 
 void AppendItems(std::string_view more, std::string& items) {
   if (!more.empty()) {
@@ -16,6 +19,15 @@ void AppendItems(std::string_view more, std::string& items) {
 }
 
 }  // namespace
+
+std::optional<Turn> ParseTurn(std::string_view owner, std::string_view id, std::string_view pages) {
+  const size_t first = pages.find(kSeparator);
+  const size_t last = pages.rfind(kSeparator);
+  if (first == last) {
+    return std::nullopt;
+  }
+  return Turn{owner, id, pages.substr(0, first), pages.substr(first + 1, last - first - 1), pages.substr(last + 1)};
+}
 
 size_t MemoryStore::SizeOf(const Entry& entry) {
   return kEntryBytes + entry.owner.size() + entry.id.size() + entry.previous.size() + entry.input.size() +
@@ -89,6 +101,26 @@ bool MemoryStore::Output(std::string_view owner, std::string_view id, Instant no
   }
   AppendItems(entry->output, items);
   return true;
+}
+
+std::optional<std::string> MemoryStore::Previous(std::string_view owner, std::string_view id, Instant now) {
+  const Entry* entry = Find(owner, id, now);
+  return entry == nullptr ? std::nullopt : std::optional(entry->previous);
+}
+
+std::optional<std::string> MemoryStore::Page(std::string_view owner, std::string_view id, Instant now, size_t offset) {
+  const Entry* entry = Find(owner, id, now);
+  if (entry == nullptr) {
+    return std::nullopt;
+  }
+  std::string page;
+  for (const std::string_view part :
+       std::initializer_list<std::string_view>{entry->previous, kSeparator, entry->input, kSeparator, entry->output}) {
+    const size_t skipped = std::min(offset, part.size());
+    offset -= skipped;
+    page += part.substr(skipped, kPageBytes - page.size());
+  }
+  return page;
 }
 
 }  // namespace aurora::responses

@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <list>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -18,6 +19,7 @@ namespace aurora::responses {
 
 inline constexpr Duration kKept = Duration::Seconds(3600);
 inline constexpr size_t kTurnsMax = 1000;
+inline constexpr size_t kPageBytes = size_t{64} << 10;
 
 // A request and its answer. Items are JSON objects with commas between them.
 struct Turn {
@@ -28,6 +30,9 @@ struct Turn {
   std::string_view output;
 };
 
+// Reads the joined pages of Store::Page. The result points into the arguments.
+std::optional<Turn> ParseTurn(std::string_view owner, std::string_view id, std::string_view pages);
+
 class Store {
  public:
   virtual ~Store() = default;
@@ -36,6 +41,10 @@ class Store {
   virtual bool Recall(std::string_view owner, std::string_view id, Instant now, std::string& items) = 0;
   // Appends only what this answer has added.
   virtual bool Output(std::string_view owner, std::string_view id, Instant now, std::string& items) = 0;
+  // Turn::previous of this answer. Absent: the answer is not here.
+  virtual std::optional<std::string> Previous(std::string_view owner, std::string_view id, Instant now) = 0;
+  // For another node: the turn's encoding from `offset` on. Only its last page is shorter than kPageBytes.
+  virtual std::optional<std::string> Page(std::string_view owner, std::string_view id, Instant now, size_t offset) = 0;
 };
 
 class MemoryStore final : public Store {
@@ -45,6 +54,8 @@ class MemoryStore final : public Store {
   void Keep(const Turn& turn, Instant now) override;
   bool Recall(std::string_view owner, std::string_view id, Instant now, std::string& items) override;
   bool Output(std::string_view owner, std::string_view id, Instant now, std::string& items) override;
+  std::optional<std::string> Previous(std::string_view owner, std::string_view id, Instant now) override;
+  std::optional<std::string> Page(std::string_view owner, std::string_view id, Instant now, size_t offset) override;
 
   size_t bytes() const { return bytes_; }
 

@@ -5,6 +5,7 @@
 #include "dataplane/translate/ir/bounds.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/translator/translate.h"
+#include "shared/base/node_tag.h"
 
 namespace aurora::dialect {
 namespace {
@@ -40,6 +41,7 @@ AnswerTranslator::AnswerTranslator(AnswerFacts facts)
   AppendEscaped(head_.model, facts.model);
   AppendEscaped(head_.provider, facts.provider_name);
   head_.id = IdOf(facts.random);
+  SetNodeTag(facts.node_tag, head_.id);
   head_.created_s = facts.unix_time_s;
   head_.stream_usage = facts.plan.stream_usage;
   head_.settings = std::move(facts.plan.settings);

@@ -120,7 +120,8 @@ struct AnswerFacts {
   std::string_view model;          // the name that the client asked for
   std::string_view provider_name;  // as in RequestFacts
   int64_t unix_time_s = 0;
-  uint64_t random = 0;  // for ids
+  uint64_t random = 0;    // for ids
+  uint32_t node_tag = 0;  // ends the response's id; 0: none
   AnswerPlan plan;
 };
 

@@ -204,6 +204,7 @@ void Translation::Translate(const Task& task) {
                                          .provider_name = provider_name_,
                                          .unix_time_s = task.unix_s,
                                          .random = task.random,
+                                         .node_tag = task.node_tag,
                                          .plan = std::move(request_.plan)});
   }
 }

@@ -35,6 +35,7 @@ struct Task {
   bool stream = false;
   int64_t unix_s = 0;
   uint64_t random = 0;
+  uint32_t node_tag = 0;
   dialect::Files* files = nullptr;  // see dialect::RequestFacts
 };
 

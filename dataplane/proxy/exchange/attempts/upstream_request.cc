@@ -9,6 +9,7 @@
 #include "dataplane/http/payload/json_members.h"
 #include "dataplane/proxy/exchange/attempts/target_defaults.h"
 #include "dataplane/proxy/exchange/tools.h"
+#include "shared/base/node_tag.h"
 #include "shared/http/url.h"
 
 namespace aurora::exchange {
@@ -43,6 +44,9 @@ bool PrepareTranslation(Context& context, ClientRequest& request, translation::T
   }
   task.unix_s = context.unix_us / 1'000'000;
   task.random = context.rng.Next();
+  if (request.route().response_store == routes::ResponseStore::kUsed) {
+    task.node_tag = NodeTag(context.options.node_id);
+  }
   if (context.options.fetches_files) {
     task.files = &request.files();
   }
