@@ -7,6 +7,7 @@ from collections.abc import Iterator
 
 import pytest
 from cluster import Cluster
+from elastic import elastic
 from node import Node, until
 from upstream import Connection, Scripted
 
@@ -65,6 +66,11 @@ def asked(provider: Provider, node: Node, key: str, model: str, times: int) -> d
     return dict(provider.counts)
 
 
+def has_hint(node: Node) -> bool:
+    page = node.request(node.dataplane_ops, "GET", "/metrics").body.decode()
+    return 'aurora_provider_circuit_state{provider="up",state="half_open"} 1' in page
+
+
 def test_an_alias_asks_the_cheapest_or_the_fastest_of_its_targets(provider: Provider) -> None:
     node = Node(toml(provider), AURORA_SERVER_LOOPS="1")
     try:
@@ -96,12 +102,24 @@ def test_a_node_that_hears_of_a_failing_model_asks_it_once(provider: Provider) -
         write(first, "PUT", "aliases/both?wait=all", {"name": "both", "targets": targets})
         made = json.loads(first.ctl("keys", "create", "--name", "k", "--wait", "all").stdout)
         assert asked(provider, first, made["value"], "both", 10) == {"bad": 3, "fast": 10}
-
-        def hinted() -> bool:
-            page = second.request(second.dataplane_ops, "GET", "/metrics").body.decode()
-            return 'aurora_provider_circuit_state{provider="up",state="half_open"} 1' in page
-
-        until(hinted, "the second node has heard of it")
+        until(lambda: has_hint(second), "the second node has heard of it")
         assert asked(provider, second, made["value"], "both", 10) == {"bad": 1, "fast": 10}
     finally:
         cluster.stop()
+
+
+def test_a_leaf_hears_of_a_model_that_fails_at_another_leaf(provider: Provider) -> None:
+    with elastic(lambda **more: Node(toml(provider), **more), names=("n1",)) as cluster:
+        hub = cluster.nodes[0]
+        first, second = (cluster.join(name, CLUSTER_HUB="never") for name in ("leaf1", "leaf2"))
+        for leaf in (first, second):
+            until(lambda leaf=leaf: cluster.hubs_of(leaf), "it has a hub", 60)
+        targets = [{"model": "up/bad", "order": 0}, {"model": "up/fast", "order": 1}]
+        write(hub, "PUT", "aliases/both?wait=all", {"name": "both", "targets": targets})
+        made = json.loads(hub.ctl("keys", "create", "--name", "k", "--rpd", "1000", "--wait", "all").stdout)
+        for leaf in (first, second):  # a limited request shows that the data planes reach each other
+            until(lambda leaf=leaf: leaf.chat(made["value"]).status == 200, "the hub counts for it", 60)
+        assert asked(provider, first, made["value"], "both", 10) == {"bad": 3, "fast": 10}
+        for node in (hub, second):
+            until(lambda node=node: has_hint(node), "it has heard of it", 30)
+        assert asked(provider, second, made["value"], "both", 10) == {"bad": 1, "fast": 10}

@@ -41,6 +41,7 @@ absl::StatusOr<std::unique_ptr<LimitsRelay>> LimitsRelay::Open(uv::Loop& loop, c
 
 void LimitsRelay::SetMembers(const std::vector<Member>& members, const std::vector<std::string>& leaves, Phase phase) {
   Set(members, phase);
+  leaves_ = leaves;
   for (const std::string& uid : leaves) {
     uid_of_.emplace(NodeNumber(uid), uid);
   }
@@ -57,6 +58,7 @@ void LimitsRelay::Set(const std::vector<Member>& members, Phase phase) {
   all->set_leaf(phase == Phase::kLeaf);
   all->set_stepping_down(phase == Phase::kSteppingDown);
   uid_of_.clear();
+  leaves_.clear();
   for (const Member& member : members) {
     const uint64_t number = NodeNumber(member.uid);
     uid_of_.emplace(number, member.uid);
@@ -95,7 +97,11 @@ void LimitsRelay::OnPacket(std::string_view packet) {
   }
   const bool claims = note.has_claims();
   v1::LimitsEnvelope& envelope = claims ? *note.mutable_claims() : *note.mutable_envelope();
-  if (const auto to = uid_of_.find(envelope.node()); to != uid_of_.end()) {
+  if (!claims && envelope.node() == 0) {
+    for (const std::string& uid : std::vector(leaves_)) {
+      callbacks_.send(uid, envelope.frame());
+    }
+  } else if (const auto to = uid_of_.find(envelope.node()); to != uid_of_.end()) {
     const std::string uid = to->second;  // sending may close a stream, which changes the members
     (claims ? callbacks_.send_claims : callbacks_.send)(uid, std::move(*envelope.mutable_frame()));
   }

@@ -66,6 +66,7 @@ class LimitsRelay final : private uv::PacketObserver {
   std::unique_ptr<uv::PacketSocket> data_plane_;
   std::string members_;  // the latest LimitsNote about them
   std::map<uint64_t, std::string> uid_of_;
+  std::vector<std::string> leaves_;  // uids
 };
 
 }  // namespace aurora::limits

@@ -31,6 +31,7 @@ constexpr Duration kBusyRetry = Duration::Seconds(1);
 constexpr Duration kSettleAtExit = Duration::Millis(500);
 // As a hub of HubLink: this node's own books. Requests that began on a leaf end there after it has become a hub.
 constexpr quota::NodeId kOwnBooks = 0;
+constexpr quota::NodeId kAllLeaves = 0;  // as the receiver of a frame
 
 }  // namespace
 
@@ -261,12 +262,12 @@ void Driver::OnHubs(const v1::LimitsMembers& hubs) {
     known_.clear();
     With([](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox&) { keeper.Resign(now); });
   }
-  std::vector<quota::NodeId> ids;
+  hubs_.clear();
   for (const v1::LimitsMember& hub : hubs.members()) {
-    ids.push_back(hub.node());
+    hubs_.push_back(hub.node());
   }
-  has_hub_ = !ids.empty();
-  hub_link_.SetHubs(std::move(ids));
+  has_hub_ = !hubs_.empty();
+  hub_link_.SetHubs(hubs_);
 }
 
 // A hub asks the other hubs while it steps down, and after its promotion until its own books are complete.
@@ -283,13 +284,37 @@ void Driver::ChooseHubs() {
 }
 
 void Driver::TellNodes(const health::Hint& hint) {
-  (void)mailbox_.Post([this, frame = EncodeHint(hint)] {
-    for (const auto& [node, known] : known_) {
-      if (control_ != nullptr && known.state == v1::LimitsMember::LINKED) {
-        SendTo(node, frame);
-      }
+  (void)mailbox_.Post([this, hint] { SendHint(hint, true); });
+}
+
+// A leaf tells one hub, and that hub the other hubs. Each hub tells its leaves.
+void Driver::SendHint(const health::Hint& hint, bool to_hubs) {
+  if (control_ == nullptr) {
+    return;
+  }
+  const std::string frame = EncodeHint(hint);
+  if (leaf_) {
+    if (!hubs_.empty()) {
+      SendTo(hubs_.front(), frame);
     }
-  });
+    return;
+  }
+  SendTo(kAllLeaves, frame);
+  for (const auto& [node, known] : known_) {
+    if (to_hubs && known.state == v1::LimitsMember::LINKED) {
+      SendTo(node, frame);
+    }
+  }
+}
+
+void Driver::OnHint(quota::NodeId from, const health::Hint& hint) {
+  const bool from_leaf = !known_.contains(from);
+  if (!leaf_ && (from_leaf ? hints_from_leaves_ : hints_from_hubs_).Pass(hint, uv::Loop::Now())) {
+    SendHint(hint, from_leaf);
+  }
+  if (options_.on_hint) {
+    options_.on_hint(hint);
+  }
 }
 
 void Driver::Connect() {
@@ -360,8 +385,8 @@ void Driver::OnPacket(std::string_view packet) {
     With([&](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox& out) {
       keeper.Receive(now, note.envelope().node(), head, entries_, out);
     });
-  } else if (const auto hint = DecodeHint(note.envelope().frame()); hint.has_value() && options_.on_hint) {
-    options_.on_hint(*hint);
+  } else if (const auto hint = DecodeHint(note.envelope().frame()); hint.has_value()) {
+    OnHint(note.envelope().node(), *hint);
   }
 }
 

@@ -21,7 +21,7 @@
 #include "dataplane/limits/driver/totals_file.h"
 #include "dataplane/limits/ledger/driver.h"
 #include "dataplane/limits/remote/server.h"
-#include "dataplane/routing/health/hint.h"
+#include "dataplane/routing/health/hint_filter.h"
 #include "shared/uv/mailbox.h"
 #include "shared/uv/packets.h"
 #include "shared/uv/timer.h"
@@ -87,6 +87,8 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   void SendClaims(quota::NodeId node, const remote::Batch& batch);
   void OnClaims(const v1::LimitsEnvelope& envelope);
   remote::Batch Serve(quota::NodeId leaf, const remote::Batch& batch);
+  void SendHint(const health::Hint& hint, bool to_hubs);
+  void OnHint(quota::NodeId from, const health::Hint& hint);
   void OnHubs(const v1::LimitsMembers& hubs);
   void ChooseHubs();
   void Arm();
@@ -120,6 +122,9 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   uv::Timer save_;
   std::unique_ptr<uv::PacketSocket> control_;
   std::map<quota::NodeId, Known> known_;
+  std::vector<quota::NodeId> hubs_;  // of a leaf
+  health::HintFilter hints_from_hubs_;
+  health::HintFilter hints_from_leaves_;
   bool told_members_ = false;
   bool leaf_ = false;
   bool stepping_down_ = false;
