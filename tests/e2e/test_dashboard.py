@@ -119,6 +119,24 @@ def test_the_first_load_is_small_and_its_files_are_kept_for_good(balanced, trio)
     assert total + sum(fetched.values()) <= FIRST_LOAD_MAX, fetched
 
 
+def test_the_cluster_page_shows_five_hundred_nodes_by_zone(browser, balanced, trio):
+    real = trio.rest(trio.nodes[0], "GET", "cluster/nodes").json()["nodes"][-1]
+    nodes = [{**real, "node_id": f"node-{i:03}", "node_name": "", "region": ("eu", "us")[i % 2], "zone": "abc"[i % 3], "is_leader": False,
+              "role": "peer" if i < 12 else "leaf", "status": "suspect" if i >= 12 and i % 6 == 0 else "alive"} for i in range(500)]
+    reasons = [f"the leaf {n['node_id']} is suspect: it is connected to no hub" for n in nodes if n["status"] == "suspect"]
+    status = {**trio.status(trio.nodes[0]), "node_count": 500, "healthy_count": 500 - len(reasons), "state": "degraded", "reasons": reasons}
+    sign_in(browser, balanced.url, trio.nodes[0].token)
+    for path, body in (("nodes", {"nodes": nodes}), ("status", status)):
+        browser.send(fulfil={"url": f"**/api/v1/cluster/{path}", "status": 200, "contentType": "application/json", "body": json.dumps(body)})
+    browser.call("reload")
+    browser.see("tr.group:has-text('eu / a · 2 of 84 healthy')")
+    browser.see("text=and 74 more")
+    assert (browser.count("tr.group"), browser.count("tr[data-node]")) == (6, 12 + 10)
+    look(browser, "five-hundred")
+    browser.click("tr.group:has-text('us / b') button")
+    browser.see(row("node-499"))
+
+
 def test_the_cluster_page_sorts_filters_groups_and_keeps_it_in_its_address(browser, balanced, trio):
     sign_in(browser, balanced.url, trio.nodes[0].token)
     browser.see(row("n3"))

@@ -16,6 +16,7 @@ import { Link, PageHead } from "../components/shell";
 import { millis, span } from "../format";
 import { useParam } from "../router";
 
+const kReasonsShown = 8; // the loss of a zone gives one for each of its nodes
 const kKeys = [["cluster"], ["events"], ["node"]];
 
 function Tiles({ status }: { status: ClusterOn }) {
@@ -181,11 +182,12 @@ function On({ status, nodes, refresh }: { status: ClusterOn; nodes: ClusterNode[
           <div>
             <strong>Needs attention</strong>
             <ul>
-              {status.reasons.map((reason) => (
+              {status.reasons.slice(0, kReasonsShown).map((reason) => (
                 <li key={reason}>
                   <Sentence text={reason} />
                 </li>
               ))}
+              {status.reasons.length > kReasonsShown && <li>and {status.reasons.length - kReasonsShown} more</li>}
             </ul>
           </div>
         </div>
