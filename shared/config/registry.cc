@@ -132,7 +132,7 @@ constexpr Setting kSettings[] = {
     {"cluster.role", Enum("member|witness"), "member", INT(cluster.role),
      "A `witness` votes, never leads and runs without a data plane"},
     {"cluster.hub", Enum("auto|always|never"), "auto", INT(cluster.hub),
-     "Whether the node is one of the at most 16 hubs or a leaf of two of them; `auto`: a hub while there is room"},
+     "Whether the node is one of the at most 16 hubs or a leaf of two of them; `auto`: the nodes decide"},
     // At least 15 s, for the same reason as max_staleness.
     {"cluster.leaf_timeout", Time(15 * kS, 300 * kS), "30s", TIME(cluster.leaf_timeout),
      "Time without contact to a hub after which a leaf returns 503, and `wait=all` no longer waits for it"},

@@ -1,6 +1,6 @@
-"""The release before this version: its programs, nodes that run them, and policy of every kind it knows.
+"""Earlier releases: their programs, nodes that run them, and policy of every kind that the oldest knows.
 
-tests/e2e/released.py FILE: what a node of that release leaves on its disk, packed (test_upgrade.py starts from it).
+tests/e2e/released.py FILE: what a node of 0.1.0 leaves on its disk, packed (test_upgrade.py starts from it).
 """
 
 from __future__ import annotations
@@ -19,7 +19,8 @@ from typing import Any
 from failover import OneProvider
 from node import BIN, Node, free_address, until
 
-VERSION, COMMIT = "0.1.0", "1ac5c3b"
+COMMITS = {"0.1.0": "1ac5c3b", "0.2.0": "5b87486"}
+VERSION = "0.1.0"  # the oldest
 ROOT = Path(__file__).resolve().parents[2]
 PROGRAMS = ("aurora-dataplane", "aurora-controlplane")
 # Not a node's own address: a stored credential never follows its provider to another host.
@@ -42,13 +43,14 @@ spec: {input_per_mtok: 2, output_per_mtok: 8}
 """
 
 
-def programs() -> str:
+def programs(version: str = VERSION) -> str:
     """The folder with the programs of the release. Builds them from its commit the first time, which takes minutes."""
-    source = ROOT / "build/released"
+    commit = COMMITS[version]
+    source = ROOT / f"build/released-{commit}"
     found = source / "build/release/bin"
     if not all((found / name).exists() for name in PROGRAMS):
         if not source.exists():
-            subprocess.run(["git", "worktree", "add", "--force", "--detach", source, COMMIT], cwd=ROOT, check=True)
+            subprocess.run(["git", "worktree", "add", "--force", "--detach", source, commit], cwd=ROOT, check=True)
         subprocess.run(["cmake", "--preset", "release"], cwd=source, check=True, stdout=subprocess.DEVNULL)
         build = ["cmake", "--build", "--preset", "release", "--parallel", "2", "--target", *PROGRAMS]
         subprocess.run(build, cwd=source, check=True)

@@ -18,6 +18,7 @@ from node import until
 from test_node_health import full_disk
 
 SHORT_LIVED = int(os.environ.get("AURORA_E2E_SHORT_LIVED", "70"))
+HUB = ("always", "never")
 
 
 @contextmanager
@@ -55,7 +56,7 @@ def test_a_node_that_dies_before_its_data_plane_ran_changes_nothing():
         first = cluster.nodes[0]
         key_id, secret = new_key(first, "limited", "--rpm", "60")
         assert cluster.rest(first, "PUT", f"budgets/key:{key_id}@week", {"limit_usd": 10000}).status == 201
-        node = cluster.launch("never-ran", programs=["controlplane"])
+        node = cluster.launch("never-ran", programs=["controlplane"], CLUSTER_HUB="always")
         cluster.await_status(cluster.nodes, "never-ran", "alive")
         kill(node)
         cluster.await_status(cluster.nodes, "never-ran", "failed")
@@ -67,13 +68,13 @@ def test_killed_nodes_cost_neither_limits_nor_places():
     with elastic(AURORA_QUOTA_KEEP_LOST="5s") as cluster:
         key_id, secret = new_key(cluster.nodes[0], "limited", "--rpm", "60")
         for wave in (range(4), range(4, 8), range(8, 13)):
-            nodes = [cluster.join(f"spot{i}") for i in wave]
+            nodes = [cluster.join(f"spot{i}", CLUSTER_HUB="always") for i in wave]
             for i, node in zip(wave, nodes, strict=True):
                 cluster.await_status(cluster.nodes, f"spot{i}", "alive")
                 kill(node)
             for i in wave:
                 cluster.await_status(cluster.nodes, f"spot{i}", "failed")
-        newcomer = cluster.join("newcomer")
+        newcomer = cluster.join("newcomer", CLUSTER_HUB="always")
         assert cluster.status(cluster.nodes[0])["node_count"] == 17
         for node in (*cluster.nodes, newcomer):
             eventually(lambda node=node: cluster.limit(node, key_id)["left"], 60)
@@ -122,7 +123,7 @@ def test_wait_all_ends_after_nodes_left_during_writes():
             writing = pool.submit(write)
             try:
                 for wave in range(6):
-                    shut_down(*[cluster.join(f"short{wave}-{i}") for i in range(4)])
+                    shut_down(*[cluster.join(f"short{wave}-{i}", CLUSTER_HUB=HUB[i % 2]) for i in range(4)])
             finally:
                 done.set()
             writing.result()
@@ -134,7 +135,7 @@ def test_wait_all_ends_after_nodes_left_during_writes():
 def test_short_lived_nodes_lose_no_usage_and_no_audit_entry():
     with elastic() as cluster:
         for i in range(SHORT_LIVED):
-            node = cluster.join(f"short{i}")
+            node = cluster.join(f"short{i}", CLUSTER_HUB=HUB[i % 2])
             assert admitted([node], new_key(node, f"by-{i}")[1], 10) == 10
             shut_down(node)
             node.stop()

@@ -18,13 +18,14 @@ from node import until
 
 PATIENT = ("--wait-timeout-ms", "9000")
 IDLE_SECONDS = 30
+GONE_MAX = 32  # leaves that a hub remembers
 
 
 def name_of(node):
     return node.extra_env["CLUSTER_NODE_ID"]
 
 
-def grow(cluster, count, **env):
+def grow(cluster, count, hub_count=3, **env):
     """Starts further nodes at once, and returns (hubs, leaves) when all are healthy."""
     seeds = ",".join(f"{n.host}:7946" for n in cluster.nodes)
     for i in range(len(cluster.running()), count):
@@ -36,7 +37,7 @@ def grow(cluster, count, **env):
         nodes = cluster.running()
         statuses = [cluster.status(node) for node in nodes]
         leaves = [node for node, status in zip(nodes, statuses, strict=True) if status.get("role") == "leaf"]
-        settled = all(s.get("healthy_count") == count for s in statuses) and count - len(leaves) <= 16
+        settled = all(s.get("healthy_count") == count for s in statuses) and count - len(leaves) == hub_count
         settled = settled and all(len(cluster.hubs_of(leaf)) == 2 for leaf in leaves)
         return settled and ([node for node in nodes if node not in leaves], leaves)
 
@@ -93,24 +94,34 @@ def median_ms(node, secret):
     return statistics.median(one() for _ in range(200))
 
 
-@pytest.mark.parametrize("count", [3, 16, 64])
-def test_a_cluster_of_any_size_keeps_its_guarantees(count):
+@pytest.fixture(scope="module")
+def among_three():
+    """The idle cost of a node among three, once it is measured."""
+    return []
+
+
+@pytest.mark.parametrize(("count", "hub_count"), [(3, 3), (16, 16), (16, 3), (64, 4)])
+def test_a_cluster_of_any_size_keeps_its_guarantees(count, hub_count, among_three):
     with elastic(CLUSTER_HEARTBEAT_INTERVAL_SECONDS="30") as cluster:
-        hubs, leaves = grow(cluster, count)
+        hubs, leaves = grow(cluster, count, hub_count, CLUSTER_HUB="always" if hub_count == count else "auto")
         measured = {"hub": hubs[1], **({"leaf": leaves[0]} if leaves else {})}
         before = {role: sample(node) for role, node in measured.items()}
         time.sleep(IDLE_SECONDS)  # the interval that is measured
         for role, node in measured.items():
             seconds, sent = sample(node)
+            cpu_ms = (seconds - before[role][0]) * 1000 / IDLE_SECONDS
+            cost = [private_mb(node), cpu_ms, (sum(sent) - sum(before[role][1])) / 1000 / IDLE_SECONDS]
             print(
-                f"\n{count} nodes, {len(hubs)} hubs; an idle {role}: {len(sent)} connections,"
-                f" {private_mb(node):.0f} MB,"
-                f" {(seconds - before[role][0]) * 1000 / IDLE_SECONDS:.0f} ms of CPU per second,"
-                f" {(sum(sent) - sum(before[role][1])) / 1000 / IDLE_SECONDS:.1f} kB/s sent on 7947"
+                f"\n{count} nodes, {len(hubs)} hubs; an idle {role}: {len(sent)} connections, {cost[0]:.0f} MB,"
+                f" {cost[1]:.1f} ms of CPU per second, {cost[2]:.2f} kB/s sent on 7947"
             )
-            assert role == "hub" or len(sent) == 4
+            if count == 3:
+                among_three[:] = cost
+            elif role == "leaf":
+                assert len(sent) == 4
+                assert all(own <= 1.3 * base for own, base in zip(cost, among_three, strict=False)), among_three
 
-        last = cluster.running()[-1]
+        last = (leaves or hubs)[-1]
         key_id, secret = new_key(last, "limited", "--rpd", "600", *PATIENT)
         served = admitted(cluster.running(), secret, 700)
         assert 570 <= served <= 600 + len(hubs)
@@ -122,22 +133,18 @@ def test_a_cluster_of_any_size_keeps_its_guarantees(count):
         assert revoked["propagation"]["enforced"] == count
         assert {node.models(secret).status for node in cluster.running()} == {401}
         plain, limited = (new_key(last, "timed", *flags, *PATIENT)[1] for flags in ((), ("--rpd", "100000")))
+        plain_ms, limited_ms = median_ms(last, plain), median_ms(last, limited)
         print(
             f"a limit of 600 admitted {served}; a revocation with wait=all took {took:.2f} s; the median request on the"
-            f" last node took {median_ms(last, plain):.1f} ms, and {median_ms(last, limited):.1f} ms with a limit"
+            f" last node took {plain_ms:.1f} ms, and {limited_ms:.1f} ms with a limit"
         )
+        assert took < 1 and limited_ms - plain_ms <= 1
 
 
 @pytest.mark.parametrize("together", [False, True])
 def test_leaves_take_over_from_all_hubs_without_a_failed_request(together):
     with elastic(AURORA_SERVER_DRAIN_GRACE="5s") as cluster:
-        hubs, leaves = grow(cluster, 7, CLUSTER_HUB="never")
-        for leaf in leaves:  # a node that was a leaf stays one under `auto`; this spares the test 13 hubs
-            until((Path(leaf.state) / "role.pb").exists, "it has stored its role")
-            leaf.extra_env["CLUSTER_HUB"] = "auto"
-            leaf.kill("controlplane")
-            leaf.spawn("controlplane")
-        assert grow(cluster, 7) == (hubs, leaves)
+        hubs, leaves = grow(cluster, 7)
         key_id, secret = new_key(leaves[0], "limited", "--rpd", "1000000", *PATIENT)
         assert admitted(hubs, secret, 32) == 32
         with Load([leaf.proxy for leaf in leaves], secret, rate=10) as load:
@@ -154,14 +161,14 @@ def test_leaves_take_over_from_all_hubs_without_a_failed_request(together):
         assert json.loads(leaves[0].ctl("keys", "deactivate", key_id).stdout)["propagation"]["enforced"] == 4
 
 
-def test_a_hub_steps_down_for_another_region_and_its_limits_stay_counted():
+def test_hubs_step_down_when_a_mesh_outgrows_sixteen_nodes_and_their_limits_stay_counted():
     with elastic() as cluster:
-        hubs, _ = grow(cluster, 16)
+        hubs, _ = grow(cluster, 16, 16, CLUSTER_BOOTSTRAP_EXPECT="16")
         key_id, secret = new_key(hubs[0], "limited", "--rpd", "1000000", *PATIENT)
         with Load([hub.proxy for hub in hubs[-4:]], secret, rate=10) as load:
-            hubs, leaves = grow(cluster, 18, CLUSTER_REGION="other")
+            hubs, leaves = grow(cluster, 18, 5, CLUSTER_REGION="other")
         assert not load.bad()
-        assert len(leaves) == 2 and not any("CLUSTER_REGION" in leaf.extra_env for leaf in leaves)
+        assert not any("CLUSTER_REGION" in leaf.extra_env for leaf in leaves)
         served = len(load.good())
         eventually(lambda: cluster.requests(hubs[-1]), served)
         assert_counted(cluster, hubs[-1], key_id, served)
@@ -224,15 +231,18 @@ def test_a_leaf_that_restarts_with_hub_always_is_promoted():
         assert 10 <= admitted(cluster.running(), secret, 20) <= 11
 
 
-def test_forty_leaves_come_and_go_and_half_of_them_are_killed():
+def test_forty_nodes_come_and_go_and_half_of_them_are_killed():
     with elastic(CLUSTER_LEAF_TIMEOUT="15s") as cluster:
         first = cluster.nodes[0]
         key_id, secret = new_key(first, "limited", "--rpd", "1000")
         for wave in range(5):
-            leaves = [cluster.launch(f"spot{wave}-{i}", CLUSTER_HUB="never") for i in range(8)]
+            leaves = [cluster.launch(f"spot{wave}-{i}") for i in range(8)]
             for leaf in leaves:
                 leaf.wait_ready(60)
             assert admitted(leaves, secret, 80) == 80
+            for leaf in leaves:
+                new_key(leaf, f"by-{name_of(leaf)}", wait="local")
+                assert cluster.rest(leaf, "PUT", "models/demo/demo", {"display_name": name_of(leaf)}).status < 300
             for leaf in leaves[4:]:
                 until(lambda leaf=leaf: is_copied(cluster, leaf, 10), "a hub has its usage", 60)
             shut_down(*leaves[:4])
@@ -242,7 +252,14 @@ def test_forty_leaves_come_and_go_and_half_of_them_are_killed():
             eventually(lambda node=node: cluster.requests(node), 400, 60)
             limit = cluster.limit(node, key_id)
             assert limit["set_aside"] == 0 and 570 <= limit["left"] <= 600
+            assert len(cluster.audited(node, "by-")) == 40
         eventually(lambda: cluster.status(first)["node_count"], 3)
+        eventually(lambda: len(cluster.get(first, "cluster/nodes")["nodes"]), 3 + GONE_MAX)
+        with closing(sqlite3.connect(f"file:{first.state}/aurora.db?mode=ro", uri=True)) as db:
+            peers = "SELECT COUNT(DISTINCT peer_uid) FROM cursor"
+            until(lambda: db.execute(peers).fetchone()[0] <= 2 + GONE_MAX, "former peers are forgotten", 30)
+            (size,) = db.execute("SELECT length(row) FROM row WHERE kind = 'Model'").fetchone()
+            assert size < 400, "its version vector names more than the three hubs"
         assert json.loads(first.ctl("keys", "deactivate", key_id).stdout)["propagation"]["members"] == 3
 
 

@@ -16,7 +16,7 @@ def cluster():
 def test_a_node_that_leaves_hands_over_its_usage_and_audit_log(cluster):
     first = cluster.nodes[0]
     for _ in range(2):  # the same id returns with an empty disk
-        node = cluster.join("short")
+        node = cluster.join("short", CLUSTER_HUB="always")
         _, secret = new_key(node, f"by-{len(cluster.others)}")
         assert admitted([node], secret, 10) == 10
         shut_down(node)
@@ -36,8 +36,8 @@ def test_a_node_that_leaves_hands_over_its_usage_and_audit_log(cluster):
 def test_the_share_of_a_killed_node_is_set_aside_and_then_free(cluster):
     first = cluster.nodes[0]
     key_id, secret = new_key(first, "limited", "--rpd", "8")
-    never_ran = cluster.launch("never-ran", programs=["controlplane"])
-    victim = cluster.join("victim")
+    never_ran = cluster.launch("never-ran", programs=["controlplane"], CLUSTER_HUB="always")
+    victim = cluster.join("victim", CLUSTER_HUB="always")
     assert victim.chat(new_key(victim, "plain")[1]).status == 200
     for name in ("never-ran", "victim"):
         cluster.await_status(cluster.nodes, name, "alive")

@@ -10,7 +10,7 @@ from node import until
 @pytest.fixture(scope="module")
 def cluster():
     with elastic() as started:
-        started.leaves = [started.launch(f"leaf{i}", CLUSTER_HUB="never") for i in (1, 2)]
+        started.leaves = [started.launch("leaf1", CLUSTER_HUB="never"), started.launch("leaf2")]
         for leaf in started.leaves:
             leaf.wait_ready(60)
             until(lambda leaf=leaf: len(started.hubs_of(leaf)) == 2, "it has two hubs", 60)
@@ -52,6 +52,7 @@ def test_a_hub_makes_the_write_of_a_leaf_with_the_callers_permissions(cluster):
     (entry,) = [e for e in entries if e["detail"] == "of-team"]
     assert entry["node_id"] in cluster.hubs_of(leaf) and "team" in entry["actor"]
     assert "never leads" in leaf.ctl("nodes", "drain", "leaf1", check=False).stderr
+    assert "cluster.hub = always" in leaf.ctl("voters", "add", "leaf1", "leaf2", check=False).stderr
 
 
 def test_a_hub_checks_the_condition_of_a_leafs_write(cluster):

@@ -1,6 +1,6 @@
-"""From the release before to this version and back, node by node, under load through a load balancer.
+"""From an earlier release to this version and back, node by node, under load through a load balancer.
 
-tests/e2e/upgrade.py [--mode active_active|active_passive] [--balancer haproxy|nginx] [--clear]
+tests/e2e/upgrade.py [--release 0.1.0|0.2.0] [--mode active_active|active_passive] [--balancer haproxy|nginx] [--clear]
 A line for each direction. Exits 1 when a request failed, a stream was cut, a row or a served request is missing, or a
 key that was made meanwhile does not work on every node.
 """
@@ -19,7 +19,7 @@ from collections.abc import Callable
 from failover import ActivePassive
 from load import Load
 from node import BIN, until
-from released import STORED_PROVIDER, VERSION, Versioned, admin, programs, rows, write_policy
+from released import COMMITS, STORED_PROVIDER, Versioned, admin, programs, rows, write_policy
 from test_failover_lb import Balancer
 
 NEWER = {
@@ -99,8 +99,8 @@ def certificates(folder: str) -> dict[str, str]:
     return {**{f"CLUSTER_TLS_{name}": path for name, path in files.items()}, "CLUSTER_GOSSIP_KEYS": keys}
 
 
-def run(mode: str, kind: str, clear: bool) -> list[str]:
-    old = programs()
+def run(release: str, mode: str, kind: str, clear: bool) -> list[str]:
+    old = programs(release)
     folder = tempfile.mkdtemp(prefix="aurora-upgrade-")
     sealed = {} if clear else certificates(folder)
     # A node that stops takes connections for longer than the load balancer needs to notice; 5 s by default.
@@ -118,9 +118,9 @@ def run(mode: str, kind: str, clear: bool) -> list[str]:
         cluster.start()
         write_policy(cluster.nodes[0])
         balancer = Balancer(kind, cluster)
-        print(f"{mode}, {kind}: {VERSION} to this version: ", end="", flush=True)
+        print(f"{mode}, {kind}: {release} to this version: ", end="", flush=True)
         wrong = roll(cluster, balancer, BIN, newer)
-        print(f"{mode}, {kind}: back to {VERSION}: ", end="", flush=True)
+        print(f"{mode}, {kind}: back to {release}: ", end="", flush=True)
         return wrong + roll(cluster, balancer, old, lambda _: None)
     finally:
         if balancer:
@@ -131,13 +131,14 @@ def run(mode: str, kind: str, clear: bool) -> list[str]:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--release", choices=COMMITS, default=max(COMMITS))
     parser.add_argument("--mode", choices=["active_active", "active_passive"], default="active_passive")
     parser.add_argument("--balancer", choices=["haproxy", "nginx"], default="haproxy")
     parser.add_argument("--clear", action="store_true", help="no certificates and gossip keys: old nodes prove nothing")
     args = parser.parse_args()
     if not shutil.which(args.balancer):
         parser.error(f"{args.balancer} is not installed: tools/install-deps test")
-    wrong = run(args.mode, args.balancer, args.clear)
+    wrong = run(args.release, args.mode, args.balancer, args.clear)
     print("\n".join(wrong[:30]))
     return 1 if wrong else 0
 

@@ -1,4 +1,5 @@
 // The membership targets with fewer seeds and smaller clusters. membership-sim runs them in full.
+#include "controlplane/gossip/swim/meta.h"
 #include "tests/sim/table.h"
 #include "tests/support/test.h"
 
@@ -16,6 +17,41 @@ TEST_CASE("every membership target holds in the simulator", "[sim]") {
       }
     }
   }
+}
+
+TEST_CASE("a member table is no larger after a thousand nodes have come and gone than after a hundred", "[churn]") {
+  using aurora::Duration;
+  constexpr int kStable = 4;
+  World w(kStable + 1000, Config(), 1, "membership_sim_test");
+  for (int i = 0; i < kStable; ++i) {
+    w.Start(i, false, false);
+  }
+  w.RunFor(Duration::Seconds(5));
+  const int failed_hub = kStable - 1;
+  w.Crash(failed_hub);
+  const aurora::membership::Placement as_leaf{.leaf = true};
+  w.meta = aurora::membership::EncodeMeta({.uid = "u", .cluster_id = "", .placement = as_leaf});
+  size_t after_hundred = 0;
+  for (int i = 1; i <= 1000; ++i) {
+    const int host = failed_hub + i;
+    w.Start(host, false, false);
+    w.RunFor(Duration::Seconds(2));
+    if (i % 2 == 0) {
+      w.Call(host, [](Membership& m, aurora::Instant now, Outbox& out) { m.Leave(now, out); });
+      w.RunFor(Duration::Seconds(1));
+    }
+    w.Crash(host);
+    if (i == 100 || i == 1000) {
+      w.RunFor(Duration::Seconds(120));
+      after_hundred = i == 100 ? w.core(0)->table().size() : after_hundred;
+    }
+  }
+  for (int i = 0; i < failed_hub; ++i) {
+    CHECK(w.core(i)->table().size() <= after_hundred);
+    CHECK(w.core(i)->Find(w.name(failed_hub)) != nullptr);  // it is still dialled
+  }
+  CHECK(w.ViewsAgree());
+  CHECK(w.violations() == 0);
 }
 
 TEST_CASE("the same seed gives the same run", "[sim]") {

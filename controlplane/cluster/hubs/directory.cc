@@ -5,6 +5,12 @@
 #include "controlplane/cluster/hubs/node.h"
 
 namespace aurora::hubs {
+namespace {
+
+// A failed leaf that gossip has reported this recently is kept, or it would be added again as one to wait for.
+constexpr Duration kSeenLately = Duration::Seconds(5);
+
+}  // namespace
 
 void Directory::SetAttached(Instant now, const std::string& hub_uid, std::span<const Leaf> leaves) {
   for (auto& [node_id, entry] : entries_) {
@@ -32,6 +38,7 @@ void Directory::OnSeen(Instant now, const Leaf& leaf) {
   if (known == nullptr || (known->leaf.uid != leaf.uid && !known->IsMember())) {
     entries_[leaf.node_id] = {leaf, {}, State::kDetached, now};
   }
+  entries_[leaf.node_id].seen = now;
 }
 
 void Directory::OnLeft(Instant now, std::string_view node_id, std::string_view uid) {
@@ -49,9 +56,23 @@ void Directory::Forget(std::string_view node_id) {
   }
 }
 
+void Directory::Prune(Instant now) {
+  std::vector<Entries::iterator> gone;
+  for (auto at = entries_.begin(); at != entries_.end(); ++at) {
+    if (!at->second.IsMember() && now - at->second.seen >= kSeenLately) {
+      gone.push_back(at);
+    }
+  }
+  std::stable_sort(gone.begin(), gone.end(), [](auto a, auto b) { return a->second.since > b->second.since; });
+  for (size_t i = 0; i < gone.size(); ++i) {
+    if (i >= kGoneMax || now - gone[i]->second.since >= kLeafMemory) {
+      entries_.erase(gone[i]);
+    }
+  }
+}
+
 std::vector<std::string> Directory::Tick(Instant now) {
-  std::erase_if(entries_,
-                [&](const auto& each) { return !each.second.IsMember() && now - each.second.since >= kLeafMemory; });
+  Prune(now);
   std::vector<std::string> failed;
   for (auto& [node_id, entry] : entries_) {
     if (entry.state == State::kDetached && now - entry.since >= entry.leaf.timeout) {

@@ -1,10 +1,12 @@
 // Directory: the leaves of the cluster as a hub knows them: from its own streams, from the lists of the other hubs, and
 // from gossip. Source: docs/protocols/hubs.md#the-directory.
 // Pure. Thread: one owner. Units: `now` is monotonic. Errors: none.
-// Bounds: kLeavesPerHubMax leaves in a list; a leaf that is gone is forgotten after kLeafMemory.
+// Bounds: kLeavesPerHubMax leaves in a list; a leaf that is gone is forgotten after kLeafMemory, or when kGoneMax
+// others have gone since.
 // Always: a leaf that has lost all hubs stays a member until it has left or must have stopped serving.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -19,6 +21,7 @@
 namespace aurora::hubs {
 
 inline constexpr Duration kLeafMemory = Duration::Seconds(600);
+inline constexpr size_t kGoneMax = 32;
 
 struct Leaf {
   std::string uid;
@@ -49,7 +52,8 @@ class Directory {
     Leaf leaf;
     std::set<std::string> hubs;  // uids
     State state = State::kAttached;
-    Instant since;  // when it lost its last hub, or left
+    Instant since;      // when it lost its last hub, or left
+    Instant seen = {};  // when gossip last reported it alive
     bool IsMember() const { return state == State::kAttached || state == State::kDetached; }
   };
   using Entries = std::map<std::string, Entry, std::less<>>;  // by node id
@@ -69,6 +73,8 @@ class Directory {
   const Entry* Find(std::string_view node_id) const;
 
  private:
+  void Prune(Instant now);
+
   Entries entries_;
 };
 

@@ -11,6 +11,7 @@ namespace aurora::hubs {
 
 inline constexpr size_t kHubsMax = 16;
 inline constexpr size_t kHubsPerRegion = 3;
+inline constexpr size_t kNodesPerFurtherHub = 64;
 // Hubs decide without agreement, so for a while there may be more than kHubsMax. The mesh accepts this many.
 inline constexpr size_t kMeshMax = 32;
 inline constexpr size_t kLeavesPerHubMax = 256;

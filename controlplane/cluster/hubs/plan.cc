@@ -3,15 +3,32 @@
 #include <algorithm>
 #include <map>
 #include <tuple>
+#include <utility>
 
 namespace aurora::hubs {
 namespace {
 
+// A region keeps a further hub until it is this many nodes too small for it, so that roles do not flap.
+constexpr size_t kShrinkMargin = 16;
+
 struct Region {
-  std::vector<const Node*> hubs;  // without witnesses; the one that steps down first is the last
+  std::vector<const Node*> hubs;  // without witnesses; the most senior one first
   std::vector<const Node*> candidates;
+  std::vector<const Node*> spare;  // hubs that may step down, the next one last
+  size_t staying = 0;              // hubs that have not been chosen to step down
+  size_t nodes = 0;
+  size_t wanted = 0;     // hubs
+  size_t tolerated = 0;  // at least `wanted`
 };
 using Regions = std::map<uint32_t, Region>;
+
+struct Census {
+  Regions regions;
+  size_t hubs = 0;
+  size_t eligible = 0;  // hubs, and leaves that may become hubs
+  bool bootstrapped = false;
+  bool legacy = false;
+};
 
 bool IsSenior(const Node* a, const Node* b) {
   const auto order = [](const Node* node) {
@@ -33,58 +50,153 @@ const Node* TakeCandidate(Region& region) {
   return taken;
 }
 
-// Newcomers step down first, then the youngest hub of the region that has the most. Null: no region can spare one.
-Region* RegionWithSurplus(Regions& regions, size_t wanted) {
-  const auto order = [](const Region* r) { return std::pair(!r->hubs.back()->member, r->hubs.size()); };
-  Region* most = nullptr;
-  for (auto& [hash, region] : regions) {
-    if (region.hubs.size() > wanted && !region.hubs.back()->fixed &&
-        (most == nullptr || order(&region) > order(most))) {
-      most = &region;
-    }
-  }
-  return most;
-}
-
-}  // namespace
-
-Plan MakePlan(std::span<const Node> nodes, bool members_only) {
-  Regions regions;
-  size_t total = 0;
+Census TakeCensus(std::span<const Node> nodes, bool members_only) {
+  Census census;
   for (const Node& node : nodes) {
-    if (node.stopping || (members_only && !node.member) || (node.leaf && node.fixed)) {
+    if (node.stopping || (members_only && !node.member)) {
       continue;
     }
-    total += static_cast<size_t>(!node.leaf);
+    const bool eligible = !node.leaf || !node.fixed;
+    census.hubs += node.leaf ? 0U : 1U;
+    census.eligible += eligible ? 1U : 0U;
+    census.bootstrapped = census.bootstrapped || node.member;
+    census.legacy = census.legacy || node.legacy;
     if (!node.witness) {
-      Region& region = regions[node.region];
-      (node.leaf ? region.candidates : region.hubs).push_back(&node);
+      Region& region = census.regions[node.region];
+      ++region.nodes;
+      if (eligible) {
+        (node.leaf ? region.candidates : region.hubs).push_back(&node);
+      }
     }
   }
-  // With more than kHubsMax regions this is 0: no leaf is promoted, and any region may lose its hub.
-  const size_t wanted = std::min(kHubsPerRegion, kHubsMax / std::max<size_t>(regions.size(), 1));
-  Plan plan;
+  std::erase_if(census.regions,
+                [](const auto& each) { return each.second.hubs.empty() && each.second.candidates.empty(); });
+  return census;
+}
+
+// Hands out the kHubsMax places in rounds, so that small regions get theirs before large ones get more. With more than
+// kHubsMax regions no leaf is promoted, and any region may lose its hub.
+void SetWanted(Regions& regions) {
+  const size_t base = std::min(kHubsPerRegion, kHubsMax / std::max<size_t>(regions.size(), 1));
+  size_t free = base < kHubsPerRegion ? 0 : kHubsMax - base * regions.size();
   for (auto& [hash, region] : regions) {
     std::sort(region.hubs.begin(), region.hubs.end(), IsSenior);
+    region.wanted = base;
+    region.tolerated = kHubsPerRegion + (region.nodes + kShrinkMargin) / kNodesPerFurtherHub;
+  }
+  for (size_t round = 1; round <= kHubsMax; ++round) {
+    for (auto& [hash, region] : regions) {
+      if (free > 0 && region.nodes >= round * kNodesPerFurtherHub) {
+        ++region.wanted;
+        --free;
+      }
+    }
+  }
+}
+
+void Promote(Census& census, Plan& plan) {
+  for (auto& [hash, region] : census.regions) {
     const bool urgent = region.hubs.size() <= 1;
-    while (region.hubs.size() < std::max<size_t>(wanted, total < kHubsPerRegion ? 1 : 0) &&
+    while (region.hubs.size() < std::max<size_t>(region.wanted, census.hubs < kHubsPerRegion ? 1 : 0) &&
            !region.candidates.empty()) {
       const Node* const node = region.hubs.emplace_back(TakeCandidate(region));
       plan.promote.insert(node->uid);
       if (urgent) {
         plan.urgent.insert(node->uid);
       }
-      ++total;
+      ++census.hubs;
     }
   }
-  for (; total > kHubsMax; --total) {
-    Region* const region = RegionWithSurplus(regions, wanted);
-    if (region == nullptr) {
+}
+
+// Newcomers step down first, then a hub whose zone has a more senior one, then the youngest.
+void FindSpare(Region& region, const Plan& plan) {
+  std::set<uint32_t> zones;
+  std::vector<const Node*> repeated;
+  for (const Node* hub : region.hubs) {
+    const bool new_zone = zones.insert(hub->zone).second;
+    if (!hub->fixed && !plan.promote.contains(hub->uid)) {
+      (new_zone ? region.spare : repeated).push_back(hub);
+    }
+  }
+  region.spare.insert(region.spare.end(), repeated.begin(), repeated.end());
+  std::stable_partition(region.spare.begin(), region.spare.end(), [](const Node* hub) { return hub->member; });
+  region.staying = region.hubs.size();
+}
+
+// Takes a hub from the region that has the most, among those with more than `keep`. Null: no region can spare one.
+const Node* TakeSurplus(Regions& regions, size_t Region::*keep) {
+  const auto order = [](const Region* r) { return std::pair(!r->spare.back()->member, r->staying); };
+  Region* most = nullptr;
+  for (auto& [hash, region] : regions) {
+    if (region.staying > region.*keep && !region.spare.empty() && (most == nullptr || order(&region) > order(most))) {
+      most = &region;
+    }
+  }
+  if (most == nullptr) {
+    return nullptr;
+  }
+  const Node* const taken = most->spare.back();
+  most->spare.pop_back();
+  --most->staying;
+  return taken;
+}
+
+void DemoteNewcomers(const Region& region, size_t enough, Plan& plan) {
+  size_t kept = 0;
+  std::set<uint32_t> zones;
+  for (const Node* hub : region.hubs) {
+    const bool new_zone = zones.insert(hub->zone).second;
+    if (hub->member || hub->fixed || new_zone || kept < std::max(enough, region.wanted)) {
+      ++kept;
+    } else {
+      plan.demote.insert(hub->uid);
+    }
+  }
+}
+
+void Demote(Census& census, size_t enough, Plan& plan) {
+  for (auto& [hash, region] : census.regions) {
+    FindSpare(region, plan);
+  }
+  bool member_steps_down = false;
+  for (; census.hubs > kHubsMax; --census.hubs) {
+    const Node* const hub = TakeSurplus(census.regions, &Region::wanted);
+    if (hub == nullptr) {
       break;
     }
-    plan.demote.insert(region->hubs.back()->uid);
-    region->hubs.pop_back();
+    plan.demote.insert(hub->uid);
+    member_steps_down = member_steps_down || hub->member;
   }
+  // Bootstrap may need all hubs, and no leaf attaches beside an older version.
+  if (!census.bootstrapped || census.legacy) {
+    return;
+  }
+  if (census.eligible <= kHubsMax) {
+    for (const auto& [hash, region] : census.regions) {
+      DemoteNewcomers(region, enough, plan);
+    }
+    return;
+  }
+  // One member at a time, so that every leaf keeps one of its two hubs.
+  while (!member_steps_down) {
+    const Node* const hub = TakeSurplus(census.regions, &Region::tolerated);
+    if (hub == nullptr) {
+      break;
+    }
+    plan.demote.insert(hub->uid);
+    member_steps_down = hub->member;
+  }
+}
+
+}  // namespace
+
+Plan MakePlan(std::span<const Node> nodes, bool members_only, size_t enough) {
+  Census census = TakeCensus(nodes, members_only);
+  SetWanted(census.regions);
+  Plan plan;
+  Promote(census, plan);
+  Demote(census, enough, plan);
   return plan;
 }
 

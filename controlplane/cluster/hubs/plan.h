@@ -19,9 +19,11 @@ struct Plan {
   std::set<std::string, std::less<>> demote;
 };
 
-// Each region gets kHubsPerRegion hubs, or its part of kHubsMax if there are many regions. Hubs beyond kHubsMax step
-// down. With `members_only`, nodes that have not joined are ignored: a stranger must not change the role of a member.
-Plan MakePlan(std::span<const Node> nodes, bool members_only);
+// Each region gets kHubsPerRegion hubs and one more for each kNodesPerFurtherHub nodes, or its part of kHubsMax.
+// Further hubs stay while the mesh has room for all nodes that may be hubs; otherwise they step down one at a time.
+// A newcomer becomes a leaf if its region has `enough` hubs, one of them in its zone.
+// With `members_only`, nodes that have not joined are ignored: a stranger must not change the role of a member.
+Plan MakePlan(std::span<const Node> nodes, bool members_only, size_t enough = kHubsMax);
 
 // The hubs to which `leaf` may attach, the best one first. The results point into `nodes`.
 std::vector<const Node*> RankHubs(const Node& leaf, std::span<const Node> nodes);

@@ -8,10 +8,13 @@ namespace aurora::hubs {
 
 bool Role::ShouldChange(Instant now, const Node& self, std::span<const Node> nodes, bool has_hub) {
   const auto any = [&](auto matches) { return std::any_of(nodes.begin(), nodes.end(), matches); };
-  const Plan plan = MakePlan(nodes, self.member);
+  const Plan plan = MakePlan(nodes, self.member, enough_);
   bool wanted = false;
   bool at_once = false;
-  if (self.leaf) {
+  if (self.leaf && !self.member && !self.fixed && !any([](const Node& n) { return !n.leaf && !n.witness; })) {
+    // The hubs for which it stepped down have failed before it joined. It knows no more than a node that starts now.
+    wanted = at_once = true;
+  } else if (self.leaf) {
     const bool bootstraps = !any([](const Node& node) { return node.member; });
     wanted = plan.promote.contains(self.uid) && (bootstraps || (self.member && has_hub));
     // At bootstrap the hubs are there, but gossip may not report yet that they have joined.

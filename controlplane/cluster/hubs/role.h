@@ -16,10 +16,14 @@ inline constexpr Duration kRoleDelay = Duration::Seconds(10);
 
 class Role {
  public:
+  // `enough`: as for MakePlan.
+  explicit Role(size_t enough = kHubsMax) : enough_(enough) {}
+
   // `nodes`: all live nodes, `self` among them. Call it after each change, and each second. True: change the role now.
   bool ShouldChange(Instant now, const Node& self, std::span<const Node> nodes, bool has_hub);
 
  private:
+  size_t enough_;
   Instant due_ = Instant::Never();
 };
 

@@ -326,6 +326,9 @@ void ClusterImpl::OnSecond() {
   if (seconds_ % kSeedEverySeconds == 0) {
     LookAtSeed();
   }
+  if (seconds_ % kMembersEverySeconds == 0) {
+    ForgetFormerPeers();
+  }
   if (ReviewRole() || seconds_ % kMembersEverySeconds == 0) {
     SyncMembers();
   } else {

@@ -381,6 +381,11 @@ void ClusterImpl::ChangeVoters(bool add, const std::string& actor, const std::ve
       (*shared)(InvalidArgument("node_ids: must be two different nodes, so that the number of voters stays odd"));
       return;
     }
+    const auto leaf = std::ranges::find_if(pair, [this](const auto& id) { return directory_.Find(id) != nullptr; });
+    if (add && leaf != pair.end()) {
+      (*shared)(FailedPrecondition("node \"" + *leaf + "\" is a leaf; to vote it needs cluster.hub = always"));
+      return;
+    }
     const absl::StatusOr<Uid> leader = LeaderToAsk();
     if (!leader.ok()) {
       (*shared)(leader.status());

@@ -97,7 +97,7 @@ void ClusterImpl::SyncMembers() {
   const std::shared_ptr<const gossip::MemberList> members = gossip_->Members();
   ReadNodes(*members);
   ReviewRole();
-  const hubs::Plan plan = hubs::MakePlan(nodes_, false);
+  const hubs::Plan plan = hubs::MakePlan(nodes_, false, EnoughHubs());
   Step([&](Instant now, int64_t wall, auto& out) {
     for (const gossip::Member& member : *members) {
       if (!member.self) {

@@ -147,6 +147,7 @@ class ClusterImpl final : public Cluster {
   // Passes on the members that count for wait=all: all that have not left.
   void TellLocal();
   void TellSync();
+  void ForgetFormerPeers();
   membership::NodeMeta GossipMeta() const;
   void LookAtSeed();
   void OnFoundingStored(bool ok);
@@ -168,6 +169,7 @@ class ClusterImpl final : public Cluster {
   void StoreRole();
   Duration LeafTimeout() const { return leaf_ ? settings_.leaf_timeout : Duration(); }
   membership::Placement Placement() const;
+  size_t EnoughHubs() const;
   void PublishMeta();
   void ReadNodes(const gossip::MemberList& members);
   bool ReviewRole();
@@ -358,6 +360,7 @@ class ClusterImpl final : public Cluster {
   bool leaving_ = false;
   uint64_t heartbeats_in_ = 0;
   uint64_t links_up_ = 0;
+  uint64_t links_down_ = 0;  // since ForgetFormerPeers last ran
   std::map<std::string, double> synced_at_;  // by uid, Unix seconds
   uint64_t refusals_ = 0;
 
@@ -370,7 +373,7 @@ class ClusterImpl final : public Cluster {
   StoredRole stored_role_;
   std::string meta_;                                          // as last given to gossip
   std::vector<hubs::Node> nodes_ = std::vector<hubs::Node>(1);  // the live nodes by gossip, this one first
-  hubs::Role role_;
+  hubs::Role role_{EnoughHubs()};
   hubs::Uplinks uplinks_;
   std::vector<streams::Target> hubs_;  // of a leaf: the hubs that it dials, the preferred one first
   hubs::Directory directory_;          // empty on a leaf

@@ -81,6 +81,13 @@ membership::Placement ClusterImpl::Placement() const {
   return placement;
 }
 
+// Only active_active scales out. In the other modes a further node is a standby or a voter, and so must be a hub.
+size_t ClusterImpl::EnoughHubs() const {
+  return settings_.failover_mode == config::FailoverMode::kActiveActive
+             ? std::max(hubs::kHubsPerRegion, static_cast<size_t>(std::max(0, settings_.bootstrap_expect)))
+             : hubs::kHubsMax;
+}
+
 void ClusterImpl::PublishMeta() {
   if (std::string meta = membership::EncodeMeta(GossipMeta()); meta != meta_ && gossip_->UpdateMeta(meta)) {
     meta_ = std::move(meta);
@@ -139,8 +146,7 @@ void ClusterImpl::ChangeRole() {
   nodes_.front() = NodeOf(GossipMeta(), settings_.node_id, "");
   StoreRole();
   Tell(false, leaf_ ? "became_leaf" : "became_hub",
-       leaf_ ? "this node is a leaf now: the cluster has " + std::to_string(hubs::kHubsMax) + " hubs"
-             : "this node is a hub now");
+       leaf_ ? "this node is a leaf now: the cluster has enough hubs" : "this node is a hub now");
 }
 
 std::vector<std::string> ClusterImpl::LinkedUids() const {

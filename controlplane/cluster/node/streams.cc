@@ -5,6 +5,8 @@
 #include "aurora/v1/sync.pb.h"
 #include "controlplane/cluster/node/frames.h"
 #include "controlplane/cluster/node/impl.h"
+#include "controlplane/policy/store/former_peers.h"
+#include "controlplane/policy/store/writer.h"
 #include "shared/crypto/random.h"
 #include "shared/log/log.h"
 
@@ -77,6 +79,7 @@ streams::LinksCallbacks ClusterImpl::LinkCallbacks() {
   };
   callbacks.down = [this](const streams::PeerState& peer, streams::ByeReason reason, std::string_view message) {
     log::Info("control stream down", {{"peer", peer.node_id}, {"why", streams::Name(reason)}, {"message", message}});
+    ++links_down_;
     sync_->ControlDown(peer.uid);
     relay_.OnDown(peer.uid);
     // otherwise this node is the one that leaves
@@ -158,6 +161,25 @@ void ClusterImpl::TellSync() {
     removed.push_back(leaf.node.uid);
   }
   sync_->SetMembers(std::move(members), std::move(removed));
+}
+
+void ClusterImpl::ForgetFormerPeers() {
+  if (std::exchange(links_down_, 0) == 0) {
+    return;
+  }
+  const std::vector<std::string> linked = LinkedUids();
+  std::set<std::string> uids(linked.begin(), linked.end());
+  for (const roster::NodeView& node : roster_->View(uv::Loop::Now()).nodes) {
+    uids.insert(node.uid);
+  }
+  for (const auto& [node_id, entry] : directory_.entries()) {
+    if (entry.IsMember()) {
+      uids.insert(entry.leaf.uid);
+    }
+  }
+  deps_.store->Background(
+      [uids = std::move(uids)](store::Writer& writer, uint64_t) { return store::ForgetFormerPeers(writer.db(), uids); },
+      {});
 }
 
 }  // namespace aurora::cluster

@@ -84,6 +84,7 @@ struct Config {
   bool node_meta = false;
 
   size_t max_members = 8192;   // records, including dead members
+  size_t max_graves = 64;      // dead or left members that are no longer gossiped
   size_t max_relays = 256;     // indirect pings under way for others
   size_t max_checks = 256;     // address checks that are running or were refused lately
   size_t max_strangers = 64;   // suspicions of unknown nodes that were passed on lately

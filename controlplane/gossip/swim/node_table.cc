@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "controlplane/gossip/swim/meta.h"
+
 namespace aurora::membership {
 
 using gossipwire::NodeState;
@@ -63,6 +65,22 @@ void NodeTable::Wrap(Instant now, Duration keep_listed, bool keep_graves, Durati
   graves_.erase(forgotten, graves_.end());
   for (size_t i = list_.size(); i > 1; --i) {
     std::swap(list_[i - 1], list_[rng.Below(i)]);
+  }
+}
+
+void NodeTable::TrimGraves(size_t keep, std::vector<std::string>& erased) {
+  if (graves_.size() <= keep) {
+    return;
+  }
+  std::stable_sort(graves_.begin(), graves_.end(),
+                   [](const Record* a, const Record* b) { return a->changed > b->changed; });
+  // A partition heals by dialling graves, and hubs are the nodes most likely to be still there.
+  std::stable_partition(graves_.begin(), graves_.end(), [](const Record* r) {
+    return !ParseMeta(r->meta).value_or(NodeMeta()).placement.value_or(Placement()).leaf;
+  });
+  for (; graves_.size() > keep; graves_.pop_back()) {
+    erased.push_back(graves_.back()->name);
+    by_name_.erase(by_name_.find(erased.back()));
   }
 }
 

@@ -61,6 +61,8 @@ class NodeTable {
   // names.
   void Wrap(Instant now, Duration keep_listed, bool keep_graves, Duration dead_memory, Duration left_memory, Rng& rng,
             std::vector<std::string>& erased);
+  // Erases all but `keep` graves: those of leaves first, then the oldest. Appends the erased names.
+  void TrimGraves(size_t keep, std::vector<std::string>& erased);
 
   size_t listed() const { return list_.size(); }
   Record* At(size_t i) { return list_[i]; }

@@ -54,6 +54,7 @@ Record* Membership::NextTarget(Instant now) {
     if (record == nullptr) {
       std::vector<std::string> erased;
       table_.Wrap(now, config_.gossip_to_the_dead, Aurora(), config_.dead_memory, config_.left_memory, rng_, erased);
+      table_.TrimGraves(config_.max_graves, erased);
       for (const std::string& name : erased) {
         queue_.Erase(name);
       }

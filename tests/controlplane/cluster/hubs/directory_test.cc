@@ -52,16 +52,31 @@ TEST_CASE("a leaf has left only if no hub lists it and the uid is its own") {
 }
 
 TEST_CASE("the directory is no larger after a thousand leaves have come and gone than after a hundred") {
-  Directory directory;
-  size_t after_hundred = 0;
-  for (int i = 1; i <= 1000; ++i) {
-    const Instant now = kZero + Duration::Seconds(10 * i);
-    directory.SetAttached(now, "a", One("leaf" + std::to_string(i)));
-    directory.Tick(now);
-    after_hundred = i == 100 ? directory.entries().size() : after_hundred;
+  for (const Duration every : {Duration::Seconds(1), Duration::Seconds(10)}) {
+    Directory directory;
+    size_t after_hundred = 0;
+    for (int i = 1; i <= 1000; ++i) {
+      const Instant now = kZero + every * i;
+      directory.SetAttached(now, "a", One("leaf" + std::to_string(i)));
+      if (i % 2 == 0) {
+        directory.OnLeft(now, "leaf" + std::to_string(i - 1), "uid");
+      }
+      directory.Tick(now);
+      after_hundred = i == 100 ? directory.entries().size() : after_hundred;
+    }
+    CHECK(directory.entries().size() == after_hundred);
+    CHECK(after_hundred < 100);
   }
-  CHECK(directory.entries().size() == after_hundred);
-  CHECK(after_hundred < 100);
+}
+
+TEST_CASE("a failed leaf that gossip still reports is not forgotten, and so not waited for again") {
+  Directory directory;
+  for (Instant now = kZero; now < kZero + kLeafMemory * 2; now = now + Duration::Seconds(1)) {
+    directory.OnSeen(now, One("leaf")[0]);
+    directory.Tick(now);
+    REQUIRE(directory.Find("leaf") != nullptr);
+    REQUIRE(directory.Find("leaf")->IsMember() == (now < kZero + kTimeout));
+  }
 }
 
 }  // namespace aurora::hubs

@@ -51,6 +51,62 @@ TEST_CASE("sixteen nodes stay hubs, and the youngest of seventeen steps down") {
   CHECK(MakePlan(nodes, true).demote == Uids{"n15"});
 }
 
+TEST_CASE("once the mesh has no room for all nodes, hubs step down one at a time until three are left") {
+  CHECK(MakePlan(HubsAndLeaves(5, 11), true).demote.empty());
+  CHECK(MakePlan(HubsAndLeaves(5, 12), true).demote == Uids{"n4"});
+  CHECK(MakePlan(HubsAndLeaves(3, 14), true).demote.empty());
+  std::vector<Node> nodes = HubsAndLeaves(5, 30);
+  for (Node& node : nodes) {
+    node.fixed = node.leaf;  // they never wanted a place
+  }
+  CHECK(MakePlan(nodes, true).demote.empty());
+}
+
+TEST_CASE("a newcomer becomes a leaf if its region has enough hubs and its zone has one, but no member does") {
+  std::vector<Node> nodes = HubsAndLeaves(6, 0);
+  CHECK(MakePlan(nodes, false, 3).demote.empty());
+  for (size_t i = 2; i < nodes.size(); ++i) {
+    nodes[i].member = false;
+  }
+  nodes[4].zone = nodes[5].zone = 1;
+  CHECK(MakePlan(nodes, false, 3).demote == Uids{"n3", "n5"});
+  CHECK(MakePlan(nodes, false, 5).demote == Uids{"n5"});
+  CHECK(MakePlan(nodes, false).demote.empty());
+}
+
+TEST_CASE("a newcomer whose hubs fail before it has joined becomes a hub") {
+  std::vector<Node> nodes = HubsAndLeaves(0, 5);
+  nodes[4].member = false;
+  CHECK(Role().ShouldChange(kStart, nodes[4], nodes, false));
+  nodes[4].fixed = true;
+  CHECK(!Role().ShouldChange(kStart, nodes[4], nodes, false));
+}
+
+TEST_CASE("the only hub of a zone steps down last") {
+  std::vector<Node> nodes = HubsAndLeaves(4, 20);
+  nodes[3].zone = 1;
+  CHECK(MakePlan(nodes, true).demote == Uids{"n2"});
+}
+
+TEST_CASE("a region gets a further hub for each 64 nodes, and keeps it while it is a little smaller") {
+  CHECK(MakePlan(HubsAndLeaves(3, 60), true).promote.empty());
+  CHECK(MakePlan(HubsAndLeaves(3, 61), true).promote == Uids{"n3"});
+  CHECK(MakePlan(HubsAndLeaves(4, 44), true).demote.empty());
+  CHECK(MakePlan(HubsAndLeaves(4, 43), true).demote == Uids{"n3"});
+  CHECK(MakePlan(HubsAndLeaves(3, 2000), true).promote.size() == kHubsMax - 3);
+}
+
+TEST_CASE("sixteen hubs stay before bootstrap and beside an older version") {
+  std::vector<Node> nodes = HubsAndLeaves(16, 4);
+  nodes[0].legacy = true;
+  CHECK(MakePlan(nodes, false).demote.empty());
+  nodes[0].legacy = false;
+  for (Node& node : nodes) {
+    node.member = false;
+  }
+  CHECK(MakePlan(nodes, false).demote.empty());
+}
+
 TEST_CASE("a newcomer steps down at once, also if its clock is behind, and never moves a member") {
   std::vector<Node> nodes = HubsAndLeaves(17, 0);
   nodes[0].member = false;

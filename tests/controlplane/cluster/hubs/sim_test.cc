@@ -79,6 +79,7 @@ class World {
       REQUIRE(count >= std::min(kHubsPerRegion, kHubsMax / hubs.size()));
     }
     REQUIRE(Hubs(0) <= kHubsMax);
+    REQUIRE(MostLeavesOfAHub() <= kLeavesPerHubMax);
     const size_t before = changes_;
     Run(static_cast<int>(kRoleDelay.millis() / 1000) + 2);
     REQUIRE(changes_ == before);
@@ -87,6 +88,16 @@ class World {
     return static_cast<size_t>(std::count_if(processes_.begin(), processes_.end(), [&](const auto& each) {
       return each.second.side == side && !each.second.node.leaf;
     }));
+  }
+  size_t MostLeavesOfAHub() const {
+    std::map<std::string, size_t> leaves;
+    size_t most = 0;
+    for (const auto& [uid, process] : processes_) {
+      for (const std::string& hub : process.uplinks) {
+        most = std::max(most, ++leaves[hub]);
+      }
+    }
+    return most;
   }
   size_t promotions() const { return promotions_; }
   size_t orphan_seconds() const { return orphan_seconds_; }
@@ -150,6 +161,7 @@ class World {
 };
 
 constexpr int kSettle = 30;
+constexpr int kShrink = 200;  // for thirteen hubs, one after the other
 
 }  // namespace
 
@@ -159,9 +171,26 @@ TEST_CASE("1024 nodes that start at once settle, and so do those of a region aft
   world.Run(5);
   CHECK(world.Hubs(0) == kHubsMax);
   CHECK(world.promotions() == 0);
+  CHECK(world.MostLeavesOfAHub() <= kLeavesPerHubMax);
   world.KillIf([](const Node& node) { return node.region != 0; });
-  world.Run(5);
+  world.Run(kSettle);
   world.CheckAtRest();
+  CHECK(world.Hubs(0) == kHubsPerRegion + 341 / kNodesPerFurtherHub);
+}
+
+TEST_CASE("a mesh that outgrows sixteen nodes shrinks to three hubs, and no leaf is ever without one") {
+  for (uint64_t seed = 0; seed < 5; ++seed) {
+    World world(1, seed);
+    world.Join(16);
+    world.Run(kSettle);
+    CHECK(world.Hubs(0) == kHubsMax);
+    world.Join(8);
+    world.Run(kShrink);
+    world.CheckAtRest();
+    CHECK(world.Hubs(0) == kHubsPerRegion);
+    CHECK(world.promotions() == 0);
+    CHECK(world.orphan_seconds() == 0);
+  }
 }
 
 TEST_CASE("256 nodes keep their hubs while hubs and leaves are replaced") {
@@ -202,6 +231,8 @@ TEST_CASE("after a partition in which both sides promoted leaves, the hubs are s
     CHECK(world.Hubs(0) + world.Hubs(1) > kHubsMax);
     world.Part([](const Node&) { return false; });
     world.Run(kSettle);
+    CHECK(world.Hubs(0) <= kHubsMax);
+    world.Run(kShrink / 2);
     world.CheckAtRest();
   }
 }

@@ -65,4 +65,33 @@ TEST_CASE("a hub that steps down is no member any more, but a stranger with its 
   CHECK(!rig.Lists("a", "b"));
 }
 
+TEST_CASE("roster and heartbeat are no larger after a thousand nodes have come and gone than after a hundred") {
+  for (const bool leaves : {true, false}) {
+    Rig rig;
+    rig.Add("hub", 0, "c").config.leaves_max = 1;
+    rig.Start("hub");
+    const RigNode& hub = rig.nodes["hub"];
+    const auto sizes = [&hub] {
+      const PeerHeartbeat heartbeat = hub.core->Heartbeat();
+      return std::vector{hub.core->tracked(), hub.roster.peers.size(), heartbeat.roster.size(),
+                         heartbeat.removed.size()};
+    };
+    std::vector<size_t> most_in_hundred(4);
+    for (int i = 1; i <= 1000; ++i) {
+      const std::string id = "n" + std::to_string(i);
+      rig.Add(id).info.leaf_timeout = leaves ? Duration::Seconds(30) : Duration();
+      rig.Start(id);
+      REQUIRE(rig.Link("hub", id).first.ok());
+      rig.Unlink("hub", id, i % 2 == 0);
+      rig.nodes.erase(id);
+      rig.Gossip("hub", id, i % 2 == 0 ? GossipState::kLeft : GossipState::kFailed);
+      rig.Run(Duration::Seconds(10));
+      if (i <= 100) {
+        std::ranges::transform(sizes(), most_in_hundred, most_in_hundred.begin(), std::ranges::max);
+      }
+    }
+    CHECK(std::ranges::equal(sizes(), most_in_hundred, std::less_equal()));
+  }
+}
+
 }  // namespace aurora::roster

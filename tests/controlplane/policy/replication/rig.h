@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -16,9 +17,12 @@
 namespace aurora::replication::testing {
 
 inline std::string Uid(int n) {
-  std::string uid(kUidSize, '0');
-  uid.back() = static_cast<char>('a' + n);
-  return uid;
+  const std::string end = std::to_string(n / 6) + static_cast<char>('a' + n % 6);
+  return std::string(kUidSize - end.size(), '0') + end;
+}
+
+inline int IndexOf(const std::string& uid) {
+  return std::stoi(uid.substr(0, kUidSize - 1)) * 6 + uid.back() - 'a';
 }
 
 class Rig {
@@ -44,13 +48,14 @@ class Rig {
     std::vector<std::pair<std::string, Frame>> sent;
   };
 
-  explicit Rig(int n, Config config = {}) : config_(config) {
+  // `mesh`: all nodes are members of each other.
+  explicit Rig(int n, Config config = {}, bool mesh = true) : config_(config) {
     for (int i = 0; i < n; ++i) {
       nodes_.push_back(std::make_unique<Node>());
       nodes_.back()->uid = Uid(i);
     }
     for (int i = 0; i < n; ++i) {
-      Start(i);
+      Start(i, false, mesh);
     }
   }
 
@@ -105,8 +110,8 @@ class Rig {
   }
 
   void Link(int a, int b) {
-    up_.push_back({a, b});
-    up_.push_back({b, a});
+    up_.insert({a, b});
+    up_.insert({b, a});
     Hello to_b = core(a).MakeHello();
     Hello to_a = core(b).MakeHello();
     to_b.leaf = node(a).leaf;
@@ -116,7 +121,8 @@ class Rig {
   }
 
   void Cut(int a, int b) {
-    std::erase_if(up_, [&](const auto& p) { return p == std::pair(a, b) || p == std::pair(b, a); });
+    up_.erase({a, b});
+    up_.erase({b, a});
     Do(a, [&](Outbox& out) { core(a).PeerDown(now_, Uid(b), out); });
     Do(b, [&](Outbox& out) { core(b).PeerDown(now_, Uid(a), out); });
   }
@@ -184,7 +190,7 @@ class Rig {
     Frame frame;
   };
 
-  bool IsUp(int a, int b) const { return std::find(up_.begin(), up_.end(), std::pair(a, b)) != up_.end(); }
+  bool IsUp(int a, int b) const { return up_.contains({a, b}); }
 
   void Carry(int i, Outbox& out) {
     Node& n = node(i);
@@ -208,7 +214,7 @@ class Rig {
     }
     for (Send& send : out.sends) {
       n.sent.push_back({send.uid, send.frame});
-      net_.push_back({i, send.uid.back() - 'a', std::move(send.frame)});
+      net_.push_back({i, IndexOf(send.uid), std::move(send.frame)});
     }
     for (const ReadFeed& read : out.feed_reads) {
       Feed(i, read);
@@ -327,7 +333,7 @@ class Rig {
 
   const Config config_;
   std::vector<std::unique_ptr<Node>> nodes_;
-  std::vector<std::pair<int, int>> up_;
+  std::set<std::pair<int, int>> up_;
   std::deque<Flight> net_;
   Instant now_ = Instant::FromMicros(1'000'000);
   uint64_t next_epoch_ = 100;

@@ -4,6 +4,7 @@
 #include <iostream>
 #include <map>
 
+#include "controlplane/policy/store/former_peers.h"
 #include "controlplane/policy/store/writer.h"
 #include "shared/base/rng.h"
 #include "tests/controlplane/policy/store/store_fixture.h"
@@ -131,6 +132,29 @@ TEST_CASE("a feed is wanted from the most that any common start says, and a curs
   }
   CHECK(writer.reader().Cursors()->size() == 2 * kEpochsKept);
   CHECK(writer.reader().Cursors()->back().epoch == 199);
+}
+
+TEST_CASE("there are no more cursors after a thousand peers have come and gone than after a hundred", "[churn]") {
+  const TempDir dir;
+  Disk disk(dir);
+  REQUIRE(disk.Open().ok());
+  Writer& writer = *disk.writer;
+  for (const auto& [first, last] : {std::pair<uint64_t, uint64_t>(0, 100), {101, 1000}}) {
+    REQUIRE(writer.Begin().ok());
+    for (uint64_t peer = first; peer <= last; ++peer) {
+      REQUIRE(writer.OpenFeed("peer" + std::to_string(peer), std::vector<FeedEpoch>{{peer + 1, 0}}).ok());
+    }
+    REQUIRE(ForgetFormerPeers(writer.db(), {"peer0"}).ok());
+    REQUIRE(writer.Commit().ok());
+    std::set<std::string> peers;
+    const std::vector<FeedCursor> cursors = writer.reader().Cursors().value();
+    for (const FeedCursor& cursor : cursors) {
+      peers.insert(cursor.peer_uid);
+    }
+    CHECK(peers.size() == 1 + kFormerPeersKept);
+    CHECK(peers.contains("peer0"));
+    CHECK(peers.contains("peer" + std::to_string(last)));
+  }
 }
 
 TEST_CASE("the revoke lane has exactly the rows with facts and finds few of them behind many others at once") {

@@ -76,19 +76,21 @@ struct Rig {
 
 }  // namespace
 
-TEST_CASE("256 leaves that ask at once get the limit, and at most one more for each further hub") {
-  Rig rig(3, 256, 60);
-  std::vector<Ticket> tickets;
-  for (Client& leaf : rig.leaves) {
-    tickets.push_back(leaf.Ask(rig.hubs.now().at, {{kDay, 1}}));
+TEST_CASE("256 and 1024 leaves that ask at once get the limit, and at most one more for each further hub") {
+  for (const auto& [hubs, leaves] : {std::pair<size_t, size_t>(3, 256), {16, 1024}}) {
+    Rig rig(hubs, leaves, 60);
+    std::vector<Ticket> tickets;
+    for (Client& leaf : rig.leaves) {
+      tickets.push_back(leaf.Ask(rig.hubs.now().at, {{kDay, 1}}));
+    }
+    rig.Run(10);
+    int admitted = 0;
+    for (size_t i = 0; i < tickets.size(); ++i) {
+      const Kind kind = rig.leaves[i].TakeVerdict(tickets[i]).value().kind;
+      admitted += (kind == Kind::kUnconfirmed ? rig.Ask(i, kDay).second : kind) == Kind::kAdmitted ? 1 : 0;
+    }
+    CHECK((admitted >= 60 && admitted < 60 + static_cast<int>(hubs)));
   }
-  rig.Run(10);
-  int admitted = 0;
-  for (size_t i = 0; i < tickets.size(); ++i) {
-    const Kind kind = rig.leaves[i].TakeVerdict(tickets[i]).value().kind;
-    admitted += (kind == Kind::kUnconfirmed ? rig.Ask(i, kDay).second : kind) == Kind::kAdmitted ? 1 : 0;
-  }
-  CHECK((admitted >= 60 && admitted <= 62));
 }
 
 TEST_CASE("the actual cost replaces the estimate, and a request that is cancelled while it waits costs nothing") {
