@@ -114,6 +114,9 @@ constexpr Capability kCapabilities[] = {
     Choice<&Capabilities::cache_marks>("cache_marks", "none|messages|all"),
     Choice<&Capabilities::cache_ttl>("cache_ttl"),
     Choice<&Capabilities::auto_cache>("auto_cache"),
+    Choice<&Capabilities::adapt_relayed>("adapt_relayed"),
+    Choice<&Capabilities::bills_each_query>("bills_each_query"),
+    Choice<&Capabilities::embedding_format>("embedding_format", "titan|cohere"),
 };
 
 const Capability* FindCapability(std::string_view name) {

@@ -59,6 +59,7 @@ struct Capabilities {
   enum class SystemMessages : uint8_t { kAny, kFirst, kNone };
   enum class Prefill : uint8_t { kYes, kNo, kPrefix };
   enum class CacheMarks : uint8_t { kNone, kMessages, kAll };
+  enum class EmbeddingFormat : uint8_t { kTitan, kCohere };
 
   Api api = Api::kBoth;
   int32_t max_output_tokens = 0;  // 0 = unknown
@@ -104,6 +105,10 @@ struct Capabilities {
   CacheMarks cache_marks = CacheMarks::kNone;
   bool cache_ttl = false;
   bool auto_cache = false;
+
+  bool adapt_relayed = false;    // a Chat Completions request of a client is adapted too, although it is not translated
+  bool bills_each_query = true;  // of a web search by Gemini; otherwise a grounded response is one search
+  EmbeddingFormat embedding_format = EmbeddingFormat::kTitan;  // on Bedrock
 
   // Whether a request can control reasoning at all.
   bool controls_reasoning() const {

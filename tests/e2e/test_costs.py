@@ -94,6 +94,11 @@ def gemini(model):
     return f"/v1beta/models/{model}:generateContent", {"contents": [{"parts": [{"text": "hi"}]}]}
 
 
+def grounded(model):
+    path, body = gemini(model)
+    return path, body | {"tools": [{"googleSearch": {}}]}
+
+
 def converse(model):
     path = f"/model/{model.replace('/', '%2F').replace(':', '%3A')}/converse"
     return path, {"messages": [{"role": "user", "content": [{"text": "hi"}]}]}
@@ -105,6 +110,8 @@ def more(response, member, **fields):
 
 ARN = "arn:aws:bedrock:us-east-1:123456789012:inference-profile/us.anthropic.claude-sonnet-4-6"
 IMAGE = {"candidatesTokenCount": 1120, "candidatesTokensDetails": [{"modality": "IMAGE", "tokenCount": 1120}]}
+GROUNDED = GEMINI | {"candidates": [{"groundingMetadata": {"webSearchQueries": ["a", "b"]}}]}
+HOUR = {"cacheWriteInputTokens": 10_000, "cacheDetails": [{"ttl": "1h", "inputTokens": 10_000}]}
 BYOK = {"cost": 0.03, "is_byok": True, "cost_details": {"upstream_inference_cost": 0.60}}
 SEARCH = {"model": "openai/gpt-6.1-sol", "input": "hi", "tools": [{"type": "web_search"}]}
 SEARCHED = RESPONSE | {"output": [{"type": "web_search_call"}] * 3}
@@ -114,6 +121,9 @@ COSTS = [
     (converse("bedrock/us.anthropic.claude-sonnet-4-6"), CONVERSE, 0.495),
     (converse(f"bedrock/{ARN}"), CONVERSE, 0.495),
     (messages("vertex/claude-sonnet-4-5@20250929"), MESSAGE, 0.45),
+    (messages("vertex/claude-3-5-haiku@20241022"), MESSAGE, 0.15),
+    (converse("bedrock/us.anthropic.claude-sonnet-4-6"), more(CONVERSE, "usage", **HOUR), 0.561),
+    (chat("openai/gpt-4o"), more(CHAT, "usage", completion_tokens_details={"reasoning_tokens": 2 * OUT}), 0.55),
     (chat("openai/ft:gpt-4o-2024-08-06:acme::abc123"), CHAT, 0.525),
     (messages("anthropic/claude-opus-5"), more(MESSAGE, "usage", service_tier="standard", speed="standard"), 0.75),
     (messages("anthropic/claude-opus-5"), more(MESSAGE, "usage", service_tier="standard", speed="fast"), 1.5),
@@ -125,6 +135,8 @@ COSTS = [
     (chat("openrouter/openai/gpt-4o"), more(CHAT, "usage", **BYOK), 0.63),
     (gemini("gemini/gemini-3-pro-image"), {"candidates": [], "usageMetadata": IMAGE}, 0.1344),
     (messages("anthropic/claude-sonnet-4-5"), TWO_SEARCHES, 0.47),
+    (grounded("gemini/gemini-2.5-flash"), GROUNDED, 0.09),
+    (grounded("gemini/gemini-3.8-flash"), GROUNDED, 0.1405),
     (("/v1/responses", SEARCH), SEARCHED, 0.33),
     (("/v1/audio/speech", {"model": "openai/tts-1", "input": "é" * 1000, "voice": "alloy"}), "mp3", 0.015),
     (("/v1/images/generations", {"model": "openai/drawer", "prompt": "x"}), {"data": [{"url": "u"}] * 2}, 0.08),
@@ -200,6 +212,49 @@ def test_a_key_without_credit_is_avoided_and_reported(rig):
 
     (text,) = until(events, "the event")
     assert "credential empty of provider two" in text
+
+
+@pytest.mark.parametrize("status", (401, 403))
+def test_one_working_key_among_many_serves_every_request(rig, status):
+    credentials = [{"id": f"k{i}", "api_key": "revoked" if i else "good"} for i in range(12)]
+    provider = {"type": "openai", "base_url": f"{rig.url}/v1", "models": ["m"], "credentials": credentials}
+    assert rig.apply("Provider", f"many-{status}", provider).returncode == 0
+    rig.respond = lambda head, body: (status, {"error": {"message": "No."}}) if "revoked" in head else (200, CHAT)
+    assert [rig.post(*chat(f"many-{status}/m")).status for _ in range(10)] == [200] * 10
+
+
+def test_an_alias_places_cache_marks_for_every_client(rig):
+    claude = "anthropic/claude-sonnet-4-5"
+    rig.node.ctl("aliases", "set", "marked", "--models", claude, "--auto-cache", "true", "--wait", "local")
+    for route in (chat, messages, gemini, converse):
+        for model in ("marked", claude):
+            assert rig.send(*route(model), MESSAGE).status == 200
+            assert ("cache_control" in json.dumps(rig.bodies[-1])) == (model == "marked")
+
+
+def test_the_catalog_limits_a_model_that_is_not_listed(rig):
+    path, body = messages("bedrock/us.amazon.nova-pro-v1:0")
+    rig.send(path, body | {"max_tokens": 32000}, CONVERSE)
+    assert rig.bodies[-1]["inferenceConfig"] == {"maxTokens": 10000}
+
+
+def test_base_model_decides_the_form_of_embeddings_on_bedrock(rig):
+    assert rig.apply("Model", "bedrock/profile", {"base_model": "cohere.embed-v4:0"}).returncode == 0
+    rig.send("/v1/embeddings", {"model": "bedrock/profile", "input": ["a", "b"]}, {"embeddings": [[1], [2]]})
+    assert rig.bodies[-1]["texts"] == ["a", "b"]
+
+
+@pytest.mark.parametrize(
+    ("route", "status", "error", "words"),
+    [
+        (chat("openai/m"), 413, {"code": "tokens_limit_reached", "message": "Too large."}, "context_length_exceeded"),
+        (messages("openai/m"), 413, {"code": "tokens_limit_reached", "message": "Too large."}, "prompt is too long"),
+        (messages("anthropic/m"), 400, {"message": "It exceeds the available context size."}, "prompt is too long"),
+    ],
+)
+def test_a_compatible_servers_context_overflow_gets_the_words_of_the_client(rig, route, status, error, words):
+    rig.respond = lambda head, body: (status, {"error": error})
+    assert words in rig.post(*route).body.decode()
 
 
 def test_an_alias_has_defaults_and_a_fallback_for_long_prompts(rig):

@@ -110,11 +110,43 @@ def test_every_provider_accepts_the_translated_request(gateway, providers, name,
             assert response.status == 200, (provider, response.body)
 
 
-@pytest.mark.parametrize(("name", "provider"), (("Claude Code", "messages"), ("repeated ids", "mistral")))
+@pytest.mark.parametrize(("name", "provider"), (("Claude Code", "messages"), ("repeated ids", "gpt-4o")))
 def test_the_same_request_is_rejected_if_it_is_relayed(gateway, name, provider):
     protocol, body = REQUESTS[name]
     response = send(gateway, protocol, provider, body)
     assert response.status == 400 and b"[strict: " in response.body
+
+
+@pytest.mark.parametrize("provider", ("mistral", "groq", "deepseek", "o3"))
+def test_a_chat_client_continues_another_vendors_conversation(gateway, providers, provider, monkeypatch):
+    monkeypatch.setattr(providers, "respond", None)
+    thought = {} if provider == "deepseek" else {"reasoning_content": "Hm"}
+    turn = [{"role": "assistant", "tool_calls": [CALL], **thought}, {"role": "tool", "tool_call_id": CALL["id"]}]
+    hi = replay.HELLO["chat"]["messages"]
+    body = {"messages": [*hi, turn[0], turn[1] | {"content": "1"}, *hi], "stop": ["END"]}
+    for stream in (False, True):
+        response = send(gateway, "chat", provider, body, stream)
+        assert response.status == 200, response.body
+        dropped = {"deepseek": None, "o3": "messages.reasoning_content, stop"}.get(
+            provider, "messages.reasoning_content"
+        )
+        assert response.headers.get("x-aurora-dropped") == dropped
+
+
+def test_a_responses_object_repeats_the_request_but_not_the_prompt_of_a_guardrail(gateway):
+    node, _ = gateway
+    tool = {"type": "function", "name": "f", "parameters": {"type": "object"}}
+    body = {"input": "hi", "instructions": "Be brief.", "metadata": {"a": "b"}, "tools": [tool], "store": True}
+    own = send(gateway, "responses", "messages", body).json()
+    assert (own["instructions"], own["metadata"]) == ("Be brief.", {"a": "b"})
+    assert own["tools"] == [tool | {"description": None, "strict": False}]
+
+    guardrail = {"type": "system_prompt", "user_path": "/guarded", "config": {"text": "A secret.", "mode": "prepend"}}
+    admin = {"authorization": f"Bearer {node.token}"}
+    stored = node.request(node.rest, "PUT", "/admin/api/v1/guardrails/secret", guardrail, admin)
+    assert stored.status < 300, stored.body
+    guarded = send((node, node.create_key("guarded", "--user-path", "/guarded")[1]), "responses", "messages", body)
+    assert guarded.json()["instructions"] is None and b"A secret." not in guarded.body
 
 
 def test_every_rule_names_its_source():
@@ -166,7 +198,8 @@ def test_a_404_of_responses_falls_back_to_chat_completions(gateway, providers, s
     providers.paths.clear()
     response = send(gateway, "responses", "qwen", replay.HELLO["responses"], stream)
     assert outcome_of("responses", response.status, response.body).text == "hi"
-    assert providers.paths == ["/qwen/v1/responses", "/qwen/v1/chat/completions"]
+    assert providers.paths[:-1] in ([], ["/qwen/v1/responses"])  # each event loop remembers the 404
+    assert providers.paths[-1] == "/qwen/v1/chat/completions"
 
 
 def test_a_404_for_a_stored_object_does_not_fall_back(gateway, providers):

@@ -42,6 +42,7 @@ constexpr std::array kAliasFlags = {
               "Comma-separated models for prompts that are too long"},
     FieldFlag{"--content-policy-fallbacks", "content_policy_fallbacks", FlagForm::kList,
               "Comma-separated models for prompts that a provider's content filter rejects"},
+    FieldFlag{"--auto-cache", "auto_cache", FlagForm::kBoolean, "true: add prompt cache marks to requests"},
 };
 
 constexpr std::array kModelOverrideColumns = {Column{"SELECTOR", "selector"}, Column{"ENABLED", "enabled"},

@@ -61,6 +61,7 @@ struct AliasTraits {
     *s.mutable_targets() = v.targets();
     *s.mutable_context_window_fallbacks() = v.context_window_fallbacks();
     *s.mutable_content_policy_fallbacks() = v.content_policy_fallbacks();
+    s.set_auto_cache(v.auto_cache());
     s.set_strategy(v.strategy() == v1::ALIAS_STRATEGY_WEIGHTED ? v1::ALIAS_STRATEGY_UNSPECIFIED : v.strategy());
     return s;
   }
@@ -69,6 +70,7 @@ struct AliasTraits {
     *v->mutable_targets() = s.targets();
     *v->mutable_context_window_fallbacks() = s.context_window_fallbacks();
     *v->mutable_content_policy_fallbacks() = s.content_policy_fallbacks();
+    v->set_auto_cache(s.auto_cache());
     v->set_strategy(s.strategy() == v1::ALIAS_STRATEGY_UNSPECIFIED ? v1::ALIAS_STRATEGY_WEIGHTED : s.strategy());
   }
 };

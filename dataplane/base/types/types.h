@@ -175,6 +175,7 @@ struct Alias {
   std::string name;
   std::vector<AliasTarget> targets;  // sorted by `role`, then by `order`
   Strategy strategy = Strategy::kWeighted;  // among targets of the same order
+  bool auto_cache = false;                  // as in provider::Capabilities, for all targets
 };
 
 struct Override {

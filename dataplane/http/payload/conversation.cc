@@ -15,6 +15,11 @@ constexpr int kSystemMessagesMax = 16;
 // Strings that say what a part is, and not what the user said. Clients add or move some of them on later turns.
 constexpr std::string_view kNoText[] = {"type", "role", "id", "status", "ttl"};
 
+// Names that show that a request has, or may get, reasoning that only one account can decrypt. The first turn must
+// already be known by them: many models reason before a tool call unasked, and encrypt what they may not store.
+constexpr std::string_view kReasoningSigns[] = {"encrypted_content\"", "\"thinking", "\"reasoning",
+                                                "ignature\"",          "\"tools\"",  "\"store\""};
+
 // Reads one JSON text from a position on, without checking it.
 class Cursor {
  public:
@@ -116,7 +121,7 @@ uint64_t HashOf(std::string_view body, size_t begin, size_t end) {
 
 uint64_t ConversationOf(std::string_view body) {
   const auto has = [body](std::string_view text) { return FindBytes(body, text) != std::string_view::npos; };
-  if ((body.size() < kCachedBytesMin && !has("encrypted_content\"") && !has("\"thinking\"")) || !CanSkipJson()) {
+  if ((body.size() < kCachedBytesMin && std::ranges::none_of(kReasoningSigns, has)) || !CanSkipJson()) {
     return 0;
   }
   Cursor cursor(body, 0);

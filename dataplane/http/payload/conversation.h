@@ -16,7 +16,7 @@ inline constexpr size_t kCachedBytesMin = 3072;
 inline constexpr size_t kConversationTextMax = 4096;
 
 // 0: the body has no messages, this CPU cannot skip quickly (json_skip.h), or the body is shorter than kCachedBytesMin
-// and neither has nor asks for reasoning that only one account can decrypt.
+// and neither has nor may get reasoning that only one account can decrypt.
 // Requires: a valid JSON object, with kJsonPadding readable bytes after it.
 uint64_t ConversationOf(std::string_view body);
 

@@ -63,6 +63,8 @@ constexpr std::string_view kCredentialMessages[] = {
     "API key not valid",  // Google
     "API key expired",
     "Your API key was reported as leaked",
+    "Permission denied: Consumer",
+    "This API method requires billing",
     "Incorrect API key provided",  // xAI
     "Your API key is currently blocked",
     "Your newly created team doesn't have any credits",
@@ -83,10 +85,12 @@ constexpr std::string_view kContextPhrases[] = {
     "exceeds the context window",                // OpenAI's Responses
     "input tokens exceed the configured limit",  // OpenAI
     "exceeds the maximum number of tokens",      // Gemini
+    "but model only supports up to",             // Vertex AI
     "input is too long",                         // Bedrock
     "too many input tokens",                     // Bedrock
     "maximum prompt length",                     // xAI
     "too many tokens",                           // Cohere
+    "tokens (prompt and prediction) cannot",     // Cohere
     "exceeds the available context size",        // llama.cpp
     "context size has been exceeded",            // llama.cpp
     "longer than the model's context length",    // SGLang
@@ -95,6 +99,7 @@ constexpr std::string_view kContextPhrases[] = {
     "reduce the length of the messages",         // Groq, Cerebras
     "`inputs` tokens + `max_new_tokens`",        // Together, Hugging Face
     "greater than the context length",           // LM Studio
+    "with context length of only",               // LM Studio
     "exceeds the context length",                // Ollama
 };
 
@@ -199,6 +204,11 @@ FailureClass ClassOfObject(std::string_view object, bool success) {
   if (!success) {
     return ClassOfRejection(PartsOf(object));
   }
+  const std::string_view choices = FindMember(object, "choices");
+  const std::string_view choice = choices.substr(std::min(choices.find('{'), choices.size()));
+  if (FindMember(choice, "finish_reason") == "\"error\"") {  // OpenRouter, Mistral
+    return ClassOfErrorInSuccess(PartsOf(FindMember(choice, "error")));
+  }
   const bool error = FindMember(object, "type") == "\"error\"" || FindMember(object, "object") == "\"error\"";
   return error ? ClassOfErrorInSuccess(PartsOf(object)) : FailureClass::kNone;
 }
@@ -245,6 +255,10 @@ FailureClass ClassOfStatus(int status) {
     return FailureClass::kCredential;
   }
   return status == 408 || status == 424 ? FailureClass::kModel : FailureClass::kNone;
+}
+
+bool IsContextCode(std::string_view code) {
+  return ClassOfNames({.names = {code}, .message = {}}, kFailureCodes) == FailureClass::kContextWindow;
 }
 
 bool SaysContextIsFull(std::string_view message) {

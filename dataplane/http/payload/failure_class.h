@@ -35,7 +35,8 @@ FailureClass ClassOfStatus(int status);
 inline bool BodyMayShowFailure(int status) {
   return status == 200 || status == 400 || status == 403 || status == 413 || status == 422;
 }
-// Whether an error message says that the prompt exceeds the model's context window.
+// Whether an error's code, or its message, says that the prompt exceeds the model's context window.
+bool IsContextCode(std::string_view code);
 bool SaysContextIsFull(std::string_view message);
 
 // Reads a response until its class is known: an error's whole body, the first JSON object of a success, or the first

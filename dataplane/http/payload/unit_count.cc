@@ -9,9 +9,9 @@ namespace aurora::llm {
 namespace {
 
 using CountedWords = std::array<std::string_view, 3>;
+constexpr std::string_view kQueries = R"("webSearchQueries")";
 // An item of a response; the event for one, since a stream repeats its items; a grounded response of Gemini.
-constexpr CountedWords kSearchWords = {R"("web_search_call")", R"("response.web_search_call.completed")",
-                                       R"("webSearchQueries")"};
+constexpr CountedWords kSearchWords = {R"("web_search_call")", R"("response.web_search_call.completed")", kQueries};
 // Some providers write the unused one of the first two as null, so the largest count is taken.
 constexpr CountedWords kImageWords = {R"("b64_json")", R"("url")", R"("bytesBase64Encoded")"};
 
@@ -30,7 +30,7 @@ std::string_view LastBytes(std::string_view text, size_t count) {
 }  // namespace
 
 void UnitCounter::Read(std::string_view bytes) {
-  const CountedWords& words = of_ == Of::kSearches ? kSearchWords : kImageWords;
+  const CountedWords& words = of_ == Of::kImages ? kImageWords : kSearchWords;
   const size_t before = tail_.size();
   tail_.append(bytes.substr(0, kWordMax));
   for (size_t i = 0; i < kWords; ++i) {
@@ -39,11 +39,47 @@ void UnitCounter::Read(std::string_view bytes) {
     const std::string_view border = std::string_view(tail_).substr(begin, before - begin + reach);
     found_[i] += Occurrences(border, words[i]) + Occurrences(bytes, words[i]);
   }
+  if (found_[2] > 0 && of_ != Of::kImages) {
+    ReadQueries(bytes, before);
+  }
   if (bytes.size() > kWordMax) {
     tail_ = LastBytes(bytes, kWordMax);
   } else {
     tail_.erase(0, tail_.size() - std::min(tail_.size(), kWordMax));
   }
+}
+
+// `before`: how many bytes of `tail_` precede `bytes`.
+void UnitCounter::ReadQueries(std::string_view bytes, size_t before) {
+  size_t at = 0;
+  const size_t name = tail_.find(kQueries, before - std::min(before, kQueries.size() - 1));
+  if (list_ == List::kOutside && name < before) {
+    list_ = List::kInside;
+    at = name + kQueries.size() - before;
+  }
+  while ((at = FindBytes(bytes, kQueries, ReadList(bytes, at))) != std::string_view::npos) {
+    list_ = List::kInside;
+    at += kQueries.size();
+  }
+}
+
+// Counts strings up to the end of the list, or of `bytes`, and returns that position.
+size_t UnitCounter::ReadList(std::string_view bytes, size_t at) {
+  for (; at < bytes.size() && list_ != List::kOutside; ++at) {
+    const char c = bytes[at];
+    if (list_ == List::kAfterBackslash) {
+      list_ = List::kInString;
+    } else if (list_ == List::kInString) {
+      list_ = c == '"' ? List::kInside : c == '\\' ? List::kAfterBackslash : list_;
+    } else if (c == '"') {
+      list_ = List::kInString;
+      most_queries_ = std::max(most_queries_, ++queries_);
+    } else if (std::string_view(":[, \t\r\n").find(c) == std::string_view::npos) {
+      list_ = List::kOutside;
+      queries_ = 0;
+    }
+  }
+  return at;
 }
 
 void UnitCounter::AddTo(model::UnitCounts& units) const {
@@ -53,7 +89,8 @@ void UnitCounter::AddTo(model::UnitCounts& units) const {
   if (of_ == Of::kImages) {
     raise(units.images, *std::max_element(found_.begin(), found_.end()));
   } else {
-    raise(units.web_searches, std::max(found_[1] > 0 ? found_[1] : found_[0], std::min(found_[2], 1U)));
+    const uint32_t queries = of_ == Of::kSearchQueries ? most_queries_ : std::min(most_queries_, 1U);
+    raise(units.web_searches, std::max(found_[1] > 0 ? found_[1] : found_[0], queries));
   }
 }
 

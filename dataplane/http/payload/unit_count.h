@@ -17,7 +17,8 @@ namespace aurora::llm {
 
 class UnitCounter {
  public:
-  enum class Of : uint8_t { kSearches, kImages };
+  // The first two differ for Gemini: a grounded response is one search, or each of its queries is.
+  enum class Of : uint8_t { kSearches, kSearchQueries, kImages };
   explicit UnitCounter(Of of) : of_(of) {}
 
   // The next bytes of a successful response, whether it is a stream or not.
@@ -29,7 +30,15 @@ class UnitCounter {
   static constexpr size_t kWords = 3;
   static constexpr size_t kWordMax = 40;
 
+  enum class List : uint8_t { kOutside, kInside, kInString, kAfterBackslash };
+
+  void ReadQueries(std::string_view bytes, size_t before);
+  size_t ReadList(std::string_view bytes, size_t at);
+
   const Of of_;
+  List list_ = List::kOutside;  // of Gemini's queries
+  uint32_t queries_ = 0;        // in that list
+  uint32_t most_queries_ = 0;   // a stream may repeat the list
   std::array<uint32_t, kWords> found_{};
   std::string tail_;
 };

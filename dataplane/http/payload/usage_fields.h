@@ -45,6 +45,7 @@ enum class UsageField : uint8_t {
   kOutputDetails,  // the same for output
   kModalities,     // an array of {modality, tokenCount}
   kOutputModalities,
+  kLifetimes,     // an array of {ttl, inputTokens}
   kIterations,    // an array of usage objects, one for each run of a model
   kCost,          // US dollars with decimals, or an object with their sum
   kBilled,        // an object like kDetails, whose input is all that is billed
@@ -113,6 +114,7 @@ inline constexpr UsageName kUsageNames[] = {
     {"totalTokens", UsageField::kTotal},
     {"cacheReadInputTokens", UsageField::kCacheRead},
     {"cacheWriteInputTokens", UsageField::kCacheWrite},
+    {"cacheDetails", UsageField::kLifetimes},
     // Cohere; it shares input_tokens, output_tokens and cached_tokens
     {"billed_units", UsageField::kBilled},
     // Gemini's interactions

@@ -90,15 +90,14 @@ const char* ReadCost(const char* at, const char* end, double usd, int64_t& charg
 }
 
 // The count of one element of Gemini's [{"modality":"TEXT","tokenCount":9},{"modality":"AUDIO","tokenCount":5}].
-int64_t CountOfModality(std::string_view list, std::string_view modality) {
-  constexpr std::string_view kCount = "\"tokenCount\"";
+int64_t CountOfElement(std::string_view list, std::string_view label, std::string_view member = "\"tokenCount\"") {
   constexpr int64_t kCountMax = 999'999'999'999'999;
-  const size_t name = list.find(modality);
+  const size_t name = list.find(label);
   const size_t begin = name == std::string_view::npos ? name : list.rfind('{', name);
   const std::string_view element = list.substr(std::min(begin, list.size()), list.find('}', name) - begin);
-  const size_t count = element.find(kCount);
+  const size_t count = element.find(member);
   const size_t digit =
-      count == std::string_view::npos ? count : element.find_first_not_of(": \n\r\t", count + kCount.size());
+      count == std::string_view::npos ? count : element.find_first_not_of(": \n\r\t", count + member.size());
   int64_t number = 0;
   if (digit != std::string_view::npos) {
     std::from_chars(element.data() + digit, element.data() + element.size(), number);
@@ -110,8 +109,17 @@ const char* ReadModalities(const char* at, const char* end, UsageField audio, Us
   const char* const after = SkipValue(at, end);
   if (after != nullptr) {
     const std::string_view list(at, static_cast<size_t>(after - at));
-    report[audio] = std::max(report[audio], CountOfModality(list, "\"AUDIO\""));
-    report[image] = std::max(report[image], CountOfModality(list, "\"IMAGE\""));
+    report[audio] = std::max(report[audio], CountOfElement(list, "\"AUDIO\""));
+    report[image] = std::max(report[image], CountOfElement(list, "\"IMAGE\""));
+  }
+  return after;
+}
+
+const char* ReadLifetimes(const char* at, const char* end, UsageReport& report) {
+  const char* const after = SkipValue(at, end);
+  if (after != nullptr) {
+    const int64_t hour = CountOfElement({at, static_cast<size_t>(after - at)}, "\"1h\"", "\"inputTokens\"");
+    report[UsageField::kWrittenHour] = std::max(report[UsageField::kWrittenHour], hour);
   }
   return after;
 }
@@ -158,6 +166,8 @@ const char* ReadOther(const char* at, const char* end, UsageField field, int lev
       return ReadModalities(at, end, UsageField::kAudioInput, UsageField::kImageInput, report);
     case UsageField::kOutputModalities:
       return ReadModalities(at, end, UsageField::kAudioOutput, UsageField::kImageOutput, report);
+    case UsageField::kLifetimes:
+      return ReadLifetimes(at, end, report);
     case UsageField::kSeconds:
       return ReadSeconds(at, end, report);
     case UsageField::kTier:
@@ -286,6 +296,8 @@ void TakeUsageReport(const UsageReport& report, bool& apart, model::TokenCounts&
     } else {
       output = std::max(output, total - all_input);  // what is missing is reasoning that `output` leaves out
     }
+  } else if (report[Field::kReasoning] > output) {
+    output += report[Field::kReasoning];  // it cannot be a part of it
   }
 
   TakeCount(tokens.cached_input, cached);

@@ -142,12 +142,18 @@ void Exchange::Coordinator::OnRescanned(steps::Job& job, Outbox& out) {
 
 translation::Task Exchange::Coordinator::Task() const {
   translation::Task task = TaskOf(request_, destination(), attempts_.model());
+  task.catalog = admission_.catalog().facts.get();
+  task.auto_cache = attempts_.auto_cache();
   task.chat_only = (without_responses_ & attempts_.target_bit()) != 0;
   return task;
 }
 
 // False: another thread translates the request.
 bool Exchange::Coordinator::Translate(Outbox& out) {
+  if (context_.health->LacksResponses(attempts_.provider()->slot, context_.now) &&
+      translation::MayFallBackToChat(Task()) && !request_.MayBelongToOtherAccount(404)) [[unlikely]] {
+    without_responses_ |= attempts_.target_bit();
+  }
   translation::Task task = Task();
   const std::string with_defaults = BodyWithDefaults(request_, destination());
   task.body = with_defaults.empty() ? task.body : context_.arena->Copy(with_defaults);

@@ -62,8 +62,10 @@ void Exchange::Coordinator::RecordTarget() {
 void Exchange::Coordinator::ContinueAttempt(Outbox& out) {
   if (request_.by_model()) {
     filters_.SetTranslation(nullptr);
-    if ((without_responses_ != 0 || MayNeedTranslation(request_, *attempts_.provider(), attempts_.model())) &&
-        !Translate(out)) {
+    const model::Provider& provider = *attempts_.provider();
+    const bool may_change = without_responses_ != 0 || attempts_.auto_cache() ||
+                            context_.health->LacksResponses(provider.slot, context_.now);
+    if ((may_change || MayNeedTranslation(request_, provider, attempts_.model())) && !Translate(out)) {
       return;
     }
   }
@@ -233,6 +235,7 @@ void Exchange::Coordinator::BeginRelay(const http::Head& head, Outbox& out) {
   phase_ = Phase::kRelay;
   ResponseRelay::Source source{.provider = attempts_.provider(),
                                .credential = attempts_.credential(),
+                               .listed = attempts_.model(),
                                .pause = {},
                                .limited = settlement_.reservation().held(),
                                .priced_by_tier = admission_.catalog().has_tiers || attempts_.model() == nullptr};
@@ -332,7 +335,7 @@ void Exchange::Coordinator::OnRelayed(ResponseRelay::Result result, Outbox& out)
       if (result.kind == Result::kResendPlain) {
         context_.health->StreamOptionsRefused(attempts_.provider()->slot);
       } else {
-        without_responses_ |= attempts_.target_bit();  // for this request only, because a client can provoke a 404
+        without_responses_ |= attempts_.target_bit();
       }
       relay_.Abandon();
       record().error = "";

@@ -52,6 +52,14 @@ bool Health::TryTarget(const Target& target, Instant now) {
   return true;
 }
 
+void Health::ResponsesMissing(model::Slot provider, Instant now) {
+  if (provider == model::kNoSlot) {
+    return;
+  }
+  no_responses_until_.resize(std::max(no_responses_until_.size(), size_t{provider} + 1));
+  no_responses_until_[provider] = now + kNoResponsesLasts;
+}
+
 void Health::StreamOptionsRefused(model::Slot provider) {
   if (provider == model::kNoSlot) {
     return;

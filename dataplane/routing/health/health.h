@@ -95,6 +95,13 @@ class Health {
     return provider < no_stream_options_.size() && no_stream_options_[provider];
   }
 
+  // A provider has no route /responses. It is tried again after kNoResponsesLasts, because servers get updated.
+  static constexpr Duration kNoResponsesLasts = Duration::Seconds(600);
+  void ResponsesMissing(model::Slot provider, Instant now);
+  bool LacksResponses(model::Slot provider, Instant now) const {
+    return provider < no_responses_until_.size() && now < no_responses_until_[provider];
+  }
+
   CredentialWatch& credentials() { return credentials_; }
   Latencies& latencies() { return latencies_; }
   const Latencies& latencies() const { return latencies_; }
@@ -136,6 +143,7 @@ class Health {
   bool changed_ = false;                   // TakeChanges may have something to return
   std::vector<Instant> credential_ready_;  // indexed by slot; 0 = ready
   std::vector<bool> no_stream_options_;    // indexed by slot
+  std::vector<Instant> no_responses_until_;  // indexed by slot
   int64_t retry_milli_tokens_ = 10'000;
   Instant refilled_;
 };

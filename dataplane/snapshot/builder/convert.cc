@@ -334,6 +334,7 @@ absl::StatusOr<model::Alias> ConvertAlias(std::string_view spec, std::string_vie
   out.strategy = proto.strategy() == aurora::v1::ALIAS_STRATEGY_LATENCY ? model::Strategy::kLatency
                  : proto.strategy() == aurora::v1::ALIAS_STRATEGY_COST  ? model::Strategy::kCost
                                                                         : model::Strategy::kWeighted;
+  out.auto_cache = proto.auto_cache();
   for (const aurora::v1::AliasTarget& t : proto.targets()) {
     if (UsedIn(t.only_in_regions(), region)) {
       out.targets.push_back(AliasTargetOf(t));

@@ -69,8 +69,9 @@ class Planner {
       return;
     }
     plan_.thinks = thinking.asked() && !thinking.off();
-    plan_.disabled =
-        thinking.off() && (adaptive || can_.reasons_by_default) && can_.reasoning_levels.Has(Effort::kNone);
+    // On Bedrock the model may be an inference profile, whose default is not known.
+    const bool may_think = adaptive || can_.reasons_by_default || target_.type == provider::Type::kBedrock;
+    plan_.disabled = thinking.off() && may_think && can_.reasoning_levels.Has(Effort::kNone);
     if (adaptive) {
       plan_.effort = plan_.disabled ? Effort::kUnset : EffortFor(thinking, can_);
     } else if (plan_.thinks) {

@@ -8,15 +8,15 @@ namespace aurora::dialect {
 namespace {
 
 // Amazon passes a body on as it is, so each maker's models have their own.
-bool IsCohereOnBedrock(std::string_view model) {
-  return model.find("cohere.") != std::string_view::npos;
+bool TakesCohereBody(const Capabilities& capabilities) {
+  return capabilities.embedding_format == Capabilities::EmbeddingFormat::kCohere;
 }
 
 // Titan takes one text at a time.
 void WriteConverseTexts(const EmbeddingRequest& request, const EmbeddingCall& call, Losses& /*losses*/) {
   AppendBedrockPath(call.model, call.operation);
   call.operation += "/invoke";
-  if (IsCohereOnBedrock(call.model)) {
+  if (TakesCohereBody(call.capabilities)) {
     JsonWriter writer(call.body);
     writer.Object();
     WriteCohereInput(request, writer);
@@ -49,7 +49,7 @@ Embeddings ReadConverseVectors(Json document) {
 }  // namespace
 
 constinit const EmbeddingProvider kConverseEmbeddingProvider{
-    .texts_max = [](std::string_view model) { return IsCohereOnBedrock(model) ? kCohereTextsMax : kEmbeddingTextsMax; },
+    .texts_max = [](const Capabilities& can) { return TakesCohereBody(can) ? kCohereTextsMax : kEmbeddingTextsMax; },
     .write = WriteConverseTexts,
     .read = ReadConverseVectors};
 

@@ -38,7 +38,7 @@ void WriteCohereInput(const EmbeddingRequest& request, JsonWriter& writer) {
 }
 
 constinit const EmbeddingProvider kCohereEmbeddingProvider{
-    .texts_max = [](std::string_view) { return kCohereTextsMax; },
+    .texts_max = [](const Capabilities&) { return kCohereTextsMax; },
     .write = WriteCohereTexts,
     .read = ReadCohereVectors};
 

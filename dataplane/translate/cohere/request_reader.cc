@@ -31,10 +31,13 @@ void ReadThinkingWish(Json thinking, Request& request) {
   }
 }
 
-void ReadCohereChoice(Json member, Request& request) {
+void ReadCohereChoice(Json member, Request& request, Losses& losses) {
   request.choice.choice = member.text() == "NONE"       ? Choice::kNone
                           : member.text() == "REQUIRED" ? Choice::kAny
                                                         : Choice::kUnset;
+  if (member && request.choice.choice == Choice::kUnset) {
+    losses.Drop("tool_choice");
+  }
 }
 
 void ReadCohereFormat(Json member, Request& request) {
@@ -61,7 +64,7 @@ void ReadCohereRequest(Json body, Request& request, memory::Arena& arena, Losses
     } else if (name == "strict_tools") {
       continue;  // it follows the tools, whatever the order of the members
     } else if (name == "tool_choice") {
-      ReadCohereChoice(member, request);
+      ReadCohereChoice(member, request, losses);
     } else if (name == "max_tokens") {
       request.output_max = member.Int().value_or(0);
     } else if (name == "temperature") {

@@ -101,7 +101,7 @@ void WriteGeminiVectors(const Embeddings& answer, const EmbeddingPlan& plan, std
 constinit const EmbeddingClient kGeminiEmbeddingClient{
     .list = "requests", .read = ReadGeminiTexts, .write = WriteGeminiVectors};
 constinit const EmbeddingProvider kGeminiEmbeddingProvider{
-    .texts_max = [](std::string_view) { return kEmbeddingTextsMax; },
+    .texts_max = [](const Capabilities&) { return kEmbeddingTextsMax; },
     .write = WriteGeminiTexts,
     .read = ReadGeminiVectors};
 

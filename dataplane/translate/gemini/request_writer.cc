@@ -333,6 +333,9 @@ class GeminiRequestWriter : RequestWriterBase {
       writer_.Name("responseJsonSchema");
       WriteSchema(request_.format.schema, SchemaForm::kGemini, writer_, losses_);
     }
+    if (!request_.images.empty()) {
+      writer_.Raw("responseModalities", R"(["TEXT","IMAGE"])");
+    }
     WriteThinking();
     WritePlain(request_, Protocol::kGemini, target_, writer_, losses_);
     writer_.EndObject();

@@ -54,6 +54,9 @@ class Adapter {
     Remove(request_.user, !request_.user.empty() && !(can_.user_id && has_user), request_.user_field);
     Remove(request_.choice.one_call, request_.choice.one_call && !request_.tools.empty() && !can_.parallel_tool_calls,
            "parallel_tool_calls");
+    if (!request_.images.empty() && to_ != Protocol::kGemini) {
+      losses_.Refuse(request_.images, "The model's provider does not support this field.");
+    }
     for (Tool& tool : request_.tools) {
       Remove(tool.strict, tool.strict && (!can_.strict_tools || tool.free_text), "tools.strict");
     }
@@ -66,7 +69,7 @@ class Adapter {
         losses_.Drop(request_.fields->thinking);
       }
       thinking = Thinking();
-    } else if (thinking.off() && Reasons(thinking, can_)) {
+    } else if (thinking.off() && !can_.reasoning_levels.Has(Effort::kNone)) {
       losses_.Drop(request_.fields->thinking);  // the writer asks for as little as the model allows
     }
   }

@@ -81,7 +81,7 @@ bool AnswerSink::Has(uint32_t key) const {
 
 bool AnswerSink::Empty(uint32_t key) const {
   const OpenBlocks::Entry* entry = const_cast<AnswerSink*>(this)->Find(key);
-  return entry == nullptr || (entry->empty && (!entry->wrapped || open_.input.empty()));
+  return entry == nullptr || (entry->empty && entry->input.empty());
 }
 
 void AnswerSink::Run(BlockKind kind, std::string_view text) {
@@ -213,7 +213,7 @@ void AnswerSink::Open(uint32_t key, BlockKind kind, std::string_view id, std::st
   entry.wrapped = event.free_text && form != Form::kFreeText;
   entry.id_hash = HashOf(id);
   entry.own_id = own_id;
-  open_.list.push_back(entry);
+  open_.list.push_back(std::move(entry));
   events_.push_back(event);
 }
 
@@ -233,11 +233,12 @@ void AnswerSink::Delta(uint32_t key, std::string_view text) {
     return;
   }
   if (entry->wrapped) {
-    if (open_.input.size() + text.size() > kInputMax) {
+    if (open_.input_bytes + text.size() > kInputMax) {
       Fail(502, "", "The input of a tool call is too long.");
       return;
     }
-    open_.input += text;
+    entry->input += text;
+    open_.input_bytes += text.size();
     return;
   }
   if (entry->held > 0) {
@@ -256,11 +257,11 @@ void AnswerSink::Delta(uint32_t key, std::string_view text) {
 
 // The provider was given a function with one field `input` instead of the free text tool.
 void AnswerSink::Unwrap(OpenBlocks::Entry& entry) {
-  const std::string_view json = arena_.Copy(Unescape(open_.input, arena_));
+  const std::string_view json = arena_.Copy(Unescape(entry.input, arena_));
   JsonTree tree;
   const bool read = tree.Parse(json) && tree.root().is_object();
-  const std::string_view text = read ? tree.root()["input"].text() : arena_.Copy(open_.input);
-  open_.input = {};
+  const std::string_view text = read ? tree.root()["input"].text() : arena_.Copy(entry.input);
+  open_.input_bytes -= entry.input.size();
   if (!text.empty()) {
     Emit(entry, text);
   }

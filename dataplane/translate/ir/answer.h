@@ -118,6 +118,7 @@ struct OpenBlocks {
     bool own_id = false;  // the provider gave the call no id
     uint8_t held = 0;
     std::array<char, 6> half{};  // the first half of a character, until the other half arrives
+    std::string input;           // of a call with wrapped text
   };
   // A call whose name has not arrived yet.
   struct Unnamed {
@@ -128,9 +129,9 @@ struct OpenBlocks {
   std::vector<Entry> list;
   std::vector<Unnamed> unnamed;
   uint32_t next = 0;
-  bool called = false;    // the answer holds a tool call
-  std::string input;      // of an open call with wrapped text
-  std::string signature;  // of the open thinking, until all its pieces have come
+  bool called = false;     // the answer holds a tool call
+  size_t input_bytes = 0;  // of all entries
+  std::string signature;   // of the open thinking, until all its pieces have come
 };
 
 // Where readers put what they read. It lives for one document.

@@ -50,6 +50,7 @@ struct EmbeddingPlan {
 struct EmbeddingCall {
   std::string_view model;          // the provider's name of the model
   std::string_view escaped_model;  // the same as the content of a JSON string
+  const provider::Capabilities& capabilities;
   std::string& body;
   std::vector<std::string>& more;  // see TranslatedRequest
   std::string& operation;

@@ -29,6 +29,15 @@ bool Unused(const FieldRule& rule, Json value) {
   return value.is_string() ? value.text().empty() : !value.is_true() && value.empty();
 }
 
+// Cohere's penalties range from 0 to 1, and the others' from -2 to 2.
+std::string_view ValueAt(std::string_view name, Json value, Protocol to) {
+  if (to != Protocol::kCohere || !name.ends_with("enalty")) {
+    return value.raw();
+  }
+  const double number = value.Number().value_or(0);
+  return number < 0 ? "0" : number > 1 ? "1" : value.raw();
+}
+
 // `name` is that of the provider's protocol.
 bool ModelTakes(std::string_view name, const Request& request, Protocol to, const Capabilities& capabilities) {
   if (name.ends_with("enalty")) {
@@ -98,7 +107,7 @@ void WritePlain(const Request& request, Protocol to, const Target& target, JsonW
     } else if (!taken) {
       losses.Drop(field.rule->name);
     } else {
-      writer.Raw(name, field.value.raw());
+      writer.Raw(name, ValueAt(name, field.value, to));
     }
   }
 }

@@ -131,6 +131,7 @@ struct Request {
   std::string_view user_field;  // the client's name of `user`
   std::string_view cache;       // a mark for the end of the conversation, as in Block
   std::string_view search;      // the client's name of the web search that it allows; "" = none
+  std::string_view images;      // the client's name of the field that asks for generated images; "" = none
   std::string_view verbosity;
   bool stream = false;
   bool stream_usage = false;  // a Chat client wants usage in the stream

@@ -84,6 +84,9 @@ struct EventText {
 // Whether a client accepts a block that starts before the previous one has ended.
 enum class BlockOrder : uint8_t { kSequential, kInterleaved };
 
+// Whether a guardrail has changed a request's instructions. The client must not see the result.
+enum class Instructions : uint8_t { kOfClient, kChanged };
+
 struct ResponseFormat {
   // Reads a whole response, or the data of one server-sent event.
   void (*read)(Json document, AnswerSink& sink) = kRequired;
@@ -98,7 +101,7 @@ struct ResponseFormat {
   // EventText can say, and dataplane/guardrails/content/events.cc reads them.
   EventText (*locate_text)(Json event) = kRequired;
   // The members with which a response repeats its request. Null: it has none.
-  std::string (*repeat_settings)(Json request) = kRequired;
+  std::string (*repeat_settings)(Json request, Instructions instructions) = kRequired;
   BlockOrder blocks = kRequired;
   ImageOutput images = kRequired;
   std::string_view context_overflow = kRequired;  // the words on which the protocol's clients compact a conversation
@@ -134,7 +137,7 @@ struct EmbeddingClient {
 };
 
 struct EmbeddingProvider {
-  size_t (*texts_max)(std::string_view model) = kRequired;
+  size_t (*texts_max)(const Capabilities& capabilities) = kRequired;
   void (*write)(const EmbeddingRequest& request, const EmbeddingCall& call, Losses& losses) = kRequired;
   Embeddings (*read)(Json document) = kRequired;
 };

@@ -77,8 +77,17 @@ class SchemaWriter {
     writer_.Object();
     std::string limits;  // for the description
     const bool nullable = open_api_ && schema["nullable"].is_true();
+    const bool two_tables = form_ == SchemaForm::kGemini && schema["definitions"] && schema["$defs"];
     for (const Json member : schema) {
-      Member(member, nullable, limits);
+      if (!two_tables || (member.name() != "definitions" && member.name() != "$defs")) {
+        Member(member, nullable, limits);
+      }
+    }
+    if (two_tables) {  // Gemini knows only one name for them
+      writer_.Object("$defs");
+      Schemas(schema["definitions"]);
+      Schemas(schema["$defs"]);
+      writer_.EndObject();
     }
     Closing(schema["description"], schema["properties"] || IsObjectType(schema["type"]), limits);
     writer_.EndObject();
@@ -107,6 +116,13 @@ class SchemaWriter {
 
  private:
   static bool IsObjectType(Json type) { return type.text() == "object" || type.text() == "OBJECT"; }
+
+  void Schemas(Json by_name) {
+    for (const Json schema : by_name) {
+      writer_.Name(schema.name());
+      Write(schema);
+    }
+  }
 
   void Properties(const MergedSchema& merged) {
     writer_.Object("properties");
@@ -191,10 +207,7 @@ class SchemaWriter {
       }
     } else if (Among(kSchemaMaps, name) && member.is_object()) {
       writer_.Object();
-      for (const Json property : member) {
-        writer_.Name(property.name());
-        Write(property);
-      }
+      Schemas(member);
       writer_.EndObject();
     } else if (Among(kSchemaLists, name) && member.is_array()) {
       writer_.Array();

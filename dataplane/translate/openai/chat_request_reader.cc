@@ -239,13 +239,14 @@ class ChatRequestReader : RequestReaderBase {
   }
 };
 
-bool OnlyText(Json modalities) {
+void ReadModalities(Json modalities, Request& request, Losses& losses) {
   for (const Json modality : modalities) {
-    if (modality.text() != "text") {
-      return false;
+    if (modality.text() == "image") {
+      request.images = "modalities";
+    } else if (modality.text() != "text") {
+      losses.Refuse("modalities", "The model's provider does not support this field.");
     }
   }
-  return true;
 }
 
 // Reads a member that says how tokens are chosen and when they end. False: it is another one.
@@ -286,7 +287,7 @@ void ReadChatRequest(Json body, Request& request, memory::Arena& arena, Losses& 
   ChatRequestReader reader(request, arena, losses);
   for (const Json member : body) {
     const std::string_view name = member.name();
-    if (name == "model" || (name == "modalities" && OnlyText(member))) {
+    if (name == "model") {
       continue;
     }
     if (name == "messages") {
@@ -316,7 +317,9 @@ void ReadChatRequest(Json body, Request& request, memory::Arena& arena, Losses& 
     } else if (name == "web_search_options") {
       request.search = member ? name : std::string_view();
       DropOthers(member, name, {}, losses);
-    } else if (name == "modalities" || name == "functions" || name == "function_call") {
+    } else if (name == "modalities") {
+      ReadModalities(member, request, losses);
+    } else if (name == "functions" || name == "function_call") {
       losses.Refuse(name, "The model's provider does not support this field.");
     } else if (!ReadChatSampling(member, request)) {
       ReadPlain(member, request);

@@ -104,7 +104,7 @@ void WriteOpenAiVectors(const Embeddings& answer, const EmbeddingPlan& plan, std
 constinit const EmbeddingClient kOpenAiEmbeddingClient{
     .list = "input", .read = ReadOpenAiTexts, .write = WriteOpenAiVectors};
 constinit const EmbeddingProvider kOpenAiEmbeddingProvider{
-    .texts_max = [](std::string_view) { return kEmbeddingTextsMax; },
+    .texts_max = [](const Capabilities&) { return kEmbeddingTextsMax; },
     .write = WriteOpenAiTexts,
     .read = ReadOpenAiVectors};
 

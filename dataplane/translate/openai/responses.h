@@ -32,7 +32,7 @@ void WriteResponsesRequest(const Request& request, const Target& target, memory:
                            std::vector<ToolName>& names, std::string& out);
 
 // The members with which a response repeats the settings of its request. `body` may be null.
-std::string ResponsesSettings(Json body);
+std::string ResponsesSettings(Json body, Instructions instructions = Instructions::kOfClient);
 
 // Reads a whole answer, or the data of one event.
 void ReadResponsesAnswer(Json document, AnswerSink& sink);

@@ -1,16 +1,36 @@
 // The settings that a response repeats. Source: the required members of ResponseResource in the Open Responses
-// specification. `instructions` and `tools` stay empty: a guardrail may have added a prompt that the client must not
-// see, and a stream would repeat both three times.
+// specification.
 #include "dataplane/translate/openai/responses.h"
 
 namespace aurora::dialect {
 namespace {
 
-constexpr size_t kRepeatedBytesMax = 4096;
+// A stream holds the settings until its end, and writes them three times.
+constexpr size_t kRepeatedBytesMax = size_t{256} << 10;
 
 void Repeat(Json holder, std::string_view name, JsonKind kind, std::string_view otherwise, JsonWriter& writer) {
   const Json value = holder[name];
   writer.Raw(name, value.kind() == kind && value.raw().size() <= kRepeatedBytesMax ? value.raw() : otherwise);
+}
+
+// The specification requires members of a function that a request may omit.
+void RepeatTools(Json tools, JsonWriter& writer) {
+  writer.Array("tools");
+  size_t count = 0;
+  for (const Json tool : tools.is_array() && tools.raw().size() <= kRepeatedBytesMax ? tools : Json()) {
+    if (++count > kToolsMax) {
+      break;
+    }
+    if (tool["type"].text() != "function") {
+      writer.Raw(tool.raw());
+      continue;
+    }
+    writer.Object().Members(tool, {"type", "name"});
+    Repeat(tool, "description", JsonKind::kString, "null", writer);
+    Repeat(tool, "parameters", JsonKind::kObject, "null", writer);
+    writer.Bool("strict", tool["strict"].is_true()).EndObject();
+  }
+  writer.EndArray();
 }
 
 void RepeatText(Json text, JsonWriter& writer) {
@@ -30,10 +50,12 @@ void RepeatText(Json text, JsonWriter& writer) {
 
 }  // namespace
 
-std::string ResponsesSettings(Json body) {
+std::string ResponsesSettings(Json body, Instructions instructions) {
   std::string out;
   JsonWriter writer(out);
-  writer.Raw("instructions", "null").Raw("tools", "[]").Raw("metadata", "{}");
+  Repeat(instructions == Instructions::kOfClient ? body : Json(), "instructions", JsonKind::kString, "null", writer);
+  RepeatTools(body["tools"], writer);
+  Repeat(body, "metadata", JsonKind::kObject, "{}", writer);
   const JsonKind choice = body["tool_choice"].is_object() ? JsonKind::kObject : JsonKind::kString;
   Repeat(body, "tool_choice", choice, R"("auto")", writer);
   writer.Bool("parallel_tool_calls", !body["parallel_tool_calls"].is_false());

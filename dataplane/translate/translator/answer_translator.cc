@@ -91,7 +91,7 @@ int AnswerTranslator::ReadWhole(Workspace& workspace, int status, std::string_vi
     finished_ = true;
     writer_->WriteWhole(head_, answer_, workspace.events, out);
   }
-  if (answer_.failure.status == 0 && out.size() - before <= ResponseBytesMax(bytes_)) {
+  if (answer_.failure.status == 0 && out.size() - before <= BytesMax()) {
     return 200;
   }
   out.resize(before);
@@ -153,10 +153,10 @@ AnswerTranslator::State AnswerTranslator::End(Workspace& workspace, std::string&
   return Write(workspace, out);
 }
 
-// Beyond ResponseBytesMax it writes nothing, and the response fails.
+// Beyond BytesMax it writes nothing, and the response fails.
 void AnswerTranslator::WriteEvents(Workspace& workspace, std::string& out) {
   const size_t before = out.size();
-  const auto fits = [&] { return written_ + (out.size() - before) <= ResponseBytesMax(bytes_); };
+  const auto fits = [&] { return written_ + (out.size() - before) <= BytesMax(); };
   if (!started_ && (answer_.begun || !workspace.events.empty())) {
     started_ = true;
     writer_->Start(head_, answer_, out);

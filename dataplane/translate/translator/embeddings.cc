@@ -27,7 +27,8 @@ bool TranslateEmbeddings(Workspace& workspace, Protocol client, std::string_view
   if (request.texts.empty()) {
     losses.Refuse(list, "This model accepts one or more texts, not tokens.");
   }
-  const size_t texts_max = to->texts_max(facts.model);
+  const Capabilities capabilities = CapabilitiesFor(facts);
+  const size_t texts_max = to->texts_max(capabilities);
   if (request.texts.size() > texts_max) {
     losses.Refuse(list, "This model accepts at most " + std::to_string(texts_max) + " texts per request.");
   }
@@ -40,7 +41,9 @@ bool TranslateEmbeddings(Workspace& workspace, Protocol client, std::string_view
     out.refusal = RefusalOf(losses);
     return false;
   }
-  to->write(request, {facts.model, Escape(facts.model, workspace.arena), out.body, out.more, out.operation}, losses);
+  to->write(request,
+            {facts.model, Escape(facts.model, workspace.arena), capabilities, out.body, out.more, out.operation},
+            losses);
   Losses bound;
   CheckWritten(BytesOf(out), body.size(), nullptr, bound);
   if (bound.refused()) {

@@ -13,7 +13,7 @@ bool SaysContextIsFull(const Failure& failure) {
   if (failure.status != 400 && failure.status != 413 && failure.status != 422 && failure.status != 500) {
     return false;
   }
-  return failure.code == kContextCode || llm::SaysContextIsFull(failure.message);
+  return llm::IsContextCode(failure.code) || llm::SaysContextIsFull(failure.message);
 }
 
 // Hides what looks like a key, because providers repeat it.

@@ -4,6 +4,7 @@
 
 #include "dataplane/translate/ir/cache_marks.h"
 #include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/translate/ir/names.h"
 #include "dataplane/translate/ir/text.h"
 #include "dataplane/translate/ir/thinking.h"
 #include "dataplane/translate/protocols/table.h"
@@ -19,7 +20,7 @@ bool IsEnvelope(Json value) {
 }
 
 // Whether an element of a list exists only for its thinking: a block of Messages, an item of Responses, a part of
-// Gemini.
+// Gemini, a block of Converse.
 bool IsForeignThinking(Json element) {
   if (!element.is_object()) {
     return false;
@@ -32,7 +33,13 @@ bool IsForeignThinking(Json element) {
       return true;
     }
   }
-  return false;
+  return IsEnvelope(element["reasoningContent"]["reasoningText"]["signature"]);
+}
+
+// A signature beside other content. A user's text may begin like one too.
+bool IsForeignSignature(Json member) {
+  return member.name() == "extra_content" ? IsEnvelope(member["google"]["thought_signature"])
+                                          : member.name().ends_with("ignature") && IsEnvelope(member);
 }
 
 // Thinking and files stand at most this deep. Searching deeper values would cost more with every level.
@@ -51,7 +58,9 @@ class Copier {
     } else if (value.is_array()) {
       writer_.Array();
       for (const Json element : value) {
-        if (!IsForeignThinking(element)) {
+        if (IsForeignThinking(element)) {
+          lost_thinking_ = true;
+        } else {
           Copy(element, depth + 1);
         }
       }
@@ -59,16 +68,23 @@ class Copier {
     } else {
       writer_.Object();
       for (const Json member : value) {
-        if (IsEnvelope(member)) {
-          continue;
-        }
-        writer_.Name(member.name());
-        const File* const file = member.name() == "source" ? FileOf(member, files_, arena_) : nullptr;
-        file != nullptr ? WriteSource(*file) : Copy(member, depth + 1);
+        CopyMember(member, depth + 1);
       }
       writer_.EndObject();
     }
   }
+
+  void CopyMember(Json member, int depth) {
+    if (IsForeignSignature(member)) {
+      lost_thinking_ = true;
+      return;
+    }
+    writer_.Name(member.name());
+    const File* const file = member.name() == "source" ? FileOf(member, files_, arena_) : nullptr;
+    file != nullptr ? WriteSource(*file) : Copy(member, depth);
+  }
+
+  bool lost_thinking() const { return lost_thinking_; }
 
  private:
   // Of documents, Anthropic takes only PDF as base64.
@@ -82,7 +98,97 @@ class Copier {
   const Files& files_;
   memory::Arena& arena_;
   JsonWriter& writer_;
+  bool lost_thinking_ = false;
 };
+
+// Copies the messages of Chat Completions in the form that the model accepts. An alias may send a conversation to
+// another vendor in any turn, and its client cannot know that.
+class ChatAdapter {
+ public:
+  ChatAdapter(const Target& target, Copier& copier, memory::Arena& arena, Losses& losses, JsonWriter& writer)
+      : target_(target), can_(target.capabilities), copier_(copier), arena_(arena), losses_(losses), writer_(writer) {}
+
+  void Messages(Json messages) {
+    writer_.Array("messages");
+    std::string_view previous;
+    for (const Json message : messages) {
+      const std::string_view role = message["role"].text();
+      if (std::exchange(previous, role) == "tool" && role == "user" &&
+          can_.after_tool_results == Capabilities::AfterResults::kAssistant) {
+        writer_.Raw(R"({"role":"assistant","content":"OK."})");
+      }
+      message.is_object() ? Message(message) : copier_.Copy(message, 2);
+    }
+    writer_.EndArray();
+  }
+
+ private:
+  using History = Capabilities::ReasoningHistory;
+
+  void Message(Json message) {
+    const bool lacks_reasoning =
+        can_.reasoning_history == History::kRequired && !message["tool_calls"].empty() && !message["reasoning_content"];
+    writer_.Object();
+    for (const Json member : message) {
+      if (member.name() == "reasoning_content" && (can_.reasoning_history == History::kNone || lacks_reasoning)) {
+        if (member) {
+          losses_.Drop("messages", "reasoning_content");
+        }
+      } else if (member.name() == "tool_calls" && member.is_array() && !member.empty()) {
+        Calls(member);
+      } else {
+        Member(member, "tool_call_id");
+      }
+    }
+    if (lacks_reasoning) {
+      writer_.Text("reasoning_content", " ");
+    }
+    writer_.EndObject();
+  }
+
+  void Calls(Json calls) {
+    writer_.Array("tool_calls");
+    for (const Json call : calls) {
+      writer_.Object();
+      for (const Json member : call.is_object() ? call : Json()) {
+        Member(member, "id");
+      }
+      writer_.EndObject();
+    }
+    writer_.EndArray();
+  }
+
+  void Member(Json member, std::string_view id_name) {
+    if (member.name() == id_name && member.is_string() && can_.tool_ids != Capabilities::ToolIds::kAny) {
+      writer_.Text(id_name, SentId(Plain(member.text(), arena_), member.text().size(), target_, arena_));
+    } else {
+      copier_.CopyMember(member, 3);
+    }
+  }
+
+  const Target& target_;
+  const Capabilities& can_;
+  Copier& copier_;
+  memory::Arena& arena_;
+  Losses& losses_;
+  JsonWriter& writer_;
+};
+
+bool NeedsCacheMark(Protocol protocol, const Capabilities& capabilities, std::string_view body) {
+  return capabilities.auto_cache && capabilities.cache_marks != Capabilities::CacheMarks::kNone &&
+         (provider::FamilyOf(protocol) == Protocol::kChat || protocol == Protocol::kMessages) &&
+         FindBytes(body, R"("cache_control")") == std::string_view::npos;
+}
+
+void AskForUsage(Json options, JsonWriter& writer) {
+  writer.Object("stream_options");
+  for (const Json option : options.is_object() ? options : Json()) {
+    if (option.name() != "include_usage") {
+      writer.Raw(option.name(), option.raw());
+    }
+  }
+  writer.Bool("include_usage", true).EndObject();
+}
 
 }  // namespace
 
@@ -93,34 +199,55 @@ bool HoldsForeignThinking(std::string_view body) {
          std::string_view::npos;
 }
 
-bool NeedsCacheMark(Protocol protocol, const Capabilities& capabilities, std::string_view body) {
-  return capabilities.auto_cache && capabilities.cache_marks != Capabilities::CacheMarks::kNone &&
-         (protocol == Protocol::kChat || protocol == Protocol::kMessages) &&
-         FindBytes(body, R"("cache_control")") == std::string_view::npos;
+bool MayNeedAdapting(Protocol protocol, const Capabilities& capabilities, std::string_view body) {
+  using History = Capabilities::ReasoningHistory;
+  if (NeedsCacheMark(protocol, capabilities, body)) {
+    return true;
+  }
+  const auto has = [body](std::string_view name) { return FindBytes(body, name) != std::string_view::npos; };
+  const bool adapts_calls = capabilities.reasoning_history == History::kRequired ||
+                            capabilities.tool_ids != Capabilities::ToolIds::kAny ||
+                            capabilities.after_tool_results == Capabilities::AfterResults::kAssistant;
+  return protocol == Protocol::kChat && capabilities.adapt_relayed &&
+         ((!capabilities.stop && has(R"("stop")")) || (adapts_calls && has(R"("tool_calls")")) ||
+          (capabilities.reasoning_history == History::kNone && has(R"("reasoning_content")")));
 }
 
-void CopyRequest(Json body, Protocol protocol, const Target& target, const Files& files, memory::Arena& arena,
-                 std::string& out) {
+void CopyRequest(Json body, const CopyRules& rules, memory::Arena& arena, Losses& losses, std::string& out) {
+  const Capabilities& capabilities = rules.target.capabilities;
+  const RequestFormat& format = InfoOf(rules.protocol).request;
+  const bool adapts = rules.protocol == Protocol::kChat && capabilities.adapt_relayed;
   JsonWriter writer(out);
   const Files none;
-  Copier messages(files, arena, writer);
+  Copier messages(rules.files, arena, writer);
   Copier others(none, arena, writer);
   writer.Object();
-  bool model_due = InfoOf(protocol).request.model_member == ModelMember::kReplaced;
+  bool model_due = format.model_member == ModelMember::kReplaced;
   for (const Json member : body) {
-    if (member.name() == "model") {
+    const std::string_view name = member.name();
+    if (name == "model") {
       if (std::exchange(model_due, false)) {
-        WriteModel(target, writer);
+        WriteModel(rules.target, writer);
       }
-    } else {
-      writer.Name(member.name());
-      (member.name() == "messages" ? messages : others).Copy(member, 1);
+    } else if (adapts && name == "messages" && member.is_array()) {
+      ChatAdapter(rules.target, messages, arena, losses, writer).Messages(member);
+    } else if (adapts && name == "stop" && member && !capabilities.stop) {
+      losses.Drop(name);
+    } else if (name != "stream_options" || !rules.asks_usage) {
+      writer.Name(name);
+      (name == "messages" ? messages : others).Copy(member, 1);
     }
   }
-  if (NeedsCacheMark(protocol, target.capabilities, body.raw())) {
+  if (rules.asks_usage) {
+    AskForUsage(body["stream_options"], writer);
+  }
+  if (NeedsCacheMark(rules.protocol, capabilities, body.raw())) {
     writer.Raw("cache_control", kCacheMark);
   }
   writer.EndObject();
+  if (messages.lost_thinking() || others.lost_thinking()) {
+    losses.Drop(format.fields.list, "thinking");
+  }
 }
 
 }  // namespace aurora::dialect

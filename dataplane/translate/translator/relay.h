@@ -1,5 +1,6 @@
 // Copies a request between a client and a provider of the same protocol, without thinking that another protocol's
-// provider has signed, and with the bytes of fetched files in place of their addresses.
+// provider has signed, and with the bytes of fetched files in place of their addresses. It also applies `auto_cache`
+// and `adapt_relayed`.
 // Thread: pure. Always: everything else stays as it was written, unknown fields too.
 #pragma once
 
@@ -9,12 +10,18 @@
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/translate/ir/files.h"
 #include "dataplane/translate/ir/json.h"
+#include "dataplane/translate/ir/losses.h"
 #include "dataplane/translate/ir/models.h"
 
 namespace aurora::dialect {
 
-// The name of the target's model replaces the member `model`.
-void CopyRequest(Json body, Protocol protocol, const Target& target, const Files& files, memory::Arena& arena,
-                 std::string& out);
+struct CopyRules {
+  Protocol protocol;
+  const Target& target;  // the name of its model replaces the member `model`
+  const Files& files;
+  bool asks_usage;  // see RequestFacts
+};
+
+void CopyRequest(Json body, const CopyRules& rules, memory::Arena& arena, Losses& losses, std::string& out);
 
 }  // namespace aurora::dialect

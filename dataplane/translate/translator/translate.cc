@@ -14,8 +14,9 @@ namespace {
 
 // The request as the client wrote it, for a provider of its own protocol.
 // NOLINTNEXTLINE(readability-function-size): its seven parameters have nothing in common
-void Relay(Json root, Protocol protocol, const Target& target, Workspace& workspace, Files* files, Losses& losses,
-           TranslatedRequest& out) {
+void Relay(Json root, Protocol protocol, const Target& target, Workspace& workspace, const RequestFacts& facts,
+           Losses& losses, TranslatedRequest& out) {
+  Files* const files = facts.files;
   const bool bytes = files != nullptr && protocol == Protocol::kMessages && target.type == provider::Type::kVertex;
   out.waits = bytes && !FindFiles(root, *files, workspace.arena, losses);
   if (bytes && !files->empty() && !out.waits) {
@@ -23,7 +24,7 @@ void Relay(Json root, Protocol protocol, const Target& target, Workspace& worksp
   }
   if (!out.waits && !losses.refused()) {
     const Files none;
-    CopyRequest(root, protocol, target, bytes ? *files : none, workspace.arena, out.body);
+    CopyRequest(root, {protocol, target, bytes ? *files : none, facts.asks_usage}, workspace.arena, losses, out.body);
   }
 }
 
@@ -43,6 +44,8 @@ void RejectNestedResults(const Request& request, Losses& losses) {
   }
 }
 
+}  // namespace
+
 Capabilities CapabilitiesFor(const RequestFacts& facts) {
   Capabilities capabilities =
       facts.capabilities != nullptr ? *facts.capabilities : provider::CapabilitiesOf(facts.type, facts.model);
@@ -51,8 +54,6 @@ Capabilities CapabilitiesFor(const RequestFacts& facts) {
   }
   return capabilities;
 }
-
-}  // namespace
 
 void ReadRequest(Json body, Protocol client, Request& request, memory::Arena& arena, Losses& losses) {
   // Some editors send a body of the Responses API to the address of Chat Completions, and expect a Chat answer.
@@ -102,7 +103,7 @@ bool TranslateRequest(Workspace& workspace, Protocol client, Protocol provider, 
   bool stream = from.stream_flag == StreamFlag::kInPath && facts.stream;
   if (client == provider) {
     stream = stream || root["stream"].is_true();
-    Relay(root, client, target, workspace, facts.files, losses, out);
+    Relay(root, client, target, workspace, facts, losses, out);
   } else {
     ReadRequest(root, client, request, workspace.arena, losses);
     request.stream = request.stream || stream;
@@ -118,10 +119,9 @@ bool TranslateRequest(Workspace& workspace, Protocol client, Protocol provider, 
       AdaptRequest(request, provider, target.capabilities, workspace.arena, losses);
       to.write(request, target, workspace.arena, losses, out.plan.tools, out.body);
     }
-    out.dropped = losses.dropped();
     out.plan.stream_usage = request.stream_usage;
     if (const auto settings = InfoOf(client).response.repeat_settings; settings != nullptr) {
-      out.plan.settings = settings(root);
+      out.plan.settings = settings(root, facts.instructions);
     }
   }
   CheckWritten(BytesOf(out), body.size(), facts.files, losses);
@@ -130,6 +130,7 @@ bool TranslateRequest(Workspace& workspace, Protocol client, Protocol provider, 
     out.refusal = RefusalOf(losses);
     return false;
   }
+  out.dropped = losses.dropped();
   out.plan.stream = stream;
   to.append_path({.model = facts.model, .type = facts.type, .stream = stream}, out.operation);
   return true;

@@ -67,7 +67,11 @@ struct RequestFacts {
   // What was fetched for this request, and what must be fetched (TranslatedRequest::waits). Null: nothing is fetched.
   // Then files by address are refused if the provider takes only bytes.
   Files* files = nullptr;
+  bool asks_usage = false;  // a copied Chat Completions stream must report usage, although the client has not asked
+  Instructions instructions = Instructions::kOfClient;
 };
+
+Capabilities CapabilitiesFor(const RequestFacts& facts);
 
 // What the answer's translation must know about the request.
 struct AnswerPlan {
@@ -95,8 +99,7 @@ size_t BytesOf(const TranslatedRequest& request);
 
 // False: the request is refused, and `out.refusal` says why. `body` needs no readable bytes after it.
 // If client and provider speak the same protocol, the body is copied with the provider's name of the model and without
-// thinking that was signed for another protocol (HoldsForeignThinking). Everything else stays a matter of the relay,
-// such as asking for usage, and the answer needs no translation.
+// thinking that was signed for another protocol (HoldsForeignThinking). The answer then needs no translation.
 bool TranslateRequest(Workspace& workspace, Protocol client, Protocol provider, std::string_view body,
                       const RequestFacts& facts, TranslatedRequest& out);
 
@@ -110,9 +113,9 @@ Failure RefusalOf(const Losses& losses);
 // client's own protocol would refuse it, so such a request must pass through TranslateRequest.
 bool HoldsForeignThinking(std::string_view body);
 
-// Whether a request in the provider's own protocol lacks the cache mark that `auto_cache` adds. It must then pass
+// Whether `auto_cache` or `adapt_relayed` may change a request in the provider's own protocol. It must then pass
 // through TranslateRequest too.
-bool NeedsCacheMark(Protocol protocol, const Capabilities& capabilities, std::string_view body);
+bool MayNeedAdapting(Protocol protocol, const Capabilities& capabilities, std::string_view body);
 
 struct AnswerFacts {
   Protocol client = Protocol::kChat;
@@ -158,6 +161,8 @@ class AnswerTranslator {
   const Usage& usage() const { return answer_.usage; }
 
  private:
+  // Three events of a stream repeat the request's settings.
+  size_t BytesMax() const { return ResponseBytesMax(bytes_) + 3 * head_.settings.size(); }
   AnswerSink Sink(Workspace& workspace);
   void ReadFrameOrEvent(Workspace& workspace, std::string_view event, AnswerSink& sink);
   void WriteEvents(Workspace& workspace, std::string& out);

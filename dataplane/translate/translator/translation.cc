@@ -14,11 +14,18 @@ using routes::Action;
 
 using Api = provider::Capabilities::Api;
 
-provider::Capabilities CapabilitiesOfTask(const Task& task) {
+// `unlisted`: what the catalog says of a model that is not listed. It does not decide which API is used.
+provider::Capabilities CapabilitiesOfTask(const Task& task, const model::Facts* unlisted = nullptr) {
   const model::Provider& provider = *task.provider;
-  return task.capabilities != nullptr ? *task.capabilities
-                                      : provider::CapabilitiesOf(provider.type, task.model_there,
-                                                                 {.provider_overrides = provider.capability_overrides});
+  provider::CapabilitySources sources{.provider_overrides = provider.capability_overrides};
+  if (unlisted != nullptr) {
+    sources.catalog_levels = unlisted->reasoning_levels;
+  }
+  provider::Capabilities capabilities = task.capabilities != nullptr
+                                            ? *task.capabilities
+                                            : provider::CapabilitiesOf(provider.type, task.model_there, sources);
+  capabilities.auto_cache = capabilities.auto_cache || task.auto_cache;
+  return capabilities;
 }
 
 // Of a Chat Completions request, without parsing it. Inside a text, the quotes of these names would be escaped.
@@ -118,7 +125,7 @@ bool Needed(const Task& task) {
     return client == Protocol::kResponses || CounterProtocol(task, capabilities) != client;
   }
   return ProviderProtocol(task, capabilities, client) != client || dialect::HoldsForeignThinking(task.body) ||
-         dialect::NeedsCacheMark(client, capabilities, task.body);
+         dialect::MayNeedAdapting(client, capabilities, task.body);
 }
 
 bool MayFallBackToChat(const Task& task) {
@@ -136,8 +143,12 @@ std::string RewordRelayedError(Protocol client, std::string_view body) {
   std::string out;
   if (body.size() <= kErrorBytesMax && tree.Parse(body)) {
     dialect::Failure failure = dialect::InfoOf(client).errors->read(400, "", tree.root());
-    const std::string code = failure.code;
-    if (dialect::RewordContextOverflow(client, failure) && failure.code != code) {
+    // Anthropic's errors have no code. Its clients read the numbers in these two.
+    const bool known = client == Protocol::kMessages
+                           ? failure.message.starts_with("prompt is too long") ||
+                                 failure.message.find("exceed context limit") != std::string::npos
+                           : failure.code == "context_length_exceeded";
+    if (!known && dialect::RewordContextOverflow(client, failure)) {
       dialect::WriteError(client, failure, out);
     }
   }
@@ -170,14 +181,19 @@ void Translation::Translate(const Task& task) {
                         "", -1};
     return;
   }
-  const provider::Capabilities capabilities = CapabilitiesOfTask(task);
+  const std::shared_ptr<const model::Facts> unlisted = task.capabilities == nullptr && task.catalog != nullptr
+                                                           ? task.catalog->Find(*task.provider, task.model_there)
+                                                           : nullptr;
+  const provider::Capabilities capabilities = CapabilitiesOfTask(task, unlisted.get());
   const dialect::RequestFacts facts{.model = task.model_there,
                                     .provider = provider_name_,
                                     .type = task.provider->type,
-                                    .output_max = task.output_max,
+                                    .output_max = unlisted != nullptr ? unlisted->output_max : task.output_max,
                                     .capabilities = &capabilities,
                                     .stream = task.stream && !array_,
-                                    .files = task.files};
+                                    .files = task.files,
+                                    .asks_usage = task.asks_usage,
+                                    .instructions = task.instructions};
   if (embeddings_) {
     plan_.single = task.route->action == Action::kEmbedOne;
     plan_.provider = task.provider->dialect;

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "dataplane/base/types/facts.h"
 #include "dataplane/base/types/types.h"
 #include "dataplane/base/types/usage_record.h"
 #include "dataplane/filter/step.h"
@@ -31,7 +32,11 @@ struct Task {
   const model::Provider* provider = nullptr;
   int64_t output_max = 0;                                // the model's largest output in tokens; 0 = unknown
   const provider::Capabilities* capabilities = nullptr;  // null: the catalog does not list the model
-  bool chat_only = false;                                // the provider has responded to /responses with 404
+  const model::FactsIndex* catalog = nullptr;            // for a model that is not listed; null: there is none
+  bool auto_cache = false;                               // the alias asks for it
+  bool asks_usage = false;                               // see dialect::RequestFacts
+  dialect::Instructions instructions = dialect::Instructions::kOfClient;
+  bool chat_only = false;  // the provider has responded to /responses with 404
   bool stream = false;
   int64_t unix_s = 0;
   uint64_t random = 0;
@@ -46,8 +51,8 @@ bool Needed(const Task& task);
 // Whether the task goes to the provider's /responses although the model may be served by Chat Completions too.
 bool MayFallBackToChat(const Task& task);
 
-// For the body of a 400 that is relayed in one of OpenAI's protocols: if a compatible server reports a full context
-// window in its own way, the error as OpenAI's clients know it. "": the body stays.
+// For the body of a 400 that is relayed in OpenAI's or Anthropic's protocols: if a compatible server reports a full
+// context window in its own way, the error as the protocol's clients know it. "": the body stays.
 std::string RewordRelayedError(dialect::Protocol client, std::string_view body);
 
 class Translation final : public steps::Step {

@@ -57,6 +57,7 @@ export function writeField(field: FieldSpec, entity: Entity, text: string): Enti
 }
 
 const kOnOff = { true: "Yes", false: "No" };
+const kOffOn = { false: "No", true: "Yes" }; // the first choice is the default
 const userPath = (about: string, at = "user_path"): FieldSpec => ({ label: "User path", at, hint: about, placeholder: "/team" });
 
 // "path:/team" is shown as "/team".
@@ -156,6 +157,7 @@ export const kFields = {
     },
     { label: "Context window fallbacks", at: "context_window_fallbacks", as: "list", hint: "Models for prompts that are too long" },
     { label: "Content policy fallbacks", at: "content_policy_fallbacks", as: "list", hint: "Models for prompts that a provider's filter rejects" },
+    { label: "Automatic prompt caching", at: "auto_cache", as: "choice", choices: kOffOn },
   ],
   models: [
     { label: "Provider", at: "provider", required: true, fixed: true },

@@ -34,11 +34,15 @@ bool IsMismatch(AttemptFailure failure) {
          failure == AttemptFailure::kContentPolicy;
 }
 
+// The next attempt never has the same target and credential.
+bool LeadsElsewhere(AttemptFailure failure) {
+  return failure == AttemptFailure::kCredentialRejected || failure == AttemptFailure::kModelFailed ||
+         IsMismatch(failure);
+}
+
 // The provider itself has worked.
 bool SparesBreaker(AttemptFailure failure) {
-  return failure == AttemptFailure::kNone || failure == AttemptFailure::kRateLimited ||
-         failure == AttemptFailure::kCredentialRejected || failure == AttemptFailure::kModelFailed ||
-         IsMismatch(failure);
+  return failure == AttemptFailure::kNone || failure == AttemptFailure::kRateLimited || LeadsElsewhere(failure);
 }
 
 }  // namespace
@@ -181,6 +185,12 @@ bool Attempts::OnResponse(const http::Head& head, llm::FailureClass in_body, boo
     health.latencies().Answered(TargetAt(current_).model, stream_, context_.now - written_);
     return false;
   }
+  // A credential may lack only this permission, so it gets no cooldown.
+  if (head.status == 403 && last_ == AttemptFailure::kNone && routed_ && !by_account_ &&
+      HasOtherCredential(AttemptFailure::kWrongAccount)) {
+    last_ = AttemptFailure::kWrongAccount;
+    return Retry(last_, replayable);
+  }
   return (maybe_other_account && in_body == llm::FailureClass::kNone &&
           Retry(AttemptFailure::kWrongAccount, replayable)) ||
          (ResponseAllowsRetry(head, last_) &&
@@ -203,8 +213,7 @@ bool Attempts::ResponseAllowsRetry(const http::Head& head, AttemptFailure failur
     }
   }
   const std::string_view should = head.Value("x-should-retry");
-  if (failure == AttemptFailure::kCredentialRejected || failure == AttemptFailure::kModelFailed ||
-      IsMismatch(failure)) {
+  if (LeadsElsewhere(failure)) {
     return true;  // the header is about the same request again, and the next attempt goes elsewhere
   }
   return failure == AttemptFailure::kNone ? should == "true" : should != "false";
@@ -287,7 +296,8 @@ bool Attempts::Retry(AttemptFailure failure, bool replayable) {
   if (action == RetryAction::kGiveUp) {
     return false;
   }
-  if (!IsMismatch(failure) && !context_.health->TryRetry(context_.now)) {
+  // The budget protects a provider that fails from more load. These attempts go elsewhere.
+  if (!LeadsElsewhere(failure) && !context_.health->TryRetry(context_.now)) {
     return false;
   }
   if (failure != AttemptFailure::kWrongAccount) {  // looking for the right account is not logged

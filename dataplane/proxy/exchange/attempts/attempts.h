@@ -107,6 +107,7 @@ class Attempts {
   Duration first_byte_timeout() const {
     return has_own_timeout() ? alias_target()->timeout : provider_->timeouts.first_byte;
   }
+  bool auto_cache() const { return route_.alias != nullptr && route_.alias->auto_cache; }
   // Null: the target has none.
   const model::TargetDefaults* defaults() const {
     return alias_target() == nullptr || !alias_target()->defaults ? nullptr : &*alias_target()->defaults;

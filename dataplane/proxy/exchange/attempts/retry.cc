@@ -82,7 +82,9 @@ RetryAction DecideRetry(AttemptFailure failure, const RetryState& state) {
   if (!state.replayable || (MayHaveRun(failure, state.since_write) && !state.resend_unanswered)) {
     return RetryAction::kGiveUp;
   }
-  const int allowed = 1 + std::clamp(state.max_retries, 0, kAttemptsMax - 1);
+  // Rejected credentials cost the provider nothing, and any number of them may stand before one that works.
+  const bool unlimited = failure == AttemptFailure::kCredentialRejected && state.max_retries > 0;
+  const int allowed = unlimited ? kAttemptsMax : 1 + std::clamp(state.max_retries, 0, kAttemptsMax - 1);
   if (rule.counts && (state.attempts >= allowed || !state.time_left)) {
     return RetryAction::kGiveUp;
   }

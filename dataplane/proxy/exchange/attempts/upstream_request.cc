@@ -14,9 +14,19 @@
 
 namespace aurora::exchange {
 
+namespace {
+
+bool LacksUsage(const Context& context, const ClientRequest& request, const model::Provider& provider) {
+  return request.lacks_stream_usage() && provider::InfoOf(provider.type).takes_stream_options &&
+         !context.health->RefusesStreamOptions(provider.slot);
+}
+
+}  // namespace
+
 bool MayNeedTranslation(const ClientRequest& request, const model::Provider& provider, const model::Model* listed) {
   return !routing::Relays(provider, request.route()) || listed == nullptr ||
          listed->capabilities.api != provider::Capabilities::Api::kBoth || listed->capabilities.auto_cache ||
+         listed->capabilities.adapt_relayed ||
          dialect::HoldsForeignThinking(request.body());
 }
 
@@ -47,6 +57,10 @@ bool PrepareTranslation(Context& context, ClientRequest& request, translation::T
   if (request.route().response_store == routes::ResponseStore::kUsed) {
     task.node_tag = NodeTag(context.options.node_id);
   }
+  task.asks_usage = LacksUsage(context, request, *task.provider);
+  if (request.instructions_changed()) {
+    task.instructions = dialect::Instructions::kChanged;
+  }
   if (context.options.fetches_files) {
     task.files = &request.files();
   }
@@ -63,14 +77,17 @@ std::string BodyWithDefaults(const ClientRequest& request, const Destination& de
 
 bool AddsStreamOptions(const Context& context, const ClientRequest& request, const model::Provider& provider,
                        const FilterChain& filters) {
-  return request.lacks_stream_usage() && filters.translation() == nullptr &&
-         provider::InfoOf(provider.type).takes_stream_options && !context.health->RefusesStreamOptions(provider.slot);
+  return LacksUsage(context, request, provider) &&
+         (filters.translation() == nullptr || filters.translation()->relays_answer());
 }
 
 // Splits the body into pieces, with the edits of the filters for this provider between them.
 std::span<const std::string_view> UpstreamRequest::BodyPieces(std::span<std::string_view, kBodyPieces> room) {
   filters_.BeginAttempt();
   if (const translation::Translation* translated = filters_.translation(); translated != nullptr) {
+    if (AddsStreamOptions(context_, request_, to_.provider, filters_)) {
+      filters_.AddForAttempt(steps::StreamUsage::Instance());  // to hide the usage; the body asks for it already
+    }
     room[0] = translated->body();
     return room.first(1);
   }

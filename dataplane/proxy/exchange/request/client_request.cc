@@ -7,6 +7,7 @@
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/base/memory/body_budget.h"
 #include "dataplane/http/headers/forwarded.h"
+#include "dataplane/http/payload/json_members.h"
 #include "dataplane/proxy/exchange/request/body_jobs.h"
 #include "shared/http/encoder.h"
 #include "shared/http/url.h"
@@ -175,6 +176,11 @@ Rejected ClientRequest::EndDecompression(DecompressJob& job) {
 }
 
 void ClientRequest::ReplaceBody(std::string_view body) {
+  constexpr size_t kComparedBytesMax = size_t{1} << 20;  // reading more would delay the loop
+  if (route_->dialect == model::Dialect::kResponses && !instructions_changed_) {
+    instructions_changed_ = std::max<size_t>(body_size_, body.size()) > kComparedBytesMax ||
+                            llm::FindMember(this->body(), "instructions") != llm::FindMember(body, "instructions");
+  }
   const std::less<> before;
   const bool in_buffer = !before(body.data(), all().data()) && before(body.data(), all().data() + all().size());
   SetBody(in_buffer ? context_.arena->Copy(body) : body);

@@ -83,6 +83,8 @@ class ClientRequest {
   void RenameModel(std::string_view name);
   // The request must be scanned again afterwards. Until then model() stays.
   void ReplaceBody(std::string_view body);
+  // Whether ReplaceBody may have changed the `instructions` of a Responses request.
+  bool instructions_changed() const { return instructions_changed_; }
   // Of a request that is not routed by its model.
   void ReplaceTarget(std::string_view target);
 
@@ -209,6 +211,7 @@ class ClientRequest {
   bool model_in_body_ = true;
   bool json_ = false;  // the body is a JSON object
   bool release_due_ = false;
+  bool instructions_changed_ = false;
 };
 
 }  // namespace aurora::exchange

@@ -30,8 +30,14 @@ void ClientResponse::SendRelayed(std::string_view headers, std::string_view body
   HeadersSent();
 }
 
-void ClientResponse::BeginRelayed(const http::Head& head, answer::Passes passes, bool length_may_change, Outbox& out) {
+void ClientResponse::BeginRelayed(const http::Head& head, answer::Passes passes, std::string_view headers,
+                                  bool length_may_change, Outbox& out) {
+  const std::string_view common = common_headers();
+  if (!headers.empty()) [[unlikely]] {
+    set_common_headers(context_.arena->Join({common, headers}));
+  }
   writer_.Relay(head, asker(), passes, ids(), length_may_change, *context_.arena, out.client);
+  set_common_headers(common);
   HeadersSent();
 }
 

@@ -48,8 +48,9 @@ class ClientResponse {
   void SendRelayed(std::string_view headers, std::string_view body, Outbox& out);
   std::string_view RelayedHeaders(const http::Head& head, answer::Passes passes) const;
 
-  // A response in parts.
-  void BeginRelayed(const http::Head& head, answer::Passes passes, bool length_may_change, Outbox& out);
+  // A response in parts. `headers`: lines that this node adds.
+  void BeginRelayed(const http::Head& head, answer::Passes passes, std::string_view headers, bool length_may_change,
+                    Outbox& out);
   void BeginStream(std::string_view content_type, std::string_view headers, Outbox& out);
   void Write(std::string_view bytes, Outbox& out) {
     record_.response_bytes += writer_.Body(bytes, *context_.arena, out.client);

@@ -30,6 +30,27 @@ bool TranslatesResponse(const FilterChain& filters) {
   return filters.translation() != nullptr && !filters.translation()->relays_answer();
 }
 
+llm::UnitCounter::Of SearchUnitOf(const model::Provider& provider, const model::Model* listed, std::string_view model) {
+  const bool by_query =
+      (provider.dialect == model::Dialect::kGemini || provider.dialect == model::Dialect::kVertex) &&
+      (listed != nullptr
+           ? listed->capabilities
+           : provider::CapabilitiesOf(provider.type, model, {.provider_overrides = provider.capability_overrides}))
+          .bills_each_query;
+  return by_query ? llm::UnitCounter::Of::kSearchQueries : llm::UnitCounter::Of::kSearches;
+}
+
+// Many servers copy these two protocols, with errors of their own.
+bool MayReword(const ClientRequest& request, const model::Provider& provider, const FilterChain& filters) {
+  return request.route().action == routes::Action::kGenerate && !TranslatesResponse(filters) &&
+         (provider.dialect == model::Dialect::kChat || provider.dialect == model::Dialect::kMessages);
+}
+
+// For a response that is relayed, although its request was adapted.
+std::string_view AdaptedHeaders(const FilterChain& filters, memory::Arena& arena) {
+  return filters.translation() == nullptr ? std::string_view() : TranslationHeaders(*filters.translation(), arena);
+}
+
 constexpr uint8_t kAnyEvents = steps::Step::kEvents | steps::Step::kUsageEvents;
 
 }  // namespace
@@ -68,7 +89,7 @@ bool ResponseRelay::StartInflater(const http::Head& head) {
 }
 
 // Called while the request is still held.
-void ResponseRelay::BeginUnits() {
+void ResponseRelay::BeginUnits(const model::Model* listed) {
   const routes::RouteInfo& route = request_.rules();
   if (request_.metering() == routes::Metering::kFree) {
     return;
@@ -80,7 +101,7 @@ void ResponseRelay::BeginUnits() {
   } else if (route.action == routes::Action::kGenerate &&
              (route.dialect != model::Dialect::kMessages || filters_.translation() != nullptr) &&
              (!request_.held() || llm::MayAskForSearch(request_.body()))) {
-    units_ = std::make_unique<llm::UnitCounter>(llm::UnitCounter::Of::kSearches);
+    units_ = std::make_unique<llm::UnitCounter>(SearchUnitOf(*provider_, listed, record_.model.view()));
   }
 }
 
@@ -106,7 +127,7 @@ ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source&
     meter_.WatchTier();
   }
   if (accepted_ && (request_.rules().endpoint != model::Endpoint::kChatCompletions || filters_.translation())) {
-    BeginUnits();
+    BeginUnits(source.listed);
   }
   const bool identity = answer::IsIdentity(head);
   if (!identity) [[unlikely]] {
@@ -124,8 +145,7 @@ ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const
   record_.stream |= events;
   suspect_options_ = RejectsBody(head.status) && source.added_stream_options && plain;
   suspect_path_ = source.may_lack_responses && plain;
-  rewords_ = head.status == 400 && plain && request_.route().action == routes::Action::kGenerate &&
-             provider_->dialect == model::Dialect::kChat && !TranslatesResponse(filters_);
+  rewords_ = (head.status == 400 || head.status == 413) && plain && MayReword(request_, *provider_, filters_);
   const bool whole = !events && ((filters_.sees() & steps::Step::kAnswer) != 0 || client_.provisional() ||
                                  suspect_options_ || suspect_path_ || rewords_);
   const answer::Passes passes = PassesOf(decompresses_, source.limited);
@@ -137,11 +157,13 @@ ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const
   } else if (whole && head.body != http::Head::Body::kNone) [[unlikely]] {
     reading_ = Reading::kWhole;
     held().headers.Append(*context_.buffers, client_.RelayedHeaders(head, passes));
+    held().headers.Append(*context_.buffers, AdaptedHeaders(filters_, *context_.arena));
   } else if (client_.provisional()) {
     client_.Confirm();
     reading_ = Reading::kEvents;
   } else {
-    client_.BeginRelayed(head, passes, events && (filters_.sees() & kAnyEvents) != 0, out);
+    client_.BeginRelayed(head, passes, AdaptedHeaders(filters_, *context_.arena),
+                         events && (filters_.sees() & kAnyEvents) != 0, out);
     if (events) {
       reading_ = Reading::kEvents;
     } else if (head.status < 300 && plain) {
@@ -319,6 +341,10 @@ ResponseRelay::Result ResponseRelay::Complete(Outbox& out) {
     return {Result::kResendPlain};
   }
   if (suspect_path_ && !IsAboutModel(body)) {
+    // A client can provoke a 404 by naming an object, which the error then quotes. That must not affect others.
+    if (body.find_first_of("'`\\") == std::string_view::npos) {
+      context_.health->ResponsesMissing(provider_->slot, context_.now);
+    }
     return {Result::kResendAsChat};
   }
   if (!rewords_) {  // an error costs nothing

@@ -34,11 +34,12 @@ class ResponseRelay {
   struct Source {
     const model::Provider* provider = nullptr;
     const model::Credential* credential = nullptr;
-    Duration pause;                     // that the response asks for; needed only if it is translated
-    bool limited = false;               // this node reports its own rate limits instead of the provider's
-    bool priced_by_tier = false;        // the service tier must be read too
-    bool added_stream_options = false;  // needed only for an error
-    bool may_lack_responses = false;    // a 404 of /responses, for a request that Chat Completions could serve
+    const model::Model* listed = nullptr;  // null: the catalog does not list the model
+    Duration pause;                        // that the response asks for; needed only if it is translated
+    bool limited = false;                  // this node reports its own rate limits instead of the provider's
+    bool priced_by_tier = false;           // the service tier must be read too
+    bool added_stream_options = false;     // needed only for an error
+    bool may_lack_responses = false;       // a 404 of /responses, for a request that Chat Completions could serve
   };
 
   struct Result {
@@ -119,7 +120,7 @@ class ResponseRelay {
   // dataplane/proxy/exchange/response/response_relay.cc
   Result ChooseReading(const http::Head& head, const Source& source, bool plain, Outbox& out);
   void BeginTranslated(const http::Head& head, Duration pause);
-  void BeginUnits();
+  void BeginUnits(const model::Model* listed);
   void FinishUnits();
   bool StartInflater(const http::Head& head);
   Result Decompress(std::string_view bytes, Outbox& out);

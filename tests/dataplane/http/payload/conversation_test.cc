@@ -47,6 +47,9 @@ TEST_CASE("a short conversation with encrypted reasoning has a number from its f
   const uint64_t number = Of(R"({"include":["reasoning.encrypted_content"],"input":"Hi"})");
   CHECK(number != 0);
   CHECK(Of(R"({"input":[{"role":"user","content":"Hi"},{"type":"reasoning","encrypted_content":"gA"}]})") == number);
+  for (const std::string sign : {R"("tools":[])", R"("reasoning_effort":"low")", R"("store":false)"}) {
+    CHECK(Of(R"({"messages":[{"role":"user","content":"Hi"}],)" + sign + "}") == number);
+  }
 }
 
 TEST_CASE("a damaged body ends the search", "[conversation]") {

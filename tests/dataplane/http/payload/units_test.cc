@@ -49,6 +49,9 @@ TEST_CASE("searches are counted once, whole and streamed") {
   CHECK(searches(R"({"output":[)" + item + "," + item + R"(,{"text":"\"web_search_call\""}]})") == 2);
   CHECK(searches(item + R"({"type":"response.web_search_call.completed"})" + item + item) == 1);
   CHECK(searches(R"({"groundingMetadata":{"webSearchQueries":["a","b"]}})") == 1);
+  CHECK(searches(R"({"groundingMetadata":{"webSearchQueries":[]},"a":"b"})") == 0);
+  const std::string_view repeated = R"({"webSearchQueries":["a"]} {"webSearchQueries": ["a\"]", "b","c"],"d":["e"]})";
+  CHECK(Counted(UnitCounter::Of::kSearchQueries, repeated).web_searches == 3);
   CHECK(searches(R"({"tools":[{"type":"web_search"}],"output":[]})") == 0);
 }
 

@@ -209,5 +209,57 @@ TEST_CASE("a credential that failed at one provider does not count as tried at t
   CHECK(h.log == "dial openai;release;dial openai;release;dial second;release;dial second;release;dial third;");
 }
 
+TEST_CASE("a missing route /responses is remembered for a while, and a missing object is not") {
+  for (const bool route : {true, false}) {
+    Harness h;
+    const auto first_path = [&h] {
+      h.Start();
+      h.upstream.clear();
+      h.Send(Post("/v1/responses", R"({"model":"gpt-4o","input":"hi"})"));
+      h.Ready();
+      return h.upstream.substr(0, h.upstream.find(" HTTP"));
+    };
+    CHECK(first_path() == "POST /v1/responses");
+    h.Respond(Reply(404, route ? "" : R"({"error":{"message":"Vector store 'vs_1' not found."}})"));
+    h.Ready();
+    CHECK(Has(h.upstream, "POST /v1/chat/completions"));
+    h.ClientLeaves();
+    CHECK(first_path() == (route ? "POST /v1/chat/completions" : "POST /v1/responses"));
+    h.ClientLeaves();
+    h.Advance(health::Health::kNoResponsesLasts);
+    CHECK(first_path() == "POST /v1/responses");
+    h.ClientLeaves();
+  }
+}
+
+TEST_CASE("a relayed stream whose request was adapted is metered, and lists what was dropped") {
+  Harness h;
+  h.catalog->models[0].capabilities = provider::CapabilitiesOf(provider::Type::kOpenAi, "gpt-5");
+  h.Send(Post("/v1/chat/completions", R"({"model":"gpt-4o","stream":true,"stop":["x"],"messages":[]})"));
+  h.Ready();
+  CHECK(BodyOf(h.upstream) ==
+        R"({"model":"gpt-4o","stream":true,"messages":[],"stream_options":{"include_usage":true}})");
+  h.Respond(std::string(kSseHead) +
+            Chunk("data: {\"choices\":[],\"usage\":{\"prompt_tokens\":7,\"completion_tokens\":3}}\n\n") +
+            Chunk("data: [DONE]\n\n") + "0\r\n\r\n");
+  CHECK(Has(h.client, "x-aurora-dropped: stop\r\n"));
+  CHECK(BodyOf(h.client) == "data: [DONE]\n\n");
+  CHECK(h.exchange->record().tokens.input == 7);
+}
+
+TEST_CASE("a model that fails every request does not use up the retry budget") {
+  Harness h;
+  AddAlias(h);
+  for (int i = 0; i < 100; ++i) {
+    h.Start();
+    h.Send(Post("/v1/chat/completions", kStreamed));
+    h.Ready();
+    h.TakeLog();
+    h.Respond(Reply(424, "{}"));
+    REQUIRE(Has(h.TakeLog(), "dial openai;"));
+    h.ClientLeaves();
+  }
+}
+
 }  // namespace
 }  // namespace aurora::exchange

@@ -286,5 +286,82 @@ TEST_CASE("an override changes what is sent, whatever the model's name", "[diale
         {"stop=true", "max_completion_tokens=false", "max_output_tokens=5", "reasoning_levels=none+high"});
 }
 
+TEST_CASE("thinking that is turned off is sent or listed", "[dialect]") {
+  const std::string off = Hi(R"("thinking":{"type":"disabled"})");
+  Check({
+      {A, B, "bedrock", "us.anthropic.claude-sonnet-4-5-20250929-v1:0", off, R"("thinking":{"type":"disabled"})"},
+      {A, B, "bedrock", "us.deepseek.r1-v1:0", off, "Hi", "thinking", "thinking"},
+      {A, B, "bedrock", "qwen.qwen3-32b-v1:0", off, R"("reasoning_config":"low")", "\n", "thinking"},
+      {A, C, "vllm", "Qwen/Qwen3-8B", off, "Hi", "reasoning", "thinking"},
+      {A, C, "xai", "grok-4", off, "Hi", "reasoning", "thinking"},
+      {A, C, "openai", "gpt-4o", off, "Hi", "reasoning"},
+  });
+}
+
+TEST_CASE("images, penalties and definitions take the provider's form", "[dialect]") {
+  const std::string images = Hi(R"("modalities":["image","text"])");
+  Check({
+      {C, G, "gemini", "gemini-3-pro-image", images, R"("responseModalities":["TEXT","IMAGE"])"},
+      {C, A, "anthropic", "claude-sonnet-4-5", images, "400 modalities"},
+      {C, G, "gemini", "gemini-3-pro-image", Hi(R"("modalities":["audio"])"), "400 modalities"},
+      {H, C, "openai", "gpt-4o", WithTool(R"("tool_choice":"SOME")"), "Hi", "tool_choice", "tool_choice"},
+      {C, H, "cohere", "command-a", Hi(R"("presence_penalty":-1,"frequency_penalty":2)"),
+       R"("presence_penalty":0,"frequency_penalty":1)"},
+      {C, G, "gemini", "gemini-2.5-pro", WithTool(R"("n":1)", R"({"definitions":{"a":{}},"$defs":{"b":{}}})"),
+       R"({"$defs":{"a":{},"b":{}}})"},
+  });
+}
+
+TEST_CASE("a relayed Chat request loses only what its provider would reject", "[dialect]") {
+  const std::string turn =
+      R"({"model":"m","new":1,"messages":[{"role":"assistant","reasoning_content":"Hm",)"
+      R"("tool_calls":[{"id":"toolu_01"}]},{"role":"tool","tool_call_id":"toolu_01"},{"role":"user","content":"Go"}]})";
+  const std::string stop = Hi(R"("stop":["x"],"new":1)");
+  Check({
+      {C, C, "openai", "gpt-5", stop, R"("new":1)", "stop", "stop"},
+      {C, C, "openai", "gpt-4o", stop, R"("stop":["x"])"},
+      {C, C, "groq", "m", turn, R"({"id":"toolu_01"})", "Hm", "messages.reasoning_content"},
+      {C, C, "mistral", "m", turn,
+       R"([{"id":"0f5af89b7"}]},{"role":"tool","tool_call_id":"0f5af89b7"},{"role":"assistant","content":"OK."})", "Hm",
+       "messages.reasoning_content"},
+      {C, C, "deepseek", "m", turn, turn},
+      {C, C, "deepseek", "m", R"({"messages":[{"reasoning_content":null,"tool_calls":[{}]}]})",
+       R"({"tool_calls":[{}],"reasoning_content":" "})"},
+  });
+  Check({{C, C, "mistral", "m", turn, turn}}, {"adapt_relayed=false"});
+}
+
+TEST_CASE("a relayed request loses signatures of other providers, but no text that looks like one", "[dialect]") {
+  Check({
+      {C, C, "openai", "gpt-4o", R"({"messages":[{"role":"user","content":"YXVyb3JhLTEK"}]})", "YXVyb3JhLTEK"},
+      {C, C, "openai", "gpt-4o",
+       R"({"messages":[{"tool_calls":[{"id":"a","extra_content":{"google":{"thought_signature":"YXVyb3JhLTEK"}}}]}]})",
+       R"([{"id":"a"}])", "\n", "messages.thinking"},
+      {B, B, "bedrock", kBedrockClaude,
+       R"({"messages":[{"content":[{"reasoningContent":{"reasoningText":{"text":"Hm","signature":"YXVyb3JhLTEK"}}},)"
+       R"({"text":"Hi"}]}]})",
+       R"("content":[{"text":"Hi"}])", "\n", "messages.thinking"},
+  });
+}
+
+TEST_CASE("parallel calls of a free text tool keep their own input", "[dialect]") {
+  Exchange exchange(R, C, "m", "together");
+  exchange.Ask(R"({"input":"Hi","tools":[{"type":"custom","name":"f"}]})");
+  const std::string out = exchange.Whole(
+      R"({"choices":[{"message":{"tool_calls":[{"id":"a","function":{"name":"f","arguments":"{\"input\":\"one\"}"}},)"
+      R"({"id":"b","function":{"name":"f","arguments":"{\"input\":\"two\"}"}}]},"finish_reason":"tool_calls"}]})");
+  CHECK(out.find(R"("call_id":"a","name":"f","input":"one")") != std::string::npos);
+  CHECK(out.find(R"("call_id":"b","name":"f","input":"two")") != std::string::npos);
+}
+
+TEST_CASE("a stream repeats long instructions although its first event is short", "[dialect]") {
+  Exchange exchange(R, A, "claude-sonnet-4-5", "anthropic");
+  const std::string instructions = R"("instructions":")" + std::string(200'000, 'x') + "\"";
+  exchange.Ask(R"({"input":"Hi",)" + instructions + "}");
+  const std::string out = exchange.Stream({R"({"type":"message_start"})", R"({"type":"message_stop"})"});
+  CHECK(exchange.failure.status == 0);
+  CHECK(out.find(instructions, out.find("response.completed")) != std::string::npos);
+}
+
 }  // namespace
 }  // namespace aurora::dialect

@@ -84,6 +84,7 @@ TEST_CASE("an OpenAI client gets embeddings of Amazon's models, each in its make
   TranslatedRequest sent;
   EmbeddingPlan plan{.base64 = false, .single = false, .provider = Protocol::kConverse};
   RequestFacts facts;
+  facts.type = provider::Type::kBedrock;
   facts.model = "amazon.titan-embed-text-v2:0";
   REQUIRE(TranslateEmbeddings(workspace, Protocol::kChat, R"({"input":["a"],"dimensions":256})", facts, plan, sent));
   CHECK(sent.operation == "/model/amazon.titan-embed-text-v2%3A0/invoke");

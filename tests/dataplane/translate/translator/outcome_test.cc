@@ -163,6 +163,7 @@ TEST_CASE("Claude's summary of a compacted conversation reaches the client", "[d
 
 TEST_CASE("a response has every member that the Open Responses specification requires", "[dialect]") {
   Exchange exchange(R, A, "claude-sonnet-4-6", "anthropic");
+  exchange.facts.instructions = Instructions::kChanged;
   exchange.Ask(R"({"input":"Hi","instructions":"secret","reasoning":{"effort":"low"},"max_output_tokens":99})");
   const std::string response = exchange.Whole(R"({"type":"message","content":[],"stop_reason":"end_turn"})");
   JsonTree tree;
