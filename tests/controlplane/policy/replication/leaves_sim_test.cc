@@ -145,6 +145,7 @@ TEST_CASE("a hub has no more peers and names no more members after a thousand le
     rig.Deliver();
     REQUIRE(rig.node(leaf).rows.contains("key"));
     cluster.Detach(leaf);
+    REQUIRE(rig.core(0).Members().size() == cluster.mesh.size());
     REQUIRE(rig.core(0).MakeHello().members.size() == cluster.mesh.size());
     REQUIRE(rig.core(0).Peers(rig.now()).size() == cluster.mesh.size() - 1);
   }
