@@ -19,6 +19,8 @@ inline std::string EncodeCall(const Caller& caller, const std::string& method, c
   call.set_user_path(caller.user_path);
   call.set_token_id(caller.token_id);
   call.set_expires_ms(caller.expires_ms);
+  call.set_if_match(caller.if_match);
+  call.set_if_none_match(caller.if_none_match);
   return call.SerializeAsString();
 }
 
@@ -28,7 +30,9 @@ inline Caller CallerOf(const v1::ForwardedCall& call) {
           .role = call.role(),
           .user_path = call.user_path(),
           .token_id = call.token_id(),
-          .expires_ms = call.expires_ms()};
+          .expires_ms = call.expires_ms(),
+          .if_match = call.if_match(),
+          .if_none_match = call.if_none_match()};
 }
 
 }  // namespace aurora::admin

@@ -5,7 +5,6 @@
 #include <string_view>
 #include <utility>
 
-#include "absl/strings/str_split.h"
 #include "controlplane/admin/handlers/access/call_codec.h"
 #include "controlplane/admin/handlers/cluster_api.h"
 #include "controlplane/admin/handlers/methods.h"
@@ -47,10 +46,7 @@ bool Handlers::PassesToHub(std::string_view method) const {
 
 void Handlers::PassToHub(const Caller& caller, const std::string& method, const std::string& request,
                          Reply<std::string> reply) {
-  // Conditions are lines after the method, so that an older hub rejects the call instead of ignoring them.
-  const bool conditional = !caller.if_match.empty() || !caller.if_none_match.empty();
-  const std::string lines = conditional ? method + "\n" + caller.if_match + "\n" + caller.if_none_match : method;
-  deps_.cluster->CallHub(EncodeCall(caller, lines, request), std::move(reply));
+  deps_.cluster->CallHub(EncodeCall(caller, method, request), std::move(reply));
 }
 
 void Handlers::AnswerLeaf(const std::string& bytes, Reply<std::string> reply) {
@@ -59,13 +55,9 @@ void Handlers::AnswerLeaf(const std::string& bytes, Reply<std::string> reply) {
     reply(InvalidArgument("the call of the leaf cannot be read"));
     return;
   }
-  std::vector<std::string> lines = absl::StrSplit(call.method(), '\n');
-  lines.resize(3);
-  Caller caller = CallerOf(call);
-  caller.if_match = lines[1];
-  caller.if_none_match = lines[2];
+  const Caller caller = CallerOf(call);
   for (const LeafMethod& method : kLeafMethods) {
-    if (method.name == lines[0]) {
+    if (method.name == call.method()) {
       method.handle(*this, caller, call.request(), std::move(reply));
       return;
     }
