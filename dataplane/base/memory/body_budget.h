@@ -1,5 +1,5 @@
 // BodyBudget: the memory that bodies in flight may use in the whole process. BodyLease: the part of one request.
-// Source: docs/api.md, "Bodies in flight". Thread: all loops share the budget, without a lock; a lease has one loop.
+// Source: docs/size-limits.md. Thread: all loops share the budget, without a lock; a lease has one loop.
 // Units: bytes. Bounds: keys are hashed into kShares shares, and keys with the same hash have one together.
 // Always: a key gets no more than it leaves free, so n busy keys hold at most 1/(n+1) of the budget each. A key's only
 // request may use whatever is free, and the only request of the process is always granted.
