@@ -41,8 +41,9 @@ llm::UnitCounter::Of SearchUnitOf(const model::Provider& provider, const model::
 }
 
 // Many servers copy these two protocols, with errors of their own.
-bool MayReword(const ClientRequest& request, const model::Provider& provider, const FilterChain& filters) {
-  return request.route().action == routes::Action::kGenerate && !TranslatesResponse(filters) &&
+bool MayReword(int status, const ClientRequest& request, const model::Provider& provider, const FilterChain& filters) {
+  return (status == 400 || status == 413) && request.route().action == routes::Action::kGenerate &&
+         !TranslatesResponse(filters) &&
          (provider.dialect == model::Dialect::kChat || provider.dialect == model::Dialect::kMessages);
 }
 
@@ -145,7 +146,7 @@ ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const
   record_.stream |= events;
   suspect_options_ = RejectsBody(head.status) && source.added_stream_options && plain;
   suspect_path_ = source.may_lack_responses && plain;
-  rewords_ = (head.status == 400 || head.status == 413) && plain && MayReword(request_, *provider_, filters_);
+  rewords_ = plain && MayReword(head.status, request_, *provider_, filters_);
   const bool whole = !events && ((filters_.sees() & steps::Step::kAnswer) != 0 || client_.provisional() ||
                                  suspect_options_ || suspect_path_ || rewords_);
   const answer::Passes passes = PassesOf(decompresses_, source.limited);
