@@ -2,8 +2,8 @@
 
 #include <array>
 #include <cerrno>
-#include <cstring>
 #include <string_view>
+#include <system_error>
 #include <utility>
 
 #include <fcntl.h>
@@ -26,7 +26,7 @@ std::string PathOf(int fd) {
 }
 
 absl::Status SystemError() {
-  return Unavailable(std::string("cannot copy the key pair: ") + std::strerror(errno));
+  return Unavailable("cannot copy the key pair: " + std::generic_category().message(errno));
 }
 
 // A key file may also contain certificates, which must not become part of the chain.
