@@ -51,7 +51,8 @@ def test_a_hub_makes_the_write_of_a_leaf_with_the_callers_permissions(cluster):
     entries = json.loads(leaf.ctl("audit", "list", "--kind", "AuthKey").stdout)["entries"]
     (entry,) = [e for e in entries if e["detail"] == "of-team"]
     assert entry["node_id"] in cluster.hubs_of(leaf) and "team" in entry["actor"]
-    assert "never leads" in leaf.ctl("nodes", "drain", "leaf1", check=False).stderr
+    for words in (("drain", "leaf1"), ("drain", "--self"), ("undrain",)):
+        assert json.loads(leaf.ctl("nodes", *words).stdout)["node_id"] == "leaf1"
     assert "cluster.hub = always" in leaf.ctl("voters", "add", "leaf1", "leaf2", check=False).stderr
 
 

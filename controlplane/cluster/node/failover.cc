@@ -242,9 +242,6 @@ absl::StatusOr<Uid> ClusterImpl::UidOf(const std::string& node_id) const {
       return node.uid;
     }
   }
-  if (directory_.Find(node_id) != nullptr) {
-    return FailedPrecondition("node \"" + node_id + "\" is a leaf, and a leaf never leads");
-  }
   return NotFound("node \"" + node_id + "\" not found; `nodes list` shows the members");
 }
 
@@ -325,6 +322,12 @@ void ClusterImpl::DrainOrNot(bool drain, const std::string& actor, const std::st
                              ClusterReply<Response> reply) {
   OnLoopLater(std::move(reply), [this, drain, actor, node_id](auto shared) {
     const absl::StatusOr<Uid> uid = UidOf(node_id);
+    if (!uid.ok() && directory_.Find(node_id) != nullptr) {  // a leaf never leads, so there is nothing to change
+      Response unchanged;
+      unchanged.set_node_id(node_id);
+      (*shared)(std::move(unchanged));
+      return;
+    }
     if (!uid.ok()) {
       (*shared)(uid.status());
       return;
