@@ -75,8 +75,11 @@ membership::Placement ClusterImpl::Placement() const {
   // Each change of the meta is gossiped, so a cluster in which no role can change is spared these.
   if (leaf_ || nodes_.size() > hubs::kHubsMax || !directory_.entries().empty()) {
     placement.stopping = stopping_;
-    placement.fixed |=
-        !leaf_ && roster_ != nullptr && (roster_->founding() || failover_->View().config.Votes(deps_.node_uid));
+    placement.fixed |= !leaf_ && roster_ != nullptr && failover_->View().config.Votes(deps_.node_uid);
+  }
+  // A founder is one of the first voters, and may hear of the cluster by gossip before it has stored that it joined.
+  if (!leaf_ && nodes_.size() > EnoughHubs() && roster_ != nullptr && roster_->founding()) {
+    placement.fixed = true;
   }
   return placement;
 }
