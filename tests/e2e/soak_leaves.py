@@ -277,3 +277,25 @@ def test_a_leaf_of_active_passive_follows_the_leader():
         assert "leaf" not in {voter["node_id"] for voter in voters} and leaf not in cluster.active()
     finally:
         cluster.stop()
+
+
+def test_leaves_become_voters_and_a_replaced_voter_gets_its_vote_back():
+    with elastic() as cluster:
+        first = cluster.nodes[0]
+        _, leaves = grow(cluster, 5)
+
+        def voters():
+            listed = json.loads(first.ctl("voters", "list").stdout)["voters"]
+            return {voter["node_id"]: voter.get("node_uid") for voter in listed}
+
+        def added():
+            done = first.ctl("voters", "add", "n4", "n5", check=False)
+            assert done.returncode == 0 or "the next change is possible" in done.stderr, done.stderr
+            return done.returncode == 0
+
+        until(added, "the voters may change", 30)
+        before = until(lambda: len(found := voters()) == 5 and all(found.values()) and found, "five voters", 60)
+        kill(leaves[0])
+        cluster.await_status([first], "n4", "failed")
+        cluster.join("n4")
+        until(lambda: voters().get("n4") not in (None, "", before["n4"]), lambda: f"n4 votes again: {voters()}", 90)

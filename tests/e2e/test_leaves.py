@@ -53,7 +53,7 @@ def test_a_hub_makes_the_write_of_a_leaf_with_the_callers_permissions(cluster):
     assert entry["node_id"] in cluster.hubs_of(leaf) and "team" in entry["actor"]
     for words in (("drain", "leaf1"), ("drain", "--self"), ("undrain",)):
         assert json.loads(leaf.ctl("nodes", *words).stdout)["node_id"] == "leaf1"
-    assert "cluster.hub = always" in leaf.ctl("voters", "add", "leaf1", "leaf2", check=False).stderr
+    assert "cluster.hub = never" in leaf.ctl("voters", "add", "leaf1", "leaf2", check=False).stderr
 
 
 def test_a_hub_checks_the_condition_of_a_leafs_write(cluster):

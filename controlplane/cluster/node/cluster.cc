@@ -322,6 +322,8 @@ void ClusterImpl::OnSecond() {
   failover_->SetPenalty(static_cast<uint32_t>(std::max(0, gossip_->Stats().health)));
   relay_.OnSecond(uv::Loop::Now());
   KeepMembersKey();
+  PromoteVoters();
+  RetryVoterChanges();
   AnswerOperators();
   if (seconds_ % kSeedEverySeconds == 0) {
     LookAtSeed();

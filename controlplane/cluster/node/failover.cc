@@ -17,6 +17,7 @@ namespace {
 constexpr Duration kTransferWait = Duration::Seconds(10);
 constexpr Duration kTransferWaitMax = Duration::Seconds(60);
 constexpr Duration kVotersKnownWithin = Duration::Seconds(2);
+constexpr Duration kPromotedWithin = Duration::Seconds(7);  // aurora-ctl waits 10 s
 
 }  // namespace
 
@@ -384,22 +385,19 @@ void ClusterImpl::ChangeVoters(bool add, const std::string& actor, const std::ve
       (*shared)(InvalidArgument("node_ids: must be two different nodes, so that the number of voters stays odd"));
       return;
     }
-    const auto leaf = std::ranges::find_if(pair, [this](const auto& id) { return directory_.Find(id) != nullptr; });
+    const auto leaf = std::ranges::find_if(pair, [this](const auto& id) { return IsFixedLeaf(id); });
     if (add && leaf != pair.end()) {
-      (*shared)(FailedPrecondition("node \"" + *leaf + "\" is a leaf; to vote it needs cluster.hub = always"));
+      (*shared)(FailedPrecondition("node \"" + *leaf + "\" has cluster.hub = never, and a leaf cannot vote"));
       return;
     }
-    const absl::StatusOr<Uid> leader = LeaderToAsk();
-    if (!leader.ok()) {
-      (*shared)(leader.status());
-      return;
-    }
+    const bool promotes = add && std::ranges::count_if(pair, [this](auto& id) { return RequestPromotion(id); }) > 0;
+    const Instant retry_until = promotes ? uv::Loop::Now() + kPromotedWithin : Instant();
     v1::FailoverCommand command;
     command.set_action(add ? v1::FailoverCommand::ACTION_ADD_VOTERS : v1::FailoverCommand::ACTION_REMOVE_VOTERS);
     command.set_node_id(pair[0]);
     command.set_other_node_id(pair[1]);
     command.set_actor(actor);
-    Command(*leader, std::move(command), [this, shared, add, pair](const absl::Status& status) {
+    SendVoterChange(command, retry_until, [this, shared, add, pair](const absl::Status& status) {
       if (!status.ok()) {
         (*shared)(status);
         return;

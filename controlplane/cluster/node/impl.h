@@ -183,6 +183,15 @@ class ClusterImpl final : public Cluster {
   bool AwaitsSuccessor() const;
   std::string LeafProblem() const;
 
+  // voter_promotion.cc
+  static constexpr std::string_view kPromoteQuestion = "Promote";
+  bool IsFixedLeaf(const std::string& node_id) const;
+  bool RequestPromotion(const std::string& node_id);
+  void PromoteVoters();
+  void SendVoterChange(const v1::FailoverCommand& command, Instant retry_until,
+                       const std::function<void(const absl::Status&)>& done);
+  void RetryVoterChanges();
+
   // leaves.cc
   static bool IsLeafPeer(const streams::PeerState& peer);
   void TellAttached();
@@ -339,6 +348,8 @@ class ClusterImpl final : public Cluster {
       [this](std::string_view uid, const v1::ControlFrame& frame) { return links_->Send(uid, frame); }};
   std::vector<Switch> switches_;
   std::vector<VoterChange> voter_changes_;
+  std::vector<std::function<void()>> voter_retries_;  // they wait for the promotion of leaves
+  bool promotion_requested_ = false;                  // of this leaf, by a hub
   rolepage::Leader nearest_;  // as last written to the role page
   std::unique_ptr<streams::Links> links_;
   std::unique_ptr<limits::LimitsRelay> limits_;

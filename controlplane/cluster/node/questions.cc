@@ -188,7 +188,10 @@ void ClusterImpl::CallHub(const std::string& call, ClusterReply<std::string> rep
 void ClusterImpl::OnRoutedQuestion(const std::string& method, const std::string& request, Respond respond) {
   const bool for_hubs = method == admin::kLeafCall || method == kLeavesEnforce || method == kPropagation ||
                         method == kNodesQuestion || method == kStatusQuestion;
-  if (!for_hubs) {
+  if (method == kPromoteQuestion) {
+    promotion_requested_ = leaf_ && settings_.hub != config::HubChoice::kNever;
+    respond(std::string());
+  } else if (!for_hubs) {
     answerer_(method, request, std::move(respond));
   } else if (leaf_) {
     respond(Unavailable("it is no longer a hub; try again"));

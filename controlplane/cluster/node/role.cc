@@ -116,8 +116,8 @@ bool ClusterImpl::ReviewRole() {
   }
   const bool has_hub = leaf_ && !CaughtUpHubs().empty() && sync_->core()->caught_up();
   const Instant now = uv::Loop::Now();
-  const bool must_be_hub =
-      settings_.hub == config::HubChoice::kAlways || settings_.role == config::ClusterRole::kWitness;
+  const bool must_be_hub = settings_.hub == config::HubChoice::kAlways ||
+                           settings_.role == config::ClusterRole::kWitness || promotion_requested_;
   if (change_at_ == Instant::Never() &&
       ((must_be_hub && has_hub) || role_.ShouldChange(now, nodes_.front(), nodes_, has_hub))) {
     change_at_ = !leaf_ && nodes_.front().member ? now + kStepDown : now;
@@ -140,6 +140,7 @@ void ClusterImpl::ChangeRole() {
     links_->Close(uid, streams::ByeReason::kShutdown, leaf_ ? "this node becomes a hub" : "this node becomes a leaf");
   }
   leaf_ = !leaf_;
+  promotion_requested_ = false;
   directory_ = {};
   attached_.clear();
   hubs_.clear();
