@@ -149,7 +149,7 @@ absl::StatusOr<Node> Source::Parse(const File& file) {
   const auto is_team = [](const Json& value) { return value.is_object() && value.contains("team_id"); };
   const bool teams = values.ok() && !values->empty() && std::all_of(values->begin(), values->end(), is_team);
   if (values.ok() && !teams && (values->size() != 1 || !values->front().is_object())) {
-    values = InvalidArgument("want one object with model_list, or with keys, or a list of teams");
+    values = InvalidArgument("expected an object with model_list or keys, or a list of teams");
   }
   if (!values.ok()) {
     return file.path.empty() ? values.status() : WithContext(file.path, values.status());

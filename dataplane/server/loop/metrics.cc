@@ -274,7 +274,7 @@ void MetricsSource::CollectUp(const model::Catalog& catalog, metrics::Families& 
     families.Gauge("aurora_provider_up", "0 while a loop's circuit to the provider is open.",
                    {{"provider", provider.name}}, up ? 1 : 0);
     for (size_t i = 0; i < std::min<size_t>(provider.credentials.size(), 32); ++i) {
-      families.Gauge("aurora_provider_key_up", "0 while the credential is in cooldown after a 429.",
+      families.Gauge("aurora_provider_key_up", "0 while the credential is in cooldown after a 429 or a rejection.",
                      {{"provider", provider.name}, {"key_id", provider.credentials[i].id}},
                      (resting >> i & 1) == 0 ? 1 : 0);
     }

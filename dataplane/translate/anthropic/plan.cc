@@ -47,7 +47,7 @@ class Planner {
       losses_.Drop(request_.fields->list, "thinking");
     }
     if (plan_.turns.empty()) {
-      losses_.Refuse(request_.fields->list, "The request has no message.", "invalid_value");
+      losses_.Refuse(request_.fields->list, "The request has no messages.", "invalid_value");
     } else if (plan_.turns.back().assistant && can_.prefill == Capabilities::Prefill::kNo) {
       losses_.RefuseItem(request_.fields->list, messages[plan_.turns.back().last].index,
                          "This model does not support assistant prefill. The last message must be from the user.");

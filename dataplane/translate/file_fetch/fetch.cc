@@ -134,7 +134,7 @@ bool Fetch::Next(steps::Call& call) {
 void Fetch::Redirect(size_t id, std::string_view location) {
   Task& task = tasks_[id];
   if (++task.redirects > kRedirectsMax || location.empty()) {
-    files_[task.file].problem = Problem(files_[task.file], "it redirects too often");
+    files_[task.file].problem = Problem(files_[task.file], "too many redirects");
     return;
   }
   task.address = Resolved(location, task.address);
@@ -157,7 +157,7 @@ void Fetch::Keep(File& file, std::string_view type, std::string_view body) {
   } else if (!file.image && !document) {
     file.problem = Problem(file, "it is not a document, but " + shown);
   } else if (bytes_ > rules_.bytes_max) {
-    file.problem = Problem(file, "with it the request is larger than this gateway accepts");
+    file.problem = Problem(file, "the request would exceed the body size limit");
   }
 }
 
@@ -204,7 +204,7 @@ void Fetch::GiveUp() {
   }
   for (const Task& task : tasks_) {
     if (File& file = files_[task.file]; file.open()) {
-      file.problem = Problem(file, "it did not arrive in time");
+      file.problem = Problem(file, "the download timed out");
     }
   }
 }

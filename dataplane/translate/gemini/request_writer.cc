@@ -84,7 +84,7 @@ class GeminiRequestWriter : RequestWriterBase {
       }
     }
     if (writer_.out().back() == '[') {
-      losses_.Refuse(request_.fields->list, "The request has no message.", "invalid_value");
+      losses_.Refuse(request_.fields->list, "The request has no messages.", "invalid_value");
     }
     writer_.EndArray();
   }

@@ -156,7 +156,7 @@ void AnswerSink::AddToCall(uint32_t key, CallPiece piece) {
   }
   if (open_.unnamed.size() > OpenBlocks::kMax || unnamed->arguments.size() + piece.arguments.size() > kInputMax) {
     open_.unnamed.clear();
-    Fail(502, "", "A tool call of the provider's response has no name.");
+    Fail(502, "", "The provider returned a tool call without a name.");
     return;
   }
   if (unnamed->id.empty()) {
@@ -269,7 +269,7 @@ void AnswerSink::Unwrap(OpenBlocks::Entry& entry) {
 
 void AnswerSink::Signature(std::string_view piece) {
   if (open_.signature.size() + piece.size() > kInputMax) {
-    Fail(502, "", "The signature of the thinking is too long.");
+    Fail(502, "", "The reasoning signature is too long.");
   } else {
     open_.signature += piece;
   }
@@ -319,7 +319,7 @@ void AnswerSink::StopFor(Stop stop) {
 
 void AnswerSink::End() {
   if (!open_.unnamed.empty() && answer_.stop != Stop::kLimit) {
-    Fail(502, "", "A tool call of the provider's response has no name.");
+    Fail(502, "", "The provider returned a tool call without a name.");
   }
   CloseAll();
   if (answer_.stop == Stop::kNone) {

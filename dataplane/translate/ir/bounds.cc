@@ -37,8 +37,8 @@ void CheckContent(size_t content_bytes, size_t body_bytes, const Files* files, L
   const size_t allowed = ContentBytesMax(body_bytes) + FileAllowance(files);
   if (content_bytes > allowed) {
     losses.Refuse("",
-                  "Translated for this model's provider, the request would have " + std::to_string(content_bytes) +
-                      " bytes of content; at most " + std::to_string(allowed) +
+                  "The translated request would have " + std::to_string(content_bytes) + " bytes of content; at most " +
+                      std::to_string(allowed) +
                       " are allowed for a body of this size. A long name, text or file is repeated for many parts.",
                   kTooLargeCode);
   }
@@ -49,8 +49,8 @@ void CheckWritten(size_t written_bytes, size_t body_bytes, const Files* files, L
   const size_t allowed = RequestBytesMax(body_bytes) + kEscapeBytesMax * FileAllowance(files);
   if (written_bytes > allowed) {
     losses.Refuse("",
-                  "Translated for this model's provider, the request would have " + std::to_string(written_bytes) +
-                      " bytes; at most " + std::to_string(allowed) + " are allowed for a body of this size.",
+                  "The translated request would have " + std::to_string(written_bytes) + " bytes; at most " +
+                      std::to_string(allowed) + " are allowed for a body of this size.",
                   kTooLargeCode);
   }
 }
@@ -59,8 +59,8 @@ void CheckMessageCount(const Request& request, std::string_view param, Losses& l
   if (request.full()) {
     losses.Clear();
     losses.Refuse(param,
-                  "A request that is translated may have at most " + std::to_string(kMessagesMax) + " messages with " +
-                      std::to_string(kBlocksMax) + " parts in all.",
+                  "A translated request may have at most " + std::to_string(kMessagesMax) + " messages with " +
+                      std::to_string(kBlocksMax) + " parts in total.",
                   "too_many_messages");
   }
 }

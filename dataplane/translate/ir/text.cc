@@ -133,7 +133,7 @@ size_t LeadingSystem(const Request& request) {
 void CheckChoice(Request& request, Losses& losses) {
   ToolChoice& choice = request.choice;
   if (request.tools.size() > kToolsMax || choice.only.size() > kToolsMax) {
-    losses.Refuse("tools", "A request that is translated may have at most " + std::to_string(kToolsMax) + " tools.",
+    losses.Refuse("tools", "A translated request may have at most " + std::to_string(kToolsMax) + " tools.",
                   "too_many_tools");
     return;
   }
@@ -150,7 +150,7 @@ void CheckChoice(Request& request, Losses& losses) {
   const bool found = std::any_of(request.tools.begin(), request.tools.end(),
                                  [&choice](const Tool& tool) { return MayCall(choice, tool); });
   if (!found) {
-    losses.Refuse(request.fields->choice, "The model's provider does not support the tool that must be called.");
+    losses.Refuse(request.fields->choice, "The model's provider does not support the forced tool.");
   }
 }
 

@@ -28,7 +28,7 @@ std::string IdOf(uint64_t random) {
 Failure ResponseTooLarge() {
   return {.status = 502,
           .code = std::string(kTooLargeCode),
-          .message = "Translated, the provider's response would be out of proportion to its size.",
+          .message = "The translated response exceeds the size limit.",
           .param = {}};
 }
 
@@ -120,7 +120,7 @@ void AnswerTranslator::ReadFrameOrEvent(Workspace& workspace, std::string_view e
     if (frame.valid && workspace.tree.Parse(frame.payload)) {
       provider_.response.read_frame(frame, workspace.tree.root(), sink);
     } else {
-      sink.Fail(502, "", "A frame of the provider's response is damaged.");
+      sink.Fail(502, "", "The provider's response contains a corrupt frame.");
     }
     return;
   }

@@ -16,7 +16,7 @@ bool TranslateEmbeddings(Workspace& workspace, Protocol client, std::string_view
   const EmbeddingClient* const from = InfoOf(client).embedding_client;
   const EmbeddingProvider* const to = InfoOf(plan.provider).embedding_provider;
   if (from == nullptr || to == nullptr) {
-    losses.Refuse("", "The protocol has no embeddings.", "unsupported_operation");
+    losses.Refuse("", "This provider does not support embeddings.", "unsupported_operation");
     out.refusal = RefusalOf(losses);
     return false;
   }

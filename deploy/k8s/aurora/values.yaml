@@ -12,7 +12,7 @@ commonAnnotations: {}
 # Annotations of the StatefulSet only.
 statefulSetAnnotations: {}
 
-# Number of nodes in the StatefulSet. More than 1 needs `cluster.enabled`; those beyond 16 are leaves. Scaling down leaves the claims in place.
+# Number of nodes in the StatefulSet. More than 1 needs `cluster.enabled`; in active_active, those after the third normally become leaves. Scaling down leaves the claims in place.
 replicaCount: 3
 
 # Further nodes as a Deployment without claims (CLUSTER_HUB=never). They serve like the others, and the pods of the StatefulSet are

@@ -52,7 +52,7 @@ void Handlers::PassToHub(const Caller& caller, const std::string& method, const 
 void Handlers::AnswerLeaf(const std::string& bytes, Reply<std::string> reply) {
   v1::ForwardedCall call;
   if (!call.ParseFromString(bytes)) {
-    reply(InvalidArgument("the call of the leaf cannot be read"));
+    reply(InvalidArgument("the forwarded call is malformed"));
     return;
   }
   const Caller caller = CallerOf(call);
@@ -62,7 +62,7 @@ void Handlers::AnswerLeaf(const std::string& bytes, Reply<std::string> reply) {
       return;
     }
   }
-  reply(absl::UnimplementedError("the version of this leaf's hub does not know " + call.method().substr(0, 100)));
+  reply(absl::UnimplementedError("the hub's version does not support " + call.method().substr(0, 100)));
 }
 
 }  // namespace aurora::admin

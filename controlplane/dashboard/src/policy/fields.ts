@@ -193,7 +193,7 @@ export const kFields = {
     { label: "PII entities", at: "config.entities", as: "list", when: ofType("pii_redact"), hint: "email, phone, credit_card, iban, ip_address, us_ssn; empty: all" },
     { label: "Maximum characters", at: "config.max_characters", as: "number", when: ofType("length_limit") },
     { label: "Model", at: "config.model", as: "models", required: true, when: ofType("llm_judge") },
-    { label: "Question", at: "config.prompt", as: "long", required: true, when: ofType("llm_judge"), hint: "{{text}} stands for the text. The answer yes blocks it" },
+    { label: "Question", at: "config.prompt", as: "long", required: true, when: ofType("llm_judge"), hint: "{{text}} is replaced by the content. A response of yes blocks it" },
     { label: "URL", at: "config.url", required: true, when: ofType("webhook"), placeholder: "https://…" },
     { label: "System prompt", at: "config.text", as: "long", required: true, when: ofType("system_prompt") },
     {

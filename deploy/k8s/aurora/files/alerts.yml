@@ -64,7 +64,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "Provider {{ $labels.provider }} returns 429 for every credential"
+          summary: "All credentials of provider {{ $labels.provider }} are in cooldown"
           runbook: docs/runbooks/README.md#auroraproviderkeysresting
       - alert: AuroraTimeToFirstTokenHigh
         expr: |

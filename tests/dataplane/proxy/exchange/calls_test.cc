@@ -130,7 +130,7 @@ TEST_CASE("a picture that does not come in time is refused, and a client that le
   late.AdvanceToDeadline();
   CHECK(late.dropped);
   CHECK(Has(late.client, "400 "));
-  CHECK(Has(late.client, "it did not arrive in time"));
+  CHECK(Has(late.client, "the download timed out"));
   Calling left;
   left.Send(Post("/v1/chat/completions", AskAbout("https://a.test/b.png")));
   left.ClientLeaves();

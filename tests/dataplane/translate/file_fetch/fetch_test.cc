@@ -107,7 +107,7 @@ TEST_CASE("a redirect is followed to wherever it leads, three times") {
   }
   CHECK_FALSE(fetching.Next().empty());
   CHECK_FALSE(fetching.Reply({.status = 307, .type = "", .location = "/"}, ""));
-  CHECK(fetching.files[0].problem == "The file at http://a.test/ cannot be used: it redirects too often.");
+  CHECK(fetching.files[0].problem == "The file at http://a.test/ cannot be used: too many redirects.");
 }
 
 TEST_CASE("a file that cannot be used says why, without the secrets of its address") {
@@ -125,7 +125,7 @@ TEST_CASE("a file that cannot be used says why, without the secrets of its addre
       {false, {.type = ""}, "a", "it is not a document, but without a type"},
       {true, {.type = "image/png"}, "", "it is empty"},
       {true, {.type = "image/png", .location = "", .packing = "gzip"}, kPng, "unexpected Content-Encoding"},
-      {true, {.type = "image/png"}, kPng + std::string(100, 'x'), "larger than this gateway accepts"},
+      {true, {.type = "image/png"}, kPng + std::string(100, 'x'), "exceed the body size limit"},
   };
   for (const Row& row : kRows) {
     INFO(row.cause);
@@ -166,7 +166,7 @@ TEST_CASE("what has not arrived in time says so, unless another file is to blame
   CHECK(late.Reply({.type = "image/png"}, kPng));
   late.fetch.GiveUp();
   CHECK(late.files[0].problem.empty());
-  CHECK(late.files[1].problem.find("it did not arrive in time") != std::string::npos);
+  CHECK(late.files[1].problem.find("the download timed out") != std::string::npos);
   Fetching blamed(files);
   blamed.Next();
   CHECK_FALSE(blamed.Reply({.status = 404, .type = ""}, ""));
