@@ -49,7 +49,7 @@ def test_a_join_token_is_acknowledged_only_once_it_is_stored(shimmed):
     token = json.loads(node.ctl("cluster", "token", "create").stdout)["id"]
     shimmed.disk("full")
     for words in (("create",), ("revoke", token)):
-        done = node.ctl("cluster", "token", *words)
+        done = node.ctl("cluster", "token", *words, check=False)
         assert done.returncode != 0 and "could not store it" in done.stderr, done.stdout + done.stderr
     shimmed.disk("good")
     assert node.ctl("cluster", "token", "revoke", token).returncode == 0
