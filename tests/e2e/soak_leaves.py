@@ -290,7 +290,7 @@ def test_leaves_become_voters_and_a_replaced_voter_gets_its_vote_back():
 
         def added():
             done = first.ctl("voters", "add", "n4", "n5", check=False)
-            assert done.returncode == 0 or "the next change is possible" in done.stderr, done.stderr
+            assert done.returncode in (0, 7), done.stderr  # 7: there is no leader yet, or it may not change voters yet
             return done.returncode == 0
 
         until(added, "the voters may change", 30)
