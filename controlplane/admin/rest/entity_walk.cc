@@ -27,7 +27,7 @@ using Running = std::shared_ptr<EntityWalk>;
 
 void ReadKind(const Running& job);
 
-// `entities`: turns the answer into an array.
+// `entities`: turns the response into an array.
 template <class Request, class Response, class Entities>
 void ReadPage(const Running& job, Request request, Entities entities) {
   request.set_page_size(kWalkPage);

@@ -79,7 +79,7 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
     Duration park;  // charges::Charges::Options
     // Where translated answers of /v1/responses are kept; null: nowhere. It lives longer than the worker.
     responses::Store* responses = nullptr;
-    bool clustered = false;      // other nodes may have such answers
+    bool clustered = false;      // other nodes may have such responses
     std::string objects_socket;  // the control plane's; "": the owners of stored objects are not recorded
     model::TextKeeper texts;  // for workflows that keep the texts of their requests
     // used by this loop only; null: other nodes are dialled without TLS

@@ -129,7 +129,7 @@ struct OpenBlocks {
   std::vector<Entry> list;
   std::vector<Unnamed> unnamed;
   uint32_t next = 0;
-  bool called = false;     // the answer holds a tool call
+  bool called = false;     // the response contains a tool call
   size_t input_bytes = 0;  // of all entries
   std::string signature;   // of the open thinking, until all its pieces have come
 };

@@ -46,7 +46,7 @@ class KeepStep final : public steps::Step {
   const std::string owner_;
   std::unique_ptr<Fetch> fetch_;
   std::string_view body_;  // the request, while it waits for the fetch
-  std::string previous_;   // the answer that the request continues
+  std::string previous_;   // the response that the request continues
   std::string input_;      // the request's own items
   bool keeps_ = false;     // the client has not declined it
 };

@@ -41,7 +41,7 @@ class Store {
   virtual bool Recall(std::string_view owner, std::string_view id, Instant now, std::string& items) = 0;
   // Appends only what this answer has added.
   virtual bool Output(std::string_view owner, std::string_view id, Instant now, std::string& items) = 0;
-  // Turn::previous of this answer. Absent: the answer is not here.
+  // Turn::previous of this response. Absent: it is not stored here.
   virtual std::optional<std::string> Previous(std::string_view owner, std::string_view id, Instant now) = 0;
   // For another node: the turn's encoding from `offset` on. Only its last page is shorter than kPageBytes.
   virtual std::optional<std::string> Page(std::string_view owner, std::string_view id, Instant now, size_t offset) = 0;

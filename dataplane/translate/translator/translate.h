@@ -99,7 +99,7 @@ size_t BytesOf(const TranslatedRequest& request);
 
 // False: the request is refused, and `out.refusal` says why. `body` needs no readable bytes after it.
 // If client and provider speak the same protocol, the body is copied with the provider's name of the model and without
-// thinking that was signed for another protocol (HoldsForeignThinking). The answer then needs no translation.
+// thinking that was signed for another protocol (HoldsForeignThinking). The response then needs no translation.
 bool TranslateRequest(Workspace& workspace, Protocol client, Protocol provider, std::string_view body,
                       const RequestFacts& facts, TranslatedRequest& out);
 
