@@ -83,6 +83,18 @@ void Roster::NoteStranger(const NodeInfo& node) {
   } else if (!at->second.known) {
     at->second.refused = true;
     at->second.guest = true;
+    at->second.redial = false;
+  }
+}
+
+// A node without a cluster that shares no secret with this member is a guest, whichever of them noticed it. It no
+// longer dials this node, so this node keeps dialling it.
+void Roster::NoteRejectedByStranger(const std::string& node_id) {
+  const auto at = peers_.find(node_id);
+  if (at != peers_.end() && !at->second.known && !at->second.guest && at->second.gossip_cluster.empty()) {
+    at->second.refused = true;
+    at->second.guest = true;
+    at->second.redial = true;
   }
 }
 
@@ -231,6 +243,9 @@ void Roster::OnRefused(Instant now, const Refusal& refusal, Outbox& out) {
     }
     founding_.OnInitialisedSeen(now, why);
     join_refusal_ = why;
+  }
+  if (refusal.reason == Refuse::kUnproven && !founding_.fresh()) {
+    NoteRejectedByStranger(refusal.node_id);
   }
   NoteInitialised(now, refusal.reason, refusal.message.substr(0, kTextMax * 2));
   std::string text = "rejected by " + (refusal.node_id.empty() ? refusal.address : refusal.node_id) + ": " +

@@ -237,7 +237,7 @@ std::vector<DialTarget> Roster::Targets() const {
   std::vector<DialTarget> out;
   std::vector<const Peer*> failed;
   for (const auto& [id, peer] : peers_) {
-    if (self_.leaf() || !IsMember(peer) || peer.gossip == GossipState::kLeft) {
+    if (self_.leaf() || (!IsMember(peer) && !peer.redial) || peer.gossip == GossipState::kLeft) {
       continue;
     }
     // While gossip sees the node, gossip's address is newer than the one in the Hello. If gossip sees another uid, the

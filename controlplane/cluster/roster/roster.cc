@@ -142,6 +142,7 @@ void Roster::OnLinkUp(Instant now, int64_t wall_ms, const PeerHello& hello, Outb
   peer->known = true;
   peer->guest = false;
   peer->refused = false;
+  peer->redial = false;
   peer->refusal.clear();
   peer->proven = hello.proven;
   peer->unproven_ms = hello.proven ? peer->unproven_ms : wall_ms;

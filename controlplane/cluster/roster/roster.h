@@ -122,6 +122,7 @@ class Roster {
     int64_t skew_ms = 0;
     bool proven = false;   // by its latest Hello
     bool refused = false;  // it could not prove that it belongs here, or found no room; it is no member until then
+    bool redial = false;   // it rejected this node, perhaps for a token that has not arrived here yet
     int64_t unproven_ms = 0;
     std::string refusal;   // why the peer refuses this fresh node for want of a proof or of room
     GossipState gossip = GossipState::kUnknown;
@@ -145,6 +146,7 @@ class Roster {
   Admission Judge(Instant now, int64_t wall_ms, const PeerHello& hello) const;
   bool MayStay(int64_t wall_ms, const NodeInfo& node) const;
   void NoteStranger(const NodeInfo& node);
+  void NoteRejectedByStranger(const std::string& node_id);
   Admission JudgeIdentity(Instant now, const NodeInfo& node) const;
   bool Silent(Instant now, const Peer& peer, std::string_view newcomer) const;
   size_t MemberCount() const;

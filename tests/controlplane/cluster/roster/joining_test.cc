@@ -70,6 +70,23 @@ TEST_CASE("a node that is rejected before gossip reports it is not counted eithe
   }
 }
 
+TEST_CASE("a node without a cluster that rejects a member is not counted, but is still dialled") {
+  Rig rig;
+  RigNode& a = Member(rig, 0);
+  const int before = rig.View("a").node_count;
+  const auto dialled = [&a] {
+    return std::ranges::any_of(a.core->Targets(), [](const DialTarget& target) { return target.node_id == "x"; });
+  };
+  rig.Gossip("a", "x", GossipState::kAlive);
+  a.core->OnRefused(rig.now, {Refuse::kUnproven, "x", "uid-x", "x:7947", "unknown token"}, a.out);
+  CHECK(rig.View("a").node_count == before);
+  rig.Gossip("a", "x", GossipState::kAlive);
+  CHECK(rig.View("a").node_count == before);
+  CHECK(dialled());
+  CHECK(Ask(rig, Unproven(rig, "x", "")).reason == Refuse::kUnproven);
+  CHECK(!dialled());
+}
+
 TEST_CASE("without secrets in the cluster nobody has to prove anything") {
   Rig rig;
   Member(rig, 0);
