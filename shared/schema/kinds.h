@@ -24,6 +24,7 @@ inline constexpr std::string_view kPricing = "Pricing";
 inline constexpr std::string_view kBudget = "Budget";
 inline constexpr std::string_view kCatalog = "Catalog";
 inline constexpr std::string_view kRateLimit = "RateLimit";
+inline constexpr std::string_view kWebhook = "Webhook";
 inline constexpr std::string_view kApplySet = "ApplySet";
 inline constexpr std::string_view kAdminToken = "AdminToken";
 inline constexpr std::string_view kStoredObject = "StoredObject";
@@ -103,6 +104,8 @@ inline constexpr std::array kKindTable = {
              {"name", "", ""}, TeamAccess::kDenied, References::kNone},
     KindInfo{{kRateLimit, "rate-limits", "rate_limits", "rate-limits"}, KindCalls::kShared, 70,
              {"scope", "", ""}, TeamAccess::kByScope, References::kScope},
+    KindInfo{{kWebhook, "webhooks", "webhooks", "webhooks"}, KindCalls::kShared, 130,
+             {"name", "", ""}, TeamAccess::kDenied, References::kNone},
     NotInFiles(kApplySet),
     NotInFiles(kAdminToken),
     NotInFiles(kStoredObject),

@@ -88,6 +88,10 @@ constexpr std::array kBudgetFlags = {
     FieldFlag{"--reject-unpriced", "reject_unpriced", FlagForm::kBoolean, "true: reject models without a price"},
 };
 
+constexpr std::array kWebhookColumns = {Column{"NAME", "name"},       Column{"URL", "url"},
+                                        Column{"FORMAT", "format"},   Column{"EVENTS", "events"},
+                                        Column{"ENABLED", "enabled"}, Column{"UPDATED", "updated_at", true}};
+
 constexpr std::array kCatalogColumns = {Column{"NAME", "name"}, Column{"UPDATED", "updated_at"}};
 
 constexpr std::array kRateLimitColumns = {Column{"SCOPE", "scope"},
@@ -133,6 +137,7 @@ constexpr std::array kKindCommands = {
                  "Manage budgets of teams and keys",
                  kBudgetColumns,
                  {"SCOPE", "a user path such as /team, or a key", kBudgetFlags}},
+    KindCommands{schema::kWebhook, "Manage webhooks that receive events", kWebhookColumns, kNoSet},
     KindCommands{schema::kCatalog, "Manage the model catalog", kCatalogColumns, kNoSet},
     KindCommands{schema::kRateLimit,
                  "Manage rate limits of user paths",

@@ -7,6 +7,7 @@ aurora_module(admin_handlers PCH messages
        handlers_keys.cc handlers_models.cc handlers_providers.cc handlers_sync.cc handlers_workflows.cc policy/apply.cc
        policy/apply_set.cc policy/path_spellings.cc policy/plan.cc policy/precondition.cc
        policy/reference_finder.cc policy/references.cc
+       handlers_webhooks.cc
        token.cc traffic/everywhere.cc traffic/keeper.cc traffic/limits.cc traffic/providers.cc traffic/usage.cc
   DEPS aurora::policy_rbac aurora::policy_audit aurora::policy_backup aurora::base aurora::config aurora::crypto
        aurora::policy_kinds aurora::proto aurora::policy_store aurora::admin_usage

@@ -75,6 +75,8 @@ struct Deps {
   // Responds to the questions of other nodes that are no admin calls. False: it does not know the method, and has left
   // `reply` alone. May be empty.
   std::function<bool(const std::string& method, const std::string& request, Reply<std::string>& reply)> other_questions;
+  // Sends a test event to the webhook of this name. May be empty.
+  std::function<void(const std::string& name, Reply<v1::TestWebhookResponse> reply)> test_webhook;
   std::string traffic_path;  // opened read-only; the file may not exist yet
   std::string totals_path;   // usage_totals.db; "" = what other nodes have served is not kept
   std::string audit_copies_path;  // audit_copies.db; "" = the audit logs of other nodes are not kept
@@ -173,6 +175,7 @@ class Handlers {
   void Handle(const Caller& c, const v1::GetNodeStatusRequest& r, Reply<v1::GetNodeStatusResponse> reply);
   void Handle(const Caller& c, const v1::GetProviderStatusRequest& r, Reply<v1::GetProviderStatusResponse> reply);
   void Handle(const Caller& c, const v1::TestProviderRequest& r, Reply<v1::TestProviderResponse> reply);
+  void Handle(const Caller& c, const v1::TestWebhookRequest& r, Reply<v1::TestWebhookResponse> reply);
   void Handle(const Caller& c, const v1::ListExchangesRequest& r, Reply<v1::ListExchangesResponse> reply);
   void Handle(const Caller& c, const v1::ExplainRequest& r, Reply<v1::ExplainResponse> reply);
   void Handle(const Caller& c, const v1::ListLimitsRequest& r, Reply<v1::ListLimitsResponse> reply);

@@ -11,6 +11,7 @@
 #include "controlplane/policy/kinds/rules.h"
 #include "controlplane/policy/kinds/secrets.h"
 #include "controlplane/policy/kinds/stored_object.h"
+#include "controlplane/policy/kinds/webhook.h"
 #include "shared/base/status.h"
 #include "shared/schema/kinds.h"
 
@@ -170,6 +171,7 @@ constexpr std::array kAllKinds = {
     Own(schema::kObjectKey, ResolveObjectKey),
     KindOf<GuardrailRules>(ResolveGuardrail),
     KindOf<BudgetRules>(NewestWith<BudgetRules>),
+    KindOf<WebhookRules>(NewestWith<WebhookRules>),
     KindOf<CatalogRules>(NewestWith<CatalogRules>),
     KindOf<RateLimitRules>(NewestWith<RateLimitRules>),
     KindOf<PricingRules>(OnceWith<PricingRules>),

@@ -71,6 +71,7 @@ constexpr std::array kCalls = {
     CallRule{"GetNodeStatus", kRead},
     CallRule{"GetProviderStatus", kRead},
     CallRule{"TestProvider", kOperate},  // it sends requests to others
+    CallRule{"TestWebhook", kOperate},
     CallRule{"ListExchanges", kRead},
     CallRule{"Explain", kRead, true},
     CallRule{"ListLimits", kRead, true},

@@ -15,6 +15,10 @@ namespace aurora::model {
 enum class LimitUnit : uint8_t { kRequests, kTokens, kMicroUsd, kRunning };
 enum class LimitWindow : uint8_t { kRunning, kMinute, kHour, kDay, kWeek, kMonth };  // as quota::Window
 
+// The limits of "/team/*" are defaults: each direct child of /team has its own instance of them. Requests on /team
+// itself, which name no person, share the limits as they are.
+inline constexpr std::string_view kEachChild = "/*";
+
 struct CountedLimit {
   uint64_t id = 0;  // quota::LimitId
   int64_t max = 0;
@@ -23,6 +27,7 @@ struct CountedLimit {
   LimitWindow window = LimitWindow::kMinute;
   uint8_t alert_percent = 0;                // of a budget: operators are told when so much is spent; 0 = never
   bool reject_unpriced = false;             // of a budget: it admits no request whose price is unknown
+  bool instance = false;                    // of a default; it has a place only while a request pins it
   std::shared_ptr<const std::string> path;  // whose users share it; null: it is one API key's own
 
   // How a sentence about it begins.
@@ -40,6 +45,9 @@ inline std::string_view ParentPath(std::string_view path) {
 struct SharedLimits {
   StringMap<CountedLimits> by_key;   // budgets of a key, by its id
   StringMap<CountedLimits> by_path;  // of a user path and everything below it
+  StringMap<const CountedLimits*> defaults;  // those of by_path that end in kEachChild, by the path before it
+  // The paths of by_path whose last segment is not in lower case, by the path that a person of this name has.
+  StringMap<std::string> spellings;
   bool reject_unpriced = false;      // at least one budget does
 };
 

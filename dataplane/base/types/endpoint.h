@@ -35,6 +35,7 @@ enum class Endpoint : uint8_t {
   kConverse,
   kCohereChat,
   kInputTokens,
+  kKey,
 };
 
 struct EndpointNames {
@@ -67,6 +68,7 @@ inline constexpr EndpointNames kEndpointNames[] = {
     {Endpoint::kConverse, "/model/{id}/converse", "converse", "chat"},
     {Endpoint::kCohereChat, "/v2/chat", "cohere_chat", "chat"},
     {Endpoint::kInputTokens, "/v1/responses/input_tokens", "input_tokens", "count_tokens"},
+    {Endpoint::kKey, "/v1/key", "key", ""},
 };
 inline constexpr size_t kEndpoints = std::size(kEndpointNames);
 

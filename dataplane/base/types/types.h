@@ -111,6 +111,7 @@ struct AuthKey {
   std::string id;
   std::string name;
   std::string user_path;
+  std::string person_header;  // in lower case; "": no header names the person of a request
   NameSet allowed_providers;
   NameSet allowed_models;
   std::vector<std::string> denied_models;  // sorted; a denial takes precedence over allowed_models
@@ -118,6 +119,7 @@ struct AuthKey {
   bool enabled = true;
   bool ended = false;
   bool provider_admin = false;  // may call a provider's account administration
+  bool person_from_body = false;
   int64_t expires_at_ms = 0;  // Unix ms; 0 = never
 };
 

@@ -19,6 +19,9 @@ using model::kRequired;
 enum class Handling : uint8_t {
   kRelay,        // a provider of the request's model
   kModels,       // this node, with its list of models
+  kKey,          // this node, with the caller's rules and limits
+  kKeyUsage,     // this node, with the caller's usage
+  kKeyPage,      // this node, with the page that shows both; it needs no key
   kPassthrough,  // the provider that the path names
   kAccount,      // the provider account that stores the object: files, batches, stored responses
   kUnsupported,  // this node, with an error
