@@ -144,6 +144,7 @@ struct Storage {
   crypto::Secret encryption_key_previous;  // 32 raw bytes or empty; only used to decrypt
   int64_t min_free_bytes = 536870912;
   Duration traffic_max_age = Duration::Seconds(30LL * 86400);
+  Duration usage_sums_max_age = Duration::Seconds(762LL * 86400);  // 25 months
   int64_t traffic_max_bytes = 2147483648;
   Duration changes_max_age = Duration::Seconds(365LL * 86400);
   Duration audit_max_age = Duration::Seconds(7LL * 86400);

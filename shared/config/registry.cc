@@ -287,6 +287,8 @@ constexpr Setting kSettings[] = {
      "Free disk space below which usage is not recorded; policy is still written"},
     {"storage.traffic_max_age", Time(kH, 3650 * kDay), "30d", TIME(storage.traffic_max_age),
      "Retention of usage records"},
+    {"storage.usage_sums_max_age", Time(kDay, 3650 * kDay), "762d", TIME(storage.usage_sums_max_age),
+     "Retention of daily usage sums; the default is 25 months"},
     {"storage.traffic_max_bytes", Bytes(1 << 20, kHuge), "2147483648",
      INT(storage.traffic_max_bytes),
      "Maximum size of usage records; the oldest are deleted"},

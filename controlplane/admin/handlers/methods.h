@@ -16,5 +16,6 @@
   X(GetFailoverStatus) X(TransferLeadership) X(DrainNode) X(UndrainNode) X(AddVoters) X(RemoveVoters) \
   X(TestWebhook) \
   X(UnsafeRecover) X(ListAdminTokens) X(GetAdminToken) X(CreateAdminToken) X(RotateAdminToken) X(RevokeAdminToken) \
+  X(ListKeyUsage) X(ListTeams) X(ListServedModels) \
   X(WhoAmI)
 // clang-format on

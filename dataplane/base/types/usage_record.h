@@ -115,6 +115,9 @@ struct UsageRecord {
   FixedString<128> model;
   // why it failed: what the provider said (dataplane/http/payload/error_text.h), or what this node said
   FixedString<174> error;
+  FixedString<94> alias;  // that the client requested
+  // The attempts that were followed by another one, as many as fit (shared/schema/usage_attempts.h).
+  FixedString<222> earlier_attempts;
   Slot provider_slot = kNoSlot;
   Slot model_slot = kNoSlot;
   Endpoint endpoint = Endpoint::kOther;

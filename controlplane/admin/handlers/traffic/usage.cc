@@ -179,6 +179,18 @@ void Handlers::Own(const v1::ListUsageRequest& r, Reply<v1::ListUsageResponse> r
       });
 }
 
+void Handlers::Handle(const Caller&, const v1::ListKeyUsageRequest&, Reply<v1::ListKeyUsageResponse> reply) {
+  reply(absl::UnimplementedError("this node does not support ListKeyUsage"));
+}
+
+void Handlers::Handle(const Caller&, const v1::ListTeamsRequest&, Reply<v1::ListTeamsResponse> reply) {
+  reply(absl::UnimplementedError("this node does not support ListTeams"));
+}
+
+void Handlers::Handle(const Caller&, const v1::ListServedModelsRequest&, Reply<v1::ListServedModelsResponse> reply) {
+  reply(absl::UnimplementedError("this node does not support ListServedModels"));
+}
+
 void Handlers::Handle(const Caller& c, const v1::RepriceUsageRequest& r, Reply<v1::RepriceUsageResponse> reply) {
   using Response = v1::RepriceUsageResponse;
   const int64_t since = r.since().seconds() * 1'000'000 + r.since().nanos() / 1000;

@@ -74,7 +74,8 @@ TEST_CASE("a team may use what can be bounded by a user path, and names of model
                                              "GetCatalogModel", "GetEntity",     "GetModel",          "GetUsageSummary",
                                              "ListAliases",     "ListAuthKeys",  "ListEntities",      "ListLimits",
                                              "ListModels",      "ListUsage",     "PutEntity",         "RotateAuthKey",
-                                             "UpdateAuthKey",   "WhoAmI"});
+                                             "UpdateAuthKey",   "WhoAmI",        "ListKeyUsage",      "ListTeams",
+                                             "ListServedModels"});
 }
 
 TEST_CASE("kept texts are for whoever operates the gateway or administers the team") {
