@@ -29,16 +29,8 @@ void UseCluster(admin::ClusterApi* cluster, ObjectLedger::Deps& deps) {
     });
   };
   deps.live_nodes = [cluster](const std::function<void(std::vector<std::string>)>& done) {
-    cluster->Nodes([done](const absl::StatusOr<v1::ListNodesResponse>& list) {
-      const v1::ListNodesResponse known = list.value_or(v1::ListNodesResponse());
-      std::vector<std::string> live;
-      for (const v1::ClusterNode& node : known.nodes()) {
-        if ((node.status() == "alive" || node.status() == "suspect") && node.role() != "guest" &&
-            node.role() != "witness") {
-          live.push_back(node.node_id());
-        }
-      }
-      done(std::move(live));
+    cluster->LiveNodes([done](const absl::StatusOr<std::vector<std::string>>& live) {
+      done(live.value_or(std::vector<std::string>()));
     });
   };
 }

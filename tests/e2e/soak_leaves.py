@@ -14,7 +14,7 @@ import pytest
 from elastic import PLANES, admitted, elastic, eventually, kill, new_key, shut_down
 from failover import ActivePassive
 from load import Load
-from node import until
+from node import BIN, request, until
 
 PATIENT = ("--wait-timeout-ms", "9000")
 IDLE_SECONDS = 30
@@ -139,7 +139,7 @@ def test_a_cluster_of_any_size_keeps_its_guarantees(count, hub_count, among_thre
             f" last node took {plain_ms:.1f} ms, and {limited_ms:.1f} ms with a limit"
         )
         if leaves:  # sixteen hubs under a limit saturate two cores
-            assert took < 1 and limited_ms - plain_ms < 10  # a leaf polls for the verdict with a timer of 1 ms
+            assert took < 1 and limited_ms - plain_ms <= 1
 
 
 @pytest.mark.parametrize("together", [False, True])
@@ -299,3 +299,16 @@ def test_leaves_become_voters_and_a_replaced_voter_gets_its_vote_back():
         cluster.await_status([first], "n4", "failed")
         cluster.join("n4")
         until(lambda: voters().get("n4") not in (None, "", before["n4"]), lambda: f"n4 votes again: {voters()}", 90)
+
+
+def test_tools_up_starts_64_nodes(tmp_path_factory):
+    home, tools = tmp_path_factory.mktemp("up"), Path(__file__).parents[2] / "tools"
+    up = [tools / "up", "--nodes", "64", "--home", home, "--net", "127.79.64", "--bin", BIN, "--no-install", "--detach"]
+    try:
+        started = subprocess.run(up, capture_output=True, text=True, timeout=400)
+        assert started.returncode == 0, started.stdout + started.stderr
+        nodes = json.loads((home / "up.json").read_text())["nodes"]
+        hosts = [node["proxy"].removeprefix("http://").split(":") for node in nodes]
+        assert [request((host, int(port)), "GET", "/readyz").status for host, port in hosts] == [200] * 64
+    finally:
+        subprocess.run([tools / "down", "--home", home, "--wipe"], check=True, timeout=200)

@@ -52,6 +52,8 @@ class ClusterApi {
   virtual void SetAnswerer(PeerAnswerer answerer) = 0;
   virtual void Status(ClusterReply<v1::GetClusterStatusResponse> reply) = 0;
   virtual void Nodes(ClusterReply<v1::ListNodesResponse> reply) = 0;
+  // The ids of the nodes that may serve requests now, this one included. A leaf knows them without asking a hub.
+  virtual void LiveNodes(ClusterReply<std::vector<std::string>> reply) = 0;
   virtual void SyncStatus(ClusterReply<v1::GetSyncStatusResponse> reply) = 0;
   // The rows of a backup were merged. A mark then keeps this node from admitting requests at its next start. It is
   // dropped once the node has caught up with all members in this start.

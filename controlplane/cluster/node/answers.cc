@@ -108,6 +108,20 @@ void ClusterImpl::Nodes(ClusterReply<v1::ListNodesResponse> reply) {
   });
 }
 
+void ClusterImpl::LiveNodes(ClusterReply<std::vector<std::string>> reply) {
+  OnLoop(std::move(reply), [this]() -> absl::StatusOr<std::vector<std::string>> {
+    std::vector<std::string> live = leaf_ ? RoutedNodes(Group::kAll, "") : std::vector<std::string>();
+    const v1::ListNodesResponse own = OwnNodes();
+    for (const v1::ClusterNode& node : own.nodes()) {
+      if ((node.status() == "alive" || node.status() == "suspect") && node.role() != "guest" &&
+          node.role() != "witness") {
+        live.push_back(node.node_id());
+      }
+    }
+    return live;
+  });
+}
+
 void ClusterImpl::SyncStatus(ClusterReply<v1::GetSyncStatusResponse> reply) {
   OnLoop(std::move(reply), [this]() -> absl::StatusOr<v1::GetSyncStatusResponse> {
     v1::GetSyncStatusResponse out;

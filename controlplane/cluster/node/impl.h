@@ -62,6 +62,7 @@ class ClusterImpl final : public Cluster {
 
   void Status(ClusterReply<v1::GetClusterStatusResponse> reply) override;
   void Nodes(ClusterReply<v1::ListNodesResponse> reply) override;
+  void LiveNodes(ClusterReply<std::vector<std::string>> reply) override;
   void Restored() override { sync_->Restored(); }
   void SyncStatus(ClusterReply<v1::GetSyncStatusResponse> reply) override;
   void VerifySync(bool repair, Duration timeout, ClusterReply<v1::VerifySyncResponse> reply) override;

@@ -17,6 +17,11 @@ constexpr std::string_view kPutLog =
     "INSERT INTO log VALUES (?1, ?2, ?3, ?4, ?5, ?6) ON CONFLICT (uid) DO UPDATE SET node_id = ?2, last_seq = ?3, "
     "as_of_ms = MAX(as_of_ms, ?4), heard_ms = MAX(heard_ms, ?5), "
     "closed = CASE WHEN ?4 >= as_of_ms OR ?3 > last_seq THEN ?6 ELSE closed END";
+// Most nodes that come and go never write an entry. The newest stay, so that `audit verify` can name them.
+constexpr std::string_view kForgetEmptyLogs =
+    "DELETE FROM log WHERE uid IN (SELECT uid FROM log WHERE last_seq = 0 AND heard_ms < ?1 "
+    "ORDER BY heard_ms DESC LIMIT -1 OFFSET 32)";
+constexpr int64_t kSilentMs = 60'000;
 constexpr size_t kEntryOverheadBytes = 96;  // numbers, hash and framing
 // Places in ChainEntry::texts.
 constexpr size_t kActionText = 1;
@@ -97,6 +102,10 @@ absl::Status Copies::Append(const CopiedLog& log, std::span<const ChainEntry> en
   AURORA_ASSIGN_OR_RETURN(sqlite::Statement put, db_.Prepare(kPutLog));
   put.BindText(1, log.uid).BindText(2, log.node_id).Bind(3, last_seq).Bind(4, log.as_of_ms).Bind(5, log.heard_ms);
   AURORA_RETURN_IF_ERROR(put.Bind(6, log.closed ? 1 : 0).Run());
+  if (last_seq == 0) {
+    AURORA_ASSIGN_OR_RETURN(sqlite::Statement forget, db_.Prepare(kForgetEmptyLogs));
+    AURORA_RETURN_IF_ERROR(forget.Bind(1, log.heard_ms - kSilentMs).Run());
+  }
   return std::move(tx).Commit();
 }
 

@@ -1,6 +1,7 @@
 // Copies: the audit logs of other nodes, entry by entry and with their hashes, so that a log outlasts its node.
 // Source: shared/schema/audit_copies_db.h. Thread: one at a time. Units: ms since 1970.
-// Bounds: ReadAfter returns about as many bytes as it is asked for. Errors: those of SQLite.
+// Bounds: ReadAfter returns about as many bytes as it is asked for. Of the nodes that are gone and wrote no entry, 32
+// are kept. Errors: those of SQLite.
 // Always: a stored entry is never replaced, so the same entries may arrive twice and by any way. A prune of the
 // original is repeated in the copy.
 #pragma once

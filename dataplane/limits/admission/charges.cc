@@ -158,6 +158,10 @@ Refusal Charges::AdmitAtHub(Hold& hold) {
           .no_hub = grant->kind == Kind::kNoHub};
 }
 
+void Charges::AwaitVerdict(const Hold& hold, std::function<void()> done) {
+  hold.hub->Watch(hold.ticket, [this, done = std::move(done)] { options_.post(done); });
+}
+
 // This node has become a leaf while the request ran, or the cost has no request.
 void Charges::MoveToHub(Hold& hold, Hub& hub) {
   hold.hub = &hub;

@@ -9,6 +9,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "dataplane/base/types/counted_limit.h"
@@ -69,9 +70,11 @@ class Charges {
  public:
   struct Options {
     Duration park;  // how long a request waits when only confirmations are missing
+    // Runs a task on this loop. Any thread may call it. Only a leaf needs it.
+    std::function<void(std::function<void()> task)> post = nullptr;
   };
   Charges(quota::Words& words, size_t loop, Keeper& keeper, Options options)
-      : admission_(words, loop), words_(words), keeper_(keeper), options_(options) {}
+      : admission_(words, loop), words_(words), keeper_(keeper), options_(std::move(options)) {}
 
   // The limits that cover a request with this key; without `budgets`, those in USD do not. Null: none do.
   Hold* Begin(const model::Snapshot& snapshot, const model::AuthKey& key, bool budgets);
@@ -85,6 +88,8 @@ class Charges {
   Refusal Admit(Hold& hold);
   // What Admit would say by what is left over all nodes. Takes nothing.
   Refusal Foresee(const Hold& hold);
+  // Requires Hold::ticket. Runs `done` on this loop when Admit has the hub's verdict.
+  void AwaitVerdict(const Hold& hold, std::function<void()> done);
   bool MayPark(Hold& hold, Instant now) const;
   // What a running request has cost so far; less than booked changes nothing.
   void Progress(Hold& hold, const Cost& cost);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <vector>
@@ -16,6 +17,8 @@ class Hub {
   virtual ~Hub() = default;
   virtual remote::Ticket Ask(std::vector<remote::Part> parts) = 0;
   virtual std::optional<remote::Grant> TakeVerdict(remote::Ticket ticket) = 0;
+  // Calls `wake` once, on any thread, when the ticket has a verdict. It is not called after the ticket has ended.
+  virtual void Watch(remote::Ticket ticket, std::function<void()> wake) = 0;
   virtual remote::Ticket Adopt(std::vector<remote::Part> parts) = 0;
   virtual void Update(remote::Ticket ticket, std::span<const int64_t> units, bool end) = 0;
 };

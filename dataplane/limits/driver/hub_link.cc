@@ -30,6 +30,24 @@ std::optional<remote::Grant> HubLink::TakeVerdict(remote::Ticket ticket) {
   return verdict;
 }
 
+void HubLink::Watch(remote::Ticket ticket, std::function<void()> wake) {
+  const std::lock_guard lock(mu_);
+  if (client_.Pending(ticket)) {
+    watched_.insert_or_assign(ticket, std::move(wake));
+  } else {
+    wake();
+  }
+}
+
+// Under the lock, so that a loop whose tickets have all ended is never woken, and may be destroyed.
+void HubLink::WakeDecided() {
+  for (const remote::Ticket ticket : client_.TakeDecided()) {
+    if (const auto watch = watched_.extract(ticket); !watch.empty()) {
+      watch.mapped()();
+    }
+  }
+}
+
 remote::Ticket HubLink::Adopt(std::vector<remote::Part> parts) {
   const std::lock_guard lock(mu_);
   return client_.Adopt(std::move(parts));
@@ -38,6 +56,7 @@ remote::Ticket HubLink::Adopt(std::vector<remote::Part> parts) {
 void HubLink::Update(remote::Ticket ticket, std::span<const int64_t> units, bool end) {
   std::unique_lock lock(mu_);
   client_.Update(ticket, units, end);
+  watched_.erase(ticket);
   lock.unlock();
   Wake();
 }
@@ -53,6 +72,7 @@ void HubLink::SetHubs(std::vector<quota::NodeId> hubs) {
 void HubLink::Receive(quota::NodeId from, const remote::Batch& batch) {
   const std::lock_guard lock(mu_);
   client_.Receive(uv::Loop::Now(), from, batch);
+  WakeDecided();
   Wake();
 }
 
@@ -72,6 +92,7 @@ void HubLink::Flush() {
   std::unique_lock lock(mu_);
   const auto next = client_.Next(uv::Loop::Now());
   const Instant deadline = client_.NextDeadline();
+  WakeDecided();
   lock.unlock();
   deadline == Instant::Never() ? timer_.Stop() : timer_.StartAt(deadline);
   if (next.has_value()) {

@@ -5,6 +5,7 @@
 
 #include <atomic>
 #include <functional>
+#include <map>
 #include <mutex>
 #include <vector>
 
@@ -23,6 +24,7 @@ class HubLink final : public charges::Hub {
 
   remote::Ticket Ask(std::vector<remote::Part> parts) override;
   std::optional<remote::Grant> TakeVerdict(remote::Ticket ticket) override;
+  void Watch(remote::Ticket ticket, std::function<void()> wake) override;
   remote::Ticket Adopt(std::vector<remote::Part> parts) override;
   void Update(remote::Ticket ticket, std::span<const int64_t> units, bool end) override;
 
@@ -34,13 +36,15 @@ class HubLink final : public charges::Hub {
  private:
   void Wake();
   void Flush();
+  void WakeDecided();  // requires mu_
 
   uv::Mailbox& mailbox_;
   const Send send_;
   uv::Timer timer_;
   std::atomic<bool> woken_{false};
   mutable std::mutex mu_;
-  remote::Client client_;  // guarded by mu_
+  remote::Client client_;                                    // guarded by mu_
+  std::map<remote::Ticket, std::function<void()>> watched_;  // guarded by mu_
 };
 
 }  // namespace aurora::limits

@@ -43,6 +43,11 @@ std::optional<Grant> Client::TakeVerdict(Ticket ticket) {
   return verdict;
 }
 
+bool Client::Pending(Ticket ticket) const {
+  const auto found = requests_.find(ticket);
+  return found != requests_.end() && found->second.asking;
+}
+
 Ticket Client::Adopt(std::vector<Part> parts) {
   const Ticket ticket = ++last_ticket_;
   requests_[ticket].parts = std::move(parts);
@@ -121,6 +126,7 @@ void Client::Expire(Instant now) {
     Request& request = found->second;
     request.asking = false;
     request.verdict = Grant{.ticket = found->first, .kind = fail_open_ ? Grant::Kind::kAdmitted : Grant::Kind::kNoHub};
+    decided_.push_back(found->first);
     for (Part& part : request.parts) {
       part.units = fail_open_ ? part.units : 0;
     }
@@ -202,6 +208,7 @@ void Client::Confirm(Instant now, const Claim& claim, const Grant* grant) {
   } else if (request.asking && grant != nullptr) {
     request.asking = false;
     request.verdict = *grant;
+    decided_.push_back(claim.ticket);
   }
 }
 

@@ -35,6 +35,10 @@ class Client {
   Ticket Ask(Instant now, std::vector<Part> parts);
   // The verdict, once. Unless it admits the request, the ticket has ended.
   std::optional<Grant> TakeVerdict(Ticket ticket);
+  // Whether the request still waits for its verdict.
+  bool Pending(Ticket ticket) const;
+  // The tickets that have got a verdict since the last call.
+  std::vector<Ticket> TakeDecided() { return std::exchange(decided_, {}); }
   // For a request that was admitted without a hub, or a cost that has no request. Follow it with Update.
   Ticket Adopt(std::vector<Part> parts);
   // What the request has cost so far, one value for each part. With `end` the ticket ends, also one without a verdict.
@@ -74,6 +78,7 @@ class Client {
   Requests requests_;
   size_t held_ = 0;
   std::deque<Ticket> queue_;
+  std::vector<Ticket> decided_;
   std::deque<std::pair<Instant, Ticket>> expiring_;
   std::deque<std::pair<Instant, Ticket>> repeating_;
   std::optional<std::vector<Claim>> sent_;

@@ -103,9 +103,8 @@ class Admission {
   Rejected PrecheckEarly(routes::Metering metering, Reservation& reservation, model::UsageRecord& record) const;
   Rejected Precheck(const Demand& demand, Reservation& reservation, model::UsageRecord& record) const;
   // Last the limits. If the result is empty and `reservation` is held but not granted, other nodes have yet to confirm
-  // their counts; call it again after kReserveAgain.
+  // their counts; call it again after kReserveAgain, or after Reservation::AwaitHub on a leaf.
   static constexpr Duration kReserveAgain = Duration::Millis(3);
-  static constexpr Duration kAskHubAgain = Duration::Millis(1);  // instead, on a leaf
   Rejected Reserve(const Demand& demand, Reservation& reservation, model::UsageRecord& record) const;
 
   // Applies a later policy to a running request. `target` is null before the first attempt.

@@ -18,6 +18,12 @@ charges::Refusal Reservation::Take(Instant now) {
   return charges_->Admit(*hold_);
 }
 
+steps::Question Reservation::AwaitHub() {
+  return {.start = [this](std::function<void(int)> done) {
+    charges_->AwaitVerdict(*hold_, [done = std::move(done)] { done(200); });
+  }};
+}
+
 std::string_view Reservation::AppendHeaders(std::string_view headers, bool anthropic, int64_t unix_s) {
   hold_->lines = headers;
   charges::AppendLimitLines(*charges_, *hold_, anthropic, unix_s, hold_->lines);

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "dataplane/filter/step.h"
 #include "dataplane/limits/admission/charges.h"
 
 namespace aurora::admission {
@@ -34,6 +35,9 @@ class Reservation {
   charges::Hold& hold() { return *hold_; }
   // Takes the estimate, unless the result names a limit.
   charges::Refusal Take(Instant now);
+  // On a leaf: a hub has yet to respond. AwaitHub returns the question that ends when it has.
+  bool awaits_hub() const { return hold_->ticket != 0 && !hold_->admitted; }
+  steps::Question AwaitHub();
   void Cancel();
   // `headers`, followed by those that report what is left of the limits. Valid until the charge.
   std::string_view AppendHeaders(std::string_view headers, bool anthropic, int64_t unix_s);

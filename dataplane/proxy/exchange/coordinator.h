@@ -183,7 +183,7 @@ class Exchange::Coordinator {
   ResponseRelay relay_{context_, request_, filters_, client_, record(), tracer_};
   std::unique_ptr<Workflows> workflows_;  // null: all targets have the same one
   std::unique_ptr<steps::Calls> calls_;   // in kFetch and kCalls
-  std::unique_ptr<Offload> offload_;      // in kOffload, and after a request has ended in that phase
+  std::unique_ptr<Offload> offload_;      // in kOffload and kAwaitHub, and after a request has ended there
   memory::BodyLease lease_;
 };
 

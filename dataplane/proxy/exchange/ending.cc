@@ -32,6 +32,7 @@ void Exchange::Coordinator::OnTimeout(Outbox& out) {
       return;
     case Phase::kOffload:
     case Phase::kAsk:
+    case Phase::kAwaitHub:
       OnReplied(0, "", out);
       return;
     case Phase::kFetch:

@@ -47,7 +47,8 @@ bool Exchange::reads_in_bulk() const {
   return c.phase_ == Phase::kSwallow || (c.phase_ == Phase::kReadBody && c.request_.expected_bytes() > kBulkBytes);
 }
 bool Exchange::awaits_reply() const {
-  return coordinator_->phase_ == Phase::kOffload || coordinator_->filters_.waiting();
+  const Coordinator& c = *coordinator_;
+  return c.phase_ == Phase::kOffload || c.phase_ == Phase::kAwaitHub || c.filters_.waiting();
 }
 bool Exchange::awaits_body() const {
   return coordinator_->phase_ == Phase::kReadBody || coordinator_->phase_ == Phase::kAwaitMemory;

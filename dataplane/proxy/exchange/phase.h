@@ -12,6 +12,7 @@ enum class Phase : uint8_t {
   kAwaitMemory,  // the body waits for its part of the budget for bodies in flight
   kOffload,     // another thread works on the body
   kAsk,         // a step has asked another server about the request
+  kAwaitHub,    // on a leaf: a hub checks the limits
   kFetch,       // files are fetched that the provider cannot fetch itself
   kCalls,       // several requests run at the provider, and make up one answer
   kDial,        // waiting for UpstreamReady
@@ -26,9 +27,9 @@ enum class Phase : uint8_t {
 };
 
 constexpr std::string_view NameOf(Phase phase) {
-  constexpr std::string_view kNames[] = {"idle",  "read_body",   "await_memory", "offload", "ask",     "fetch",
-                                         "calls", "dial",        "await_head",   "preview", "discard", "backoff",
-                                         "relay", "handed_over", "swallow",      "finished"};
+  constexpr std::string_view kNames[] = {"idle",    "read_body", "await_memory", "offload",    "ask",     "await_hub",
+                                         "fetch",   "calls",     "dial",         "await_head", "preview", "discard",
+                                         "backoff", "relay",     "handed_over",  "swallow",    "finished"};
   return kNames[static_cast<size_t>(phase)];
 }
 

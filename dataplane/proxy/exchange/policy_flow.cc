@@ -133,8 +133,10 @@ void Exchange::Coordinator::OnRequestFiltered(Filtered filtered, Outbox& out) {
   } else if (filtered.kind == Filtered::kBlock) {
     Reject(filters_.rejection(), out);
   } else if (filtered.kind == Filtered::kAsk) {
-    Await(Phase::kAsk, filtered.question->timeout);
-    out.ask = filtered.question;
+    if (FitMemory(0, out)) {
+      Await(Phase::kAsk, filtered.question->timeout);
+      out.ask = filtered.question;
+    }
   } else if (FitMemory(0, out)) {
     if (!filters_.features().fallback && request_.by_model()) {
       attempts_.DisableFallback();
@@ -208,8 +210,13 @@ bool Exchange::Coordinator::Reserve(Outbox& out) {
   admission::Reservation& reservation = settlement_.reservation();
   const Rejected rejected = admission_.Reserve(Demand(cache_.hit()), reservation, record());
   if (!rejected && reservation.held() && !reservation.granted()) {
-    const bool asked = reservation.hold().ticket != 0;
-    Await(Phase::kBackoff, asked ? admission::Admission::kAskHubAgain : admission::Admission::kReserveAgain);
+    if (reservation.awaits_hub()) {
+      offload_ = std::make_unique<Offload>(Offload{reservation.AwaitHub()});
+      Await(Phase::kAwaitHub, offload_->question.timeout);
+      out.ask = &offload_->question;
+    } else {
+      Await(Phase::kBackoff, admission::Admission::kReserveAgain);
+    }
     return false;
   }
   AddLimitHeaders();

@@ -300,6 +300,9 @@ void Exchange::Coordinator::OnReplied(int status, std::string_view body, Outbox&
     OnRequestFiltered(filters_.OnRequestReply(status, body, FilterInput(attempts_.target())), out);
   } else if (phase_ == Phase::kOffload) {
     OnOffloaded(status != 0, out);
+  } else if (phase_ == Phase::kAwaitHub) {
+    offload_.reset();
+    StartAttempt(out);
   } else if (phase_ == Phase::kRelay && filters_.waiting()) {
     OnRelayed(relay_.OnReply(status, body, out), out);
   }

@@ -7,6 +7,7 @@
 #include <poll.h>
 #include <pthread.h>
 
+#include "dataplane/limits/remote/client.h"
 #include "shared/log/log.h"
 
 namespace aurora::server {
@@ -23,6 +24,7 @@ Worker::Worker(Options options)
       warmth_(state_, pool_),
       peer_port_(*this),
       mailbox_(loop_, kMailboxCapacity),
+      verdicts_(loop_, remote::kRequestsMax),
       tick_(loop_, [this] { Tick(); }) {
   state_.pool = &pool_;
   state_.limits = {};
@@ -31,8 +33,14 @@ Worker::Worker(Options options)
   state_.tools.jwt = options_.jwt;
   pool_.SetPeerTrust(options_.peer_trust);
   if (options_.words != nullptr) {
+    const auto post = [this](std::function<void()> task) {
+      (void)verdicts_.Post([this, task = std::move(task)] {
+        state_.Refresh();
+        task();
+      });
+    };
     charges_ = std::make_unique<charges::Charges>(*options_.words, options_.index, *options_.keeper,
-                                                  charges::Charges::Options{options_.park});
+                                                  charges::Charges::Options{options_.park, post});
     state_.context.charges = charges_.get();
   }
   if (!options_.objects_socket.empty()) {
@@ -210,6 +218,7 @@ void Worker::Stop() {
   });
   thread_.join();
   mailbox_.Close();
+  verdicts_.Close();
 }
 
 void Worker::Shut() {

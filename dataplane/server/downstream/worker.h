@@ -160,6 +160,7 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
   upstream::PeerWarmth warmth_;
   PeerPort peer_port_;
   uv::Mailbox mailbox_;
+  uv::Mailbox verdicts_;  // of a leaf's hub; so many that they could fill mailbox_
   uv::Timer tick_;
   Instant tick_due_ = Instant::Never();
   uint64_t tick_count_ = 0;

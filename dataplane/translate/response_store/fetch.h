@@ -27,6 +27,8 @@ class Fetch {
   const steps::Question* Next(Instant now);
   // Call it when that question was answered or has timed out.
   void OnReply(Instant now);
+  // With the copy that is made when the next page is appended.
+  size_t held_bytes() const { return 2 * pages_.size(); }
   // A node that may have a missing turn did not respond.
   bool unavailable() const { return unavailable_; }
 

@@ -28,7 +28,7 @@ class KeepStep final : public steps::Step {
   steps::Verdict OnReply(int status, std::string_view body, steps::Work& work) override;
   steps::Verdict OnEvent(const steps::Event& event, steps::Work& work) override;
   steps::Verdict OnAnswer(int status, std::string_view body, steps::Work& work) override;
-  size_t held_bytes() const override { return input_.size(); }
+  size_t held_bytes() const override { return input_.size() + (fetch_ == nullptr ? 0 : fetch_->held_bytes()); }
   void LetGo() override { delete this; }
 
  private:

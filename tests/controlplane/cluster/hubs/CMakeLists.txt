@@ -1,1 +1,2 @@
-aurora_test(hubs_test SOURCES directory_test.cc plan_test.cc sim_test.cc DEPS aurora::cluster_hubs)
+aurora_test(hubs_test SOURCES directory_test.cc plan_test.cc sim_test.cc DEPS aurora::cluster_hubs
+  aurora::policy_replication)

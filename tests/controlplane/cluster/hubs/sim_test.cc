@@ -7,6 +7,7 @@
 #include "controlplane/cluster/hubs/plan.h"
 #include "controlplane/cluster/hubs/role.h"
 #include "controlplane/cluster/hubs/uplinks.h"
+#include "controlplane/policy/replication/row.h"
 #include "shared/base/rng.h"
 #include "tests/support/test.h"
 
@@ -15,7 +16,8 @@ namespace {
 
 class World {
  public:
-  World(uint32_t regions, uint64_t seed) : regions_(regions), rng_(seed) {}
+  // `enough`: as for MakePlan.
+  World(uint32_t regions, uint64_t seed, size_t enough = kHubsMax) : regions_(regions), enough_(enough), rng_(seed) {}
 
   void Join(size_t count) {
     for (size_t i = 0; i < count; ++i) {
@@ -26,8 +28,12 @@ class World {
       process.node.zone = static_cast<uint32_t>(rng_.Below(3));
       process.node.started_ms = seconds_ * 1000 + static_cast<int64_t>(rng_.Below(1000));
       process.node.member = joined_ <= 3;  // they have bootstrapped the cluster
+      process.role = Role(enough_);
       process.lag = rng_.Below(kLagMax);
     }
+  }
+  void MoveToZoneOf(const std::string& other, const std::string& uid) {
+    processes_.at(uid).node.zone = processes_.at(other).node.zone;
   }
   template <class F>
   void KillIf(F matches) {
@@ -99,6 +105,11 @@ class World {
     }
     return most;
   }
+  // The node that carries out an admin call which `uid` receives.
+  const std::string& WriterFor(const std::string& uid) const {
+    const Process& process = processes_.at(uid);
+    return process.node.leaf ? process.uplinks.at(0) : process.node.uid;
+  }
   size_t promotions() const { return promotions_; }
   size_t orphan_seconds() const { return orphan_seconds_; }
 
@@ -150,6 +161,7 @@ class World {
   }
 
   const uint32_t regions_;
+  const size_t enough_;
   Rng rng_;
   std::map<std::string, Process> processes_;
   std::deque<Views> history_;
@@ -191,6 +203,25 @@ TEST_CASE("a mesh that outgrows sixteen nodes shrinks to three hubs, and no leaf
     CHECK(world.promotions() == 0);
     CHECK(world.orphan_seconds() == 0);
   }
+}
+
+TEST_CASE("a row that a thousand short-lived nodes edit has no larger version vector than after a hundred") {
+  World world(1, 7, kHubsPerRegion);
+  world.Join(3);
+  world.Run(kSettle);
+  replication::Row row;
+  size_t after_hundred = 0;
+  for (uint64_t i = 1; i <= 1000; ++i) {
+    const std::string uid = "n" + std::to_string(i + 3);
+    world.Join(1);
+    world.MoveToZoneOf("n1", uid);  // a zone without a hub would get one
+    world.Run(3);
+    row = replication::WriteRow(row, {{world.WriterFor(uid), 1}, i}, {i, 0}, {uid, false, {}});
+    world.KillIf([&](const Node& node) { return node.uid == uid; });
+    after_hundred = i == 100 ? row.version.counters.size() : after_hundred;
+  }
+  CHECK(row.version.counters.size() == after_hundred);
+  CHECK(after_hundred <= kHubsPerRegion);
 }
 
 TEST_CASE("256 nodes keep their hubs while hubs and leaves are replaced") {

@@ -215,5 +215,21 @@ TEST_CASE("a copy can be listed and verified like the original, also after repea
   CHECK(List(**copies.Select("b"), {}, 100)->empty());
 }
 
+TEST_CASE("the copies are no larger after a thousand nodes without entries have come and gone than after a hundred") {
+  const aurora::testing::TempDir dir;
+  Copies copies(*schema::OpenAuditCopies(dir.Path("copies.db")));
+  File writer;
+  writer.Add(2);
+  REQUIRE(copies.Append({.uid = "writer", .node_id = "writer"}, ReadAfter(writer.db(), 0, 1 << 20)->entries).ok());
+  size_t after_hundred = 0;
+  for (int64_t i = 1; i <= 1000; ++i) {
+    const std::string uid = "spot" + std::to_string(i);
+    REQUIRE(copies.Append({.uid = uid, .node_id = uid, .heard_ms = i * 10'000, .closed = i % 2 == 0}, {}).ok());
+    after_hundred = i == 100 ? copies.Logs()->size() : after_hundred;
+  }
+  CHECK(copies.Logs()->size() == after_hundred);
+  CHECK(List(**copies.Select("writer"), {}, 100)->size() == 2);
+}
+
 }  // namespace
 }  // namespace aurora::audit

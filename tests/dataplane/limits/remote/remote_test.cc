@@ -1,4 +1,5 @@
 // Leaves that have their limits counted by hubs: the real client, server and keepers, without sockets.
+#include <algorithm>
 #include <functional>
 #include <memory>
 
@@ -52,10 +53,12 @@ struct Rig {
   std::pair<Ticket, Kind> Ask(size_t leaf, quota::LimitId limit, int64_t units = 1) {
     while (true) {
       const Ticket ticket = leaves[leaf].Ask(hubs.now().at, {{limit, units}});
-      std::optional<Grant> grant;
-      while (!(grant = leaves[leaf].TakeVerdict(ticket)).has_value()) {
+      while (!std::ranges::count(leaves[leaf].TakeDecided(), ticket)) {  // which wakes the request
+        REQUIRE(leaves[leaf].Pending(ticket));
         Run(10);
       }
+      const std::optional<Grant> grant = leaves[leaf].TakeVerdict(ticket);
+      REQUIRE(grant.has_value());
       if (grant->kind != Kind::kUnconfirmed) {
         return {ticket, grant->kind};
       }
