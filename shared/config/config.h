@@ -83,6 +83,8 @@ struct ServerLimits {
   Duration body_timeout = Duration::Seconds(60);
   Duration idle_timeout = Duration::Seconds(75);
   int connections_max = 100000;
+  int64_t websocket_message_max_bytes = 16777216;
+  int websocket_sessions_max = 10000;
 };
 
 struct Server {
@@ -99,6 +101,7 @@ struct Server {
   FetchFiles fetch_files = FetchFiles::kPublic;
   int64_t audit_body_max_bytes = 16384;
   std::vector<std::string> cors_origins;  // "https://host", "https://host:port" or "*"; empty = no web page may call
+  std::string public_url;                 // without a trailing slash; "" = not known
   Jwt jwt;
 };
 

@@ -51,6 +51,7 @@ enum class TokenSource : uint8_t {
   kGoogle,  // the file of a service account, or an identity
   kEntra,   // TENANT_ID:CLIENT_ID:CLIENT_SECRET of an application in Microsoft's Entra, or an identity
   kAmazon,  // an identity (shared/provider/identity.h); its keys sign the requests
+  kOAuth,   // client credentials at any authorization server; for MCP servers
 };
 
 // How a provider lists its models, and how the next page of that list is requested.

@@ -24,6 +24,7 @@ inline constexpr std::string_view kPricing = "Pricing";
 inline constexpr std::string_view kBudget = "Budget";
 inline constexpr std::string_view kCatalog = "Catalog";
 inline constexpr std::string_view kRateLimit = "RateLimit";
+inline constexpr std::string_view kMcpServer = "McpServer";
 inline constexpr std::string_view kWebhook = "Webhook";
 inline constexpr std::string_view kApplySet = "ApplySet";
 inline constexpr std::string_view kAdminToken = "AdminToken";
@@ -104,6 +105,8 @@ inline constexpr std::array kKindTable = {
              {"name", "", ""}, TeamAccess::kDenied, References::kNone},
     KindInfo{{kRateLimit, "rate-limits", "rate_limits", "rate-limits"}, KindCalls::kShared, 70,
              {"scope", "", ""}, TeamAccess::kByScope, References::kScope},
+    KindInfo{{kMcpServer, "mcp-servers", "mcp_servers", "mcp-servers"}, KindCalls::kShared, 35,
+             {"name", "", ""}, TeamAccess::kDenied, References::kNone},
     KindInfo{{kWebhook, "webhooks", "webhooks", "webhooks"}, KindCalls::kShared, 130,
              {"name", "", ""}, TeamAccess::kDenied, References::kNone},
     NotInFiles(kApplySet),

@@ -88,6 +88,16 @@ constexpr std::array kBudgetFlags = {
     FieldFlag{"--reject-unpriced", "reject_unpriced", FlagForm::kBoolean, "true: reject models without a price"},
 };
 
+constexpr std::array kMcpServerColumns = {Column{"NAME", "name"}, Column{"URL", "url"}, Column{"PINNED", "pinned"},
+                                          Column{"ENABLED", "enabled"}, Column{"UPDATED", "updated_at", true}};
+constexpr std::array kMcpServerFlags = {
+    FieldFlag{"--url", "url", FlagForm::kText, "The server's endpoint, such as https://docs.example.com/mcp"},
+    FieldFlag{"--header", "header", FlagForm::kText, "Header for the secret; default: Authorization with Bearer"},
+    FieldFlag{"--token-url", "token_url", FlagForm::kText, "OAuth token endpoint, for client credentials"},
+    FieldFlag{"--client-id", "client_id", FlagForm::kText, "OAuth client id"},
+    FieldFlag{"--enabled", "enabled", FlagForm::kBoolean, "true or false"},
+};
+
 constexpr std::array kWebhookColumns = {Column{"NAME", "name"},       Column{"URL", "url"},
                                         Column{"FORMAT", "format"},   Column{"EVENTS", "events"},
                                         Column{"ENABLED", "enabled"}, Column{"UPDATED", "updated_at", true}};
@@ -137,6 +147,10 @@ constexpr std::array kKindCommands = {
                  "Manage budgets of teams and keys",
                  kBudgetColumns,
                  {"SCOPE", "a user path such as /team, or a key", kBudgetFlags}},
+    KindCommands{schema::kMcpServer,
+                 "Manage MCP servers and their tools",
+                 kMcpServerColumns,
+                 {"NAME", "Server name, such as docs", kMcpServerFlags}},
     KindCommands{schema::kWebhook, "Manage webhooks that receive events", kWebhookColumns, kNoSet},
     KindCommands{schema::kCatalog, "Manage the model catalog", kCatalogColumns, kNoSet},
     KindCommands{schema::kRateLimit,

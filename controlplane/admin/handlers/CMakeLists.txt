@@ -8,7 +8,8 @@ aurora_module(admin_handlers PCH messages
        policy/apply_set.cc policy/path_spellings.cc policy/plan.cc policy/precondition.cc
        policy/reference_finder.cc policy/references.cc
        handlers_webhooks.cc
-       token.cc traffic/everywhere.cc traffic/keeper.cc traffic/limits.cc traffic/providers.cc traffic/usage.cc
+       token.cc traffic/everywhere.cc traffic/keeper.cc traffic/limits.cc
+       traffic/mcp_tools.cc traffic/providers.cc traffic/usage.cc
   DEPS aurora::policy_rbac aurora::policy_audit aurora::policy_backup aurora::base aurora::config aurora::crypto
        aurora::policy_kinds aurora::proto aurora::policy_store aurora::admin_usage
   PRIVATE_DEPS aurora::aws aurora::catalog aurora::log aurora::protojson aurora::schema aurora::sqlite)

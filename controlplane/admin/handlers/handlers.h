@@ -175,6 +175,7 @@ class Handlers {
   void Handle(const Caller& c, const v1::GetNodeStatusRequest& r, Reply<v1::GetNodeStatusResponse> reply);
   void Handle(const Caller& c, const v1::GetProviderStatusRequest& r, Reply<v1::GetProviderStatusResponse> reply);
   void Handle(const Caller& c, const v1::TestProviderRequest& r, Reply<v1::TestProviderResponse> reply);
+  void Handle(const Caller& c, const v1::ListMcpToolsRequest& r, Reply<v1::ListMcpToolsResponse> reply);
   void Handle(const Caller& c, const v1::TestWebhookRequest& r, Reply<v1::TestWebhookResponse> reply);
   void Handle(const Caller& c, const v1::ListExchangesRequest& r, Reply<v1::ListExchangesResponse> reply);
   void Handle(const Caller& c, const v1::ExplainRequest& r, Reply<v1::ExplainResponse> reply);

@@ -33,6 +33,7 @@ absl::Status ToView(const store::Entry& entry, v1::AuthKey* out) {
     *out->mutable_allowed_models() = spec.allowed_models();
   }
   *out->mutable_denied_models() = spec.denied_models();
+  *out->mutable_tools() = spec.tools();
   *out->mutable_rate_limits() = spec.rate_limits();
   if (spec.has_expires_at()) {
     *out->mutable_expires_at() = spec.expires_at();
@@ -71,6 +72,8 @@ absl::Status ApplyFields(const v1::AuthKey& in,
       }
     } else if (field == "denied_models") {
       *spec->mutable_denied_models() = in.denied_models();
+    } else if (field == "tools") {
+      *spec->mutable_tools() = in.tools();
     } else if (field == "provider_admin") {
       spec->set_provider_admin(in.provider_admin());
     } else if (field == "rate_limits") {
@@ -85,7 +88,7 @@ absl::Status ApplyFields(const v1::AuthKey& in,
       return kinds::Bad(
           field,
           "cannot be changed; allowed are name, description, user_path, allowed_providers, "
-          "allowed_models, denied_models, rate_limits, expires_at, enabled, provider_admin");
+          "allowed_models, denied_models, tools, rate_limits, expires_at, enabled, provider_admin");
     }
   }
   return absl::OkStatus();
@@ -94,7 +97,7 @@ absl::Status ApplyFields(const v1::AuthKey& in,
 google::protobuf::RepeatedPtrField<std::string> EveryField() {
   google::protobuf::RepeatedPtrField<std::string> out;
   for (const char* f : {"name", "description", "user_path", "allowed_providers", "allowed_models",
-                        "denied_models", "rate_limits", "expires_at", "enabled", "provider_admin"}) {
+                        "denied_models", "tools", "rate_limits", "expires_at", "enabled", "provider_admin"}) {
     out.Add(f);
   }
   return out;

@@ -8,6 +8,7 @@
 
 #include "aurora/v1/policy.pb.h"
 #include "controlplane/policy/kinds/kind_of.h"
+#include "controlplane/policy/kinds/mcp_server.h"
 #include "controlplane/policy/kinds/rules.h"
 #include "controlplane/policy/kinds/secrets.h"
 #include "controlplane/policy/kinds/stored_object.h"
@@ -85,6 +86,12 @@ void MergeConcurrent(const v1::AuthKeySpec& other, v1::AuthKeySpec& spec) {
     Intersect(other.allowed_models(), had_models, spec.mutable_allowed_models());
   }
   Union(other.denied_models(), spec.mutable_denied_models());
+  v1::StringList mine;
+  v1::StringList theirs;
+  mine.mutable_values()->Swap(spec.mutable_tools());
+  *theirs.mutable_values() = other.tools();
+  Intersect(theirs, true, &mine);
+  spec.mutable_tools()->Swap(mine.mutable_values());
   spec.set_provider_admin(spec.provider_admin() && other.provider_admin());
   UniteSecrets(other, spec);
 }
@@ -171,6 +178,7 @@ constexpr std::array kAllKinds = {
     Own(schema::kObjectKey, ResolveObjectKey),
     KindOf<GuardrailRules>(ResolveGuardrail),
     KindOf<BudgetRules>(NewestWith<BudgetRules>),
+    KindOf<McpServerRules>(NewestWith<McpServerRules>),
     KindOf<WebhookRules>(NewestWith<WebhookRules>),
     KindOf<CatalogRules>(NewestWith<CatalogRules>),
     KindOf<RateLimitRules>(NewestWith<RateLimitRules>),

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_replace.h"
 #include "controlplane/policy/kinds/field.h"
+#include "controlplane/policy/kinds/mcp_server.h"
 #include "shared/base/status.h"
 #include "shared/http/url.h"
 #include "shared/provider/types.h"
@@ -39,13 +40,6 @@ absl::Status CheckRegion(std::string_view field, std::string_view value) {
 absl::Status CheckCapability(std::string_view field, std::string_view value) {
   const std::string problem = provider::CheckOverride(value);
   return problem.empty() ? absl::OkStatus() : Bad(field, Quote(value) + " " + problem);
-}
-
-absl::Status CheckTimeouts(const v1::ProviderTimeouts& t) {
-  AURORA_RETURN_IF_ERROR(CheckRange("timeouts.connect_ms", t.connect_ms(), 0, 300'000));
-  AURORA_RETURN_IF_ERROR(CheckRange("timeouts.first_byte_ms", t.first_byte_ms(), 0, kDayMs));
-  AURORA_RETURN_IF_ERROR(CheckRange("timeouts.idle_ms", t.idle_ms(), 0, kDayMs));
-  return CheckRange("timeouts.total_ms", t.total_ms(), 0, kDayMs);
 }
 
 absl::Status CheckResilience(const v1::ProviderResilience& r) {
@@ -106,6 +100,13 @@ absl::Status CheckFallbacks(std::string_view field, const List& models, const st
 
 }  // namespace
 
+absl::Status CheckTimeouts(const v1::ProviderTimeouts& t) {
+  AURORA_RETURN_IF_ERROR(CheckRange("timeouts.connect_ms", t.connect_ms(), 0, 300'000));
+  AURORA_RETURN_IF_ERROR(CheckRange("timeouts.first_byte_ms", t.first_byte_ms(), 0, kDayMs));
+  AURORA_RETURN_IF_ERROR(CheckRange("timeouts.idle_ms", t.idle_ms(), 0, kDayMs));
+  return CheckRange("timeouts.total_ms", t.total_ms(), 0, kDayMs);
+}
+
 absl::Status Validate(const v1::AuthKeySpec& spec) {
   if (spec.name().empty()) {
     return Bad("name", "is required");
@@ -117,6 +118,7 @@ absl::Status Validate(const v1::AuthKeySpec& spec) {
       CheckEach("allowed_providers", spec.allowed_providers().values(), CheckSegment));
   AURORA_RETURN_IF_ERROR(CheckEach("allowed_models", spec.allowed_models().values(), CheckPattern));
   AURORA_RETURN_IF_ERROR(CheckEach("denied_models", spec.denied_models(), CheckPattern));
+  AURORA_RETURN_IF_ERROR(CheckEach("tools", spec.tools(), CheckToolPattern));
   AURORA_RETURN_IF_ERROR(ValidateLimits("rate_limits.", spec.rate_limits()));
   AURORA_RETURN_IF_ERROR(
       CheckTime("expires_at", spec.expires_at().seconds(), spec.expires_at().nanos()));

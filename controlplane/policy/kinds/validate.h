@@ -32,4 +32,6 @@ void TakeNoLimit(Limits* limits);
 // The prices of a PricingSpec, without its selector and time. `prefix` is put before the names of fields.
 absl::Status ValidatePrices(const std::string& prefix, const v1::PricingSpec& spec);
 
+absl::Status CheckTimeouts(const v1::ProviderTimeouts& timeouts);
+
 }  // namespace aurora::kinds

@@ -72,6 +72,7 @@ constexpr std::array kCalls = {
     CallRule{"GetProviderStatus", kRead},
     CallRule{"TestProvider", kOperate},  // it sends requests to others
     CallRule{"TestWebhook", kOperate},
+    CallRule{"ListMcpTools", kRead},
     CallRule{"ListExchanges", kRead},
     CallRule{"Explain", kRead, true},
     CallRule{"ListLimits", kRead, true},

@@ -36,6 +36,8 @@ enum class Endpoint : uint8_t {
   kCohereChat,
   kInputTokens,
   kKey,
+  kMcp,
+  kRealtime,
 };
 
 struct EndpointNames {
@@ -69,6 +71,8 @@ inline constexpr EndpointNames kEndpointNames[] = {
     {Endpoint::kCohereChat, "/v2/chat", "cohere_chat", "chat"},
     {Endpoint::kInputTokens, "/v1/responses/input_tokens", "input_tokens", "count_tokens"},
     {Endpoint::kKey, "/v1/key", "key", ""},
+    {Endpoint::kMcp, "/mcp", "mcp", "execute_tool"},
+    {Endpoint::kRealtime, "/v1/realtime", "realtime", "chat"},
 };
 inline constexpr size_t kEndpoints = std::size(kEndpointNames);
 

@@ -31,6 +31,7 @@ struct Rates {
   int64_t audio_output = 0;
   int64_t image_input = 0;
   int64_t image_output = 0;
+  int64_t cached_audio_input = 0;
 };
 
 // Pico-USD for one of each of the UnitCounts.
@@ -132,7 +133,9 @@ Int SumOf(const Rates& r, const TokenCounts& tokens) {
   const Int output = std::max(count(tokens.output) - reasoning - audio_out, Int(0));
   const Int image_in = std::min(count(tokens.image_input), input);  // the others were cached
   const Int image_out = std::min(count(tokens.image_output), output);
-  return (input - image_in) * r.input + image_in * r.image_input + cached * r.cached_input +
+  const Int cached_audio = std::min(count(tokens.cached_audio_input), cached);
+  return (input - image_in) * r.input + image_in * r.image_input + (cached - cached_audio) * r.cached_input +
+         cached_audio * r.cached_audio_input +
          (written - long_written) * r.cache_write + long_written * r.cache_write_1h + audio_in * r.audio_input +
          (output - image_out) * r.output + image_out * r.image_output + reasoning * r.reasoning +
          audio_out * r.audio_output;

@@ -21,6 +21,14 @@ namespace aurora::guard {
 class Policy;  // guardrails and workflows (dataplane/guardrails/engine/policy.h)
 }
 
+namespace aurora::crypto {
+struct SealKeys;
+}
+
+namespace aurora::mcp {
+struct Servers;  // dataplane/mcp/policy/servers.h
+}
+
 namespace aurora::objects {
 class Registry;  // the owners of stored objects (dataplane/objects/registry/registry.h)
 }
@@ -55,6 +63,9 @@ struct Catalog {
   std::shared_ptr<const FactsIndex> facts;  // also of models that no provider lists; null: none are known
   bool has_tiers = false;  // a price in `prices` or in a model's facts depends on the service tier
   std::shared_ptr<const guard::Policy> guards;  // null: there are neither guardrails nor workflows
+  std::shared_ptr<const mcp::Servers> mcp;      // null: there are no MCP servers
+  // Encrypt what clients hold for a while and may bring to any node: MCP session ids and Realtime secrets.
+  std::shared_ptr<const crypto::SealKeys> session_keys;
   uint64_t guards_number = 0;  // another one for each change of `guards`
 };
 

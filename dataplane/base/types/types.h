@@ -38,6 +38,8 @@ struct TokenAccount {
   std::string id;  // Google's client_email, or the application's client id
   crypto::Secret secret;
   std::string url;  // of the token server
+  std::string scope;     // "": the one of `source`
+  std::string resource;  // RFC 8707; "": none
   bool identity = false;  // of the machine (shared/provider/identity.h); never true for a stored credential
 };
 
@@ -115,6 +117,7 @@ struct AuthKey {
   NameSet allowed_providers;
   NameSet allowed_models;
   std::vector<std::string> denied_models;  // sorted; a denial takes precedence over allowed_models
+  std::vector<std::string> tools;          // patterns of MCP tools
   CountedLimits counted;  // of this key alone; budgets are in Snapshot::shared_limits
   bool enabled = true;
   bool ended = false;

@@ -64,6 +64,7 @@ struct TokenCounts {
   UnitCounts units = {};
   int64_t image_input = 0;   // part of `input`
   int64_t image_output = 0;  // part of `output`
+  int64_t cached_audio_input = 0;  // part of cached_input, and not of audio_input
 };
 
 // Where a cost comes from (docs/pricing.md).

@@ -25,6 +25,12 @@ enum class Handling : uint8_t {
   kPassthrough,  // the provider that the path names
   kAccount,      // the provider account that stores the object: files, batches, stored responses
   kUnsupported,  // this node, with an error
+  // These run outside of an exchange.
+  kMcp,             // an MCP server, or this node for all of them (dataplane/mcp)
+  kMcpMetadata,     // this node, with where to get a token; it needs no key
+  kSocketTurns,     // WebSocket: each turn runs as a request of its own (dataplane/websocket)
+  kRealtime,        // WebSocket: a provider of the model in the query
+  kRealtimeSecret,  // this node, with a secret that opens such sessions
 };
 
 // Where a request names its model.
@@ -159,6 +165,8 @@ struct RouteInfo : Pattern, Rules {
 
 // The routes whose path names no model. The first one that matches applies.
 extern const std::span<const RouteInfo> kFixedRoutes;
+// The routes of requests with "Upgrade: websocket".
+extern const std::span<const RouteInfo> kUpgradeRoutes;
 // The routes whose path names the model.
 extern const std::span<const RouteInfo> kModelRoutes;
 

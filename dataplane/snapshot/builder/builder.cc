@@ -51,6 +51,7 @@ constexpr std::array kKindParts = {
     KindPart{schema::kCatalog, Part::kModelFacts},
     KindPart{schema::kRateLimit, Part::kLimits},
     KindPart{schema::kApplySet, Part::kNone},
+    KindPart{schema::kMcpServer, Part::kCatalog},
     KindPart{schema::kWebhook, Part::kNone},
     KindPart{schema::kAdminToken, Part::kNone},
     KindPart{schema::kStoredObject, Part::kObjects},

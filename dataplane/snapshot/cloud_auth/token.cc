@@ -63,6 +63,7 @@ ParsedAccount ParseEntra(std::string_view credential) {
 bool IsAccount(provider::TokenSource source, std::string_view credential) {
   switch (source) {
     case provider::TokenSource::kNone:
+    case provider::TokenSource::kOAuth:
       return false;
     case provider::TokenSource::kGoogle:
       return credential.starts_with('{') || provider::IsIdentity(source, credential);
@@ -99,11 +100,16 @@ absl::StatusOr<ParsedAccount> ParseAccount(provider::TokenSource source, std::st
 
 absl::StatusOr<std::string> TokenForm(const model::TokenAccount& account, int64_t unix_s) {
   std::string form;
-  if (account.source == provider::TokenSource::kEntra) {
+  if (account.source == provider::TokenSource::kEntra || account.source == provider::TokenSource::kOAuth) {
     AddField("grant_type", "client_credentials", form);
     AddField("client_id", account.id, form);
     AddField("client_secret", account.secret.Reveal(), form);
-    AddField("scope", kAzureScope, form);
+    if (account.source == provider::TokenSource::kEntra || !account.scope.empty()) {
+      AddField("scope", account.scope.empty() ? kAzureScope : account.scope, form);
+    }
+    if (!account.resource.empty()) {
+      AddField("resource", account.resource, form);
+    }
     return form;
   }
   const nlohmann::json claims = {{"iss", account.id},

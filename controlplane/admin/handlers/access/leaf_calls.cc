@@ -19,7 +19,7 @@ constexpr auto kAnsweredByLeaf = std::to_array<std::string_view>(
     {"GetNodeStatus",   "GetEffectiveConfig", "GetProviderStatus", "TestProvider",  "ListExchanges", "ListEvents",
      "GetSyncStatus",   "GetClusterStatus",   "ListNodes",         "UnsafeRecover", "RepriceUsage",  "WhoAmI",
      "GetCatalogModel", "ListGuardrailTypes", "CreateBackup",      "ListBackups",   "VerifyBackup",  "RestoreBackup",
-     "DeleteBackup",    "DownloadBackup"});
+     "DeleteBackup",    "DownloadBackup",     "ListMcpTools"});
 
 // The leaf has checked the caller's permissions, and has bounded the request of a team.
 template <class Request, class Response>

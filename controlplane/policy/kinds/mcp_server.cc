@@ -1,0 +1,157 @@
+#include "controlplane/policy/kinds/mcp_server.h"
+
+#include <algorithm>
+#include <array>
+#include <set>
+
+#include "absl/strings/ascii.h"
+#include "controlplane/policy/kinds/field.h"
+#include "controlplane/policy/kinds/validate.h"
+#include "shared/base/status.h"
+#include "shared/crypto/encoding.h"
+#include "shared/http/url.h"
+
+namespace aurora::kinds {
+namespace {
+
+constexpr size_t kServerNameBytesMax = 48;
+
+// Providers accept no other characters in the name of a tool, which begins with this one.
+bool IsIdentifier(std::string_view text) {
+  return !text.empty() &&
+         std::ranges::all_of(text, [](unsigned char c) { return absl::ascii_isalnum(c) || c == '-' || c == '_'; });
+}
+
+absl::Status CheckServerName(std::string_view field, std::string_view name) {
+  const bool valid = IsIdentifier(name) && name.size() <= kServerNameBytesMax &&
+                     name.find("__") == std::string_view::npos && !name.ends_with('_');
+  return valid ? absl::OkStatus()
+               : Bad(field, Quote(name) + " is not allowed, want 1 to 48 of A-Z a-z 0-9 - _, without \"__\" and "
+                                          "without '_' at the end");
+}
+
+absl::Status CheckToolName(std::string_view field, std::string_view name) {
+  return name.empty() ? Bad(field, "is required") : CheckText(field, name, kNameBytesMax);
+}
+
+absl::Status CheckToolPrefix(std::string_view field, std::string_view pattern) {
+  AURORA_RETURN_IF_ERROR(CheckToolName(field, pattern));
+  const bool valid = pattern.find('*') >= pattern.size() - 1 && pattern.front() != ' ' && pattern.back() != ' ';
+  return valid ? absl::OkStatus() : Bad(field, Quote(pattern) + " is not allowed, want a tool's name or a prefix and *");
+}
+
+absl::Status CheckServerUrl(std::string_view field, const std::string& url) {
+  AURORA_RETURN_IF_ERROR(CheckText(field, url, kUrlBytesMax));
+  const auto parsed = http::ParseBaseUrl(url);
+  return parsed.ok() ? absl::OkStatus() : Bad(field, Std(parsed.status().message()));
+}
+
+absl::Status CheckCredential(const v1::McpServerSpec& spec) {
+  constexpr std::array<std::string_view, 8> kOwnHeaders = {
+      "host", "connection", "content-length", "content-type", "transfer-encoding", "accept", "upgrade", "expect"};
+  const std::string header = absl::AsciiStrToLower(spec.header());
+  if (!header.empty() && (!IsIdentifier(header) || header.size() > kNameBytesMax || header.starts_with("mcp-") ||
+                          std::ranges::count(kOwnHeaders, header) > 0)) {
+    return Bad("header", Quote(spec.header()) + " is not allowed, want a header for credentials, such as X-Api-Key");
+  }
+  if (spec.token_url().empty()) {
+    return spec.client_id().empty() && spec.oauth_scope().empty()
+               ? absl::OkStatus()
+               : Bad("token_url", "is required with client_id or oauth_scope");
+  }
+  AURORA_RETURN_IF_ERROR(CheckServerUrl("token_url", spec.token_url()));
+  if (!header.empty()) {
+    return Bad("header", "is not allowed with token_url: the access token is sent in Authorization");
+  }
+  if (spec.client_id().empty() || !spec.has_secret()) {
+    return Bad(spec.client_id().empty() ? "client_id" : "secret", "is required with token_url");
+  }
+  AURORA_RETURN_IF_ERROR(CheckText("client_id", spec.client_id(), kPathBytesMax));
+  return CheckText("oauth_scope", spec.oauth_scope(), kDescriptionBytesMax);
+}
+
+absl::Status CheckPins(const v1::McpServerSpec& spec) {
+  AURORA_RETURN_IF_ERROR(CheckCount("pins", spec.pins_size(), kListMax));
+  std::set<std::string_view> tools;
+  for (int i = 0; i < spec.pins_size(); ++i) {
+    const v1::McpPin& pin = spec.pins(i);
+    AURORA_RETURN_IF_ERROR(CheckToolName(Indexed("pins", i) + ".tool", pin.tool()));
+    if (!tools.insert(pin.tool()).second) {
+      return Bad(Indexed("pins", i) + ".tool", Quote(pin.tool()) + " is listed twice");
+    }
+    if (crypto::HexDecode(pin.sha256()).value_or("").size() != 32) {
+      return Bad(Indexed("pins", i) + ".sha256", Quote(pin.sha256()) + " is not a hash; allowed are 64 hex digits");
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckGrants(const v1::McpServerSpec& spec) {
+  AURORA_RETURN_IF_ERROR(CheckCount("grants", spec.grants_size(), kListMax));
+  for (int i = 0; i < spec.grants_size(); ++i) {
+    const v1::McpGrant& grant = spec.grants(i);
+    const std::string field = Indexed("grants", i);
+    if (grant.user_path().empty()) {
+      return Bad(field + ".user_path", "is empty; \"/\" means all users");
+    }
+    AURORA_RETURN_IF_ERROR(CheckUserPath(field + ".user_path", grant.user_path()));
+    AURORA_RETURN_IF_ERROR(CheckCount(field + ".tools", grant.tools_size(), kListMax));
+    for (int k = 0; k < grant.tools_size(); ++k) {
+      AURORA_RETURN_IF_ERROR(CheckToolPrefix(Indexed(field + ".tools", k), grant.tools(k)));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckRenames(const v1::McpServerSpec& spec) {
+  AURORA_RETURN_IF_ERROR(CheckCount("renames", spec.renames_size(), kListMax));
+  std::set<std::string_view> from;
+  std::set<std::string_view> to;
+  for (int i = 0; i < spec.renames_size(); ++i) {
+    const v1::McpRename& rename = spec.renames(i);
+    const std::string field = Indexed("renames", i);
+    AURORA_RETURN_IF_ERROR(CheckToolName(field + ".tool", rename.tool()));
+    if (!IsIdentifier(rename.to()) || rename.to().size() > kNameBytesMax) {
+      return Bad(field + ".to", Quote(rename.to()) + " is not allowed, want 1 to 128 of A-Z a-z 0-9 - _");
+    }
+    if (!from.insert(rename.tool()).second || !to.insert(rename.to()).second) {
+      return Bad(field, Quote(rename.tool()) + " or " + Quote(rename.to()) + " is listed twice");
+    }
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status McpServerRules::Validate(const Spec& spec) {
+  AURORA_RETURN_IF_ERROR(CheckServerName("name", spec.name()));
+  if (spec.url().empty()) {
+    return Bad("url", "is required, such as https://docs.example.com/mcp");
+  }
+  AURORA_RETURN_IF_ERROR(CheckServerUrl("url", spec.url()));
+  AURORA_RETURN_IF_ERROR(CheckCredential(spec));
+  AURORA_RETURN_IF_ERROR(CheckText("ca_file", spec.ca_file(), 4096));
+  AURORA_RETURN_IF_ERROR(CheckTimeouts(spec.timeouts()));
+  AURORA_RETURN_IF_ERROR(CheckPins(spec));
+  AURORA_RETURN_IF_ERROR(CheckGrants(spec));
+  return CheckRenames(spec);
+}
+
+absl::Status McpServerRules::Complete(std::string_view name, int64_t /*now_s*/, Spec* spec) {
+  spec->set_pinned(spec->pinned() || !spec->pins().empty());
+  return name.empty() ? absl::OkStatus() : TakeName("name", name, spec->mutable_name());
+}
+
+absl::Status CheckToolPattern(std::string_view field, std::string_view value) {
+  const size_t slash = value.find('/');
+  if (value == "*") {
+    return absl::OkStatus();
+  }
+  if (slash == std::string_view::npos) {
+    return Bad(field, Quote(value) + " is not allowed, want server/tool, server/prefix*, server/* or *");
+  }
+  AURORA_RETURN_IF_ERROR(CheckServerName(field, value.substr(0, slash)));
+  return CheckToolPrefix(field, value.substr(slash + 1));
+}
+
+}  // namespace aurora::kinds
