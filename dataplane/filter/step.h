@@ -172,6 +172,8 @@ class Step {
 
   // Called once, before the first attempt. kHold is not allowed, because there is no later text.
   virtual Verdict OnRequest(const Request&, Work&) { return Verdict::kPass; }
+  // The request that the step has returned with kReplace has been copied, so the step may free it.
+  virtual void OnRequestReplaced() {}
   // Called for each provider that is tried.
   virtual void OnAttempt(const Attempt&, Edits&, Work&) {}
   virtual Verdict OnEvent(const Event&, Work&) { return Verdict::kPass; }
