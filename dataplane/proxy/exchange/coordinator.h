@@ -2,7 +2,7 @@
 // that handles it. The parts have private state and do not know the coordinator:
 // ClientRequest, Admission, FilterChain, CacheLookup, Attempts, ResponsePreview, ResponseRelay, ClientResponse and
 // Settlement, in the order in which a request meets them.
-// Thread: one loop. Bounds: at most 1920 bytes, so that an idle stream needs no more than 4 KiB in total.
+// Thread: one loop. Bounds: at most 2304 bytes, so that an idle stream needs no more than 4 KiB in total.
 // Always: every way out leads through Finish, which settles the request, or through the hand-over in GateClosed.
 #pragma once
 

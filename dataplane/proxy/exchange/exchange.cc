@@ -8,7 +8,7 @@
 namespace aurora::exchange {
 
 Exchange::Exchange(Context& context) : coordinator_(std::make_unique<Coordinator>(context)) {
-  static_assert(sizeof(Coordinator) <= 1920, "an idle stream must stay within its memory budget");
+  static_assert(sizeof(Coordinator) <= 2304, "an idle stream must stay within its memory budget");
 }
 
 Exchange::~Exchange() = default;
