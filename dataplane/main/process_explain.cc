@@ -89,7 +89,8 @@ void Process::AnswerExplain(const httpd::Request& request, const httpd::Responde
   const auto asked =
       std::make_shared<const explain::Asked>(explain::Asked{.key = std::string(request.Header("x-aurora-key")),
                                                             .path = std::string(request.Header("x-aurora-path")),
-                                                            .body = request.body});
+                                                            .body = request.body,
+                                                            .person = std::string(request.Header("x-aurora-person"))});
   const auto collected = std::make_shared<Collected<explain::Explanation>>(AnswerLater(responder));
   for (const auto& worker : workers_) {
     worker->Post([loop = worker.get(), asked, collected] {

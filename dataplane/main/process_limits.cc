@@ -28,6 +28,13 @@ void Process::StartLimits() {
 }
 
 void Process::WatchBudgets() {
+  const auto report = [this](limits::BudgetNews& news) {
+    log::Warn(news.text, {{"event", news.type}});
+    metering_->SaveEvent("warning", std::string(news.type), std::move(news.text));
+  };
+  for (limits::BudgetNews& news : limits_->TakeAlerts()) {
+    report(news);
+  }
   std::shared_ptr<const model::Snapshot> snapshot;
   {
     const std::lock_guard lock(mutex_);
@@ -40,8 +47,7 @@ void Process::WatchBudgets() {
   const auto left = [&words](const model::CountedLimit& limit) { return words[limit.place].Unspent(); };
   for (limits::BudgetNews& news : budget_watch_.Look(snapshot->shared_limits.get(), left)) {
     if (limits_->speaks()) {
-      log::Warn(news.text, {{"event", news.type}});
-      metering_->SaveEvent("warning", std::string(news.type), std::move(news.text));
+      report(news);
     }
   }
   metrics_->SetLimits(limits_->counts(), budget_watch_.uses());

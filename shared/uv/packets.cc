@@ -69,12 +69,42 @@ absl::StatusOr<std::unique_ptr<PacketSocket>> PacketSocket::Connect(Loop& loop, 
   return std::unique_ptr<PacketSocket>(new PacketSocket(loop, fd, observer));
 }
 
-bool PacketSocket::Send(std::string_view packet) {
-  return packet.size() <= kPacketBytesMax &&
-         ::send(fd_, packet.data(), packet.size(), MSG_DONTWAIT | MSG_NOSIGNAL) == static_cast<ssize_t>(packet.size());
+bool PacketSocket::SendNow(std::string_view packet) const {
+  return ::send(fd_, packet.data(), packet.size(), MSG_DONTWAIT | MSG_NOSIGNAL) == static_cast<ssize_t>(packet.size());
 }
 
-void PacketSocket::OnReady(uv_poll_t* handle, int status, int) {
+bool PacketSocket::Send(std::string_view packet) {
+  if (packet.size() > kPacketBytesMax) {
+    return false;
+  }
+  if (backlog_.empty()) {
+    const bool sent = SendNow(packet);
+    if (sent || !keeps_backlog_ || errno != EAGAIN) {
+      return sent;
+    }
+    AURORA_CHECK(uv_poll_start(handle_.get(), UV_READABLE | UV_WRITABLE, OnReady) == 0);
+  }
+  if (backlog_bytes_ + packet.size() > kBacklogBytesMax) {
+    return false;
+  }
+  backlog_bytes_ += backlog_.emplace_back(packet).size();
+  return true;
+}
+
+void PacketSocket::SendBacklog() {
+  while (!backlog_.empty() && (SendNow(backlog_.front()) || errno != EAGAIN)) {
+    backlog_bytes_ -= backlog_.front().size();
+    backlog_.pop_front();
+  }
+  if (backlog_.empty()) {
+    AURORA_CHECK(uv_poll_start(handle_.get(), UV_READABLE, OnReady) == 0);
+  }
+}
+
+void PacketSocket::OnReady(uv_poll_t* handle, int status, int events) {
+  if ((events & UV_WRITABLE) != 0 && handle->data != nullptr) {
+    static_cast<PacketSocket*>(handle->data)->SendBacklog();
+  }
   for (int i = 0; i < kPacketsPerTurn && handle->data != nullptr; ++i) {  // null: an observer destroyed the socket
     auto* self = static_cast<PacketSocket*>(handle->data);
     const ssize_t size = status < 0 ? 0 : ::recv(self->fd_, self->buffer_.get(), kPacketBytesMax, MSG_DONTWAIT);

@@ -1,10 +1,12 @@
 // PacketSocket: whole messages between two processes of one machine, over a Unix socket (SOCK_SEQPACKET).
-// Thread: the loop's. Bounds: kPacketBytesMax for a message; a message that the peer has no room for is dropped, so the
-// sender must repeat what matters. Errors: OnPacketsClosed is called once, and nothing after it.
+// Thread: the loop's. Bounds: kPacketBytesMax for a message; a message that the peer has no room for is dropped unless
+// it fits the backlog, so the sender must repeat what matters. Errors: OnPacketsClosed is called once, and nothing after
+// it.
 // Lifetime: a socket may be destroyed in any call of its observer.
 #pragma once
 
 #include <cstddef>
+#include <deque>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -31,6 +33,9 @@ class PacketSocket {
   PacketSocket(const PacketSocket&) = delete;
   PacketSocket& operator=(const PacketSocket&) = delete;
 
+  // From now on up to kBacklogBytesMax wait for room at the peer.
+  static constexpr size_t kBacklogBytesMax = size_t{64} << 20;
+  void EnableBacklog() { keeps_backlog_ = true; }
   // False: it was dropped.
   bool Send(std::string_view packet);
 
@@ -38,10 +43,15 @@ class PacketSocket {
   friend class PacketListener;
   PacketSocket(Loop& loop, int fd, PacketObserver* observer);
   static void OnReady(uv_poll_t* handle, int status, int events);
+  bool SendNow(std::string_view packet) const;
+  void SendBacklog();
 
   const int fd_;
   PacketObserver* const observer_;
   const std::unique_ptr<char[]> buffer_;
+  bool keeps_backlog_ = false;
+  std::deque<std::string> backlog_;
+  size_t backlog_bytes_ = 0;
   Handle<uv_poll_t> handle_;
 };
 

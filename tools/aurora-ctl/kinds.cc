@@ -146,7 +146,7 @@ constexpr std::array kKindCommands = {
     KindCommands{schema::kBudget,
                  "Manage budgets of teams and keys",
                  kBudgetColumns,
-                 {"SCOPE", "a user path such as /team, or a key", kBudgetFlags}},
+                 {"SCOPE", "a user path such as /team, /team/* for each person in it, or a key", kBudgetFlags}},
     KindCommands{schema::kMcpServer,
                  "Manage MCP servers and their tools",
                  kMcpServerColumns,
@@ -156,7 +156,7 @@ constexpr std::array kKindCommands = {
     KindCommands{schema::kRateLimit,
                  "Manage rate limits of user paths",
                  kRateLimitColumns,
-                 {"PATH", "User path, such as /team", kRateLimitFlags}},
+                 {"PATH", "User path, such as /team, or /team/* for each person in it", kRateLimitFlags}},
 };
 static_assert(schema::HasRowPerKind(kKindCommands, &KindCommands::kind,
                                     [](const schema::KindInfo& info) {

@@ -44,7 +44,7 @@ class ClusterApi {
   virtual void AskGroup(Group group, const std::string& method, const std::string& request, Duration within,
                         absl::AnyInvocable<void(PeerAnswers)> done) = 0;
   virtual bool IsLeaf() const = 0;
-  // The ids of the members that run 0.2.0 or older, also of those that are down.
+  // The ids of the members that are up and run 0.2.0 or older.
   virtual std::vector<std::string> OlderMembers() const { return {}; }
   // On a leaf: has a hub carry out an encoded v1::LeafCall. It is never sent twice.
   virtual void CallHub(const std::string& call, ClusterReply<std::string> reply) = 0;

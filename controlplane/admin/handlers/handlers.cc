@@ -40,9 +40,12 @@ Handlers::Handlers(Deps deps)
     });
   }
   if (!deps_.policy_path.empty()) {
+    ReferenceFinder::Settings settings{deps_.config->providers, deps_.config->server.jwt};
+    if (deps_.cluster != nullptr) {
+      settings.older_members = [cluster = deps_.cluster] { return cluster->OlderMembers(); };
+    }
     references_ = std::make_unique<ReferenceFinder>(
-        deps_.policy_path, deps_.traffic_path,
-        ReferenceFinder::Settings{deps_.config->providers, deps_.config->server.jwt},
+        deps_.policy_path, deps_.traffic_path, std::move(settings),
         [this](std::function<void(std::vector<std::string>)> done) { AskRegions(std::move(done)); });
     deps_.references = references_.get();
   }

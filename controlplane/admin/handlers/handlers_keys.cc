@@ -1,9 +1,11 @@
 // Calls for AuthKeys: create, update, deactivate (final), rotate, delete.
 #include <algorithm>
 
+#include "absl/strings/ascii.h"
 #include "controlplane/admin/handlers/access/new_secret.h"
 #include "controlplane/admin/handlers/access/team.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/admin/handlers/policy/older_nodes.h"
 #include "controlplane/admin/handlers/policy/plan.h"
 #include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/kinds/validate.h"
@@ -39,6 +41,8 @@ absl::Status ToView(const store::Entry& entry, v1::AuthKey* out) {
     *out->mutable_expires_at() = spec.expires_at();
   }
   out->set_provider_admin(spec.provider_admin());
+  out->set_person_header(spec.person_header());
+  out->set_person_from_body(spec.person_from_body());
   out->set_enabled(resolved.enabled());
   if (resolved.has_deactivated_at()) {
     *out->mutable_deactivated_at() = resolved.deactivated_at();
@@ -76,6 +80,10 @@ absl::Status ApplyFields(const v1::AuthKey& in,
       *spec->mutable_tools() = in.tools();
     } else if (field == "provider_admin") {
       spec->set_provider_admin(in.provider_admin());
+    } else if (field == "person_header") {
+      spec->set_person_header(absl::AsciiStrToLower(in.person_header()));
+    } else if (field == "person_from_body") {
+      spec->set_person_from_body(in.person_from_body());
     } else if (field == "rate_limits") {
       *spec->mutable_rate_limits() = in.rate_limits();
       kinds::TakeNoLimit(spec->mutable_rate_limits());
@@ -88,7 +96,8 @@ absl::Status ApplyFields(const v1::AuthKey& in,
       return kinds::Bad(
           field,
           "cannot be changed; allowed are name, description, user_path, allowed_providers, "
-          "allowed_models, denied_models, tools, rate_limits, expires_at, enabled, provider_admin");
+          "allowed_models, denied_models, tools, rate_limits, expires_at, enabled, provider_admin, person_header, "
+          "person_from_body");
     }
   }
   return absl::OkStatus();
@@ -97,7 +106,8 @@ absl::Status ApplyFields(const v1::AuthKey& in,
 google::protobuf::RepeatedPtrField<std::string> EveryField() {
   google::protobuf::RepeatedPtrField<std::string> out;
   for (const char* f : {"name", "description", "user_path", "allowed_providers", "allowed_models",
-                        "denied_models", "tools", "rate_limits", "expires_at", "enabled", "provider_admin"}) {
+                        "denied_models", "tools", "rate_limits", "expires_at", "enabled", "provider_admin",
+                        "person_header", "person_from_body"}) {
     out.Add(f);
   }
   return out;
@@ -189,6 +199,11 @@ MaybeKeyWrite DocumentEdit(const store::EditContext& ctx, const v1::AuthKey& in,
   return UpdateEdit(ctx, in, EveryField(), now_ms);
 }
 
+// For edits that write the fields of a key.
+store::Edit Guarded(const Deps& deps, const Caller& caller, store::Edit edit) {
+  return RequireUpgradedNodes(deps.cluster, team::ProtectJwtNames(caller, deps.config->server.jwt, std::move(edit)));
+}
+
 store::WriteRequest Request(const Caller& caller, std::string_view action, const std::string& id,
                             store::Edit edit) {
   return team::BoundWrite(caller, {std::string(schema::kAuthKey), id, std::move(edit), AuditOf(caller, action)});
@@ -228,7 +243,7 @@ absl::StatusOr<Plan> PlanKey(const DocumentIn& in) {
   store::Edit edit = [key, state, now = in.now_ms](const store::EditContext& ctx) {
     return DocumentEdit(ctx, key, now, *state);
   };
-  edit = team::ProtectJwtNames(in.caller, in.deps.config->server.jwt, std::move(edit));
+  edit = Guarded(in.deps, in.caller, std::move(edit));
   return Plan{std::string(schema::kAuthKey), key.id(), Request(in.caller, "put", key.id(), std::move(edit)), state};
 }
 
@@ -315,7 +330,7 @@ void Handlers::Handle(const Caller& c, const v1::CreateAuthKeyRequest& r,
     }
     return write;
   };
-  edit = team::ProtectJwtNames(c, deps_.config->server.jwt, std::move(edit));
+  edit = Guarded(deps_, c, std::move(edit));
   ReplyToWrite<v1::CreateAuthKeyResponse>(deps_, c, Request(c, "create", id, std::move(edit)),
                                           r.options(), v1::WAIT_FOR_LOCAL, std::move(reply),
                                           FillKey<v1::CreateAuthKeyResponse>(secret.value));
@@ -332,7 +347,7 @@ void Handlers::Handle(const Caller& c, const v1::UpdateAuthKeyRequest& r,
   store::Edit edit = [key, fields = r.update_fields(), now = deps_.unix_ms()](const store::EditContext& ctx) {
     return UpdateEdit(ctx, key, fields, now);
   };
-  edit = team::ProtectJwtNames(c, deps_.config->server.jwt, std::move(edit));
+  edit = Guarded(deps_, c, std::move(edit));
   ReplyToWrite<v1::UpdateAuthKeyResponse>(
       deps_, c, Request(c, "update", r.auth_key().id(), std::move(edit)), r.options(),
       v1::WAIT_FOR_LOCAL, std::move(reply), FillKey<v1::UpdateAuthKeyResponse>());

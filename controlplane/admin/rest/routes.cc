@@ -181,7 +181,8 @@ void UpdateKey(const Call& call, std::optional<std::vector<std::string>> all) {
 void PutKey(Call call) {
   UpdateKey(call, std::vector<std::string>{"name", "description", "user_path", "allowed_providers",
                                            "allowed_models", "denied_models", "rate_limits",
-                                           "expires_at", "enabled", "provider_admin"});
+                                           "expires_at", "enabled", "provider_admin", "person_header",
+                                           "person_from_body"});
 }
 
 void PatchKey(Call call) {

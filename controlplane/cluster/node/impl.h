@@ -10,6 +10,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <set>
 #include <span>
 #include <string>
@@ -75,6 +76,7 @@ class ClusterImpl final : public Cluster {
     Ask(group, "", method, request, within, std::move(done));
   }
   bool IsLeaf() const override { return leaf_; }
+  std::vector<std::string> OlderMembers() const override;
   void CallHub(const std::string& call, ClusterReply<std::string> reply) override;
   void SetAnswerer(admin::PeerAnswerer answerer) override;
   void Remove(const std::string& actor, const std::string& node_id,
@@ -385,6 +387,8 @@ class ClusterImpl final : public Cluster {
   StoredRole stored_role_;
   std::string meta_;                                          // as last given to gossip
   std::vector<hubs::Node> nodes_ = std::vector<hubs::Node>(1);  // the live nodes by gossip, this one first
+  mutable std::mutex older_mutex_;
+  std::vector<std::string> older_members_;  // of nodes_; guarded by older_mutex_
   hubs::Role role_{EnoughHubs()};
   hubs::Uplinks uplinks_;
   std::vector<streams::Target> hubs_;  // of a leaf: the hubs that it dials, the preferred one first

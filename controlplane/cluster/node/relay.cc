@@ -32,6 +32,7 @@ absl::StatusOr<std::unique_ptr<LimitsRelay>> LimitsRelay::Open(uv::Loop& loop, c
   accept.observer = [self = relay.get()]() -> uv::PacketObserver* { return self; };
   accept.accepted = [self = relay.get()](std::unique_ptr<uv::PacketSocket> socket) {
     self->data_plane_ = std::move(socket);  // a data plane that starts replaces one that has died
+    self->data_plane_->EnableBacklog();
     self->TellMembers();
     self->callbacks_.data_plane_started();
   };

@@ -106,6 +106,18 @@ void ClusterImpl::ReadNodes(const gossip::MemberList& members) {
       nodes_.push_back(NodeOf(*meta, member.name, gossipwire::FormatAddress({member.address.ip, meta->sync_port})));
     }
   }
+  const std::lock_guard lock(older_mutex_);
+  older_members_.clear();
+  for (const hubs::Node& node : nodes_) {
+    if (node.member && node.legacy) {
+      older_members_.push_back(node.node_id);
+    }
+  }
+}
+
+std::vector<std::string> ClusterImpl::OlderMembers() const {
+  const std::lock_guard lock(older_mutex_);
+  return older_members_;
 }
 
 // True: the role has changed, and the roster has to be told the members of gossip again.

@@ -43,6 +43,7 @@ absl::Status Validate(const v1::BudgetSpec& spec) {
 }
 
 absl::Status BudgetRules::Complete(std::string_view name, int64_t, Spec* spec) {
+  AURORA_RETURN_IF_ERROR(CheckWildcard(name.empty() ? spec->scope() : name));
   if (name.empty()) {
     return absl::OkStatus();
   }

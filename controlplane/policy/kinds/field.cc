@@ -130,6 +130,12 @@ absl::Status CheckUserPath(std::string_view field, std::string_view value) {
   return absl::OkStatus();
 }
 
+absl::Status CheckWildcard(std::string_view scope) {
+  return scope.find("/*/") == std::string_view::npos
+             ? absl::OkStatus()
+             : Bad("scope", Quote(scope) + " has a * before its last segment; allowed is path:/team/*");
+}
+
 std::string AskedUserPath(std::string_view typed) {
   while (typed.size() > 1 && typed.back() == '/') {
     typed.remove_suffix(1);

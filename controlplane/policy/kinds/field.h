@@ -40,6 +40,8 @@ absl::Status CheckRange(std::string_view field, int64_t value, int64_t min, int6
 absl::Status CheckTime(std::string_view field, int64_t seconds, int32_t nanos);
 // "/a/b": starts with '/', no empty or dot segments; "" is allowed.
 absl::Status CheckUserPath(std::string_view field, std::string_view value);
+// "path:/team/*" gives each direct child of /team its own limit. A "*" further up would match nothing.
+absl::Status CheckWildcard(std::string_view scope);
 // The path that a question about usage means: "team" and "/team/" are "/team", because no key has such a path.
 std::string AskedUserPath(std::string_view typed);
 // A model pattern: a name, "provider/", or either with a trailing '*'.

@@ -53,6 +53,7 @@ absl::Status Validate(const v1::RateLimitSpec& spec) {
 
 absl::Status RateLimitRules::Complete(std::string_view name, int64_t, Spec* spec) {
   TakeNoLimit(spec);
+  AURORA_RETURN_IF_ERROR(CheckWildcard(name.empty() ? spec->scope() : name));
   return name.empty() ? absl::OkStatus() : TakeName("scope", name, spec->mutable_scope());
 }
 

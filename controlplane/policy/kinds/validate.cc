@@ -98,6 +98,27 @@ absl::Status CheckFallbacks(std::string_view field, const List& models, const st
   });
 }
 
+// A person's name is written to usage rows, so it must not come from a header with a credential.
+absl::Status CheckPersonSource(const v1::AuthKeySpec& spec) {
+  constexpr size_t kPathMax = 110;  // leaves room for the hash of a name in the 128 bytes of a usage row
+  constexpr std::array<std::string_view, 6> kCredentials = {"authorization", "proxy-authorization", "cookie",
+                                                            "x-api-key",     "api-key",             "x-goog-api-key"};
+  const std::string& header = spec.person_header();
+  if (header.size() > kNameBytesMax ||
+      header.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_") != std::string::npos) {
+    return Bad("person_header", Quote(header) + " is not a header name; allowed are up to 128 letters, digits, - and _");
+  }
+  if (std::find(kCredentials.begin(), kCredentials.end(), header) != kCredentials.end()) {
+    return Bad("person_header", Quote(header) + " holds a credential; name one such as x-openwebui-user-email");
+  }
+  // Below "/", a name would be the path of a team.
+  if ((!header.empty() || spec.person_from_body()) && (spec.user_path().size() < 2 || spec.user_path().size() > kPathMax)) {
+    return Bad("user_path", Quote(spec.user_path()) + " cannot have people below it; a key with person_header or " +
+                                "person_from_body needs a path such as /team, of at most 110 bytes");
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status CheckTimeouts(const v1::ProviderTimeouts& t) {
@@ -116,6 +137,7 @@ absl::Status Validate(const v1::AuthKeySpec& spec) {
   AURORA_RETURN_IF_ERROR(CheckUserPath("user_path", spec.user_path()));
   AURORA_RETURN_IF_ERROR(
       CheckEach("allowed_providers", spec.allowed_providers().values(), CheckSegment));
+  AURORA_RETURN_IF_ERROR(CheckPersonSource(spec));
   AURORA_RETURN_IF_ERROR(CheckEach("allowed_models", spec.allowed_models().values(), CheckPattern));
   AURORA_RETURN_IF_ERROR(CheckEach("denied_models", spec.denied_models(), CheckPattern));
   AURORA_RETURN_IF_ERROR(CheckEach("tools", spec.tools(), CheckToolPattern));

@@ -2,6 +2,8 @@
 
 #include <string>
 
+#include "dataplane/base/types/covering_limits.h"
+
 namespace aurora::model {
 namespace {
 
@@ -83,23 +85,22 @@ int64_t TypicalCost(const Price* price, ProviderType type) {
 
 const CountedLimit* FindBudget(const Snapshot& snapshot, std::string_view key_id, std::string_view user_path,
                                bool rejecting) {
-  const auto find = [rejecting](const StringMap<CountedLimits>& table, std::string_view name) -> const CountedLimit* {
-    if (const auto limits = table.find(name); limits != table.end()) {
-      for (const CountedLimit& limit : limits->second) {
-        if (limit.unit == LimitUnit::kMicroUsd && (limit.reject_unpriced || !rejecting)) {
-          return &limit;
-        }
-      }
-    }
-    return nullptr;
-  };
   if (snapshot.shared_limits == nullptr) {
     return nullptr;
   }
-  const CountedLimit* budget = find(snapshot.shared_limits->by_key, key_id);
-  for (std::string_view path = user_path; budget == nullptr && !path.empty(); path = ParentPath(path)) {
-    budget = find(snapshot.shared_limits->by_path, path);
+  const SharedLimits& shared = *snapshot.shared_limits;
+  const CountedLimit* budget = nullptr;
+  const auto consider = [&](const CountedLimit& limit, std::string_view /*child*/) {
+    if (budget == nullptr && limit.unit == LimitUnit::kMicroUsd && (limit.reject_unpriced || !rejecting)) {
+      budget = &limit;
+    }
+  };
+  if (const auto own = shared.by_key.find(key_id); own != shared.by_key.end()) {
+    for (const CountedLimit& limit : own->second) {
+      consider(limit, "");
+    }
   }
+  ForEachCovering(shared, user_path, true, consider);
   return budget;
 }
 

@@ -10,15 +10,15 @@ namespace {
 
 constexpr size_t kDelimiterMax = 74;  // "--" and 70 characters, and a little
 
-// Whether the part's header lines name the field `model`.
-bool IsModel(std::string_view lines) {
+// Whether the part's header lines name a field, which is given with and without quotes.
+bool IsField(std::string_view lines, std::string_view quoted, std::string_view plain) {
   while (!lines.empty()) {
     const size_t end = FindBytes(lines, "\r\n");
     const std::string_view line = lines.substr(0, end);
     lines.remove_prefix(end == std::string_view::npos ? lines.size() : end + 2);
     constexpr std::string_view kName = "content-disposition:";
     if (http::StartsWithIgnoreCase(line, kName)) {
-      for (const std::string_view name : {std::string_view("name=\"model\""), std::string_view("name=model")}) {
+      for (const std::string_view name : {quoted, plain}) {
         const size_t at = FindBytes(line, name);
         // "filename=" ends in "name=" too.
         if (at != std::string_view::npos && (line[at - 1] == ' ' || line[at - 1] == ';') &&
@@ -47,7 +47,11 @@ MultipartScan ScanMultipart(std::string_view text) {
     if (end == std::string_view::npos || end < head_end + 4) {
       return out;
     }
-    if (IsModel(text.substr(pos, head_end - pos))) {
+    const std::string_view lines = text.substr(pos, head_end - pos);
+    if (IsField(lines, "name=\"user\"", "name=user")) {
+      out.user = text.substr(head_end + 4, end - head_end - 4);
+    }
+    if (IsField(lines, "name=\"model\"", "name=model")) {
       if (out.model_at.end != 0) {
         return out;
       }

@@ -1,4 +1,4 @@
-// ScanMultipart: finds the field `model` in a multipart/form-data body, as SDKs send audio and images.
+// ScanMultipart: finds the fields `model` and `user` in a multipart/form-data body, as SDKs send audio and images.
 // Source: RFC 7578. Thread: pure. Units: byte offsets into the text. Bounds: reads up to kPartsMax parts.
 // Errors: a body that is no multipart, or in which `model` stands twice, is not `valid`.
 #pragma once
@@ -15,6 +15,7 @@ struct MultipartScan {
   bool valid = false;
   std::string_view model;  // "" when there is none
   ByteRange model_at;
+  std::string_view user;
 };
 
 MultipartScan ScanMultipart(std::string_view text);

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <string_view>
+#include <utility>
 
+#include "dataplane/base/types/covering_limits.h"
 #include "dataplane/limits/admission/hub.h"
 
 namespace aurora::charges {
@@ -30,19 +32,37 @@ bool IsCost(const model::CountedLimit& limit) {
   return limit.unit == model::LimitUnit::kTokens || limit.unit == model::LimitUnit::kMicroUsd;
 }
 
+void Book(const model::CountedLimit& limit, Hold& hold) {
+  hold.limits.push_back(&limit);
+  hold.bookings.push_back({.limit = limit.place, .running = limit.unit == model::LimitUnit::kRunning});
+}
+
 void Add(const model::CountedLimits& limits, bool budgets, Hold& hold) {
   for (const model::CountedLimit& limit : limits) {
     if (budgets || limit.unit != model::LimitUnit::kMicroUsd) {
-      hold.limits.push_back(&limit);
-      hold.bookings.push_back({.limit = limit.place, .running = limit.unit == model::LimitUnit::kRunning});
+      Book(limit, hold);
     }
   }
+}
+
+model::CountedLimit InstanceOf(const model::CountedLimit& fallback, std::string_view child) {
+  model::CountedLimit instance = fallback;
+  instance.max = std::max<int64_t>(instance.max, 1);  // in a claim, 0 means that it is no instance
+  instance.instance = true;
+  instance.path = std::make_shared<const std::string>(child);
+  return instance;
+}
+
+int PercentSpent(const model::CountedLimit& limit, int64_t unspent) {
+  return static_cast<int>((limit.max - std::max<int64_t>(unspent, 0)) * 100 / limit.max);
 }
 
 std::vector<remote::Part> PartsOf(const Hold& hold, bool counted) {
   std::vector<remote::Part> parts;
   for (size_t i = 0; i < hold.bookings.size(); ++i) {
-    parts.push_back({hold.limits[i]->id, hold.bookings[i].units, counted ? hold.bookings[i].units : 0});
+    const model::CountedLimit& limit = *hold.limits[i];
+    const int64_t units = hold.bookings[i].units;
+    parts.push_back({limit.id, units, counted ? units : 0, limit.instance ? limit.max : 0});
   }
   return parts;
 }
@@ -57,7 +77,7 @@ void TellHub(const Hold& hold, bool end) {
 
 }  // namespace
 
-Hold* Charges::Begin(const model::Snapshot& snapshot, const model::AuthKey& key, bool budgets) {
+Hold* Charges::Begin(const model::Snapshot& snapshot, const model::AuthKey& key, bool budgets, Person person) {
   std::unique_ptr<Hold> hold;
   if (unused_.empty()) {
     hold = std::make_unique<Hold>();
@@ -70,17 +90,51 @@ Hold* Charges::Begin(const model::Snapshot& snapshot, const model::AuthKey& key,
     if (const auto own = shared->by_key.find(key.id); own != shared->by_key.end()) {
       Add(own->second, budgets, *hold);
     }
-    for (std::string_view path = key.user_path; !path.empty(); path = model::ParentPath(path)) {
-      if (const auto found = shared->by_path.find(path); found != shared->by_path.end()) {
-        Add(found->second, budgets, *hold);
+    const auto add = [&](const model::CountedLimit& limit, std::string_view child) {
+      if (budgets || limit.unit != model::LimitUnit::kMicroUsd) {
+        child.empty() ? Book(limit, *hold) : hold->instances.push_back(InstanceOf(limit, child));
       }
+    };
+    model::ForEachCovering(*shared, person.path.empty() ? key.user_path : person.path, !person.pending, add);
+    if (!hold->instances.empty()) [[unlikely]] {
+      AddInstances(*hold);
     }
   }
-  if (hold->bookings.empty()) {
+  if (hold->bookings.empty() && !hold->crowded) {
     unused_.push_back(std::move(hold));
     return nullptr;
   }
   return hold.release();
+}
+
+void Charges::AddInstances(Hold& hold) {
+  hold.crowded = !keeper_.Pin(hold.instances);
+  if (hold.crowded) {
+    return;
+  }
+  for (const model::CountedLimit& instance : hold.instances) {
+    Book(instance, hold);
+    hold.unspent.push_back(words_[instance.place].Unspent());
+  }
+}
+
+// No node knows all children of a path, so the request that crosses a threshold reports it.
+void Charges::AlertInstances(const Hold& hold, const Cost& cost) {
+  const size_t first = hold.limits.size() - hold.unspent.size();
+  for (size_t i = first; i < hold.limits.size(); ++i) {
+    const model::CountedLimit& limit = *hold.limits[i];
+    if (limit.unit != model::LimitUnit::kMicroUsd || (hold.hub != nullptr && i >= hold.left.size())) {
+      continue;
+    }
+    const int64_t booked = hold.bookings[i].units;
+    const int64_t before = hold.hub == nullptr ? hold.unspent[i - first] : hold.left[i] + booked;
+    const int64_t others = hold.hub == nullptr ? words_[limit.place].Unspent() + booked : before;
+    const int was = PercentSpent(limit, before);
+    const int percent = PercentSpent(limit, others - Units(limit, cost));
+    if ((was < 100 && percent == 100) || (was < limit.alert_percent && percent >= limit.alert_percent)) {
+      keeper_.Alert(limit, percent);
+    }
+  }
 }
 
 void Charges::Estimate(Hold& hold, const model::AuthKey& key, uint32_t model_slot, uint64_t prompt_bytes,
@@ -174,6 +228,9 @@ void Charges::MoveToHub(Hold& hold, Hub& hub) {
 }
 
 Refusal Charges::Admit(Hold& hold) {
+  if (hold.crowded) [[unlikely]] {
+    return {.limit = &hold.instances.front(), .retry_after = {}, .crowded = true};
+  }
   if (hold.ticket == 0) {
     hold.hub = keeper_.hub();
   }
@@ -255,6 +312,9 @@ void Charges::Progress(Hold& hold, const Cost& cost) {
 
 void Charges::End(Hold* hold, const Cost& cost, uint64_t answer_tokens) {
   if (hold->admitted) {
+    if (!hold->instances.empty()) [[unlikely]] {
+      AlertInstances(*hold, cost);
+    }
     Settle(*hold, cost);
     if (usual_ != nullptr && answer_tokens > 0) {
       Usual& usual = (*usual_)[hold->estimate];
@@ -272,8 +332,12 @@ void Charges::End(Hold* hold, const Cost& cost, uint64_t answer_tokens) {
   Release(hold);
 }
 
-void Charges::Spend(const model::Snapshot& snapshot, const model::AuthKey& key, bool budgets, const Cost& cost) {
-  if (Hold* const hold = Begin(snapshot, key, budgets); hold != nullptr) {
+void Charges::Spend(const model::Snapshot& snapshot, const model::AuthKey& key, bool budgets, const Cost& cost,
+                    Person person) {
+  if (Hold* const hold = Begin(snapshot, key, budgets, person); hold != nullptr) {
+    if (keeper_.hub() == nullptr) {
+      AlertInstances(*hold, cost);
+    }
     Settle(*hold, cost);
     Release(hold);
   }
@@ -305,6 +369,13 @@ void Charges::Release(Hold* hold) {
         admission_.Release(booking);
       }
     }
+  }
+  if (!owned->instances.empty()) [[unlikely]] {
+    if (!std::exchange(owned->crowded, false)) {
+      keeper_.Unpin(owned->instances);
+    }
+    owned->instances.clear();
+    owned->unspent.clear();
   }
   if (unused_.size() < kUnusedMax) {
     owned->bookings.clear();

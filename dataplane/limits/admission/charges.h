@@ -8,7 +8,9 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -29,10 +31,20 @@ struct Cost {
   int64_t nano_usd = 0;
 };
 
+// For whom a key sends a request.
+struct Person {
+  std::string_view path = {};  // "": for no person, so the key's path counts
+  bool pending = false;        // the body may name one, and has not been read
+};
+
 // One request's part of its limits.
 struct Hold {
   std::vector<quota::Booking> bookings;
   std::vector<const model::CountedLimit*> limits;  // of `bookings`, in the same order; the exchange holds the snapshot
+  // The instances of defaults among `limits`, and what was unspent of each when they were pinned.
+  std::vector<model::CountedLimit> instances;
+  std::vector<int64_t> unspent;
+  bool crowded = false;  // this node has no room for the instances, so the request is rejected
   Cost booked;
   uint64_t prompt_bytes = 0;
   uint32_t estimate = 0;  // which estimate learns from this request
@@ -52,6 +64,7 @@ struct Refusal {
   Duration retry_after;
   bool set_aside = false;  // it would fit, but for the share of nodes that are unreachable
   bool no_hub = false;     // on a leaf: no hub has responded
+  bool crowded = false;    // see Hold::crowded
 };
 
 // The keeper's side, which has a thread of its own. Any loop may call it.
@@ -64,6 +77,12 @@ class Keeper {
   virtual Duration RetryAfter(quota::Index limit, int64_t units) = 0;
   // Not null on a leaf, which has no books.
   virtual Hub* hub() { return nullptr; }
+  // Sets the id and the place of each instance of a default (quota::Keeper::Pin). False: there is no room, and none is
+  // pinned.
+  virtual bool Pin(std::span<model::CountedLimit> /*instances*/) { return false; }
+  virtual void Unpin(std::span<const model::CountedLimit> /*instances*/) {}
+  // A request has taken the instance of a budget past its alert threshold, or has exhausted it.
+  virtual void Alert(const model::CountedLimit& /*instance*/, int /*percent*/) {}
 };
 
 class Charges {
@@ -77,7 +96,7 @@ class Charges {
       : admission_(words, loop), words_(words), keeper_(keeper), options_(std::move(options)) {}
 
   // The limits that cover a request with this key; without `budgets`, those in USD do not. Null: none do.
-  Hold* Begin(const model::Snapshot& snapshot, const model::AuthKey& key, bool budgets);
+  Hold* Begin(const model::Snapshot& snapshot, const model::AuthKey& key, bool budgets, Person person = {});
   // `model_slot`: requests for one model of one key cost about the same. `price`: null if the model has none.
   void Estimate(Hold& hold, const model::AuthKey& key, uint32_t model_slot, uint64_t prompt_bytes, bool has_tokens,
                 const model::Price* price);
@@ -96,7 +115,8 @@ class Charges {
   // The request has ended and cost this.
   void End(Hold* hold, const Cost& cost, uint64_t answer_tokens);
   // Charges a cost that is reported after its request has ended. It is no request itself, and cannot be rejected.
-  void Spend(const model::Snapshot& snapshot, const model::AuthKey& key, bool budgets, const Cost& cost);
+  void Spend(const model::Snapshot& snapshot, const model::AuthKey& key, bool budgets, const Cost& cost,
+             Person person = {});
   // False: this node does not know yet what the others have spent.
   bool ready() const { return keeper_.ready(); }
   // It was never sent.
@@ -118,6 +138,8 @@ class Charges {
   };
   static constexpr size_t kEstimates = 1024;  // keys and models with the same place share one
 
+  void AddInstances(Hold& hold);
+  void AlertInstances(const Hold& hold, const Cost& cost);
   void Settle(Hold& hold, const Cost& cost);
   void Release(Hold* hold);
   Refusal AdmitAtHub(Hold& hold);

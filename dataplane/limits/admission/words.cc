@@ -41,15 +41,17 @@ std::string Count(int64_t number, std::string_view thing) {
 }
 
 std::string WhatIsUsedUp(const CountedLimit& limit) {
+  const bool shared_default = limit.path != nullptr && !limit.instance && limit.path->ends_with(model::kEachChild);
+  const std::string scope = limit.Scope() + (shared_default ? ", which requests without a person share," : "");
   switch (limit.unit) {
     case LimitUnit::kRequests:
-      return Text(limit.Scope(), " is limited to ", Count(limit.max, " request"), " per ", NameOf(limit.window), ".");
+      return Text(scope, " is limited to ", Count(limit.max, " request"), " per ", NameOf(limit.window), ".");
     case LimitUnit::kTokens:
-      return Text(limit.Scope(), " is limited to ", Count(limit.max, " token"), " per ", NameOf(limit.window), ".");
+      return Text(scope, " is limited to ", Count(limit.max, " token"), " per ", NameOf(limit.window), ".");
     case LimitUnit::kRunning:
-      return Text(limit.Scope(), " is limited to ", Count(limit.max, " request"), " at the same time.");
+      return Text(scope, " is limited to ", Count(limit.max, " request"), " at the same time.");
     case LimitUnit::kMicroUsd:
-      return Text(limit.Scope(), " has a budget of ", UsdText(limit.max), " USD per ", NameOf(limit.window),
+      return Text(scope, " has a budget of ", UsdText(limit.max), " USD per ", NameOf(limit.window),
                   ", and the remainder does not cover this request.");
   }
   return "";

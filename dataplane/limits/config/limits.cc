@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "aurora/v1/policy.pb.h"
+#include "dataplane/base/types/person.h"
 #include "dataplane/limits/config/limit_id.h"
 #include "shared/schema/kinds.h"
 
@@ -56,6 +57,23 @@ void ForEach(model::SharedLimits* limits, const Function& function) {
     for (auto* table : {&limits->by_key, &limits->by_path}) {
       for (auto& [name, list] : *table) {
         std::for_each(list.begin(), list.end(), function);
+      }
+    }
+  }
+}
+
+// Requires: by_path is complete.
+void IndexChildren(model::SharedLimits& shared) {
+  for (const auto& [path, limits] : shared.by_path) {
+    const std::string_view parent = model::ParentPath(path);
+    const std::string_view name = std::string_view(path).substr(path.rfind('/') + 1);
+    if (path.ends_with(model::kEachChild)) {
+      shared.defaults.emplace(parent, &limits);
+    } else if (name.find_first_of("%~") == std::string_view::npos) {  // otherwise it is spelled as in usage rows
+      const std::string of_person = model::PersonPath(parent, model::PersonSegment(name), nullptr);
+      if (!of_person.empty() && of_person != path) {
+        std::string& spelling = shared.spellings.try_emplace(of_person, path).first->second;
+        spelling = std::min(spelling, path);  // all nodes must choose the same
       }
     }
   }
@@ -135,6 +153,7 @@ std::shared_ptr<model::SharedLimits> Limits::ReadShared() const {
       all.insert(all.end(), limits.begin(), limits.end());
     }
   }
+  IndexChildren(*shared);
   return shared->by_key.empty() && shared->by_path.empty() ? nullptr : shared;
 }
 

@@ -7,6 +7,24 @@
 
 namespace aurora::limits {
 
+BudgetNews NewsOf(const std::string& name, const model::CountedLimit& limit, int percent) {
+  const std::string most = charges::UsdText(limit.max) + " USD";
+  if (percent < 100) {
+    return {"budget_alert", "budget " + name + ": " + std::to_string(percent) + " % of its " + most + " is spent"};
+  }
+  return {"budget_spent", "budget " + name + ": all of its " + most +
+                              " is spent; its requests are rejected until the next " +
+                              std::string(charges::NameOf(limit.window))};
+}
+
+void InstanceAlerts::Add(const model::CountedLimit& instance, int percent, Instant now) {
+  std::erase_if(recent_, [now](const auto& entry) { return now - entry.second > kRepeatAfter; });
+  if (recent_.size() < kRecentMax && recent_.emplace(std::pair(instance.id, percent == 100), now).second) {
+    news_.push_back(NewsOf("path:" + *instance.path + "@" + std::string(charges::NameOf(instance.window)), instance,
+                           percent));
+  }
+}
+
 std::vector<BudgetNews> BudgetWatch::Look(const model::SharedLimits* limits, const Left& left) {
   std::vector<BudgetNews> news;
   uses_.clear();
@@ -41,13 +59,7 @@ void BudgetWatch::LookAt(const std::string& name, const model::CountedLimit& lim
   }
   const bool alert = reached == 100 ? told < 100 : reached > 0 && told == 0;
   if (alert && looked_) {
-    const std::string most = charges::UsdText(limit.max) + " USD";
-    news.push_back(reached == 100
-                       ? BudgetNews{"budget_spent", "budget " + name + ": all of its " + most +
-                                                        " is spent; its requests are rejected until the next " +
-                                                        std::string(charges::NameOf(limit.window))}
-                       : BudgetNews{"budget_alert", "budget " + name + ": " + std::to_string(percent) + " % of its " +
-                                                        most + " is spent"});
+    news.push_back(NewsOf(name, limit, percent));
   }
   if (alert) {
     told = reached;

@@ -7,9 +7,11 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "dataplane/base/types/counted_limit.h"
+#include "shared/base/time.h"
 
 namespace aurora::limits {
 
@@ -17,6 +19,9 @@ struct BudgetNews {
   std::string_view type;  // of the event: budget_alert, budget_spent
   std::string text;       // one line for operators
 };
+
+// `name`: "path:/team@month". `percent`: how much of it is spent.
+BudgetNews NewsOf(const std::string& name, const model::CountedLimit& limit, int percent);
 
 struct BudgetUse {
   std::string name;  // of the Budget: "path:/team@month"
@@ -39,6 +44,21 @@ class BudgetWatch {
   std::vector<BudgetUse> uses_;
   std::map<uint64_t, int> told_;  // by limit: the largest percentage that was told in this period
   bool looked_ = false;
+};
+
+// The alerts of instances of defaults. Requests that run at the same time report the same crossing, which counts once.
+// Bounds: kRecentMax alerts within kRepeatAfter; further ones are dropped.
+class InstanceAlerts {
+ public:
+  static constexpr size_t kRecentMax = 500;
+  static constexpr Duration kRepeatAfter = Duration::Seconds(600);
+
+  void Add(const model::CountedLimit& instance, int percent, Instant now);
+  std::vector<BudgetNews> Take() { return std::exchange(news_, {}); }
+
+ private:
+  std::map<std::pair<uint64_t, bool>, Instant> recent_;  // by limit, and whether it is exhausted
+  std::vector<BudgetNews> news_;
 };
 
 }  // namespace aurora::limits

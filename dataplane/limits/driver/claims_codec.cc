@@ -25,6 +25,7 @@ std::string EncodeBatch(const remote::Batch& batch) {
       to.add_limit(part.limit);
       to.add_units(static_cast<uint64_t>(std::max<int64_t>(part.units, 0)));
       to.add_counted(static_cast<uint64_t>(std::max<int64_t>(part.counted, 0)));
+      to.add_max(static_cast<uint64_t>(part.max));
     }
   }
   for (const remote::Grant& grant : batch.grants) {
@@ -55,7 +56,8 @@ std::optional<remote::Batch> DecodeBatch(std::string_view bytes) {
     claim.ticket = from.ticket();
     claim.kind = static_cast<remote::Claim::Kind>(from.kind());
     for (int i = 0; i < parts; ++i) {
-      claim.parts.push_back({from.limit(i), BoundedUnits(from.units(i)), BoundedUnits(from.counted(i))});
+      claim.parts.push_back({from.limit(i), BoundedUnits(from.units(i)), BoundedUnits(from.counted(i)),
+                             i < from.max_size() ? BoundedUnits(from.max(i)) : 0});
     }
   }
   for (const v1::LimitGrant& from : in.grants()) {

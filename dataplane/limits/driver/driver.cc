@@ -8,7 +8,6 @@
 #include "dataplane/limits/driver/claims_codec.h"
 #include "dataplane/limits/driver/frame_codec.h"
 #include "dataplane/limits/driver/hint_codec.h"
-#include "dataplane/limits/driver/unsaved_spending.h"
 #include "shared/base/node_number.h"
 #include "shared/crypto/random.h"
 #include "shared/log/log.h"
@@ -123,18 +122,22 @@ void Driver::FindUnsaved(std::span<const quota::Total> saved) {
   }
   for (const quota::Total& total : saved) {
     if (const auto found = spent->find({total.limit, total.period}); found != spent->end() && total.node == own_) {
-      found->second += total.units;
+      found->second.units += total.units;
     }
   }
-  for (const auto& [key, units] : *spent) {
-    rebuilt_.push_back({.limit = key.first, .period = key.second, .node = own_, .units = units});
-  }
+  rebuilt_ = *std::move(spent);
 }
 
 // The rebuilt totals wait for the limits, and for what the other nodes remember of this one.
 void Driver::UpdateReady(const quota::Moment& now) {
   if (keeper_->ready() && placed_ && !std::exchange(counting_, true)) {
-    keeper_->RaiseEarlier(now, std::exchange(rebuilt_, {}));
+    std::vector<quota::Total> totals;
+    for (const auto& [key, spent] : std::exchange(rebuilt_, {})) {
+      if (keeper_->PlaceOfNamed(key.first).has_value() || keeper_->PlaceOfNamed(spent.default_limit).has_value()) {
+        totals.push_back({.limit = key.first, .period = key.second, .node = own_, .units = spent.units});
+      }
+    }
+    keeper_->RaiseEarlier(now, totals);
     (void)mailbox_.Post([this] { Save(false); });  // the next start rebuilds from here on
   }
   ready_ = keeper_->ready();
@@ -205,7 +208,7 @@ void Driver::Step() {
 
 void Driver::Arm() {
   const std::lock_guard lock(mu_);
-  step_.StartAt(keeper_->NextDeadline());
+  step_.StartAt(std::min(keeper_->NextDeadline(), pacer_.NextDeadline()));
 }
 
 void Driver::Send(const quota::Outbox& out) {
@@ -213,8 +216,9 @@ void Driver::Send(const quota::Outbox& out) {
     return;
   }
   for (const quota::Envelope& envelope : out.envelopes) {
-    SendTo(envelope.to, Encode(envelope.head, std::span(out.entries).subspan(envelope.first, envelope.count)));
+    pacer_.Add(envelope.to, Encode(envelope.head, std::span(out.entries).subspan(envelope.first, envelope.count)));
   }
+  pacer_.Drain(uv::Loop::Now(), [this](quota::NodeId to, std::string frame) { SendTo(to, std::move(frame)); });
 }
 
 void Driver::SendTo(quota::NodeId node, std::string frame) {
@@ -322,6 +326,7 @@ void Driver::Connect() {
     absl::StatusOr<std::unique_ptr<uv::PacketSocket>> socket = uv::PacketSocket::Connect(loop_, options_.socket, this);
     if (socket.ok()) {
       control_ = *std::move(socket);
+      control_->EnableBacklog();
     }
   }
   if (!told_members_ && hub() == nullptr &&
@@ -382,6 +387,8 @@ void Driver::OnPacket(std::string_view packet) {
   }
   quota::Head head;
   if (note.has_envelope() && Decode(note.envelope().frame(), head, entries_)) {
+    // A node goes on asking for a table until it has all of it.
+    head.wants_table = head.wants_table && !pacer_.IsBehind(note.envelope().node(), uv::Loop::Now());
     With([&](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox& out) {
       keeper.Receive(now, note.envelope().node(), head, entries_, out);
     });
@@ -392,6 +399,7 @@ void Driver::OnPacket(std::string_view packet) {
 
 void Driver::OnPacketsClosed() {
   loop_.Retire(std::move(control_));
+  pacer_ = FramePacer();
   if (leaf_) {
     OnHubs(v1::LimitsMembers());
   }
@@ -441,6 +449,7 @@ void Driver::OnMembers(const v1::LimitsMembers& members) {
       const bool changed = linked != was_linked || known.link != member.link();
       if (was_linked && changed) {
         keeper.Disconnected(member.node());
+        pacer_.Drop(member.node());
       }
       if (linked && changed) {
         keeper.Connected(now, member.node(), out);

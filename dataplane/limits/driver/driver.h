@@ -17,8 +17,11 @@
 
 #include "dataplane/limits/admission/charges.h"
 #include "dataplane/limits/config/limits.h"
+#include "dataplane/limits/driver/budget_watch.h"
+#include "dataplane/limits/driver/frame_pacer.h"
 #include "dataplane/limits/driver/hub_link.h"
 #include "dataplane/limits/driver/totals_file.h"
+#include "dataplane/limits/driver/unsaved_spending.h"
 #include "dataplane/limits/ledger/driver.h"
 #include "dataplane/limits/remote/server.h"
 #include "dataplane/routing/health/hint_filter.h"
@@ -59,6 +62,10 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   void Wake() override;
   Duration RetryAfter(quota::Index limit, int64_t units) override;
   charges::Hub* hub() override { return expects_hub_ || asks_hub_ ? &hub_link_ : nullptr; }
+  bool Pin(std::span<model::CountedLimit> instances) override;
+  void Unpin(std::span<const model::CountedLimit> instances) override;
+  void Alert(const model::CountedLimit& instance, int percent) override;
+  std::vector<BudgetNews> TakeAlerts();
   // The role page says whether this node is a leaf. It does so before the first request; the socket may be later.
   void ExpectHub(bool leaf) { expects_hub_ = leaf; }
 
@@ -130,6 +137,7 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   bool stepping_down_ = false;
   Instant began_;
   std::unique_ptr<TotalsFile> file_;  // null: the last totals were not written, so all are taken again
+  FramePacer pacer_;
   quota::Outbox out_;
   std::vector<quota::Entry> entries_;
 
@@ -138,7 +146,8 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   std::unique_ptr<remote::Server> server_;  // guarded by mu_; made with keeper_
   quota::NodeId own_ = 0;                   // guarded by mu_
   // What earlier runs spent by the usage rows, until the keeper can take it. Guarded by mu_.
-  std::vector<quota::Total> rebuilt_;
+  Spending rebuilt_;
+  InstanceAlerts alerts_;  // guarded by mu_
   bool placed_ = false;    // guarded by mu_
   bool counting_ = false;  // rebuilt_ is in the books; guarded by mu_
   std::thread thread_;

@@ -1,6 +1,5 @@
 #include "dataplane/limits/driver/unsaved_spending.h"
 
-#include <algorithm>
 #include <string_view>
 #include <vector>
 
@@ -18,12 +17,23 @@ constexpr std::string_view kSpentByHour =
     "SUM((cost_nano_usd + 999) / 1000) FROM usage WHERE id > ?1 AND started_at_us > ?1 AND started_at_us <= ?2 "
     "AND attempts > 0 GROUP BY 1, 2, 3";
 
-// "/a/b" is covered by "/a/b", "/a" and "/".
-std::vector<std::string> ScopesOf(std::string_view key_id, std::string_view path) {
-  std::vector<std::string> scopes = {"key:" + std::string(key_id)};
-  while (path.starts_with('/')) {
-    scopes.push_back("path:" + std::string(path));
-    path = path == "/" ? "" : path.substr(0, std::max<size_t>(path.rfind('/'), 1));
+struct CoveringScope {
+  std::string own;
+  std::string of_default = {};  // "": it can be no instance
+};
+
+std::string DefaultScopeBelow(std::string_view path) {
+  return path.empty() ? "" : "path:" + std::string(path == "/" ? "" : path) + std::string(model::kEachChild);
+}
+
+// As model::ForEachCovering, for all limits that could exist.
+std::vector<CoveringScope> ScopesOf(std::string_view key_id, std::string_view path) {
+  std::vector<CoveringScope> scopes = {{"key:" + std::string(key_id)}};
+  if (!path.empty()) {
+    scopes.push_back({DefaultScopeBelow(path)});
+  }
+  for (; !path.empty(); path = model::ParentPath(path)) {
+    scopes.push_back({"path:" + std::string(path), DefaultScopeBelow(model::ParentPath(path))});
   }
   return scopes;
 }
@@ -42,10 +52,12 @@ absl::StatusOr<Spending> SpentBetween(const std::string& traffic_path, int64_t a
     if (!more) {
       return spent;
     }
-    for (const std::string& scope : ScopesOf(rows.Text(0), rows.Text(1))) {
+    for (const CoveringScope& scope : ScopesOf(rows.Text(0), rows.Text(1))) {
       const auto add = [&](LimitUnit unit, LimitWindow window, int64_t units) {
-        const quota::LimitId id = snapshot::LimitIdOf(scope, unit, window);
-        spent[{id, quota::PeriodAt(quota::WindowOf(id), rows.Int64(2))}] += units;
+        const quota::LimitId id = snapshot::LimitIdOf(scope.own, unit, window);
+        Spent& of_limit = spent[{id, quota::PeriodAt(quota::WindowOf(id), rows.Int64(2))}];
+        of_limit.units += units;
+        of_limit.default_limit = scope.of_default.empty() ? 0 : snapshot::LimitIdOf(scope.of_default, unit, window);
       };
       add(LimitUnit::kRequests, LimitWindow::kDay, rows.Int64(3));
       add(LimitUnit::kTokens, LimitWindow::kDay, rows.Int64(4));

@@ -12,8 +12,12 @@
 
 namespace aurora::limits {
 
-// Units by limit and period.
-using Spending = std::map<std::pair<quota::LimitId, uint32_t>, int64_t>;
+struct Spent {
+  int64_t units = 0;
+  quota::LimitId default_limit = 0;  // the one of which this limit may be an instance; 0: none
+};
+// By limit and period.
+using Spending = std::map<std::pair<quota::LimitId, uint32_t>, Spent>;
 
 // Of the requests that began between these times, in microseconds since 1970. It has an entry for each calendar limit
 // that could cover them, whether or not that limit exists.

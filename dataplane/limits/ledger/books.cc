@@ -33,20 +33,51 @@ absl::StatusOr<Keeper::Placed> Keeper::SetLimits(const Moment& now, std::span<co
   placed.places.reserve(limits.size());
   for (const Limit& limit : limits) {
     const Index index = PlaceOf(limit.id);
-    Place& place = places_[index];
-    Word& word = words_[index];
-    const int64_t max = std::clamp<int64_t>(limit.max, 0, kUnitsMax);
-    const int64_t before = word.max.exchange(max);
-    place.generation = kNamed;
+    places_[index].generation = kNamed;
     placed.places.push_back(index);
-    if (place.book != nullptr) {
-      Publish(index);
-    } else {
-      word.free.fetch_add(Idle(max, AsidePpm(place)) - Idle(before, AsidePpm(place)));
-      word.Show(Idle(max, AsidePpm(place)), PartOf(max, AsidePpm(place)));
-    }
+    SetMax(index, limit.max);
   }
   return placed;
+}
+
+void Keeper::SetMax(Index limit, int64_t wanted) {
+  const Place& place = places_[limit];
+  Word& word = words_[limit];
+  const int64_t max = std::clamp<int64_t>(wanted, 0, kUnitsMax);
+  const int64_t before = word.max.exchange(max);
+  if (place.book != nullptr) {
+    Publish(limit);
+  } else {
+    word.free.fetch_add(Idle(max, AsidePpm(place)) - Idle(before, AsidePpm(place)));
+    word.Show(Idle(max, AsidePpm(place)), PartOf(max, AsidePpm(place)));
+  }
+}
+
+std::optional<Index> Keeper::Pin(const Limit& limit) {
+  if (!place_of_.contains(limit.id) && (place_of_.size() >= kPinnableMax || !HasRoom(1))) {
+    return std::nullopt;
+  }
+  const Index index = PlaceOf(limit.id);
+  ++places_[index].pins;
+  // A newer snapshot may have given the limit a maximum of its own.
+  if (places_[index].generation != kNamed && words_[index].max.load() != limit.max) {
+    SetMax(index, limit.max);
+  }
+  return index;
+}
+
+void Keeper::Unpin(Index limit) {
+  --places_[limit].pins;
+  FreeIfIdle(limit);
+}
+
+void Keeper::FreeIfIdle(Index limit) {
+  if (places_[limit].used && places_[limit].book == nullptr && !IsWanted(places_[limit])) {
+    Collect(limit);  // opens a book if a loop did something since the last look
+    if (places_[limit].book == nullptr) {
+      Free(limit);
+    }
+  }
 }
 
 std::optional<Index> Keeper::PlaceOfNamed(LimitId id) const {
@@ -57,12 +88,7 @@ std::optional<Index> Keeper::PlaceOfNamed(LimitId id) const {
 void Keeper::Reclaim(uint32_t oldest) {
   oldest_ = std::max(oldest_, oldest);
   for (Index i = 0; i < places_.size(); ++i) {
-    if (places_[i].used && places_[i].book == nullptr && places_[i].generation < oldest_) {
-      Collect(i);  // opens a book if a loop did something since the last look
-      if (places_[i].book == nullptr) {
-        Free(i);
-      }
-    }
+    FreeIfIdle(i);
   }
 }
 
@@ -85,7 +111,7 @@ Index Keeper::PlaceOf(LimitId id) {
     unused_.pop_back();
   }
   places_[index].id = id;
-  places_[index].used = true;
+  places_[index].used = 1;
   place_of_.insert(index);
   return index;
 }

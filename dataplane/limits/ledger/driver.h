@@ -25,6 +25,7 @@
 // requests included: Reclaim(the oldest generation that is still in use).
 //
 // Each loop: one Admission, its own Estimate for each key and model.
+//   - Keeper::Pin() for each instance of a default that covers the request, and Unpin() after its last use.
 //   - Admit() in the callback that makes the first write to a provider, after every other check. Once for a request,
 //     not for each attempt.
 //   - Settle() once a second while an answer streams, if it has cost more than is booked, and at the end with the

@@ -146,7 +146,7 @@ bool Keeper::Visit(Active& active) {
     return true;
   }
   place.book.reset();
-  if (place.generation < oldest_) {
+  if (!IsWanted(place)) {
     Free(active.limit);
   }
   return false;

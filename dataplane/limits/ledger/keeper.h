@@ -63,6 +63,11 @@ class Keeper {
                                    std::span<const LimitId> gone = {});
   // Absent if the latest snapshot does not have the limit.
   std::optional<Index> PlaceOfNamed(LimitId id) const;
+  // Gives a place to a limit that no snapshot names, such as one person's instance of a default. It keeps the place
+  // until Unpin(), and after that only while something of it is spent. Absent: kPinnableMax limits have places.
+  static constexpr size_t kPinnableMax = 2'000'000;
+  std::optional<Index> Pin(const Limit& limit);
+  void Unpin(Index limit);
   // No snapshot of a generation before `oldest` is in use any more, and no request that began with one.
   void Reclaim(uint32_t oldest);
   void SetRules(const Moment& now, const Rules& rules);
@@ -92,7 +97,7 @@ class Keeper {
   // SetMembers(); those of past periods are ignored.
   void TakeTotals(bool all, std::vector<Total>& out);
   void Restore(const Moment& now, std::span<const Total> totals);
-  // Once ready(): earlier lives of this node spent at least this much. Limits that no snapshot names are ignored.
+  // Once ready(): earlier lives of this node spent at least this much.
   void RaiseEarlier(const Moment& now, std::span<const Total> totals);
 
   // When `units` will be free again, counting on everybody to return who was told so before. Remembers the promise.
@@ -137,7 +142,8 @@ class Keeper {
   struct Place {
     LimitId id = 0;
     uint32_t generation = 0;  // the last one whose snapshot names it, or kNamed; 0: known from frames only
-    bool used = false;
+    uint32_t pins : 31 = 0;
+    uint32_t used : 1 = 0;
     std::unique_ptr<Book> book;
   };
   // Finds a place by an id, so that the ids are stored only once.
@@ -184,6 +190,9 @@ class Keeper {
   int64_t Aside(const Place& place, int64_t max) const;
   uint32_t AsidePpm(const Place& place) const { return aside_ppm_[size_t(WindowOf(place.id))]; }
   static int64_t Idle(int64_t max, uint32_t aside_ppm);
+  void SetMax(Index limit, int64_t wanted);
+  bool IsWanted(const Place& place) const { return place.generation >= oldest_ || place.pins > 0; }
+  void FreeIfIdle(Index limit);
   bool HasRoom(size_t limits) const;
   Index PlaceOf(LimitId id);
   void Free(Index limit);

@@ -54,10 +54,10 @@ void Keeper::Restore(const Moment& now, std::span<const Total> totals) {
 void Keeper::RaiseEarlier(const Moment& now, std::span<const Total> totals) {
   Advance(now);
   for (const Total& total : totals) {
-    const auto place = place_of_.find(total.limit);
     const Window window = WindowOf(total.limit);
-    if (place != place_of_.end() && places_[*place].generation == kNamed && IsCalendar(window) &&
-        total.period == period_[size_t(window)] && total.units > Open(*place).Earlier(total.period)) {
+    if (IsCalendar(window) && total.period == period_[size_t(window)] &&
+        (place_of_.contains(total.limit) || HasRoom(1)) &&
+        total.units > Open(PlaceOf(total.limit)).Earlier(total.period)) {
       HearCell({.owner = kEarlier, .version = earlier_until_, .units = total.units, .slot = total.period}, total.limit);
     }
   }

@@ -21,6 +21,7 @@ struct Part {
   quota::LimitId limit = 0;
   int64_t units = 0;
   int64_t counted = 0;  // what a hub has booked already, perhaps another one than the receiver
+  int64_t max = 0;      // not 0: the limit is an instance of a default, so no policy names it
   bool operator==(const Part&) const = default;
 };
 

@@ -52,15 +52,27 @@ Batch Server::Receive(const quota::Moment& now, quota::NodeId leaf_id, const Bat
   return response;
 }
 
+quota::Index Server::PlaceOf(const Part& part, Held& held) {
+  if (part.max == 0) {
+    return keeper_.PlaceOfNamed(part.limit).value_or(kNoPlace);
+  }
+  const std::optional<quota::Index> place = keeper_.Pin({part.limit, part.max});
+  if (place.has_value()) {
+    held.pinned.push_back(*place);
+  }
+  return place.value_or(kNoPlace);
+}
+
 Grant Server::Admit(const quota::Moment& now, const Claim& claim, Leaf& leaf) {
   Grant grant{.ticket = claim.ticket};
   Held held;
   for (const Part& part : claim.parts) {
-    const std::optional<quota::Index> place = keeper_.PlaceOfNamed(part.limit);
-    if (!place.has_value() || leaf.requests.contains(claim.ticket)) {
+    const quota::Index place = PlaceOf(part, held);
+    if (place == kNoPlace || leaf.requests.contains(claim.ticket)) {
+      Unpin(held);
       return grant;
     }
-    held.bookings.push_back({.limit = *place, .running = IsRunning(part.limit), .units = part.units});
+    held.bookings.push_back({.limit = place, .running = IsRunning(part.limit), .units = part.units});
   }
   const quota::Verdict verdict = admission_.Admit(held.bookings);
   grant.kind = KindOf(verdict.kind);
@@ -74,6 +86,8 @@ Grant Server::Admit(const quota::Moment& now, const Claim& claim, Leaf& leaf) {
   }
   if (grant.kind == Grant::Kind::kAdmitted) {
     leaf.requests.emplace(claim.ticket, std::move(held));
+  } else {
+    Unpin(held);
   }
   return grant;
 }
@@ -84,7 +98,8 @@ void Server::Settle(const Claim& claim, Leaf& leaf) {
   Held& held = request->second;
   for (size_t i = 0; i < claim.parts.size(); ++i) {
     const Part& part = claim.parts[i];
-    const quota::Index place = keeper_.PlaceOfNamed(part.limit).value_or(kNoPlace);
+    const bool pinned = part.max > 0 && !adopted && i < held.bookings.size();
+    const quota::Index place = pinned ? held.bookings[i].limit : PlaceOf(part, held);
     const bool running = IsRunning(part.limit);
     if (adopted) {
       held.bookings.push_back({.limit = place, .running = running, .units = running ? 0 : part.counted});
@@ -107,6 +122,13 @@ void Server::Release(Held& held) {
     if (booking.running && booking.limit != kNoPlace) {
       admission_.Release(booking);
     }
+  }
+  Unpin(held);
+}
+
+void Server::Unpin(Held& held) {
+  for (const quota::Index place : std::exchange(held.pinned, {})) {
+    keeper_.Unpin(place);
   }
 }
 

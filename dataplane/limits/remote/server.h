@@ -30,15 +30,18 @@ class Server {
  private:
   struct Held {
     std::vector<quota::Booking> bookings;  // one for each part of the claim
+    std::vector<quota::Index> pinned;
   };
   struct Leaf {
     std::map<Ticket, Held> requests;
     Instant heard;
   };
 
+  quota::Index PlaceOf(const Part& part, Held& held);
   Grant Admit(const quota::Moment& now, const Claim& claim, Leaf& leaf);
   void Settle(const Claim& claim, Leaf& leaf);
   void Release(Held& held);
+  void Unpin(Held& held);
   void Forget(Leaf& leaf);
 
   quota::Keeper& keeper_;

@@ -195,7 +195,10 @@ void LedgerClient::Spend(const Bill& bill, uint64_t from) const {
     cost = {cost.tokens + usage.tokens.input + usage.tokens.output, cost.nano_usd + usage.nano_usd};
   }
   if (options_.charges != nullptr && snapshot().counts) {
-    options_.charges->Spend(snapshot(), *KeyOf(snapshot(), *bill.object), job.budgets, cost);
+    const std::shared_ptr<const model::AuthKey> key = KeyOf(snapshot(), *bill.object);
+    const bool of_person = model::ParentPath(job.user_path) == (key->user_path.empty() ? "/" : key->user_path);
+    options_.charges->Spend(snapshot(), *key, job.budgets, cost,
+                            {.path = of_person ? std::string_view(job.user_path) : std::string_view()});
   }
 }
 

@@ -62,6 +62,7 @@ Rejected Admission::Authenticate(std::string_view credential, crypto::Sha256& sh
   }
   secret_ = auth.secret;
   caller.user = auth.user;
+  caller.by_claim = auth.by_claim;
   return std::nullopt;
 }
 
@@ -72,11 +73,11 @@ void Admission::ApplyWorkflow(const steps::Request& request, steps::StepList& fi
 }
 
 // False: no limit covers the request.
-bool Admission::Estimate(const Demand& demand, Reservation& reservation, int64_t unix_us) const {
+bool Admission::Estimate(const Demand& demand, Reservation& reservation, const model::UsageRecord& record) const {
   // The size of an opaque request says little about its tokens.
   constexpr uint64_t kOpaqueBytesMax = 16 * 1024;
   charges::Charges& charges = *environment_.charges;
-  if (!reservation.Open(charges, *snapshot_, key(), demand.budgets)) {
+  if (!reservation.Open(charges, *snapshot_, key(), demand.budgets, PersonOf(record))) {
     return false;
   }
   const routing::Candidate& target = demand.target;
@@ -88,7 +89,7 @@ bool Admission::Estimate(const Demand& demand, Reservation& reservation, int64_t
   charges.Estimate(reservation.hold(), key(), known == nullptr ? 0 : known->slot,
                    opaque ? std::min(demand.prompt_bytes, kOpaqueBytesMax) : demand.prompt_bytes,
                    demand.metering != routes::Metering::kFree,
-                   model::PriceOf(catalog(), facts, provider, name, unix_us / 1'000'000));
+                   model::PriceOf(catalog(), facts, provider, name, record.started_unix_us / 1'000'000));
   if (opaque) {
     charges.EstimateUnpriced(reservation.hold(), key());
   }
@@ -98,6 +99,9 @@ bool Admission::Estimate(const Demand& demand, Reservation& reservation, int64_t
 Rejection Admission::OverLimit(const charges::Refusal& refusal, model::UsageRecord& record) const {
   if (refusal.no_hub) {
     return Unavailable("limits_unavailable", "This node cannot reach a node that counts the limits of this API key.");
+  }
+  if (refusal.crowded) {
+    return Unavailable("limits_unavailable", "This node counts the limits of too many people to add another one.");
   }
   record.limited = LimitedBy(refusal);
   const charges::RefusalText text = charges::TextOf(refusal);
@@ -136,7 +140,7 @@ Rejected Admission::PrecheckEarly(routes::Metering metering, Reservation& reserv
   const bool costs = metering != routes::Metering::kFree;
   const bool budgets =
       costs && (environment_.steps == nullptr || !environment_.steps->MayDisableBudgets(key().user_path, *snapshot_));
-  if (!reservation.Open(*environment_.charges, *snapshot_, key(), budgets)) {
+  if (!reservation.Open(*environment_.charges, *snapshot_, key(), budgets, PersonOf(record))) {
     return std::nullopt;
   }
   charges::Hold& hold = reservation.hold();
@@ -152,11 +156,11 @@ Rejected Admission::PrecheckEarly(routes::Metering metering, Reservation& reserv
 }
 
 Rejected Admission::Precheck(const Demand& demand, Reservation& reservation, model::UsageRecord& record) const {
-  return Estimate(demand, reservation, record.started_unix_us) ? Foresee(reservation, record) : std::nullopt;
+  return Estimate(demand, reservation, record) ? Foresee(reservation, record) : std::nullopt;
 }
 
 Rejected Admission::Reserve(const Demand& demand, Reservation& reservation, model::UsageRecord& record) const {
-  if (!reservation.held() && !Estimate(demand, reservation, record.started_unix_us)) {
+  if (!reservation.held() && !Estimate(demand, reservation, record)) {
     return std::nullopt;
   }
   const charges::Refusal refusal = reservation.Take(environment_.now);

@@ -64,6 +64,17 @@ class Admission {
 
   // Early stage. `jwt` is null if only API keys are accepted. All other methods require that this one succeeded.
   Rejected Authenticate(std::string_view credential, crypto::Sha256& sha256, policy::JwtReader* jwt, Caller& caller);
+  // Finds the person for whom the request is made, and makes record.user_path that person's, where it must stay.
+  // `in_header`: the value of the key's person_header, if the request has it.
+  Rejected IdentifyPerson(const Caller& caller, std::string_view in_header, model::UsageRecord& record);
+  // Whether the body's `user` must be passed to NamePerson, even an empty one.
+  bool awaits_person() const { return person_ == Person::kPending; }
+  Rejected NamePerson(std::string_view name, model::UsageRecord& record);
+  charges::Person PersonOf(const model::UsageRecord& record) const {
+    return {person_ == Person::kNamed ? record.user_path.view() : std::string_view(), awaits_person()};
+  }
+  // The request has a token that should name a person and does not.
+  bool lacks_claim() const { return person_ == Person::kUnclaimed; }
   // The caller names the provider of a request that has no model.
   Rejected PinProvider(std::string_view name);
 
@@ -87,7 +98,8 @@ class Admission {
   bool needs_prices() const { return snapshot_->shared_limits != nullptr && snapshot_->shared_limits->reject_unpriced; }
   // For a request that can cost. Under a budget with reject_unpriced, it removes the targets at which the model, or
   // another one that the body names, has no price, and rejects the request if none is left.
-  Rejected CheckPrices(routing::Route& route, const JsonBody& body, std::string_view asked) const;
+  Rejected CheckPrices(routing::Route& route, const JsonBody& body, std::string_view asked,
+                       const model::UsageRecord& record) const;
 
   // One request runs one workflow, so it may not also run a model that has other guardrails.
   Rejected CheckOtherWorkflows(const steps::Request& request, const JsonBody& body) const;
@@ -117,7 +129,10 @@ class Admission {
   bool has_limits() const { return snapshot_->counts; }
 
  private:
-  bool Estimate(const Demand& demand, Reservation& reservation, int64_t unix_us) const;
+  enum class Person : uint8_t { kNone, kPending, kNamed, kUnclaimed };
+
+  void SetPerson(std::string_view segment, model::UsageRecord& record);
+  bool Estimate(const Demand& demand, Reservation& reservation, const model::UsageRecord& record) const;
   bool HasFreeModel() const;
   Rejected Foresee(Reservation& reservation, model::UsageRecord& record) const;
   Rejection OverLimit(const charges::Refusal& refusal, model::UsageRecord& record) const;
@@ -133,6 +148,7 @@ class Admission {
   std::shared_ptr<const model::Snapshot> snapshot_;
   const model::KeySecret* secret_ = nullptr;  // points into snapshot_
   uint32_t pinned_ = routing::kNoModel;       // index of a provider in the catalog
+  Person person_ = Person::kNone;
 };
 
 }  // namespace aurora::admission

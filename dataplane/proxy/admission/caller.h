@@ -10,6 +10,7 @@ namespace aurora::admission {
 struct Caller {
   const model::AuthKey* key = nullptr;  // null: unknown
   std::string_view user = {};           // from a JWT; valid until the next request of this loop
+  bool by_claim = false;                // only the JWT may name the person
 };
 
 }  // namespace aurora::admission

@@ -44,8 +44,11 @@ Rejection NotPriced(const model::CountedLimit& budget, std::string_view provider
 
 }  // namespace
 
-Rejected Admission::CheckPrices(routing::Route& route, const JsonBody& body, std::string_view asked) const {
-  const model::CountedLimit* const budget = model::FindBudget(*snapshot_, key().id, key().user_path, true);
+Rejected Admission::CheckPrices(routing::Route& route, const JsonBody& body, std::string_view asked,
+                                const model::UsageRecord& record) const {
+  const std::string_view person = PersonOf(record).path;
+  const model::CountedLimit* const budget =
+      model::FindBudget(*snapshot_, key().id, person.empty() ? key().user_path : person, true);
   if (budget == nullptr) {
     return std::nullopt;
   }

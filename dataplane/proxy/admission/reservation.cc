@@ -7,9 +7,9 @@
 namespace aurora::admission {
 
 bool Reservation::Open(charges::Charges& charges, const model::Snapshot& snapshot, const model::AuthKey& key,
-                       bool budgets) {
+                       bool budgets, charges::Person person) {
   charges_ = &charges;
-  hold_ = charges.Begin(snapshot, key, budgets);
+  hold_ = charges.Begin(snapshot, key, budgets, person);
   return held();
 }
 

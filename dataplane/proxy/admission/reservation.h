@@ -23,7 +23,8 @@ class Reservation {
   Reservation& operator=(const Reservation&) = delete;
 
   // Finds the limits that cover the key, and takes nothing yet. False: there are none.
-  bool Open(charges::Charges& charges, const model::Snapshot& snapshot, const model::AuthKey& key, bool budgets);
+  bool Open(charges::Charges& charges, const model::Snapshot& snapshot, const model::AuthKey& key, bool budgets,
+            charges::Person person = {});
   // False: no limit covers the request, or it has been charged.
   bool held() const { return hold_ != nullptr; }
   // False: the request was rejected, or waits for confirmations by other nodes.

@@ -92,6 +92,7 @@ class Exchange::Coordinator {
   bool AnswerPreflight(const http::Head& head, Outbox& out);
   void AnswerModels(std::string_view path, Outbox& out);
   Rejected AdmitEarly(const http::Head& head, const heads::Match& match);
+  Rejected IdentifyPerson(const http::Head& head, const admission::Caller& caller);
   Rejected Route();
   Rejected RouteByModel();
   Rejected RouteByPath();

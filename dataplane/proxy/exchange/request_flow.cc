@@ -79,6 +79,11 @@ Rejected Exchange::Coordinator::AdmitEarly(const http::Head& head, const heads::
   if (rejected) {
     return rejected;
   }
+  if (caller.by_claim || caller.key->person_from_body || !caller.key->person_header.empty()) [[unlikely]] {
+    if (Rejected unnamed = IdentifyPerson(head, caller)) {
+      return unnamed;
+    }
+  }
   if (request_.route().handling == routes::Handling::kUnsupported) {
     return admission::ClientError(400, "unsupported_operation",
                                   context_.arena->Join({match.path.substr(0, 128), " is not served by this version."}));
@@ -90,6 +95,21 @@ Rejected Exchange::Coordinator::AdmitEarly(const http::Head& head, const heads::
     }
   }
   return std::nullopt;
+}
+
+Rejected Exchange::Coordinator::IdentifyPerson(const http::Head& head, const admission::Caller& caller) {
+  const std::string& name = caller.key->person_header;
+  const http::Header* named = nullptr;
+  for (const http::Header& header : head.all()) {
+    // Of two, one may be the end user's own, which an application has passed on.
+    if (http::EqualsIgnoreCase(header.name, name) && std::exchange(named, &header) != nullptr) {
+      return admission::ClientError(400, "invalid_person",
+                                    context_.arena->Join({"The header ", name, " must occur at most once."}));
+    }
+  }
+  Rejected rejected = admission_.IdentifyPerson(caller, named == nullptr ? "" : named->value, record());
+  request_.KeepPerson(name, admission_.awaits_person());
+  return rejected;
 }
 
 void Exchange::Coordinator::OnRequestBody(std::string_view bytes, Outbox& out) {
@@ -146,11 +166,18 @@ void Exchange::Coordinator::BeginFilters(Outbox& out) {
 }
 
 Rejected Exchange::Coordinator::Route() {
-  if (Rejected rejected = request_.by_model() ? RouteByModel() : RouteByPath()) {
-    return rejected;
+  const Rejected unrouted = request_.by_model() ? RouteByModel() : RouteByPath();
+  if (admission_.awaits_person()) [[unlikely]] {
+    if (Rejected rejected = admission_.NamePerson(request_.TakeUser(), record())) {
+      return rejected;
+    }
+  }
+  if (unrouted) {
+    return unrouted;
   }
   if (admission_.needs_prices() && request_.metering() != routes::Metering::kFree) [[unlikely]] {
-    if (Rejected rejected = admission_.CheckPrices(attempts_.mutable_route(), request_.json(), request_.model())) {
+    if (Rejected rejected =
+            admission_.CheckPrices(attempts_.mutable_route(), request_.json(), request_.model(), record())) {
       return rejected;
     }
   }

@@ -8,6 +8,7 @@
 #include "dataplane/base/memory/buffer_pool.h"
 #include "dataplane/base/types/charge.h"
 #include "dataplane/base/types/facts.h"
+#include "dataplane/base/types/person.h"
 #include "dataplane/cache/answers.h"
 #include "dataplane/guardrails/engine/policy.h"
 #include "dataplane/http/headers/endpoints.h"
@@ -135,6 +136,7 @@ struct Judged {
   bool budgets = true;  // false: the workflow switches them off
   bool cached = false;  // the answer is in the cache
   size_t body_size = 0;
+  std::string person = {};  // the user path
 };
 
 // The limits that cover the request, and whether one of them refuses it. The trial itself is not counted, because what
@@ -143,7 +145,7 @@ void JudgeLimits(const exchange::Context& loop, const model::AuthKey& key, const
                  const Judged& judged, Explanation& out) {
   charges::Hold* const hold = loop.charges == nullptr || !loop.snapshot->counts
                                   ? nullptr
-                                  : loop.charges->Begin(*loop.snapshot, key, judged.budgets);
+                                  : loop.charges->Begin(*loop.snapshot, key, judged.budgets, {judged.person});
   if (hold == nullptr) {
     return;
   }
@@ -283,7 +285,12 @@ Explanation Explain(const exchange::Context& loop, const Asked& asked) {
     }
   }
   Try(context, peek.get(), asked, out);
-  const Judged judged{budgets, peek != nullptr && peek->found(), llm::PromptQuarters(asked.body)};
+  std::string person = asked.person;
+  if (person.empty() && key->person_from_body) {
+    dialect::AppendUnescaped(person, tree.root()["user"].text());
+  }
+  const Judged judged{budgets, peek != nullptr && peek->found(), llm::PromptQuarters(asked.body),
+                      model::PersonPath(key->user_path, model::PersonSegment(person), loop.snapshot->shared_limits.get())};
   JudgeLimits(loop, *key, route.count == 0 ? nullptr : &route.candidates[0], judged, out);
   return out;
 }

@@ -18,6 +18,7 @@ struct Asked {
   std::string key;  // id or name
   std::string path = "/v1/chat/completions";
   std::string body;
+  std::string person = {};  // the name; "": the one that the body names, if the key allows that
 };
 
 // A model that the request's name can mean.

@@ -26,14 +26,6 @@ void Settlement::Attribute(const admission::Caller& caller, bool authenticated) 
   record_.metered = true;
   record_.auth_key_id = caller.key->id;
   record_.user_path = caller.key->user_path;
-  // People who share a key are told apart by their tokens: /search becomes /search/ann@example.com.
-  if (!caller.user.empty()) [[unlikely]] {
-    const std::string_view path = record_.user_path.view();
-    const std::string_view longer = environment_.arena->Join({path == "/" ? "" : path, "/", caller.user});
-    if (longer.size() <= decltype(record_.user_path)::kBytesMax) {
-      record_.user_path = longer;
-    }
-  }
 }
 
 void Settlement::Settle(const Ending& ending) {

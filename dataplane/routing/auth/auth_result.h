@@ -27,7 +27,8 @@ struct AuthResult {
   const model::KeySecret* secret = nullptr;  // valid as long as the snapshot
   AuthError error = AuthError::kMissing;
   std::string reason = {};     // of the last three errors: for the client, without anything of the token
-  std::string_view user = {};  // who it is, as the token says; valid until the next request. "" = unknown
+  std::string_view user = {};  // model::PersonSegment of the token's claim; valid until the next request. "" = unknown
+  bool by_claim = false;       // only the token may name the person
 };
 
 int StatusOf(AuthError error);

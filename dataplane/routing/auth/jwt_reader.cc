@@ -3,29 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "dataplane/base/types/person.h"
 #include "dataplane/routing/auth/authenticate.h"
 
 namespace aurora::policy {
-namespace {
-
-constexpr size_t kUserBytesMax = 64;
-
-// Becomes one part of a user path, so it has no slash and is no dot.
-std::string UserPart(std::string text) {
-  if (text.size() > kUserBytesMax) {
-    size_t end = kUserBytesMax;
-    while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xc0) == 0x80) {  // inside a character
-      --end;
-    }
-    text.resize(end);
-  }
-  for (char& c : text) {
-    c = c == '/' || (static_cast<unsigned char>(c) < ' ') || c == 0x7f ? '_' : c;
-  }
-  return text == "." || text == ".." ? "_" : text;
-}
-
-}  // namespace
 
 const JwtReader::Person* JwtReader::Remembered(const model::SecretHash& sha256, int64_t unix_ms) {
   for (const People* people : {&recent_, &older_}) {
@@ -41,7 +22,7 @@ JwtReader::Person JwtReader::PersonOf(const openid::Claims& claims) const {
   out.ends_ms = (claims.expires_s() + openid::kSkewSeconds) * 1000;
   out.key = rules_->default_key;
   if (!rules_->user_claim.empty()) {
-    out.user = UserPart(claims.Text(rules_->user_claim));
+    out.user = model::PersonSegment(claims.Text(rules_->user_claim));
   }
   const std::vector<std::string> theirs = claims.Texts(rules_->groups_claim);
   const auto rule = std::find_if(rules_->groups.begin(), rules_->groups.end(), [&](const JwtRules::Group& group) {
@@ -61,7 +42,7 @@ AuthResult JwtReader::Answer(const Person& person, const model::Snapshot& snapsh
     if (const auto it = snapshot.jwt_keys->find(person.key); it != snapshot.jwt_keys->end()) {
       const model::KeySecret* secret = snapshot.FindKey(it->second);
       if (secret != nullptr && secret->key != nullptr) {
-        return {secret, CheckSecret(*secret, unix_ms), "", person.user};
+        return {secret, CheckSecret(*secret, unix_ms), "", person.user, !rules_->user_claim.empty()};
       }
     }
   }

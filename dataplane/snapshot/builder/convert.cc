@@ -186,6 +186,8 @@ absl::StatusOr<KeyAndSecrets> ConvertAuthKey(std::string_view id, std::string_vi
   std::sort(key->denied_models.begin(), key->denied_models.end());
   key->counted = LimitsOfKey(id, spec.rate_limits());
   key->provider_admin = spec.provider_admin();
+  key->person_header = spec.person_header();
+  key->person_from_body = spec.person_from_body();
   key->enabled = proto.enabled();
   key->ended = proto.has_deactivated_at();
   key->expires_at_ms = spec.has_expires_at() ? Millis(spec.expires_at()) : 0;

@@ -34,6 +34,8 @@ struct KeyFlags {
   std::optional<std::string> expires;  // RFC 3339, a duration from now ("30d"), or "never"
   std::optional<std::string> enabled;  // "true" | "false"
   std::optional<std::string> provider_admin;  // the same
+  std::optional<std::string> person_header;
+  std::optional<std::string> person_from_body;  // "true" | "false"
   std::optional<double> budget_usd;    // of a new key
   std::string budget_period = "month";
 };
@@ -74,6 +76,7 @@ struct ExplainedRequest {
   std::string request_id;
   std::string file;
   std::string key;  // id or name
+  std::string person;
   std::string path = "/v1/chat/completions";
 };
 int Explain(Session& session, const ExplainedRequest& asked);

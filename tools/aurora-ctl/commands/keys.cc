@@ -104,6 +104,14 @@ absl::Status FromFlags(const KeyFlags& flags, v1::AuthKey* key, std::vector<std:
     key->set_provider_admin(*flags.provider_admin == "true");
     fields->emplace_back("provider_admin");
   }
+  if (flags.person_header) {
+    key->set_person_header(*flags.person_header);
+    fields->emplace_back("person_header");
+  }
+  if (flags.person_from_body) {
+    key->set_person_from_body(*flags.person_from_body == "true");
+    fields->emplace_back("person_from_body");
+  }
   return absl::OkStatus();
 }
 

@@ -28,6 +28,7 @@ int Explain(Session& session, const ExplainedRequest& asked) {
     }
     request.set_auth_key(*key);
     request.set_path(asked.path);
+    request.set_person(asked.person);
     // A file ends in a line end, and what clients send does not. The response cache tells the two apart.
     request.set_body(std::string(config::Trim(*body)));
   }

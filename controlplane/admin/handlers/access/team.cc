@@ -71,17 +71,30 @@ std::optional<std::string> PathOf(store::Reader& reader, std::string_view kind, 
   return std::nullopt;
 }
 
-// The limits of the team's own path are what others allow it.
-absl::Status CheckOwnLimits(const Caller& caller, const store::Entry& before, const replication::Write& write) {
+bool IsEnforced(const store::Entry& limit) {
+  // Disabling a limit loosens it only if it was enabled. A value without fields is a disabled one.
+  return limit.resolved.has_value() && kinds::Loosens(limit.kind, *limit.resolved, "");
+}
+
+// The limits of the team's own path are what others allow it. So are the defaults of its parent, which they replace.
+absl::Status CheckOwnLimits(const Caller& caller, const store::EditContext& ctx, const replication::Write& write) {
+  const store::Entry& before = ctx.current;
   const std::string own = std::string(kPathScope) + caller.user_path;
-  if (before.kind == schema::kAuthKey || !before.resolved.has_value() || !write.spec.has_value() ||
-      before.id.substr(0, before.id.find('@')) != own) {
+  if (before.kind == schema::kAuthKey || !write.spec.has_value() ||
+      kinds::ScopeOf(before.kind, before.resolved.value_or(*write.spec)) != own) {
     return absl::OkStatus();
   }
-  return write.deleted || kinds::Loosens(before.kind, *before.resolved, *write.spec)
-             ? PermissionDenied("a team can tighten the limits of its own path " + caller.user_path +
-                                ", not loosen or delete them; ask an administrator with the permission \"write\"")
-             : absl::OkStatus();
+  bool looser = before.resolved.has_value() &&
+                (write.deleted || kinds::Loosens(before.kind, *before.resolved, *write.spec));
+  if (!write.deleted && !IsEnforced(before)) {
+    const std::string id = own.substr(0, own.rfind('/')) + "/*" + before.id.substr(own.size());
+    const absl::StatusOr<store::Entry> fallback = ctx.reader.Get(before.kind, id);
+    looser = looser || (fallback.ok() && fallback->resolved.has_value() &&
+                        kinds::Loosens(before.kind, *fallback->resolved, *write.spec));
+  }
+  return looser ? PermissionDenied("a team can tighten the limits of its own path " + caller.user_path +
+                                   ", not loosen or delete them; ask an administrator with the permission \"write\"")
+                : absl::OkStatus();
 }
 
 absl::Status Outside(const Caller& caller, std::string_view field, std::string_view path) {
@@ -118,7 +131,7 @@ store::Edit BoundEdit(const Caller& caller, store::Edit edit) {
     if (!write.has_value()) {
       return write;
     }
-    AURORA_RETURN_IF_ERROR(CheckOwnLimits(caller, now, *write));
+    AURORA_RETURN_IF_ERROR(CheckOwnLimits(caller, ctx, *write));
     if (write->spec.has_value() && !write->deleted) {
       if (now.kind == schema::kAuthKey) {
         AURORA_RETURN_IF_ERROR(CheckProviderAdmin(now, *write->spec));

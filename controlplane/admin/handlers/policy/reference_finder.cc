@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "aurora/v1/policy.pb.h"
+#include "controlplane/admin/handlers/policy/older_nodes.h"
 #include "controlplane/admin/usage/usage_queries.h"
 #include "shared/base/status.h"
 #include "shared/schema/kinds.h"
@@ -42,7 +43,7 @@ absl::Status ForEachRow(store::Reader& reader, std::string_view kind, Visit visi
 }
 
 // Removes the scopes that cover the key.
-void Cover(std::string_view id, std::string_view value, NameSet& scopes) {
+void Cover(std::string_view id, std::string_view value, const NameSet& keys_of_people, NameSet& scopes) {
   v1::AuthKeyResolved key;
   if (!key.ParseFromArray(value.data(), static_cast<int>(value.size())) || key.has_deactivated_at()) {
     return;
@@ -52,11 +53,36 @@ void Cover(std::string_view id, std::string_view value, NameSet& scopes) {
   for (std::string path = key.spec().user_path(); path.size() > 1 && path.front() == '/';
        path.resize(path.rfind('/'))) {
     scopes.erase("path:" + path);
+    scopes.erase("path:" + path + "/*");
+  }
+  const v1::AuthKeySpec& spec = key.spec();
+  if (!spec.user_path().empty()) {
+    scopes.erase("path:/*");
+  }
+  if (!spec.person_header().empty() || spec.person_from_body() || keys_of_people.contains(id) ||
+      keys_of_people.contains(spec.name())) {
+    const std::string below = "path:" + (spec.user_path() == "/" ? "" : spec.user_path()) + "/";
+    for (auto scope = scopes.lower_bound(below); scope != scopes.end() && scope->starts_with(below);) {
+      scope = scope->find('/', below.size()) == std::string::npos ? scopes.erase(scope) : std::next(scope);
+    }
   }
 }
 
+// The names and ids of the keys whose tokens name a person.
+NameSet KeysOfPeople(const config::Jwt& jwt) {
+  NameSet keys;
+  if (jwt.enabled() && !jwt.user_claim.empty()) {
+    keys.insert(jwt.default_key);
+    for (const config::Jwt::Rule& rule : jwt.Rules()) {
+      keys.insert(rule.key);
+    }
+  }
+  return keys;
+}
+
 // The scopes of those limits and budgets among the rows that cover no key. Keys that the same rows write count too.
-NameSet IdleScopes(const std::vector<ReferenceFinder::Row>& rows, store::Reader& reader) {
+NameSet IdleScopes(const std::vector<ReferenceFinder::Row>& rows, const config::Jwt& jwt, store::Reader& reader) {
+  const NameSet keys_of_people = KeysOfPeople(jwt);
   NameSet scopes;
   for (const ReferenceFinder::Row& row : rows) {
     if (std::string scope = row.value.has_value() ? ScopeOf(row.kind, *row.value) : ""; !scope.empty()) {
@@ -65,7 +91,7 @@ NameSet IdleScopes(const std::vector<ReferenceFinder::Row>& rows, store::Reader&
   }
   for (const ReferenceFinder::Row& row : rows) {
     if (row.kind == schema::kAuthKey && row.value.has_value()) {
-      Cover(row.id, *row.value, scopes);
+      Cover(row.id, *row.value, keys_of_people, scopes);
     }
   }
   std::string after;
@@ -75,7 +101,7 @@ NameSet IdleScopes(const std::vector<ReferenceFinder::Row>& rows, store::Reader&
       return {};  // what cannot be read has no warnings
     }
     for (const store::Entry& entry : *page) {
-      Cover(entry.id, *entry.resolved, scopes);
+      Cover(entry.id, *entry.resolved, keys_of_people, scopes);
       after = entry.id;
     }
     more = page->size() == kRowsAtOnce;
@@ -124,7 +150,7 @@ void ReferenceFinder::Look(std::vector<Row> rows, std::function<void(Lists)> don
     Lists lists(rows.size());
     if (run && Refresh()) {
       KnownPolicy policy = known_;
-      policy.idle = IdleScopes(rows, *reader_);
+      policy.idle = IdleScopes(rows, settings_.jwt, *reader_);
       for (const Row& row : rows) {
         policy.Apply(row.kind, row.id, row.value);
       }
@@ -178,6 +204,10 @@ bool ReferenceFinder::Refresh() {
     reported_ = *std::move(reported);
     ++version_;
   }
+  if (auto older = settings_.older_members ? settings_.older_members() : older_; older != older_) {
+    older_ = std::move(older);
+    ++version_;
+  }
   known_.SetReported(reported_);
   known_.regions = regions_;
   version_ += at_ == before ? 0U : 1U;
@@ -221,7 +251,23 @@ absl::Status ReferenceFinder::Follow() {
   return absl::OkStatus();
 }
 
+// Such rows were written through an older node, or while it was away.
+absl::Status ReferenceFinder::CollectUnenforced(std::vector<std::string>& out) {
+  for (const std::string_view kind : kKindsWithNewFeatures) {
+    AURORA_RETURN_IF_ERROR(ForEachRow(*reader_, kind, [&](const store::Entry& entry) {
+      if (const std::string feature(NewFeatureOf(kind, *entry.resolved)); !feature.empty()) {
+        out.push_back(absl::StrCat(entry.kind, " ", entry.id, ": is not enforced on ", absl::StrJoin(older_, ", "),
+                                   ", because version 0.2.0 does not support ", feature));
+      }
+    }));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status ReferenceFinder::Collect(std::vector<std::string>& out) {
+  if (!older_.empty()) {
+    AURORA_RETURN_IF_ERROR(CollectUnenforced(out));
+  }
   for (const std::string_view kind : KindsWithNames()) {
     if (kind != schema::kPricing) {
       AURORA_RETURN_IF_ERROR(CollectKind(kind == schema::kWorkflow ? schema::kWorkflowScope : kind, out));
@@ -257,7 +303,7 @@ absl::Status ReferenceFinder::CollectIdle(std::vector<std::string>& out) {
   }
   KnownPolicy policy;
   policy.paths = &paths_;
-  policy.idle = IdleScopes(rows, *reader_);
+  policy.idle = IdleScopes(rows, settings_.jwt, *reader_);
   // A revoked or deleted key never returns, so its budget waits for nothing.
   std::erase_if(policy.idle, [this](const std::string& scope) {
     return scope.starts_with("key:") && reader_->Get(schema::kAuthKey, scope.substr(4)).ok();

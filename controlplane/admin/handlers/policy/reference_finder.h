@@ -37,6 +37,7 @@ class ReferenceFinder {
   struct Settings {
     std::vector<config::ProviderConfig> providers;
     config::Jwt jwt;
+    std::function<std::vector<std::string>()> older_members = {};  // ClusterApi::OlderMembers; may be empty
   };
 
   // `policy_path`: aurora.db; `traffic_path`: traffic.db, which has what providers reported.
@@ -56,6 +57,7 @@ class ReferenceFinder {
   absl::Status Load();
   absl::Status Follow();
   absl::Status Collect(std::vector<std::string>& out);
+  absl::Status CollectUnenforced(std::vector<std::string>& out);
   absl::Status CollectIdle(std::vector<std::string>& out);
   absl::Status CollectJwt(std::vector<std::string>& out);
   absl::Status CollectKind(std::string_view kind, std::vector<std::string>& out);
@@ -69,6 +71,7 @@ class ReferenceFinder {
   KnownPolicy known_;
   PathSpellings paths_;
   NameSet regions_;
+  std::vector<std::string> older_;
   schema::Position at_;
   std::vector<std::pair<std::string, std::string>> reported_;  // provider and model
   uint64_t version_ = 0;                                       // of what known_ holds

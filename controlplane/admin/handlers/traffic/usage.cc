@@ -77,8 +77,10 @@ void ReplyWithDisabled(store::Store& store, v1::ExplainResponse answer, Reply<v1
 }
 
 absl::StatusOr<v1::ExplainResponse> AskToExplain(const config::HostPort& listen, const std::string& key,
-                                                 const std::string& path, const std::string& body) {
-  const std::string lines = "x-aurora-key: " + key + "\r\nx-aurora-path: " + path + "\r\n";
+                                                 const std::string& path, const std::string& body,
+                                                 const std::string& person) {
+  const std::string lines =
+      "x-aurora-key: " + key + "\r\nx-aurora-path: " + path + "\r\nx-aurora-person: " + person + "\r\n";
   AURORA_ASSIGN_OR_RETURN(const std::string json, traffic::AskDataPlane(listen, "/explain", "POST", lines, body));
   v1::ExplainResponse out;
   AURORA_RETURN_IF_ERROR(protojson::FromJsonText(json, &out).status());
@@ -271,23 +273,24 @@ void Handlers::Handle(const Caller& c, const v1::ExplainRequest& r, Reply<v1::Ex
     return;
   }
   const std::string path = r.path().empty() ? "/v1/chat/completions" : r.path();
-  const bool plain = IsPlain(r.auth_key()) && IsPlain(path);
+  const bool plain = IsPlain(r.auth_key()) && IsPlain(path) && IsPlain(r.person());
   if (r.auth_key().empty() || !plain || path.front() != '/') {
     reply(InvalidArgument(r.auth_key().empty() ? "auth_key: is required; give the id or the name of a key"
-                          : !plain             ? "auth_key and path: must not contain control characters"
+                          : !plain             ? "auth_key, path and person: must not contain control characters"
                                                : "path: \"" + path.substr(0, 100) + "\" does not begin with /"));
     return;
   }
   FindKeyId(*deps_.store, c, r.auth_key(),
-            [this, path, body = r.body(), reply = std::move(reply)](const absl::StatusOr<std::string>& key) mutable {
+            [this, path, body = r.body(), person = r.person(),
+             reply = std::move(reply)](const absl::StatusOr<std::string>& key) mutable {
               if (!key.ok()) {
                 reply(key.status());
                 return;
               }
               AskTraffic<Response>(
                   std::move(reply),
-                  [listen = deps_.config->metrics.dataplane_listen, key = *key, path, body = std::move(body)] {
-                    return AskToExplain(listen, key, path, body);
+                  [listen = deps_.config->metrics.dataplane_listen, key = *key, path, body = std::move(body), person] {
+                    return AskToExplain(listen, key, path, body, person);
                   },
                   [store = deps_.store](Response answer, Reply<Response> done) {
                     ReplyWithDisabled(*store, std::move(answer), std::move(done));

@@ -21,10 +21,11 @@ void ScanJob::Run() {
   {
     llm::JsonParser parser;
     llm::ScanRequest(parser, body_, scan_);
-    model_ = scan_.model;  // it may lie in the parser
+    model_ = scan_.model;  // both may lie in the parser
+    user_ = scan_.user;
   }
   scan_.model = model_;
-  scan_.user = {};
+  scan_.user = user_;
   if (scan_.error == llm::ScanError::kNone) {
     other_models = std::make_unique<admission::OtherModels>(admission::FindOtherModels({body_, scan_.has_model}));
   }

@@ -57,6 +57,7 @@ class ScanJob final : public steps::Job {
  private:
   const std::string_view body_;
   std::string model_;
+  std::string user_;
   llm::RequestScan scan_;
 };
 

@@ -91,6 +91,9 @@ void ClientRequest::SaveHeaders(const http::Head& head, const heads::Match& matc
   if (own_trace) [[unlikely]] {
     hop_by_hop = arena.Join({"traceparent,tracestate,", hop_by_hop});
   }
+  if (extras_ != nullptr) [[unlikely]] {
+    hop_by_hop = arena.Join({extras_->person_header, ",", hop_by_hop});
+  }
   size_t lines = 0;
   for (const http::Header& header : head.all()) {
     lines += header.name.size() + header.value.size() + 4;

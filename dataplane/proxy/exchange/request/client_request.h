@@ -7,7 +7,9 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -43,6 +45,10 @@ class ClientRequest {
   }
   // What metering() will be. `path`: the one that the provider gets.
   routes::Metering MeteringOf(std::string_view path) const;
+  // Before Accept. Providers do not get `header`, which must outlive the request. `in_body`: TakeUser will be called.
+  void KeepPerson(std::string_view header, bool in_body);
+  // The member or form field `user` of a body that has been scanned; "" if it is no string.
+  std::string TakeUser();
   // Keeps what is needed of the headers. `own_trace`: each attempt sends a trace context of its own.
   Rejected Accept(const http::Head& head, const heads::Match& match, bool own_trace);
   // True once, if the client waits for 100 Continue.
@@ -168,6 +174,8 @@ class ClientRequest {
   struct Extras {
     dialect::Files files;
     std::unique_ptr<const admission::OtherModels> other_models;
+    std::string_view person_header;
+    std::optional<std::string> user;  // absent: it is not wanted
     [[gnu::noinline]] ~Extras() {}  // inlined, it would lengthen the end of every request
   };
 
@@ -176,6 +184,7 @@ class ClientRequest {
   Rejected SaveModel(std::string_view in_body, model::UsageRecord& record);
   void ScanJson(llm::RequestScan& scan);
   void TakeScan(const llm::RequestScan& scan);
+  void SaveUser(std::string_view user);
   void SetRules(const routes::RouteInfo& rules, std::string_view path);
   Extras& extras();
   void SetBody(std::string_view body);

@@ -3,6 +3,7 @@
 #include <array>
 
 #include "dataplane/base/memory/arena.h"
+#include "dataplane/base/types/person.h"
 #include "dataplane/http/payload/multipart.h"
 #include "dataplane/http/payload/token_estimate.h"
 #include "dataplane/proxy/exchange/request/client_request.h"
@@ -129,7 +130,25 @@ void ClientRequest::ScanJson(llm::RequestScan& scan) {
   }
 }
 
+void ClientRequest::KeepPerson(std::string_view header, bool in_body) {
+  extras().person_header = header;
+  if (in_body) {
+    extras_->user.emplace();
+  }
+}
+
+void ClientRequest::SaveUser(std::string_view user) {
+  if (extras_ != nullptr && extras_->user.has_value()) [[unlikely]] {
+    *extras_->user = user.substr(0, model::kPersonNameBytesMax + 1);
+  }
+}
+
+std::string ClientRequest::TakeUser() {
+  return std::exchange(extras().user, std::nullopt).value_or("");
+}
+
 void ClientRequest::TakeScan(const llm::RequestScan& scan) {
+  SaveUser(scan.user);
   json_ = true;
   model_at_ = scan.model_at;
   usage_at_ = scan.usage_at;
@@ -152,6 +171,7 @@ Rejected ClientRequest::ScanForm(model::UsageRecord& record) {
     return admission::ClientError(400, "invalid_form",
                                   "The body must be a complete multipart/form-data form with at most one 'model'.");
   }
+  SaveUser(scan.user);
   model_at_ = scan.model_at;
   usage_edit_ = llm::UsageEdit::kNone;
   return SaveModel(scan.model, record);
@@ -209,6 +229,7 @@ admission::NamedModels ClientRequest::FindModels(model::UsageRecord& record) {
   if (multipart_) {
     const llm::MultipartScan scan = llm::ScanMultipart(body());
     models.readable = models.readable && scan.valid;
+    SaveUser(scan.user);
     models.in_body = scan.valid ? arena.Copy(scan.model) : std::string_view();
   } else if (!body().empty()) {
     llm::RequestScan scan;

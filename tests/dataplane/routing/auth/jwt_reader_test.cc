@@ -136,11 +136,11 @@ TEST_CASE("a name stays one part of the user path, whatever is in it") {
     claims["email"] = email;
     return std::string(f.Read(reader, Token(f.signer, claims)).user);
   };
-  CHECK(user("../ops") == ".._ops");
-  CHECK(user("..") == "_");
-  CHECK(user("a\nb") == "a_b");
-  CHECK(user("Jürgen Groß") == "Jürgen Groß");
-  CHECK(user(std::string(63, 'a') + "ü") == std::string(63, 'a'));
+  CHECK(user("../ops") == "..%2fops");
+  CHECK(user("..") == "%2e%2e");
+  CHECK(user("a\nb") == "a%0ab");
+  CHECK(user("Jürgen Groß") == "jürgen groß");
+  CHECK(user(std::string(63, 'a') + "ü") != user(std::string(63, 'a') + "ö"));
 }
 
 TEST_CASE("many tokens do not make the memory grow without end") {

@@ -1,0 +1,60 @@
+#include "controlplane/admin/handlers/policy/older_nodes.h"
+
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_join.h"
+#include "aurora/v1/policy.pb.h"
+#include "controlplane/policy/kinds/resolve.h"
+#include "shared/base/status.h"
+
+namespace aurora::admin {
+namespace {
+
+std::string_view NewFeatureOfKey(const v1::AuthKeySpec& spec) {
+  return !spec.person_header().empty() ? "person_header" : spec.person_from_body() ? "person_from_body" : "";
+}
+
+std::string_view NewFeatureOfWrite(std::string_view kind, const std::string& written) {
+  if (kind != schema::kAuthKey) {
+    return NewFeatureOf(kind, written);
+  }
+  v1::AuthKeySpec spec;
+  return spec.ParseFromString(written) ? NewFeatureOfKey(spec) : "";
+}
+
+}  // namespace
+
+std::string_view NewFeatureOf(std::string_view kind, const std::string& value) {
+  if (kind == schema::kAuthKey) {
+    v1::AuthKeyResolved key;
+    return key.ParseFromString(value) && !key.has_deactivated_at() ? NewFeatureOfKey(key.spec()) : "";
+  }
+  if (kind == schema::kWebhook) {
+    return "webhooks";
+  }
+  return kinds::ScopeOf(kind, value).value_or("").ends_with("/*") ? "a limit for each child of a path" : "";
+}
+
+store::Edit RequireUpgradedNodes(const ClusterApi* cluster, store::Edit edit) {
+  std::vector<std::string> older = cluster == nullptr ? std::vector<std::string>() : cluster->OlderMembers();
+  if (older.empty()) {
+    return edit;
+  }
+  return [nodes = absl::StrJoin(older, ", "),
+          edit = std::move(edit)](const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
+    AURORA_ASSIGN_OR_RETURN(std::optional<replication::Write> write, edit(ctx));
+    const store::Entry& before = ctx.current;
+    if (!write.has_value() || !write->spec.has_value() || write->deleted ||
+        (before.resolved.has_value() && !NewFeatureOf(before.kind, *before.resolved).empty())) {
+      return write;
+    }
+    if (const std::string_view feature = NewFeatureOfWrite(before.kind, *write->spec); !feature.empty()) {
+      return FailedPrecondition("version 0.2.0 does not support " + std::string(feature) + "; first upgrade " + nodes);
+    }
+    return write;
+  };
+}
+
+}  // namespace aurora::admin

@@ -1,0 +1,49 @@
+// Which limits of user paths cover a request. Source: docs/limits.md. Thread: pure.
+#pragma once
+
+#include <algorithm>
+#include <span>
+#include <string_view>
+
+#include "dataplane/base/types/counted_limit.h"
+
+namespace aurora::model {
+
+// A child's RateLimit replaces the default one as a whole, and its Budget the default of the same period.
+inline bool ReplacesDefault(const CountedLimits& own, const CountedLimit& fallback) {
+  const bool budget = fallback.unit == LimitUnit::kMicroUsd;
+  return std::any_of(own.begin(), own.end(), [&](const CountedLimit& limit) {
+    return (limit.unit == LimitUnit::kMicroUsd) == budget && (!budget || limit.window == fallback.window);
+  });
+}
+
+// Calls `visit(limit, child)` for the limits of `path` and of the paths above it. `child` is empty unless the limit is
+// a default, of which that path has an instance. `final`: no person will be appended to the path.
+template <class Visit>
+void ForEachCovering(const SharedLimits& shared, std::string_view path, bool final, Visit visit) {
+  const auto defaults_below = [&shared](std::string_view parent) {
+    const auto found = shared.defaults.empty() ? shared.defaults.end() : shared.defaults.find(parent);
+    return found == shared.defaults.end() ? std::span<const CountedLimit>() : std::span(*found->second);
+  };
+  if (final) {
+    for (const CountedLimit& limit : defaults_below(path)) {
+      visit(limit, std::string_view());
+    }
+  }
+  for (; !path.empty(); path = ParentPath(path)) {
+    // A key on the literal path "/team/*" is a child like any other.
+    const auto own = path.ends_with(kEachChild) ? shared.by_path.end() : shared.by_path.find(path);
+    if (own != shared.by_path.end()) {
+      for (const CountedLimit& limit : own->second) {
+        visit(limit, std::string_view());
+      }
+    }
+    for (const CountedLimit& limit : defaults_below(ParentPath(path))) {
+      if (own == shared.by_path.end() || !ReplacesDefault(own->second, limit)) {
+        visit(limit, path);
+      }
+    }
+  }
+}
+
+}  // namespace aurora::model

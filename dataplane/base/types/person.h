@@ -1,0 +1,26 @@
+// The user path of a person for whom a request is made: "/team" and "Ann@example.com" give "/team/ann@example.com".
+// Source: docs/limits.md#people. Thread: pure. Bounds: a segment has at most kPersonBytesMax bytes.
+// Always: names that differ in more than case and surrounding spaces get different paths, and each is directly below
+// the key's.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include "dataplane/base/types/counted_limit.h"
+
+namespace aurora::model {
+
+inline constexpr size_t kPersonBytesMax = 64;
+inline constexpr size_t kPersonNameBytesMax = size_t{16} * 1024;  // a request with a longer name is rejected
+
+// The name in lower case. What would be ambiguous in a path is percent-encoded, and a long name ends in its hash.
+// "": the name is blank.
+std::string PersonSegment(std::string_view name);
+
+// `limits`: a limit on the person's path decides how it is spelled; may be null.
+// "": `segment` is empty, or the path would not fit a usage row.
+std::string PersonPath(std::string_view key_path, std::string_view segment, const SharedLimits* limits);
+
+}  // namespace aurora::model

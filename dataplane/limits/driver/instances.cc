@@ -1,0 +1,43 @@
+// Driver: the instances of defaults, which loops pin for the time of a request.
+#include "dataplane/limits/config/limit_id.h"
+#include "dataplane/limits/driver/driver.h"
+
+namespace aurora::limits {
+
+// An instance has the id of a limit on its own path, so what is spent stays when such a limit is set or deleted.
+bool Driver::Pin(std::span<model::CountedLimit> instances) {
+  for (model::CountedLimit& instance : instances) {
+    instance.id = snapshot::LimitIdOf("path:" + *instance.path, instance.unit, instance.window);
+  }
+  const std::lock_guard lock(mu_);
+  for (size_t i = 0; i < instances.size(); ++i) {
+    const std::optional<quota::Index> place = keeper_->Pin({instances[i].id, instances[i].max});
+    if (!place.has_value()) {
+      for (const model::CountedLimit& pinned : instances.first(i)) {
+        keeper_->Unpin(pinned.place);
+      }
+      return false;
+    }
+    instances[i].place = *place;
+  }
+  return true;
+}
+
+void Driver::Unpin(std::span<const model::CountedLimit> instances) {
+  const std::lock_guard lock(mu_);
+  for (const model::CountedLimit& instance : instances) {
+    keeper_->Unpin(instance.place);
+  }
+}
+
+void Driver::Alert(const model::CountedLimit& instance, int percent) {
+  const std::lock_guard lock(mu_);
+  alerts_.Add(instance, percent, uv::Loop::Now());
+}
+
+std::vector<BudgetNews> Driver::TakeAlerts() {
+  const std::lock_guard lock(mu_);
+  return alerts_.Take();
+}
+
+}  // namespace aurora::limits

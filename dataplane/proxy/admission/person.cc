@@ -1,0 +1,40 @@
+// For whom a request is made. Source: docs/limits.md#people.
+#include "dataplane/base/types/person.h"
+
+#include "dataplane/proxy/admission/admission.h"
+
+namespace aurora::admission {
+
+Rejected Admission::IdentifyPerson(const Caller& caller, std::string_view in_header, model::UsageRecord& record) {
+  if (caller.by_claim) {
+    person_ = Person::kUnclaimed;
+    SetPerson(caller.user, record);
+    return std::nullopt;
+  }
+  if (Rejected rejected = NamePerson(in_header, record)) {
+    return rejected;
+  }
+  if (person_ == Person::kNone && key().person_from_body) {
+    person_ = Person::kPending;
+  }
+  return std::nullopt;
+}
+
+Rejected Admission::NamePerson(std::string_view name, model::UsageRecord& record) {
+  person_ = Person::kNone;
+  if (name.size() > model::kPersonNameBytesMax) {
+    return ClientError(400, "invalid_person", "The name of the person is longer than 16384 bytes.");
+  }
+  SetPerson(model::PersonSegment(name), record);
+  return std::nullopt;
+}
+
+void Admission::SetPerson(std::string_view segment, model::UsageRecord& record) {
+  if (const std::string path = model::PersonPath(key().user_path, segment, snapshot_->shared_limits.get());
+      !path.empty()) {
+    record.user_path = path;
+    person_ = Person::kNamed;
+  }
+}
+
+}  // namespace aurora::admission
