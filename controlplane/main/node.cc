@@ -24,6 +24,7 @@
 #include "controlplane/cluster/node_db/open.h"
 #include "controlplane/main/certificate_ends.h"
 #include "controlplane/main/departure.h"
+#include "controlplane/main/key_usage.h"
 #include "controlplane/main/ops.h"
 #include "controlplane/main/policy_rules.h"
 #include "controlplane/main/problems.h"
@@ -33,6 +34,7 @@
 #include "controlplane/cluster/transport/grpc_log.h"
 #include "controlplane/cluster/policy_sync/policy_sync.h"
 #include "controlplane/cluster/policy_sync/propagation.h"
+#include "controlplane/webhooks/sender/sender.h"
 #include "shared/crypto/random.h"
 #include "shared/log/log.h"
 #include "shared/rolepage/control_page.h"
@@ -164,6 +166,8 @@ class Node::Impl {
   const std::shared_ptr<sync::HeadSignal> head_signal_ = std::make_shared<sync::HeadSignal>();
   std::unique_ptr<cluster::Cluster> cluster_;  // null: clustering is off
   std::unique_ptr<StoredObjects> objects_;
+  KeyUsageReader key_usage_{mailbox_};
+  std::unique_ptr<webhooks::Sender> webhooks_;
   std::unique_ptr<admin::Handlers> handlers_;
   std::shared_ptr<NodeMetrics> metrics_;
   std::shared_ptr<CertificateEnds> certificate_ends_;
@@ -189,6 +193,7 @@ Node::Impl::~Impl() {
   if (handlers_ != nullptr) {
     handlers_->Stop();
     objects_->Stop();
+    webhooks_->Stop();
   }
   traffic_events_.reset();
   head_signal_->Set(nullptr);
@@ -265,8 +270,14 @@ absl::Status Node::Impl::OpenState() {
     head_signal_->Set([cluster = cluster_.get()](uint64_t head, uint64_t urgent) { cluster->OnHead(head, urgent); });
   }
   admin::Deps deps = HandlerDeps();
-  objects_ = std::make_unique<StoredObjects>(loop_, mailbox_, deps);
-  deps.other_questions = std::bind_front(&StoredObjects::Respond, objects_.get());
+  objects_ = std::make_unique<StoredObjects>(loop_, mailbox_, deps, [this](const auto& read, const auto& respond) {
+    key_usage_.Read(*handlers_, read, respond);
+  });
+  webhooks_ = std::make_unique<webhooks::Sender>(mailbox_, deps);
+  deps.other_questions = [this](const std::string& method, const std::string& request, auto& reply) {
+    return webhooks_->Respond(method, request, reply) || objects_->Respond(method, request, reply);
+  };
+  deps.test_webhook = std::bind_front(&webhooks::Sender::Test, webhooks_.get());
   handlers_ = std::make_unique<admin::Handlers>(std::move(deps));
   return absl::OkStatus();
 }
@@ -402,6 +413,7 @@ void Node::Impl::LookAtDataPlane() {
   NoteFeedMark();
   traffic_events_->Look();
   handlers_->Tick();
+  webhooks_->Tick();
   problems_.Update(page_->Data(), cluster_ == nullptr ? "" : cluster_->SyncProblem(), *store_);
   certificate_ends_->Look();
   const bool up = page_->DataPlaneAlive();

@@ -68,8 +68,10 @@ absl::StatusOr<std::string> ReadPage(const config::HostPort& data_plane, const v
 
 }  // namespace
 
-StoredObjects::StoredObjects(uv::Loop& loop, uv::Mailbox& mailbox, const admin::Deps& handlers)
+StoredObjects::StoredObjects(uv::Loop& loop, uv::Mailbox& mailbox, const admin::Deps& handlers,
+                             ReadKeyUsage read_key_usage)
     : data_plane_(handlers.config->metrics.dataplane_listen),
+      read_key_usage_(std::move(read_key_usage)),
       ledger_(LedgerDeps(mailbox, handlers)),
       reader_(LedgerDeps(mailbox, handlers)) {
   auto socket = objects::LedgerSocket::Open(loop, handlers.config->storage.runtime_dir + "/objects.sock",
@@ -82,6 +84,10 @@ StoredObjects::StoredObjects(uv::Loop& loop, uv::Mailbox& mailbox, const admin::
 }
 
 void StoredObjects::Handle(const v1::LedgerRequest& request, const objects::LedgerSocket::Respond& respond) {
+  if (request.has_key_usage()) {
+    read_key_usage_(request.key_usage(), respond);
+    return;
+  }
   if (request.has_read()) {
     reader_.Read(request.read(), respond);
     return;

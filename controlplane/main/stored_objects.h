@@ -4,6 +4,7 @@
 // use.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -18,7 +19,9 @@ namespace aurora::node {
 
 class StoredObjects {
  public:
-  StoredObjects(uv::Loop& loop, uv::Mailbox& mailbox, const admin::Deps& handlers);
+  // The data plane uses the same socket to read the usage of a key.
+  using ReadKeyUsage = std::function<void(const v1::ReadKeyUsage&, const objects::LedgerSocket::Respond&)>;
+  StoredObjects(uv::Loop& loop, uv::Mailbox& mailbox, const admin::Deps& handlers, ReadKeyUsage read_key_usage);
 
   // For admin::Deps::other_questions.
   bool Respond(const std::string& method, const std::string& request, admin::Reply<std::string>& reply);
@@ -30,6 +33,7 @@ class StoredObjects {
   void ServePage(v1::ReadResponse read, admin::Reply<std::string> reply);
 
   const config::HostPort data_plane_;
+  const ReadKeyUsage read_key_usage_;
   objects::ObjectLedger ledger_;
   objects::ResponseReader reader_;
   std::unique_ptr<traffic::Worker> pages_;         // asks the data plane; null until another node reads a response

@@ -158,6 +158,18 @@ absl::StatusOr<std::optional<Document>> DocumentOf(const std::string& kind, cons
   return document;
 }
 
+std::vector<std::string> SecretFieldsOf(std::string_view kind) {
+  const google::protobuf::Descriptor* const type =
+      v1::SecretText::descriptor()->file()->FindMessageTypeByName(std::string(kind) + "Spec");
+  std::vector<std::string> fields;
+  for (int i = 0; type != nullptr && i < type->field_count(); ++i) {
+    if (type->field(i)->message_type() == v1::SecretText::descriptor()) {
+      fields.push_back(type->field(i)->name());
+    }
+  }
+  return fields;
+}
+
 Json ToJson(const Document& document) {
   Json out;
   out["kind"] = document.kind;

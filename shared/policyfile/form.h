@@ -19,6 +19,9 @@ namespace aurora::policyfile {
 // older version of a workflow. InvalidArgument: a newer node has fields that this program does not know.
 absl::StatusOr<std::optional<Document>> DocumentOf(const std::string& kind, const nlohmann::ordered_json& entity);
 
+// The members of a spec that are stored encrypted, except the credentials of a provider.
+std::vector<std::string> SecretFieldsOf(std::string_view kind);
+
 // The document with its members in their usual order.
 nlohmann::ordered_json ToJson(const Document& document);
 

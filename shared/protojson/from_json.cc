@@ -177,6 +177,13 @@ absl::Status FromValue(const Json& json, std::string_view path, Message* out) {
   if (IsTimestamp(*out->GetDescriptor())) {
     return FromTime(json, path, out);
   }
+  if (IsSecretText(*out->GetDescriptor())) {
+    if (!json.is_string()) {
+      return Wrong(path, "a string, or null");
+    }
+    out->GetReflection()->SetString(out, out->GetDescriptor()->FindFieldByName("text"), json.get<std::string>());
+    return absl::OkStatus();
+  }
   if (IsJsonObject(*out->GetDescriptor())) {
     if (!json.is_object()) {
       return Wrong(path, "an object, or null");

@@ -1,4 +1,4 @@
-// Names that both directions use: enum values without their prefix, and the two special messages. Source: buf STANDARD
+// Names that both directions use: enum values without their prefix, and the special messages. Source: buf STANDARD
 // (enum values begin with the enum's name in upper snake case). Thread: stateless.
 #pragma once
 
@@ -21,6 +21,10 @@ inline bool IsStringList(const google::protobuf::Descriptor& type) {
 // A message whose JSON is the object that it holds as text.
 inline bool IsJsonObject(const google::protobuf::Descriptor& type) {
   return type.full_name() == "aurora.v1.JsonObject";
+}
+// A message whose JSON is its `text`. Its encrypted bytes are never shown.
+inline bool IsSecretText(const google::protobuf::Descriptor& type) {
+  return type.full_name() == "aurora.v1.SecretText";
 }
 
 }  // namespace aurora::protojson

@@ -29,6 +29,9 @@ Json MessageJson(const Message& message) {
   if (IsStringList(type)) {
     return ToJson(message)["values"];
   }
+  if (IsSecretText(type)) {
+    return r.GetString(message, type.FindFieldByName("text"));
+  }
   if (IsJsonObject(type)) {
     return Parse(r.GetString(message, type.FindFieldByName("text"))).value_or(Json());
   }
@@ -134,7 +137,8 @@ Json ToShortJson(const Message& message) {
   const Reflection& reflection = *message.GetReflection();
   const auto short_of = [](const Message& inner) {
     const auto& of = *inner.GetDescriptor();
-    return IsTimestamp(of) || IsStringList(of) || IsJsonObject(of) ? MessageJson(inner) : ToShortJson(inner);
+    const bool special = IsTimestamp(of) || IsStringList(of) || IsJsonObject(of) || IsSecretText(of);
+    return special ? MessageJson(inner) : ToShortJson(inner);
   };
   Json out = Json::object();
   for (int i = 0; i < type.field_count(); ++i) {

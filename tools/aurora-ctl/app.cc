@@ -107,6 +107,9 @@ class Builder {
                                   [this](Session& s) { return WorkflowDeactivate(s, f_.id, f_.write); })),
                       f_.write);
       }
+      if (names.kind == schema::kWebhook) {
+        WithName(Leaf(group, "test", "Send a test event", [this](Session& s) { return WebhooksTest(s, f_.id); }));
+      }
       if (names.kind == schema::kCatalog) {
         Catalog(group);
       }

@@ -101,6 +101,14 @@ constexpr std::array kMcpServerFlags = {
 constexpr std::array kWebhookColumns = {Column{"NAME", "name"},       Column{"URL", "url"},
                                         Column{"FORMAT", "format"},   Column{"EVENTS", "events"},
                                         Column{"ENABLED", "enabled"}, Column{"UPDATED", "updated_at", true}};
+constexpr std::array kWebhookFlags = {
+    FieldFlag{"--url", "url", FlagForm::kText, "The endpoint, unless its URL is a secret"},
+    FieldFlag{"--url-file", "url", FlagForm::kFile, "File with the URL, such as Slack's; - for stdin"},
+    FieldFlag{"--secret-file", "secret", FlagForm::kFile, "File with the signing secret, whsec_...; - for stdin"},
+    FieldFlag{"--format", "format", FlagForm::kText, "standard (default) or slack"},
+    FieldFlag{"--events", "events", FlagForm::kList, "Comma-separated event types; default: all"},
+    FieldFlag{"--enabled", "enabled", FlagForm::kBoolean, "true or false"},
+};
 
 constexpr std::array kCatalogColumns = {Column{"NAME", "name"}, Column{"UPDATED", "updated_at"}};
 
@@ -151,7 +159,10 @@ constexpr std::array kKindCommands = {
                  "Manage MCP servers and their tools",
                  kMcpServerColumns,
                  {"NAME", "Server name, such as docs", kMcpServerFlags}},
-    KindCommands{schema::kWebhook, "Manage webhooks that receive events", kWebhookColumns, kNoSet},
+    KindCommands{schema::kWebhook,
+                 "Manage webhooks that receive events",
+                 kWebhookColumns,
+                 {"NAME", "Webhook name, such as alerts", kWebhookFlags}},
     KindCommands{schema::kCatalog, "Manage the model catalog", kCatalogColumns, kNoSet},
     KindCommands{schema::kRateLimit,
                  "Manage rate limits of user paths",

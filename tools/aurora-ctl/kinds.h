@@ -12,7 +12,8 @@ namespace aurora::ctl {
 
 inline constexpr std::string_view kPerMtok = "US dollars for a million tokens";
 
-enum class FlagForm : uint8_t { kText, kNumber, kList, kBoolean };
+// kFile: the flag names a file with the text, which is a secret.
+enum class FlagForm : uint8_t { kText, kNumber, kList, kBoolean, kFile };
 
 struct FieldFlag {
   std::string_view flag;

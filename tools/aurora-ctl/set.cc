@@ -108,6 +108,10 @@ absl::Status Overlay(const Session& session, const std::string& kind, const Type
       AURORA_RETURN_IF_ERROR(SetKey(session, found->second, spec));
       continue;
     }
+    if (flag.form == FlagForm::kFile) {
+      AURORA_ASSIGN_OR_RETURN(spec[std::string(flag.field)], session.ReadText(found->second));
+      continue;
+    }
     AURORA_ASSIGN_OR_RETURN(Json value, ValueOf(flag, found->second));
     if (!flag.field.empty()) {
       spec[std::string(flag.field)] = std::move(value);

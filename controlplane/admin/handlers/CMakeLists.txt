@@ -6,7 +6,7 @@ aurora_module(admin_handlers PCH messages
        handlers_catalog.cc handlers_cluster.cc handlers_entities.cc handlers_failover.cc handlers_guardrails.cc
        handlers_keys.cc handlers_models.cc handlers_providers.cc handlers_sync.cc handlers_workflows.cc policy/apply.cc
        policy/apply_set.cc policy/older_nodes.cc policy/path_spellings.cc policy/plan.cc policy/precondition.cc
-       policy/reference_finder.cc policy/references.cc
+       policy/reference_finder.cc policy/references.cc policy/secret_texts.cc
        handlers_webhooks.cc
        token.cc traffic/everywhere.cc traffic/keeper.cc traffic/limits.cc
        traffic/mcp_tools.cc traffic/providers.cc traffic/usage.cc

@@ -1,7 +1,9 @@
 // The calls that several kinds share: list, get, put, delete. kinds::Kind describes what differs between kinds.
 #include "controlplane/admin/handlers/access/team.h"
 #include "controlplane/admin/handlers/entities_impl.h"
+#include "controlplane/admin/handlers/policy/older_nodes.h"
 #include "controlplane/admin/handlers/policy/plan.h"
+#include "controlplane/admin/handlers/policy/secret_texts.h"
 
 #include "controlplane/policy/kinds/rules.h"
 #include "shared/protojson/protojson.h"
@@ -36,10 +38,14 @@ MaybeWrite WriteOf(const Message& entity) {
 }
 
 // Keeps created_at, and writes nothing if only the times would differ.
-MaybeWrite ReplaceEdit(const store::EditContext& ctx, PutState& state, int64_t now_ms) {
-  SetTime("created_at", now_ms, state.entity.get());
+MaybeWrite ReplaceEdit(const store::EditContext& ctx, PutState& state, const crypto::SealKeys& keys, int64_t now_ms) {
+  Entity old;
   if (ctx.current.resolved) {
-    AURORA_ASSIGN_OR_RETURN(const Entity old, DecodeEntity(*state.kind, *ctx.current.resolved));
+    AURORA_ASSIGN_OR_RETURN(old, DecodeEntity(*state.kind, *ctx.current.resolved));
+  }
+  AURORA_RETURN_IF_ERROR(SealSecretTexts(keys, ctx.current.kind + "/" + ctx.current.id, old.get(), state.entity.get()));
+  SetTime("created_at", now_ms, state.entity.get());
+  if (old != nullptr) {
     CopyTime("created_at", *old, state.entity.get());
     CopyTime("updated_at", *old, state.entity.get());
     if (old->SerializeAsString() == state.entity->SerializeAsString()) {
@@ -182,17 +188,17 @@ absl::Status FillPut(const PutState& state, const store::WriteResult& result, v1
 
 // The put of `state->entity`, whose kind has no versions. `later`: what the same request would be a second later. If
 // its id is another one, the request named no time.
-store::WriteRequest EntityWrite(const Caller& caller, std::shared_ptr<PutState> state,
+store::WriteRequest EntityWrite(const Deps& deps, const Caller& caller, std::shared_ptr<PutState> state,
                                 const absl::StatusOr<Entity>& later, int64_t now_ms) {
   const std::string id = state->kind->id(*state->entity);
   const bool undated = later.ok() && state->kind->id(**later) != id;
+  const crypto::SealKeys keys(deps.config->storage.encryption_key, deps.config->storage.encryption_key_previous);
+  store::Edit edit = [state, undated, keys, now_ms](const store::EditContext& ctx) {
+    return state->kind->writes == Writes::kOnce ? OnceEdit(ctx, *state, undated, now_ms)
+                                                : ReplaceEdit(ctx, *state, keys, now_ms);
+  };
   return team::BoundWrite(caller, {std::string(state->kind->name), id,
-                                   [state, undated, now_ms](const store::EditContext& ctx) {
-                                     return state->kind->writes == Writes::kOnce
-                                                ? OnceEdit(ctx, *state, undated, now_ms)
-                                                : ReplaceEdit(ctx, *state, now_ms);
-                                   },
-                                   AuditOf(caller, "put")});
+                                   RequireUpgradedNodes(deps.cluster, std::move(edit)), AuditOf(caller, "put")});
 }
 
 }  // namespace
@@ -204,7 +210,8 @@ absl::StatusOr<Plan> PlanEntity(const DocumentIn& in, const Kind& kind) {
   Plan plan{std::string(kind.name), kind.id(*state->entity), {}, state};
   plan.write = kind.writes == Writes::kVersions
                    ? VersionWrite(in.caller, state, in.now_ms)
-                   : EntityWrite(in.caller, state, ReadEntity(kind, in.name, in.spec, in.now_ms / 1000 + 1), in.now_ms);
+                   : EntityWrite(in.deps, in.caller, state, ReadEntity(kind, in.name, in.spec, in.now_ms / 1000 + 1),
+                                 in.now_ms);
   return plan;
 }
 
@@ -254,6 +261,7 @@ absl::StatusOr<Entity> ReadEntity(const Kind& kind, std::string_view name, std::
   ClearField("created_at", entity.get());
   ClearField("updated_at", entity.get());
   EnableByDefault(entity.get());
+  AURORA_RETURN_IF_ERROR(CheckSecretTexts(entity.get()));
   AURORA_RETURN_IF_ERROR(kind.complete(name, now_s, entity.get()));
   AURORA_RETURN_IF_ERROR(kind.validate(*entity));
   return entity;
@@ -327,6 +335,7 @@ void Handlers::Handle(const Caller& c, const v1::PutEntityRequest& r, Reply<v1::
   const std::string id = state->kind->id(*state->entity);
   if (r.dry_run()) {
     v1::PutEntityResponse response;
+    RedactSecretTexts(state->entity.get());
     response.set_entity(EntityJson(*state->entity));
     response.set_name(id);
     reply(std::move(response));
@@ -337,7 +346,7 @@ void Handlers::Handle(const Caller& c, const v1::PutEntityRequest& r, Reply<v1::
     return;
   }
   store::WriteRequest request =
-      EntityWrite(c, state, ReadEntity(*state->kind, r.name(), r.entity(), now_ms / 1000 + 1), now_ms);
+      EntityWrite(deps_, c, state, ReadEntity(*state->kind, r.name(), r.entity(), now_ms / 1000 + 1), now_ms);
   ReplyToWrite<v1::PutEntityResponse>(
       deps_, c, std::move(request), r.options(), v1::WAIT_FOR_LOCAL, std::move(reply),
       [state](const store::WriteResult& result, v1::PutEntityResponse* out) { return FillPut(*state, result, out); });

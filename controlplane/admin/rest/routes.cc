@@ -298,6 +298,12 @@ void TestProvider(Call call) {
   Show<v1::TestProviderRequest, v1::TestProviderResponse>(call, request);
 }
 
+void TestWebhook(Call call) {
+  v1::TestWebhookRequest request;
+  request.set_name(call.id);
+  Show<v1::TestWebhookRequest, v1::TestWebhookResponse>(call, request);
+}
+
 // Seals the stored credentials with the encryption key of now, and changes nothing else.
 void ResealProvider(Call call) {
   v1::PutProviderRequest request;
@@ -355,6 +361,7 @@ constexpr std::array kRoutes = {
     Route{Method::kGet, "providers/status", "models", ProviderStatus},
     Route{Method::kPost, "providers/:name/test", "", TestProvider},
     Route{Method::kPost, "providers/:name/reseal", kWrite, ResealProvider},
+    Route{Method::kPost, "webhooks/:name/test", "", TestWebhook},
     Route{Method::kGet, "exchanges", "", Plain<v1::ListExchangesRequest, v1::ListExchangesResponse>},
     Route{Method::kPost, "explain", "", Ask<v1::ExplainRequest, v1::ExplainResponse>},
     Route{Method::kGet, "limits", "auth_key", ListLimits},

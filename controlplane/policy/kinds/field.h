@@ -50,6 +50,11 @@ absl::Status CheckPattern(std::string_view field, std::string_view value);
 absl::Status CheckSelector(std::string_view field, std::string_view value);
 absl::Status CheckCount(std::string_view field, int count, size_t max);
 
+// Whether this is the form in which responses show a secret.
+inline bool IsRedacted(std::string_view text) {
+  return text == "****" || text.find("…") != std::string_view::npos;
+}
+
 // Sets `field` to the name from the path. The entity may repeat that name, but not contradict it.
 absl::Status TakeName(std::string_view field, std::string_view name, std::string* value);
 

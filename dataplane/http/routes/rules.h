@@ -224,6 +224,27 @@ inline constexpr Rules kStoredChat{
     RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
     Streaming::kOnRequest, KeepAlive::kNone, StreamOptions::kUnchanged};
 
+inline constexpr Rules kKey{
+    "GET, HEAD", Handling::kKey, ModelIn::kNowhere, Metering::kFree,
+    RequestText::kNoPrompt, ResponseText::kNotRead,
+    Caching::kNever, Objects::kNone, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kNone, TranslatedFor::kNone, Action::kNone,
+    Streaming::kNever, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+inline constexpr Rules kKeyUsage{
+    "GET, HEAD", Handling::kKeyUsage, ModelIn::kNowhere, Metering::kFree,
+    RequestText::kNoPrompt, ResponseText::kNotRead,
+    Caching::kNever, Objects::kNone, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kNone, TranslatedFor::kNone, Action::kNone,
+    Streaming::kNever, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+inline constexpr Rules kKeyPage{
+    "GET, HEAD", Handling::kKeyPage, ModelIn::kNowhere, Metering::kFree,
+    RequestText::kNoPrompt, ResponseText::kNotRead,
+    Caching::kNever, Objects::kNone, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kNone, TranslatedFor::kNone, Action::kNone,
+    Streaming::kNever, KeepAlive::kNone, StreamOptions::kUnchanged};
+
 inline constexpr Rules kModelList{
     "GET, HEAD", Handling::kModels, ModelIn::kNowhere, Metering::kFree,
     RequestText::kNoPrompt, ResponseText::kNotRead,

@@ -136,6 +136,18 @@ void LedgerClient::ReadPage(uint32_t node_tag, std::string_view owner, std::stri
   });
 }
 
+void LedgerClient::ReadKeyUsage(const model::KeyUsageQuery& query, UsageDone done) {
+  v1::LedgerRequest request;
+  v1::ReadKeyUsage* const read = request.mutable_key_usage();
+  read->set_auth_key_id(query.auth_key_id);
+  read->set_user_path(query.user_path);
+  read->set_since_unix_s(query.since_unix_s);
+  read->set_until_unix_s(query.until_unix_s);
+  Send(request, [done = std::move(done)](int result, std::string_view page) {
+    done(result == kDone && !page.empty() ? 200 : result == kDeclined ? 429 : 503, page);
+  });
+}
+
 void LedgerClient::SendClaim(uint64_t token) {
   Claim& claim = claims_.at(token);
   claim.sent = true;

@@ -1,5 +1,5 @@
 // LedgerClient: one loop's connection to the control plane, which stores and replicates the owners of objects. It also
-// charges the usage of jobs once their claim is granted, and reads translated responses from other nodes.
+// charges the usage of jobs once their claim is granted, and reads translated responses and the usage of keys.
 // Source: proto/aurora/v1/objects.proto. Thread: the loop's. It connects when it is first needed.
 // Errors: a claim that fails is repeated for kClaimPatience; after that, the next read of the job makes a new one.
 #pragma once
@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "dataplane/base/types/key_usage.h"
 #include "dataplane/limits/admission/charges.h"
 #include "dataplane/objects/registry/ledger.h"
 #include "dataplane/translate/response_store/peers.h"
@@ -23,7 +24,10 @@ class LedgerRequest;
 
 namespace aurora::objects {
 
-class LedgerClient final : public Ledger, public responses::Peers, private uv::PacketObserver {
+class LedgerClient final : public Ledger,
+                           public responses::Peers,
+                           public model::KeyUsageSource,
+                           private uv::PacketObserver {
  public:
   static constexpr Duration kClaimPatience = Duration::Seconds(600);
   using Done = Ledger::Done;
@@ -42,6 +46,7 @@ class LedgerClient final : public Ledger, public responses::Peers, private uv::P
   void Charge(Bill bill) override;
   void ReadPage(uint32_t node_tag, std::string_view owner, std::string_view id, size_t offset,
                 Peers::Done done) override;
+  void ReadKeyUsage(const model::KeyUsageQuery& query, UsageDone done) override;
 
  private:
   using Replied = std::function<void(int result, std::string_view page)>;

@@ -171,6 +171,18 @@ Rejected Admission::Reserve(const Demand& demand, Reservation& reservation, mode
   return OverLimit(refusal, record);
 }
 
+Rejected Admission::ReadLimits(Reservation& reservation, const model::UsageRecord& record) const {
+  if (!reservation.held() && (environment_.charges == nullptr || !has_limits() ||
+                              !reservation.Open(*environment_.charges, *snapshot_, key(), true, PersonOf(record)))) {
+    return std::nullopt;
+  }
+  // No limit rejects a request that books nothing.
+  if (reservation.Take(environment_.now).limit != nullptr && !reservation.awaits_hub()) {
+    return Unavailable("limits_unavailable", "This node does not know what is left of the limits. Try again.");
+  }
+  return std::nullopt;
+}
+
 // The name that the caller used is no longer known once the response has begun. So if the key may use the model only
 // through an alias, the request ends only when the model is denied.
 bool Admission::StillAllowed(const model::AuthKey& latest_key, const model::Catalog& latest,

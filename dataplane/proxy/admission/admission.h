@@ -119,6 +119,10 @@ class Admission {
   static constexpr Duration kReserveAgain = Duration::Millis(3);
   Rejected Reserve(const Demand& demand, Reservation& reservation, model::UsageRecord& record) const;
 
+  // Finds the limits of the caller and what is left of them, and takes nothing. If `reservation` awaits its hub
+  // afterwards, call it again when the hub has responded.
+  Rejected ReadLimits(Reservation& reservation, const model::UsageRecord& record) const;
+
   // Applies a later policy to a running request. `target` is null before the first attempt.
   Rejected Recheck(const model::Snapshot& latest, const policy::Target* target) const;
 

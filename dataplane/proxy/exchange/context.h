@@ -23,6 +23,10 @@ class BodyBudget;
 class BufferPool;
 }
 
+namespace aurora::model {
+class KeyUsageSource;  // dataplane/base/types/key_usage.h
+}
+
 namespace aurora::objects {
 class Ledger;  // dataplane/objects/registry/ledger.h
 }
@@ -64,6 +68,7 @@ struct Context : admission::Environment {
   Tools* tools = nullptr;
   cache::Answers* cache = nullptr;  // null: no answer is kept for later requests
   objects::Ledger* ledger = nullptr;  // null: the owners of new stored objects are not recorded
+  model::KeyUsageSource* key_usage = nullptr;     // null: there is no control plane to ask
   const telemetry::Recorder* recorder = nullptr;  // null: requests are not traced
 };
 

@@ -67,6 +67,7 @@ class Exchange::Coordinator {
   struct Offload {
     steps::Question question;
     void (Coordinator::*then)(steps::Job& job, Outbox& out) = nullptr;
+    std::shared_ptr<std::string> report = nullptr;  // of /v1/key/usage
   };
 
   // dataplane/proxy/exchange/body_flow.cc
@@ -97,6 +98,13 @@ class Exchange::Coordinator {
   Rejected RouteByModel();
   Rejected RouteByPath();
   Rejected CheckNamedModels();
+
+  // dataplane/proxy/exchange/key_flow.cc
+  void ServeKeyRoute(const http::Head& head, Outbox& out);
+  void ReportKey(Outbox& out);
+  Rejected ReadKeyUsage(std::string_view query, Outbox& out);
+  void AwaitReport(steps::Question question, Outbox& out);
+  void OnReported(int status, Outbox& out);
 
   // dataplane/proxy/exchange/object_flow.cc
   bool CheckObjects(Outbox& out);
@@ -151,7 +159,8 @@ class Exchange::Coordinator {
   void GiveUp(AttemptFailure failure, std::string_view detail, Outbox& out);
   void Reject(const Rejection& rejection, Outbox& out);
   void Interrupt(const Rejection& rejection, Outbox& out);
-  void Respond(int status, std::string_view body, std::string_view headers, Outbox& out);
+  void Respond(int status, std::string_view body, std::string_view headers, Outbox& out,
+               std::string_view content_type = "application/json");
   void Responded(model::Outcome outcome, Outbox& out);
   void Finish(model::Outcome outcome, Outbox& out);
 
@@ -184,7 +193,7 @@ class Exchange::Coordinator {
   ResponseRelay relay_{context_, request_, filters_, client_, record(), tracer_};
   std::unique_ptr<Workflows> workflows_;  // null: all targets have the same one
   std::unique_ptr<steps::Calls> calls_;   // in kFetch and kCalls
-  std::unique_ptr<Offload> offload_;      // in kOffload and kAwaitHub, and after a request has ended there
+  std::unique_ptr<Offload> offload_;      // in kOffload, kAwaitHub and kReport, and after a request has ended there
   memory::BodyLease lease_;
 };
 

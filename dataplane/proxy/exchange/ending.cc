@@ -33,6 +33,7 @@ void Exchange::Coordinator::OnTimeout(Outbox& out) {
     case Phase::kOffload:
     case Phase::kAsk:
     case Phase::kAwaitHub:
+    case Phase::kReport:
       OnReplied(0, "", out);
       return;
     case Phase::kFetch:
@@ -185,11 +186,12 @@ void Exchange::Coordinator::Interrupt(const Rejection& rejection, Outbox& out) {
 }
 
 // A successful response of this node. Its body is JSON, or empty.
-void Exchange::Coordinator::Respond(int status, std::string_view body, std::string_view headers, Outbox& out) {
+void Exchange::Coordinator::Respond(int status, std::string_view body, std::string_view headers, Outbox& out,
+                                    std::string_view content_type) {
   if (!request_.skippable()) {
     client_.CloseConnection();
   }
-  client_.Send(status, body.empty() ? "" : "application/json", body, headers, out);
+  client_.Send(status, body.empty() ? "" : content_type, body, headers, out);
   Responded(model::Outcome::kSuccess, out);
 }
 

@@ -48,7 +48,8 @@ bool Exchange::reads_in_bulk() const {
 }
 bool Exchange::awaits_reply() const {
   const Coordinator& c = *coordinator_;
-  return c.phase_ == Phase::kOffload || c.phase_ == Phase::kAwaitHub || c.filters_.waiting();
+  return c.phase_ == Phase::kOffload || c.phase_ == Phase::kAwaitHub || c.phase_ == Phase::kReport ||
+         c.filters_.waiting();
 }
 bool Exchange::awaits_body() const {
   return coordinator_->phase_ == Phase::kReadBody || coordinator_->phase_ == Phase::kAwaitMemory;

@@ -23,13 +23,14 @@ enum class Phase : uint8_t {
   kRelay,       // the response is being relayed to the client
   kHandedOver,  // the gate closed before anything was sent; the driver passes the request on
   kSwallow,     // answered; the rest of the request is read and dropped
+  kReport,      // the limits or the usage of the caller are being read
   kFinished,
 };
 
 constexpr std::string_view NameOf(Phase phase) {
   constexpr std::string_view kNames[] = {"idle",    "read_body", "await_memory", "offload",    "ask",     "await_hub",
                                          "fetch",   "calls",     "dial",         "await_head", "preview", "discard",
-                                         "backoff", "relay",     "handed_over",  "swallow",    "finished"};
+                                         "backoff", "relay",     "handed_over",  "swallow",    "report",  "finished"};
   return kNames[static_cast<size_t>(phase)];
 }
 

@@ -30,6 +30,8 @@ void Exchange::Coordinator::OnRequestHead(const http::Head& head, Outbox& out) {
     Reject(*rejected, out);
   } else if (request_.route().handling == routes::Handling::kModels) {
     AnswerModels(match.path, out);
+  } else if (record().endpoint == model::Endpoint::kKey) [[unlikely]] {
+    ServeKeyRoute(head, out);
   } else if (const Rejected over = request_.IsCostly(head) ? PrecheckHeaders(match) : std::nullopt) {
     Reject(*over, out);
   } else if (const Rejected malformed = request_.Accept(head, match, tracer_.sends_own_context())) {
@@ -71,6 +73,9 @@ Rejected Exchange::Coordinator::AdmitEarly(const http::Head& head, const heads::
   record().endpoint = route == nullptr ? model::Endpoint::kOther : route->endpoint;
   if (Rejected rejected = CheckRoute(head, match, *context_.arena)) {
     return rejected;
+  }
+  if (route->handling == routes::Handling::kKeyPage) [[unlikely]] {
+    return std::nullopt;
   }
   admission::Caller caller;
   Rejected rejected =

@@ -300,6 +300,8 @@ void Exchange::Coordinator::OnReplied(int status, std::string_view body, Outbox&
     OnRequestFiltered(filters_.OnRequestReply(status, body, FilterInput(attempts_.target())), out);
   } else if (phase_ == Phase::kOffload) {
     OnOffloaded(status != 0, out);
+  } else if (phase_ == Phase::kReport) {
+    OnReported(status, out);
   } else if (phase_ == Phase::kAwaitHub) {
     offload_.reset();
     StartAttempt(out);

@@ -2,8 +2,10 @@
 // Thread: pure. Bounds: one page lists all.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "dataplane/base/types/snapshot.h"
 #include "dataplane/routing/health/health.h"
@@ -11,10 +13,17 @@
 
 namespace aurora::listing {
 
-std::string ListModels(const model::Catalog& catalog, const model::AuthKey& key, health::Health& health, Instant now,
-                       model::Dialect dialect);
+struct Lister {
+  const model::Catalog& catalog;
+  const model::AuthKey& key;
+  health::Health& health;
+  Instant now;
+  int64_t unix_s = 0;  // for the prices in effect
+};
+
+std::string ListModels(const Lister& lister, model::Dialect dialect);
 // "" if the key may use no such model. Every model can also be named as provider/name.
-std::string FindModel(const model::Catalog& catalog, const model::AuthKey& key, health::Health& health, Instant now,
-                      model::Dialect dialect, std::string_view wanted);
+std::string FindModel(const Lister& lister, model::Dialect dialect, std::string_view wanted);
+std::vector<std::string> ModelNames(const Lister& lister);
 
 }  // namespace aurora::listing

@@ -57,6 +57,7 @@ Worker::Worker(Options options)
         loop_, objects::LedgerClient::Options{options_.objects_socket, &state_.context.snapshot, charges_.get(),
                                               refresh, usage});
     state_.context.ledger = ledger_.get();
+    state_.context.key_usage = ledger_.get();
   }
   if (options_.responses != nullptr) {
     responses_ = std::make_unique<responses::Source>(*options_.responses, state_.context.now,

@@ -1,2 +1,3 @@
-aurora_module(server_upstream SOURCES connection.cc dns_cache.cc outbound_proxy.cc peer_warmth.cc pool.cc
-  DEPS aurora::base aurora::config aurora::http aurora::server_loop aurora::base_types aurora::tls aurora::uv)
+aurora_module(server_upstream SOURCES connection.cc dns_cache.cc peer_warmth.cc pool.cc
+  DEPS aurora::base aurora::config aurora::http aurora::httpclient aurora::server_loop aurora::base_types
+       aurora::tls aurora::uv)

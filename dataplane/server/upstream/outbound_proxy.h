@@ -1,39 +1,31 @@
-// OutboundProxy: decides whether a provider is reached through HTTPS_PROXY/HTTP_PROXY, and how. Source: curl's
-// conventions for the three variables (there is no RFC); CONNECT is RFC 9110 9.3.6. Thread: immutable after
-// construction. Errors: InvalidArgument for a value that is not an http:// URL.
+// OutboundProxy: httpclient::ProxyRules for providers. Thread: immutable after construction.
 #pragma once
 
-#include <cstdint>
-#include <optional>
-#include <string>
-#include <string_view>
-#include <vector>
+#include <utility>
 
-#include "absl/status/statusor.h"
 #include "dataplane/base/types/types.h"
-#include "shared/config/config.h"
+#include "shared/base/status.h"
+#include "shared/httpclient/proxy_rules.h"
 
 namespace aurora::upstream {
 
-struct ProxyServer {
-  std::string host;
-  uint16_t port = 0;
-  std::string authorization_line;  // "Proxy-Authorization: Basic …\r\n" or ""
-};
+using ProxyServer = httpclient::Proxy;
 
 class OutboundProxy {
  public:
-  static absl::StatusOr<OutboundProxy> Create(const config::OutboundProxy& settings);
+  static absl::StatusOr<OutboundProxy> Create(const config::OutboundProxy& settings) {
+    OutboundProxy proxy;
+    AURORA_ASSIGN_OR_RETURN(proxy.rules_, httpclient::ProxyRules::Create(settings));
+    return proxy;
+  }
 
   // Null = connect directly.
-  const ProxyServer* For(const model::Provider& provider) const;
+  const ProxyServer* For(const model::Provider& provider) const {
+    return rules_.For(provider.host, provider.port, provider.tls);
+  }
 
  private:
-  bool Excluded(std::string_view host, uint16_t port) const;
-
-  std::optional<ProxyServer> https_;
-  std::optional<ProxyServer> http_;
-  std::vector<std::string> exclusions_;  // lower case, without a leading dot; "*" = everything
+  httpclient::ProxyRules rules_;
 };
 
 }  // namespace aurora::upstream

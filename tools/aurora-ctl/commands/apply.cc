@@ -65,6 +65,15 @@ absl::StatusOr<std::string> SecretOf(const Session& session, const std::string& 
 
 // Puts the secrets themselves in the place of references to them.
 absl::Status ResolveSecrets(const Session& session, const std::string& folder, policyfile::Document& document) {
+  for (const std::string& field : policyfile::SecretFieldsOf(document.kind)) {
+    const auto value = document.spec.find(field);
+    const std::string text = value != document.spec.end() && value->is_string() ? value->get<std::string>() : "";
+    if (text.starts_with("env:") || text.starts_with("file:")) {
+      const absl::StatusOr<std::string> secret = SecretOf(session, folder, text);
+      AURORA_RETURN_IF_ERROR(WithContext("spec." + field, secret.status()));
+      *value = *secret;
+    }
+  }
   const auto credentials = document.spec.find("credentials");
   if (document.kind != schema::kProvider || credentials == document.spec.end()) {
     return absl::OkStatus();

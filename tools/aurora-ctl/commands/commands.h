@@ -57,6 +57,7 @@ int EntityGet(Session& session, const std::string& kind, const std::string& id);
 bool ConfirmDelete(Session& session, const std::string& kind, const std::string& id, bool yes);
 int EntityDelete(Session& session, const std::string& kind, const std::string& id,
                  const WriteFlags& write);
+int WebhooksTest(Session& session, const std::string& name);
 // Encrypts the credentials of each stored provider with the node's present key, if they use another one.
 int ProvidersReseal(Session& session, const WriteFlags& write);
 // The models that each provider of the node reported, and why a list cannot be read.

@@ -4,6 +4,7 @@
 
 #include "shared/base/status.h"
 #include "shared/config/value.h"
+#include "shared/policyfile/form.h"
 #include "shared/protojson/protojson.h"
 #include "shared/schema/kinds.h"
 #include "tools/aurora-ctl/apply.h"
@@ -308,6 +309,48 @@ int ProvidersTest(Session& session, const std::string& name) {
   return works ? kOk : kError;
 }
 
+int WebhooksTest(Session& session, const std::string& name) {
+  v1::TestWebhookRequest request;
+  request.set_name(name);
+  v1::TestWebhookResponse response;
+  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
+    return session.Fail(status);
+  }
+  const Json body = protojson::ToJson(response);
+  Print(session.out, session.format, body, Json::array({body}),
+        {{"DELIVERED", "delivered"}, {"STATUS", "status"}, {"TOOK-MS", "took_ms"}, {"ERROR", "error"}});
+  return response.delivered() ? kOk : kError;
+}
+
+namespace {
+
+// A put that keeps a secret encrypts it with the present key. Adds a row for each entity.
+grpc::Status ResealSharedKinds(Session& session, const WriteFlags& write, Json& rows) {
+  for (const schema::KindNames& names : schema::kShared) {
+    const std::string kind(names.kind);
+    std::vector<Json> entities;
+    grpc::Status status = policyfile::SecretFieldsOf(kind).empty()
+                              ? grpc::Status::OK
+                              : EachEntity(session, kind, [&](const Json& entity) { entities.push_back(entity); });
+    for (size_t i = 0; status.ok() && i < entities.size(); ++i) {
+      v1::PutEntityRequest request;
+      request.set_kind(kind);
+      request.set_entity(entities[i].dump());
+      Apply(write, request.mutable_options());
+      v1::PutEntityResponse response;
+      status = session.Call(request, &response);
+      rows.push_back({{"name", kind + "/" + response.name()}, {"result", response.changed() ? "resealed" : "unchanged"}});
+    }
+    // A node of 0.2.0 does not know the kind.
+    if (!status.ok() && (!entities.empty() || status.error_code() != grpc::StatusCode::INVALID_ARGUMENT)) {
+      return status;
+    }
+  }
+  return grpc::Status::OK;
+}
+
+}  // namespace
+
 int ProvidersReseal(Session& session, const WriteFlags& write) {
   std::vector<std::string> stored;
   const grpc::Status listed = ForEach<ProviderTraits>(session, [&](const v1::Provider& p) {
@@ -342,6 +385,9 @@ int ProvidersReseal(Session& session, const WriteFlags& write) {
     rows.push_back(std::move(row));
     const bool partial = !response.propagation().pending().empty() || !response.propagation().unreachable().empty();
     code = partial && write.wait == "all" ? kPartial : code;
+  }
+  if (const grpc::Status status = ResealSharedKinds(session, write, rows); !status.ok()) {
+    return session.Fail(status);
   }
   Json body;
   body["providers"] = rows;

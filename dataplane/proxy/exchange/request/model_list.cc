@@ -12,9 +12,11 @@ admission::Rejected ListModels(const Context& context, const admission::Admissio
                                model::Dialect dialect, std::string_view& body) {
   constexpr std::string_view kModels = "/models";
   memory::Arena& arena = *context.arena;
+  const listing::Lister lister{admitted.catalog(), admitted.key(), *context.health, context.now,
+                               context.unix_us / 1'000'000};
   const std::string_view segment = path.substr(path.find(kModels) + kModels.size());  // "", or "/" and a name
   if (segment.size() <= 1) {
-    body = arena.Copy(listing::ListModels(admitted.catalog(), admitted.key(), *context.health, context.now, dialect));
+    body = arena.Copy(listing::ListModels(lister, dialect));
     return std::nullopt;
   }
   // Clients encode the name as one path segment: "openai%2Fgpt-4o". A name that cannot be decoded matches no model.
@@ -22,8 +24,7 @@ admission::Rejected ListModels(const Context& context, const admission::Admissio
   if (!http::PercentDecode(segment.substr(1), name)) {
     name = segment.substr(1);
   }
-  body =
-      arena.Copy(listing::FindModel(admitted.catalog(), admitted.key(), *context.health, context.now, dialect, name));
+  body = arena.Copy(listing::FindModel(lister, dialect, name));
   if (body.empty()) {
     return admission::ClientError(
         404, "model_not_found",

@@ -83,7 +83,8 @@ bool LimitsOutput(const routes::RouteInfo& route, std::string_view member) {
 
 bool IsServed(const heads::Match& match, http::Method method) {
   return match.endpoint != nullptr && heads::MethodAllowed(*match.endpoint, method) &&
-         match.endpoint->handling != routes::Handling::kUnsupported;
+         match.endpoint->handling != routes::Handling::kUnsupported &&
+         match.endpoint->endpoint != model::Endpoint::kKey;  // a provider's own "/key" is unknown here
 }
 
 // A thread and its messages run no model, but their files can create a vector store, which costs.

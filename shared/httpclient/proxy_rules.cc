@@ -1,4 +1,4 @@
-#include "dataplane/server/upstream/outbound_proxy.h"
+#include "shared/httpclient/proxy_rules.h"
 
 #include <algorithm>
 #include <cctype>
@@ -8,18 +8,12 @@
 #include "shared/http/message.h"
 #include "shared/http/url.h"
 
-namespace aurora::upstream {
+namespace aurora::httpclient {
 namespace {
 
-// Providers on loopback addresses are always reached directly, because a proxy on another machine could not reach them.
-bool IsLoopback(std::string_view host) {
-  return config::IsLoopbackHost(host);
-}
-
-absl::StatusOr<std::optional<ProxyServer>> ParseProxy(std::string_view text,
-                                                      std::string_view variable) {
+absl::StatusOr<std::optional<Proxy>> ParseProxy(std::string_view text, std::string_view variable) {
   if (text.empty()) {
-    return std::optional<ProxyServer>();
+    return std::optional<Proxy>();
   }
   std::string_view rest = text;
   if (const size_t scheme = rest.find("://"); scheme != std::string_view::npos) {
@@ -28,7 +22,7 @@ absl::StatusOr<std::optional<ProxyServer>> ParseProxy(std::string_view text,
     }
     rest.remove_prefix(scheme + 3);
   }
-  ProxyServer proxy;
+  Proxy proxy;
   if (const size_t at = rest.rfind('@'); at != std::string_view::npos) {
     proxy.authorization_line =
         "Proxy-Authorization: Basic " + crypto::Base64Encode(rest.substr(0, at)) + "\r\n";
@@ -40,13 +34,13 @@ absl::StatusOr<std::optional<ProxyServer>> ParseProxy(std::string_view text,
   }
   proxy.host = url->host;
   proxy.port = url->port;
-  return std::optional<ProxyServer>(std::move(proxy));
+  return std::optional<Proxy>(std::move(proxy));
 }
 
 }  // namespace
 
-absl::StatusOr<OutboundProxy> OutboundProxy::Create(const config::OutboundProxy& settings) {
-  OutboundProxy result;
+absl::StatusOr<ProxyRules> ProxyRules::Create(const config::OutboundProxy& settings) {
+  ProxyRules result;
   AURORA_ASSIGN_OR_RETURN(result.https_, ParseProxy(settings.https_proxy, "HTTPS_PROXY"));
   AURORA_ASSIGN_OR_RETURN(result.http_, ParseProxy(settings.http_proxy, "HTTP_PROXY"));
   std::string item;
@@ -61,7 +55,7 @@ absl::StatusOr<OutboundProxy> OutboundProxy::Create(const config::OutboundProxy&
   return result;
 }
 
-bool OutboundProxy::Excluded(std::string_view host, uint16_t port) const {
+bool ProxyRules::Excluded(std::string_view host, uint16_t port) const {
   const std::string with_port = std::string(host) + ":" + std::to_string(port);
   return std::any_of(exclusions_.begin(), exclusions_.end(), [&](const std::string& entry) {
     if (entry == "*" || http::EqualsIgnoreCase(entry, host) ||
@@ -73,12 +67,13 @@ bool OutboundProxy::Excluded(std::string_view host, uint16_t port) const {
   });
 }
 
-const ProxyServer* OutboundProxy::For(const model::Provider& provider) const {
-  const std::optional<ProxyServer>& proxy = provider.tls ? https_ : http_;
-  if (!proxy.has_value() || IsLoopback(provider.host) || Excluded(provider.host, provider.port)) {
+// Loopback addresses are always reached directly, because a proxy on another machine could not reach them.
+const Proxy* ProxyRules::For(std::string_view host, uint16_t port, bool tls) const {
+  const std::optional<Proxy>& proxy = tls ? https_ : http_;
+  if (!proxy.has_value() || config::IsLoopbackHost(host) || Excluded(host, port)) {
     return nullptr;
   }
   return &*proxy;
 }
 
-}  // namespace aurora::upstream
+}  // namespace aurora::httpclient

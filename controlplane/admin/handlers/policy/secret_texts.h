@@ -1,0 +1,26 @@
+// The SecretText fields of an entity with shared calls: requests have their texts, rows have them encrypted, and
+// responses have their redacted forms. Source: docs/adding-a-kind.md#secrets. Thread: any.
+// Errors: InvalidArgument "field: …"; FailedPrecondition without an encryption key. No message holds a secret.
+#pragma once
+
+#include <string_view>
+
+#include <google/protobuf/message.h>
+
+#include "absl/status/status.h"
+#include "shared/crypto/seal.h"
+
+namespace aurora::admin {
+
+// Trims the texts of a request, and removes empty ones.
+absl::Status CheckSecretTexts(google::protobuf::Message* entity);
+
+// Encrypts the texts. A redacted form keeps the text of `stored`, which may be null. What has not changed keeps its
+// bytes unless they need the previous key. `row`: "KIND/ID".
+absl::Status SealSecretTexts(const crypto::SealKeys& keys, std::string_view row,
+                             const google::protobuf::Message* stored, google::protobuf::Message* entity);
+
+// For an entity that is shown and not stored.
+void RedactSecretTexts(google::protobuf::Message* entity);
+
+}  // namespace aurora::admin

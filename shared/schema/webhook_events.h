@@ -1,0 +1,47 @@
+// The events that webhooks can receive (docs/webhooks.md). Thread: constants.
+#pragma once
+
+#include <array>
+#include <string_view>
+
+namespace aurora::schema {
+
+struct WebhookEvent {
+  std::string_view type;
+  // Events of one topic report the changing state of a subject, such as a provider.
+  std::string_view topic;
+  // In the event's message the subject ends at the last of these words; "": the message is the subject.
+  std::string_view after_subject;
+  // Whether the state lasts until another event of the topic, so that a node may notice it hours after the others.
+  bool lasts;
+};
+
+inline constexpr std::array kWebhookEvents = {
+    WebhookEvent{"budget_alert", "budget", ": ", false},
+    WebhookEvent{"budget_spent", "budget", ": ", false},
+    WebhookEvent{"provider_unreachable", "provider", " cannot be reached", true},
+    WebhookEvent{"provider_reachable", "provider", " can be reached again", true},
+    WebhookEvent{"model_failing", "model", " keeps failing", true},
+    WebhookEvent{"model_working", "model", " works again", true},
+    WebhookEvent{"credential_refused", "credential", " is rejected", true},
+    WebhookEvent{"credential_accepted", "credential", " is accepted again", true},
+    WebhookEvent{"credential_limited", "cooldown", " is rate limited", true},
+    WebhookEvent{"credential_unlimited", "cooldown", " is no longer rate limited", true},
+    WebhookEvent{"node_failed", "node", " has failed", false},
+    WebhookEvent{"node_recovered", "node", " has recovered", false},
+    WebhookEvent{"model_without_price", "price", " has no price", true},
+    WebhookEvent{"backup_failed", "backup", "", false},
+    WebhookEvent{"audit_log_changed", "audit", "", true},
+};
+
+// Null: webhooks do not receive it.
+constexpr const WebhookEvent* FindWebhookEvent(std::string_view type) {
+  for (const WebhookEvent& event : kWebhookEvents) {
+    if (event.type == type) {
+      return &event;
+    }
+  }
+  return nullptr;
+}
+
+}  // namespace aurora::schema
