@@ -1,4 +1,5 @@
 aurora_module(litellm PCH messages
-              SOURCES advice.cc aliases.cc deployments.cc endpoints.cc guardrails.cc import.cc keys.cc limits.cc
+              SOURCES advice.cc aliases.cc deployments.cc end_users.cc endpoints.cc guardrails.cc import.cc keys.cc
+                      limits.cc
                       parameters.cc providers.cc services.cc settings.cc source.cc summary.cc teams.cc variables.cc
               DEPS aurora::policyfile PRIVATE_DEPS aurora::crypto aurora::http aurora::protojson aurora::provider)

@@ -16,11 +16,11 @@ struct AdviceRow {
 // The first row that matches the name of the value applies.
 constexpr AdviceRow kAdvice[] = {
     {"*end_user_budget* *internal_user_budget* default_internal_user_params", Severity::kProtection,
-     "is not imported: Aurora has no budget for each end user; give each person a key with a budget of its own"},
+     "is not imported: give each person a budget with aurora-ctl budgets set '/TEAM/*'"},
     {"user_id org_id organization_id budget_id project_id litellm_budget_table access_group_ids", Severity::kProtection,
      "is not imported, and neither are the models, limits and budget that come with it; set them on a user path"},
     {"team_member_* default_team_member_models", Severity::kProtection,
-     "is not imported: set the limits of a team's members on their keys"},
+     "is not imported: give each member of a team a budget or rate limit on the path /TEAM/*"},
     {"model_max_budget model_rpm_limit model_tpm_limit provider_budget_config tag_budget_config", Severity::kProtection,
      "is not imported: limits and budgets belong to keys and user paths; use a key of its own for such a model"},
     {"soft_budget", Severity::kChanged, "is not imported: set alert_percent on the budget"},

@@ -136,6 +136,7 @@ void ReadProxyLimits(Draft& draft);     // limits.cc
 void ReadGuardrails(Draft& draft);      // guardrails.cc
 void ReadTeams(Draft& draft);           // teams.cc
 void ReadKeys(Draft& draft);            // keys.cc
+void ReadEndUsers(Draft& draft);        // end_users.cc
 
 // endpoints.cc. False: the deployment cannot be imported, and has a note.
 bool ReadEndpoint(Deployment& deployment, Draft& draft);
@@ -151,6 +152,8 @@ inline constexpr int64_t kTimeoutMaxMs = 86'400'000;
 bool ReadRateLimits(const Node& holder, Json& limits);
 bool ReadBudget(const Node& holder, const std::string& scope, Draft& draft);
 bool IsBlocked(const Node& holder);
+// The limit_usd of a budget.
+Json BudgetAmount(double usd);
 
 // teams.cc. Null: the key has no team.
 const Team* TeamOf(const Node& key, Draft& draft);

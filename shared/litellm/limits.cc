@@ -36,13 +36,16 @@ void AddBudget(const Node& holder, double usd, const std::string& scope, Draft& 
         "is not imported, so nothing limits the spend: budgets are for an hour, a day, a week or a "
         "month; choose one with aurora-ctl budgets set");
   } else {
-    usd = std::min(usd, kBudgetMaxUsd);
-    const Json limit = usd == std::floor(usd) ? Json(static_cast<int64_t>(usd)) : Json(usd);
-    draft.Add("Budget", scope + "@" + std::string(period), Json::object({{"limit_usd", limit}}));
+    draft.Add("Budget", scope + "@" + std::string(period), Json::object({{"limit_usd", BudgetAmount(usd)}}));
   }
 }
 
 }  // namespace
+
+Json BudgetAmount(double usd) {
+  usd = std::min(usd, kBudgetMaxUsd);
+  return usd == std::floor(usd) ? Json(static_cast<int64_t>(usd)) : Json(usd);
+}
 
 bool ReadRateLimits(const Node& holder, Json& limits) {
   constexpr std::pair<const char*, const char*> kLimits[] = {{"rpm_limit", "requests_per_minute"},

@@ -37,11 +37,8 @@ bool BelongsIntoFiles(const std::string& kind, const Json& entity) {
          (kind != schema::kWorkflow || entity.value("active", false));
 }
 
-// The message that the API shows for this kind.
 std::unique_ptr<Message> NewMessage(const std::string& kind) {
-  const auto* pool = v1::Provider::descriptor()->file()->pool();
-  const bool shared = schema::HasSharedCalls(schema::InfoOfKind(kind));
-  const auto* type = pool->FindMessageTypeByName("aurora.v1." + kind + (shared ? "Spec" : ""));
+  const auto* type = TypeOfKind(kind);
   return type == nullptr ? nullptr
                          : std::unique_ptr<Message>(
                                google::protobuf::MessageFactory::generated_factory()->GetPrototype(type)->New());
@@ -158,9 +155,14 @@ absl::StatusOr<std::optional<Document>> DocumentOf(const std::string& kind, cons
   return document;
 }
 
+const google::protobuf::Descriptor* TypeOfKind(std::string_view kind) {
+  const bool shared = schema::HasSharedCalls(schema::InfoOfKind(kind));
+  return v1::Provider::descriptor()->file()->pool()->FindMessageTypeByName("aurora.v1." + std::string(kind) +
+                                                                           (shared ? "Spec" : ""));
+}
+
 std::vector<std::string> SecretFieldsOf(std::string_view kind) {
-  const google::protobuf::Descriptor* const type =
-      v1::SecretText::descriptor()->file()->FindMessageTypeByName(std::string(kind) + "Spec");
+  const google::protobuf::Descriptor* const type = TypeOfKind(kind);
   std::vector<std::string> fields;
   for (int i = 0; type != nullptr && i < type->field_count(); ++i) {
     if (type->field(i)->message_type() == v1::SecretText::descriptor()) {

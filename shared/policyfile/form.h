@@ -13,12 +13,18 @@
 #include "absl/status/statusor.h"
 #include "shared/policyfile/documents.h"
 
+namespace google::protobuf {
+class Descriptor;
+}
+
 namespace aurora::policyfile {
 
 // `entity`: as the admin API shows it. Absent: it belongs into no file, such as a provider of the node's settings or an
 // older version of a workflow. InvalidArgument: a newer node has fields that this program does not know.
 absl::StatusOr<std::optional<Document>> DocumentOf(const std::string& kind, const nlohmann::ordered_json& entity);
 
+// The message that the API shows for this kind; null if there is none.
+const google::protobuf::Descriptor* TypeOfKind(std::string_view kind);
 // The members of a spec that are stored encrypted, except the credentials of a provider.
 std::vector<std::string> SecretFieldsOf(std::string_view kind);
 

@@ -142,7 +142,7 @@ void Apply(Call call) {
 }
 
 constexpr std::array kApplyRoutes = {
-    Route{http::Method::kPost, "apply", "wait timeout_ms dry_run owner prune", Apply, nullptr, true}};
+    Route{http::Method::kPost, "apply", "wait timeout_ms dry_run owner prune", Apply, {"Apply"}, nullptr, true}};
 
 }  // namespace
 

@@ -68,11 +68,11 @@ void Delete(Call call) {
 }
 
 constexpr std::array kBackupRoutes = {
-    Route{Method::kGet, "backups", "", List},
-    Route{Method::kPost, "backups", "", Create},
-    Route{Method::kDelete, "backups/:name", "", Delete},
-    Route{Method::kPost, "backups/:name/verify", "", VerifyBackup},
-    Route{Method::kPost, "backups/:name/restore", "", Restore},
+    Route{Method::kGet, "backups", "", List, {"ListBackups"}},
+    Route{Method::kPost, "backups", "", Create, {"CreateBackup", kEntity}},
+    Route{Method::kDelete, "backups/:name", "", Delete, {"DeleteBackup"}},
+    Route{Method::kPost, "backups/:name/verify", "", VerifyBackup, {"VerifyBackup", kEntity}},
+    Route{Method::kPost, "backups/:name/restore", "", Restore, {"RestoreBackup"}},
 };
 
 }  // namespace

@@ -3,6 +3,7 @@
 // Thread: parsing on the control loop; `finish` from any thread, exactly once.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <span>
@@ -33,6 +34,21 @@ inline void Fail(const Call& call, const absl::Status& status) {
   call.finish(call.error(status));
 }
 
+// What a route exchanges, for the OpenAPI description (openapi.h).
+struct Shape {
+  enum class Gives : uint8_t {
+    kResponse,       // the method's response
+    kResponseOrOff,  // the same, or only "enabled": false
+    kEntity,         // its first field
+    kWritten,        // the same, with "propagation" and "warnings"
+  };
+  // Of aurora.v1.AdminService. The body of a POST, PUT or PATCH is the entity if the request and the response begin with
+  // the same message, and otherwise the request without what the path and the query give. "": there is no such method.
+  std::string_view method = {};
+  Gives gives = Gives::kResponse;
+  std::string_view patch = {};  // a JSON merge patch of the operation, for what differs from the method
+};
+
 struct Route {
   http::Method method;
   // Relative to /admin/api/v1/. ":x" matches one segment; "*x" matches everything, including '/', up to the text that
@@ -40,6 +56,7 @@ struct Route {
   std::string_view pattern;
   std::string_view query;  // names of the allowed parameters, separated by spaces
   void (*run)(Call call);
+  Shape shape = {};
   const kinds::Kind* kind = nullptr;  // set for routes that several kinds share
   bool takes_files = false;           // as application/yaml
 };

@@ -117,15 +117,15 @@ EntityRoutes::EntityRoutes(std::span<const kinds::Kind> kinds) {
 void EntityRoutes::Add(const kinds::Kind& kind) {
   const std::string_view all = patterns_.emplace_back(kind.rest);
   const std::string_view one = patterns_.emplace_back(std::string(kind.rest) + "/*name");
-  routes_.push_back({Method::kGet, all, kPageParameters, ListEntities, &kind});
-  routes_.push_back({Method::kPost, all, kWriteParameters, PutEntity, &kind});
+  routes_.push_back({Method::kGet, all, kPageParameters, ListEntities, {"ListEntities"}, &kind});
+  routes_.push_back({Method::kPost, all, kWriteParameters, PutEntity, {"PutEntity", kWritten}, &kind});
   if (kind.writes == kinds::Writes::kVersions) {
     const std::string_view deactivate = patterns_.emplace_back(std::string(one) + "/deactivate");
-    routes_.push_back({Method::kPost, deactivate, kWriteParameters, DeactivateEntity, &kind});
+    routes_.push_back({Method::kPost, deactivate, kWriteParameters, DeactivateEntity, {"DeactivateEntity", kWritten}, &kind});
   }
-  routes_.push_back({Method::kGet, one, "", GetEntity, &kind});
-  routes_.push_back({Method::kPut, one, kWriteParameters, PutEntity, &kind});
-  routes_.push_back({Method::kDelete, one, kWriteParameters, DeleteEntity, &kind});
+  routes_.push_back({Method::kGet, one, "", GetEntity, {"GetEntity", kEntity}, &kind});
+  routes_.push_back({Method::kPut, one, kWriteParameters, PutEntity, {"PutEntity", kWritten}, &kind});
+  routes_.push_back({Method::kDelete, one, kWriteParameters, DeleteEntity, {"DeleteEntity"}, &kind});
 }
 
 }  // namespace aurora::admin::rest

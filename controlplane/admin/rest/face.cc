@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "controlplane/admin/rest/call.h"
 #include "controlplane/admin/rest/dashboard.h"
+#include "controlplane/admin/rest/openapi.h"
 #include "controlplane/admin/rest/routes.h"
 #include "controlplane/admin/rest/sign_in.h"
 #include "controlplane/admin/usage/worker.h"
@@ -82,6 +83,7 @@ struct RestFace::State {
 
   void Handle(const httpd::Request& request, const httpd::Responder& responder);
   void HandleSession(const httpd::Request& request, const httpd::Responder& responder);
+  httpd::Response Description(bool of_api);
   void Refuse(const absl::Status& status, const httpd::Responder& responder);
   void AnswerDelayed();
   // The route for `method`. Null if the path has none; `allowed` then lists the methods that it has.
@@ -108,6 +110,8 @@ struct RestFace::State {
   Options options;
   rest::EntityRoutes entity_routes;
   const std::vector<std::span<const rest::Route>> tables;
+  std::string api_description;  // empty until it is first requested
+  std::string policy_schema;    // the same
   rest::RestSessions sessions;
   dashboard::Assets assets;
   playground::Playground playground;
@@ -214,6 +218,14 @@ void RestFace::State::HandleSession(const httpd::Request& request, const httpd::
   answer.ok() ? Send(responder, *std::move(answer)) : Refuse(answer.status(), responder);
 }
 
+httpd::Response RestFace::State::Description(bool of_api) {
+  std::string& text = of_api ? api_description : policy_schema;
+  if (text.empty()) {
+    text = of_api ? rest::DescribeApi(tables) : rest::DescribePolicyFiles();
+  }
+  return {.status = 200, .content_type = "application/json", .headers = {}, .body = text};
+}
+
 void RestFace::State::Handle(const httpd::Request& request, const httpd::Responder& responder) {
   const std::string_view path = request.path;
   if (rest::IsDashboardPath(path)) {
@@ -228,6 +240,11 @@ void RestFace::State::Handle(const httpd::Request& request, const httpd::Respond
     sessions.OpenId(request, UnixSeconds(), [&box = mailbox, responder](httpd::Response response) {
       (void)box.Post([responder, response = std::move(response)]() mutable { responder.Send(std::move(response)); });
     });
+    return;
+  }
+  if ((path == rest::kOpenApiPath || path == rest::kPolicySchemaPath) &&
+      (request.method == http::Method::kGet || request.method == http::Method::kHead)) {
+    Send(responder, Description(path == rest::kOpenApiPath));
     return;
   }
   rest::Admission admitted = sessions.Admit(request, UnixSeconds());

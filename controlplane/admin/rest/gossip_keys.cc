@@ -32,10 +32,10 @@ void RemoveGossipKey(Call call) {  // NOLINT(performance-unnecessary-value-param
 }
 
 constexpr std::array kGossipKeyRoutes = {
-    Route{Method::kGet, "cluster/gossip-keys", "", ListGossipKeys},
-    Route{Method::kPost, "cluster/gossip-keys", "", InstallGossipKey},
-    Route{Method::kPost, "cluster/gossip-keys/:fingerprint/use", "", UseGossipKey},
-    Route{Method::kDelete, "cluster/gossip-keys/:fingerprint", "", RemoveGossipKey},
+    Route{Method::kGet, "cluster/gossip-keys", "", ListGossipKeys, {"ListGossipKeys"}},
+    Route{Method::kPost, "cluster/gossip-keys", "", InstallGossipKey, {"InstallGossipKey"}},
+    Route{Method::kPost, "cluster/gossip-keys/:fingerprint/use", "", UseGossipKey, {"UseGossipKey"}},
+    Route{Method::kDelete, "cluster/gossip-keys/:fingerprint", "", RemoveGossipKey, {"RemoveGossipKey"}},
 };
 
 }  // namespace

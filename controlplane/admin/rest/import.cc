@@ -61,7 +61,14 @@ void ImportLiteLlm(Call call) {  // NOLINT(performance-unnecessary-value-param):
   call.finish(read.ok() ? JsonResponse(200, *read) : call.error(read.status()));
 }
 
-constexpr std::array kImportRoutes = {Route{http::Method::kPost, "import/litellm", "", ImportLiteLlm, nullptr, true}};
+constexpr std::string_view kImportOperation = R"({"operationId": "ImportLiteLlm", "responses": {"200": {"content": {
+  "application/json": {"schema": {"required": ["file", "notes", "summary"], "properties": {
+    "file": {"type": "string"},
+    "notes": {"type": "array", "items": {"type": "object"}},
+    "summary": {"type": "array", "items": {"type": "object"}}}}}}}}})";
+
+constexpr std::array kImportRoutes = {Route{http::Method::kPost, "import/litellm", "", ImportLiteLlm,
+          {"", {}, kImportOperation}, nullptr, true}};
 
 }  // namespace
 

@@ -121,14 +121,16 @@ constexpr const char* kFilter = "since until auth_key_id user_path provider mode
 
 constexpr std::array kLogRoutes = {
     Route{Method::kGet, "usage/summary",
-          "group_by since until auth_key_id user_path provider model errors node_id", UsageSummary},
-    Route{Method::kGet, "usage/daily", kFilter, UsageDaily},
-    Route{Method::kGet, "usage/models", kFilter, UsageModels},
-    Route{Method::kGet, "usage/user-paths", kFilter, UsageUserPaths},
+          "group_by since until auth_key_id user_path provider model errors node_id", UsageSummary,
+          {"GetUsageSummary"}},
+    Route{Method::kGet, "usage/daily", kFilter, UsageDaily, {"GetUsageSummary"}},
+    Route{Method::kGet, "usage/models", kFilter, UsageModels, {"GetUsageSummary"}},
+    Route{Method::kGet, "usage/user-paths", kFilter, UsageUserPaths, {"GetUsageSummary"}},
     Route{Method::kGet, "usage/log",
-          "page_size page_token since until auth_key_id user_path provider model errors node_id", UsageLog},
-    Route{Method::kGet, "catalog-models", "name", CatalogModel},
-    Route{Method::kGet, "events", "after_seq page_size last", Events},
+          "page_size page_token since until auth_key_id user_path provider model errors node_id", UsageLog,
+          {"ListUsage"}},
+    Route{Method::kGet, "catalog-models", "name", CatalogModel, {"GetCatalogModel"}},
+    Route{Method::kGet, "events", "after_seq page_size last", Events, {"ListEvents"}},
 };
 
 }  // namespace

@@ -22,6 +22,10 @@ namespace aurora::admin::rest {
 inline constexpr std::string_view kPageParameters = "page_size page_token";
 inline constexpr std::string_view kWriteParameters = "wait timeout_ms";
 
+inline constexpr auto kEntity = Shape::Gives::kEntity;
+inline constexpr auto kWritten = Shape::Gives::kWritten;
+inline constexpr auto kResponseOrOff = Shape::Gives::kResponseOrOff;
+
 inline httpd::Response JsonResponse(int status, const nlohmann::ordered_json& body) {
   httpd::Response response;
   response.status = status;

@@ -27,9 +27,10 @@ void VerifySync(Call call) {
 }
 
 constexpr std::array kSyncRoutes = {
-    Route{Method::kGet, "sync/status", "", ShowOrOff<v1::GetSyncStatusRequest, v1::GetSyncStatusResponse>},
-    Route{Method::kGet, "sync/conflicts", kPageParameters, Conflicts},
-    Route{Method::kPost, "sync/verify", "", VerifySync},
+    Route{Method::kGet, "sync/status", "", ShowOrOff<v1::GetSyncStatusRequest, v1::GetSyncStatusResponse>,
+          {"GetSyncStatus", kResponseOrOff}},
+    Route{Method::kGet, "sync/conflicts", kPageParameters, Conflicts, {"ListSyncConflicts"}},
+    Route{Method::kPost, "sync/verify", "", VerifySync, {"VerifySync"}},
 };
 
 }  // namespace

@@ -67,11 +67,11 @@ void RevokeToken(Call call) {
 }
 
 constexpr std::array kTokenRoutes = {
-    Route{Method::kGet, "admin-tokens", kPageParameters, ListTokens},
-    Route{Method::kPost, "admin-tokens", kWriteParameters, CreateToken},
-    Route{Method::kPost, "admin-tokens/:id/rotate", kWriteParameters, RotateToken},
-    Route{Method::kGet, "admin-tokens/:id", "", GetToken},
-    Route{Method::kDelete, "admin-tokens/:id", kWriteParameters, RevokeToken},
+    Route{Method::kGet, "admin-tokens", kPageParameters, ListTokens, {"ListAdminTokens"}},
+    Route{Method::kPost, "admin-tokens", kWriteParameters, CreateToken, {"CreateAdminToken", kWritten}},
+    Route{Method::kPost, "admin-tokens/:id/rotate", kWriteParameters, RotateToken, {"RotateAdminToken", kWritten}},
+    Route{Method::kGet, "admin-tokens/:id", "", GetToken, {"GetAdminToken", kEntity}},
+    Route{Method::kDelete, "admin-tokens/:id", kWriteParameters, RevokeToken, {"RevokeAdminToken"}},
 };
 
 }  // namespace
