@@ -60,9 +60,10 @@ void Process::AnswerLimits(const httpd::Request& request, const httpd::Responder
     return;
   }
   Worker* const worker = workers_.front().get();
-  worker->Post([worker, key = std::string(request.Header("x-aurora-key")), done = AnswerLater(responder)] {
+  worker->Post([worker, key = std::string(request.Header("x-aurora-key")),
+                person = std::string(request.Header("x-aurora-person")), done = AnswerLater(responder)] {
     worker->state().Refresh();
-    done(explain::StateOfLimits(worker->state().context, key));
+    done(explain::StateOfLimits(worker->state().context, key, person));
   });
 }
 

@@ -141,10 +141,11 @@ std::string_view ProtocolName(provider::Protocol protocol) {
 
 // The cells of a route's row after its path. tests/e2e/test_rule_matrix.py tries each one on real processes.
 std::string RulesOf(const routes::RouteInfo& route) {
-  const bool lists = route.handling == routes::Handling::kModels;
-  const bool sent = !lists && route.handling != routes::Handling::kUnsupported;
+  const bool lists = route.handling == routes::Handling::kModels || route.handling == routes::Handling::kKey;
+  const bool sent = route.model_in != routes::ModelIn::kNowhere;
   std::string cells = " | " + std::string(ProtocolName(route.dialect)) + " |";
-  for (const bool applies : {true, sent || lists, sent || lists, sent, route.metering != routes::Metering::kFree, sent,
+  for (const bool applies : {route.handling != routes::Handling::kKeyPage, sent || lists, sent || lists, sent,
+                             route.metering != routes::Metering::kFree, sent,
                              route.response_text != routes::ResponseText::kNotRead,
                              route.objects != routes::Objects::kNone, route.caching != routes::Caching::kNever}) {
     cells += applies ? " yes |" : " no |";

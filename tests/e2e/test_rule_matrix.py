@@ -18,6 +18,7 @@ from upstream import Upstream
 PROVIDERS = {"OpenAI": "openai", "Anthropic": "anthropic", "Gemini": "gemini", "Bedrock": "bedrock", "Cohere": "cohere"}
 ASKED, SAID = "a forbidden question", "a forbidden reply"
 numbers = itertools.count()
+NAMES_PEOPLE = {"person_header": "x-person", "person_from_body": True}
 
 
 def read_matrix():
@@ -78,7 +79,7 @@ class Gateway:
         """The response, and whether the provider got the request."""
         model = f"{route.provider}-model"
         path = route.path.replace("{model}", model).replace("/p/*", "/p/openai/v1/unknown")
-        listing = re.match(r"/v1(beta)?/models(/\*)?$", path)
+        listing = re.match(r"/v1(beta)?/models(/\*)?$|(/v1)?/key", path)
         path = re.sub(r"/\*$", f"/{model}" if listing else "/x", path).removesuffix("*")
         if route.provider == "gemini":
             body = {"contents": [{"role": "user", "parts": [{"text": text}]}]}
@@ -94,15 +95,15 @@ class Gateway:
             "GET" if listing else "POST",
             f"/p/{route.provider}{path}" if passed else path,
             None if listing else {**body, **more},
-            {"authorization": f"Bearer {key}"},
+            {"authorization": f"Bearer {key}", "x-person": "ann"},
         )
         response.sent = self.received > before
         response.lists_model = bool(listing) and response.status == 200 and model.encode() in response.body
         return response
 
     def spend(self, key):
-        """Until it is rejected."""
-        until(lambda: self.node.chat(key, model="openai-model", text=str(next(numbers))).status == 429, "429")
+        """Until it is rejected. If the key names people, only for the person of call()."""
+        until(lambda: self.node.chat(key, model="openai-model", text=str(next(numbers)), user="ann").status == 429, "429")
         return key
 
     def guarded_key(self, direction, pattern):
@@ -133,7 +134,14 @@ def closed_by(gateway, **rule):
 
 def request_limits(gateway):
     key = gateway.spend(new_key(gateway.node, "/requests", rate_limits={"requests_per_day": 1}))
-    return lambda call: stopped(call(key), 429)
+    admin(gateway.node, "PUT", "rate-limits/path:/each/*", {"requests_per_day": 1})
+    by_person = gateway.spend(new_key(gateway.node, "/each", **NAMES_PEOPLE))
+
+    def probe(call):
+        (result,) = {stopped(call(one), 429) for one in (key, by_person)}
+        return result
+
+    return probe
 
 
 def token_limits_and_budgets(gateway):
@@ -141,9 +149,11 @@ def token_limits_and_budgets(gateway):
     set_budget(gateway.node, "/budget", 1_000_000)
     by_budget = gateway.spend(new_key(gateway.node, "/budget"))
     by_tokens = gateway.spend(new_key(gateway.node, "/tokens", rate_limits={"tokens_per_day": 100}))
+    admin(gateway.node, "PUT", "budgets/path:/people/*@month", {"limit_usd": 1})
+    by_person = gateway.spend(new_key(gateway.node, "/people", **NAMES_PEOPLE))
 
     def probe(call):
-        results = {stopped(call(key, f"{next(numbers)} " * 99), 429) for key in (by_budget, by_tokens)}
+        results = {stopped(call(key, f"{next(numbers)} " * 99), 429) for key in (by_budget, by_tokens, by_person)}
         assert len(results) == 1
         return results.pop()
 

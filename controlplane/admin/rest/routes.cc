@@ -282,6 +282,7 @@ void ListLimits(Call call) {
   if (const auto key = call.query.find("auth_key"); key != call.query.end()) {
     request.set_auth_key(key->second);
   }
+  request.set_person(call.query["person"]);
   Show<v1::ListLimitsRequest, v1::ListLimitsResponse>(call, request);
 }
 
@@ -375,7 +376,7 @@ constexpr std::array kRoutes = {
     Route{Method::kGet, "exchanges", "", Plain<v1::ListExchangesRequest, v1::ListExchangesResponse>,
           {"ListExchanges"}},
     Route{Method::kPost, "explain", "", Ask<v1::ExplainRequest, v1::ExplainResponse>, {"Explain"}},
-    Route{Method::kGet, "limits", "auth_key", ListLimits, {"ListLimits"}},
+    Route{Method::kGet, "limits", "auth_key person", ListLimits, {"ListLimits"}},
     Route{Method::kPost, "usage/reprice", "", Ask<v1::RepriceUsageRequest, v1::RepriceUsageResponse>,
           {"RepriceUsage"}},
     Route{Method::kGet, "providers/:name", "", Entity<v1::Provider>::kGet, {"GetProvider", kEntity}},

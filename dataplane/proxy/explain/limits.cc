@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "dataplane/base/types/person.h"
 #include "dataplane/limits/admission/charges.h"
 #include "dataplane/proxy/explain/explain.h"
 #include "dataplane/translate/ir/json_writer.h"
@@ -13,21 +14,23 @@ namespace aurora::explain {
 namespace {
 
 struct State {
-  const model::CountedLimit* limit;
+  model::CountedLimit limit;
   std::string_view key;  // its id; "" = it belongs to a path
   int64_t left;
   int64_t set_aside;
 
-  double LeftShare() const { return limit->max <= 0 ? 0 : static_cast<double>(left) / static_cast<double>(limit->max); }
+  double LeftShare() const { return limit.max <= 0 ? 0 : static_cast<double>(left) / static_cast<double>(limit.max); }
 };
 
 State StateOf(const exchange::Context& loop, const model::CountedLimit& limit, std::string_view key) {
-  return {&limit, key, loop.charges->Left(limit), loop.charges->SetAside(limit)};
+  return {limit, key, loop.charges->Left(limit), loop.charges->SetAside(limit)};
 }
 
-std::vector<State> OfKey(const exchange::Context& loop, const model::AuthKey& key) {
+std::vector<State> OfKey(const exchange::Context& loop, const model::AuthKey& key, std::string_view person) {
   std::vector<State> out;
-  if (charges::Hold* const hold = loop.charges->Begin(*loop.snapshot, key, true); hold != nullptr) {
+  const std::string path =
+      model::PersonPath(key.user_path, model::PersonSegment(person), loop.snapshot->shared_limits.get());
+  if (charges::Hold* const hold = loop.charges->Begin(*loop.snapshot, key, true, {path}); hold != nullptr) {
     for (const model::CountedLimit* limit : hold->limits) {
       out.push_back(StateOf(loop, *limit, limit->path == nullptr ? std::string_view(key.id) : ""));
     }
@@ -58,7 +61,7 @@ std::string JsonOfStates(const std::vector<State>& states) {
   writer.Object().Array("limits");
   for (size_t i = 0; i < std::min(states.size(), kLimitsMax); ++i) {
     const State& state = states[i];
-    const model::CountedLimit& limit = *state.limit;
+    const model::CountedLimit& limit = state.limit;
     writer.Object();
     writer.Text("user_path", dialect::Escape(limit.path == nullptr ? std::string_view() : *limit.path, arena));
     writer.Text("auth_key_id", dialect::Escape(state.key, arena));
@@ -76,7 +79,7 @@ std::string JsonOfStates(const std::vector<State>& states) {
 
 }  // namespace
 
-std::string StateOfLimits(const exchange::Context& loop, std::string_view key) {
+std::string StateOfLimits(const exchange::Context& loop, std::string_view key, std::string_view person) {
   std::vector<State> states;
   const model::Snapshot* const snapshot = loop.snapshot.get();
   const std::shared_ptr<const model::AuthKey> found =
@@ -86,13 +89,13 @@ std::string StateOfLimits(const exchange::Context& loop, std::string_view key) {
   }
   if (snapshot != nullptr && loop.charges != nullptr && snapshot->counts) {
     if (found != nullptr) {
-      states = OfKey(loop, *found);
+      states = OfKey(loop, *found, person);
     } else if (snapshot->shared_limits != nullptr) {
       states = Shared(loop, *snapshot->shared_limits);
     }
   }
   std::sort(states.begin(), states.end(), [](const State& a, const State& b) {
-    return std::pair(a.LeftShare(), a.limit->id) < std::pair(b.LeftShare(), b.limit->id);
+    return std::pair(a.LeftShare(), a.limit.id) < std::pair(b.LeftShare(), b.limit.id);
   });
   return JsonOfStates(states);
 }

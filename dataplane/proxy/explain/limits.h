@@ -14,6 +14,7 @@ inline constexpr size_t kLimitsMax = 1000;
 
 // An aurora.v1.ListLimitsResponse in JSON. `key`: id or name; the limits that cover its requests. "" = those that
 // several keys share, and budgets of single keys. "" is returned for a key that does not exist, or a name of several.
-std::string StateOfLimits(const exchange::Context& loop, std::string_view key);
+// `person`: the name of one for whom the key sends them.
+std::string StateOfLimits(const exchange::Context& loop, std::string_view key, std::string_view person = {});
 
 }  // namespace aurora::explain

@@ -35,6 +35,23 @@ std::string Shares(const std::vector<std::string>& params) {
   return out;
 }
 
+TEST_CASE("each end user gets the budget below the path of every key, and keys name them as LiteLLM's did") {
+  const Imported got = Read("litellm_settings: {max_end_user_budget: 2.5}\n"
+                            "general_settings: {user_header_mappings: [{header_name: X-OpenWebUI-User-Email, "
+                            "litellm_user_role: customer}, {header_name: X-Id, litellm_user_role: internal_user}]}\n"
+                            "keys: [{key_alias: a, team_alias: search, token: " + std::string(64, 'a') + "},\n"
+                            "       {key_alias: b, token: " + std::string(64, 'b') + "}]\n");
+  for (const auto& [key, path] : {std::pair<std::string, std::string>("a", "/search"), {"b", "/end-users"}}) {
+    const Json spec = SpecJson(got, "AuthKey", key);
+    CHECK((spec["user_path"] == path && spec["person_from_body"] == true));
+    CHECK(spec["person_header"] == "x-openwebui-user-email");
+    CHECK(Spec(got, "Budget", "path:" + path + "/*@month") == R"({"limit_usd":2.5})");
+  }
+  CHECK(Has(Said(got, "general_settings.user_header_mappings[1]"), "is not imported"));
+  CHECK(Has(Said(Read("litellm_settings: {max_end_user_budget_id: gold}"), "litellm_settings.max_end_user_budget_id"),
+            "/TEAM/*"));
+}
+
 TEST_CASE("weights keep their ratio, and a deployment without a share serves only as a fallback") {
   CHECK(Shares({"weight: 0.9", "weight: 0.1", "weight: 0"}) == "9/0 1/0 1/1 ");
   CHECK(Shares({"weight: 2.5", "weight: 1", "rpm: 500"}) == "25/0 10/0 1/1 ");

@@ -23,8 +23,9 @@ std::string Amount(const v1::LimitState& limit, int64_t value) {
   return text;
 }
 
-int UsageLimits(Session& session, const std::string& key) {
+int UsageLimits(Session& session, const std::string& key, const std::string& person) {
   v1::ListLimitsRequest request;
+  request.set_person(person);
   if (!key.empty()) {
     const absl::StatusOr<std::string> id = KeyReference(session, key);
     if (!id.ok()) {
@@ -65,7 +66,9 @@ void AddLimits(CLI::App& usage, std::function<int(Session&)>& action) {
   const auto key = std::make_shared<std::string>();
   CLI::App* limits = usage.add_subcommand("limits", "Show the cluster-wide usage of budgets and rate limits");
   limits->add_option("--key", *key, "Show every limit that covers this key (name or id)");
-  limits->callback([&action, key] { action = [key](Session& s) { return UsageLimits(s, *key); }; });
+  const auto person = std::make_shared<std::string>();
+  limits->add_option("--person", *person, "With --key: the limits of this person")->needs("--key");
+  limits->callback([&action, key, person] { action = [=](Session& s) { return UsageLimits(s, *key, *person); }; });
 }
 
 }  // namespace aurora::ctl

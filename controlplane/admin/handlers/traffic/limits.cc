@@ -9,6 +9,7 @@
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/on_worker.h"
 #include "controlplane/admin/usage/data_plane.h"
+#include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/rbac/rights.h"
 #include "shared/protojson/protojson.h"
 #include "shared/schema/kinds.h"
@@ -45,8 +46,8 @@ absl::Status Finish(const Caller& caller, store::Reader& reader, bool of_all, Li
   return absl::OkStatus();
 }
 
-absl::StatusOr<Limits> AskForLimits(const config::HostPort& listen, const std::string& key) {
-  const std::string lines = key.empty() ? "" : "x-aurora-key: " + key + "\r\n";
+absl::StatusOr<Limits> AskForLimits(const config::HostPort& listen, const std::string& key, const std::string& person) {
+  const std::string lines = key.empty() ? "" : "x-aurora-key: " + key + "\r\nx-aurora-person: " + person + "\r\n";
   AURORA_ASSIGN_OR_RETURN(const std::string json, traffic::AskDataPlane(listen, "/limits", "GET", lines));
   if (json.empty()) {
     return NotFound("auth_key: no key is named \"" + key.substr(0, 100) + "\"");
@@ -63,6 +64,11 @@ void Handlers::Handle(const Caller& c, const v1::ListLimitsRequest& r, Reply<Lim
     reply(InvalidArgument("auth_key: must not contain control characters"));
     return;
   }
+  if (const absl::Status valid = kinds::CheckText("person", r.person(), kinds::kDescriptionBytesMax);
+      !valid.ok() || (!r.person().empty() && r.auth_key().empty())) {
+    reply(valid.ok() ? InvalidArgument("auth_key: is required with person") : valid);
+    return;
+  }
   Reply<Limits> named = [store = deps_.store, c, of_all = r.auth_key().empty(),
                          reply = std::make_shared<Reply<Limits>>(std::move(reply))](absl::StatusOr<Limits> answer) {
     if (!answer.ok()) {
@@ -75,14 +81,16 @@ void Handlers::Handle(const Caller& c, const v1::ListLimitsRequest& r, Reply<Lim
         [limits, reply](const absl::Status& status) { status.ok() ? (*reply)(std::move(*limits)) : (*reply)(status); });
   };
   FindKeyId(
-      *deps_.store, c, r.auth_key(), [this, named = std::move(named)](const absl::StatusOr<std::string>& key) mutable {
+      *deps_.store, c, r.auth_key(),
+      [this, person = r.person(), named = std::move(named)](const absl::StatusOr<std::string>& key) mutable {
         if (!key.ok()) {
           named(key.status());
           return;
         }
-        OnWorker<Limits>(*worker_, std::move(named), [listen = deps_.config->metrics.dataplane_listen, id = *key] {
-          return AskForLimits(listen, id);
-        });
+        OnWorker<Limits>(*worker_, std::move(named),
+                         [listen = deps_.config->metrics.dataplane_listen, id = *key, person] {
+                           return AskForLimits(listen, id, person);
+                         });
       });
 }
 

@@ -96,6 +96,25 @@ TEST_CASE("256 and 1024 leaves that ask at once get the limit, and at most one m
   }
 }
 
+TEST_CASE("hubs count the instance of a default for all leaves, and keep nothing of a request that has ended") {
+  Rig rig(2, 2, 1000);
+  const auto ask = [&rig](size_t leaf, quota::LimitId limit, int64_t units) {
+    const Ticket ticket = rig.leaves[leaf].Ask(rig.hubs.now().at, {{.limit = limit, .units = units, .max = 100}});
+    rig.Run(500);
+    return std::pair(ticket, rig.leaves[leaf].TakeVerdict(ticket).value().kind);
+  };
+  const quota::LimitId person = quota::Id(7, Window::kMinute);
+  rig.End(0, ask(0, person, 10).first, 80);
+  rig.Run(1000);
+  CHECK(ask(1, person, 21).second == Kind::kExhausted);
+  const auto [other, verdict] = ask(1, quota::Id(8, Window::kMinute), 21);
+  CHECK(verdict == Kind::kAdmitted);
+  rig.End(1, other, 21);
+  rig.Run(66'000);
+  CHECK(rig.hubs[0].keeper->counts().limits == 2);
+  CHECK(rig.hubs[1].keeper->counts().limits == 2);
+}
+
 TEST_CASE("the actual cost replaces the estimate, and a request that is cancelled while it waits costs nothing") {
   Rig rig(2, 1, 1000);
   rig.End(0, rig.Ask(0, kDay, 100).first, 30);

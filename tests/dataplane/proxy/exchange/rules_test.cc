@@ -68,7 +68,7 @@ std::vector<Example> AllExamples() {
   std::vector<Example> all;
   for (const std::span<const routes::RouteInfo> table : {routes::kFixedRoutes, routes::kModelRoutes}) {
     for (const routes::RouteInfo& route : table) {
-      if (route.handling == routes::Handling::kModels || route.handling == routes::Handling::kUnsupported) {
+      if (route.model_in == routes::ModelIn::kNowhere) {
         continue;
       }
       const auto& [provider, name] = targets.at(route.dialect);
