@@ -25,7 +25,12 @@ class Issuer:
         self.url = f"http://{host}:9500"
         modulus = encoded(self.key.public_key().public_numbers().n.to_bytes(256, "big"))
         pages = {
-            "/.well-known/openid-configuration": {"issuer": self.url, "jwks_uri": f"{self.url}/keys"},
+            "/.well-known/openid-configuration": {
+                "issuer": self.url,
+                "jwks_uri": f"{self.url}/keys",
+                "authorization_endpoint": f"{self.url}/authorize",
+                "token_endpoint": f"{self.url}/token",
+            },
             "/keys": {"keys": [{"kty": "RSA", "kid": "k", "alg": "RS256", "use": "sig", "n": modulus, "e": "AQAB"}]},
         }
 

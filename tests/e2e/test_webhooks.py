@@ -61,9 +61,9 @@ def call(node, method, path, body=None):
     return request(node.rest, method, f"/admin/api/v1/{path}", body, {"authorization": f"Bearer {node.token}"})
 
 
-def spend_a_budget(node, path, user="ann"):
+def cause_a_budget_alert(node, path, user="ann"):
     admin(node, "PUT", "model-pricing/%2F", {"input_per_mtok": 0, "output_per_mtok": 0, "per_request": 1})
-    admin(node, "PUT", f"budgets/path:{path}/*@month", {"limit_usd": 1})
+    admin(node, "PUT", f"budgets/path:{path}/*@month", {"limit_usd": 10, "alert_percent": 10})
     _, key = new_key(node, path[1:], "--user-path", path, "--person-from-body", "true", wait="local")
     until(lambda: node.chat(key, user=user).status == 200, "it is served", 30)
 
@@ -72,10 +72,10 @@ def test_a_webhook_is_managed_like_every_kind_and_its_secrets_are_never_shown(no
     (tmp_path / "secret").write_text(SECRET + "\n")
     (tmp_path / "url").write_text(receiver.url)
     node.ctl("webhooks", "set", "ops", "--url-file", str(tmp_path / "url"), "--secret-file", str(tmp_path / "secret"))
-    node.ctl("webhooks", "set", "ops", "--events", "budget_spent")
+    node.ctl("webhooks", "set", "ops", "--events", "budget_alert")
     assert json.loads(node.ctl("webhooks", "test", "ops").stdout)["delivered"] and len(receiver.of("test")) == 1
     exported = call(node, "GET", "export?kind=Webhook").body.decode()
-    by_reference = {"url": "file:url", "secret": "file:secret", "events": ["budget_spent"]}
+    by_reference = {"url": "file:url", "secret": "file:secret", "events": ["budget_alert"]}
     for text in (exported, json.dumps({"kind": "Webhook", "name": "ops", "spec": by_reference})):
         (tmp_path / "policy.yaml").write_text(text)
         assert "unchanged" in node.ctl("apply", "-f", str(tmp_path / "policy.yaml")).stdout
@@ -107,14 +107,14 @@ def test_a_webhook_is_managed_like_every_kind_and_its_secrets_are_never_shown(no
 def test_a_slack_message_is_retried_across_a_restart_and_a_name_stays_text(node, receiver):
     receiver.status = 503
     admin(node, "PUT", "webhooks/slack", {"url": receiver.url, "secret": SECRET, "format": "slack"})
-    spend_a_budget(node, "/team", "<!channel>")
+    cause_a_budget_alert(node, "/team", "<!channel>")
     until(lambda: "webhook_failing" in str(admin(node, "GET", "events?last=100")), "the failure is an event", 30)
     node.kill("controlplane", 15)
     receiver.status = 200
     node.spawn("controlplane")
     (delivered,) = until(lambda: [one for one in receiver.requests if one.status == 200], "it is delivered", 60)
     assert delivered.id == receiver.requests[0].id
-    assert delivered.text.startswith("Aurora warning: budget path:/team/&lt;!channel&gt;@month: all of its 1 USD")
+    assert delivered.text.startswith("Aurora warning: budget path:/team/&lt;!channel&gt;@month: 10 % of its 10 USD")
 
 
 def test_each_event_is_sent_once_for_the_cluster_also_when_the_sending_node_dies(receiver):
@@ -137,16 +137,16 @@ def test_each_event_is_sent_once_for_the_cluster_also_when_the_sending_node_dies
 
             # The event of the first node is still pending when that node dies.
             receiver.status = 500
-            spend_a_budget(first, "/pending")
-            until(lambda: len(receiver.of("budget_spent", 500)) >= 2, "two attempts have failed", 60)
+            cause_a_budget_alert(first, "/pending")
+            until(lambda: len(receiver.of("budget_alert", 500)) >= 2, "two attempts have failed", 60)
             kill(first)
             receiver.status = 204
-            until(lambda: receiver.of("budget_spent") and receiver.of("node_failed"), "another node takes over", 90)
+            until(lambda: receiver.of("budget_alert") and receiver.of("node_failed"), "another node takes over", 90)
             for node in (second, third):
                 cluster.await_status([node], "n1", "failed")
-            spend_a_budget(third, "/last")  # whatever came before it has been sent by the time it arrives
-            eventually(lambda: len(receiver.of("budget_spent")), 2, 60)
+            cause_a_budget_alert(third, "/last")  # whatever came before it has been sent by the time it arrives
+            eventually(lambda: len(receiver.of("budget_alert")), 2, 60)
 
-    assert receiver.of("budget_spent")[0].id == receiver.of("budget_spent", 500)[0].id
+    assert receiver.of("budget_alert")[0].id == receiver.of("budget_alert", 500)[0].id
     assert len(receiver.of("provider_unreachable")) == 1
     assert len([one for one in receiver.of("node_failed") if one.data["message"].startswith("n1 ")]) == 1

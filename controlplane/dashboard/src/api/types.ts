@@ -131,6 +131,8 @@ export interface AuthKey {
   allowed_providers: string[] | null;
   allowed_models: string[] | null;
   denied_models: string[];
+  person_header: string;
+  person_from_body: boolean;
   rate_limits: RateLimits | null;
   expires_at: string | null;
   enabled: boolean;

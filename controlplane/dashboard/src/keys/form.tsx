@@ -14,6 +14,8 @@ export interface KeyText {
   tpm: string;
   usd: string;
   period: string;
+  header: string;
+  fromBody: string;
 }
 
 export interface Budget {
@@ -34,6 +36,8 @@ export const textOf = (key: AuthKey | null, budget: Budget | undefined): KeyText
   tpm: numeral(key?.rate_limits?.tokens_per_minute),
   usd: numeral(budget?.limit_usd),
   period: budget?.period ?? "month",
+  header: key?.person_header ?? "",
+  fromBody: String(key?.person_from_body ?? false),
 });
 
 const kTexts: Record<string, readonly (keyof KeyText)[]> = {
@@ -42,6 +46,8 @@ const kTexts: Record<string, readonly (keyof KeyText)[]> = {
   user_path: ["path"],
   allowed_models: ["models"],
   rate_limits: ["rpm", "tpm"],
+  person_header: ["header"],
+  person_from_body: ["fromBody"],
 };
 
 // What has changed. A key that may use no model at all stays like that, although its field is as empty as for any model.
@@ -60,6 +66,8 @@ export function bodyOf(text: KeyText, of: AuthKey | null) {
     user_path: text.path.trim(),
     allowed_models: models.length > 0 ? models : null,
     rate_limits: { ...of?.rate_limits, requests_per_minute: Number(text.rpm) || 0, tokens_per_minute: Number(text.tpm) || 0 },
+    person_header: text.header.trim(),
+    person_from_body: text.fromBody === "true",
   };
 }
 
@@ -70,6 +78,7 @@ export const kKeyLabels = {
   "rate_limits.requests_per_minute": "Requests per minute",
   "rate_limits.tokens_per_minute": "Tokens per minute",
   description: "Description",
+  person_header: "Person header",
 };
 
 export function KeyFields({ text, onChange, children }: { text: KeyText; onChange: (text: KeyText) => void; children?: ReactNode }) {
@@ -112,6 +121,19 @@ export function KeyFields({ text, onChange, children }: { text: KeyText; onChang
         </Field>
         <Field label={kKeyLabels["rate_limits.tokens_per_minute"]} hint="Empty: no limit">
           {(id, hint) => <input id={id} aria-describedby={hint} type="number" min="0" {...bound("tpm")} />}
+        </Field>
+      </div>
+      <div className="pair">
+        <Field label={kKeyLabels.person_header} hint="Says for whom a request is made">
+          {(id, hint) => <input id={id} aria-describedby={hint} {...bound("header")} {...plain} placeholder="x-openwebui-user-email" />}
+        </Field>
+        <Field label="Person from the body" hint="The request's user field">
+          {(id, hint) => (
+            <select id={id} aria-describedby={hint} {...bound("fromBody")}>
+              <option value="false">No</option>
+              <option value="true">Yes</option>
+            </select>
+          )}
         </Field>
       </div>
       <Field label={kKeyLabels.description}>{(id) => <input id={id} {...bound("description")} autoComplete="off" maxLength={1000} />}</Field>

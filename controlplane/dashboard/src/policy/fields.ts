@@ -231,11 +231,19 @@ export const kFields = {
     { label: "Concurrent requests", at: "concurrent_requests", as: "number" },
   ],
   budgets: [
-    { ...scope, hint: "All keys with this path or one below it share it. A single key has its budget on the page API keys" },
+    { ...scope, hint: "All keys with this path or one below it share it; /team/* gives each person their own. A single key has its budget on the page API keys" },
     { label: "US dollars", at: "limit_usd", as: "number", required: true },
     { label: "In", at: "period", as: "choice", choices: kPeriods, fixed: true },
     { label: "Alert threshold in percent", at: "alert_percent", as: "number", placeholder: "80" },
     { label: "Reject models without a price", at: "reject_unpriced", as: "choice", choices: kOnOff, hint: "A budget cannot count what they cost" },
+  ],
+  webhooks: [
+    { label: "Name", at: "name", required: true, fixed: true },
+    { label: "URL", at: "url", required: true, placeholder: "https://hooks.example.com/aurora", hint: "Stored encrypted. The shortened form keeps the stored one" },
+    { label: "Format", at: "format", as: "choice", choices: { standard: "Standard Webhooks", slack: "Slack" } },
+    { label: "Signing secret", at: "secret", as: "secret", hint: "whsec_ and the base64 of 24 to 64 bytes. Slack needs none" },
+    { label: "Events", at: "events", as: "list", placeholder: "budget_alert, node_failed", hint: "Separated by commas; empty: all" },
+    { label: "Enabled", at: "enabled", as: "choice", choices: kOnOff },
   ],
   "model-pricing": [
     { label: "Model", at: "selector", as: "models", required: true, placeholder: "provider/model" },

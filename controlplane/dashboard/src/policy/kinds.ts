@@ -110,6 +110,17 @@ export const kKinds: readonly Kind[] = [
     sample: { scope: "", period: "month" },
   },
   {
+    path: "webhooks",
+    list: "webhooks",
+    label: "Webhooks",
+    one: "webhook",
+    about: "Where Aurora sends budget alerts, failing providers and lost nodes.",
+    name: (e) => text(e.name),
+    scoped: false,
+    fields: kFields.webhooks,
+    sample: { name: "", format: "standard" },
+  },
+  {
     path: "model-pricing",
     list: "model_pricing",
     label: "Prices",
@@ -124,7 +135,7 @@ export const kKinds: readonly Kind[] = [
 ];
 
 // The kinds that a policy file can hold, in the order of an export.
-export const kFileKinds = ["Provider", "Model", "Alias", "Guardrail", "Workflow", "AuthKey", "RateLimit", "Budget", "ModelOverride", "Pricing", "Catalog"];
+export const kFileKinds = ["Provider", "Model", "Alias", "Guardrail", "Workflow", "AuthKey", "RateLimit", "Budget", "ModelOverride", "Pricing", "Catalog", "Webhook"];
 
 // The pages on which the kinds stand together. `first`: a page of its own that comes before them.
 export interface Section {
@@ -138,6 +149,7 @@ export const kSections: readonly Section[] = [
   { title: "Models", about: "Model names, access and prices.", kinds: ["aliases", "models", "model-overrides", "model-pricing"] },
   { title: "Guardrails", about: "What is checked, replaced or blocked.", kinds: ["guardrails", "workflows"] },
   { title: "Budgets and limits", about: "What keys and teams may use.", kinds: ["budgets", "rate-limits"], first: { path: "/limits", label: "Budget usage" } },
+  { title: "Webhooks", about: "Who is notified of events.", kinds: ["webhooks"] },
 ];
 
 // What the button says, and the title of the dialog.

@@ -1,0 +1,88 @@
+"""The OpenAPI description and the schema of policy files, against a running node, with schemathesis and a generated
+client. Every address that the generated requests store leads to a closed proxy port or is rejected as private."""
+
+import json
+import os
+import subprocess
+from pathlib import Path
+
+import pytest
+import yaml
+from cluster import Cluster
+from node import Node, request
+from released import write_policy
+
+HERE = Path(__file__).parent
+EXAMPLES = os.environ.get("AURORA_E2E_EXAMPLES", "25")
+CLOSED = {"HTTP_PROXY": "http://127.0.0.1:1", "HTTPS_PROXY": "http://127.0.0.1:1", "no_proxy": "", "NO_PROXY": ""}
+# A value of the right type may still be out of range, or contradict another.
+SETTINGS = """
+[checks.positive_data_acceptance]
+expected-statuses = ["2xx", 400, 404, 409, 412, 422]
+"""
+
+
+@pytest.fixture(scope="module")
+def tools():
+    return Path(subprocess.check_output([HERE / "venv", "openapi"], text=True).strip()) / "bin"
+
+
+def run(tools, *command, cwd):
+    env = {**os.environ, "PATH": f"{tools}:{os.environ['PATH']}", "no_proxy": "*"}
+    result = subprocess.run([tools / command[0], *command[1:]], cwd=cwd, env=env, capture_output=True, text=True, check=False)
+    assert result.returncode == 0, (result.stdout + result.stderr)[-30000:]
+    return result.stdout
+
+
+def base_url(node):
+    return f"http://{node.host}:7949"
+
+
+@pytest.mark.parametrize("clustered", [False, True])
+def test_schemathesis_finds_no_mismatch(tools, tmp_path, clustered):
+    env = {**CLOSED, "AURORA_ADMIN_ALLOW_PRIVATE_NETWORKS": "false"}
+    node = Cluster(names=["n1"], **env).nodes[0] if clustered else Node(**env)
+    try:
+        node.start()
+        write_policy(node)
+        assert node.chat(node.create_key()[1]).status == 200
+        (tmp_path / "schemathesis.toml").write_text(SETTINGS)
+        url = f"{base_url(node)}/admin/api/v1/openapi.json"
+        options = ["--checks", "all", "--max-examples", EXAMPLES, "--continue-on-failure"]
+        print(run(tools, "schemathesis", "run", url, "-H", f"Authorization: Bearer {node.token}", *options, cwd=tmp_path))
+        assert not node.dead()
+    finally:
+        node.stop()
+
+
+def test_a_generated_client_creates_a_key(tools, tmp_path, node):
+    url = f"{base_url(node)}/admin/api/v1/openapi.json"
+    run(tools, "openapi-python-client", "generate", "--url", url, "--meta", "none", "--fail-on-warning", cwd=tmp_path)
+    script = f"""
+from aurora_admin_api_client import AuthenticatedClient
+from aurora_admin_api_client.api.auth_keys import create_auth_key, list_auth_keys
+from aurora_admin_api_client.models import AuthKeyInput
+client = AuthenticatedClient("{base_url(node)}", "{node.token}")
+key = create_auth_key.sync(client=client, body=AuthKeyInput(name="generated", user_path="/team"))
+assert [listed.id for listed in list_auth_keys.sync(client=client).auth_keys] == [key.id]
+print(key.value)
+"""
+    assert node.chat(run(tools, "python", "-c", script, cwd=tmp_path).strip()).status == 200
+
+
+def test_the_schema_accepts_an_export_and_rejects_mistakes(tools, tmp_path, node):
+    write_policy(node)
+    exported = request(node.rest, "GET", "/admin/api/v1/export", None, {"authorization": f"Bearer {node.token}"})
+    good = list(yaml.load_all(exported.body, yaml.BaseLoader))
+    budget = {"kind": "Budget", "name": "path:/team@month", "spec": {"limit_usd": 1}}
+    bad = [{**budget, **change} for change in ({"kind": "Lamp"}, {"spec": {"limit": 1}}, {"spec": {"limit_usd": "x"}})]
+    schema = request(node.rest, "GET", "/admin/api/v1/policy.schema.json").json()
+    (tmp_path / "input.json").write_text(json.dumps([schema, [*good, good, *bad, bad]]))
+    script = """
+import json, jsonschema_rs
+schema, documents = json.load(open("input.json"))
+jsonschema_rs.meta.validate(schema)
+print(json.dumps([jsonschema_rs.is_valid(schema, document) for document in documents]))
+"""
+    assert len(good) >= 8
+    assert json.loads(run(tools, "python", "-c", script, cwd=tmp_path)) == [True] * (len(good) + 1) + [False] * 4
