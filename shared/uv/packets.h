@@ -1,7 +1,7 @@
 // PacketSocket: whole messages between two processes of one machine, over a Unix socket (SOCK_SEQPACKET).
 // Thread: the loop's. Bounds: kPacketBytesMax for a message; a message that the peer has no room for is dropped unless
-// it fits the backlog, so the sender must repeat what matters. Errors: OnPacketsClosed is called once, and nothing after
-// it.
+// it fits the backlog, so the sender must repeat what matters. Errors: OnPacketsClosed is called once, and nothing
+// after it.
 // Lifetime: a socket may be destroyed in any call of its observer.
 #pragma once
 

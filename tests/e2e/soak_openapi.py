@@ -1,5 +1,6 @@
 """The OpenAPI description and the schema of policy files, against a running node, with schemathesis and a generated
-client. Every address that the generated requests store leads to a closed proxy port or is rejected as private."""
+client. Generated requests store arbitrary addresses, so this runs only in a network namespace with loopback alone;
+tests/soak.csv has the command."""
 
 import json
 import os
@@ -14,7 +15,6 @@ from released import write_policy
 
 HERE = Path(__file__).parent
 EXAMPLES = os.environ.get("AURORA_E2E_EXAMPLES", "25")
-CLOSED = {"HTTP_PROXY": "http://127.0.0.1:1", "HTTPS_PROXY": "http://127.0.0.1:1", "no_proxy": "", "NO_PROXY": ""}
 # A value of the right type may still be out of range, or contradict another.
 SETTINGS = """
 [checks.positive_data_acceptance]
@@ -24,12 +24,15 @@ expected-statuses = ["2xx", 400, 404, 409, 412, 422]
 
 @pytest.fixture(scope="module")
 def tools():
+    routes = Path("/proc/net/route").read_text().splitlines()[1:]
+    assert not routes, "run this in a network namespace with loopback alone"
     return Path(subprocess.check_output([HERE / "venv", "openapi"], text=True).strip()) / "bin"
 
 
 def run(tools, *command, cwd):
     env = {**os.environ, "PATH": f"{tools}:{os.environ['PATH']}", "no_proxy": "*"}
-    result = subprocess.run([tools / command[0], *command[1:]], cwd=cwd, env=env, capture_output=True, text=True, check=False)
+    program, *arguments = command
+    result = subprocess.run([tools / program, *arguments], cwd=cwd, env=env, capture_output=True, text=True, check=False)
     assert result.returncode == 0, (result.stdout + result.stderr)[-30000:]
     return result.stdout
 
@@ -40,7 +43,7 @@ def base_url(node):
 
 @pytest.mark.parametrize("clustered", [False, True])
 def test_schemathesis_finds_no_mismatch(tools, tmp_path, clustered):
-    env = {**CLOSED, "AURORA_ADMIN_ALLOW_PRIVATE_NETWORKS": "false"}
+    env = {"AURORA_ADMIN_ALLOW_PRIVATE_NETWORKS": "false"}
     node = Cluster(names=["n1"], **env).nodes[0] if clustered else Node(**env)
     try:
         node.start()
@@ -49,7 +52,8 @@ def test_schemathesis_finds_no_mismatch(tools, tmp_path, clustered):
         (tmp_path / "schemathesis.toml").write_text(SETTINGS)
         url = f"{base_url(node)}/admin/api/v1/openapi.json"
         options = ["--checks", "all", "--max-examples", EXAMPLES, "--continue-on-failure"]
-        print(run(tools, "schemathesis", "run", url, "-H", f"Authorization: Bearer {node.token}", *options, cwd=tmp_path))
+        header = f"Authorization: Bearer {node.token}"
+        print(run(tools, "schemathesis", "run", url, "-H", header, *options, cwd=tmp_path))
         assert not node.dead()
     finally:
         node.stop()

@@ -43,7 +43,8 @@ def test_100_000_people_are_counted_and_idle_ones_take_no_memory():
         idle = memory_mb(nodes[0])
         send_for_each(nodes, served, "p", 200)
         busy = memory_mb(nodes[0])
-        print(f"\n{PEOPLE} people: {idle - before:.1f} MB with nothing spent, {busy - idle:.1f} MB with spend this month")
+        print(f"\n{PEOPLE} people: {idle - before:.1f} MB with nothing spent, "
+              f"{busy - idle:.1f} MB with spend this month")
         assert idle - before < 2 and busy - idle < 50
 
         # A node that has lost its counters gets them all from the others.

@@ -36,7 +36,8 @@ def ask(node, key, body=None, path="/v1/chat/completions", **headers):
     headers = {"authorization": f"Bearer {key}", **{name.replace("_", "-"): v for name, v in headers.items()}}
 
     def decided():
-        response = request(node.proxy, "POST", path, body if isinstance(body, bytes) else {**CHAT, **(body or {})}, headers)
+        sent = body if isinstance(body, bytes) else {**CHAT, **(body or {})}
+        response = request(node.proxy, "POST", path, sent, headers)
         return response.status != 503 and b"have not yet confirmed" not in response.body and response
 
     return until(decided, "a decision", 30)

@@ -103,7 +103,8 @@ class Gateway:
 
     def spend(self, key):
         """Until it is rejected. If the key names people, only for the person of call()."""
-        until(lambda: self.node.chat(key, model="openai-model", text=str(next(numbers)), user="ann").status == 429, "429")
+        until(lambda: self.node.chat(key, model="openai-model", text=str(next(numbers)), user="ann").status == 429,
+              "429")
         return key
 
     def guarded_key(self, direction, pattern):

@@ -33,7 +33,8 @@ class Receiver:
                 signed = f"{self.headers['webhook-id']}.{self.headers['webhook-timestamp']}.".encode() + body
                 signature = "v1," + base64.b64encode(hmac.digest(SIGNING_KEY, signed, hashlib.sha256)).decode()
                 status = receiver.status if (self.path, self.headers["webhook-signature"]) == (PATH, signature) else 401
-                receiver.requests.append(SimpleNamespace(id=self.headers["webhook-id"], status=status, **json.loads(body)))
+                event = SimpleNamespace(id=self.headers["webhook-id"], status=status, **json.loads(body))
+                receiver.requests.append(event)
                 self.send_response(status)
                 self.send_header("content-length", "0")
                 self.end_headers()

@@ -42,8 +42,8 @@ struct Shape {
     kEntity,         // its first field
     kWritten,        // the same, with "propagation" and "warnings"
   };
-  // Of aurora.v1.AdminService. The body of a POST, PUT or PATCH is the entity if the request and the response begin with
-  // the same message, and otherwise the request without what the path and the query give. "": there is no such method.
+  // Of aurora.v1.AdminService; "" if there is none. The body of a POST, PUT or PATCH is the entity if the request and
+  // the response begin with the same message, and otherwise the request without what the path and the query give.
   std::string_view method = {};
   Gives gives = Gives::kResponse;
   std::string_view patch = {};  // a JSON merge patch of the operation, for what differs from the method

@@ -55,7 +55,8 @@ httpd::Response WithWarning(httpd::Response response, const std::string& warning
   return JsonResponse(response.status, body);
 }
 
-constexpr std::string_view kDependentsOperation = R"({"operationId": "ListDependents", "responses": {"200": {"content": {
+constexpr std::string_view kDependentsOperation =
+    R"({"operationId": "ListDependents", "responses": {"200": {"content": {
   "application/json": {"schema": {"required": ["dependents"], "properties": {"dependents": {"type": "array", "items": {
     "type": "object", "required": ["kind", "name", "field"],
     "properties": {"kind": {"type": "string"}, "name": {"type": "string"}, "field": {"type": "string"}}}}}}}}}}})";

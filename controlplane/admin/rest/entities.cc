@@ -121,7 +121,8 @@ void EntityRoutes::Add(const kinds::Kind& kind) {
   routes_.push_back({Method::kPost, all, kWriteParameters, PutEntity, {"PutEntity", kWritten}, &kind});
   if (kind.writes == kinds::Writes::kVersions) {
     const std::string_view deactivate = patterns_.emplace_back(std::string(one) + "/deactivate");
-    routes_.push_back({Method::kPost, deactivate, kWriteParameters, DeactivateEntity, {"DeactivateEntity", kWritten}, &kind});
+    routes_.push_back(
+        {Method::kPost, deactivate, kWriteParameters, DeactivateEntity, {"DeactivateEntity", kWritten}, &kind});
   }
   routes_.push_back({Method::kGet, one, "", GetEntity, {"GetEntity", kEntity}, &kind});
   routes_.push_back({Method::kPut, one, kWriteParameters, PutEntity, {"PutEntity", kWritten}, &kind});

@@ -78,7 +78,10 @@ std::string VerbOf(http::Method method) {
 // "" if the pattern has none.
 std::string VariableOf(std::string_view pattern) {
   const size_t mark = pattern.find_first_of(":*");
-  return mark == std::string_view::npos ? "" : std::string(pattern.substr(mark + 1, pattern.find('/', mark) - mark - 1));
+  if (mark == std::string_view::npos) {
+    return "";
+  }
+  return std::string(pattern.substr(mark + 1, pattern.find('/', mark) - mark - 1));
 }
 
 std::string PathTemplateOf(const Route& route) {
@@ -134,7 +137,8 @@ class Operation {
   }
 
   Json Describe(const std::string& name) {
-    Json operation = {{"operationId", name}, {"tags", Json::array({route_.pattern.substr(0, route_.pattern.find('/'))})}};
+    const std::string_view tag = std::string_view(route_.pattern).substr(0, route_.pattern.find('/'));
+    Json operation = {{"operationId", name}, {"tags", Json::array({tag})}};
     if (const access::CallRule* const rule = access::FindCall(route_.shape.method); rule != nullptr) {
       operation["description"] = "Roles: " + RolesOf(*rule) + ".";
     }
@@ -169,7 +173,8 @@ class Operation {
     if (const Json known = ParseConstant(kParameterSchemas); known.contains(name)) {
       return known[name];
     }
-    const FieldDescriptor* const field = method_ == nullptr ? nullptr : FindParameterField(*method_->input_type(), name);
+    const FieldDescriptor* const field =
+        method_ == nullptr ? nullptr : FindParameterField(*method_->input_type(), name);
     const auto type = field == nullptr ? FieldDescriptor::CPPTYPE_STRING : field->cpp_type();
     if (type == FieldDescriptor::CPPTYPE_INT32 || type == FieldDescriptor::CPPTYPE_INT64) {
       return {{"type", "integer"}, {"minimum", 0}};

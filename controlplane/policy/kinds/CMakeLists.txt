@@ -3,5 +3,5 @@ file(GLOB kind_sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.
 aurora_module(policy_kinds
   SOURCES ${kind_sources}
   DEPS aurora::base aurora::proto aurora::policy_replication
-  PRIVATE_DEPS absl::time aurora::policy_rbac aurora::http aurora::provider PkgConfig::RE2
+  PRIVATE_DEPS absl::time aurora::crypto aurora::policy_rbac aurora::http aurora::provider PkgConfig::RE2
                nlohmann_json::nlohmann_json)

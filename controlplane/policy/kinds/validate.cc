@@ -106,13 +106,15 @@ absl::Status CheckPersonSource(const v1::AuthKeySpec& spec) {
   const std::string& header = spec.person_header();
   if (header.size() > kNameBytesMax ||
       header.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_") != std::string::npos) {
-    return Bad("person_header", Quote(header) + " is not a header name; allowed are up to 128 letters, digits, - and _");
+    return Bad("person_header",
+               Quote(header) + " is not a header name; allowed are up to 128 letters, digits, - and _");
   }
   if (std::find(kCredentials.begin(), kCredentials.end(), header) != kCredentials.end()) {
     return Bad("person_header", Quote(header) + " holds a credential; name one such as x-openwebui-user-email");
   }
   // Below "/", a name would be the path of a team.
-  if ((!header.empty() || spec.person_from_body()) && (spec.user_path().size() < 2 || spec.user_path().size() > kPathMax)) {
+  const bool names_people = !header.empty() || spec.person_from_body();
+  if (names_people && (spec.user_path().size() < 2 || spec.user_path().size() > kPathMax)) {
     return Bad("user_path", Quote(spec.user_path()) + " cannot have people below it; a key with person_header or " +
                                 "person_from_body needs a path such as /team, of at most 110 bytes");
   }

@@ -28,8 +28,9 @@ absl::Status CheckSigningSecret(const v1::WebhookSpec& spec) {
   if (IsRedacted(secret) || (secret.empty() && spec.format() == v1::WEBHOOK_FORMAT_SLACK)) {
     return absl::OkStatus();
   }
-  const size_t size =
-      secret.starts_with(kSecretPrefix) ? crypto::Base64Decode(secret.substr(kSecretPrefix.size())).value_or("").size() : 0;
+  const size_t size = secret.starts_with(kSecretPrefix)
+                          ? crypto::Base64Decode(secret.substr(kSecretPrefix.size())).value_or("").size()
+                          : 0;
   return size >= 24 && size <= 64
              ? absl::OkStatus()
              : Bad("secret", std::string(secret.empty() ? "is required" : "is not allowed") +

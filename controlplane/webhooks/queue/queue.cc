@@ -88,7 +88,7 @@ std::vector<Delivery> Queue::Trim(int64_t now_ms) {
     }
     // One endpoint that is down must not push out the events of the others.
     const auto fullest =
-        std::max_element(pending.begin(), pending.end(), [](const auto& a, const auto& b) { return a.second < b.second; });
+        std::ranges::max_element(pending, [](const auto& a, const auto& b) { return a.second < b.second; });
     drop(std::find_if(deliveries_.begin(), deliveries_.end(), [&](const Delivery& delivery) {
       return finished > kFinishedMin ? delivery.state != State::kPending
                                      : delivery.state == State::kPending && delivery.webhook == fullest->first;
@@ -133,7 +133,8 @@ bool Queue::IsDuplicate(size_t position) const {
     return false;
   };
   const auto at = deliveries_.begin() + static_cast<std::ptrdiff_t>(position);
-  return is_repeated_in(std::make_reverse_iterator(at), deliveries_.rend()) || is_repeated_in(at + 1, deliveries_.end());
+  return is_repeated_in(std::make_reverse_iterator(at), deliveries_.rend()) ||
+         is_repeated_in(at + 1, deliveries_.end());
 }
 
 std::optional<Delivery> Queue::Begin(std::string_view webhook, int64_t now_ms) {

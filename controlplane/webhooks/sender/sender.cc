@@ -35,7 +35,8 @@ std::string EventIdOf(const std::string& seed) {
 
 bool Receives(const v1::WebhookSpec& webhook, const store::Event& event) {
   const int64_t created_ms = webhook.created_at().seconds() * 1000 + webhook.created_at().nanos() / 1'000'000;
-  return event.at_ms >= created_ms && (webhook.events().empty() || std::ranges::count(webhook.events(), event.type) > 0);
+  return event.at_ms >= created_ms &&
+         (webhook.events().empty() || std::ranges::count(webhook.events(), event.type) > 0);
 }
 
 }  // namespace
@@ -130,12 +131,14 @@ void Sender::Save() {
 
 bool Sender::CanSend() const {
   const auto readable = [this](const auto& webhook) { return CanDecrypt(*deps_.config, webhook.second); };
-  return !stopping_ && (deps_.cluster == nullptr || !deps_.cluster->IsLeaf()) && std::ranges::any_of(webhooks_, readable);
+  return !stopping_ && (deps_.cluster == nullptr || !deps_.cluster->IsLeaf()) &&
+         std::ranges::any_of(webhooks_, readable);
 }
 
 bool Sender::HasDue(int64_t at_ms) const {
-  return std::ranges::any_of(
-      webhooks_, [&](const auto& webhook) { return !busy_.contains(webhook.first) && queue_.HasDue(webhook.first, at_ms); });
+  return std::ranges::any_of(webhooks_, [&](const auto& webhook) {
+    return !busy_.contains(webhook.first) && queue_.HasDue(webhook.first, at_ms);
+  });
 }
 
 void Sender::Advance() {

@@ -4,6 +4,7 @@
 #include <array>
 #include <charconv>
 
+#include "dataplane/limits/ledger/calendar.h"
 #include "shared/base/civil.h"
 
 namespace aurora::charges {
@@ -85,6 +86,14 @@ std::string_view NameOf(LimitWindow window) {
       return "month";
   }
   return "";
+}
+
+int64_t ResetOf(model::LimitWindow window, int64_t unix_s) {
+  const auto counted = static_cast<quota::Window>(window);
+  if (quota::IsCalendar(counted)) {
+    return quota::PeriodStart(counted, quota::PeriodAt(counted, unix_s) + 1);
+  }
+  return window == model::LimitWindow::kMinute ? unix_s + 60 : 0;
 }
 
 std::string UsdText(int64_t micro_usd) {

@@ -290,7 +290,8 @@ Explanation Explain(const exchange::Context& loop, const Asked& asked) {
     dialect::AppendUnescaped(person, tree.root()["user"].text());
   }
   const Judged judged{budgets, peek != nullptr && peek->found(), llm::PromptQuarters(asked.body),
-                      model::PersonPath(key->user_path, model::PersonSegment(person), loop.snapshot->shared_limits.get())};
+                      model::PersonPath(key->user_path, model::PersonSegment(person),
+                                        loop.snapshot->shared_limits.get())};
   JudgeLimits(loop, *key, route.count == 0 ? nullptr : &route.candidates[0], judged, out);
   return out;
 }

@@ -339,7 +339,8 @@ grpc::Status ResealSharedKinds(Session& session, const WriteFlags& write, Json& 
       Apply(write, request.mutable_options());
       v1::PutEntityResponse response;
       status = session.Call(request, &response);
-      rows.push_back({{"name", kind + "/" + response.name()}, {"result", response.changed() ? "resealed" : "unchanged"}});
+      rows.push_back({{"name", kind + "/" + response.name()},
+                      {"result", response.changed() ? "resealed" : "unchanged"}});
     }
     // A node of 0.2.0 does not know the kind.
     if (!status.ok() && (!entities.empty() || status.error_code() != grpc::StatusCode::INVALID_ARGUMENT)) {

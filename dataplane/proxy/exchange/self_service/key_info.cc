@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "dataplane/limits/admission/words.h"
-#include "dataplane/limits/ledger/calendar.h"
 #include "dataplane/routing/router/models.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "shared/base/civil.h"
@@ -74,15 +73,6 @@ class KeyWriter {
     return index < hold.left.size() ? std::optional(hold.left[index]) : std::nullopt;
   }
 
-  // When all that is spent now has been released.
-  int64_t ResetOf(model::LimitWindow window) const {
-    const auto counted = static_cast<quota::Window>(window);
-    if (quota::IsCalendar(counted)) {
-      return quota::PeriodStart(counted, quota::PeriodAt(counted, now_s()) + 1);
-    }
-    return window == model::LimitWindow::kMinute ? now_s() + 60 : 0;
-  }
-
   void Limit(const model::CountedLimit& limit, std::optional<int64_t> remaining) {
     json_.Object();
     Text("scope", limit.path == nullptr ? std::string_view("key") : *limit.path);
@@ -96,7 +86,7 @@ class KeyWriter {
                                                                   : unit + std::string(charges::NameOf(limit.window)));
       json_.Number("limit", limit.max).Raw("remaining", remaining.has_value() ? std::to_string(*remaining) : "null");
     }
-    Time("resets_at", ResetOf(limit.window));
+    Time("resets_at", charges::ResetOf(limit.window, now_s()));
     json_.EndObject();
   }
 
