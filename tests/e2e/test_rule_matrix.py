@@ -98,7 +98,8 @@ class Gateway:
             {"authorization": f"Bearer {key}", "x-person": "ann"},
         )
         response.sent = self.received > before
-        response.lists_model = bool(listing) and response.status == 200 and model.encode() in response.body
+        listed = re.sub(rb'"denied_models":\[[^]]*]', b"", response.body)
+        response.lists_model = bool(listing) and response.status == 200 and model.encode() in listed
         return response
 
     def spend(self, key):
