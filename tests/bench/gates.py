@@ -1,7 +1,8 @@
 """Noise-free gates of the 1 KB path: user instructions (callgrind) and syscalls (strace) per request of the loop thread.
 
 Counts, not times, so a loaded machine gives the same answer. Uses the set-up of tools/bench.
-  python3 tests/bench/gates.py --bin BUILD/bin instructions|syscalls
+  python3 tests/bench/gates.py --bin BUILD/bin instructions|syscalls|turn
+`turn`: user instructions of all threads for a guarded and translated turn of 400 KB (turns.py).
 Exit 0 within the bound, 1 above it, 77 where the tool is refused here (CTest shows that as skipped).
 """
 import argparse
@@ -21,6 +22,8 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 # The budget is 20 000 on a processor with AVX-512 and SHA-NI. Valgrind has neither: 2 300 of these are SHA-256
 # in software and about 1 000 simdjson's AVX2 kernel.
 INSTRUCTIONS_MAX = 21500
+# Of a conversation that continues, and of text that was never seen.
+TURN_INSTRUCTIONS_MAX = {False: 10_500_000, True: 14_500_000}
 SYSCALLS_MAX = 4.5
 CONNECTIONS = 64
 
@@ -66,17 +69,14 @@ class Client:
         return chunk
 
 
-def start(bench_module, args, prefix=None):
+def start(bench_module, args, prefix=()):
     bench = bench_module.Bench(args)
     port = bench.ports["json"] = bench_module.free_port()
     bench.spawn("mock-json", [f"{args.bin}/../bench/mock_upstream", str(port), "0", "100", "600"])
     bench.wait_port(port, "mock-json")
     bench.ports["gap"] = bench.ports["slow"] = port
-    if prefix:
-        plain = bench.spawn
-        bench.spawn = lambda name, command, *a, **k: plain(name, (prefix if name == "dataplane" else []) + command, *a, **k)
     try:
-        bench.start_aurora(1, "0,1")
+        bench.start_aurora(1, "0,1", prefix=prefix)
     except BaseException:  # also the SystemExit of a start that takes too long: nothing stays behind
         bench.stop()
         raise
@@ -120,6 +120,25 @@ def instructions(bench_module, args):
     value = (counts[many] - counts[few]) / (many - few)
     print(f"user instructions per request: {value:.0f} (bound {INSTRUCTIONS_MAX})")
     return 0 if value <= INSTRUCTIONS_MAX else 1
+
+
+def turn(bench_module, args):
+    if not shutil.which("valgrind") or not shutil.which("nginx"):
+        return skip("valgrind or nginx is not installed (tools/install-deps test)")
+    turns, count, within = bench_module.turns, 10, True
+    valgrind = ["valgrind", "--tool=callgrind", "--callgrind-out-file=turn", "--vgdb-prefix=./vgdb"]
+    with turns.Rig(bench_module, args, cores="0,1", prefix=valgrind) as rig:
+        for dump, (unseen, bound) in enumerate(TURN_INSTRUCTIONS_MAX.items(), 1):
+            client, conversation = rig.agent("translated and guarded", 400 * turns.KB, "burst", unseen)
+            for repeats, command in ((3, "zero"), (count, "dump")):
+                for _ in range(repeats):
+                    client.turn(conversation.next())
+                subprocess.run(["vgdb", f"--vgdb-prefix={rig.bench.dir}/vgdb", f"--pid={rig.pids['aurora']}", command],
+                               check=True, capture_output=True)
+            value = int(re.search(r"^summary: (\d+)", open(f"{rig.bench.dir}/turn.{dump}", errors="replace").read(), re.M)[1]) / count
+            print(f"user instructions per turn, {'text never seen' if unseen else 'continuing'}: {value:.0f} (bound {bound})")
+            within = within and value <= bound
+    return 0 if within else 1
 
 
 def loop_thread(pid):
@@ -170,11 +189,11 @@ def skip(why):
 
 def main():
     p = argparse.ArgumentParser()
-    p.add_argument("what", choices=["instructions", "syscalls"])
+    p.add_argument("what", choices=["instructions", "syscalls", "turn"])
     p.add_argument("--bin", required=True)
     args = p.parse_args()
     args.bin = os.path.abspath(args.bin)
-    return {"instructions": instructions, "syscalls": syscalls}[args.what](load_bench(), args)
+    return {"instructions": instructions, "syscalls": syscalls, "turn": turn}[args.what](load_bench(), args)
 
 
 if __name__ == "__main__":

@@ -1,13 +1,15 @@
 // A fixed provider for measurements: JSON of about 1 KB at once, or SSE with a set gap between
 // chunks. Usage: mock_upstream PORT GAP_MS CHUNKS [SECONDS_TO_LIVE] Each SSE chunk carries
 // `"created":<uv_hrtime ns>`, left-justified and space-padded (leading zeros are not JSON), so that
-// sse_load can tell how long the chunk was on its way.
+// sse_load can tell how long the chunk was on its way. Below /turn/ a stream is an agent's response
+// instead: a few words in each event, in Anthropic's protocol if the path ends in /messages.
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <netinet/in.h>
 #include <signal.h>
@@ -21,6 +23,8 @@ struct Settings {
   int chunks = 100;
   std::string json;
   std::string content;
+  std::vector<std::string> chat_turn;  // the chunks of an agent's response
+  std::vector<std::string> messages_turn;
 };
 
 Settings g_settings;          // set once in main, before the loop runs
@@ -30,6 +34,7 @@ struct Connection {
   uv_tcp_t tcp{};
   uv_timer_t timer{};
   std::string input;
+  const std::vector<std::string>* turn = nullptr;  // null: chunks with a time stamp
   int chunks_left = 0;
   int handles = 2;
 };
@@ -71,7 +76,54 @@ void Send(Connection* c, std::string_view bytes) {
   }
 }
 
+std::string TurnEvent(bool messages, int index) {
+  static constexpr std::string_view kWords[] = {
+      "The test fails", " because the", " parser skips the", " second header.", "\\n\\nI will change",
+      " `read_header` so", " that it keeps", " the \\\"offset\\\" \xE2\x80\x94", " see line 142", " of the file:",
+      "\\n\\n```python\\n", "    size =", " self.next(data,", " start + 4)\\n", "```\\n\\nThen I", " run it again. "};
+  const std::string text(kWords[static_cast<size_t>(index) % std::size(kWords)]);
+  if (messages) {
+    return "event: content_block_delta\ndata: {\"type\":\"content_block_delta\",\"index\":0,"
+           "\"delta\":{\"type\":\"text_delta\",\"text\":\"" + text + "\"}}\n\n";
+  }
+  return "data: {\"id\":\"chatcmpl-abc123\",\"object\":\"chat.completion.chunk\",\"created\":1700000000,"
+         "\"model\":\"coder\",\"choices\":[{\"index\":0,\"delta\":{\"content\":\"" + text +
+         "\"},\"finish_reason\":null}]}\n\n";
+}
+
+std::vector<std::string> TurnChunks(bool messages, int count) {
+  constexpr std::string_view kMessagesBegin =
+      "event: message_start\ndata: {\"type\":\"message_start\",\"message\":{\"id\":\"msg_abc123\","
+      "\"type\":\"message\",\"role\":\"assistant\",\"model\":\"coder\",\"content\":[],"
+      "\"usage\":{\"input_tokens\":100000,\"output_tokens\":1}}}\n\n"
+      "event: content_block_start\ndata: {\"type\":\"content_block_start\",\"index\":0,"
+      "\"content_block\":{\"type\":\"text\",\"text\":\"\"}}\n\n";
+  constexpr std::string_view kMessagesEnd =
+      "event: content_block_stop\ndata: {\"type\":\"content_block_stop\",\"index\":0}\n\n"
+      "event: message_delta\ndata: {\"type\":\"message_delta\",\"delta\":{\"stop_reason\":\"end_turn\"},"
+      "\"usage\":{\"output_tokens\":400}}\n\nevent: message_stop\ndata: {\"type\":\"message_stop\"}\n\n";
+  constexpr std::string_view kChatEnd =
+      "data: {\"id\":\"chatcmpl-abc123\",\"object\":\"chat.completion.chunk\",\"created\":1700000000,"
+      "\"model\":\"coder\",\"choices\":[{\"index\":0,\"delta\":{},\"finish_reason\":\"stop\"}],"
+      "\"usage\":{\"prompt_tokens\":100000,\"completion_tokens\":400,\"total_tokens\":100400}}\n\n"
+      "data: [DONE]\n\n";
+  std::vector<std::string> chunks;
+  for (int i = 0; i < count; ++i) {
+    std::string events(i == 0 && messages ? kMessagesBegin : "");
+    events += TurnEvent(messages, i);
+    events += i + 1 < count ? "" : messages ? kMessagesEnd : kChatEnd;
+    char size[16];
+    std::snprintf(size, sizeof size, "%zx\r\n", events.size());
+    chunks.push_back(size + events + (i + 1 < count ? "\r\n" : "\r\n0\r\n\r\n"));
+  }
+  return chunks;
+}
+
 void SendChunk(Connection* c) {
+  if (c->turn != nullptr) {
+    Send(c, (*c->turn)[c->turn->size() - static_cast<size_t>(c->chunks_left--)]);
+    return;
+  }
   const auto now = static_cast<unsigned long long>(uv_hrtime());
   char event[1024];
   int n = 0;
@@ -150,6 +202,10 @@ void Process(Connection* c) {
     const bool stream =
         body.substr(0, window).find("\"stream\":true") != std::string_view::npos ||
         body.substr(length - window).find("\"stream\":true") != std::string_view::npos;
+    const std::string_view line = std::string_view(c->input).substr(0, c->input.find('\r'));
+    c->turn = line.find(" /turn/") == std::string_view::npos     ? nullptr
+              : line.find("/messages ") == std::string_view::npos ? &g_settings.chat_turn
+                                                                  : &g_settings.messages_turn;
     c->input.erase(0, head + length);
     Answer(c, stream);
   }
@@ -197,6 +253,8 @@ int main(int argc, char** argv) {
   for (int i = 0; i < 200; ++i) {
     g_settings.content += "the quick brown fox jumps "[i % 26];
   }
+  g_settings.chat_turn = TurnChunks(false, g_settings.chunks);
+  g_settings.messages_turn = TurnChunks(true, g_settings.chunks);
   const std::string text = g_settings.content + g_settings.content + g_settings.content;
   const std::string body =
       "{\"id\":\"chatcmpl-abc123\",\"object\":\"chat.completion\",\"created\":1700000000,\"model\":"
