@@ -18,7 +18,7 @@ CommitWatch::~CommitWatch() {
 }
 
 void CommitWatch::Run() {
-  uint32_t seen = page_.commits();
+  uint32_t seen = 0;  // an earlier commit shows that the control plane announces them
   while (!stop_) {
     page_.WaitForCommit(seen, Duration::Seconds(1));
     const uint32_t now = page_.commits();

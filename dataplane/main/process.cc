@@ -21,6 +21,8 @@ namespace aurora::server {
 namespace {
 
 constexpr Duration kTick = Duration::Millis(50);
+// Without a cluster nobody waits for the ticks of a node that is ready.
+constexpr Duration kStandaloneTick = Duration::Millis(250);
 // A node that still does not know what others spent is ready all the same; only keys with limits are refused.
 constexpr Duration kCountingMax = Duration::Seconds(10);
 constexpr size_t kMailboxCapacity = 1024;
@@ -119,7 +121,8 @@ absl::Status Process::Open(std::string_view version) {
   registry_->Add(metrics_);
   StartPolicy();
   tick_ = std::make_unique<uv::Timer>(loop_, [this] { Tick(); });
-  tick_->StartRepeating(kTick);
+  tick_->Start(kTick);
+  second_due_ = uv::Loop::Now() + Duration::Seconds(1);
   term_ = std::make_unique<uv::Signal>(loop_, SIGTERM, [this] { Stopping(); });
   interrupt_ = std::make_unique<uv::Signal>(loop_, SIGINT, [this] { Stopping(); });
   return absl::OkStatus();
@@ -324,6 +327,9 @@ void Process::StartPolicy() {
   options.placer = limits_.get();
   options.region = config_.cluster.region;
   options.jwt_keys = JwtKeys();
+  if (config_.cluster.enabled) {  // a failover must not depend on an announcement
+    options.announced_poll_every = options.poll_every;
+  }
   options.publish = [this](std::shared_ptr<const model::Snapshot> s) { Published(std::move(s)); };
   options.on_state = [this](const snapshot::ReaderState& state) { PolicyState(state); };
   auto reader = std::make_unique<snapshot::Reader>(std::move(options));
@@ -404,60 +410,21 @@ void Process::Tick() {
   ops_->SetDiscovering(!discovery_->first_round_done() || !tokens_->first_round_done() || ReadingJwtKeys());
   ops_->SetCounting(limits_->ready() || uv::Loop::Now() - started_ > kCountingMax);
   source_->SetControlPlaneConnected(page_->ControlPlaneAlive());
-  if (++tick_count_ % 20 == 0) {
-    provider_watch_->Look(uv::Loop::Now());
-    key_watch_.Look(uv::Loop::Now());
+  const Instant now = uv::Loop::Now();
+  const bool second = now >= second_due_;
+  if (second) {
+    second_due_ = now + Duration::Seconds(1) - kTick / 2;
+    provider_watch_->Look(now);
+    key_watch_.Look(now);
     ReloadCertificate();
     ReloadPeerTls();
   }
-  if (tick_count_ % 20 == 0 || !budget_watch_.looked()) {
+  if (second || !budget_watch_.looked()) {
     WatchBudgets();
   }
+  const bool calm = !config_.cluster.enabled && ops_->Answer("/readyz", now).status == 200;
+  tick_->Start(calm ? kStandaloneTick : kTick);
   Advance();
-}
-
-void Process::Stopping() {
-  if (phase_ != Phase::kServing) {
-    log::Warn("second stop signal: exiting immediately");
-    log::Flush();
-    std::_Exit(1);
-  }
-  log::Info("draining",
-            {{"grace", config_.server.drain_grace}, {"timeout", config_.server.drain_timeout}});
-  ops_->SetDraining();
-  page_->SetDraining(true);
-  for (const auto& worker : workers_) {
-    worker->RetireConnections();
-  }
-  phase_ = Phase::kGrace;
-  phase_ends_ = uv::Loop::Now() + config_.server.drain_grace;
-}
-
-void Process::Advance() {
-  const Instant now = uv::Loop::Now();
-  if (phase_ == Phase::kGrace && now >= phase_ends_) {
-    constexpr Duration kIdleMax = Duration::Seconds(3);
-    for (const auto& worker : workers_) {
-      worker->StopAccepting(std::min(config_.server.drain_grace, kIdleMax));
-    }
-    phase_ = Phase::kDraining;
-    phase_ends_ = now + config_.server.drain_timeout;
-  }
-  if (phase_ != Phase::kDraining) {
-    return;
-  }
-  const bool drained = std::all_of(workers_.begin(), workers_.end(), [](const auto& one) { return one->drained(); });
-  if (!drained && now < phase_ends_) {
-    return;
-  }
-  uint64_t cut = 0;
-  for (const auto& worker : workers_) {
-    worker->Stop();
-    cut += worker->cut_count();
-  }
-  log::Info("drained", {{"cut", cut}});
-  phase_ = Phase::kEnded;
-  loop_.Stop();
 }
 
 int Process::Run() {

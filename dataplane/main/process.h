@@ -151,7 +151,7 @@ class Process {
   std::unique_ptr<uv::Timer> tick_;
   std::unique_ptr<uv::Signal> term_;
   std::unique_ptr<uv::Signal> interrupt_;
-  uint64_t tick_count_ = 0;
+  Instant second_due_;  // for the work that Tick does once a second
   Phase phase_ = Phase::kServing;
   Instant phase_ends_;
   std::string certificate_stamp_;

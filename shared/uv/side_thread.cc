@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include <sched.h>
 #include <unistd.h>
 
 namespace aurora::uv {
@@ -68,6 +69,8 @@ void SideThread::Work() {
   // Loops go first on a shared core. On Linux this concerns only the calling thread.
   constexpr int kNicer = 5;
   [[maybe_unused]] const int niceness = ::nice(kNicer);
+  const sched_param none{};
+  (void)::sched_setscheduler(0, SCHED_BATCH, &none);  // so that a new job does not interrupt the loop that posts it
   std::unique_lock lock(mu_);
   while (true) {
     wake_.wait(lock, [this] { return over_ || !turns_.empty(); });

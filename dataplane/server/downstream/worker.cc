@@ -14,7 +14,6 @@ namespace aurora::server {
 namespace {
 constexpr size_t kMailboxCapacity = 1024;
 constexpr int kBacklog = 4096;
-constexpr uint64_t kTicksPerSecond = 50;
 }  // namespace
 
 Worker::Worker(Options options)
@@ -97,8 +96,8 @@ absl::Status Worker::ListenForPeers(Fd fd) {
 }
 
 void Worker::Start() {
-  tick_due_ = uv::Loop::Now() + kTick;
-  tick_.StartRepeating(kTick);
+  tick_due_ = uv::Loop::Now() + tick_every_;
+  tick_.StartRepeating(tick_every_);
   thread_ = std::thread([this] {
     pthread_setname_np(pthread_self(), ("aurora-loop-" + std::to_string(options_.index)).c_str());
     loop_.Run();
@@ -282,7 +281,7 @@ void Worker::Tick() {
   state_.Refresh();
   const Instant now = state_.context.now;
   state_.metrics.lag.Observe(now > tick_due_ ? (now - tick_due_).seconds() : 0);
-  tick_due_ = now + kTick;
+  tick_due_ = now + tick_every_;
   options_.ops->LoopTicked(options_.index, now);
   if (options_.on_tick) {
     options_.on_tick(options_.index);
@@ -304,7 +303,7 @@ void Worker::Tick() {
   if (state_.health.changed()) {
     ReportBreakers();
   }
-  if (++tick_count_ % kTicksPerSecond != 0) {
+  if (++tick_count_ % (Duration::Seconds(1).millis() / tick_every_.millis()) != 0) {
     return;
   }
   pool_.Sweep();

@@ -38,6 +38,8 @@ namespace aurora::server {
 class Worker final : private uv::ListenerObserver, private ClientOwner {
  public:
   static constexpr Duration kTick = Duration::Millis(20);
+  // Without a cluster nobody waits for a tick, and each one costs as much as an event of a stream.
+  static constexpr Duration kStandaloneTick = Duration::Millis(200);
 
   struct Options {
     size_t index = 0;
@@ -163,7 +165,8 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
   uv::Mailbox verdicts_;  // of a leaf's hub; so many that they could fill mailbox_
   uv::Timer tick_;
   Instant tick_due_ = Instant::Never();
-  uint64_t tick_count_ = 0;
+  const Duration tick_every_ = options_.clustered || options_.failover.has_value() ? kTick : kStandaloneTick;
+  int64_t tick_count_ = 0;
   bool recalled_ = false;  // RecallFailures was called
   std::unique_ptr<uv::TcpListener> listener_;
   std::unique_ptr<uv::TcpListener> peer_listener_;

@@ -138,10 +138,14 @@ struct LoopState {
   // Call this at the end of a callback for a large request. Time in which the thread did not run is not the key's
   // fault, so it is charged at most what the thread has used since the previous call.
   void ChargeStall(uint32_t key) {
+    constexpr Duration kBrief = Duration::Micros(200);  // as an event of a stream; the thread's clock is a system call
+    const Instant now = uv::Loop::Now();
+    if (now - context.now < kBrief) {
+      return;
+    }
     timespec t{};
     clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
     const Duration used = Duration::Micros(static_cast<int64_t>(t.tv_sec) * 1'000'000 + t.tv_nsec / 1000);
-    const Instant now = uv::Loop::Now();
     turns.Stalled(key, std::min(now - context.now, used - std::exchange(cpu_time, used)), now);
   }
 

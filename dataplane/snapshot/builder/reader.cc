@@ -9,6 +9,7 @@
 
 #include <sys/stat.h>
 
+#include "dataplane/snapshot/builder/resolved.h"
 #include "shared/base/status.h"
 #include "shared/schema/aurora_db.h"
 #include "shared/schema/sum.h"
@@ -22,39 +23,6 @@ std::string Hex(uint64_t v) {
   const auto end = std::to_chars(text, text + sizeof text, v, 16).ptr;
   return {text, end};
 }
-
-// The whole table of values in force, in three allocations however many rows there are.
-class Resolved {
- public:
-  void Add(std::string_view kind, std::string_view id, std::string_view spec) {
-    if (kinds_.empty() || kinds_.back() != kind) {
-      kinds_.emplace_back(kind);
-    }
-    rows_.push_back({kinds_.size() - 1, bytes_.size(), id.size(), spec.size()});
-    bytes_ += id;
-    bytes_ += spec;
-  }
-  size_t size() const { return rows_.size(); }
-  template <class F>
-  void ForEach(F f) const {
-    const std::string_view all = bytes_;
-    for (const Row& row : rows_) {
-      f(kinds_[row.kind], all.substr(row.begin, row.id_size),
-        all.substr(row.begin + row.id_size, row.spec_size));
-    }
-  }
-
- private:
-  struct Row {
-    size_t kind;
-    size_t begin;
-    size_t id_size;
-    size_t spec_size;
-  };
-  std::vector<std::string> kinds_;
-  std::vector<Row> rows_;
-  std::string bytes_;
-};
 
 // Changes when another program overwrites the file or removes its journal, which PRAGMA data_version does not show. A
 // checkpoint changes it too.
@@ -232,9 +200,12 @@ class Reader::Thread {
       Step();
       std::vector<std::shared_ptr<const model::Snapshot>> retired;  // freed outside the lock
       std::unique_lock lock(mu_);
-      wake_.wait_for(lock, std::chrono::microseconds(options_.poll_every.micros()),
+      const Duration pause = announced_ && file_ != nullptr ? options_.announced_poll_every : options_.poll_every;
+      wake_.wait_for(lock, std::chrono::microseconds(pause.micros()),
                      [&] { return stop_ || look_ || !changes_.empty(); });
-      look_ = false;
+      called_ = std::exchange(look_, false);
+      announced_ = announced_ || called_;
+      unwatched_ = unwatched_ + pause;
       if (stop_) {
         return;
       }
@@ -251,7 +222,9 @@ class Reader::Thread {
         publish |= TryOpen();
       }
     } else {
-      publish |= Poll();
+      const bool changed = Poll();
+      announced_ = announced_ && (called_ || !changed);
+      publish |= changed;
       if (file_ != nullptr) {  // the poll may have closed the file
         Watch();
       }
@@ -380,11 +353,10 @@ class Reader::Thread {
   }
 
   void Watch() {
-    const int64_t every = std::max<int64_t>(
-        1, options_.watch_every.micros() / std::max<int64_t>(1, options_.poll_every.micros()));
-    if (static_cast<int64_t>(polls_) % every != 0) {
+    if (unwatched_ < options_.watch_every) {
       return;
     }
+    unwatched_ = Duration();
     const absl::Status in_place = file_->db().CheckInPlace();
     if (!in_place.ok()) {
       file_ = nullptr;
@@ -461,6 +433,9 @@ class Reader::Thread {
   uint64_t seq_ = 0;
   uint64_t epoch_ = 0;
   uint64_t polls_ = 0;
+  Duration unwatched_;      // at most this much time has passed since Watch has looked
+  bool called_ = false;     // Look has caused this step
+  bool announced_ = false;  // no poll has found a change since the latest Look
   std::string uid_;
   Stamp stamp_;
   bool loaded_ = false;

@@ -41,6 +41,7 @@ struct ReaderOptions {
   std::string region;               // the same
   std::vector<std::string> jwt_keys;  // Builder::SetJwtKeys
   Duration poll_every = Duration::Millis(25);
+  Duration announced_poll_every = Duration::Millis(500);  // instead, while Look announces the changes
   Duration watch_every = Duration::Seconds(1);
   std::function<void(std::shared_ptr<const model::Snapshot>)> publish;
   std::function<void(const ReaderState&)> on_state;  // at each change
@@ -53,7 +54,7 @@ class Reader {
   Reader(const Reader&) = delete;
   Reader& operator=(const Reader&) = delete;
 
-  // Looks for changes now instead of at the next poll.
+  // Looks for changes now instead of at the next poll. Polls are rare from then on, until one of them finds a change.
   void Look();
   void SetDiscovered(std::string provider, std::vector<DiscoveredModel> models);
   void SetToken(std::string account, std::string token);  // see Builder

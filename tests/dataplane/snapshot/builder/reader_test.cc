@@ -93,6 +93,7 @@ class Watcher {
     const std::lock_guard lock(mu_);
     return last_ != nullptr && last_->FindKey(HashOf(key)) != nullptr;
   }
+  void Look() { reader_->Look(); }
   bool decreased() {
     const std::lock_guard lock(mu_);
     return decreased_;
@@ -128,6 +129,20 @@ TEST_CASE("a reader that starts before its file waits and then follows every cha
   CHECK(watcher.UntilSeq(4));
   CHECK(watcher.Knows(4));
   CHECK(!watcher.decreased());
+}
+
+TEST_CASE("a change that is not announced is found, also after others were announced") {
+  const testing::TempDir dir;
+  const std::string path = dir.Path("aurora.db");
+  Policy policy(path);
+  Watcher watcher(path);
+  policy.PutKeys(1, 1);
+  watcher.Look();
+  CHECK(watcher.UntilSeq(1));
+  for (const uint32_t key : {2U, 3U}) {
+    policy.PutKeys(key, 1);
+    CHECK(watcher.UntilSeq(key));
+  }
 }
 
 TEST_CASE("a deleted file is reported and the last policy stays in force") {
