@@ -458,6 +458,16 @@ spec: {type: llm_judge, user_path: /judged, config: {model: oai/judge, prompt: "
     guarded.ctl("guardrails", "delete", "quiet", "--wait", "all")
 
 
+def test_a_changed_guardrail_applies_to_a_text_that_has_passed_before(guarded: Node) -> None:
+    rule = "kind: Guardrail\nname: word\nspec: {type: regex_block, user_path: /changed, config: {patterns: [%s]}}\n"
+    key = guarded.create_key("changed", "--user-path", "/changed")[1]
+    text = "a long text that is remembered " * 40 + "beta"
+    for word, status in (("alpha", 200), ("beta", 400), ("gamma", 200), ("beta", 400)):
+        apply(guarded, rule % word)
+        assert [guarded.chat(key, "oai/answer", text).status for _ in range(2)] == [status, status]
+    guarded.ctl("guardrails", "delete", "word", "--wait", "all")
+
+
 def test_aurora_ctl_says_what_would_become_of_a_request(guarded: Node) -> None:
     path = f"{guarded.dir}/request.json"
     with open(path, "w", encoding="utf-8") as f:

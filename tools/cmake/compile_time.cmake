@@ -14,8 +14,8 @@ set(AURORA_LIGHT_MODULES
 # With AURORA_QUICK_BUILD and a sanitizer only these are optimized: their tests loop over megabytes or over thousands of
 # histories. For all others, optimizing sanitized code takes longer than running their tests.
 set(AURORA_OPTIMIZED_WHEN_SANITIZED
-    cluster_election cluster_hubs election_sim_world gossip_swim guardrails_pii guardrails_regex http http_payload
-    limits_ledger membership_sim_world policy_replication policy_store quota_sim_world replication_sim_world)
+    base_scan cluster_election cluster_hubs election_sim_world gossip_swim guardrails_pii guardrails_regex http
+    http_payload limits_ledger membership_sim_world policy_replication policy_store quota_sim_world replication_sim_world)
 
 if(AURORA_SANITIZE)
   set(AURORA_LIGHT_FLAGS -O0)

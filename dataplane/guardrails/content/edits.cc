@@ -31,17 +31,50 @@ struct Escaped {
   void To(size_t size) {
     std::string character;
     while (at < content.size()) {
+      if (content[at] != '\\' && plain < size) {
+        const std::string_view rest = content.substr(at, size - plain);
+        const size_t unescaped = std::min(rest.find('\\'), rest.size());
+        at += unescaped;
+        plain += unescaped;
+        continue;
+      }
       const size_t bytes = CharacterSize();
       character.clear();
-      dialect::AppendUnescaped(character, content.substr(at, bytes));
-      if (plain + character.size() > size) {
+      if (bytes > 2) {
+        dialect::AppendUnescaped(character, content.substr(at, bytes));
+      }
+      const size_t unescaped = std::max<size_t>(character.size(), 1);
+      if (plain + unescaped > size) {
         return;
       }
       at += bytes;
-      plain += character.size();
+      plain += unescaped;
     }
   }
 };
+
+constexpr size_t kStrideBytes = 64;  // that are compared at once
+
+size_t CommonFront(std::string_view a, std::string_view b) {
+  size_t size = 0;
+  for (const size_t stride : {kStrideBytes, size_t{1}}) {
+    while (size + stride <= std::min(a.size(), b.size()) && a.substr(size, stride) == b.substr(size, stride)) {
+      size += stride;
+    }
+  }
+  return size;
+}
+
+// Requires: both have the same size.
+size_t CommonBack(std::string_view a, std::string_view b) {
+  size_t end = a.size();
+  for (const size_t stride : {kStrideBytes, size_t{1}}) {
+    while (end >= stride && a.substr(end - stride, stride) == b.substr(end - stride, stride)) {
+      end -= stride;
+    }
+  }
+  return a.size() - end;
+}
 
 size_t Continued(std::string_view text, size_t at) {
   return at < text.size() && (static_cast<unsigned char>(text[at]) & 0xC0) == 0x80 ? 1 : 0;
@@ -72,14 +105,10 @@ void Edits::Replace(const Text& text, std::string_view was, std::string_view now
     return;
   }
   // Only what lies between the first and the last difference is written anew, because it loses its escapes.
-  const auto differs = std::mismatch(was.begin(), was.end(), now.begin(), now.end());
   Escaped front{text.content};
-  front.To(static_cast<size_t>(differs.first - was.begin()));
+  front.To(CommonFront(was, now));
   const size_t room = std::min(was.size(), now.size()) - front.plain;
-  size_t back = 0;
-  while (back < room && was[was.size() - 1 - back] == now[now.size() - 1 - back]) {
-    ++back;
-  }
+  size_t back = CommonBack(was.substr(was.size() - room), now.substr(now.size() - room));
   while (back > 0 && Continued(was, was.size() - back) > 0) {
     --back;
   }

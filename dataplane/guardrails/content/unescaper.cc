@@ -45,8 +45,8 @@ bool Unescaper::IsNeededFor(std::string_view text) {
   return first != std::string_view::npos && (IsAmong(kJsonOpeners, text[first]) || IsAmong(text, '\\'));
 }
 
-std::string Unescaper::Decoded(std::string_view text) {
-  Unescaper unescaper;
+std::string Unescaper::Decoded(std::string_view text, bool json) {
+  Unescaper unescaper(json);
   std::string out;
   out.reserve(text.size());
   for (size_t at = 0; at < text.size(); at += kSliceBytes) {
@@ -87,6 +87,32 @@ std::string_view Unescaper::Take(size_t size) {
 }
 
 void Unescaper::Read(std::string_view part) {
+  constexpr size_t kShortBytes = 32;  // no line is worth looking for
+  while (part.size() > kShortBytes) {
+    part.remove_prefix(CopyPlainLines(part));
+    const std::string_view line = part.substr(0, std::min(part.find('\n'), part.size()) + 1);
+    ReadBytes(line);
+    part.remove_prefix(line.size());
+  }
+  ReadBytes(part);
+}
+
+// In prose no string outlasts its line, so a line without a backslash stands for itself. Returns the size of those at
+// the front.
+size_t Unescaper::CopyPlainLines(std::string_view part) {
+  if (depth_ > 0 || levels_[0].kind != Kind::kProse) {
+    return 0;
+  }
+  const size_t size = part.substr(0, part.find('\\')).rfind('\n') + 1;
+  if (size > 0) {
+    Emit(part.substr(0, size), 1);
+    last_ = '\n';
+    unpaired_ = false;
+  }
+  return size;
+}
+
+void Unescaper::ReadBytes(std::string_view part) {
   while (!part.empty()) {
     if (Copies()) {
       const auto size = static_cast<size_t>(FindJsonSpecial(part.data(), part.data() + part.size()) - part.data());

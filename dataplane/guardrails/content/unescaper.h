@@ -35,7 +35,7 @@ class Unescaper {
   // False: this complete text is its own decoded form, and all its bytes have the default place.
   static bool IsNeededFor(std::string_view text);
   // The decoded form of a complete text.
-  static std::string Decoded(std::string_view text);
+  static std::string Decoded(std::string_view text, bool json = false);
 
   // Appends the decoded form of the next part. An escape that has only begun waits for the part after it.
   void Push(std::string_view part, bool last, std::string& decoded);
@@ -69,6 +69,8 @@ class Unescaper {
   };
 
   void Read(std::string_view part);
+  size_t CopyPlainLines(std::string_view part);
+  void ReadBytes(std::string_view part);
   bool Copies() const;
   void Feed(size_t level, char c, uint32_t width);
   void FeedOutside(char c, uint32_t width);

@@ -1,6 +1,7 @@
 #include "dataplane/guardrails/engine/body_check.h"
 
 #include <algorithm>
+#include <optional>
 #include <vector>
 
 #include "dataplane/guardrails/content/uploads.h"
@@ -33,6 +34,44 @@ bool FindBodyTexts(bool output, Form form, std::string_view body, Workspace& wor
   return output ? FindDownloadTexts(body, work.texts) : FindFormTexts(body, work.texts);
 }
 
+// Nothing: the text is not remembered.
+std::optional<CleanTexts::Fingerprint> FingerprintOf(const Checks& checks, const Text& text, Workspace& work,
+                                                     const Report& report) {
+  if (checks.clean == nullptr || report.tenant.empty() || text.content.size() < CleanTexts::kTextBytesMin) {
+    return std::nullopt;
+  }
+  const auto [json, system, thinking] = text.traits;  // a new trait must get a bit
+  uint32_t form = 0;
+  for (const bool bit : {json, system, thinking, text.escaped, text.base64}) {
+    form = form << 1 | (bit ? 1 : 0);
+  }
+  return checks.clean->FingerprintOf({checks.number, form, report.tenant}, text.content, work.sha256);
+}
+
+// Runs the stages over one text. False: it is blocked.
+bool CheckText(const Checks& checks, const Text& text, bool may_change, Workspace& work, Edits& edits, Report& report) {
+  const std::optional<CleanTexts::Fingerprint> fingerprint = FingerprintOf(checks, text, work, report);
+  if (fingerprint.has_value() && checks.clean->Contains(*fingerprint)) {
+    return true;
+  }
+  const std::string_view plain = PlainOf(text, work.plain);
+  const size_t passing = checks.CountPassing(plain, text.traits);
+  if (passing == checks.stages.size()) {
+    if (fingerprint.has_value()) {
+      checks.clean->Add(*fingerprint);
+    }
+    return true;
+  }
+  work.checked.clear();
+  if (!Filter(checks, text.traits, passing).Push(plain, true, work.checked, report)) {
+    return false;
+  }
+  if (may_change && work.checked != plain) {
+    edits.Replace(text, plain, work.checked);
+  }
+  return true;
+}
+
 // Checks the texts that were found in one JSON body, form or file. Appends nothing if no text changes.
 bool CheckTexts(const Plan& plan, bool output, std::string_view body, Workspace& work, std::string& out,
                 Report& report) {
@@ -48,16 +87,10 @@ bool CheckTexts(const Plan& plan, bool output, std::string_view body, Workspace&
   Edits edits;
   int64_t characters = 0;
   for (const Text& text : work.texts.list) {
-    const std::string_view plain = PlainOf(text, work.plain);
-    if (work.stopped() || !CheckLength(checks, plain, characters, report)) {
+    if (work.stopped() ||
+        (!checks.lengths.empty() && !CheckLength(checks, PlainOf(text, work.plain), characters, report)) ||
+        !CheckText(checks, text, output || !text.sealed, work, edits, report)) {
       return false;
-    }
-    work.checked.clear();
-    if (!Filter(checks, text.traits).Push(plain, true, work.checked, report)) {
-      return false;
-    }
-    if (work.checked != plain && !(text.sealed && !output)) {
-      edits.Replace(text, plain, work.checked);
     }
   }
   if (!edits.empty()) {

@@ -144,6 +144,7 @@ Verdict GuardStep::OnReply(int status, std::string_view body, steps::Work& work)
 
 Verdict GuardStep::OnRequest(const steps::Request& request, steps::Work& work) {
   offloads_ = request.offloads;
+  report_.tenant = request.key->id;
   if (request.rules().response_text == routes::ResponseText::kReadIfText) {
     response_form_ = Form::kStored;
   }
@@ -163,7 +164,7 @@ Verdict GuardStep::OnRequest(const steps::Request& request, steps::Work& work) {
 
 Verdict GuardStep::OnEvent(const steps::Event& event, steps::Work& work) {
   if (stream_ == nullptr) {
-    run_ = nullptr;  // the request has been sent
+    run_ = nullptr;  // of the response of an attempt that failed
     stream_ = std::make_unique<StreamCheck>(plan_, work_);
   }
   const bool judged = !plan_.output.judges.empty();  // nothing may go out before the judges have read all

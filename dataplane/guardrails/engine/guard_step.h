@@ -30,6 +30,7 @@ class GuardStep final : public steps::Step {
 
   uint8_t sees() const override;
   steps::Verdict OnRequest(const steps::Request& request, steps::Work& work) override;
+  void OnRequestReplaced() override { run_ = nullptr; }
   steps::Verdict OnEvent(const steps::Event& event, steps::Work& work) override;
   steps::Verdict OnEnd(steps::Work& work) override;
   steps::Verdict OnAnswer(int status, std::string_view body, steps::Work& work) override;

@@ -42,14 +42,10 @@ std::string AnyOf(const Guardrail& guardrail) {
 
 // Null: a pattern may match a text that has nothing to look for.
 std::unique_ptr<const regex::Prefilter> PrefilterOf(const std::vector<const Guardrail*>& guardrails) {
-  std::vector<regex::ByteRun> all;
+  std::vector<std::vector<regex::Clause>> all;
   for (const Guardrail* guardrail : guardrails) {
     for (const std::string& pattern : guardrail->patterns) {
-      const std::vector<regex::ByteRun> runs = regex::Needed(pattern, guardrail->ignore_case);
-      if (runs.empty()) {
-        return nullptr;
-      }
-      all.insert(all.end(), runs.begin(), runs.end());
+      all.push_back(regex::Needed(pattern, guardrail->ignore_case));
     }
   }
   return regex::Prefilter::Build(all);
@@ -86,6 +82,9 @@ std::unique_ptr<Patterns> Patterns::Compile(std::vector<const Guardrail*> guardr
   out->prefilter_ = PrefilterOf(out->guardrails_);
   if (streams) {
     out->shards_ = ShardsOf(out->guardrails_);
+  }
+  if (out->shards_.size() == 1) {  // asking more of them would delay every change of the policy
+    out->beginnings_ = regex::Beginnings::Find([&out](std::string_view bytes) { return out->MayBeginWith(bytes); });
   }
   return out;
 }
@@ -124,6 +123,20 @@ std::vector<Patterns::Shard> Patterns::ShardsOf(const std::vector<const Guardrai
   return shards;
 }
 
+// After each kind of character that \b and ^ tell apart. Requires: there is one shard.
+bool Patterns::MayBeginWith(std::string_view bytes) const {
+  for (const std::string_view before : {"", " ", "a", "\n"}) {
+    const std::string text = std::string(before).append(bytes);
+    const auto begins = [&](const RE2& pattern) {
+      return pattern.Match(text, before.size(), text.size(), RE2::ANCHOR_START, nullptr, 0);
+    };
+    if (begins(*shards_.front().unfinished) || begins(*shards_.front().before_end)) {
+      return true;
+    }
+  }
+  return false;
+}
+
 bool Patterns::HasMatch(const Window& window, bool last) const {
   return std::any_of(shards_.begin(), shards_.end(),
                      [&](const Shard& shard) { return Matches(last ? *shard.at_end : *shard.before_end, window); });
@@ -148,7 +161,7 @@ Finding Patterns::Failure() const {
 }
 
 Finding Patterns::CheckWhole(std::string_view text) const {
-  if (prefilter_ != nullptr && !prefilter_->Finds(text)) {
+  if (prefilter_ != nullptr && !prefilter_->MayMatch(text)) {
     return {};
   }
   RE2::Set::ErrorInfo error{RE2::Set::kNoError};
@@ -194,11 +207,13 @@ Finding Patterns::Search(Window& window, std::string_view part, bool last, std::
   if (shards_.empty() || window.text.size() < window.look_from) {
     return {};
   }
-  if (HasMatch(window, false)) {
+  const std::string_view unsent = std::string_view(window.text).substr(window.context);
+  const bool plain = beginnings_ != nullptr && !beginnings_->MayBeIn(unsent);
+  if (!plain && HasMatch(window, false)) {
     return {Result::kBlocked, Culprit(window, false)};
   }
   const size_t end = window.text.size();
-  const size_t begin = FirstUnfinished(window);
+  const size_t begin = plain ? end : FirstUnfinished(window);
   out.append(window.text, window.context, begin - window.context);
   const size_t kept = begin > 0 ? begin - 1 : 0;
   window.text.erase(0, kept);
@@ -208,13 +223,9 @@ Finding Patterns::Search(Window& window, std::string_view part, bool last, std::
   return {};
 }
 
-Finding Patterns::CheckBothForms(std::string_view text) const {
-  const Finding raw = CheckWhole(text);
-  if (raw.result == Result::kBlocked || text.find('\\') == std::string_view::npos) {
-    return raw;
-  }
-  const std::string decoded = Unescaper::Decoded(text);
-  return decoded == text ? raw : Graver(raw, CheckWhole(decoded));
+Finding Patterns::CheckBothForms(WholeText& text) const {
+  const Finding raw = CheckWhole(text.raw());
+  return raw.result == Result::kBlocked || !text.HasEscapes() ? raw : Graver(raw, CheckWhole(text.Decoded(false)));
 }
 
 // What the search of the raw text lets through is decoded and searched again, from the first backslash on.
@@ -240,7 +251,8 @@ Finding Patterns::SearchBothForms(Flow& flow, std::string_view part, bool last, 
 
 Finding Patterns::Push(Flow& flow, std::string_view part, bool last, std::string& out) const {
   if (flow.unescaper == nullptr && last) {
-    const Finding finding = CheckBothForms(part);
+    WholeText whole(part, {});
+    const Finding finding = CheckBothForms(whole);
     if (finding.result != Result::kBlocked) {
       out += part;
     }

@@ -12,6 +12,7 @@
 #include <re2/set.h>
 
 #include "dataplane/guardrails/engine/stage.h"
+#include "dataplane/guardrails/regex/beginnings.h"
 #include "dataplane/guardrails/regex/prefilter.h"
 
 namespace aurora::guard {
@@ -23,6 +24,7 @@ class Patterns final : public Stage {
   // `streams`: texts may arrive in parts. Null: the patterns are too large together. The guardrails must outlive this.
   static std::unique_ptr<Patterns> Compile(std::vector<const Guardrail*> guardrails, bool streams);
   bool Spares(const Traits& traits) const override { return traits.system && guardrails_.front()->spares_system; }
+  bool Passes(WholeText& text) const override { return CheckBothForms(text).result == Result::kPassed; }
   Finding Push(Flow& flow, std::string_view part, bool last, std::string& out) const override;
 
  private:
@@ -35,10 +37,11 @@ class Patterns final : public Stage {
 
   Patterns(std::vector<const Guardrail*> guardrails, const RE2::Options& options);
   static std::vector<Shard> ShardsOf(const std::vector<const Guardrail*>& guardrails);
+  bool MayBeginWith(std::string_view bytes) const;
   bool HasMatch(const Window& window, bool last) const;
   size_t FirstUnfinished(const Window& window) const;
   Finding CheckWhole(std::string_view text) const;
-  Finding CheckBothForms(std::string_view text) const;
+  Finding CheckBothForms(WholeText& text) const;
   Finding Search(Window& window, std::string_view part, bool last, std::string& out) const;
   Finding SearchBothForms(Flow& flow, std::string_view part, bool last, std::string& out) const;
   Finding Failure() const;
@@ -47,8 +50,9 @@ class Patterns final : public Stage {
   std::vector<const Guardrail*> guardrails_;
   std::unique_ptr<const regex::Prefilter> prefilter_;  // null: each text is searched
   RE2::Set whole_;
-  std::vector<const Guardrail*> owners_;  // of each pattern in `whole_`
-  std::vector<Shard> shards_;             // empty: a text in parts is kept until it ends
+  std::vector<const Guardrail*> owners_;                 // of each pattern in `whole_`
+  std::vector<Shard> shards_;                            // empty: a text in parts is kept until it ends
+  std::unique_ptr<const regex::Beginnings> beginnings_;  // null: each part is searched
 };
 
 }  // namespace aurora::guard

@@ -86,6 +86,11 @@ std::shared_ptr<const Plan> Compiler::Compile(std::vector<GuardrailPtr> guardrai
   plan->guardrails = std::move(guardrails);
   AddChecks(plan->guardrails, by_path, false, plan->input);
   AddChecks(plan->guardrails, by_path, true, plan->output);
+  if (!secret_.empty() && !plan->input.stages.empty()) {  // only requests repeat their texts
+    clean_ = clean_ == nullptr ? std::make_shared<CleanTexts>(secret_) : clean_;
+    plan->input.clean = clean_;
+    plan->input.number = ++plans_;
+  }
   bool restores = false;
   for (const GuardrailPtr& guardrail : plan->guardrails) {
     if (guardrail->type == Type::kSystemPrompt) {
@@ -113,8 +118,17 @@ bool Report::Fail(const Guardrail& guardrail) {
   return false;
 }
 
-Filter::Filter(const Checks& checks, const Traits& traits)
-    : checks_(checks), traits_(traits), flows_(checks.stages.size()) {
+size_t Checks::CountPassing(std::string_view text, const Traits& traits) const {
+  WholeText whole(text, traits);
+  size_t count = 0;
+  while (count < stages.size() && (stages[count]->Spares(traits) || stages[count]->Passes(whole))) {
+    ++count;
+  }
+  return count;
+}
+
+Filter::Filter(const Checks& checks, const Traits& traits, size_t passing)
+    : checks_(checks), traits_(traits), passing_(passing), flows_(checks.stages.size()) {
   for (Flow& flow : flows_) {
     flow.json = traits.json;
   }
@@ -124,7 +138,7 @@ bool Filter::Push(std::string_view part, bool last, std::string& out, Report& re
   std::string_view now = part;
   std::string held;  // what `now` refers to after the first stage
   std::string next;
-  for (size_t i = 0; i < flows_.size() && (last || !now.empty()); ++i) {
+  for (size_t i = passing_; i < flows_.size() && (last || !now.empty()); ++i) {
     if (checks_.stages[i]->Spares(traits_)) {
       continue;
     }

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "dataplane/guardrails/engine/clean_texts.h"
 #include "dataplane/guardrails/engine/guardrail.h"
 #include "dataplane/guardrails/engine/stage.h"
 
@@ -23,7 +24,11 @@ struct Checks {
   std::vector<std::shared_ptr<const Stage>> stages;
   std::vector<const Guardrail*> lengths;
   std::vector<const Guardrail*> judges;  // those that ask another server
+  std::shared_ptr<CleanTexts> clean;     // the texts that all stages have passed; null: none is remembered
+  uint32_t number = 0;                   // tells these checks from all others that share `clean`
 
+  // How many of the first stages pass this complete text unchanged.
+  size_t CountPassing(std::string_view text, const Traits& traits) const;
   bool empty() const { return stages.empty() && lengths.empty() && judges.empty(); }
 };
 
@@ -39,6 +44,9 @@ struct Plan {
 // Compiles plans, which share what they have in common. Thread: one. Lifetime: only while the policy is built.
 class Compiler {
  public:
+  // `secret`: for CleanTexts; "": no text is remembered.
+  explicit Compiler(std::string secret = "") : secret_(std::move(secret)) {}
+
   // Patterns of guardrails of one type that follow each other become one set. `by_path`: only if they have the same
   // user path, so that the plans of all paths share the sets of the paths above.
   std::shared_ptr<const Plan> Compile(std::vector<GuardrailPtr> guardrails, bool by_path, std::string missing = "");
@@ -49,6 +57,9 @@ class Compiler {
   void AddPatterns(const Group& group, bool streams, Checks& checks);
 
   std::map<std::pair<Group, bool>, std::shared_ptr<const Stage>> patterns_;  // by guardrails and `streams`
+  const std::string secret_;
+  std::shared_ptr<CleanTexts> clean_;  // null until a plan needs it
+  uint32_t plans_ = 0;
 };
 
 // What the guardrails did with a request, for its usage record.
@@ -60,6 +71,7 @@ struct Report {
   bool failed = false;  // with `blocked`: the text could not be checked
   std::string reason;   // with `blocked`: what a webhook says to the caller; "" = nothing
   Originals originals;
+  std::string_view tenant;  // whose request it is, for CleanTexts; "": its texts are not remembered
 
   // A guardrail could not check a text. False: it blocks such texts.
   bool Fail(const Guardrail& guardrail);
@@ -68,13 +80,15 @@ struct Report {
 // Runs the stages over one text that may arrive in parts.
 class Filter {
  public:
-  explicit Filter(const Checks& checks, const Traits& traits = {});
+  // `passing`: how many of the first stages are known to pass the text.
+  explicit Filter(const Checks& checks, const Traits& traits = {}, size_t passing = 0);
   // Appends to `out` what may go on. False: the text is blocked, as `report` says.
   bool Push(std::string_view part, bool last, std::string& out, Report& report);
 
  private:
   const Checks& checks_;
   const Traits traits_;
+  const size_t passing_;
   std::vector<Flow> flows_;
 };
 

@@ -31,7 +31,7 @@ bool IsBelow(std::string_view path, std::string_view above) {
   return above.empty() || (path.starts_with(above) && (path.size() == above.size() || path[above.size()] == '/'));
 }
 
-Policy::Policy(std::vector<GuardrailPtr> guardrails, std::vector<Workflow> workflows) {
+Policy::Policy(std::vector<GuardrailPtr> guardrails, std::vector<Workflow> workflows, std::string secret) {
   std::sort(guardrails.begin(), guardrails.end(), [](const GuardrailPtr& a, const GuardrailPtr& b) {
     return a->order != b->order ? a->order < b->order : a->name < b->name;
   });
@@ -39,7 +39,7 @@ Policy::Policy(std::vector<GuardrailPtr> guardrails, std::vector<Workflow> workf
   for (const GuardrailPtr& guardrail : guardrails) {
     by_name.emplace(guardrail->name, guardrail);
   }
-  Compiler compiler;
+  Compiler compiler(std::move(secret));
   AddPathPlans(guardrails, compiler);
   for (Workflow& workflow : workflows) {
     Add(std::move(workflow), by_name, compiler);

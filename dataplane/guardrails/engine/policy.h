@@ -23,7 +23,9 @@ struct Choice {
 
 class Policy {
  public:
-  Policy(std::vector<GuardrailPtr> guardrails, std::vector<Workflow> workflows);
+  // `secret`: for CleanTexts; "": no text is remembered. What is remembered ends with the policy, which is built anew
+  // when a guardrail or a workflow changes.
+  Policy(std::vector<GuardrailPtr> guardrails, std::vector<Workflow> workflows, std::string secret = "");
 
   // `provider` and `model`: those of the target that is tried.
   Choice Find(std::string_view user_path, std::string_view provider, std::string_view model) const;

@@ -62,6 +62,10 @@ bool Redactor::Replace(Flow& flow, bool last, std::string& out) const {
   return changed;
 }
 
+bool Redactor::Passes(WholeText& text) const {
+  return pii::FindPii(text.Decoded(text.traits().json), 0, guardrail_.entities, true).match == pii::Match::kNo;
+}
+
 Finding Redactor::Push(Flow& flow, std::string_view part, bool last, std::string& out) const {
   if (flow.unescaper == nullptr && (!last || flow.json || Unescaper::IsNeededFor(part))) {
     flow.unescaper = std::make_unique<Unescaper>(flow.json);

@@ -11,6 +11,7 @@ class Redactor final : public Stage {
  public:
   // `numbered`: the placeholders are those of the request's Originals.
   explicit Redactor(const Guardrail& guardrail, bool numbered = false) : guardrail_(guardrail), numbered_(numbered) {}
+  bool Passes(WholeText& text) const override;
   Finding Push(Flow& flow, std::string_view part, bool last, std::string& out) const override;
 
  private:

@@ -5,8 +5,10 @@
 // Always: what a stage lets through does not depend on how the text was cut into parts.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -34,6 +36,31 @@ struct Flow : Window {
   std::unique_ptr<Window> decoded;       // for a stage that searches both forms; null while they are equal
 };
 
+// A complete text. It is decoded once for all stages.
+class WholeText {
+ public:
+  WholeText(std::string_view text, const Traits& traits)
+      : text_(text), traits_(traits), has_backslash_(text.find('\\') != std::string_view::npos) {}
+
+  std::string_view raw() const { return text_; }
+  const Traits& traits() const { return traits_; }
+  // As Unescaper::Decoded.
+  std::string_view Decoded(bool json) {
+    std::optional<std::string>& decoded = decoded_[json ? 1 : 0];
+    if (has_backslash_ && !decoded.has_value()) {
+      decoded = Unescaper::Decoded(text_, json);
+    }
+    return decoded.has_value() ? *decoded : text_;
+  }
+  bool HasEscapes() { return has_backslash_ && Decoded(false) != text_; }
+
+ private:
+  const std::string_view text_;
+  const Traits traits_;
+  const bool has_backslash_;
+  std::array<std::optional<std::string>, 2> decoded_;
+};
+
 enum class Result : uint8_t {
   kPassed,
   kChanged,
@@ -51,6 +78,8 @@ class Stage {
   virtual ~Stage() = default;
   // Texts that the stage does not see.
   virtual bool Spares(const Traits&) const { return false; }
+  // True: Push would let this text through unchanged, in any request. It copies nothing.
+  virtual bool Passes(WholeText&) const { return false; }
   // Takes the next part of a text, and appends to `out` what may go on. `last`: the text ends here.
   virtual Finding Push(Flow& flow, std::string_view part, bool last, std::string& out) const = 0;
 };

@@ -179,6 +179,52 @@ bool StreamCheck::TakeUnread(std::string_view raw, std::string& out, Report& rep
 }
 
 bool StreamCheck::Take(std::string_view raw, std::string_view data, std::string& out, Report& report) {
+  if (const std::string_view content = shape_.TextOf(raw); !content.empty()) {
+    return TakeRepeated(raw, content, out, report);
+  }
+  shape_.Forget();
+  return TakeParsed(raw, data, out, report);
+}
+
+// The event is like the one before it, but for the content of one string.
+bool StreamCheck::TakeRepeated(std::string_view raw, std::string_view content, std::string& out, Report& report) {
+  const Text text{.content = content, .escaped = content.find('\\') != std::string_view::npos};
+  const std::string_view plain = PlainOf(text, work_->plain);
+  work_->checked.clear();
+  if (!CheckLength(plan_.output, plain, characters_, report) ||
+      !continued_->filter.Push(plain, false, work_->checked, report)) {
+    return false;
+  }
+  if (work_->checked == plain) {
+    out += raw;
+  } else if (text.escaped) {
+    Edits edits;
+    edits.Replace(text, plain, work_->checked);
+    edits.Apply(raw, out);
+  } else {
+    const auto begin = static_cast<size_t>(content.data() - raw.data());
+    out += raw.substr(0, begin);
+    dialect::AppendEscaped(out, work_->checked);
+    out += raw.substr(begin + content.size());
+  }
+  return true;
+}
+
+void StreamCheck::LearnShape(std::string_view raw, const EventTexts& read) {
+  const Texts& others = work_->texts;
+  if (read.parts.size() != 1 || read.parts.front().last || !read.ended.empty() || !others.list.empty() ||
+      !others.logprobs.empty() || others.unreadable) {
+    return;
+  }
+  const Text& text = read.parts.front().text;
+  const auto part = std::ranges::find_if(parts_, [&text](const auto& one) { return one->id == text.stream; });
+  if (part != parts_.end()) {
+    continued_ = part->get();
+    shape_.Learn(raw, text.content);
+  }
+}
+
+bool StreamCheck::TakeParsed(std::string_view raw, std::string_view data, std::string& out, Report& report) {
   const bool framed = raw.starts_with('\0');
   const llm::Frame frame = framed ? llm::ReadFrame(raw) : llm::Frame();
   if (framed && !frame.valid) {
@@ -223,6 +269,7 @@ bool StreamCheck::Take(std::string_view raw, std::string_view data, std::string&
       return false;
     }
   }
+  LearnShape(raw, read);
   if (!plan_.output.stages.empty()) {
     edits.HideLogprobs(work_->texts);
   }
@@ -242,6 +289,7 @@ bool StreamCheck::Take(std::string_view raw, std::string_view data, std::string&
 }
 
 bool StreamCheck::End(std::string& out, Report& report) {
+  shape_.Forget();
   return Finish(kEverything, out, report);
 }
 

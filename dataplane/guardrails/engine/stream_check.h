@@ -16,9 +16,13 @@
 #include "dataplane/guardrails/content/edits.h"
 #include "dataplane/guardrails/content/texts.h"
 #include "dataplane/guardrails/engine/plan.h"
+#include "dataplane/http/payload/delta_shape.h"
 #include "dataplane/translate/ir/json.h"
+#include "shared/crypto/sha256.h"
 
 namespace aurora::guard {
+
+struct EventTexts;
 
 // Memory that the checks of one loop share.
 struct Workspace {
@@ -26,6 +30,7 @@ struct Workspace {
   Texts texts;
   std::string plain;
   std::string checked;
+  crypto::Sha256 sha256;
   std::function<bool()> cancelled;  // may be empty. True: the result will not be used, so the check may stop
 
   bool stopped() const { return cancelled && cancelled(); }
@@ -79,6 +84,9 @@ class StreamCheck {
   };
 
   struct Event;
+  bool TakeRepeated(std::string_view raw, std::string_view content, std::string& out, Report& report);
+  bool TakeParsed(std::string_view raw, std::string_view data, std::string& out, Report& report);
+  void LearnShape(std::string_view raw, const EventTexts& read);
   bool TakeUnread(std::string_view raw, std::string& out, Report& report) const;
   bool Check(const Event& event, const Text& text, Edits& edits, Report& report);
   Part* PartOf(const Event& event, const Text& text);
@@ -88,6 +96,8 @@ class StreamCheck {
   Workspace* work_;
   std::vector<std::unique_ptr<Part>> parts_;
   int64_t characters_ = 0;
+  llm::DeltaShape shape_;      // of the latest event, if it only continued a text
+  Part* continued_ = nullptr;  // that text
 };
 
 }  // namespace aurora::guard

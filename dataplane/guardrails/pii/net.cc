@@ -7,7 +7,6 @@
 namespace aurora::pii {
 namespace {
 
-constexpr size_t kLocalMax = 64;
 constexpr size_t kDomainMax = 253;
 constexpr size_t kLabelMax = 63;
 constexpr size_t kRemotePathMax = 78;

@@ -1,6 +1,9 @@
 #include "dataplane/guardrails/pii/pii.h"
 
+#include <algorithm>
 #include <array>
+
+#include "dataplane/base/scan/scan.h"
 
 namespace aurora::pii {
 namespace {
@@ -63,6 +66,70 @@ Pii FindAt(const Sight& sight, uint8_t entities) {
   return {};
 }
 
+// The first find that begins in [at, limit).
+Pii FindBetween(std::string_view text, size_t at, size_t limit, uint8_t entities, bool last) {
+  while (at < limit) {
+    const size_t end = EndOfLetters(text, at);
+    if ((end == at || MayGoOn(text, end)) && MayBegin(text, at)) {
+      if (const Pii found = FindAt({text, at, last}, entities); found.match != Match::kNo) {
+        return found;
+      }
+    }
+    at = end + 1;  // nothing begins behind a letter, so each word is read once
+  }
+  return {};
+}
+
+// Whether so many digits follow in groups, with up to three separators between two of them.
+bool HasDigits(std::string_view text, size_t at, size_t wanted) {
+  constexpr size_t kGapMax = 3;
+  for (size_t gap = 0; at < text.size() && wanted > 0; ++at) {
+    const char c = text[at];
+    if (IsDigit(c)) {
+      --wanted;
+      gap = 0;
+    } else if (++gap > kGapMax || (c != ' ' && c != '-' && c != '.' && c != '/' && c != '(' && c != ')')) {
+      break;
+    }
+  }
+  return wanted == 0;
+}
+
+// Every find has an anchor: the @ of an e-mail address, and the first digit of anything else. False: no find has its
+// anchor at this digit or @.
+bool MayBeAnchor(std::string_view text, size_t at, uint8_t entities) {
+  constexpr size_t kPhoneDigitsMin = 8;  // cards and SSNs have more
+  constexpr size_t kIpv4DigitsMin = 4;
+  constexpr size_t kIpv6GroupMax = 4;
+  if (text[at] == '@') {
+    return (entities & kEmail) != 0;
+  }
+  const bool iban = at >= 2 && IsLetter(text[at - 1]) && IsLetter(text[at - 2]) && MayBegin(text, at - 2);
+  if (iban || (entities & kIpAddress) == 0) {
+    return iban || HasDigits(text, at, kPhoneDigitsMin);
+  }
+  const std::string_view around = text.substr(at - std::min(at, kIpv6GroupMax), 2 * kIpv6GroupMax + 1);
+  return HasDigits(text, at, kIpv4DigitsMin) || around.find(':') != std::string_view::npos;
+}
+
+// The earliest place from `at` on where a find with this anchor may begin.
+size_t EarliestBegin(std::string_view text, size_t at, size_t anchor) {
+  size_t begin = anchor;
+  while (begin > at && anchor - begin < kLocalMax &&
+         (IsLocal(text[begin - 1]) || text[begin - 1] == ':' || text[begin - 1] == '(')) {
+    --begin;
+  }
+  return begin;
+}
+
+size_t EndOfAnchor(std::string_view text, size_t at) {
+  const bool number = IsDigit(text[at++]);
+  while (number && at < text.size() && IsDigit(text[at])) {
+    ++at;
+  }
+  return at;
+}
+
 }  // namespace
 
 std::string_view NameOf(Entity entity) {
@@ -73,16 +140,25 @@ std::string_view PlaceholderOf(Entity entity) {
 }
 
 Pii FindPii(std::string_view text, size_t at, uint8_t entities, bool last) {
-  while (at < text.size()) {
-    const size_t end = EndOfLetters(text, at);
-    if ((end == at || MayGoOn(text, end)) && MayBegin(text, at)) {
-      if (const Pii found = FindAt({text, at, last}, entities); found.match != Match::kNo) {
-        return found;
-      }
+  // What begins after this may be open, and its anchor may be yet to come.
+  const size_t decided = last ? text.size() : text.size() - std::min(text.size(), kPiiBytesMax);
+  for (size_t next = at; at < decided && (next = scan::FindDigitOrAt(text, next)) != scan::kNone;
+       next = EndOfAnchor(text, next)) {
+    if (!MayBeAnchor(text, next, entities)) {
+      continue;
     }
-    at = end + 1;  // nothing begins behind a letter, so each word is read once
+    const size_t limit = std::min(next + 1, decided);
+    const Pii found = FindBetween(text, EarliestBegin(text, at, next), limit, entities, last);
+    if (found.match != Match::kNo) {
+      return found;
+    }
+    at = limit;
   }
-  return {};
+  return FindPiiPlainly(text, std::max(at, decided), entities, last);
+}
+
+Pii FindPiiPlainly(std::string_view text, size_t at, uint8_t entities, bool last) {
+  return FindBetween(text, at, text.size(), entities, last);
 }
 
 }  // namespace aurora::pii

@@ -18,6 +18,7 @@ inline constexpr uint8_t kAllEntities = 63;
 inline constexpr std::array<Entity, 6> kEntities = {kEmail, kPhone, kCreditCard, kIban, kIpAddress, kUsSsn};
 
 inline constexpr size_t kPiiBytesMax = 400;
+inline constexpr size_t kLocalMax = 64;  // bytes of an e-mail address before its @
 // How many bytes before a text decide whether something may begin in it.
 inline constexpr size_t kPiiContext = 3;
 
@@ -36,6 +37,8 @@ struct Pii {
 
 // The first find from `at` on. kOpen: more text may turn what begins at `begin` into a find. `last`: there is no more.
 Pii FindPii(std::string_view text, size_t at, uint8_t entities, bool last);
+// The same result, from trying every word. FindPii tries only those near a long number or an @.
+Pii FindPiiPlainly(std::string_view text, size_t at, uint8_t entities, bool last);
 
 // The name of an entity in the policy, and what takes the place of a find: "credit_card", "[CREDIT_CARD]".
 std::string_view NameOf(Entity entity);

@@ -2,7 +2,10 @@
 
 #include <algorithm>
 #include <charconv>
+#include <functional>
+#include <numeric>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 
@@ -13,8 +16,12 @@ namespace {
 
 using Kind = PatternPart::Kind;
 
-constexpr size_t kRepeatsMax = 8;    // of a byte that are looked at
-constexpr double kUsualMax = 0.002;  // runs that are more frequent than this save nothing
+using Bytes = scan::ByteSet;
+
+constexpr size_t kRunBytesMin = 3;
+constexpr size_t kRunBytesMax = 8;
+constexpr size_t kClausesMax = 4;
+constexpr double kUsualMax = 0.002;  // a clause that costs more than this saves nothing
 
 // How often a byte stands in a text, roughly. Only the order matters.
 double Frequency(size_t byte) {
@@ -23,25 +30,29 @@ double Frequency(size_t byte) {
   return kOften.find(c) != std::string_view::npos ? 0.07 : (byte >= 'a' && byte <= 'z') ? 0.015 : 0.003;
 }
 
-double Frequency(const ByteRun& run) {
-  double all = 1;
-  for (const Bytes& bytes : run) {
-    double one = 0;
-    for (size_t byte = 0; byte < bytes.size(); ++byte) {
-      one += bytes[byte] ? Frequency(byte) : 0;
-    }
-    all *= std::min(one, 1.0);
+double Frequency(const Bytes& bytes) {
+  double all = 0;
+  for (size_t byte = 0; byte < bytes.size(); ++byte) {
+    all += bytes[byte] ? Frequency(byte) : 0;
   }
-  return all;
+  return std::min(all, 1.0);
 }
 
-double Frequency(const std::vector<ByteRun>& runs) {
-  double all = 0;
-  for (const ByteRun& run : runs) {
-    all += Frequency(run);
-  }
-  return all;
+// `places`: the frequencies of the places of a run. A text that has only its front costs a comparison.
+double CostOfRun(std::span<const double> places) {
+  constexpr double kOfComparison = 0.01;
+  constexpr double kOfPlaceInSet = 1e-6;  // and words are more frequent than their letters suggest
+  const auto product = [](std::span<const double> factors) {
+    return std::accumulate(factors.begin(), factors.end(), 1.0, std::multiplies<>());
+  };
+  const size_t front = std::min(places.size(), scan::RunSet::kFrontBytes);
+  return product(places) + kOfComparison * product(places.first(front)) + kOfPlaceInSet;
 }
+
+struct Need {
+  Clause clause;
+  double cost = 0;  // per byte of ordinary text, in searches with RE2
+};
 
 bool IsAscii(char c) {
   return static_cast<uint8_t>(c) < 0x80;
@@ -106,18 +117,11 @@ bool AddClass(std::string_view part, Bytes& bytes) {
   return true;
 }
 
-// Adds the other case. False: a character outside ASCII counts as the same letter, as the Kelvin sign does for k.
-bool IgnoreCase(Bytes& bytes) {
-  for (const char c : {'k', 's', 'K', 'S'}) {
-    if (bytes[static_cast<size_t>(c)]) {
-      return false;
-    }
-  }
+void AddOtherCase(Bytes& bytes) {
   for (size_t c = 'a'; c <= 'z'; ++c) {
     const size_t upper = c - 'a' + 'A';
     bytes[c] = bytes[upper] = bytes[c] || bytes[upper];
   }
-  return true;
 }
 
 // The bytes of a part that stands for one character, place by place. Empty: unknown.
@@ -139,7 +143,10 @@ std::vector<Bytes> BytesOf(const PatternPart& part, bool ignore_case) {
   } else if (part.kind == Kind::kClass) {
     known = AddClass(part.text, bytes);
   }
-  return known && (!ignore_case || IgnoreCase(bytes)) ? std::vector<Bytes>{bytes} : std::vector<Bytes>{};
+  if (ignore_case) {
+    AddOtherCase(bytes);
+  }
+  return known ? std::vector<Bytes>{bytes} : std::vector<Bytes>{};
 }
 
 struct Repeat {
@@ -154,12 +161,19 @@ Repeat RepeatOf(std::string_view text) {
   const std::string_view least = text.substr(1, text.find_first_of(",}") - 1);
   size_t number = 0;
   std::from_chars(least.data(), least.data() + least.size(), number);
-  return {std::min(number, kRepeatsMax), number > kRepeatsMax || text.find(',') != std::string_view::npos};
+  return {std::min(number, kRunBytesMax), number > kRunBytesMax || text.find(',') != std::string_view::npos};
 }
 
-// What a sequence of parts needs: the best of the runs in it.
+// What a sequence of parts needs: the best run of each stretch of known characters, and what its groups need.
 class Sequence {
  public:
+  // `before`: the known characters directly in front of it.
+  explicit Sequence(std::vector<Bytes> before = {}) : bytes_(std::move(before)) {}
+
+  // What a group that follows has in front of it: too little for a run of its own, which this sequence has already.
+  std::vector<Bytes> Front() const {
+    return {bytes_.end() - static_cast<ptrdiff_t>(std::min(bytes_.size(), kRunBytesMin - 1)), bytes_.end()};
+  }
   void Add(const std::vector<Bytes>& character, Repeat repeat) {
     if (character.empty()) {
       Break();
@@ -171,23 +185,35 @@ class Sequence {
       Append(character, repeat.least);
     }
   }
-  void Consider(std::vector<ByteRun> runs) {
-    const double frequency = Frequency(runs);
-    if (!runs.empty() && (best_.empty() || frequency < best_frequency_)) {
-      best_ = std::move(runs);
-      best_frequency_ = frequency;
+  void Consider(Need need) {
+    if (need.cost > kUsualMax || need.clause.size() > scan::RunSet::kRunsMax) {
+      return;
     }
+    const auto worse = std::ranges::upper_bound(best_, need.cost, {}, &Need::cost);
+    best_.insert(worse, std::move(need));
+    best_.resize(std::min(best_.size(), kClausesMax));
   }
   // What follows does not adjoin what was before.
   void Break() {
-    for (size_t i = 0; i + kRunBytes <= bytes_.size(); ++i) {
-      ByteRun run;
-      std::copy_n(bytes_.begin() + static_cast<ptrdiff_t>(i), kRunBytes, run.begin());
-      Consider({run});
+    std::vector<double> places;
+    for (const Bytes& bytes : bytes_) {
+      places.push_back(Frequency(bytes));
+    }
+    std::optional<Need> best;
+    for (size_t i = 0; i + kRunBytesMin <= bytes_.size(); ++i) {
+      const std::span<const Bytes> run = std::span(bytes_).subspan(i, std::min(kRunBytesMax, bytes_.size() - i));
+      const double cost = CostOfRun(std::span(places).subspan(i, run.size()));
+      if (!best.has_value() || cost < best->cost) {
+        best = Need{{scan::Run(run.begin(), run.end())}, cost};
+      }
+    }
+    if (best.has_value()) {
+      Consider(*std::move(best));
     }
     bytes_.clear();
   }
-  std::vector<ByteRun> Take() {
+  // The cheapest is first.
+  std::vector<Need> Take() {
     Break();
     return std::move(best_);
   }
@@ -200,27 +226,26 @@ class Sequence {
   }
 
   std::vector<Bytes> bytes_;
-  std::vector<ByteRun> best_;
-  double best_frequency_ = 0;
+  std::vector<Need> best_;
 };
 
 class Search {
  public:
   explicit Search(std::string_view pattern) : reader_(pattern) { Advance(); }
 
-  // Goes to the end of a group or of the pattern.
-  std::vector<ByteRun> Alternatives(bool ignore_case) {
-    std::vector<ByteRun> all;
-    bool certain = true;
-    while (true) {
-      const std::vector<ByteRun> one = OneAlternative(ignore_case);
-      certain = certain && !one.empty();
-      all.insert(all.end(), one.begin(), one.end());
-      if (!part_.has_value() || part_->kind == Kind::kClose) {
-        return certain ? all : std::vector<ByteRun>();
+  // Goes to the end of a group or of the pattern. `before`: as for a Sequence.
+  std::vector<Need> Alternatives(bool ignore_case, const std::vector<Bytes>& before = {}) {
+    std::vector<Need> all = OneAlternative(ignore_case, before);
+    while (part_.has_value() && part_->kind == Kind::kOr) {
+      Advance();
+      const std::vector<Need> next = OneAlternative(ignore_case, before);
+      all.resize(all.empty() || next.empty() ? 0 : 1);
+      for (Need& either : all) {
+        either.clause.insert(either.clause.end(), next.front().clause.begin(), next.front().clause.end());
+        either.cost += next.front().cost;
       }
-      Advance();  // over the bar
     }
+    return all;
   }
 
  private:
@@ -249,19 +274,22 @@ class Search {
     return repeat;
   }
 
-  std::vector<ByteRun> OneAlternative(bool& ignore_case) {
-    Sequence sequence;
+  std::vector<Need> OneAlternative(bool& ignore_case, const std::vector<Bytes>& before) {
+    Sequence sequence(before);
     while (part_.has_value() && part_->kind != Kind::kClose && part_->kind != Kind::kOr) {
       const PatternPart part = *part_;
       Advance();
       if (part.kind == Kind::kOpen) {
         bool inside = ignore_case;
         SetFlags(part.text, inside);
-        std::vector<ByteRun> runs = Alternatives(inside);
+        std::vector<Need> needs = Alternatives(inside, sequence.Front());
         Advance();  // over the bracket
         sequence.Break();
-        if (TakeRepeat().least > 0) {
-          sequence.Consider(std::move(runs));
+        if (TakeRepeat().least == 0) {
+          needs.clear();
+        }
+        for (Need& need : needs) {
+          sequence.Consider(std::move(need));
         }
       } else if (part.kind == Kind::kFlags) {
         SetFlags(part.text, ignore_case);
@@ -278,9 +306,16 @@ class Search {
 
 }  // namespace
 
-std::vector<ByteRun> Needed(std::string_view pattern, bool ignore_case) {
-  std::vector<ByteRun> runs = Search(pattern).Alternatives(ignore_case);
-  return Frequency(runs) <= kUsualMax ? runs : std::vector<ByteRun>();
+std::vector<Clause> Needed(std::string_view pattern, bool ignore_case) {
+  Sequence whole;
+  for (Need& need : Search(pattern).Alternatives(ignore_case)) {
+    whole.Consider(std::move(need));
+  }
+  std::vector<Clause> clauses;
+  for (Need& need : whole.Take()) {
+    clauses.push_back(std::move(need.clause));
+  }
+  return clauses;
 }
 
 }  // namespace aurora::regex

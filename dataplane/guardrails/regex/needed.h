@@ -1,21 +1,19 @@
-// Needed: short runs of bytes of which each match of a pattern contains one. A text without them needs no regular
-// expression.
+// Needed: short runs of bytes that each match of a pattern contains. A text without them needs no regular expression.
 // Thread: pure. Requires: a pattern that RE2 accepts.
 #pragma once
 
-#include <array>
-#include <bitset>
 #include <string_view>
 #include <vector>
 
+#include "dataplane/base/scan/run_set.h"
+
 namespace aurora::regex {
 
-inline constexpr size_t kRunBytes = 3;
+using Clause = std::vector<scan::Run>;  // a text satisfies it if it contains one of the runs
 
-using Bytes = std::bitset<256>;
-using ByteRun = std::array<Bytes, kRunBytes>;  // the bytes that may stand in each place
-
-// Each match contains one of these runs. Empty: none is certain, or ordinary text is full of them.
-std::vector<ByteRun> Needed(std::string_view pattern, bool ignore_case);
+// Clauses that each match satisfies, the most selective first. Each fits a RunSet. Empty: none is certain, or ordinary
+// text satisfies them. One exception is left to the caller: where a run has both cases of k or s, a match may have the
+// Kelvin sign or the long s instead.
+std::vector<Clause> Needed(std::string_view pattern, bool ignore_case);
 
 }  // namespace aurora::regex

@@ -1,92 +1,78 @@
 #include "dataplane/guardrails/regex/prefilter.h"
 
 #include <algorithm>
-#include <bit>
 
-#if defined(__x86_64__)
-#include <immintrin.h>
-#endif
+#include "dataplane/base/scan/scan.h"
 
 namespace aurora::regex {
+namespace {
 
-#if defined(__x86_64__)
+constexpr std::string_view kKelvinSign = "\xE2\x84\xAA";
+constexpr std::string_view kLongS = "\xC5\xBF";
 
-std::unique_ptr<const Prefilter> Prefilter::Build(const std::vector<ByteRun>& runs) {
-  constexpr size_t kGroups = 8;
-  if (runs.empty() || runs.size() > kRunsMax || __builtin_cpu_supports("avx2") == 0) {
-    return nullptr;
+bool Folds(const Clause& clause) {
+  const auto folds = [](const scan::ByteSet& set) { return (set['k'] && set['K']) || (set['s'] && set['S']); };
+  return std::ranges::any_of(clause, [&folds](const scan::Run& run) { return std::ranges::any_of(run, folds); });
+}
+
+scan::RunSet::Mask AddClause(const Clause& clause, scan::RunSet& runs) {
+  scan::RunSet::Mask mask = 0;
+  for (const scan::Run& run : clause) {
+    mask |= runs.Add(run);
   }
+  return mask;
+}
+
+}  // namespace
+
+std::unique_ptr<const Prefilter> Prefilter::Build(const std::vector<std::vector<Clause>>& patterns) {
   auto out = std::make_unique<Prefilter>();
-  for (size_t i = 0; i < runs.size(); ++i) {
-    const auto group = static_cast<uint8_t>(1u << (i % kGroups));
-    for (size_t place = 0; place < kRunBytes; ++place) {
-      for (size_t byte = 0; byte < 256; ++byte) {
-        if (runs[i][place][byte]) {
-          out->places_[place].low[byte % 16] |= group;
-          out->places_[place].high[byte / 16] |= group;
-          out->places_[place].runs[byte] |= uint64_t{1} << i;
-        }
-      }
+  for (const std::vector<Clause>& clauses : patterns) {
+    if (clauses.empty()) {
+      return nullptr;
+    }
+    out->Add(clauses);
+    if (out->passes_.size() > kPassesMax) {
+      return nullptr;
     }
   }
   return out;
 }
 
-__attribute__((target("avx2"))) bool Prefilter::Finds(std::string_view text) const {
-  constexpr size_t kStep = sizeof(__m256i);
-  constexpr size_t kRead = kStep + kRunBytes - 1;
-  const __m256i half = _mm256_set1_epi8(0x0F);
-  __m256i low[kRunBytes];
-  __m256i high[kRunBytes];
-  for (size_t i = 0; i < kRunBytes; ++i) {
-    low[i] = _mm256_broadcastsi128_si256(_mm_loadu_si128(reinterpret_cast<const __m128i*>(places_[i].low.data())));
-    high[i] = _mm256_broadcastsi128_si256(_mm_loadu_si128(reinterpret_cast<const __m128i*>(places_[i].high.data())));
+void Prefilter::Add(const std::vector<Clause>& clauses) {
+  const auto roomy = std::find_if(passes_.begin(), passes_.end(), [&clauses](const Pass& pass) {
+    const auto is_new = [&pass](const scan::Run& run) { return !pass.runs.Has(run); };
+    return pass.runs.size() + static_cast<size_t>(std::ranges::count_if(clauses.front(), is_new)) <=
+           scan::RunSet::kRunsMax;
+  });
+  folds_ = folds_ || std::ranges::any_of(clauses, Folds);
+  Pass& pass = roomy == passes_.end() ? passes_.emplace_back() : *roomy;
+  Pattern& pattern = pass.patterns.emplace_back();
+  pattern.first = AddClause(clauses.front(), pass.runs);
+  for (size_t i = 1; i < clauses.size(); ++i) {
+    AddClause(clauses[i], pattern.others.emplace_back());
   }
-  std::array<char, kRead> end = {};  // a copy of the last bytes, with zeros after them
-  while (text.size() >= kRunBytes) {
-    const char* at = text.data();
-    if (text.size() < kRead) {
-      std::copy(text.begin(), text.end(), end.begin());
-      at = end.data();
+}
+
+bool Prefilter::MayMatch(std::string_view text) const {
+  const auto satisfied = [text](const scan::RunSet& clause) { return clause.FindIn(text) != 0; };
+  size_t looks = 0;
+  for (const Pass& pass : passes_) {
+    const scan::RunSet::Mask found = pass.runs.FindIn(text);
+    if (found == 0) {
+      continue;
     }
-    __m256i groups = _mm256_set1_epi8(-1);
-    for (size_t i = 0; i < kRunBytes; ++i) {
-      const __m256i bytes = _mm256_loadu_si256(reinterpret_cast<const __m256i*>(at + i));
-      groups = _mm256_and_si256(groups, _mm256_shuffle_epi8(low[i], _mm256_and_si256(bytes, half)));
-      groups =
-          _mm256_and_si256(groups, _mm256_shuffle_epi8(high[i], _mm256_and_si256(_mm256_srli_epi16(bytes, 4), half)));
-    }
-    const __m256i none = _mm256_cmpeq_epi8(groups, _mm256_setzero_si256());
-    const size_t places = std::min(kStep, text.size() - kRunBytes + 1);
-    uint64_t candidates = ~uint64_t{static_cast<uint32_t>(_mm256_movemask_epi8(none))} & ((uint64_t{1} << places) - 1);
-    for (; candidates != 0; candidates &= candidates - 1) {
-      if (FindsAt(at + std::countr_zero(candidates))) {
+    for (const Pattern& pattern : pass.patterns) {
+      if ((found & pattern.first) != 0 &&
+          (++looks > kPassesMax || std::all_of(pattern.others.begin(), pattern.others.end(), satisfied))) {
         return true;
       }
     }
-    text.remove_prefix(places);
   }
-  return false;
-}
-
-#else
-
-std::unique_ptr<const Prefilter> Prefilter::Build(const std::vector<ByteRun>& /*runs*/) {
-  return nullptr;
-}
-
-bool Prefilter::Finds(std::string_view /*text*/) const {
-  return true;
-}
-
-#endif
-
-bool Prefilter::FindsAt(const char* at) const {
-  uint64_t runs = ~uint64_t{0};
-  for (size_t i = 0; i < kRunBytes; ++i) {
-    runs &= places_[i].runs[static_cast<uint8_t>(at[i])];
-  }
-  return runs != 0;
+  const auto has = [text](std::string_view letter) {  // one byte is found faster
+    return text.find(letter.back()) != std::string_view::npos && scan::Contains(text, letter);
+  };
+  return folds_ && (has(kKelvinSign) || has(kLongS));
 }
 
 }  // namespace aurora::regex

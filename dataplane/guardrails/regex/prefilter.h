@@ -1,36 +1,41 @@
-// Prefilter: looks for runs of bytes, 32 places at a time. Most texts have none, and then no pattern matches them.
-// Source: the "Teddy" search of Hyperscan and of Rust's aho-corasick. Each byte is looked up by its two halves, whose
-// tables hold a bit for each of eight groups of runs.
-// Thread: immutable. Bounds: kRunsMax.
+// Prefilter: tells quickly that none of some patterns matches a text, because the text lacks what each of them needs.
+// The first clauses of all patterns are searched together. Most texts satisfy none, and are read no further.
+// Thread: immutable. Bounds: kPassesMax for the first clauses, and Needed limits the others.
 #pragma once
 
-#include <array>
-#include <cstdint>
+#include <cstddef>
 #include <memory>
 #include <string_view>
 #include <vector>
 
+#include "dataplane/base/scan/run_set.h"
 #include "dataplane/guardrails/regex/needed.h"
 
 namespace aurora::regex {
 
 class Prefilter {
  public:
-  static constexpr size_t kRunsMax = 64;
+  // More passes over a text would take as long as RE2.
+  static constexpr size_t kPassesMax = 8;
 
-  // Null: there are too many runs, or this processor cannot look for them fast.
-  static std::unique_ptr<const Prefilter> Build(const std::vector<ByteRun>& runs);
-  bool Finds(std::string_view text) const;
+  // `patterns`: what Needed returns for each. Null: one of them needs nothing, or there are too many.
+  static std::unique_ptr<const Prefilter> Build(const std::vector<std::vector<Clause>>& patterns);
+  // False: no pattern matches.
+  bool MayMatch(std::string_view text) const;
 
  private:
-  struct Place {
-    std::array<uint8_t, 16> low = {};  // the groups that may have a byte with this lower half here
-    std::array<uint8_t, 16> high = {};
-    std::array<uint64_t, 256> runs = {};  // the runs that have this byte here
+  struct Pattern {
+    scan::RunSet::Mask first = 0;  // the runs of its first clause
+    std::vector<scan::RunSet> others;
   };
-  bool FindsAt(const char* at) const;
+  struct Pass {
+    scan::RunSet runs;
+    std::vector<Pattern> patterns;
+  };
+  void Add(const std::vector<Clause>& clauses);
 
-  std::array<Place, kRunBytes> places_;
+  std::vector<Pass> passes_;
+  bool folds_ = false;  // a letter outside ASCII may stand for one of a run
 };
 
 }  // namespace aurora::regex

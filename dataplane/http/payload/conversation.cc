@@ -4,8 +4,8 @@
 #include <cstring>
 #include <iterator>
 
+#include "dataplane/base/scan/scan.h"
 #include "dataplane/http/payload/json_skip.h"
-#include "shared/base/find_bytes.h"
 
 namespace aurora::llm {
 namespace {
@@ -120,8 +120,8 @@ uint64_t HashOf(std::string_view body, size_t begin, size_t end) {
 }  // namespace
 
 uint64_t ConversationOf(std::string_view body) {
-  const auto has = [body](std::string_view text) { return FindBytes(body, text) != std::string_view::npos; };
-  if ((body.size() < kCachedBytesMin && std::ranges::none_of(kReasoningSigns, has)) || !CanSkipJson()) {
+  const auto has = [body](std::string_view text) { return scan::Contains(body, text); };
+  if (body.size() < kCachedBytesMin && std::ranges::none_of(kReasoningSigns, has)) {
     return 0;
   }
   Cursor cursor(body, 0);

@@ -15,8 +15,8 @@ namespace aurora::llm {
 inline constexpr size_t kCachedBytesMin = 3072;
 inline constexpr size_t kConversationTextMax = 4096;
 
-// 0: the body has no messages, this CPU cannot skip quickly (json_skip.h), or the body is shorter than kCachedBytesMin
-// and neither has nor may get reasoning that only one account can decrypt.
+// 0: the body has no messages, or it is shorter than kCachedBytesMin and neither has nor may get reasoning that only
+// one account can decrypt.
 // Requires: a valid JSON object, with kJsonPadding readable bytes after it.
 uint64_t ConversationOf(std::string_view body);
 

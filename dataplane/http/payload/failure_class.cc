@@ -4,9 +4,9 @@
 #include <charconv>
 #include <string>
 
+#include "dataplane/base/scan/scan.h"
 #include "dataplane/http/payload/frame.h"
 #include "dataplane/http/payload/json_members.h"
-#include "shared/base/find_bytes.h"
 
 namespace aurora::llm {
 namespace {
@@ -162,13 +162,12 @@ FailureClass ClassOfRejection(const ErrorParts& parts) {
   }
   for (const std::string_view start : kCredentialMessages) {
     // Validation errors begin with the name of the client's field: "NAME: Extra inputs are not permitted".
-    if (parts.message.starts_with(start) &&
-        FindBytes(parts.message, "Extra inputs are not permitted") == std::string_view::npos) {
+    if (parts.message.starts_with(start) && !scan::Contains(parts.message, "Extra inputs are not permitted")) {
       return FailureClass::kCredential;
     }
   }
   for (const FailureSign& sign : kFailureMessages) {
-    if (FindBytes(parts.message, sign.text) != std::string_view::npos) {
+    if (scan::Contains(parts.message, sign.text)) {
       return sign.failure;
     }
   }
@@ -191,8 +190,8 @@ bool HoldsError(std::string_view value) {
 
 // A body, or the data of an event.
 FailureClass ClassOfObject(std::string_view object, bool success) {
-  if (success && FindBytes(object, "\"error\"") == std::string_view::npos) [[likely]] {
-    const bool blocked = FindBytes(object, "\"blockReason\"") != std::string_view::npos &&
+  if (success && !scan::Contains(object, "\"error\"")) [[likely]] {
+    const bool blocked = scan::Contains(object, "\"blockReason\"") &&
                          !FindMember(object, "promptFeedback.blockReason").empty();  // Google
     return blocked ? FailureClass::kContentPolicy : FailureClass::kNone;
   }
@@ -230,18 +229,18 @@ std::optional<FailureClass> ClassOfEvent(std::string_view raw, bool skips_openin
     parts.names[3] = frame.type;
     return ClassOfErrorInSuccess(parts);
   }
-  const size_t line = FindBytes(raw, "data");
+  const size_t line = scan::Find(raw, "data");
   if (line == std::string_view::npos) {
     return std::nullopt;
   }
   // Only data of several lines needs to be joined.
-  std::string joined(FindBytes(raw, "data", line + 1) == std::string_view::npos ? 0 : raw.size(), '\0');
+  std::string joined(scan::Find(raw, "data", line + 1) == std::string_view::npos ? 0 : raw.size(), '\0');
   const SseEvent event = ParseSseEvent(raw, joined.data());
   if (!event.has_data || (skips_opening && OpensStream(event.data))) {
     return std::nullopt;
   }
   const FailureClass failure = ClassOfObject(event.data, true);
-  const bool named = event.event == "error" && FindBytes(event.data, "\"error\"") == std::string_view::npos;
+  const bool named = event.event == "error" && !scan::Contains(event.data, "\"error\"");
   return named ? ClassOfErrorInSuccess(PartsOf(event.data)) : failure;
 }
 
@@ -267,7 +266,7 @@ bool SaysContextIsFull(std::string_view message) {
     c = c >= 'A' && c <= 'Z' ? static_cast<char>(c | 0x20) : c;
   }
   return std::any_of(std::begin(kContextPhrases), std::end(kContextPhrases),
-                     [&lower](std::string_view phrase) { return FindBytes(lower, phrase) != std::string_view::npos; });
+                     [&lower](std::string_view phrase) { return scan::Contains(lower, phrase); });
 }
 
 std::optional<FailureClass> FailureDetector::Read(std::string_view start, bool complete) {

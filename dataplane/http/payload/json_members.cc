@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "dataplane/base/scan/scan.h"
 #include "dataplane/http/payload/text_find.h"
 
 namespace aurora::llm {
@@ -99,6 +100,16 @@ std::string MergeDefaults(std::string_view object, std::string_view defaults) {
     }
   }
   return out.insert(open + 1, missing, 0, any || missing.empty() ? missing.size() : missing.size() - 1);
+}
+
+bool HasEscapedLetter(std::string_view json) {
+  constexpr std::string_view kEscape = "\\u00";
+  for (size_t at = scan::Find(json, kEscape); at != scan::kNone; at = scan::Find(json, kEscape, at + 1)) {
+    if (const std::string_view digit = json.substr(at + kEscape.size(), 1); digit >= "4" && digit <= "7") {
+      return true;
+    }
+  }
+  return false;
 }
 
 }  // namespace aurora::llm

@@ -15,4 +15,7 @@ std::string_view FindMember(std::string_view object, std::string_view name);
 // Requires: `defaults` is a valid JSON object.
 std::string MergeDefaults(std::string_view object, std::string_view defaults);
 
+// Whether a letter or an underscore may be written as an escape, so that a search for a name would miss it.
+bool HasEscapedLetter(std::string_view json);
+
 }  // namespace aurora::llm

@@ -18,8 +18,9 @@ bool JsonOutline::Keep(std::string_view part) {
 bool JsonOutline::Build(std::string_view body) {
   size_ = cut_count_ = 0;
   cut_a_string_ = false;
+  middles_.clear();
   size_t at = body.find_first_not_of(" \t\r\n");
-  if (!CanSkipJson() || at == std::string_view::npos || body[at] != '{') {
+  if (at == std::string_view::npos || body[at] != '{') {
     return false;
   }
   size_t kept = 0;  // everything before is in the outline, or was cut
@@ -32,7 +33,7 @@ bool JsonOutline::Build(std::string_view body) {
       ++at;
       continue;
     }
-    const size_t end = SkipJson(body, at);
+    const size_t end = SkipJson(body, at, &middles_);
     if (end == kNoEnd) {
       return false;
     }
@@ -49,6 +50,23 @@ bool JsonOutline::Build(std::string_view body) {
     at = end;
   }
   return false;
+}
+
+std::string_view JsonOutline::Abridge(std::string_view body) {
+  size_t size = body.size();
+  for (const std::string_view middle : middles_) {
+    size -= middle.size();
+  }
+  abridged_.clear();
+  if (size > body.size() / 3) {
+    return {};  // it would not be worth its memory
+  }
+  const char* at = body.data();
+  for (const std::string_view middle : middles_) {
+    abridged_.append(at, middle.data());
+    at = middle.data() + middle.size();
+  }
+  return abridged_.append(at, body.data() + body.size());
 }
 
 uint32_t JsonOutline::InBody(uint32_t offset) const {

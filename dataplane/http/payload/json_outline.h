@@ -6,7 +6,9 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "dataplane/http/payload/json_parser.h"
 
@@ -18,7 +20,7 @@ class JsonOutline {
   static constexpr size_t kCutsMax = 32;
   static constexpr size_t kShortBytes = 512;  // a value up to this size stays whole
 
-  // False: read the body itself. It is damaged, its top level is too long, or this CPU cannot skip quickly.
+  // False: read the body itself. It is damaged, or its top level is too long.
   // Requires: kJsonPadding readable bytes after `body`.
   bool Build(std::string_view body);
 
@@ -27,6 +29,9 @@ class JsonOutline {
   // The value whose content begins there is longer in the body.
   bool IsCut(uint32_t offset) const;
   bool cut_a_string() const { return cut_a_string_; }
+  // For RequestScan::abridged. Requires: Build has read this body.
+  std::string_view Abridge(std::string_view body);
+  size_t held_bytes() const { return abridged_.capacity() + middles_.capacity() * sizeof(std::string_view); }
 
  private:
   struct Cut {
@@ -40,6 +45,8 @@ class JsonOutline {
   std::array<Cut, kCutsMax> cuts_;
   size_t cut_count_ = 0;
   bool cut_a_string_ = false;
+  std::vector<std::string_view> middles_;  // of the body's long strings
+  std::string abridged_;
 };
 
 }  // namespace aurora::llm

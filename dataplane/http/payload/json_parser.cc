@@ -18,7 +18,7 @@ JsonParser::JsonParser() : impl_(std::make_unique<Impl>()) {
 JsonParser::~JsonParser() = default;
 
 void JsonParser::Trim() {
-  if (impl_->parser.capacity() > (1u << 20)) {
+  if (impl_->parser.capacity() > (1u << 20) || impl_->outline.held_bytes() > (1u << 20)) {
     impl_ = std::make_unique<Impl>();
     AURORA_CHECK(impl_->parser.allocate(kReadyBytes) == simdjson::SUCCESS);
   }

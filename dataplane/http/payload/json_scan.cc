@@ -281,6 +281,7 @@ bool ScanOutline(JsonParser& parser, std::string_view text, RequestScan& out) {
   for (ByteRange* range : {&out.model_at, &out.usage_at}) {
     *range = {outline.InBody(range->begin), outline.InBody(range->end)};
   }
+  out.abridged = outline.Abridge(text);
   return true;
 }
 

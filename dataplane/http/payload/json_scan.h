@@ -48,6 +48,10 @@ struct RequestScan {
   ByteRange model_at;  // position of the value, with its quotes
   UsageEdit usage_edit = UsageEdit::kInsertMember;
   ByteRange usage_at;
+  // The body without the middles of its long strings, which is no JSON. A search for a name, or for the first or last
+  // scan::Skipped::kMarginBytes of a string, finds in it all that it finds in the body. "": search the body. Valid as
+  // long as `model`.
+  std::string_view abridged;
 };
 
 // Requires: kJsonPadding readable bytes after `text`; text.size() < 4 GiB.

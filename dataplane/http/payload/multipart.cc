@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "shared/base/find_bytes.h"
+#include "dataplane/base/scan/scan.h"
 #include "shared/http/message.h"
 
 namespace aurora::llm {
@@ -13,13 +13,13 @@ constexpr size_t kDelimiterMax = 74;  // "--" and 70 characters, and a little
 // Whether the part's header lines name a field, which is given with and without quotes.
 bool IsField(std::string_view lines, std::string_view quoted, std::string_view plain) {
   while (!lines.empty()) {
-    const size_t end = FindBytes(lines, "\r\n");
+    const size_t end = scan::Find(lines, "\r\n");
     const std::string_view line = lines.substr(0, end);
     lines.remove_prefix(end == std::string_view::npos ? lines.size() : end + 2);
     constexpr std::string_view kName = "content-disposition:";
     if (http::StartsWithIgnoreCase(line, kName)) {
       for (const std::string_view name : {quoted, plain}) {
-        const size_t at = FindBytes(line, name);
+        const size_t at = scan::Find(line, name);
         // "filename=" ends in "name=" too.
         if (at != std::string_view::npos && (line[at - 1] == ' ' || line[at - 1] == ';') &&
             (at + name.size() == line.size() || line[at + name.size()] == ';')) {
@@ -42,8 +42,8 @@ MultipartScan ScanMultipart(std::string_view text) {
   const std::string delimiter = "\r\n" + std::string(text.substr(0, first));
   size_t pos = first + 2;
   for (size_t part = 0; part < kPartsMax; ++part) {
-    const size_t head_end = FindBytes(text, "\r\n\r\n", pos);
-    const size_t end = head_end == std::string_view::npos ? head_end : FindBytes(text, delimiter, head_end + 2);
+    const size_t head_end = scan::Find(text, "\r\n\r\n", pos);
+    const size_t end = head_end == std::string_view::npos ? head_end : scan::Find(text, delimiter, head_end + 2);
     if (end == std::string_view::npos || end < head_end + 4) {
       return out;
     }

@@ -100,6 +100,10 @@ uint64_t PromptQuarters(std::string_view body) {
   return quarters;
 }
 
+bool OpensOutput(std::string_view event, size_t quote) {
+  return event[quote] == '"' && IsOutputMember(MemberOf(event, quote));
+}
+
 uint64_t EventQuarters(std::string_view event) {
   uint64_t quarters = 0;
   // A string value follows a colon. Looking for that also works in Amazon's frames, whose other bytes may be quotes.

@@ -3,6 +3,7 @@
 // Bounds: one pass, no allocation. Units: quarters of a token, which are bytes of ASCII text.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string_view>
 
@@ -16,6 +17,8 @@ uint64_t PromptQuarters(std::string_view body);
 // The size of one image, recording or document.
 uint64_t MediaQuarters(uint64_t bytes);
 
+// Whether the byte at `quote` opens the string of a member that holds text, reasoning or tool arguments.
+bool OpensOutput(std::string_view event, size_t quote);
 // The text, reasoning and tool arguments in one event of a stream; at least a token if it has any.
 uint64_t EventQuarters(std::string_view event);
 

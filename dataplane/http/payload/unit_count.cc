@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "dataplane/base/scan/scan.h"
 #include "dataplane/http/payload/json_members.h"
-#include "shared/base/find_bytes.h"
 
 namespace aurora::llm {
 namespace {
@@ -17,7 +17,7 @@ constexpr CountedWords kImageWords = {R"("b64_json")", R"("url")", R"("bytesBase
 
 uint32_t Occurrences(std::string_view text, std::string_view word) {
   uint32_t count = 0;
-  for (size_t at = FindBytes(text, word); at != std::string_view::npos; at = FindBytes(text, word, at + 1)) {
+  for (size_t at = scan::Find(text, word); at != std::string_view::npos; at = scan::Find(text, word, at + 1)) {
     ++count;
   }
   return count;
@@ -57,7 +57,7 @@ void UnitCounter::ReadQueries(std::string_view bytes, size_t before) {
     list_ = List::kInside;
     at = name + kQueries.size() - before;
   }
-  while ((at = FindBytes(bytes, kQueries, ReadList(bytes, at))) != std::string_view::npos) {
+  while ((at = scan::Find(bytes, kQueries, ReadList(bytes, at))) != std::string_view::npos) {
     list_ = List::kInside;
     at += kQueries.size();
   }
@@ -97,9 +97,19 @@ void UnitCounter::AddTo(model::UnitCounts& units) const {
 // "web_search", "web_search_preview", "google_search" and "googleSearch". A stored prompt may have tools too, and any
 // letter can be written as an escape.
 bool MayAskForSearch(std::string_view body) {
-  constexpr std::string_view kSigns[] = {"_search", "Search", "\"prompt\"", "\\u00"};
-  return std::any_of(std::begin(kSigns), std::end(kSigns),
-                     [body](std::string_view sign) { return FindBytes(body, sign) != std::string_view::npos; });
+  constexpr std::string_view kStem = "earch";
+  const auto in_name = [](char c) { return c > ' ' && c != '"' && c != '\\'; };
+  for (size_t at = scan::Find(body, kStem); at != scan::kNone; at = scan::Find(body, kStem, at)) {
+    const size_t stem = at;
+    at = static_cast<size_t>(std::find_if_not(body.begin() + at, body.end(), in_name) - body.begin());
+    // Source code in a message has such words too, but a name ends its string, or goes on with an escape.
+    const bool ends = body.substr(at).starts_with('"') || body.substr(at).starts_with("\\u");
+    const std::string_view name = body.substr(0, at).substr(stem - std::min<size_t>(stem, 2));
+    if (ends && (scan::Contains(name, "_search") || scan::Contains(name, "Search"))) {
+      return true;
+    }
+  }
+  return scan::Contains(body, "\"prompt\"") || HasEscapedLetter(body);
 }
 
 uint32_t SpeechCharacters(std::string_view body) {

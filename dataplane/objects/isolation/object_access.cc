@@ -1,9 +1,10 @@
 #include "dataplane/objects/isolation/object_access.h"
 
 #include <algorithm>
-#include <cstring>
 #include <utility>
 
+#include "dataplane/base/scan/scan.h"
+#include "dataplane/http/payload/json_members.h"
 #include "dataplane/objects/billing/results_filter.h"
 #include "dataplane/objects/billing/status_filter.h"
 #include "dataplane/objects/isolation/list_filter.h"
@@ -15,11 +16,8 @@ namespace aurora::objects {
 namespace {
 
 using routes::Objects;
+using scan::Contains;
 using Rejected = std::optional<llm::ApiError>;
-
-bool Contains(std::string_view text, std::string_view part) {
-  return memmem(text.data(), text.size(), part.data(), part.size()) != nullptr;
-}
 
 template <class Test>
 bool AnyProvider(const model::Catalog& catalog, const routing::Route& route, Test test) {
@@ -43,7 +41,7 @@ bool IsWideText(std::string_view body) {
 
 // Whether JSON may have this name. Any of its letters can be written as an escape.
 bool MayName(std::string_view json, std::string_view quoted) {
-  return Contains(json, quoted) || Contains(json, "\\u006") || Contains(json, "\\u007");
+  return Contains(json, quoted) || llm::HasEscapedLetter(json);
 }
 
 bool HasRange(std::string_view headers) {
@@ -73,8 +71,7 @@ bool EvaluatesAccount(const Call& call, const Location& at) {
     return false;
   }
   dialect::JsonTree tree;
-  bool all_files = tree.Parse(call.body) && !Contains(call.body, "\\u005") && !Contains(call.body, "\\u006") &&
-                   !Contains(call.body, "\\u007");
+  bool all_files = tree.Parse(call.body) && !llm::HasEscapedLetter(call.body);
   for (const dialect::Json data : tree.root()) {
     for (const dialect::Json source : data.name() == "data_source" ? data : dialect::Json()) {
       for (const dialect::Json member : source.name() == "source" ? source : dialect::Json()) {
@@ -117,13 +114,13 @@ bool MayConcernObjects(const Registry& registry, const model::Catalog& catalog, 
     return true;
   }
   if (objects == Objects::kStoresByDefault) {
-    return registry.has_teams() || MayName(call.body, "\"background\"") || Contains(call.body, kSealMark);
+    return registry.has_teams() || MayName(call.abridged, "\"background\"") || Contains(call.body, kSealMark);
   }
   if (objects == Objects::kInBody) {
     return !registry.keys().empty() && Contains(call.body, kSealMark);
   }
   return registry.has_teams() &&
-         MayName(call.body, objects == Objects::kStoresOnRequest ? "\"store\"" : "\"code_execution");
+         MayName(call.abridged, objects == Objects::kStoresOnRequest ? "\"store\"" : "\"code_execution");
 }
 
 Rejected ObjectAccess::Check(const Registry& registry, const model::Catalog& catalog, const Call& call,

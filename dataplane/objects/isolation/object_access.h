@@ -25,6 +25,7 @@ struct Call {
   std::string_view body;
   bool form = false;
   const model::AuthKey& key;
+  std::string_view abridged = body;  // see llm::RequestScan
 };
 
 // A quick check that spares most requests an ObjectAccess.

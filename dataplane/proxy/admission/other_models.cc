@@ -3,9 +3,10 @@
 #include <algorithm>
 #include <array>
 
+#include "dataplane/base/scan/scan.h"
+#include "dataplane/http/payload/json_members.h"
 #include "dataplane/translate/ir/json.h"
 #include "dataplane/translate/ir/json_writer.h"
-#include "shared/base/find_bytes.h"
 
 namespace aurora::admission {
 namespace {
@@ -56,20 +57,17 @@ void Collect(Json value, bool own, OtherModels& out) {
 
 // A quick search that spares most requests the parser. False: Collect would find nothing.
 bool MayNameOtherModels(std::string_view body, bool has_model) {
-  constexpr std::string_view kModel = "\"model";
-  if (body.empty()) {
-    return false;
-  }
+  constexpr std::string_view kModel = "model";
   size_t count = 0;
-  for (size_t at = FindBytes(body, kModel); at != std::string_view::npos; at = FindBytes(body, kModel, at + 1)) {
-    count += at == 0 || body[at - 1] != '\\' ? 1U : 0U;
+  for (size_t at = scan::Find(body, kModel); at != scan::kNone; at = scan::Find(body, kModel, at + 1)) {
+    const std::string_view before = body.substr(0, at);
+    if (before.ends_with('_') && body.substr(at).starts_with("models\"")) {
+      return true;
+    }
+    count += before.ends_with('"') && !before.ends_with("\\\"") ? 1U : 0U;
   }
-  // The last three are the escapes of the letters in these names.
-  constexpr std::array<std::string_view, 6> kSigns = {"_models\"", "\"fallbacks\"", "\"input_file_id\"",
-                                                      "\\u005",    "\\u006",        "\\u007"};
-  return count > (has_model ? 1U : 0U) || std::any_of(kSigns.begin(), kSigns.end(), [body](std::string_view sign) {
-           return FindBytes(body, sign) != std::string_view::npos;
-         });
+  return count > (has_model ? 1U : 0U) || scan::Contains(body, "\"fallbacks\"") ||
+         scan::Contains(body, "\"input_file_id\"") || llm::HasEscapedLetter(body);
 }
 
 }  // namespace
@@ -79,7 +77,7 @@ OtherModels FindOtherModels(const JsonBody& body) {
     return *body.found;
   }
   OtherModels out;
-  if (MayNameOtherModels(body.text, body.has_model)) {
+  if (MayNameOtherModels(body.abridged.empty() ? body.text : body.abridged, body.has_model)) {
     dialect::JsonTree tree;
     out.readable = tree.Parse(body.text);
     out.exceeded = out.readable ? dialect::JsonLimit::kNone : dialect::ExceededJsonLimit(body.text);

@@ -23,6 +23,7 @@ struct JsonBody {
   std::string_view text;               // "": the body is not JSON
   bool has_model = false;              // at its top level
   const OtherModels* found = nullptr;  // if another thread has searched the text already
+  std::string_view abridged = {};      // see llm::RequestScan
 };
 
 OtherModels FindOtherModels(const JsonBody& body);

@@ -11,7 +11,8 @@ aurora_module(proxy_exchange
   DEPS aurora::base aurora::base_memory aurora::base_types aurora::cache aurora::crypto aurora::filter aurora::http
        aurora::http_headers aurora::http_payload aurora::http_response_writer aurora::objects_isolation aurora::proxy_admission
        aurora::proxy_settlement aurora::routing_auth aurora::routing_health aurora::routing_router
-       aurora::telemetry_tracing aurora::translate_file_fetch aurora::translate_translator aurora::translate_protocols)
+       aurora::telemetry_tracing aurora::translate_file_fetch aurora::translate_translator aurora::translate_protocols
+       aurora::base_scan)
 
 # The self-service page, as a string literal.
 file(READ self_service/key_page.html key_page)

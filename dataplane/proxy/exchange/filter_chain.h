@@ -53,6 +53,12 @@ class FilterChain {
   // the body must stay where it is.
   Filtered BeginRequest(const steps::Request& request);
   Filtered ContinueRequest(const steps::Request& request);
+  // The caller has copied the text of kReplace.
+  void OnRequestReplaced() const {
+    if (next_ > 0) {
+      At(next_ - 1).OnRequestReplaced();
+    }
+  }
   Filtered OnRequestReply(int status, std::string_view reply, const steps::Request& request);
 
   // What the policy's filters add to the key of the response cache, after the request has passed them.

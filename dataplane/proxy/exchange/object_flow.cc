@@ -50,7 +50,8 @@ bool Exchange::Coordinator::CheckObjects(Outbox& out) {
                            .headers = request_.headers(),
                            .body = request_.body(),
                            .form = request_.form(),
-                           .key = admission_.key()};
+                           .key = admission_.key(),
+                           .abridged = request_.abridged()};
   if (!objects::MayConcernObjects(*registry, admission_.catalog(), attempts_.route(), call)) [[likely]] {
     return false;
   }

@@ -87,6 +87,7 @@ bool Exchange::Coordinator::SwitchWorkflow(Outbox& out) {
 
 void Exchange::Coordinator::ReplaceBody(std::string_view body, Outbox& out) {
   request_.ReplaceBody(body);
+  filters_.OnRequestReplaced();
   if (FitMemory(0, out) && !OffloadScan(&Coordinator::OnRescanned, out)) {
     OnBodyReplaced(out);
   }

@@ -6,6 +6,7 @@
 #include "dataplane/snapshot/builder/regions.h"
 #include "dataplane/snapshot/builder/stored_objects.h"
 #include "shared/base/status.h"
+#include "shared/crypto/random.h"
 #include "shared/schema/kinds.h"
 
 namespace aurora::snapshot {
@@ -299,7 +300,8 @@ void Builder::BuildGuards() {
   }
   guards_ = guardrails.empty() && workflows.empty()
                 ? nullptr
-                : std::make_shared<const guard::Policy>(std::move(guardrails), std::move(workflows));
+                : std::make_shared<const guard::Policy>(std::move(guardrails), std::move(workflows),
+                                                        crypto::RandomBytes(guard::CleanTexts::kSecretBytes));
 }
 
 void Builder::AddPrices(model::Catalog& catalog) {

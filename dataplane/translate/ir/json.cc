@@ -1,8 +1,10 @@
 #include "dataplane/translate/ir/json.h"
 
+#include <algorithm>
 #include <charconv>
 #include <cmath>
 
+#include "dataplane/base/scan/scan.h"
 #include "dataplane/translate/ir/json_limits.h"
 #include "shared/base/json_string.h"
 
@@ -27,8 +29,8 @@ class JsonReader {
   JsonLimit exceeded() const { return exceeded_; }
 
  private:
-  void SkipSpace() {
-    while (at_ != end_ && (*at_ == ' ' || *at_ == '\n' || *at_ == '\r' || *at_ == '\t')) {
+  [[gnu::always_inline]] void SkipSpace() {
+    while (at_ != end_ && *at_ <= ' ' && (*at_ == ' ' || *at_ == '\n' || *at_ == '\r' || *at_ == '\t')) {
       ++at_;
     }
   }
@@ -69,40 +71,19 @@ class JsonReader {
     }
     return true;
   }
-  bool Escape() {
-    if (at_ == end_) {
-      return false;
-    }
-    const char c = *at_++;
-    if (c != 'u') {
-      return std::string_view("\"\\/bfnrt").find(c) != std::string_view::npos;
-    }
-    for (int i = 0; i < 4; ++i, ++at_) {
-      if (at_ == end_ || !((*at_ >= '0' && *at_ <= '9') || ((*at_ | 0x20) >= 'a' && (*at_ | 0x20) <= 'f'))) {
-        return false;
-      }
-    }
-    return true;
-  }
   // Reads a string with its quotes.
-  bool String(bool& escaped) {
+  [[gnu::always_inline]] bool String(bool& escaped) {
     if (!Take('"')) {
       return false;
     }
-    while (true) {
-      at_ = FindJsonSpecial(at_, end_);
-      if (at_ == end_) {
-        return false;
-      }
-      const char c = *at_++;
-      if (c == '"') {
-        return true;
-      }
-      if (c != '\\' || !Escape()) {
-        return false;
-      }
-      escaped = true;
+    at_ = FindJsonSpecial(at_, end_);
+    if (Take('"')) [[likely]] {  // most strings are short, and have no escape
+      return true;
     }
+    const size_t end = scan::EndOfJsonString({at_ - 1, end_}, 1);
+    escaped = true;
+    at_ += end == scan::kNone ? 0 : end;
+    return end != scan::kNone;
   }
 
   bool Value(const char* name, uint32_t name_size, int depth) {
@@ -257,7 +238,9 @@ JsonLimit ExceededJsonLimit(std::string_view text) {
 }
 
 bool JsonTree::Parse(std::string_view text) {
+  constexpr size_t kBytesPerValue = 96;  // in a long conversation
   nodes_.clear();
+  nodes_.reserve(std::min(text.size() / kBytesPerValue, kJsonValuesMax));
   if (text.size() < UINT32_MAX && JsonReader(text, nodes_).Document()) {
     return true;
   }

@@ -8,6 +8,11 @@ void JsonEdits::Apply(std::string_view body, std::string& out) {
   std::stable_sort(edits_.begin(), edits_.end(), [](const Edit& a, const Edit& b) {
     return a.old.data() != b.old.data() ? a.old.data() < b.old.data() : a.old.empty() && !b.old.empty();
   });
+  size_t size_max = out.size() + body.size();
+  for (const Edit& edit : edits_) {
+    size_max += edit.text.size();
+  }
+  out.reserve(size_max);
   const char* at = body.data();
   for (const Edit& edit : edits_) {
     if (edit.old.data() < at) {

@@ -1,8 +1,10 @@
 #include "dataplane/translate/ir/json_writer.h"
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 
+#include "dataplane/base/scan/scan.h"
 #include "shared/base/json_string.h"
 
 namespace aurora::dialect {
@@ -35,35 +37,15 @@ char* PutUtf8(char* to, uint32_t code) {
   return to;
 }
 
-char PlainEscape(char c) {
-  switch (c) {
-    case 'b':
-      return '\b';
-    case 'f':
-      return '\f';
-    case 'n':
-      return '\n';
-    case 'r':
-      return '\r';
-    case 't':
-      return '\t';
-    default:
-      return c;
-  }
-}
-
 // Writes the text of `content` to `to`, which has room for content.size() bytes, and returns the end.
 char* UnescapeTo(char* to, std::string_view content) {
   for (size_t i = 0; i < content.size();) {
-    const size_t stop = std::min(content.find('\\', i), content.size());
-    std::memcpy(to, content.data() + i, stop - i);
-    to += stop - i;
-    i = stop;
+    i = content.substr(i).starts_with("\\u") ? i : scan::UnescapeShort(content, i, to);
     if (i + 1 >= content.size()) {
       break;
     }
-    if (content[i + 1] != 'u' || i + 6 > content.size()) {
-      *to++ = PlainEscape(content[i + 1]);
+    if (i + 6 > content.size()) {
+      *to++ = 'u';
       i += 2;
       continue;
     }
@@ -79,6 +61,19 @@ char* UnescapeTo(char* to, std::string_view content) {
     to = PutUtf8(to, code >= 0xd800 && code < 0xe000 ? 0xfffd : code);
   }
   return to;
+}
+
+// Short parts are joined first, because each append is a call into the library.
+template <class... Parts>
+[[gnu::always_inline]] inline void AppendAll(std::string& out, Parts... parts) {
+  std::array<char, 256> joined;  // NOLINT(cppcoreguidelines-pro-type-member-init): only what is written is read
+  if ((std::string_view(parts).size() + ...) > joined.size()) {
+    (out.append(parts), ...);
+    return;
+  }
+  size_t size = 0;
+  ((size += std::string_view(parts).copy(joined.data() + size, std::string_view::npos)), ...);
+  out.append(joined.data(), size);
 }
 
 }  // namespace
@@ -129,6 +124,16 @@ std::string_view Join(std::string_view a, std::string_view b, memory::Arena& are
     }
   }
   return {text, static_cast<size_t>(to - text)};
+}
+
+JsonWriter& JsonWriter::Quoted(std::string_view content, std::string_view end) {
+  AppendAll(out_, std::string_view(",\"").substr(NeedsComma() ? 0 : 1), content, end);
+  return *this;
+}
+
+JsonWriter& JsonWriter::Text(std::string_view name, std::string_view content) {
+  AppendAll(out_, std::string_view(",\"").substr(NeedsComma() ? 0 : 1), name, "\":\"", content, "\"");
+  return *this;
 }
 
 JsonWriter& JsonWriter::Members(Json object, std::initializer_list<std::string_view> names) {

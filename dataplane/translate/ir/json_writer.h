@@ -34,21 +34,9 @@ class JsonWriter {
   JsonWriter& Array() { return Begin('['); }
   JsonWriter& EndObject() { return End('}'); }
   JsonWriter& EndArray() { return End(']'); }
-  JsonWriter& Name(std::string_view name) {
-    Comma();
-    out_ += '"';
-    out_ += name;
-    out_ += "\":";
-    return *this;
-  }
+  JsonWriter& Name(std::string_view name) { return Quoted(name, "\":"); }
   // A string, given its content with escapes.
-  JsonWriter& Text(std::string_view content) {
-    Comma();
-    out_ += '"';
-    out_ += content;
-    out_ += '"';
-    return *this;
-  }
+  JsonWriter& Text(std::string_view content) { return Quoted(content, "\""); }
   // JSON bytes.
   JsonWriter& Raw(std::string_view json) {
     Comma();
@@ -64,7 +52,7 @@ class JsonWriter {
   JsonWriter& Bool(bool value) { return Raw(value ? "true" : "false"); }
 
   // A member each.
-  JsonWriter& Text(std::string_view name, std::string_view content) { return Name(name).Text(content); }
+  JsonWriter& Text(std::string_view name, std::string_view content);
   JsonWriter& Raw(std::string_view name, std::string_view json) { return Name(name).Raw(json); }
   JsonWriter& Number(std::string_view name, int64_t value) { return Name(name).Number(value); }
   JsonWriter& Bool(std::string_view name, bool value) { return Name(name).Bool(value); }
@@ -78,15 +66,17 @@ class JsonWriter {
 
  private:
   // A value that ends in one of these characters stands before the next one.
+  bool NeedsComma() const {
+    const char last = out_.empty() ? ' ' : out_.back();
+    return last == '"' || last == '}' || last == ']' || last == 'e' || last == 'l' || (last >= '0' && last <= '9');
+  }
   void Comma() {
-    if (out_.empty()) {
-      return;
-    }
-    const char last = out_.back();
-    if (last == '"' || last == '}' || last == ']' || last == 'e' || last == 'l' || (last >= '0' && last <= '9')) {
+    if (NeedsComma()) {
       out_ += ',';
     }
   }
+  // Writes a comma if one is due, a quote, `content` and `end`.
+  JsonWriter& Quoted(std::string_view content, std::string_view end);
   JsonWriter& Begin(char c) {
     Comma();
     out_ += c;

@@ -28,7 +28,7 @@ std::array<char, 16> HashDigits(std::string_view text) {
 }
 
 bool Fits(std::string_view text, size_t size_max) {
-  return !text.empty() && text.size() <= size_max && std::all_of(text.begin(), text.end(), NameCharacter);
+  return !text.empty() && text.size() <= size_max && std::ranges::all_of(text, [](char c) { return NameCharacter(c); });
 }
 
 }  // namespace

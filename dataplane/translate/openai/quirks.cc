@@ -33,6 +33,9 @@ std::string_view ChoiceWord(Choice choice) {
 
 std::string_view ResultText(const Block& result, memory::Arena& arena) {
   const Block* inside = &result + 1;
+  if (result.inside == 1 && inside->kind == BlockKind::kText && !result.failed) [[likely]] {
+    return inside->text;
+  }
   std::string text;
   for (const Block* block = inside; block != inside + result.inside; ++block) {
     if (block->kind == BlockKind::kText) {
@@ -40,8 +43,7 @@ std::string_view ResultText(const Block& result, memory::Arena& arena) {
       text += block->text;
     }
   }
-  const bool says_so = text.find("rror") != std::string::npos || text.find("ERROR") != std::string::npos;
-  if (result.failed && !says_so) {
+  if (result.failed && text.find("rror") == std::string::npos && text.find("ERROR") == std::string::npos) {
     text.insert(0, "Error: ");
   }
   return arena.Copy(text);

@@ -108,10 +108,29 @@ AnswerTranslator::State AnswerTranslator::ReadEvent(Workspace& workspace, std::s
   bytes_ += event.size();
   if (bytes_ > kStreamBytesMax) {
     sink.Fail(502, "", "The provider's response is too long.");
+  } else if (const std::string_view text = shape_.TextOf(event); !text.empty()) {
+    sink.Delta(shape_key_, text);
   } else {
     ReadFrameOrEvent(workspace, event, sink);
+    LearnShape(workspace, event);
   }
   return Write(workspace, out);
+}
+
+void AnswerTranslator::LearnShape(const Workspace& workspace, std::string_view event) {
+  shape_.Forget();
+  // These take a piece without an event, so the one event would not be all that has happened.
+  const auto collects = [](const OpenBlocks::Entry& entry) { return entry.wrapped || entry.held > 0; };
+  if (workspace.events.size() != 1 || workspace.events.front().kind != Event::Kind::kDelta || answer_.searches ||
+      !open_.unnamed.empty() || !open_.signature.empty() || std::ranges::any_of(open_.list, collects)) {
+    return;
+  }
+  const Event& delta = workspace.events.front();
+  if (const auto block = std::ranges::find(open_.list, delta.index, &OpenBlocks::Entry::index);
+      block != open_.list.end()) {
+    shape_key_ = block->key;
+    shape_.Learn(event, delta.text);
+  }
 }
 
 void AnswerTranslator::ReadFrameOrEvent(Workspace& workspace, std::string_view event, AnswerSink& sink) {

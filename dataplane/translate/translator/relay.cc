@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "dataplane/base/scan/scan.h"
 #include "dataplane/translate/ir/cache_marks.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/ir/names.h"
@@ -10,7 +11,6 @@
 #include "dataplane/translate/protocols/table.h"
 #include "dataplane/translate/translator/files.h"
 #include "dataplane/translate/translator/translate.h"
-#include "shared/base/find_bytes.h"
 
 namespace aurora::dialect {
 namespace {
@@ -177,7 +177,7 @@ class ChatAdapter {
 bool NeedsCacheMark(Protocol protocol, const Capabilities& capabilities, std::string_view body) {
   return capabilities.auto_cache && capabilities.cache_marks != Capabilities::CacheMarks::kNone &&
          (provider::FamilyOf(protocol) == Protocol::kChat || protocol == Protocol::kMessages) &&
-         FindBytes(body, R"("cache_control")") == std::string_view::npos;
+         !scan::Contains(body, R"("cache_control")");
 }
 
 void AskForUsage(Json options, JsonWriter& writer) {
@@ -193,10 +193,7 @@ void AskForUsage(Json options, JsonWriter& writer) {
 }  // namespace
 
 bool HoldsForeignThinking(std::string_view body) {
-  // Of ordinary text, find() is the faster one.
-  constexpr size_t kLongBytes = size_t{256} << 10;
-  return (body.size() < kLongBytes ? body.find(kEnvelopeStart) : FindBytes(body, kEnvelopeStart)) !=
-         std::string_view::npos;
+  return scan::Contains(body, kEnvelopeStart);
 }
 
 bool MayNeedAdapting(Protocol protocol, const Capabilities& capabilities, std::string_view body) {
@@ -204,7 +201,7 @@ bool MayNeedAdapting(Protocol protocol, const Capabilities& capabilities, std::s
   if (NeedsCacheMark(protocol, capabilities, body)) {
     return true;
   }
-  const auto has = [body](std::string_view name) { return FindBytes(body, name) != std::string_view::npos; };
+  const auto has = [body](std::string_view name) { return scan::Contains(body, name); };
   const bool adapts_calls = capabilities.reasoning_history == History::kRequired ||
                             capabilities.tool_ids != Capabilities::ToolIds::kAny ||
                             capabilities.after_tool_results == Capabilities::AfterResults::kAssistant;

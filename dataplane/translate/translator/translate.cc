@@ -58,7 +58,9 @@ Capabilities CapabilitiesFor(const RequestFacts& facts) {
 void ReadRequest(Json body, Protocol client, Request& request, memory::Arena& arena, Losses& losses) {
   // Some editors send a body of the Responses API to the address of Chat Completions, and expect a Chat answer.
   const bool misplaced = client == Protocol::kChat && !body["messages"] && body["input"];
+  constexpr size_t kBytesPerBlock = 768;  // in a long conversation
   request.Clear();
+  request.blocks.reserve(std::min(body.raw().size() / kBytesPerBlock, kBlocksMax));
   request.client = misplaced ? Protocol::kResponses : client;
   const RequestFormat& format = InfoOf(request.client).request;
   request.fields = &format.fields;
@@ -100,6 +102,7 @@ bool TranslateRequest(Workspace& workspace, Protocol client, Protocol provider, 
   Request& request = workspace.request;
   const RequestFormat& from = InfoOf(client).request;
   const RequestFormat& to = InfoOf(provider).request;
+  out.body.reserve(body.size() + body.size() / 16);  // growing would copy it, and leave up to half of it unused
   bool stream = from.stream_flag == StreamFlag::kInPath && facts.stream;
   if (client == provider) {
     stream = stream || root["stream"].is_true();

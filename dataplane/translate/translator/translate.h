@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "dataplane/base/memory/arena.h"
+#include "dataplane/http/payload/delta_shape.h"
 #include "dataplane/http/payload/errors.h"
 #include "dataplane/translate/ir/answer.h"
 #include "dataplane/translate/ir/answer_head.h"
@@ -165,6 +166,7 @@ class AnswerTranslator {
   size_t BytesMax() const { return ResponseBytesMax(bytes_) + 3 * head_.settings.size(); }
   AnswerSink Sink(Workspace& workspace);
   void ReadFrameOrEvent(Workspace& workspace, std::string_view event, AnswerSink& sink);
+  void LearnShape(const Workspace& workspace, std::string_view event);
   void WriteEvents(Workspace& workspace, std::string& out);
   State Write(Workspace& workspace, std::string& out);
 
@@ -181,6 +183,8 @@ class AnswerTranslator {
   AnswerHead head_;
   Answer answer_;
   OpenBlocks open_;
+  llm::DeltaShape shape_;   // of the latest event, if it only added to a block
+  uint32_t shape_key_ = 0;  // of that block
   BlockQueue queue_;
   WriterSlot writer_;
 };

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "shared/base/find_bytes.h"
+#include "dataplane/base/scan/scan.h"
 #include "shared/provider/types.h"
 
 namespace aurora::translation {
@@ -31,10 +31,10 @@ provider::Capabilities CapabilitiesOfTask(const Task& task, const model::Facts* 
 // Of a Chat Completions request, without parsing it. Inside a text, the quotes of these names would be escaped.
 bool UsesToolsWithReasoning(std::string_view body, const provider::Capabilities& capabilities) {
   constexpr std::string_view kEffort = R"("reasoning_effort")";
-  if (FindBytes(body, R"("tools")") == std::string_view::npos) {
+  if (!scan::Contains(body, R"("tools")")) {
     return false;
   }
-  const size_t name = FindBytes(body, kEffort);
+  const size_t name = scan::Find(body, kEffort);
   const size_t value =
       name == std::string_view::npos ? name : body.find_first_not_of(": \t\r\n", name + kEffort.size());
   if (value == std::string_view::npos || body[value] != '"') {

@@ -27,7 +27,7 @@ bool MayNeedTranslation(const ClientRequest& request, const model::Provider& pro
   return !routing::Relays(provider, request.route()) || listed == nullptr ||
          listed->capabilities.api != provider::Capabilities::Api::kBoth || listed->capabilities.auto_cache ||
          listed->capabilities.adapt_relayed ||
-         dialect::HoldsForeignThinking(request.body());
+         dialect::HoldsForeignThinking(request.abridged());
 }
 
 translation::Task TaskOf(const ClientRequest& request, const Destination& destination, const model::Model* listed) {

@@ -21,13 +21,16 @@ void ScanJob::Run() {
   {
     llm::JsonParser parser;
     llm::ScanRequest(parser, body_, scan_);
-    model_ = scan_.model;  // both may lie in the parser
+    model_ = scan_.model;  // these may lie in the parser
     user_ = scan_.user;
+    abridged_ = scan_.abridged;
   }
   scan_.model = model_;
   scan_.user = user_;
+  scan_.abridged = abridged_;
   if (scan_.error == llm::ScanError::kNone) {
-    other_models = std::make_unique<admission::OtherModels>(admission::FindOtherModels({body_, scan_.has_model}));
+    other_models = std::make_unique<admission::OtherModels>(
+        admission::FindOtherModels({.text = body_, .has_model = scan_.has_model, .abridged = abridged_}));
   }
 }
 

@@ -58,6 +58,7 @@ class ScanJob final : public steps::Job {
   const std::string_view body_;
   std::string model_;
   std::string user_;
+  std::string abridged_;
   llm::RequestScan scan_;
 };
 

@@ -203,6 +203,7 @@ void ClientRequest::SetBody(std::string_view body) {
   expected_body_ = 0;
   if (extras_ != nullptr) {
     extras_->other_models.reset();
+    extras_->abridged.clear();
   }
   buffer_.Reserve(*context_.buffers, buffer_.size() + body.size() + kModelNameMax);
   buffer_.Append(*context_.buffers, body);

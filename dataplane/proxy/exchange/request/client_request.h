@@ -142,6 +142,10 @@ class ClientRequest {
   std::string_view upstream_path() const;
   std::string_view headers() const { return all().substr(target_size_, headers_size_); }
   std::string_view body() const { return all().substr(body_begin(), body_size_); }
+  // What a search for names needs of the body (llm::RequestScan::abridged).
+  std::string_view abridged() const {
+    return extras_ == nullptr || extras_->abridged.empty() ? body() : std::string_view(extras_->abridged);
+  }
   // The name that the client used.
   std::string_view model() const { return all().substr(body_begin() + body_size_, model_size_); }
   // The body, if it is a turn of a conversation.
@@ -151,7 +155,7 @@ class ClientRequest {
   // The body, if it is a JSON object.
   admission::JsonBody json() const {
     return {json_ ? body() : std::string_view(), model_at_.end > 0,
-            extras_ == nullptr ? nullptr : extras_->other_models.get()};
+            extras_ == nullptr ? nullptr : extras_->other_models.get(), json_ ? abridged() : std::string_view()};
   }
   // What a job has found in the present body.
   void SetOtherModels(std::unique_ptr<const admission::OtherModels> models) {
@@ -176,6 +180,7 @@ class ClientRequest {
     std::unique_ptr<const admission::OtherModels> other_models;
     std::string_view person_header;
     std::optional<std::string> user;  // absent: it is not wanted
+    std::string abridged;
     [[gnu::noinline]] ~Extras() {}  // inlined, it would lengthen the end of every request
   };
 

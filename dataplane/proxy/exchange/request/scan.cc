@@ -1,4 +1,6 @@
 // Reads from a complete request what routing and retries need to know.
+#include "dataplane/base/scan/scan.h"
+
 #include <algorithm>
 #include <array>
 
@@ -8,7 +10,6 @@
 #include "dataplane/http/payload/token_estimate.h"
 #include "dataplane/proxy/exchange/request/client_request.h"
 #include "dataplane/proxy/exchange/tools.h"
-#include "shared/base/find_bytes.h"
 #include "shared/http/url.h"
 
 namespace aurora::exchange {
@@ -53,7 +54,7 @@ bool RefersToStoredObject(std::string_view body) {
       "\"previous_response_id\"", "\"conversation\"",     "\"file_id\"",
       "\"input_file_id\"",        "\"vector_store_ids\"", "\"container\""};
   return std::any_of(kMembers.begin(), kMembers.end(),
-                     [body](std::string_view member) { return FindBytes(body, member) != std::string_view::npos; });
+                     [body](std::string_view member) { return scan::Contains(body, member); });
 }
 
 // Google accepts a model as "models/NAME" and as "projects/…/models/NAME" too.
@@ -155,6 +156,9 @@ void ClientRequest::TakeScan(const llm::RequestScan& scan) {
   usage_at_ = scan.usage_at;
   usage_edit_ = scan.usage_edit;
   empty_object_ = scan.empty_object;
+  if (!scan.abridged.empty()) [[unlikely]] {
+    extras().abridged = scan.abridged;
+  }
   const uint64_t of_all = uint64_t{scan.max_tokens} * scan.choices;
   const bool known = of_all > 0 && of_all < UINT32_MAX && LimitsOutput(*rules_, scan.max_tokens_name);
   max_tokens_ = known ? static_cast<uint32_t>(of_all) : 0;
@@ -272,12 +276,12 @@ bool ClientRequest::MayBelongToOtherAccount(int status) const {
   }
   switch (route_->objects) {
     case routes::Objects::kInPathOrBody:
-      return (status == 404 && HasObjectId()) || RefersToStoredObject(body());
+      return (status == 404 && HasObjectId()) || RefersToStoredObject(abridged());
     case routes::Objects::kInBody:
     case routes::Objects::kStoresOnRequest:
     case routes::Objects::kStoresByDefault:
     case routes::Objects::kToolsCreate:
-      return RefersToStoredObject(body());
+      return RefersToStoredObject(abridged());
     case routes::Objects::kNone:
     case routes::Objects::kUnknown:
       break;

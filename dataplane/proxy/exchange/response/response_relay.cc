@@ -101,7 +101,7 @@ void ResponseRelay::BeginUnits(const model::Model* listed) {
     units_ = std::make_unique<llm::UnitCounter>(llm::UnitCounter::Of::kImages);
   } else if (route.action == routes::Action::kGenerate &&
              (route.dialect != model::Dialect::kMessages || filters_.translation() != nullptr) &&
-             (!request_.held() || llm::MayAskForSearch(request_.body()))) {
+             (!request_.held() || llm::MayAskForSearch(request_.abridged()))) {
     units_ = std::make_unique<llm::UnitCounter>(SearchUnitOf(*provider_, listed, record_.model.view()));
   }
 }

@@ -31,7 +31,8 @@ Rig::Rig(std::vector<Guardrail> guardrails, std::vector<Workflow> workflows) {
   for (Guardrail& guardrail : guardrails) {
     all.push_back(std::make_shared<const Guardrail>(std::move(guardrail)));
   }
-  h.catalog->guards = std::make_shared<const Policy>(std::move(all), std::move(workflows));
+  h.catalog->guards =
+      std::make_shared<const Policy>(std::move(all), std::move(workflows), std::string(CleanTexts::kSecretBytes, 's'));
   h.context.steps = &source;
   h.AddProvider("google", model::ProviderType::kGemini, model::Dialect::kGemini, "/v1beta", {"gemini"});
   h.AddProvider("amazon", model::ProviderType::kBedrock, model::Dialect::kConverse, "", {"nova"});

@@ -90,6 +90,32 @@ TEST_CASE("any text is decoded alike in parts, and its decoded bytes stand for e
   }
 }
 
+TEST_CASE("skipping lines without a backslash changes neither a decoded byte nor its place") {
+  const std::vector<std::string> pieces = {"\"", "\\", "\\n", "\\\"", "\\ud83d", "{",
+                                           "[",  " ",  "\n",  "\n",   "1",       "a line\n"};
+  const auto read = [](const std::string& text, size_t step) {
+    Unescaper unescaper;
+    std::string decoded;
+    for (size_t at = 0; at < text.size(); at += step) {
+      unescaper.Push(text.substr(at, step), at + step >= text.size(), decoded);
+    }
+    for (size_t left = decoded.size(); left > 0; --left) {
+      decoded += std::to_string(unescaper.place().depth) + (unescaper.place().bare ? "b" : "");
+      decoded += unescaper.Take(1);
+    }
+    return decoded;
+  };
+  std::mt19937 random(7);
+  for (int round = 0; round < 3000; ++round) {
+    std::string text;
+    while (text.size() < 150) {
+      text += pieces[random() % pieces.size()];
+    }
+    INFO(text);
+    REQUIRE(read(text, 40 + random() % 120) == read(text, 1));
+  }
+}
+
 TEST_CASE("personal data is found behind and in escapes, and JSON stays JSON") {
   Guardrail pii = Rail("pii", Type::kPiiRedact);
   for (const auto& [text, expected] : std::vector<std::pair<std::string, std::string>>{

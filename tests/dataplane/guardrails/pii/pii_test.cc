@@ -3,6 +3,7 @@
 #include "dataplane/guardrails/pii/pii.h"
 
 #include <fstream>
+#include <random>
 #include <string>
 #include <vector>
 
@@ -77,6 +78,37 @@ TEST_CASE("each kind of personal data is found by the rules of its format, and n
     CHECK(with >= 200);
     CHECK(without >= 200);
   }
+}
+
+TEST_CASE("looking only near numbers and @ finds exactly what trying every word finds") {
+  constexpr std::string_view kBytes = "0123456789 -.:/()+@_afAZ\n\xc3";
+  std::vector<std::string> lines = {std::string(60, 'a'), std::string(300, ' '), "+(", "a:b:c:d:e:f:a:", "::"};
+  for (const Entity entity : kEntities) {
+    for (const std::string& line : Table(NameOf(entity))) {
+      lines.push_back(Without(Without(line, "<<"), ">>"));
+    }
+  }
+  std::mt19937 random(7);  // NOLINT: the same texts each time
+  size_t finds = 0;
+  for (int round = 0; round < 6000; ++round) {
+    std::string text;
+    for (size_t left = 1 + random() % 24; left > 0; --left) {
+      text += lines[random() % (random() % 8 == 0 ? 5 : lines.size())] + (random() % 2 == 0 ? " " : "");
+      text[random() % text.size()] = kBytes[random() % kBytes.size()];
+    }
+    const auto entities = static_cast<uint8_t>(random() % 2 == 0 ? random() % 64 : 1U << (random() % 6));
+    const bool last = random() % 2 == 0;
+    for (size_t at = random() % 3; at < text.size(); ++finds) {
+      const Pii plain = FindPiiPlainly(text, at, entities, last);
+      const Pii quick = FindPii(text, at, entities, last);
+      if (quick.match != plain.match || quick.begin != plain.begin || quick.end != plain.end ||
+          quick.entity != plain.entity) {
+        FAIL(text << " from " << at << " with " << int{entities});
+      }
+      at = plain.match == Match::kYes ? plain.end : text.size();
+    }
+  }
+  CHECK(finds > 12'000);
 }
 
 TEST_CASE("a find does not depend on where the text was cut") {

@@ -15,12 +15,15 @@ namespace aurora::regex {
 namespace {
 
 // The first byte of each place, or # for a class.
-std::string Shown(const std::vector<ByteRun>& runs) {
+std::string Shown(const std::vector<Clause>& clauses) {
   std::string out;
-  for (const ByteRun& run : runs) {
-    out += out.empty() ? "" : " ";
-    for (const Bytes& bytes : run) {
-      out += bytes.count() > 2 ? '#' : static_cast<char>(bytes._Find_first());
+  for (const Clause& clause : clauses) {
+    out += out.empty() ? "" : " & ";
+    for (const scan::Run& run : clause) {
+      out += &run == clause.data() ? "" : "|";
+      for (const scan::ByteSet& bytes : run) {
+        out += bytes.count() > 2 ? '#' : static_cast<char>(bytes._Find_first());
+      }
     }
   }
   return out;
@@ -36,24 +39,26 @@ std::string RandomText(const std::vector<std::string>& pieces, std::mt19937& ran
 
 }  // namespace
 
-TEST_CASE("each match of a pattern contains one of its runs") {
+TEST_CASE("each match of a pattern contains a run of each of its clauses") {
   const std::vector<std::pair<std::string, std::string>> rows = {
-      {"AKIA[0-9A-Z]{16}", "AKI"},
-      {R"(\b\d{3}-\d{2}-\d{4}\b)", "##-"},
-      {"(?:foo|bar)+", "foo bar"},
+      {"AKIA[0-9A-Z]{16}", "AKIA#### & ########"},
+      {R"(\b\d{3}-\d{2}-\d{4}\b)", "#-##-###"},
+      {"(?:foo|bar)+", "foo|bar"},
       {"(abc){0,3}xyz", "xyz"},
-      {"(?i)maxim", "MAX"},
+      {"(?i)maxim", "MAXIM"},
       {"max(?i)", "max"},
       {"ab?c|xyz", ""},  // "ac" is too short
       {"(abc)?", ""},
       {R"(\w+)", ""},
-      {"(?i)mask", ""},  // the Kelvin sign counts as a k, and the long s as an s
+      {"(?i)mask", "MASK"},
+      {"(foo|bar).*XYZW", "XYZW & foo|bar"},
+      {"foo.*XYZW|bar", "XYZW|bar"},
   };
   for (const auto& [pattern, runs] : rows) {
     INFO(pattern);
     CHECK(Shown(Needed(pattern, false)) == runs);
   }
-  CHECK(Shown(Needed("maxim", true)) == "MAX");
+  CHECK(Shown(Needed("maxim", true)) == "MAXIM");
 }
 
 TEST_CASE("a prefilter lets no match pass") {
@@ -76,7 +81,10 @@ TEST_CASE("a prefilter lets no match pass") {
                                              "^k(?i)ELvin",
                                              "[^a]bcd",
                                              "(?i)[r-t]top",
-                                             "a{3}?bc"};
+                                             "a{3}?bc",
+                                             "(?i)kelvin",
+                                             "(?i)secret|stop",
+                                             "(one|bcd).*(?:top|fgh)+.*123"};
   const std::vector<std::string> pieces = {
       "secret", "ſecret", "SECRET", " project ", "password", " ",           ":",           "=",        "AKIA",
       "0",      "12",     "123",    "-",         "-----",    "BEGIN ",      "PRIVATE KEY", "Internal", " only",
@@ -91,11 +99,11 @@ TEST_CASE("a prefilter lets no match pass") {
     INFO(pattern);
     const RE2 regex(Grouped(pattern, false));
     REQUIRE(regex.ok());
-    const auto prefilter = Prefilter::Build(Needed(pattern, false));
+    const auto prefilter = Prefilter::Build({Needed(pattern, false)});
     for (int i = 0; prefilter != nullptr && i < 4000; ++i) {
       const std::string text = RandomText(pieces, random);
       const bool match = RE2::PartialMatch(text, regex);
-      const bool found = prefilter->Finds(text);
+      const bool found = prefilter->MayMatch(text);
       matches += match ? 1 : 0;
       spared += found ? 0 : 1;
       if (match && !found) {
@@ -103,10 +111,8 @@ TEST_CASE("a prefilter lets no match pass") {
       }
     }
   }
-#if defined(__x86_64__)
   CHECK(matches > 500);
   CHECK(spared > 20'000);
-#endif
 }
 
 }  // namespace aurora::regex

@@ -3,7 +3,6 @@
 #include <string>
 
 #include "dataplane/http/payload/json_parser.h"
-#include "dataplane/http/payload/json_skip.h"
 #include "tests/support/test.h"
 
 namespace aurora::llm {
@@ -18,9 +17,6 @@ uint64_t Of(std::string body) {
 const std::string kLong(kCachedBytesMin, 'x');
 
 TEST_CASE("all turns of a conversation have one number, and another conversation has another", "[conversation]") {
-  if (!CanSkipJson()) {
-    return;
-  }
   const std::string first = R"({"role":"user","content":"Hi )" + kLong + "\"}";
   const uint64_t number = Of(R"({"model":"m","messages":[)" + first + "]}");
   CHECK(number != 0);
@@ -41,9 +37,6 @@ TEST_CASE("what is too short for a prompt cache, or no conversation, has no numb
 }
 
 TEST_CASE("a short conversation with encrypted reasoning has a number from its first turn on", "[conversation]") {
-  if (!CanSkipJson()) {
-    return;
-  }
   const uint64_t number = Of(R"({"include":["reasoning.encrypted_content"],"input":"Hi"})");
   CHECK(number != 0);
   CHECK(Of(R"({"input":[{"role":"user","content":"Hi"},{"type":"reasoning","encrypted_content":"gA"}]})") == number);

@@ -4,6 +4,7 @@
 #include <random>
 #include <string>
 
+#include "dataplane/base/scan/scan.h"
 #include "dataplane/http/payload/json_scan.h"
 #include "dataplane/http/payload/json_skip.h"
 #include "tests/support/test.h"
@@ -46,9 +47,6 @@ size_t Skip(std::string text, size_t from = 0) {
 }  // namespace
 
 TEST_CASE("a value ends where its own quote or bracket closes, at every place of a block") {
-  if (!CanSkipJson()) {
-    return;  // then every body is scanned whole
-  }
   const std::string long_text = R"([")" + std::string(70, 'x') + R"(\\"])";
   for (size_t shift = 0; shift < 130; ++shift) {
     const std::string before(shift, ' ');
@@ -64,9 +62,6 @@ TEST_CASE("a value ends where its own quote or bracket closes, at every place of
 }
 
 TEST_CASE("a long value with a control character or with bytes that are not UTF-8 has no end") {
-  if (!CanSkipJson()) {
-    return;  // then every body is scanned whole
-  }
   for (const size_t at : {1U, 62U, 63U, 64U, 100U, 199U}) {
     std::string text = "[\"" + std::string(200, 'x') + "\",\n\t1]";
     CHECK(Skip(text) == text.size());
@@ -104,9 +99,6 @@ TEST_CASE("a long body gives the same positions as a scan of all of it") {
 }
 
 TEST_CASE("the outline of a long body is short") {
-  if (!CanSkipJson()) {
-    return;
-  }
   std::string body = R"({"model":"m","messages":[")" + std::string(1'000'000, 'x') + R"("],"stream":true})";
   const size_t size = body.size();
   body.append(kJsonPadding, ' ');
@@ -115,6 +107,24 @@ TEST_CASE("the outline of a long body is short") {
   CHECK(outline.text() == R"({"model":"m","messages":[],"stream":true})");
   CHECK(outline.InBody(24) == 24);
   CHECK(outline.InBody(static_cast<uint32_t>(outline.text().size())) == size);
+}
+
+TEST_CASE("an abridged body has all names, and both ends of every string") {
+  const std::string front(scan::Skipped::kMarginBytes, 'f');
+  const std::string back(scan::Skipped::kMarginBytes, 'b');
+  std::string body = R"({"model":"m","messages":[)";
+  for (size_t i = 0; i < 64; ++i) {
+    body += R"({"role":"user","content":")" + front + std::string(2000 + i, 'x') + back + R"("},)";
+  }
+  body += "{}]}";
+  const Both both(body);
+  std::string abridged(both.quick.abridged);
+  if (!abridged.empty()) {  // without vector instructions the body itself is searched
+    CHECK(abridged.size() < body.size() / 4);
+    std::erase(abridged, 'x');
+    std::erase(body, 'x');
+    CHECK(abridged == body);
+  }
 }
 
 TEST_CASE("damaged long bodies are refused or read alike") {

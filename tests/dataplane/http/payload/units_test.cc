@@ -55,6 +55,15 @@ TEST_CASE("searches are counted once, whole and streamed") {
   CHECK(searches(R"({"tools":[{"type":"web_search"}],"output":[]})") == 0);
 }
 
+TEST_CASE("a request may ask for a search by any spelling of a tool's name, but not by a word in a message") {
+  for (const char* name : {"web_search", "web_search_20250305", "googleSearch", "research_search", R"(web_se\u0061rch)",
+                           R"(web_search_\u00320250305)", R"(google\u0053earch)", "prompt"}) {
+    INFO(name);
+    CHECK(MayAskForSearch(R"({"tools":[{"type":")" + std::string(name) + R"("}]})"));
+  }
+  CHECK_FALSE(MayAskForSearch(R"json({"input":"def binary_search(a):\n  \"Search\" caf\u00e9, research"})json"));
+}
+
 TEST_CASE("images are counted in each form") {
   const auto images = [](std::string_view text) { return Counted(UnitCounter::Of::kImages, text).images; };
   CHECK(images(R"({"data":[{"b64_json":"AA","url":null},{"b64_json":"AA","url":null}]})") == 2);

@@ -369,4 +369,41 @@ TEST_CASE("an error inside a stream reaches the client as an error", "[dialect]"
 }
 
 }  // namespace
+TEST_CASE("events with a known shape are translated like events that are parsed") {
+  const std::vector<std::pair<Protocol, std::vector<std::string>>> providers = {
+      {C,
+       {R"({"choices":[{"delta":{"content":"TEXT"}}],"obfuscation":"a"})",
+        R"({"choices":[{"delta":{"content":"TEXT"}}],"obfuscation":"b7"})",
+        R"({"choices":[{"delta":{"reasoning_content":"TEXT"}}]})",
+        R"({"choices":[{"delta":{"tool_calls":[{"index":0,"id":"a","function":{"name":"f","arguments":"TEXT"}}]}}]})",
+        R"({"choices":[{"delta":{"tool_calls":[{"index":0,"function":{"arguments":"TEXT"}}]}}]})",
+        R"({"choices":[{"delta":{"content":"TEXT","tool_calls":[{"index":1,"function":{"arguments":"x"}}]}}]})",
+        R"({"choices":[{"delta":{"tool_calls":[{"index":1,"function":{"name":"g","arguments":"TEXT"}}]}}]})",
+        R"({"choices":[{"delta":{"content":"TEXT"},"finish_reason":"stop"}]})"}},
+      {A,
+       {R"({"type":"content_block_start","index":0,"content_block":{"type":"text","text":"TEXT"}})",
+        R"({"type":"content_block_delta","index":0,"delta":{"type":"text_delta","text":"TEXT"}})",
+        R"({"type":"content_block_delta","index":0,"delta":{"type":"text_delta","text":"TEXT"}  })",
+        R"({"type":"content_block_stop","index":0,"text":"TEXT"})"}},
+      {G,
+       {R"({"candidates":[{"content":{"parts":[{"text":"TEXT"}]}}],"usageMetadata":{"promptTokenCount":3}})",
+        R"({"candidates":[{"content":{"parts":[{"text":"TEXT","thought":true}]}}]})",
+        R"({"candidates":[{"content":{"parts":[{"text":"TEXT"}]},"finishReason":"STOP"}]})"}}};
+  const std::vector<std::string> texts = {"", "a", " word", "\\n\\\"", "\\ud83d", "\\ude00", "\xc3", "\xa9", "é"};
+  std::mt19937 random(7);  // NOLINT: the same events each time
+  for (int round = 0; round < 1500; ++round) {
+    const auto& [provider, forms] = providers[random() % providers.size()];
+    std::vector<std::string> same;
+    std::vector<std::string> differing;  // a changing number of spaces in front keeps them from having one shape
+    for (size_t i = 0, form = 0; i < 24; ++i) {
+      form = random() % 4 == 0 ? random() % forms.size() : form;
+      std::string data = forms[form];
+      same.push_back(data.replace(data.find("TEXT"), 4, texts[random() % texts.size()]));
+      differing.push_back(std::string(i, ' ') + data);
+    }
+    Exchange exchange(provider == A ? C : round % 2 == 0 ? A : R, provider, "m", "p");
+    REQUIRE(exchange.Stream(same) == exchange.Stream(differing));
+  }
+}
+
 }  // namespace aurora::dialect

@@ -1,0 +1,71 @@
+#include "dataplane/base/scan/scan.h"
+
+#include <algorithm>
+#include <cstring>
+
+#include "dataplane/base/scan/kernels.h"
+
+namespace aurora::scan {
+namespace {
+
+// The size of the escape that `text` begins with; 0: it begins with none that is valid.
+size_t EscapeBytes(std::string_view text) {
+  constexpr size_t kUnicodeBytes = 6;
+  if (text.size() < 2 || text[0] != '\\') {
+    return 0;
+  }
+  if (const char c = text[1]; c != 'u') {
+    return c == 'n' || c == '"' || c == '\\' || c == 't' || c == 'r' || c == '/' || c == 'b' || c == 'f' ? 2 : 0;
+  }
+  const auto is_hex = [](char c) { return (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'f'); };
+  return text.size() >= kUnicodeBytes && std::ranges::all_of(text.substr(2, 4), is_hex) ? kUnicodeBytes : 0;
+}
+
+}  // namespace
+
+size_t Find(std::string_view text, std::string_view part, size_t from) {
+  // A text with more false candidates than one in this many bytes was made to have them.
+  constexpr size_t kBytesPerMiss = 32;
+  constexpr size_t kFreeMisses = 8;
+  if (part.empty() || from > text.size() || part.size() > text.size() - from) {
+    return part.empty() && from <= text.size() ? from : kNone;
+  }
+  size_t at = from;
+  for (size_t misses = 0; misses <= kFreeMisses + (at - from) / (kBytesPerMiss + part.size()); ++misses, ++at) {
+    at = BestKernels().find_candidate(text, part, at);
+    if (at == kNone || text.substr(at, part.size()) == part) {
+      return at;
+    }
+  }
+  const void* const hit = ::memmem(text.data() + at, text.size() - at, part.data(), part.size());
+  return hit == nullptr ? kNone : static_cast<size_t>(static_cast<const char*>(hit) - text.data());
+}
+
+size_t FindDigitOrAt(std::string_view text, size_t from) {
+  return BestKernels().find_digit_or_at(text, from);
+}
+
+size_t EndOfJsonString(std::string_view text, size_t from) {
+  size_t at = BestKernels().skip_plain_json(text, from);
+  while (at < text.size() && text[at] != '"') {
+    const size_t escape = EscapeBytes(text.substr(at));
+    if (escape == 0) {
+      return kNone;
+    }
+    at += escape;
+    if (at < text.size() && text[at] != '\\') {  // some encoders write whole sentences as escapes
+      at = BestKernels().skip_plain_json(text, at);
+    }
+  }
+  return at < text.size() ? at : kNone;
+}
+
+size_t UnescapeShort(std::string_view content, size_t from, char*& out) {
+  return BestKernels().unescape_short(content, from, out);
+}
+
+size_t SkipJsonValue(std::string_view text, size_t from, Skipped& skipped) {
+  return BestKernels().skip_json_value(text, from, skipped);
+}
+
+}  // namespace aurora::scan

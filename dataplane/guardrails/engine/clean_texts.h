@@ -1,0 +1,65 @@
+// CleanTexts: remembers which texts have passed their checks unchanged. An agent resends its whole conversation in
+// every turn, so nearly all of a request was checked before.
+// Source: a text is known by a fingerprint as in UMAC (RFC 4418): NH with 64-bit words compresses each block, and
+// SHA-256 joins the results with the secret. Without the secret, two texts get the same fingerprint with a probability
+// of 2^-63, whoever chooses them. No text is kept.
+// Thread: any, without a lock. Bounds: kTextsMax, in 8 bytes each; a new text then displaces an older one.
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "shared/crypto/sha256.h"
+
+namespace aurora::guard {
+
+class CleanTexts {
+ public:
+  static constexpr size_t kSecretBytes = 32;
+  static constexpr size_t kTextsMax = size_t{1} << 18;
+  // A shorter text is checked faster than it is looked up.
+  static constexpr size_t kTextBytesMin = 256;
+
+  struct Fingerprint {
+    uint64_t place = 0;
+    uint64_t tag = 0;  // never 0
+
+    bool operator==(const Fingerprint&) const = default;
+  };
+  // What the result of a check depends on besides the text, and whose text it is.
+  struct Scope {
+    uint32_t checks = 0;  // Checks::number
+    uint32_t form = 0;    // how the text is read
+    // Tenants share nothing, so that none can tell from the time of a request what another has sent.
+    std::string_view tenant;
+  };
+
+  // `secret`: kSecretBytes random bytes that never leave the process.
+  explicit CleanTexts(std::string secret);
+
+  Fingerprint FingerprintOf(const Scope& scope, std::string_view text, crypto::Sha256& sha256) const;
+  bool Contains(const Fingerprint& text) const;
+  void Add(const Fingerprint& text);
+
+ private:
+  static constexpr size_t kBlockWords = 512;
+  static constexpr size_t kWays = 8;  // a cache line
+
+  // The most recently added text is first. 0: none.
+  struct alignas(kWays * sizeof(uint64_t)) Bucket {
+    std::array<std::atomic<uint64_t>, kWays> tags;
+  };
+
+  std::array<uint64_t, 2> Compress(std::string_view block) const;
+
+  const std::string secret_;
+  std::array<uint64_t, kBlockWords> key_{};  // of NH
+  std::vector<Bucket> buckets_;
+};
+
+}  // namespace aurora::guard

@@ -1,0 +1,34 @@
+// DeltaShape: what the events of a stream have in common while one text grows. An event that differs from the one
+// before it only in its part of the text means the same, so it need not be parsed. After the pause between two events
+// the processor's caches and predictions are cold, and parsing takes ten times as long as in a loop.
+// Source: the events of all providers. Two of them hide the size of a text with padding at the end of the data, which
+// may differ as well: Anthropic with spaces, and OpenAI with the member `obfuscation`.
+// Thread: pure. Bounds: kBytesMax.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+namespace aurora::llm {
+
+class DeltaShape {
+ public:
+  static constexpr size_t kBytesMax = 1024;  // of an event without its text
+
+  // Takes the shape of a server-sent event whose data is one line with a valid JSON object. `text`: the content of a
+  // string in it. If that is no view of `event`, or no member that holds output, no event has the shape.
+  void Learn(std::string_view event, std::string_view text);
+  void Forget() { bytes_.clear(); }
+
+  // The content of the event's string, with its escapes. "": it is empty, or the event has another shape.
+  std::string_view TextOf(std::string_view event) const;
+
+ private:
+  std::string bytes_;  // the event without its text and its padding; "": there is no shape
+  size_t text_at_ = 0;
+  size_t padding_at_ = 0;
+  bool pads_with_spaces_ = true;  // otherwise with letters and digits
+};
+
+}  // namespace aurora::llm

@@ -1,0 +1,47 @@
+// Which events have the shape of the one before them.
+#include "dataplane/http/payload/delta_shape.h"
+
+#include <string>
+
+#include "tests/support/test.h"
+
+namespace aurora::llm {
+namespace {
+
+// The text of the second event, after the first one was learned with its text "TEXT".
+std::string TextAfter(const std::string& first, const std::string& second) {
+  const std::string learned = "data: " + first + "\n\n";
+  DeltaShape shape;
+  shape.Learn(learned, std::string_view(learned).substr(learned.find("TEXT"), 4));
+  return std::string(shape.TextOf("data: " + second + "\n\n"));
+}
+
+}  // namespace
+
+TEST_CASE("an event has a shape if it differs only in a valid text and in its padding") {
+  const std::string anthropic = R"({"index":0,"delta":{"text":"TEXT"}  })";
+  CHECK(TextAfter(anthropic, R"({"index":0,"delta":{"text":"a\"\u00e9\\"}})") == R"(a\"\u00e9\\)");
+  CHECK(TextAfter(anthropic, R"({"index":0,"delta":{"text":"a"}     })") == "a");
+  for (const char* other : {R"({"index":1,"delta":{"text":"a"}})", R"({"index":0,"delta":{"text":"a","b":"c"}})",
+                            R"({"index":0,"delta":{"text":"\x"}})", R"({"index":0,"delta":{"text":"a\"}})",
+                            R"({"index":0,"delta":{"text":"a"},"b":{}})", R"({"index":0,"delta":{"text":"abc"})",
+                            "{\"index\":0,\"delta\":{\"text\":\"a\nb\"}}", R"({"index":0,"delta":{"text":"a"}x})"}) {
+    INFO(other);
+    CHECK(TextAfter(anthropic, other).empty());
+  }
+  const std::string openai = R"({"delta":{"content":"TEXT"},"obfuscation":"a1"})";
+  CHECK(TextAfter(openai, R"({"delta":{"content":"a"},"obfuscation":"Zz9x"})") == "a");
+  CHECK(TextAfter(openai, R"({"delta":{"content":"a"},"obfuscation":""})") == "a");
+  CHECK(TextAfter(openai, R"({"delta":{"content":"a"},"obfuscation":"","text":"b"})").empty());
+  CHECK(TextAfter(R"({"content":"TEXT","note":"a"})", R"({"content":"b","note":"c"})").empty());
+  CHECK(TextAfter(R"({"delta":"TEXT"})", R"({"delta":"a"})") == "a");
+}
+
+TEST_CASE("only the whole string of a member that holds output may differ") {
+  CHECK(TextAfter(R"({"type":"TEXT"})", R"({"type":"a"})").empty());
+  CHECK(TextAfter(R"({"text":"TEXT b"})", R"({"text":"a b"})").empty());
+  CHECK(TextAfter(R"({"text":"b TEXT"})", R"({"text":"b a"})").empty());
+  CHECK(TextAfter(R"({"text":["TEXT"]})", R"({"text":["a"]})").empty());
+}
+
+}  // namespace aurora::llm
