@@ -332,6 +332,7 @@ admin::Deps Node::Impl::HandlerDeps() {
   deps.facts = [this] { return Facts(); };
   deps.unix_ms = UnixMs;
   deps.traffic_path = config_.storage.state_dir + "/traffic.db";
+  deps.sums_path = config_.storage.state_dir + "/usage_sums.db";
   deps.totals_path = config_.storage.state_dir + "/usage_totals.db";
   deps.audit_copies_path = config_.storage.state_dir + "/audit_copies.db";
   deps.policy_path = config_.storage.state_dir + "/aurora.db";

@@ -280,6 +280,8 @@ void Process::Answer(const httpd::Request& request, const httpd::Responder& resp
     AnswerResponsePage(request, responder);
   } else if (request.path == "/limits") {
     AnswerLimits(request, responder);
+  } else if (request.path == "/models") {
+    AnswerModels(request, responder);
   } else if (request.path == "/providers") {
     AnswerProviders(request, responder);
   } else if (request.path == "/providers/test") {

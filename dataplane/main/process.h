@@ -108,6 +108,7 @@ class Process {
   std::shared_ptr<const model::Snapshot> SnapshotNow();
   void SaveUnpriced();
   void TellUnpriced(const model::UsageRecord& record);
+  void AnswerModels(const httpd::Request& request, const httpd::Responder& responder);
   void AnswerLimits(const httpd::Request& request, const httpd::Responder& responder);
   void AnswerExplain(const httpd::Request& request, const httpd::Responder& responder);
   void AnswerResponsePage(const httpd::Request& request, const httpd::Responder& responder);

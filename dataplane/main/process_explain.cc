@@ -1,10 +1,12 @@
 // Process, what operators ask of it through the control plane: what runs now, and what would become of a request.
 #include <charconv>
+#include <ctime>
 #include <mutex>
 
 #include "dataplane/main/process.h"
 #include "dataplane/proxy/explain/explain.h"
 #include "dataplane/proxy/explain/limits.h"
+#include "dataplane/proxy/explain/models.h"
 #include "dataplane/proxy/explain/providers.h"
 #include "shared/config/hostport.h"
 
@@ -60,6 +62,13 @@ void Process::AnswerLimits(const httpd::Request& request, const httpd::Responder
     return;
   }
   Worker* const worker = workers_.front().get();
+  if (request.query == "all=true") {
+    worker->Post([worker, done = AnswerLater(responder)] {
+      worker->state().Refresh();
+      done(explain::LinesOfLimits(worker->state().context));
+    });
+    return;
+  }
   worker->Post([worker, key = std::string(request.Header("x-aurora-key")),
                 person = std::string(request.Header("x-aurora-person")), done = AnswerLater(responder)] {
     worker->state().Refresh();
@@ -113,6 +122,15 @@ void Process::AnswerProviders(const httpd::Request& request, const httpd::Respon
       collected->Add(explain::SeenOf(loop->state().context, models));
     });
   }
+}
+
+void Process::AnswerModels(const httpd::Request& request, const httpd::Responder& responder) {
+  const std::shared_ptr<const model::Catalog> catalog = CatalogNow();
+  if (!config::IsLoopbackHost(request.peer) || catalog == nullptr) {
+    responder.Send(catalog == nullptr ? 503 : 403, "this is for the control plane of this machine\n");
+    return;
+  }
+  responder.Send(200, explain::ServedModels(*catalog, std::time(nullptr)));
 }
 
 void Process::AnswerTrial(const httpd::Request& request, const httpd::Responder& responder) {

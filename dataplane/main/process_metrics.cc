@@ -4,6 +4,23 @@
 #include <utility>
 
 namespace aurora::server {
+namespace {
+
+void CollectSpend(const std::vector<metering::TeamSpend::Series>& spend, metrics::Families& families) {
+  for (const metering::TeamSpend::Series& series : spend) {
+    metrics::Labels labels = {{"team", series.team}, {"provider", series.provider}, {"model", series.model}};
+    families.Counter("aurora_usage_cost_usd_total", "Cost of requests, by top-level team.", labels,
+                     static_cast<double>(series.cost_nano_usd) / 1e9);
+    labels.emplace_back("type", "");
+    for (const auto& [type, tokens] : {std::pair("input", series.input_tokens), {"output", series.output_tokens}}) {
+      labels.back().second = type;
+      families.Counter("aurora_usage_tokens_total", "Tokens of requests, by top-level team.", labels,
+                       static_cast<double>(tokens));
+    }
+  }
+}
+
+}  // namespace
 
 void ProcessMetrics::SetLimits(const quota::Counts& counts, std::vector<limits::BudgetUse> budgets) {
   const std::lock_guard lock(mu_);
@@ -36,6 +53,7 @@ void ProcessMetrics::CollectInto(metrics::Families& families) const {
   families.Counter("aurora_usage_write_errors_total", "Failed attempts to write traffic.db.", {},
                    static_cast<double>(usage.errors));
   families.Gauge("aurora_usage_alarm", "1 while usage records cannot be written.", {}, usage.alarm ? 1 : 0);
+  CollectSpend(writer_.spend(), families);
   for (const auto& [role, end] : {std::pair("server", &certificate_end_), {"cluster", &peer_certificate_end_}}) {
     if (const int64_t at = end->load(std::memory_order_relaxed); at > 0) {
       families.Gauge("aurora_tls_certificate_not_after_timestamp_seconds", "Expiry time of the current certificate.",

@@ -2,7 +2,6 @@
 
 #include <array>
 
-#include "shared/base/status.h"
 #include "shared/schema/migrate.h"
 
 namespace aurora::schema {
@@ -40,18 +39,12 @@ CREATE TABLE total (
 CREATE INDEX total_by_revision ON total (node_uid, revision);
 )sql"};
 
-// Version 0.2 ignores these tables, so the file keeps its version.
-constexpr std::string_view kTotalsAdditions =
-    "CREATE TABLE IF NOT EXISTS origin (uid TEXT PRIMARY KEY, since_ms INTEGER NOT NULL) WITHOUT ROWID";
-
 }  // namespace
 
 absl::StatusOr<sqlite::Database> OpenTotals(std::string_view path) {
   sqlite::Options options;
   options.synchronous = sqlite::Synchronous::kNormal;
-  AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenOwned(path, options, kTotalsScripts));
-  AURORA_RETURN_IF_ERROR(db.Execute(kTotalsAdditions));
-  return db;
+  return OpenOwned(path, options, kTotalsScripts);
 }
 
 }  // namespace aurora::schema

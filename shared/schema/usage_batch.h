@@ -54,12 +54,14 @@ struct UsageRow {
   int64_t speech_characters = 0;
   int64_t audio_seconds = 0;
   int64_t partly_priced = 0;
+  std::string_view alias;
+  std::string_view earlier_attempts;  // usage_attempts.h
 };
 
 // A cost_source beyond those of CostSource: the response cache gave the answer, so there was no cost.
 inline constexpr int64_t kCostOfCacheHit = 4;
 
-inline constexpr size_t kUsageNames = 7;
+inline constexpr size_t kUsageNames = 8;
 
 // Add new fields at the end only. Those behind Rare are 0 in most rows, which then end before them.
 template <class Row, class Visitor>
@@ -103,6 +105,8 @@ constexpr void ForEachField(Row& row, Visitor& visit) {
     visit.Number(row.speech_characters);
     visit.Number(row.audio_seconds);
     visit.Number(row.partly_priced);
+    visit.Name(7, row.alias);
+    visit.Text(row.earlier_attempts);
   }
 }
 

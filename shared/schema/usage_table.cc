@@ -62,6 +62,8 @@ Cell Field(const UsageRow& r, int column) {
     case 38: return r.speech_characters;
     case 39: return r.audio_seconds;
     case 40: return r.partly_priced;
+    case 41: return r.alias;
+    case 42: return r.earlier_attempts;
     default: break;
   }
   AURORA_CHECK(false);
@@ -70,6 +72,90 @@ Cell Field(const UsageRow& r, int column) {
 
 bool IsText(int column) {
   return Field(UsageRow{}, column).is_text;
+}
+
+std::string OrderOf(const sqlite::IdRange& range) {
+  return range.descending ? " DESC" : "";
+}
+
+std::string SelectUnpacked(std::string_view table, const sqlite::IdRange& range) {
+  return "SELECT id, " + std::string(kUsageRowColumns) + std::string(kLaterUsageDefaults) + " FROM " +
+         std::string(table) + " WHERE id >= ?1 AND id <= ?2 ORDER BY id" + OrderOf(range);
+}
+
+// The batch that contains the end of the range bounds the scan of the index.
+std::string SelectBatches(const sqlite::IdRange& range) {
+  return "SELECT last_id, data FROM usage_batch WHERE last_id >= ?1 AND first_id <= ?2 AND last_id <= "
+         "COALESCE((SELECT MIN(last_id) FROM usage_batch WHERE last_id >= ?2), ?2) ORDER BY last_id" +
+         OrderOf(range);
+}
+
+absl::Status ReadBatch(const Statement& batch, const sqlite::IdRange& range, std::vector<UsageRow>* rows) {
+  absl::Status decoded = DecodeUsageBatch(batch.Blob(1), rows);
+  if (decoded.ok() && (rows->empty() || rows->back().id != batch.Int64(0))) {
+    decoded = DataLoss("a usage batch is not the one its id names");
+  }
+  if (range.descending) {
+    std::reverse(rows->begin(), rows->end());
+  }
+  return decoded.ok() ? decoded : WithContext("usage up to " + std::to_string(batch.Int64(0)), decoded);
+}
+
+UsageRow UnpackedRow(const Statement& s) {
+  UsageRow row;
+  row.id = s.Int64(0);
+  row.request_id = s.Text(1);
+  row.started_at_us = s.Int64(2);
+  row.auth_key_id = s.Text(3);
+  row.user_path = s.Text(5);
+  row.endpoint = s.Text(6);
+  row.provider = s.Text(7);
+  row.model = s.Text(8);
+  row.status = s.Int64(9);
+  row.outcome = s.Text(10);
+  row.stream = s.Int64(11);
+  row.input_tokens = s.Int64(12);
+  row.output_tokens = s.Int64(13);
+  row.cached_input_tokens = s.Int64(14);
+  row.cache_creation_input_tokens = s.Int64(15);
+  row.reasoning_tokens = s.Int64(16);
+  row.latency_us = s.Int64(17);
+  row.time_to_first_token_us = s.Int64(18);
+  row.node_id = s.Text(19);
+  row.term = s.Int64(20);
+  row.attempts = s.Int64(21);
+  return row;
+}
+
+// These two return false once `visit` has.
+absl::StatusOr<bool> VisitUnpacked(sqlite::Database& db, std::string_view table, const sqlite::IdRange& range,
+                                   UsageVisitor visit) {
+  AURORA_ASSIGN_OR_RETURN(Statement rows, db.Prepare(SelectUnpacked(table, range)));
+  rows.Bind(1, range.first).Bind(2, range.last);
+  while (true) {
+    AURORA_ASSIGN_OR_RETURN(const bool more, rows.Step());
+    if (!more || !visit(UnpackedRow(rows))) {
+      return !more;
+    }
+  }
+}
+
+absl::StatusOr<bool> VisitPacked(sqlite::Database& db, const sqlite::IdRange& range, UsageVisitor visit) {
+  AURORA_ASSIGN_OR_RETURN(Statement batches, db.Prepare(SelectBatches(range)));
+  batches.Bind(1, range.first).Bind(2, range.last);
+  std::vector<UsageRow> rows;
+  while (true) {
+    AURORA_ASSIGN_OR_RETURN(const bool more, batches.Step());
+    if (!more) {
+      return true;
+    }
+    AURORA_RETURN_IF_ERROR(ReadBatch(batches, range, &rows));
+    for (const UsageRow& row : rows) {
+      if (row.id >= range.first && row.id <= range.last && !visit(row)) {
+        return false;
+      }
+    }
+  }
 }
 
 class Cursor final : public sqlite::RowCursor {
@@ -124,14 +210,7 @@ class Cursor final : public sqlite::RowCursor {
         return false;
       }
       next_ = 0;
-      absl::Status decoded = DecodeUsageBatch(batches_.Blob(1), &rows_);
-      if (decoded.ok() && (rows_.empty() || rows_.back().id != batches_.Int64(0))) {
-        decoded = DataLoss("a usage batch is not the one its id names");
-      }
-      AURORA_RETURN_IF_ERROR(WithContext("usage up to " + std::to_string(batches_.Int64(0)), decoded));
-      if (range_.descending) {
-        std::reverse(rows_.begin(), rows_.end());
-      }
+      AURORA_RETURN_IF_ERROR(ReadBatch(batches_, range_, &rows_));
     }
   }
 
@@ -149,14 +228,8 @@ class Source final : public sqlite::RowSource {
  public:
   absl::StatusOr<std::unique_ptr<sqlite::RowCursor>> Scan(const sqlite::Connection& db,
                                                           const sqlite::IdRange& range) const override {
-    const std::string order = range.descending ? " DESC" : "";
-    AURORA_ASSIGN_OR_RETURN(Statement old,
-                            db.Prepare("SELECT id, " + std::string(kUsageRowColumns) +
-                                       std::string(kLaterUsageDefaults) +
-                                       " FROM usage_row WHERE id >= ?1 AND id <= ?2 ORDER BY id" + order));
-    AURORA_ASSIGN_OR_RETURN(Statement batches,
-                            db.Prepare("SELECT last_id, data FROM usage_batch WHERE last_id >= ?1 AND "
-                                       "first_id <= ?2 ORDER BY last_id" + order));
+    AURORA_ASSIGN_OR_RETURN(Statement old, db.Prepare(SelectUnpacked("usage_row", range)));
+    AURORA_ASSIGN_OR_RETURN(Statement batches, db.Prepare(SelectBatches(range)));
     old.Bind(1, range.first).Bind(2, range.last);
     batches.Bind(1, range.first).Bind(2, range.last);
     return std::make_unique<Cursor>(std::move(old), std::move(batches), range);
@@ -167,6 +240,19 @@ class Source final : public sqlite::RowSource {
 
 absl::Status ExposeUsage(sqlite::Database& db) {
   return sqlite::Expose(db, "usage", "id, " + std::string(kUsageColumns), std::make_unique<Source>());
+}
+
+absl::Status ForEachUsageRow(sqlite::Database& db, const sqlite::IdRange& range, UsageVisitor visit) {
+  AURORA_ASSIGN_OR_RETURN(const int64_t version, db.QueryInt64("PRAGMA user_version"));
+  if (version < kTrafficVersion) {
+    return VisitUnpacked(db, "usage", range, visit).status();
+  }
+  AURORA_ASSIGN_OR_RETURN(const bool more, range.descending ? VisitPacked(db, range, visit)
+                                                            : VisitUnpacked(db, "usage_row", range, visit));
+  if (!more) {
+    return absl::OkStatus();
+  }
+  return (range.descending ? VisitUnpacked(db, "usage_row", range, visit) : VisitPacked(db, range, visit)).status();
 }
 
 }  // namespace aurora::schema

@@ -3,12 +3,20 @@
 // statement with DataLoss.
 #pragma once
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "shared/schema/usage_batch.h"
 #include "shared/sqlite/database.h"
+#include "shared/sqlite/row_source.h"
 
 namespace aurora::schema {
 
 // Adds the read-only table with the columns id and kUsageColumns to this connection.
 absl::Status ExposeUsage(sqlite::Database& db);
+
+// Visits the same rows without SQL, which is several times faster, until `visit` returns false. The texts of a row are
+// valid during the call.
+using UsageVisitor = absl::FunctionRef<bool(const UsageRow&)>;
+absl::Status ForEachUsageRow(sqlite::Database& db, const sqlite::IdRange& range, UsageVisitor visit);
 
 }  // namespace aurora::schema

@@ -75,7 +75,13 @@ Families DataPlane(const TempDir& dir) {
   metering::Options metering;
   metering.path = dir.Path("traffic.db");
   metering.node_id = "n";
-  const metering::Writer writer(std::move(metering), {});
+  metering::UsageRing ring;
+  model::UsageRecord record;
+  record.metered = true;
+  record.tokens.input = 1;
+  ring.Push(record);
+  metering::Writer writer(std::move(metering), {&ring});
+  writer.Stop();  // it has counted the record then
   const auto page = rolepage::DataPage::Open(dir.Path("role.page"), 1, 1);
   AURORA_CHECK(page.ok());
   server::ProcessMetrics process(writer, **page);

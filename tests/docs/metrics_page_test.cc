@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "dataplane/server/loop/metrics.h"
+#include "dataplane/telemetry/metering/team_spend.h"
 #include "tests/docs/metric_sources.h"
 #include "tests/support/test.h"
 
@@ -40,7 +41,7 @@ node ([alerts](runbooks/README.md), [dashboards](kubernetes.md#dashboards)).
 const std::set<std::string_view> kOpen = {
     "advertise_url", "budget", "code", "component", "from_provider", "grpc_code", "grpc_method", "grpc_service",
     "key_id", "loop", "method", "model", "node_id", "node_name", "operation", "peer", "provider", "region",
-    "revision", "route", "to_provider", "version", "zone"};
+    "revision", "route", "team", "to_provider", "version", "zone"};
 
 struct Row {
   std::string_view type;
@@ -111,6 +112,9 @@ std::string Page() {
   out += "- Beyond " + std::to_string(loop::kProvidersMax) + " providers, " + std::to_string(loop::kModelsMax) +
          " models and " + std::to_string(loop::kFallbacksMax) +
          " pairs of providers in `aurora_fallbacks_total` the label's value is `other`.\n";
+  out += "- `aurora_usage_cost_usd_total` and `aurora_usage_tokens_total` have the first " +
+         std::to_string(metering::TeamSpend::kTeamsMax) + " teams and " +
+         std::to_string(metering::TeamSpend::kSeriesMax) + " combinations of\n  team and model; the rest is `other`.\n";
   for (const MetricGroup& group : MetricGroups()) {
     out += "\n## " + group.title + "\n\n" + group.text + "\n\n";
     out += "| metric | type | labels | meaning |\n|---|---|---|---|\n";

@@ -176,8 +176,8 @@ def test_replacing_every_disk_loses_nothing(ending):
 
         def has_copies(node):
             with suppress(sqlite3.OperationalError):  # the files may not exist yet
-                with sqlite3.connect(f"file:{node.state}/usage_totals.db?mode=rw", uri=True) as db:
-                    requests = db.execute("SELECT SUM(requests) FROM total").fetchone()[0]
+                with sqlite3.connect(f"file:{node.state}/usage_sums.db?mode=rw", uri=True) as db:
+                    requests = db.execute("SELECT SUM(requests) FROM block").fetchone()[0]
                 with sqlite3.connect(f"file:{node.state}/audit_copies.db?mode=rw", uri=True) as db:
                     return requests == 93 and db.execute("SELECT COUNT(*) FROM log").fetchone()[0] >= 2
             return False

@@ -61,9 +61,9 @@ def private_mb(node):
 
 def is_copied(cluster, leaf, requests):
     """Whether a hub has stored the usage of this leaf."""
-    query = "SELECT SUM(requests) FROM total JOIN node ON uid = node_uid WHERE node_id = ?"
+    query = "SELECT SUM(requests) FROM block WHERE source = ?"
     for hub in cluster.nodes:
-        uri = f"file:{hub.state}/usage_totals.db?mode=rw"
+        uri = f"file:{hub.state}/usage_sums.db?mode=rw"
         with suppress(sqlite3.OperationalError), closing(sqlite3.connect(uri, uri=True)) as db:
             if (db.execute(query, (name_of(leaf),)).fetchone()[0] or 0) >= requests:
                 return True

@@ -43,6 +43,12 @@ def look(browser, name):
     assert width <= 0, f"{name}: {width} px wider than the window or the dialog"
 
 
+def act(browser, row, action):
+    """Chooses from the menu of a table's row."""
+    browser.click(f"{row} [aria-haspopup=menu]")
+    browser.click(f"[role=menu] >> text='{action}'")
+
+
 def row(node):
     return f'[data-node="{node}"]'
 
@@ -294,7 +300,7 @@ def test_a_key_is_made_shown_once_rotated_and_revoked_with_what_each_node_says(b
     assert secret not in browser.call("content")
     look(browser, "keys")
 
-    browser.click("[aria-label='Rotate from the browser']")
+    act(browser, '[data-key="from the browser"]', "Rotate…")
     browser.click("dialog button[type=submit]")
     browser.see("[data-testid=secret]")
     rotated = browser.text("[data-testid=secret]")
@@ -306,17 +312,17 @@ def test_a_key_is_made_shown_once_rotated_and_revoked_with_what_each_node_says(b
     victim = trio.nodes[2]
     victim.children["dataplane"].send_signal(signal.SIGSTOP)
     try:
-        browser.click("[aria-label='Revoke from the browser']")
+        act(browser, '[data-key="from the browser"]', "Revoke…")
         browser.fill("dialog input", "from the browser")
         browser.click("dialog button[type=submit]")
-        browser.see("dialog >> text=Enforced on 2 of 3 nodes", 20)
-        browser.see("dialog li:has-text('n3'):has-text('Pending')")
-        browser.see("dialog li:has-text('n1'):has-text('Enforced')")
+        browser.see(".toast >> text=Enforced on 2 of 3 nodes", 20)
+        browser.see(".toast li:has-text('n3'):has-text('Pending')")
+        browser.see(".toast li:has-text('n1'):has-text('Enforced')")
         look(browser, "revoked")
     finally:
         victim.children["dataplane"].send_signal(signal.SIGCONT)
-    browser.click("text=Done")
-    browser.select("select[aria-label=Show]", "all")
+    browser.click("text=Dismiss")
+    browser.select("select[aria-label=Show]", "revoked")
     browser.see('[data-key="from the browser"] .badge:has-text("Revoked")')
     until(lambda: [n.models(rotated).status for n in trio.nodes] == [401] * 3, "no node takes it")
 
@@ -347,14 +353,14 @@ def test_usage_and_settings_are_shown_with_their_sources(browser, balanced, trio
         return answer.json()["total"]["requests"] >= 20
     until(lambda: all(metered(n) for n in trio.nodes), "the requests are metered", 30)
     sign_in(browser, balanced.url, trio.nodes[0].token, "overview")
-    browser.see("figure:has-text('Requests') rect.fill-1")
+    browser.see("figure:has(h2:text-is('Requests')) canvas")
     browser.click("[aria-label='Spend by key'] >> text=/^usage on/ >> nth=0")
-    until(lambda: 20 < int(browser.text("dl.tiles").split()[1]) < 40, lambda: browser.text("main"), 10)
+    until(lambda: 20 < int(browser.text(".tile:has(dt:text-is('Requests')) .tile-value")) < 40, lambda: browser.text("main"), 10)
     browser.click("text=/Key usage on .* ✕/")
-    assert "What all nodes have served" in browser.text("main")
-    browser.see("text=/p95 .* · last/")
+    assert "what all nodes have served" in browser.text("main")
+    browser.see("text=/p95 .*, first token/")
     browser.select("select[aria-label=Range]", "7d")
-    browser.see("figure:has-text('Tokens') rect.fill-2")
+    until(lambda: browser.count("figure:last-child tbody tr") == 8, "a bar for each day")
     browser.goto(f"{balanced.url}/admin/dashboard/settings")
     browser.see('tr[data-key="cluster.node_id"]')
     line = browser.text('tr[data-key="cluster.node_id"]')

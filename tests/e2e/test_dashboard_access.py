@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from browser import Browser, why_none
 from node import Node, until
-from test_dashboard import look, quiet, sign_in
+from test_dashboard import act, look, quiet, sign_in
 
 pytestmark = pytest.mark.skipif(bool(why_none()), reason=why_none())
 
@@ -20,7 +20,7 @@ def make(browser: Browser, name: str, role: str, path: str = "") -> str:
     browser.see("[data-testid=secret]")
     secret = str(browser.call("innerText", "[data-testid=secret]"))
     browser.click("text=Done")
-    browser.see(f"li[data-token='{name}']")
+    browser.see(f"tr[data-token='{name}']")
     return secret
 
 
@@ -73,15 +73,16 @@ def test_a_token_is_made_used_and_revoked(browser: Browser, shared: Node) -> Non
     browser.see("button:disabled:has-text('Create…')")
     assert 'needs the permission "access"' in str(browser.call("getAttribute", "main button:disabled", "title"))
     quiet(browser)
-    sign_in(browser, url, team, "limits")
+    sign_in(browser, url, team, "")
+    browser.see("nav[aria-label=Path] [aria-current]:text-is('/search')")
     browser.see("nav >> text=API keys")
     assert browser.evaluate("document.querySelector('nav').innerText.includes('Audit log')") is False
     quiet(browser)
     sign_in(browser, url, shared.token, "access")
-    browser.click("li[data-token='search'] >> text=Revoke…")
+    act(browser, "tr[data-token='search']", "Revoke…")
     browser.click("dialog button[type=submit]")
-    browser.click("text=Done")
-    browser.gone("li[data-token='search']")
+    browser.see(".toast >> text=search is revoked")
+    browser.gone("tr[data-token='search']")
     headers = {"authorization": f"Bearer {team}"}
     assert shared.request(shared.rest, "GET", "/admin/api/v1/auth-keys", headers=headers).status == 401
     quiet(browser)
@@ -89,7 +90,7 @@ def test_a_token_is_made_used_and_revoked(browser: Browser, shared: Node) -> Non
 
 def test_a_rotated_token_works_on_only_if_an_overlap_is_chosen(browser: Browser, shared: Node) -> None:
     def rotate(old_secret: str) -> str:
-        browser.click("li[data-token='turns'] >> text=Rotate…")
+        act(browser, "tr[data-token='turns']", "Rotate…")
         browser.call("selectOption", "dialog select", {"label": old_secret})
         browser.click("dialog button[type=submit]")
         secret = str(browser.text("[data-testid=secret]"))

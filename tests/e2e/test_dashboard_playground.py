@@ -30,6 +30,9 @@ def test_a_conversation_streams_and_leads_to_its_request(browser: Browser, share
     browser.fill("input[name=key]", secret)
     browser.fill("input[name=model]", "demo/demo")
     browser.fill("textarea", "good morning")
+    browser.fill("input[name=temperature]", "0.5")
+    sample = browser.text("[aria-label=Code] pre")
+    assert json.loads(sample.split("-d '")[1].rstrip("'"))["temperature"] == 0.5 and secret not in sample
     browser.click("text=Send")
     browser.see(".turn.assistant >> text=good morning")
     browser.see("text=First token after")
@@ -40,16 +43,18 @@ def test_a_conversation_streams_and_leads_to_its_request(browser: Browser, share
     until(lambda: secret not in browser.call("evaluate", "document.cookie"), "no cookie has the key")
     browser.click("text=How it was served")
     browser.see("dialog >> text=player")
+    browser.goto(f"http://{shared.host}:7949/admin/dashboard/playground")
+    assert browser.call("inputValue", "input[name=key]") == secret
     quiet(browser, "400")
 
 
 def test_what_is_left_is_shown(browser: Browser, shared: Node, secret: str) -> None:
     assert shared.chat(secret).status == 200
     browser.goto(f"http://{shared.host}:7949/admin/dashboard/limits")
-    browser.see("li[data-limit='/play micro_usd month']")
+    browser.see("tr[data-limit='/play micro_usd month']")
     browser.fill("input[aria-label='Limits of a key']", "player")
     browser.click("text=Show")
-    browser.see("li[data-limit='player requests minute'] >> text=/9[0-9] of 100 requests/")
+    browser.see("tr[data-limit='player requests minute']:has-text('100 requests') td >> text=/^9[0-9]$/")
     look(browser, "limits")
     quiet(browser)
 
@@ -85,9 +90,9 @@ def test_the_pages_of_policy_and_access_are_accessible_in_the_dark(browser: Brow
     browser.see("text=How it was served")
     look(browser, "playground-dark")
     pages = {
-        "Budgets and limits": "li[data-limit]",
-        "Access": "li[data-token=owl]",
-        "Models": "main >> text=at-night",
+        "Budgets and limits": "tr[data-limit]",
+        "Access": "tr[data-token=owl]",
+        "Models": "tr[data-model='demo/demo'] >> text=at-night",
         "Guardrails": "main >> text=no-mail",
     }
     for label, there in pages.items():

@@ -10,7 +10,7 @@ import pytest
 from browser import Balancer, Browser, why_none
 from cluster import Cluster
 from node import until
-from test_dashboard import look, quiet, sign_in
+from test_dashboard import act, look, quiet, sign_in
 
 pytestmark = pytest.mark.skipif(bool(why_none()), reason=why_none())
 
@@ -45,14 +45,15 @@ def add(browser: Browser) -> None:
 
 
 def edit(browser: Browser, name: str) -> None:
-    browser.click(f"li:has-text('{name}') >> text=Edit…")
+    act(browser, f"tbody tr:has-text('{name}')", "Edit…")
     browser.click("text=Edit as JSON")
 
 
 def save(browser: Browser, entity: dict[str, Any]) -> None:
     browser.fill("dialog textarea", json.dumps(entity, indent=2))
     browser.click("dialog button[type=submit]")
-    browser.see("dialog >> text=Enforced on 3 of 3 nodes")
+    browser.gone("dialog")
+    browser.see(".toast >> text=Enforced on 3 of 3 nodes")
 
 
 @pytest.mark.parametrize("kind", KINDS)
@@ -61,22 +62,19 @@ def test_a_kind_is_added_changed_and_deleted(browser: Browser, balanced: Balance
     sign_in(browser, balanced.url, trio.nodes[0].token, f"policy?kind={kind}")
     add(browser)
     save(browser, entity)
-    browser.click("text=Done")
     edit(browser, "shown")
     shown = json.loads(browser.call("inputValue", "dialog textarea"))
     assert "sk-shown" not in json.dumps(shown)
     save(browser, shown | change)
-    browser.click("text=Done")
     for node in trio.nodes:
         listed = trio.rest(node, "GET", kind).json()[kind.replace("-", "_")]
         [stored] = [one for one in listed if "shown" in json.dumps(one)]
         assert {name: stored[name] for name in change} == change
     look(browser, f"policy-{kind}")
-    browser.click("li:has-text('shown') >> text=Delete…")
+    act(browser, "tbody tr:has-text('shown')", "Delete…")
     browser.click("dialog button[type=submit]")
-    browser.see("text=Deleted")
-    browser.click("text=Done")
-    browser.gone("li:has-text('shown')")
+    browser.see(".toast >> text=Deleted")
+    browser.gone("tbody tr:has-text('shown')")
     quiet(browser)
 
 
@@ -95,7 +93,7 @@ def test_a_concurrent_edit_is_not_overwritten_and_a_delete_names_dependents(
     browser.see("dialog >> text=Someone else has changed this")
     assert trio.rest(trio.nodes[0], "GET", "aliases/contested").json()["strategy"] == "cost"
     browser.click("dialog >> text=Cancel")
-    browser.click("li:has-text('contested') >> text=Delete…")
+    act(browser, "tbody tr:has-text('contested')", "Delete…")
     browser.see("dialog li:has-text('ModelOverride contested')")
     for path in ("model-overrides/contested", "aliases/contested"):
         assert trio.rest(trio.nodes[0], "DELETE", f"{path}?wait=all&timeout_ms=30000").status == 200
@@ -114,8 +112,7 @@ def test_a_workflow_warns_and_a_mistake_is_named(browser: Browser, balanced: Bal
     look(browser, "policy-mistake")
     save(browser, {"user_path": "/shown", "features": {"guardrails": True}, "guardrails": [{"ref": "gone", "step": 1}]})
     browser.see('text=no guardrail "gone" here')
-    browser.click("text=Done")
-    browser.see("li strong:text-is('/#/shown')")
+    browser.see("tbody th >> text='/#/shown'")
     quiet(browser, "400")
 
 
@@ -143,13 +140,11 @@ def test_a_name_that_leads_nowhere_is_shown_until_it_is_mended(
     sign_in(browser, balanced.url, trio.nodes[0].token, "policy?kind=aliases")
     add(browser)
     save(browser, {"name": "astray", "targets": [{"model": "dmeo/demo"}]})
-    browser.see("dialog >> text=did you mean demo?")
-    browser.click("text=Done")
+    browser.see(".toast >> text=did you mean demo?")
     browser.see("text=Alias astray: targets[0].model: no provider")
     look(browser, "policy-astray")
     edit(browser, "astray")
     save(browser, {"name": "astray", "targets": [{"model": "demo/demo"}]})
-    browser.click("text=Done")
     browser.gone("text=Alias astray: targets")
     quiet(browser)
 
@@ -158,16 +153,15 @@ def test_a_price_is_added(browser: Browser, balanced: Balancer, trio: Cluster) -
     sign_in(browser, balanced.url, trio.nodes[0].token, "policy?kind=model-pricing")
     add(browser)
     save(browser, {"selector": "demo/shown", "input_per_mtok": 1.5, "output_per_mtok": 6})
-    browser.click("text=Done")
-    browser.see("li:has-text('demo/shown')")
+    browser.see("tbody tr:has-text('demo/shown')")
     second = int(time.time())
-    browser.click("li:has-text('demo/shown') >> text=Edit…")
+    act(browser, "tbody tr:has-text('demo/shown')", "Edit…")
     browser.fill("dialog label:text-is('Output') + input", "7")
     until(lambda: int(time.time()) > second, "a later price may begin, at a whole second")
     browser.click("dialog >> text=Save")
-    browser.see("dialog >> text=Enforced on 3 of 3 nodes")
-    browser.click("text=Done")
-    browser.see("li >> text=/Output: 7/")
+    browser.gone("dialog")
+    browser.see(".toast >> text=Enforced on 3 of 3 nodes")
+    browser.see("tbody tr:has-text('demo/shown') td >> text='7'")
     browser.fill("input[aria-label=Model]", "gpt-4o")
     browser.click("text=Look up")
     browser.see("li:has-text('openai/gpt-4o') >> text=/for a million tokens in/")

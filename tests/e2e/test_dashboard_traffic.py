@@ -67,7 +67,7 @@ def test_requests_are_narrowed_to_a_node_and_a_time(browser: Browser, balanced: 
 
 def test_providers_show_where_a_request_goes(browser: Browser, balanced: Balancer, trio: Cluster) -> None:
     sign_in(browser, balanced.url, trio.nodes[0].token, "providers")
-    browser.see("li[data-provider=demo]")
+    browser.see("tr[data-provider=demo]")
     browser.click("text=Where would a request go?")
     browser.fill("dialog input[name=model]", "demo/demo")
     browser.fill("dialog input[name=key]", "seen")
@@ -83,7 +83,7 @@ def test_providers_show_where_a_request_goes(browser: Browser, balanced: Balance
 @LOOKS
 def test_accessible(browser: Browser, balanced: Balancer, trio: Cluster, width: int, dark: bool) -> None:
     sign_in(browser, balanced.url, trio.nodes[0].token, dark=dark, width=width, height=860)
-    pages = {"requests": "[data-request]", "providers": "li[data-provider]", "changes": "ol.cards li"}
+    pages = {"requests": "[data-request]", "providers": "tr[data-provider]", "changes": "ol.cards li"}
     for page, there in pages.items():
         browser.goto(f"{balanced.url}/admin/dashboard/{page}")
         browser.see(there)

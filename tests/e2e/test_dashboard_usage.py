@@ -109,10 +109,15 @@ def test_the_overview_shows_every_spender_and_any_span_of_time(browser: Browser,
     requests = ".tile:has(dt:text-is('Requests')) .tile-value"
     choose_times(browser, "2020-01-01T06:00", "2020-01-01T12:00")
     browser.see(f"{requests}:text-is('0')")
-    assert browser.count("[aria-label='Over time'] figure:first-child tbody tr") == 6  # one bar for each hour
+    until(lambda: browser.count("[aria-label='Over time'] figure:first-child tbody tr") == 6, "one bar for each hour")
     choose_times(browser, "1980-01-01T00:00", "9000-01-01T00:00")
     browser.see(f"{requests}:text-is('9')")
-    browser.see("figure:has-text('Requests') rect.fill-1")
+    bars = "[aria-label='Over time'] figure:first-child tbody tr"
+    until(lambda: browser.count(bars) in (1, 2), "only the days with requests are drawn")
+    browser.select("select[aria-label=Range]", "1h")
+    until(lambda: browser.count(bars) in (60, 61), "one bar for each minute")
+    browser.select("select[aria-label=Series]", "model")
+    browser.see("figure:has(h2:text-is('Cost')) .legend >> text=demo")
     quiet(browser)
 
 
@@ -172,6 +177,9 @@ def test_older_changes_come_on_demand_and_a_time_narrows_them(browser: Browser, 
     visit(browser, shared, "changes?q=oldest")
     browser.see("text=Only the latest 200 are searched")
     browser.see("text=No matches")
+    browser.fill("input[aria-label='Id of the entity']", "oldest")
+    browser.see("ol.cards li:has-text('Alias oldest')")
+    browser.fill("input[aria-label='Id of the entity']", "")
     browser.click("text=Load older changes")
     browser.see("ol.cards li:has-text('Alias oldest')")
     browser.gone("text=Load older changes")

@@ -64,5 +64,5 @@ def test_the_share_of_a_node_outlasts_the_node(trio: Cluster) -> None:
 
 def shares(node: Node) -> list[int]:
     """The requests of each node in the sums that this one keeps, sorted."""
-    with sqlite3.connect(f"{node.state}/usage_totals.db") as db:
-        return sorted(row[0] for row in db.execute("SELECT SUM(requests) FROM total GROUP BY node_uid"))
+    with sqlite3.connect(f"{node.state}/usage_sums.db") as db:
+        return sorted(row[0] for row in db.execute("SELECT SUM(requests) FROM block GROUP BY source"))

@@ -14,7 +14,7 @@ import pytest
 from browser import Balancer, Browser, balancer_of, why_none
 from cluster import Cluster
 from node import BIN, until
-from test_dashboard import look, quiet, sign_in
+from test_dashboard import act, look, quiet, sign_in
 
 MODELS = "gpt-4o, gpt-4o-mini, demo-fail-500"
 needs_browser = pytest.mark.skipif(bool(why_none()), reason=why_none())
@@ -93,10 +93,10 @@ def test_the_job_in_the_dashboard_alone(browser: Browser, balanced: Balancer, tr
     fill("Models", MODELS)
     look(browser, "job-provider")
     browser.click("dialog >> text=Save")
-    browser.see("dialog >> text=Enforced on 3 of 3 nodes")
-    browser.click("text=Done")
-    browser.click("li[data-provider=bolt] >> text=Test")
-    browser.see("li[data-provider=bolt] >> text=It responds")
+    browser.see(".toast >> text=Enforced on 3 of 3 nodes")
+    act(browser, "tr[data-provider=bolt]", "Test")
+    browser.see(".toast >> text=It responds")
+    browser.click("text=Dismiss")
     look(browser, "job-tested")
 
     browser.click("nav >> text=API keys")
@@ -121,20 +121,20 @@ def test_the_job_in_the_dashboard_alone(browser: Browser, balanced: Balancer, tr
     browser.press("Escape")
 
     browser.click("nav >> text=API keys")
-    browser.click("[data-key=search] >> text=Spend")
+    act(browser, "[data-key=search]", "Spend")
     cells = "[aria-label='Spend by model'] tr:has-text('%s') td:last-child"
     counted = cells % "gpt-4o-mini"
     until(lambda: browser.call("isVisible", counted) or browser.click("text=Refresh now"), "it is counted")
     assert browser.text(cells % "demo-fail-500") == "$0.00" != browser.text(cells % "gpt-4o-mini")
     look(browser, "job-spend")
     browser.click("nav >> text=Budgets and limits")
-    browser.see("li[data-limit='search micro_usd month'] >> text=/of \\$50.00 a month left/")
+    browser.see("tr[data-limit='search micro_usd month'] >> text='$50.00' >> nth=0")
 
     browser.click("nav >> text=API keys")
-    browser.click("[data-key=search] >> text=Revoke…")
+    act(browser, "[data-key=search]", "Revoke…")
     browser.fill("dialog input", "search")
     browser.click("dialog button[type=submit]")
-    browser.see("dialog >> text=Enforced on 3 of 3 nodes")
+    browser.see(".toast >> text=Enforced on 3 of 3 nodes")
     assert [node.models(secret).status for node in trio.nodes] == [401] * 3
     quiet(browser, "500.*/playground")
 
@@ -146,27 +146,28 @@ def test_a_budget_that_covers_no_key_is_told(browser: Browser, balanced: Balance
     browser.fill("dialog label:text-is('User path') + input", "/serach")
     browser.fill("dialog label:text-is('US dollars') + input", "5")
     browser.click("dialog >> text=Save")
-    browser.see("dialog >> text=no API key has the user path /serach")
+    browser.see(".toast >> text=no API key has the user path /serach")
     quiet(browser)
 
 
 # What only the page itself shows, once its data is there. The last three pages name the node that is missing.
 PAGES = {
     "Overview": "[aria-label='Spend by model'] >> text=gpt-4o-mini",
+    "Teams": "tr[data-team='/ads']",
     "Requests": "li[data-request]",
     "Playground": "textarea",
-    "Providers": "li[data-provider=acme] >> text=Test",
-    "Models": "text=No alias yet",
+    "Providers": "tr[data-provider=acme]",
+    "Models": "tr[data-model='acme/gpt-4o']",
     "API keys": "[data-key=probe]",
-    "Budgets and limits": "li[data-limit='/serach micro_usd month']",
-    "Guardrails": "text=No guardrail yet",
+    "Budgets and limits": "tr[data-limit='/serach micro_usd month']",
+    "Guardrails": "text=No stored guardrail yet",
     "Cluster": "text=/n3 has failed|n3 does not answer/",
     "Audit log": "ol.cards li >> nth=0",
     "Access": "text=No admin tokens yet",
     "Settings": "[data-key='cluster.node_id']",
 }
 FORMS = {"Providers": "Add a provider…", "API keys": "Create key", "Guardrails": "Add a workflow…"}
-OF_ALL_NODES = {"Overview", "Requests", "Audit log"}
+OF_ALL_NODES = {"Overview", "Teams", "Requests", "Audit log"}
 
 
 @needs_browser

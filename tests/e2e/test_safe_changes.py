@@ -131,3 +131,20 @@ def test_a_file_is_read_from_a_pipe_that_is_still_empty(shared):
 def test_apply_shows_a_workflow_by_its_scope(shared):
     done = ctl(shared, "apply", "-f", "-", text='{"kind": "Workflow", "name": "/#/scoped", "spec": {}}')
     assert done.stdout.splitlines()[1].split() == ["Workflow", "/#/scoped", "created"]
+
+
+def test_the_command_line_writes_only_if_the_tag_still_matches(shared: Node) -> None:
+    def tag(*entity: str) -> str:
+        return str(shared.ctl(entity[0], "get", entity[1], "--etag").stdout.strip())
+
+    def write(old: str, *command: str) -> int:
+        return int(shared.ctl(*command, "--if-match", old, check=False).returncode)
+
+    shared.ctl("budgets", "set", "/tagged", "--usd", "1", "--period", "month")
+    shared.ctl("keys", "create", "--name", "tagged")
+    budget, key = tag("budgets", "path:/tagged@month"), tag("keys", "tagged")
+    assert rest(shared, "GET", "budgets/path:%2Ftagged@month").headers["etag"] == f'"{budget}"'
+    assert [write(budget, "budgets", "set", "/tagged", "--usd", usd) for usd in "23"] == [0, 6]
+    assert [write(key, "keys", "update", "tagged", "--rpm", rpm) for rpm in "23"] == [0, 6]
+    assert write(budget, "budgets", "delete", "path:/tagged@month") == 6
+    assert write(budget, "tokens", "create", "--name", "t", "--role", "viewer") == 2

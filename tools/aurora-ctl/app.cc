@@ -53,10 +53,10 @@ struct Flags {
   std::string overlap;
   std::string since;
   std::string until;
-  std::string group_by;
+  ListFlags list;
+  std::string models;
   std::string shell;
   std::string bundle = "aurora-debug.json";
-  int limit = 100;
   int64_t after = 0;
   Watch watch;
   bool repair = false;
@@ -70,6 +70,7 @@ struct Flags {
   std::vector<std::string> kinds;
   ImportFlags import;
   bool confirmed = false;
+  bool etag = false;
 };
 
 class Builder {
@@ -84,13 +85,16 @@ class Builder {
     Keys();
     AddAccess(app_, action_);
     CLI::App* providers = Entity(schema::kProvider);
-    Leaf(providers, "status", "Show provider health as seen by this node", ProvidersStatus);
+    Leaf(providers, "status", "Show provider health in the cluster, and circuits on this node", ProvidersStatus);
     WithName(Leaf(providers, "test", "Test each of a provider's keys by listing its models",
                   [this](Session& s) { return ProvidersTest(s, f_.id); }));
     AddWriteFlags(Leaf(providers, "reseal", "Re-encrypt stored credentials with the current encryption key",
                        [this](Session& s) { return ProvidersReseal(s, f_.write); })->alias("reencrypt"),
                   f_.write);
-    Entity(schema::kModel);
+    CLI::App* models = Entity(schema::kModel)->get_subcommand("list");
+    models->description("List the served models with price and health; in JSON, YAML and CSV the stored ones");
+    models->callback([this] { action_ = [this](Session& s) { return ModelsList(s, f_.models); }; });
+    models->add_option("--show", f_.models)->transform(CLI::IsMember({"served", "stored"}, CLI::ignore_case));
     Entity(schema::kAlias);
     Entity(schema::kModelOverride);
     for (const schema::KindNames& names : schema::kShared) {
@@ -119,6 +123,11 @@ class Builder {
     Backups();
     Rest();
     Local();
+    for (const auto& [group, name] : {std::pair("keys", "list"), {"tokens", "list"}, {"nodes", "list"},
+                                      {"backup", "list"}, {"sync", "conflicts"}, {"usage", "limits"}}) {
+      AddListFlags(app_.get_subcommand(group)->get_subcommand(name), f_.list);
+    }
+    AddListFlags(app_.get_subcommand("cluster")->get_subcommand("token")->get_subcommand("list"), f_.list);
   }
 
  private:
@@ -137,6 +146,11 @@ class Builder {
   CLI::App* WithId(CLI::App* leaf) {
     leaf->add_option("ID", f_.id)->required();
     return leaf;
+  }
+
+  void Get(CLI::App* group, const std::string& help, const Action& get) {
+    WithId(Leaf(group, "get", help, [this, get](Session& s) { return f_.etag ? PrintEntityTag(s, get) : get(s); }))
+        ->add_flag("--etag", f_.etag, "Print only its tag, for --if-match");
   }
 
   void Input(CLI::App* leaf) {
@@ -178,7 +192,7 @@ class Builder {
     AddBudgetFlags(create, f_.key);
     AddWriteFlags(create, f_.write);
     Leaf(keys, "list", "List keys", [](Session& s) { return KeysList(s); });
-    WithId(Leaf(keys, "get", "Show a key", [this](Session& s) { return KeysGet(s, f_.id); }));
+    Get(keys, "Show a key", [this](Session& s) { return KeysGet(s, f_.id); });
     CLI::App* update =
         WithId(Leaf(keys, "update", "Change the given fields of a key",
                     [this](Session& s) { return KeysUpdate(s, f_.id, f_.key, f_.write); }));
@@ -201,9 +215,8 @@ class Builder {
   CLI::App* Entity(std::string_view name) {
     const std::string kind(name);
     CLI::App* app = Group(std::string(schema::InfoOfKind(kind).names.group), std::string(CommandsOf(kind).about));
-    Leaf(app, "list", "List all entries", [kind](Session& s) { return EntityList(s, kind); });
-    WithId(Leaf(app, "get", "Show one entry",
-                [this, kind](Session& s) { return EntityGet(s, kind, f_.id); }));
+    AddListFlags(Leaf(app, "list", "List all entries", [kind](Session& s) { return EntityList(s, kind); }), f_.list);
+    Get(app, "Show one entry", [this, kind](Session& s) { return EntityGet(s, kind, f_.id); });
     AddSet(*app, kind, action_);
     File(Leaf(app, "apply", "Create or replace entries from files",
               [this, kind](Session& s) { return ApplyFiles(s, kind, f_.files, f_.apply, f_.write); }));
@@ -343,19 +356,8 @@ class Builder {
         ->capture_default_str();
     CLI::App* usage = Group("usage", "Report usage, costs and limits");
     AddLimits(*usage, action_);
-    CLI::App* summary = Leaf(usage, "summary", "Show requests, tokens and cost by model, key or time",
-                             [this](Session& s) { return UsageSummary(s, f_.traffic, f_.group_by); });
-    AddTrafficFlags(summary, f_.traffic);
-    summary->add_option("--group-by", f_.group_by)
-        ->transform(
-            CLI::IsMember({"model", "provider", "key", "auth_key", "user_path", "hour", "day"}, CLI::ignore_case));
-    const Action list = [this](Session& s) { return RequestsList(s, f_.traffic, f_.limit); };
     CLI::App* requests = Group("requests", "Inspect the request log");
-    for (CLI::App* const log : {Leaf(usage, "log", "List requests, newest first", list),
-                                Leaf(requests, "list", "List requests, newest first", list)}) {
-      AddTrafficFlags(log, f_.traffic);
-      log->add_option("--limit", f_.limit)->check(CLI::Range(1, 100000));
-    }
+    AddReports(*usage, *requests, f_.list, action_);
     Leaf(requests, "get", "Show who sent a request and how it was handled",
          [this](Session& s) { return Explain(s, f_.explained); })
         ->add_option("REQUEST_ID", f_.explained.request_id)
@@ -371,6 +373,7 @@ class Builder {
     CLI::App* tail =
         Leaf(Group("events", "Inspect this node's events"), "tail", "Show the latest events",
              [this](Session& s) { return EventsTail(s, f_.after, f_.watch); });
+    tail->add_option("--search", f_.list.search, "Only events with all these words");
     tail->add_option("--after", f_.after, "Only events after this sequence number");
     Watched(tail, "--follow,-F", "Keep printing new entries");
     AddAudit(*Group("audit", "Inspect the audit log of all nodes"), action_);
@@ -445,6 +448,7 @@ int Run(const std::vector<std::string>& arguments,
   app.add_option("--ca-cert", globals.ca_cert, "CA certificate (PEM) of the control plane; enables TLS");
   app.add_option("--context", globals.context, "Saved context to use");
   app.add_option("--node", globals.node, "Forward the call to this member");
+  app.add_option("--if-match", globals.if_match, "Write only if the entity still has this tag of `get --etag`");
   app.add_option("--timeout", globals.timeout, "Timeout per call (default 10s; backups 10m)");
   app.add_option("-o,--output", globals.output)
       ->transform(CLI::IsMember({"table", "wide", "json", "yaml", "csv"}, CLI::ignore_case))
@@ -478,7 +482,7 @@ int Run(const std::vector<std::string>& arguments,
   if (local) {
     return kOk;
   }
-  Session session{in, out, err, environment, FormatOf(globals.output), nullptr};
+  Session session{in, out, err, environment, FormatOf(globals.output), nullptr, flags.list};
   const auto interval = config::ParseDuration(flags.interval);
   if (!interval.has_value() || interval->millis() < 1) {
     return session.Fail(kUsage, "--interval: want a duration such as 2s");

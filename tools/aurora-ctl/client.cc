@@ -1,6 +1,7 @@
 #include "tools/aurora-ctl/client.h"
 
 #include <chrono>
+#include <utility>
 
 #include <grpcpp/impl/codegen/client_unary_call.h>
 #include <grpcpp/impl/codegen/proto_utils.h>
@@ -64,10 +65,13 @@ grpc::Status Client::Call(const google::protobuf::Message& request, google::prot
   if (!options_.node.empty()) {
     context.AddMetadata("x-aurora-node", options_.node);
   }
+  if (!options_.if_match.empty() && request.GetDescriptor()->FindFieldByName("options") != nullptr) {
+    context.AddMetadata("if-match", std::exchange(options_.if_match, {}));
+  }
   const std::string path = "/" + method->service()->full_name() + "/" + method->name();
   grpc::Status status = grpc::internal::BlockingUnaryCall<google::protobuf::MessageLite, google::protobuf::MessageLite>(
       channel_.get(), {path.c_str(), grpc::internal::RpcMethod::NORMAL_RPC}, &context, request, response);
-  if (status.error_code() == grpc::StatusCode::UNAUTHENTICATED) {
+  if (status.ok() || status.error_code() == grpc::StatusCode::UNAUTHENTICATED) {
     for (const auto& [name, value] : context.GetServerTrailingMetadata()) {
       told_[std::string(name.data(), name.size())] = std::string(value.data(), value.size());
     }

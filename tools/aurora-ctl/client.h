@@ -24,6 +24,7 @@ struct ClientOptions {
   std::string ca_pem;  // non-empty: TLS
   std::string node;  // the member that shall answer; "" = the one that is called
   int64_t timeout_ms = 10000;
+  std::string if_match = {};  // the condition of the first write
 };
 
 class Client {
@@ -41,7 +42,7 @@ class Client {
   // For calls that take long.
   void AllowAtLeast(int64_t timeout_ms) { options_.timeout_ms = std::max(options_.timeout_ms, timeout_ms); }
 
-  // What the node told beside its last "unauthenticated": where people sign in.
+  // What the node sent beside its responses: the "etag" of an entity, or where people sign in.
   const std::map<std::string, std::string>& told() const { return told_; }
 
   const std::string& address() const { return options_.address; }

@@ -70,6 +70,11 @@ std::string NearestNode(const Session& session) {
 absl::StatusOr<ClientOptions> Connect(const Session& session, Globals globals, bool slow) {
   ClientOptions out;
   out.node = globals.node;
+  if (globals.if_match.find_first_not_of("0123456789abcdef\"*") != std::string::npos) {
+    return InvalidArgument("--if-match: want a tag that `get --etag` has printed, or *");
+  }
+  const bool bare = !globals.if_match.empty() && globals.if_match != "*" && globals.if_match.front() != '"';
+  out.if_match = bare ? "\"" + globals.if_match + "\"" : globals.if_match;
   AURORA_RETURN_IF_ERROR(FromContext(session, globals));
   out.address = globals.addr.empty() ? Variable(session, "AURORA_CTL_ADDR") : globals.addr;
   if (out.address.empty()) {

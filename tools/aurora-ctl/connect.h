@@ -18,6 +18,7 @@ struct Globals {
   std::string ca_cert;
   std::string context;
   std::string node;
+  std::string if_match;
   std::string output = "table";
   std::string timeout;
   bool signs_in = false;  // the command is about the kept sign-in itself, so that is not used

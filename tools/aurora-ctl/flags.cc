@@ -15,13 +15,25 @@ void AddWriteFlags(CLI::App* command, WriteFlags& write) {
       ->check(CLI::Range(int64_t{0}, int64_t{600000}));
 }
 
+void AddListFlags(CLI::App* command, ListFlags& list) {
+  command->add_option("--search", list.search, "Only entries with all these words");
+  command->add_option("--sort", list.sort, "Field of -o json; descending as in --sort=-name");
+  command->add_option("--limit", list.limit, "Show at most this many")->check(CLI::Range(1, 1'000'000));
+}
+
+void AddPeriodFlag(CLI::App* command, std::string& period) {
+  command->add_option("--period", period, "today, yesterday, this-month, last-month, or a month such as 2026-11");
+}
+
 void AddTrafficFlags(CLI::App* command, TrafficFlags& flags) {
   command->add_option("--since", flags.since, "RFC 3339 time or a duration before now (24h)");
   command->add_option("--until", flags.until, "RFC 3339 time or a duration before now");
+  AddPeriodFlag(command, flags.period);
   command->add_option("--key", flags.key, "Id or name of an API key");
   command->add_option("--user-path", flags.user_path, "Only this user path and everything below it");
   command->add_option("--provider", flags.provider);
   command->add_option("--model", flags.model);
+  command->add_option("--alias", flags.alias, "Only requests for this alias");
   command->add_option("--node", flags.node, "Only requests served by this node");
   command->add_flag("--errors", flags.errors, "Only failed requests");
 }
@@ -88,6 +100,7 @@ void AddApplyFlags(CLI::App* command, ApplyFlags& flags, bool dry_run) {
       ->needs(owner);
   if (dry_run) {
     command->add_flag("--dry-run", flags.dry_run, "Show the changes without writing them");
+    command->add_flag("-y,--yes", flags.yes, "Do not ask if what is pruned is in use");
   }
 }
 

@@ -12,6 +12,8 @@ namespace aurora::ctl {
 void AddWriteFlags(CLI::App* command, WriteFlags& write);
 // Which requests count.
 void AddTrafficFlags(CLI::App* command, TrafficFlags& flags);
+void AddPeriodFlag(CLI::App* command, std::string& period);
+void AddListFlags(CLI::App* command, ListFlags& list);
 void AddKeyFlags(CLI::App* command, KeyFlags& f);
 void AddBudgetFlags(CLI::App* command, KeyFlags& f);
 // --owner and --prune; with `dry_run` also --dry-run.

@@ -1,5 +1,6 @@
 #include "tools/aurora-ctl/session.h"
 
+#include <algorithm>
 #include <iterator>
 
 #include "shared/base/status.h"
@@ -61,6 +62,45 @@ void Apply(const WriteFlags& flags, v1::WriteOptions* options) {
                     : flags.wait == "local" ? v1::WAIT_FOR_LOCAL
                                             : v1::WAIT_FOR_UNSPECIFIED);
   options->set_timeout_ms(flags.timeout_ms);
+}
+
+grpc::Status Session::List(const google::protobuf::Message& request, google::protobuf::Message* response) {
+  constexpr int kPageMax = 1000;
+  const std::unique_ptr<google::protobuf::Message> ask(request.New());
+  const google::protobuf::Reflection& asked = *ask->GetReflection();
+  const google::protobuf::Reflection& got = *response->GetReflection();
+  const auto of_request = [&ask](const char* name) { return ask->GetDescriptor()->FindFieldByName(name); };
+  const google::protobuf::Descriptor& type = *response->GetDescriptor();
+  const google::protobuf::FieldDescriptor* const token = type.FindFieldByName("next_page_token");
+  const google::protobuf::FieldDescriptor* items = type.field(0);
+  while (!items->is_repeated()) {
+    items = type.field(items->index() + 1);
+  }
+  ask->CopyFrom(request);
+  asked.SetString(ask.get(), of_request("search"), list.search);
+  asked.SetString(ask.get(), of_request("sort"), list.sort);
+  // A list that is whole by default stays as it was.
+  const bool paged = !token->has_presence() || !list.search.empty() || !list.sort.empty() || list.limit > 0;
+  for (int left = list.limit > 0 ? list.limit : INT32_MAX; left > 0;) {
+    asked.SetInt32(ask.get(), of_request("page_size"), paged ? std::min(left, kPageMax) : 0);
+    const std::unique_ptr<google::protobuf::Message> page(response->New());
+    if (grpc::Status status = Call(*ask, page.get()); !status.ok()) {
+      return status;
+    }
+    const google::protobuf::FieldDescriptor* const total = type.FindFieldByName("total");
+    if (total->has_presence() && !got.HasField(*page, total) && !(list.search + list.sort).empty()) {
+      return {grpc::StatusCode::UNIMPLEMENTED, "the node's version does not support --search and --sort; upgrade it"};
+    }
+    const std::string next = got.GetString(*page, token);
+    left = next.empty() ? 0 : left - got.FieldSize(*page, items);
+    asked.SetString(ask.get(), of_request("page_token"), next);
+    // All other fields are those of the last page.
+    const std::unique_ptr<google::protobuf::Message> all(response->New());
+    got.SwapFields(all.get(), response, {items});
+    all->MergeFrom(*page);
+    got.Swap(response, all.get());
+  }
+  return grpc::Status::OK;
 }
 
 }  // namespace aurora::ctl

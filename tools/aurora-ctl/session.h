@@ -22,6 +22,12 @@ struct WriteFlags {
   int64_t timeout_ms = 0;
 };
 
+struct ListFlags {
+  std::string search;
+  std::string sort;
+  int limit = 0;  // 0: all
+};
+
 struct Session {
   std::istream& in;
   std::ostream& out;
@@ -29,6 +35,7 @@ struct Session {
   std::map<std::string, std::string> environment;
   Format format = Format::kTable;
   std::unique_ptr<Client> client;
+  ListFlags list = {};
 
   int Fail(const grpc::Status& status) const;
   int Fail(ExitCode code, std::string_view message) const;
@@ -36,6 +43,9 @@ struct Session {
   grpc::Status Call(const google::protobuf::Message& request, google::protobuf::Message* response) {
     return client->Call(request, response);
   }
+
+  // Reads all pages of a list into one response, with the search, sort and limit of `list`.
+  grpc::Status List(const google::protobuf::Message& request, google::protobuf::Message* response);
 
   // Prints an entity with its "propagation". Returns kPartial if `all_wanted` and at least one member does not enforce
   // the write yet.

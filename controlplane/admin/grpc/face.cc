@@ -24,6 +24,7 @@
 #include "aurora/v1/admin.pb.h"
 #include "controlplane/admin/handlers/access/serve.h"
 #include "controlplane/admin/handlers/methods.h"
+#include "controlplane/admin/handlers/policy/precondition.h"
 #include "controlplane/admin/grpc/own_socket.h"
 #include "controlplane/key_pair/checked_pair.h"
 #include "shared/log/log.h"
@@ -200,6 +201,9 @@ class Service final : public grpc::Service {
     if (const auto node = metadata.find("x-aurora-node"); node != metadata.end()) {
       caller->node_id.assign(node->second.data(), node->second.size());
     }
+    if (const auto tag = metadata.find("if-match"); tag != metadata.end()) {
+      caller->if_match.assign(tag->second.data(), tag->second.size());
+    }
     return nullptr;
   }
 
@@ -210,6 +214,9 @@ class Service final : public grpc::Service {
     if (!status.ok()) {
       reactor->Finish(ToGrpc(status));
       return;
+    }
+    if (const std::string tag = EntityTagOf(*response); !tag.empty()) {
+      call.context->AddTrailingMetadata("etag", tag);
     }
     protojson::MakeTextValid(*response);
     bool own_buffer = false;
@@ -225,6 +232,10 @@ class Service final : public grpc::Service {
     Caller caller;
     if (grpc::ServerUnaryReactor* rejection = Identify(call, &caller)) {
       return rejection;
+    }
+    if (!caller.if_match.empty() && !TakesPrecondition(request)) {
+      return Refuse(call.method, call.context,
+                    InvalidArgument("If-Match: applies only to writes of one policy entity"));
     }
     grpc::ServerUnaryReactor* reactor = call.context->DefaultReactor();
     admin::Serve(*handlers_, caller, request,

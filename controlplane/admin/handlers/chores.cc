@@ -20,6 +20,7 @@ constexpr int64_t kPruneEveryMs = 86'400'000;
 
 void Chores::Tick(int64_t now_ms) {
   WriteSignIns(now_ms, false);
+  usage_.Tick(now_ms);
   const bool hub = deps_.cluster == nullptr || !deps_.cluster->IsLeaf();  // a leaf keeps no records of others
   if (hub && now_ms >= ask_marks_at_) {
     ask_marks_at_ = now_ms + kAskMarksEveryMs;
@@ -36,7 +37,6 @@ void Chores::Tick(int64_t now_ms) {
   if (now_ms >= prune_at_) {
     prune_at_ = now_ms + kPruneEveryMs;
     PruneAudit(now_ms);
-    usage_.Prune();
     audit_.Prune();
   }
 }

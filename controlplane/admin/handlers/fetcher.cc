@@ -55,6 +55,9 @@ void Fetcher::Finish(Job job, const PeerAnswers& answers) {
       log::Warn("the records of another node were not stored",
                 {{"node", node_id}, {"records", method_}, {"error", whole.status()}});
     }
+    if (absl::IsUnimplemented(answer.status())) {
+      Unsupported(node_id);
+    }
     more = more || !whole.value_or(true);
     status = status.ok() ? status : whole.status();
   }

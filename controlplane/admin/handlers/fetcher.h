@@ -34,6 +34,8 @@ class Fetcher {
   virtual absl::StatusOr<std::string> Request(bool all) = 0;
   // False: the node has more.
   virtual absl::StatusOr<bool> Store(const std::string& response) = 0;
+  // The node's version does not know the question.
+  virtual void Unsupported(const std::string& /*node_id*/) {}
 
   const Deps& deps() const { return deps_; }
   // Runs `task` on the worker's thread, unless too much waits there.

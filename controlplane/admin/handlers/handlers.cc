@@ -4,6 +4,7 @@
 #include "controlplane/admin/handlers/chores.h"
 #include "controlplane/admin/handlers/cluster_api.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/admin/handlers/listing.h"
 #include "controlplane/admin/handlers/policy/reference_finder.h"
 #include "controlplane/admin/usage/worker.h"
 #include "shared/schema/kinds.h"
@@ -14,6 +15,29 @@ namespace {
 
 constexpr size_t kQuestionsWaiting = 64;  // waiting queries of traffic.db
 constexpr size_t kTrialsAtOnce = 4;       // tests of providers; the data plane runs as many
+
+// As Reader::Events, for the events that have the words.
+absl::StatusOr<std::vector<store::Event>> SearchEvents(store::Reader& reader, const std::string& search, int64_t after,
+                                                       size_t size) {
+  const size_t latest = after < 0 ? static_cast<size_t>(-after) : 0;
+  std::vector<store::Event> found;
+  after = std::max<int64_t>(after, 0);
+  for (bool more = true; more && (latest > 0 || found.size() < size);) {
+    AURORA_ASSIGN_OR_RETURN(std::vector<store::Event> page, reader.Events(after, kPageMax));
+    more = page.size() == kPageMax;
+    for (store::Event& event : page) {
+      after = event.seq;
+      if (HasWords(event.severity + " " + event.type + " " + event.message, search)) {
+        found.push_back(std::move(event));
+      }
+    }
+  }
+  if (latest > 0 && found.size() > latest) {
+    found.erase(found.begin(), found.end() - static_cast<std::ptrdiff_t>(latest));
+  }
+  found.resize(std::min(found.size(), size));
+  return found;
+}
 
 }  // namespace
 
@@ -186,9 +210,10 @@ void Handlers::Handle(const Caller&, const v1::ListEventsRequest& r,
   }
   ReplyFromStore<v1::ListEventsResponse>(
       *deps_.store, std::move(reply),
-      [size = page->size, after = r.after_seq()](store::Reader& reader,
-                                                 v1::ListEventsResponse* out) -> absl::Status {
-        AURORA_ASSIGN_OR_RETURN(auto events, reader.Events(after, size));
+      [size = page->size, after = r.after_seq(), search = r.search()](store::Reader& reader,
+                                                                      v1::ListEventsResponse* out) -> absl::Status {
+        AURORA_ASSIGN_OR_RETURN(
+            auto events, search.empty() ? reader.Events(after, size) : SearchEvents(reader, search, after, size));
         for (store::Event& e : events) {
           v1::Event* event = out->add_events();
           event->set_seq(e.seq);

@@ -63,6 +63,7 @@ struct NodeFacts {
 
 class Chores;
 class ClusterApi;
+struct ClusterHealth;
 class ReferenceFinder;
 
 struct Deps {
@@ -78,7 +79,8 @@ struct Deps {
   // Sends a test event to the webhook of this name. May be empty.
   std::function<void(const std::string& name, Reply<v1::TestWebhookResponse> reply)> test_webhook;
   std::string traffic_path;  // opened read-only; the file may not exist yet
-  std::string totals_path;   // usage_totals.db; "" = what other nodes have served is not kept
+  std::string sums_path;     // usage_sums.db; "" = reports come from the usage logs alone
+  std::string totals_path;   // usage_totals.db; "" = what nodes of version 0.2 have served is not kept
   std::string audit_copies_path;  // audit_copies.db; "" = the audit logs of other nodes are not kept
   std::string policy_path;   // aurora.db, opened read-only beside the store; "" = nobody is warned of missing names
   ReferenceFinder* references = nullptr;  // set by Handlers
@@ -210,7 +212,6 @@ class Handlers {
   template <class Response, class Ask, class Then>
   void AskTraffic(Reply<Response> reply, Ask ask, Then then);
   // What this node knows itself; the public calls ask all nodes.
-  void Own(const v1::GetUsageSummaryRequest& r, Reply<v1::GetUsageSummaryResponse> reply);
   void Own(const v1::ListUsageRequest& r, Reply<v1::ListUsageResponse> reply);
   void Own(const v1::ExplainRequest& r, Reply<v1::ExplainResponse> reply);
   void Own(const v1::ListAuditRequest& r, Reply<v1::ListAuditResponse> reply);
@@ -218,12 +219,11 @@ class Handlers {
   void Own(const v1::GetAuditRequest& r, Reply<v1::GetAuditResponse> reply);
   void Own(const v1::AuditMarksRequest& r, Reply<v1::AuditMarksResponse> reply);
   void Own(const v1::CheckAuditRequest& r, Reply<v1::VerifyAuditResponse> reply);
-  void Own(const v1::UsageTotalsRequest& r, Reply<v1::UsageTotalsResponse> reply);
   void Own(const v1::AuditCopiesRequest& r, Reply<v1::AuditCopiesResponse> reply);
   void Own(const v1::HandoverRequest& r, Reply<v1::HandoverResponse> reply);
-  // Adds the shares of absent nodes.
-  void Complete(const v1::GetUsageSummaryRequest& r, absl::StatusOr<v1::GetUsageSummaryResponse> answer,
-                const std::shared_ptr<Reply<v1::GetUsageSummaryResponse>>& reply);
+  void FindHealth(bool models, Reply<ClusterHealth> reply);
+  void HandleForCluster(const v1::GetProviderStatusRequest& r, Reply<v1::GetProviderStatusResponse> reply);
+  void ListEverywhere(const v1::ListUsageRequest& r, size_t page_size, Reply<v1::ListUsageResponse> reply);
   void FindEverywhere(const v1::ExplainRequest& r, Reply<v1::ExplainResponse> reply);
 
   Deps deps_;

@@ -19,17 +19,10 @@ std::string ParameterOf(const Call& call, const char* name) {
 
 absl::Status ReadChanges(const Call& call, v1::ListAuditRequest* request) {
   int64_t before = 0;
-  AURORA_RETURN_IF_ERROR(Page(call, request));
+  AURORA_RETURN_IF_ERROR(ReadQuery(call, request));
   AURORA_RETURN_IF_ERROR(Number(call, "before_seq", std::numeric_limits<int64_t>::max(), &before));
   request->set_before_seq(before);
-  request->set_node_id(ParameterOf(call, "node_id"));
-  request->set_actor(ParameterOf(call, "actor"));
-  request->set_kind(ParameterOf(call, "kind"));
-  request->set_id(ParameterOf(call, "id"));
-  if (call.query.contains("since")) {
-    AURORA_RETURN_IF_ERROR(Time(call, "since", request->mutable_since()));
-  }
-  return call.query.contains("until") ? Time(call, "until", request->mutable_until()) : absl::OkStatus();
+  return absl::OkStatus();
 }
 
 // NOLINTBEGIN(performance-unnecessary-value-param): the table of routes wants this signature

@@ -35,8 +35,13 @@ void Create(Call call) {
 }
 
 void List(Call call) {
+  v1::ListBackupsRequest request;
+  if (const absl::Status status = ReadQuery(call, &request); !status.ok()) {
+    Fail(call, status);
+    return;
+  }
   RunOnFile<v1::ListBackupsRequest, v1::ListBackupsResponse>(
-      call, {}, [](const auto& r) { return JsonResponse(200, protojson::ToJson(r)); });
+      call, request, [](const auto& r) { return JsonResponse(200, protojson::ToJson(r)); });
 }
 
 void VerifyBackup(Call call) {
@@ -68,7 +73,7 @@ void Delete(Call call) {
 }
 
 constexpr std::array kBackupRoutes = {
-    Route{Method::kGet, "backups", "", List, {"ListBackups"}},
+    Route{Method::kGet, "backups", kPageParameters, List, {"ListBackups"}},
     Route{Method::kPost, "backups", "", Create, {"CreateBackup", kEntity}},
     Route{Method::kDelete, "backups/:name", "", Delete, {"DeleteBackup"}},
     Route{Method::kPost, "backups/:name/verify", "", VerifyBackup, {"VerifyBackup", kEntity}},

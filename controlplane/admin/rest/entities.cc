@@ -32,7 +32,7 @@ Json Written(const Response& answer) {
 void ListEntities(Call call) {
   v1::ListEntitiesRequest request;
   request.set_kind(std::string(call.kind->name));
-  if (const absl::Status status = Page(call, &request); !status.ok()) {
+  if (const absl::Status status = ReadQuery(call, &request); !status.ok()) {
     Fail(call, status);
     return;
   }
@@ -45,6 +45,9 @@ void ListEntities(Call call) {
     Json body;
     body[list] = std::move(rows);
     body["next_page_token"] = r.next_page_token();
+    if (r.has_total()) {
+      body["total"] = r.total();
+    }
     return JsonResponse(200, body);
   });
 }

@@ -11,6 +11,7 @@
 
 #include "controlplane/admin/handlers/entities_impl.h"
 #include "controlplane/admin/rest/routes.h"
+#include "shared/base/utf8.h"
 
 namespace aurora::admin::rest {
 namespace {
@@ -56,6 +57,34 @@ absl::StatusOr<std::vector<std::string>> Body(const Call& call, const char* id_f
   return fields;
 }
 
+absl::Status ReadParameter(const Call& call, const std::string& name, const std::string& value,
+                           google::protobuf::Message* message) {
+  using Field = google::protobuf::FieldDescriptor;
+  const Field* const field = message->GetDescriptor()->FindFieldByName(name);
+  const google::protobuf::Reflection& reflection = *message->GetReflection();
+  if (field == nullptr) {
+    return absl::OkStatus();
+  }
+  if (field->type() == Field::TYPE_STRING) {
+    if (Utf8PrefixSize(value) < value.size()) {
+      return InvalidArgument(name + ": is not UTF-8");
+    }
+    reflection.SetString(message, field, value);
+  } else if (field->type() == Field::TYPE_BOOL) {
+    if (!value.empty() && value != "true" && value != "false") {
+      return InvalidArgument(name + ": \"" + value.substr(0, 60) + "\" is not allowed; want true or false");
+    }
+    reflection.SetBool(message, field, value == "true");
+  } else if (field->type() == Field::TYPE_INT32) {
+    int64_t number = 0;
+    AURORA_RETURN_IF_ERROR(Number(call, name, 1000, &number));
+    reflection.SetInt32(message, field, static_cast<int32_t>(number));
+  } else if (field->message_type() == google::protobuf::Timestamp::descriptor()) {
+    return Time(call, name, static_cast<google::protobuf::Timestamp*>(reflection.MutableMessage(message, field)));
+  }
+  return absl::OkStatus();
+}
+
 // ---- What goes out ----
 
 // Shows one entity of the response message.
@@ -68,16 +97,6 @@ void ShowEntity(const Call& call, const Request& request) {
 }
 
 // ---- The shapes of calls ----
-
-template <class Request, class Response>
-void List(Call call) {
-  Request request;
-  if (const absl::Status status = Page(call, &request); !status.ok()) {
-    Fail(call, status);
-    return;
-  }
-  Show<Request, Response>(call, request);
-}
 
 template <class Request, class Response>
 void Plain(Call call) {
@@ -263,7 +282,7 @@ struct Entity;
 #define AURORA_ENTITY(Kind, Plural, field, id_field)                                               \
   template <>                                                                                      \
   struct Entity<v1::Kind> {                                                                        \
-    static constexpr auto kList = List<v1::List##Plural##Request, v1::List##Plural##Response>;     \
+    static constexpr auto kList = Query<v1::List##Plural##Request, v1::List##Plural##Response>;    \
     static constexpr auto kGet =                                                                   \
         Get<v1::Get##Kind##Request, v1::Get##Kind##Response, &v1::Get##Kind##Response::field>;     \
     static constexpr auto kPut =                                                                   \
@@ -277,19 +296,12 @@ AURORA_ENTITY(Alias, Aliases, alias, kName)
 AURORA_ENTITY(ModelOverride, ModelOverrides, model_override, kSelector)
 #undef AURORA_ENTITY
 
-void ListLimits(Call call) {
-  v1::ListLimitsRequest request;
-  if (const auto key = call.query.find("auth_key"); key != call.query.end()) {
-    request.set_auth_key(key->second);
-  }
-  request.set_person(call.query["person"]);
-  Show<v1::ListLimitsRequest, v1::ListLimitsResponse>(call, request);
-}
-
 void ProviderStatus(Call call) {
   v1::GetProviderStatusRequest request;
   const auto models = call.query.find("models");
   request.set_models(models != call.query.end() && models->second == "true");
+  const auto cluster = call.query.find("cluster");
+  request.set_cluster(cluster != call.query.end() && cluster->second == "true");
   Show<v1::GetProviderStatusRequest, v1::GetProviderStatusResponse>(call, request);
 }
 
@@ -317,7 +329,7 @@ void ResealProvider(Call call) {
   Write<v1::PutProviderRequest, v1::PutProviderResponse, &v1::PutProviderResponse::provider>(call, request);
 }
 
-constexpr auto kListKeys = List<v1::ListAuthKeysRequest, v1::ListAuthKeysResponse>;
+constexpr auto kListKeys = Query<v1::ListAuthKeysRequest, v1::ListAuthKeysResponse>;
 constexpr auto kGetKey =
     Get<v1::GetAuthKeyRequest, v1::GetAuthKeyResponse, &v1::GetAuthKeyResponse::auth_key>;
 constexpr auto kDeleteKey = Delete<v1::DeleteAuthKeyRequest, v1::DeleteAuthKeyResponse>;
@@ -330,13 +342,13 @@ constexpr std::string_view kReseal =
 constexpr std::array kRoutes = {
     Route{Method::kGet, "cluster/status", "",
           ShowOrOff<v1::GetClusterStatusRequest, v1::GetClusterStatusResponse>, {"GetClusterStatus", kResponseOrOff}},
-    Route{Method::kGet, "cluster/nodes", "", Plain<v1::ListNodesRequest, v1::ListNodesResponse>, {"ListNodes"}},
+    Route{Method::kGet, "cluster/nodes", kPage, Query<v1::ListNodesRequest, v1::ListNodesResponse>, {"ListNodes"}},
     Route{Method::kDelete, "cluster/nodes/:node_id", "", RemoveNode, {"RemoveNode"}},
     Route{Method::kPost, "cluster/nodes/:node_id/drain", "", AskNode<v1::DrainNodeRequest, v1::DrainNodeResponse>,
           {"DrainNode"}},
     Route{Method::kPost, "cluster/nodes/:node_id/undrain", "",
           AskNode<v1::UndrainNodeRequest, v1::UndrainNodeResponse>, {"UndrainNode"}},
-    Route{Method::kGet, "cluster/join-tokens", "", Plain<v1::ListJoinTokensRequest, v1::ListJoinTokensResponse>,
+    Route{Method::kGet, "cluster/join-tokens", kPage, Query<v1::ListJoinTokensRequest, v1::ListJoinTokensResponse>,
           {"ListJoinTokens"}},
     Route{Method::kPost, "cluster/join-tokens", "", Ask<v1::CreateJoinTokenRequest, v1::CreateJoinTokenResponse>,
           {"CreateJoinToken"}},
@@ -369,20 +381,23 @@ constexpr std::array kRoutes = {
     Route{Method::kDelete, "auth-keys/:id", kWrite, kDeleteKey, {"DeleteAuthKey"}},
 
     Route{Method::kGet, "providers", kPage, Entity<v1::Provider>::kList, {"ListProviders"}},
-    Route{Method::kGet, "providers/status", "models", ProviderStatus, {"GetProviderStatus"}},
+    Route{Method::kGet, "providers/status", "models cluster", ProviderStatus, {"GetProviderStatus"}},
     Route{Method::kPost, "providers/:name/test", "", TestProvider, {"TestProvider"}},
     Route{Method::kPost, "providers/:name/reseal", kWrite, ResealProvider, {"PutProvider", kWritten, kReseal}},
     Route{Method::kPost, "webhooks/:name/test", "", TestWebhook, {"TestWebhook"}},
     Route{Method::kGet, "exchanges", "", Plain<v1::ListExchangesRequest, v1::ListExchangesResponse>,
           {"ListExchanges"}},
     Route{Method::kPost, "explain", "", Ask<v1::ExplainRequest, v1::ExplainResponse>, {"Explain"}},
-    Route{Method::kGet, "limits", "auth_key person", ListLimits, {"ListLimits"}},
+    Route{Method::kGet, "limits", "auth_key person page_size page_token search sort",
+          Query<v1::ListLimitsRequest, v1::ListLimitsResponse>, {"ListLimits"}},
     Route{Method::kPost, "usage/reprice", "", Ask<v1::RepriceUsageRequest, v1::RepriceUsageResponse>,
           {"RepriceUsage"}},
     Route{Method::kGet, "providers/:name", "", Entity<v1::Provider>::kGet, {"GetProvider", kEntity}},
     Route{Method::kPut, "providers/:name", kWrite, Entity<v1::Provider>::kPut, {"PutProvider", kWritten}},
     Route{Method::kDelete, "providers/:name", kWrite, Entity<v1::Provider>::kDelete, {"DeleteProvider"}},
 
+    Route{Method::kGet, "served-models", kPage, Query<v1::ListServedModelsRequest, v1::ListServedModelsResponse>,
+          {"ListServedModels"}},
     // Model ids and selectors contain '/'. It may be encoded or not.
     Route{Method::kGet, "models", kPage, Entity<v1::Model>::kList, {"ListModels"}},
     Route{Method::kGet, "models/*id", "", Entity<v1::Model>::kGet, {"GetModel", kEntity}},
@@ -412,6 +427,16 @@ absl::Status Number(const Call& call, const std::string& name, int64_t most, int
   }
   if (!absl::SimpleAtoi(Absl(found->second), out) || *out < 0 || *out > most) {
     return InvalidArgument(name + ": must be a whole number from 0 to " + std::to_string(most));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ReadQuery(const Call& call, google::protobuf::Message* request) {
+  const google::protobuf::FieldDescriptor* const filter = request->GetDescriptor()->FindFieldByName("filter");
+  for (const auto& [name, value] : call.query) {
+    const bool own = request->GetDescriptor()->FindFieldByName(name) != nullptr || filter == nullptr;
+    AURORA_RETURN_IF_ERROR(
+        ReadParameter(call, name, value, own ? request : request->GetReflection()->MutableMessage(request, filter)));
   }
   return absl::OkStatus();
 }

@@ -19,7 +19,7 @@
 
 namespace aurora::admin::rest {
 
-inline constexpr std::string_view kPageParameters = "page_size page_token";
+inline constexpr std::string_view kPageParameters = "page_size page_token search sort";
 inline constexpr std::string_view kWriteParameters = "wait timeout_ms";
 
 inline constexpr auto kEntity = Shape::Gives::kEntity;
@@ -46,16 +46,8 @@ absl::Status Options(const Call& call, v1::WriteOptions* options);
 // An RFC 3339 time. The call must have the parameter.
 absl::Status Time(const Call& call, const std::string& name, google::protobuf::Timestamp* at);
 
-template <class Request>
-absl::Status Page(const Call& call, Request* request) {
-  int64_t size = 0;
-  AURORA_RETURN_IF_ERROR(Number(call, "page_size", 1000, &size));
-  request->set_page_size(static_cast<int32_t>(size));
-  if (const auto token = call.query.find("page_token"); token != call.query.end()) {
-    request->set_page_token(token->second);
-  }
-  return absl::OkStatus();
-}
+// Sets each field of the request, or of its `filter`, that a query parameter names.
+absl::Status ReadQuery(const Call& call, google::protobuf::Message* request);
 
 // Reads the body; an empty one has no fields. False: the body was invalid, and the error was answered.
 template <class Request>
@@ -112,6 +104,17 @@ void Show(const Call& call, const Request& request) {
   Run<Request, Response>(call, request, [](const Response& answer) {
     return JsonResponse(200, protojson::ToJson(answer));
   });
+}
+
+// For calls whose request is in the query parameters.
+template <class Request, class Response>
+void Query(Call call) {
+  Request request;
+  if (const absl::Status status = ReadQuery(call, &request); !status.ok()) {
+    Fail(call, status);
+    return;
+  }
+  Show<Request, Response>(call, request);
 }
 
 // For calls of the cluster. While clustering is off the body has only the field `enabled`.

@@ -13,7 +13,7 @@ using http::Method;
 
 void Conflicts(Call call) {
   v1::ListSyncConflictsRequest request;
-  if (const absl::Status status = Page(call, &request); !status.ok()) {
+  if (const absl::Status status = ReadQuery(call, &request); !status.ok()) {
     Fail(call, status);
     return;
   }

@@ -12,7 +12,7 @@ using http::Method;
 // NOLINTNEXTLINE(performance-unnecessary-value-param): the table of routes wants this signature
 void ListTokens(Call call) {
   v1::ListAdminTokensRequest request;
-  if (const absl::Status status = Page(call, &request); !status.ok()) {
+  if (const absl::Status status = ReadQuery(call, &request); !status.ok()) {
     Fail(call, status);
     return;
   }

@@ -8,11 +8,6 @@
 
 namespace aurora::traffic {
 
-// Adds the sums of another node. The groups keep no order until Sort.
-void Merge(const v1::GetUsageSummaryResponse& part, v1::GetUsageSummaryResponse* all);
-// The groups with most requests first, at most 1000.
-void Sort(v1::GetUsageSummaryResponse* all);
-
 // Merges a page of another node's log into this page of `size` entries.
 void Merge(v1::ListUsageResponse part, size_t size, v1::ListUsageResponse* all);
 

@@ -5,7 +5,6 @@
 #include <string_view>
 #include <utility>
 
-#include "controlplane/admin/usage/merge.h"
 #include "shared/base/status.h"
 #include "shared/schema/totals_db.h"
 #include "shared/schema/traffic_db.h"
@@ -13,9 +12,8 @@
 namespace aurora::traffic {
 namespace {
 
-constexpr int64_t kHourUs = 3'600'000'000;
-constexpr int64_t kHourMs = 3'600'000;
-constexpr int64_t kNoHour = 0x7fffffff;
+// The hour of a sum is that of the start of its requests, and the id of a row is its end.
+constexpr int64_t kUsualRequestUs = 600 * kSecondUs;
 
 // The sums that are being counted anew belong to the node's uid with this behind it.
 constexpr std::string_view kAnew = "+";
@@ -40,31 +38,12 @@ constexpr std::string_view kAdd =
 constexpr std::string_view kNextPart =
     "SELECT COALESCE((SELECT MAX(id) FROM (SELECT id FROM usage_row WHERE id > ?1 ORDER BY id LIMIT 100000)), "
     "(SELECT MAX(last_id) FROM (SELECT last_id FROM usage_batch WHERE last_id > ?1 ORDER BY last_id LIMIT 64)), 0)";
-constexpr std::string_view kFirstId =
-    "SELECT COALESCE((SELECT MIN(id) FROM usage_row), (SELECT first_id FROM usage_batch ORDER BY last_id LIMIT 1), 0)";
 constexpr std::string_view kCount =
     "SELECT started_at_us / 3600000000, auth_key_id, user_path, endpoint, provider, model, "
     "status >= 400 OR outcome <> 'success', COUNT(*), SUM(input_tokens), SUM(output_tokens), SUM(cached_input_tokens), "
     "SUM(cache_creation_input_tokens), SUM(reasoning_tokens), SUM(cost_nano_usd), "
     "SUM(cost_source = 0 AND input_tokens + output_tokens > 0) FROM usage WHERE id > ?1 AND id <= ?2 "
     "GROUP BY 1, 2, 3, 4, 5, 6, 7";
-
-int64_t MicrosOf(const google::protobuf::Timestamp& t) {
-  return t.seconds() * 1'000'000 + t.nanos() / 1000;
-}
-
-// Returns "" for no group.
-std::string_view GroupOf(std::string_view group_by) {
-  static const std::map<std::string_view, std::string_view> kGroups = {
-      {"model", "model"},
-      {"provider", "provider"},
-      {"auth_key", "auth_key_id"},
-      {"user_path", "user_path"},
-      {"hour", "strftime('%Y-%m-%dT%H:00:00Z', hour * 3600, 'unixepoch')"},
-      {"day", "strftime('%Y-%m-%d', hour * 3600, 'unixepoch')"}};
-  const auto found = kGroups.find(group_by);
-  return found == kGroups.end() ? "" : found->second;
-}
 
 void ReadTotal(const sqlite::Statement& s, v1::UsageTotal* out) {
   out->set_hour(s.Int64(0));
@@ -92,18 +71,20 @@ absl::Status PutTotal(sqlite::Statement& s, const std::string& uid, const v1::Us
   return s.Bind(16, t.unpriced()).Bind(17, t.revision()).Run();
 }
 
-void ReadGroup(const sqlite::Statement& s, v1::UsageGroup* out) {
-  out->set_group(std::string(s.Text(0)));
-  out->set_requests(s.Int64(1));
-  out->set_errors(s.Int64(2));
-  out->set_input_tokens(s.Int64(3));
-  out->set_output_tokens(s.Int64(4));
-  out->set_cached_input_tokens(s.Int64(5));
-  out->set_cache_creation_input_tokens(s.Int64(6));
-  out->set_reasoning_tokens(s.Int64(7));
-  out->set_total_tokens(out->input_tokens() + out->output_tokens());
-  out->set_cost_nano_usd(s.Int64(8));
-  out->set_unpriced(s.Int64(9));
+// The row: AURORA_TOTAL_KEYS, AURORA_TOTAL_SUMS.
+void VisitTotal(const sqlite::Statement& s, absl::FunctionRef<void(const sums::Cell&, const sums::Sums&)> visit) {
+  const sums::Cell cell{
+      s.Int64(0) * sums::kHourS, {s.Text(1), s.Text(2), s.Text(3), s.Text(4), s.Text(5), ""}, s.Int64(6) != 0};
+  sums::Sums sums;
+  int column = 7;
+  for (const sums::Number number :
+       {sums::kRequests, sums::kInputTokens, sums::kOutputTokens, sums::kCachedInputTokens,
+        sums::kCacheCreationInputTokens, sums::kReasoningTokens, sums::kCostNanoUsd, sums::kUnpriced}) {
+    sums.numbers[number] = s.Int64(column++);
+  }
+  sums.numbers[sums::kErrors] = cell.failed ? sums[sums::kRequests] : 0;
+  sums.last_start_s = cell.time_s;
+  visit(cell, sums);
 }
 
 }  // namespace
@@ -122,16 +103,6 @@ absl::Status Totals::PutNode(const v1::NodeTotals& node, int64_t heard_ms, int64
           "as_of_ms = MAX(as_of_ms, ?4), heard_ms = MAX(heard_ms, ?5), last_id = ?6"));
   s.BindText(1, node.node_uid()).BindText(2, node.node_id()).Bind(3, node.revision()).Bind(4, node.as_of_ms());
   return s.Bind(5, heard_ms).Bind(6, last_id).Run();
-}
-
-absl::Status Totals::PutOrigin(const std::string& uid, int64_t since_ms) {
-  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s, db_.Prepare("INSERT OR IGNORE INTO origin VALUES (?1, ?2)"));
-  return since_ms == 0 ? absl::OkStatus() : s.BindText(1, uid).Bind(2, since_ms).Run();
-}
-
-absl::Status Totals::NoteOwnOrigin(sqlite::Database& traffic) {
-  AURORA_ASSIGN_OR_RETURN(const int64_t first_id, traffic.QueryInt64(kFirstId));
-  return PutOrigin(self_.uid, first_id / 1000);
 }
 
 // Nothing was served yet, as on a witness. A response must still begin with this node.
@@ -190,7 +161,6 @@ absl::StatusOr<bool> Totals::Count(const std::string& traffic_path, int64_t now_
   part.Reset();
   AURORA_ASSIGN_OR_RETURN(sqlite::Transaction tx, sqlite::Transaction::Begin(db_));
   if (last > 0) {
-    AURORA_RETURN_IF_ERROR(after == 0 ? NoteOwnOrigin(*traffic) : absl::OkStatus());
     AURORA_RETURN_IF_ERROR(CountInto(node.node_uid(), *traffic, after, last, now_ms));
     node.set_as_of_ms(last / 1000);
     AURORA_RETURN_IF_ERROR(PutNode(node, now_ms, last));
@@ -244,13 +214,12 @@ absl::StatusOr<v1::UsageTotalsResponse> Totals::Answer(const v1::UsageTotalsRequ
   }
   v1::UsageTotalsResponse out;
   AURORA_ASSIGN_OR_RETURN(sqlite::Statement nodes,
-                          db_.Prepare("SELECT uid, node_id, as_of_ms, revision, since_ms FROM node "
-                                      "LEFT JOIN origin USING (uid) WHERE uid = ?1 OR "
+                          db_.Prepare("SELECT uid, node_id, as_of_ms, revision FROM node WHERE uid = ?1 OR "
                                       "(heard_ms < ?2 AND uid NOT LIKE '%+') ORDER BY uid <> ?1, uid"));
   AURORA_ASSIGN_OR_RETURN(sqlite::Statement totals,
                           db_.Prepare("SELECT " AURORA_TOTAL_KEYS ", " AURORA_TOTAL_SUMS
                                       ", revision FROM total WHERE node_uid = ?1 AND revision > ?2 ORDER BY revision"));
-  nodes.BindText(1, self_.uid).Bind(2, request.all() ? INT64_MAX : now_ms - kGoneAfterMs);
+  nodes.BindText(1, self_.uid).Bind(2, now_ms - kGoneAfterMs);
   size_t bytes = 0;
   while (bytes < kAnswerBytes) {
     AURORA_ASSIGN_OR_RETURN(const bool more, nodes.Step());
@@ -265,7 +234,6 @@ absl::StatusOr<v1::UsageTotalsResponse> Totals::Answer(const v1::UsageTotalsRequ
     if (node.node_uid() != self_.uid && node.revision() >= nodes.Int64(3)) {
       continue;
     }
-    node.set_since_ms(nodes.Int64(4));
     const sqlite::ResetGuard reset(totals);
     totals.BindText(1, node.node_uid()).Bind(2, node.revision());
     bool all = false;
@@ -300,7 +268,6 @@ absl::StatusOr<bool> Totals::Learn(const v1::UsageTotalsResponse& answer, int64_
     for (const v1::UsageTotal& total : node.totals()) {
       AURORA_RETURN_IF_ERROR(PutTotal(put, node.node_uid(), total));
     }
-    AURORA_RETURN_IF_ERROR(PutOrigin(node.node_uid(), node.since_ms()));
     // The first node is the one that answers; it passes on the others.
     AURORA_RETURN_IF_ERROR(PutNode(node, i == 0 ? now_ms : node.as_of_ms(), 0));
     all = all && node.as_of_ms() > 0;
@@ -310,124 +277,105 @@ absl::StatusOr<bool> Totals::Learn(const v1::UsageTotalsResponse& answer, int64_
 }
 
 absl::Status Totals::Prune(int64_t before_ms) {
-  AURORA_ASSIGN_OR_RETURN(const std::vector<Node> nodes, Nodes());
-  AURORA_ASSIGN_OR_RETURN(sqlite::Statement most, db_.Prepare("SELECT hour FROM total WHERE node_uid = ?1 "
-                                                              "ORDER BY hour DESC LIMIT 1 OFFSET ?2"));
-  AURORA_ASSIGN_OR_RETURN(sqlite::Statement drop, db_.Prepare("DELETE FROM total WHERE node_uid = ?1 AND hour <= ?2"));
-  for (const Node& node : nodes) {
-    most.BindText(1, node.uid).Bind(2, kTotalsPerNode);
-    AURORA_ASSIGN_OR_RETURN(const bool many, most.Step());
-    const int64_t hour = std::max(before_ms / kHourMs - 1, many ? most.Int64(0) : 0);
-    most.Reset();
-    AURORA_RETURN_IF_ERROR(drop.BindText(1, node.uid).Bind(2, hour).Run());
+  AURORA_ASSIGN_OR_RETURN(
+      sqlite::Statement drop,
+      db_.Prepare("DELETE FROM total WHERE node_uid = ?1 AND hour <= MAX(?2, COALESCE((SELECT hour FROM total WHERE "
+                  "node_uid = ?1 ORDER BY hour DESC LIMIT 1 OFFSET ?3), 0))"));
+  AURORA_ASSIGN_OR_RETURN(std::vector<Life> lives, Lives());
+  lives.emplace_back().uid = self_.uid;
+  for (const Life& life : lives) {
+    AURORA_RETURN_IF_ERROR(drop.BindText(1, life.uid).Bind(2, before_ms / kHourMs - 1).Bind(3, kTotalsPerNode).Run());
   }
   return db_.Execute("DELETE FROM node WHERE uid NOT IN (SELECT node_uid FROM total) AND heard_ms < " +
-                     std::to_string(before_ms) + "; DELETE FROM origin WHERE uid NOT IN (SELECT uid FROM node)");
+                     std::to_string(before_ms));
 }
 
-// By node id, and among those of one id the one that was heard last comes first.
-absl::StatusOr<std::vector<Totals::Node>> Totals::Nodes() {
+absl::StatusOr<std::vector<Totals::Life>> Totals::Lives() {
   AURORA_ASSIGN_OR_RETURN(sqlite::Statement s,
-                          db_.Prepare("SELECT uid, node_id, as_of_ms, COALESCE((SELECT MIN(hour) FROM total WHERE "
-                                      "node_uid = uid), 0x7fffffff), since_ms FROM node LEFT JOIN origin USING (uid) "
-                                      "WHERE uid NOT LIKE '%+' "
-                                      "ORDER BY node_id, heard_ms DESC"));
-  std::vector<Node> nodes;
+                          db_.Prepare("SELECT uid, node_id, as_of_ms, heard_ms, COALESCE((SELECT MIN(hour) FROM total "
+                                      "WHERE node_uid = uid), 0x7fffffff) FROM node WHERE uid NOT LIKE '%+' AND "
+                                      "uid <> ?1 ORDER BY node_id, heard_ms DESC"));
+  s.BindText(1, self_.uid);
+  std::vector<Life> lives;
+  int64_t first_hour = 0;  // of the life before
   while (true) {
     AURORA_ASSIGN_OR_RETURN(const bool more, s.Step());
     if (!more) {
-      return nodes;
+      return lives;
     }
-    nodes.push_back({std::string(s.Text(0)), std::string(s.Text(1)), s.Int64(2), s.Int64(3), s.Int64(4)});
+    Life life{std::string(s.Text(0)), std::string(s.Text(1)), s.Int64(2), s.Int64(3)};
+    if (!lives.empty() && lives.back().node_id == life.node_id) {
+      life.end_hour = std::min(lives.back().end_hour, first_hour);
+      life.newest = false;
+    }
+    first_hour = s.Int64(4);
+    lives.push_back(std::move(life));
   }
 }
 
-absl::Status Totals::Add(const Node& node, int64_t before_hour, const v1::GetUsageSummaryRequest& request,
-                         v1::GetUsageSummaryResponse* all) {
-  const auto sums = [&](const std::string& column, const std::string& group) -> absl::StatusOr<sqlite::Statement> {
-    AURORA_ASSIGN_OR_RETURN(
-        sqlite::Statement s,
-        db_.Prepare(
-            "SELECT " + column +
-            ", COALESCE(SUM(requests), 0), COALESCE(SUM(requests * failed), 0), COALESCE(SUM(input_tokens), 0), "
-            "COALESCE(SUM(output_tokens), 0), COALESCE(SUM(cached_input_tokens), 0), "
-            "COALESCE(SUM(cache_creation_input_tokens), 0), COALESCE(SUM(reasoning_tokens), 0), "
-            "COALESCE(SUM(cost_nano_usd), 0), COALESCE(SUM(unpriced), 0) FROM total WHERE node_uid = ?1 "
-            "AND hour >= ?2 AND hour < ?3 AND (?4 = '' OR auth_key_id = ?4) AND (?5 = '' OR user_path = ?5 OR "
-            "substr(user_path, 1, length(?5) + 1) = ?5 || '/') AND (?6 = '' OR provider = ?6) AND "
-            "(?7 = '' OR model = ?7 OR provider || '/' || model = ?7) AND failed >= ?8" +
-            group));
-    const v1::UsageFilter& filter = request.filter();
-    const int64_t until = (MicrosOf(request.until()) + kHourUs - 1) / kHourUs;
-    s.BindText(1, node.uid).Bind(2, MicrosOf(request.since()) / kHourUs).Bind(3, std::min(until, before_hour));
-    s.BindText(4, filter.auth_key_id()).BindText(5, filter.user_path() == "/" ? "" : filter.user_path());
-    s.BindText(6, filter.provider()).BindText(7, filter.model()).Bind(8, filter.errors() ? 1 : 0);
-    return s;
-  };
-  v1::GetUsageSummaryResponse part;
-  AURORA_ASSIGN_OR_RETURN(sqlite::Statement total, sums("''", ""));
-  AURORA_RETURN_IF_ERROR(total.Step().status());
-  ReadGroup(total, part.mutable_total());
-  if (const std::string_view column = GroupOf(request.group_by()); !column.empty()) {
-    AURORA_ASSIGN_OR_RETURN(sqlite::Statement groups, sums(std::string(column), " GROUP BY 1"));
-    while (true) {
-      AURORA_ASSIGN_OR_RETURN(const bool more, groups.Step());
-      if (!more) {
-        break;
-      }
-      ReadGroup(groups, part.add_groups());
+absl::Status Totals::ForEach(const Life& life, sums::TimeRange range, const sums::Intervals& counted,
+                             absl::FunctionRef<void(const sums::Cell&, const sums::Sums&)> visit) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement next,
+                          db_.Prepare("SELECT hour FROM total WHERE node_uid = ?1 AND hour >= ?2 AND hour < ?3 "
+                                      "ORDER BY hour LIMIT 1"));
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement rows, db_.Prepare("SELECT " AURORA_TOTAL_KEYS ", " AURORA_TOTAL_SUMS
+                                                              " FROM total WHERE node_uid = ?1 AND hour = ?2"));
+  const int64_t end_hour = std::min(life.end_hour, (range.until_s + sums::kHourS - 1) / sums::kHourS);
+  // as_of_ms is 0 until the node has sent all its sums once.
+  const int64_t as_of_us = life.as_of_ms > 0 ? life.as_of_ms * 1000 + 999 : INT64_MAX;
+  for (int64_t hour = range.since_s / sums::kHourS;; ++hour) {
+    next.Reset();
+    AURORA_ASSIGN_OR_RETURN(const bool found, next.BindText(1, life.uid).Bind(2, hour).Bind(3, end_hour).Step());
+    if (!found) {
+      return absl::OkStatus();
     }
+    hour = next.Int64(0);
+    if (counted.Overlaps({hour * kHourUs - 1, std::min((hour + 1) * kHourUs + kUsualRequestUs, as_of_us)})) {
+      continue;
+    }
+    absl::StatusOr<bool> row = rows.BindText(1, life.uid).Bind(2, hour).Step();
+    for (; row.value_or(false); row = rows.Step()) {
+      VisitTotal(rows, visit);
+    }
+    AURORA_RETURN_IF_ERROR(row.status());
   }
-  Merge(part, all);
+}
+
+absl::Status Totals::MoveLife(const Life& life, const sums::Intervals& counted, Blocks& blocks, int64_t now_ms) {
+  std::map<int64_t, std::pair<Coverage, sums::Cells>> days;
+  AURORA_RETURN_IF_ERROR(ForEach(life, {}, counted, [&](const sums::Cell& cell, const sums::Sums& sums) {
+    auto& [coverage, cells] = days[cell.time_s / sums::kDayS];
+    const int64_t start_us = cell.time_s * kSecondUs;
+    const int64_t last_us = std::clamp(life.as_of_ms * 1000 + 999, start_us, start_us + kHourUs - 1);
+    coverage[life.node_id].Add({start_us - 1, last_us});
+    cells.Add(cell, sums);
+  }));
+  for (const auto& [day, found] : days) {
+    v1::UsageBlockHeader header;
+    SetSpans(found.first, &header);
+    header.set_requests(found.second.Total(sums::kRequests));
+    header.set_folded(true);
+    AURORA_RETURN_IF_ERROR(blocks.Add(header, found.second.Encode(), true, now_ms));
+  }
   return absl::OkStatus();
 }
 
-// `lives`: the uids of one node id, the newest first. Adds all but the newest. A node that came back with an empty disk
-// has served other requests than before. If it has kept its usage log, the new uid has counted the same ones again, and
-// the old one adds only the hours before that log begins.
-absl::Status Totals::AddEarlier(std::span<const Node> lives, const v1::GetUsageSummaryRequest& request,
-                                v1::GetUsageSummaryResponse* all) {
-  for (size_t old = 1; old < lives.size(); ++old) {
-    int64_t before_hour = kNoHour;
-    for (const Node& newer : lives.first(old)) {
-      before_hour = newer.since_ms >= lives[old].as_of_ms ? before_hour : std::min(before_hour, newer.first_hour);
-    }
-    AURORA_RETURN_IF_ERROR(Add(lives[old], before_hour, request, all));
+absl::Status Totals::MoveInto(Blocks& blocks, int64_t now_ms) {
+  AURORA_ASSIGN_OR_RETURN(std::vector<Life> lives, Lives());
+  std::erase_if(lives, [&](const Life& life) { return life.heard_ms > now_ms - kFoldAfterMs; });
+  if (lives.empty()) {
+    return absl::OkStatus();
   }
-  return absl::OkStatus();
-}
-
-absl::Status Totals::AddMissing(const v1::GetUsageSummaryRequest& request, v1::GetUsageSummaryResponse* all) {
-  std::map<std::string, v1::NodePart*> parts;
-  for (v1::NodePart& part : *all->mutable_nodes()) {
-    parts.emplace(part.node_id(), &part);
+  AURORA_ASSIGN_OR_RETURN(const std::vector<Block> held, FindBlocks(blocks.db(), "day >= ?1", 0));
+  Coverage counted;
+  for (const Block& block : held) {
+    AddSpans(block.header, &counted);
   }
-  std::vector<v1::NodePart> gone;
-  AURORA_ASSIGN_OR_RETURN(const std::vector<Node> nodes, Nodes());
-  for (auto next = nodes.begin(); next != nodes.end();) {
-    const auto first = next;
-    const Node& node = *first;
-    next = std::find_if(first, nodes.end(), [&](const Node& other) { return other.node_id != node.node_id; });
-    if (!request.node_id().empty() && request.node_id() != node.node_id) {
-      continue;
-    }
-    AURORA_RETURN_IF_ERROR(AddEarlier({first, next}, request, all));
-    const auto part = parts.find(node.node_id);
-    const bool member = part != parts.end();
-    const bool idle = next - first == 1 && node.first_hour == kNoHour;
-    if (member ? part->second->trouble().empty() && !part->second->has_as_of() : idle) {
-      continue;
-    }
-    AURORA_RETURN_IF_ERROR(Add(node, kNoHour, request, all));
-    v1::NodePart* const told = member ? part->second : &gone.emplace_back();
-    told->set_node_id(node.node_id);
-    told->set_silent(member ? told->trouble() : "it is no longer a member");
-    told->clear_trouble();
-    told->clear_error();
-    told->mutable_as_of()->set_seconds(node.as_of_ms / 1000);
-  }
-  for (v1::NodePart& part : gone) {
-    *all->add_nodes() = std::move(part);
+  // The row of the node stays, so that other nodes do not send its sums again.
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement drop, db_.Prepare("DELETE FROM total WHERE node_uid = ?1"));
+  for (const Life& life : lives) {
+    AURORA_RETURN_IF_ERROR(MoveLife(life, counted[life.node_id], blocks, now_ms));
+    AURORA_RETURN_IF_ERROR(drop.BindText(1, life.uid).Run());
   }
   return absl::OkStatus();
 }

@@ -1,20 +1,21 @@
-// Totals: hourly sums of what the nodes of the cluster have served, kept by each of them.
-// Source: docs/usage.md#nodes-that-do-not-answer; shared/schema/totals_db.h; proto/aurora/v1/kept.proto.
-// Thread: one at a time. Bounds: kTotalsPerNode sums of each node, the latest ones; an answer to a peer has about
-// kAnswerBytes, and the peer asks again for the rest.
-// Errors: those of SQLite. Always: a sum is replaced as a whole, so the same answer may come twice.
+// Totals: the hourly sums that nodes of version 0.2 exchange. This node sends its own when such a node asks, keeps
+// theirs for reports, and converts them to blocks when their node has stopped sending them. Source:
+// docs/protocols/usage.md#version-02; shared/schema/totals_db.h; proto/aurora/v1/kept.proto. Thread: one at a time.
+// Bounds: kTotalsPerNode sums of each node, the latest ones; an answer to a peer has about kAnswerBytes, and the peer
+// asks again for the rest. Errors: those of SQLite. Always: a sum is replaced as a whole, so the same answer may come
+// twice.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <span>
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
-#include "aurora/v1/admin.pb.h"
 #include "aurora/v1/kept.pb.h"
+#include "controlplane/admin/usage/blocks.h"
 #include "shared/sqlite/database.h"
 
 namespace aurora::traffic {
@@ -44,32 +45,30 @@ class Totals {
   absl::StatusOr<bool> Learn(const v1::UsageTotalsResponse& answer, int64_t now_ms);
   absl::Status Prune(int64_t before_ms);
 
-  // Adds the kept share of each node that `all` lacks: of those that did not answer, and of those that are no members
-  // any more. Such a node gets `as_of` instead of `trouble`.
-  absl::Status AddMissing(const v1::GetUsageSummaryRequest& request, v1::GetUsageSummaryResponse* all);
-
- private:
-  struct Node {
+  // One disk of another node.
+  struct Life {
     std::string uid;
     std::string node_id;
     int64_t as_of_ms = 0;
-    int64_t first_hour = 0;  // kNoHour: it has served nothing
-    int64_t since_ms = 0;    // 0: unknown
+    int64_t heard_ms = 0;
+    int64_t end_hour = INT32_MAX;  // from this hour on, a later life may have counted the same log
+    bool newest = true;            // of its node id
   };
+  absl::StatusOr<std::vector<Life>> Lives();
+  // Visits the sums of the hours in the range, in ascending order, except for hours with rows in `counted`.
+  absl::Status ForEach(const Life& life, sums::TimeRange range, const sums::Intervals& counted,
+                       absl::FunctionRef<void(const sums::Cell&, const sums::Sums&)> visit);
+  // Moves the sums of nodes that have not sent any for kFoldAfterMs into folded blocks.
+  absl::Status MoveInto(Blocks& blocks, int64_t now_ms);
 
+ private:
   Totals(sqlite::Database db, Self self) : db_(std::move(db)), self_(std::move(self)) {}
   absl::StatusOr<int64_t> NextRevision(const std::string& uid, int64_t now_ms);
   absl::Status CountInto(const std::string& uid, sqlite::Database& traffic, int64_t after, int64_t last,
                          int64_t now_ms);
   absl::Status PutNode(const v1::NodeTotals& node, int64_t heard_ms, int64_t last_id);
-  absl::Status PutOrigin(const std::string& uid, int64_t since_ms);
   absl::Status PutIdleSelf(int64_t now_ms);
-  absl::Status NoteOwnOrigin(sqlite::Database& traffic);
-  absl::StatusOr<std::vector<Node>> Nodes();
-  absl::Status AddEarlier(std::span<const Node> lives, const v1::GetUsageSummaryRequest& request,
-                          v1::GetUsageSummaryResponse* all);
-  absl::Status Add(const Node& node, int64_t before_hour, const v1::GetUsageSummaryRequest& request,
-                   v1::GetUsageSummaryResponse* all);
+  absl::Status MoveLife(const Life& life, const sums::Intervals& counted, Blocks& blocks, int64_t now_ms);
 
   sqlite::Database db_;
   const Self self_;

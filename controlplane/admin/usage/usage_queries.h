@@ -1,6 +1,6 @@
 // Queries of traffic.db, which the data plane writes: usage, discovered models, events.
 // Thread: any. Each call opens its own read-only connection and blocks for up to five seconds, then answers
-// DeadlineExceeded. Bounds: a summary has at most 1000 groups.
+// DeadlineExceeded.
 // Errors: a missing file is no error; all numbers are then zero.
 #pragma once
 
@@ -14,14 +14,13 @@
 
 namespace aurora::traffic {
 
-inline constexpr int kGroupsMax = 1000;
-
-absl::StatusOr<v1::GetUsageSummaryResponse> UsageSummary(const std::string& path,
-                                                         const v1::GetUsageSummaryRequest& r,
-                                                         int64_t now_ms);
 // Newest first. The page token is the id of the previous page's last row.
-absl::StatusOr<v1::ListUsageResponse> UsageLog(const std::string& path, const v1::ListUsageRequest& r,
-                                               size_t page_size);
+absl::StatusOr<v1::ListUsageResponse> ListUsage(const std::string& path, const v1::ListUsageRequest& r,
+                                                size_t page_size);
+// Applies the filters that version 0.2 ignores to the page of another node.
+void KeepMatches(const v1::ListUsageRequest& r, v1::ListUsageResponse* page);
+// InvalidArgument unless it is empty, a status such as 429, or a class such as 5xx.
+absl::Status CheckStatusPattern(const std::string& pattern);
 // The latest request with this id at or below `user_path`; "" = of anybody. It is looked for from the newest on.
 absl::StatusOr<v1::UsageEntry> FindUsage(const std::string& path, const std::string& request_id,
                                          const std::string& user_path);

@@ -3,6 +3,8 @@
 const relative = new Intl.RelativeTimeFormat("en", { numeric: "always", style: "narrow" });
 const whole = new Intl.NumberFormat("en");
 const short = new Intl.NumberFormat("en", { notation: "compact", maximumFractionDigits: 1 });
+const dollars = new Intl.NumberFormat("en", { style: "currency", currency: "USD" });
+const smallDollars = new Intl.NumberFormat("en", { style: "currency", currency: "USD", maximumFractionDigits: 4 });
 
 export const count = (n: number) => whole.format(n);
 export const compact = (n: number) => (Math.abs(n) < 10_000 ? whole.format(n) : short.format(n));
@@ -14,8 +16,7 @@ export function size(bytes: number): string {
 
 export function usd(n: number): string {
   if (n > 0 && n < 0.0001) return "< $0.0001";
-  const digits = n !== 0 && Math.abs(n) < 1 ? 4 : 2;
-  return new Intl.NumberFormat("en", { style: "currency", currency: "USD", maximumFractionDigits: digits }).format(n);
+  return (Math.abs(n) < 1 ? smallDollars : dollars).format(n);
 }
 
 export const percent = (part: number, all: number) =>
@@ -49,3 +50,4 @@ export function span(seconds: number): string {
 
 // Requests without a price add nothing to a sum. A sum of such requests alone is not known, which is not the same as 0.
 export const spent = (sum: { cost_usd: number; unpriced: number }) => (sum.cost_usd === 0 && sum.unpriced > 0 ? "unpriced" : usd(sum.cost_usd));
+export const spentNano = (sum: { cost_nano_usd: number; unpriced: number }) => spent({ cost_usd: sum.cost_nano_usd / 1e9, unpriced: sum.unpriced });

@@ -7,13 +7,16 @@ import { Empty, Skeleton, Trouble } from "./components/basics";
 import { Link, Shell } from "./components/shell";
 import { SignIn } from "./pages/signin";
 import { kBase, navigate, useParam, usePath } from "./router";
-import { SessionProvider, useSession } from "./session";
+import { SessionProvider, useSession, useTeam } from "./session";
 import "./styles/theme.css";
 import "./styles/layout.css";
 import "./styles/parts.css";
+import "./styles/console.css";
 
 const Overview = lazy(() => import("./pages/overview"));
 const Cluster = lazy(() => import("./pages/cluster"));
+const Teams = lazy(() => import("./pages/teams"));
+const Models = lazy(() => import("./pages/models"));
 const Keys = lazy(() => import("./pages/keys"));
 const Policy = lazy(() => import("./pages/policy"));
 const Requests = lazy(() => import("./pages/requests"));
@@ -48,10 +51,11 @@ const queries = new QueryClient({
 function Page() {
   const path = usePath();
   const [kind] = useParam("kind", "providers");
+  const team = useTeam();
   useEffect(() => {
-    if (path === "/") navigate(`${kBase}/overview`, true);
+    if (path === "/") navigate(`${kBase}/${team === "" ? "overview" : "teams"}`, true);
     if (path === "/settings") navigate(`${kBase}/settings/routing`, true);
-  }, [path]);
+  }, [path, team]);
   if (path === "/overview") return <Overview />;
   if (path === "/cluster") return <Cluster />;
   if (path === "/running") return <Running />;
@@ -60,8 +64,10 @@ function Page() {
   if (path === "/sync") return <Sync />;
   if (path === "/joining") return <Joining />;
   if (path === "/files") return <Files />;
+  if (path === "/teams") return <Teams />;
+  if (path === "/models") return <Models />;
   if (path === "/keys") return <Keys />;
-  if (path === "/policy") return kind === "providers" ? <Providers /> : <Policy />;
+  if (path === "/policy") return kind === "providers" ? <Providers /> : <Policy key={kind} />;
   if (path === "/requests") return <Requests />;
   if (path === "/providers") return <Providers />;
   if (path === "/limits") return <Limits />;

@@ -1,12 +1,13 @@
 import { useSyncExternalStore } from "react";
 
-const narrow = window.matchMedia("(max-width: 760px)");
+function watch(query: string): () => boolean {
+  const media = window.matchMedia(query);
+  const subscribe = (run: () => void) => {
+    media.addEventListener("change", run);
+    return () => media.removeEventListener("change", run);
+  };
+  return () => useSyncExternalStore(subscribe, () => media.matches);
+}
 
-export const useNarrow = () =>
-  useSyncExternalStore(
-    (run) => {
-      narrow.addEventListener("change", run);
-      return () => narrow.removeEventListener("change", run);
-    },
-    () => narrow.matches,
-  );
+export const useNarrow = watch("(max-width: 760px)");
+export const useDarkSystem = watch("(prefers-color-scheme: dark)");

@@ -4,12 +4,13 @@ import { createContext, useCallback, useContext, useEffect, useMemo, useRef, use
 
 import { ApiError, call, get, setCsrfToken, whenSignedOut } from "./api/client";
 import type { Session } from "./api/types";
+import { rememberKey } from "./keys/remembered";
 
 type State =
   | { kind: "asking" }
   | { kind: "unreachable"; error: ApiError }
   | { kind: "out"; ended: boolean; tokenAccepted: boolean; issuer: string }
-  | { kind: "in"; expiresAt: string; name: string; role: string; rights: string[] };
+  | { kind: "in"; expiresAt: string; name: string; role: string; userPath: string; rights: string[] };
 
 interface Sessions {
   state: State;
@@ -35,6 +36,7 @@ export function SessionProvider({ children }: { children: ReactNode }) {
             expiresAt: session.expires_at ?? "",
             name: session.name ?? "",
             role: session.role ?? "admin",
+            userPath: session.user_path ?? "",
             rights: session.rights ?? [],
           }
         : { kind: "out", ended: false, tokenAccepted: session.token_accepted, issuer: session.issuer ?? "" },
@@ -53,6 +55,7 @@ export function SessionProvider({ children }: { children: ReactNode }) {
     whenSignedOut(() => {
       setCsrfToken("");
       queries.clear();
+      rememberKey("");
       setState({ kind: "out", ended: true, tokenAccepted: true, issuer: issuer.current });
     });
     void ask();
@@ -66,6 +69,7 @@ export function SessionProvider({ children }: { children: ReactNode }) {
       signOut: async () => {
         const answer = await call<Session>("DELETE", "session");
         queries.clear();
+        rememberKey("");
         take(answer.data);
       },
     }),
@@ -78,4 +82,10 @@ export function useSession(): Sessions {
   const sessions = useContext(Context);
   if (sessions === null) throw new Error("useSession outside of SessionProvider");
   return sessions;
+}
+
+// The path that a team's administrator is limited to; "" for other roles.
+export function useTeam(): string {
+  const { state } = useSession();
+  return state.kind === "in" && state.role === "team" ? state.userPath : "";
 }

@@ -54,6 +54,12 @@ std::vector<State> Shared(const exchange::Context& loop, const model::SharedLimi
   return out;
 }
 
+void SortByUse(std::vector<State>& states) {
+  std::sort(states.begin(), states.end(), [](const State& a, const State& b) {
+    return std::pair(a.LeftShare(), a.limit.id) < std::pair(b.LeftShare(), b.limit.id);
+  });
+}
+
 std::string JsonOfStates(const std::vector<State>& states) {
   std::string out;
   memory::Arena arena;
@@ -94,10 +100,27 @@ std::string StateOfLimits(const exchange::Context& loop, std::string_view key, s
       states = Shared(loop, *snapshot->shared_limits);
     }
   }
-  std::sort(states.begin(), states.end(), [](const State& a, const State& b) {
-    return std::pair(a.LeftShare(), a.limit.id) < std::pair(b.LeftShare(), b.limit.id);
-  });
+  SortByUse(states);
   return JsonOfStates(states);
+}
+
+std::string LinesOfLimits(const exchange::Context& loop) {
+  const model::Snapshot* const snapshot = loop.snapshot.get();
+  if (snapshot == nullptr || loop.charges == nullptr || !snapshot->counts || snapshot->shared_limits == nullptr) {
+    return "";
+  }
+  std::vector<State> states = Shared(loop, *snapshot->shared_limits);
+  SortByUse(states);
+  std::string out;
+  for (size_t i = 0; i < std::min(states.size(), kLimitLinesMax); ++i) {
+    const State& state = states[i];
+    out.append(UnitName(state.limit.unit)).append("\t").append(WindowName(state.limit.window)).append("\t");
+    for (const int64_t number : {state.limit.max, state.left, state.set_aside}) {
+      out.append(std::to_string(number)).append("\t");
+    }
+    out.append(state.key).append("\t").append(state.limit.path == nullptr ? "" : *state.limit.path).append("\n");
+  }
+  return out;
 }
 
 }  // namespace aurora::explain

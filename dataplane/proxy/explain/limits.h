@@ -17,4 +17,9 @@ inline constexpr size_t kLimitsMax = 1000;
 // `person`: the name of one for whom the key sends them.
 std::string StateOfLimits(const exchange::Context& loop, std::string_view key, std::string_view person = {});
 
+// The same without a key, but up to kLimitLinesMax of them and cheaper to read. Each is a line with tabs between unit,
+// window, max, left, set_aside, key id and user path.
+inline constexpr size_t kLimitLinesMax = 30'000;
+std::string LinesOfLimits(const exchange::Context& loop);
+
 }  // namespace aurora::explain

@@ -115,6 +115,8 @@ absl::Status TrafficFile::Add(const UsageRing& ring, size_t count, std::string_v
     }
     row.guardrails = guardrails;
     row.error = r.error.view();
+    row.alias = r.alias.view();
+    row.earlier_attempts = r.earlier_attempts.view();
     batch_.Add(row);
   }
   return absl::OkStatus();

@@ -140,6 +140,7 @@ class Writer::Thread {
     wake_.notify_all();
   }
 
+  const TeamSpend& spend() const { return spend_; }
   Counters counters() const {
     Counters c;
     c.written = written_.load(std::memory_order_relaxed);
@@ -288,6 +289,7 @@ class Writer::Thread {
       saved_disk_ = lost.dropped_disk;
     }
     for (size_t r = 0; r < rings_.size(); ++r) {
+      spend_.Add(*rings_[r], counts[r]);
       rings_[r]->Consume(counts[r]);
     }
     written_.fetch_add(rows, std::memory_order_relaxed);
@@ -406,6 +408,7 @@ class Writer::Thread {
       for (size_t i = 0; i < drop; ++i) {
         rows += ring->At(i).metered ? 1U : 0U;
       }
+      spend_.Add(*ring, drop);
       ring->Consume(drop);
       dropped_disk_.fetch_add(rows, std::memory_order_relaxed);
     }
@@ -439,6 +442,7 @@ class Writer::Thread {
   uint64_t saved_ring_ = 0;  // the number of lost rows that the file already contains
   uint64_t saved_disk_ = 0;
 
+  TeamSpend spend_;
   std::atomic<uint64_t> written_{0};
   std::atomic<uint64_t> dropped_disk_{0};
   std::atomic<uint64_t> errors_{0};
@@ -478,6 +482,10 @@ void Writer::SaveText(model::KeptText text) {
 void Writer::Reprice(RepriceRange range, ChargeFunction charge, std::function<void(absl::StatusOr<Repriced>)> done) {
   thread_->Reprice({range, std::move(charge), std::move(done)});
 }
+std::vector<TeamSpend::Series> Writer::spend() const {
+  return thread_->spend().Read();
+}
+
 Counters Writer::counters() const {
   return thread_->counters();
 }

@@ -20,6 +20,7 @@
 #include "absl/status/statusor.h"
 #include "dataplane/telemetry/metering/notes.h"
 #include "dataplane/telemetry/metering/reprice.h"
+#include "dataplane/telemetry/metering/team_spend.h"
 #include "dataplane/telemetry/metering/usage_ring.h"
 #include "shared/base/time.h"
 
@@ -86,6 +87,7 @@ class Writer {
   void Reprice(RepriceRange range, ChargeFunction charge, std::function<void(absl::StatusOr<Repriced>)> done);
 
   Counters counters() const;
+  std::vector<TeamSpend::Series> spend() const;
 
  private:
   class Thread;

@@ -50,7 +50,9 @@ TEST_CASE("usage has a column for every field of UsageEntry") {
   for (int i = 0; i < descriptor->field_count(); ++i) {
     const std::string name = descriptor->field(i)->name();
     INFO(name);
-    CHECK(columns.count(name == "started_at" ? "started_at_us" : name) == 1);
+    CHECK(columns.count(name == "started_at"    ? "started_at_us"
+                        : name == "attempt_log" ? "earlier_attempts"
+                                                : name) == 1);
   }
   CHECK(columns.count("auth_key_name") == 1);
 }

@@ -161,10 +161,15 @@ TEST_CASE("fields that a reader does not know are skipped, and those that a writ
   encoder.Add(r);
   const std::string blob(encoder.Finish());
   std::vector<UsageRow> rows;
-  const std::string longer = Resized(blob, 20);
+  UsageRow whole = r;  // with the last field that this version knows
+  whole.alias = "alias";
+  whole.earlier_attempts = "attempts";
+  encoder.Clear();
+  encoder.Add(whole);
+  const std::string longer = Resized(std::string(encoder.Finish()), 20);
   REQUIRE(DecodeUsageBatch(longer, &rows).ok());
   REQUIRE(rows.size() == 1);
-  CHECK(Same(rows[0], r));
+  CHECK((Same(rows[0], r) && rows[0].alias == "alias" && rows[0].earlier_attempts == "attempts"));
   const std::string shorter = Resized(blob, -4);
   REQUIRE(DecodeUsageBatch(shorter, &rows).ok());
   r.cost_source = 0;

@@ -58,10 +58,8 @@ int AdminTokenCreate(Session& session, const AdminTokenFlags& flags) {
 }
 
 int AdminTokenList(Session& session) {
-  v1::ListAdminTokensRequest request;
-  request.set_page_size(1000);  // there are no more
   v1::ListAdminTokensResponse response;
-  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
+  if (const grpc::Status status = session.List(v1::ListAdminTokensRequest(), &response); !status.ok()) {
     return session.Fail(status);
   }
   const Json body = protojson::ToJson(response);

@@ -250,6 +250,9 @@ int ApplyDocuments(Session& session, Source source, const ApplyFlags& flags, con
     return IsNew(flags) ? session.Fail(kUsage, "more than 2000 documents or 4 MiB are too much for one step; split it")
                         : OneByOne(session, source, write);
   }
+  if (flags.prune && !ConfirmPrune(session, request, flags.yes || flags.dry_run)) {
+    return session.Fail(kError, "nothing was applied");
+  }
   v1::ApplyResponse response;
   const grpc::Status status = session.Call(request, &response);
   if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {

@@ -33,7 +33,7 @@ int BackupCreate(Session& session, const std::string& name) {
 
 int BackupList(Session& session) {
   v1::ListBackupsResponse response;
-  if (const grpc::Status status = session.Call(v1::ListBackupsRequest(), &response); !status.ok()) {
+  if (const grpc::Status status = session.List(v1::ListBackupsRequest(), &response); !status.ok()) {
     return session.Fail(status);
   }
   const Json body = protojson::ToJson(response);

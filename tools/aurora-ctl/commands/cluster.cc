@@ -156,37 +156,31 @@ int SyncVerify(Session& session, bool repair) {
 int SyncConflicts(Session& session) {
   auto conflicts = Json::array();
   auto lines = Json::array();
-  v1::ListSyncConflictsRequest request;
-  request.set_page_size(1000);
-  v1::ListSyncConflictsResponse page;
-  do {
-    page.Clear();
-    if (const grpc::Status status = session.Call(request, &page); !status.ok()) {
-      return session.Fail(status);
-    }
-    for (const v1::SyncConflict& conflict : page.conflicts()) {
-      Json& row = conflicts.emplace_back(protojson::ToJson(conflict));
-      for (Json& value : row["values"]) {
-        const Json text = value["value"];
-        value["value"] = Json::parse(text.get<std::string>(), nullptr, false);
-        if (value["value"].is_discarded()) {
-          value["value"] = nullptr;
-        }
-        Json& line = lines.emplace_back(value);
-        line["kind"] = conflict.kind();
-        line["id"] = conflict.id();
-        line["text"] = text;
+  v1::ListSyncConflictsResponse all;
+  if (const grpc::Status status = session.List(v1::ListSyncConflictsRequest(), &all); !status.ok()) {
+    return session.Fail(status);
+  }
+  for (const v1::SyncConflict& conflict : all.conflicts()) {
+    Json& row = conflicts.emplace_back(protojson::ToJson(conflict));
+    for (Json& value : row["values"]) {
+      const Json text = value["value"];
+      value["value"] = Json::parse(text.get<std::string>(), nullptr, false);
+      if (value["value"].is_discarded()) {
+        value["value"] = nullptr;
       }
+      Json& line = lines.emplace_back(value);
+      line["kind"] = conflict.kind();
+      line["id"] = conflict.id();
+      line["text"] = text;
     }
-    request.set_page_token(page.next_page_token());
-  } while (!page.next_page_token().empty());
+  }
   Print(session.out, session.format, {{"conflicts", conflicts}}, lines, kConflictColumns);
   return kOk;
 }
 
 int NodesList(Session& session) {
   v1::ListNodesResponse response;
-  if (const grpc::Status status = session.Call(v1::ListNodesRequest(), &response); !status.ok()) {
+  if (const grpc::Status status = session.List(v1::ListNodesRequest(), &response); !status.ok()) {
     return session.Fail(status);
   }
   const Json body = protojson::ToJson(response);

@@ -53,8 +53,12 @@ int KeysDelete(Session& session, const std::string& id, const WriteFlags& write)
 // --- All other kinds; `kind` as in documents: Provider, Guardrail, … ---
 int EntityList(Session& session, const std::string& kind);
 int EntityGet(Session& session, const std::string& kind, const std::string& id);
+// Runs `get`, and prints the tag of its entity instead of the entity.
+int PrintEntityTag(Session& session, const std::function<int(Session&)>& get);
 // Warns of the entities that use this one. False: asked on a terminal, the user does not want it deleted.
 bool ConfirmDelete(Session& session, const std::string& kind, const std::string& id, bool yes);
+// The same for what an apply would prune. Entities that it replaces or prunes too are not named.
+bool ConfirmPrune(Session& session, v1::ApplyRequest request, bool yes);
 int EntityDelete(Session& session, const std::string& kind, const std::string& id,
                  const WriteFlags& write);
 int WebhooksTest(Session& session, const std::string& name);
@@ -62,6 +66,8 @@ int WebhooksTest(Session& session, const std::string& name);
 int ProvidersReseal(Session& session, const WriteFlags& write);
 // The models that each provider of the node reported, and why a list cannot be read.
 int ProvidersStatus(Session& session);
+// `which`: "served", "stored", or "" for the served ones in a table and the stored ones in other formats.
+int ModelsList(Session& session, const std::string& which);
 // Asks a provider for its list of models with each of its keys.
 int ProvidersTest(Session& session, const std::string& name);
 // What becomes of a request by the guardrails and workflows that are stored now. Sends nothing to a provider.
@@ -87,6 +93,7 @@ int WorkflowDeactivate(Session& session, const std::string& id, const WriteFlags
 struct ApplyFlags {
   std::string owner;
   bool prune = false;
+  bool yes = false;  // prune without a question
   bool dry_run = false;
 };
 // `kind` "" = any.
@@ -197,9 +204,17 @@ struct TrafficFlags {
   std::string provider;
   std::string model;
   std::string node;
+  std::string period;
+  std::string alias;
+  std::string status;
+  std::string search;
   bool errors = false;
 };
 int UsageSummary(Session& session, const TrafficFlags& flags, const std::string& group_by);
+int UsageKeys(Session& session, const std::string& user_path, const std::string& state);
+int UsageTeams(Session& session, const std::string& user_path, const std::string& period, bool recursive);
+// Adds `usage summary|keys|teams|log` and `requests list`.
+void AddReports(CLI::App& usage, CLI::App& requests, ListFlags& list, std::function<int(Session&)>& action);
 // An entry of the request log with its cost in dollars, as tables and CSV show it.
 nlohmann::ordered_json ShownRequest(Format format, nlohmann::ordered_json entry);
 int RequestsList(Session& session, const TrafficFlags& flags, int limit);

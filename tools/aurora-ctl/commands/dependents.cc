@@ -2,6 +2,9 @@
 #include "shared/policyfile/dependents.h"
 
 #include <iostream>
+#include <map>
+#include <utility>
+#include <vector>
 
 #include <unistd.h>
 
@@ -9,11 +12,83 @@
 #include "tools/aurora-ctl/apply.h"
 
 namespace aurora::ctl {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+bool AskToGoOn(Session& session, std::string_view question, bool yes) {
+  if (yes || &session.in != &std::cin || ::isatty(STDIN_FILENO) == 0 || ::isatty(STDERR_FILENO) == 0) {
+    return true;
+  }
+  session.err << question << " [y/N] " << std::flush;
+  std::string reply;
+  std::getline(session.in, reply);
+  reply = absl::AsciiStrToLower(absl::StripAsciiWhitespace(reply));
+  return reply == "y" || reply == "yes";
+}
+
+// The policy as an apply would leave it, with one of the pruned entities still there.
+class PolicyAfter {
+ public:
+  PolicyAfter(Session& session, const v1::ApplyResponse& plan) : session_(session) {
+    for (const v1::AppliedDocument& document : plan.documents()) {
+      planned_[{document.kind(), document.name()}] = &document;
+    }
+  }
+
+  std::string WarningOf(const v1::AppliedDocument& pruned) {
+    policyfile::Dependents dependents(pruned.kind(), pruned.name());
+    for (const std::string_view kind : dependents.KindsToRead()) {
+      for (const Entry& entry : Of(std::string(kind))) {
+        if (entry.pruned == nullptr || entry.pruned == &pruned) {
+          dependents.Add(kind, entry.entity);
+        }
+      }
+    }
+    return dependents.Warning();
+  }
+
+ private:
+  struct Entry {
+    Json entity;
+    const v1::AppliedDocument* pruned = nullptr;
+  };
+
+  const std::vector<Entry>& Of(const std::string& kind) {
+    const auto [found, added] = read_.try_emplace(kind);
+    std::vector<Entry>& entries = found->second;
+    if (!added) {
+      return entries;
+    }
+    (void)EachEntity(session_, kind, [&](const Json& entity) {  // the apply reports its own errors
+      const auto document = policyfile::DocumentOf(kind, entity);
+      const auto plan =
+          document.ok() && document->has_value() ? planned_.find({kind, (*document)->name}) : planned_.end();
+      if (plan == planned_.end() || plan->second->result() == "unchanged") {
+        entries.push_back({entity});
+      } else if (plan->second->result() == "deleted") {
+        entries.push_back({entity, plan->second});
+      }
+    });
+    for (const auto& [name, plan] : planned_) {
+      if (name.first == kind && (plan->result() == "created" || plan->result() == "changed")) {
+        entries.push_back({Json::parse(plan->after().empty() ? "{}" : plan->after(), nullptr, false)});
+      }
+    }
+    return entries;
+  }
+
+  Session& session_;
+  std::map<std::pair<std::string, std::string>, const v1::AppliedDocument*> planned_;
+  std::map<std::string, std::vector<Entry>> read_;  // by kind
+};
+
+}  // namespace
 
 bool ConfirmDelete(Session& session, const std::string& kind, const std::string& id, bool yes) {
   policyfile::Dependents dependents(kind, id);
   for (const std::string_view other : dependents.KindsToRead()) {
-    const auto add = [&dependents, other](const nlohmann::ordered_json& entity) { dependents.Add(other, entity); };
+    const auto add = [&dependents, other](const Json& entity) { dependents.Add(other, entity); };
     if (!EachEntity(session, std::string(other), add).ok()) {
       break;  // the delete reports its own errors
     }
@@ -23,14 +98,25 @@ bool ConfirmDelete(Session& session, const std::string& kind, const std::string&
     return true;
   }
   session.Fail(kOk, "warning: " + warning);
-  if (yes || &session.in != &std::cin || ::isatty(STDIN_FILENO) == 0 || ::isatty(STDERR_FILENO) == 0) {
-    return true;
+  return AskToGoOn(session, "Delete it anyway?", yes);
+}
+
+bool ConfirmPrune(Session& session, v1::ApplyRequest request, bool yes) {
+  request.set_dry_run(true);
+  v1::ApplyResponse plan;
+  if (!session.Call(request, &plan).ok()) {
+    return true;  // the apply fails in the same way
   }
-  session.err << "Delete it anyway? [y/N] " << std::flush;
-  std::string reply;
-  std::getline(session.in, reply);
-  reply = absl::AsciiStrToLower(absl::StripAsciiWhitespace(reply));
-  return reply == "y" || reply == "yes";
+  PolicyAfter policy(session, plan);
+  bool in_use = false;
+  for (const v1::AppliedDocument& document : plan.documents()) {
+    if (const std::string warning = document.result() == "deleted" ? policy.WarningOf(document) : "";
+        !warning.empty()) {
+      session.Fail(kOk, "warning: " + warning);
+      in_use = true;
+    }
+  }
+  return !in_use || AskToGoOn(session, "Apply and prune anyway?", yes);
 }
 
 }  // namespace aurora::ctl

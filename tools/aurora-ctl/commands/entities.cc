@@ -1,7 +1,9 @@
 // Commands for providers, models, aliases and overrides. They differ only in names, so each kind is a class of traits.
 // tools/aurora-ctl/commands/shared.cc has the kinds that share their calls.
 #include <algorithm>
+#include <sstream>
 
+#include "absl/strings/str_replace.h"
 #include "shared/base/status.h"
 #include "shared/config/value.h"
 #include "shared/policyfile/form.h"
@@ -127,20 +129,12 @@ absl::Status FillEntity(const policyfile::Document& document, Entity* out) {
 
 template <class T, class EachRow>
 grpc::Status ForEach(Session& session, const EachRow& each) {
-  typename T::ListRequest request;
-  typename T::ListResponse page;
-  request.set_page_size(1000);
-  do {
-    page.Clear();
-    if (grpc::Status status = session.Call(request, &page); !status.ok()) {
-      return status;
-    }
-    for (const auto& row : T::Rows(page)) {
-      each(row);
-    }
-    request.set_page_token(page.next_page_token());
-  } while (!page.next_page_token().empty());
-  return grpc::Status::OK;
+  typename T::ListResponse all;
+  grpc::Status status = session.List(typename T::ListRequest(), &all);
+  for (const auto& row : T::Rows(all)) {
+    each(row);
+  }
+  return status;
 }
 
 template <class T>
@@ -261,6 +255,18 @@ int EntityGet(Session& session, const std::string& kind, const std::string& id) 
                             : GetOne<ModelOverrideTraits>(session, id);
 }
 
+int PrintEntityTag(Session& session, const std::function<int(Session&)>& get) {
+  std::ostringstream unused;
+  Session quiet{session.in, unused, session.err, session.environment, session.format, std::move(session.client)};
+  const int code = get(quiet);
+  const auto tag = quiet.client->told().find("etag");
+  if (code != kOk || tag == quiet.client->told().end()) {
+    return code != kOk ? code : session.Fail(kConflict, "the node's version does not support --etag; upgrade it");
+  }
+  session.out << absl::StrReplaceAll(tag->second, {{"\"", ""}}) << "\n";
+  return kOk;
+}
+
 int EntityDelete(Session& session, const std::string& kind, const std::string& id,
                  const WriteFlags& write) {
   if (IsShared(kind)) {
@@ -270,6 +276,34 @@ int EntityDelete(Session& session, const std::string& kind, const std::string& i
          : kind == "Model"  ? DeleteOne<ModelTraits>(session, id, write)
          : kind == "Alias"  ? DeleteOne<AliasTraits>(session, id, write)
                             : DeleteOne<ModelOverrideTraits>(session, id, write);
+}
+
+int ModelsList(Session& session, const std::string& which) {
+  if (which == "stored" || (which.empty() && session.format != Format::kTable && session.format != Format::kWide)) {
+    return List<ModelTraits>(session, "Model");
+  }
+  v1::ListServedModelsResponse response;
+  if (const grpc::Status status = session.List(v1::ListServedModelsRequest(), &response); !status.ok()) {
+    if (!which.empty() || status.error_code() == grpc::StatusCode::INVALID_ARGUMENT) {
+      return session.Fail(status);
+    }
+    const int code = List<ModelTraits>(session, "Model");
+    return code == kOk ? session.Fail(kOk, "warning: only stored models are shown: " + status.error_message()) : code;
+  }
+  const Json body = protojson::ToJson(response);
+  Print(session.out, session.format, body, body["models"],
+        {{"PROVIDER", "provider"},
+         {"MODEL", "model"},
+         {"SOURCE", "source"},
+         {"INPUT-USD/MTOK", "input_per_mtok"},
+         {"OUTPUT-USD/MTOK", "output_per_mtok"},
+         {"HEALTH", "health"},
+         {"ALIASES", "aliases"},
+         {"CONTEXT", "context_window", true},
+         {"PRICE-FROM", "cost_source", true},
+         {"ATTEMPTS", "attempts", true},
+         {"FAILED", "failed_attempts", true}});
+  return kOk;
 }
 
 int ProvidersStatus(Session& session) {
@@ -283,9 +317,14 @@ int ProvidersStatus(Session& session) {
                                                {"KEYS", "keys", true},
                                                {"MODELS", "discovered_models"},
                                                {"LISTED", "discovered_at"},
-                                               {"PROBLEM", "discovery_error"}};
+                                               {"PROBLEM", "discovery_error"},
+                                               {"HEALTH", "health"},
+                                               {"ATTEMPTS", "attempts"},
+                                               {"FAILED", "failed_attempts"}};
+  v1::GetProviderStatusRequest request;
+  request.set_cluster(session.client->node().empty());
   v1::GetProviderStatusResponse response;
-  const grpc::Status status = session.Call(v1::GetProviderStatusRequest(), &response);
+  const grpc::Status status = session.Call(request, &response);
   if (!status.ok()) {
     return session.Fail(status);
   }

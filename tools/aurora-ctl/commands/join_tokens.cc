@@ -39,7 +39,7 @@ int JoinTokenCreate(Session& session, const std::string& valid, int32_t uses) {
 
 int JoinTokenList(Session& session) {
   v1::ListJoinTokensResponse response;
-  if (const grpc::Status status = session.Call(v1::ListJoinTokensRequest(), &response); !status.ok()) {
+  if (const grpc::Status status = session.List(v1::ListJoinTokensRequest(), &response); !status.ok()) {
     return session.Fail(status);
   }
   Json body = protojson::ToJson(response);

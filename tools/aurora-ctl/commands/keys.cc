@@ -177,19 +177,13 @@ bool WantsAll(const WriteFlags& write, bool by_default) {
 
 int KeysList(Session& session) {
   auto keys = nlohmann::ordered_json::array();
-  v1::ListAuthKeysRequest request;
-  v1::ListAuthKeysResponse page;
-  request.set_page_size(1000);
-  do {
-    page.Clear();
-    if (const grpc::Status status = session.Call(request, &page); !status.ok()) {
-      return session.Fail(status);
-    }
-    for (const v1::AuthKey& key : page.auth_keys()) {
-      keys.push_back(ShownKey(session, key));
-    }
-    request.set_page_token(page.next_page_token());
-  } while (!page.next_page_token().empty());
+  v1::ListAuthKeysResponse all;
+  if (const grpc::Status status = session.List(v1::ListAuthKeysRequest(), &all); !status.ok()) {
+    return session.Fail(status);
+  }
+  for (const v1::AuthKey& key : all.auth_keys()) {
+    keys.push_back(ShownKey(session, key));
+  }
   nlohmann::ordered_json body;
   body["auth_keys"] = keys;
   Print(session.out, session.format, body, keys, kKeyColumns);

@@ -34,7 +34,7 @@ int UsageLimits(Session& session, const std::string& key, const std::string& per
     request.set_auth_key(*id);
   }
   v1::ListLimitsResponse response;
-  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
+  if (const grpc::Status status = session.List(request, &response); !status.ok()) {
     return session.Fail(status);
   }
   Json rows = Json::array();

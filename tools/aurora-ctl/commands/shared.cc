@@ -45,20 +45,13 @@ Step SharedPut(Session& session, const policyfile::Document& document, const Wri
 
 grpc::Status SharedEach(Session& session, const std::string& kind, const std::function<void(const Json&)>& each) {
   v1::ListEntitiesRequest request;
-  v1::ListEntitiesResponse page;
   request.set_kind(kind);
-  request.set_page_size(1000);
-  do {
-    page.Clear();
-    if (const grpc::Status status = session.Call(request, &page); !status.ok()) {
-      return status;
-    }
-    for (const std::string& entity : page.entities()) {
-      each(Parsed(entity));
-    }
-    request.set_page_token(page.next_page_token());
-  } while (!page.next_page_token().empty());
-  return grpc::Status::OK;
+  v1::ListEntitiesResponse all;
+  grpc::Status status = session.List(request, &all);
+  for (const std::string& entity : all.entities()) {
+    each(Parsed(entity));
+  }
+  return status;
 }
 
 int SharedList(Session& session, const std::string& kind) {

@@ -88,6 +88,7 @@ int EventsTail(Session& session, int64_t after, const Watch& follow) {
   while (true) {
     v1::ListEventsRequest request;
     request.set_after_seq(after);
+    request.set_search(session.list.search);
     v1::ListEventsResponse response;
     if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
       return session.Fail(status);

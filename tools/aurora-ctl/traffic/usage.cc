@@ -4,6 +4,9 @@
 #include <map>
 #include <thread>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "shared/base/status.h"
 #include "shared/config/value.h"
 #include "shared/protojson/protojson.h"
@@ -28,7 +31,12 @@ const std::vector<Column> kGroupColumns = {{"GROUP", "group"},
                                            {"UNPRICED", "unpriced"},
                                            {"CACHED", "cached_input_tokens", true},
                                            {"CACHE-WRITE", "cache_creation_input_tokens", true},
-                                           {"REASONING", "reasoning_tokens", true}};
+                                           {"REASONING", "reasoning_tokens", true},
+                                           {"REJECTED", "rejected", true},
+                                           {"PROVIDER-ERRORS", "provider_errors", true},
+                                           {"P50-MS", "latency_p50_ms", true},
+                                           {"P95-MS", "latency_p95_ms", true},
+                                           {"COST-NANO-USD", "cost_nano_usd", true}};
 const std::vector<Column> kRequestColumns = {{"STARTED", "started_at"},
                                              {"STATUS", "status"},
                                              {"PROVIDER", "provider"},
@@ -49,7 +57,8 @@ const std::vector<Column> kRequestColumns = {{"STARTED", "started_at"},
                                              {"USER-PATH", "user_path", true},
                                              {"COST-NANO-USD", "cost_nano_usd", true},
                                              {"COST-SOURCE", "cost_source", true},
-                                             {"GUARDRAILS", "guardrails", true}};
+                                             {"GUARDRAILS", "guardrails", true},
+                                             {"ALIAS", "alias", true}};
 
 // A cost that nobody knows must not look like 0. A spreadsheet gets an empty cell, so that the column can be summed.
 Json Unpriced(Format format) {
@@ -78,6 +87,25 @@ void WarnOfMissing(Session& session, const Response& response) {
   }
 }
 
+std::string PeriodOf(const std::string& flag) {
+  return flag.empty() || absl::ascii_isdigit(static_cast<unsigned char>(flag.front()))
+             ? flag
+             : absl::StrReplaceAll(absl::AsciiStrToLower(flag), {{"-", "_"}, {" ", "_"}});
+}
+
+// Adds the cost and the budget of a key or team in dollars.
+Json WithDollars(Format format, Json rows) {
+  for (Json& row : rows) {
+    const bool unpriced = row["unpriced"] != 0 && row["cost_nano_usd"] == 0;
+    row["cost_usd"] = unpriced ? Unpriced(format) : Json(row["cost_nano_usd"].get<double>() / 1e9);
+    if (Json& budget = row["budget"]; budget.is_object()) {
+      budget["max_usd"] = budget["max"].get<double>() / 1e6;
+      budget["left_usd"] = budget["left"].get<double>() / 1e6;
+    }
+  }
+  return rows;
+}
+
 // Fills in the parts that both requests have.
 template <class Request>
 absl::Status Fill(Session& session, const TrafficFlags& flags, Request* request) {
@@ -95,7 +123,13 @@ absl::Status Fill(Session& session, const TrafficFlags& flags, Request* request)
   filter->set_user_path(flags.user_path);
   filter->set_provider(flags.provider);
   filter->set_model(flags.model);
+  filter->set_alias(flags.alias);
   filter->set_errors(flags.errors);
+  request->set_period(PeriodOf(flags.period));
+  if constexpr (requires { request->set_status(flags.status); }) {
+    request->set_status(flags.status);
+    request->set_search(flags.search);
+  }
   request->set_node_id(flags.node);
   return absl::OkStatus();
 }
@@ -135,12 +169,12 @@ Json ShownRequest(Format format, Json entry) {
 
 int UsageSummary(Session& session, const TrafficFlags& flags, const std::string& group_by) {
   v1::GetUsageSummaryRequest request;
-  request.set_group_by(group_by == "key" ? "auth_key" : group_by);
+  request.set_group_by(group_by);
   if (const absl::Status bad = Fill(session, flags, &request); !bad.ok()) {
     return session.Fail(kUsage, Std(bad.message()));
   }
   v1::GetUsageSummaryResponse response;
-  if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
+  if (const grpc::Status status = session.List(request, &response); !status.ok()) {
     return session.Fail(status);
   }
   const Json body = protojson::ToJson(response);
@@ -159,11 +193,78 @@ int UsageSummary(Session& session, const TrafficFlags& flags, const std::string&
     }
   }
   std::vector<Column> columns = kGroupColumns;
-  columns[1].wide = request.group_by() != "auth_key";  // people know their keys by name
+  columns[1].wide = group_by.find("auth_key") == std::string::npos;  // people know their keys by name
+  const std::vector<std::string> names = absl::StrSplit(group_by, ',');
+  const std::vector<std::string> titles =
+      absl::StrSplit(absl::StrReplaceAll(absl::AsciiStrToUpper(group_by), {{"_", "-"}}), ',');
+  if (names.size() > 1) {  // a column for each
+    columns.erase(columns.begin());
+    for (size_t i = 0; i < names.size(); ++i) {
+      columns.insert(columns.begin() + static_cast<std::ptrdiff_t>(i), {titles[i], names[i]});
+      for (Json& row : rows) {
+        row[names[i]] = i < row["values"].size() ? row["values"][i] : Json(i == 0 ? "TOTAL" : "");
+      }
+    }
+  }
   Print(session.out, session.format, body, rows, columns);
-  if (flags.since.empty() && response.has_since() && session.format == Format::kTable) {
+  if (flags.since.empty() && flags.period.empty() && response.has_since() && session.format == Format::kTable) {
     session.err << "since " << protojson::FormatTime(response.since().seconds(), 0) << "; use --since 30d for more\n";
   }
+  WarnOfMissing(session, response);
+  return kOk;
+}
+
+int UsageKeys(Session& session, const std::string& user_path, const std::string& state) {
+  v1::ListKeyUsageRequest request;
+  request.mutable_filter()->set_user_path(user_path);
+  request.set_state(state);
+  v1::ListKeyUsageResponse response;
+  if (const grpc::Status status = session.List(request, &response); !status.ok()) {
+    return session.Fail(status);
+  }
+  const Json body = protojson::ToJson(response);
+  Print(session.out, session.format, body, WithDollars(session.format, body["keys"]),
+        {{"NAME", "name"},
+         {"USER-PATH", "user_path"},
+         {"STATE", "state"},
+         {"REQUESTS", "requests"},
+         {"COST-USD", "cost_usd"},
+         {"BUDGET-USD", "budget.max_usd"},
+         {"LEFT-USD", "budget.left_usd"},
+         {"LAST-USED", "last_used_at"},
+         {"BUDGET-PER", "budget.window", true},
+         {"BUDGET-OF", "budget.user_path", true},
+         {"UNPRICED", "unpriced", true},
+         {"ID", "id", true}});
+  WarnOfMissing(session, response);
+  return kOk;
+}
+
+int UsageTeams(Session& session, const std::string& user_path, const std::string& period, bool recursive) {
+  v1::ListTeamsRequest request;
+  request.mutable_filter()->set_user_path(user_path);
+  request.set_period(PeriodOf(period));
+  request.set_recursive(recursive);
+  v1::ListTeamsResponse response;
+  if (const grpc::Status status = session.List(request, &response); !status.ok()) {
+    return session.Fail(status);
+  }
+  const Json body = protojson::ToJson(response);
+  Json rows = body["teams"];
+  rows.push_back(body["parent"]);
+  rows.back()["user_path"] = "TOTAL";
+  Print(session.out, session.format, body, WithDollars(session.format, std::move(rows)),
+        {{"TEAM", "user_path"},
+         {"REQUESTS", "requests"},
+         {"COST-USD", "cost_usd"},
+         {"BUDGET-USD", "budget.max_usd"},
+         {"LEFT-USD", "budget.left_usd"},
+         {"KEYS", "keys"},
+         {"PEOPLE", "people"},
+         {"MODELS", "models", true},
+         {"BUDGET-PER", "budget.window", true},
+         {"TOKENS", "total_tokens", true},
+         {"UNPRICED", "unpriced", true}});
   WarnOfMissing(session, response);
   return kOk;
 }

@@ -7,6 +7,7 @@
 
 #include "controlplane/admin/handlers/access/call_codec.h"
 #include "controlplane/admin/handlers/cluster_api.h"
+#include "controlplane/admin/handlers/listing.h"
 #include "controlplane/admin/handlers/methods.h"
 #include "controlplane/admin/handlers/traffic/everywhere.h"
 #include "shared/base/status.h"
@@ -25,7 +26,8 @@ constexpr auto kAnsweredByLeaf = std::to_array<std::string_view>(
 template <class Request, class Response>
 void HandleForLeaf(Handlers& handlers, const Caller& caller, const std::string& bytes, Reply<std::string> reply) {
   Decoded<Request, Response>(
-      bytes, [&](const Request& request, Reply<Response> done) { handlers.Handle(caller, request, std::move(done)); },
+      bytes,
+      [&](const Request& request, Reply<Response> done) { HandleHere(handlers, caller, request, std::move(done)); },
       std::move(reply));
 }
 

@@ -11,6 +11,7 @@
 
 #include "controlplane/admin/handlers/access/team.h"
 #include "controlplane/admin/handlers/handlers.h"
+#include "controlplane/admin/handlers/listing.h"
 #include "controlplane/policy/rbac/rights.h"
 #include "shared/base/status.h"
 
@@ -38,8 +39,12 @@ std::string_view MethodOf() {
 template <class Request, class Response>
 void HandleOrForward(Handlers& handlers, const Caller& caller, const Request& request, Reply<Response> reply) {
   const bool here = caller.node_id.empty() || caller.node_id == handlers.node_id();
-  if (here && !handlers.PassesToHub(MethodOf<Request>())) {
-    handlers.Handle(caller, request, std::move(reply));
+  std::string_view method = MethodOf<Request>();
+  if constexpr (std::is_same_v<Request, v1::GetProviderStatusRequest>) {
+    method = request.cluster() ? MethodOf<v1::ListServedModelsRequest>() : method;  // only a hub reaches all nodes
+  }
+  if (here && !handlers.PassesToHub(method)) {
+    HandleHere(handlers, caller, request, std::move(reply));
     return;
   }
   Request sent = request;  // NOLINT(performance-unnecessary-copy-initialization): two types change it

@@ -128,6 +128,16 @@ absl::Status CheckApply(const v1::ApplyRequest& r) {
   return r.documents().empty() ? kinds::Bad("documents", "at least one is required") : absl::OkStatus();
 }
 
+// A workflow's document names a scope, not the version that has a tag.
+absl::Status AddPrecondition(const Deps& deps, Job& job) {
+  if (job.plans.size() != 1 || job.plans.front().kind == schema::kWorkflow || job.request.prune()) {
+    return InvalidArgument("If-Match: applies to exactly one document, which is no Workflow, without prune");
+  }
+  Plan& plan = job.plans.front();
+  plan.write = WithPrecondition(deps.entity_kinds, job.caller, plan.kind, plan.id, std::move(plan.write));
+  return absl::OkStatus();
+}
+
 // The rows as they would be, with their warnings.
 void Finish(const Deps& deps, const std::shared_ptr<Job>& job, const std::shared_ptr<Reply<v1::ApplyResponse>>& reply) {
   if (job->request.dry_run() || !job->last.has_value()) {
@@ -155,6 +165,9 @@ void Handlers::Handle(const Caller& c, const v1::ApplyRequest& r, Reply<v1::Appl
     if (plan.ok()) {
       job->plans.push_back(*std::move(plan));
     }
+  }
+  if (status.ok() && !c.if_match.empty()) {
+    status = AddPrecondition(deps_, *job);
   }
   if (!status.ok()) {
     reply(std::move(status));

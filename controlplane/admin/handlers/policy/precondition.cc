@@ -7,6 +7,7 @@
 #include "absl/strings/str_split.h"
 #include "controlplane/admin/handlers/policy/plan.h"
 #include "shared/crypto/sha256.h"
+#include "shared/protojson/protojson.h"
 
 namespace aurora::admin {
 namespace {
@@ -38,6 +39,22 @@ absl::Status CheckPrecondition(const Caller& caller, const std::string& entity, 
 std::string EntityTag(std::string_view json) {
   const crypto::Digest hash = crypto::Sha256Of(json);
   return "\"" + absl::BytesToHexString({reinterpret_cast<const char*>(hash.data()), kTagBytes}) + "\"";
+}
+
+std::string EntityTagOf(const google::protobuf::Message& response) {
+  const google::protobuf::Descriptor* const type = response.GetDescriptor();
+  if (type == v1::GetEntityResponse::descriptor()) {
+    return EntityTag(static_cast<const v1::GetEntityResponse&>(response).entity());
+  }
+  const bool entity = type == v1::GetAuthKeyResponse::descriptor() || type == v1::GetProviderResponse::descriptor() ||
+                      type == v1::GetModelResponse::descriptor() || type == v1::GetAliasResponse::descriptor() ||
+                      type == v1::GetModelOverrideResponse::descriptor();
+  return entity ? EntityTag(protojson::ToJsonText(response.GetReflection()->GetMessage(response, type->field(0)))) : "";
+}
+
+bool TakesPrecondition(const google::protobuf::Message& request) {
+  const google::protobuf::Descriptor& type = *request.GetDescriptor();
+  return type.FindFieldByName("options") != nullptr && type.name().find("AdminToken") == std::string::npos;
 }
 
 bool IsFailedPrecondition(const absl::Status& status) {

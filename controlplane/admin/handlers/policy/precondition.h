@@ -7,6 +7,8 @@
 #include <string>
 #include <string_view>
 
+#include <google/protobuf/message.h>
+
 #include "controlplane/admin/handlers/access/caller.h"
 #include "controlplane/policy/kinds/kind.h"
 #include "controlplane/policy/store/store.h"
@@ -15,6 +17,11 @@ namespace aurora::admin {
 
 // With its quotes. `json`: the entity as the API shows it, so that all nodes agree on the tag.
 std::string EntityTag(std::string_view json);
+
+// The tag of the entity in the response of a Get call; "" for any other response.
+std::string EntityTagOf(const google::protobuf::Message& response);
+// Whether the request writes a policy entity.
+bool TakesPrecondition(const google::protobuf::Message& request);
 
 bool IsFailedPrecondition(const absl::Status& status);
 

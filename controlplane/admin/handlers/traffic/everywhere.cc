@@ -7,26 +7,55 @@
 
 #include "controlplane/admin/handlers/chores.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
-#include "controlplane/admin/handlers/on_worker.h"
+#include "controlplane/admin/handlers/listing.h"
+#include "controlplane/admin/handlers/traffic/keys_and_limits.h"
+#include "controlplane/admin/sums/grouping.h"
 #include "controlplane/admin/usage/merge.h"
+#include "controlplane/admin/usage/usage_queries.h"
 #include "controlplane/policy/kinds/field.h"
 
 namespace aurora::admin {
 namespace {
 
-constexpr int64_t kDayMs = 86'400'000;
+constexpr int kSearchedKeysMax = 20'000;  // their ids must fit into a question
 
-void FindUserPath(v1::UsageFilter* filter) {
-  filter->set_user_path(kinds::AskedUserPath(filter->user_path()));
+// Adds the keys whose name has the words of the search.
+absl::Status FindSearchedKeys(store::Reader& reader, v1::ListUsageRequest* request) {
+  std::vector<v1::KeyUsage> keys;
+  AURORA_RETURN_IF_ERROR(ReadKeys(reader, request->filter().user_path(), 0, &keys));
+  for (const v1::KeyUsage& key : keys) {
+    if (HasWords(key.name(), request->search())) {
+      request->add_search_key_ids(key.id());
+    }
+  }
+  return request->search_key_ids_size() <= kSearchedKeysMax
+             ? absl::OkStatus()
+             : InvalidArgument("search: " + kinds::Quote(request->search()) + " matches more than " +
+                               std::to_string(kSearchedKeysMax) + " keys; give more of the name");
+}
+
+absl::Status CompleteLogRequest(int64_t now_ms, v1::ListUsageRequest* request) {
+  request->mutable_filter()->set_user_path(kinds::AskedUserPath(request->filter().user_path()));
+  request->clear_search_key_ids();
+  if (!request->period().empty()) {
+    if (request->has_since() || request->has_until()) {
+      return InvalidArgument("period: is not allowed together with since or until");
+    }
+    AURORA_ASSIGN_OR_RETURN(const sums::TimeRange range, sums::ParsePeriod(request->period(), now_ms / 1000));
+    request->mutable_since()->set_seconds(range.since_s);
+    request->mutable_until()->set_seconds(range.until_s);
+  }
+  return traffic::CheckStatusPattern(request->status());
 }
 
 }  // namespace
 
 void Handlers::AnswerPeer(const std::string& method, const std::string& request, Reply<std::string> reply) {
   const auto own = [this](const auto& r, auto done) { Own(r, std::move(done)); };
-  if (method == "GetUsageSummary") {
-    Decoded<v1::GetUsageSummaryRequest, v1::GetUsageSummaryResponse>(request, own, std::move(reply));
-  } else if (method == "ListUsage") {
+  if (chores_->usage().Respond(method, request, reply)) {
+    return;
+  }
+  if (method == "ListUsage") {
     Decoded<v1::ListUsageRequest, v1::ListUsageResponse>(request, own, std::move(reply));
   } else if (method == "Explain") {
     Decoded<v1::ExplainRequest, v1::ExplainResponse>(request, own, std::move(reply));
@@ -34,8 +63,6 @@ void Handlers::AnswerPeer(const std::string& method, const std::string& request,
     Decoded<v1::ListAuditRequest, v1::ListAuditResponse>(request, own, std::move(reply));
   } else if (method == "GetAudit") {
     Decoded<v1::GetAuditRequest, v1::GetAuditResponse>(request, own, std::move(reply));
-  } else if (method == "UsageTotals") {
-    Decoded<v1::UsageTotalsRequest, v1::UsageTotalsResponse>(request, own, std::move(reply));
   } else if (method == "AuditMarks") {
     Decoded<v1::AuditMarksRequest, v1::AuditMarksResponse>(request, own, std::move(reply));
   } else if (method == "AuditCopies") {
@@ -53,57 +80,6 @@ void Handlers::AnswerPeer(const std::string& method, const std::string& request,
   }
 }
 
-void Handlers::Handle(const Caller&, const v1::GetUsageSummaryRequest& r, Reply<v1::GetUsageSummaryResponse> reply) {
-  using Response = v1::GetUsageSummaryResponse;
-  v1::GetUsageSummaryRequest request = r;  // with its times, so that all nodes answer about the same ones
-  FindUserPath(request.mutable_filter());
-  if (!request.has_until()) {
-    SetMillis(deps_.unix_ms(), request.mutable_until());
-  }
-  if (!request.has_since()) {
-    SetMillis(deps_.unix_ms() - kDayMs, request.mutable_since());
-  }
-  auto shared = std::make_shared<Reply<Response>>(std::move(reply));
-  Everywhere<v1::GetUsageSummaryRequest, Response>(
-      {deps_, *worker_}, "GetUsageSummary", request, [this](const auto& own, auto done) { Own(own, std::move(done)); },
-      [](const Response& part, Response* all) { traffic::Merge(part, all); },
-      [this, shared, request](absl::StatusOr<Response> answer) { Complete(request, std::move(answer), shared); });
-}
-
-void Handlers::Complete(const v1::GetUsageSummaryRequest& r, absl::StatusOr<v1::GetUsageSummaryResponse> answer,
-                        const std::shared_ptr<Reply<v1::GetUsageSummaryResponse>>& reply) {
-  using Response = v1::GetUsageSummaryResponse;
-  const bool removed = deps_.cluster != nullptr && !r.node_id().empty() && absl::IsNotFound(answer.status());
-  if (!answer.ok() && !removed) {
-    (*reply)(std::move(answer));
-    return;
-  }
-  // On the worker's thread, like all that reads the kept sums.
-  const bool by_key = r.group_by() == "auth_key";
-  OnWorker(*worker_, Reply<Response>([this, by_key, reply](absl::StatusOr<Response> done) {
-    if (done.ok() && by_key) {
-      NameKeys(*deps_.store, *std::move(done), std::move(*reply));
-    } else {
-      (*reply)(std::move(done));
-    }
-  }),
-           [this, r, all = answer.ok() ? *answer : Response(),
-            status = answer.status()]() mutable -> absl::StatusOr<Response> {
-             chores_->usage().AddMissing(r, &all);
-             if (!status.ok() && all.nodes().empty()) {
-               return status;
-             }
-             *all.mutable_since() = r.since();
-             *all.mutable_until() = r.until();
-             traffic::Sort(&all);
-             return std::move(all);
-           });
-}
-
-void Handlers::Own(const v1::UsageTotalsRequest& r, Reply<v1::UsageTotalsResponse> reply) {
-  OnWorker(*worker_, std::move(reply), [this, r] { return chores_->usage().Answer(r); });
-}
-
 void Handlers::Own(const v1::HandoverRequest& r, Reply<v1::HandoverResponse> reply) {
   const auto shared = std::make_shared<Reply<v1::HandoverResponse>>(std::move(reply));
   chores_->TakeOver(r.node_id(), [shared](const absl::Status& status) {
@@ -113,16 +89,31 @@ void Handlers::Own(const v1::HandoverRequest& r, Reply<v1::HandoverResponse> rep
 
 void Handlers::Handle(const Caller&, const v1::ListUsageRequest& r, Reply<v1::ListUsageResponse> reply) {
   const auto page = PageOf(r.page_size(), r.page_token());
-  if (!page.ok()) {
-    reply(page.status());
+  const auto request = std::make_shared<v1::ListUsageRequest>(r);
+  if (const absl::Status status = page.ok() ? CompleteLogRequest(deps_.unix_ms(), request.get()) : page.status();
+      !status.ok()) {
+    reply(status);
     return;
   }
-  v1::ListUsageRequest request = r;
-  FindUserPath(request.mutable_filter());
+  if (r.search().empty()) {
+    ListEverywhere(*request, page->size, std::move(reply));
+    return;
+  }
+  deps_.store->Read(
+      [request](store::Reader& reader) { return FindSearchedKeys(reader, request.get()); },
+      [this, request, size = page->size,
+       shared = std::make_shared<Reply<v1::ListUsageResponse>>(std::move(reply))](const absl::Status& status) {
+        status.ok() ? ListEverywhere(*request, size, std::move(*shared)) : (*shared)(status);
+      });
+}
+
+void Handlers::ListEverywhere(const v1::ListUsageRequest& r, size_t page_size, Reply<v1::ListUsageResponse> reply) {
   Everywhere<v1::ListUsageRequest, v1::ListUsageResponse>(
-      {deps_, *worker_}, "ListUsage", request, [this](const auto& own, auto done) { Own(own, std::move(done)); },
-      [size = page->size](v1::ListUsageResponse part, v1::ListUsageResponse* all) {
-        traffic::Merge(std::move(part), size, all);
+      {deps_, *worker_}, "ListUsage", r, [this](const auto& own, auto done) { Own(own, std::move(done)); },
+      [page_size, request = std::make_shared<v1::ListUsageRequest>(r)](v1::ListUsageResponse part,
+                                                                       v1::ListUsageResponse* all) {
+        traffic::KeepMatches(*request, &part);
+        traffic::Merge(std::move(part), page_size, all);
       },
       std::move(reply));
 }

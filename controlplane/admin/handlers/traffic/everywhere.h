@@ -57,9 +57,6 @@ void Join(const PeerAnswers& answers, const Merge& merge, Response* all) {
   }
 }
 
-// Fills in the present names of the keys that the groups stand for. Replies on the store's thread.
-void NameKeys(store::Store& store, v1::GetUsageSummaryResponse answer, Reply<v1::GetUsageSummaryResponse> reply);
-
 // Who asks; both outlive the answers.
 struct Asker {
   const Deps& deps;

@@ -1,94 +1,326 @@
 #include "controlplane/admin/handlers/traffic/keeper.h"
 
+#include <algorithm>
 #include <cstdlib>
+#include <optional>
+#include <utility>
 
+#include "controlplane/admin/handlers/on_worker.h"
+#include "controlplane/admin/usage/feed.h"
+#include "controlplane/admin/usage/summary.h"
 #include "shared/base/status.h"
 #include "shared/log/log.h"
+#include "shared/protojson/valid_text.h"
 
 namespace aurora::admin {
 namespace {
 
-// So many parts are counted at once; queries that wait for the worker come first.
-constexpr int kPartsPerLook = 8;
-// All nodes ask, so what was counted this recently is not counted again for each.
-constexpr int64_t kCountFreshMs = 1000;
+// A node of a cluster also counts whenever a hub asks. Reports read the rows that are not counted yet from the log.
+constexpr int64_t kCountEveryMs = 30'000;
+// All hubs ask, so what was counted this recently is not counted again for each.
+constexpr int64_t kCountFreshMs = 2000;
+constexpr int64_t kFirstUpkeepMs = 60'000;
+constexpr int kTotalsPartsAtOnce = 8;
 
 }  // namespace
 
-absl::StatusOr<traffic::Totals*> UsageKeeper::Opened() {
-  if (totals_ == nullptr) {
+struct UsageKeeper::Files {
+  Files(traffic::Blocks opened, const std::string& node_id) : blocks(std::move(opened)), feed(blocks, node_id) {}
+
+  traffic::Blocks blocks;
+  traffic::Feed feed;
+  std::optional<traffic::OwnSums> own;
+};
+
+struct UsageKeeper::State {
+  std::unique_ptr<Files> files;
+  std::unique_ptr<traffic::Totals> totals;
+  traffic::NodeIds members;
+  int64_t counted_ms = 0;
+  int64_t rewound_ms = 0;
+  bool catching_up = false;  // another Count is queued
+  std::string warned;        // the last error in the log
+
+  void Warn(const absl::Status& status) {
+    if (std::exchange(warned, status.ToString()) != status.ToString() && !status.ok()) {
+      log::Warn("usage sums cannot be updated", {{"error", status}});
+    }
+  }
+};
+
+// Fetches the hourly totals of nodes that do not know blocks.
+class UsageKeeper::OlderFetcher final : public Fetcher {
+ public:
+  OlderFetcher(UsageKeeper& keeper, traffic::Worker& worker)
+      : Fetcher(keeper.deps(), worker, "UsageTotals"), keeper_(keeper) {}
+
+ private:
+  absl::StatusOr<std::string> Request(bool /*all*/) override {
+    AURORA_ASSIGN_OR_RETURN(traffic::Totals* const totals, keeper_.OlderTotals(true));
+    AURORA_ASSIGN_OR_RETURN(const v1::UsageTotalsRequest request, totals->Known());
+    return request.SerializeAsString();
+  }
+  absl::StatusOr<bool> Store(const std::string& response) override {
+    v1::UsageTotalsResponse parsed;
+    if (!parsed.ParseFromString(response)) {
+      return InvalidArgument("the response cannot be read");
+    }
+    AURORA_ASSIGN_OR_RETURN(traffic::Totals* const totals, keeper_.OlderTotals(true));
+    return totals->Learn(parsed, deps().unix_ms());
+  }
+
+  UsageKeeper& keeper_;
+};
+
+UsageKeeper::UsageKeeper(const Deps& deps, traffic::Worker& worker)
+    : Fetcher(deps, worker, "UsageBlocks"),
+      queries_(worker),
+      older_(std::make_unique<OlderFetcher>(*this, worker)),
+      state_(std::make_unique<State>()) {}
+UsageKeeper::~UsageKeeper() = default;
+
+absl::StatusOr<UsageKeeper::Files*> UsageKeeper::Opened() {
+  std::unique_ptr<Files>& files = state_->files;
+  if (files != nullptr && !files->blocks.db().CheckInPlace().ok()) {
+    files->blocks.db().SetCheckpointOnClose(false);
+    files = nullptr;
+  }
+  if (files == nullptr) {
+    if (deps().sums_path.empty()) {
+      return Unavailable("usage sums are not stored here");
+    }
+    const std::string& node_id = deps().config->cluster.node_id;
+    AURORA_ASSIGN_OR_RETURN(traffic::Blocks blocks, traffic::Blocks::Open(deps().sums_path));
+    auto opened = std::make_unique<Files>(std::move(blocks), node_id);
+    AURORA_ASSIGN_OR_RETURN(
+        opened->own, traffic::OwnSums::Open(opened->blocks, node_id, deps().cluster != nullptr, deps().traffic_path));
+    files = std::move(opened);
+  }
+  return files.get();
+}
+
+absl::StatusOr<traffic::Totals*> UsageKeeper::OlderTotals(bool create) {
+  if (state_->totals == nullptr) {
     const std::string uid = deps().store->origin().node_uid;
-    if (deps().totals_path.empty() || uid.empty()) {
+    if (deps().totals_path.empty() || uid.empty() || deps().cluster == nullptr) {
       return Unavailable("usage totals of other nodes are not stored here");
     }
-    AURORA_ASSIGN_OR_RETURN(totals_, traffic::Totals::Open(deps().totals_path, {uid, deps().config->cluster.node_id}));
+    AURORA_RETURN_IF_ERROR(create ? absl::OkStatus() : sqlite::FileIdentity::OfPath(deps().totals_path).status());
+    AURORA_ASSIGN_OR_RETURN(state_->totals,
+                            traffic::Totals::Open(deps().totals_path, {uid, deps().config->cluster.node_id}));
   }
-  return totals_.get();
+  return state_->totals.get();
 }
 
-absl::Status UsageKeeper::CountOwn(traffic::Totals& totals) {
-  if (anew_.exchange(false)) {
-    AURORA_RETURN_IF_ERROR(totals.CountAnew());
+void UsageKeeper::WithMembers(std::function<void()> then) {
+  if (deps().cluster == nullptr) {
+    Background(std::move(then));
+    return;
   }
-  for (int i = 0; i < kPartsPerLook; ++i) {
-    AURORA_ASSIGN_OR_RETURN(const bool all, totals.Count(deps().traffic_path, deps().unix_ms()));
-    if (all) {
-      break;
+  deps().cluster->Nodes([this, then = std::move(then)](const absl::StatusOr<v1::ListNodesResponse>& nodes) {
+    if (!nodes.ok()) {
+      return;
     }
-  }
-  return absl::OkStatus();
+    traffic::NodeIds members;
+    for (const v1::ClusterNode& node : nodes->nodes()) {
+      members.insert(node.node_id());
+    }
+    Background([this, members = std::move(members), then] {
+      state_->members = members;
+      if (state_->files != nullptr) {
+        state_->files->feed.KeepOnly(members);
+      }
+      then();
+    });
+  });
 }
 
-absl::StatusOr<traffic::Totals*> UsageKeeper::Counted() {
-  AURORA_ASSIGN_OR_RETURN(traffic::Totals* const totals, Opened());
-  counted_ms_ = deps().unix_ms();
-  if (const absl::Status counted = CountOwn(*totals); !counted.ok()) {
-    log::Warn("usage totals cannot be computed", {{"error", counted}});
-    totals_ = nullptr;  // opened again the next time
-    return counted;
+void UsageKeeper::Tick(int64_t now_ms) {
+  if (deps().sums_path.empty()) {
+    return;
   }
-  return totals;
+  if (std::abs(now_ms - count_at_ms_) >= kCountEveryMs) {
+    count_at_ms_ = now_ms;
+    WithMembers([this] { Count(); });
+  }
+  upkeep_at_ms_ = upkeep_at_ms_ == 0 ? now_ms + kFirstUpkeepMs : upkeep_at_ms_;
+  if (now_ms >= upkeep_at_ms_) {
+    upkeep_at_ms_ = now_ms + traffic::kHourMs;
+    WithMembers([this] { Upkeep(); });
+  }
+}
+
+// A long backlog is counted in steps, between which queries have their turn.
+void UsageKeeper::Count() {
+  state_->counted_ms = deps().unix_ms();
+  const absl::StatusOr<Files*> files = Opened();
+  const absl::StatusOr<bool> all = files.ok() ? (*files)->own->Count(deps().unix_ms()) : files.status();
+  state_->Warn(all.status());
+  if (!all.value_or(true) && !state_->catching_up) {
+    traffic::Worker::Task next = [this](bool run) {
+      state_->catching_up = false;
+      if (run) {
+        Count();
+      }
+    };
+    state_->catching_up = queries_.Post(next);
+  }
+}
+
+void UsageKeeper::Upkeep() {
+  state_->Warn([this]() -> absl::Status {
+    const int64_t now_ms = deps().unix_ms();
+    const config::Storage& storage = deps().config->storage;
+    const int64_t log_since_ms = now_ms - storage.traffic_max_age.millis();
+    AURORA_ASSIGN_OR_RETURN(Files* const files, Opened());
+    AURORA_RETURN_IF_ERROR(files->blocks.Prune(std::min(log_since_ms, now_ms - storage.usage_sums_max_age.millis()),
+                                               log_since_ms - 2 * traffic::kDayMs));
+    if (const absl::StatusOr<traffic::Totals*> totals = OlderTotals(false); totals.ok()) {
+      AURORA_RETURN_IF_ERROR((*totals)->MoveInto(files->blocks, now_ms));
+      AURORA_RETURN_IF_ERROR((*totals)->Prune(std::min(log_since_ms, now_ms - 2 * traffic::kFoldAfterMs)));
+    }
+    if (std::abs(now_ms - state_->rewound_ms) >= traffic::kDayMs) {
+      state_->rewound_ms = now_ms;
+      files->feed.Rewind();
+    }
+    state_->members.insert(deps().config->cluster.node_id);
+    AURORA_ASSIGN_OR_RETURN(const bool all, files->blocks.Fold(state_->members, now_ms));
+    if (!all) {
+      Background([this] { Upkeep(); });
+    }
+    return absl::OkStatus();
+  }());
+}
+
+void UsageKeeper::Repriced(int64_t since_us) {
+  if (const absl::StatusOr<Files*> files = Opened(); files.ok()) {
+    state_->Warn((*files)->own->Repriced(since_us, deps().unix_ms()));
+  }
+  if (const absl::StatusOr<traffic::Totals*> totals = OlderTotals(false); totals.ok()) {
+    state_->Warn((*totals)->CountAnew());
+  }
 }
 
 absl::StatusOr<std::string> UsageKeeper::Request(bool all) {
-  AURORA_ASSIGN_OR_RETURN(traffic::Totals* const totals, Counted());
-  AURORA_ASSIGN_OR_RETURN(v1::UsageTotalsRequest request, totals->Known());
-  request.set_all(all);
+  AURORA_ASSIGN_OR_RETURN(Files* const files, Opened());
+  AURORA_ASSIGN_OR_RETURN(const v1::UsageBlocksRequest request, files->feed.Request(all, deps().unix_ms()));
   return request.SerializeAsString();
 }
 
 absl::StatusOr<bool> UsageKeeper::Store(const std::string& response) {
-  v1::UsageTotalsResponse parsed;
+  v1::UsageBlocksResponse parsed;
   if (!parsed.ParseFromString(response)) {
     return InvalidArgument("the response cannot be read");
   }
-  AURORA_ASSIGN_OR_RETURN(traffic::Totals* const totals, Opened());
-  return totals->Learn(parsed, deps().unix_ms());
+  AURORA_ASSIGN_OR_RETURN(Files* const files, Opened());
+  state_->members.insert(parsed.node_id());
+  return files->feed.Learn(parsed, deps().unix_ms());
 }
 
-void UsageKeeper::Prune() {
-  if (deps().cluster == nullptr) {
+void UsageKeeper::Unsupported(const std::string& node_id) {
+  older_->Fetch(node_id, [](const absl::Status&) {});  // the next poll tries again
+}
+
+absl::StatusOr<std::string> UsageKeeper::RespondWithBlocks(const std::string& question) {
+  v1::UsageBlocksRequest request;
+  if (!request.ParseFromString(question)) {
+    return InvalidArgument("the query cannot be read");
+  }
+  AURORA_ASSIGN_OR_RETURN(Files * files, Opened());
+  AURORA_RETURN_IF_ERROR(
+      files->own->RaiseFloor(traffic::Feed::CursorOf(request, files->own->state().node_id).folded_id()));
+  if (request.all() || std::abs(deps().unix_ms() - state_->counted_ms) >= kCountFreshMs) {
+    Count();
+    AURORA_ASSIGN_OR_RETURN(files, Opened());
+  }
+  AURORA_ASSIGN_OR_RETURN(v1::UsageBlocksResponse response, files->feed.Respond(request, deps().unix_ms()));
+  response.set_more(response.more() || (request.all() && state_->catching_up));
+  return response.SerializeAsString();
+}
+
+absl::StatusOr<std::string> UsageKeeper::RespondWithTotals(const std::string& question) {
+  v1::UsageTotalsRequest request;
+  if (!request.ParseFromString(question)) {
+    return InvalidArgument("the query cannot be read");
+  }
+  AURORA_ASSIGN_OR_RETURN(traffic::Totals* const totals, OlderTotals(true));
+  bool all = false;
+  for (int i = 0; i < kTotalsPartsAtOnce && !all; ++i) {
+    AURORA_ASSIGN_OR_RETURN(all, totals->Count(deps().traffic_path, deps().unix_ms()));
+  }
+  AURORA_ASSIGN_OR_RETURN(v1::UsageTotalsResponse response, totals->Answer(request, deps().unix_ms()));
+  protojson::MakeTextValid(response);
+  return response.SerializeAsString();
+}
+
+absl::StatusOr<std::string> UsageKeeper::RespondWithSummary(const std::string& question) {
+  const absl::StatusOr<Files*> files = Opened();
+  return traffic::AnswerSummary(deps().traffic_path,
+                                files.ok() ? (*files)->own->state() : traffic::OwnState{deps().config->cluster.node_id},
+                                question);
+}
+
+bool UsageKeeper::Respond(const std::string& method, const std::string& question, Reply<std::string>& reply) {
+  const auto respond = method == "GetUsageSummary" ? &UsageKeeper::RespondWithSummary
+                       : method == "UsageBlocks"   ? &UsageKeeper::RespondWithBlocks
+                       : method == "UsageTotals"   ? &UsageKeeper::RespondWithTotals
+                                                   : nullptr;
+  if (respond != nullptr) {
+    OnWorker(queries_, std::move(reply), [this, respond, question] { return (this->*respond)(question); });
+  }
+  return respond != nullptr;
+}
+
+absl::StatusOr<traffic::Report> UsageKeeper::Finish(traffic::Summary& summary, const std::string& node_id,
+                                                    PeerAnswers answers) {
+  const std::string& self = deps().config->cluster.node_id;
+  if (node_id.empty() || node_id == self) {
+    AURORA_ASSIGN_OR_RETURN(std::string own, RespondWithSummary(summary.question()));
+    answers.emplace(answers.begin(), self, std::move(own));
+  }
+  for (const auto& [id, answer] : answers) {
+    summary.AddResponse(id, answer);
+  }
+  AURORA_ASSIGN_OR_RETURN(traffic::Report report,
+                          summary.Finish(OlderTotals(false).value_or(nullptr), [this](const std::string& id) {
+                            return state_->files == nullptr ? 0 : state_->files->feed.CaughtUpMs(id);
+                          }));
+  if (report.nodes.empty()) {
+    return NotFound("node_id: \"" + node_id.substr(0, 100) + "\" is not a member");
+  }
+  return report;
+}
+
+void UsageKeeper::Summarize(v1::GetUsageSummaryRequest request, Reply<traffic::Report> reply) {
+  const int64_t now_ms = deps().unix_ms();
+  const int64_t hours_since_ms = now_ms - deps().config->storage.traffic_max_age.millis() - traffic::kDayMs;
+  if (const absl::Status status = traffic::SetRange(now_ms, hours_since_ms, &request); !status.ok()) {
+    reply(status);
     return;
   }
-  Background([this] {
-    if (const auto totals = Opened(); totals.ok()) {
-      (*totals)->Prune(deps().unix_ms() - deps().config->storage.traffic_max_age.millis()).IgnoreError();  // next time
+  using Begun = std::shared_ptr<traffic::Summary>;
+  const auto shared = std::make_shared<Reply<traffic::Report>>(std::move(reply));
+  const auto finish = [this, shared, node_id = request.node_id()](const Begun& summary, PeerAnswers answers) {
+    OnWorker(queries_, std::move(*shared), [this, summary, node_id, answers = std::move(answers)]() mutable {
+      return Finish(*summary, node_id, std::move(answers));
+    });
+  };
+  const bool alone = deps().cluster == nullptr || request.node_id() == deps().config->cluster.node_id;
+  Reply<Begun> ask = [this, shared, finish, alone, node_id = request.node_id()](absl::StatusOr<Begun> summary) {
+    if (!summary.ok()) {
+      (*shared)(summary.status());
+    } else if (alone) {
+      finish(*summary, {});
+    } else {
+      deps().cluster->AskPeers(node_id, "GetUsageSummary", (*summary)->question(), kPeersAnswerWithin,
+                               [finish, begun = *summary](PeerAnswers answers) { finish(begun, std::move(answers)); });
     }
+  };
+  OnWorker(queries_, std::move(ask), [this, request, now_ms]() -> absl::StatusOr<Begun> {
+    const std::string path = Opened().ok() ? deps().sums_path : "";
+    AURORA_ASSIGN_OR_RETURN(Begun summary, traffic::Summary::Begin(request, {path, state_->members, now_ms}));
+    return summary;
   });
-}
-
-absl::StatusOr<v1::UsageTotalsResponse> UsageKeeper::Answer(const v1::UsageTotalsRequest& request) {
-  const bool fresh = !request.all() && std::abs(deps().unix_ms() - counted_ms_) < kCountFreshMs;
-  AURORA_ASSIGN_OR_RETURN(traffic::Totals* const totals, fresh ? Opened() : Counted());
-  return totals->Answer(request, deps().unix_ms());
-}
-
-void UsageKeeper::AddMissing(const v1::GetUsageSummaryRequest& request, v1::GetUsageSummaryResponse* all) {
-  if (const auto totals = Opened(); deps().cluster != nullptr && totals.ok()) {
-    if (const absl::Status added = (*totals)->AddMissing(request, all); !added.ok()) {
-      log::Warn("the totals omit unreachable nodes", {{"error", added}});
-    }
-  }
 }
 
 }  // namespace aurora::admin

@@ -1,40 +1,65 @@
-// UsageKeeper: keeps what the other nodes have served, so that sums stay right when one is down or gone.
-// Source: controlplane/admin/usage/totals.h.
-// Thread: Prune and CountAnew on any; the others, and all work with the file, on the worker's. Bounds: those of Totals.
-// Errors: those of Fetcher. If the file cannot be opened, sums lack absent nodes, and say so.
+// UsageKeeper: sums this node's usage, keeps the sums of the others, and computes reports from them, so that these stay
+// right when a node is down or gone. Source: docs/protocols/usage.md.
+// Thread: the public methods on any, except where noted; all work with the files on the worker's.
+// Errors: those of Fetcher and traffic::Summary. If usage_sums.db cannot be opened, reports come from the usage logs of
+// the nodes that respond, and name the others.
 #pragma once
 
-#include <atomic>
+#include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
 #include "controlplane/admin/handlers/fetcher.h"
-#include "controlplane/admin/usage/totals.h"
+
+namespace aurora::traffic {
+struct Report;
+class Summary;
+class Totals;
+}  // namespace aurora::traffic
 
 namespace aurora::admin {
 
 class UsageKeeper final : public Fetcher {
  public:
-  UsageKeeper(const Deps& deps, traffic::Worker& worker) : Fetcher(deps, worker, "UsageTotals") {}
+  UsageKeeper(const Deps& deps, traffic::Worker& worker);
+  ~UsageKeeper() override;
 
-  void Prune();
-  // The costs of past requests have changed.
-  void CountAnew() { anew_ = true; }
-
-  absl::StatusOr<v1::UsageTotalsResponse> Answer(const v1::UsageTotalsRequest& request);
-  void AddMissing(const v1::GetUsageSummaryRequest& request, v1::GetUsageSummaryResponse* all);
+  // Counts new rows, and merges and deletes old sums, when that is due. Always on the same thread.
+  void Tick(int64_t now_ms);
+  // Replies on the worker's thread, unless the time range is invalid.
+  void Summarize(v1::GetUsageSummaryRequest request, Reply<traffic::Report> reply);
+  // Responds to "GetUsageSummary", "UsageBlocks" and "UsageTotals". False: the method is another one.
+  bool Respond(const std::string& method, const std::string& question, Reply<std::string>& reply);
+  // On the worker's thread: the costs of requests since this time have changed.
+  void Repriced(int64_t since_us);
 
  private:
+  struct Files;
+  class OlderFetcher;
+
   absl::StatusOr<std::string> Request(bool all) override;
   absl::StatusOr<bool> Store(const std::string& response) override;
-  absl::StatusOr<traffic::Totals*> Opened();
-  // Opened, with what this node has served until now.
-  absl::StatusOr<traffic::Totals*> Counted();
-  absl::Status CountOwn(traffic::Totals& totals);
+  void Unsupported(const std::string& node_id) override;
 
-  std::atomic<bool> anew_{false};
-  int64_t counted_ms_ = 0;
-  std::unique_ptr<traffic::Totals> totals_;  // null until the store is open
+  absl::StatusOr<Files*> Opened();
+  // NotFound if the file does not exist and `create` is false.
+  absl::StatusOr<traffic::Totals*> OlderTotals(bool create);
+  void Count();
+  void Upkeep();
+  absl::StatusOr<std::string> RespondWithBlocks(const std::string& question);
+  absl::StatusOr<std::string> RespondWithTotals(const std::string& question);
+  absl::StatusOr<std::string> RespondWithSummary(const std::string& question);
+  absl::StatusOr<traffic::Report> Finish(traffic::Summary& summary, const std::string& node_id, PeerAnswers answers);
+  // Runs `then` on the worker's thread, once the members are up to date.
+  void WithMembers(std::function<void()> then);
+
+  traffic::Worker& queries_;
+  int64_t count_at_ms_ = 0;  // these two on the thread of Tick
+  int64_t upkeep_at_ms_ = 0;
+  const std::unique_ptr<OlderFetcher> older_;
+  struct State;
+  const std::unique_ptr<State> state_;  // on the worker's thread
 };
 
 }  // namespace aurora::admin

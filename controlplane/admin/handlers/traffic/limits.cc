@@ -7,7 +7,9 @@
 #include "controlplane/admin/handlers/access/key_lookup.h"
 #include "controlplane/admin/handlers/access/team.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/admin/handlers/listing.h"
 #include "controlplane/admin/handlers/on_worker.h"
+#include "controlplane/admin/handlers/traffic/keys_and_limits.h"
 #include "controlplane/admin/usage/data_plane.h"
 #include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/rbac/rights.h"
@@ -43,6 +45,7 @@ absl::Status Finish(const Caller& caller, store::Reader& reader, bool of_all, Li
                             [&](v1::LimitState& limit) { return !NameKey(caller, reader, of_all, &limit); }),
              all->end());
   limits->set_total(limits->total() - (before - limits->limits_size()));
+  std::for_each(all->begin(), all->end(), [](v1::LimitState& limit) { SetUsed(&limit); });
   return absl::OkStatus();
 }
 
@@ -69,7 +72,8 @@ void Handlers::Handle(const Caller& c, const v1::ListLimitsRequest& r, Reply<Lim
     reply(valid.ok() ? InvalidArgument("auth_key: is required with person") : valid);
     return;
   }
-  Reply<Limits> named = [store = deps_.store, c, of_all = r.auth_key().empty(),
+  const bool arranged = !r.search().empty() || !r.sort().empty() || r.page_size() != 0 || !r.page_token().empty();
+  Reply<Limits> named = [store = deps_.store, c, of_all = r.auth_key().empty(), arranged, query = QueryOf(r),
                          reply = std::make_shared<Reply<Limits>>(std::move(reply))](absl::StatusOr<Limits> answer) {
     if (!answer.ok()) {
       (*reply)(answer.status());
@@ -77,19 +81,22 @@ void Handlers::Handle(const Caller& c, const v1::ListLimitsRequest& r, Reply<Lim
     }
     auto limits = std::make_shared<Limits>(*std::move(answer));
     store->Read(
-        [limits, c, of_all](store::Reader& reader) { return Finish(c, reader, of_all, limits.get()); },
+        [=](store::Reader& reader) {
+          AURORA_RETURN_IF_ERROR(Finish(c, reader, of_all, limits.get()));
+          return arranged ? Arrange(query, limits.get()) : absl::OkStatus();
+        },
         [limits, reply](const absl::Status& status) { status.ok() ? (*reply)(std::move(*limits)) : (*reply)(status); });
   };
   FindKeyId(
       *deps_.store, c, r.auth_key(),
-      [this, person = r.person(), named = std::move(named)](const absl::StatusOr<std::string>& key) mutable {
+      [this, arranged, person = r.person(), named = std::move(named)](const absl::StatusOr<std::string>& key) mutable {
         if (!key.ok()) {
           named(key.status());
           return;
         }
         OnWorker<Limits>(*worker_, std::move(named),
-                         [listen = deps_.config->metrics.dataplane_listen, id = *key, person] {
-                           return AskForLimits(listen, id, person);
+                         [listen = deps_.config->metrics.dataplane_listen, id = *key, person, arranged] {
+                           return arranged && id.empty() ? AskForAllLimits(listen) : AskForLimits(listen, id, person);
                          });
       });
 }

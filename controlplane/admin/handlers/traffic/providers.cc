@@ -57,6 +57,10 @@ void FillSeen(const config::HostPort& listen, bool models, Status* out) {
 }  // namespace
 
 void Handlers::Handle(const Caller&, const v1::GetProviderStatusRequest& r, Reply<Status> reply) {
+  if (r.cluster()) {
+    HandleForCluster(r, std::move(reply));
+    return;
+  }
   const auto shared = std::make_shared<Reply<Status>>(std::move(reply));
   // Runs on the store's thread first, then on the worker's.
   ReplyFromStore<Status>(

@@ -10,6 +10,7 @@
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/on_worker.h"
 #include "controlplane/admin/handlers/traffic/everywhere.h"
+#include "controlplane/admin/handlers/traffic/keys_and_limits.h"
 #include "controlplane/admin/usage/data_plane.h"
 #include "controlplane/admin/usage/usage_queries.h"
 #include "controlplane/admin/usage/worker.h"
@@ -31,11 +32,7 @@ void FindKeyNames(store::Store& store, const std::set<std::string>& ids, std::fu
   store.Read(
       [ids, names](store::Reader& reader) -> absl::Status {
         for (const std::string& id : ids) {
-          const auto entry = reader.Get(schema::kAuthKey, id);
-          if (entry.ok() && entry->resolved.has_value()) {
-            AURORA_ASSIGN_OR_RETURN(const auto key, DecodeStored<v1::AuthKeyResolved>(*entry->resolved));
-            names->emplace(id, key.spec().name());
-          }
+          names->emplace(id, KeyName(reader, id));
         }
         return absl::OkStatus();
       },
@@ -115,21 +112,6 @@ v1::ExplainResponse Explained(v1::UsageEntry entry) {
 
 }  // namespace
 
-void NameKeys(store::Store& store, v1::GetUsageSummaryResponse answer, Reply<v1::GetUsageSummaryResponse> reply) {
-  std::set<std::string> ids;
-  for (const v1::UsageGroup& group : answer.groups()) {
-    ids.insert(group.group());
-  }
-  auto both = std::make_shared<std::pair<v1::GetUsageSummaryResponse, Reply<v1::GetUsageSummaryResponse>>>(
-      std::move(answer), std::move(reply));
-  FindKeyNames(store, ids, [both](const Names& names) {
-    for (v1::UsageGroup& group : *both->first.mutable_groups()) {
-      group.set_name(NameOf(names, group.group()));
-    }
-    both->second(std::move(both->first));
-  });
-}
-
 // `then`: void(Response, Reply<Response>), on the worker's thread.
 template <class Response, class Ask, class Then>
 void Handlers::AskTraffic(Reply<Response> reply, Ask ask, Then then) {
@@ -137,20 +119,6 @@ void Handlers::AskTraffic(Reply<Response> reply, Ask ask, Then then) {
     answer.ok() ? then(*std::move(answer), std::move(reply)) : reply(answer.status());
   };
   OnWorker<Response>(*worker_, std::move(asked), std::move(ask));
-}
-
-void Handlers::Own(const v1::GetUsageSummaryRequest& r, Reply<v1::GetUsageSummaryResponse> reply) {
-  using Response = v1::GetUsageSummaryResponse;
-  AskTraffic<Response>(
-      std::move(reply),
-      [path = deps_.traffic_path, r, now = deps_.unix_ms()] { return traffic::UsageSummary(path, r, now); },
-      [store = deps_.store, by_key = r.group_by() == "auth_key"](Response answer, Reply<Response> done) {
-        if (by_key) {
-          NameKeys(*store, std::move(answer), std::move(done));
-        } else {
-          done(std::move(answer));
-        }
-      });
 }
 
 void Handlers::Own(const v1::ListUsageRequest& r, Reply<v1::ListUsageResponse> reply) {
@@ -161,7 +129,7 @@ void Handlers::Own(const v1::ListUsageRequest& r, Reply<v1::ListUsageResponse> r
     return;
   }
   AskTraffic<Response>(
-      std::move(reply), [path = deps_.traffic_path, r, size = page->size] { return traffic::UsageLog(path, r, size); },
+      std::move(reply), [path = deps_.traffic_path, r, size = page->size] { return traffic::ListUsage(path, r, size); },
       [store = deps_.store](Response answer, Reply<Response> done) {
         std::set<std::string> ids;
         for (const v1::UsageEntry& entry : answer.entries()) {
@@ -179,18 +147,6 @@ void Handlers::Own(const v1::ListUsageRequest& r, Reply<v1::ListUsageResponse> r
           both->second(std::move(both->first));
         });
       });
-}
-
-void Handlers::Handle(const Caller&, const v1::ListKeyUsageRequest&, Reply<v1::ListKeyUsageResponse> reply) {
-  reply(absl::UnimplementedError("this node does not support ListKeyUsage"));
-}
-
-void Handlers::Handle(const Caller&, const v1::ListTeamsRequest&, Reply<v1::ListTeamsResponse> reply) {
-  reply(absl::UnimplementedError("this node does not support ListTeams"));
-}
-
-void Handlers::Handle(const Caller&, const v1::ListServedModelsRequest&, Reply<v1::ListServedModelsResponse> reply) {
-  reply(absl::UnimplementedError("this node does not support ListServedModels"));
 }
 
 void Handlers::Handle(const Caller& c, const v1::RepriceUsageRequest& r, Reply<v1::RepriceUsageResponse> reply) {
@@ -221,9 +177,9 @@ void Handlers::Handle(const Caller& c, const v1::RepriceUsageRequest& r, Reply<v
         AURORA_RETURN_IF_ERROR(protojson::FromJsonText(json, &out).status());
         return out;
       },
-      [this](Response answer, Reply<Response> done) {
+      [this, since](Response answer, Reply<Response> done) {
         if (answer.changed() > 0) {
-          chores_->usage().CountAnew();
+          chores_->usage().Repriced(since);
         }
         done(std::move(answer));
       });

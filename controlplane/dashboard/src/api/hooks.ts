@@ -2,8 +2,7 @@
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
 
 import { ApiError, get, type Answer } from "./client";
-import { boundsOf, type Range } from "./range";
-import type { AuthKey, ClusterNode, ClusterStatus, ConfigValue, FailoverStatus, NodeEvent, NodeStatus, UsageEntry, UsageSummary } from "./types";
+import type { ClusterNode, ClusterStatus, ConfigValue, FailoverStatus, NodeEvent, NodeStatus } from "./types";
 
 export interface Refresh {
   seconds: number;
@@ -13,7 +12,7 @@ export interface Refresh {
 // Asks once, and not again by itself.
 export const kOnce: Refresh = { seconds: 0, paused: true };
 
-function usePolled<T>(key: readonly unknown[], path: string, refresh: Refresh | null, enabled = true) {
+export function usePolled<T>(key: readonly unknown[], path: string, refresh: Refresh | null, enabled = true) {
   return useQuery<Answer<T>, ApiError>({
     queryKey: key,
     queryFn: ({ signal }) => get<T>(path, signal),
@@ -39,47 +38,6 @@ export const useNodeStatus = (refresh: Refresh | null, enabled = true) =>
 
 export const useConfig = (on: string, enabled: boolean) =>
   useQuery<Answer<{ values: ConfigValue[] }>, ApiError>({ queryKey: ["config", on], queryFn: ({ signal }) => get("config", signal, on), enabled });
-
-// What counts of the usage. Empty values count all.
-export interface UsageFilter {
-  provider: string;
-  model: string;
-  auth_key_id: string;
-  user_path: string;
-}
-
-// A summary has at most so many groups: those with the most requests.
-export const kGroupsMax = 1000;
-
-function usageQuery(first: Record<string, string>, range: Range, filter?: UsageFilter): string {
-  return new URLSearchParams(Object.entries({ ...first, ...boundsOf(range), ...filter }).filter(([, value]) => value !== "")).toString();
-}
-
-export const getUsage = (groupBy: string, range: Range, filter?: UsageFilter, signal?: AbortSignal) =>
-  get<UsageSummary>(`usage/summary?${usageQuery({ group_by: groupBy }, range, filter)}`, signal);
-
-export const useUsage = (groupBy: string, range: Range, refresh: Refresh, filter?: UsageFilter) =>
-  useQuery<Answer<UsageSummary>, ApiError>({
-    queryKey: ["usage", groupBy, range, filter],
-    queryFn: ({ signal }) => getUsage(groupBy, range, filter, signal),
-    refetchInterval: refresh.paused ? false : refresh.seconds * 1000,
-    placeholderData: keepPreviousData,
-  });
-
-export const useUsageLog = (range: Range, refresh: Refresh, filter: UsageFilter) =>
-  useQuery<Answer<{ entries: UsageEntry[] }>, ApiError>({
-    queryKey: ["usage", "log", range, filter],
-    queryFn: ({ signal }) => get(`usage/log?${usageQuery({ page_size: "500" }, range, filter)}`, signal),
-    refetchInterval: refresh.paused ? false : refresh.seconds * 1000,
-    placeholderData: keepPreviousData,
-  });
-
-export const useKeysPage = (token: string) =>
-  usePolled<{ auth_keys: AuthKey[]; next_page_token: string }>(
-    ["keys", token],
-    `auth-keys?page_size=200${token === "" ? "" : `&page_token=${encodeURIComponent(token)}`}`,
-    null,
-  );
 
 // Entities of one kind of policy. A cluster has few enough of them for one answer.
 export const usePolicy = (path: string) =>

@@ -144,39 +144,6 @@ export interface AuthKey {
 
 export type WrittenKey = AuthKey & { value?: string; warnings?: string[]; propagation: Propagation };
 
-export interface UsageGroup {
-  group: string;
-  name?: string;
-  requests: number;
-  errors: number;
-  input_tokens: number;
-  output_tokens: number;
-  cached_input_tokens: number;
-  total_tokens: number;
-  cost_usd: number;
-  cost_nano_usd: number;
-  unpriced: number; // requests whose cost is not known
-}
-
-export interface UsageSummary {
-  since: string;
-  until: string;
-  total: UsageGroup;
-  groups: UsageGroup[];
-  nodes: { node_id: string; trouble: string }[];
-}
-
-export interface UsageEntry {
-  request_id: string;
-  started_at: string;
-  model: string;
-  provider: string;
-  status: number;
-  stream: boolean;
-  latency_us: number;
-  time_to_first_token_us: number;
-}
-
 export interface ConfigValue {
   key: string;
   value: string;

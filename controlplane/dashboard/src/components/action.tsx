@@ -3,8 +3,10 @@ import type { ComponentProps } from "react";
 
 import { useSession } from "../session";
 
+export type Permission = "operate" | "write" | "access";
+
 interface Props extends ComponentProps<"button"> {
-  needs: "operate" | "write" | "access";
+  needs: Permission;
   team?: boolean; // a team may do it too, for what is its own
 }
 

@@ -1,15 +1,24 @@
-// A bar chart over time, without a library. Screen readers get it as a table.
+// Stacked bars or lines over time, drawn by uPlot. Screen readers get a table.
 import { useEffect, useId, useRef, useState } from "react";
+import uPlot from "uplot";
+import "uplot/dist/uPlot.min.css";
+
+import { useDarkSystem } from "../media";
+import { usePrefs } from "../prefs";
+
+// The names of colours in theme.css.
+export type Colour = "1" | "2" | "3" | "4" | "5" | "6" | "bad" | "warn" | "rest";
+export const kColours: readonly Colour[] = ["1", "2", "3", "4", "5", "6"];
 
 export interface Series {
   label: string;
-  fill: "fill-1" | "fill-2" | "fill-bad";
+  colour: Colour;
 }
 
 export interface Point {
-  label: string; // under the bar
+  label: string; // on the axis
   title: string; // in full
-  values: number[]; // one for each series, stacked from the bottom
+  values: (number | null)[]; // one for each series, stacked from the bottom; null: a gap in a line
   said?: string; // in place of the value, where a number alone would mislead
 }
 
@@ -18,96 +27,92 @@ interface Props {
   series: Series[];
   points: Point[];
   show: (value: number) => string;
-  note?: string; // what the bars leave out
+  lines?: boolean;
+  note?: string; // what the chart leaves out
   least?: number; // minimum of the top line; for counts, half of it should be a whole number
 }
 
-const kHeight = 170;
-const kBottom = 22;
-const kLeft = 48;
+const kHeight = 168;
 
-// The smallest "round" number that is not below the highest bar.
+// The smallest "round" number that is not below the highest value.
 function ceiling(highest: number): number {
   const power = 10 ** Math.floor(Math.log10(highest));
-  return [1, 2, 4, 6, 8, 10].map((k) => k * power).find((top) => top >= highest) ?? highest;
+  return [1, 1.2, 1.6, 2, 3, 4, 5, 6, 8, 10].map((k) => k * power).find((top) => top >= highest && (top < 1 || top > 10 || top % 2 === 0)) ?? highest;
 }
 
-// Drawn in real pixels, so that its text has the same size as the text around it.
-function useWidth() {
-  const ref = useRef<HTMLDivElement>(null);
-  const [width, setWidth] = useState(0);
-  useEffect(() => {
-    if (ref.current === null) return;
-    const observer = new ResizeObserver(([entry]) => setWidth(Math.floor(entry?.contentRect.width ?? 0)));
-    observer.observe(ref.current);
-    return () => observer.disconnect();
-  }, []);
-  return [ref, width] as const;
+const sumUpTo = (point: Point, last: number) => point.values.slice(0, last + 1).reduce<number>((sum, value) => sum + (value ?? 0), 0);
+
+function draw(place: HTMLElement, { series, points, show, lines = false, least = 2 }: Props, hover: (index: number | null) => void): uPlot {
+  const style = getComputedStyle(place);
+  const colour = (name: string) => style.getPropertyValue(name).trim();
+  // Stacked bars are drawn from the highest sum down, so that each covers the lower part of the one before.
+  const order = series.map((_, k) => k).reverse();
+  const columns = order.map((k) => points.map((point) => (lines ? (point.values[k] ?? null) : sumUpTo(point, k))));
+  const top = ceiling(columns.flat().reduce<number>((most, value) => Math.max(most, value ?? 0), least));
+  const axis = { stroke: colour("--muted"), font: `11px ${style.fontFamily}`, ticks: { show: false } };
+  const labelled = (plot: uPlot) => {
+    const every = Math.ceil(points.length / Math.max(2, Math.floor(plot.width / 90)));
+    return points.map((_, i) => i).filter((i) => i % every === 0);
+  };
+  const options: uPlot.Options = {
+    width: place.clientWidth,
+    height: kHeight,
+    padding: [8, 8, 0, 0],
+    legend: { show: false },
+    cursor: { y: false, points: { show: false }, drag: { x: false, y: false } },
+    scales: { x: { time: false, range: [-0.5, points.length - 0.5] }, y: { range: [0, top] } },
+    axes: [
+      { ...axis, size: 22, grid: { show: false }, splits: labelled, values: (_, at) => at.map((i) => points[i]?.label ?? "") },
+      { ...axis, size: 14 + 7 * Math.max(show(top).length, show(top / 2).length), grid: { stroke: colour("--line"), width: 1 }, splits: () => [0, top / 2, top], values: (_, at) => at.map(show) },
+    ],
+    series: [
+      {},
+      ...order.map((k): uPlot.Series => {
+        const paint = colour(`--series-${series[k]!.colour}`);
+        return lines ? { stroke: paint, width: 2, points: { show: true, size: 3, fill: paint } } : { fill: paint, width: 0, points: { show: false }, paths: uPlot.paths.bars?.({ size: [0.74, 28] }) };
+      }),
+    ],
+    hooks: { setCursor: [(plot) => hover(plot.cursor.idx ?? null)] },
+  };
+  return new uPlot(options, [points.map((_, i) => i), ...columns], place);
 }
 
-export function BarChart({ title, series, points, show, note, least = 2 }: Props) {
+export function Chart(props: Props) {
+  const { title, series, points, show, note } = props;
   const id = useId();
-  const [ref, width] = useWidth();
-  const top = ceiling(Math.max(least, ...points.map((point) => point.values.reduce((a, b) => a + b, 0))));
-  const step = (Math.max(width, kLeft + 100) - kLeft) / Math.max(points.length, 1);
-  const bar = Math.max(2, Math.min(28, step * 0.68));
-  const y = (value: number) => (kHeight - kBottom) * (1 - value / top) + 6;
-  const every = Math.ceil(points.length / Math.max(2, Math.min(8, Math.floor(width / 70))));
+  const place = useRef<HTMLDivElement>(null);
+  const [hovered, setHovered] = useState<number | null>(null);
+  const latest = useRef(props);
+  latest.current = props;
+  // A canvas does not follow the style sheet, so it is drawn again for another theme.
+  const drawn = JSON.stringify([series, points, usePrefs().theme, useDarkSystem()]);
+  useEffect(() => {
+    const element = place.current;
+    if (element === null) return;
+    const plot = draw(element, latest.current, setHovered);
+    const observer = new ResizeObserver(() => plot.width !== element.clientWidth && plot.setSize({ width: element.clientWidth, height: kHeight }));
+    observer.observe(element);
+    return () => {
+      observer.disconnect();
+      plot.destroy();
+    };
+  }, [drawn]);
+  const said = (point: Point, k: number) => point.said ?? (typeof point.values[k] === "number" ? show(point.values[k]) : "–");
+  const point = hovered === null ? undefined : points[hovered];
   return (
     <figure className="card padded chart" aria-labelledby={id}>
       <div className="section-head">
         <h2 id={id}>{title}</h2>
-        <div className="legend" aria-hidden="true">
-          {note !== undefined && <span>{note}</span>}
-          {series.map((each) => (
-            <span key={each.label}>
-              <i className={each.fill} />
-              {each.label}
-            </span>
-          ))}
-        </div>
+        <span className="muted small-text">{point?.title ?? note}</span>
       </div>
-      <div ref={ref}>
-        <svg width={width} height={kHeight + 6} aria-hidden="true">
-          {[0, 0.5, 1].map((part) => (
-            <g key={part}>
-              <line className="grid" x1={kLeft} x2={width} y1={y(top * part)} y2={y(top * part)} />
-              <text x={kLeft - 8} y={y(top * part) + 4} textAnchor="end">
-                {show(top * part)}
-              </text>
-            </g>
-          ))}
-          {points.map((point, i) => {
-            const x = kLeft + i * step + (step - bar) / 2;
-            let below = 0;
-            return (
-              <g key={point.title}>
-                <title>{`${point.title}: ${series.map((each, k) => `${each.label} ${point.said ?? show(point.values[k] ?? 0)}`).join(", ")}`}</title>
-                <rect x={kLeft + i * step} y={0} width={step} height={kHeight - kBottom + 6} fill="transparent" />
-                {point.values.map((value, k) => {
-                  const from = below;
-                  below += value;
-                  return value <= 0 ? null : (
-                    <rect
-                      key={k}
-                      className={series[k]?.fill}
-                      x={x}
-                      y={Math.min(y(below), y(from) - 1.5)}
-                      width={bar}
-                      height={Math.max(y(from) - y(below), 1.5)}
-                      rx={Math.min(3, bar / 4)}
-                    />
-                  );
-                })}
-                {i % every === 0 && (
-                  <text x={x + bar / 2} y={kHeight + 2} textAnchor="middle">
-                    {point.label}
-                  </text>
-                )}
-              </g>
-            );
-          })}
-        </svg>
+      <div ref={place} className="plot" aria-hidden="true" />
+      <div className="legend" aria-hidden="true">
+        {series.map((each, k) => (
+          <span key={each.label}>
+            <i className={`series-${each.colour}`} />
+            {each.label} {point !== undefined && <strong>{said(point, k)}</strong>}
+          </span>
+        ))}
       </div>
       <div className="visually-hidden">
         <table>
@@ -123,11 +128,11 @@ export function BarChart({ title, series, points, show, note, least = 2 }: Props
             </tr>
           </thead>
           <tbody>
-            {points.map((point) => (
-              <tr key={point.title}>
-                <th scope="row">{point.title}</th>
-                {series.map((each, k) => (
-                  <td key={each.label}>{point.said ?? show(point.values[k] ?? 0)}</td>
+            {points.map((each) => (
+              <tr key={each.title}>
+                <th scope="row">{each.title}</th>
+                {series.map(({ label }, k) => (
+                  <td key={label}>{said(each, k)}</td>
                 ))}
               </tr>
             ))}

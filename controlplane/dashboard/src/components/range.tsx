@@ -1,15 +1,17 @@
 // Chooses a span of time: the last hours or days, or one's own.
 import { useState, type FormEvent } from "react";
 
-import { lastHours, type Range } from "../api/range";
+import { lastHours, monthRange, type Range } from "../api/range";
 import { pushParams, useParam } from "../router";
 
 const kSpans = [
-  { id: "all", label: "Any time", hours: 0 },
-  { id: "1h", label: "Last hour", hours: 1 },
-  { id: "24h", label: "Last 24 hours", hours: 24 },
-  { id: "7d", label: "Last 7 days", hours: 7 * 24 },
-  { id: "30d", label: "Last 30 days", hours: 30 * 24 },
+  { id: "all", label: "Any time", range: () => lastHours(0) },
+  { id: "1h", label: "Last hour", range: () => lastHours(1) },
+  { id: "24h", label: "Last 24 hours", range: () => lastHours(24) },
+  { id: "7d", label: "Last 7 days", range: () => lastHours(7 * 24) },
+  { id: "30d", label: "Last 30 days", range: () => lastHours(30 * 24) },
+  { id: "this_month", label: "This month", range: () => monthRange(0) },
+  { id: "last_month", label: "Last month", range: () => monthRange(1) },
 ];
 const kOwn = "own";
 const kEarliest = "1970-01-02T00:00";
@@ -24,10 +26,10 @@ export function useRange(fallback: "all" | "24h") {
   const [wanted] = useParam("range", fallback);
   const since = inUtc(useParam("since", "")[0]);
   const until = inUtc(useParam("until", "")[0]);
-  const spans = kSpans.filter((span) => span.hours > 0 || fallback === "all");
+  const spans = kSpans.filter((span) => span.id !== "all" || fallback === "all");
   const span = spans.find(({ id }) => id === wanted) ?? spans.find(({ id }) => id === fallback)!;
   const own = since !== "" || until !== "";
-  const range: Range = own ? { hours: 0, since, until } : lastHours(span.hours);
+  const range: Range = own ? { hours: 0, since, until } : span.range();
   return { range, spans, fallback, chosen: own || wanted === kOwn ? kOwn : span.id };
 }
 

@@ -5,6 +5,7 @@ import { sectionOf } from "../policy/kinds";
 import { setPrefs, usePrefs, type Theme } from "../prefs";
 import { kBase, navigate, useParam, usePath } from "../router";
 import { useSession } from "../session";
+import { Toasts } from "./toast";
 
 interface Page {
   path: string;
@@ -15,10 +16,11 @@ interface Page {
 
 const kPages: readonly Page[] = [
   { path: "/overview", label: "Overview", icon: "M3 12l3.5-4 3 2.5L15 4M3 15.5h12" },
+  { path: "/teams", label: "Teams", icon: "M6.5 8a2.3 2.3 0 1 0 0-4.6 2.3 2.3 0 0 0 0 4.6zM2 14.5c0-2.6 2-4 4.5-4s4.5 1.4 4.5 4M11.8 3.6a2.3 2.3 0 0 1 0 4.2M13.4 10.9c1.6.5 2.6 1.7 2.6 3.6" },
   { path: "/requests", label: "Requests", icon: "M3 4.5h12M3 9h12M3 13.5h7", also: ["/running"] },
   { path: "/playground", label: "Playground", icon: "M3 4h12v8H8.5L5.5 15v-3H3z" },
   { path: "/providers", label: "Providers", icon: "M3 4h12v4H3zM3 10h12v4H3zM5.5 6h.1M5.5 12h.1", also: ["providers"] },
-  { path: "/policy?kind=aliases", label: "Models", icon: "M9 2.5l6 3.2v6.6l-6 3.2-6-3.2V5.7zM3 5.7l6 3.2 6-3.2M9 8.9v6.6", also: sectionOf("aliases").kinds },
+  { path: "/models", label: "Models", icon: "M9 2.5l6 3.2v6.6l-6 3.2-6-3.2V5.7zM3 5.7l6 3.2 6-3.2M9 8.9v6.6", also: sectionOf("aliases").kinds },
   { path: "/keys", label: "API keys", icon: "M10.4 7.6l5-5M13 5l2 2M6.5 15a3.5 3.5 0 1 0 0-7 3.5 3.5 0 0 0 0 7z" },
   { path: "/limits", label: "Budgets and limits", icon: "M3.5 13.5a6.5 6.5 0 1 1 11 0M9 11.5l3-4", also: sectionOf("budgets").kinds },
   { path: "/policy?kind=guardrails", label: "Guardrails", icon: "M9 2.5l5.5 2v4.2c0 3.3-2.3 5.6-5.5 6.8-3.2-1.2-5.5-3.5-5.5-6.8V4.5zM6.5 8.8l1.9 1.9 3.2-3.6", also: sectionOf("guardrails").kinds },
@@ -30,7 +32,7 @@ const kPages: readonly Page[] = [
 ];
 
 // What a team may read; other roles read everything.
-const kOfTeams = ["/overview", "/requests", "/keys", "/limits", "/playground"];
+const kOfTeams = ["/overview", "/teams", "/requests", "/keys", "/limits", "/playground"];
 
 // The page of the navigation to which the present one belongs.
 function usePage(): Page | undefined {
@@ -114,6 +116,7 @@ export function Shell({ children }: { children: ReactNode }) {
       </header>
       <main id="main" tabIndex={-1}>
         {children}
+        <Toasts />
       </main>
     </div>
   );

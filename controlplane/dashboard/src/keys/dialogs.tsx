@@ -89,9 +89,9 @@ export function ChangeDialog({ of, budget, onClose }: { of: AuthKey; budget: Bud
     withBudget(await writeIfUnchanged<WrittenKey>(path, of, { method: "PATCH", path: `${path}?${kWait}`, body: changesOf(typed, of) }), typed, budget),
   );
   return (
-    <Dialog title={run.isSuccess ? "Saved" : `Edit ${of.name || of.id}`} onClose={onClose} sticky={run.isPending}>
+    <Dialog title={`Edit ${of.name || of.id}`} onClose={onClose} sticky={run.isPending}>
       {run.isSuccess ? (
-        <Done written={run.data.data} onClose={onClose} />
+        <Done written={run.data.data} what={`Saved ${run.data.data.name}`} onClose={onClose} />
       ) : (
         <form
           className="fields"
@@ -109,7 +109,9 @@ export function ChangeDialog({ of, budget, onClose }: { of: AuthKey; budget: Bud
   );
 }
 
-export function RotateDialog({ of, onClose }: { of: AuthKey; onClose: () => void }) {
+type Named = Pick<AuthKey, "id" | "name" | "redacted_value">;
+
+export function RotateDialog({ of, onClose }: { of: Named; onClose: () => void }) {
   const [overlap, setOverlap] = useState(0);
   const run = useWrite(`auth-keys/${encodeURIComponent(of.id)}/rotate?${kWait}`);
   return (
@@ -136,14 +138,14 @@ export function RotateDialog({ of, onClose }: { of: AuthKey; onClose: () => void
   );
 }
 
-export function RevokeDialog({ of, onClose }: { of: AuthKey; onClose: () => void }) {
+export function RevokeDialog({ of, onClose }: { of: Named; onClose: () => void }) {
   const [typed, setTyped] = useState("");
   const word = of.name || of.id;
   const run = useWrite(`auth-keys/${encodeURIComponent(of.id)}/deactivate?${kWait}`);
   return (
-    <Dialog title={run.isSuccess ? `${word} is revoked` : `Revoke ${word}`} onClose={onClose}>
+    <Dialog title={`Revoke ${word}`} onClose={onClose}>
       {run.isSuccess ? (
-        <Done written={run.data.data} onClose={onClose} />
+        <Done written={run.data.data} what={`${word} is revoked`} onClose={onClose} />
       ) : (
         <form
           className="fields"

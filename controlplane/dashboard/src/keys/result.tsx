@@ -1,11 +1,12 @@
 // The end of a dialog that writes: its buttons, what each node says, and the secret that is shown once.
-import type { ReactNode } from "react";
+import { useEffect, type ReactNode } from "react";
 
 import { kOnce, useClusterNodes } from "../api/hooks";
 import type { Propagation } from "../api/types";
 import { Badge, Copy } from "../components/basics";
+import { toast } from "../components/toast";
 import { kBase, navigate } from "../router";
-import { handOver } from "./handover";
+import { rememberKey } from "./remembered";
 
 const kStates = [
   { of: "pending", tone: "warn", text: "Pending", why: "has not confirmed the change yet" },
@@ -13,9 +14,8 @@ const kStates = [
   { of: "not_serving", tone: "idle", text: "Not serving", why: "its data plane does not run, so nothing is served with old rules" },
 ] as const;
 
-// The playground takes the key from this page's memory.
 function tryKey(value: string) {
-  handOver(value);
+  rememberKey(value);
   navigate(`${kBase}/playground`);
 }
 
@@ -35,7 +35,7 @@ export function PropagationResult({ propagation }: { propagation: Propagation })
           Enforced on {enforced} of {members} {members === 1 ? "node" : "nodes"}
         </Badge>
       </p>
-      {(!all || having.length === enforced) && members > 1 && (
+      {!all && members > 1 && (
         <ul className="cards" aria-label="Status of each node">
           {having.length === enforced &&
             having.map((node) => (
@@ -97,15 +97,28 @@ export interface Written {
   propagation: Propagation;
 }
 
-// The last page of a dialog that has written something.
-export function Done({ written, onClose }: { written: Written; onClose: () => void }) {
+// The end of a dialog that has written something. Only a secret keeps it open; otherwise a toast says `what` was done.
+export function Done({ written, what = "Saved", onClose }: { written: Written; what?: string; onClose: () => void }) {
+  useEffect(() => {
+    const { value, warnings, propagation } = written;
+    if (value !== undefined) return;
+    const body = (
+      <>
+        {warnings !== undefined && <Warnings of={warnings} />}
+        <PropagationResult propagation={propagation} />
+      </>
+    );
+    toast(what, body, warnings !== undefined || propagation.enforced < propagation.members);
+    onClose();
+  }, [written, what, onClose]);
+  if (written.value === undefined) return null;
   return (
     <>
       {written.warnings !== undefined && <Warnings of={written.warnings} />}
-      {written.value !== undefined && <Secret value={written.value} />}
+      <Secret value={written.value} />
       <PropagationResult propagation={written.propagation} />
       <div className="dialog-actions">
-        {written.value?.startsWith("sk_") === true && (
+        {written.value.startsWith("sk_") && (
           <button type="button" onClick={() => tryKey(written.value ?? "")}>
             Try it in the playground
           </button>

@@ -1,13 +1,16 @@
 // Admin tokens: who may administer what.
-import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
+import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { useState, type FormEvent } from "react";
 
-import { call, get, type Answer, type ApiError } from "../api/client";
+import { call, type Answer, type ApiError } from "../api/client";
+import { useList, type Listed } from "../api/list";
 import type { Propagation } from "../api/types";
 import { ActionButton } from "../components/action";
-import { Badge, Dialog, Empty, Field, Skeleton, Time, Trouble } from "../components/basics";
+import { Badge, Dialog, Field, Time, Trouble } from "../components/basics";
+import { Menu } from "../components/menu";
 import { OverlapField } from "../components/overlap";
 import { PageHead } from "../components/shell";
+import { Cut, ListTable, Search, type Column } from "../components/table";
 import { Actions, Done } from "../keys/result";
 import { useSession } from "../session";
 
@@ -104,9 +107,9 @@ function ChangeToken({ action, of, onClose }: { action: "rotate" | "revoke"; of:
   const run = useWrite(rotates ? "POST" : "DELETE", rotates ? `${path}/rotate` : path);
   const title = rotates ? `Rotate ${of.name}?` : `Revoke ${of.name}?`;
   return (
-    <Dialog title={run.isSuccess ? (rotates ? "Token rotated" : "Token revoked") : title} onClose={onClose} sticky={run.isSuccess || run.isPending}>
+    <Dialog title={run.isSuccess && rotates ? "Token rotated" : title} onClose={onClose} sticky={run.isSuccess || run.isPending}>
       {run.isSuccess ? (
-        <Done written={run.data.data} onClose={onClose} />
+        <Done written={run.data.data} what={`${of.name} is revoked`} onClose={onClose} />
       ) : (
         <form
           className="fields"
@@ -125,14 +128,27 @@ function ChangeToken({ action, of, onClose }: { action: "rotate" | "revoke"; of:
   );
 }
 
+const kColumns: Column<AdminToken>[] = [
+  { title: "Name", sort: "name", cell: (token) => <span className="cell-cut name">{token.name}</span> },
+  { title: "Role", sort: "role", cell: (token) => <Badge tone="info">{token.role}</Badge> },
+  { title: "User path", sort: "user_path", roomy: true, cell: (token) => <Cut text={token.user_path} /> },
+  { title: "Token", roomy: true, cell: (token) => <span className="mono">{token.redacted_value}</span> },
+  { title: "Expires", sort: "expires_at", cell: (token) => <Time at={token.expires_at} /> },
+];
+
 export default function Access() {
   const { state } = useSession();
   const [opened, setOpened] = useState<Opened>(null);
-  const query = useQuery<Answer<{ admin_tokens: AdminToken[] }>, ApiError>({
-    queryKey: ["admin-tokens"],
-    queryFn: ({ signal }) => get<{ admin_tokens: AdminToken[] }>("admin-tokens?page_size=1000", signal),
-  });
-  const tokens = query.data?.data.admin_tokens ?? [];
+  const list = useList<Listed & { admin_tokens: AdminToken[] }>("admin-tokens", { key: ["admin-tokens"], sort: "name" });
+  const menuOf = (of: AdminToken) => (
+    <Menu
+      of={of.name}
+      items={[
+        { label: "Rotate…", needs: "access", run: () => setOpened({ action: "rotate", of }) },
+        { label: "Revoke…", needs: "access", danger: true, run: () => setOpened({ action: "revoke", of }) },
+      ]}
+    />
+  );
   const close = () => setOpened(null);
   return (
     <>
@@ -141,47 +157,21 @@ export default function Access() {
           Create…
         </ActionButton>
       </PageHead>
-      {query.data === undefined ? (
-        query.error === null ? (
-          <Skeleton label="Loading tokens" rows={4} />
-        ) : (
-          <Trouble error={query.error} retry={() => void query.refetch()} />
-        )
-      ) : (
-        <div className="card">
-          {tokens.length === 0 ? (
-            <Empty title="No admin tokens yet">
-              <p>Only the master key can sign in. Create a token for each person and program.</p>
-            </Empty>
-          ) : (
-            <ul className="cards">
-              {tokens.map((token) => (
-                <li key={token.id} data-token={token.name}>
-                  <div className="card-top">
-                    <strong className="wrap-any">{token.name}</strong>
-                    <Badge tone="info">{token.role}</Badge>
-                  </div>
-                  <div className="card-facts">
-                    <span className="mono">{token.redacted_value}</span>
-                    {token.user_path !== "" && <span>{token.user_path}</span>}
-                    <span>
-                      Expires <Time at={token.expires_at} />
-                    </span>
-                  </div>
-                  <div className="row-actions">
-                    <ActionButton needs="access" className="small" onClick={() => setOpened({ action: "rotate", of: token })}>
-                      Rotate…
-                    </ActionButton>
-                    <ActionButton needs="access" className="small" onClick={() => setOpened({ action: "revoke", of: token })}>
-                      Revoke…
-                    </ActionButton>
-                  </div>
-                </li>
-              ))}
-            </ul>
-          )}
+      <div className="section-head">
+        <div className="toolbar">
+          <Search label="Search tokens" of={list} />
         </div>
-      )}
+      </div>
+      <ListTable
+        list={list}
+        label="Admin tokens"
+        columns={kColumns}
+        rows={list.query.data?.data.admin_tokens ?? []}
+        id={(token) => token.id}
+        mark={(token) => ({ "data-token": token.name })}
+        menu={menuOf}
+        empty={{ title: "No admin tokens yet", text: "Only the master key can sign in. Create a token for each person and program." }}
+      />
       {opened?.action === "create" && <CreateToken onClose={close} />}
       {opened !== null && opened.action !== "create" && <ChangeToken action={opened.action} of={opened.of} onClose={close} />}
     </>

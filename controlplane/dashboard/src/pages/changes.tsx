@@ -2,12 +2,14 @@ import { useMutation, useQuery } from "@tanstack/react-query";
 import { useState } from "react";
 
 import { get, type ApiError, type Answer } from "../api/client";
+import { useSettled } from "../api/list";
 import { boundsOf } from "../api/range";
 import { Badge, Empty, Skeleton, Time, Trouble } from "../components/basics";
 import { ChangedFields, type ChangedField } from "../components/changed";
 import { RangeChoice, useRange } from "../components/range";
 import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
 import { PageHead } from "../components/shell";
+import { Search } from "../components/table";
 import { count } from "../format";
 import { useParam } from "../router";
 import { useChanges, type Change } from "../traffic/api";
@@ -96,7 +98,10 @@ function fits(change: Change, words: string): boolean {
 export default function Changes() {
   const refresh = useRefresh();
   const time = useRange("all");
-  const log = useChanges(time.range, refresh);
+  const [actor, setActor] = useParam("actor", "");
+  const [id, setId] = useParam("id", "");
+  const whole = { actor: useSettled(actor).trim(), id: useSettled(id).trim() }; // the nodes apply these to their whole logs
+  const log = useChanges(whole, time.range, refresh);
   const [filter, setFilter] = useParam("q", "");
   const all = log.data?.data.entries ?? [];
   const fitting = (changes: Change[]) => changes.filter((change) => fits(change, filter));
@@ -111,10 +116,12 @@ export default function Changes() {
       <div className="section-head">
         <div className="toolbar">
           <input type="search" placeholder="Filter" aria-label="Filter" value={filter} onChange={(event) => setFilter(event.target.value)} />
+          <Search label="Who changed it" of={{ search: actor, setSearch: setActor }} />
+          <Search label="Id of the entity" of={{ search: id, setSearch: setId }} />
           <RangeChoice of={time} />
         </div>
         <div className="toolbar">
-          <CsvButton key={JSON.stringify([filter, time.range])} name="changes" columns={kColumns} read={() => readLog("audit/log", boundsOf(time.range), fitting)} />
+          <CsvButton key={JSON.stringify([filter, whole, time.range])} name="changes" columns={kColumns} read={() => readLog("audit/log", { ...whole, ...boundsOf(time.range) }, fitting)} />
           <Check />
         </div>
       </div>
@@ -128,7 +135,7 @@ export default function Changes() {
       ) : (
         <div className="card">
           {shown.length === 0 ? (
-            <Empty title={all.length > 0 ? "No matches" : time.chosen === "all" ? "Nothing was changed yet" : "Nothing was changed in this time"} />
+            <Empty title={all.length > 0 || actor + id !== "" ? "No matches" : time.chosen === "all" ? "Nothing was changed yet" : "Nothing was changed in this time"} />
           ) : (
             <ol className="cards">
               {shown.map((change) => (

@@ -1,10 +1,12 @@
 import { useEverywhere, type Part } from "../api/everywhere";
+import { useSettled } from "../api/list";
 import type { NodeEvent } from "../api/types";
 import { ClusterTabs } from "../cluster/tabs";
 import { Badge, Empty, Sentence, Skeleton, Time, Trouble, type Tone } from "../components/basics";
 import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
 import { PageHead } from "../components/shell";
 import { useParam } from "../router";
+import { queryOf } from "../traffic/api";
 import { Missing } from "../traffic/missing";
 
 const kKeys = [["events"]];
@@ -37,14 +39,12 @@ function joined(parts: Part<{ events: NodeEvent[] }>[]): Seen[] {
 
 export default function Events() {
   const refresh = useRefresh();
-  const events = useEverywhere<{ events: NodeEvent[] }>("events?last=300", refresh);
   const [severity, setSeverity] = useParam("severity", "");
   const [filter, setFilter] = useParam("q", "");
+  const events = useEverywhere<{ events: NodeEvent[] }>(`events?${queryOf({ last: String(kShown), search: useSettled(filter).trim() })}`, refresh);
   const parts = events.data?.data ?? [];
   const all = joined(parts);
-  const shown = all
-    .filter((event) => (severity === "" || event.severity !== "info") && `${event.type} ${event.message} ${event.by.join(" ")}`.toLowerCase().includes(filter.toLowerCase()))
-    .slice(0, kShown);
+  const shown = all.filter((event) => severity === "" || event.severity !== "info").slice(0, kShown);
   return (
     <>
       <PageHead title="Cluster" about="What happened on all nodes, the latest first.">
@@ -71,7 +71,7 @@ export default function Events() {
       ) : (
         <div className="card">
           {shown.length === 0 ? (
-            <Empty title={all.length === 0 ? "Nothing has happened yet" : "No matches"} />
+            <Empty title={all.length === 0 && filter === "" ? "Nothing has happened yet" : "No matches"} />
           ) : (
             <ol className="cards">
               {shown.map((event) => (

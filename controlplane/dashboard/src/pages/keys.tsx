@@ -1,156 +1,124 @@
+import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
 
-import { useKeysPage, usePolicy } from "../api/hooks";
+import { get, type ApiError } from "../api/client";
+import { useList, type Listed } from "../api/list";
 import type { AuthKey } from "../api/types";
 import { ActionButton } from "../components/action";
-import { Badge, Empty, Skeleton, Time, Trouble, type Tone } from "../components/basics";
-import { Link, PageHead } from "../components/shell";
+import { Badge, Time, Trouble, type Tone } from "../components/basics";
+import { Menu, type MenuItem } from "../components/menu";
+import { PageHead } from "../components/shell";
+import { Cut, ListTable, Search, type Column } from "../components/table";
+import { compact, spentNano } from "../format";
 import { ChangeDialog, CreateDialog, RevokeDialog, RotateDialog } from "../keys/dialogs";
 import type { Budget } from "../keys/form";
 import { useNarrow } from "../media";
 import { PolicyWarnings } from "../policy/warnings";
 import { useParam } from "../router";
-import { useNow } from "../time";
+import { queryOf, type LimitState, type NodePart } from "../traffic/api";
+import { Missing } from "../traffic/missing";
+import { BudgetCell } from "../usage/budget";
 
-function stateOf(key: AuthKey, now: number): { tone: Tone; text: string; live: boolean } {
-  if (key.deactivated_at !== null) return { tone: "bad", text: "Revoked", live: false };
-  if (key.expires_at !== null && Date.parse(key.expires_at) <= now) return { tone: "idle", text: "Expired", live: false };
-  if (!key.enabled) return { tone: "idle", text: "Disabled", live: true };
-  return { tone: "ok", text: "Active", live: true };
+interface Key {
+  id: string;
+  name: string;
+  description: string;
+  user_path: string;
+  redacted_value: string;
+  state: string;
+  created_at: string | null;
+  expires_at: string | null;
+  last_used_at: string | null;
+  requests: number;
+  cost_nano_usd: number;
+  unpriced: number;
+  budget: LimitState | null;
 }
 
-type Opened = { kind: "create" } | { kind: "change" | "rotate" | "revoke"; key: AuthKey } | null;
-
-function RowActions({ of, open }: { of: AuthKey; open: (opened: Opened) => void }) {
-  if (of.deactivated_at !== null) return null;
-  return (
-    <span className="row-actions">
-      <ActionButton needs="write" team className="small" onClick={() => open({ kind: "change", key: of })} aria-label={`Edit ${of.name}`}>
-        Edit…
-      </ActionButton>
-      <ActionButton needs="write" team className="small" onClick={() => open({ kind: "rotate", key: of })} aria-label={`Rotate ${of.name}`}>
-        Rotate…
-      </ActionButton>
-      <ActionButton needs="write" team className="small" onClick={() => open({ kind: "revoke", key: of })} aria-label={`Revoke ${of.name}`}>
-        Revoke…
-      </ActionButton>
-    </span>
-  );
+interface Keys extends Listed {
+  keys: Key[];
+  nodes: NodePart[];
 }
 
-function Links({ of }: { of: AuthKey }) {
-  const id = encodeURIComponent(of.id);
-  return (
-    <span className="card-facts small-text">
-      <Link to={`/overview?key=${id}`}>Spend</Link>
-      <Link to={`/requests?key=${id}`}>Requests</Link>
-      <Link to={`/limits?key=${id}`}>Budget</Link>
-    </span>
-  );
+type Opened = { kind: "create" } | { kind: "rotate" | "revoke"; key: Key } | { kind: "change"; key: AuthKey; budget: Budget | undefined } | null;
+
+const kStates: Record<string, { tone: Tone; text: string }> = {
+  active: { tone: "ok", text: "Active" },
+  disabled: { tone: "idle", text: "Disabled" },
+  expired: { tone: "idle", text: "Expired" },
+  revoked: { tone: "bad", text: "Revoked" },
+};
+
+const badgeOf = ({ state }: Key) => <Badge tone={kStates[state]?.tone ?? "idle"}>{kStates[state]?.text ?? state}</Badge>;
+
+const columnsOf = (narrow: boolean): Column<Key>[] => [
+  {
+    title: "Name",
+    sort: "name",
+    cell: (key) => (
+      <>
+        <span className="cell-cut name" title={[key.name, key.description, key.redacted_value].filter(Boolean).join("\n")}>
+          {key.name || key.id}
+        </span>
+        {narrow && key.state !== "active" && badgeOf(key)}
+      </>
+    ),
+  },
+  { title: "Team or user", sort: "user_path", roomy: true, cell: (key) => <Cut text={key.user_path} /> },
+  {
+    title: "State",
+    sort: "state",
+    roomy: true,
+    cell: (key) => (
+      <>
+        {!narrow && badgeOf(key)}
+        {key.state === "active" && key.expires_at !== null && (
+          <span className="muted small-text">
+            {" "}
+            expires <Time at={key.expires_at} />
+          </span>
+        )}
+      </>
+    ),
+  },
+  { title: "This month", sort: "cost_nano_usd", number: true, cell: spentNano },
+  { title: "Requests", sort: "requests", number: true, roomy: true, cell: (key) => compact(key.requests) },
+  { title: "Budget", sort: "budget.used", latestFirst: true, cell: ({ budget }) => <BudgetCell of={budget} shared={budget?.auth_key_id === ""} /> },
+  { title: "Last use", sort: "last_used_at", latestFirst: true, roomy: true, cell: (key) => <Time at={key.last_used_at} missing="–" /> },
+  { title: "Created", sort: "created_at", latestFirst: true, roomy: true, cell: (key) => <Time at={key.created_at} missing="–" /> },
+];
+
+// The list has only a part of each key, and the form needs all of it.
+async function readForChange({ id }: Key): Promise<Opened> {
+  const scope = `key:${id}`;
+  const [key, found] = await Promise.all([get<AuthKey>(`auth-keys/${encodeURIComponent(id)}`), get<{ budgets: Budget[] }>(`budgets?${queryOf({ search: scope, page_size: "1000" })}`)]);
+  return { kind: "change", key: key.data, budget: found.data.budgets.find((budget) => budget.scope === scope) };
 }
 
-function KeyList({ keys, open }: { keys: AuthKey[]; open: (opened: Opened) => void }) {
-  const now = useNow();
-  if (useNarrow()) {
-    return (
-      <ul className="cards">
-        {keys.map((key) => {
-          const state = stateOf(key, now);
-          return (
-            <li key={key.id} data-key={key.name}>
-              <div className="card-top">
-                <strong>{key.name || key.id}</strong>
-                <Badge tone={state.tone}>{state.text}</Badge>
-              </div>
-              <div className="card-facts">
-                <span className="mono">{key.redacted_value}</span>
-                {key.user_path !== "" && <span>{key.user_path}</span>}
-                <span>
-                  Created <Time at={key.created_at} missing="–" />
-                </span>
-                {key.expires_at !== null && (
-                  <span>
-                    Expires <Time at={key.expires_at} />
-                  </span>
-                )}
-              </div>
-              <Links of={key} />
-              <RowActions of={key} open={open} />
-            </li>
-          );
-        })}
-      </ul>
-    );
-  }
-  return (
-    <div className="table-wrap">
-      <table>
-        <caption className="visually-hidden">API keys</caption>
-        <thead>
-          <tr>
-            <th scope="col">Name</th>
-            <th scope="col">Key</th>
-            <th scope="col">State</th>
-            <th scope="col">Team or user</th>
-            <th scope="col">Expires</th>
-            <th scope="col">Created</th>
-            <th scope="col">
-              <span className="visually-hidden">Actions</span>
-            </th>
-          </tr>
-        </thead>
-        <tbody>
-          {keys.map((key) => {
-            const state = stateOf(key, now);
-            return (
-              <tr key={key.id} className="row" data-key={key.name}>
-                <th scope="row" className="wrap-any">
-                  <strong>{key.name || key.id}</strong>
-                  {key.description !== "" && <div className="muted small-text">{key.description}</div>}
-                  <Links of={key} />
-                </th>
-                <td className="mono nowrap">{key.redacted_value}</td>
-                <td>
-                  <Badge tone={state.tone}>{state.text}</Badge>
-                </td>
-                <td className="wrap-any">{key.user_path || <span className="muted">–</span>}</td>
-                <td className="nowrap">
-                  <Time at={key.expires_at} />
-                </td>
-                <td className="nowrap">
-                  <Time at={key.created_at} missing="–" />
-                </td>
-                <td className="number">
-                  <RowActions of={key} open={open} />
-                </td>
-              </tr>
-            );
-          })}
-        </tbody>
-      </table>
-    </div>
-  );
-}
-
-export default function Keys() {
-  const [filter, setFilter] = useParam("q", "");
-  const [show, setShow] = useParam("show", "live");
-  // The tokens of earlier pages, for going back.
-  const [tokens, setTokens] = useState<string[]>([""]);
+export default function KeysPage() {
+  const [show, setShow] = useParam("show", "all");
+  const [path, setPath] = useParam("path", "");
   const [opened, setOpened] = useState<Opened>(null);
-  const now = useNow();
-  const page = useKeysPage(tokens[tokens.length - 1] ?? "");
-  const budgets = (usePolicy("budgets").data?.data.budgets ?? []) as unknown as Budget[];
+  const narrow = useNarrow();
+  const list = useList<Keys>("usage/keys", { key: ["keys"], sort: "-created_at", parameters: { state: show in kStates ? show : "", user_path: path } });
+  const change = useMutation<Opened, ApiError, Key>({ mutationFn: readForChange, onSuccess: setOpened });
   const close = () => setOpened(null);
-  const all = page.data?.data.auth_keys ?? [];
-  const wanted = filter.toLowerCase();
-  const newest = [...all].sort((a, b) => (b.created_at ?? "").localeCompare(a.created_at ?? ""));
-  const keys = newest.filter(
-    (key) =>
-      (show === "all" || stateOf(key, now).live) &&
-      [key.name, key.description, key.user_path, key.redacted_value, key.id].join(" ").toLowerCase().includes(wanted),
-  );
-  const next = page.data?.data.next_page_token ?? "";
+  const itemsOf = (key: Key): MenuItem[] => {
+    const id = encodeURIComponent(key.id);
+    const write = { needs: "write", team: true } as const;
+    const links = [
+      { label: "Spend", to: `/overview?key=${id}&range=this_month` },
+      { label: "Requests", to: `/requests?key=${id}` },
+    ];
+    if (key.state === "revoked") return links;
+    return [
+      { label: "Edit…", ...write, run: () => change.mutate(key) },
+      { label: "Rotate…", ...write, run: () => setOpened({ kind: "rotate", key }) },
+      ...links,
+      { label: "Limits", to: `/limits?key=${id}` },
+      { label: "Revoke…", ...write, danger: true, run: () => setOpened({ kind: "revoke", key }) },
+    ];
+  };
   return (
     <>
       <PageHead title="API keys" about="Keys that clients use to call the gateway. Changes to keys apply to all nodes.">
@@ -160,53 +128,38 @@ export default function Keys() {
       </PageHead>
       <div className="section-head">
         <div className="toolbar">
-          <input type="search" placeholder="Filter keys" aria-label="Filter keys" value={filter} onChange={(event) => setFilter(event.target.value)} />
+          <Search label="Search keys" of={list} />
           <select aria-label="Show" value={show} onChange={(event) => setShow(event.target.value)}>
-            <option value="live">Usable</option>
-            <option value="all">All</option>
+            <option value="all">All states</option>
+            {Object.entries(kStates).map(([state, { text }]) => (
+              <option key={state} value={state}>
+                {text}
+              </option>
+            ))}
           </select>
+          {path !== "" && (
+            <button type="button" onClick={() => setPath("", true)} title="Show every team again">
+              Team {path} ✕
+            </button>
+          )}
         </div>
-        {page.data !== undefined && (
-          <span className="muted small-text" role="status">
-            {keys.length} of {all.length} shown
-          </span>
-        )}
       </div>
       <PolicyWarnings />
-      {page.data === undefined ? (
-        page.error === null ? (
-          <Skeleton label="Loading keys" rows={6} />
-        ) : (
-          <Trouble error={page.error} retry={() => void page.refetch()} />
-        )
-      ) : (
-        <>
-          {page.error !== null && <Trouble error={page.error} retry={() => void page.refetch()} />}
-          <div className="card">
-            {keys.length === 0 ? (
-              <Empty title={all.length === 0 ? "No keys yet" : "No matching keys"}>
-                <p>{all.length === 0 ? "Create one, and clients can call this gateway with it." : "Change the filter to see the others."}</p>
-              </Empty>
-            ) : (
-              <KeyList keys={keys} open={setOpened} />
-            )}
-          </div>
-          {(next !== "" || tokens.length > 1) && (
-            <nav className="pager" aria-label="Pages of keys">
-              <button type="button" disabled={tokens.length === 1} onClick={() => setTokens(tokens.slice(0, -1))}>
-                Previous
-              </button>
-              <span className="muted">Page {tokens.length}</span>
-              <button type="button" disabled={next === ""} onClick={() => setTokens([...tokens, next])}>
-                Next
-              </button>
-            </nav>
-          )}
-        </>
-      )}
+      <Missing nodes={list.query.data?.data.nodes ?? []} />
+      {change.error !== null && <Trouble error={change.error} />}
+      <ListTable
+        list={list}
+        label="Keys"
+        columns={columnsOf(narrow)}
+        rows={list.query.data?.data.keys ?? []}
+        id={(key) => key.id}
+        mark={(key) => ({ "data-key": key.name })}
+        menu={(key) => <Menu of={key.name || key.id} items={itemsOf(key)} />}
+        empty={show === "all" && path === "" ? { title: "No keys yet", text: "Create one, and clients can call this gateway with it." } : { title: "No matching keys", text: "Change the filter to see the others." }}
+      />
       {opened?.kind === "create" && <CreateDialog onClose={close} />}
       {opened?.kind === "rotate" && <RotateDialog of={opened.key} onClose={close} />}
-      {opened?.kind === "change" && <ChangeDialog of={opened.key} budget={budgets.find((budget) => budget.scope === `key:${opened.key.id}`)} onClose={close} />}
+      {opened?.kind === "change" && <ChangeDialog of={opened.key} budget={opened.budget} onClose={close} />}
       {opened?.kind === "revoke" && <RevokeDialog of={opened.key} onClose={close} />}
     </>
   );

@@ -1,53 +1,75 @@
 // Budgets and rate limits with what is left of them, over all nodes.
 import { useState, type FormEvent } from "react";
 
+import { useList, type Listed } from "../api/list";
 import { ActionButton } from "../components/action";
-import { Badge, Empty, Skeleton, Trouble } from "../components/basics";
+import { Badge } from "../components/basics";
+import { Menu } from "../components/menu";
 import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
-import { count, usd } from "../format";
+import { ListTable, Search, type Column } from "../components/table";
 import { EditDialog } from "../policy/dialogs";
 import { addOf, kKinds, sectionOf } from "../policy/kinds";
 import { SectionHead } from "../policy/section";
 import { useParam } from "../router";
-import { useLimits, type LimitState } from "../traffic/api";
+import { queryOf, type LimitState } from "../traffic/api";
+import { amountOf, stateOfLimit, UsedBar, whoseOf } from "../usage/budget";
 
 const kKeys = [["limits"]];
 const kBudgets = kKinds.find((kind) => kind.path === "budgets")!;
-const kNearlyUsed = 0.2;
+const kUnits: Record<string, string> = { micro_usd: "", requests: " requests", tokens: " tokens", running: " concurrent requests" };
 
-const kUnits: Record<string, string> = { requests: "requests", tokens: "tokens", running: "concurrent requests" };
-
-const amount = (limit: LimitState, value: number) => (limit.unit === "micro_usd" ? usd(value / 1e6) : count(value));
-
-function whose(limit: LimitState): string {
-  if (limit.auth_key_id === "") return limit.user_path;
-  return limit.auth_key_name === "" ? limit.auth_key_id : limit.auth_key_name;
-}
-
-function Row({ limit }: { limit: LimitState }) {
-  const aside = limit.set_aside ?? 0;
-  const left = limit.max <= 0 ? 0 : Math.max(0, Math.min(1, (limit.left + aside) / limit.max));
-  const unit = kUnits[limit.unit] ?? "";
-  const per = limit.window === "" ? "" : ` a ${limit.window}`;
-  return (
-    <li data-limit={`${whose(limit)} ${limit.unit} ${limit.window}`}>
-      <div className="card-top">
-        <strong className="wrap-any">{whose(limit)}</strong>
-        <Badge tone={left === 0 ? "bad" : left < kNearlyUsed ? "warn" : "ok"}>{left === 0 ? "Used up" : left < kNearlyUsed ? "Nearly used up" : "OK"}</Badge>
-      </div>
-      <div className="card-facts">
-        <span>
-          {amount(limit, Math.max(0, limit.left))} of {amount(limit, limit.max)}
-          {unit === "" ? "" : ` ${unit}`}
-          {per} left
-          {aside > 0 && `, ${amount(limit, aside)} set aside for unreachable nodes`}
+const kColumns: Column<LimitState>[] = [
+  {
+    title: "Team or key",
+    sort: "user_path",
+    cell: (limit) => (
+      <span className="cell-cut name" title={limit.auth_key_id === "" ? "Shared by all keys at and below this path" : "This key alone"}>
+        {whoseOf(limit)}
+      </span>
+    ),
+  },
+  { title: "State", roomy: true, cell: (limit) => <Badge tone={stateOfLimit(limit).tone}>{stateOfLimit(limit).text}</Badge> },
+  {
+    title: "Used",
+    sort: "used",
+    latestFirst: true,
+    cell: (limit) => (
+      <span className="used">
+        <span className="roomy">
+          <UsedBar of={limit} />
         </span>
-        <span className="muted">{limit.auth_key_id === "" ? "shared by all keys below this path" : "this key alone"}</span>
-      </div>
-      <svg className="meter" viewBox="0 0 100 4" preserveAspectRatio="none" aria-hidden="true">
-        <rect width={100 * (1 - left)} height="4" className={left === 0 ? "fill-bad" : undefined} />
-      </svg>
-    </li>
+        <span className={limit.used >= 1 ? "share exhausted" : "share"}>{Math.floor(100 * limit.used)}%</span>
+      </span>
+    ),
+  },
+  {
+    title: "Left",
+    sort: "left",
+    number: true,
+    cell: (limit) => (
+      <>
+        {amountOf(limit, Math.max(0, limit.left))}
+        {(limit.set_aside ?? 0) > 0 && <div className="muted tiny-text">{amountOf(limit, limit.set_aside ?? 0)} set aside for unreachable nodes</div>}
+      </>
+    ),
+  },
+  { title: "Limit", sort: "max", number: true, roomy: true, cell: (limit) => `${amountOf(limit, limit.max)}${kUnits[limit.unit] ?? ""}` },
+  { title: "Per", sort: "window", roomy: true, cell: (limit) => limit.window || "–" },
+];
+
+function menuOf(limit: LimitState) {
+  const { auth_key_id: key, user_path: path } = limit;
+  const kind = limit.unit === "micro_usd" ? "budgets" : "rate-limits";
+  const stored = key !== "" && kind === "rate-limits" ? `/keys?${queryOf({ q: key })}` : `/policy?${queryOf({ kind, q: key === "" ? `path:${path}` : `key:${key}` })}`;
+  return (
+    <Menu
+      of={whoseOf(limit)}
+      items={[
+        { label: "Settings", to: stored },
+        { label: "Spend", to: `/overview?${queryOf({ key, path, range: "this_month" })}` },
+        { label: "Requests", to: `/requests?${queryOf({ key, path })}` },
+      ]}
+    />
   );
 }
 
@@ -56,8 +78,7 @@ export default function Limits() {
   const [key, setKey] = useParam("key", "");
   const [typed, setTyped] = useState(key);
   const [adding, setAdding] = useState(false);
-  const query = useLimits(key, refresh);
-  const limits = query.data?.data.limits ?? [];
+  const list = useList<Listed & { limits: LimitState[] }>("limits", { key: ["limits"], sort: "-used", parameters: { auth_key: key }, refresh });
   const submit = (event: FormEvent) => {
     event.preventDefault();
     setKey(typed.trim(), true);
@@ -65,39 +86,33 @@ export default function Limits() {
   return (
     <>
       <SectionHead section={sectionOf("budgets")} current="">
-        <RefreshBar refresh={refresh} query={query} keys={kKeys} />
+        <RefreshBar refresh={refresh} query={list.query} keys={kKeys} />
       </SectionHead>
-      <StaleNotice refresh={refresh} query={query} />
+      <StaleNotice refresh={refresh} query={list.query} />
       <div className="section-head">
         <form className="toolbar" onSubmit={submit}>
-          <input type="search" placeholder="Name or id of a key" aria-label="Limits of a key" value={typed} onChange={(event) => setTyped(event.target.value)} />
+          <Search label="Search teams and keys" of={list} />
+          <input type="search" placeholder="All limits of one key" aria-label="Limits of a key" value={typed} onChange={(event) => setTyped(event.target.value)} />
           <button type="submit">Show</button>
         </form>
         <ActionButton needs="write" team className="primary" onClick={() => setAdding(true)}>
           {addOf(kBudgets)}
         </ActionButton>
       </div>
-      {query.data === undefined || query.error !== null ? (
-        query.error === null ? (
-          <Skeleton label="Loading limits" rows={6} />
-        ) : (
-          <Trouble error={query.error} retry={() => void query.refetch()} />
-        )
-      ) : (
-        <div className="card">
-          {limits.length === 0 ? (
-            <Empty title={key === "" ? "No budgets and no shared limits yet" : "This key has no limits"}>
-              <p>{key === "" ? "A budget stops a team or a key when its money is spent. To see the rate limits of a key, enter its name above." : "You can give it a budget on the API keys page."}</p>
-            </Empty>
-          ) : (
-            <ul className="cards">
-              {limits.map((limit, i) => (
-                <Row key={i} limit={limit} />
-              ))}
-            </ul>
-          )}
-        </div>
-      )}
+      <ListTable
+        list={list}
+        label="Limits"
+        columns={kColumns}
+        rows={list.query.data?.data.limits ?? []}
+        id={(limit) => `${limit.auth_key_id} ${limit.user_path} ${limit.unit} ${limit.window}`}
+        mark={(limit) => ({ "data-limit": `${whoseOf(limit)} ${limit.unit} ${limit.window}` })}
+        menu={menuOf}
+        empty={
+          key === ""
+            ? { title: "No budgets and no shared limits yet", text: "A budget stops a team or a key when its money is spent. To see the rate limits of a key, enter its name above." }
+            : { title: "This key has no limits", text: "You can give it a budget on the API keys page." }
+        }
+      />
       {adding && <EditDialog kind={kBudgets} of={null} onClose={() => setAdding(false)} />}
     </>
   );

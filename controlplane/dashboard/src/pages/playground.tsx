@@ -1,12 +1,14 @@
 // A conversation with a model, through the same path as any client's request.
-import { useEffect, useRef, useState, type FormEvent } from "react";
+import { useRef, useState, type FormEvent } from "react";
 
 import { ApiError } from "../api/client";
 import { Field } from "../components/basics";
 import { Link, PageHead } from "../components/shell";
 import { millis } from "../format";
-import { handedOver, handOver } from "../keys/handover";
+import { rememberedKey, rememberKey } from "../keys/remembered";
+import { useParam } from "../router";
 import { kModelNames, ModelNames } from "../traffic/models";
+import { CodeSample } from "../traffic/sample";
 import { chat, type ChatMessage, type Reply } from "../traffic/stream";
 
 interface Turn extends ChatMessage {
@@ -14,6 +16,12 @@ interface Turn extends ChatMessage {
   first?: number; // milliseconds to the first piece
   whole?: number;
 }
+
+const kParameters = [
+  { name: "temperature", label: "Temperature", min: 0, max: 2, step: "any" },
+  { name: "top_p", label: "Top p", min: 0, max: 1, step: "any" },
+  { name: "max_tokens", label: "Max tokens", min: 1, max: undefined, step: 1 },
+] as const;
 
 function Said({ turn }: { turn: Turn }) {
   return (
@@ -32,20 +40,29 @@ function Said({ turn }: { turn: Turn }) {
 }
 
 export default function Playground() {
-  const [handed] = useState(handedOver);
-  useEffect(() => handOver(""), []);
+  const [key, setKey] = useState(rememberedKey);
+  const [model, setModel] = useState(useParam("model", "")[0]);
+  const [system, setSystem] = useState("");
+  const [parameters, setParameters] = useState<Record<string, string>>({});
   const [turns, setTurns] = useState<Turn[]>([]);
   const [text, setText] = useState("");
   const [error, setError] = useState<ApiError | null>(null);
   const running = useRef<AbortController | null>(null);
   const [busy, setBusy] = useState(false);
 
-  const submit = (event: FormEvent<HTMLFormElement>) => {
+  const bodyOf = (said: ChatMessage[]) => ({
+    model: model.trim(),
+    messages: [...(system.trim() === "" ? [] : [{ role: "system", content: system.trim() }]), ...said.map(({ role, content }) => ({ role, content }))],
+    ...Object.fromEntries(Object.entries(parameters).flatMap(([name, value]) => (value === "" ? [] : [[name, Number(value)]]))),
+  });
+  const changeKey = (typed: string) => {
+    setKey(typed);
+    rememberKey(typed.trim());
+  };
+
+  const submit = (event: FormEvent) => {
     event.preventDefault();
-    const form = new FormData(event.currentTarget);
-    const system = String(form.get("system")).trim();
     const asked: Turn[] = [...turns, { role: "user", content: text }];
-    const messages = [...(system === "" ? [] : [{ role: "system" as const, content: system }]), ...asked.map(({ role, content }) => ({ role, content }))];
     const abort = new AbortController();
     const began = performance.now();
     let answer: Turn = { role: "assistant", content: "" };
@@ -59,9 +76,8 @@ export default function Playground() {
     setText("");
     show({});
     chat(
-      String(form.get("key")).trim(),
-      String(form.get("model")).trim(),
-      messages,
+      key.trim(),
+      bodyOf(asked),
       (piece) => show({ content: answer.content + piece, first: answer.first ?? (piece === "" ? undefined : performance.now() - began) }),
       abort.signal,
     )
@@ -77,56 +93,66 @@ export default function Playground() {
   return (
     <>
       <PageHead title="Playground" about="Call a model as a client would: the key's rules, guardrails, limits and costs apply." />
-      <form className="card playground" onSubmit={submit}>
-        <div className="pair">
-          <Field label="API key" hint="It stays in this page and is forgotten when you leave it.">
-            {(id, hint) => <input id={id} name="key" type="password" required autoComplete="off" aria-describedby={hint} placeholder="sk_aur_…" defaultValue={handed} />}
-          </Field>
-          <Field label="Model or alias">
-            {(id) => (
-              <>
-                <input id={id} name="model" required autoComplete="off" list={kModelNames} placeholder="provider/model" />
-                <ModelNames />
-              </>
-            )}
-          </Field>
-        </div>
-        <Field label="System prompt">{(id) => <input id={id} name="system" autoComplete="off" />}</Field>
-        {turns.length > 0 && (
-          <ol className="turns" aria-live="polite" aria-busy={busy}>
-            {turns.map((turn, i) => (
-              <Said key={i} turn={turn} />
-            ))}
-          </ol>
-        )}
-        {error !== null && (
-          <div className="notice tone-bad" role="alert">
-            <div>
-              <strong>No response.</strong> {error.message}{" "}
-              {error.request !== "" && <Link to={`/requests?id=${encodeURIComponent(error.request)}`}>Why it failed</Link>}
-            </div>
+      <div className="beside">
+        <form className="card playground" onSubmit={submit}>
+          <div className="pair">
+            <Field label="API key" hint="It is kept in this tab until you close it or sign out.">
+              {(id, hint) => <input id={id} name="key" type="password" required autoComplete="off" aria-describedby={hint} placeholder="sk_aur_…" value={key} onChange={(event) => changeKey(event.target.value)} />}
+            </Field>
+            <Field label="Model or alias">
+              {(id) => (
+                <>
+                  <input id={id} name="model" required autoComplete="off" list={kModelNames} placeholder="provider/model" value={model} onChange={(event) => setModel(event.target.value)} />
+                  <ModelNames />
+                </>
+              )}
+            </Field>
           </div>
-        )}
-        <Field label="Message">
-          {(id) => <textarea id={id} rows={3} required value={text} onChange={(event) => setText(event.target.value)} />}
-        </Field>
-        <div className="dialog-actions">
-          {turns.length > 0 && !busy && (
-            <button type="button" onClick={() => setTurns([])}>
-              New conversation
-            </button>
+          <div className="parameters">
+            {kParameters.map(({ name, label, ...bounds }) => (
+              <Field key={name} label={label}>
+                {(id) => <input id={id} name={name} type="number" {...bounds} placeholder="default" value={parameters[name] ?? ""} onChange={(event) => setParameters({ ...parameters, [name]: event.target.value })} />}
+              </Field>
+            ))}
+          </div>
+          <Field label="System prompt">{(id) => <input id={id} name="system" autoComplete="off" value={system} onChange={(event) => setSystem(event.target.value)} />}</Field>
+          {turns.length > 0 && (
+            <ol className="turns" aria-live="polite" aria-busy={busy}>
+              {turns.map((turn, i) => (
+                <Said key={i} turn={turn} />
+              ))}
+            </ol>
           )}
-          {busy ? (
-            <button type="button" onClick={() => running.current?.abort()}>
-              Stop
-            </button>
-          ) : (
-            <button type="submit" className="primary">
-              Send
-            </button>
+          {error !== null && (
+            <div className="notice tone-bad" role="alert">
+              <div>
+                <strong>No response.</strong> {error.message}{" "}
+                {error.request !== "" && <Link to={`/requests?id=${encodeURIComponent(error.request)}`}>Why it failed</Link>}
+              </div>
+            </div>
           )}
-        </div>
-      </form>
+          <Field label="Message">
+            {(id) => <textarea id={id} rows={3} required value={text} onChange={(event) => setText(event.target.value)} />}
+          </Field>
+          <div className="dialog-actions">
+            {turns.length > 0 && !busy && (
+              <button type="button" onClick={() => setTurns([])}>
+                New conversation
+              </button>
+            )}
+            {busy ? (
+              <button type="button" onClick={() => running.current?.abort()}>
+                Stop
+              </button>
+            ) : (
+              <button type="submit" className="primary">
+                Send
+              </button>
+            )}
+          </div>
+        </form>
+        <CodeSample body={{ ...bodyOf([{ role: "user", content: text || turns[0]?.content || "Hello" }]), model: model.trim() || "provider/model" }} />
+      </div>
     </>
   );
 }

@@ -1,10 +1,14 @@
 import { useState } from "react";
 
-import { useKeysPage, usePolicy } from "../api/hooks";
+import { useList, type Listed } from "../api/list";
 import { ActionButton } from "../components/action";
-import { Empty, Skeleton, Time, Trouble } from "../components/basics";
+import { Time } from "../components/basics";
+import { Menu } from "../components/menu";
+import { Cut, ListTable, Search, type Column } from "../components/table";
+import { count } from "../format";
+import { KeyName } from "../keys/name";
 import { DeleteDialog, EditDialog } from "../policy/dialogs";
-import { readField } from "../policy/fields";
+import { readField, type FieldSpec } from "../policy/fields";
 import { addOf, kKinds, labelOf, sectionOf, type Entity, type Kind } from "../policy/kinds";
 import { SectionHead } from "../policy/section";
 import { PolicyWarnings } from "../policy/warnings";
@@ -16,73 +20,70 @@ import { Whereto } from "../traffic/whereto";
 
 type Opened = { action: "edit" | "delete" | "try" | "where"; of: Entity | null } | null;
 
-const kSummaryMax = 240;
+const kFieldColumns = 5;
+// The field that a list is sorted by at first, where that is not "name".
+const kNamedBy: Record<string, string> = { models: "id", "model-overrides": "selector", "model-pricing": "selector", workflows: "scope", budgets: "scope", "rate-limits": "scope" };
 
-// What the form would show, as one line.
-function summaryOf(kind: Kind, entity: Entity): string {
-  const said = kind.fields
-    .filter((field) => field.fixed !== true && field.as !== "secret" && (field.when === undefined || field.when(entity)))
-    .map((field) => ({ label: field.label, value: readField(field, entity), choices: field.choices ?? {} }))
-    .filter(({ label, value }) => value !== "" && value !== "0" && !(label === "Enabled" && value === "true"))
-    .map(({ label, value, choices }) => `${label}: ${choices[value] ?? value}`)
-    .join(" · ");
-  return said.length > kSummaryMax ? `${said.slice(0, kSummaryMax)}…` : said;
+function shownOf(field: FieldSpec, entity: Entity): string {
+  const value = field.when === undefined || field.when(entity) ? readField(field, entity) : "";
+  if (field.as === "number") return value === "" || value === "0" ? "" : Number(value) >= 1000 ? count(Number(value)) : value;
+  return field.choices?.[value] ?? value.replaceAll("\n", ", ");
 }
 
-// "path:/team@month" as people say it.
-function titleOf(kind: Kind, entity: Entity, keys: Map<string, string>): string {
+// A scope such as "path:/team" as people say it.
+function Name({ kind, entity }: { kind: Kind; entity: Entity }) {
   const scope = String(entity.scope ?? "");
-  if (!kind.scoped) return labelOf(kind, entity);
-  const whose = scope.startsWith("key:") ? `key ${keys.get(scope.slice(4)) ?? scope.slice(4)}` : scope.replace("path:", "");
-  return entity.period === undefined ? whose : `${whose}, a ${String(entity.period)}`;
+  if (!kind.scoped) return <>{labelOf(kind, entity)}</>;
+  return scope.startsWith("key:") ? (
+    <>
+      key <KeyName id={scope.slice(4)} />
+    </>
+  ) : (
+    <>{scope.replace("path:", "")}</>
+  );
 }
 
-function Rows({ kind, entities, open }: { kind: Kind; entities: Entity[]; open: (opened: Opened) => void }) {
-  const keys = new Map((useKeysPage("").data?.data.auth_keys ?? []).map((key) => [key.id, key.name]));
-  return (
-    <ul className="cards">
-      {entities.map((entity) => {
-        const name = kind.name(entity);
-        const fixed = entity.source === "environment";
-        const shown = titleOf(kind, entity, keys);
-        return (
-          <li key={name} data-entity={name}>
-            <div className="card-top">
-              <strong className="wrap-any">{shown}</strong>
-              {fixed ? (
-                <span className="muted small-text">From the node's own configuration</span>
-              ) : (
-                <span className="row-actions">
-                  <ActionButton needs="write" team={kind.scoped} className="small" onClick={() => open({ action: "edit", of: entity })} aria-label={`Edit ${shown}`}>
-                    Edit…
-                  </ActionButton>
-                  <ActionButton needs="write" team={kind.scoped} className="small" onClick={() => open({ action: "delete", of: entity })} aria-label={`Delete ${shown}`}>
-                    Delete…
-                  </ActionButton>
-                </span>
-              )}
-            </div>
-            <div className="small-text muted wrap-any">{summaryOf(kind, entity)}</div>
-            {!fixed && (
-              <div className="muted small-text">
-                Changed <Time at={String(entity.updated_at ?? entity.created_at ?? "")} missing="–" />
-              </div>
-            )}
-          </li>
-        );
-      })}
-    </ul>
-  );
+// The first fields of the kind's form are its columns. Those that depend on the type of the entity share one.
+function columnsOf(kind: Kind, namedBy: string, rows: Entity[]): Column<Entity>[] {
+  const shown = kind.fields.filter((field) => (field.fixed !== true || field.as === "choice") && field.as !== "secret" && field.at !== namedBy && field.at !== "name");
+  const common = shown.filter((field) => field.when === undefined).slice(0, kFieldColumns);
+  const typed = shown.filter((field) => field.when !== undefined);
+  const settingsOf = (entity: Entity) => typed.flatMap((field) => (shownOf(field, entity) === "" ? [] : [`${field.label}: ${shownOf(field, entity)}`])).join(" · ");
+  const sortOf = ({ at, read }: FieldSpec) => (read === undefined && rows.some((entity) => at in entity) ? at : undefined);
+  const changed = rows.some((entity) => "updated_at" in entity) ? "updated_at" : "created_at";
+  return [
+    {
+      title: kind.scoped ? "Team or key" : "Name",
+      sort: namedBy,
+      cell: (entity) => (
+        <span className="cell-cut name wide" title={kind.name(entity)}>
+          <Name kind={kind} entity={entity} />
+        </span>
+      ),
+    },
+    ...common.map((field, i) => ({ title: field.label, sort: sortOf(field), number: field.as === "number", roomy: i > 1, cell: (entity: Entity) => <Cut text={shownOf(field, entity)} /> })),
+    ...(typed.length === 0 ? [] : [{ title: "Settings", roomy: true, cell: (entity: Entity) => <Cut text={settingsOf(entity)} /> }]),
+    { title: "Changed", sort: changed, latestFirst: true, roomy: true, cell: (entity) => (entity.source === "environment" ? "In the node's settings" : <Time at={String(entity[changed] ?? "")} missing="–" />) },
+  ];
 }
 
 export default function Policy() {
   const [path] = useParam("kind", "aliases");
-  const [filter, setFilter] = useParam("q", "");
   const [opened, setOpened] = useState<Opened>(null);
   const kind = kKinds.find((each) => each.path === path) ?? kKinds[1]!;
-  const query = usePolicy(kind.path);
-  const all = (query.data?.data[kind.list] ?? []) as Entity[];
-  const entities = all.filter((entity) => JSON.stringify(entity).toLowerCase().includes(filter.toLowerCase()));
+  const namedBy = kNamedBy[kind.path] ?? "name";
+  const list = useList<Listed & Record<string, unknown>>(kind.path, { key: ["policy", kind.path], sort: namedBy });
+  const entities = (list.query.data?.data[kind.list] ?? []) as Entity[];
+  const menuOf = (of: Entity) =>
+    of.source !== "environment" && (
+      <Menu
+        of={labelOf(kind, of)}
+        items={[
+          { label: "Edit…", needs: "write", team: kind.scoped, run: () => setOpened({ action: "edit", of }) },
+          { label: "Delete…", needs: "write", team: kind.scoped, danger: true, run: () => setOpened({ action: "delete", of }) },
+        ]}
+      />
+    );
   const close = () => setOpened(null);
   return (
     <>
@@ -94,7 +95,7 @@ export default function Policy() {
       <PolicyWarnings />
       <div className="section-head">
         <div className="toolbar">
-          <input type="search" placeholder="Filter" aria-label="Filter" value={filter} onChange={(event) => setFilter(event.target.value)} />
+          <Search label="Search" of={list} />
         </div>
         {kind.path === "aliases" && (
           <button type="button" onClick={() => setOpened({ action: "where", of: null })}>
@@ -106,29 +107,17 @@ export default function Policy() {
             Try them…
           </button>
         )}
-        {all.length > 0 && (
-          <span className="muted small-text" role="status">
-            {entities.length} of {all.length} shown
-          </span>
-        )}
       </div>
-      {query.data === undefined ? (
-        query.error === null ? (
-          <Skeleton label={`Loading ${kind.label}`} rows={6} />
-        ) : (
-          <Trouble error={query.error} retry={() => void query.refetch()} />
-        )
-      ) : (
-        <div className="card">
-          {entities.length === 0 ? (
-            <Empty title={all.length === 0 ? `No ${kind.one} yet` : "No matches"}>
-              <p>{all.length === 0 ? kind.about : "Change the filter to see the others."}</p>
-            </Empty>
-          ) : (
-            <Rows kind={kind} entities={entities} open={setOpened} />
-          )}
-        </div>
-      )}
+      <ListTable
+        list={list}
+        label={kind.label}
+        columns={columnsOf(kind, namedBy, entities)}
+        rows={entities}
+        id={kind.name}
+        mark={(entity) => ({ "data-entity": kind.name(entity) })}
+        menu={menuOf}
+        empty={{ title: `No stored ${kind.one} yet`, text: kind.about }}
+      />
       {kind.path === "model-pricing" && (
         <div className="two">
           <CatalogPrice />

@@ -3,40 +3,89 @@ import { useState } from "react";
 
 import { post, type Answer, type ApiError } from "../api/client";
 import { useEverywhere } from "../api/everywhere";
-import { usePolicy, useUsage } from "../api/hooks";
+import { usePolicy } from "../api/hooks";
 import { lastHours } from "../api/range";
-import type { UsageGroup } from "../api/types";
 import { ActionButton } from "../components/action";
-import { Badge, Empty, Skeleton, Time, Trouble, type Tone } from "../components/basics";
+import { Badge, Empty, Skeleton, Trouble, type Tone } from "../components/basics";
+import { Menu, type MenuItem } from "../components/menu";
 import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
-import { Link, PageHead } from "../components/shell";
-import { compact, millis, percent } from "../format";
+import { PageHead } from "../components/shell";
+import { Cut, Search, Table, type Column } from "../components/table";
+import { toast } from "../components/toast";
+import { compact, millis, percent, spent } from "../format";
 import { DeleteDialog, EditDialog } from "../policy/dialogs";
 import { kKinds, type Entity } from "../policy/kinds";
 import { PolicyWarnings } from "../policy/warnings";
-import type { ProviderState } from "../traffic/api";
-import { seenBy, type SeenProvider } from "../traffic/health";
+import { useParam } from "../router";
+import { useProviderHealth, type ProviderState } from "../traffic/api";
+import { healthOf, seenBy, type SeenProvider } from "../traffic/health";
 import { Missing } from "../traffic/missing";
 import { Whereto } from "../traffic/whereto";
+import { useUsage, type UsageGroup } from "../usage/api";
 
 const kKeys = [["providers"], ["usage"]];
 const kHours = 24;
-const kManyErrors = 0.05;
+const kToneOrder: Tone[] = ["bad", "warn", "ok", "info", "idle"];
 const kKind = kKinds.find((kind) => kind.path === "providers")!;
 
 type Opened = { action: "try" | "add" } | { action: "edit" | "delete"; of: Entity } | null;
 
-function stateOf(provider: SeenProvider, usage: UsageGroup | undefined): { tone: Tone; text: string } {
-  const resting = (provider.keys ?? []).filter((key) => key.rests_ms > 0).length;
-  if (!provider.enabled) return { tone: "idle", text: "Disabled" };
-  if (provider.unreached_from === "all") return { tone: "bad", text: "Cannot be reached" };
-  if (provider.unreached_from !== "") return { tone: "warn", text: `Cannot be reached from ${provider.unreached_from}` };
-  if (resting > 0 && resting === provider.keys?.length) return { tone: "warn", text: "Rate limited" };
-  if ((provider.failing_models ?? []).length > 0) return { tone: "warn", text: "Some models fail" };
-  if (usage !== undefined && usage.errors > kManyErrors * usage.requests) return { tone: "warn", text: "Failing" };
-  if (provider.discovery_error !== "") return { tone: "warn", text: "No list of models" };
-  return usage === undefined ? { tone: "info", text: "Not used yet" } : { tone: "ok", text: "Working" };
+interface Row extends SeenProvider {
+  usage: UsageGroup | undefined;
+  stored: Entity | undefined;
 }
+
+function stateOf(provider: Row): { tone: Tone; text: string } {
+  const resting = (provider.keys ?? []).filter((key) => key.rests_ms > 0).length;
+  if (!provider.enabled) return healthOf("disabled");
+  if (provider.unreached_from === "all") return { tone: "bad", text: "Cannot be reached" };
+  if (resting > 0 && resting === provider.keys?.length) return { tone: "warn", text: "Rate limited" };
+  if (provider.health === "failing" || provider.health === "degraded") return healthOf(provider.health);
+  if (provider.discovery_error !== "") return { tone: "warn", text: "No list of models" };
+  return healthOf(provider.health ?? "");
+}
+
+function notesOf(provider: Row): string[] {
+  const { unreached_from, failing_models = [], keys = [], failed_attempts = 0, attempts = 0 } = provider;
+  return [
+    failed_attempts > 0 && `${compact(failed_attempts)} of ${compact(attempts)} attempts failed in the last 15 minutes.`,
+    unreached_from !== "" && unreached_from !== "all" && `Cannot be reached from ${unreached_from}.`,
+    ...keys.map((key) => key.rests_ms > 0 && `Key ${key.id} is in cooldown for ${millis(key.rests_ms)}: the provider returned 429.`),
+    failing_models.length > 0 && `These keep failing, so others are tried first: ${failing_models.join(", ")}.`,
+    provider.discovery_error !== "" && `Its models cannot be read: ${provider.discovery_error}`,
+    provider.source === "environment" && provider.only_on !== "" && `Only in the settings of ${provider.only_on}.`,
+  ].filter((note) => note !== false);
+}
+
+const used = (of: (usage: UsageGroup) => number) => (row: Row) => (row.usage === undefined ? 0 : of(row.usage));
+
+// A cluster has few providers, and their state comes from every node, so this list is sorted here.
+const kColumns: Column<Row>[] = [
+  { title: "Name", sort: "name", value: (row) => row.name, cell: (row) => <span className="cell-cut name">{row.name}</span> },
+  {
+    title: "Health",
+    sort: "health",
+    value: (row) => kToneOrder.indexOf(stateOf(row).tone),
+    cell: (row) => (
+      <>
+        <Badge tone={stateOf(row).tone}>{stateOf(row).text}</Badge>
+        {notesOf(row).map((note) => (
+          <div key={note} className="note">
+            {note}
+          </div>
+        ))}
+      </>
+    ),
+  },
+  { title: "Attempts", sort: "attempts", number: true, roomy: true, value: used((usage) => usage.attempts), cell: ({ usage }) => compact(usage?.attempts ?? 0) },
+  { title: "Failed", sort: "failed", number: true, value: used((usage) => usage.failed_attempts / Math.max(1, usage.attempts)), cell: ({ usage }) => percent(usage?.failed_attempts ?? 0, usage?.attempts ?? 0) },
+  { title: "p95", sort: "latency", number: true, roomy: true, value: used((usage) => usage.latency_p95_ms), cell: ({ usage }) => (usage?.latency_p95_ms ? millis(usage.latency_p95_ms) : "–") },
+  { title: "First token", sort: "first", number: true, roomy: true, value: (row) => row.answers_after_ms ?? 0, cell: ({ answers_after_ms: ms }) => (ms ? millis(ms) : "–") },
+  { title: "Cost", sort: "cost", number: true, roomy: true, value: used((usage) => usage.cost_usd), cell: ({ usage }) => spent(usage ?? { cost_usd: 0, unpriced: 0 }) },
+  { title: "Models", sort: "models", number: true, roomy: true, value: (row) => row.discovered_models, cell: (row) => row.discovered_models || "–" },
+  { title: "Keys", sort: "keys", number: true, roomy: true, value: (row) => row.credentials, cell: (row) => row.credentials },
+  { title: "Type", roomy: true, cell: ({ stored }) => <Cut text={stored === undefined ? "from settings" : String(stored.type)} /> },
+];
 
 interface TestedKey {
   id: string;
@@ -48,7 +97,7 @@ interface TestedKey {
 
 function Tested({ keys }: { keys: TestedKey[] }) {
   return (
-    <div className="small-text" role="status">
+    <div className="small-text">
       {keys.map((key) => (
         <div key={key.id}>
           <Badge tone={key.problem === "" ? "ok" : key.untested === true ? "info" : "bad"}>
@@ -64,89 +113,56 @@ function Tested({ keys }: { keys: TestedKey[] }) {
   );
 }
 
-function Facts({ provider, usage }: { provider: SeenProvider; usage: UsageGroup | undefined }) {
-  return (
-    <div className="card-facts">
-      <span>{usage === undefined ? "No requests" : `${compact(usage.requests)} requests, ${percent(usage.errors, usage.requests)} failed`}</span>
-      {(provider.answers_after_ms ?? 0) > 0 && <span>Time to first token {millis(provider.answers_after_ms ?? 0)}</span>}
-      <span>{provider.credentials === 1 ? "1 key" : `${provider.credentials} keys`}</span>
-      {provider.discovered_at !== null && (
-        <span>
-          {provider.discovered_models} models, read <Time at={provider.discovered_at} />
-        </span>
-      )}
-    </div>
-  );
-}
-
-function Card({ provider, usage, stored, open }: { provider: SeenProvider; usage: UsageGroup | undefined; stored: Entity | undefined; open: (opened: Opened) => void }) {
-  const test = useMutation<Answer<{ keys: TestedKey[] }>, ApiError>({ mutationFn: () => post(`providers/${encodeURIComponent(provider.name)}/test`) });
-  const state = stateOf(provider, usage);
-  const name = encodeURIComponent(provider.name);
-  return (
-    <li data-provider={provider.name}>
-      <div className="card-top">
-        <span className="names">
-          <strong className="wrap-any">{provider.name}</strong>
-          <Badge tone={state.tone}>{state.text}</Badge>
-        </span>
-        <span className="row-actions">
-          <ActionButton needs="operate" className="small" disabled={test.isPending || !provider.enabled} onClick={() => test.mutate()} aria-label={`Test ${provider.name}`}>
-            {test.isPending ? "Working…" : "Test"}
-          </ActionButton>
-          {stored !== undefined && (
-            <>
-              <ActionButton needs="write" className="small" onClick={() => open({ action: "edit", of: stored })} aria-label={`Edit ${provider.name}`}>
-                Edit…
-              </ActionButton>
-              <ActionButton needs="write" className="small" onClick={() => open({ action: "delete", of: stored })} aria-label={`Delete ${provider.name}`}>
-                Delete…
-              </ActionButton>
-            </>
-          )}
-        </span>
-      </div>
-      <Facts provider={provider} usage={usage} />
-      {(provider.keys ?? [])
-        .filter((key) => key.rests_ms > 0)
-        .map((key) => (
-          <div key={key.id} className="small-text">
-            Key {key.id} is in cooldown for {millis(key.rests_ms)}: the provider returned 429.
-          </div>
-        ))}
-      {(provider.failing_models ?? []).length > 0 && <div className="small-text wrap-any">These keep failing, so others are tried first: {provider.failing_models?.join(", ")}</div>}
-      {provider.discovery_error !== "" && <div className="small-text wrap-any">Its models cannot be read: {provider.discovery_error}</div>}
-      {test.error !== null && <Trouble error={test.error} />}
-      {test.data !== undefined && !test.isPending && <Tested keys={test.data.data.keys} />}
-      <div className="card-facts">
-        {usage !== undefined && <Link to={`/requests?provider=${name}`}>Requests</Link>}
-        {usage !== undefined && usage.errors > 0 && <Link to={`/requests?errors=true&provider=${name}`}>Failed requests</Link>}
-        {provider.source === "environment" && <span className="muted">From the configuration of {provider.only_on === "" ? "the nodes" : provider.only_on}</span>}
-      </div>
-    </li>
-  );
-}
-
 export default function Providers() {
   const refresh = useRefresh();
   const status = useEverywhere<{ providers: ProviderState[] }>("providers/status", refresh);
-  const usage = useUsage("provider", lastHours(kHours), refresh);
+  const usage = useUsage({ group_by: "provider", with_attempts: "true" }, lastHours(kHours), refresh);
+  const health = useProviderHealth(refresh).data?.data.providers ?? [];
+  const [search, setSearch] = useParam("q", "");
+  const [sort, setSort] = useParam("sort", "health");
   const stored = (usePolicy("providers").data?.data.providers ?? []) as Entity[];
   const [opened, setOpened] = useState<Opened>(null);
-  const used = new Map((usage.data?.data.groups ?? []).map((group) => [group.group, group]));
   const parts = status.data?.data ?? [];
-  const providers = seenBy(parts);
+  const providers = seenBy(parts).map((provider): Row => {
+    const { health: state, attempts, failed_attempts } = health.find(({ name }) => name === provider.name) ?? {};
+    return {
+      ...provider,
+      health: state,
+      attempts,
+      failed_attempts,
+      usage: usage.data?.data.groups.find(({ group }) => group === provider.name),
+      stored: stored.find((entity) => entity.name === provider.name && entity.source !== "environment"),
+    };
+  });
+  const rows = providers.filter((row) => `${row.name} ${String(row.stored?.type ?? "")} ${stateOf(row).text}`.toLowerCase().includes(search.trim().toLowerCase()));
+  const test = useMutation<Answer<{ keys: TestedKey[] }>, ApiError, string>({
+    mutationFn: (name) => post(`providers/${encodeURIComponent(name)}/test`),
+    onMutate: (name) => toast(`Testing ${name}…`, null, true),
+    onSuccess: ({ data }, name) => toast(`Tested ${name}`, <Tested keys={data.keys} />, true),
+    onError: (error, name) => toast(`${name} was not tested`, <Trouble error={error} />, true),
+  });
+  const itemsOf = ({ name, enabled, stored: of }: Row): MenuItem[] => [
+    ...(enabled ? [{ label: "Test", needs: "operate" as const, run: () => test.mutate(name) }] : []),
+    ...(of === undefined ? [] : [{ label: "Edit…", needs: "write" as const, run: () => setOpened({ action: "edit", of }) }]),
+    { label: "Models", to: `/models?q=${encodeURIComponent(`${name}/`)}` },
+    { label: "Requests", to: `/requests?provider=${encodeURIComponent(name)}` },
+    { label: "Failed requests", to: `/requests?errors=true&provider=${encodeURIComponent(name)}` },
+    ...(of === undefined ? [] : [{ label: "Delete…", needs: "write" as const, danger: true, run: () => setOpened({ action: "delete", of }) }]),
+  ];
   const close = () => setOpened(null);
   return (
     <>
-      <PageHead title="Providers" about="Providers and their health over the last 24 hours, on all nodes.">
+      <PageHead title="Providers" about="Health on all nodes now, and attempts of the last 24 hours, including retries and fallbacks.">
         <RefreshBar refresh={refresh} query={status} keys={kKeys} />
       </PageHead>
       <StaleNotice refresh={refresh} query={status} />
       <div className="section-head">
-        <button type="button" onClick={() => setOpened({ action: "try" })}>
-          Where would a request go?
-        </button>
+        <div className="toolbar">
+          <Search label="Search providers" of={{ search, setSearch }} />
+          <button type="button" onClick={() => setOpened({ action: "try" })}>
+            Where would a request go?
+          </button>
+        </div>
         <ActionButton needs="write" className="primary" onClick={() => setOpened({ action: "add" })}>
           Add a provider…
         </ActionButton>
@@ -161,22 +177,12 @@ export default function Providers() {
         )
       ) : (
         <div className="card">
-          {providers.length === 0 ? (
-            <Empty title="No providers yet">
-              <p>Add one, and clients can use its models.</p>
+          {rows.length === 0 ? (
+            <Empty title={providers.length === 0 ? "No providers yet" : "No matches"}>
+              <p>{providers.length === 0 ? "Add one, and clients can use its models." : "Change the search to see the others."}</p>
             </Empty>
           ) : (
-            <ul className="cards">
-              {providers.map((provider) => (
-                <Card
-                  key={provider.name}
-                  provider={provider}
-                  usage={used.get(provider.name)}
-                  stored={stored.find((entity) => entity.name === provider.name && entity.source !== "environment")}
-                  open={setOpened}
-                />
-              ))}
-            </ul>
+            <Table label="Providers" columns={kColumns} rows={rows} id={(row) => row.name} mark={(row) => ({ "data-provider": row.name })} menu={(row) => <Menu of={row.name} items={itemsOf(row)} />} sort={sort} setSort={setSort} />
           )}
         </div>
       )}

@@ -1,11 +1,13 @@
 import { useState } from "react";
 
+import { useSettled } from "../api/list";
 import { boundsOf } from "../api/range";
 import { Badge, Empty, Skeleton, Time, Trouble } from "../components/basics";
 import { NodeFilter } from "../components/nodechoice";
 import { RangeChoice, useRange } from "../components/range";
 import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
 import { Link, PageHead } from "../components/shell";
+import { Cut } from "../components/table";
 import { count, millis } from "../format";
 import { useNarrow } from "../media";
 import { useParam } from "../router";
@@ -21,7 +23,7 @@ const kPage = "50";
 // Those of `aurora-ctl requests list -o csv`, and whether a cost of 0 means that there was no price.
 const kColumns = [
   ...["started_at", "status", "provider", "model", "input_tokens", "output_tokens", "latency_us", "auth_key_name", "error", "request_id"],
-  ...["auth_key_id", "outcome", "endpoint", "cache_hit", "node_id", "user_path", "cost_nano_usd", "guardrails", "unpriced"],
+  ...["auth_key_id", "outcome", "endpoint", "cache_hit", "node_id", "user_path", "cost_nano_usd", "guardrails", "unpriced", "alias"],
 ];
 
 const rowsOf = (entries: LoggedRequest[]) => entries.map((entry) => ({ ...entry, unpriced: unpriced(entry) }));
@@ -30,21 +32,23 @@ function Row({ of, open }: { of: LoggedRequest; open: () => void }) {
   return (
     <tr className="row" data-request={of.request_id}>
       <th scope="row" className="nowrap">
-        <button type="button" className="ghost small" onClick={open}>
+        <button type="button" className="link" onClick={open}>
           <Time at={of.started_at} />
           <span className="visually-hidden">, details</span>
         </button>
       </th>
       <td>
-        <Badge tone={failed(of) ? "bad" : "ok"}>{of.status}</Badge>
-        {failed(of) && (
-          <div className="muted small-text cut" title={of.error}>
-            {of.error || of.outcome.replaceAll("_", " ")}
-          </div>
-        )}
+        <span className="branch">
+          <Badge tone={failed(of) ? "bad" : "ok"}>{of.status}</Badge>
+          <span className="muted">{failed(of) ? <Cut text={of.error || of.outcome.replaceAll("_", " ")} /> : of.attempts > 1 && `${of.attempts} attempts`}</span>
+        </span>
       </td>
-      <td className="wrap-any">{of.provider === "" ? of.model || <span className="muted">none</span> : `${of.provider}/${of.model}`}</td>
-      <td className="wrap-any">{of.auth_key_name || <span className="muted">–</span>}</td>
+      <td>
+        <Cut wide text={`${of.alias === "" ? "" : `${of.alias} → `}${of.provider === "" ? of.model : `${of.provider}/${of.model}`}`} />
+      </td>
+      <td>
+        <Cut text={of.auth_key_name} />
+      </td>
       <td className="number">{count(of.input_tokens + of.output_tokens)}</td>
       <td className="number">{costOf(of)}</td>
       <td className="number">{millis(of.latency_us / 1000)}</td>
@@ -87,7 +91,8 @@ export default function Requests() {
   const [node, setNode] = useParam("node", "");
   const time = useRange("all");
   const [opened, setOpened] = useParam("id", "");
-  const filter = { errors, provider, model, user_path: path, auth_key_id: key, node_id: node };
+  const [search, setSearch] = useParam("q", "");
+  const filter = { errors, search: useSettled(search).trim(), provider: useSettled(provider), model: useSettled(model), user_path: useSettled(path), auth_key_id: key, node_id: node };
   // Pages belong to the filter under which they were turned. Another filter begins with the latest requests.
   const asked = JSON.stringify([filter, time.range]);
   const [turned, setTurned] = useState({ asked, tokens: [""] });
@@ -99,7 +104,7 @@ export default function Requests() {
   const entries = log.data?.data.entries ?? [];
   const next = log.data?.data.next_page_token ?? "";
   const text = (label: string, value: string, set: (value: string) => void) => (
-    <input type="search" placeholder={label} aria-label={label} value={value} onChange={(event) => set(event.target.value.trim())} />
+    <input type="search" className="short" placeholder={label} aria-label={label} value={value} onChange={(event) => set(event.target.value.trim())} />
   );
   return (
     <>
@@ -110,6 +115,7 @@ export default function Requests() {
       <StaleNotice refresh={refresh} query={log} />
       <div className="section-head">
         <div className="toolbar">
+          <input type="search" placeholder="Request id, key or status" aria-label="Search requests" value={search} onChange={(event) => setSearch(event.target.value)} />
           <select aria-label="Outcome" value={errors} onChange={(event) => setErrors(event.target.value)}>
             <option value="">All</option>
             <option value="true">Failed</option>
@@ -149,8 +155,8 @@ export default function Requests() {
               ))}
             </ul>
           ) : (
-            <div className="table-wrap" tabIndex={0} role="region" aria-label="Requests">
-              <table>
+            <div className="table-wrap" tabIndex={0} role="region" aria-label="Requests" aria-busy={log.isPlaceholderData}>
+              <table className="dense">
                 <thead>
                   <tr>
                     <th scope="col">Time</th>

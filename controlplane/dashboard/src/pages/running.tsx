@@ -1,10 +1,10 @@
 // The requests that the nodes are serving now.
 import { useEverywhere } from "../api/everywhere";
-import { useKeysPage } from "../api/hooks";
 import { Empty, Skeleton, Trouble } from "../components/basics";
 import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
 import { PageHead } from "../components/shell";
 import { count, millis } from "../format";
+import { KeyName } from "../keys/name";
 import { Missing } from "../traffic/missing";
 import { RequestTabs } from "../traffic/tabs";
 
@@ -33,7 +33,6 @@ const kPhases: Record<string, string> = {
 export default function Running() {
   const refresh = useRefresh();
   const query = useEverywhere<{ total: number; exchanges: Exchange[] }>("exchanges", refresh);
-  const names = new Map((useKeysPage("").data?.data.auth_keys ?? []).map((key) => [key.id, key.name]));
   const parts = query.data?.data ?? [];
   const total = parts.reduce((sum, part) => sum + (part.said?.total ?? 0), 0);
   const running = parts
@@ -69,7 +68,11 @@ export default function Running() {
                   </div>
                   <div className="card-facts">
                     <span>{kPhases[one.phase] ?? one.phase.replaceAll("_", " ")}</span>
-                    {one.key_id !== "" && <span>{names.get(one.key_id) ?? one.key_id}</span>}
+                    {one.key_id !== "" && (
+                      <span>
+                        <KeyName id={one.key_id} />
+                      </span>
+                    )}
                     {parts.length > 1 && <span>on {one.node}</span>}
                     {one.attempts > 1 && <span>attempt {one.attempts}</span>}
                     <span className="mono muted">{one.request_id}</span>

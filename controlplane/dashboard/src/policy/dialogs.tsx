@@ -47,7 +47,7 @@ function useWrite<T>(kind: Kind, write: (input: T) => Promise<Answer<Written>>) 
     mutationFn: write,
     gcTime: 0,
     onSettled: () =>
-      Promise.all([["policy", kind.path], ["node", "status"], ["providers"], ["limits"]].map((queryKey) => queries.invalidateQueries({ queryKey }))),
+      Promise.all([["policy", kind.path], ["node", "status"], ["providers"], ["limits"], ["teams"]].map((queryKey) => queries.invalidateQueries({ queryKey }))),
   });
 }
 
@@ -76,7 +76,7 @@ export function EditDialog({ kind, of, onClose }: { kind: Kind; of: Entity | nul
   };
   const error = run.error ?? mistake;
   return (
-    <Dialog title={run.isSuccess ? "Saved" : of === null ? addOf(kind).replace("…", "") : `Edit ${labelOf(kind, of)}`} onClose={onClose} sticky={run.isPending}>
+    <Dialog title={of === null ? addOf(kind).replace("…", "") : `Edit ${labelOf(kind, of)}`} onClose={onClose} sticky={run.isPending}>
       {run.isSuccess ? (
         <Done written={run.data.data} onClose={onClose} />
       ) : (
@@ -115,9 +115,9 @@ export function DeleteDialog({ kind, of, onClose }: { kind: Kind; of: Entity; on
   const run = useWrite(kind, () => writeIfUnchanged<Written>(pathOf(kind, of), of, { method: "DELETE", path: `${pathOf(kind, of)}?${kWait}` }));
   const dependents = useDependents(kind, kind.name(of));
   return (
-    <Dialog title={run.isSuccess ? "Deleted" : `Delete ${labelOf(kind, of)}?`} onClose={onClose} sticky={run.isPending}>
+    <Dialog title={`Delete ${labelOf(kind, of)}?`} onClose={onClose} sticky={run.isPending}>
       {run.isSuccess ? (
-        <Done written={run.data.data} onClose={onClose} />
+        <Done written={run.data.data} what={`Deleted ${labelOf(kind, of)}`} onClose={onClose} />
       ) : (
         <form
           className="fields"

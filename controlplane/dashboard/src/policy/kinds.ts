@@ -45,7 +45,7 @@ export const kKinds: readonly Kind[] = [
   {
     path: "models",
     list: "models",
-    label: "Models",
+    label: "Stored models",
     one: "model",
     about: "Models are discovered automatically. Add one that is missing, or that clients know by another name.",
     name: (e) => `${text(e.provider)}/${text(e.id)}`,
@@ -146,7 +146,7 @@ export interface Section {
 }
 
 export const kSections: readonly Section[] = [
-  { title: "Models", about: "Model names, access and prices.", kinds: ["aliases", "models", "model-overrides", "model-pricing"] },
+  { title: "Models", about: "Model names, access and prices.", kinds: ["aliases", "models", "model-overrides", "model-pricing"], first: { path: "/models", label: "Served" } },
   { title: "Guardrails", about: "What is checked, replaced or blocked.", kinds: ["guardrails", "workflows"] },
   { title: "Budgets and limits", about: "What keys and teams may use.", kinds: ["budgets", "rate-limits"], first: { path: "/limits", label: "Budget usage" } },
   { title: "Webhooks", about: "Who is notified of events.", kinds: ["webhooks"] },

@@ -38,6 +38,8 @@ export interface LoggedRequest {
   guardrails: string;
   cache_hit: boolean;
   upstream_request_id: string;
+  alias: string;
+  attempt_log: { provider: string; model: string; status: number; failure: string; duration_ms: number }[];
 }
 
 // A part of a log of all nodes, the latest first.
@@ -56,6 +58,7 @@ export interface LimitState {
   max: number;
   left: number;
   set_aside?: number;
+  used: number; // from 0 to 1
 }
 
 export interface Explained {
@@ -89,6 +92,11 @@ export interface ProviderState {
   keys?: { id: string; rests_ms: number }[];
   answers_after_ms?: number;
   models?: string[];
+  // Of all nodes, over the last 15 minutes.
+  health?: string;
+  attempts?: number;
+  failed_attempts?: number;
+  unreachable_from?: string[];
 }
 
 export interface Change {
@@ -109,12 +117,13 @@ export function queryOf(parameters: Record<string, string>): string {
   return query.toString();
 }
 
-function usePolled<T>(key: readonly unknown[], path: () => string, refresh: Refresh) {
+function usePolled<T>(key: readonly unknown[], path: () => string, refresh: Refresh, enabled = true) {
   return useQuery<Answer<T>, ApiError>({
     queryKey: key,
     queryFn: ({ signal }) => get<T>(path(), signal),
     refetchInterval: refresh.paused ? false : refresh.seconds * 1000,
     placeholderData: keepPreviousData,
+    enabled,
   });
 }
 
@@ -122,10 +131,10 @@ export const useRequests = (query: Record<string, string>, range: Range, refresh
   usePolled<LogPage<LoggedRequest>>(["requests", query, range], () => `usage/log?${queryOf({ ...query, ...boundsOf(range) })}`, refresh);
 
 // All pages that were asked for, as one. A refresh reads them anew from the top, so no entry falls between two of them.
-export const useChanges = (range: Range, refresh: Refresh) =>
+export const useChanges = (filter: Record<string, string>, range: Range, refresh: Refresh) =>
   useInfiniteQuery<Answer<LogPage<Change>>, ApiError, Answer<LogPage<Change>>, readonly unknown[], string>({
-    queryKey: ["audit", "log", range],
-    queryFn: ({ pageParam, signal }) => get(`audit/log?${queryOf({ ...boundsOf(range), page_size: "200", page_token: pageParam })}`, signal),
+    queryKey: ["audit", "log", filter, range],
+    queryFn: ({ pageParam, signal }) => get(`audit/log?${queryOf({ ...filter, ...boundsOf(range), page_size: "200", page_token: pageParam })}`, signal),
     initialPageParam: "",
     getNextPageParam: (last) => last.data.next_page_token || undefined,
     select: ({ pages }) => {
@@ -137,8 +146,8 @@ export const useChanges = (range: Range, refresh: Refresh) =>
     placeholderData: keepPreviousData,
   });
 
-export const useLimits = (key: string, refresh: Refresh) =>
-  usePolled<{ limits: LimitState[]; total: number }>(["limits", key], () => `limits${key === "" ? "" : `?${queryOf({ auth_key: key })}`}`, refresh);
+export const useProviderHealth = (refresh: Refresh, enabled = true) =>
+  usePolled<{ providers: ProviderState[] }>(["providers", "health"], () => "providers/status?cluster=true", refresh, enabled);
 
 export const useServed = (id: string) =>
   useQuery<Answer<Explained>, ApiError>({ queryKey: ["served", id], queryFn: () => explain({ request_id: id }), enabled: id !== "" });

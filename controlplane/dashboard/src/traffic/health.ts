@@ -1,6 +1,17 @@
 // How the providers do, as all nodes find them together. Pure.
 import type { Part } from "../api/everywhere";
+import type { Tone } from "../components/basics";
 import type { ProviderState } from "./api";
+
+const kHealth: Record<string, { tone: Tone; text: string }> = {
+  failing: { tone: "bad", text: "Failing" },
+  degraded: { tone: "warn", text: "Degraded" },
+  healthy: { tone: "ok", text: "Working" },
+  idle: { tone: "idle", text: "Idle" },
+  disabled: { tone: "idle", text: "Disabled" },
+};
+
+export const healthOf = (health: string) => kHealth[health] ?? { tone: "idle" as const, text: "Unknown" };
 
 export interface SeenProvider extends ProviderState {
   unreached_from: string; // "" | "all" | the names of nodes

@@ -18,6 +18,22 @@ export function costOf(request: LoggedRequest): string {
 
 export const failed = (request: LoggedRequest) => request.status >= 400 || request.outcome !== "success";
 
+function Attempts({ of }: { of: LoggedRequest }) {
+  if (of.attempts < 2) return <>{of.attempts}</>;
+  return (
+    <ol className="steps">
+      {of.attempt_log.map(({ provider, model, status, failure, duration_ms }, i) => (
+        <li key={i}>
+          {provider}/{model}: {failure === "" ? "served" : failure.replaceAll("_", " ")}
+          <span className="muted">
+            {status > 0 && `, HTTP ${status}`}, {millis(duration_ms)}
+          </span>
+        </li>
+      ))}
+    </ol>
+  );
+}
+
 function Facts({ of }: { of: LoggedRequest }) {
   const facts: [string, ReactNode][] = [
     [
@@ -30,10 +46,11 @@ function Facts({ of }: { of: LoggedRequest }) {
     ["Key", of.auth_key_name || of.auth_key_id || "none"],
     ["User path", of.user_path || "none"],
     ["Endpoint", of.endpoint],
+    ["Alias", of.alias || "none"],
     ["Model", of.provider === "" ? `${of.model || "none"}; no provider was called` : `${of.provider}/${of.model}`],
     ["Outcome", `HTTP ${of.status} · ${of.outcome}`],
     ["Error", of.error || "none"],
-    ["Attempts", of.attempts],
+    ["Attempts", <Attempts key="attempts" of={of} />],
     ["Tokens", `${count(of.input_tokens)} in, ${count(of.output_tokens)} out`],
     ["Cost", costOf(of)],
     ["Latency", `${millis(of.latency_us / 1000)}${of.time_to_first_token_us > 0 ? `, first token after ${millis(of.time_to_first_token_us / 1000)}` : ""}`],

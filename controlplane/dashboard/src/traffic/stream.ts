@@ -31,8 +31,8 @@ export function events(text: string): { data: string[]; rest: string } {
   return { data: data.filter((each) => each !== ""), rest };
 }
 
-export async function chat(key: string, model: string, messages: ChatMessage[], onText: (text: string) => void, signal: AbortSignal): Promise<Reply> {
-  const response = await send("playground", { model, messages, stream: true, stream_options: { include_usage: true } }, { "x-aurora-playground-key": key }, signal);
+export async function chat(key: string, body: Record<string, unknown>, onText: (text: string) => void, signal: AbortSignal): Promise<Reply> {
+  const response = await send("playground", { ...body, stream: true, stream_options: { include_usage: true } }, { "x-aurora-playground-key": key }, signal);
   const reply: Reply = { requestId: response.headers.get("x-request-id") ?? "", tokens: null };
   const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader();
   let text = "";

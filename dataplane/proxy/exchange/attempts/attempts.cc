@@ -57,6 +57,7 @@ Duration PauseOf(const http::Head& head, int64_t unix_us, Duration fallback) {
 
 void Attempts::Start(bool stream, std::string_view conversation) {
   in_cooldown_ = false;
+  status_ = 0;
   const int credential = by_account_ ? PickAccount() : PickHealthy(conversation);
   provider_ = &ProviderAt(current_);
   credential_ = credential < 0 ? nullptr : &provider_->credentials[static_cast<size_t>(credential)];
@@ -169,6 +170,7 @@ bool Attempts::OnResponse(const http::Head& head, llm::FailureClass in_body, boo
                           bool maybe_other_account) {
   health::Health& health = *context_.health;
   connection_ = Connection::kResponding;
+  status_ = static_cast<uint16_t>(head.status);
   last_ = in_body == llm::FailureClass::kNone ? FailureOfStatus(head.status, routed_) : FailureOf(in_body);
   if (credential_ != nullptr) {
     if (last_ == AttemptFailure::kCredentialRejected) [[unlikely]] {
@@ -300,7 +302,8 @@ bool Attempts::Retry(AttemptFailure failure, bool replayable) {
   if (!LeadsElsewhere(failure) && !context_.health->TryRetry(context_.now)) {
     return false;
   }
-  if (failure != AttemptFailure::kWrongAccount) {  // looking for the right account is not logged
+  LogAttempt(failure);
+  if (failure != AttemptFailure::kWrongAccount) {  // looking for the right account is no error
     const uint32_t shift = current_ * kFailureBits;
     failures_ = (failures_ & ~(kFailureMask << shift)) | static_cast<uint32_t>(failure) << shift;
   }

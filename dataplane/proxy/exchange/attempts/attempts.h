@@ -87,7 +87,7 @@ class Attempts {
   // Whether the client's SDK would repeat what was already repeated here, or what may be billed twice.
   bool ForbidsClientRetry(AttemptFailure failure) const;
   bool ForbidsClientRetry(const http::Head& head) const;
-  // Writes the number and the duration of the attempts, and the failures that preceded the last one.
+  // Writes the alias, the number and the duration of the attempts, and the failures that preceded the last one.
   void Summarize(model::UsageRecord& record) const;
 
   int count() const { return count_; }
@@ -142,6 +142,7 @@ class Attempts {
   void ReportHealth(AttemptFailure failure);
   bool ResponseAllowsRetry(const http::Head& head, AttemptFailure failure);
   bool Retry(AttemptFailure failure, bool replayable);
+  void LogAttempt(AttemptFailure failure);
   uint32_t CredentialBit() const;
   bool HasOtherCredential(AttemptFailure failure) const;
   uint32_t NextTarget(AttemptFailure failure) const;
@@ -151,6 +152,12 @@ class Attempts {
   const model::Provider* provider_ = nullptr;
   const model::Credential* credential_ = nullptr;
   std::unique_ptr<std::string> location_;
+  struct Log {
+    std::string lines;  // for UsageRecord::earlier_attempts
+    Instant ended;      // the attempt of the last line
+    uint32_t target = routing::kCandidatesMax;
+  };
+  std::unique_ptr<Log> log_;  // null until an attempt is repeated
   routing::Route route_;
   Instant first_start_;
   Instant deadline_ = Instant::Never();
@@ -158,6 +165,7 @@ class Attempts {
   Duration pause_;         // that the provider asked for before the next attempt
   uint32_t tried_ = 0;     // bit mask: the credentials of the current provider that failed
   uint32_t failures_ = 0;  // four bits for each target: the AttemptFailure after which the request went on
+  uint16_t status_ = 0;    // of the response to this attempt
   uint8_t current_ = 0;    // index in route_
   uint8_t account_ = 0;    // with by_account_: index of the credential
   uint8_t count_ = 0;

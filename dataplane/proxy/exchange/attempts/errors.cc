@@ -70,7 +70,31 @@ bool Attempts::ForbidsClientRetry(const http::Head& head) const {
   return head.status >= 500 && count_ > 1 && !AdvisesOnRetry(head);
 }
 
+// The format is that of shared/schema/usage_attempts.h.
+void Attempts::LogAttempt(AttemptFailure failure) {
+  if (log_ == nullptr) {
+    log_ = std::make_unique<Log>(Log{"", first_start_});
+  }
+  std::string line = "\t";
+  if (log_->target != current_) {
+    line = provider_->name + "\t" + (model() == nullptr ? "" : model()->id);
+  }
+  line += "\t" + std::to_string(status_) + "\t" + std::to_string(static_cast<int>(failure)) + "\t" +
+          std::to_string((context_.now - log_->ended).millis()) + "\n";
+  log_->ended = context_.now;
+  if (log_->lines.size() + line.size() <= decltype(model::UsageRecord::earlier_attempts)::kBytesMax) {
+    log_->lines += line;
+    log_->target = current_;
+  }
+}
+
 void Attempts::Summarize(model::UsageRecord& record) const {
+  if (route_.alias != nullptr) {
+    record.alias = route_.alias->name;
+  }
+  if (log_ != nullptr) [[unlikely]] {
+    record.earlier_attempts = log_->lines;
+  }
   record.attempts = count_;
   if (count_ > 0) {
     record.upstream_us = (context_.now - first_start_).micros();

@@ -8,7 +8,7 @@
 
 namespace aurora::exchange {
 
-// Why an attempt failed.
+// Why an attempt failed. The numbers are stored in traffic.db (shared/schema/usage_attempts.cc).
 enum class AttemptFailure : uint8_t {
   kNone,
   kConnect,

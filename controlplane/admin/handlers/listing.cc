@@ -1,0 +1,315 @@
+#include "controlplane/admin/handlers/listing.h"
+
+#include <algorithm>
+#include <set>
+#include <span>
+#include <vector>
+
+#include <nlohmann/json.hpp>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/policy/kinds/field.h"
+
+namespace aurora::admin {
+namespace {
+
+namespace pb = google::protobuf;
+using Field = pb::FieldDescriptor;
+
+constexpr size_t kSearchBytesMax = 256;
+constexpr std::string_view kOffsetPrefix = "~";
+
+struct SortKey {
+  bool present = false;
+  long double number = 0;  // holds an int64 exactly
+  std::string text;
+};
+
+SortKey TextKey(std::string text) {
+  absl::AsciiStrToLower(&text);
+  return {!text.empty(), 0, std::move(text)};
+}
+
+bool IsTime(const Field& field) {
+  return field.message_type() == pb::Timestamp::descriptor();
+}
+
+void AppendTexts(const pb::Message& item, std::string& out) {
+  const pb::Reflection& r = *item.GetReflection();
+  std::vector<const Field*> fields;
+  r.ListFields(item, &fields);
+  std::string scratch;
+  for (const Field* field : fields) {
+    const bool many = field->is_repeated();
+    for (int i = 0; i < (many ? r.FieldSize(item, field) : 1); ++i) {
+      if (field->type() == Field::TYPE_STRING) {
+        out +=
+            many ? r.GetRepeatedStringReference(item, field, i, &scratch) : r.GetStringReference(item, field, &scratch);
+      } else if (field->type() == Field::TYPE_ENUM && !many) {
+        out += r.GetEnum(item, field)->name();
+      } else if (field->type() == Field::TYPE_MESSAGE && !IsTime(*field)) {
+        AppendTexts(many ? r.GetRepeatedMessage(item, field, i) : r.GetMessage(item, field), out);
+      }
+      out += '\n';
+    }
+  }
+}
+
+void AppendTexts(const nlohmann::json& item, std::string& out) {
+  if (item.is_string()) {
+    out.append(item.get_ref<const std::string&>()).append("\n");
+  } else if (item.is_structured()) {
+    for (const nlohmann::json& member : item) {
+      AppendTexts(member, out);
+    }
+  }
+}
+
+// A list sorts by its length.
+SortKey KeyOf(const pb::Message& item, std::span<const Field* const> path) {
+  const pb::Reflection& r = *item.GetReflection();
+  const Field* const field = path.front();
+  if (field->is_repeated()) {
+    return {true, static_cast<long double>(r.FieldSize(item, field)), ""};
+  }
+  if (field->has_presence() && !r.HasField(item, field)) {
+    return {};
+  }
+  switch (field->cpp_type()) {
+    case Field::CPPTYPE_MESSAGE: {
+      if (path.size() > 1) {
+        return KeyOf(r.GetMessage(item, field), path.subspan(1));
+      }
+      const auto& time = static_cast<const pb::Timestamp&>(r.GetMessage(item, field));
+      return {true, static_cast<long double>(time.seconds()) * 1e9L + time.nanos(), ""};
+    }
+    case Field::CPPTYPE_STRING:
+      return TextKey(r.GetString(item, field));
+    case Field::CPPTYPE_ENUM:
+      return TextKey(r.GetEnum(item, field)->name());
+    case Field::CPPTYPE_BOOL:
+      return {true, r.GetBool(item, field) ? 1.0L : 0.0L, ""};
+    case Field::CPPTYPE_INT32:
+      return {true, static_cast<long double>(r.GetInt32(item, field)), ""};
+    case Field::CPPTYPE_INT64:
+      return {true, static_cast<long double>(r.GetInt64(item, field)), ""};
+    case Field::CPPTYPE_UINT32:
+      return {true, static_cast<long double>(r.GetUInt32(item, field)), ""};
+    case Field::CPPTYPE_UINT64:
+      return {true, static_cast<long double>(r.GetUInt64(item, field)), ""};
+    case Field::CPPTYPE_FLOAT:
+      return {true, r.GetFloat(item, field), ""};
+    case Field::CPPTYPE_DOUBLE:
+      return {true, r.GetDouble(item, field), ""};
+  }
+  return {};
+}
+
+SortKey KeyOf(const nlohmann::json& value) {
+  if (value.is_string()) {
+    return TextKey(value.get<std::string>());
+  }
+  if (value.is_boolean()) {
+    return {true, value.get<bool>() ? 1.0L : 0.0L, ""};
+  }
+  return {!value.is_null(), value.is_number() ? value.get<long double>() : static_cast<long double>(value.size()), ""};
+}
+
+absl::Status UnknownSort(std::string_view name, const std::vector<std::string>& allowed) {
+  return InvalidArgument("sort: " + kinds::Quote(name) + " is unknown; allowed are " + absl::StrJoin(allowed, ", ") +
+                         ", each with - before it for descending order");
+}
+
+// A field such as "name" or "budget.used".
+absl::StatusOr<std::vector<const Field*>> PathOfField(const pb::Descriptor* type, std::string_view name) {
+  std::vector<const Field*> path;
+  std::string prefix;
+  for (const absl::string_view part : absl::StrSplit(Absl(name), '.')) {
+    const Field* const field = type == nullptr ? nullptr : type->FindFieldByName(std::string(part));
+    if (field == nullptr) {
+      break;
+    }
+    path.push_back(field);
+    prefix += field->name();
+    if (field->is_repeated() || field->message_type() == nullptr || IsTime(*field)) {
+      if (prefix == name) {
+        return path;
+      }
+      prefix.resize(prefix.size() - field->name().size());
+      break;
+    }
+    prefix += '.';
+    type = field->message_type();
+  }
+  std::vector<std::string> allowed;
+  allowed.reserve(static_cast<size_t>(type->field_count()));
+  for (int i = 0; i < type->field_count(); ++i) {
+    allowed.push_back(prefix + type->field(i)->name());
+  }
+  return UnknownSort(name, allowed);
+}
+
+struct Match {
+  int index = 0;
+  SortKey key;
+};
+
+absl::StatusOr<std::vector<Match>> MatchMessages(const pb::Message& response, const Field* items,
+                                                 const std::string& search, std::string_view sort) {
+  std::vector<const Field*> path;
+  if (!sort.empty()) {
+    AURORA_ASSIGN_OR_RETURN(path, PathOfField(items->message_type(), sort));
+  }
+  std::vector<Match> matches;
+  std::string texts;
+  for (int i = 0; i < response.GetReflection()->FieldSize(response, items); ++i) {
+    const pb::Message& item = response.GetReflection()->GetRepeatedMessage(response, items, i);
+    texts.clear();
+    if (!search.empty()) {
+      AppendTexts(item, texts);
+    }
+    if (HasWords(texts, search)) {
+      matches.push_back({i, path.empty() ? SortKey() : KeyOf(item, path)});
+    }
+  }
+  return matches;
+}
+
+absl::StatusOr<std::vector<Match>> MatchJson(const pb::Message& response, const Field* items, const std::string& search,
+                                             const std::string& sort) {
+  std::vector<Match> matches;
+  std::set<std::string> members;
+  for (int i = 0; i < response.GetReflection()->FieldSize(response, items); ++i) {
+    const auto item =
+        nlohmann::json::parse(response.GetReflection()->GetRepeatedString(response, items, i), nullptr, false);
+    std::string texts;
+    AppendTexts(item, texts);
+    if (!sort.empty() && !members.contains(sort)) {
+      for (const auto& member : item.items()) {
+        members.insert(member.key());
+      }
+    }
+    if (HasWords(texts, search)) {
+      matches.push_back({i, item.contains(sort) ? KeyOf(item[sort]) : SortKey()});
+    }
+  }
+  if (!members.empty() && !members.contains(sort)) {
+    return UnknownSort(sort, {members.begin(), members.end()});
+  }
+  return matches;
+}
+
+const Field* ItemsOf(const pb::Descriptor& response) {
+  int i = 0;
+  while (!response.field(i)->is_repeated()) {
+    ++i;
+  }
+  return response.field(i);
+}
+
+// Keeps the items with these indexes, in this order.
+void KeepItems(std::span<const Match> kept, const Field* items, pb::Message* response) {
+  const pb::Reflection& r = *response->GetReflection();
+  const AnyResponse all(response->New());
+  r.SwapFields(response, all.get(), {items});
+  for (const Match& match : kept) {
+    if (items->message_type() == nullptr) {
+      r.AddString(response, items, r.GetRepeatedString(*all, items, match.index));
+    } else {
+      r.AddMessage(response, items)->CopyFrom(r.GetRepeatedMessage(*all, items, match.index));
+    }
+  }
+}
+
+struct PageWalk {
+  ListQuery query;
+  std::function<void(const std::string&, Reply<AnyResponse>)> fetch;
+  Reply<AnyResponse> reply;
+  AnyResponse all;
+};
+
+void FetchFrom(const std::shared_ptr<PageWalk>& walk, const std::string& page_token) {
+  walk->fetch(page_token, [walk](absl::StatusOr<AnyResponse> page) {
+    if (!page.ok()) {
+      walk->reply(page.status());
+      return;
+    }
+    const pb::Message& got = **page;
+    const std::string next =
+        got.GetReflection()->GetString(got, got.GetDescriptor()->FindFieldByName("next_page_token"));
+    if (walk->all == nullptr) {
+      walk->all = *std::move(page);
+    } else {
+      walk->all->MergeFrom(got);
+    }
+    if (!next.empty()) {
+      FetchFrom(walk, next);
+    } else if (const absl::Status arranged = Arrange(walk->query, walk->all.get()); arranged.ok()) {
+      walk->reply(std::move(walk->all));
+    } else {
+      walk->reply(arranged);
+    }
+  });
+}
+
+}  // namespace
+
+bool HasWords(std::string_view text, std::string_view search) {
+  const std::string lower = absl::AsciiStrToLower(Absl(text));
+  for (const absl::string_view word : absl::StrSplit(Absl(search), ' ', absl::SkipEmpty())) {
+    if (lower.find(absl::AsciiStrToLower(word)) == std::string::npos) {
+      return false;
+    }
+  }
+  return true;
+}
+
+absl::Status Arrange(const ListQuery& query, pb::Message* response) {
+  AURORA_ASSIGN_OR_RETURN(const Page page, PageOf(query.page_size, query.page_token));
+  size_t offset = 0;
+  if (!page.after.empty() &&
+      (!page.after.starts_with(kOffsetPrefix) || !absl::SimpleAtoi(page.after.substr(kOffsetPrefix.size()), &offset))) {
+    return InvalidArgument("page_token: is not a token of this list; use next_page_token of the page before");
+  }
+  if (query.search.size() > kSearchBytesMax) {
+    return InvalidArgument("search: is longer than " + std::to_string(kSearchBytesMax) + " bytes");
+  }
+  const bool descending = query.sort.starts_with('-');
+  const std::string sort = query.sort.substr(descending && query.sort.size() > 1 ? 1 : 0);
+  const pb::Descriptor& type = *response->GetDescriptor();
+  const Field* const items = ItemsOf(type);
+  AURORA_ASSIGN_OR_RETURN(std::vector<Match> matches, items->message_type() == nullptr
+                                                          ? MatchJson(*response, items, query.search, sort)
+                                                          : MatchMessages(*response, items, query.search, sort));
+  offset = std::min(offset, matches.size());
+  const size_t end = std::min(offset + page.size, matches.size());
+  const auto before = [descending](const Match& a, const Match& b) {
+    if (a.key.present != b.key.present) {
+      return a.key.present;
+    }
+    const int order = a.key.number < b.key.number   ? -1
+                      : a.key.number > b.key.number ? 1
+                                                    : a.key.text.compare(b.key.text);
+    return order == 0 ? a.index < b.index : (order < 0) != descending;
+  };
+  std::partial_sort(matches.begin(), matches.begin() + static_cast<std::ptrdiff_t>(end), matches.end(), before);
+  KeepItems(std::span(matches).subspan(offset, end - offset), items, response);
+  const Field* const groups = type.FindFieldByName("total_groups");
+  const pb::Reflection& r = *response->GetReflection();
+  r.SetInt32(response, groups != nullptr ? groups : type.FindFieldByName("total"),
+             static_cast<int32_t>(matches.size()));
+  r.SetString(response, type.FindFieldByName("next_page_token"),
+              end < matches.size() ? std::string(kOffsetPrefix) + std::to_string(end) : "");
+  return absl::OkStatus();
+}
+
+void ArrangePages(ListQuery query, std::function<void(const std::string& page_token, Reply<AnyResponse>)> fetch,
+                  Reply<AnyResponse> reply) {
+  FetchFrom(std::make_shared<PageWalk>(PageWalk{std::move(query), std::move(fetch), std::move(reply), nullptr}), "");
+}
+
+}  // namespace aurora::admin

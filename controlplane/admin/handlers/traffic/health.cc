@@ -1,0 +1,177 @@
+// The health of providers and their models in the whole cluster: the circuits of all nodes, and the recent attempts.
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <set>
+#include <utility>
+
+#include "controlplane/admin/handlers/access/call_codec.h"
+#include "controlplane/admin/handlers/chores.h"
+#include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/admin/handlers/listing.h"
+#include "controlplane/admin/handlers/on_worker.h"
+#include "controlplane/admin/usage/data_plane.h"
+#include "controlplane/admin/usage/summary.h"
+#include "shared/protojson/protojson.h"
+
+namespace aurora::admin {
+
+struct ClusterHealth {
+  v1::GetProviderStatusResponse status;
+  sums::Groups attempts;  // by provider and model
+};
+
+namespace {
+
+constexpr int64_t kRecentS = 15 * 60;
+
+struct Attempts {
+  int64_t all = 0;
+  int64_t failed = 0;
+};
+
+// `model` null: of all models.
+Attempts AttemptsOf(const sums::Groups& groups, const std::string& provider, const std::string* model) {
+  Attempts out;
+  for (auto at = groups.lower_bound({provider, model == nullptr ? "" : *model});
+       at != groups.end() && at->first.front() == provider && (model == nullptr || at->first.back() == *model); ++at) {
+    out.all += at->second[sums::kAttempts];
+    out.failed += at->second[sums::kFailedAttempts];
+  }
+  return out;
+}
+
+// A few failures are normal.
+const char* HealthOf(Attempts attempts, bool any_open) {
+  if (attempts.all == 0) {
+    return any_open ? "failing" : "idle";
+  }
+  if (2 * attempts.failed > attempts.all) {
+    return "failing";
+  }
+  return any_open || 20 * attempts.failed >= attempts.all ? "degraded" : "healthy";
+}
+
+void AddCircuits(const std::string& node_id, const v1::GetProviderStatusResponse& seen,
+                 v1::GetProviderStatusResponse* all) {
+  std::map<std::string_view, const v1::ProviderStatus*> by_name;
+  for (const v1::ProviderStatus& provider : seen.providers()) {
+    by_name[provider.name()] = &provider;
+  }
+  for (v1::ProviderStatus& provider : *all->mutable_providers()) {
+    const auto found = by_name.find(provider.name());
+    if (found == by_name.end()) {
+      continue;
+    }
+    if (found->second->circuit() == "open") {
+      provider.add_unreachable_from(node_id);
+    }
+    std::set<std::string> failing(provider.failing_models().begin(), provider.failing_models().end());
+    failing.insert(found->second->failing_models().begin(), found->second->failing_models().end());
+    provider.mutable_failing_models()->Assign(failing.begin(), failing.end());
+  }
+}
+
+void Judge(const std::string& self, const PeerAnswers& answers, ClusterHealth* health) {
+  AddCircuits(self, v1::GetProviderStatusResponse(health->status), &health->status);
+  for (const auto& [node_id, answer] : answers) {
+    if (v1::GetProviderStatusResponse seen; answer.ok() && seen.ParseFromString(*answer)) {
+      AddCircuits(node_id, seen, &health->status);
+    }
+  }
+  for (v1::ProviderStatus& provider : *health->status.mutable_providers()) {
+    const Attempts attempts = AttemptsOf(health->attempts, provider.name(), nullptr);
+    const bool any_open = !provider.unreachable_from().empty() || !provider.failing_models().empty();
+    provider.set_attempts(attempts.all);
+    provider.set_failed_attempts(attempts.failed);
+    provider.set_health(provider.enabled() ? HealthOf(attempts, any_open) : "disabled");
+  }
+}
+
+void AddHealth(const ClusterHealth& health, v1::ListServedModelsResponse* out) {
+  std::map<std::string_view, const v1::ProviderStatus*> providers;
+  for (const v1::ProviderStatus& provider : health.status.providers()) {
+    providers[provider.name()] = &provider;
+  }
+  for (v1::ServedModel& model : *out->mutable_models()) {
+    const auto found = providers.find(model.provider());
+    const v1::ProviderStatus& provider =
+        found == providers.end() ? v1::ProviderStatus::default_instance() : *found->second;
+    const auto& failing = provider.failing_models();
+    const Attempts attempts = AttemptsOf(health.attempts, model.provider(), &model.model());
+    model.set_attempts(attempts.all);
+    model.set_failed_attempts(attempts.failed);
+    const bool any_open = !provider.unreachable_from().empty() ||
+                          std::find(failing.begin(), failing.end(), model.model()) != failing.end();
+    if (model.health().empty()) {
+      model.set_health(HealthOf(attempts, any_open));
+    }
+  }
+  *out->mutable_nodes() = health.status.nodes();
+}
+
+}  // namespace
+
+void Handlers::FindHealth(bool models, Reply<ClusterHealth> reply) {
+  const auto shared = std::make_shared<Reply<ClusterHealth>>(std::move(reply));
+  const auto health = std::make_shared<ClusterHealth>();
+  const auto with_circuits = [this, shared, health](PeerAnswers answers) {
+    OnWorker(*worker_, std::move(*shared), [this, health, answers = std::move(answers)] {
+      Judge(node_id(), answers, health.get());
+      return absl::StatusOr<ClusterHealth>(std::move(*health));
+    });
+  };
+  const auto with_attempts = [this, shared, health, with_circuits](absl::StatusOr<traffic::Report> report) {
+    if (!report.ok()) {
+      (*shared)(report.status());
+      return;
+    }
+    health->attempts = std::move(report->groups);
+    health->status.mutable_nodes()->Add(report->nodes.begin(), report->nodes.end());
+    if (deps_.cluster == nullptr) {
+      with_circuits({});
+    } else {
+      deps_.cluster->AskPeers("", "Forwarded", EncodeCall({}, "GetProviderStatus", ""), kPeersAnswerWithin,
+                              with_circuits);
+    }
+  };
+  v1::GetProviderStatusRequest own;
+  own.set_models(models);
+  Handle({}, own, [this, shared, health, with_attempts](absl::StatusOr<v1::GetProviderStatusResponse> status) {
+    if (!status.ok()) {
+      (*shared)(status.status());
+      return;
+    }
+    v1::GetUsageSummaryRequest recent;
+    recent.set_group_by("provider,model");
+    recent.mutable_since()->set_seconds(deps_.unix_ms() / 1000 - kRecentS);
+    health->status = *std::move(status);
+    chores_->usage().Summarize(recent, with_attempts);
+  });
+}
+
+void Handlers::HandleForCluster(const v1::GetProviderStatusRequest& r, Reply<v1::GetProviderStatusResponse> reply) {
+  FindHealth(r.models(), [reply = std::move(reply)](absl::StatusOr<ClusterHealth> health) mutable {
+    health.ok() ? reply(std::move(health->status)) : reply(health.status());
+  });
+}
+
+void Handlers::Handle(const Caller&, const v1::ListServedModelsRequest& r, Reply<v1::ListServedModelsResponse> reply) {
+  using Response = v1::ListServedModelsResponse;
+  // FindHealth replies on the worker's thread, which may wait for the data plane.
+  const auto list = [this, r](const absl::StatusOr<ClusterHealth>& health) -> absl::StatusOr<Response> {
+    AURORA_RETURN_IF_ERROR(health.status());
+    AURORA_ASSIGN_OR_RETURN(const std::string json,
+                            traffic::AskDataPlane(deps_.config->metrics.dataplane_listen, "/models"));
+    Response out;
+    AURORA_RETURN_IF_ERROR(protojson::FromJsonText(json, &out, {.max_bytes = traffic::kAnswerBytesMax}).status());
+    AddHealth(*health, &out);
+    AURORA_RETURN_IF_ERROR(Arrange(QueryOf(r, "id"), &out));
+    return out;
+  };
+  FindHealth(false, [list, reply = std::move(reply)](const absl::StatusOr<ClusterHealth>& health) mutable {
+    reply(list(health));
+  });
+}
+
+}  // namespace aurora::admin

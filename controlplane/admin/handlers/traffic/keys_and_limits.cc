@@ -1,0 +1,101 @@
+#include "controlplane/admin/handlers/traffic/keys_and_limits.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_split.h"
+#include "controlplane/admin/handlers/access/new_secret.h"
+#include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/admin/usage/data_plane.h"
+#include "controlplane/policy/rbac/rights.h"
+#include "shared/protojson/protojson.h"
+#include "shared/schema/kinds.h"
+
+namespace aurora::admin {
+namespace {
+
+const char* StateOfKey(const v1::AuthKeyResolved& key, int64_t now_ms) {
+  if (key.has_deactivated_at()) {
+    return "revoked";
+  }
+  if (key.spec().has_expires_at() && key.spec().expires_at().seconds() <= now_ms / 1000) {
+    return "expired";
+  }
+  return key.enabled() ? "active" : "disabled";
+}
+
+v1::KeyUsage KeyUsageOf(const std::string& id, const v1::AuthKeyResolved& key, int64_t now_ms) {
+  v1::KeyUsage out;
+  out.set_id(id);
+  out.set_name(key.spec().name());
+  out.set_description(key.spec().description());
+  out.set_user_path(key.spec().user_path());
+  out.set_redacted_value(RedactedOf(key.spec()));
+  out.set_state(StateOfKey(key, now_ms));
+  *out.mutable_created_at() = key.spec().created_at();
+  if (key.spec().has_expires_at()) {
+    *out.mutable_expires_at() = key.spec().expires_at();
+  }
+  return out;
+}
+
+int64_t NumberIn(absl::string_view text) {
+  int64_t number = 0;
+  return absl::SimpleAtoi(text, &number) ? number : 0;
+}
+
+}  // namespace
+
+std::string KeyName(store::Reader& reader, const std::string& id) {
+  const absl::StatusOr<store::Entry> entry = reader.Get(schema::kAuthKey, id);
+  v1::AuthKeyResolved key;
+  return entry.ok() && entry->resolved.has_value() && key.ParseFromString(*entry->resolved) ? key.spec().name() : "";
+}
+
+absl::Status ReadKeys(store::Reader& reader, const std::string& path, int64_t now_ms, std::vector<v1::KeyUsage>* keys) {
+  std::string after;
+  for (bool more = true; more;) {
+    AURORA_ASSIGN_OR_RETURN(const std::vector<store::Entry> page, reader.List(schema::kAuthKey, after, kPageMax));
+    for (const store::Entry& entry : page) {
+      after = entry.id;
+      AURORA_ASSIGN_OR_RETURN(const auto key, DecodeStored<v1::AuthKeyResolved>(*entry.resolved));
+      if (path.empty() || access::Covers(path, key.spec().user_path())) {
+        keys->push_back(KeyUsageOf(entry.id, key, now_ms));
+      }
+    }
+    more = page.size() == kPageMax;
+  }
+  return absl::OkStatus();
+}
+
+void SetUsed(v1::LimitState* limit) {
+  const auto spent = static_cast<double>(limit->max() - limit->left() - limit->set_aside());
+  limit->set_used(limit->max() <= 0 ? 1 : std::clamp(spent / static_cast<double>(limit->max()), 0.0, 1.0));
+}
+
+// The lines are those of dataplane/proxy/explain/limits.h. An older data plane responds with JSON.
+absl::StatusOr<v1::ListLimitsResponse> AskForAllLimits(const config::HostPort& listen) {
+  AURORA_ASSIGN_OR_RETURN(const std::string text, traffic::AskDataPlane(listen, "/limits?all=true"));
+  v1::ListLimitsResponse out;
+  AURORA_RETURN_IF_ERROR(text.starts_with('{') ? protojson::FromJsonText(text, &out).status() : absl::OkStatus());
+  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
+    const std::vector<absl::string_view> fields = absl::StrSplit(line, absl::MaxSplits('\t', 6));
+    if (fields.size() == 7) {
+      v1::LimitState* const limit = out.add_limits();
+      limit->set_unit(std::string(fields[0]));
+      limit->set_window(std::string(fields[1]));
+      limit->set_max(NumberIn(fields[2]));
+      limit->set_left(NumberIn(fields[3]));
+      limit->set_set_aside(NumberIn(fields[4]));
+      limit->set_auth_key_id(std::string(fields[5]));
+      limit->set_user_path(std::string(fields[6]));
+    }
+  }
+  for (v1::LimitState& limit : *out.mutable_limits()) {
+    SetUsed(&limit);
+  }
+  return out;
+}
+
+}  // namespace aurora::admin

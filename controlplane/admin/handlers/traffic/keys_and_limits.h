@@ -1,0 +1,22 @@
+// What reports need to know of API keys and limits. Internal to controlplane/admin/handlers.
+// Thread: functions with a Reader on the store's; AskForAllLimits blocks, so on the worker's.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "controlplane/admin/handlers/handlers.h"
+
+namespace aurora::admin {
+
+// "" if the key no longer exists.
+std::string KeyName(store::Reader& reader, const std::string& id);
+// The keys at and below a path, without their usage. "": all.
+absl::Status ReadKeys(store::Reader& reader, const std::string& path, int64_t now_ms, std::vector<v1::KeyUsage>* keys);
+
+void SetUsed(v1::LimitState* limit);
+// All budgets, and the rate limits of paths, the most used ones first. Without the names of keys.
+absl::StatusOr<v1::ListLimitsResponse> AskForAllLimits(const config::HostPort& listen);
+
+}  // namespace aurora::admin

@@ -1,0 +1,340 @@
+// Reports from the usage sums: the summary, and the lists of keys and teams with their spend.
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_join.h"
+#include "controlplane/admin/handlers/chores.h"
+#include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/admin/handlers/listing.h"
+#include "controlplane/admin/handlers/on_worker.h"
+#include "controlplane/admin/handlers/traffic/keys_and_limits.h"
+#include "controlplane/admin/usage/summary.h"
+#include "controlplane/policy/kinds/field.h"
+#include "controlplane/policy/rbac/rights.h"
+
+namespace aurora::admin {
+namespace {
+
+constexpr int64_t kLastUseDays = 90;
+constexpr size_t kTeamModelsMax = 5;
+
+sums::Number RankedBy(std::string_view sort) {
+  return sort.ends_with("cost_nano_usd") || sort.ends_with("cost_usd") ? sums::kCostNanoUsd
+         : sort.ends_with("output_tokens")                             ? sums::kOutputTokens
+         : sort.ends_with("_tokens")                                   ? sums::kInputTokens
+         : sort.ends_with("errors")                                    ? sums::kErrors
+                                                                       : sums::kRequests;
+}
+
+v1::GetUsageSummaryResponse ResponseOf(const v1::GetUsageSummaryRequest& request, traffic::Report report) {
+  v1::GetUsageSummaryResponse out;
+  *out.mutable_since() = report.since;
+  *out.mutable_until() = report.until;
+  traffic::FillGroup(report.total, out.mutable_total());
+  out.mutable_nodes()->Add(report.nodes.begin(), report.nodes.end());
+  if (!request.with_attempts()) {
+    std::erase_if(report.groups, [](const auto& group) { return group.second[sums::kRequests] == 0; });
+  }
+  if (request.top() > 0) {
+    report.groups = sums::KeepTop(report.groups, static_cast<size_t>(request.top()), RankedBy(request.sort()));
+  }
+  for (const auto& [values, sums] : report.groups) {
+    v1::UsageGroup* const group = out.add_groups();
+    group->set_group(absl::StrJoin(values, ","));
+    group->mutable_values()->Add(values.begin(), values.end());
+    traffic::FillGroup(sums, group);
+  }
+  return out;
+}
+
+// `position`: of the key's id among the values of a group.
+void NameGroups(store::Reader& reader, int position, v1::GetUsageSummaryResponse* out) {
+  std::map<std::string, std::string> names;
+  for (v1::UsageGroup& group : *out->mutable_groups()) {
+    const auto [name, added] = names.try_emplace(group.values(position));
+    if (added) {
+      name->second = KeyName(reader, name->first);
+    }
+    group.set_name(name->second);
+  }
+}
+
+// What the lists of keys and teams are made of.
+struct Spending {
+  traffic::Report report;
+  std::vector<v1::KeyUsage> keys;
+  std::map<std::string, v1::LimitState> path_budgets;  // the most used one of each
+  std::map<std::string, v1::LimitState> key_budgets;
+};
+
+// Without the data plane there are no budgets to show, but the rest is true all the same.
+void AddBudgets(const Caller& caller, const config::HostPort& listen, Spending* spending) {
+  absl::StatusOr<v1::ListLimitsResponse> all = AskForAllLimits(listen);
+  if (!all.ok()) {
+    return;
+  }
+  for (v1::LimitState& limit : *all->mutable_limits()) {
+    const bool of_key = !limit.auth_key_id().empty();
+    if (limit.unit() != "micro_usd" ||
+        (!of_key && caller.role == access::kTeam && !access::Covers(caller.user_path, limit.user_path()))) {
+      continue;
+    }
+    v1::LimitState& kept =
+        of_key ? spending->key_budgets[limit.auth_key_id()] : spending->path_budgets[limit.user_path()];
+    if (kept.unit().empty() || limit.used() > kept.used()) {
+      kept = std::move(limit);
+    }
+  }
+}
+
+// Collects the report, the keys and the budgets, then has `build` make the response on the worker's thread.
+template <class Response>
+void FromSpending(const Deps& deps, UsageKeeper& usage, traffic::Worker& worker, const Caller& caller,
+                  const v1::GetUsageSummaryRequest& request,
+                  const std::function<absl::StatusOr<Response>(Spending&)>& build, Reply<Response> reply) {
+  const auto shared = std::make_shared<Reply<Response>>(std::move(reply));
+  const auto spending = std::make_shared<Spending>();
+  const auto with_keys = [=, &deps, &worker](const absl::Status& read) {
+    OnWorker(worker, std::move(*shared), [=, &deps]() -> absl::StatusOr<Response> {
+      AURORA_RETURN_IF_ERROR(read);
+      AddBudgets(caller, deps.config->metrics.dataplane_listen, spending.get());
+      return build(*spending);
+    });
+  };
+  usage.Summarize(request, [=, &deps](absl::StatusOr<traffic::Report> report) {
+    if (!report.ok()) {
+      (*shared)(report.status());
+      return;
+    }
+    spending->report = *std::move(report);
+    deps.store->Read([spending, path = request.filter().user_path(), now_ms = deps.unix_ms()](
+                         store::Reader& reader) { return ReadKeys(reader, path, now_ms, &spending->keys); },
+                     with_keys);
+  });
+}
+
+std::string_view ParentOf(std::string_view path) {
+  const size_t slash = path.rfind('/');
+  return slash == 0 || slash == std::string_view::npos ? "/" : path.substr(0, slash);
+}
+
+const v1::LimitState* BudgetOfKey(const Spending& spending, const v1::KeyUsage& key) {
+  const auto own = spending.key_budgets.find(key.id());
+  const v1::LimitState* most = own == spending.key_budgets.end() ? nullptr : &own->second;
+  for (std::string_view path = key.user_path();; path = ParentOf(path)) {
+    const auto shared = spending.path_budgets.find(std::string(path));
+    if (shared != spending.path_budgets.end() && (most == nullptr || shared->second.used() > most->used())) {
+      most = &shared->second;
+    }
+    if (path == "/") {
+      return most;
+    }
+  }
+}
+
+// The report is grouped by auth_key and month.
+absl::StatusOr<v1::ListKeyUsageResponse> KeysOf(const v1::ListKeyUsageRequest& request, const std::string& month,
+                                                Spending& spending) {
+  v1::ListKeyUsageResponse out;
+  const sums::Groups& groups = spending.report.groups;
+  for (v1::KeyUsage& key : spending.keys) {
+    if ((!request.state().empty() && key.state() != request.state()) ||
+        (!request.filter().auth_key_id().empty() && key.id() != request.filter().auth_key_id())) {
+      continue;
+    }
+    for (auto at = groups.lower_bound({key.id()}); at != groups.end() && at->first.front() == key.id(); ++at) {
+      const sums::Sums& sums = at->second;
+      key.mutable_last_used_at()->set_seconds(std::max(key.last_used_at().seconds(), sums.last_start_s));
+      if (at->first.back() == month) {
+        key.set_requests(sums[sums::kRequests]);
+        key.set_cost_nano_usd(sums[sums::kCostNanoUsd]);
+        key.set_unpriced(sums[sums::kUnpriced]);
+      }
+    }
+    if (const v1::LimitState* budget = BudgetOfKey(spending, key); budget != nullptr && key.state() != "revoked") {
+      *key.mutable_budget() = *budget;
+    }
+    *out.add_keys() = std::move(key);
+  }
+  out.mutable_nodes()->Add(spending.report.nodes.begin(), spending.report.nodes.end());
+  AURORA_RETURN_IF_ERROR(Arrange(QueryOf(request, "name"), &out));
+  return out;
+}
+
+// The user paths at and below one, each with the sums of those below it.
+class TeamTree {
+ public:
+  TeamTree(std::string top, const Spending& spending) : top_(std::move(top)), spending_(spending) {
+    nodes_[top_];
+    for (const auto& [values, sums] : spending.report.groups) {  // by user_path and model
+      Climb(values.front(), [&sums = sums, &model = values.back()](Node& node) {
+        node.sums.Add(sums);
+        node.models[model].Add(sums);
+      });
+    }
+    for (const v1::KeyUsage& key : spending.keys) {
+      if (key.state() != "revoked") {
+        Climb(key.user_path(), [](Node& node) { ++node.keys; });
+      }
+    }
+    for (const auto& [path, budget] : spending.path_budgets) {
+      if (access::Covers(top_, path) && !path.ends_with("/*")) {
+        Climb(path, [](Node&) {});
+      }
+    }
+    CountChildrenAndPeople();
+  }
+
+  void Fill(bool recursive, v1::ListTeamsResponse* out) const {
+    for (const auto& [path, node] : nodes_) {
+      if (path == top_) {
+        FillTeam(path, node, out->mutable_parent());
+      } else if (recursive || ParentOf(path) == top_) {
+        FillTeam(path, node, out->add_teams());
+      }
+    }
+  }
+
+ private:
+  struct Node {
+    sums::Sums sums;
+    std::map<std::string_view, sums::Sums> models;
+    int keys = 0;
+    int children = 0;
+    int people = 0;
+  };
+
+  void Climb(std::string_view path, absl::FunctionRef<void(Node&)> visit) {
+    for (; path != top_ && path.size() > 1; path = ParentOf(path)) {
+      auto found = nodes_.find(path);
+      visit((found != nodes_.end() ? found : nodes_.emplace(path, Node()).first)->second);
+    }
+    visit(nodes_[top_]);
+  }
+
+  void CountChildrenAndPeople() {
+    for (const auto& [path, node] : nodes_) {
+      if (path != top_) {
+        ++nodes_.find(ParentOf(path))->second.children;
+      }
+    }
+    for (const auto& [path, node] : nodes_) {
+      if (path != top_ && ParentOf(path) != "/" && node.children == 0 && node.sums[sums::kRequests] > 0) {
+        Climb(ParentOf(path), [](Node& above) { ++above.people; });
+      }
+    }
+  }
+
+  void FillTeam(const std::string& path, const Node& node, v1::Team* team) const {
+    v1::UsageGroup group;
+    traffic::FillGroup(node.sums, &group);
+    team->set_user_path(path);
+    team->set_children(node.children);
+    team->set_keys(node.keys);
+    team->set_people(node.people);
+    team->set_requests(group.requests());
+    team->set_errors(group.errors());
+    team->set_total_tokens(group.total_tokens());
+    team->set_cost_nano_usd(group.cost_nano_usd());
+    team->set_unpriced(group.unpriced());
+    if (group.has_last_used_at()) {
+      *team->mutable_last_used_at() = group.last_used_at();
+    }
+    if (const auto budget = spending_.path_budgets.find(path); budget != spending_.path_budgets.end()) {
+      *team->mutable_budget() = budget->second;
+    }
+    std::vector<std::tuple<int64_t, int64_t, std::string_view>> used;
+    for (const auto& [model, sums] : node.models) {
+      if (!model.empty() && sums[sums::kRequests] > sums[sums::kErrors]) {
+        used.emplace_back(-sums[sums::kCostNanoUsd], -sums[sums::kRequests], model);
+      }
+    }
+    std::sort(used.begin(), used.end());
+    for (size_t i = 0; i < std::min(used.size(), kTeamModelsMax); ++i) {
+      team->add_models(std::string(std::get<2>(used[i])));
+    }
+  }
+
+  const std::string top_;
+  const Spending& spending_;
+  std::map<std::string, Node, std::less<>> nodes_;
+};
+
+}  // namespace
+
+void Handlers::Handle(const Caller&, const v1::GetUsageSummaryRequest& r, Reply<v1::GetUsageSummaryResponse> reply) {
+  using Response = v1::GetUsageSummaryResponse;
+  v1::GetUsageSummaryRequest request = r;
+  request.mutable_filter()->set_user_path(kinds::AskedUserPath(r.filter().user_path()));
+  const absl::StatusOr<sums::Grouping> grouping = sums::Grouping::Parse(r.group_by(), "");
+  if (!grouping.ok() || r.top() < 0) {
+    reply(grouping.ok() ? InvalidArgument("top: " + std::to_string(r.top()) + " is negative") : grouping.status());
+    return;
+  }
+  ListQuery query = QueryOf(r, "-requests");
+  query.page_size = query.page_size == 0 ? kPageMax : query.page_size;
+  const auto key = static_cast<int>(grouping->Find("auth_key"));
+  const bool by_key = static_cast<size_t>(key) < grouping->size();
+  chores_->usage().Summarize(request, [this, request, query, key, by_key,
+                                       reply = std::move(reply)](absl::StatusOr<traffic::Report> report) mutable {
+    if (!report.ok()) {
+      reply(report.status());
+      return;
+    }
+    const auto out = std::make_shared<Response>(ResponseOf(request, *std::move(report)));
+    // Only a search or a sort needs the names of all keys.
+    const bool names_first = by_key && (!query.search.empty() || query.sort.ends_with("name"));
+    const absl::Status arranged = names_first ? absl::OkStatus() : Arrange(query, out.get());
+    if (!by_key || !arranged.ok()) {
+      arranged.ok() ? reply(std::move(*out)) : reply(arranged);
+      return;
+    }
+    ReplyFromStore(*deps_.store, std::move(reply), [=](store::Reader& reader, Response* named) -> absl::Status {
+      *named = std::move(*out);
+      NameGroups(reader, key, named);
+      return names_first ? Arrange(query, named) : absl::OkStatus();
+    });
+  });
+}
+
+void Handlers::Handle(const Caller& c, const v1::ListKeyUsageRequest& r, Reply<v1::ListKeyUsageResponse> reply) {
+  if (const std::string& s = r.state();
+      !s.empty() && s != "active" && s != "disabled" && s != "expired" && s != "revoked") {
+    reply(InvalidArgument("state: " + kinds::Quote(s) + " is unknown; allowed are active, disabled, expired, revoked"));
+    return;
+  }
+  const int64_t now_s = deps_.unix_ms() / 1000;
+  v1::GetUsageSummaryRequest request;
+  request.set_group_by("auth_key,month");
+  request.mutable_since()->set_seconds(sums::StartOf(sums::TimeUnit::kDay, now_s) - kLastUseDays * sums::kDayS);
+  request.mutable_filter()->set_user_path(kinds::AskedUserPath(r.filter().user_path()));
+  request.mutable_filter()->set_auth_key_id(r.filter().auth_key_id());
+  FromSpending<v1::ListKeyUsageResponse>(
+      deps_, chores_->usage(), *worker_, c, request,
+      [r, month = sums::TimeLabel(sums::TimeUnit::kMonth, now_s)](Spending& spending) {
+        return KeysOf(r, month, spending);
+      },
+      std::move(reply));
+}
+
+void Handlers::Handle(const Caller& c, const v1::ListTeamsRequest& r, Reply<v1::ListTeamsResponse> reply) {
+  using Response = v1::ListTeamsResponse;
+  const std::string top = r.filter().user_path().empty() ? "/" : kinds::AskedUserPath(r.filter().user_path());
+  v1::GetUsageSummaryRequest request;
+  request.set_group_by("user_path,model");
+  request.set_period(r.period().empty() ? "this_month" : r.period());
+  request.mutable_filter()->set_user_path(top);
+  const auto build = [r, top](Spending& spending) -> absl::StatusOr<Response> {
+    Response out;
+    TeamTree(top, spending).Fill(r.recursive(), &out);
+    out.mutable_nodes()->Add(spending.report.nodes.begin(), spending.report.nodes.end());
+    AURORA_RETURN_IF_ERROR(Arrange(QueryOf(r, "-cost_nano_usd"), &out));
+    return out;
+  };
+  FromSpending<Response>(deps_, chores_->usage(), *worker_, c, request, build, std::move(reply));
+}
+
+}  // namespace aurora::admin

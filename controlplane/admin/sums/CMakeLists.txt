@@ -1,0 +1,3 @@
+aurora_module(admin_sums
+  SOURCES cells.cc grouping.cc intervals.cc latencies.cc
+  DEPS aurora::base)

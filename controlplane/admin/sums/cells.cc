@@ -1,0 +1,287 @@
+#include "controlplane/admin/sums/cells.h"
+
+#include <algorithm>
+#include <bit>
+
+#include "shared/base/civil.h"
+#include "shared/base/status.h"
+
+namespace aurora::sums {
+namespace {
+
+constexpr uint64_t kCellsVersion = 1;
+constexpr uint32_t kNotSeen = UINT32_MAX;
+
+void PutVarint(uint64_t n, std::string& out) {
+  for (; n >= 0x80; n >>= 7) {
+    out += static_cast<char>(n | 0x80);
+  }
+  out += static_cast<char>(n);
+}
+
+// After an error it returns zeros.
+class CellReader {
+ public:
+  explicit CellReader(std::string_view bytes) : left_(bytes) {}
+
+  bool ok() const { return ok_; }
+  bool done() const { return left_.empty(); }
+
+  uint64_t Varint(uint64_t most) {
+    uint64_t value = 0;
+    for (unsigned shift = 0; shift < 64 && !left_.empty(); shift += 7) {
+      const auto byte = static_cast<uint8_t>(left_.front());
+      left_.remove_prefix(1);
+      value |= uint64_t{byte & 0x7fU} << shift;
+      if (byte < 0x80) {
+        return value <= most ? value : Fail();
+      }
+    }
+    return Fail();
+  }
+
+  TimeUnit Head() {
+    ok_ = Varint(kCellsVersion) == kCellsVersion;
+    return static_cast<TimeUnit>(Varint(static_cast<uint64_t>(TimeUnit::kNone)));
+  }
+
+  // Never empty, so that index 0 exists after an error too.
+  std::vector<std::string_view> Names() {
+    std::vector<std::string_view> names(std::max<size_t>(Varint(left_.size()), 1));
+    for (std::string_view& name : names) {
+      const size_t size = Varint(UINT32_MAX);
+      name = left_.substr(0, size <= left_.size() ? size : Fail());
+      left_.remove_prefix(name.size());
+    }
+    return names;
+  }
+
+  // Returns whether the requests failed.
+  bool ReadSums(int64_t time_s, Sums& sums) {
+    const uint64_t mask = Varint(UINT64_MAX);
+    sums.numbers = {};
+    for (uint64_t bits = mask >> 1; bits != 0; bits &= bits - 1) {
+      const auto value = static_cast<int64_t>(Varint(INT64_MAX));
+      if (const auto index = static_cast<size_t>(std::countr_zero(bits)); index < kNumbers) {
+        sums.numbers[index] = value;
+      }
+    }
+    sums.last_start_s = time_s + static_cast<int64_t>(Varint(kTimeMaxS));
+    sums.latencies.Clear();
+    for (uint64_t n = Varint(Latencies::kBuckets); n > 0; --n) {
+      const uint64_t bucket = Varint(Latencies::kBuckets - 1);
+      sums.latencies.Add(bucket, Varint(UINT64_MAX));
+    }
+    return (mask & 1) != 0;
+  }
+
+ private:
+  uint64_t Fail() {
+    ok_ = false;
+    left_ = {};
+    return 0;
+  }
+
+  std::string_view left_;
+  bool ok_ = true;
+};
+
+void PutSums(int64_t time_s, bool failed, const Sums& sums, std::string& out) {
+  uint64_t mask = failed ? 1 : 0;
+  for (size_t i = 0; i < kNumbers; ++i) {
+    mask |= sums.numbers[i] != 0 ? uint64_t{2} << i : 0;
+  }
+  PutVarint(mask, out);
+  for (const int64_t number : sums.numbers) {
+    if (number != 0) {
+      PutVarint(static_cast<uint64_t>(number), out);
+    }
+  }
+  PutVarint(static_cast<uint64_t>(std::clamp<int64_t>(sums.last_start_s - time_s, 0, kTimeMaxS)), out);
+  PutVarint(sums.latencies.entries().size(), out);
+  for (const Latencies::Entry entry : sums.latencies.entries()) {
+    PutVarint(entry.bucket, out);
+    PutVarint(entry.count, out);
+  }
+}
+
+int64_t Plus(int64_t sum, int64_t added) {
+  return added <= 0 ? sum : sum + std::min(added, INT64_MAX - sum);
+}
+
+bool IsAtOrBelow(std::string_view path, std::string_view top) {
+  return top.empty() || top == "/" || (path.starts_with(top) && (path.size() == top.size() || path[top.size()] == '/'));
+}
+
+bool IsModel(std::string_view name, std::string_view provider, std::string_view model) {
+  return name.empty() || name == model ||
+         (name.size() == provider.size() + 1 + model.size() && name.starts_with(provider) &&
+          name[provider.size()] == '/' && name.ends_with(model));
+}
+
+absl::Status Malformed() {
+  return DataLoss("usage sums are malformed");
+}
+
+}  // namespace
+
+int64_t StartOf(TimeUnit unit, int64_t unix_s) {
+  switch (unit) {
+    case TimeUnit::kMinute:
+      return unix_s - unix_s % 60;
+    case TimeUnit::kHour:
+      return unix_s - unix_s % kHourS;
+    case TimeUnit::kDay:
+      return unix_s - unix_s % kDayS;
+    case TimeUnit::kMonth:
+      return (unix_s / kDayS - CivilFromDays(unix_s / kDayS).day + 1) * kDayS;
+    case TimeUnit::kNone:
+      break;
+  }
+  return 0;
+}
+
+std::string_view PathPrefix(std::string_view path, int depth) {
+  size_t end = 0;
+  for (int i = 0; i < depth && end != std::string_view::npos; ++i) {
+    end = path.find('/', end + 1);
+  }
+  return path.substr(0, end);
+}
+
+void Sums::Add(const Sums& other) {
+  for (size_t i = 0; i < kNumbers; ++i) {
+    numbers[i] = Plus(numbers[i], other.numbers[i]);
+  }
+  last_start_s = std::max(last_start_s, other.last_start_s);
+  for (const Latencies::Entry entry : other.latencies.entries()) {
+    latencies.Add(entry.bucket, entry.count);
+  }
+}
+
+bool Filter::Matches(const Cell& cell) const {
+  return (cell.failed || !only_failed) && (key.empty() || key == cell.names[kKey]) &&
+         IsAtOrBelow(cell.names[kPath], path) && (provider.empty() || provider == cell.names[kProvider]) &&
+         IsModel(model, cell.names[kProvider], cell.names[kModel]) && (alias.empty() || alias == cell.names[kAlias]);
+}
+
+size_t Cells::KeyHash::operator()(const Key& key) const {
+  uint64_t hash = static_cast<uint64_t>(key.time_s) * 2 + (key.failed ? 1 : 0);
+  for (size_t i = 0; i < kNames; i += 2) {
+    hash = (std::rotl(hash, 23) ^ (uint64_t{key.names[i]} << 32 | key.names[i + 1])) * 0x9e3779b97f4a7c15ULL;
+  }
+  return hash ^ hash >> 32;
+}
+
+Cells::Cells(const Selection& selection) : selection_(selection), names_({""}), indexes_({{"", 0}}) {}
+
+uint32_t Cells::IndexOf(size_t field, std::string_view name) {
+  if (field == kPath && selection_.path_depth > 0) {
+    name = PathPrefix(name, selection_.path_depth);
+  }
+  if (const auto found = indexes_.find(name); found != indexes_.end()) {
+    return found->second;
+  }
+  const auto index = static_cast<uint32_t>(names_.size());
+  indexes_.emplace(names_.emplace_back(name), index);
+  return index;
+}
+
+Sums& Cells::At(Key key, int64_t time_s, bool failed) {
+  if (time_s != last_time_s_) {
+    last_time_s_ = time_s;
+    last_start_s_ = StartOf(selection_.unit, std::clamp<int64_t>(time_s, 0, kTimeMaxS - 1));
+  }
+  key.time_s = last_start_s_;
+  key.failed = failed && selection_.by_failed;
+  const auto [place, added] = places_.try_emplace(key, static_cast<uint32_t>(cells_.size()));
+  if (added) {
+    cells_.emplace_back(key, Sums());
+  }
+  return cells_[place->second].second;
+}
+
+void Cells::Add(const Cell& cell, const Sums& sums) {
+  Key key;
+  for (size_t field = 0; field < kNames; ++field) {
+    key.names[field] = selection_.names[field] ? IndexOf(field, cell.names[field]) : 0;
+  }
+  At(key, cell.time_s, cell.failed).Add(sums);
+}
+
+absl::Status Cells::AddEncoded(std::string_view bytes, const Filter& filter, TimeRange range) {
+  CellReader reader(bytes);
+  reader.Head();
+  const std::vector<std::string_view> names = reader.Names();
+  // Each name is looked up once: as a path, which may be cut, and as anything else.
+  std::vector<uint32_t> known(2 * names.size(), kNotSeen);
+  Cell cell;
+  Sums sums;
+  std::array<size_t, kNames> indexes = {};
+  while (!reader.done()) {
+    cell.time_s = static_cast<int64_t>(reader.Varint(kTimeMaxS));
+    for (size_t field = 0; field < kNames; ++field) {
+      indexes[field] = reader.Varint(names.size() - 1);
+      cell.names[field] = names[indexes[field]];
+    }
+    cell.failed = reader.ReadSums(cell.time_s, sums);
+    if (!reader.ok() || cell.time_s < range.since_s || cell.time_s >= range.until_s || !filter.Matches(cell)) {
+      continue;
+    }
+    Key key;
+    for (size_t field = 0; field < kNames; ++field) {
+      if (selection_.names[field]) {
+        uint32_t& index = known[2 * indexes[field] + (field == kPath ? 1 : 0)];
+        index = index == kNotSeen ? IndexOf(field, cell.names[field]) : index;
+        key.names[field] = index;
+      }
+    }
+    At(key, cell.time_s, cell.failed).Add(sums);
+  }
+  return reader.ok() ? absl::OkStatus() : Malformed();
+}
+
+std::string Cells::Encode() const {
+  std::string out;
+  PutVarint(kCellsVersion, out);
+  PutVarint(static_cast<uint64_t>(selection_.unit), out);
+  PutVarint(names_.size(), out);
+  for (const std::string& name : names_) {
+    PutVarint(name.size(), out);
+    out += name;
+  }
+  for (const auto& [key, sums] : cells_) {
+    PutVarint(static_cast<uint64_t>(key.time_s), out);
+    for (const uint32_t index : key.names) {
+      PutVarint(index, out);
+    }
+    PutSums(key.time_s, key.failed, sums, out);
+  }
+  return out;
+}
+
+void Cells::ForEach(absl::FunctionRef<void(const Cell&, const Sums&)> visit) const {
+  for (const auto& [key, sums] : cells_) {
+    Cell cell{key.time_s, {}, key.failed};
+    for (size_t field = 0; field < kNames; ++field) {
+      cell.names[field] = names_[key.names[field]];
+    }
+    visit(cell, sums);
+  }
+}
+
+int64_t Cells::Total(Number number) const {
+  int64_t total = 0;
+  for (const auto& [key, sums] : cells_) {
+    total = Plus(total, sums[number]);
+  }
+  return total;
+}
+
+absl::StatusOr<TimeUnit> UnitOfEncoded(std::string_view bytes) {
+  CellReader reader(bytes);
+  const TimeUnit unit = reader.Head();
+  return reader.ok() ? absl::StatusOr<TimeUnit>(unit) : Malformed();
+}
+
+}  // namespace aurora::sums

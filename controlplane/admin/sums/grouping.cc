@@ -1,0 +1,175 @@
+#include "controlplane/admin/sums/grouping.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <set>
+#include <utility>
+
+#include "shared/base/civil.h"
+#include "shared/base/status.h"
+
+namespace aurora::sums {
+namespace {
+
+constexpr size_t kDimensionsMax = 4;
+constexpr std::string_view kPathTree = "path_tree";
+
+std::string Quoted(std::string_view text) {
+  return "\"" + std::string(text.substr(0, 60)) + "\"";
+}
+
+TimeRange MonthOf(int64_t unix_s) {
+  const int64_t start = StartOf(TimeUnit::kMonth, unix_s);
+  return {start, StartOf(TimeUnit::kMonth, start + 31 * kDayS)};
+}
+
+bool ReadNumber(std::string_view text, int least, int most, int& number) {
+  const char* const end = text.data() + text.size();
+  return std::from_chars(text.data(), end, number).ptr == end && number >= least && number <= most;
+}
+
+}  // namespace
+
+std::string TimeLabel(TimeUnit unit, int64_t unix_s) {
+  std::string label;
+  AppendRfc3339(label, StartOf(unit, unix_s));
+  label.resize(unit == TimeUnit::kMonth ? 7 : unit == TimeUnit::kDay ? 10 : label.size());
+  return label;
+}
+
+absl::StatusOr<Grouping> Grouping::Parse(std::string_view group_by, std::string_view top_path) {
+  top_path = top_path == "/" ? "" : top_path;
+  const auto below_top = static_cast<int>(std::count(top_path.begin(), top_path.end(), '/')) + 1;
+  const auto known = std::to_array<Dimension>({{"model", kModel},
+                                               {"provider", kProvider},
+                                               {"auth_key", kKey},
+                                               {"user_path", kPath},
+                                               {"hour", kNames, TimeUnit::kHour},
+                                               {"day", kNames, TimeUnit::kDay},
+                                               {"month", kNames, TimeUnit::kMonth},
+                                               {"minute", kNames, TimeUnit::kMinute},
+                                               {"team", kPath, TimeUnit::kNone, 1},
+                                               {"subteam", kPath, TimeUnit::kNone, below_top},
+                                               {kPathTree, kPath},
+                                               {"alias", kAlias},
+                                               {"endpoint", kEndpoint}});
+  Grouping out;
+  out.top_size_ = top_path.size();
+  for (size_t begin = 0; !group_by.empty() && begin <= group_by.size();) {
+    const std::string_view name = group_by.substr(begin, group_by.find(',', begin) - begin);
+    begin += name.size() + 1;
+    const auto* const found = std::find_if(known.begin(), known.end(), [&](const auto& d) { return d.name == name; });
+    if (found == known.end()) {
+      std::string allowed;
+      for (const Dimension& dimension : known) {
+        allowed.append(allowed.empty() ? "" : ", ").append(dimension.name);
+      }
+      return InvalidArgument("group_by: " + Quoted(name) + " is unknown; allowed are " + allowed);
+    }
+    if (out.Find(name) < out.size() || out.size() == kDimensionsMax) {
+      return InvalidArgument("group_by: " + Quoted(group_by) + " is not allowed; give at most " +
+                             std::to_string(kDimensionsMax) + " groupings, each once");
+    }
+    out.dimensions_.push_back(*found);
+  }
+  return out;
+}
+
+size_t Grouping::Find(std::string_view name) const {
+  const auto found =
+      std::find_if(dimensions_.begin(), dimensions_.end(), [&](const auto& d) { return d.name == name; });
+  return static_cast<size_t>(found - dimensions_.begin());
+}
+
+Selection Grouping::selection() const {
+  Selection out{.unit = TimeUnit::kNone, .names = {}, .by_failed = false};
+  for (const Dimension& dimension : dimensions_) {
+    out.unit = std::min(out.unit, dimension.unit);
+    if (dimension.field == kPath) {
+      const bool whole = dimension.path_depth == 0 || (out.names[kPath] && out.path_depth == 0);
+      out.path_depth = whole ? 0 : std::max(out.path_depth, dimension.path_depth);
+    }
+    if (dimension.field != kNames) {
+      out.names[dimension.field] = true;
+    }
+  }
+  return out;
+}
+
+Groups Grouping::Apply(const Cells& cells) const {
+  Groups groups;
+  if (dimensions_.empty()) {
+    return groups;
+  }
+  const size_t tree = Find(kPathTree);
+  std::vector<std::string> values(size());
+  cells.ForEach([&](const Cell& cell, const Sums& sums) {
+    for (size_t i = 0; i < size(); ++i) {
+      const Dimension& d = dimensions_[i];
+      if (d.field == kNames) {
+        values[i] = TimeLabel(d.unit, cell.time_s);
+      } else {
+        values[i] = d.path_depth > 0 ? PathPrefix(cell.names[d.field], d.path_depth) : cell.names[d.field];
+      }
+    }
+    groups[values].Add(sums);
+    while (tree < size()) {
+      const size_t slash = values[tree].rfind('/');
+      if (slash == std::string::npos || slash == 0 || slash < top_size_) {
+        break;
+      }
+      values[tree].resize(slash);
+      groups[values].Add(sums);
+    }
+  });
+  return groups;
+}
+
+Groups KeepTop(const Groups& groups, size_t count, Number number) {
+  std::map<std::string_view, Sums> totals;
+  for (const auto& [values, sums] : groups) {
+    totals[values.back()].Add(sums);
+  }
+  std::vector<std::pair<int64_t, std::string_view>> ranked;
+  ranked.reserve(totals.size());
+  for (const auto& [value, sums] : totals) {
+    ranked.emplace_back(-sums[number], value);
+  }
+  std::sort(ranked.begin(), ranked.end());
+  std::set<std::string_view> kept;
+  for (size_t i = 0; i < std::min(count, ranked.size()); ++i) {
+    kept.insert(ranked[i].second);
+  }
+  Groups out;
+  for (const auto& [values, sums] : groups) {
+    std::vector<std::string> key = values;
+    if (!kept.contains(values.back())) {
+      key.back() = kOtherValues;
+    }
+    out[key].Add(sums);
+  }
+  return out;
+}
+
+absl::StatusOr<TimeRange> ParsePeriod(std::string_view period, int64_t now_s) {
+  const int64_t today = StartOf(TimeUnit::kDay, now_s);
+  if (period == "today" || period == "yesterday") {
+    const int64_t start = period == "today" ? today : today - kDayS;
+    return TimeRange{start, start + kDayS};
+  }
+  if (period == "this_month" || period == "last_month") {
+    return MonthOf(period == "this_month" ? now_s : MonthOf(now_s).since_s - 1);
+  }
+  int year = 0;
+  int month = 0;
+  if (period.size() == 7 && period[4] == '-' && ReadNumber(period.substr(0, 4), 1970, 9998, year) &&
+      ReadNumber(period.substr(5), 1, 12, month)) {
+    return MonthOf(DaysFromCivil({year, month, 1}) * kDayS);
+  }
+  return InvalidArgument(
+      "period: " + Quoted(period) +
+      " is unknown; allowed are today, yesterday, this_month, last_month, or a month such as 2026-11");
+}
+
+}  // namespace aurora::sums

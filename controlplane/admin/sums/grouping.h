@@ -1,0 +1,53 @@
+// Grouping: turns cells into the rows of a usage report. Source: docs/usage.md#grouping. Thread: a value.
+// Errors: InvalidArgument names the parameter. Always: the groups add up to the total, unless one is by path_tree.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "controlplane/admin/sums/cells.h"
+
+namespace aurora::sums {
+
+using Groups = std::map<std::vector<std::string>, Sums>;  // by one value for each dimension
+
+inline constexpr std::string_view kOtherValues = "(other)";
+
+// "2026-11", "2026-11-05", or an RFC 3339 time for hours and minutes.
+std::string TimeLabel(TimeUnit unit, int64_t unix_s);
+
+class Grouping {
+ public:
+  // `group_by`: dimensions separated by commas. `top_path`: the path that the report is limited to, or "".
+  static absl::StatusOr<Grouping> Parse(std::string_view group_by, std::string_view top_path);
+
+  // The least that cells must keep apart.
+  Selection selection() const;
+  Groups Apply(const Cells& cells) const;
+  size_t size() const { return dimensions_.size(); }
+  // The position of a dimension, or size().
+  size_t Find(std::string_view name) const;
+
+ private:
+  struct Dimension {
+    std::string_view name;
+    Name field;  // kNames: it is a time
+    TimeUnit unit = TimeUnit::kNone;
+    int path_depth = 0;
+  };
+
+  std::vector<Dimension> dimensions_;
+  size_t top_size_ = 0;  // path_tree lists no shorter paths
+};
+
+// Keeps the `count` values of the last dimension that have the most of `number`. The rest become kOtherValues.
+Groups KeepTop(const Groups& groups, size_t count, Number number);
+
+// "today", "yesterday", "this_month", "last_month", or a month such as "2026-11"; in UTC.
+absl::StatusOr<TimeRange> ParsePeriod(std::string_view period, int64_t now_s);
+
+}  // namespace aurora::sums

@@ -1,0 +1,358 @@
+#include "controlplane/admin/usage/blocks.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "shared/base/status.h"
+#include "shared/schema/sums_db.h"
+
+namespace aurora::traffic {
+namespace {
+
+// A node that has just started may still lack blocks, and should not fold before it has them.
+constexpr int64_t kHeldBeforeFoldMs = kHourMs;
+// Two hubs that folded different blocks soon fold the rest too. Only a conflict that lasts this long is decided by
+// size.
+constexpr int64_t kConflictLastsMs = kDayMs;
+constexpr int kDaysPerFold = 32;
+
+// Empty if no node would write this header.
+std::optional<Block> BlockOf(const v1::UsageBlockHeader& header, int64_t now_ms) {
+  if (header.spans().empty() || header.requests() <= 0 || header.longest_us() < 0 ||
+      header.longest_us() > sums::kTimeMaxS * kSecondUs) {
+    return std::nullopt;
+  }
+  Block block;
+  block.day = header.spans(0).last_id() / kDayUs;
+  block.source = header.folded() ? "" : header.spans(0).source();
+  block.stored_ms = now_ms;
+  block.header = header;
+  for (const v1::UsageSpan& span : header.spans()) {
+    if (span.source().empty() || span.after_id() < 0 || span.last_id() <= span.after_id() ||
+        span.last_id() / kDayUs != block.day || block.day > sums::kTimeMaxS / sums::kDayS ||
+        (!header.folded() && span.source() != block.source)) {
+      return std::nullopt;
+    }
+    block.last_id = std::max(block.last_id, span.last_id());
+  }
+  return block;
+}
+
+// A span may begin on an earlier day, at the row before its first one.
+sums::Interval WithinDay(const v1::UsageSpan& span) {
+  return {std::max(span.after_id(), span.last_id() / kDayUs * kDayUs - 1), span.last_id()};
+}
+
+// How a block relates to the stored ones that it overlaps.
+struct Overlap {
+  Coverage coverage;
+  int64_t requests = 0;
+  int64_t priced_at_ms = 0;
+  int64_t stored_ms = 0;
+  bool any_folded = false;
+  bool all_covered = true;
+
+  // False: they do not overlap.
+  bool Add(const Block& held, const Coverage& incoming) {
+    bool overlaps = false;
+    bool covered = true;
+    for (const v1::UsageSpan& span : held.header.spans()) {
+      const auto found = incoming.find(span.source());
+      overlaps = overlaps || (found != incoming.end() && found->second.Overlaps(WithinDay(span)));
+      covered = covered && found != incoming.end() && found->second.Gaps(WithinDay(span)).empty();
+    }
+    if (!overlaps) {
+      return false;
+    }
+    for (const v1::UsageSpan& span : held.header.spans()) {
+      coverage[span.source()].Add(WithinDay(span));
+    }
+    requests += std::min(held.header.requests(), INT64_MAX - requests);
+    priced_at_ms = std::max(priced_at_ms, held.header.priced_at_ms());
+    stored_ms = std::max(stored_ms, held.stored_ms);
+    any_folded = any_folded || held.header.folded();
+    all_covered = all_covered && covered;
+    return true;
+  }
+};
+
+absl::Status PutCells(sqlite::Database& db, const std::string& table, int64_t id, std::string_view cells) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement put, db.Prepare("INSERT INTO " + table + " VALUES (?1, ?2)"));
+  return put.Bind(1, id).BindBlob(2, cells).Run();
+}
+
+}  // namespace
+
+void AddSpans(const v1::UsageBlockHeader& header, Coverage* coverage) {
+  for (const v1::UsageSpan& span : header.spans()) {
+    (*coverage)[span.source()].Add({span.after_id(), span.last_id()});
+  }
+}
+
+void SetSpans(const Coverage& coverage, v1::UsageBlockHeader* header) {
+  header->clear_spans();
+  for (const auto& [source, ids] : coverage) {
+    for (const sums::Interval interval : ids.all()) {
+      v1::UsageSpan* const span = header->add_spans();
+      span->set_source(source);
+      span->set_after_id(interval.after);
+      span->set_last_id(interval.last);
+    }
+  }
+}
+
+absl::StatusOr<std::vector<Block>> FindBlocks(sqlite::Database& db, std::string_view where, int64_t number,
+                                              const std::string* text) {
+  AURORA_ASSIGN_OR_RETURN(
+      sqlite::Statement s,
+      db.Prepare("SELECT id, day, source, last_id, stored_ms, seq, header FROM block WHERE " + std::string(where)));
+  s.Bind(1, number);
+  if (text != nullptr) {
+    s.BindText(2, *text);
+  }
+  std::vector<Block> blocks;
+  while (true) {
+    AURORA_ASSIGN_OR_RETURN(const bool more, s.Step());
+    if (!more) {
+      return blocks;
+    }
+    blocks.push_back({s.Int64(0), s.Int64(1), std::string(s.Text(2)), s.Int64(3), s.Int64(4), s.Int64(5), {}});
+    if (!blocks.back().header.ParseFromArray(s.Blob(6).data(), static_cast<int>(s.Blob(6).size()))) {
+      return DataLoss("usage_sums.db has a malformed block");
+    }
+  }
+}
+
+absl::StatusOr<std::string> ReadCells(sqlite::Database& db, const Block& block, bool by_hour) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s,
+                          db.Prepare("SELECT COALESCE((SELECT cells FROM hourly WHERE ?2 AND id = ?1), "
+                                     "(SELECT cells FROM daily WHERE id = ?1))"));
+  AURORA_RETURN_IF_ERROR(s.Bind(1, block.id).Bind(2, by_hour ? 1 : 0).Step().status());
+  return std::string(s.Blob(0));
+}
+
+absl::StatusOr<Blocks> Blocks::Open(const std::string& path) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Database db, schema::OpenSums(path));
+  return Blocks(std::move(db));
+}
+
+absl::StatusOr<std::string> Blocks::Text(std::string_view name) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s, db_.Prepare("SELECT value FROM meta WHERE name = ?1"));
+  AURORA_ASSIGN_OR_RETURN(const bool found, s.BindText(1, name).Step());
+  return found ? std::string(s.Text(0)) : "";
+}
+
+absl::StatusOr<int64_t> Blocks::Number(std::string_view name) {
+  AURORA_ASSIGN_OR_RETURN(const std::string text, Text(name));
+  int64_t number = 0;
+  return absl::SimpleAtoi(text, &number) ? number : 0;
+}
+
+absl::Status Blocks::Set(std::string_view name, const std::string& value) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s, db_.Prepare("INSERT OR REPLACE INTO meta VALUES (?1, ?2)"));
+  return s.BindText(1, name).BindText(2, value).Run();
+}
+
+absl::StatusOr<bool> Blocks::Judge(const Block& block, std::vector<Block>* replaced) {
+  AURORA_ASSIGN_OR_RETURN(const int64_t first_day, FirstDay());
+  if (block.day < first_day) {
+    return false;
+  }
+  AURORA_ASSIGN_OR_RETURN(
+      std::vector<Block> held,
+      FindBlocks(db_, block.source.empty() ? "day = ?1 AND ?2 = ''" : "day = ?1 AND source IN (?2, '')", block.day,
+                 &block.source));
+  Coverage incoming;
+  for (const v1::UsageSpan& span : block.header.spans()) {
+    incoming[span.source()].Add(WithinDay(span));
+  }
+  Overlap overlap;
+  for (Block& one : held) {
+    if (overlap.Add(one, incoming)) {
+      replaced->push_back(std::move(one));
+    }
+  }
+  const v1::UsageBlockHeader& header = block.header;
+  if (header.requests() < overlap.requests || (overlap.any_folded && !header.folded())) {
+    return false;
+  }
+  const bool more = header.requests() > overlap.requests;
+  if (!overlap.all_covered) {
+    return more && header.folded() && block.stored_ms - overlap.stored_ms >= kConflictLastsMs;
+  }
+  return more || replaced->size() > 1 || incoming != overlap.coverage || header.folded() != overlap.any_folded ||
+         header.priced_at_ms() > overlap.priced_at_ms;
+}
+
+absl::StatusOr<bool> Blocks::Wants(const v1::UsageBlockHeader& header, int64_t now_ms) {
+  const std::optional<Block> block = BlockOf(header, now_ms);
+  std::vector<Block> replaced;
+  return block.has_value() ? Judge(*block, &replaced) : false;
+}
+
+absl::Status Blocks::Add(const v1::UsageBlockHeader& header, std::string_view cells, bool offered, int64_t now_ms) {
+  const std::optional<Block> block = BlockOf(header, now_ms);
+  if (!block.has_value()) {
+    return DataLoss("the header of a usage block is malformed");
+  }
+  std::vector<Block> replaced;
+  AURORA_ASSIGN_OR_RETURN(const bool taken, Judge(*block, &replaced));
+  return taken ? Store(*block, cells, offered, replaced) : absl::OkStatus();
+}
+
+absl::Status Blocks::Store(const Block& block, std::string_view cells, bool offered, std::span<const Block> replaced) {
+  AURORA_ASSIGN_OR_RETURN(const sums::TimeUnit unit, sums::UnitOfEncoded(cells));
+  sums::Cells daily({.unit = sums::TimeUnit::kDay});
+  AURORA_RETURN_IF_ERROR(daily.AddEncoded(cells));
+  if (daily.Total(sums::kRequests) != block.header.requests()) {
+    return DataLoss("a usage block does not have the requests that its header names");
+  }
+  if (block.header.folded()) {
+    folded_ids_.reset();
+  }
+  AURORA_ASSIGN_OR_RETURN(sqlite::Transaction tx, sqlite::Transaction::Begin(db_));
+  for (const Block& old : replaced) {
+    AURORA_RETURN_IF_ERROR(Remove(old));
+  }
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement put, db_.Prepare("INSERT INTO block (day, source, last_id, requests, "
+                                                             "stored_ms, header) VALUES (?1, ?2, ?3, ?4, ?5, ?6)"));
+  const std::string header = block.header.SerializeAsString();
+  put.Bind(1, block.day).BindText(2, block.source).Bind(3, block.last_id).Bind(4, block.header.requests());
+  AURORA_RETURN_IF_ERROR(put.Bind(5, block.stored_ms).BindBlob(6, header).Run());
+  const int64_t id = db_.LastInsertRowid();
+  AURORA_RETURN_IF_ERROR(PutCells(db_, "daily", id, daily.Encode()));
+  AURORA_RETURN_IF_ERROR(unit == sums::TimeUnit::kHour ? PutCells(db_, "hourly", id, cells) : absl::OkStatus());
+  AURORA_RETURN_IF_ERROR(offered ? OfferOne(id) : absl::OkStatus());
+  return std::move(tx).Commit();
+}
+
+absl::Status Blocks::Remove(const Block& block) {
+  return db_.Execute("DELETE FROM block WHERE id = " + std::to_string(block.id));
+}
+
+absl::Status Blocks::OfferOne(int64_t id) {
+  AURORA_ASSIGN_OR_RETURN(const int64_t last, Number("seq"));
+  AURORA_RETURN_IF_ERROR(Set("seq", last + 1));
+  return db_.Execute("UPDATE block SET seq = " + std::to_string(last + 1) + " WHERE id = " + std::to_string(id));
+}
+
+absl::Status Blocks::Offer(int64_t stored_until_ms) {
+  AURORA_ASSIGN_OR_RETURN(const std::vector<Block> due,
+                          FindBlocks(db_, "seq IS NULL AND stored_ms <= ?1 ORDER BY id", stored_until_ms));
+  if (due.empty()) {
+    return absl::OkStatus();
+  }
+  AURORA_ASSIGN_OR_RETURN(sqlite::Transaction tx, sqlite::Transaction::Begin(db_));
+  for (const Block& block : due) {
+    AURORA_RETURN_IF_ERROR(OfferOne(block.id));
+  }
+  return std::move(tx).Commit();
+}
+
+absl::Status Blocks::Merge(std::span<const Block> parts, bool folded, int64_t now_ms) {
+  v1::UsageBlockHeader header;
+  header.set_folded(folded);
+  Coverage coverage;
+  sums::Cells cells;
+  sums::TimeUnit coarsest = sums::TimeUnit::kHour;
+  for (const Block& part : parts) {
+    AURORA_ASSIGN_OR_RETURN(const std::string bytes, ReadCells(db_, part, true));
+    AURORA_ASSIGN_OR_RETURN(const sums::TimeUnit unit, sums::UnitOfEncoded(bytes));
+    AURORA_RETURN_IF_ERROR(cells.AddEncoded(bytes));
+    coarsest = std::max(coarsest, unit);
+    AddSpans(part.header, &coverage);
+    header.set_priced_at_ms(std::max(header.priced_at_ms(), part.header.priced_at_ms()));
+    header.set_longest_us(std::max(header.longest_us(), part.header.longest_us()));
+  }
+  std::string bytes = cells.Encode();
+  if (coarsest != sums::TimeUnit::kHour) {
+    cells = sums::Cells({.unit = sums::TimeUnit::kDay});
+    AURORA_RETURN_IF_ERROR(cells.AddEncoded(bytes));
+    bytes = cells.Encode();
+  }
+  SetSpans(coverage, &header);
+  header.set_requests(cells.Total(sums::kRequests));
+  const std::optional<Block> block = BlockOf(header, now_ms);
+  return block.has_value() ? Store(*block, bytes, true, parts) : Internal("the blocks cannot be merged");
+}
+
+absl::Status Blocks::Rename(const std::string& from, const std::string& to) {
+  AURORA_ASSIGN_OR_RETURN(std::vector<Block> blocks, FindBlocks(db_, "day >= ?1 AND source = ?2", 0, &from));
+  AURORA_ASSIGN_OR_RETURN(sqlite::Transaction tx, sqlite::Transaction::Begin(db_));
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement put,
+                          db_.Prepare("UPDATE block SET source = ?2, header = ?3 WHERE id = ?1"));
+  for (Block& block : blocks) {
+    for (v1::UsageSpan& span : *block.header.mutable_spans()) {
+      span.set_source(to);
+    }
+    const std::string header = block.header.SerializeAsString();
+    AURORA_RETURN_IF_ERROR(put.Bind(1, block.id).BindText(2, to).BindBlob(3, header).Run());
+  }
+  return std::move(tx).Commit();
+}
+
+absl::StatusOr<NodeIds> Blocks::Departed(const NodeIds& members, int64_t now_ms) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s,
+                          db_.Prepare("SELECT source FROM block WHERE source <> '' GROUP BY source "
+                                      "HAVING MAX(last_id) < ?1 AND MAX(stored_ms) < ?2"));
+  s.Bind(1, (now_ms - kFoldAfterMs) * 1000).Bind(2, now_ms - kHeldBeforeFoldMs);
+  NodeIds departed;
+  while (true) {
+    AURORA_ASSIGN_OR_RETURN(const bool more, s.Step());
+    if (!more) {
+      return departed;
+    }
+    if (!members.contains(s.Text(0))) {
+      departed.emplace(s.Text(0));
+    }
+  }
+}
+
+absl::StatusOr<bool> Blocks::Fold(const NodeIds& members, int64_t now_ms) {
+  AURORA_ASSIGN_OR_RETURN(NodeIds sources, Departed(members, now_ms));
+  sources.insert("");
+  std::map<int64_t, std::vector<Block>> days;
+  for (const std::string& source : sources) {
+    AURORA_ASSIGN_OR_RETURN(std::vector<Block> blocks, FindBlocks(db_, "last_id > ?1 AND source = ?2", 0, &source));
+    for (Block& block : blocks) {
+      days[block.day].push_back(std::move(block));
+    }
+  }
+  int folded = 0;
+  for (const auto& [day, parts] : days) {
+    if (parts.size() == 1 && parts.front().header.folded()) {
+      continue;
+    }
+    if (++folded > kDaysPerFold) {
+      return false;
+    }
+    AURORA_RETURN_IF_ERROR(Merge(parts, true, now_ms));
+  }
+  return true;
+}
+
+absl::StatusOr<const Blocks::FoldedIds*> Blocks::LastFoldedIds() {
+  if (!folded_ids_.has_value()) {
+    AURORA_ASSIGN_OR_RETURN(const std::vector<Block> blocks, FindBlocks(db_, "source = '' AND last_id > ?1", 0));
+    FoldedIds& ids = folded_ids_.emplace();
+    for (const Block& block : blocks) {
+      for (const v1::UsageSpan& span : block.header.spans()) {
+        ids[span.source()] = std::max(ids[span.source()], span.last_id());
+      }
+    }
+  }
+  return &*folded_ids_;
+}
+
+absl::Status Blocks::Prune(int64_t days_since_ms, int64_t hours_since_ms) {
+  folded_ids_.reset();
+  const int64_t first_day = std::max<int64_t>(days_since_ms / kDayMs, 0);
+  AURORA_RETURN_IF_ERROR(Set("first_day", first_day));
+  return db_.Execute("DELETE FROM block WHERE day < " + std::to_string(first_day) +
+                     "; DELETE FROM hourly WHERE id IN (SELECT id FROM block WHERE day < " +
+                     std::to_string(hours_since_ms / kDayMs) + ")");
+}
+
+}  // namespace aurora::traffic

@@ -1,0 +1,190 @@
+#include "controlplane/admin/usage/own_sums.h"
+
+#include <algorithm>
+#include <span>
+#include <vector>
+
+#include "shared/base/status.h"
+
+namespace aurora::traffic {
+namespace {
+
+int64_t LengthUs(const schema::UsageRow& row) {
+  return row.id - std::clamp<int64_t>(row.started_at_us, 0, row.id);
+}
+
+}  // namespace
+
+absl::StatusOr<OwnSums> OwnSums::Open(Blocks& blocks, const std::string& node_id, bool shared,
+                                      std::string traffic_path) {
+  OwnSums own(blocks, std::move(traffic_path));
+  own.state_.node_id = node_id;
+  AURORA_ASSIGN_OR_RETURN(own.state_.floor_id, blocks.Number("floor_id"));
+  AURORA_ASSIGN_OR_RETURN(own.state_.priced_at_ms, blocks.Number("priced_at_ms"));
+  AURORA_ASSIGN_OR_RETURN(const int64_t stale, blocks.Number("stale_after_id"));
+  own.stale_after_id_ = stale == 0 ? INT64_MAX : stale;
+  AURORA_ASSIGN_OR_RETURN(const std::string earlier_id, blocks.Text("node_id"));
+  if (earlier_id != node_id) {
+    AURORA_RETURN_IF_ERROR(earlier_id.empty() ? absl::OkStatus() : own.TakeOverFrom(earlier_id));
+    AURORA_RETURN_IF_ERROR(blocks.Set("node_id", node_id));
+  }
+  AURORA_ASSIGN_OR_RETURN(const int64_t was_shared, blocks.Number("shared"));
+  AURORA_RETURN_IF_ERROR(shared && was_shared == 0 ? blocks.Set("shared", 1) : absl::OkStatus());
+  return own;
+}
+
+// Other nodes would take renamed blocks for new ones.
+absl::Status OwnSums::TakeOverFrom(const std::string& earlier_id) {
+  AURORA_ASSIGN_OR_RETURN(const int64_t shared, blocks_->Number("shared"));
+  if (shared == 0) {
+    return blocks_->Rename(earlier_id, state_.node_id);
+  }
+  AURORA_ASSIGN_OR_RETURN(const std::vector<Block> newest,
+                          FindBlocks(blocks_->db(), "source = ?2 ORDER BY last_id DESC LIMIT ?1", 1, &earlier_id));
+  return newest.empty() ? absl::OkStatus() : RaiseFloor(newest.front().last_id);
+}
+
+absl::StatusOr<std::vector<Block>> OwnSums::After(int64_t id) {
+  return FindBlocks(blocks_->db(), "source = ?2 AND last_id > ?1 ORDER BY last_id", id, &state_.node_id);
+}
+
+absl::Status OwnSums::RaiseFloor(int64_t id) {
+  if (id <= state_.floor_id) {
+    return absl::OkStatus();
+  }
+  // No hub takes a block that overlaps a folded one. Its rows above the floor are counted again.
+  AURORA_ASSIGN_OR_RETURN(const std::vector<Block> later, After(id));
+  for (const Block& block : later) {
+    AURORA_RETURN_IF_ERROR(block.header.spans(0).after_id() < id ? blocks_->Remove(block) : absl::OkStatus());
+  }
+  AURORA_RETURN_IF_ERROR(blocks_->Set("floor_id", id));
+  state_.floor_id = id;
+  return absl::OkStatus();
+}
+
+absl::Status OwnSums::Repriced(int64_t since_us, int64_t now_ms) {
+  stale_after_id_ = std::min(stale_after_id_, std::max<int64_t>(since_us - 1, 1));
+  state_.priced_at_ms = std::max(state_.priced_at_ms + 1, now_ms);
+  AURORA_RETURN_IF_ERROR(blocks_->Set("stale_after_id", stale_after_id_));
+  return blocks_->Set("priced_at_ms", state_.priced_at_ms);
+}
+
+absl::StatusOr<bool> OwnSums::Count(int64_t now_ms) {
+  AURORA_ASSIGN_OR_RETURN(UsageLog log, UsageLog::Open(traffic_path_, std::nullopt));
+  AURORA_ASSIGN_OR_RETURN(const int64_t first_id, log.FirstId());
+  if (first_id == 0) {
+    return true;
+  }
+  if (stale_after_id_ != INT64_MAX) {
+    stale_after_id_ = std::max(stale_after_id_, first_id - 1);
+    AURORA_ASSIGN_OR_RETURN(const bool all, Recount(log, now_ms));
+    if (!all) {
+      return false;
+    }
+  }
+  AURORA_ASSIGN_OR_RETURN(const int64_t first_day, blocks_->FirstDay());
+  const int64_t after_id = std::max({first_id - 1, state_.floor_id, first_day * kDayUs - 1});
+  AURORA_ASSIGN_OR_RETURN(const bool all, CountGaps(log, after_id, now_ms));
+  AURORA_RETURN_IF_ERROR(all ? Compact(after_id, now_ms) : absl::OkStatus());
+  return all;
+}
+
+// The oldest block first, because a query takes the prices of the newest one for those of all.
+absl::StatusOr<bool> OwnSums::Recount(UsageLog& log, int64_t now_ms) {
+  AURORA_ASSIGN_OR_RETURN(std::vector<Block> stale, After(stale_after_id_));
+  int64_t rows_left = kRowsPerCount;
+  for (Block& block : stale) {
+    if (rows_left <= 0) {
+      return false;
+    }
+    sums::Cells cells;
+    RowAdder adder({}, &cells);
+    for (const v1::UsageSpan& span : block.header.spans()) {
+      AURORA_RETURN_IF_ERROR(log.ForEach({span.after_id(), span.last_id()}, false, [&](const schema::UsageRow& row) {
+        adder.Add(row);
+        --rows_left;
+        return true;
+      }));
+    }
+    // If the log has lost some of its rows, the block keeps its costs.
+    const bool whole = cells.Total(sums::kRequests) == block.header.requests();
+    AURORA_ASSIGN_OR_RETURN(const std::string bytes, whole ? cells.Encode() : ReadCells(blocks_->db(), block, true));
+    block.header.set_priced_at_ms(state_.priced_at_ms);
+    AURORA_RETURN_IF_ERROR(blocks_->Add(block.header, bytes, true, now_ms));
+    stale_after_id_ = block.last_id;
+  }
+  stale_after_id_ = INT64_MAX;
+  AURORA_RETURN_IF_ERROR(blocks_->Set("stale_after_id", 0));
+  return true;
+}
+
+absl::StatusOr<bool> OwnSums::CountGaps(UsageLog& log, int64_t after_id, int64_t now_ms) {
+  AURORA_ASSIGN_OR_RETURN(const std::vector<Block> blocks,
+                          FindBlocks(blocks_->db(), "source IN (?2, '') AND last_id > ?1", after_id, &state_.node_id));
+  Coverage covered;
+  for (const Block& block : blocks) {
+    AddSpans(block.header, &covered);
+  }
+  int64_t rows_left = kRowsPerCount;
+  for (sums::Interval gap : covered[state_.node_id].Gaps({after_id, sums::kTimeMaxS * kSecondUs})) {
+    for (int64_t before = -1; before != gap.after;) {
+      if (rows_left <= 0) {
+        return false;
+      }
+      before = gap.after;
+      AURORA_ASSIGN_OR_RETURN(gap.after, CountBlock(log, gap, &rows_left, now_ms));
+    }
+  }
+  return true;
+}
+
+absl::StatusOr<int64_t> OwnSums::CountBlock(UsageLog& log, sums::Interval gap, int64_t* rows_left, int64_t now_ms) {
+  sums::Cells cells;
+  RowAdder adder({}, &cells);
+  int64_t last_id = gap.after;
+  int64_t longest_us = 0;
+  AURORA_RETURN_IF_ERROR(log.ForEach(gap, false, [&](const schema::UsageRow& row) {
+    if (last_id != gap.after && row.id / kDayUs != last_id / kDayUs) {
+      return false;
+    }
+    adder.Add(row);
+    last_id = row.id;
+    longest_us = std::max(longest_us, LengthUs(row));
+    return --*rows_left > 0;
+  }));
+  if (last_id == gap.after) {
+    return last_id;
+  }
+  Coverage coverage;
+  coverage[state_.node_id].Add({gap.after, last_id});
+  v1::UsageBlockHeader header;
+  SetSpans(coverage, &header);
+  header.set_requests(cells.Total(sums::kRequests));
+  header.set_priced_at_ms(state_.priced_at_ms);
+  header.set_longest_us(longest_us);
+  AURORA_RETURN_IF_ERROR(blocks_->Add(header, cells.Encode(), true, now_ms));
+  return last_id;
+}
+
+// A past day becomes one block. Today's are merged when they have about the same size, so that a row is sent to the
+// other nodes only a few times.
+absl::Status OwnSums::Compact(int64_t after_id, int64_t now_ms) {
+  const int64_t day_after_id = after_id / kDayUs * kDayUs - 1;
+  AURORA_ASSIGN_OR_RETURN(const std::vector<Block> blocks, After(std::max(day_after_id, state_.floor_id)));
+  for (size_t end = blocks.size(); end > 0;) {
+    const int64_t day = blocks[end - 1].day;
+    size_t begin = end - 1;
+    int64_t requests = blocks[begin].header.requests();
+    while (begin > 0 && blocks[begin - 1].day == day &&
+           (day < now_ms / kDayMs || blocks[begin - 1].header.requests() < 2 * requests)) {
+      requests += blocks[--begin].header.requests();
+    }
+    if (end - begin > 1) {
+      AURORA_RETURN_IF_ERROR(blocks_->Merge(std::span(blocks).subspan(begin, end - begin), false, now_ms));
+    }
+    end = begin;
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace aurora::traffic

@@ -1,0 +1,424 @@
+#include "controlplane/admin/usage/summary.h"
+
+#include <algorithm>
+#include <array>
+#include <set>
+#include <utility>
+
+#include "shared/base/status.h"
+#include "shared/protojson/valid_text.h"
+#include "shared/schema/sums_db.h"
+
+namespace aurora::traffic {
+namespace {
+
+using sums::TimeUnit;
+using Gaps = v1::UsageGapsRequest::Gaps;
+
+constexpr size_t kOlderGroupsMax = 1000;
+constexpr int64_t kTimeMaxUs = sums::kTimeMaxS * kSecondUs;
+
+struct GroupField {
+  sums::Number number;
+  int64_t (v1::UsageGroup::*get)() const;
+  void (v1::UsageGroup::*set)(int64_t);
+};
+#define AURORA_GROUP_FIELD(number, name)                             \
+  GroupField {                                                       \
+    sums::number, &v1::UsageGroup::name, &v1::UsageGroup::set_##name \
+  }
+constexpr std::array kGroupFields = {AURORA_GROUP_FIELD(kRequests, requests),
+                                     AURORA_GROUP_FIELD(kAttempts, attempts),
+                                     AURORA_GROUP_FIELD(kInputTokens, input_tokens),
+                                     AURORA_GROUP_FIELD(kOutputTokens, output_tokens),
+                                     AURORA_GROUP_FIELD(kCostNanoUsd, cost_nano_usd),
+                                     AURORA_GROUP_FIELD(kCachedInputTokens, cached_input_tokens),
+                                     AURORA_GROUP_FIELD(kCacheCreationInputTokens, cache_creation_input_tokens),
+                                     AURORA_GROUP_FIELD(kReasoningTokens, reasoning_tokens),
+                                     AURORA_GROUP_FIELD(kErrors, errors),
+                                     AURORA_GROUP_FIELD(kRejected, rejected),
+                                     AURORA_GROUP_FIELD(kProviderErrors, provider_errors),
+                                     AURORA_GROUP_FIELD(kFailedAttempts, failed_attempts),
+                                     AURORA_GROUP_FIELD(kUnpriced, unpriced)};
+#undef AURORA_GROUP_FIELD
+static_assert(kGroupFields.size() == sums::kNumbers);
+
+sums::Sums SumsOf(const v1::UsageGroup& group) {
+  sums::Sums out;
+  for (const GroupField& field : kGroupFields) {
+    out.numbers[field.number] = (group.*field.get)();
+  }
+  return out;
+}
+
+// Whether version 0.2 understands all of the request.
+bool IsOlderQuery(const v1::GetUsageSummaryRequest& request) {
+  constexpr auto kGroupings =
+      std::to_array<std::string_view>({"", "model", "provider", "auth_key", "user_path", "hour", "day"});
+  return request.filter().alias().empty() &&
+         std::find(kGroupings.begin(), kGroupings.end(), request.group_by()) != kGroupings.end();
+}
+
+int64_t RoundUp(int64_t value, int64_t unit) {
+  return (value + unit - 1) / unit * unit;
+}
+
+void SetSeconds(int64_t unix_s, google::protobuf::Timestamp* time) {
+  time->set_seconds(unix_s);
+  time->set_nanos(0);
+}
+
+void SetUnixMs(int64_t unix_ms, google::protobuf::Timestamp* time) {
+  time->set_seconds(unix_ms / 1000);
+  time->set_nanos(static_cast<int32_t>(unix_ms % 1000) * 1'000'000);
+}
+
+absl::Status TooManyGroups() {
+  return ResourceExhausted("the report has more than " + std::to_string(kCellsMax) +
+                           " groups; use fewer groupings, a filter or a shorter time range");
+}
+
+// What a node needs to know of the question's sender.
+struct Summed {
+  sums::Intervals ids;
+  int64_t floor_id = 0;
+  bool stale = false;  // the prices have changed since
+};
+
+Summed SummedOf(const Gaps& gaps, const OwnState& own) {
+  Summed summed{{}, own.floor_id};
+  for (const v1::UsageCoverage& coverage : gaps.covered()) {
+    if (coverage.source() != own.node_id) {
+      continue;
+    }
+    summed.floor_id = std::clamp(coverage.folded_id(), own.floor_id, std::max(own.floor_id, kTimeMaxUs));
+    summed.stale = coverage.priced_at_ms() < own.priced_at_ms;
+    for (int i = 0; !summed.stale && i + 1 < coverage.bounds_size(); i += 2) {
+      summed.ids.Add({coverage.bounds(i), coverage.bounds(i + 1)});
+    }
+  }
+  return summed;
+}
+
+absl::Status AddGaps(UsageLog& log, const v1::GetUsageSummaryRequest& request, const Gaps& gaps, const Summed& summed,
+                     sums::Cells* cells) {
+  const int64_t since = MicrosOf(request.since());
+  const int64_t until = MicrosOf(request.until());
+  const int64_t inner_since = std::clamp(gaps.inner_since_us(), int64_t{0}, kTimeMaxUs);
+  const int64_t inner_until = std::clamp(gaps.inner_until_us(), int64_t{0}, kTimeMaxUs);
+  const int64_t longest = std::clamp(gaps.longest_us(), int64_t{0}, kTimeMaxUs);
+  sums::Intervals read;
+  for (const sums::Interval gap : summed.ids.Gaps({since - 1, INT64_MAX})) {
+    read.Add(gap);
+  }
+  read.Add(since < inner_since ? sums::Interval{since - 1, inner_since + longest} : sums::Interval());
+  read.Add(inner_until < until ? sums::Interval{inner_until - 1, until + longest} : sums::Interval());
+  RowAdder adder(FilterOf(request.filter()), cells);
+  const auto add = [&](const schema::UsageRow& row) {
+    const int64_t start = row.started_at_us;
+    if (start >= since && start < until &&
+        (start < inner_since || start >= inner_until || !summed.ids.Contains(row.id))) {
+      adder.Add(row);
+    }
+    return cells->size() <= kCellsMax;
+  };
+  for (const sums::Interval ids : read.all()) {
+    AURORA_RETURN_IF_ERROR(log.ForEach({std::max(ids.after, summed.floor_id), ids.last}, false, add));
+  }
+  return cells->size() <= kCellsMax ? absl::OkStatus() : TooManyGroups();
+}
+
+std::string OlderResponse(const sums::Grouping& grouping, const sums::Cells& cells) {
+  v1::GetUsageSummaryResponse response;
+  sums::Sums total;
+  cells.ForEach([&total](const sums::Cell&, const sums::Sums& sums) { total.Add(sums); });
+  FillGroup(total, response.mutable_total());
+  const sums::Groups groups = grouping.Apply(cells);
+  for (const auto& [values, sums] : groups.empty() ? groups : KeepTop(groups, kOlderGroupsMax, sums::kRequests)) {
+    if (sums[sums::kRequests] > 0 && values.front() != sums::kOtherValues) {
+      v1::UsageGroup* const group = response.add_groups();
+      group->set_group(values.front());
+      FillGroup(sums, group);
+    }
+  }
+  protojson::MakeTextValid(response);
+  return response.SerializeAsString();
+}
+
+}  // namespace
+
+int64_t MicrosOf(const google::protobuf::Timestamp& time) {
+  return std::clamp<int64_t>(time.seconds(), 0, sums::kTimeMaxS) * kSecondUs + std::max(time.nanos(), 0) / 1000;
+}
+
+sums::Filter FilterOf(const v1::UsageFilter& filter) {
+  return {filter.auth_key_id(), filter.user_path(), filter.provider(), filter.model(), filter.alias(), filter.errors()};
+}
+
+void FillGroup(const sums::Sums& sums, v1::UsageGroup* group) {
+  for (const GroupField& field : kGroupFields) {
+    (group->*field.set)(sums[field.number]);
+  }
+  group->set_total_tokens(group->input_tokens() + std::min(group->output_tokens(), INT64_MAX - group->input_tokens()));
+  group->set_cost_usd(static_cast<double>(group->cost_nano_usd()) / 1e9);
+  group->set_latency_p50_ms(sums.latencies.PercentileMs(0.5));
+  group->set_latency_p95_ms(sums.latencies.PercentileMs(0.95));
+  if (sums[sums::kRequests] > 0 && sums.last_start_s > 0) {
+    group->mutable_last_used_at()->set_seconds(sums.last_start_s);
+  }
+}
+
+absl::Status SetRange(int64_t now_ms, int64_t hours_since_ms, v1::GetUsageSummaryRequest* request) {
+  if (!request->period().empty()) {
+    if (request->has_since() || request->has_until()) {
+      return InvalidArgument("period: is not allowed together with since or until");
+    }
+    AURORA_ASSIGN_OR_RETURN(const sums::TimeRange range, sums::ParsePeriod(request->period(), now_ms / 1000));
+    SetSeconds(range.since_s, request->mutable_since());
+    SetSeconds(range.until_s, request->mutable_until());
+    request->clear_period();
+  }
+  if (!request->has_until()) {
+    SetUnixMs(now_ms, request->mutable_until());
+  }
+  if (!request->has_since()) {
+    SetUnixMs(now_ms - kDayMs, request->mutable_since());
+  }
+  const int64_t since = MicrosOf(request->since());
+  const int64_t until = MicrosOf(request->until());
+  if (since > until) {
+    return InvalidArgument("since: is after until");
+  }
+  if (since < hours_since_ms * 1000 && since < until) {
+    SetSeconds(since / kDayUs * sums::kDayS, request->mutable_since());
+  }
+  if (until < hours_since_ms * 1000 && since < until) {
+    SetSeconds(RoundUp(until, kDayUs) / kSecondUs, request->mutable_until());
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> AnswerSummary(const std::string& traffic_path, const OwnState& own,
+                                          const std::string& question) {
+  v1::GetUsageSummaryRequest request;
+  v1::UsageGapsRequest asked;
+  if (!request.ParseFromString(question) || !asked.ParseFromString(question)) {
+    return InvalidArgument("the query cannot be read");
+  }
+  AURORA_ASSIGN_OR_RETURN(const sums::Grouping grouping,
+                          sums::Grouping::Parse(request.group_by(), request.filter().user_path()));
+  AURORA_ASSIGN_OR_RETURN(UsageLog log, UsageLog::Open(traffic_path, kQueryWithin));
+  const bool by_minute = grouping.selection().unit == TimeUnit::kMinute;
+  const Summed summed = asked.has_gaps() && !by_minute ? SummedOf(asked.gaps(), own) : Summed();
+  sums::Cells cells(grouping.selection());
+  AURORA_RETURN_IF_ERROR(AddGaps(log, request, asked.gaps(), summed, &cells));
+  if (!asked.has_gaps()) {
+    return OlderResponse(grouping, cells);
+  }
+  AURORA_ASSIGN_OR_RETURN(const int64_t first_id, log.FirstId());
+  v1::UsageGapsResponse response;
+  response.mutable_gaps()->set_cells(cells.Encode());
+  response.mutable_gaps()->set_first_id(first_id == 0 ? 0 : std::max(first_id, summed.floor_id + 1));
+  response.mutable_gaps()->set_whole_log(summed.stale);
+  return response.SerializeAsString();
+}
+
+Summary::Summary(const v1::GetUsageSummaryRequest& request, const sums::Grouping& grouping)
+    : request_(request), grouping_(grouping), filter_(FilterOf(request.filter())), cells_(grouping.selection()) {}
+
+absl::StatusOr<std::unique_ptr<Summary>> Summary::Begin(const v1::GetUsageSummaryRequest& request,
+                                                        const Sources& sources) {
+  AURORA_ASSIGN_OR_RETURN(const sums::Grouping grouping,
+                          sums::Grouping::Parse(request.group_by(), request.filter().user_path()));
+  std::unique_ptr<Summary> summary(new Summary(request, grouping));
+  const int64_t since = MicrosOf(request.since());
+  const int64_t until = MicrosOf(request.until());
+  const bool by_minute = grouping.selection().unit == TimeUnit::kMinute;
+  if (by_minute && until - since > kDayUs + kHourUs) {
+    return InvalidArgument("group_by: minute needs a time range of at most one day");
+  }
+  summary->outer_ = {since / kHourUs * sums::kHourS, RoundUp(until, kHourUs) / kSecondUs};
+  // No block has later rows than those of now, so the current hour is as good as a whole one.
+  const int64_t inner_since = RoundUp(since, kHourUs) / kSecondUs;
+  const int64_t inner_until = until >= sources.now_ms * 1000 ? summary->outer_.until_s : until / kHourUs * sums::kHourS;
+  summary->inner_ = {inner_since, std::max(inner_since, inner_until)};
+  v1::UsageGapsRequest asked;
+  Gaps* const gaps = asked.mutable_gaps();
+  gaps->set_inner_since_us(summary->inner_.since_s * kSecondUs);
+  gaps->set_inner_until_us(summary->inner_.until_s * kSecondUs);
+  if (!sources.sums_path.empty() && !by_minute && since < until) {
+    AURORA_RETURN_IF_ERROR(summary->ReadHeaders(sources, gaps));
+  }
+  summary->question_ = request.SerializeAsString() + asked.SerializeAsString();
+  return summary;
+}
+
+bool Summary::Selects(const std::string& node_id) const {
+  return request_.node_id().empty() || request_.node_id() == node_id;
+}
+
+absl::Status Summary::ReadHeaders(const Sources& sources, Gaps* gaps) {
+  AURORA_ASSIGN_OR_RETURN(db_, schema::OpenSumsForRead(sources.sums_path));
+  AURORA_ASSIGN_OR_RETURN(sqlite::Transaction snapshot, sqlite::Transaction::BeginRead(*db_));
+  snapshot_.emplace(std::move(snapshot));
+  AURORA_ASSIGN_OR_RETURN(blocks_, FindBlocks(*db_, "day >= ?1 ORDER BY day, last_id", outer_.since_s / sums::kDayS));
+  std::map<std::string, v1::UsageCoverage> known;
+  for (const Block& block : blocks_) {
+    AddSpans(block.header, &coverage_);
+    for (const v1::UsageSpan& span : block.header.spans()) {
+      v1::UsageCoverage& node = known[span.source()];
+      node.set_folded_id(block.header.folded() ? std::max(node.folded_id(), span.last_id()) : node.folded_id());
+      node.set_priced_at_ms(block.header.priced_at_ms());
+    }
+    if (block.day * kDayUs - block.header.longest_us() < outer_.until_s * kSecondUs) {
+      gaps->set_longest_us(std::max(gaps->longest_us(), block.header.longest_us()));
+    }
+  }
+  for (auto& [source, node] : known) {
+    const std::span<const sums::Interval> ids = coverage_[source].all();
+    if (node.folded_id() == ids.back().last && !sources.members.contains(source)) {
+      unasked_[source] = node.folded_id();  // there may be thousands of them
+      continue;
+    }
+    node.set_source(source);
+    for (const sums::Interval interval : ids) {
+      node.add_bounds(interval.after);
+      node.add_bounds(interval.last);
+    }
+    *gaps->add_covered() = std::move(node);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Summary::Accept(const std::string& node_id, const std::string& response) {
+  v1::UsageGapsResponse parsed;
+  v1::GetUsageSummaryResponse older;
+  if (!parsed.ParseFromString(response) || (!parsed.has_gaps() && !older.ParseFromString(response))) {
+    return Internal("its response cannot be read");
+  }
+  if (!parsed.has_gaps()) {
+    if (!IsOlderQuery(request_)) {
+      return InvalidArgument("");
+    }
+    report_.total.Add(SumsOf(older.total()));
+    for (const v1::UsageGroup& group : older.groups()) {
+      report_.groups[{group.group()}].Add(SumsOf(group));
+    }
+    responded_[node_id] = {0, true, true};
+    return absl::OkStatus();
+  }
+  const int64_t first_id = parsed.gaps().first_id() > 0 ? parsed.gaps().first_id() : INT64_MAX;
+  if (const auto folded = unasked_.find(node_id); folded != unasked_.end() && folded->second >= first_id) {
+    return Unavailable("it has just rejoined");
+  }
+  AURORA_RETURN_IF_ERROR(sums::Cells(grouping_.selection()).AddEncoded(parsed.gaps().cells()));  // all or nothing
+  AURORA_RETURN_IF_ERROR(cells_.AddEncoded(parsed.gaps().cells()));
+  responded_[node_id] = {first_id, parsed.gaps().whole_log()};
+  return absl::OkStatus();
+}
+
+void Summary::AddResponse(const std::string& node_id, const absl::StatusOr<std::string>& response) {
+  const absl::Status status = response.ok() ? Accept(node_id, *response) : response.status();
+  v1::NodePart& part = report_.nodes.emplace_back();
+  part.set_node_id(node_id);
+  // This node has accepted the request, so only an older version rejects it.
+  part.set_trouble(absl::IsInvalidArgument(status) ? "its version does not support this query"
+                                                   : std::string(Std(status.message())));
+  part.set_error(part.trouble());
+}
+
+absl::Status Summary::AddBlock(const Block& block) {
+  const auto node = responded_.find(block.source);
+  const bool in_log = node != responded_.end() && block.last_id >= node->second.first_id;
+  const sums::TimeRange range = in_log ? inner_ : outer_;
+  const int64_t first_s = (block.day * kDayUs - block.header.longest_us()) / kSecondUs - 1;
+  const int64_t end_s = block.last_id / kSecondUs + 1;
+  if (!Selects(block.source) || (in_log && node->second.whole_log) || range.since_s >= std::min(end_s, range.until_s) ||
+      range.until_s <= first_s) {
+    return absl::OkStatus();
+  }
+  as_of_ms_.emplace(block.source, 0);
+  const auto cuts = [&](int64_t s) { return s % sums::kDayS != 0 && s > first_s && s < end_s; };
+  const bool by_hour = grouping_.selection().unit == TimeUnit::kHour || cuts(range.since_s) || cuts(range.until_s);
+  AURORA_ASSIGN_OR_RETURN(const std::string bytes, ReadCells(*db_, block, by_hour));
+  AURORA_ASSIGN_OR_RETURN(const TimeUnit unit, sums::UnitOfEncoded(bytes));
+  AURORA_RETURN_IF_ERROR(cells_.AddEncoded(bytes, filter_, {sums::StartOf(unit, range.since_s), range.until_s}));
+  return cells_.size() <= kCellsMax ? absl::OkStatus() : TooManyGroups();
+}
+
+absl::Status Summary::AddTotals(Totals& totals) {
+  AURORA_ASSIGN_OR_RETURN(const std::vector<Totals::Life> lives, totals.Lives());
+  for (const Totals::Life& life : lives) {
+    const auto node = responded_.find(life.node_id);
+    const bool older = node != responded_.end() && node->second.older_version;
+    if (!Selects(life.node_id) || (older && life.newest)) {
+      continue;
+    }
+    sums::Intervals counted = coverage_[life.node_id];
+    counted.Add(node == responded_.end() || older ? sums::Interval()
+                                                  : sums::Interval{node->second.first_id - 1, INT64_MAX});
+    bool any = false;
+    AURORA_RETURN_IF_ERROR(totals.ForEach(life, outer_, counted, [&](const sums::Cell& cell, const sums::Sums& sums) {
+      any = true;
+      if (filter_.Matches(cell)) {
+        cells_.Add(cell, sums);
+      }
+    }));
+    const bool member = std::any_of(report_.nodes.begin(), report_.nodes.end(),
+                                    [&](const v1::NodePart& part) { return part.node_id() == life.node_id; });
+    if (any || member) {
+      as_of_ms_[life.node_id] = std::max(as_of_ms_[life.node_id], life.as_of_ms);
+    }
+  }
+  return absl::OkStatus();
+}
+
+// A node whose kept sums are used gets `as_of` instead of `trouble`.
+absl::Status Summary::NoteAbsent(absl::FunctionRef<int64_t(const std::string&)> caught_up_ms) {
+  std::set<std::string> listed = {""};  // folded blocks belong to no node
+  for (const v1::NodePart& part : report_.nodes) {
+    listed.insert(part.node_id());
+  }
+  for (const auto& [node_id, as_of_ms] : as_of_ms_) {
+    if (!listed.contains(node_id)) {
+      report_.nodes.emplace_back().set_node_id(node_id);
+      report_.nodes.back().set_trouble("it is no longer a member");
+    }
+  }
+  for (v1::NodePart& part : report_.nodes) {
+    if (part.trouble().empty()) {
+      continue;
+    }
+    AURORA_ASSIGN_OR_RETURN(const std::vector<Block> newest,
+                            FindBlocks(*db_, "source = ?2 ORDER BY last_id DESC LIMIT ?1", 1, &part.node_id()));
+    const int64_t as_of_ms = std::max(
+        {as_of_ms_[part.node_id()], caught_up_ms(part.node_id()), newest.empty() ? 0 : newest.front().last_id / 1000});
+    if (as_of_ms > 0) {
+      part.mutable_as_of()->set_seconds(as_of_ms / 1000);
+      part.set_silent(part.trouble());
+      part.clear_trouble();
+      part.clear_error();
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Report> Summary::Finish(Totals* totals, absl::FunctionRef<int64_t(const std::string&)> caught_up_ms) {
+  for (const Block& block : blocks_) {
+    AURORA_RETURN_IF_ERROR(AddBlock(block));
+  }
+  if (db_.has_value()) {
+    AURORA_RETURN_IF_ERROR(totals == nullptr ? absl::OkStatus() : AddTotals(*totals));
+    AURORA_RETURN_IF_ERROR(NoteAbsent(caught_up_ms));
+  }
+  cells_.ForEach([this](const sums::Cell&, const sums::Sums& sums) { report_.total.Add(sums); });
+  const sums::Groups older = std::exchange(report_.groups, grouping_.Apply(cells_));
+  for (const auto& [values, sums] : older) {
+    report_.groups[values].Add(sums);
+  }
+  report_.since = request_.since();
+  report_.until = request_.until();
+  return std::move(report_);
+}
+
+}  // namespace aurora::traffic

@@ -1,0 +1,95 @@
+// Summary: the sums of a time range for the whole cluster. The asked node adds up the blocks that it has. Each node
+// adds the rows that those lack: its newest ones, and those of the partial hours at both ends of the range. Source:
+// docs/protocols/usage.md#queries. Thread: one at a time. Bounds: kCellsMax groups. Errors: InvalidArgument names the
+// parameter; ResourceExhausted for too many groups; those of Blocks and UsageLog. Always: a row counts once. For a node
+// that does not respond, the partial hours count in full.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "aurora/v1/admin.pb.h"
+#include "controlplane/admin/sums/grouping.h"
+#include "controlplane/admin/usage/own_sums.h"
+#include "controlplane/admin/usage/totals.h"
+
+namespace aurora::traffic {
+
+inline constexpr size_t kCellsMax = 250'000;
+
+int64_t MicrosOf(const google::protobuf::Timestamp& time);
+sums::Filter FilterOf(const v1::UsageFilter& filter);
+void FillGroup(const sums::Sums& sums, v1::UsageGroup* group);
+
+// Sets `since` and `until` of a request from its period or the defaults. A time before `hours_since_ms`, of which only
+// days are kept, is widened to a whole day.
+absl::Status SetRange(int64_t now_ms, int64_t hours_since_ms, v1::GetUsageSummaryRequest* request);
+
+// This node's encoded response to the encoded question "GetUsageSummary", of this version or of 0.2.
+absl::StatusOr<std::string> AnswerSummary(const std::string& traffic_path, const OwnState& own,
+                                          const std::string& question);
+
+struct Report {
+  google::protobuf::Timestamp since;
+  google::protobuf::Timestamp until;
+  sums::Sums total;
+  sums::Groups groups;
+  std::vector<v1::NodePart> nodes;
+};
+
+class Summary {
+ public:
+  struct Sources {
+    std::string sums_path;  // "": there are no blocks
+    const NodeIds& members;
+    int64_t now_ms = 0;
+  };
+  // Takes a snapshot of the blocks. Requires: SetRange.
+  static absl::StatusOr<std::unique_ptr<Summary>> Begin(const v1::GetUsageSummaryRequest& request,
+                                                        const Sources& sources);
+
+  // For AnswerSummary on every node.
+  const std::string& question() const { return question_; }
+  void AddResponse(const std::string& node_id, const absl::StatusOr<std::string>& response);
+  // `totals` may be null. `caught_up_ms`: when this node last had all blocks of a node, or 0.
+  absl::StatusOr<Report> Finish(Totals* totals, absl::FunctionRef<int64_t(const std::string&)> caught_up_ms);
+
+ private:
+  // How much of its log the response of a node stands for.
+  struct Node {
+    int64_t first_id = INT64_MAX;  // it has considered its rows from this one on
+    bool whole_log = false;        // not only the gaps
+    bool older_version = false;
+  };
+
+  Summary(const v1::GetUsageSummaryRequest& request, const sums::Grouping& grouping);
+  absl::Status ReadHeaders(const Sources& sources, v1::UsageGapsRequest::Gaps* gaps);
+  absl::Status Accept(const std::string& node_id, const std::string& response);
+  absl::Status AddBlock(const Block& block);
+  absl::Status AddTotals(Totals& totals);
+  absl::Status NoteAbsent(absl::FunctionRef<int64_t(const std::string&)> caught_up_ms);
+  bool Selects(const std::string& node_id) const;
+
+  const v1::GetUsageSummaryRequest request_;
+  const sums::Grouping grouping_;
+  const sums::Filter filter_;
+  std::string question_;
+  sums::TimeRange inner_;  // the whole hours within the range
+  sums::TimeRange outer_;  // the hours that it touches
+  std::optional<sqlite::Database> db_;
+  std::optional<sqlite::Transaction> snapshot_;
+  std::vector<Block> blocks_;
+  Coverage coverage_;
+  std::map<std::string, int64_t> unasked_;  // the last folded id of nodes whose coverage the question lacks
+  std::map<std::string, Node> responded_;
+  std::map<std::string, int64_t> as_of_ms_;  // of the nodes that have kept sums in the range
+  sums::Cells cells_;
+  Report report_;  // until Finish: the nodes, and the responses of version 0.2
+};
+
+}  // namespace aurora::traffic

@@ -1,0 +1,92 @@
+#include "controlplane/admin/usage/usage_log.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "shared/base/status.h"
+#include "shared/schema/traffic_db.h"
+
+namespace aurora::traffic {
+
+absl::StatusOr<UsageLog> UsageLog::Open(const std::string& path, std::optional<Duration> time_limit) {
+  UsageLog log;
+  if (absl::IsNotFound(sqlite::FileIdentity::OfPath(path).status())) {
+    return log;
+  }
+  absl::StatusOr<sqlite::Database> db = schema::OpenTrafficForRead(path);
+  if (absl::IsUnavailable(db.status())) {  // the data plane is creating it
+    return log;
+  }
+  AURORA_RETURN_IF_ERROR(db.status());
+  if (time_limit.has_value()) {
+    db->SetTimeLimit(*time_limit);
+  }
+  log.db_ = *std::move(db);
+  return log;
+}
+
+absl::StatusOr<int64_t> UsageLog::FirstId() {
+  int64_t first = 0;
+  AURORA_RETURN_IF_ERROR(ForEach({0, INT64_MAX}, false, [&first](const schema::UsageRow& row) {
+    first = row.id;
+    return false;
+  }));
+  return first;
+}
+
+absl::Status UsageLog::ForEach(sums::Interval ids, bool newest_first, schema::UsageVisitor visit) {
+  if (!db_.has_value() || ids.last <= ids.after) {
+    return absl::OkStatus();
+  }
+  return schema::ForEachUsageRow(*db_, {ids.after + 1, ids.last, newest_first}, visit);
+}
+
+bool IsFailed(const schema::UsageRow& row) {
+  return row.status >= 400 || row.outcome != "success";
+}
+
+sums::Cell CellOf(const schema::UsageRow& row) {
+  return {row.started_at_us / 1'000'000,
+          {row.auth_key_id, row.user_path, row.endpoint, row.provider, row.model, row.alias},
+          IsFailed(row)};
+}
+
+void RowAdder::Add(const schema::UsageRow& row) {
+  sums::Cell cell = CellOf(row);
+  schema::ReadAttempts(row, &attempts_);
+  const bool provider_failed = !attempts_.empty() && attempts_.back().provider_failed && cell.failed;
+  if (filter_.Matches(cell)) {
+    sums::Sums sums;
+    auto& n = sums.numbers;
+    n[sums::kRequests] = 1;
+    // Attempts that the row does not list count for its last target.
+    n[sums::kAttempts] = row.attempts - std::max<int64_t>(std::ssize(attempts_) - 1, 0);
+    n[sums::kInputTokens] = row.input_tokens;
+    n[sums::kOutputTokens] = row.output_tokens;
+    n[sums::kCostNanoUsd] = row.cost_nano_usd;
+    n[sums::kCachedInputTokens] = row.cached_input_tokens;
+    n[sums::kCacheCreationInputTokens] = row.cache_creation_input_tokens;
+    n[sums::kReasoningTokens] = row.reasoning_tokens;
+    n[sums::kErrors] = cell.failed ? 1 : 0;
+    n[sums::kRejected] = row.outcome == "rejected" || (row.outcome == "rate_limited" && row.attempts == 0) ? 1 : 0;
+    n[sums::kProviderErrors] = n[sums::kFailedAttempts] = provider_failed ? 1 : 0;
+    n[sums::kUnpriced] = row.cost_source == 0 && (row.input_tokens > 0 || row.output_tokens > 0) ? 1 : 0;
+    sums.last_start_s = cell.time_s;
+    if (!cell.failed) {
+      sums.latencies.Observe(row.latency_us);
+    }
+    cells_->Add(cell, sums);
+  }
+  for (size_t i = 0; i + 1 < attempts_.size(); ++i) {
+    cell.names[sums::kProvider] = attempts_[i].provider;
+    cell.names[sums::kModel] = attempts_[i].model;
+    if (filter_.Matches(cell)) {
+      sums::Sums sums;
+      sums.numbers[sums::kAttempts] = 1;
+      sums.numbers[sums::kFailedAttempts] = attempts_[i].provider_failed ? 1 : 0;
+      cells_->Add(cell, sums);
+    }
+  }
+}
+
+}  // namespace aurora::traffic

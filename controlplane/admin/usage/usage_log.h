@@ -1,0 +1,53 @@
+// UsageLog: reads the usage rows of traffic.db, which the data plane writes. Thread: one at a time.
+// Errors: those of SQLite. A missing file is an empty log.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "controlplane/admin/sums/cells.h"
+#include "controlplane/admin/sums/intervals.h"
+#include "shared/base/time.h"
+#include "shared/schema/usage_attempts.h"
+#include "shared/schema/usage_table.h"
+#include "shared/sqlite/database.h"
+
+namespace aurora::traffic {
+
+// Queries whose cost the user determines end with DeadlineExceeded after this time.
+inline constexpr Duration kQueryWithin = Duration::Seconds(5);
+
+class UsageLog {
+ public:
+  static absl::StatusOr<UsageLog> Open(const std::string& path, std::optional<Duration> time_limit);
+
+  // The id of the oldest row; 0: there is none.
+  absl::StatusOr<int64_t> FirstId();
+  absl::Status ForEach(sums::Interval ids, bool newest_first, schema::UsageVisitor visit);
+  // Null if there is no file.
+  sqlite::Database* db() { return db_.has_value() ? &*db_ : nullptr; }
+
+ private:
+  std::optional<sqlite::Database> db_;
+};
+
+bool IsFailed(const schema::UsageRow& row);
+// The cell in which the request counts.
+sums::Cell CellOf(const schema::UsageRow& row);
+
+// Adds usage rows to cells. An earlier attempt counts in the cell of its own provider and model.
+class RowAdder {
+ public:
+  RowAdder(const sums::Filter& filter, sums::Cells* cells) : filter_(filter), cells_(cells) {}
+  void Add(const schema::UsageRow& row);
+
+ private:
+  const sums::Filter filter_;
+  sums::Cells* const cells_;
+  std::vector<schema::UsageAttempt> attempts_;
+};
+
+}  // namespace aurora::traffic

@@ -1,0 +1,89 @@
+// The models that clients can request, whether stored, configured or discovered.
+import { useList, type Listed } from "../api/list";
+import { Badge } from "../components/basics";
+import { Menu } from "../components/menu";
+import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
+import { Link } from "../components/shell";
+import { Cut, ListTable, Search, type Column } from "../components/table";
+import { compact, usd } from "../format";
+import { sectionOf } from "../policy/kinds";
+import { SectionHead } from "../policy/section";
+import { queryOf, type NodePart } from "../traffic/api";
+import { healthOf } from "../traffic/health";
+import { Missing } from "../traffic/missing";
+
+interface Model {
+  id: string;
+  provider: string;
+  model: string;
+  aliases: string[];
+  context_window: number;
+  input_per_mtok?: number;
+  output_per_mtok?: number;
+  health: string;
+  attempts: number;
+  failed_attempts: number;
+}
+
+const kKeys = [["providers"]];
+
+const priceOf = (perMillion: number | undefined) => (perMillion === undefined ? <span className="muted">no price</span> : usd(perMillion));
+
+const kColumns: Column<Model>[] = [
+  {
+    title: "Model",
+    sort: "model",
+    cell: ({ id, model }) => (
+      <span className="cell-cut name wide" title={id}>
+        {model}
+      </span>
+    ),
+  },
+  { title: "Provider", sort: "provider", cell: (model) => <Cut text={model.provider} /> },
+  { title: "Health", sort: "health", cell: (model) => <Badge tone={healthOf(model.health).tone}>{healthOf(model.health).text}</Badge> },
+  { title: "Attempts, 15 min", sort: "attempts", number: true, roomy: true, cell: ({ attempts, failed_attempts: failed }) => `${compact(attempts)}${failed > 0 ? `, ${compact(failed)} failed` : ""}` },
+  { title: "Input / 1M", sort: "input_per_mtok", number: true, roomy: true, cell: (model) => priceOf(model.input_per_mtok) },
+  { title: "Output / 1M", sort: "output_per_mtok", number: true, roomy: true, cell: (model) => priceOf(model.output_per_mtok) },
+  { title: "Context", sort: "context_window", number: true, roomy: true, cell: (model) => (model.context_window === 0 ? "–" : compact(model.context_window)) },
+  { title: "Aliases", roomy: true, cell: (model) => <Cut text={model.aliases.join(", ")} /> },
+];
+
+const menuOf = ({ id, provider, model }: Model) => (
+  <Menu
+    of={id}
+    items={[
+      { label: "Try it", to: `/playground?${queryOf({ model: id })}` },
+      { label: "Spend", to: `/overview?${queryOf({ provider, model })}` },
+      { label: "Requests", to: `/requests?${queryOf({ provider, model })}` },
+    ]}
+  />
+);
+
+export default function Models() {
+  const refresh = useRefresh();
+  const list = useList<Listed & { models: Model[]; nodes: NodePart[] }>("served-models", { key: ["providers", "served"], sort: "provider", refresh });
+  return (
+    <>
+      <SectionHead section={sectionOf("aliases")} current="">
+        <RefreshBar refresh={refresh} query={list.query} keys={kKeys} />
+      </SectionHead>
+      <StaleNotice refresh={refresh} query={list.query} />
+      <div className="section-head">
+        <div className="toolbar">
+          <Search label="Search models" of={list} />
+        </div>
+      </div>
+      <Missing nodes={list.query.data?.data.nodes ?? []} what="Their attempts are not counted here." />
+      <ListTable
+        list={list}
+        label="Served models"
+        columns={kColumns}
+        rows={list.query.data?.data.models ?? []}
+        id={(model) => model.id}
+        mark={(model) => ({ "data-model": model.id })}
+        menu={menuOf}
+        empty={{ title: "No model is served yet", text: <Link to="/providers">Add a provider, and its models appear here.</Link> }}
+      />
+    </>
+  );
+}

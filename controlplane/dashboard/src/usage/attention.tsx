@@ -1,0 +1,94 @@
+// What needs attention now: failing providers, exhausted budgets, nodes that are down, and models without a price.
+import type { ReactNode } from "react";
+
+import { useClusterNodes, usePolled, type Refresh } from "../api/hooks";
+import { lastHours } from "../api/range";
+import type { ClusterNode } from "../api/types";
+import { Badge, type Tone } from "../components/basics";
+import { Link } from "../components/shell";
+import { compact, count } from "../format";
+import { useTeam } from "../session";
+import { useProviderHealth, type LimitState, type ProviderState } from "../traffic/api";
+import { useUsage, type UsageGroup } from "./api";
+import { kNearlyUsed, whoseOf } from "./budget";
+
+const kNamed = 4;
+const kBudgetsRead = 200;
+
+interface Finding {
+  tone: Tone;
+  label: string;
+  names: string[];
+  to: string;
+  action: string;
+}
+
+function attemptsOf({ name, attempts = 0, failed_attempts = 0, unreachable_from = [] }: ProviderState): string {
+  if (failed_attempts > 0) return `${name} (${compact(failed_attempts)} of ${compact(attempts)} attempts failed)`;
+  return unreachable_from.length > 0 ? `${name} (unreachable from ${unreachable_from.join(", ")})` : name;
+}
+
+function findingsOf(providers: ProviderState[], limits: LimitState[], nodes: ClusterNode[], models: UsageGroup[], team: boolean): Finding[] {
+  const budgets = limits.filter((limit) => limit.unit === "micro_usd");
+  const down = nodes.filter((node) => node.status === "failed" || node.status === "suspect" || (node.status === "alive" && node.data_plane === "down" && node.role !== "witness" && node.role !== "guest"));
+  const all: Finding[] = [
+    { tone: "bad", label: "Providers failing", names: providers.filter(({ health }) => health === "failing").map(attemptsOf), to: "/providers", action: "See providers" },
+    { tone: "bad", label: "Nodes down", names: down.map((node) => node.node_id), to: "/cluster", action: "See the cluster" },
+    { tone: "bad", label: "Budgets used up", names: budgets.filter(({ used }) => used >= 1).map(whoseOf), to: "/limits", action: "See budgets" },
+    { tone: "warn", label: "Providers degraded", names: providers.filter(({ health }) => health === "degraded").map(attemptsOf), to: "/providers", action: "See providers" },
+    { tone: "warn", label: "Budgets nearly used up", names: budgets.filter(({ used }) => used >= kNearlyUsed && used < 1).map((limit) => `${whoseOf(limit)} (${Math.floor(100 * limit.used)}%)`), to: "/limits", action: "See budgets" },
+    {
+      tone: "warn",
+      label: "Models without a price",
+      names: models.filter(({ unpriced }) => unpriced > 0).map(({ values, unpriced }) => `${values.join("/")} (${compact(unpriced)} ${unpriced === 1 ? "request" : "requests"})`),
+      ...(team ? { to: "/requests", action: "See requests" } : { to: "/policy?kind=model-pricing", action: "Set a price" }),
+    },
+  ];
+  return all.filter(({ names }) => names.length > 0);
+}
+
+function Row({ tone, label, children }: { tone: Tone; label: string; children: ReactNode }) {
+  return (
+    <li>
+      <span>
+        <Badge tone={tone}>{label}</Badge>
+      </span>
+      {children}
+    </li>
+  );
+}
+
+export function Attention({ refresh }: { refresh: Refresh }) {
+  const team = useTeam() !== ""; // it may see neither providers nor nodes
+  const providers = useProviderHealth(refresh, !team);
+  const nodes = useClusterNodes(refresh, !team);
+  const limits = usePolled<{ limits: LimitState[] }>(["limits", "most used"], `limits?search=micro_usd&sort=-used&page_size=${kBudgetsRead}`, refresh);
+  const models = useUsage({ group_by: "provider,model", sort: "-unpriced", page_size: "50" }, lastHours(24), refresh);
+  const checks = Object.entries({ budgets: limits, prices: models, ...(team ? {} : { providers, nodes }) });
+  const unknown = checks.filter(([, query]) => query.error !== null).map(([name]) => name);
+  const busy = checks.some(([, query]) => query.isPending);
+  const findings = findingsOf(providers.data?.data.providers ?? [], limits.data?.data.limits ?? [], nodes.data?.data.nodes ?? [], models.data?.data.groups ?? [], team);
+  return (
+    <ul className="card attention" aria-label="Needs attention" aria-busy={busy}>
+      {findings.map(({ tone, label, names, to, action }) => (
+        <Row key={label} tone={tone} label={label}>
+          <span className="wrap-any">
+            {names.slice(0, kNamed).join(", ")}
+            {names.length > kNamed && <span className="muted"> and {names.length >= kBudgetsRead ? "many" : count(names.length - kNamed)} more</span>}
+          </span>
+          <Link to={to}>{action}</Link>
+        </Row>
+      ))}
+      {unknown.length > 0 && (
+        <Row tone="idle" label="Not checked">
+          <span className="muted">The node did not report on {unknown.join(", ")}.</span>
+        </Row>
+      )}
+      {findings.length + unknown.length === 0 && (
+        <Row tone={busy ? "idle" : "ok"} label={busy ? "Checking" : "All clear"}>
+          <span className="muted">{busy ? "" : `Nothing needs attention: ${checks.map(([name]) => name).join(", ")}.`}</span>
+        </Row>
+      )}
+    </ul>
+  );
+}

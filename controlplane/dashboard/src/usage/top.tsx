@@ -1,0 +1,89 @@
+// The models, keys, providers or teams that cost the most.
+import { useState } from "react";
+
+import type { Refresh } from "../api/hooks";
+import type { Range } from "../api/range";
+import { Empty, Skeleton, Trouble } from "../components/basics";
+import { Table, type Column } from "../components/table";
+import { compact, count, percent, spent } from "../format";
+import { CsvButton } from "../traffic/csv";
+import { readSheet, sheetColumns, useUsage, type UsageGroup, type UsageQuery } from "./api";
+import { partlyPriced } from "./timeline";
+
+const kRowsAtFirst = 8;
+const kRowsMax = 100;
+
+interface Props {
+  what: string; // "model"
+  groupBy: string;
+  none: string; // the name of the group without a value
+  filter: UsageQuery;
+  range: Range;
+  refresh: Refresh;
+  choose: (group: string) => void;
+}
+
+export function Top({ what, groupBy, none, filter, range, refresh, choose }: Props) {
+  const [more, setMore] = useState(false);
+  const [sort, setSort] = useState("-cost_nano_usd");
+  const query = useUsage({ ...filter, group_by: groupBy, sort, page_size: String(more ? kRowsMax : kRowsAtFirst) }, range, refresh);
+  const summary = query.data?.data;
+  const most = Math.max(1, ...(summary?.groups ?? []).map((group) => group.cost_nano_usd));
+  const columns: Column<UsageGroup>[] = [
+    {
+      title: "Name",
+      cell: (group) => (
+        <>
+          {group.group === "" ? (
+            none
+          ) : (
+            <button type="button" className="link cell-cut" onClick={() => choose(group.group)} title={`Show only ${group.name || group.group}`}>
+              {group.name || group.group}
+            </button>
+          )}
+          <svg className="meter" width="100%" height="3" aria-hidden="true">
+            <rect width={`${(100 * group.cost_nano_usd) / most}%`} height="3" />
+          </svg>
+        </>
+      ),
+    },
+    { title: "Requests", sort: "requests", number: true, cell: (group) => compact(group.requests) },
+    { title: "Errors", sort: "errors", number: true, roomy: true, cell: (group) => percent(group.errors, group.requests) },
+    { title: "Tokens", sort: "total_tokens", number: true, roomy: true, cell: (group) => compact(group.total_tokens) },
+    {
+      title: "Cost",
+      sort: "cost_nano_usd",
+      number: true,
+      cell: (group) => (
+        <>
+          {spent(group)}
+          {partlyPriced(group) && <div className="muted tiny-text">+ {compact(group.unpriced)} unpriced</div>}
+        </>
+      ),
+    },
+  ];
+  const total = summary?.total_groups ?? 0;
+  return (
+    <div className="card top">
+      <div className="section-head inset">
+        <h2>Spend by {what}</h2>
+        {total > 0 && <CsvButton key={JSON.stringify([range, filter])} name={`usage-by-${what}`} columns={sheetColumns(groupBy)} read={() => readSheet(groupBy, range, filter)} label="CSV" small />}
+      </div>
+      {query.error !== null && <Trouble error={query.error} />}
+      {summary === undefined ? (
+        query.error === null && <Skeleton label={`Loading spend by ${what}`} rows={kRowsAtFirst} />
+      ) : total === 0 ? (
+        <Empty title="Nothing yet" />
+      ) : (
+        <Table label={`Spend by ${what}`} columns={columns} rows={summary.groups} id={(group) => `=${group.group}`} sort={sort} setSort={setSort} busy={query.isPlaceholderData} />
+      )}
+      {total > kRowsAtFirst && (
+        <div className="table-foot">
+          <button type="button" className="link" aria-expanded={more} onClick={() => setMore(!more)}>
+            {more ? `Show the first ${kRowsAtFirst}` : total > kRowsMax ? `Show ${kRowsMax} of ${count(total)}` : `Show all ${total}`}
+          </button>
+        </div>
+      )}
+    </div>
+  );
+}

@@ -1,0 +1,27 @@
+// The attempts of a request before its last one, as UsageRow::earlier_attempts stores them. Each is a line of five
+// fields with tabs between: provider, model, status, failure, milliseconds. An empty provider repeats the provider and
+// model of the line before. dataplane/proxy/exchange/attempts/errors.cc writes them.
+// Thread: pure. Errors: none; a malformed line is skipped.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "shared/schema/usage_batch.h"
+
+namespace aurora::schema {
+
+struct UsageAttempt {
+  std::string_view provider;
+  std::string_view model;
+  int64_t status = 0;
+  std::string_view failure;  // "": it succeeded
+  int64_t duration_ms = 0;
+  bool provider_failed = false;  // the failure is a fault of the provider, not of the request
+};
+
+// All recorded attempts in order, including the last one. The texts point into the row.
+void ReadAttempts(const UsageRow& row, std::vector<UsageAttempt>* attempts);
+
+}  // namespace aurora::schema

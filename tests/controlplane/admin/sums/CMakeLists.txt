@@ -1,0 +1,1 @@
+aurora_test(sums_test SOURCES cells_test.cc DEPS aurora::admin_sums)

@@ -1,0 +1,248 @@
+// Each request counts exactly once on every node, whatever happens to the node that served it.
+#include <array>
+
+#include "shared/base/rng.h"
+#include "tests/controlplane/admin/usage/usage_node.h"
+
+namespace aurora::traffic {
+namespace {
+
+constexpr int64_t kLater = kNow + kFoldAfterMs + kDayMs;
+
+TEST_CASE("sums outlast the log by 25 months, and a past day is one block") {
+  Node a("a");
+  for (int i = 0; i < 300; ++i) {
+    a.Serve({{kNow + i * 1000}});
+    a.Count(kNow + i * 1000);
+  }
+  CHECK(a.Number("SELECT COUNT(*) FROM block") <= 9);
+  a.Count(kNow + kDayMs);
+  CHECK(a.Number("SELECT COUNT(*) FROM block") == 1);
+  const int64_t later = kNow + 761 * kDayMs;
+  a.DeleteLogBefore(later);
+  REQUIRE(a.blocks().Prune(later - 762 * kDayMs, later - 32 * kDayMs).ok());
+  CHECK(a.Cost(later) == 300);
+  CHECK(a.Number("SELECT COUNT(*) FROM hourly") == 0);
+  REQUIRE(a.blocks().Prune(kNow + kDayMs, kNow + kDayMs).ok());
+  CHECK(a.Number("SELECT (SELECT COUNT(*) FROM block) + (SELECT COUNT(*) FROM daily)") == 0);
+}
+
+TEST_CASE("a removed node stays in the sums, also at a node that came after it") {
+  Node a("a");
+  Node b("b");
+  Node later("later");
+  b.Serve({{kNow - 1, 5}});
+  a.Fetch(b, kNow);
+  later.Fetch(a, kNow + kOfferCopiesAfterMs);
+  const Report report = later.Sum({}, kNow + 20'000, {&a});
+  CHECK(report.total[sums::kCostNanoUsd] == 5);
+  CHECK(report.nodes.back().node_id() == "b");
+  CHECK(report.nodes.back().silent() == "it is no longer a member");
+  CHECK(later.Cost(kNow + 20'000, {&a, &b}) == 5);
+}
+
+TEST_CASE("only new blocks are sent, a large one in pieces, and a restart sends none again") {
+  Node a("a");
+  Node b("b", 300);
+  std::vector<Served> requests;
+  requests.reserve(200);
+  for (int i = 0; i < 200; ++i) {
+    requests.push_back({kNow - (200 - i) * kHourMs / 4, 1, 0, "/team/" + std::to_string(i)});
+  }
+  b.Serve(requests);
+  const size_t all = a.Fetch(b, kNow);
+  CHECK(all > 3000);
+  CHECK(a.Cost(kNow) == 200);
+  b.Serve({{kNow + 1}});
+  CHECK(a.Fetch(b, kNow + 5000) < 100);
+  a.Restart();
+  CHECK(a.Fetch(b, kNow + 60'000) == 0);
+  CHECK(a.Cost(kNow + 60'000) == 201);
+}
+
+TEST_CASE("a node loses nothing and counts nothing twice when it loses files or changes its id") {
+  Node a("a");
+  Node b("b");
+  b.Serve({{kNow - 40 * kDayMs, 1}, {kNow - kDayMs - 2000, 10}, {kNow - kDayMs, 100}, {kNow - 3000, 1000}});
+  a.Fetch(b, kNow - 2000);
+  SECTION("the sums, after the log has lost a part of a day") {
+    b.DeleteLogBefore(kNow - kDayMs - 1000);
+    b.Lose("usage_sums.db");
+  }
+  SECTION("the log") {
+    b.Lose("traffic.db");
+  }
+  SECTION("the disk") {
+    b.Lose("traffic.db");
+    b.Lose("usage_sums.db");
+  }
+  SECTION("the id") {
+    b.Restart("c");
+  }
+  b.Serve({{kNow - 1000, 10'000}});
+  CHECK(a.Cost(kNow, {&b}) == 11'111);
+  for (const int64_t now : {kNow, kNow + 20'000, kNow + kDayMs}) {
+    a.Fetch(b, now);
+    b.Fetch(a, now);
+    CHECK(a.Cost(now) == 11'111);
+    CHECK(a.Cost(now, {&b}) == 11'111);
+  }
+  CHECK(b.Cost(kNow + kDayMs, {&a}) == 11'111);
+}
+
+TEST_CASE("two single nodes of the same id bring their history into a cluster") {
+  Node a("a");
+  Node b("b");
+  for (Node* node : {&a, &b}) {
+    node->Lose("usage_sums.db");
+    REQUIRE(node->blocks().Set("shared", 0).ok());
+    node->Restart("local", false);
+    node->Serve({{kNow - 2000}, {kNow - 1000}});
+    node->Count(kNow);
+  }
+  a.Restart("a");
+  b.Restart("b");
+  a.Fetch(b, kNow);
+  CHECK(a.Cost(kNow) == 4);
+  CHECK(a.Sum({}, kNow, {&b}).nodes.size() == 2);
+}
+
+TEST_CASE("new prices count at once, and reach the copies") {
+  Node a("a");
+  Node b("b");
+  b.Serve({{kNow - kDayMs, 1}, {kNow - 1, 1}});
+  a.Fetch(b, kNow);
+  b.DeleteLogBefore(kLater);
+  b.Serve({{kNow - kDayMs, 7}, {kNow - 1, 7}});
+  REQUIRE(b.own().Repriced(0, kNow).ok());
+  CHECK(a.Cost(kNow, {&b}) == 14);
+  CHECK(a.Cost(kNow) == 2);
+  b.Restart();
+  a.Fetch(b, kNow + 5000);
+  CHECK(a.Cost(kNow + 5000) == 14);
+  CHECK(a.Cost(kNow + 5000, {&b}) == 14);
+}
+
+TEST_CASE("a node that returns after its sums were folded adds only what they lack") {
+  Node a("a");
+  Node gone("gone");
+  Node back("back");
+  gone.Serve({{kNow - 3000, 1}});
+  back.Serve({{kNow - 2000, 10}});
+  a.Fetch(gone, kNow);
+  a.Fetch(back, kNow);
+  back.Serve({{kNow + 1000, 100}});
+  back.Count(kNow + kDayMs);
+  a.Fold({"a"}, kLater);
+  CHECK(a.Number("SELECT COUNT(*) FROM block") == 1);
+  CHECK(a.Cost(kLater, {&back}) == 111);
+  a.Fetch(back, kLater);
+  back.Fetch(a, kLater);
+  CHECK(a.Cost(kLater) == 111);
+  CHECK(a.Cost(kLater, {&back}) == 111);
+  CHECK(back.Cost(kLater, {&a}) == 111);
+}
+
+TEST_CASE("hubs that fold different nodes at the same time lose none of them") {
+  Node a("a");
+  Node b("b");
+  std::array<Node, 3> gone = {Node("x"), Node("y"), Node("z")};
+  int64_t cost = 1;
+  for (Node& node : gone) {
+    node.Serve({{kNow - 1, std::exchange(cost, cost * 10)}});
+    a.Fetch(node, kNow);
+    b.Fetch(node, kNow);
+  }
+  a.Fold({"a", "b", "z"}, kLater);
+  b.Fold({"a", "b", "y"}, kLater);
+  for (int round = 0; round < 2; ++round) {
+    a.Fetch(b, kLater + 20'000);
+    b.Fetch(a, kLater + 20'000);
+    CHECK(a.Cost(kLater) == 111);
+    CHECK(b.Cost(kLater) == 111);
+    a.Fold({"a", "b"}, kLater);
+  }
+  CHECK(b.Number("SELECT COUNT(*) FROM block") == 1);
+}
+
+// Three hubs over ten days. Leaves join, serve and go, and now and then a hub is replaced by an empty one.
+std::vector<int64_t> TableSizesAfter(int departures) {
+  Rng rng(static_cast<uint64_t>(departures));
+  std::vector<std::unique_ptr<Node>> hubs;
+  int named = 0;
+  const auto add_hub = [&] { hubs.push_back(std::make_unique<Node>("hub-" + std::to_string(++named))); };
+  add_hub();
+  add_hub();
+  add_hub();
+  const auto exchange = [&](int64_t now) {
+    NodeIds members;
+    for (const auto& hub : hubs) {
+      members.insert(hub->id());
+    }
+    for (const auto& hub : hubs) {
+      hub->feed().KeepOnly(members);
+      hub->Fold(members, now);
+      for (const auto& other : hubs) {
+        if (other != hub) {
+          hub->Fetch(*other, now);
+        }
+      }
+    }
+  };
+  int64_t cost = 0;
+  int64_t now = kNow;
+  for (int i = 1; i <= departures; ++i) {
+    now = kNow + 10 * kDayMs * i / departures;
+    // What a leaf would send: opening two files for each would take most of the time.
+    sums::Cells cells;
+    sums::Sums sums;
+    sums.numbers[sums::kRequests] = 1;
+    sums.numbers[sums::kCostNanoUsd] = i;
+    cells.Add({now / 1000 / sums::kDayS * sums::kDayS, {"key", "/team", "", "p", "m", ""}}, sums);
+    v1::UsageBlockHeader header;
+    Coverage coverage;
+    coverage["leaf-" + std::to_string(i)].Add({now * 1000 - 1, now * 1000});
+    SetSpans(coverage, &header);
+    header.set_requests(1);
+    for (int uplink = 0; uplink < 2; ++uplink) {
+      REQUIRE(hubs[rng.Below(hubs.size())]->blocks().Add(header, cells.Encode(), false, now).ok());
+    }
+    cost += i;
+    if (i % (departures / 20) == 0) {
+      hubs.front()->Serve({{now, 1}});
+      ++cost;
+      exchange(now + kOfferCopiesAfterMs);
+    }
+    if (i % (departures / 5) == 0) {
+      add_hub();
+      hubs.back()->Fetch(*hubs.front(), now + kOfferCopiesAfterMs, true);
+      hubs.erase(hubs.begin());
+    }
+  }
+  for (int day = 1; day <= 4; ++day) {
+    exchange(now + day * kDayMs);
+  }
+  for (const auto& hub : hubs) {
+    CHECK(hub->Cost(now + 4 * kDayMs) == cost);
+  }
+  std::vector<int64_t> sizes;
+  for (const std::string table : {"block", "daily", "hourly", "meta"}) {
+    sizes.push_back(hubs.back()->Number("SELECT COUNT(*) FROM " + table));
+  }
+  CHECK(hubs.back()->Number("SELECT SUM(LENGTH(cells)) FROM daily") < 1500);
+  // To count each node once, a day's block lists those that served on that day.
+  CHECK(hubs.back()->Number("SELECT SUM(LENGTH(header)) FROM block") < 500 + 32 * departures);
+  return sizes;
+}
+
+TEST_CASE("1000 joins and departures leave no table with more rows than 100 do") {
+  const std::vector<int64_t> few = TableSizesAfter(100);
+  const std::vector<int64_t> many = TableSizesAfter(1000);
+  CHECK(few.front() == 11);  // one for each day
+  for (size_t i = 0; i < few.size(); ++i) {
+    CHECK(many[i] <= few[i]);
+  }
+}
+
+}  // namespace
+}  // namespace aurora::traffic

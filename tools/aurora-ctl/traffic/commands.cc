@@ -1,0 +1,79 @@
+// The commands and flags of `usage` and `requests` that report on usage.
+#include "tools/aurora-ctl/commands/commands.h"
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <CLI/CLI.hpp>
+
+#include "absl/strings/str_join.h"
+#include "tools/aurora-ctl/flags.h"
+
+namespace aurora::ctl {
+namespace {
+
+struct ReportFlags {
+  TrafficFlags traffic;
+  std::vector<std::string> group_by;
+  std::string state;
+  bool recursive = false;
+  int limit = 100;
+};
+
+std::string GroupBy(const std::vector<std::string>& words) {
+  std::vector<std::string> names;
+  names.reserve(words.size());
+  for (const std::string& word : words) {
+    names.push_back(word == "key" ? "auth_key" : word);
+  }
+  return absl::StrJoin(names, ",");
+}
+
+}  // namespace
+
+void AddReports(CLI::App& usage, CLI::App& requests, ListFlags& list, std::function<int(Session&)>& action) {
+  const auto f = std::make_shared<ReportFlags>();
+  const auto leaf = [&action](CLI::App& group, const char* name, const char* help, std::function<int(Session&)> run) {
+    CLI::App* const command = group.add_subcommand(name, help);
+    command->callback([&action, run = std::move(run)] { action = run; });
+    return command;
+  };
+  CLI::App* const summary = leaf(usage, "summary", "Show requests, tokens and cost by team, model, key or time",
+                                 [f](Session& s) { return UsageSummary(s, f->traffic, GroupBy(f->group_by)); });
+  AddTrafficFlags(summary, f->traffic);
+  summary->add_option("--group-by", f->group_by, "Up to four, separated by commas")
+      ->delimiter(',')
+      ->allow_extra_args(false)
+      ->transform(CLI::IsMember({"model", "provider", "key", "auth_key", "user_path", "hour", "day", "month", "minute",
+                                 "team", "subteam", "path_tree", "alias", "endpoint"},
+                                CLI::ignore_case));
+  AddListFlags(summary, list);
+
+  CLI::App* const keys = leaf(usage, "keys", "Show this month's spend, the budget and the last use of each key",
+                              [f](Session& s) { return UsageKeys(s, f->traffic.user_path, f->state); });
+  keys->add_option("--state", f->state)
+      ->transform(CLI::IsMember({"active", "disabled", "expired", "revoked"}, CLI::ignore_case));
+  CLI::App* const teams = leaf(usage, "teams", "Show the spend, budget, keys and people of each team", [f](Session& s) {
+    return UsageTeams(s, f->traffic.user_path, f->traffic.period, f->recursive);
+  });
+  AddPeriodFlag(teams, f->traffic.period);
+  teams->add_flag("--recursive", f->recursive, "Also the paths below the teams");
+  for (CLI::App* const command : {keys, teams}) {
+    command->add_option("--user-path", f->traffic.user_path, "Only what is below this user path");
+    AddListFlags(command, list);
+  }
+
+  const auto log = [f](Session& s) { return RequestsList(s, f->traffic, f->limit); };
+  for (CLI::App* const command : {leaf(usage, "log", "List requests, newest first", log),
+                                  leaf(requests, "list", "List requests, newest first", log)}) {
+    AddTrafficFlags(command, f->traffic);
+    command->add_option("--limit", f->limit)->check(CLI::Range(1, 100000));
+    command->add_option("--status", f->traffic.status, "Such as 429 or 5xx");
+    command->add_option("--search", f->traffic.search, "Start of a request id, a status, or words of a key's name");
+  }
+}
+
+}  // namespace aurora::ctl
