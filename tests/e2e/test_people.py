@@ -2,10 +2,12 @@
 
 import gzip
 import json
+import time
 from types import SimpleNamespace
 
 import pytest
 from billed_cluster import admin
+from browser import why_none
 from elastic import CHAT, elastic, eventually
 from issuer import Issuer
 from node import request, until
@@ -95,6 +97,18 @@ def test_one_of_50_people_behind_one_group_exhausts_their_budget_and_the_others_
         eventually(lambda node=node: remaining(node, spender), [0], 30)
 
 
+def test_a_person_sees_only_their_own_usage_on_any_node(rig):
+    ann, bob = rig.token(email="ann"), rig.token(email="ann2")
+    assert [ask(node, ann).status for node in rig.nodes[2:]] + [ask(rig.nodes[0], bob).status] == [200] * 3
+    for node in (rig.nodes[0], rig.nodes[3]):
+        eventually(lambda node=node: read(node, ann, "/v1/key/usage").json()["total"]["cost_usd"], 1, 30)
+        rows = read(node, ann, "/v1/key/usage?days=2").json()["data"]
+        assert {row["model"] for row in rows} == {"demo"} and sum(row["requests"] for row in rows) == 2
+        assert rows[0]["day"] <= time.strftime("%Y-%m-%d", time.gmtime()) and len(rows[0]["day"]) == 10
+    assert read(rig.nodes[0], ann, "/v1/key/usage?days=93").json()["error"]["param"] == "days"
+    assert read(rig.nodes[0], rig.token(), "/v1/key/usage").json()["error"]["code"] == "person_required"
+
+
 def test_names_neither_escape_a_budget_nor_spend_another_s(alone):
     key = team(alone, "/app", 0.5, person_header="X-OpenWebUI-User-Email", person_from_body=True)
     names = ["ann", "ann/x", "ann%2fx", "ann_x", "../other", "..", ".", "*", "Élodie", "研究", "a" * 300, "a" * 301]
@@ -180,3 +194,21 @@ def test_a_key_shows_its_rules_and_what_is_left(alone):
     assert [one["left"] for one in listed if one["user_path"] == "/self/Ann"] == [2_500_000]
     assert read(alone, key, "/v1/models").json()["data"][0]["pricing"] == {**PRICE, "cached_input_per_mtok": 0}
     assert read(alone, "sk_aur_wrong").status == 401
+
+
+@pytest.mark.skipif(bool(why_none()), reason=why_none())
+def test_the_page_shows_a_pasted_key_as_text(alone, browser):
+    key = new_key(alone, "/page", name="<img src=x>", rate_limits={"requests_per_minute": 600})
+    write(alone, "budgets/path:/page@month", {"limit_usd": 20})
+    assert ask(alone, key).status == 200
+    eventually(lambda: read(alone, key, "/v1/key/usage").json()["total"]["requests"], 1, 30)
+    browser.open()
+    browser.goto(f"{alone.url}/key")
+    browser.fill("#key", "wrong")
+    browser.click("button")
+    browser.see("[role=alert]:has-text('key')")
+    browser.fill("#key", key)
+    browser.click("button")
+    browser.see("text=Spend in the last 31 days: $0.50")
+    assert "<img src=x>" in browser.text() and "$19.50" in browser.text()
+    assert browser.send(axe=True) == []

@@ -65,7 +65,10 @@ void VerifyChanges(Call call) {
 // NOLINTEND(performance-unnecessary-value-param)
 
 constexpr std::array kAuditRoutes = {
-    Route{Method::kGet, "audit/log", "before_seq page_size page_token node_id actor kind id since until", ListChanges,
+    Route{Method::kGet,
+          "audit/log",
+          "before_seq page_size page_token node_id actor kind id since until",
+          ListChanges,
           {"ListAudit"}},
     Route{Method::kGet, "audit/log/:seq", "node_id", GetChange, {"GetAudit"}},
     Route{Method::kGet, "audit/verify", "node_id", VerifyChanges, {"VerifyAudit"}},
