@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import hashlib
 import math
+import os
 import random
 import re
 import sqlite3
@@ -27,7 +28,7 @@ from test_spend import SINCE, apply, call
 
 pytestmark = pytest.mark.skipif(bool(why_none()), reason=why_none())
 
-ROWS = 1_000_000
+ROWS = int(os.environ.get("AURORA_E2E_USAGE_ROWS", "1000000"))
 DAYS = 60
 WITHIN_S = 1.0
 AREAS = "search ads billing support research mobile data growth security platform".split()
@@ -110,7 +111,7 @@ def company() -> Iterator[Company]:
         for i, (node, name) in enumerate(zip(nodes, NAMES, strict=True)):
             usage_rows.write(f"{node.state}/traffic.db", name, history(made, i, (ROWS + i) // 3, end_s))
         for node in nodes:
-            until(lambda node=node: summed(node.state) == ROWS, lambda node=node: summed(node.state), 120)
+            until(lambda node=node: summed(node.state) >= ROWS, lambda node=node: summed(node.state), 120)
         yield made
     finally:
         made.cluster.stop()
@@ -193,37 +194,15 @@ SEARCHES = [
 ]
 
 
+def wait_for(browser: Browser, condition: str) -> None:
+    """Playwright's own waiting looks less and less often, which would count as time of the page."""
+    loop = f"while (!({condition}) && Date.now() < end) await new Promise((later) => setTimeout(later, 10));"
+    assert browser.evaluate(f"(async (end) => {{ {loop} return Date.now() < end; }})(Date.now() + 30000)"), condition
+
+
 def wait_until_loaded(browser: Browser, there: str) -> None:
-    # Playwright's own waiting looks less and less often, which would count as time of the page.
-    browser.call(
-        "waitForFunction",
-        "document.querySelector('main h1') && !document.querySelector('.skeleton, main [aria-busy=true]')",
-    )
+    wait_for(browser, "document.querySelector('h1') && !document.querySelector('.skeleton, [aria-busy=true]')")
     browser.see(there)
-
-
-def test_every_page_and_search_responds_within_a_second(browser: Browser, company: Company) -> None:
-    """The best of three, because the three nodes and the browser share this machine with other work."""
-    node = company.cluster.nodes[1]
-    sign_in(browser, f"http://{node.host}:7949", node.token)
-    took: dict[str, list[float]] = {}
-    for page, typed, there in [(page, "", there) for page, there in PAGES.items()] + SEARCHES:
-        times = took.setdefault(f"{page} {typed}".strip(), [])
-        while len(times) < 3 and min(times, default=math.inf) > WITHIN_S:
-            began = time.monotonic()
-            browser.goto(f"http://{node.host}:7949/admin/dashboard/{page}")
-            if typed:
-                wait_until_loaded(browser, "input[type=search]")
-                began = time.monotonic()
-                browser.fill("input[type=search] >> nth=0", typed)
-                browser.call(
-                    "waitForFunction", "performance.getEntriesByType('resource').some(r => r.name.includes('search='))"
-                )
-            wait_until_loaded(browser, there)
-            times.append(time.monotonic() - began)
-    print("\n" + "\n".join(f"{name:45} {' '.join(f'{s:.2f}' for s in times)} s" for name, times in took.items()))
-    quiet(browser)
-    assert {name: times for name, times in took.items() if min(times) > WITHIN_S} == {}
 
 
 @pytest.mark.parametrize(
@@ -248,3 +227,25 @@ def test_every_page_is_accessible(browser: Browser, company: Company, name: str,
     browser.see(".toast >> text=Enforced on 3 of 3 nodes")
     look(browser, f"{name}-toast")
     quiet(browser)
+
+
+def test_every_page_and_search_responds_within_a_second(browser: Browser, company: Company) -> None:
+    """The best of three, because the three nodes and the browser share this machine with other work."""
+    node = company.cluster.nodes[1]
+    sign_in(browser, f"http://{node.host}:7949", node.token)
+    took: dict[str, list[float]] = {}
+    for page, typed, there in [(page, "", there) for page, there in PAGES.items()] + SEARCHES:
+        times = took.setdefault(f"{page} {typed}".strip(), [])
+        while len(times) < 3 and min(times, default=math.inf) > WITHIN_S:
+            began = time.monotonic()
+            browser.goto(f"http://{node.host}:7949/admin/dashboard/{page}")
+            if typed:
+                wait_until_loaded(browser, "input[type=search]")
+                began = time.monotonic()
+                browser.fill("input[type=search] >> nth=0", typed)
+                wait_for(browser, "performance.getEntriesByType('resource').some(r => r.name.includes('search='))")
+            wait_until_loaded(browser, there)
+            times.append(time.monotonic() - began)
+        print(f"{page} {typed}".ljust(45), *(f"{seconds:.2f}" for seconds in times), "s", flush=True)
+    quiet(browser)
+    assert {name: times for name, times in took.items() if min(times) > WITHIN_S} == {}

@@ -141,10 +141,10 @@ def test_the_command_line_writes_only_if_the_tag_still_matches(shared: Node) -> 
         return int(shared.ctl(*command, "--if-match", old, check=False).returncode)
 
     shared.ctl("budgets", "set", "/tagged", "--usd", "1", "--period", "month")
-    shared.ctl("keys", "create", "--name", "tagged")
-    budget, key = tag("budgets", "path:/tagged@month"), tag("keys", "tagged")
+    shared.ctl("keys", "create", "--name", "matched")
+    budget, key = tag("budgets", "path:/tagged@month"), tag("keys", "matched")
     assert rest(shared, "GET", "budgets/path:%2Ftagged@month").headers["etag"] == f'"{budget}"'
     assert [write(budget, "budgets", "set", "/tagged", "--usd", usd) for usd in "23"] == [0, 6]
-    assert [write(key, "keys", "update", "tagged", "--rpm", rpm) for rpm in "23"] == [0, 6]
+    assert [write(key, "keys", "update", "matched", "--rpm", rpm) for rpm in "23"] == [0, 6]
     assert write(budget, "budgets", "delete", "path:/tagged@month") == 6
     assert write(budget, "tokens", "create", "--name", "t", "--role", "viewer") == 2

@@ -6,11 +6,12 @@ import csv
 import io
 import json
 import re
+import subprocess
 from typing import Any
 
 import pytest
 from cluster import Cluster
-from node import Node, until
+from node import BIN, Node, until
 
 SINCE = "2020-01-01T00:00:00Z"
 
@@ -25,6 +26,11 @@ def call(node: Node, method: str, path: str, body: object = None, token: str = "
 def apply(node: Node, *documents: tuple[str, str, dict[str, Any]]) -> None:
     listed = [{"kind": kind, "name": name, "spec": spec} for kind, name, spec in documents]
     call(node, "POST", "apply?wait=all&timeout_ms=30000", {"documents": listed})
+
+
+def printed(node: Node, output: str, *args: str) -> str:
+    command = [f"{BIN}/aurora-ctl", "--addr", f"unix://{node.socket}", "-o", output, *args]
+    return subprocess.run(command, capture_output=True, text=True, timeout=30, check=True).stdout
 
 
 @pytest.fixture(scope="module")
@@ -60,10 +66,10 @@ def test_a_team_has_the_spend_of_its_people(served: Cluster) -> None:
 
     until(lambda: team()["budget"]["max"] - team()["budget"]["left"] == team()["cost_nano_usd"] // 1000, team, 20)
     assert [team()[name] for name in ("user_path", "keys", "children")] == ["/search", 2, 1]
-    sheet = node.ctl("-o", "csv", "usage", "summary", "--group-by", "team,key", "--search", "alice").stdout
+    sheet = printed(node, "csv", "usage", "summary", "--group-by", "team,key", "--search", "alice")
     rows = [(row["team"], row["name"], row["requests"]) for row in csv.DictReader(io.StringIO(sheet))]
     assert rows == [("/search", "'=/search/alice", "2"), ("TOTAL", "", "6")]
-    assert re.search(r"^/search .* 100", node.ctl("-o", "table", "usage", "teams").stdout, re.MULTILINE)
+    assert re.search(r"^/search .* 100", printed(node, "table", "usage", "teams"), re.MULTILINE)
 
 
 def test_a_team_sees_only_its_own_keys_and_paths(served: Cluster) -> None:
@@ -89,7 +95,7 @@ def test_a_primary_that_fails_behind_a_fallback_is_seen_from_every_node(served: 
     assert providers["demo"]["health"] == "healthy"
     [model] = call(node, "GET", "served-models?search=primary")["models"]
     assert (model["id"], model["health"], model["aliases"]) == ("primary/demo-fail-500", "failing", ["safe"])
-    assert re.search(r"primary +demo-fail-500 .* failing", node.ctl("-o", "table", "models", "list").stdout)
+    assert re.search(r"primary +demo-fail-500 .* failing", printed(node, "table", "models", "list"))
     assert [group["group"] for group in call(node, "GET", "usage/summary?group_by=provider")["groups"]] == ["demo"]
 
 
@@ -145,5 +151,5 @@ def test_a_prune_names_what_still_uses_an_entity(shared: Node, tmp_path: Any) ->
     applied({"kind": "Provider", "name": "old", "spec": spec}, alias("moved", "old/m"), alias("pruned", "old/m"))
     apply(shared, ("Alias", "foreign", {"targets": [{"model": "old/m"}]}))
     warnings = applied(alias("moved", "demo/demo"))
-    assert "Provider old is used by Alias foreign (targets)" in warnings
+    assert "Provider old is used by Alias foreign (targets.model)" in warnings
     assert "moved" not in warnings and "pruned" not in warnings
