@@ -111,18 +111,24 @@ def test_the_first_load_is_small_and_its_files_are_kept_for_good(balanced, trio)
     assert request(host, "GET", "/admin/dashboard/", headers={"if-none-match": page.headers["etag"], "accept-encoding": "gzip"}).status == 304
     html = gzip.decompress(page.body).decode()
     wanted, total = set(re.findall(r'"/admin/dashboard/(assets/[^"]+)"', html)), len(page.body)
-    fetched = {}
+    entry, fetched, imports = set(wanted), {}, {}
     while wanted - set(fetched):
         for name in wanted - set(fetched):
             answer = request(host, "GET", f"/admin/dashboard/{name}", headers={"accept-encoding": "gzip"})
             assert answer.status == 200 and "immutable" in answer.headers["cache-control"] and answer.headers["x-content-type-options"] == "nosniff"
             fetched[name] = len(answer.body)
-            # All that it could ever load, so the first load is no more than this.
             text = gzip.decompress(answer.body) if "content-encoding" in answer.headers else answer.body  # some are tiny
             wanted |= set(re.findall(r'"\.?/?(?:assets/)?([\w-]+-[\w-]{8}\.(?:js|css))"', text.decode()))
+            imports[name] = {f"assets/{n}" for n in re.findall(r'(?:from|import)"\./([\w-]+\.js)"', text.decode())}
             wanted = {w if w.startswith("assets/") else f"assets/{w}" for w in wanted}
     assert len(fetched) >= 5, fetched
-    assert total + sum(fetched.values()) <= FIRST_LOAD_MAX, fetched
+    # Any page can be the first one. Those that are opened later do not count.
+    for name in fetched:
+        first = entry | {name} | {style for style in fetched if style.endswith(".css")}
+        while more := set().union(*(imports[one] for one in first)) - first:
+            first |= more
+        assert total + sum(fetched[one] for one in first) <= FIRST_LOAD_MAX, first
+    assert max(map(len, imports.values())) > 3, imports
 
 
 def test_the_cluster_page_shows_five_hundred_nodes_by_zone(browser, balanced, trio):

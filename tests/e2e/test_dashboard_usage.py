@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import csv
 import io
+import time
 from typing import Any
 
 import pytest
@@ -107,7 +108,8 @@ def test_the_overview_shows_every_spender_and_any_span_of_time(browser: Browser,
     until(lambda: browser.count(rows) == 9, "all keys are listed")
 
     requests = ".tile:has(dt:text-is('Requests')) .tile-value"
-    choose_times(browser, "2020-01-01T06:00", "2020-01-01T12:00")
+    day = time.strftime("%Y-%m-%d", time.gmtime(time.time() - 2 * 86_400))
+    choose_times(browser, f"{day}T06:00", f"{day}T12:00")
     browser.see(f"{requests}:text-is('0')")
     until(lambda: browser.count("[aria-label='Over time'] figure:first-child tbody tr") == 6, "one bar for each hour")
     choose_times(browser, "1980-01-01T00:00", "9000-01-01T00:00")

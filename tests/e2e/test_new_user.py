@@ -161,6 +161,7 @@ PAGES = {
     "API keys": "[data-key=probe]",
     "Budgets and limits": "tr[data-limit='/serach micro_usd month']",
     "Guardrails": "text=No stored guardrail yet",
+    "Webhooks": "text=No stored webhook yet",
     "Cluster": "text=/n3 has failed|n3 does not answer/",
     "Audit log": "ol.cards li >> nth=0",
     "Access": "text=No admin tokens yet",

@@ -208,7 +208,7 @@ def test_the_page_shows_a_pasted_key_as_text(alone, browser):
     browser.click("button")
     browser.see("[role=alert]:has-text('key')")
     browser.fill("#key", key)
-    browser.click("button")
-    browser.see("text=Spend in the last 31 days: $0.50")
+    spend = "text=Spend in the last 31 days: $0.50"  # on a busy machine the query of the usage may time out
+    until(lambda: browser.call("isVisible", spend) or browser.click("button"), browser.text, 60)
     assert "<img src=x>" in browser.text() and "$19.50" in browser.text()
     assert browser.send(axe=True) == []

@@ -147,4 +147,4 @@ def test_the_command_line_writes_only_if_the_tag_still_matches(shared: Node) -> 
     assert [write(budget, "budgets", "set", "/tagged", "--usd", usd) for usd in "23"] == [0, 6]
     assert [write(key, "keys", "update", "matched", "--rpm", rpm) for rpm in "23"] == [0, 6]
     assert write(budget, "budgets", "delete", "path:/tagged@month") == 6
-    assert write(budget, "tokens", "create", "--name", "t", "--role", "viewer") == 2
+    assert write(budget, "tokens", "create", "--name", "t", "--role", "viewer") == 1

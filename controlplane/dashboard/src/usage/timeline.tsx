@@ -11,11 +11,11 @@ const kStepMs: Record<Step, number> = { minute: 60_000, hour: 3_600_000, day: 86
 const kSlotsMax = 800;
 const kOther = "(other)";
 
-// Minutes are read from the request log, which reaches back less far than the sums.
+// Minutes are read from the request log, and hours are kept only as long as that.
 export function stepOf({ hours, since, until }: Range): Step {
   const span = hours > 0 ? hours : ((until === "" ? Date.now() : Date.parse(until)) - Date.parse(since)) / kStepMs.hour;
-  const recent = hours > 0 || Date.now() - Date.parse(since) < kStepMs.day;
-  return span <= 3 && recent ? "minute" : span <= 72 ? "hour" : "day";
+  const daysAgo = hours > 0 ? 0 : (Date.now() - Date.parse(since)) / kStepMs.day;
+  return span <= 3 && daysAgo < 1 ? "minute" : span <= 72 && daysAgo < 30 ? "hour" : "day";
 }
 
 interface Slot {
