@@ -24,8 +24,18 @@ def trio() -> Iterator[Cluster]:
 
 def summary(node: Node, *args: str) -> tuple[dict[str, int], list[dict[str, str]], str]:
     """The requests by key name, what the nodes contributed, and the warnings."""
-    command = [f"{BIN}/aurora-ctl", "--addr", f"unix://{node.socket}", "-o", "json", "usage", "summary",
-               "--group-by", "auth_key", *args]
+    command = [
+        f"{BIN}/aurora-ctl",
+        "--addr",
+        f"unix://{node.socket}",
+        "-o",
+        "json",
+        "usage",
+        "summary",
+        "--group-by",
+        "auth_key",
+        *args,
+    ]
     done = subprocess.run(command, capture_output=True, text=True, timeout=30)
     assert done.returncode == 0, done.stderr
     answer = json.loads(done.stdout)
@@ -43,6 +53,7 @@ def test_the_share_of_a_node_outlasts_the_node(trio: Cluster) -> None:
     def kept() -> bool:
         known = trio.rest(first, "GET", f"usage/summary?node_id={NAMES[2]}").json()
         return bool(known["total"]["requests"] == 3 and known["nodes"][0]["as_of"])
+
     gone.kill("dataplane")
     # Its control plane still answers. It tells the others what it has served, then it goes too.
     until(lambda: all(shares(node) == [1, 2, 3] for node in trio.nodes[:2]), "the others keep its share", 60)
@@ -56,6 +67,7 @@ def test_the_share_of_a_node_outlasts_the_node(trio: Cluster) -> None:
 
     def removed() -> bool:
         return first.ctl("nodes", "remove", NAMES[2], check=False).returncode == 0
+
     until(removed, "the node is removed", 60)
     for node in trio.nodes[:2]:
         until(lambda node=node: "it is no longer a member" in summary(node)[2], "the node is no member any more", 30)

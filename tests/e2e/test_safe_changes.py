@@ -133,7 +133,7 @@ def test_apply_shows_a_workflow_by_its_scope(shared):
     assert done.stdout.splitlines()[1].split() == ["Workflow", "/#/scoped", "created"]
 
 
-def test_the_command_line_writes_only_if_the_tag_still_matches(shared: Node) -> None:
+def test_the_command_line_writes_only_if_the_tag_still_matches(shared):
     def tag(*entity: str) -> str:
         return str(shared.ctl(entity[0], "get", entity[1], "--etag").stdout.strip())
 

@@ -419,14 +419,6 @@ class Builder {
   const Globals& globals_;
 };
 
-Format FormatOf(const std::string& name) {
-  return name == "json"   ? Format::kJson
-         : name == "yaml" ? Format::kYaml
-         : name == "csv"  ? Format::kCsv
-         : name == "wide" ? Format::kWide
-                          : Format::kTable;
-}
-
 }  // namespace
 
 int Run(const std::vector<std::string>& arguments,

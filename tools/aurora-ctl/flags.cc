@@ -15,6 +15,14 @@ void AddWriteFlags(CLI::App* command, WriteFlags& write) {
       ->check(CLI::Range(int64_t{0}, int64_t{600000}));
 }
 
+Format FormatOf(const std::string& name) {
+  return name == "json"   ? Format::kJson
+         : name == "yaml" ? Format::kYaml
+         : name == "csv"  ? Format::kCsv
+         : name == "wide" ? Format::kWide
+                          : Format::kTable;
+}
+
 void AddListFlags(CLI::App* command, ListFlags& list) {
   command->add_option("--search", list.search, "Only entries with all these words");
   command->add_option("--sort", list.sort, "Field of -o json; descending as in --sort=-name");

@@ -9,6 +9,8 @@ class App;
 
 namespace aurora::ctl {
 
+// Of a value of --output.
+Format FormatOf(const std::string& name);
 void AddWriteFlags(CLI::App* command, WriteFlags& write);
 // Which requests count.
 void AddTrafficFlags(CLI::App* command, TrafficFlags& flags);
