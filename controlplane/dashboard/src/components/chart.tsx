@@ -57,7 +57,7 @@ function draw(place: HTMLElement, { series, points, show, lines = false, least =
   const options: uPlot.Options = {
     width: place.clientWidth,
     height: kHeight,
-    padding: [8, 8, 0, 0],
+    padding: [8, 18, 0, 0],
     legend: { show: false },
     cursor: { y: false, points: { show: false }, drag: { x: false, y: false } },
     scales: { x: { time: false, range: [-0.5, points.length - 0.5] }, y: { range: [0, top] } },

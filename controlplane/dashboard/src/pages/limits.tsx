@@ -12,7 +12,7 @@ import { addOf, kKinds, sectionOf } from "../policy/kinds";
 import { SectionHead } from "../policy/section";
 import { useParam } from "../router";
 import { queryOf, type LimitState } from "../traffic/api";
-import { amountOf, stateOfLimit, UsedBar, whoseOf } from "../usage/budget";
+import { amountOf, isUsedUp, stateOfLimit, UsedBar, whoseOf } from "../usage/budget";
 
 const kKeys = [["limits"]];
 const kBudgets = kKinds.find((kind) => kind.path === "budgets")!;
@@ -38,7 +38,7 @@ const kColumns: Column<LimitState>[] = [
         <span className="roomy">
           <UsedBar of={limit} />
         </span>
-        <span className={limit.used >= 1 ? "share exhausted" : "share"}>{Math.floor(100 * limit.used)}%</span>
+        <span className={isUsedUp(limit) ? "share exhausted" : "share"}>{Math.floor(100 * limit.used)}%</span>
       </span>
     ),
   },

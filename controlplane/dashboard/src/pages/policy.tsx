@@ -20,7 +20,7 @@ import { Whereto } from "../traffic/whereto";
 
 type Opened = { action: "edit" | "delete" | "try" | "where"; of: Entity | null } | null;
 
-const kFieldColumns = 5;
+const kFieldColumns = 4;
 // The field that a list is sorted by at first, where that is not "name".
 const kNamedBy: Record<string, string> = { models: "id", "model-overrides": "selector", "model-pricing": "selector", workflows: "scope", budgets: "scope", "rate-limits": "scope" };
 
@@ -43,10 +43,10 @@ function Name({ kind, entity }: { kind: Kind; entity: Entity }) {
   );
 }
 
-// The first fields of the kind's form are its columns. Those that depend on the type of the entity share one.
+// The first fields of the kind's form that have values are its columns. Those that depend on the type of the entity share one.
 function columnsOf(kind: Kind, namedBy: string, rows: Entity[]): Column<Entity>[] {
   const shown = kind.fields.filter((field) => (field.fixed !== true || field.as === "choice") && field.as !== "secret" && field.at !== namedBy && field.at !== "name");
-  const common = shown.filter((field) => field.when === undefined).slice(0, kFieldColumns);
+  const common = shown.filter((field) => field.when === undefined && rows.some((entity) => shownOf(field, entity) !== "")).slice(0, kFieldColumns);
   const typed = shown.filter((field) => field.when !== undefined);
   const settingsOf = (entity: Entity) => typed.flatMap((field) => (shownOf(field, entity) === "" ? [] : [`${field.label}: ${shownOf(field, entity)}`])).join(" · ");
   const sortOf = ({ at, read }: FieldSpec) => (read === undefined && rows.some((entity) => at in entity) ? at : undefined);
@@ -61,7 +61,7 @@ function columnsOf(kind: Kind, namedBy: string, rows: Entity[]): Column<Entity>[
         </span>
       ),
     },
-    ...common.map((field, i) => ({ title: field.label, sort: sortOf(field), number: field.as === "number", roomy: i > 1, cell: (entity: Entity) => <Cut text={shownOf(field, entity)} /> })),
+    ...common.map((field, i) => ({ title: field.label, sort: sortOf(field), number: field.as === "number", roomy: i > 1, cell: (entity: Entity) => <Cut wide={i === 0} text={shownOf(field, entity)} /> })),
     ...(typed.length === 0 ? [] : [{ title: "Settings", roomy: true, cell: (entity: Entity) => <Cut text={settingsOf(entity)} /> }]),
     { title: "Changed", sort: changed, latestFirst: true, roomy: true, cell: (entity) => (entity.source === "environment" ? "In the node's settings" : <Time at={String(entity[changed] ?? "")} missing="–" />) },
   ];

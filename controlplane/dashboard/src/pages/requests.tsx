@@ -44,7 +44,7 @@ function Row({ of, open }: { of: LoggedRequest; open: () => void }) {
         </span>
       </td>
       <td>
-        <Cut wide text={`${of.alias === "" ? "" : `${of.alias} → `}${of.provider === "" ? of.model : `${of.provider}/${of.model}`}`} />
+        <Cut wide text={of.provider === "" ? of.model : `${of.alias === "" ? "" : `${of.alias} → `}${of.provider}/${of.model}`} />
       </td>
       <td>
         <Cut text={of.auth_key_name} />

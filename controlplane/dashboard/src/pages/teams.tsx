@@ -3,7 +3,7 @@ import { useQueries } from "@tanstack/react-query";
 import { Fragment, useState } from "react";
 
 import { get } from "../api/client";
-import { kPageSize, useList, type Listed } from "../api/list";
+import { useList, type Listed } from "../api/list";
 import { monthRange } from "../api/range";
 import { Tile, Time } from "../components/basics";
 import { Menu } from "../components/menu";
@@ -48,6 +48,7 @@ type Row = Team & { depth: number; rest: number }; // `rest`: siblings that are 
 const kKeys = [["teams"], ["usage"]];
 const kBudgets = kKinds.find((kind) => kind.path === "budgets")!;
 const kMonthsOffered = 25;
+const kChildrenShown = 10;
 
 const linkOf = (path: string, period: string) => `/teams?${queryOf({ path, period: period === "this_month" ? "" : period })}`;
 
@@ -108,7 +109,7 @@ function Tiles({ of: team }: { of: Team }) {
       <Tile label="Keys" note={<Link to={`/keys?${queryOf({ path: team.user_path === "/" ? "" : team.user_path })}`}>See the keys</Link>}>
         {count(team.keys)}
       </Tile>
-      <Tile label="People" note="With requests in this month">
+      <Tile label="People" note="With requests that month">
         {count(team.people)}
       </Tile>
     </dl>
@@ -127,7 +128,7 @@ export default function TeamsPage() {
   const below = useQueries({
     queries: opened.map((user_path) => ({
       queryKey: ["teams", "below", user_path, period, list.sort],
-      queryFn: () => get<Teams>(`usage/teams?${queryOf({ user_path, period, sort: list.sort, page_size: String(kPageSize) })}`),
+      queryFn: () => get<Teams>(`usage/teams?${queryOf({ user_path, period, sort: list.sort, page_size: String(kChildrenShown) })}`),
     })),
   });
   const flatten = (teams: Team[], depth: number, total: number): Row[] =>

@@ -10,7 +10,7 @@ import { compact, count } from "../format";
 import { useTeam } from "../session";
 import { useProviderHealth, type LimitState, type ProviderState } from "../traffic/api";
 import { useUsage, type UsageGroup } from "./api";
-import { kNearlyUsed, whoseOf } from "./budget";
+import { isUsedUp, kNearlyUsed, whoseOf } from "./budget";
 
 const kNamed = 4;
 const kBudgetsRead = 200;
@@ -34,9 +34,9 @@ function findingsOf(providers: ProviderState[], limits: LimitState[], nodes: Clu
   const all: Finding[] = [
     { tone: "bad", label: "Providers failing", names: providers.filter(({ health }) => health === "failing").map(attemptsOf), to: "/providers", action: "See providers" },
     { tone: "bad", label: "Nodes down", names: down.map((node) => node.node_id), to: "/cluster", action: "See the cluster" },
-    { tone: "bad", label: "Budgets used up", names: budgets.filter(({ used }) => used >= 1).map(whoseOf), to: "/limits", action: "See budgets" },
+    { tone: "bad", label: "Budgets used up", names: budgets.filter(isUsedUp).map(whoseOf), to: "/limits", action: "See budgets" },
     { tone: "warn", label: "Providers degraded", names: providers.filter(({ health }) => health === "degraded").map(attemptsOf), to: "/providers", action: "See providers" },
-    { tone: "warn", label: "Budgets nearly used up", names: budgets.filter(({ used }) => used >= kNearlyUsed && used < 1).map((limit) => `${whoseOf(limit)} (${Math.floor(100 * limit.used)}%)`), to: "/limits", action: "See budgets" },
+    { tone: "warn", label: "Budgets nearly used up", names: budgets.filter((limit) => limit.used >= kNearlyUsed && !isUsedUp(limit)).map((limit) => `${whoseOf(limit)} (${Math.floor(100 * limit.used)}%)`), to: "/limits", action: "See budgets" },
     {
       tone: "warn",
       label: "Models without a price",

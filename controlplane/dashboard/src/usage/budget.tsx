@@ -4,13 +4,17 @@ import { count, usd } from "../format";
 import type { LimitState } from "../traffic/api";
 
 export const kNearlyUsed = 0.8;
+const kOneRequestMicroUsd = 50_000;
+
+// A budget rejects requests before it reaches 0, once their estimates no longer fit.
+export const isUsedUp = ({ used, unit, left }: LimitState) => used >= 1 || (unit === "micro_usd" && used >= kNearlyUsed && left < kOneRequestMicroUsd);
 
 export const amountOf = (limit: LimitState, value: number) => (limit.unit === "micro_usd" ? usd(value / 1e6) : count(value));
 export const spentOf = (limit: LimitState) => limit.max - limit.left - (limit.set_aside ?? 0);
 export const whoseOf = (limit: LimitState) => (limit.auth_key_id === "" ? limit.user_path : limit.auth_key_name || limit.auth_key_id);
 
-export function stateOfLimit({ used }: LimitState): { tone: Tone; text: string } {
-  return used >= 1 ? { tone: "bad", text: "Used up" } : used >= kNearlyUsed ? { tone: "warn", text: "Nearly used up" } : { tone: "ok", text: "OK" };
+export function stateOfLimit(limit: LimitState): { tone: Tone; text: string } {
+  return isUsedUp(limit) ? { tone: "bad", text: "Used up" } : limit.used >= kNearlyUsed ? { tone: "warn", text: "Nearly used up" } : { tone: "ok", text: "OK" };
 }
 
 export function UsedBar({ of }: { of: LimitState }) {
@@ -29,7 +33,7 @@ export function BudgetCell({ of, shared = false }: { of: LimitState | null; shar
       <span className="roomy">
         <UsedBar of={of} />
       </span>
-      <span className={of.used >= 1 ? "share exhausted" : "share"}>{Math.floor(100 * of.used)}%</span>
+      <span className={isUsedUp(of) ? "share exhausted" : "share"}>{Math.floor(100 * of.used)}%</span>
       <span className="muted roomy">
         of {amountOf(of, of.max)}/{of.window}
         {shared && " (team)"}
