@@ -4,6 +4,7 @@ tests/soak.csv has the command."""
 
 import json
 import os
+import re
 import subprocess
 from pathlib import Path
 
@@ -15,10 +16,21 @@ from released import write_policy
 
 HERE = Path(__file__).parent
 EXAMPLES = os.environ.get("AURORA_E2E_EXAMPLES", "25")
-# A value of the right type may still be out of range, or contradict another.
 SETTINGS = """
+hooks = "hooks.py"
+# The HTTP parser does not know QUERY, and responds with 501 as RFC 9110 prescribes.
+[phases.coverage]
+unexpected-methods = ["GET", "PUT", "POST", "DELETE", "OPTIONS", "PATCH", "TRACE"]
+# A value of the right type may still be out of range, or contradict another.
 [checks.positive_data_acceptance]
 expected-statuses = ["2xx", 400, 404, 409, 412, 422]
+"""
+# An export is a stream of YAML documents, and schemathesis by itself reads only a single one.
+HOOKS = """
+import schemathesis, yaml
+@schemathesis.deserializer("application/yaml")
+def documents(context, response):
+    return list(yaml.safe_load_all(response.content))
 """
 
 
@@ -31,10 +43,10 @@ def tools():
 
 def run(tools, *command, cwd):
     env = {**os.environ, "PATH": f"{tools}:{os.environ['PATH']}", "no_proxy": "*"}
-    program, *arguments = command
-    result = subprocess.run([tools / program, *arguments], cwd=cwd, env=env, capture_output=True, text=True, check=False)
-    assert result.returncode == 0, (result.stdout + result.stderr)[-30000:]
-    return result.stdout
+    result = subprocess.run(command, cwd=cwd, env=env, capture_output=True, text=True, check=False)
+    output = result.stdout + result.stderr
+    assert result.returncode == 0 and "Traceback" not in output, output
+    return output
 
 
 def base_url(node):
@@ -50,6 +62,7 @@ def test_schemathesis_finds_no_mismatch(tools, tmp_path, clustered):
         write_policy(node)
         assert node.chat(node.create_key()[1]).status == 200
         (tmp_path / "schemathesis.toml").write_text(SETTINGS)
+        (tmp_path / "hooks.py").write_text(HOOKS)
         url = f"{base_url(node)}/admin/api/v1/openapi.json"
         options = ["--checks", "all", "--max-examples", EXAMPLES, "--continue-on-failure"]
         header = f"Authorization: Bearer {node.token}"
@@ -61,7 +74,10 @@ def test_schemathesis_finds_no_mismatch(tools, tmp_path, clustered):
 
 def test_a_generated_client_creates_a_key(tools, tmp_path, node):
     url = f"{base_url(node)}/admin/api/v1/openapi.json"
-    run(tools, "openapi-python-client", "generate", "--url", url, "--meta", "none", "--fail-on-warning", cwd=tmp_path)
+    output = run(tools, "openapi-python-client", "generate", "--url", url, "--meta", "none", cwd=tmp_path)
+    # The generator does not support YAML bodies.
+    assert set(re.findall(r"WARNING parsing \w+ /admin/api/v1/(\S+)", output)) == {"apply", "export", "import/litellm"}
+    assert output.count("WARNING") == 3
     script = f"""
 from aurora_admin_api_client import AuthenticatedClient
 from aurora_admin_api_client.api.auth_keys import create_auth_key, list_auth_keys

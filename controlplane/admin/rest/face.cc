@@ -180,6 +180,8 @@ void RestFace::State::AnswerDelayed() {
 
 const rest::Route* RestFace::State::FindRoute(http::Method method, std::string_view path,
                                               std::string_view* captured, std::string* allowed) const {
+  // As in OpenAPI, a path belongs to the most specific pattern that matches it, which comes first.
+  std::string_view first;
   for (const std::span<const rest::Route> table : tables) {
     for (const rest::Route& route : table) {
       if (!rest::Matches(route.pattern, path, captured)) {
@@ -190,7 +192,8 @@ const rest::Route* RestFace::State::FindRoute(http::Method method, std::string_v
       }
       constexpr std::string_view kNames[] = {"GET", "HEAD", "POST", "PUT", "DELETE", "PATCH"};
       const std::string_view name = kNames[static_cast<size_t>(route.method)];
-      if (!absl::StrContains(*allowed, Absl(name))) {
+      first = first.empty() ? route.pattern : first;
+      if (route.pattern == first) {
         *allowed += (allowed->empty() ? "" : ", ") + std::string(name);
       }
     }

@@ -42,9 +42,10 @@ constexpr std::string_view kErrorSchema = R"({
     "properties": {"type": {"type": "string"}, "message": {"type": "string"},
                    "param": {"type": ["string", "null"]}, "code": {"type": "string"}}}}
 })";
-// Query parameters whose values are narrower than the type of their field.
+// Query parameters whose values differ from the type of their field.
 constexpr std::string_view kParameterSchemas = R"({
   "wait": {"type": "string", "enum": ["local", "all"]},
+  "models": {"type": "string", "description": "`true` adds the models"},
   "timeout_ms": {"type": "integer", "minimum": 0, "maximum": 60000},
   "page_size": {"type": "integer", "minimum": 0, "maximum": 1000},
   "last": {"type": "integer", "minimum": 0, "maximum": 1000}
