@@ -188,7 +188,7 @@ absl::Status FillPut(const PutState& state, const store::WriteResult& result, v1
 
 // The put of `state->entity`, whose kind has no versions. `later`: what the same request would be a second later. If
 // its id is another one, the request named no time.
-store::WriteRequest EntityWrite(const Deps& deps, const Caller& caller, std::shared_ptr<PutState> state,
+store::WriteRequest EntityWrite(const Deps& deps, const Caller& caller, const std::shared_ptr<PutState>& state,
                                 const absl::StatusOr<Entity>& later, int64_t now_ms) {
   const std::string id = state->kind->id(*state->entity);
   const bool undated = later.ok() && state->kind->id(**later) != id;
