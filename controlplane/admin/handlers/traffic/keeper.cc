@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <map>
 #include <optional>
 #include <utility>
 
@@ -21,6 +22,10 @@ constexpr int64_t kCountEveryMs = 30'000;
 constexpr int64_t kCountFreshMs = 2000;
 constexpr int64_t kFirstUpkeepMs = 60'000;
 constexpr int kTotalsPartsAtOnce = 8;
+// Smaller reports are cheap enough to compute each time.
+constexpr size_t kReusedFromGroups = 2000;
+constexpr int64_t kReusedForMs = 15'000;
+constexpr size_t kReusedMax = 4;
 
 }  // namespace
 
@@ -41,6 +46,15 @@ struct UsageKeeper::State {
   bool catching_up = false;  // another Count is queued
   std::string warned;        // the last error in the log
 
+  struct Reused {
+    int64_t at_ms = 0;
+    traffic::Report report;
+  };
+  std::map<std::string, Reused> reused;  // by encoded request
+
+  void ForgetOldReports(int64_t now_ms) {
+    std::erase_if(reused, [now_ms](const auto& one) { return std::abs(now_ms - one.second.at_ms) >= kReusedForMs; });
+  }
   void Warn(const absl::Status& status) {
     if (std::exchange(warned, status.ToString()) != status.ToString() && !status.ok()) {
       log::Warn("usage sums cannot be updated", {{"error", status}});
@@ -153,6 +167,7 @@ void UsageKeeper::Tick(int64_t now_ms) {
 // A long backlog is counted in steps, between which queries have their turn.
 void UsageKeeper::Count() {
   state_->counted_ms = deps().unix_ms();
+  state_->ForgetOldReports(state_->counted_ms);
   const absl::StatusOr<Files*> files = Opened();
   const absl::StatusOr<bool> all = files.ok() ? (*files)->own->Count(deps().unix_ms()) : files.status();
   state_->Warn(all.status());
@@ -320,6 +335,28 @@ void UsageKeeper::Summarize(v1::GetUsageSummaryRequest request, Reply<traffic::R
     const std::string path = Opened().ok() ? deps().sums_path : "";
     AURORA_ASSIGN_OR_RETURN(Begun summary, traffic::Summary::Begin(request, {path, state_->members, now_ms}));
     return summary;
+  });
+}
+
+void UsageKeeper::SummarizeForList(const v1::GetUsageSummaryRequest& request, Reply<traffic::Report> reply) {
+  const std::string key = request.SerializeAsString();
+  Reply<traffic::Report> compute = [this, request, key,
+                                    reply = std::move(reply)](absl::StatusOr<traffic::Report> kept) mutable {
+    if (!absl::IsNotFound(kept.status())) {
+      reply(std::move(kept));
+      return;
+    }
+    Summarize(request, [this, key, reply = std::move(reply)](absl::StatusOr<traffic::Report> report) mutable {
+      if (report.ok() && report->groups.size() >= kReusedFromGroups && state_->reused.size() < kReusedMax) {
+        state_->reused[key] = {deps().unix_ms(), *report};
+      }
+      reply(std::move(report));
+    });
+  };
+  OnWorker(queries_, std::move(compute), [this, key]() -> absl::StatusOr<traffic::Report> {
+    state_->ForgetOldReports(deps().unix_ms());
+    const auto found = state_->reused.find(key);
+    return found == state_->reused.end() ? absl::StatusOr<traffic::Report>(NotFound("")) : found->second.report;
   });
 }
 

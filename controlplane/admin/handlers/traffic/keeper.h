@@ -29,6 +29,8 @@ class UsageKeeper final : public Fetcher {
   void Tick(int64_t now_ms);
   // Replies on the worker's thread, unless the time range is invalid.
   void Summarize(v1::GetUsageSummaryRequest request, Reply<traffic::Report> reply);
+  // The same for lists that people search as they type. A large report may be up to 15 s old.
+  void SummarizeForList(const v1::GetUsageSummaryRequest& request, Reply<traffic::Report> reply);
   // Responds to "GetUsageSummary", "UsageBlocks" and "UsageTotals". False: the method is another one.
   bool Respond(const std::string& method, const std::string& question, Reply<std::string>& reply);
   // On the worker's thread: the costs of requests since this time have changed.

@@ -104,7 +104,7 @@ void FromSpending(const Deps& deps, UsageKeeper& usage, traffic::Worker& worker,
       return build(*spending);
     });
   };
-  usage.Summarize(request, [=, &deps](absl::StatusOr<traffic::Report> report) {
+  usage.SummarizeForList(request, [=, &deps](absl::StatusOr<traffic::Report> report) {
     if (!report.ok()) {
       (*shared)(report.status());
       return;

@@ -99,7 +99,7 @@ function Tiles({ of: team }: { of: Team }) {
         {spentNano(team)}
       </Tile>
       {(budget !== null || team.user_path !== "/") && (
-        <Tile label="Budget now" tone={budget === null ? undefined : stateOfLimit(budget).tone} note={budget === null ? "None on this path" : `${amountOf(budget, spentOf(budget))} of ${amountOf(budget, budget.max)} a ${budget.window}`}>
+        <Tile label="Budget now" tone={budget === null ? undefined : stateOfLimit(budget).tone} note={budget === null ? "None on this path" : `${amountOf(budget, spentOf(budget))} of ${amountOf(budget, budget.max)} per ${budget.window}`}>
           {budget === null ? "–" : `${Math.floor(100 * budget.used)}%`}
         </Tile>
       )}

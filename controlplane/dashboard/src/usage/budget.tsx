@@ -29,7 +29,7 @@ export function UsedBar({ of }: { of: LimitState }) {
 export function BudgetCell({ of, shared = false }: { of: LimitState | null; shared?: boolean }) {
   if (of === null) return <span className="muted">–</span>;
   return (
-    <span className="used" title={`${amountOf(of, spentOf(of))} of ${amountOf(of, of.max)} a ${of.window}${shared ? `, shared by ${of.user_path}` : ""}`}>
+    <span className="used" title={`${amountOf(of, spentOf(of))} of ${amountOf(of, of.max)} per ${of.window}${shared ? `, shared by ${of.user_path}` : ""}`}>
       <span className="roomy">
         <UsedBar of={of} />
       </span>
