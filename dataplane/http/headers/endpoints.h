@@ -22,6 +22,9 @@ struct Match {
 };
 
 Match FindEndpoint(std::string_view path, memory::Arena& arena);
+inline bool WantsWebSocket(const http::Head& head) {
+  return head.upgrade && http::HasToken(head.Value(http::HeaderId::kUpgrade), "websocket");
+}
 bool MethodAllowed(const EndpointInfo& info, http::Method method);
 // The dialect in which errors on this path are written, also if the path is unknown.
 model::Dialect DialectOfPath(std::string_view path);

@@ -27,6 +27,11 @@ Rejection TooLarge() {
 }  // namespace
 
 Rejected CheckRoute(const http::Head& head, const heads::Match& match, memory::Arena& arena) {
+  // After 426 clients use HTTP at once. After 404 or 405 they try again for seconds.
+  if (heads::WantsWebSocket(head)) [[unlikely]] {
+    return admission::ClientError(426, "websocket_not_served",
+                                  "This path is not served over WebSocket. Send the request without Upgrade.");
+  }
   if (match.endpoint == nullptr) {
     return admission::ClientError(404, "not_found",
                                   arena.Join({"There is no ", http::PathOf(head.target).substr(0, 128),
