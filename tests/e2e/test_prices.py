@@ -209,3 +209,15 @@ def test_a_mistake_in_a_catalog_is_named_and_nothing_of_it_is_stored(rig: Rig) -
         assert refused.returncode in (1, 2), refused
         assert said in refused.stderr
     assert json.loads(node.ctl("catalog", "list").stdout)["catalog"] == []
+
+
+def test_a_price_that_is_stored_already_is_not_waited_for(shared):
+    def put():
+        path = "/admin/api/v1/model-pricing/unchanged?wait=all&timeout_ms=20000"
+        price = {"input_per_mtok": 1, "output_per_mtok": 2}
+        return shared.request(shared.rest, "PUT", path, price, {"authorization": f"Bearer {shared.token}"}).json()
+
+    first, second = put(), int(time.time())
+    until(lambda: time.time() >= second + 1, "a new price would get another date")
+    again = put()
+    assert (again["effective_from"], again["propagation"]["pending"]) == (first["effective_from"], [])

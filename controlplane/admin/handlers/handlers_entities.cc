@@ -349,7 +349,12 @@ void Handlers::Handle(const Caller& c, const v1::PutEntityRequest& r, Reply<v1::
       EntityWrite(deps_, c, state, ReadEntity(*state->kind, r.name(), r.entity(), now_ms / 1000 + 1), now_ms);
   ReplyToWrite<v1::PutEntityResponse>(
       deps_, c, std::move(request), r.options(), v1::WAIT_FOR_LOCAL, std::move(reply),
-      [state](const store::WriteResult& result, v1::PutEntityResponse* out) { return FillPut(*state, result, out); });
+      [state](store::WriteResult& result, v1::PutEntityResponse* out) {
+        if (state->same) {
+          result.entry = *state->same;  // the row to wait for; none was written
+        }
+        return FillPut(*state, result, out);
+      });
 }
 
 void Handlers::Handle(const Caller& c, const v1::DeactivateEntityRequest& r,
