@@ -16,8 +16,8 @@ bool PrefixMatches(std::string_view prefix, std::string_view path) {
          (path.size() == prefix.size() || prefix.back() == '/' || path[prefix.size()] == '/');
 }
 
-const EndpointInfo* LookUp(std::string_view path) {
-  for (const EndpointInfo& info : routes::kFixedRoutes) {
+const EndpointInfo* LookUp(std::string_view path, std::span<const EndpointInfo> table = routes::kFixedRoutes) {
+  for (const EndpointInfo& info : table) {
     if (info.matching == Matching::kPrefix ? PrefixMatches(info.path, path) : info.path == path) {
       return &info;
     }
@@ -135,6 +135,13 @@ Match FindEndpoint(std::string_view path, memory::Arena& arena) {
   return FindMended(path, arena);
 }
 
+const EndpointInfo* FindHandlerRoute(const http::Head& head, memory::Arena& arena) {
+  const std::string_view path = http::PathOf(head.target);
+  const std::span<const EndpointInfo> table = WantsWebSocket(head) ? routes::kUpgradeRoutes : routes::kHandlerRoutes;
+  const EndpointInfo* const route = LookUp(path, table);
+  return route != nullptr ? route : LookUp(FindMended(path, arena).path, table);
+}
+
 std::string_view NormalizedPath(std::string_view path, memory::Arena& arena) {
   if (path.find('%') == std::string_view::npos && path.find("//") == std::string_view::npos) {
     return path;
@@ -173,10 +180,7 @@ bool MethodAllowed(const EndpointInfo& info, http::Method method) {
   if (info.allow == "POST") {
     return method == http::Method::kPost;
   }
-  if (info.allow == "GET, HEAD") {
-    return method == http::Method::kGet || method == http::Method::kHead;
-  }
-  return method != http::Method::kOther;
+  return method != http::Method::kOther && (info.allow.empty() || http::HasToken(info.allow, http::MethodName(method)));
 }
 
 model::Dialect DialectOfPath(std::string_view path) {

@@ -25,6 +25,12 @@ Match FindEndpoint(std::string_view path, memory::Arena& arena);
 inline bool WantsWebSocket(const http::Head& head) {
   return head.upgrade && http::HasToken(head.Value(http::HeaderId::kUpgrade), "websocket");
 }
+// False: FindHandlerRoute would return null. Every request passes here, so it looks at a few bytes only.
+inline bool MayHaveHandler(const http::Head& head) {
+  return head.upgrade || !head.target.starts_with("/v1/") || head.target.starts_with("/v1/real");
+}
+// The route of a request that runs outside of an exchange; null: an exchange serves or rejects it.
+const EndpointInfo* FindHandlerRoute(const http::Head& head, memory::Arena& arena);
 bool MethodAllowed(const EndpointInfo& info, http::Method method);
 // The dialect in which errors on this path are written, also if the path is unknown.
 model::Dialect DialectOfPath(std::string_view path);

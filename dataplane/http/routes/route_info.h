@@ -165,7 +165,9 @@ struct RouteInfo : Pattern, Rules {
 
 // The routes whose path names no model. The first one that matches applies.
 extern const std::span<const RouteInfo> kFixedRoutes;
-// The routes of requests with "Upgrade: websocket".
+// The routes that run outside of an exchange. They take precedence over all others.
+extern const std::span<const RouteInfo> kHandlerRoutes;
+// The same for requests with "Upgrade: websocket", to which no other route applies.
 extern const std::span<const RouteInfo> kUpgradeRoutes;
 // The routes whose path names the model.
 extern const std::span<const RouteInfo> kModelRoutes;

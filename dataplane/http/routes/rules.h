@@ -252,6 +252,42 @@ inline constexpr Rules kModelList{
     RelayedBy::kNone, TranslatedFor::kNone, Action::kNone,
     Streaming::kNever, KeepAlive::kNone, StreamOptions::kUnchanged};
 
+inline constexpr Rules kMcp{
+    "GET, POST, DELETE", Handling::kMcp, ModelIn::kNowhere, Metering::kEstimated,
+    RequestText::kNoPrompt, ResponseText::kRead,
+    Caching::kNever, Objects::kNone, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kNone, TranslatedFor::kNone, Action::kNone,
+    Streaming::kOnRequest, KeepAlive::kComments, StreamOptions::kUnchanged};
+
+inline constexpr Rules kMcpMetadata{
+    "GET, HEAD", Handling::kMcpMetadata, ModelIn::kNowhere, Metering::kFree,
+    RequestText::kNoPrompt, ResponseText::kNotRead,
+    Caching::kNever, Objects::kNone, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kNone, TranslatedFor::kNone, Action::kNone,
+    Streaming::kNever, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+// These are the rules of the connection. Each turn has those of kResponses.
+inline constexpr Rules kSocketTurns{
+    "GET", Handling::kSocketTurns, ModelIn::kNowhere, Metering::kFree,
+    RequestText::kNoPrompt, ResponseText::kNotRead,
+    Caching::kNever, Objects::kNone, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kNone, TranslatedFor::kNone, Action::kNone,
+    Streaming::kAlways, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+inline constexpr Rules kRealtime{
+    "GET", Handling::kRealtime, ModelIn::kPath, Metering::kReported,
+    RequestText::kNoPrompt, ResponseText::kNotRead,
+    Caching::kNever, Objects::kNone, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
+    Streaming::kAlways, KeepAlive::kNone, StreamOptions::kUnchanged};
+
+inline constexpr Rules kRealtimeSecret{
+    "POST", Handling::kRealtimeSecret, ModelIn::kBodyOrDefault, Metering::kFree,
+    RequestText::kNoPrompt, ResponseText::kNotRead,
+    Caching::kNever, Objects::kNone, ResponseStore::kUnused, Affinity::kNone,
+    RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
+    Streaming::kNever, KeepAlive::kNone, StreamOptions::kUnchanged};
+
 inline constexpr Rules kUnsupported{
     "", Handling::kUnsupported, ModelIn::kNowhere, Metering::kFree,
     RequestText::kNoPrompt, ResponseText::kNotRead,

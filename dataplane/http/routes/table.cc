@@ -100,6 +100,17 @@ constexpr RouteInfo kModelRows[] = {
      rules::kConverseStream},
 };
 
+constexpr RouteInfo kHandlerRows[] = {
+    {Prefix("/mcp"), "", Protocol::kChat, Endpoint::kMcp, rules::kMcp},
+    {Prefix("/.well-known/oauth-protected-resource"), "", Protocol::kChat, Endpoint::kMcp, rules::kMcpMetadata},
+    {Whole("/v1/realtime/client_secrets"), "", Protocol::kChat, Endpoint::kRealtime, rules::kRealtimeSecret},
+};
+
+constexpr RouteInfo kUpgradeRows[] = {
+    {Whole("/v1/responses"), "", Protocol::kResponses, Endpoint::kResponses, rules::kSocketTurns},
+    {Whole("/v1/realtime"), "/realtime", Protocol::kChat, Endpoint::kRealtime, rules::kRealtime},
+};
+
 constexpr PathSpace kSpaces[] = {
     {"/v1/messages", Protocol::kMessages}, {"/messages", Protocol::kMessages}, {"/v1beta", Protocol::kGemini},
     {"/model/", Protocol::kConverse},      {"/v2/", Protocol::kCohere},
@@ -117,6 +128,8 @@ consteval const RouteInfo& RowOf(std::string_view path) {
 }  // namespace
 
 constinit const std::span<const RouteInfo> kFixedRoutes = kFixedRows;
+constinit const std::span<const RouteInfo> kHandlerRoutes = kHandlerRows;
+constinit const std::span<const RouteInfo> kUpgradeRoutes = kUpgradeRows;
 constinit const std::span<const RouteInfo> kModelRoutes = kModelRows;
 constinit const std::span<const PathSpace> kPathSpaces = kSpaces;
 constinit const RouteInfo& kChatCompletions = RowOf("/v1/chat/completions");

@@ -7,6 +7,7 @@
 #include "dataplane/base/types/charge.h"
 #include "dataplane/limits/admission/words.h"
 #include "dataplane/routing/auth/authenticate.h"
+#include "dataplane/routing/auth/session_token.h"
 
 namespace aurora::admission {
 namespace {
@@ -37,10 +38,8 @@ Rejected CheckKey(const model::Snapshot* snapshot, const model::SecretHash& hash
   return Rejection{{401, policy::CodeOf(error), policy::MessageOf(error), ""}, model::Outcome::kRejected, kChallenge};
 }
 
-Rejected Admission::Authenticate(std::string_view credential, crypto::Sha256& sha256, policy::JwtReader* jwt,
-                                 Caller& caller) {
-  snapshot_ = environment_.snapshot;
-  if (snapshot_ == nullptr || snapshot_->catalog == nullptr) {
+inline Rejected Admission::CheckReadiness() const {
+  if (environment_.snapshot == nullptr || environment_.snapshot->catalog == nullptr) {
     return Unavailable("not_ready", "This node has not loaded its policy yet.");
   }
   switch (environment_.admission) {
@@ -50,6 +49,15 @@ Rejected Admission::Authenticate(std::string_view credential, crypto::Sha256& sh
       return Unavailable("not_synced", "This node has not caught up with its cluster yet.");
     case Readiness::kStale:
       return Unavailable("stale_policy", "This node cannot reach its cluster and does not serve stale policy.");
+  }
+  return std::nullopt;
+}
+
+Rejected Admission::Authenticate(std::string_view credential, crypto::Sha256& sha256, policy::JwtReader* jwt,
+                                 Caller& caller) {
+  snapshot_ = environment_.snapshot;
+  if (Rejected rejected = CheckReadiness()) [[unlikely]] {
+    return rejected;
   }
   const policy::AuthResult auth =
       policy::Authenticate(credential, *snapshot_, sha256, environment_.unix_us / 1000, jwt);
@@ -64,6 +72,34 @@ Rejected Admission::Authenticate(std::string_view credential, crypto::Sha256& sh
   caller.user = auth.user;
   caller.by_claim = auth.by_claim;
   return std::nullopt;
+}
+
+Rejected Admission::AuthenticateSocket(std::string_view credential, crypto::Sha256& sha256, policy::JwtReader* jwt,
+                                       Caller& caller, policy::ClientSecret& secret) {
+  if (!credential.starts_with(policy::ClientSecret::kPrefix) || CheckReadiness()) {
+    return Authenticate(credential, sha256, jwt, caller);
+  }
+  snapshot_ = environment_.snapshot;
+  if (!policy::OpenClientSecret(catalog(), credential, environment_.unix_us / 1'000'000, secret)) {
+    return Rejection{{401, "invalid_api_key", "This client secret is not valid, or has expired.", ""},
+                     model::Outcome::kRejected,
+                     kChallenge};
+  }
+  if (Rejected rejected = CheckKey(snapshot_.get(), secret.key, environment_.unix_us)) {
+    return rejected;
+  }
+  secret_ = snapshot_->FindKey(secret.key);
+  caller.key = &key();
+  return std::nullopt;
+}
+
+Rejected Admission::Resume(const Admission& session) {
+  person_ = session.person_;
+  Rejected rejected = CheckReadiness();
+  rejected = rejected ? rejected : CheckKey(environment_.snapshot.get(), session.key_hash(), environment_.unix_us);
+  snapshot_ = rejected ? session.snapshot_ : environment_.snapshot;
+  secret_ = snapshot_->FindKey(session.key_hash());
+  return rejected;
 }
 
 void Admission::ApplyWorkflow(const steps::Request& request, steps::StepList& filters,
@@ -81,9 +117,10 @@ bool Admission::Estimate(const Demand& demand, Reservation& reservation, const m
     return false;
   }
   const routing::Candidate& target = demand.target;
-  const model::Model* known = target.model == routing::kNoModel ? nullptr : &catalog().models[target.model];
-  const std::string& provider = catalog().providers[target.provider].name;
-  const std::string_view name = routing::ModelName(catalog(), target, demand.model);
+  const bool routed = demand.server.empty();
+  const model::Model* known = routed && target.model != routing::kNoModel ? &catalog().models[target.model] : nullptr;
+  const std::string_view provider = routed ? catalog().providers[target.provider].name : demand.server;
+  const std::string_view name = routed ? routing::ModelName(catalog(), target, demand.model) : demand.model;
   const model::Facts* facts = known != nullptr ? known->facts.get() : model::FactsOf(catalog(), provider, name);
   const bool opaque = demand.metering == routes::Metering::kOpaque;
   charges.Estimate(reservation.hold(), key(), known == nullptr ? 0 : known->slot,
@@ -92,6 +129,11 @@ bool Admission::Estimate(const Demand& demand, Reservation& reservation, const m
                    model::PriceOf(catalog(), facts, provider, name, record.started_unix_us / 1'000'000));
   if (opaque) {
     charges.EstimateUnpriced(reservation.hold(), key());
+  }
+  if (!demand.running) [[unlikely]] {
+    for (quota::Booking& booking : reservation.hold().bookings) {
+      booking.units = booking.running ? 0 : booking.units;
+    }
   }
   return true;
 }
@@ -169,6 +211,11 @@ Rejected Admission::Reserve(const Demand& demand, Reservation& reservation, mode
     return std::nullopt;
   }
   return OverLimit(refusal, record);
+}
+
+void Admission::Spend(const model::UsageRecord& record, bool budgets) const {
+  environment_.charges->Spend(*snapshot_, key(), budgets,
+                              {record.tokens.input + record.tokens.output, record.cost_nano_usd}, PersonOf(record));
 }
 
 Rejected Admission::ReadLimits(Reservation& reservation, const model::UsageRecord& record) const {

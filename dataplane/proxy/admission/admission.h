@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string_view>
 
 #include "dataplane/filter/step_list.h"
@@ -20,9 +21,11 @@
 #include "dataplane/routing/auth/access.h"
 #include "dataplane/routing/router/route.h"
 #include "shared/crypto/sha256.h"
+#include "shared/http/message.h"
 
 namespace aurora::policy {
 class JwtReader;
+struct ClientSecret;
 }
 
 namespace aurora::admission {
@@ -53,6 +56,8 @@ struct Demand {
   uint64_t prompt_bytes = 0;  // with media counted as the text that costs the same
   routes::Metering metering = routes::Metering::kFree;
   bool budgets = true;  // false: the workflow switches them off
+  std::string_view server = {};  // who serves it, if that is no `target`
+  bool running = true;           // false: it belongs to a session, which counts as the running request
 };
 
 // Checks a key that was valid earlier against a snapshot, which may be null.
@@ -64,9 +69,18 @@ class Admission {
 
   // Early stage. `jwt` is null if only API keys are accepted. All other methods require that this one succeeded.
   Rejected Authenticate(std::string_view credential, crypto::Sha256& sha256, policy::JwtReader* jwt, Caller& caller);
+  // The same for a credential that may also be a Realtime client secret, whose content `secret` then gets.
+  Rejected AuthenticateSocket(std::string_view credential, crypto::Sha256& sha256, policy::JwtReader* jwt,
+                              Caller& caller, policy::ClientSecret& secret);
+  // Early stage for a later part of a session, by the present policy. After a rejection the other methods use the
+  // session's.
+  Rejected Resume(const Admission& session);
+  // `path`: of the person who was identified when a client secret was made.
+  void ResumePerson(std::string_view path, model::UsageRecord& record);
   // Finds the person for whom the request is made, and makes record.user_path that person's, where it must stay.
   // `in_header`: the value of the key's person_header, if the request has it.
   Rejected IdentifyPerson(const Caller& caller, std::string_view in_header, model::UsageRecord& record);
+  Rejected IdentifyPerson(const Caller& caller, std::span<const http::Header> headers, model::UsageRecord& record);
   // Whether the body's `user` must be passed to NamePerson, even an empty one.
   bool awaits_person() const { return person_ == Person::kPending; }
   Rejected NamePerson(std::string_view name, model::UsageRecord& record);
@@ -119,6 +133,9 @@ class Admission {
   static constexpr Duration kReserveAgain = Duration::Millis(3);
   Rejected Reserve(const Demand& demand, Reservation& reservation, model::UsageRecord& record) const;
 
+  // Charges what a provider has billed although no reservation was granted.
+  void Spend(const model::UsageRecord& record, bool budgets) const;
+
   // Finds the limits of the caller and what is left of them, and takes nothing. If `reservation` awaits its hub
   // afterwards, call it again when the hub has responded.
   Rejected ReadLimits(Reservation& reservation, const model::UsageRecord& record) const;
@@ -135,6 +152,7 @@ class Admission {
  private:
   enum class Person : uint8_t { kNone, kPending, kNamed, kUnclaimed };
 
+  Rejected CheckReadiness() const;
   void SetPerson(std::string_view segment, model::UsageRecord& record);
   bool Estimate(const Demand& demand, Reservation& reservation, const model::UsageRecord& record) const;
   bool HasFreeModel() const;

@@ -1,6 +1,9 @@
 // For whom a request is made. Source: docs/limits.md#people.
 #include "dataplane/base/types/person.h"
 
+#include <utility>
+
+#include "dataplane/base/memory/arena.h"
 #include "dataplane/proxy/admission/admission.h"
 
 namespace aurora::admission {
@@ -18,6 +21,26 @@ Rejected Admission::IdentifyPerson(const Caller& caller, std::string_view in_hea
     person_ = Person::kPending;
   }
   return std::nullopt;
+}
+
+Rejected Admission::IdentifyPerson(const Caller& caller, std::span<const http::Header> headers,
+                                   model::UsageRecord& record) {
+  const std::string& name = key().person_header;
+  const http::Header* named = nullptr;
+  for (const http::Header& header : headers) {
+    // Of two, one may be the end user's own, which an application has passed on.
+    if (http::EqualsIgnoreCase(header.name, name) && std::exchange(named, &header) != nullptr) {
+      return ClientError(400, "invalid_person",
+                         environment_.arena->Join({"The header ", name, " must occur at most once."}));
+    }
+  }
+  return IdentifyPerson(caller, named == nullptr ? "" : named->value, record);
+}
+
+void Admission::ResumePerson(std::string_view path, model::UsageRecord& record) {
+  if (!path.empty()) {
+    SetPerson(path.substr(path.rfind('/') + 1), record);
+  }
 }
 
 Rejected Admission::NamePerson(std::string_view name, model::UsageRecord& record) {

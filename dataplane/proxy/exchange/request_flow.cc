@@ -103,17 +103,8 @@ Rejected Exchange::Coordinator::AdmitEarly(const http::Head& head, const heads::
 }
 
 Rejected Exchange::Coordinator::IdentifyPerson(const http::Head& head, const admission::Caller& caller) {
-  const std::string& name = caller.key->person_header;
-  const http::Header* named = nullptr;
-  for (const http::Header& header : head.all()) {
-    // Of two, one may be the end user's own, which an application has passed on.
-    if (http::EqualsIgnoreCase(header.name, name) && std::exchange(named, &header) != nullptr) {
-      return admission::ClientError(400, "invalid_person",
-                                    context_.arena->Join({"The header ", name, " must occur at most once."}));
-    }
-  }
-  Rejected rejected = admission_.IdentifyPerson(caller, named == nullptr ? "" : named->value, record());
-  request_.KeepPerson(name, admission_.awaits_person());
+  Rejected rejected = admission_.IdentifyPerson(caller, head.all(), record());
+  request_.KeepPerson(caller.key->person_header, admission_.awaits_person());
   return rejected;
 }
 

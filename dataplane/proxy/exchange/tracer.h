@@ -25,6 +25,7 @@ class Tracer {
   void BeginAttempt(const model::Provider& provider, const model::Credential* credential, std::string_view model,
                     Duration age, Rng& rng);
   void AppendContext(http::Buffer& headers) const;
+  void SetMcpMethod(std::string_view method) { trace_->mcp_method = method.substr(0, 64); }
   void OnStatus(int status);
   // A part of a successful response has arrived.
   void OnChunk(std::string_view bytes, Duration age);

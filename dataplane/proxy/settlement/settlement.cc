@@ -95,11 +95,12 @@ void Settlement::Price(const Ending& ending) {
   if (facts == nullptr && catalog.prices.empty() && record_.tokens.charged_nano_usd == 0) {
     return;
   }
+  const bool failed = ending.outcome != model::Outcome::kSuccess && !ending.bills_request;
   const model::Charge charge = model::ChargeOf(catalog, facts,
                                                {.provider = record_.provider.view(),
                                                 .model = record_.model.view(),
                                                 .began_s = record_.started_unix_us / 1'000'000,
-                                                .failed = ending.outcome != model::Outcome::kSuccess,
+                                                .failed = failed,
                                                 .tokens = &record_.tokens});
   record_.cost_source = charge.source;
   record_.cost_nano_usd = charge.nano_usd;

@@ -28,6 +28,7 @@ struct Ending {
   bool repeats_usage = false;      // that is charged elsewhere: the response is cached or stored, or starts a job
   uint64_t streamed_output = 0;    // estimated tokens of all the text that passed in events
   bool discarded = false;          // this node could not use the response
+  bool bills_request = false;      // a price per request applies, whatever the outcome
 };
 
 class Settlement {

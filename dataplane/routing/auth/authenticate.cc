@@ -46,7 +46,7 @@ std::string_view KeyInQuery(std::string_view query) {
 
 }  // namespace
 
-std::string_view ExtractCredential(const http::Head& head) {
+std::string_view ExtractHeaderCredential(const http::Head& head) {
   std::string_view bearer;
   std::string_view x_api_key;
   std::string_view api_key;
@@ -69,11 +69,26 @@ std::string_view ExtractCredential(const http::Head& head) {
         break;
     }
   }
-  return !bearer.empty()      ? bearer
-         : !x_api_key.empty() ? x_api_key
-         : !api_key.empty()   ? api_key
-         : !x_goog.empty()    ? x_goog
-                              : KeyInQuery(http::QueryOf(head.target));
+  return !bearer.empty() ? bearer : !x_api_key.empty() ? x_api_key : !api_key.empty() ? api_key : x_goog;
+}
+
+std::string_view ExtractCredential(const http::Head& head) {
+  const std::string_view credential = ExtractHeaderCredential(head);
+  return credential.empty() ? KeyInQuery(http::QueryOf(head.target)) : credential;
+}
+
+std::string_view ExtractSocketCredential(const http::Head& head) {
+  constexpr std::string_view kPrefix = "openai-insecure-api-key.";
+  std::string_view credential = ExtractCredential(head);
+  for (const http::Header& header : head.all()) {
+    const size_t at = header.value.find(kPrefix);
+    if (credential.empty() && at != std::string_view::npos &&
+        http::EqualsIgnoreCase(header.name, "sec-websocket-protocol")) {
+      credential = header.value.substr(at + kPrefix.size());
+      credential = credential.substr(0, credential.find_first_of(", "));
+    }
+  }
+  return credential;
 }
 
 AuthError CheckSecret(const model::KeySecret& secret, int64_t unix_ms) {

@@ -18,6 +18,11 @@ namespace aurora::policy {
 // none.
 std::string_view ExtractCredential(const http::Head& head);
 
+// The same without the query.
+std::string_view ExtractHeaderCredential(const http::Head& head);
+// The same, else the subprotocol "openai-insecure-api-key.KEY", because browsers cannot add a header to a handshake.
+std::string_view ExtractSocketCredential(const http::Head& head);
+
 // Says whether this secret is valid now.
 AuthError CheckSecret(const model::KeySecret& secret, int64_t unix_ms);
 

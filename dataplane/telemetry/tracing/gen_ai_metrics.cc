@@ -109,7 +109,7 @@ void GenAiMetrics::ObserveInference(const Attempt& attempt, bool stream, const m
 
 void GenAiMetrics::Observe(const Trace& trace) {
   const std::string_view operation = model::NamesOf(trace.record.endpoint).trace;
-  if (operation.empty()) {
+  if (operation.empty() || !trace.mcp_method.empty()) {
     return;
   }
   const bool latest = conventions_ == Conventions::kLatest;

@@ -96,6 +96,16 @@ void AddUsage(const Trace& trace, Conventions conventions, Attributes& attribute
   attributes.Text("aurora.provider.request.id", trace.record.upstream_request_id.view());
 }
 
+// Source: https://opentelemetry.io/docs/specs/semconv/gen-ai/mcp/
+void DescribeMcp(const Trace& trace, Span& span, Attributes& attributes) {
+  const bool call = trace.mcp_method == "tools/call";
+  const std::string_view tool = call ? trace.record.model.view() : std::string_view();
+  span.name = trace.mcp_method + (call ? " " : "") + std::string(tool);
+  attributes.Text("mcp.method.name", trace.mcp_method);
+  attributes.Text("gen_ai.operation.name", call ? model::NamesOf(trace.record.endpoint).trace : "");
+  attributes.Text("gen_ai.tool.name", tool);
+}
+
 Span AttemptSpan(const Trace& trace, size_t index, const SpanOptions& options) {
   const Attempt& attempt = trace.attempts[index];
   const std::string_view operation = model::NamesOf(trace.record.endpoint).trace;
@@ -112,7 +122,9 @@ Span AttemptSpan(const Trace& trace, size_t index, const SpanOptions& options) {
   const std::string error = ErrorOf(attempt);
   span.failed = !error.empty();
   Attributes attributes;
-  if (!operation.empty()) {
+  if (!trace.mcp_method.empty()) {
+    DescribeMcp(trace, span, attributes);
+  } else if (!operation.empty()) {
     const std::string_view provider = ProviderNameOf(attempt.type, options.conventions);
     attributes.Text("gen_ai.operation.name", operation);
     attributes.Text("gen_ai.provider.name", provider);

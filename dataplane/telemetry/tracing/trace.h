@@ -50,6 +50,7 @@ struct Trace {
   std::string path;
   std::string_view method;
   std::string_view route;  // a constant; "" = the path is unknown
+  std::string mcp_method;  // "" = no MCP message
   std::vector<Attempt> attempts;
   model::UsageRecord record;
   FinishReason finish_reason;

@@ -28,7 +28,7 @@ Rejection TooLarge() {
 
 Rejected CheckRoute(const http::Head& head, const heads::Match& match, memory::Arena& arena) {
   // After 426 clients use HTTP at once. After 404 or 405 they try again for seconds.
-  if (heads::WantsWebSocket(head)) [[unlikely]] {
+  if (heads::WantsWebSocket(head) && heads::FindHandlerRoute(head, arena) == nullptr) [[unlikely]] {
     return admission::ClientError(426, "websocket_not_served",
                                   "This path is not served over WebSocket. Send the request without Upgrade.");
   }

@@ -28,6 +28,7 @@ class KeyWriter {
     Names("allowed_providers", key.allowed_providers);
     Names("allowed_models", key.allowed_models);
     Names("denied_models", key.denied_models);
+    Names("tools", key.tools);
     Names("models", listing::ModelNames({admitted.catalog(), key, *context_.health, context_.now, now_s()}));
     for (const bool budgets : {false, true}) {
       json_.Array(budgets ? "budgets" : "limits");

@@ -1,0 +1,45 @@
+// EventReader: divides a response into messages. The body is one message, or a stream of server-sent events.
+// Thread: pure. Bounds: linear in the bytes; the caller limits held_bytes().
+// Always: an event is written anew from what was read, so that a client finds no other data in it than this node did.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include "dataplane/http/payload/sse.h"
+
+namespace aurora::exchange {
+
+struct Event {
+  std::string fields;  // the lines `id`, `event` and `retry`
+  std::string data;
+  bool has_data = false;
+};
+
+class EventReader {
+ public:
+  explicit EventReader(bool events = false) : events_(events) {}
+
+  void Append(std::string_view bytes) { held_ += bytes; }
+  void End() { ended_ = true; }
+  // False: no further message is complete.
+  bool Next(Event& event);
+
+  bool events() const { return events_; }
+  bool ended() const { return ended_; }
+  size_t held_bytes() const { return held_.size(); }
+
+ private:
+  bool events_;
+  bool ended_ = false;
+  std::string held_;
+  size_t begin_ = 0;  // of the next event
+  size_t scanned_ = 0;
+  llm::SseSplitter splitter_;
+};
+
+// `data` is JSON or empty.
+std::string EventText(std::string_view fields, std::string_view data);
+
+}  // namespace aurora::exchange

@@ -1,0 +1,142 @@
+#include "dataplane/proxy/handler/handler.h"
+
+#include <utility>
+
+#include "dataplane/http/headers/cors.h"
+#include "dataplane/http/headers/request_id.h"
+#include "dataplane/proxy/admission/body_memory.h"
+#include "dataplane/proxy/exchange/request/client_request.h"
+#include "dataplane/proxy/exchange/tools.h"
+#include "dataplane/routing/auth/session_token.h"
+
+namespace aurora::exchange {
+
+void Handler::RequestHead(const http::Head& head, Outbox& out) {
+  settlement_.Begin();
+  usage().term = context_.term;
+  usage().endpoint = route_.endpoint;
+  client_.Open(head);
+  heads::ChooseRequestId(head, context_.rng, usage().request_id);
+  if (context_.options.cors != nullptr) {
+    const std::string_view lines = context_.options.cors->LinesFor(head);
+    client_.set_common_headers(lines);
+    if (heads::Cors::IsPreflight(head)) {
+      client_.Send(204, "", "", heads::Cors::PreflightLines(head, lines, *context_.arena), out);
+      Finish(model::Outcome::kSuccess, out);
+      return;
+    }
+  }
+  if (const admission::Rejected rejected = CheckRoute(head, {&route_, "", ""}, *context_.arena)) {
+    Reject(*rejected, out);
+  } else {
+    Begin(head, out);
+  }
+}
+
+void Handler::RequestError(int status, std::string_view code, std::string_view message, Outbox& out) {
+  client_.CloseConnection();
+  Reject(admission::ClientError(status, code, message), out);
+}
+
+void Handler::Tick(Outbox& out) {
+  woken_ = false;
+  if (!finished_) {
+    OnTick(out);
+  }
+}
+
+void Handler::PolicyChanged(Outbox& out) {
+  if (finished_ || !admission_.authenticated() || context_.snapshot == nullptr ||
+      !context_.options.revoke_running_streams) {
+    return;
+  }
+  if (const admission::Rejected rejected = admission_.Recheck(*context_.snapshot, nullptr)) {
+    Reject(*rejected, out);
+  } else {
+    OnPolicyChanged(out);
+  }
+}
+
+void Handler::CloseAfterResponse() {
+  client_.Drain();
+  draining_ = true;
+  Wake();
+}
+
+void Handler::ShutDown(Outbox& out) {
+  if (!finished_) {
+    client_.CloseConnection();
+    Reject(
+        {{503, "shutting_down", "This node is shutting down.", ""}, model::Outcome::kCancelled, admission::kRetrySoon},
+        out);
+  }
+}
+
+uint32_t Handler::key_share() const {
+  return admission_.authenticated() ? admission::ShareOf(admission_.key_hash()) : 0;
+}
+
+void Handler::Reject(const admission::Rejection& rejection, Outbox& out) {
+  usage().NoteError(rejection.error.message);
+  client_.SendError(rejection.error, rejection.headers, out);
+  Finish(rejection.outcome, out);
+}
+
+admission::Rejected Handler::Authenticate(const http::Head& head, std::string_view credential,
+                                          policy::ClientSecret* secret) {
+  admission::Caller caller;
+  Tools& tools = *context_.tools;
+  admission::Rejected rejected =
+      secret == nullptr ? admission_.Authenticate(credential, tools.sha256, tools.jwt, caller)
+                        : admission_.AuthenticateSocket(credential, tools.sha256, tools.jwt, caller, *secret);
+  settlement_.Attribute(caller, !rejected);
+  if (rejected) {
+    return rejected;
+  }
+  if (secret != nullptr && secret->used) {
+    admission_.ResumePerson(secret->user_path, usage());
+    return std::nullopt;
+  }
+  rejected = admission_.IdentifyPerson(caller, head.all(), usage());
+  // These requests have no `user` in their body.
+  return !rejected && admission_.awaits_person() ? admission_.NamePerson("", usage()) : rejected;
+}
+
+admission::Rejected Handler::HoldMemory(uint64_t bytes) {
+  if (bytes <= memory::kUncountedBytes) {
+    lease_.Release();
+    return std::nullopt;
+  }
+  lease_.Open(context_.bodies, key_share());
+  const memory::Grant grant = lease_.Resize(bytes);
+  return grant == memory::Grant::kGranted ? admission::Rejected() : admission::NoBodyMemory(grant);
+}
+
+void Handler::Wake() {
+  if (!std::exchange(woken_, true) && !finished_) {
+    wake_();
+  }
+}
+
+void Handler::Finish(model::Outcome outcome, Outbox& out) {
+  if (std::exchange(finished_, true)) {
+    return;
+  }
+  settlement::Ending ending{.outcome = outcome,
+                            .catalog = admission_.authenticated() ? &admission_.catalog() : nullptr};
+  Summarize(ending);
+  settlement_.Settle(ending);
+  OnSettled();
+  out.dial = nullptr;
+  out.ask = nullptr;
+  out.close_client = out.close_client || !client_.keeps_connection();
+  out.finished = true;
+}
+
+void ContinueIfExpected(const http::Head& head, Outbox& out) {
+  if (head.expect_continue && head.minor_version != 0) {
+    out.client.Add(http::kContinue);
+  }
+}
+
+}  // namespace aurora::exchange
