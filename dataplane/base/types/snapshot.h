@@ -26,7 +26,7 @@ struct SealKeys;
 }
 
 namespace aurora::mcp {
-struct Servers;  // dataplane/mcp/policy/servers.h
+struct Servers;  // dataplane/routing/mcp/servers.h
 }
 
 namespace aurora::objects {

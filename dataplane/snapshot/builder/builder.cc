@@ -237,6 +237,8 @@ std::shared_ptr<const model::Catalog> Builder::BuildCatalog() {
   catalog->facts = facts_.IndexFor(catalog->providers);
   AddModels(*catalog);
   AddAliases(*catalog);
+  AddMcpServers(*catalog);
+  catalog->session_keys = session_keys_;
   for (const auto& [id, bytes] : rows_[schema::kModelOverride]) {
     if (auto o = ConvertOverride(bytes); o.ok()) {
       catalog->overrides.emplace(id, *std::move(o));
@@ -253,6 +255,39 @@ std::shared_ptr<const model::Catalog> Builder::BuildCatalog() {
   catalog->guards = guards_;
   catalog->guards_number = guards_number_;
   return catalog;
+}
+
+void Builder::UseTokens(model::Provider& provider) const {
+  for (model::Credential& credential : provider.credentials) {
+    if (credential.account != nullptr) {
+      const auto token = tokens_.find(credential.account->key);
+      UseToken(token == tokens_.end() ? "" : token->second, provider, credential);
+    }
+  }
+}
+
+void Builder::AddMcpServers(model::Catalog& catalog) {
+  auto servers = std::make_shared<mcp::Servers>();
+  for (const auto& [name, bytes] : rows_[schema::kMcpServer]) {
+    absl::StatusOr<mcp::Server> server = ConvertMcpServer(bytes, keys_, slots_);
+    if (!server.ok()) {
+      if (!absl::IsNotFound(server.status())) {
+        problems_["MCP server " + name] = Std(server.status().message());
+      }
+      continue;
+    }
+    model::Provider& address = server->address;
+    address.public_only = stored_public_only_;
+    UseTokens(address);
+    if (!server->problem.empty()) {
+      problems_["MCP server " + name] = server->problem;
+      ++decrypt_errors_;
+    } else if (!address.credentials.empty() && address.credentials.front().header_lines.empty()) {
+      server->problem = "needs an access token, which its token_url has not given to this node yet";
+    }
+    servers->list.push_back(*std::move(server));
+  }
+  catalog.mcp = servers->list.empty() ? nullptr : std::move(servers);
 }
 
 void Builder::AddAliases(model::Catalog& catalog) {
@@ -323,12 +358,7 @@ void Builder::AddPrices(model::Catalog& catalog) {
 void Builder::AddProviders(model::Catalog& catalog) {
   const auto add = [&](std::string_view name, absl::StatusOr<model::Provider> provider) {
     if (provider.ok()) {
-      for (model::Credential& credential : provider->credentials) {
-        if (credential.account != nullptr) {
-          const auto token = tokens_.find(credential.account->key);
-          UseToken(token == tokens_.end() ? "" : token->second, *provider, credential);
-        }
-      }
+      UseTokens(*provider);
       catalog.provider_by_name.emplace(provider->name,
                                        static_cast<uint32_t>(catalog.providers.size()));
       catalog.providers.push_back(*std::move(provider));

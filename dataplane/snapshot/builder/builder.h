@@ -75,6 +75,8 @@ class Builder {
   model::KeyShard& MutableShard(uint8_t index);
   std::shared_ptr<const model::Catalog> BuildCatalog();
   void AddProviders(model::Catalog& catalog);
+  void AddMcpServers(model::Catalog& catalog);
+  void UseTokens(model::Provider& provider) const;
   void AddAliases(model::Catalog& catalog);
   void AddModels(model::Catalog& catalog);
   void AddPrices(model::Catalog& catalog);
@@ -85,6 +87,7 @@ class Builder {
 
   Slots slots_;
   const crypto::SealKeys keys_;
+  const std::shared_ptr<const crypto::SealKeys> session_keys_ = SessionKeysOf(keys_);
   const bool stored_public_only_;
   const std::string region_;
   Limits limits_;

@@ -113,12 +113,6 @@ Duration Or(int64_t ms, Duration fallback) {
   return ms > 0 ? Duration::Millis(ms) : fallback;
 }
 
-model::Timeouts TimeoutsOf(const aurora::v1::ProviderTimeouts& t) {
-  const model::Timeouts d;
-  return {Or(t.connect_ms(), d.connect), Or(t.first_byte_ms(), d.first_byte),
-          Or(t.idle_ms(), d.idle), Or(t.total_ms(), d.total)};
-}
-
 model::Resilience ResilienceOf(const aurora::v1::ProviderResilience& r) {
   model::Resilience out;
   if (r.max_retries() != 0) {
@@ -146,6 +140,12 @@ model::AliasTarget AliasTargetOf(const aurora::v1::AliasTarget& t) {
 }
 
 }  // namespace
+
+model::Timeouts TimeoutsOf(const aurora::v1::ProviderTimeouts& t) {
+  const model::Timeouts d;
+  return {Or(t.connect_ms(), d.connect), Or(t.first_byte_ms(), d.first_byte),
+          Or(t.idle_ms(), d.idle), Or(t.total_ms(), d.total)};
+}
 
 absl::Status SetUrl(std::string_view base_url, model::Provider& p) {
   AURORA_ASSIGN_OR_RETURN(http::Url url, http::ParseBaseUrl(base_url));
@@ -184,6 +184,7 @@ absl::StatusOr<KeyAndSecrets> ConvertAuthKey(std::string_view id, std::string_vi
   key->allowed_models = Names(spec.has_allowed_models(), spec.allowed_models());
   key->denied_models.assign(spec.denied_models().begin(), spec.denied_models().end());
   std::sort(key->denied_models.begin(), key->denied_models.end());
+  key->tools.assign(spec.tools().begin(), spec.tools().end());
   key->counted = LimitsOfKey(id, spec.rate_limits());
   key->provider_admin = spec.provider_admin();
   key->person_header = spec.person_header();

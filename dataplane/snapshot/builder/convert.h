@@ -12,12 +12,14 @@
 #include "absl/status/statusor.h"
 #include "dataplane/base/types/facts.h"
 #include "dataplane/base/types/snapshot.h"
+#include "dataplane/routing/mcp/servers.h"
 #include "dataplane/snapshot/builder/slots.h"
 #include "shared/config/provider.h"
 #include "shared/crypto/seal.h"
 
 namespace aurora::v1 {
 class PricingSpec;
+class ProviderTimeouts;
 }
 
 namespace aurora::snapshot {
@@ -58,6 +60,13 @@ struct SelectorPrice {
 // convert_price.cc
 absl::StatusOr<SelectorPrice> ConvertPrice(std::string_view spec);
 model::Price ConvertPrice(const v1::PricingSpec& spec);
+
+model::Timeouts TimeoutsOf(const v1::ProviderTimeouts& t);
+
+// convert_mcp.cc. A disabled server gives NotFound. One that cannot be called has a Server::problem.
+absl::StatusOr<mcp::Server> ConvertMcpServer(std::string_view spec, const crypto::SealKeys& keys, Slots& slots);
+// For Catalog::session_keys. Without an encryption key they are random, and so only this process has them.
+std::shared_ptr<const crypto::SealKeys> SessionKeysOf(const crypto::SealKeys& keys);
 
 // The server of a guardrail's webhook. Its connections count as those of a provider "webhook/NAME".
 absl::StatusOr<model::Provider> ConvertWebhook(std::string_view guardrail, std::string_view url, Slots& slots);

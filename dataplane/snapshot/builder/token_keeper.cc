@@ -60,7 +60,7 @@ TokenKeeper::TokenKeeper(TokenKeeperOptions options)
 
 Jobs TokenKeeper::Plan(const std::shared_ptr<const model::Catalog>& catalog) const {
   Jobs jobs;
-  for (const model::Provider& provider : catalog->providers) {
+  const auto add = [&](const model::Provider& provider) {
     for (const model::Credential& credential : provider.credentials) {
       if (credential.account != nullptr) {
         jobs.emplace(
@@ -71,6 +71,10 @@ Jobs TokenKeeper::Plan(const std::shared_ptr<const model::Catalog>& catalog) con
                 .in_force = !credential.header_lines.empty() || credential.signer != nullptr});
       }
     }
+  };
+  std::ranges::for_each(catalog->providers, add);
+  if (catalog->mcp != nullptr) {
+    std::ranges::for_each(catalog->mcp->list, add, &mcp::Server::address);
   }
   return jobs;
 }

@@ -1,0 +1,97 @@
+#include <utility>
+
+#include "aurora/v1/policy.pb.h"
+#include "dataplane/snapshot/builder/convert.h"
+#include "shared/base/status.h"
+#include "shared/crypto/encoding.h"
+#include "shared/crypto/random.h"
+#include "shared/crypto/sha256.h"
+#include "shared/schema/kinds.h"
+
+namespace aurora::snapshot {
+namespace {
+
+std::string BytesOf(const crypto::Digest& digest) {
+  return {digest.begin(), digest.end()};
+}
+
+void AddMcpCredential(const v1::McpServerSpec& spec, const crypto::Secret& secret, mcp::Server& server) {
+  model::Credential& credential = server.address.credentials.emplace_back();
+  credential.id = "secret";
+  if (spec.token_url().empty()) {
+    credential.header_lines = spec.header().empty() ? "Authorization: Bearer " : spec.header() + ": ";
+    credential.header_lines.append(secret.Reveal()).append("\r\n");
+    return;
+  }
+  auto account = std::make_shared<model::TokenAccount>();
+  account->source = provider::TokenSource::kOAuth;
+  account->key = server.address.name + "/" + server.identity;
+  account->id = spec.client_id();
+  account->secret = secret;
+  account->url = spec.token_url();
+  account->scope = spec.oauth_scope();
+  account->resource = spec.url();
+  credential.account = std::move(account);
+}
+
+void AddMcpRules(const v1::McpServerSpec& spec, mcp::Server& server) {
+  server.pinned = spec.pinned();
+  for (const v1::McpPin& pin : spec.pins()) {
+    server.pins[pin.tool()] = pin.sha256();
+  }
+  for (const v1::McpRename& rename : spec.renames()) {
+    server.renames[rename.tool()] = rename.to();
+  }
+  for (const v1::McpGrant& grant : spec.grants()) {
+    server.grants.push_back({grant.user_path(), {grant.tools().begin(), grant.tools().end()}});
+  }
+}
+
+}  // namespace
+
+absl::StatusOr<mcp::Server> ConvertMcpServer(std::string_view bytes, const crypto::SealKeys& keys, Slots& slots) {
+  v1::McpServerSpec spec;
+  if (!spec.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
+    return InvalidArgument("McpServer: the stored bytes do not parse");
+  }
+  if (spec.has_enabled() && !spec.enabled()) {
+    return NotFound("MCP server " + spec.name() + " is disabled");
+  }
+  mcp::Server server;
+  server.name = spec.name();
+  server.url = spec.url();
+  model::Provider& address = server.address;
+  address.name = std::string(mcp::kProviderPrefix) + spec.name();
+  address.slot = slots.providers.Of(address.name);
+  address.ca_file = spec.ca_file();
+  address.timeouts = TimeoutsOf(spec.timeouts());
+  AURORA_RETURN_IF_ERROR(SetUrl(spec.url(), address));
+  if (address.base_path.empty() || spec.url().ends_with('/')) {  // some servers redirect a path without its slash
+    address.base_path += '/';
+  }
+  AddMcpRules(spec, server);
+  server.identity = crypto::HexLower(BytesOf(crypto::Sha256Of(
+      spec.url() + "\n" + spec.token_url() + "\n" + spec.client_id() + "\n" + spec.oauth_scope() + "\n" +
+      spec.header() + "\n" + spec.ca_file() + "\n" + spec.secret().sealed())));
+  if (spec.has_secret()) {
+    const absl::StatusOr<crypto::Secret> secret =
+        crypto::Open(keys, spec.secret().sealed(), std::string(schema::kMcpServer) + "/" + spec.name() + "/secret");
+    if (secret.ok()) {
+      AddMcpCredential(spec, *secret, server);
+    } else {
+      server.problem = "has a secret that this node's AURORA_ENCRYPTION_KEY does not decrypt";
+    }
+  }
+  return server;
+}
+
+std::shared_ptr<const crypto::SealKeys> SessionKeysOf(const crypto::SealKeys& keys) {
+  const auto derived = [](const crypto::Secret& key) {
+    return key.empty() ? crypto::Secret() : crypto::Secret(BytesOf(crypto::HmacSha256(key.Reveal(), "session tokens")));
+  };
+  return std::make_shared<const crypto::SealKeys>(
+      keys.current.empty() ? crypto::Secret(crypto::RandomBytes(crypto::kSealKeyBytes)) : derived(keys.current),
+      derived(keys.previous));
+}
+
+}  // namespace aurora::snapshot

@@ -1,0 +1,96 @@
+#include <string>
+
+#include "dataplane/mcp/gateway/protocol/texts.h"
+#include "dataplane/mcp/gateway/protocol/tool.h"
+#include "dataplane/routing/mcp/servers.h"
+#include "dataplane/routing/auth/session_token.h"
+#include "shared/crypto/seal.h"
+#include "tests/support/test.h"
+
+namespace aurora::mcp {
+namespace {
+
+std::string HashOf(std::string_view definition) {
+  dialect::JsonTree tree;
+  REQUIRE(tree.Parse(definition));
+  return ReadTool(tree.root()).value_or(Tool()).sha256;
+}
+
+TEST_CASE("A message that two parsers could read differently is rejected") {
+  Message message;
+  CHECK(message.Parse(R"({"id":"a","method":"tools/call","params":{"name":"r\u0065ad"}})").text.empty());
+  CHECK(message.name() == "read");
+  for (const std::string_view text :
+       {R"([{"id":1,"method":"ping"}])", R"({"id":1,"method":"ping","method":"tools/call"})",
+        R"({"id":1,"method":"ping","Method":"tools/call"})", R"({"id":1,"method":"ping","m\u0065thod":"tools/call"})",
+        R"({"id":1,"method":"tools/call","params":{"name":"a","NAME":"b"}})", R"({"id":1,"method":"a","params":[1]})",
+        R"({"id":1,"method":"ping","result":{}})", R"({"id":{},"method":"ping"})", "{\"method\":\"\xff\"}", "{}", ""}) {
+    CAPTURE(text);
+    CHECK_FALSE(message.Parse(text).text.empty());
+  }
+}
+
+TEST_CASE("The hash of a tool covers its meaning and not its spelling") {
+  const std::string hash = HashOf(R"({"name":"a","description":"é","inputSchema":{"enum":[1,2],"type":"object"}})");
+  CHECK(hash.size() == 64);
+  CHECK(hash == HashOf(R"({"inputSchema": {"type": "object", "enum": [1, 2]}, "description": "\u00e9", "name": "a",
+                           "_meta": {"at": 5}})"));
+  CHECK(hash != HashOf(R"({"name":"a","description":"e","inputSchema":{"enum":[1,2],"type":"object"}})"));
+  CHECK(hash != HashOf(R"({"name":"a","description":"é","inputSchema":{"enum":[1,3],"type":"object"}})"));
+  CHECK(HashOf(R"({"name":"a","Name":"b"})").empty());
+}
+
+TEST_CASE("Guardrails get every text of a message, and nothing of the protocol") {
+  Message message;
+  const std::string_view text =
+      R"({"id":1,"method":"tools/call","params":{"name":"n","requestState":"s","arguments":{"a":"old"},"other":"o"}})";
+  REQUIRE(message.Parse(text).text.empty());
+  CHECK(TextsOf(message) == R"({"json":{"arguments":{"a":"old"},"other":"o"}})");
+  CHECK(WithTexts(message, R"({"json":{"arguments":{"a":"new"}}})") ==
+        R"({"id":1,"method":"tools/call","params":{"name":"n","requestState":"s","arguments":{"a":"new"}}})");
+}
+
+TEST_CASE("A tool needs a pattern of the key or a grant of the path, and its pin") {
+  Server server;
+  server.name = "docs";
+  server.grants = {{"/search", {"find"}}};
+  model::AuthKey key;
+  key.tools = {"docs/read", "docs/list_*", "doc/*", "docs2/*"};
+  for (const auto& [path, tool, allowed] :
+       {std::tuple{"", "read", true}, {"", "reader", false}, {"", "list_all", true}, {"", "find", false},
+        {"/search", "find", true}, {"/search/ann", "find", true}, {"/searchers", "find", false}}) {
+    CAPTURE(path, tool);
+    CHECK(MayUse({key, path}, server, tool, "") == allowed);
+  }
+  CHECK(AccessTo({key, ""}, server) == Access::kSomeTools);
+  CHECK(AccessTo({model::AuthKey(), "/other"}, server) == Access::kNone);
+  server.pinned = true;
+  server.pins["read"] = "abc";
+  CHECK(MayUse({key, ""}, server, "read", "abc"));
+  CHECK_FALSE(MayUse({key, ""}, server, "read", "abd"));
+  CHECK_FALSE(MayUse({key, ""}, server, "list_all", ""));
+}
+
+TEST_CASE("A merged name leads back to its tool") {
+  Servers servers;
+  Server& server = servers.list.emplace_back();
+  server.name = "docs";
+  server.renames["a.long.name"] = "short";
+  CHECK(servers.FindMerged(server.MergedName("a__b")).tool == "a__b");
+  CHECK(servers.FindMerged("docs__short").tool == "a.long.name");
+  CHECK(servers.FindMerged("docs__a.long.name").server == nullptr);
+  CHECK(server.MergedName("short").empty());
+}
+
+TEST_CASE("A session id opens for its purpose until it expires") {
+  model::Catalog catalog;
+  catalog.session_keys = std::make_shared<const crypto::SealKeys>(crypto::Secret(std::string(32, 'k')));
+  const std::string id = policy::SealToken(catalog, "ann", 100, "at the server");
+  CHECK(policy::OpenToken(catalog, "ann", 99, id) == "at the server");
+  CHECK_FALSE(policy::OpenToken(catalog, "ann", 100, id).has_value());
+  CHECK_FALSE(policy::OpenToken(catalog, "bob", 99, id).has_value());
+  CHECK_FALSE(policy::OpenToken(catalog, "ann", 99, id.substr(1)).has_value());
+}
+
+}  // namespace
+}  // namespace aurora::mcp

@@ -1,0 +1,55 @@
+// MCP messages: whatever this node makes of an accepted message is JSON, and names the same method and tool.
+#include <cstdint>
+#include <string>
+
+#include "dataplane/mcp/gateway/exchange/bridge.h"
+#include "dataplane/mcp/gateway/protocol/texts.h"
+#include "dataplane/mcp/gateway/protocol/tool.h"
+#include "dataplane/proxy/handler/event_reader.h"
+#include "shared/base/check.h"
+
+namespace {
+
+using namespace aurora::mcp;
+
+bool IsJson(const std::string& text) {
+  aurora::dialect::JsonTree tree;
+  return tree.Parse(text);
+}
+
+void CheckMessage(std::string_view text) {
+  Message message;
+  if (!message.Parse(text).text.empty()) {
+    return;
+  }
+  Message again;
+  if (const std::string texts = TextsOf(message); !texts.empty() && IsJson(texts)) {
+    const std::string same = WithTexts(message, texts);
+    AURORA_CHECK(again.Parse(same).text.empty() && again.method() == message.method());
+    AURORA_CHECK(again.name() == message.name());
+  }
+  for (const bool modern : {false, true}) {
+    AURORA_CHECK(IsJson(message.is_response() ? BridgeResponse(message, "1", modern)
+                                              : BridgeCall(message, "1", "tool", modern)));
+  }
+  for (const Json definition : message.payload()["tools"]) {
+    if (const std::optional<Tool> tool = ReadTool(definition)) {
+      std::string out;
+      AppendTool(*tool, "renamed", true, out);
+      AURORA_CHECK(IsJson(out));
+    }
+  }
+}
+
+}  // namespace
+
+extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
+  const std::string_view bytes(reinterpret_cast<const char*>(data), size);
+  CheckMessage(bytes);
+  aurora::exchange::EventReader reader(true);
+  reader.Append(bytes);
+  for (aurora::exchange::Event event; reader.Next(event);) {
+    CheckMessage(event.data);
+  }
+  return 0;
+}
