@@ -1,0 +1,86 @@
+#include "dataplane/websocket/sessions/realtime/client_secrets.h"
+
+#include "dataplane/routing/auth/authenticate.h"
+#include "dataplane/routing/auth/session_token.h"
+#include "dataplane/translate/ir/json_writer.h"
+#include "shared/base/utf8.h"
+
+namespace aurora::websocket {
+
+void ClientSecrets::Begin(const http::Head& head, exchange::Outbox& out) {
+  if (const admission::Rejected rejected = Authenticate(head, policy::ExtractCredential(head))) {
+    Reject(*rejected, out);
+    return;
+  }
+  deadline_ = context().now + context().options.body_timeout;
+  exchange::ContinueIfExpected(head, out);
+}
+
+void ClientSecrets::RequestBody(std::string_view bytes, exchange::Outbox& out) {
+  usage().request_bytes += bytes.size();
+  if (usage().request_bytes <= kBodyBytesMax) {
+    body_ += bytes;
+  } else if (!finished()) {
+    RequestError(413, "request_too_large", "The settings of a client secret may have at most 32 KiB.", out);
+  }
+}
+
+void ClientSecrets::OnTick(exchange::Outbox& out) {
+  if (context().now >= deadline_) {
+    RequestError(408, "request_timeout", "The body did not arrive in time.", out);
+  }
+}
+
+void ClientSecrets::RequestEnd(exchange::Outbox& out) {
+  if (finished()) {
+    return;
+  }
+  std::string response;
+  if (const admission::Rejected rejected = Issue(response)) {
+    Reject(*rejected, out);
+    return;
+  }
+  client().Send(200, "application/json", context().arena->Copy(response), "Cache-Control: no-store\r\n", out);
+  usage().metered = false;  // it has used nothing
+  Finish(model::Outcome::kSuccess, out);
+}
+
+admission::Rejected ClientSecrets::Issue(std::string& response) {
+  constexpr int64_t kSecondsMin = 10;
+  constexpr int64_t kSecondsDefault = 600;
+  constexpr int64_t kSecondsMax = 7200;
+  dialect::JsonTree tree;
+  const bool parsed =
+      Utf8PrefixSize(body_) == body_.size() && tree.Parse(body_.empty() ? "{}" : std::string_view(body_));
+  const dialect::Json session = tree.root()["session"];
+  if (!parsed || !tree.root().is_object() || (session && !session.is_object())) {
+    return admission::ClientError(400, "invalid_json", "The body and its session must be JSON objects.");
+  }
+  const dialect::Json asked = tree.root()["expires_after"]["seconds"];
+  const int64_t seconds = asked ? asked.Int().value_or(0) : kSecondsDefault;
+  if (seconds < kSecondsMin || seconds > kSecondsMax) {
+    return admission::ClientError(
+        400, "invalid_value",
+        context().arena->Join({"expires_after.seconds is ", asked.raw().substr(0, 40), "; allowed are 10 to 7200."}),
+        "expires_after.seconds");
+  }
+  // The session checks it again, but the application can react now.
+  if (const std::string_view model = session["model"].text(); !model.empty()) {
+    admission::ModelCall call{.model = model, .route = &route(), .conversation = {}, .stream = true};
+    routing::Route targets;
+    usage().model = model;
+    if (admission::Rejected rejected = admission().RouteByModel(call, targets, usage())) {
+      return rejected;
+    }
+  }
+  const policy::ClientSecret secret{.key = admission().key_hash(),
+                                    .user_path = std::string(admission().PersonOf(record()).path),
+                                    .session = std::string(session ? session.raw() : "")};
+  const int64_t expires_s = context().unix_us / 1'000'000 + seconds;
+  dialect::JsonWriter writer(response);
+  writer.Object().Text("value", policy::SealClientSecret(admission().catalog(), secret, expires_s));
+  writer.Number("expires_at", expires_s).Raw("session", session ? session.raw() : R"({"type":"realtime"})").EndObject();
+  return std::nullopt;
+}
+
+}  // namespace aurora::websocket

@@ -1,0 +1,302 @@
+// RealtimeSession until the provider has accepted, and its timers.
+#include <algorithm>
+#include <array>
+
+#include "dataplane/guardrails/engine/policy.h"
+#include "dataplane/proxy/exchange/gate.h"
+#include "dataplane/routing/auth/authenticate.h"
+#include "dataplane/routing/auth/session_token.h"
+#include "dataplane/websocket/codec/handshake.h"
+#include "dataplane/websocket/sessions/realtime/session.h"
+#include "shared/base/utf8.h"
+#include "shared/crypto/encoding.h"
+#include "shared/http/url.h"
+
+namespace aurora::websocket {
+namespace {
+
+using exchange::AttemptFailure;
+
+constexpr Duration kHandshakeWithin = Duration::Seconds(30);
+
+std::string QueryValue(std::string_view query, std::string_view name) {
+  while (!query.empty()) {
+    const std::string_view parameter = query.substr(0, query.find('&'));
+    query.remove_prefix(std::min(parameter.size() + 1, query.size()));
+    std::string value;
+    if (parameter.substr(0, parameter.find('=')) == name && parameter.size() > name.size() &&
+        http::PercentDecode(parameter.substr(name.size() + 1), value)) {
+      return value;
+    }
+  }
+  return "";
+}
+
+bool Offers(const http::Head& head, std::string_view protocol) {
+  return std::ranges::any_of(head.all(), [protocol](const http::Header& header) {
+    return http::EqualsIgnoreCase(header.name, "sec-websocket-protocol") && http::HasToken(header.value, protocol);
+  });
+}
+
+std::string PathAt(const model::Provider& provider, std::string_view model) {
+  const provider::TypeInfo& type = provider::InfoOf(provider.type);
+  std::string path = provider.base_path;
+  if (type.deployments) {
+    path = path.substr(0, path.find("/openai")) + "/openai/v1";
+  } else {
+    path += provider::VersionPath(type, provider.base_path);
+  }
+  path += "/realtime?model=";
+  http::PercentEncode(model, [&path](std::string_view part) { path += part; });
+  return path;
+}
+
+}  // namespace
+
+void RealtimeSession::Begin(const http::Head& head, Outbox& out) {
+  if (const Rejected rejected = Admit(head)) {
+    Reject(*rejected, out);
+  } else {
+    Reserve(out);
+  }
+}
+
+Rejected RealtimeSession::Admit(const http::Head& head) {
+  policy::ClientSecret secret;
+  if (Rejected rejected = Authenticate(head, policy::ExtractSocketCredential(head), &secret)) {
+    return rejected;
+  }
+  if (Rejected rejected = ReadHandshake(head)) {
+    return rejected;
+  }
+  const std::string_view query = http::QueryOf(head.target);
+  model_ = ParseEvent(secret.session)["model"].text();
+  for (const std::string_view name : {"model", "deployment"}) {
+    model_ = model_.empty() ? QueryValue(query, name) : model_;
+  }
+  if (!QueryValue(query, "call_id").empty()) {
+    return admission::ClientError(400, "unsupported_operation", "Calls over WebRTC and SIP are not served.", "call_id");
+  }
+  if (model_.empty() || model_.size() > decltype(record().model)::kBytesMax) {
+    return admission::ClientError(400, "missing_model", "The query must name a model: /v1/realtime?model=NAME.",
+                                  "model");
+  }
+  usage().model = ValidUtf8(model_);
+  opening_ = std::make_unique<Opening>();
+  opening_->settings = std::move(secret.session);
+  opening_->protocol = Offers(head, "realtime") ? "Sec-WebSocket-Protocol: realtime\r\n" : "";
+  if (Offers(head, "openai-beta.realtime-v1") || http::HasToken(head.Value("openai-beta"), "realtime=v1")) {
+    opening_->headers = "OpenAI-Beta: realtime=v1\r\n";
+  }
+  admission::ModelCall call{.model = model_, .route = &route(), .conversation = {}, .stream = true};
+  routing::Route& targets = attempts_.Plan(admission().catalog(), false);
+  if (Rejected rejected = admission().RouteByModel(call, targets, usage())) {
+    return rejected;
+  }
+  if (Rejected rejected =
+          admission().needs_prices() ? admission().CheckPrices(targets, {}, model_, record()) : Rejected()) {
+    return rejected;
+  }
+  return admission().has_limits()
+             ? admission().Precheck(Demand(routes::Metering::kReported), settlement().reservation(), usage())
+             : std::nullopt;
+}
+
+admission::Demand RealtimeSession::Demand(routes::Metering metering) const {
+  const model::Catalog& catalog = admission().catalog();
+  const std::string_view name = routing::ModelName(catalog, attempts_.target(), model_);
+  const guard::Workflow* const workflow =
+      catalog.guards == nullptr
+          ? nullptr
+          : catalog.guards->Find(admission().key().user_path, catalog.providers[attempts_.target().provider].name, name)
+                .workflow;
+  return {.target = attempts_.target(),
+          .model = model_,
+          .metering = metering,
+          .budgets = workflow == nullptr || workflow->budget};
+}
+
+// Speech that has been played cannot be checked first, and the client can replace the instructions at any time.
+Rejected RealtimeSession::CheckGuardrails(const model::Catalog& catalog) const {
+  const guard::Plan* const plan =
+      catalog.guards == nullptr
+          ? nullptr
+          : catalog.guards->Find(admission().key().user_path, record().provider.view(), record().model.view()).plan;
+  if (plan == nullptr || (plan->output.empty() && plan->prompts.empty() && plan->missing.empty())) {
+    return std::nullopt;
+  }
+  return admission::Forbidden("guardrail_unsupported",
+                              "A guardrail for responses or system prompts applies to this model, and a Realtime "
+                              "session cannot enforce it. Give the model a workflow with input guardrails only.");
+}
+
+// The session counts as one running request.
+void RealtimeSession::Reserve(Outbox& out) {
+  admission::Reservation& reservation = settlement().reservation();
+  const Rejected rejected = admission().has_limits()
+                                ? admission().Reserve(Demand(routes::Metering::kFree), reservation, usage())
+                                : Rejected();
+  if (rejected) {
+    Reject(*rejected, out);
+  } else if (reservation.held() && !reservation.granted()) {
+    deadline_ = context().now + admission::Admission::kReserveAgain;
+  } else {
+    context().health->RequestStarted(context().now);
+    StartAttempt(out);
+  }
+}
+
+void RealtimeSession::StartAttempt(Outbox& out) {
+  attempts_.Start(true, "");
+  const model::Provider& provider = *attempts_.provider();
+  usage().provider = provider.name;
+  usage().provider_slot = provider.slot;
+  usage().model = routing::ModelName(admission().catalog(), attempts_.target(), model_);
+  usage().model_slot = attempts_.model() == nullptr ? model::kNoSlot : attempts_.model()->slot;
+  usage().alias = attempts_.route().alias == nullptr ? "" : attempts_.route().alias->name;
+  if (const Rejected rejected = CheckGuardrails(admission().catalog())) {
+    attempts_.Cancel();
+    Reject(*rejected, out);
+    return;
+  }
+  phase_ = Phase::kDial;
+  deadline_ = context().now + kHandshakeWithin;
+  out.dial = &provider;
+  out.fresh_connection = true;  // it never returns to the pool
+}
+
+bool RealtimeSession::PassGate(Outbox& out) {
+  if (context().gate == nullptr || context().gate->Look().open) {
+    return true;
+  }
+  Reject({{503, "no_active_node", "This node is no longer the active one.", ""},
+          model::Outcome::kServerError,
+          "Retry-After: 1\r\nx-aurora-not-executed: 1\r\n"},
+         out);
+  return false;
+}
+
+void RealtimeSession::UpstreamReady(bool /*reused*/, Outbox& out) {
+  if (!PassGate(out)) {
+    return;
+  }
+  const std::array<uint64_t, 2> random = {context().rng.Next(), context().rng.Next()};
+  opening_->key = crypto::Base64Encode({reinterpret_cast<const char*>(random.data()), sizeof random});
+  const model::Provider& provider = *attempts_.provider();
+  const std::string path = PathAt(provider, routing::UpstreamName(admission().catalog(), attempts_.target(), model_));
+  const std::string_view credential =
+      attempts_.credential() == nullptr ? std::string_view() : attempts_.credential()->header_lines;
+  out.upstream.Add(context().arena->Join({"GET ", path, " HTTP/1.1\r\n", provider.constant_lines, credential,
+                                          kUpgradeLines, kVersionLine, opening_->headers,
+                                          "Sec-WebSocket-Key: ", opening_->key, "\r\n\r\n"}));
+  attempts_.Written();
+  phase_ = Phase::kAwaitHead;
+}
+
+void RealtimeSession::ResponseHead(const http::Head& head, Outbox& out) {
+  if (IsAccepted(head, opening_->key)) {
+    (void)attempts_.OnResponse(head, llm::FailureClass::kNone, true, false);
+    const std::unique_ptr<Opening> opening = std::move(opening_);
+    phase_ = Phase::kRelay;
+    deadline_ = Instant::Never();
+    provider_.Heard(context().now);
+    Accept(opening->protocol, out);
+    if (!opening->settings.empty()) {
+      const std::string update = R"({"type":"session.update","session":)" + opening->settings + "}";
+      OnEvent("session.update", ParseEvent(update), out);
+    }
+    ReadClient(out);
+    return;
+  }
+  out.close_upstream = true;
+  if (head.status < 400) {
+    AttemptFailed(AttemptFailure::kBadResponse, "it did not accept the WebSocket handshake", out);
+  } else if (attempts_.OnResponse(head, llm::FailureClass::kNone, true, false)) {
+    Retry(out);
+  } else {
+    const bool own_fault = head.status == 401 || head.status == 403 || head.status >= 500;
+    const std::string_view message =
+        context().arena->Join({"Provider '", record().provider.view(), "' rejected the Realtime session with status ",
+                               std::to_string(head.status), "."});
+    Reject({{own_fault ? 502 : head.status, "provider_error", message, ""},
+            model::OutcomeOf(own_fault ? 502 : head.status)},
+           out);
+  }
+}
+
+void RealtimeSession::UpstreamFailed(exchange::UpstreamFailure failure, std::string_view detail, Outbox& out) {
+  if (phase_ == Phase::kRelay) {
+    ResponseEnd(false, out);
+  } else if (!finished() && out.dial == nullptr) {
+    // A handshake executes nothing, so it may always be repeated.
+    const bool late = failure == exchange::UpstreamFailure::kTimeout;
+    AttemptFailed(late ? AttemptFailure::kConnectTimeout : AttemptFailure::kConnect, detail, out);
+  }
+}
+
+void RealtimeSession::AttemptFailed(AttemptFailure failure, std::string_view detail, Outbox& out) {
+  if (attempts_.OnFailure(failure, true)) {
+    Retry(out);
+  } else {
+    Reject(attempts_.ErrorOf(failure, detail), out);
+  }
+}
+
+void RealtimeSession::Retry(Outbox& out) {
+  attempts_.Disconnected();
+  if (const std::optional<Duration> delay = attempts_.RetryDelay()) {
+    phase_ = Phase::kBackoff;
+    deadline_ = context().now + *delay;
+  } else {
+    StartAttempt(out);
+  }
+}
+
+Instant RealtimeSession::Deadline() const {
+  return std::min({Session::Deadline(), deadline_, provider_.deadline(), ends_at(),
+                   check_ == nullptr ? Instant::Never() : check_->deadline});
+}
+
+void RealtimeSession::OnTick(Outbox& out) {
+  const Instant now = context().now;
+  Session::OnTick(out);
+  if (finished() || (phase_ != Phase::kRelay && now < deadline_)) {
+    return;
+  }
+  if (!reads_provider() && phase_ == Phase::kRelay) {
+    provider_.Heard(now);
+  }
+  if (phase_ == Phase::kAwaitLimits) {
+    Reserve(out);
+  } else if (phase_ == Phase::kBackoff) {
+    StartAttempt(out);
+  } else if (phase_ != Phase::kRelay) {
+    out.close_upstream = true;
+    AttemptFailed(AttemptFailure::kConnectTimeout, "", out);
+  } else if (now >= ends_at()) {
+    SendError({400, "session_expired", "A session lasts at most 60 minutes.", ""}, "", out);
+    Close(kGoingAway, "session_expired", out);
+  } else if (provider_.lost(now)) {
+    ResponseEnd(false, out);
+  } else if (check_ != nullptr && now >= check_->deadline) {
+    Replied(0, "", out);
+  } else if (now >= deadline_) {
+    ReserveTurn(out);
+    ReadProvider(out);
+  } else if (provider_.TakePing(now)) {
+    SendToProvider(Opcode::kPing, "", out);
+  }
+}
+
+void RealtimeSession::OnPolicyChanged(Outbox& out) {
+  if (attempts_.provider() == nullptr) {
+    return;
+  }
+  const policy::Target target{record().provider.view(), record().model.view(), model_};
+  Rejected rejected = admission().Recheck(*context().snapshot, &target);
+  if (rejected = rejected ? rejected : CheckGuardrails(*context().snapshot->catalog); rejected) {
+    Reject(*rejected, out);
+  }
+}
+
+}  // namespace aurora::websocket

@@ -1,0 +1,48 @@
+// Turn: one response or transcription of a Realtime session, which is admitted and settled like a request.
+// Thread: one loop. Pure. Always: it uses the policy and the prices of the time when it began.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "dataplane/proxy/admission/admission.h"
+#include "dataplane/proxy/settlement/settlement.h"
+#include "dataplane/translate/ir/json.h"
+
+namespace aurora::websocket {
+
+// The bytes that have passed, for a turn that ends without a report of its usage.
+struct Volume {
+  uint64_t audio_bytes = 0;  // as base64
+  uint64_t text_bytes = 0;
+};
+
+class Turn {
+ public:
+  explicit Turn(admission::Environment& environment) : admission_(environment), settlement_(environment) {}
+
+  // `session`: its admission and its record. `number` counts its turns.
+  admission::Rejected Begin(const admission::Admission& session, const model::UsageRecord& record, uint64_t number,
+                            std::string_view model);
+  // As Admission::Reserve. The session holds the place among the concurrent requests.
+  admission::Rejected Reserve();
+  admission::Reservation& reservation() { return settlement_.reservation(); }
+
+  // Each of the two returns the final record. `usage`: as in `response.done`, or of a transcription.
+  const model::UsageRecord& Complete(dialect::Json usage, model::Outcome outcome);
+  // `earlier`: the tokens of the turn before, which are this one's context; `input`: what was sent since.
+  const model::UsageRecord& Cut(const model::TokenCounts& earlier, const Volume& input);
+
+  std::string id;  // the provider's
+  Volume output;
+
+ private:
+  const model::UsageRecord& Settle(model::Outcome outcome, bool reported);
+
+  admission::Admission admission_;
+  settlement::Settlement settlement_;
+  bool budgets_ = true;
+};
+
+}  // namespace aurora::websocket

@@ -1,0 +1,349 @@
+#include "dataplane/websocket/sessions/responses/session.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "dataplane/routing/auth/authenticate.h"
+#include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/translate/openai/responses.h"
+#include "shared/http/url.h"
+
+namespace aurora::websocket {
+namespace {
+
+constexpr size_t kStreamIdBytesMax = 258;
+
+// Whether a header of the handshake is one of each turn.
+bool BelongsToTurn(const http::Header& header) {
+  using http::HeaderId;
+  constexpr auto kOfOneRequest =
+      std::to_array({HeaderId::kContentLength, HeaderId::kContentType, HeaderId::kContentEncoding, HeaderId::kAccept,
+                     HeaderId::kAcceptEncoding, HeaderId::kExpect, HeaderId::kXRequestId});
+  return !http::IsHopByHop(header.id) && std::ranges::find(kOfOneRequest, header.id) == kOfOneRequest.end() &&
+         !http::StartsWithIgnoreCase(header.name, "sec-websocket-") &&
+         !(http::EqualsIgnoreCase(header.name, "openai-beta") && header.value.starts_with("responses_websockets"));
+}
+
+bool IsTerminal(std::string_view type) {
+  return type == "response.completed" || type == "response.incomplete" || type == "response.failed" || type == "error";
+}
+
+// The input that the client must send for a call of one of its tools.
+void AppendRequiredInput(Json item, std::string& stubs) {
+  const std::string_view type = item["type"].text();
+  dialect::JsonWriter writer(stubs);
+  if (type == "mcp_approval_request") {
+    writer.Object().Text("type", "mcp_approval_response").Text("approval_request_id", item["id"].text()).EndObject();
+  } else if (type.ends_with("_call") && item["call_id"].is_string()) {
+    writer.Object().Text("type", std::string(type) + "_output").Members(item, {"call_id", "name"}).EndObject();
+  }
+}
+
+}  // namespace
+
+void ResponsesSession::Turn::OnHead(const http::Head& head) {
+  status = head.status;
+  retry_after = head.Value(http::HeaderId::kRetryAfter);
+  reader = exchange::EventReader(status == 200 && answer::IsEventStream(head));
+}
+
+void ResponsesSession::Turn::OnBody(std::string_view bytes) {
+  reader.Append(bytes);
+  session.Wake();
+}
+
+void ResponsesSession::Turn::OnEnd() {
+  reader.End();
+  session.Wake();
+}
+
+void ResponsesSession::Begin(const http::Head& head, Outbox& out) {
+  Rejected rejected = Authenticate(head, policy::ExtractCredential(head));
+  if (rejected = rejected ? rejected : ReadHandshake(head); rejected) {
+    Reject(*rejected, out);
+    return;
+  }
+  const std::string_view query = http::QueryOf(head.target);
+  head_.append("POST /v1/responses").append(query.empty() ? "" : "?").append(query).append(" HTTP/1.1\r\n");
+  for (const http::Header& header : head.all()) {
+    if (BelongsToTurn(header)) {
+      http::AppendHeader(head_, header.name, header.value);
+    }
+  }
+  head_ += "Content-Type: application/json\r\nAccept: text/event-stream\r\nConnection: close\r\n";
+  head_.shrink_to_fit();
+  Accept("", out);
+}
+
+ResponsesSession::Lane* ResponsesSession::LaneOf(std::string_view id) {
+  if (const auto found = std::ranges::find(lanes_, id, &Lane::id); found != lanes_.end()) {
+    lanes_.splice(lanes_.end(), lanes_, found);
+    return &lanes_.back();
+  }
+  if (lanes_.size() == kLanesMax) {  // the one that has been idle longest makes room
+    const auto idle = std::ranges::find_if(lanes_, [](const Lane& lane) { return !lane.turn && lane.queued.empty(); });
+    if (idle == lanes_.end()) {
+      return nullptr;
+    }
+    lanes_.erase(idle);
+  }
+  lanes_.emplace_back().id = id;
+  return &lanes_.back();
+}
+
+void ResponsesSession::OnEvent(std::string_view type, Json event, Outbox& out) {
+  const Json stream_id = event["stream_id"];
+  if (type == "response.steer") {
+    OnSteer(event, out);
+  } else if (type != "response.create") {
+    SendError({400, "unsupported_event", "The event's type must be response.create or response.steer.", "type"}, "",
+              out);
+  } else if (stream_id && (!stream_id.is_string() || stream_id.raw().size() > kStreamIdBytesMax)) {
+    SendError({400, "invalid_value", "stream_id must be a string of at most 256 bytes.", "stream_id"}, "", out);
+  } else if (Lane* const lane = LaneOf(stream_id ? stream_id.raw() : ""); !lane || lane->queued.size() == kQueuedMax) {
+    SendError({429, "too_many_turns", "At most 16 lanes may run, each with 16 waiting turns.", "stream_id"},
+              stream_id ? R"("stream_id":)" + std::string(stream_id.raw()) : "", out);
+  } else if (lane->turn != nullptr || !lane->queued.empty() || ending()) {
+    lane->queued.emplace_back(event.raw());
+  } else {
+    StartTurn(*lane, event, out);
+  }
+}
+
+void ResponsesSession::StartTurn(Lane& lane, Json event, Outbox& out) {
+  if (const Json input = event["input"]; input && !input.is_string() && !input.is_array()) {
+    SendErrorIn(lane, {400, "invalid_value", "input must be a string or a list.", "input"}, out);
+    return;
+  }
+  auto turn = std::make_unique<Turn>(*this);
+  turn->previous_id = event["previous_response_id"].text();
+  turn->stored = !event["store"].is_false();
+  turn->settings = SettingsOf(event);
+  const auto earlier = std::ranges::find_if(
+      lanes_, [&](const Lane& one) { return one.last.has_value() && one.last->response_id == turn->previous_id; });
+  Conversation& conversation = turn->conversation;
+  if (earlier != lanes_.end()) {
+    conversation.stored_id = earlier->last->stored_id;
+    conversation.items = earlier->last->items;
+    if (const std::string steering = std::exchange(earlier->last->steering, {}); !steering.empty()) {
+      dialect::JsonWriter(conversation.items).Raw(steering);
+    }
+  } else if (turn->previous_id.empty() || turn->stored) {
+    conversation.stored_id = turn->previous_id;
+  } else {
+    SendErrorIn(lane,
+                {400, "previous_response_not_found",
+                 "This connection does not have the previous response. Send the whole conversation instead.",
+                 "previous_response_id"},
+                out);
+    return;
+  }
+  AppendInput(event["input"], conversation.items);
+  if (event["generate"].is_false()) {
+    WarmUp(lane, *turn, event, out);
+  } else {
+    Call(lane, std::move(turn), out);
+  }
+}
+
+// No provider gets it. Its items are checked with the turn that continues from it.
+void ResponsesSession::WarmUp(Lane& lane, Turn& turn, Json event, Outbox& out) {
+  turn.conversation.response_id = std::string(dialect::kOwnResponse) + "warm" + std::to_string(context().rng.Next());
+  int sequence = 0;
+  for (const std::string_view status : {"in_progress", "completed"}) {
+    std::string text;
+    dialect::JsonWriter writer(text);
+    writer.Object().Text("type", sequence == 0 ? "response.created" : "response.completed");
+    writer.Number("sequence_number", sequence++).Object("response").Text("id", turn.conversation.response_id);
+    writer.Text("object", "response").Number("created_at", context().unix_us / 1'000'000).Text("status", status);
+    writer.Members(event, {"model"}).Raw("output", "[]").EndObject().EndObject();
+    SendIn(lane, text, out);
+  }
+  lane.last = std::move(turn.conversation);
+}
+
+void ResponsesSession::Call(Lane& lane, std::unique_ptr<Turn> turn, Outbox& out) {
+  const std::string body = websocket::RequestBody(turn->settings, turn->conversation);
+  std::string request = head_;
+  http::AppendHeader(request, "Content-Length", uint64_t{body.size()});
+  turn->call = start_(request.append("\r\n").append(body), *turn);
+  if (turn->call == nullptr) {
+    SendErrorIn(lane, {503, "gateway_busy", "This gateway has no file descriptors left. Try again.", ""}, out);
+  } else {
+    lane.turn = std::move(turn);
+  }
+}
+
+void ResponsesSession::Run(Outbox& out) {
+  bool busy = false;
+  for (auto lane = lanes_.begin(); open() && lane != lanes_.end(); ++lane) {
+    Pump(*lane, out);
+    if (!open()) {
+      return;
+    }
+    while (lane->turn == nullptr && !lane->queued.empty() && !ending()) {
+      const std::string event = std::move(lane->queued.front());
+      lane->queued.pop_front();
+      StartTurn(*lane, ParseEvent(event), out);
+    }
+    busy = busy || lane->turn != nullptr;
+  }
+  if (!open() || !FitMemory(out) || busy) {
+    return;
+  }
+  if (draining()) {
+    Close(kServiceRestart, "shutting_down", out);
+  } else if (ending()) {
+    SendError({400, "websocket_connection_limit_reached", "A connection lasts at most 60 minutes. Open a new one.", ""},
+              "", out);
+    Close(kNormalClosure, "websocket_connection_limit_reached", out);
+  }
+}
+
+void ResponsesSession::Pump(Lane& lane, Outbox& out) {
+  if (lane.turn == nullptr) {
+    return;
+  }
+  Turn& turn = *lane.turn;
+  for (exchange::Event event; turn.reader.Next(event);) {
+    if (!turn.reader.events()) {
+      RelayError(lane, event.data, out);
+    } else if (!turn.terminated) {
+      Relay(lane, event.data, out);
+    }
+  }
+  if (turn.status == 401 && turn.reader.ended()) {
+    Close(kPolicyViolation, "invalid_api_key", out);
+  } else if (turn.reader.ended()) {
+    EndTurn(lane, out);
+  }
+}
+
+void ResponsesSession::Relay(Lane& lane, std::string_view text, Outbox& out) {
+  Turn& turn = *lane.turn;
+  const Json event = ParseEvent(text);
+  const std::string_view type = event["type"].text();
+  if (type.empty() && !event["error"]) {
+    return;  // such as [DONE]
+  }
+  const Json response = event["response"];
+  const auto keep = [&turn](Json item) {
+    AppendOutput(item, turn.conversation.items);
+    AppendRequiredInput(item, turn.required_input);
+  };
+  if (response["id"].is_string()) {
+    turn.conversation.response_id = response["id"].text();
+  }
+  if (type == "response.output_item.done") {
+    turn.has_output = true;
+    keep(event["item"]);
+  } else if (type == "response.completed" || type == "response.incomplete") {
+    turn.completed = true;
+    for (const Json item : turn.has_output ? Json() : response["output"]) {
+      keep(item);
+    }
+  }
+  turn.terminated = type.empty() || IsTerminal(type);
+  if (type.empty() || type == "error") {  // over WebSocket it has a status, and its fields are nested
+    const Json error = event["error"].is_object() ? event["error"] : event;
+    std::string message;
+    dialect::AppendUnescaped(message, error["message"].text());
+    const std::string_view code = error["code"].text();
+    SendErrorIn(lane, {code == "guardrail_violation" ? 400 : 502, code, message, error["param"].text()}, out);
+    return;
+  }
+  // The provider was sent the items instead.
+  const Json previous = response["previous_response_id"];
+  if (previous.raw().empty() || previous.text() == turn.previous_id || turn.previous_id.empty()) {
+    SendIn(lane, event.raw(), out);
+    return;
+  }
+  const auto at = static_cast<size_t>(previous.raw().data() - text.data());
+  SendIn(lane,
+         context().arena->Join(
+             {text.substr(0, at), "\"", turn.previous_id, "\"", text.substr(at + previous.raw().size())}),
+         out);
+}
+
+void ResponsesSession::RelayError(Lane& lane, std::string_view body, Outbox& out) {
+  Turn& turn = *lane.turn;
+  const Json error = ParseEvent(body)["error"];
+  if (turn.status < 400 || !error.is_object()) {
+    return;  // EndTurn says it
+  }
+  std::string event;
+  dialect::JsonWriter writer(event);
+  writer.Object().Text("type", "error").Number("status", turn.status).Raw("error", error.raw());
+  if (!turn.retry_after.empty()) {
+    llm::AppendJsonString(writer.Object("headers").Name("retry-after").out(), turn.retry_after);
+    writer.EndObject();
+  }
+  writer.EndObject();
+  SendIn(lane, event, out);
+  turn.terminated = true;
+}
+
+void ResponsesSession::EndTurn(Lane& lane, Outbox& out) {
+  const std::unique_ptr<Turn> turn = std::move(lane.turn);
+  if (!turn->terminated) {
+    SendErrorIn(
+        lane, {turn->status >= 400 ? turn->status : 502, "provider_error", "The response ended without a result.", ""},
+        out);
+  }
+  Conversation& conversation = turn->conversation;
+  if (turn->completed && turn->stored && !conversation.response_id.starts_with(dialect::kOwnResponse)) {
+    conversation = {conversation.response_id, conversation.response_id, "", ""};
+  }
+  if (turn->completed) {
+    lane.last = std::move(conversation);
+  }
+  if (!turn->steers.empty()) {
+    ContinueSteered(lane, *turn, out);
+  }
+}
+
+void ResponsesSession::SendIn(const Lane& lane, std::string_view event, Outbox& out) {
+  const std::string_view rest = event.substr(event.find('{') + 1);
+  Send(lane.id.empty() ? event : context().arena->Join({R"({"stream_id":)", lane.id, ",", rest}), out);
+}
+
+void ResponsesSession::SendErrorIn(const Lane& lane, const llm::ApiError& error, Outbox& out) {
+  SendError(error, lane.id.empty() ? "" : R"("stream_id":)" + lane.id, out);
+}
+
+void ResponsesSession::OnTick(Outbox& out) {
+  Session::OnTick(out);
+  Run(out);
+}
+
+Instant ResponsesSession::Deadline() const {
+  return std::min(Session::Deadline(), ending() ? Instant::Never() : ends_at());
+}
+
+void ResponsesSession::OnBackpressure(Outbox& /*out*/) {
+  for (const Lane& lane : lanes_) {
+    if (lane.turn != nullptr) {
+      lane.turn->call->SetPaused(client_blocked());
+    }
+  }
+}
+
+size_t ResponsesSession::HeldBytes() const {
+  size_t bytes = 0;
+  for (const Lane& lane : lanes_) {
+    bytes += lane.last.has_value() ? lane.last->items.size() + lane.last->steering.size() : 0;
+    for (const std::string& event : lane.queued) {
+      bytes += event.size();
+    }
+    if (const Turn* const turn = lane.turn.get(); turn != nullptr) {
+      bytes += turn->settings.size() + turn->conversation.items.size() + turn->reader.held_bytes();
+      for (const Steer& steer : turn->steers) {
+        bytes += steer.input.size();
+      }
+    }
+  }
+  return bytes;
+}
+
+}  // namespace aurora::websocket

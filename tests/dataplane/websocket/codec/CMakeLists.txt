@@ -1,0 +1,1 @@
+aurora_test(websocket_codec_test SOURCES frame_test.cc DEPS aurora::websocket_codec)
