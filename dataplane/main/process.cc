@@ -181,6 +181,7 @@ Worker::Options Process::WorkerOptions(size_t index, const loop::ServerOptions& 
   // There is no policy, and so no such text, before metering has started.
   worker.texts = {[this](model::KeptText text) { metering_->SaveText(std::move(text)); },
                   static_cast<size_t>(config_.server.audit_body_max_bytes)};
+  worker.handlers = HandlerOptions();
   worker.cache = Cache();
   worker.recorder = RecorderOf(index);
   worker.jwt = JwtReaderOf(index);
@@ -286,6 +287,8 @@ void Process::Answer(const httpd::Request& request, const httpd::Responder& resp
     AnswerProviders(request, responder);
   } else if (request.path == "/providers/test") {
     AnswerTrial(request, responder);
+  } else if (request.path == "/mcp/tools") {
+    AnswerMcpTools(request, responder);
   } else if (probes::Ops::IsOpsPath(request.path)) {
     probes::OpsAnswer answer = ops_->Answer(request.path, uv::Loop::Now());
     responder.Send({.status = answer.status,

@@ -6,6 +6,7 @@
 // Errors: Create says in one line what to change; main prints it and exits 2.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -114,6 +115,9 @@ class Process {
   void AnswerResponsePage(const httpd::Request& request, const httpd::Responder& responder);
   void AnswerReprice(const httpd::Request& request, const httpd::Responder& responder);
   void AnswerProviders(const httpd::Request& request, const httpd::Responder& responder);
+  Handlers::Options HandlerOptions();
+  void TellMcpHealth(const std::string& name, const std::string& problem);
+  void AnswerMcpTools(const httpd::Request& request, const httpd::Responder& responder);
   void AnswerTrial(const httpd::Request& request, const httpd::Responder& responder);
 
   const config::Config config_;
@@ -146,6 +150,7 @@ class Process {
   std::unique_ptr<otlp::Exporter> exporter_;  // null: no telemetry is sent
   std::unique_ptr<openid::Provider> id_provider_;                  // null: clients send API keys only
   std::vector<std::unique_ptr<policy::JwtReader>> jwt_readers_;  // one per loop, or none
+  std::atomic<int64_t> socket_count_ = 0;  // WebSocket sessions of all loops
   std::vector<std::unique_ptr<Worker>> workers_;
   std::unique_ptr<httpd::Server> httpd_;
   std::unique_ptr<uv::Mailbox> mailbox_;
@@ -164,6 +169,7 @@ class Process {
   std::mutex mutex_;
   std::vector<std::shared_ptr<const model::Snapshot>>
       published_;  // guarded by mutex_; the latest snapshot is the last element
+  std::set<std::string> failing_mcp_servers_;  // guarded by mutex_
   std::unique_ptr<snapshot::Discovery> discovery_;
   std::unique_ptr<snapshot::TokenKeeper> tokens_;
   std::unique_ptr<snapshot::Reader> reader_;

@@ -235,6 +235,20 @@ void CheckCorsOrigins(Loading& loading) {
   }
 }
 
+// It becomes part of a header.
+void CheckPublicUrl(Loading& loading) {
+  std::string& url = loading.config.server.public_url;
+  url.erase(url.find_last_not_of('/') + 1);
+  const size_t host = url.starts_with("https://") ? 8 : url.starts_with("http://") ? 7 : 0;
+  const auto of_host = [](char c) {
+    return c > ' ' && c <= '~' && std::string_view("/?#@\"\\").find(c) == std::string_view::npos;
+  };
+  if (!url.empty() &&
+      (host == 0 || !std::all_of(url.begin() + static_cast<std::ptrdiff_t>(host), url.end(), of_host))) {
+    loading.Refuse("server.public_url", url, "is not allowed, want an origin such as https://ai.example.com");
+  }
+}
+
 // If one of the three paths is missing, the ports must not silently use clear text.
 void CheckClusterTls(Loading& loading) {
   const TlsFiles& tls = loading.config.cluster.tls;
@@ -327,6 +341,7 @@ void Validate(Loading& loading) {
   CheckPorts(loading);
   CheckListeners(loading);
   CheckCorsOrigins(loading);
+  CheckPublicUrl(loading);
   CheckTls(loading, "server.tls", c.server.tls, data_plane);
   CheckTls(loading, "admin.tls", c.admin.tls, !data_plane);
   CheckTls(loading, "cluster.tls", c.cluster.tls, true);

@@ -27,6 +27,8 @@ inline constexpr std::array kWebhookEvents = {
     WebhookEvent{"credential_accepted", "credential", " is accepted again", true},
     WebhookEvent{"credential_limited", "cooldown", " is rate limited", true},
     WebhookEvent{"credential_unlimited", "cooldown", " is no longer rate limited", true},
+    WebhookEvent{"mcp_server_failing", "mcp", " fails to list its tools", true},
+    WebhookEvent{"mcp_server_working", "mcp", " lists its tools again", true},
     WebhookEvent{"node_failed", "node", " has failed", false},
     WebhookEvent{"node_recovered", "node", " has recovered", false},
     WebhookEvent{"model_without_price", "price", " has no price", true},

@@ -33,6 +33,17 @@ TcpStream::TcpStream(Loop& loop) : loop_(loop) {
 
 TcpStream::~TcpStream() = default;
 
+std::pair<std::unique_ptr<TcpStream>, std::unique_ptr<TcpStream>> TcpStream::Pair(Loop& loop) {
+  int fds[2];
+  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, fds) != 0) {
+    return {};
+  }
+  std::pair streams{std::make_unique<TcpStream>(loop), std::make_unique<TcpStream>(loop)};
+  AURORA_CHECK(uv_tcp_open(streams.first->handle_.get(), fds[0]) == 0);
+  AURORA_CHECK(uv_tcp_open(streams.second->handle_.get(), fds[1]) == 0);
+  return streams;
+}
+
 int TcpStream::Connect(const sockaddr_storage& address) {
   loop_.AssertInThread();
   auto request = std::make_unique<uv_connect_t>();

@@ -11,6 +11,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include <sys/uio.h>
 
@@ -50,6 +51,9 @@ class TcpStream {
 
   // Starts connecting; OnConnected follows, never inside this call. Returns a uv error if connecting cannot start.
   [[nodiscard]] int Connect(const sockaddr_storage& address);
+
+  // Two streams that are connected to each other. Both are null if the process has no file descriptors left.
+  static std::pair<std::unique_ptr<TcpStream>, std::unique_ptr<TcpStream>> Pair(Loop& loop);
 
   // Both may be called repeatedly.
   void StartRead();

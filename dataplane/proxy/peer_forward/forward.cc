@@ -35,7 +35,7 @@ Forward::Forward(const Deps& deps, SavedHead head, const Caller& caller, std::st
   record_.auth_key_id = caller.key_id.view();
   record_.endpoint = caller.endpoint;
   record_.started_unix_us = deps.context.unix_us;
-  close_ = !head_.keep_alive() || head_.old_client();
+  close_ = !head_.keep_alive() || head_.old_client() || head_.websocket();
 }
 
 Forward::~Forward() {
@@ -215,7 +215,7 @@ void Forward::UpstreamFailed(UpstreamFailure failure, std::string_view detail, O
       return;
     case State::kRelaying:
       Break({502, "active_node_lost", "The active node aborted its response.", ""}, out);
-      Finish(Ending::kLost, out);
+      Finish(upgraded() ? Ending::kRelayed : Ending::kLost, out);
       return;
     default:
       return;

@@ -124,6 +124,9 @@ class Forward {
   void Frame(std::string_view bytes, exchange::Outbox& out);
   bool MayTryAgain() const;
   void Commit(const http::Head& head, exchange::Outbox& out);
+  void Upgrade(const http::Head& head, exchange::Outbox& out);
+  // The bytes of a WebSocket session pass in both directions as they are.
+  bool upgraded() const { return record_.status == 101; }
   void Refuse(std::string_view message, HoldEnd how, exchange::Outbox& out);
   void Fail(const llm::ApiError& error, std::string_view extra_lines, Ending how, exchange::Outbox& out);
   void Break(const llm::ApiError& error, exchange::Outbox& out);

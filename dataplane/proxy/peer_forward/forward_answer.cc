@@ -31,7 +31,11 @@ void Forward::ResponseHead(const http::Head& head, Outbox& out) {
   if (state_ != State::kSending) {
     return;
   }
-  if (head.status == 101 || head.status < 200) {
+  if (head.status == 101 && head_.websocket()) {
+    Upgrade(head, out);
+    return;
+  }
+  if (head.status < 200) {
     DropUpstream(out);
     Fail({502, "active_node_lost", "The active node switched protocols unexpectedly.", ""}, "", Ending::kLost, out);
     return;
@@ -63,6 +67,18 @@ void Forward::Commit(const http::Head& head, Outbox& out) {
   record_.stream = writer_.events() && writer_.framing() != answer::Framing::kLength;
 }
 
+void Forward::Upgrade(const http::Head& head, Outbox& out) {
+  kept_.Release();
+  replayable_ = false;
+  state_ = State::kRelaying;
+  record_.status = 101;
+  head_text_ = "HTTP/1.1 101 Switching Protocols\r\n";
+  for (const http::Header& header : head.all()) {
+    http::AppendHeader(head_text_, header.name, header.value);
+  }
+  out.client.Add(head_text_ += "\r\n");
+}
+
 void Forward::ResponseBody(std::string_view bytes, Outbox& out) {
   if (state_ != State::kRelaying || bytes.empty()) {
     return;
@@ -72,6 +88,11 @@ void Forward::ResponseBody(std::string_view bytes, Outbox& out) {
   }
   if (!client_blocked_) {
     deadline_ = deps_.context.now + deps_.rules.silence_max;
+  }
+  if (upgraded()) {
+    out.client.Add(bytes);
+    record_.response_bytes += bytes.size();
+    return;
   }
   if (writer_.events()) {
     last_[0] = bytes.size() > 1 ? bytes[bytes.size() - 2] : last_[1];
@@ -203,6 +224,9 @@ void Forward::Fail(const llm::ApiError& error, std::string_view extra_lines, End
 // A stream ends with an error event. Any other answer is cut off, so that nobody takes it for complete.
 void Forward::Break(const llm::ApiError& error, Outbox& out) {
   out.close_client = true;
+  if (upgraded()) {
+    return;
+  }
   const bool inside_event = last_[0] != '\n' || last_[1] != '\n';
   record_.response_bytes +=
       writer_.Break(dialect::ErrorEventOf(dialect_), error, inside_event, *deps_.context.arena, out.client);

@@ -5,13 +5,22 @@
 #include "dataplane/proxy/exchange/tools.h"
 #include "dataplane/http/headers/endpoints.h"
 #include "dataplane/routing/auth/authenticate.h"
+#include "dataplane/routing/auth/session_token.h"
 #include "shared/http/url.h"
 
 namespace aurora::forward {
+namespace {
+
+heads::Match MatchOf(const http::Head& head, memory::Arena& arena) {
+  const heads::EndpointInfo* const own = heads::MayHaveHandler(head) ? heads::FindHandlerRoute(head, arena) : nullptr;
+  return own != nullptr ? heads::Match{own, "", ""} : heads::FindEndpoint(http::PathOf(head.target), arena);
+}
+
+}  // namespace
 
 Caller CallerOf(const http::Head& head, memory::Arena& arena) {
   const std::string_view path = http::PathOf(head.target);
-  const heads::EndpointInfo* info = heads::FindEndpoint(path, arena).endpoint;
+  const heads::EndpointInfo* info = MatchOf(head, arena).endpoint;
   Caller caller;
   caller.dialect = info == nullptr ? heads::DialectOfPath(path) : info->dialect;
   caller.endpoint = info == nullptr ? model::Endpoint::kOther : info->endpoint;
@@ -19,7 +28,8 @@ Caller CallerOf(const http::Head& head, memory::Arena& arena) {
 }
 
 std::optional<Caller> Judge(const http::Head& head, const exchange::Context& context) {
-  if (exchange::CheckRoute(head, heads::FindEndpoint(http::PathOf(head.target), *context.arena), *context.arena)) {
+  const heads::Match match = MatchOf(head, *context.arena);
+  if (exchange::CheckRoute(head, match, *context.arena)) {
     return std::nullopt;
   }
   Caller caller = CallerOf(head, *context.arena);
@@ -28,7 +38,11 @@ std::optional<Caller> Judge(const http::Head& head, const exchange::Context& con
   }
   admission::Admission admission(context);
   admission::Caller known;
-  if (admission.Authenticate(policy::ExtractCredential(head), context.tools->sha256, context.tools->jwt, known)) {
+  exchange::Tools& tools = *context.tools;
+  policy::ClientSecret secret;
+  if (match.endpoint->handling == routes::Handling::kRealtime
+          ? admission.AuthenticateSocket(policy::ExtractSocketCredential(head), tools.sha256, tools.jwt, known, secret)
+          : admission.Authenticate(policy::ExtractCredential(head), tools.sha256, tools.jwt, known)) {
     return std::nullopt;
   }
   caller.sha256 = admission.key_hash();

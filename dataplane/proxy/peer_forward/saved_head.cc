@@ -1,5 +1,6 @@
 #include "dataplane/proxy/peer_forward/saved_head.h"
 
+#include "dataplane/http/headers/endpoints.h"
 #include "shared/http/encoder.h"
 
 namespace aurora::forward {
@@ -35,6 +36,10 @@ void SavedHead::Save(const http::Head& head) {
   }
   if (!host) {
     text_ += "Host: aurora\r\n";  // HTTP/1.0 requests may lack a Host header, HTTP/1.1 requires one
+  }
+  websocket_ = heads::WantsWebSocket(head);
+  if (websocket_) [[unlikely]] {
+    text_ += "Upgrade: websocket\r\nConnection: Upgrade\r\n";
   }
   method_ = head.method;
   body_ = head.body;

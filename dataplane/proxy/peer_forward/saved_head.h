@@ -27,6 +27,7 @@ class SavedHead {
   uint64_t content_length() const { return content_length_; }
   bool old_client() const { return old_client_; }  // the client uses HTTP/1.0
   bool keep_alive() const { return keep_alive_; }
+  bool websocket() const { return websocket_; }  // it is a handshake, and keeps the headers that say so
   bool expect_continue() const { return expect_continue_; }
 
  private:
@@ -42,6 +43,7 @@ class SavedHead {
   bool old_client_ = false;
   bool keep_alive_ = true;
   bool expect_continue_ = false;
+  bool websocket_ = false;
 };
 
 }  // namespace aurora::forward

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "dataplane/http/headers/cors.h"
+#include "dataplane/http/headers/endpoints.h"
 #include "dataplane/server/upstream/pool.h"
 #include "shared/base/check.h"
 #include "shared/http/encoder.h"
@@ -62,10 +63,7 @@ void ClientConnection::Process(std::string_view in) {
     }
     if (phase_ == Phase::kBusy && request_over_) {
       if (!in.empty()) {
-        pipelined_.append(in);
-        if (pipelined_.size() >= kPipelinedMax) {
-          wire_.Pause();
-        }
+        OnBytesAfterRequest(in);
       }
       break;
     }
@@ -109,6 +107,18 @@ void ClientConnection::Process(std::string_view in) {
     }
   }
   processing_ = false;
+}
+
+void ClientConnection::OnBytesAfterRequest(std::string_view in) {
+  if (websocket_) {
+    Step([&](auto& e) { e.RequestBody(in, loop_.outbox); });
+    Drain();
+    return;
+  }
+  pipelined_.append(in);
+  if (pipelined_.size() >= kPipelinedMax) {
+    wire_.Pause();
+  }
 }
 
 // False: the request waits, and OnTurn follows.
@@ -178,7 +188,9 @@ void ClientConnection::OnHead() {
     admin_ = std::make_unique<AdminForward>(loop_.context, *loop_.options.admin, wire_.PeerIp(),
                                             wire_.tls());
   } else if ((loop_.context.gate == nullptr && !PassesOn()) || MayServe(head)) {
-    exchange_ = loop_.TakeExchange();
+    Open(head);
+  } else {
+    websocket_ = heads::WantsWebSocket(head);
   }
   phase_ = Phase::kBusy;
   dial_count_ = 0;
@@ -190,6 +202,9 @@ void ClientConnection::OnHead() {
   if (exchange_ != nullptr) [[likely]] {
     exchange_->RequestHead(head, loop_.outbox);
     begun_ = exchange_->record().endpoint;
+  } else if (handler_ != nullptr) {
+    handler_->RequestHead(head, loop_.outbox);
+    begun_ = handler_->record().endpoint;
   } else if (forward_ != nullptr) {
     forward_->Begin(arrival_, false, loop_.outbox);
     begun_ = forward_->record().endpoint;
@@ -199,6 +214,18 @@ void ClientConnection::OnHead() {
   }
   loop_.metrics.Begin(begun_);
   DrainIfLong();
+}
+
+// Makes the exchange or the handler of a request that this node serves.
+void ClientConnection::Open(const http::Head& head) {
+  const routes::RouteInfo* const route =
+      heads::MayHaveHandler(head) ? heads::FindHandlerRoute(head, loop_.arena) : nullptr;
+  if (route == nullptr) [[likely]] {
+    exchange_ = loop_.TakeExchange();
+    return;
+  }
+  websocket_ = heads::WantsWebSocket(head);
+  handler_ = owner_.MakeHandler(*route, [this] { loop_.Arm(*this, loop_.context.now); });
 }
 
 void ClientConnection::AnswerLocally(const http::Head& head, std::string_view path) {
@@ -274,111 +301,6 @@ void ClientConnection::DrainIfLong() {
       out.finished || out.close_upstream) {
     Drain();
   }
-}
-
-void ClientConnection::FinishExchange(bool close) {
-  if (upstream_ != nullptr) {
-    loop_.pool->Close(*std::exchange(upstream_, nullptr));
-  }
-  loop::Turns::Leave(*this);
-  side_calls_.reset();
-  if (admin_ != nullptr) {
-    model::UsageRecord record;
-    record.endpoint = model::Endpoint::kAdmin;
-    record.status = static_cast<uint16_t>(admin_->status());
-    loop_.metrics.Finish(begun_, method_, record);
-    admin_.reset();
-  } else if (forward_ != nullptr) {
-    const model::UsageRecord& record = forward_->record();
-    loop_.metrics.Finish(begun_, method_, record);  // the node that served the request has metered it
-    if (record.status == 401 && !record.metered) {
-      loop_.NoteRefused(wire_.PeerIp());
-    }
-    forward_.reset();
-  } else {
-    const model::UsageRecord& record = exchange_->record();
-    loop_.metrics.Finish(begun_, method_, record);
-    if (record.status == 401 && record.attempts == 0 && !from_peer_) [[unlikely]] {
-      loop_.NoteRefused(wire_.PeerIp());
-    }
-    if (loop_.usage && !loop_.usage(record)) {
-      loop_.metrics.usage_dropped.Add();
-    }
-    ReleaseExchange();
-  }
-  if (!wire_.open()) {
-    Close();
-  } else if (close) {  // a head that went out before the drain has promised to keep the connection
-    phase_ = Phase::kDiscard;
-    CloseAfterFlush(!request_over_ || !pipelined_.empty());
-  } else if (request_over_) {
-    NextRequest();
-  } else {
-    phase_ = Phase::kDiscard;
-    discarded_ = 0;
-    wire_.Resume();
-    loop_.Arm(*this, loop_.context.now + loop_.options.head_timeout);
-  }
-}
-
-void ClientConnection::ReleaseExchange() {
-  if (std::exchange(large_, false)) [[unlikely]] {
-    loop_.ChargeStall(key_share());
-  }
-  if (side_call_ != nullptr && side_call_->has_job()) [[unlikely]] {
-    // The job borrows from the exchange, whose memory also stays counted until then.
-    side_call_->CancelJob(
-        [&loop = loop_, used = std::move(exchange_)]() mutable { loop.GiveExchange(std::move(used)); });
-    side_call_.reset();
-    return;
-  }
-  side_call_.reset();
-  if (wire_.blocked() && exchange_->lease().bytes() > 0) [[unlikely]] {
-    unsent_ = std::make_unique<memory::BodyLease>();
-    unsent_->MoveFrom(exchange_->lease());
-    (void)unsent_->Resize(wire_.queued_bytes());
-  }
-  loop_.GiveExchange(std::move(exchange_));
-}
-
-void ClientConnection::NextRequest() {
-  decoder_.Reset();
-  request_over_ = false;
-  phase_ = Phase::kIdle;
-  head_begun_ = false;
-  wire_.Resume();
-  loop_.Arm(*this, loop_.context.now + (close_when_done_ ? last_idle_ : loop_.options.idle_timeout));
-}
-
-void ClientConnection::CloseAfterFlush(bool linger) {
-  phase_ = Phase::kFlushing;
-  linger_ = linger;
-  if (wire_.queued_bytes() == 0) {
-    FlushDone();
-  } else {
-    loop_.Arm(*this, loop_.context.now + loop_.options.flush_timeout);
-  }
-}
-
-void ClientConnection::FlushDone() {
-  wire_.Shutdown();
-  if (!linger_) {
-    Close();
-    return;
-  }
-  phase_ = Phase::kLingering;
-  wire_.Resume();
-  loop_.Arm(*this, loop_.context.now + loop_.options.linger_timeout);
-}
-
-void ClientConnection::Close() {
-  if (phase_ == Phase::kClosed) {
-    return;
-  }
-  phase_ = Phase::kClosed;
-  loop_.timers.Disarm(*this);
-  wire_.Close();
-  owner_.Gone(*this);
 }
 
 void ClientConnection::OnWireEof() {
@@ -466,6 +388,8 @@ void ClientConnection::PolicyChanged() {
   if (phase_ == Phase::kBusy && admin_ == nullptr) {
     if (exchange_ != nullptr) {
       exchange_->PolicyChanged(loop_.context.snapshot, loop_.outbox);
+    } else if (handler_ != nullptr) {
+      handler_->PolicyChanged(loop_.outbox);
     } else {
       forward_->PolicyChanged(loop_.outbox);
     }

@@ -5,14 +5,16 @@
 // callbacks of the iteration.
 // Always: there is one exchange at a time, and the loop's Outbox is carried out before any callback returns. A request
 // that this node may not serve runs as a Forward (client_failover.cc). A request changes between Exchange and Forward
-// only while nothing of it was executed.
+// only while nothing of it was executed. MCP messages and WebSocket sessions run as a Handler instead of an Exchange.
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
 
+#include "dataplane/proxy/handler/handler.h"
 #include "dataplane/proxy/peer_forward/forward.h"
 #include "dataplane/server/loop/state.h"
 #include "dataplane/server/loop/wire.h"
@@ -29,6 +31,8 @@ class ClientOwner {
  public:
   virtual ~ClientOwner() = default;
   virtual void Gone(ClientConnection& connection) = 0;
+  virtual std::unique_ptr<exchange::Handler> MakeHandler(const routes::RouteInfo& route,
+                                                         std::function<void()> wake) = 0;
 };
 
 class ClientConnection final : private loop::WireObserver,
@@ -97,6 +101,8 @@ class ClientConnection final : private loop::WireObserver,
   void Step(F&& f) {
     if (exchange_ != nullptr) [[likely]] {
       f(*exchange_);
+    } else if (handler_ != nullptr) {
+      f(*handler_);
     } else if (forward_ != nullptr) {
       f(*forward_);
     } else {
@@ -109,7 +115,10 @@ class ClientConnection final : private loop::WireObserver,
   void OnHead();
   bool TakeTurn();
   void PaceReading();
-  uint32_t key_share() const { return exchange_->key_share(); }
+  uint32_t key_share() const { return exchange_ != nullptr ? exchange_->key_share() : handler_->key_share(); }
+  bool awaits_reply() const { return exchange_ != nullptr ? exchange_->awaits_reply() : handler_->awaits_reply(); }
+  void Open(const http::Head& head);
+  void OnBytesAfterRequest(std::string_view in);
   bool MayServe(const http::Head& head);
   // This node has not caught up with its cluster, and another one may serve meanwhile.
   bool PassesOn() const {
@@ -140,7 +149,9 @@ class ClientConnection final : private loop::WireObserver,
   void Ask(const steps::Question& question);
   void RunCalls(steps::Calls* calls);
   void FinishExchange(bool close);
+  void Report(const model::UsageRecord& record);
   void ReleaseExchange();
+  void ReleaseHandler();
   void NextRequest();
   void CloseAfterFlush(bool linger);
   void FlushDone();
@@ -151,6 +162,7 @@ class ClientConnection final : private loop::WireObserver,
   loop::Wire wire_;
   http::Decoder decoder_;
   std::unique_ptr<exchange::Exchange> exchange_;
+  std::unique_ptr<exchange::Handler> handler_;
   std::unique_ptr<AdminForward> admin_;
   std::unique_ptr<SideCall> side_call_;  // while a step of exchange_ waits for a reply
   std::unique_ptr<SideCalls> side_calls_;  // while exchange_ waits for several
@@ -176,6 +188,7 @@ class ClientConnection final : private loop::WireObserver,
   bool processing_ = false;  // Process is on the stack
   bool asking_ = false;      // Ask or RunCalls is running; its caller drains the outbox
   bool close_when_done_ = false;
+  bool websocket_ = false;  // the request is a handshake, so the bytes after it are no further request
   bool linger_ = false;
   bool large_ = false;  // the time that exchange_ takes of the loop is charged to its key
   forward::Arrival arrival_ = forward::Arrival::kServe;  // set together with forward_

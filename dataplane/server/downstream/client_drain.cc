@@ -35,7 +35,7 @@ void ClientConnection::Drain() {
     }
     // A call that outlives its question could send memory that now belongs to another request. A job stays until the
     // exchange is released, because it borrows from it.
-    if (side_call_ != nullptr && !side_call_->has_job() && !exchange_->awaits_reply()) [[unlikely]] {
+    if (side_call_ != nullptr && !side_call_->has_job() && !awaits_reply()) [[unlikely]] {
       side_call_.reset();
     }
     again = delivery.client_lost || delivery.upstream_lost || delivery.client_blocked ||
@@ -149,10 +149,11 @@ void ClientConnection::Dial(const model::Provider& provider, bool fresh) {
 }
 
 void ClientConnection::Ask(const steps::Question& question) {
-  large_ = large_ || (question.job != nullptr && exchange_->lease().bytes() > kLargeBytes);
+  large_ = large_ || (question.job != nullptr && exchange_ != nullptr && exchange_->lease().bytes() > kLargeBytes);
   side_call_ = std::make_unique<SideCall>(loop_, question, key_share(), [this](int status, std::string_view body) {
     loop_.loop.Retire(std::move(side_call_));  // it is on the stack
-    exchange_->Replied(status, body, loop_.outbox);
+    exchange_ != nullptr ? exchange_->Replied(status, body, loop_.outbox)
+                         : handler_->Replied(status, body, loop_.outbox);
     if (!asking_) {
       Drain();
       ProcessPipelined();
@@ -197,6 +198,9 @@ void ClientConnection::OnUpstreamFailed(UpstreamFailure failure, std::string_vie
 }
 
 void ClientConnection::OnUpstreamHead(const http::Head& head) {
+  if (websocket_ && head.status == 101) [[unlikely]] {
+    upstream_->Upgrade();
+  }
   Step([&](auto& e) { e.ResponseHead(head, loop_.outbox); });
   DrainIfLong();  // a retry gives up the connection here
 }

@@ -96,7 +96,6 @@ void ClientConnection::HandOverToPeer() {
 // Our own gate opened while the request waited. The request starts again, as if it had just arrived.
 void ClientConnection::ServeAfterAll() {
   std::unique_ptr<forward::Forward> waited = std::move(forward_);
-  exchange_ = loop_.TakeExchange();
   const exchange::GateLook look = loop_.failover->Look();
   loop_.context.term = look.term;
   saved_ = std::move(waited->head());
@@ -105,12 +104,14 @@ void ClientConnection::ServeAfterAll() {
   http::Decoder decoder(http::Decoder::Kind::kRequest, loop_.limits, &loop_.head);
   std::string_view in = text;
   AURORA_CHECK(decoder.Next(in) == http::Decoder::Event::kHead);
-  exchange_->RequestHead(decoder.head(), loop_.outbox);
+  Open(decoder.head());
+  exchange_ != nullptr ? exchange_->RequestHead(decoder.head(), loop_.outbox)
+                       : handler_->RequestHead(decoder.head(), loop_.outbox);
   if (!waited->body().empty()) {
-    exchange_->RequestBody(waited->body(), loop_.outbox);
+    Step([&](auto& e) { e.RequestBody(waited->body(), loop_.outbox); });
   }
   if (request_over_) {
-    exchange_->RequestEnd(loop_.outbox);
+    Step([&](auto& e) { e.RequestEnd(loop_.outbox); });
   }
   loop_.outbox.resume_client = !loop_.outbox.pause_client;
   loop_.loop.Retire(std::move(waited));  // the outbox may still refer to its bytes
@@ -150,6 +151,8 @@ void ClientConnection::ShutDown() {
   if (phase_ == Phase::kBusy && admin_ == nullptr) {
     if (exchange_ != nullptr) {
       exchange_->ShutDown(loop_.outbox);
+    } else if (handler_ != nullptr) {
+      handler_->ShutDown(loop_.outbox);
     } else {
       forward_->ShutDown(loop_.outbox);
     }

@@ -43,11 +43,7 @@ Worker::Worker(Options options)
     state_.context.charges = charges_.get();
   }
   if (!options_.objects_socket.empty()) {
-    const auto usage = [this](const model::UsageRecord& record) {
-      if (state_.usage && !state_.usage(record)) {
-        state_.metrics.usage_dropped.Add();
-      }
-    };
+    const auto usage = [this](const model::UsageRecord& record) { state_.Record(record); };
     const auto refresh = [this] {
       state_.Refresh();
       return state_.context.unix_us;
@@ -137,6 +133,7 @@ void Worker::Adopt(std::shared_ptr<const model::Snapshot> snapshot) {
   const uint64_t seq = state_.context.snapshot->seq;
   if (state_.context.snapshot->catalog != nullptr) {
     pool_.Prepare(*state_.context.snapshot->catalog);
+    handlers_.PolicyChanged();
     steps::StepSource*& steps = state_.context.steps;  // null while there is nothing to obey: requests pay nothing then
     if (steps == nullptr || steps == &guards_ || steps == responses_.get()) {  // a source that a test has set stays
       steps = state_.context.snapshot->catalog->guards == nullptr ? nullptr : &guards_;

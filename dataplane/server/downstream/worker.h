@@ -22,6 +22,7 @@
 #include "dataplane/server/loop/state.h"
 #include "dataplane/translate/response_store/keep_step.h"
 #include "dataplane/server/downstream/client_connection.h"
+#include "dataplane/server/downstream/handlers.h"
 #include "dataplane/server/downstream/listener.h"
 #include "dataplane/server/downstream/running_report.h"
 #include "dataplane/server/upstream/peer_warmth.h"
@@ -84,6 +85,7 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
     bool clustered = false;      // other nodes may have such responses
     std::string objects_socket;  // the control plane's; "": the owners of stored objects are not recorded
     model::TextKeeper texts;  // for workflows that keep the texts of their requests
+    Handlers::Options handlers;
     // used by this loop only; null: other nodes are dialled without TLS
     std::shared_ptr<tls::ClientContext> peer_trust;
   };
@@ -121,6 +123,7 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
   // Call this on the loop's thread only.
   loop::LoopState& state() { return state_; }
   upstream::UpstreamPool& pool() { return pool_; }
+  Handlers& handlers() { return handlers_; }
   size_t connection_count() const { return connections_.size(); }
   // Bytes for slow clients that the kernel has not accepted.
   size_t client_queued_bytes() const;
@@ -139,6 +142,9 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
   void Accept(std::unique_ptr<uv::TcpStream> stream, const std::shared_ptr<tls::ServerContext>& certificate,
               bool from_peer);
   void Gone(ClientConnection& connection) override;
+  std::unique_ptr<exchange::Handler> MakeHandler(const routes::RouteInfo& route, std::function<void()> wake) override {
+    return handlers_.Make(route, std::move(wake));
+  }
   void Tick();
   void Adopt(std::shared_ptr<const model::Snapshot> snapshot);
   void ClosePorts(Duration idle, int tries);
@@ -159,6 +165,7 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
   guard::Source guards_{options_.texts};
   std::unique_ptr<responses::Source> responses_;  // null: no answers are kept
   std::unique_ptr<loop::LoopFailover> failover_;
+  Handlers handlers_{state_, options_.handlers, [this](auto stream) { Accept(std::move(stream), nullptr, false); }};
   upstream::PeerWarmth warmth_;
   PeerPort peer_port_;
   uv::Mailbox mailbox_;

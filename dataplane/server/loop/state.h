@@ -176,6 +176,12 @@ struct LoopState {
     }
   }
 
+  void Record(const model::UsageRecord& record) {
+    if (usage && !usage(record)) {
+      metrics.usage_dropped.Add();
+    }
+  }
+
   // A request from `address` had no valid API key. The worker tells of it each second.
   void NoteRefused(std::string address) {
     constexpr size_t kAddressesMax = 1000;

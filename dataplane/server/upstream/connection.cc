@@ -313,8 +313,17 @@ void UpstreamConnection::TunnelData(std::string_view in) {
   StartTls();
 }
 
+void UpstreamConnection::UpgradedData(std::string_view in) {
+  if (!in.empty()) {
+    user_->OnUpstreamBody(in);
+  }
+  if (user_ != nullptr) {
+    user_->OnUpstreamBatch();
+  }
+}
+
 void UpstreamConnection::ResponseData(std::string_view in) {
-  for (;;) {
+  while (!upgraded_) {
     switch (decoder_.Next(in)) {
       case http::Decoder::Event::kNeedMore:
         user_->OnUpstreamBatch();
@@ -355,6 +364,7 @@ void UpstreamConnection::ResponseData(std::string_view in) {
       return;  // the exchange has given up the connection
     }
   }
+  UpgradedData(in);
 }
 
 void UpstreamConnection::OnWireEof() {
@@ -367,7 +377,7 @@ void UpstreamConnection::OnWireEof() {
     }
     return;
   }
-  if (decoder_.Eof() == http::Decoder::Event::kEnd) {
+  if (!upgraded_ && decoder_.Eof() == http::Decoder::Event::kEnd) {
     user_->OnUpstreamEnd(false);
     user_->OnUpstreamBatch();
   } else {

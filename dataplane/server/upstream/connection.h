@@ -54,6 +54,8 @@ class UpstreamConnection final : private loop::WireObserver, private loop::Timer
     expect_no_body_ = true;
     decoder_.ExpectNoBody();
   }
+  // Inside OnUpstreamHead of a 101: all further bytes are the body, and their end is a failure.
+  void Upgrade() { upgraded_ = true; }
   // True if the peer has closed an idle connection, even if the loop has not read that yet.
   bool ended() const;
   bool blocked() const { return wire_.blocked(); }
@@ -113,6 +115,7 @@ class UpstreamConnection final : private loop::WireObserver, private loop::Timer
   void StartTls();
   void TunnelData(std::string_view in);
   void ResponseData(std::string_view in);
+  void UpgradedData(std::string_view in);
   void Stand();
   void Fail(exchange::UpstreamFailure failure, std::string_view detail);
   bool WriteAbsolute(const exchange::Pieces& pieces);
@@ -126,6 +129,7 @@ class UpstreamConnection final : private loop::WireObserver, private loop::Timer
   bool expect_no_body_ = false;
   bool interim_ = false;  // a 1xx head is being read
   bool reusable_ = false;
+  bool upgraded_ = false;
   bool to_peer_ = false;
   bool write_failed_ = false;
   Instant idle_since_;
