@@ -44,7 +44,6 @@ int ParseArguments(CLI::App& app, int argc, const char* const* argv) {
 struct Flags {
   KeyFlags key;
   WriteFlags write;
-  TestedRequest tested;
   ExplainedRequest explained;
   TrafficFlags traffic;
   std::string id;
@@ -100,16 +99,13 @@ class Builder {
     for (const schema::KindNames& names : schema::kShared) {
       CLI::App* group = Entity(names.kind);
       if (names.kind == schema::kWorkflow) {
-        CLI::App* test = Leaf(group, "test", "Show which workflow applies to a request, and its effect",
-                              [this](Session& s) { return WorkflowTest(s, f_.tested); });
-        test->add_option("-f,--file", f_.tested.file, "JSON request body; - for stdin")->required();
-        test->add_option("--path", f_.tested.path, "Request path")->capture_default_str();
-        test->add_option("--user-path", f_.tested.user_path, "User path of the client's key");
-        test->add_option("--provider", f_.tested.provider, "Provider of the model, if the model name does not include "
-                                                           "it");
+        AddWorkflowTest(*group, action_);
         AddWriteFlags(WithId(Leaf(group, "deactivate", "Deactivate a workflow",
                                   [this](Session& s) { return WorkflowDeactivate(s, f_.id, f_.write); })),
                       f_.write);
+      }
+      if (names.kind == schema::kMcpServer) {
+        AddMcp(*group, action_);
       }
       if (names.kind == schema::kWebhook) {
         WithName(Leaf(group, "test", "Send a test event", [this](Session& s) { return WebhooksTest(s, f_.id); }));

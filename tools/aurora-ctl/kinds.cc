@@ -92,9 +92,11 @@ constexpr std::array kMcpServerColumns = {Column{"NAME", "name"}, Column{"URL", 
                                           Column{"ENABLED", "enabled"}, Column{"UPDATED", "updated_at", true}};
 constexpr std::array kMcpServerFlags = {
     FieldFlag{"--url", "url", FlagForm::kText, "The server's endpoint, such as https://docs.example.com/mcp"},
+    FieldFlag{"--secret-file", "secret", FlagForm::kFile, "File with the token or OAuth client secret; - for stdin"},
     FieldFlag{"--header", "header", FlagForm::kText, "Header for the secret; default: Authorization with Bearer"},
     FieldFlag{"--token-url", "token_url", FlagForm::kText, "OAuth token endpoint, for client credentials"},
     FieldFlag{"--client-id", "client_id", FlagForm::kText, "OAuth client id"},
+    FieldFlag{"--pinned", "pinned", FlagForm::kBoolean, "true: hide tools until they are approved"},
     FieldFlag{"--enabled", "enabled", FlagForm::kBoolean, "true or false"},
 };
 

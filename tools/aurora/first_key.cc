@@ -70,6 +70,15 @@ void PriceDemoModel(const Gateway& gateway) {
   }
 }
 
+void AddDemoMcpServer(const Gateway& gateway) {
+  const auto stored = Ask(gateway, {"mcp-servers", "get", "demo"});
+  Ask(gateway, {"mcp-servers", "set", "demo", "--url", "http://" + gateway.demo_listen + "/mcp"}).IgnoreError();
+  const auto first = Ask(gateway, {"keys", "get", "first"});
+  if (!stored.ok() && first.ok() && first->value("tools", nlohmann::json::array()).empty()) {
+    Ask(gateway, {"keys", "update", "first", "--tools", "demo/*"}).IgnoreError();
+  }
+}
+
 bool HasProvider(const Gateway& gateway) {
   const auto listed = Ask(gateway, {"providers", "list"});
   return !listed.ok() || !listed->value("providers", nlohmann::json::array({nullptr})).empty();

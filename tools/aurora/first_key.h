@@ -20,5 +20,7 @@ bool HasProvider(const Gateway& gateway);
 
 // Stores a price for the model `demo` unless it has one, so that the first requests show spend. Best effort.
 void PriceDemoModel(const Gateway& gateway);
+// Stores the demo provider as the MCP server "demo". The first time, the first key gets its tools.
+void AddDemoMcpServer(const Gateway& gateway);
 
 }  // namespace aurora::launcher

@@ -85,6 +85,7 @@ class Start {
       look_.Stop();
       if (!gateway_.demo_listen.empty()) {
         PriceDemoModel(gateway_);
+        AddDemoMcpServer(gateway_);
       }
       Say(*key);
       if (!HasProvider(gateway_)) {
@@ -140,7 +141,7 @@ int Supervise(const Gateway& gateway, rolepage::MappedPage page) {
 int Run(int argc, char** argv) {
   CLI::App app("Run a local gateway in the foreground. Ctrl-C stops it and keeps its state.", "aurora run");
   Wishes wishes;
-  app.add_flag("--demo", wishes.demo, "add a provider that needs no account; its model is called demo");
+  app.add_flag("--demo", wishes.demo, "add a model and an MCP server that need no account; both are called demo");
   app.add_option("--listen", wishes.listen, "HOST:PORT or a port for clients (default 127.0.0.1:8080)");
   app.add_option("--state-dir", wishes.state_dir, "databases and keys (default ~/.local/state/aurora)");
   app.add_option("--config", wishes.config, "settings file (default AURORA_CONFIG, else none)");

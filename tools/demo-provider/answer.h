@@ -37,6 +37,7 @@ struct Request {
 
 // Answers every endpoint except /arrivals and /stats. Unknown paths get 404 in OpenAI's error format.
 Answer Respond(const Request& request);
+Answer RespondAsMcpServer(const Request& request);
 
 // One function for each dialect; OpenAI's has two forms.
 Answer RenderOpenAi(const Ask& ask, const Saying& saying, const Request& request);

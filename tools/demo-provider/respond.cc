@@ -219,6 +219,9 @@ Answer RenderError(Dialect dialect, int status, std::string_view type, std::stri
 
 Answer Respond(const Request& request) {
   std::string_view path = request.path;
+  if (path == "/mcp") {
+    return RespondAsMcpServer(request);
+  }
   if (TakePrefix(path, "/v1beta/models")) {
     return Gemini(path, request);
   }

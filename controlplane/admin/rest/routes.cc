@@ -199,7 +199,7 @@ void UpdateKey(const Call& call, std::optional<std::vector<std::string>> all) {
 // A client may send back a key as it has read it. Fields that only the server sets are ignored there.
 void PutKey(Call call) {
   UpdateKey(call, std::vector<std::string>{"name", "description", "user_path", "allowed_providers",
-                                           "allowed_models", "denied_models", "rate_limits",
+                                           "allowed_models", "denied_models", "tools", "rate_limits",
                                            "expires_at", "enabled", "provider_admin", "person_header",
                                            "person_from_body"});
 }
@@ -317,6 +317,12 @@ void TestWebhook(Call call) {
   Show<v1::TestWebhookRequest, v1::TestWebhookResponse>(call, request);
 }
 
+void ListMcpTools(Call call) {
+  v1::ListMcpToolsRequest request;
+  request.set_server(call.id);
+  Show<v1::ListMcpToolsRequest, v1::ListMcpToolsResponse>(call, request);
+}
+
 // Seals the stored credentials with the encryption key of now, and changes nothing else.
 void ResealProvider(Call call) {
   v1::PutProviderRequest request;
@@ -385,6 +391,8 @@ constexpr std::array kRoutes = {
     Route{Method::kPost, "providers/:name/test", "", TestProvider, {"TestProvider"}},
     Route{Method::kPost, "providers/:name/reseal", kWrite, ResealProvider, {"PutProvider", kWritten, kReseal}},
     Route{Method::kPost, "webhooks/:name/test", "", TestWebhook, {"TestWebhook"}},
+    Route{Method::kGet, "mcp-tools", "", ListMcpTools, {"ListMcpTools"}},
+    Route{Method::kGet, "mcp-servers/:name/tools", "", ListMcpTools, {"ListMcpTools"}},
     Route{Method::kGet, "exchanges", "", Plain<v1::ListExchangesRequest, v1::ListExchangesResponse>,
           {"ListExchanges"}},
     Route{Method::kPost, "explain", "", Ask<v1::ExplainRequest, v1::ExplainResponse>, {"Explain"}},

@@ -37,7 +37,8 @@ absl::Status CheckToolName(std::string_view field, std::string_view name) {
 absl::Status CheckToolPrefix(std::string_view field, std::string_view pattern) {
   AURORA_RETURN_IF_ERROR(CheckToolName(field, pattern));
   const bool valid = pattern.find('*') >= pattern.size() - 1 && pattern.front() != ' ' && pattern.back() != ' ';
-  return valid ? absl::OkStatus() : Bad(field, Quote(pattern) + " is not allowed, want a tool's name or a prefix and *");
+  return valid ? absl::OkStatus()
+               : Bad(field, Quote(pattern) + " is not allowed, want a tool's name or a prefix and *");
 }
 
 absl::Status CheckServerUrl(std::string_view field, const std::string& url) {

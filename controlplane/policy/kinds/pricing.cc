@@ -67,6 +67,9 @@ absl::Status CheckPrices(const std::string& prefix, const Spec& spec) {
            {"image_output_per_mtok", spec.image_output_per_mtok()}}) {
     AURORA_RETURN_IF_ERROR(CheckUsd(prefix + field, usd, kPriceUsdMax));
   }
+  if constexpr (requires { spec.cached_audio_input_per_mtok(); }) {
+    return CheckUsd("cached_audio_input_per_mtok", spec.cached_audio_input_per_mtok(), kPriceUsdMax);
+  }
   return absl::OkStatus();
 }
 

@@ -15,6 +15,8 @@
 #include "dataplane/http/payload/token_estimate.h"
 #include "dataplane/limits/admission/charges.h"
 #include "dataplane/limits/admission/words.h"
+#include "dataplane/routing/mcp/servers.h"
+#include "dataplane/proxy/admission/admission.h"
 #include "dataplane/proxy/exchange/exchange.h"
 #include "dataplane/proxy/exchange/tools.h"
 #include "dataplane/proxy/explain/targets.h"
@@ -139,10 +141,22 @@ struct Judged {
   std::string person = {};  // the user path
 };
 
+// Who would serve a request. `provider` "": nobody.
+struct Served {
+  std::string_view provider;
+  std::string_view model;
+  uint32_t slot = 0;
+};
+
+Served ServedBy(const model::Catalog& catalog, const routing::Candidate& first, std::string_view asked) {
+  return {catalog.providers[first.provider].name, routing::ModelName(catalog, first, asked),
+          first.model == routing::kNoModel ? 0 : catalog.models[first.model].slot};
+}
+
 // The limits that cover the request, and whether one of them refuses it. The trial itself is not counted, because what
 // it took would be missing for a moment.
-void JudgeLimits(const exchange::Context& loop, const model::AuthKey& key, const routing::Candidate* first,
-                 const Judged& judged, Explanation& out) {
+void JudgeLimits(const exchange::Context& loop, const model::AuthKey& key, const Served& served, const Judged& judged,
+                 Explanation& out) {
   charges::Hold* const hold = loop.charges == nullptr || !loop.snapshot->counts
                                   ? nullptr
                                   : loop.charges->Begin(*loop.snapshot, key, judged.budgets, {judged.person});
@@ -150,16 +164,12 @@ void JudgeLimits(const exchange::Context& loop, const model::AuthKey& key, const
     return;
   }
   const model::Catalog& catalog = *loop.snapshot->catalog;
-  const model::Price* price = nullptr;
-  uint32_t slot = 0;
-  if (first != nullptr) {
-    slot = first->model == routing::kNoModel ? 0 : catalog.models[first->model].slot;
-    const std::string& provider = catalog.providers[first->provider].name;
-    const std::string_view model = routing::ModelName(catalog, *first, out.model);
-    price =
-        model::PriceOf(catalog, model::FactsOf(catalog, provider, model), provider, model, loop.unix_us / 1'000'000);
-  }
-  loop.charges->Estimate(*hold, key, slot, judged.body_size, !judged.cached, price);
+  const auto& [provider, model, slot] = served;
+  const model::Price* const price = provider.empty() ? nullptr
+                                                     : model::PriceOf(catalog, model::FactsOf(catalog, provider, model),
+                                                                      provider, model, loop.unix_us / 1'000'000);
+  const bool free = judged.cached || (provider.starts_with(mcp::kProviderPrefix) && price == nullptr);
+  loop.charges->Estimate(*hold, key, slot, judged.body_size, !free, price);
   for (const model::CountedLimit* limit : hold->limits) {
     out.limits.push_back({.scope = limit->Scope(),
                           .unit = UnitName(limit->unit),
@@ -179,11 +189,10 @@ void JudgeLimits(const exchange::Context& loop, const model::AuthKey& key, const
 }
 
 // What the request's first target brings with it: guardrails and a price. False: its workflow switches budgets off.
-bool AddRules(const exchange::Context& context, const routing::Candidate& first, const Asked& asked, Explanation& out) {
+bool AddRules(const exchange::Context& context, const Served& served, size_t prompt_bytes, Explanation& out) {
   constexpr std::array<std::string_view, 4> kSources = {"", "stored", "provider", "catalog"};
   const model::Catalog& catalog = *context.snapshot->catalog;
-  const std::string& provider = catalog.providers[first.provider].name;
-  const std::string_view model = routing::ModelName(catalog, first, out.model);
+  const auto& [provider, model, slot] = served;
   const guard::Choice choice =
       catalog.guards == nullptr ? guard::Choice() : catalog.guards->Find(out.user_path, provider, model);
   out.workflow = choice.workflow == nullptr ? "" : guard::ScopeOf(*choice.workflow);
@@ -191,7 +200,7 @@ bool AddRules(const exchange::Context& context, const routing::Candidate& first,
     out.guardrails.push_back(choice.plan->guardrails[i]->name);
   }
   model::TokenCounts tokens;
-  tokens.input = static_cast<int64_t>(asked.body.size()) / kBytesPerToken;
+  tokens.input = static_cast<int64_t>(prompt_bytes) / kBytesPerToken;
   const model::Charge charge = model::ChargeOf(
       catalog, model::FactsOf(catalog, provider, model),
       {.provider = provider, .model = model, .began_s = context.unix_us / 1'000'000, .tokens = &tokens});
@@ -199,6 +208,43 @@ bool AddRules(const exchange::Context& context, const routing::Candidate& first,
   out.input_tokens = tokens.input;
   out.input_nano_usd = charge.nano_usd;
   return choice.workflow == nullptr || choice.workflow->budget;
+}
+
+// No server is asked, so it is not known whether it has the tool.
+void ExplainToolCall(const exchange::Context& loop, const exchange::Context& context, const model::AuthKey& key,
+                     const Asked& asked, Json message, Judged judged, Explanation& out) {
+  const mcp::Servers* const servers = context.snapshot->catalog->mcp.get();
+  const std::string_view named = std::string_view(asked.path).substr(std::min<size_t>(asked.path.size(), 5));
+  out.model.clear();
+  dialect::AppendUnescaped(out.model, message["params"]["name"].text());
+  const mcp::MergedTool found = servers == nullptr ? mcp::MergedTool()
+                                : named.empty()    ? servers->FindMerged(out.model)
+                                                   : mcp::MergedTool{servers->Find(named), out.model};
+  const auto reject = [&out](int status, std::string_view code, const std::string& why) {
+    out.status = status;
+    out.code = code;
+    out.result = "rejected: " + why;
+  };
+  const mcp::Server* const server = found.server;
+  if (const admission::Rejected rejected =
+          admission::CheckKey(context.snapshot.get(), crypto::Sha256Of(kSecret), context.unix_us)) {
+    reject(rejected->error.status, rejected->error.code, std::string(rejected->error.message));
+  } else if (message["method"].text() != "tools/call") {
+    reject(400, "invalid_value", "only a message with the method tools/call can be explained");
+  } else if (server == nullptr) {
+    reject(404, "mcp_server_not_found", "no enabled MCP server has this name; on /mcp a tool is called SERVER__TOOL");
+  } else if (!mcp::IsGranted({key, judged.person.empty() ? key.user_path : judged.person}, *server, found.tool)) {
+    reject(403, "tool_not_allowed", "neither the key's tools nor a grant of " + server->name + " covers this tool");
+  } else if (server->pinned && !server->pins.contains(found.tool)) {
+    reject(403, "tool_not_allowed", "the tool has no pin; approve it with aurora-ctl mcp-servers approve");
+  } else if (!server->problem.empty()) {
+    reject(502, "mcp_server_error", "MCP server " + server->name + " " + server->problem);
+  } else {
+    out.result = "sent to MCP server " + server->name + (server->pinned ? ", if the tool still matches its pin" : "");
+    const Served served{server->address.name, found.tool};
+    judged.budgets = AddRules(context, served, 0, out);
+    JudgeLimits(loop, key, served, judged, out);
+  }
 }
 
 }  // namespace
@@ -271,8 +317,18 @@ Explanation Explain(const exchange::Context& loop, const Asked& asked) {
   dialect::JsonTree tree;
   (void)tree.Parse(asked.body);  // else its root is null
   out.model = match.model.empty() ? tree.root()["model"].text() : match.model;
+  std::string person = asked.person;
+  if (person.empty() && key->person_from_body) {
+    dialect::AppendUnescaped(person, tree.root()["user"].text());
+  }
+  Judged judged;
+  judged.person = model::PersonPath(key->user_path, model::PersonSegment(person), loop.snapshot->shared_limits.get());
+  if (asked.path == "/mcp" || asked.path.starts_with("/mcp/")) {
+    ExplainToolCall(loop, context, *key, asked, tree.root(), judged, out);
+    return out;
+  }
   routing::Route route;
-  bool budgets = true;
+  Served served;
   if (match.endpoint != nullptr && match.endpoint->handling == heads::Handling::kRelay && !out.model.empty()) {
     routing::Question question{out.model, match.endpoint, key.get(), context.now};
     question.unix_us = context.unix_us;
@@ -281,18 +337,14 @@ Explanation Explain(const exchange::Context& loop, const Asked& asked) {
     routing::Resolve(catalog, question, drawn, route);
     out.targets = TargetsOf(catalog, question, route, health);
     if (route.count > 0) {
-      budgets = AddRules(context, route.candidates[0], asked, out);
+      served = ServedBy(catalog, route.candidates[0], out.model);
+      judged.budgets = AddRules(context, served, asked.body.size(), out);
     }
   }
   Try(context, peek.get(), asked, out);
-  std::string person = asked.person;
-  if (person.empty() && key->person_from_body) {
-    dialect::AppendUnescaped(person, tree.root()["user"].text());
-  }
-  const Judged judged{budgets, peek != nullptr && peek->found(), llm::PromptQuarters(asked.body),
-                      model::PersonPath(key->user_path, model::PersonSegment(person),
-                                        loop.snapshot->shared_limits.get())};
-  JudgeLimits(loop, *key, route.count == 0 ? nullptr : &route.candidates[0], judged, out);
+  judged.cached = peek != nullptr && peek->found();
+  judged.body_size = llm::PromptQuarters(asked.body);
+  JudgeLimits(loop, *key, served, judged, out);
   return out;
 }
 

@@ -34,6 +34,7 @@ struct KeyFlags {
   std::optional<std::string> expires;  // RFC 3339, a duration from now ("30d"), or "never"
   std::optional<std::string> enabled;  // "true" | "false"
   std::optional<std::string> provider_admin;  // the same
+  std::optional<std::string> tools;
   std::optional<std::string> person_header;
   std::optional<std::string> person_from_body;  // "true" | "false"
   std::optional<double> budget_usd;    // of a new key
@@ -78,6 +79,9 @@ struct TestedRequest {
   std::string provider;  // "" = the one that the model's name begins with
 };
 int WorkflowTest(Session& session, const TestedRequest& request);
+// Each adds the commands of its kind to `group`.
+void AddMcp(CLI::App& group, std::function<int(Session&)>& action);
+void AddWorkflowTest(CLI::App& group, std::function<int(Session&)>& action);
 // What would become of a request now, and by which rules; or what became of the one with this id.
 struct ExplainedRequest {
   std::string request_id;

@@ -89,6 +89,12 @@ absl::Status FromFlags(const KeyFlags& flags, v1::AuthKey* key, std::vector<std:
     }
     fields->emplace_back("denied_models");
   }
+  if (flags.tools) {
+    for (const std::string& tool : config::SplitList(*flags.tools == "none" ? "" : *flags.tools)) {
+      key->add_tools(tool);
+    }
+    fields->emplace_back("tools");
+  }
   SetLimits(flags, key, fields);
   if (flags.expires) {
     fields->emplace_back("expires_at");

@@ -4,6 +4,8 @@
 #include <memory>
 #include <utility>
 
+#include <CLI/CLI.hpp>
+
 #include "dataplane/guardrails/config/convert.h"
 #include "dataplane/guardrails/engine/policy.h"
 #include "dataplane/guardrails/engine/source.h"
@@ -189,6 +191,16 @@ int WorkflowTest(Session& session, const TestedRequest& tested) {
   ShowTo(list, request, out);
   PrintEntity(session.out, session.format, out);
   return kOk;
+}
+
+void AddWorkflowTest(CLI::App& group, std::function<int(Session&)>& action) {
+  const auto tested = std::make_shared<TestedRequest>();
+  CLI::App* test = group.add_subcommand("test", "Show which workflow applies to a request, and its effect");
+  test->add_option("-f,--file", tested->file, "JSON request body; - for stdin")->required();
+  test->add_option("--path", tested->path, "Request path")->capture_default_str();
+  test->add_option("--user-path", tested->user_path, "User path of the client's key");
+  test->add_option("--provider", tested->provider, "Provider of the model, if the model name does not include it");
+  test->callback([&action, tested] { action = [tested](Session& s) { return WorkflowTest(s, *tested); }; });
 }
 
 }  // namespace aurora::ctl

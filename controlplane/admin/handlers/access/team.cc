@@ -113,10 +113,15 @@ absl::Status CheckCurrent(const Caller& caller, const store::EditContext& ctx) {
              : Outside(caller, "scope", now.id);
 }
 
-// The administration of a provider's account reaches beyond the team.
-absl::Status CheckProviderAdmin(const store::Entry& before, const std::string& written) {
+// The administration of a provider's account reaches beyond the team, and so do tools.
+absl::Status CheckGrantedRights(const store::Entry& before, const std::string& written) {
   AURORA_ASSIGN_OR_RETURN(const auto spec, DecodeStored<v1::AuthKeySpec>(written));
   AURORA_ASSIGN_OR_RETURN(const auto old, DecodeStored<v1::AuthKeyResolved>(before.resolved.value_or("")));
+  for (const std::string& tool : spec.tools()) {
+    if (std::ranges::count(old.spec().tools(), tool) == 0) {
+      return PermissionDenied("tools: the role team cannot grant " + kinds::Quote(tool) + "; ask an administrator");
+    }
+  }
   return spec.provider_admin() && !old.spec().provider_admin()
              ? PermissionDenied("provider_admin: the role team cannot grant it; ask an administrator")
              : absl::OkStatus();
@@ -134,7 +139,7 @@ store::Edit BoundEdit(const Caller& caller, store::Edit edit) {
     AURORA_RETURN_IF_ERROR(CheckOwnLimits(caller, ctx, *write));
     if (write->spec.has_value() && !write->deleted) {
       if (now.kind == schema::kAuthKey) {
-        AURORA_RETURN_IF_ERROR(CheckProviderAdmin(now, *write->spec));
+        AURORA_RETURN_IF_ERROR(CheckGrantedRights(now, *write->spec));
       }
       const std::optional<std::string> path = PathOf(ctx.reader, now.kind, *write->spec, true);
       if (!path.has_value() || !access::Covers(caller.user_path, *path)) {

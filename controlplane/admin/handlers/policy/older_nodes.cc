@@ -13,6 +13,9 @@ namespace aurora::admin {
 namespace {
 
 std::string_view NewFeatureOfKey(const v1::AuthKeySpec& spec) {
+  if (!spec.tools().empty()) {
+    return "tools";
+  }
   return !spec.person_header().empty() ? "person_header" : spec.person_from_body() ? "person_from_body" : "";
 }
 
@@ -31,8 +34,8 @@ std::string_view NewFeatureOf(std::string_view kind, const std::string& value) {
     v1::AuthKeyResolved key;
     return key.ParseFromString(value) && !key.has_deactivated_at() ? NewFeatureOfKey(key.spec()) : "";
   }
-  if (kind == schema::kWebhook) {
-    return "webhooks";
+  if (kind == schema::kWebhook || kind == schema::kMcpServer) {
+    return kind == schema::kWebhook ? "webhooks" : "MCP servers";
   }
   return kinds::ScopeOf(kind, value).value_or("").ends_with("/*") ? "a limit for each child of a path" : "";
 }

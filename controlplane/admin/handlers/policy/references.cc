@@ -270,7 +270,7 @@ class Collector {
 
   template <class Spec>
   void Selector(const Spec& spec) {
-    if (spec.selector() != "/") {
+    if (spec.selector() != "/" && !spec.selector().starts_with("mcp:")) {
       Pattern("selector", spec.selector());
     }
   }
@@ -286,7 +286,7 @@ class Collector {
       Add("features." + std::string(feature),
           "is off, which was the default of the version that stored this workflow; write it again with true or false");
     }
-    if (!spec.provider().empty()) {
+    if (!spec.provider().empty() && !spec.provider().starts_with("mcp:")) {
       Add("provider", WhyNoProvider(policy_, spec.provider()));
     }
     for (int i = 0; i < spec.guardrails_size(); ++i) {
