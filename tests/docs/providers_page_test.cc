@@ -141,10 +141,16 @@ std::string_view ProtocolName(provider::Protocol protocol) {
 
 // The cells of a route's row after its path. tests/e2e/test_rule_matrix.py tries each one on real processes.
 std::string RulesOf(const routes::RouteInfo& route) {
-  const bool lists = route.handling == routes::Handling::kModels || route.handling == routes::Handling::kKey;
-  const bool sent = route.model_in != routes::ModelIn::kNowhere;
+  using routes::Handling;
+  if (route.handling == Handling::kSocketTurns) {
+    return RulesOf(*std::ranges::find(routes::kFixedRoutes, route.path, &routes::RouteInfo::path));
+  }
+  const bool runs_model = route.model_in != routes::ModelIn::kNowhere && route.handling != Handling::kRealtimeSecret;
+  const bool names_models = runs_model || route.handling == Handling::kModels || route.handling == Handling::kKey;
+  const bool sent = runs_model || route.handling == Handling::kMcp;
+  const bool needs_key = route.handling != Handling::kKeyPage && route.handling != Handling::kMcpMetadata;
   std::string cells = " | " + std::string(ProtocolName(route.dialect)) + " |";
-  for (const bool applies : {route.handling != routes::Handling::kKeyPage, sent || lists, sent || lists, sent,
+  for (const bool applies : {needs_key, names_models, names_models, sent,
                              route.metering != routes::Metering::kFree, sent,
                              route.response_text != routes::ResponseText::kNotRead,
                              route.objects != routes::Objects::kNone, route.caching != routes::Caching::kNever}) {
@@ -155,10 +161,12 @@ std::string RulesOf(const routes::RouteInfo& route) {
 
 std::string RuleMatrix() {
   std::vector<std::pair<std::string, std::string>> rows;  // paths, and the cells that they share
-  for (const std::span<const routes::RouteInfo> table : {routes::kFixedRoutes, routes::kModelRoutes}) {
+  for (const std::span<const routes::RouteInfo> table :
+       {routes::kFixedRoutes, routes::kModelRoutes, routes::kHandlerRoutes, routes::kUpgradeRoutes}) {
+    const std::string opening = table.data() == routes::kUpgradeRoutes.data() ? "`ws:" : "`";
     for (const routes::RouteInfo& route : table) {
       const std::string cells = RulesOf(route);
-      const std::string path = "`" + std::string(route.path) + std::string(route.suffix) +
+      const std::string path = opening + std::string(route.path) + std::string(route.suffix) +
                                (route.matching == routes::Matching::kPrefix ? "*`" : "`");
       const auto same = std::find_if(rows.begin(), rows.end(), [&](const auto& row) { return row.second == cells; });
       same == rows.end() ? void(rows.emplace_back(path, cells)) : void(same->first += ", " + path);

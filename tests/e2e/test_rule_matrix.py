@@ -12,8 +12,12 @@ from types import SimpleNamespace
 
 import pytest
 from billed_cluster import ProviderlessNode, admin, new_key, set_budget
-from node import request, until
+from node import Response, request, until
 from upstream import Upstream
+from websockets.exceptions import InvalidStatus
+from websockets.frames import Frame
+from websockets.server import ServerProtocol
+from websockets.sync.client import connect
 
 PROVIDERS = {"OpenAI": "openai", "Anthropic": "anthropic", "Gemini": "gemini", "Bedrock": "bedrock", "Cohere": "cohere"}
 ASKED, SAID = "a forbidden question", "a forbidden reply"
@@ -71,15 +75,78 @@ class Gateway:
 
     def serve(self, connection):
         while (head := connection.read_head()) is not None:
-            connection.read_body(head)
+            path = head.split(" ")[1].split("?")[0]
+            if path == "/v1/realtime":
+                return self.talk(connection, head)
+            body = connection.read_body(head)
+            if path == "/mcp":
+                self.serve_tool(connection, json.loads(body))
+                continue
             self.received += 1
-            connection.answer(json.dumps(reply_to(head.split(" ")[1].split("?")[0])))
+            if b'"stream":true' not in body:
+                connection.answer(json.dumps(reply_to(path)))
+                continue
+            delta = {"type": "response.output_text.delta", "output_index": 0, "content_index": 0, "delta": SAID}
+            events = [delta, {"type": "response.completed", "response": reply_to(path)}]
+            text = "".join(f"event: {event['type']}\ndata: {json.dumps(event)}\n\n" for event in events)
+            connection.send("HTTP/1.1 200 OK\r\ncontent-type: text/event-stream\r\n")
+            connection.send(f"content-length: {len(text)}\r\n\r\n{text}")
+        return None
+
+    def serve_tool(self, connection, message):
+        self.received += message["method"] == "tools/call"
+        content = [{"type": "text", "text": SAID}]
+        result = {"protocolVersion": "2025-06-18", "tools": [{"name": "ask"}], "content": content}
+        connection.answer(json.dumps({"jsonrpc": "2.0", "id": message.get("id"), "result": result}))
+
+    def talk(self, connection, head):
+        protocol = ServerProtocol()
+        protocol.receive_data(head.rstrip().encode() + b"\r\n\r\n")
+        protocol.send_response(protocol.accept(*protocol.events_received()))
+        connection.send(b"".join(protocol.data_to_send()))
+        while data := connection.sock.recv(65536):
+            protocol.receive_data(data)
+            if any(isinstance(one, Frame) and b"response.create" in one.data for one in protocol.events_received()):
+                self.received += 1
+                for kind in ("response.created", "response.done"):
+                    protocol.send_text(json.dumps({"type": kind, "response": reply_to("/responses")}).encode())
+                connection.send(b"".join(protocol.data_to_send()))
+
+    def call_tool(self, headers, text, more):
+        params = {"name": "tools__ask", "arguments": {"text": text, **more}}
+        message = {"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": params}
+        response = request(self.node.proxy, "POST", "/mcp", message, headers)
+        response.status = 400 if b'"isError":true' in response.body else response.status
+        return response
+
+    def take_turn(self, path, headers, text, more):
+        """The last event as a response."""
+        turn = {"model": "openai-model", "input": text, "store": False}
+        if path == "/v1/realtime":
+            path, turn = f"{path}?model=openai-model", {"response": {"instructions": text}}
+        try:
+            with connect(f"ws://{self.node.host}:8080{path}", additional_headers=headers, proxy=None) as ws:
+                ws.send(json.dumps({"type": "response.create", **turn, **more}))
+                said = ws.recv(30)
+                while not re.search(r'"type": ?"(error|response.(done|completed|failed))"', said):
+                    said += "\n" + ws.recv(30)
+        except InvalidStatus as error:
+            return Response(error.response.status_code, {}, bytes(error.response.body))
+        last = json.loads(said.split("\n")[-1])
+        return Response(400 if last["type"] == "response.failed" else last.get("status", 200), {}, said.encode())
 
     def call(self, route, key, passed, text="hello", **more):
         """The response, and whether the provider got the request."""
+        headers = {"authorization": f"Bearer {key}", "x-person": "ann"}
+        before = self.received
+        if route.path.startswith(("ws:", "/mcp")):
+            asked = (headers, text, more)
+            response = self.call_tool(*asked) if route.path == "/mcp*" else self.take_turn(route.path[3:], *asked)
+            response.sent, response.lists_model = self.received > before, False
+            return response
         model = f"{route.provider}-model"
         path = route.path.replace("{model}", model).replace("/p/*", "/p/openai/v1/unknown")
-        listing = re.match(r"/v1(beta)?/models(/\*)?$|(/v1)?/key", path)
+        listing = re.match(r"/v1(beta)?/models(/\*)?$|(/v1)?/key|/.well-known", path)
         path = re.sub(r"/\*$", f"/{model}" if listing else "/x", path).removesuffix("*")
         if route.provider == "gemini":
             body = {"contents": [{"role": "user", "parts": [{"text": text}]}]}
@@ -89,13 +156,12 @@ class Gateway:
             body = {"model": model, "input": text, "store": False}
         else:
             body = {"model": model, "messages": [{"role": "user", "content": text}]}
-        before = self.received
         response = request(
             self.node.proxy,
             "GET" if listing else "POST",
             f"/p/{route.provider}{path}" if passed else path,
             None if listing else {**body, **more},
-            {"authorization": f"Bearer {key}", "x-person": "ann"},
+            headers,
         )
         response.sent = self.received > before
         listed = re.sub(rb'"denied_models":\[[^]]*]', b"", response.body)
@@ -202,6 +268,8 @@ def gateway():
     own = Gateway()
     try:
         own.node.start()
+        url = f"http://{own.provider.host}:{own.provider.port}/mcp"
+        admin(own.node, "PUT", "mcp-servers/tools", {"url": url, "grants": [{"user_path": "/", "tools": ["*"]}]})
         yield own
     finally:
         own.node.stop()
@@ -216,7 +284,7 @@ def test_the_matrix_and_the_probes_have_the_same_rules():
 def test_a_rule_holds_on_exactly_the_routes_that_the_matrix_names(gateway, rule):
     probe, wrong = PROBES[rule](gateway), []
     for route in ROUTES:
-        relayed = route.decisions["request limits"] and route.path != "/p/*"
+        relayed = route.decisions["request limits"] and not route.path.startswith(("/p/", "/mcp", "ws:"))
         for passed in (False, True) if relayed else (False,):
             responses = []
 
