@@ -28,7 +28,8 @@ expected-statuses = ["2xx", 400, 404, 409, 412, 422]
 # An export is a stream of YAML documents, and schemathesis by itself reads only a single one.
 HOOKS = """
 import schemathesis, yaml
-@schemathesis.deserializer("application/yaml")
+from schemathesis.core.media_types import YAML_MEDIA_TYPES
+@schemathesis.deserializer(*YAML_MEDIA_TYPES)
 def documents(context, response):
     return list(yaml.safe_load_all(response.content))
 """

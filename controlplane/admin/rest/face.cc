@@ -87,8 +87,8 @@ struct RestFace::State {
   void Refuse(const absl::Status& status, const httpd::Responder& responder);
   void AnswerDelayed();
   // The route for `method`. Null if the path has none; `allowed` then lists the methods that it has.
-  const rest::Route* FindRoute(http::Method method, std::string_view path, std::string_view* captured,
-                               std::string* allowed) const;
+  const rest::Route* FindRoute(http::Method method, std::string_view path, const httpd::Request& request,
+                               std::string_view* captured, std::string* allowed) const;
   void Dispatch(const rest::Route& route, std::string_view captured, const httpd::Request& request,
                 rest::Admission admitted, const httpd::Responder& responder);
   void Send(const httpd::Responder& responder, httpd::Response response) const {
@@ -178,21 +178,25 @@ void RestFace::State::AnswerDelayed() {
   }
 }
 
-const rest::Route* RestFace::State::FindRoute(http::Method method, std::string_view path,
+const rest::Route* RestFace::State::FindRoute(http::Method method, std::string_view path, const httpd::Request& request,
                                               std::string_view* captured, std::string* allowed) const {
   // As in OpenAPI, a path belongs to the most specific pattern that matches it, which comes first.
   std::string_view first;
+  // An entity may be named like an action ("x/deactivate"), so a request that fits a later pattern goes to that one.
+  const auto fits = [&](const rest::Route& route) {
+    return (method != http::Method::kPut || !request.body.empty()) && rest::ParseQuery(request.query, route.query).ok();
+  };
   for (const std::span<const rest::Route> table : tables) {
     for (const rest::Route& route : table) {
       if (!rest::Matches(route.pattern, path, captured)) {
         continue;
       }
-      if (route.method == method) {
+      first = first.empty() ? route.pattern : first;
+      if (route.method == method && (route.pattern == first || fits(route))) {
         return &route;
       }
       constexpr std::string_view kNames[] = {"GET", "HEAD", "POST", "PUT", "DELETE", "PATCH"};
       const std::string_view name = kNames[static_cast<size_t>(route.method)];
-      first = first.empty() ? route.pattern : first;
       if (route.pattern == first) {
         *allowed += (allowed->empty() ? "" : ", ") + std::string(name);
       }
@@ -267,7 +271,7 @@ void RestFace::State::Handle(const httpd::Request& request, const httpd::Respond
     const http::Method method =
         request.method == http::Method::kHead ? http::Method::kGet : request.method;
     std::string_view captured;
-    const rest::Route* route = FindRoute(method, path.substr(kPrefix.size()), &captured, &allowed);
+    const rest::Route* route = FindRoute(method, path.substr(kPrefix.size()), request, &captured, &allowed);
     if (route != nullptr) {
       Dispatch(*route, captured, request, std::move(admitted), responder);
       return;

@@ -46,6 +46,7 @@ constexpr std::string_view kErrorSchema = R"({
 constexpr std::string_view kParameterSchemas = R"({
   "wait": {"type": "string", "enum": ["local", "all"]},
   "models": {"type": "string", "description": "`true` adds the models"},
+  "cluster": {"type": "string", "description": "`true` covers every node"},
   "timeout_ms": {"type": "integer", "minimum": 0, "maximum": 60000},
   "page_size": {"type": "integer", "minimum": 0, "maximum": 1000},
   "last": {"type": "integer", "minimum": 0, "maximum": 1000}
