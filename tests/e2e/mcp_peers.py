@@ -128,6 +128,10 @@ class Handler(BaseHTTPRequestHandler):
             self.events(self.complete(text_result("waited")), last=True)
         elif name == "chatter":
             self.events(*[progress] * 2000, self.complete(text_result(text)), last=True)
+        elif name == "silent":
+            self.events(progress, last=True)
+        elif name == "browse":
+            self.fail(400, -32603, "The browser session has crashed")
         elif name == "crash":
             self.close_connection = True
         elif name == "ask" and "inputResponses" not in self.params:

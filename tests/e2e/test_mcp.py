@@ -1,6 +1,7 @@
 """The MCP gateway on three nodes. Each message of a client goes to the next node."""
 
 import base64
+import http.client
 import json
 import signal
 import threading
@@ -49,7 +50,9 @@ class Rig:
     def rows(self, key, count):
         def all_rows():
             return [
-                row for row in admin(self.node, "GET", "usage/log?page_size=500")["entries"] if row["auth_key_id"] == key.id
+                row
+                for row in admin(self.node, "GET", "usage/log?page_size=500")["entries"]
+                if row["auth_key_id"] == key.id
             ]
 
         eventually(lambda: len(all_rows()), count)
@@ -398,3 +401,58 @@ def test_a_message_above_the_limit_is_rejected(rig):
     client = rig.client(rig.all, LEGACY)
     assert len(client.text("old__echo", "x" * 4_000_000)) == 4_000_006
     assert client.raw(None, {"content-length": str(9 << 20)}).status == 413
+
+
+@pytest.mark.parametrize(("version", "server"), [(LEGACY, "old"), (MODERN, "new")])
+def test_a_stream_without_a_result_is_an_error(rig, version, server):
+    key = rig.key(f"{server}/*")
+    client = rig.client(key, version, server, merged=False)
+    assert "sent no result" in client.text("silent")
+    # The server writes this id with an escape.
+    call = {"jsonrpc": "2.0", "id": "é", "method": "tools/call", "params": {"name": "chatter"}}
+    if version == LEGACY:
+        assert "result" in client.raw(json.dumps(call, ensure_ascii=False).encode()).last()
+    assert rig.rows(key, 2 if version == LEGACY else 1)[0]["outcome"] == "server_error"
+
+
+def test_an_error_that_mentions_a_session_does_not_repeat_the_call(single):
+    own = single()
+    server = own.add("old", LEGACY)
+    server.tools["browse"] = "A tool."
+    assert own.client(own.key("*"), MODERN).text("old__browse") == "The browser session has crashed"
+    assert len(server.of("tools/call")) == 1
+
+
+def test_calls_that_wait_for_one_handshake_share_its_failure(single):
+    own = single()
+    server = own.add("old", LEGACY)
+    client = own.client(own.key("*"), LEGACY)
+    until(client.tools, "the server is listed")
+    server.responsive.clear()
+    server.authorization = "Bearer another"
+    calls = [http.client.HTTPConnection(*own.node.proxy, timeout=30) for _ in range(20)]
+    for number, call in enumerate(calls):
+        body = {"jsonrpc": "2.0", "id": number, "method": "tools/call", "params": {"name": "old__echo"}}
+        call.request("POST", "/mcp", json.dumps(body).encode(), client.headers)
+    client.send("ping").last()
+    server.responsive.set()
+    for call in calls:
+        assert b"rejects this gateway's credential" in call.getresponse().read()
+        call.close()
+    assert len(server.of("initialize")) < 10
+
+
+def test_the_guardrails_of_a_tool_cannot_be_avoided_by_fetching_its_result_later(single):
+    own = single()
+    server = own.add("old", LEGACY)
+    client = own.client(own.key("*"), LEGACY, "old", merged=False)
+    assert client.raw(None, {"last-event-id": "1"}, "GET").status == 405
+    write(own.node, "guardrails/pii", {"type": "pii_redact", "direction": "output"})
+    write(own.node, "workflows", {"name": "all", "features": {"guardrails": False}}, "POST")
+    scope = {"provider": "mcp:old", "model": "reverse"}
+    write(own.node, "workflows", {"name": "tool", **scope, "guardrails": [{"ref": "pii", "step": 1}]}, "POST")
+    assert "ann@" in client.text("echo", "ann@example.org")
+    assert "ann@" not in client.text("reverse", "gro.elpmaxe@nna")
+    for reply in (client.raw(None, {"last-event-id": "1"}, "GET"), client.send("tasks/result", taskId="1")):
+        assert reply.last()["error"]["data"]["code"] == "workflow_not_enforceable"
+    assert not server.of("tasks/result")

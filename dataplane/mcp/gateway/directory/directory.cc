@@ -78,28 +78,40 @@ void Directory::OnListed(const Server& server, Lister& lister) {
   }
 }
 
+// A call may outlive its server's URL or credential, and must not drop the list of the new one.
+void Directory::Doubt(const Server& server) {
+  if (const auto found = entries_.find(server.name);
+      found != entries_.end() && found->second.identity == server.identity) {
+    found->second.doubted = true;
+  }
+}
+
 void Directory::Prune(const Servers* servers) {
   std::erase_if(entries_, [servers](const auto& each) { return servers == nullptr || !servers->Find(each.first); });
 }
 
 Directory::SessionEntry Directory::OpenSession(const ServerPtr& server, std::string_view caller) {
   const std::string name = SessionName(*server, caller);
-  if (const auto found = sessions_.find(name); found != sessions_.end()) {
-    return found->second.problem.empty() ? found->second : sessions_.extract(found).mapped();
+  const auto is_current = [this](const SessionEntry& entry) {
+    return entry.problem.empty() || now_ - entry.ended_at < kListAgeMin;
+  };
+  if (const auto found = sessions_.find(name); found != sessions_.end() && is_current(found->second)) {
+    return found->second;
   }
   if (sessions_.size() >= kSessionsMax / 2) {
     older_sessions_ = std::exchange(sessions_, {});
   }
-  if (auto older = older_sessions_.extract(name); !older.empty() && !older.mapped().running) {
+  if (auto older = older_sessions_.extract(name);
+      !older.empty() && !older.mapped().running && is_current(older.mapped())) {
     return sessions_[name] = std::move(older.mapped());
   }
   auto handshake = std::make_shared<Handshake>(server);
   handshake->Begin();
   runner_.Run(handshake, kDialogueTimeMax, [this, name, handshake] {
-    sessions_[name] = {handshake->session(), handshake->error(), false};
+    sessions_[name] = {handshake->session(), handshake->error(), false, now_};
     WakeWaiting();
   });
-  return sessions_[name];
+  return sessions_[name] = {};
 }
 
 void Directory::ForgetSession(const Server& server, std::string_view caller, const Session& session) {

@@ -47,6 +47,7 @@ class Directory {
     Session session;
     std::string problem;
     bool running = true;
+    Instant ended_at;  // of the handshake
   };
   // Called when a server begins to fail, and with "" when it works again.
   using OnHealth = std::function<void(const std::string& server, const std::string& problem)>;
@@ -63,11 +64,12 @@ class Directory {
   };
   // Begins to list the server's tools, unless the list is that young or is being read.
   void Refresh(const ServerPtr& server, Age age);
-  void Doubt(const Server& server) { EntryOf(server).doubted = true; }
+  void Doubt(const Server& server);
   // Forgets the servers that the policy no longer has. Null: it has none.
   void Prune(const Servers* servers);
 
-  // This node's session for a caller, which is opened if there is none. A failure is returned once.
+  // This node's session for a caller, which is opened if there is none. A failure stays for a second, so that
+  // all who have waited for the handshake get it.
   SessionEntry OpenSession(const ServerPtr& server, std::string_view caller);
   // The server no longer knows it.
   void ForgetSession(const Server& server, std::string_view caller, const Session& session);

@@ -39,6 +39,10 @@ void Exchange::Guard(Outbox& out) {
     Reserve(out);
     return;
   }
+  if (const Rejected rejected = CheckLateResults()) {
+    Reject(*rejected, out);
+    return;
+  }
   texts_ = TextsOf(message_);
   admission().ApplyWorkflow(FilterInput(), filters_.policy(), usage());
   if (counted_ && admission().has_limits() && (filters_.sees() & steps::Step::kRequest) != 0) {
@@ -48,6 +52,17 @@ void Exchange::Guard(Outbox& out) {
     }
   }
   OnRequestFiltered(filters_.BeginRequest(FilterInput()), out);
+}
+
+// A resumed stream and a task deliver the result of a call without the name of its tool.
+admission::Rejected Exchange::CheckLateResults() const {
+  const bool late = !bridged_ && (!headers_.last_event.empty() || message_.method().starts_with("tasks/"));
+  if (!late || context().steps->ModelsWithOtherGuardrails(FilterInput(), *context().snapshot).empty()) {
+    return std::nullopt;
+  }
+  return admission::Forbidden("workflow_not_enforceable",
+                              "A tool of this MCP server has guardrails of its own, which cannot be applied to a "
+                              "resumed stream or to a task.");
 }
 
 void Exchange::OnRequestFiltered(exchange::Filtered filtered, Outbox& out) {

@@ -102,6 +102,7 @@ class Exchange final : public exchange::Handler, private Directory::Waiter {
   // call.cc: from the guardrails to the server
   void Guard(Outbox& out);
   steps::Request FilterInput() const;
+  Rejected CheckLateResults() const;
   void OnRequestFiltered(exchange::Filtered filtered, Outbox& out);
   admission::Demand Demand() const;
   void Reserve(Outbox& out);
@@ -191,8 +192,9 @@ class Exchange final : public exchange::Handler, private Directory::Waiter {
   std::string lines_;  // headers that this node adds
   exchange::EventReader reader_;
   exchange::Event event_;
-  Message reply_;  // of event_
+  Message reply_;                           // of event_
   std::optional<model::Outcome> answered_;  // the client has its response
+  bool resumable_ = false;                  // the client has the id of an event
   bool client_blocked_ = false;
   size_t tools_hash_ = 0;  // of those that a listener was told of; 0: it does not want to know
   Instant tell_at_;        // not before

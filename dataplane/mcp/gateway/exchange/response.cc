@@ -1,5 +1,6 @@
 // From the server to the client.
 #include <algorithm>
+#include <array>
 
 #include "absl/strings/ascii.h"
 #include "dataplane/mcp/gateway/exchange/bridge.h"
@@ -15,6 +16,15 @@ constexpr Duration kStreamEndWithin = Duration::Millis(500);
 
 bool IsBlank(std::string_view data) {
   return data.find_first_not_of(" \n") == std::string_view::npos;
+}
+
+// The specification asks for 404, but some servers send 400. An error that only mentions a session may be the tool's.
+bool RejectsSession(int status, std::string_view body) {
+  constexpr auto kPhrases = std::to_array<std::string_view>(
+      {"session id", "session-id", "sessionid", "invalid session", "session not found", "server not initialized"});
+  const std::string text = absl::AsciiStrToLower(std::string(status == 400 ? body.substr(0, 1024) : ""));
+  return status == 404 ||
+         std::ranges::any_of(kPhrases, [&text](std::string_view one) { return text.find(one) != std::string::npos; });
 }
 
 }  // namespace
@@ -125,6 +135,8 @@ void Exchange::Pump(Outbox& out) {
 }
 
 void Exchange::TakeMessage(Outbox& out) {
+  resumable_ = resumable_ ||
+               (!modern_ && (event_.fields.starts_with("id:") || event_.fields.find("\nid:") != std::string::npos));
   if (reader_.events() && IsBlank(event_.data)) {  // it only has an id, from which the client can resume
     if (!bridged_) {
       Write(event_.fields, "", out);
@@ -182,8 +194,8 @@ void Exchange::OnResponseFiltered(exchange::Filtered filtered, Outbox& out) {
 }
 
 void Exchange::Deliver(Outbox& out) {
-  const bool last = reply_.is_response() && method_ != http::Method::kGet &&
-                    (bridged_ || !reader_.events() || reply_.id() == message_.id());
+  // The ids are not compared, because a server may write the same one with other escapes.
+  const bool last = reply_.is_response() && method_ != http::Method::kGet;
   std::string changed;
   if (bridged_ && last) {
     changed = BridgeResponse(reply_, message_.id(), modern_);
@@ -238,11 +250,9 @@ std::string Exchange::PrivateResult() {
   return WithPayload(reply_, payload);
 }
 
-// True: the server no longer knows this node's session and has executed nothing, so the call is sent once more. The
-// specification asks for 404, but some servers send 400.
+// True: the server no longer knows this node's session and has executed nothing, so the call is sent once more.
 bool Exchange::ReopenSession(Outbox& out) {
-  if (!bridged_ || session_.id.empty() || !reader_.ended() ||
-      (status_ != 404 && (status_ != 400 || absl::AsciiStrToLower(event_.data).find("session") == std::string::npos))) {
+  if (!bridged_ || session_.id.empty() || !reader_.ended() || !RejectsSession(status_, event_.data)) {
     return false;
   }
   directory_.ForgetSession(*server_, SessionPurpose(), session_);
@@ -261,7 +271,7 @@ void Exchange::OnServerDone(Outbox& out) {
     Respond(200, "", *answered_, out);
   } else if (ReopenSession(out)) {
     return;
-  } else if (bridged_ || (message_.is_request() && !reader_.events() && status_ < 400)) {
+  } else if (bridged_ || (message_.is_request() && !resumable_ && !listens() && status_ < 400)) {
     Fail("sent no result (status " + std::to_string(status_) + ")", model::Outcome::kServerError, out);
   } else if (status_ >= 400) {
     const std::string message =
