@@ -80,7 +80,10 @@ class Realtime:
                 if event["type"] == "input_audio_buffer.commit":
                     usage = {"type": "duration", "seconds": 30}
                     send("conversation.item.input_audio_transcription.completed", transcript="hi", usage=usage)
-                if event["type"] not in ("response.create", "input_audio_buffer.commit"):
+                if (
+                    event["type"] not in ("response.create", "input_audio_buffer.commit")
+                    or event.get("event_id") == "quiet"
+                ):
                     continue
                 turn += 1
                 send("response.created", response={"id": f"resp_{turn}", "status": "in_progress"})

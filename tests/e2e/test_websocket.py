@@ -12,7 +12,9 @@ from elastic import eventually
 from failover import ActivePassive
 from mcp_peers import LEGACY, Client, Server
 from node import Node, free_address, request, until
+from polyglot import Said, responses_events
 from realtime_provider import KEY, PRICE, Realtime
+from upstream import Upstream
 from websockets.exceptions import ConnectionClosed, InvalidStatus
 from websockets.sync.client import connect
 
@@ -55,6 +57,7 @@ def small(voice):
         voice,
         AURORA_SERVER_LIMITS_WEBSOCKET_SESSIONS_MAX="3",
         AURORA_SERVER_LIMITS_WEBSOCKET_MESSAGE_MAX_BYTES="100000",
+        AURORA_SERVER_LIMITS_BODY_MAX_BYTES="400000",
         AURORA_SERVER_DRAIN_TIMEOUT="1s",
     )
 
@@ -69,7 +72,9 @@ def new_key(node, **more):
 
 def rows(node, key, count):
     def found():
-        return [row for row in admin(node, "GET", "usage/log?page_size=500")["entries"] if row["auth_key_id"] == key["id"]]
+        return [
+            row for row in admin(node, "GET", "usage/log?page_size=500")["entries"] if row["auth_key_id"] == key["id"]
+        ]
 
     eventually(lambda: len(found()), count)
     return sorted(found(), key=lambda row: (row["started_at"], int(row["id"])))
@@ -77,7 +82,13 @@ def rows(node, key, count):
 
 def session(node, key, path="/v1/responses", **more):
     headers = {"authorization": f"Bearer {key['value']}"} if key else {}
-    return connect(f"ws://{node.host}:8080{path}", additional_headers=headers, proxy=None, max_size=None, **{"max_queue": None, **more})
+    return connect(
+        f"ws://{node.host}:8080{path}",
+        additional_headers=headers,
+        proxy=None,
+        max_size=None,
+        **{"max_queue": None, **more},
+    )
 
 
 def status_of(node, key, path, **more):
@@ -355,3 +366,100 @@ def test_a_passive_node_forwards_and_a_client_secret_works_on_any_node(voice):
     finally:
         cluster.stop()
         tools.stop()
+
+
+def test_a_session_cannot_keep_conversations_without_a_bound(small):
+    with session(small, new_key(small)) as ws:
+        previous = None
+        for _ in range(4):
+            previous = turn(ws, generate=False, input="x" * 90_000, previous_response_id=previous)["response"]["id"]
+        assert turn(ws, generate=False, input="x" * 90_000, previous_response_id=previous)["status"] == 413
+        for lane in range(7):
+            assert turn(ws, generate=False, stream_id=str(lane), previous_response_id=previous)["stream_id"] == str(
+                lane
+            )
+        create(ws, generate=False, stream_id="8", previous_response_id=previous)
+        assert (read_until(ws)["error"]["code"], closed(ws)) == ("request_too_large", 1009)
+
+
+def test_another_lane_can_continue_before_the_stream_of_a_response_has_ended():
+    def serve(connection):
+        while head := connection.read_head():
+            if head.startswith("POST"):
+                requests.append((head, json.loads(connection.read_body(head))))
+                connection.sse(*responses_events(Said("", "hello", [])))
+            else:
+                connection.answer()
+
+    requests, provider = [], Upstream(serve)
+    node = Node(
+        f'[providers.p]\ntype = "openai"\nbase_url = "http://{provider.host}:{provider.port}/v1"\nmodels = ["gpt-5"]\n'
+    )
+    try:
+        headers = {"x-api-key": new_key(node.start())["value"], "idempotency-key": "of-the-handshake"}
+        with connect(f"ws://{node.host}:8080/v1/responses", additional_headers=headers, proxy=None) as ws:
+            first = turn(ws, "p/gpt-5", input="one")["response"]["id"]
+            assert (
+                turn(ws, "p/gpt-5", input="two", stream_id="b", previous_response_id=first)["type"]
+                == "response.completed"
+            )
+        assert [item["role"] for item in requests[1][1]["input"]] == ["user", "assistant", "user"]
+        assert "of-the-handshake" not in requests[1][0], "a provider would take the turn for a repetition"
+    finally:
+        node.stop()
+        provider.stop()
+
+
+def transcribe_with(ws, model):
+    ws.send(
+        json.dumps({"type": "session.update", "session": {"audio": {"input": {"transcription": {"model": model}}}}})
+    )
+    return read_until(ws, "session.updated")
+
+
+def test_a_spent_budget_ends_a_session_that_only_transcribes(gateway):
+    write(gateway, "model-pricing/voice%2Fscribe", {"input_per_mtok": 0, "output_per_mtok": 0, "per_audio_minute": 1})
+    write(gateway, "budgets/path:/scribes@month", {"limit_usd": 1})
+    key = new_key(gateway, user_path="/scribes")
+    with session(gateway, key, VOICE) as ws:
+        transcribe_with(ws, "scribe")
+        for _ in range(5):
+            ws.send('{"type":"input_audio_buffer.commit","event_id":"quiet"}')
+        assert (read_until(ws)["status"], closed(ws)) == (429, 1008)
+    assert [int(row["cost_nano_usd"]) for row in rows(gateway, key, 3)] == [500_000_000] * 3
+
+
+def test_a_model_that_is_denied_during_a_session_cannot_transcribe(gateway):
+    key = new_key(gateway)
+    with session(gateway, key, VOICE) as ws:
+        assert transcribe_with(ws, "whisper-1")["type"] == "session.updated"
+        gateway.ctl("keys", "update", key["id"], "--deny-models", "voice/scribe", "--wait", "all")
+        assert transcribe_with(ws, "scribe")["error"]["code"] == "model_not_allowed"
+
+
+def test_the_model_of_a_client_secret_may_have_escapes(gateway):
+    body = rb'{"session":{"type":"realtime","model":"voice\/gpt-realtime"}}'
+    secret = request(
+        gateway.proxy, "POST", "/v1/realtime/client_secrets", body, {"x-api-key": new_key(gateway)["value"]}
+    )
+    with session(gateway, secret.json(), "/v1/realtime") as ws:
+        assert read_until(ws, "session.updated")["session"]["model"] == "gpt-realtime"
+
+
+def test_a_provider_that_rejects_its_credential_leaves_the_session_open(gateway):
+    def serve(connection):
+        connection.read_body(connection.read_head() or "")
+        connection.answer('{"error":{"message":"Incorrect API key"}}', 401, "connection: close\r\n")
+
+    provider = Upstream(serve)
+    try:
+        write(
+            gateway,
+            "providers/locked",
+            {"type": "openai", "base_url": f"http://{provider.host}:{provider.port}/v1", "models": ["gpt-5"]},
+        )
+        with session(gateway, new_key(gateway)) as ws:
+            assert turn(ws, "locked/gpt-5", input="hi")["status"] == 401
+            assert turn(ws, input="hi")["type"] == "response.completed"
+    finally:
+        provider.stop()

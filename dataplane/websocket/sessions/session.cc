@@ -16,6 +16,9 @@ uint16_t CloseCodeOf(const llm::ApiError& error) {
   if (error.code == "shutting_down" || error.code == "no_active_node") {
     return kServiceRestart;
   }
+  if (error.status == 413) {
+    return kMessageTooBig;
+  }
   if (error.status == 503 || error.code == "body_memory_exceeded") {
     return kTryAgainLater;
   }
@@ -107,8 +110,16 @@ void Session::ReadClient(Outbox& out) {
 }
 
 bool Session::FitMemory(Outbox& out) {
+  // The budget for bodies grants anything to a request that is alone.
+  constexpr uint64_t kBodiesMax = 8;
+  const uint64_t bytes = HeldBytes();
   // A message is collected in a string that grows, and copied once on its way.
-  const Rejected rejected = HoldMemory(3 * peer_.held_bytes() + HeldBytes());
+  const Rejected rejected =
+      bytes > kBodiesMax * std::max<uint64_t>(context().options.body_bytes_max, options().message_bytes_max)
+          ? admission::ClientError(413, "request_too_large",
+                                   "The conversations and waiting turns of a session may have at most 8 times "
+                                   "server.limits.body_max_bytes.")
+          : HoldMemory(3 * peer_.held_bytes() + bytes);
   if (rejected) {
     Reject(*rejected, out);
   }

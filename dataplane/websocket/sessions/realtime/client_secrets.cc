@@ -65,7 +65,7 @@ admission::Rejected ClientSecrets::Issue(std::string& response) {
         "expires_after.seconds");
   }
   // The session checks it again, but the application can react now.
-  if (const std::string_view model = session["model"].text(); !model.empty()) {
+  if (const std::string_view model = dialect::Unescape(session["model"].text(), *context().arena); !model.empty()) {
     admission::ModelCall call{.model = model, .route = &route(), .conversation = {}, .stream = true};
     routing::Route targets;
     usage().model = model;

@@ -6,6 +6,7 @@
 #include "dataplane/proxy/exchange/gate.h"
 #include "dataplane/routing/auth/authenticate.h"
 #include "dataplane/routing/auth/session_token.h"
+#include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/websocket/codec/handshake.h"
 #include "dataplane/websocket/sessions/realtime/session.h"
 #include "shared/base/utf8.h"
@@ -70,7 +71,7 @@ Rejected RealtimeSession::Admit(const http::Head& head) {
     return rejected;
   }
   const std::string_view query = http::QueryOf(head.target);
-  model_ = ParseEvent(secret.session)["model"].text();
+  dialect::AppendUnescaped(model_, ParseEvent(secret.session)["model"].text());
   for (const std::string_view name : {"model", "deployment"}) {
     model_ = model_.empty() ? QueryValue(query, name) : model_;
   }
@@ -186,9 +187,9 @@ void RealtimeSession::UpstreamReady(bool /*reused*/, Outbox& out) {
   const std::string path = PathAt(provider, routing::UpstreamName(admission().catalog(), attempts_.target(), model_));
   const std::string_view credential =
       attempts_.credential() == nullptr ? std::string_view() : attempts_.credential()->header_lines;
-  out.upstream.Add(context().arena->Join({"GET ", path, " HTTP/1.1\r\n", provider.constant_lines, credential,
-                                          kUpgradeLines, kVersionLine, opening_->headers,
-                                          "Sec-WebSocket-Key: ", opening_->key, "\r\n\r\n"}));
+  out.upstream.Add(
+      context().arena->Join({"GET ", path, " HTTP/1.1\r\n", provider.constant_lines, credential, kUpgradeLines,
+                             kVersionLine, opening_->headers, "Sec-WebSocket-Key: ", opening_->key, "\r\n\r\n"}));
   attempts_.Written();
   phase_ = Phase::kAwaitHead;
 }

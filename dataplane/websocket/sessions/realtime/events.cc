@@ -16,8 +16,9 @@ std::string Replaced(Json event, Json value, std::string_view json) {
 }
 
 model::Outcome OutcomeOfStatus(std::string_view status) {
-  return status == "failed" ? model::Outcome::kServerError
-                            : status == "cancelled" ? model::Outcome::kCancelled : model::Outcome::kSuccess;
+  return status == "failed"      ? model::Outcome::kServerError
+         : status == "cancelled" ? model::Outcome::kCancelled
+                                 : model::Outcome::kSuccess;
 }
 
 }  // namespace
@@ -42,12 +43,12 @@ void RealtimeSession::OnEvent(std::string_view type, Json event, Outbox& out) {
     Reject(*rejected, out);
     return;
   }
-  if (rejected = admission().CheckOtherModels(attempts_.route(), {.text = context().arena->Copy(event.raw())}, model_);
-      rejected) {
+  if (rejected = CheckOtherModels(check->admission, event); rejected) {
     SendError(rejected->error, "", out);
     return;
   }
-  if (const Json model = event["session"]["model"]; model.text() == model_) {  // it may be an alias
+  if (const Json model = event["session"]["model"];
+      dialect::Unescape(model.text(), *context().arena) == model_) {  // it may be an alias
     std::string name;
     llm::AppendJsonString(name, routing::UpstreamName(admission().catalog(), attempts_.target(), model_));
     check->event = Replaced(event, model, name);
@@ -60,6 +61,20 @@ void RealtimeSession::OnEvent(std::string_view type, Json event, Outbox& out) {
     check_->admission.ApplyWorkflow(FilterInput(), check_->filters.policy(), unused);
   }
   OnChecked(check_->filters.BeginRequest(FilterInput()), out);
+}
+
+// Such as the model that transcribes. The session's route has positions in the catalog of its handshake.
+Rejected RealtimeSession::CheckOtherModels(const admission::Admission& present, Json event) {
+  const admission::JsonBody body{.text = context().arena->Copy(event.raw())};
+  const auto& providers = present.catalog().providers;
+  for (uint32_t i = 0; i < providers.size(); ++i) {
+    if (providers[i].name == attempts_.provider()->name) {
+      routing::Route route;
+      route.candidates[route.count++].provider = i;
+      return present.CheckOtherModels(route, body, model_);
+    }
+  }
+  return admission().CheckOtherModels(attempts_.route(), body, model_);
 }
 
 steps::Request RealtimeSession::FilterInput() const {
@@ -163,13 +178,12 @@ void RealtimeSession::OnProviderEvent(std::string_view text, Outbox& out) {
                                       : output.text_bytes += llm::FindMember(text, "delta").size();
     }
   } else if (type == R"("response.created")") {
-    BeginTurn(ParseEvent(text)["response"]["id"].text(), out);
+    BeginTurn(ParseEvent(text)["response"]["id"].text(), {}, out);
   } else if (type == R"("response.done")") {
     EndTurn(ParseEvent(text)["response"]);
   } else if (type == R"("conversation.item.input_audio_transcription.completed")") {
     if (const Json usage = ParseEvent(text)["usage"]) {
-      on_turn_(
-          NewTurn(transcriber_.empty() ? "transcription" : transcriber_)->Complete(usage, model::Outcome::kSuccess));
+      BeginTurn("", usage, out);
     }
   } else if (type == R"("session.created")" || type == R"("session.updated")") {
     const Json session = ParseEvent(text)["session"];
@@ -191,11 +205,17 @@ std::unique_ptr<Turn> RealtimeSession::NewTurn(std::string_view model, Rejected*
 }
 
 // The provider begins a turn by itself when speech ends, so this is where every turn is admitted.
-void RealtimeSession::BeginTurn(std::string_view id, Outbox& out) {
+// So is a transcription, because a session may consist of nothing else.
+void RealtimeSession::BeginTurn(std::string_view id, Json usage, Outbox& out) {
   Rejected rejected;
-  turns_.push_back(NewTurn(record().model.view(), &rejected));
+  const std::string_view transcriber = transcriber_.empty() ? "transcription" : std::string_view(transcriber_);
+  turns_.push_back(NewTurn(usage ? transcriber : record().model.view(), &rejected));
   turns_.back()->id = id;
-  asked_ = false;
+  if (usage) {
+    turns_.back()->Report(usage);
+  } else {
+    asked_ = false;
+  }
   if (!rejected && turns_.size() > kTurnsMax) {
     rejected = admission::ClientError(429, "too_many_turns", "At most 64 responses may run in one session.");
   }
@@ -214,6 +234,10 @@ void RealtimeSession::ReserveTurn(Outbox& out) {
   }
   reserving_ = turn.reservation().held() && !turn.reservation().granted();
   deadline_ = reserving_ ? context().now + admission::Admission::kReserveAgain : Instant::Never();
+  if (!reserving_ && turn.reported()) {
+    on_turn_(turn.Complete(model::Outcome::kSuccess));
+    turns_.pop_back();
+  }
 }
 
 void RealtimeSession::EndTurn(Json response) {
@@ -222,9 +246,11 @@ void RealtimeSession::EndTurn(Json response) {
   if (found != turns_.end()) {
     turns_.erase(found);
   }
-  const Json usage = response["usage"];
+  if (const Json usage = response["usage"]) {
+    turn->Report(usage);
+  }
   const model::UsageRecord& row =
-      usage ? turn->Complete(usage, OutcomeOfStatus(response["status"].text())) : turn->Cut(last_tokens_, input_);
+      turn->reported() ? turn->Complete(OutcomeOfStatus(response["status"].text())) : turn->Cut(last_tokens_, input_);
   last_tokens_ = row.tokens.input > 0 ? row.tokens : last_tokens_;
   input_ = {};
   on_turn_(row);
@@ -265,7 +291,7 @@ void RealtimeSession::Summarize(settlement::Ending& ending) {
     turns_.push_back(NewTurn(record().model.view()));
   }
   for (const std::unique_ptr<Turn>& turn : std::exchange(turns_, {})) {
-    on_turn_(turn->Cut(last_tokens_, input_));
+    on_turn_(turn->reported() ? turn->Complete(model::Outcome::kSuccess) : turn->Cut(last_tokens_, input_));
   }
 }
 

@@ -74,12 +74,14 @@ class RealtimeSession final : public Session {
   // events.cc
   void OnEvent(std::string_view type, Json event, Outbox& out) override;
   bool TakesEvents() const override { return check_ == nullptr && !provider_blocked_; }
+  Rejected CheckOtherModels(const admission::Admission& present, Json event);
   steps::Request FilterInput() const;
   void OnChecked(exchange::Filtered filtered, Outbox& out);
   void SendToProvider(Opcode opcode, std::string_view payload, Outbox& out);
   void ReadProvider(Outbox& out);
   void OnProviderEvent(std::string_view text, Outbox& out);
-  void BeginTurn(std::string_view id, Outbox& out);
+  // `usage` is that of a transcription, which has ended already.
+  void BeginTurn(std::string_view id, Json usage, Outbox& out);
   void ReserveTurn(Outbox& out);
   void EndTurn(Json response);
   std::unique_ptr<Turn> NewTurn(std::string_view model, Rejected* rejected = nullptr);

@@ -71,18 +71,19 @@ admission::Rejected Turn::Begin(const admission::Admission& session, const model
 
 admission::Rejected Turn::Reserve() {
   model::UsageRecord& record = settlement_.record();
+  // A transcription may have a price per minute, for which an estimate of tokens would reserve nothing.
   const admission::Demand demand{.target = {},
                                  .model = record.model.view(),
-                                 .metering = routes::Metering::kReported,
+                                 .metering = reported_ ? routes::Metering::kOpaque : routes::Metering::kReported,
                                  .budgets = budgets_,
                                  .server = record.provider.view(),
                                  .running = false};
   return admission_.has_limits() ? admission_.Reserve(demand, reservation(), record) : std::nullopt;
 }
 
-const model::UsageRecord& Turn::Complete(dialect::Json usage, model::Outcome outcome) {
+void Turn::Report(dialect::Json usage) {
   settlement_.record().tokens = ReadUsage(usage);
-  return Settle(outcome, true);
+  reported_ = true;
 }
 
 const model::UsageRecord& Turn::Cut(const model::TokenCounts& earlier, const Volume& input) {
@@ -95,17 +96,17 @@ const model::UsageRecord& Turn::Cut(const model::TokenCounts& earlier, const Vol
                  TokensOf(input.text_bytes, kTextBytesPerToken);
   tokens.audio_output = TokensOf(output.audio_bytes, kOutputAudioBytesPerToken);
   tokens.output = tokens.audio_output + TokensOf(output.text_bytes, kTextBytesPerToken);
-  return Settle(model::Outcome::kCancelled, false);
+  return Settle(model::Outcome::kCancelled);
 }
 
 // The provider bills a turn that the limits have not admitted, too.
-const model::UsageRecord& Turn::Settle(model::Outcome outcome, bool reported) {
+const model::UsageRecord& Turn::Settle(model::Outcome outcome) {
   const bool charged = reservation().granted();
   settlement_.Settle({.outcome = outcome,
                       .catalog = &admission_.catalog(),
                       .metering = routes::Metering::kReported,
                       .executed = true,
-                      .usage_reported = reported});
+                      .usage_reported = reported_});
   model::UsageRecord& record = settlement_.record();
   record.upstream_us = record.latency_us;
   if (!charged && admission_.has_limits()) {

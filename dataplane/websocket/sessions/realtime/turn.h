@@ -29,8 +29,12 @@ class Turn {
   admission::Rejected Reserve();
   admission::Reservation& reservation() { return settlement_.reservation(); }
 
-  // Each of the two returns the final record. `usage`: as in `response.done`, or of a transcription.
-  const model::UsageRecord& Complete(dialect::Json usage, model::Outcome outcome);
+  // `usage`: as in `response.done`, or of a transcription.
+  void Report(dialect::Json usage);
+  bool reported() const { return reported_; }
+
+  // Each of the two returns the final record. This one requires reported().
+  const model::UsageRecord& Complete(model::Outcome outcome) { return Settle(outcome); }
   // `earlier`: the tokens of the turn before, which are this one's context; `input`: what was sent since.
   const model::UsageRecord& Cut(const model::TokenCounts& earlier, const Volume& input);
 
@@ -38,11 +42,12 @@ class Turn {
   Volume output;
 
  private:
-  const model::UsageRecord& Settle(model::Outcome outcome, bool reported);
+  const model::UsageRecord& Settle(model::Outcome outcome);
 
   admission::Admission admission_;
   settlement::Settlement settlement_;
   bool budgets_ = true;
+  bool reported_ = false;
 };
 
 }  // namespace aurora::websocket

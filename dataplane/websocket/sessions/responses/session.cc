@@ -13,6 +13,7 @@ namespace aurora::websocket {
 namespace {
 
 constexpr size_t kStreamIdBytesMax = 258;
+constexpr size_t kCopiedBytesPerMs = size_t{128} << 10;
 
 // Whether a header of the handshake is one of each turn.
 bool BelongsToTurn(const http::Header& header) {
@@ -22,6 +23,7 @@ bool BelongsToTurn(const http::Header& header) {
                      HeaderId::kAcceptEncoding, HeaderId::kExpect, HeaderId::kXRequestId});
   return !http::IsHopByHop(header.id) && std::ranges::find(kOfOneRequest, header.id) == kOfOneRequest.end() &&
          !http::StartsWithIgnoreCase(header.name, "sec-websocket-") &&
+         !http::EqualsIgnoreCase(header.name, "idempotency-key") &&
          !(http::EqualsIgnoreCase(header.name, "openai-beta") && header.value.starts_with("responses_websockets"));
 }
 
@@ -104,7 +106,7 @@ void ResponsesSession::OnEvent(std::string_view type, Json event, Outbox& out) {
   } else if (Lane* const lane = LaneOf(stream_id ? stream_id.raw() : ""); !lane || lane->queued.size() == kQueuedMax) {
     SendError({429, "too_many_turns", "At most 16 lanes may run, each with 16 waiting turns.", "stream_id"},
               stream_id ? R"("stream_id":)" + std::string(stream_id.raw()) : "", out);
-  } else if (lane->turn != nullptr || !lane->queued.empty() || ending()) {
+  } else if (lane->turn != nullptr || !lane->queued.empty() || !may_start()) {
     lane->queued.emplace_back(event.raw());
   } else {
     StartTurn(*lane, event, out);
@@ -120,31 +122,47 @@ void ResponsesSession::StartTurn(Lane& lane, Json event, Outbox& out) {
   turn->previous_id = event["previous_response_id"].text();
   turn->stored = !event["store"].is_false();
   turn->settings = SettingsOf(event);
-  const auto earlier = std::ranges::find_if(
-      lanes_, [&](const Lane& one) { return one.last.has_value() && one.last->response_id == turn->previous_id; });
-  Conversation& conversation = turn->conversation;
-  if (earlier != lanes_.end()) {
-    conversation.stored_id = earlier->last->stored_id;
-    conversation.items = earlier->last->items;
-    if (const std::string steering = std::exchange(earlier->last->steering, {}); !steering.empty()) {
-      dialect::JsonWriter(conversation.items).Raw(steering);
-    }
-  } else if (turn->previous_id.empty() || turn->stored) {
-    conversation.stored_id = turn->previous_id;
-  } else {
-    SendErrorIn(lane,
-                {400, "previous_response_not_found",
-                 "This connection does not have the previous response. Send the whole conversation instead.",
-                 "previous_response_id"},
-                out);
+  if (!Continue(lane, *turn, event["input"], out)) {
     return;
   }
-  AppendInput(event["input"], conversation.items);
   if (event["generate"].is_false()) {
     WarmUp(lane, *turn, event, out);
   } else {
     Call(lane, std::move(turn), out);
   }
+}
+
+bool ResponsesSession::Continue(Lane& lane, Turn& turn, Json input, Outbox& out) {
+  const auto earlier = std::ranges::find_if(lanes_, [&turn](const Lane& one) {
+    return !turn.previous_id.empty() && one.last.has_value() && one.last->response_id == turn.previous_id;
+  });
+  Conversation* const last = earlier == lanes_.end() ? nullptr : &*earlier->last;
+  const size_t kept_bytes = last == nullptr ? 0 : last->items.size() + last->steering.size();
+  if (last == nullptr && !turn.previous_id.empty() && !turn.stored) {
+    SendErrorIn(lane,
+                {400, "previous_response_not_found",
+                 "This connection does not have the previous response. Send the whole conversation instead.",
+                 "previous_response_id"},
+                out);
+    return false;
+  }
+  if (kept_bytes + input.raw().size() > context().options.body_bytes_max) {
+    SendErrorIn(lane, {413, "request_too_large", "The conversation exceeds server.limits.body_max_bytes.", "input"},
+                out);
+    return false;
+  }
+  Conversation& conversation = turn.conversation;
+  conversation.stored_id = last == nullptr ? turn.previous_id : last->stored_id;
+  if (last != nullptr) {
+    conversation.items = last->items;
+    if (const std::string steering = std::exchange(last->steering, {}); !steering.empty()) {
+      dialect::JsonWriter(conversation.items).Raw(steering);
+    }
+  }
+  AppendInput(input, conversation.items);
+  // A short event makes this node copy a long conversation. The pause leaves the loop to other clients.
+  start_at_ = context().now + Duration::Millis(static_cast<int64_t>(kept_bytes / kCopiedBytesPerMs));
+  return true;
 }
 
 // No provider gets it. Its items are checked with the turn that continues from it.
@@ -171,6 +189,9 @@ void ResponsesSession::Call(Lane& lane, std::unique_ptr<Turn> turn, Outbox& out)
   if (turn->call == nullptr) {
     SendErrorIn(lane, {503, "gateway_busy", "This gateway has no file descriptors left. Try again.", ""}, out);
   } else {
+    if (client_blocked()) {
+      turn->call->SetPaused(true);
+    }
     lane.turn = std::move(turn);
   }
 }
@@ -182,7 +203,7 @@ void ResponsesSession::Run(Outbox& out) {
     if (!open()) {
       return;
     }
-    while (lane->turn == nullptr && !lane->queued.empty() && !ending()) {
+    while (lane->turn == nullptr && !lane->queued.empty() && may_start()) {
       const std::string event = std::move(lane->queued.front());
       lane->queued.pop_front();
       StartTurn(*lane, ParseEvent(event), out);
@@ -213,9 +234,14 @@ void ResponsesSession::Pump(Lane& lane, Outbox& out) {
       Relay(lane, event.data, out);
     }
   }
-  if (turn.status == 401 && turn.reader.ended()) {
-    Close(kPolicyViolation, "invalid_api_key", out);
-  } else if (turn.reader.ended()) {
+  if (!turn.reader.ended()) {
+    return;
+  }
+  // A 401 may also be a provider's, which says nothing about the client's key.
+  const Rejected rejected = turn.status == 401 ? admission::Admission(context()).Resume(admission()) : Rejected();
+  if (rejected && rejected->error.status == 401) {
+    Close(kPolicyViolation, rejected->error.code, out);
+  } else {
     EndTurn(lane, out);
   }
 }
@@ -243,6 +269,7 @@ void ResponsesSession::Relay(Lane& lane, std::string_view text, Outbox& out) {
     for (const Json item : turn.has_output ? Json() : response["output"]) {
       keep(item);
     }
+    KeepConversation(lane);
   }
   turn.terminated = type.empty() || IsTerminal(type);
   if (type.empty() || type == "error") {  // over WebSocket it has a status, and its fields are nested
@@ -284,19 +311,21 @@ void ResponsesSession::RelayError(Lane& lane, std::string_view body, Outbox& out
   turn.terminated = true;
 }
 
+// At once, because another lane may continue from the response before its stream has ended.
+void ResponsesSession::KeepConversation(Lane& lane) {
+  Conversation& own = lane.turn->conversation;
+  const bool stored = lane.turn->stored && !own.response_id.starts_with(dialect::kOwnResponse);
+  std::string items = std::exchange(own.items, {});
+  lane.last = stored ? Conversation{own.response_id, own.response_id, "", ""}
+                     : Conversation{own.response_id, own.stored_id, std::move(items), ""};
+}
+
 void ResponsesSession::EndTurn(Lane& lane, Outbox& out) {
   const std::unique_ptr<Turn> turn = std::move(lane.turn);
   if (!turn->terminated) {
     SendErrorIn(
         lane, {turn->status >= 400 ? turn->status : 502, "provider_error", "The response ended without a result.", ""},
         out);
-  }
-  Conversation& conversation = turn->conversation;
-  if (turn->completed && turn->stored && !conversation.response_id.starts_with(dialect::kOwnResponse)) {
-    conversation = {conversation.response_id, conversation.response_id, "", ""};
-  }
-  if (turn->completed) {
-    lane.last = std::move(conversation);
   }
   if (!turn->steers.empty()) {
     ContinueSteered(lane, *turn, out);
@@ -318,7 +347,11 @@ void ResponsesSession::OnTick(Outbox& out) {
 }
 
 Instant ResponsesSession::Deadline() const {
-  return std::min(Session::Deadline(), ending() ? Instant::Never() : ends_at());
+  if (ending()) {
+    return Session::Deadline();
+  }
+  const bool waits = std::ranges::any_of(lanes_, [](const Lane& lane) { return !lane.turn && !lane.queued.empty(); });
+  return std::min({Session::Deadline(), ends_at(), waits ? start_at_ : Instant::Never()});
 }
 
 void ResponsesSession::OnBackpressure(Outbox& /*out*/) {

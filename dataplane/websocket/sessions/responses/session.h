@@ -66,11 +66,14 @@ class ResponsesSession final : public Session {
   Lane* LaneOf(std::string_view id);
   void Run(Outbox& out);
   void StartTurn(Lane& lane, Json event, Outbox& out);
+  // False: the turn has been rejected.
+  bool Continue(Lane& lane, Turn& turn, Json input, Outbox& out);
   void WarmUp(Lane& lane, Turn& turn, Json event, Outbox& out);
   void Call(Lane& lane, std::unique_ptr<Turn> turn, Outbox& out);
   void Pump(Lane& lane, Outbox& out);
   void Relay(Lane& lane, std::string_view text, Outbox& out);
   void RelayError(Lane& lane, std::string_view body, Outbox& out);
+  static void KeepConversation(Lane& lane);
   void EndTurn(Lane& lane, Outbox& out);
   // Adds `stream_id` to the event.
   void SendIn(const Lane& lane, std::string_view event, Outbox& out);
@@ -81,6 +84,7 @@ class ResponsesSession final : public Session {
   size_t HeldBytes() const override;
   void OnSettled() override { lanes_.clear(); }
   bool ending() const { return draining() || context().now >= ends_at(); }
+  bool may_start() const { return !ending() && context().now >= start_at_; }
 
   // steering.cc
   void OnSteer(Json event, Outbox& out);
@@ -95,6 +99,7 @@ class ResponsesSession final : public Session {
   std::string head_;  // of each turn's request, without its length
   std::list<Lane> lanes_;
   uint64_t steer_count_ = 0;
+  Instant start_at_;  // no further turn begins before it
 };
 
 }  // namespace aurora::websocket

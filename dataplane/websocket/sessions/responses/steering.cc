@@ -74,10 +74,9 @@ void ResponsesSession::FailSteer(const Lane& lane, const Steer& steer, std::stri
 
 void ResponsesSession::ContinueSteered(Lane& lane, Turn& turn, Outbox& out) {
   if (!turn.completed || ending()) {
-    const std::string& id = turn.completed ? lane.last->response_id : turn.conversation.response_id;
     for (const Steer& steer : turn.steers) {
-      FailSteer(lane, steer, id, "successor_creation_failed", "The response has failed, or the session is ending.",
-                out);
+      FailSteer(lane, steer, turn.conversation.response_id, "successor_creation_failed",
+                "The response has failed, or the session is ending.", out);
     }
     return;
   }
