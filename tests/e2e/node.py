@@ -118,6 +118,10 @@ class Node:
         return {"demo": [f"{BIN}/demo-provider", "--listen", f"{self.host}:9400"], "controlplane": [f"{BIN}/aurora-controlplane"],
                 "dataplane": [f"{BIN}/aurora-dataplane"]}[name]
 
+    def enter(self):
+        """The words that run a command in this node's network namespace."""
+        return []
+
     def spawn(self, name):
         log = open(f"{self.dir}/{name}.log", "ab")
         self.children[name] = subprocess.Popen(self.command(name), env=self.env(), stdin=subprocess.DEVNULL, stdout=log, stderr=log)

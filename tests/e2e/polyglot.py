@@ -16,7 +16,7 @@ import json
 import re
 import sys
 import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import unquote
@@ -235,13 +235,13 @@ def arguments_for(schema: dict[str, Any], command: str) -> dict[str, Any]:
     return out
 
 
-def next_step(asked: Asked) -> Said:
+def next_step(asked: Asked, steps: Sequence[Sequence[str]] = STEPS) -> Said:
     shell = next((name for name in asked.tools if name in SHELLS), "")
     done = len(asked.results)
     if not shell:
         wanted = re.findall(r"wants (\d+)", asked.text)
         return Said("", f"steps.txt\n```\n{wanted[-1] if wanted else 1}\n```\n", [])
-    for commands in STEPS:
+    for commands in steps:
         if done < len(commands):
             first = len(asked.results)
             calls = [(f"call_{first + i}", shell, arguments_for(asked.tools[shell], c)) for i, c in enumerate(commands)]

@@ -1,17 +1,16 @@
 """Four coding agents, unchanged but for base URL and key, run parallel tools on the strict providers of polyglot.py.
 They run in a network namespace with loopback alone. Claude Code and Gemini CLI are installed on the first run."""
 
-import filecmp
 import glob
 import json
 import os
-import shutil
 import subprocess
 import tempfile
 
 import pytest
 from polyglot import MODELS, MORE_MODELS
-from test_agents import HERE, place  # noqa: F401
+from suites import install_npm
+from test_agents import place  # noqa: F401
 from test_clients import JS, TEXT, codex, opencode, run
 
 AGENTS = os.path.join(os.path.dirname(JS), "agents")
@@ -21,11 +20,7 @@ TARGETS["gpt-5-6"] = f"gpt-5-6/{MORE_MODELS['gpt-5-6'][2]}"
 
 @pytest.fixture(scope="module", autouse=True)
 def installed():
-    lock, done = f"{HERE}/agents/package-lock.json", f"{AGENTS}/installed.json"
-    if not os.path.exists(done) or not filecmp.cmp(lock, done, shallow=False):
-        shutil.copytree(f"{HERE}/agents", AGENTS, dirs_exist_ok=True)
-        subprocess.run(["npm", "ci", "--silent", "--ignore-scripts"], cwd=AGENTS, check=True)
-        shutil.copy(lock, done)
+    install_npm("agents")
 
 
 def claude_code(home, url, key, model):
