@@ -73,6 +73,7 @@ void Directory::OnListed(const Server& server, Lister& lister) {
     const bool changed = !HaveSameTools(entry.listing.get(), *listing);
     entry.listing = std::move(listing);
     if (changed) {
+      ++changes_;
       std::ranges::for_each(listening_, &Waiter::Wake);
     }
   }

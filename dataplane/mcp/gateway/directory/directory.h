@@ -65,6 +65,8 @@ class Directory {
   // Begins to list the server's tools, unless the list is that young or is being read.
   void Refresh(const ServerPtr& server, Age age);
   void Doubt(const Server& server);
+  // How often a list has changed.
+  uint64_t changes() const { return changes_; }
   // Forgets the servers that the policy no longer has. Null: it has none.
   void Prune(const Servers* servers);
 
@@ -101,6 +103,7 @@ class Directory {
   StringMap<SessionEntry> sessions_;
   StringMap<SessionEntry> older_sessions_;
   uint64_t last_id_ = 0;
+  uint64_t changes_ = 0;
   std::set<Waiter*> waiting_;
   std::set<Waiter*> listening_;
   StringMap<Waiter*> calls_;

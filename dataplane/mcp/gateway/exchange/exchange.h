@@ -95,6 +95,7 @@ class Exchange final : public exchange::Handler, private Directory::Waiter {
   std::vector<ServerPtr> ServersInScope() const;
   std::string VisibleTools(std::span<const ServerPtr> servers);
   void Listen(Outbox& out);
+  bool ToolsHaveChanged(std::span<const ServerPtr> servers);
   void TellChanges(Outbox& out);
   std::string SubscriptionMeta() const;
   std::string CallName(std::string_view id) const;
@@ -196,8 +197,16 @@ class Exchange final : public exchange::Handler, private Directory::Waiter {
   std::optional<model::Outcome> answered_;  // the client has its response
   bool resumable_ = false;                  // the client has the id of an event
   bool client_blocked_ = false;
-  size_t tools_hash_ = 0;  // of those that a listener was told of; 0: it does not want to know
-  Instant tell_at_;        // not before
+  // All that the visible tools depend on.
+  struct ToolSources {
+    std::shared_ptr<const Servers> servers;
+    std::shared_ptr<const model::AuthKey> key;
+    uint64_t list_changes = 0;
+    bool operator==(const ToolSources&) const = default;
+  };
+  ToolSources tool_sources_;  // of tools_hash_
+  size_t tools_hash_ = 0;     // of those that a listener was told of; 0: it does not want to know
+  Instant tell_at_;           // not before
 };
 
 }  // namespace aurora::mcp

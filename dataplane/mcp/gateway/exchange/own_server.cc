@@ -147,8 +147,20 @@ void Exchange::Listen(Outbox& out) {
   }
   if (wants_tools) {
     directory_.Listen(*this);
-    tools_hash_ = std::hash<std::string>()(VisibleTools(ServersInScope())) | 1;
+    (void)ToolsHaveChanged(ServersInScope());
   }
+}
+
+// Since the last call. Every listener asks after each write of any policy, and a list may have megabytes.
+bool Exchange::ToolsHaveChanged(std::span<const ServerPtr> servers) {
+  const model::KeySecret* const secret = context().snapshot->FindKey(admission().key_hash());
+  const ToolSources sources{context().snapshot->catalog->mcp, secret == nullptr ? nullptr : secret->key,
+                            directory_.changes()};
+  if (std::exchange(tool_sources_, sources) == sources && tools_hash_ != 0) {
+    return false;
+  }
+  const size_t hash = std::hash<std::string>()(VisibleTools(servers)) | 1;
+  return std::exchange(tools_hash_, hash) != hash;
 }
 
 void Exchange::TellChanges(Outbox& out) {
@@ -159,8 +171,7 @@ void Exchange::TellChanges(Outbox& out) {
   for (const ServerPtr& server : servers) {
     directory_.Refresh(server, Directory::Age::kRecent);
   }
-  const size_t hash = std::hash<std::string>()(VisibleTools(servers)) | 1;
-  if (std::exchange(tools_hash_, hash) != hash) {
+  if (ToolsHaveChanged(servers)) {
     Write("", RequestText("", "notifications/tools/list_changed", "{" + SubscriptionMeta() + "}"), out);
   }
 }
