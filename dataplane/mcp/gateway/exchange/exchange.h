@@ -80,6 +80,7 @@ class Exchange final : public exchange::Handler, private Directory::Waiter {
   void Route(Outbox& out);
   void Relay(Outbox& out);
   void CallTool(Outbox& out);
+  bool FindListing(Outbox& out);
   bool AwaitLists(std::span<const ServerPtr> servers, Need need);
   ServerPtr Share(const Server* server) const { return {admission().catalog().mcp, server}; }
   std::string_view PathOf(const model::AuthKey& key) const;
@@ -89,6 +90,7 @@ class Exchange final : public exchange::Handler, private Directory::Waiter {
 
   // own_server.cc: this node as the server
   void Serve(Outbox& out);
+  void ServeRequest(Outbox& out);
   bool CheckEnvelope(Outbox& out);
   void Initialize(Outbox& out);
   void ListTools(Outbox& out);

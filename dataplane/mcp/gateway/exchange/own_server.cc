@@ -22,20 +22,24 @@ std::string DiscoverResult() {
 }  // namespace
 
 void Exchange::Serve(Outbox& out) {
-  const std::string& method = message_.method();
   if (method_ != http::Method::kPost && modern_) {
     lines_ = "Allow: POST\r\n";
     RejectMessage(405, ErrorCode::kInvalidRequest, "This protocol version uses only POST.", out);
   } else if (method_ == http::Method::kGet) {
     Listen(out);
   } else if (!message_.is_request()) {  // also DELETE: no node keeps anything of a session
-    if (method == kCancelled) {
+    if (message_.method() == kCancelled) {
       directory_.CancelCall(CallName(message_.payload()["requestId"].raw()));
     }
     Respond(method_ == http::Method::kDelete ? 200 : 202, "", model::Outcome::kSuccess, out);
-  } else if (modern_ && !CheckEnvelope(out)) {
-    return;
-  } else if (is_call()) {
+  } else if (!modern_ || CheckEnvelope(out)) {
+    ServeRequest(out);
+  }
+}
+
+void Exchange::ServeRequest(Outbox& out) {
+  const std::string& method = message_.method();
+  if (is_call()) {
     const Servers* const servers = admission().catalog().mcp.get();
     const MergedTool found = named_ != nullptr    ? MergedTool{named_.get(), message_.name()}
                              : servers != nullptr ? servers->FindMerged(message_.name())

@@ -235,16 +235,7 @@ void Exchange::CallTool(Outbox& out) {
   const bool has_params = !headers_.params.empty() && context().steps != nullptr;
   std::string_view sha256;
   if (allowed && (bridged_ || server_->pinned || has_params)) {
-    const Directory::Entry& entry = directory_.Of(*server_);
-    const bool known = entry.listing != nullptr && entry.listing->Find(tool_) != nullptr;
-    if (!AwaitLists({&server_, 1}, known && !server_->pinned ? Need::kGeneration : Need::kTool)) {
-      return;
-    }
-    listing_ = entry.listing;
-    const bool current = entry.problem.empty() && !entry.running;
-    if (server_->pinned ? !current : bridged_ && !known && !current) {
-      Fail(entry.problem.empty() ? "did not list its tools in time" : entry.problem, model::Outcome::kConnectError,
-           out);
+    if (!FindListing(out)) {
       return;
     }
     const Tool* const tool = listing_ == nullptr ? nullptr : listing_->Find(tool_);
@@ -259,6 +250,22 @@ void Exchange::CallTool(Outbox& out) {
   Respond(200, ErrorText(message_.id(), ErrorCode::kInvalidParams, "Unknown tool: " + message_.name().substr(0, 200)),
           model::Outcome::kRejected, out);
   usage().status = 403;
+}
+
+// Sets `listing_` for a call. False: the request waits, or has failed.
+bool Exchange::FindListing(Outbox& out) {
+  const Directory::Entry& entry = directory_.Of(*server_);
+  const bool known = entry.listing != nullptr && entry.listing->Find(tool_) != nullptr;
+  if (!AwaitLists({&server_, 1}, known && !server_->pinned ? Need::kGeneration : Need::kTool)) {
+    return false;
+  }
+  listing_ = entry.listing;
+  const bool current = entry.problem.empty() && !entry.running;
+  if (server_->pinned ? !current : bridged_ && !known && !current) {
+    Fail(entry.problem.empty() ? "did not list its tools in time" : entry.problem, model::Outcome::kConnectError, out);
+    return false;
+  }
+  return true;
 }
 
 // False: the request waits, and Route runs again.
