@@ -185,6 +185,7 @@ def test_a_key_shows_its_rules_and_what_is_left(alone):
     expected = {
         "object": "key", "name": "self", "user_path": "/self/Ann", "person": "Ann", "expires_at": None,
         "allowed_providers": None, "allowed_models": ["demo/demo"], "denied_models": [], "models": ["demo"],
+        "tools": [],
         "limits": [{"scope": "key", "type": "requests_per_day", "limit": 10, "remaining": 9},
                    {"scope": "key", "type": "concurrent_requests", "limit": 3, "remaining": 3}],
         "budgets": [{"scope": "/self/Ann", "period": "month", "limit_usd": 3, "remaining_usd": 2.5}],
@@ -208,7 +209,12 @@ def test_the_page_shows_a_pasted_key_as_text(alone, browser):
     browser.click("button")
     browser.see("[role=alert]:has-text('key')")
     browser.fill("#key", key)
-    spend = "text=Spend in the last 31 days: $0.50"  # on a busy machine the query of the usage may time out
-    until(lambda: browser.call("isVisible", spend) or browser.click("button"), browser.text, 60)
+
+    def shows_the_spend():  # on a busy machine the query of the usage may time out
+        browser.click("button")
+        browser.see("section[aria-label=Models]", 30)
+        return "Spend in the last 31 days: $0.50" in browser.text()
+
+    until(shows_the_spend, browser.text, 60)
     assert "<img src=x>" in browser.text() and "$19.50" in browser.text()
     assert browser.send(axe=True) == []
