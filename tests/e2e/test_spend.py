@@ -7,7 +7,9 @@ import io
 import json
 import re
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
+from urllib.parse import quote
 
 import pytest
 from cluster import Cluster
@@ -79,7 +81,7 @@ def test_a_team_sees_only_its_own_keys_and_paths(served: Cluster) -> None:
     keys = call(node, "GET", "usage/keys?sort=-last_used_at&search=search", token=token)["keys"]
     assert sorted(key["user_path"] for key in keys) == ["/search", "/search/alice"]
     assert all(key["last_used_at"] and key["budget"]["user_path"] == "/search" for key in keys)
-    assert call(node, "GET", "auth-keys?search=ads", token=token)["total"] == 0
+    assert call(node, "GET", "auth-keys?search=/ads", token=token)["total"] == 0
     assert call(node, "GET", "usage/log?search=ads", token=token)["entries"] == []
     for path in ("usage/teams?user_path=/ads", "usage/keys?user_path=/"):
         call(node, "GET", path, token=token, status=403)
@@ -137,6 +139,41 @@ def test_every_list_is_searched_sorted_and_paged_as_a_whole(shared: Node) -> Non
         assert call(shared, "GET", f"{path}?search=no-such-text")["total"] == 0, path
     for path in ("aliases?sort=nmae", "budgets?sort=nmae", "usage/keys?sort=budget", "aliases?sort=name&page_token=x"):
         assert re.match("sort: .*allowed are|page_token: ", call(shared, "GET", path, status=400)["error"]["message"])
+
+
+def test_a_bill_of_several_pages_has_each_person_once_while_they_spend(node: Node) -> None:
+    spec = {"name": "Équipe", "user_path": "/Équipe", "person_from_body": True}
+    key = call(node, "POST", "auth-keys?wait=all&timeout_ms=30000", spec)["value"]
+    people = [f"p{i:04}" for i in range(1100)]
+
+    def spend(*names: str) -> None:
+        before = call(node, "GET", "usage/summary")["total"]["requests"]
+        assert {node.chat(key, user=name).status for name in names} == {200}
+        until(lambda: call(node, "GET", "usage/summary")["total"]["requests"] == before + len(names), "logged", 30)
+
+    spend(*people, "Ωmega", "Ωmega")
+    first = call(node, "GET", "usage/summary?group_by=user_path&sort=group")
+    spend("a-newcomer")
+    rest = call(node, "GET", f"usage/summary?group_by=user_path&sort=group&page_token={first['next_page_token']}")
+    paths = [f"/Équipe/{name}" for name in (*people, "ωmega")]
+    assert [group["group"] for group in first["groups"] + rest["groups"]] == paths
+    for words, path in (("équipe", "auth-keys?"), ("éQUIPE ΩMEGA", "usage/teams?recursive=true&")):
+        assert call(node, "GET", f"{path}search={quote(words)}")["total"] == 1
+
+    with ThreadPoolExecutor(1) as pool:
+        traffic = pool.submit(spend, *reversed(people))
+        while True:
+            for column, command in (
+                ("group", ("summary", "--group-by", "user_path")),
+                ("user_path", ("teams", "--user-path", "/Équipe", "--sort=-requests")),
+            ):
+                *rows, _ = csv.DictReader(io.StringIO(printed(node, "csv", "usage", *command)))
+                assert sorted(row[column] for row in rows) == ["/Équipe/a-newcomer", *paths]
+                requests = [int(row["requests"]) for row in rows]
+                assert requests == sorted(requests, reverse=True)
+            if traffic.done():
+                break
+        traffic.result()
 
 
 def test_a_prune_names_what_still_uses_an_entity(shared: Node, tmp_path: Any) -> None:

@@ -1,18 +1,20 @@
 #include "controlplane/admin/handlers/listing.h"
 
 #include <algorithm>
+#include <functional>
+#include <optional>
 #include <set>
 #include <span>
 #include <vector>
 
 #include <nlohmann/json.hpp>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/policy/kinds/field.h"
+#include "shared/base/lower_case.h"
 
 namespace aurora::admin {
 namespace {
@@ -21,7 +23,7 @@ namespace pb = google::protobuf;
 using Field = pb::FieldDescriptor;
 
 constexpr size_t kSearchBytesMax = 256;
-constexpr std::string_view kOffsetPrefix = "~";
+constexpr char kTokenSeparator = '~';
 
 struct SortKey {
   bool present = false;
@@ -29,9 +31,8 @@ struct SortKey {
   std::string text;
 };
 
-SortKey TextKey(std::string text) {
-  absl::AsciiStrToLower(&text);
-  return {!text.empty(), 0, std::move(text)};
+SortKey TextKey(std::string_view text) {
+  return {!text.empty(), 0, Utf8ToLower(text)};
 }
 
 bool IsTime(const Field& field) {
@@ -203,6 +204,55 @@ absl::StatusOr<std::vector<Match>> MatchJson(const pb::Message& response, const 
   return matches;
 }
 
+// Where a page begins. In a list that is sorted by a text, that is after the last text of the page before, so items
+// that were added or removed in the meantime do not shift it.
+struct PageToken {
+  size_t offset = 0;     // applies if no item has that text
+  size_t text_hash = 0;  // a text may be too long for a token
+  size_t ties = 0;       // the items with that text on earlier pages
+
+  static std::optional<PageToken> Parse(std::string_view token) {
+    PageToken start;
+    if (token.empty()) {
+      return start;
+    }
+    const std::vector<absl::string_view> parts = absl::StrSplit(Absl(token), kTokenSeparator);
+    const bool valid = (parts.size() == 2 || parts.size() == 4) && parts[0].empty() &&
+                       absl::SimpleAtoi(parts[1], &start.offset) &&
+                       (parts.size() == 2 ||
+                        (absl::SimpleAtoi(parts[2], &start.text_hash) && absl::SimpleAtoi(parts[3], &start.ties)));
+    return valid ? std::optional(start) : std::nullopt;
+  }
+
+  // `listed`: all items up to the end of a page, in order.
+  static std::string TokenAfter(std::span<const Match> listed) {
+    std::string token = kTokenSeparator + std::to_string(listed.size());
+    if (const std::string& text = listed.back().key.text; !text.empty()) {
+      const auto ties = std::ranges::count_if(listed, [&text](const Match& match) { return match.key.text == text; });
+      token += kTokenSeparator + std::to_string(std::hash<std::string>()(text));
+      token += kTokenSeparator + std::to_string(ties);
+    }
+    return token;
+  }
+
+  size_t OffsetIn(std::span<const Match> matches, bool descending) const {
+    const auto last = std::ranges::find_if(matches, [this](const Match& match) {
+      return ties > 0 && std::hash<std::string>()(match.key.text) == text_hash;
+    });
+    if (last == matches.end()) {
+      return std::min(offset, matches.size());
+    }
+    size_t before = 0;
+    size_t equal = 0;
+    for (const Match& match : matches) {
+      const int order = match.key.text.compare(last->key.text);
+      equal += order == 0 ? 1 : 0;
+      before += match.key.present && order != 0 && (order < 0) != descending ? 1 : 0;
+    }
+    return before + std::min(ties, equal);
+  }
+};
+
 const Field* ItemsOf(const pb::Descriptor& response) {
   int i = 0;
   while (!response.field(i)->is_repeated()) {
@@ -259,9 +309,9 @@ void FetchFrom(const std::shared_ptr<PageWalk>& walk, const std::string& page_to
 }  // namespace
 
 bool HasWords(std::string_view text, std::string_view search) {
-  const std::string lower = absl::AsciiStrToLower(Absl(text));
+  const std::string lower = Utf8ToLower(text);
   for (const absl::string_view word : absl::StrSplit(Absl(search), ' ', absl::SkipEmpty())) {
-    if (lower.find(absl::AsciiStrToLower(word)) == std::string::npos) {
+    if (lower.find(Utf8ToLower(Std(word))) == std::string::npos) {
       return false;
     }
   }
@@ -270,9 +320,8 @@ bool HasWords(std::string_view text, std::string_view search) {
 
 absl::Status Arrange(const ListQuery& query, pb::Message* response) {
   AURORA_ASSIGN_OR_RETURN(const Page page, PageOf(query.page_size, query.page_token));
-  size_t offset = 0;
-  if (!page.after.empty() &&
-      (!page.after.starts_with(kOffsetPrefix) || !absl::SimpleAtoi(page.after.substr(kOffsetPrefix.size()), &offset))) {
+  const std::optional<PageToken> start = PageToken::Parse(page.after);
+  if (!start.has_value()) {
     return InvalidArgument("page_token: is not a token of this list; use next_page_token of the page before");
   }
   if (query.search.size() > kSearchBytesMax) {
@@ -285,7 +334,7 @@ absl::Status Arrange(const ListQuery& query, pb::Message* response) {
   AURORA_ASSIGN_OR_RETURN(std::vector<Match> matches, items->message_type() == nullptr
                                                           ? MatchJson(*response, items, query.search, sort)
                                                           : MatchMessages(*response, items, query.search, sort));
-  offset = std::min(offset, matches.size());
+  const size_t offset = start->OffsetIn(matches, descending);
   const size_t end = std::min(offset + page.size, matches.size());
   const auto before = [descending](const Match& a, const Match& b) {
     if (a.key.present != b.key.present) {
@@ -303,7 +352,7 @@ absl::Status Arrange(const ListQuery& query, pb::Message* response) {
   r.SetInt32(response, groups != nullptr ? groups : type.FindFieldByName("total"),
              static_cast<int32_t>(matches.size()));
   r.SetString(response, type.FindFieldByName("next_page_token"),
-              end < matches.size() ? std::string(kOffsetPrefix) + std::to_string(end) : "");
+              end < matches.size() ? PageToken::TokenAfter(std::span(matches).first(end)) : "");
   return absl::OkStatus();
 }
 

@@ -3,10 +3,12 @@
 #include <chrono>
 #include <map>
 #include <thread>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "shared/base/lower_case.h"
 #include "shared/base/status.h"
 #include "shared/config/value.h"
 #include "shared/protojson/protojson.h"
@@ -134,6 +136,59 @@ absl::Status Fill(Session& session, const TrafficFlags& flags, Request* request)
   return absl::OkStatus();
 }
 
+// As the node sorts: texts in any case, and rows without the field last.
+void SortRows(const std::string& sort, Json& rows) {
+  const bool descending = sort.starts_with('-');
+  const Json::json_pointer field("/" + absl::StrReplaceAll(sort.substr(descending ? 1 : 0), {{".", "/"}}));
+  std::vector<std::pair<Json, size_t>> keys;
+  for (const Json& row : rows) {
+    Json key = row.contains(field) && row[field] != "" ? row[field] : Json();
+    key = key.is_string() ? Json(Utf8ToLower(key.get<std::string>())) : key.is_array() ? Json(key.size()) : key;
+    keys.emplace_back(std::move(key), keys.size());
+  }
+  std::stable_sort(keys.begin(), keys.end(), [descending](const auto& a, const auto& b) {
+    return a.first.is_null() != b.first.is_null() ? b.first.is_null()
+           : descending                           ? b.first < a.first
+                                                  : a.first < b.first;
+  });
+  Json sorted = Json::array();
+  for (const auto& [key, index] : keys) {
+    sorted.push_back(std::move(rows[index]));
+  }
+  rows = std::move(sorted);
+}
+
+struct ReportOrder {
+  const char* rows;        // the field of the response
+  const char* by_default;  // the node's order
+  const char* stable;      // an order that traffic does not change
+};
+
+// Traffic reorders the rows between two pages, which would list some twice and omit others. So a report of several
+// pages is read in a stable order, and sorted here.
+grpc::Status ReadReport(Session& session, const ReportOrder& order, const google::protobuf::Message& request,
+                        google::protobuf::Message* response, Json* body) {
+  constexpr int kPageMax = 1000;
+  const ListFlags asked = session.list;
+  const bool one_page = asked.limit > 0 && asked.limit <= kPageMax;
+  session.list.limit = one_page ? asked.limit : kPageMax;
+  grpc::Status status = session.List(request, response);
+  *body = protojson::ToJson(*response);
+  if (status.ok() && !one_page && !body->value("next_page_token", "").empty()) {
+    session.list = {asked.search, order.stable, 0};
+    response->Clear();
+    status = session.List(request, response);
+    *body = protojson::ToJson(*response);
+    Json& rows = (*body)[order.rows];
+    SortRows(asked.sort.empty() ? order.by_default : asked.sort, rows);
+    if (asked.limit > 0 && std::cmp_greater(rows.size(), asked.limit)) {
+      rows.erase(rows.begin() + asked.limit, rows.end());
+    }
+  }
+  session.list = asked;
+  return status;
+}
+
 // Nothing was found: that may be because the provider is misspelt.
 void WarnOfProvider(Session& session, const std::string& name) {
   if (name.empty()) {
@@ -174,10 +229,11 @@ int UsageSummary(Session& session, const TrafficFlags& flags, const std::string&
     return session.Fail(kUsage, Std(bad.message()));
   }
   v1::GetUsageSummaryResponse response;
-  if (const grpc::Status status = session.List(request, &response); !status.ok()) {
+  Json body;
+  const ReportOrder order = {"groups", "-requests", "group"};
+  if (const grpc::Status status = ReadReport(session, order, request, &response, &body); !status.ok()) {
     return session.Fail(status);
   }
-  const Json body = protojson::ToJson(response);
   Json rows = body["groups"];
   if (response.total().requests() == 0) {
     WarnOfProvider(session, flags.provider);
@@ -219,10 +275,11 @@ int UsageKeys(Session& session, const std::string& user_path, const std::string&
   request.mutable_filter()->set_user_path(user_path);
   request.set_state(state);
   v1::ListKeyUsageResponse response;
-  if (const grpc::Status status = session.List(request, &response); !status.ok()) {
+  Json body;
+  const ReportOrder order = {"keys", "name", "name"};
+  if (const grpc::Status status = ReadReport(session, order, request, &response, &body); !status.ok()) {
     return session.Fail(status);
   }
-  const Json body = protojson::ToJson(response);
   Print(session.out, session.format, body, WithDollars(session.format, body["keys"]),
         {{"NAME", "name"},
          {"USER-PATH", "user_path"},
@@ -246,10 +303,11 @@ int UsageTeams(Session& session, const std::string& user_path, const std::string
   request.set_period(PeriodOf(period));
   request.set_recursive(recursive);
   v1::ListTeamsResponse response;
-  if (const grpc::Status status = session.List(request, &response); !status.ok()) {
+  Json body;
+  const ReportOrder order = {"teams", "-cost_nano_usd", "user_path"};
+  if (const grpc::Status status = ReadReport(session, order, request, &response, &body); !status.ok()) {
     return session.Fail(status);
   }
-  const Json body = protojson::ToJson(response);
   Json rows = body["teams"];
   rows.push_back(body["parent"]);
   rows.back()["user_path"] = "TOTAL";
