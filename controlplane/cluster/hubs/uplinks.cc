@@ -1,5 +1,6 @@
 #include "controlplane/cluster/hubs/uplinks.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace aurora::hubs {
@@ -7,16 +8,21 @@ namespace aurora::hubs {
 std::vector<const Node*> Uplinks::Choose(Instant now, std::span<const Node* const> ranked,
                                          const std::set<std::string, std::less<>>& working) {
   const auto before = std::exchange(failing_since_, {});
+  // Requests wait for a hub no longer than the patience lasts, so a leaf that has lost its last hub has none.
+  const auto worked = [](const auto& hub) { return hub.second == Instant::Never(); };
+  const bool cut_off = working.empty() && std::ranges::any_of(before, worked);
   std::vector<const Node*> chosen;
   size_t good = 0;
   size_t awaited = 0;
   for (const Node* hub : ranked) {
     if (working.contains(hub->uid) && good < kUplinks) {
       chosen.push_back(hub);
+      failing_since_[hub->uid] = Instant::Never();
       ++good;
     } else if (good + awaited < kUplinks) {
       const auto known = before.find(hub->uid);
-      const Instant since = failing_since_[hub->uid] = known == before.end() ? now : known->second;
+      const Instant latest = cut_off ? now - kUplinkPatience : now;
+      const Instant since = failing_since_[hub->uid] = known == before.end() ? now : std::min(known->second, latest);
       chosen.push_back(hub);
       awaited += now - since < kUplinkPatience ? 1U : 0U;
     }

@@ -27,7 +27,7 @@ class Uplinks {
                                   const std::set<std::string, std::less<>>& working);
 
  private:
-  std::map<std::string, Instant, std::less<>> failing_since_;  // by uid, of chosen hubs
+  std::map<std::string, Instant, std::less<>> failing_since_;  // by uid, of chosen hubs; Never: it works
 };
 
 }  // namespace aurora::hubs

@@ -181,4 +181,15 @@ TEST_CASE("a leaf keeps its hubs until better ones work, and dials further ones 
   CHECK(UidsOf(Uplinks().Choose(kStart, ranked, {"n2", "n3"})) == Uids{"n0", "n1", "n2", "n3"});
 }
 
+TEST_CASE("a leaf that loses its last working hub dials the next ones at once") {
+  const std::vector<Node> nodes = HubsAndLeaves(5, 0);
+  const std::vector<const Node*> ranked = {&nodes[0], &nodes[1], &nodes[2], &nodes[3], &nodes[4]};
+  const Duration step = Duration::Millis(100);
+  Uplinks uplinks;
+  CHECK(UidsOf(uplinks.Choose(kStart, ranked, {"n0", "n1"})) == Uids{"n0", "n1"});
+  CHECK(UidsOf(uplinks.Choose(kStart + step, ranked, {"n1"})) == Uids{"n0", "n1"});
+  CHECK(UidsOf(uplinks.Choose(kStart + step * 2, ranked, {})) == Uids{"n0", "n1", "n2", "n3"});
+  CHECK(UidsOf(uplinks.Choose(kStart + step * 3, ranked, {})) == Uids{"n0", "n1", "n2", "n3"});
+}
+
 }  // namespace aurora::hubs
