@@ -84,6 +84,8 @@ absl::Status Log::PutLink(const Entry& entry, int64_t at_ms, int64_t seq, bool l
 }
 
 absl::StatusOr<int64_t> Log::Prune(int64_t before_ms, int64_t now_ms) {
+  // Otherwise every former hub would keep its mark for ever. A node that is still there gets a new one.
+  AURORA_RETURN_IF_ERROR(db_->Execute("DELETE FROM audit_mark WHERE at_ms < " + std::to_string(before_ms)));
   int64_t count = 0;
   Entry note;
   {

@@ -81,6 +81,15 @@ TEST_CASE("an untouched log is whole, and stays so when its old entries are prun
   CHECK(*file.log().Prune(15'000, 25'000) == 0);
 }
 
+TEST_CASE("the marks of other nodes are pruned with the entries of their age") {
+  File file;
+  REQUIRE(Remember(file.db(), {{"gone", "a", 1, "hash", 999, ""}, {"recent", "b", 1, "hash", 1000, ""}}).ok());
+  CHECK(*file.log().Prune(1000, 2000) == 0);
+  const std::vector<Mark> marks = *Marks(file.db());
+  REQUIRE(marks.size() == 1);
+  CHECK(marks.front().node_uid == "recent");
+}
+
 TEST_CASE("the newest entry is never pruned") {
   File file;
   file.Add(3);
