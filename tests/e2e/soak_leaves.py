@@ -219,6 +219,40 @@ def test_a_restarted_hub_waits_for_its_leaves_and_a_new_one_reads_the_policy_fro
         eventually(lambda: leaf.chat(secret).status, 200)
 
 
+def test_what_a_leaf_has_spent_outlasts_a_kill_of_all_nodes():
+    def saved(hub):
+        with closing(sqlite3.connect(f"{hub.state}/limits.db")) as db:
+            return db.execute("SELECT COALESCE(SUM(units), 0) FROM total").fetchone()[0]
+
+    with elastic() as cluster:
+        first, leaf = cluster.nodes[0], cluster.join("leaf", CLUSTER_HUB="never")
+        key_id, secret = new_key(first, "limited", "--rpd", "100", *PATIENT)
+        for spent in (12, 24):
+            until(lambda: len(cluster.hubs_of(leaf)) == 2, "it has two hubs", 60)
+            assert admitted([leaf], secret, 12) == 12
+            until(lambda spent=spent: max(map(saved, cluster.nodes)) >= spent, "a hub has saved the count", 4)
+            nodes = cluster.running()
+            for node in nodes:
+                kill(node)
+            for node in nodes:
+                for plane in PLANES:
+                    node.spawn(plane)
+            for node in nodes:
+                node.wait_ready(60)
+            until(lambda spent=spent: cluster.limit(first, key_id)["left"] <= 100 - spent, "it is counted", 30)
+
+
+def test_a_leaf_that_loses_both_hubs_finds_the_third_in_time():
+    with elastic() as cluster:
+        leaf = cluster.join("leaf", CLUSTER_HUB="never")
+        _, secret = new_key(leaf, "limited", "--rpd", "1000", *PATIENT)
+        until(lambda: len(cluster.hubs_of(leaf)) == 2, "it has two hubs", 60)
+        hubs = dict(zip(("n1", "n2", "n3"), cluster.nodes, strict=True))
+        for name in cluster.hubs_of(leaf):
+            kill(hubs[name])
+        assert leaf.chat(secret).status == 200
+
+
 def test_a_leaf_that_restarts_with_hub_always_is_promoted():
     with elastic(names=("n1",)) as cluster:
         leaf = cluster.join("leaf", CLUSTER_HUB="never")

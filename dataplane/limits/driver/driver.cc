@@ -20,6 +20,8 @@ using quota::Policy;
 constexpr size_t kMailboxMax = 1024;
 constexpr Duration kConnectEvery = Duration::Millis(200);
 constexpr Duration kSaveEvery = Duration::Seconds(10);
+// The usage rows of a leaf's requests are on the leaf, so a hub cannot rebuild their counts.
+constexpr Duration kSaveClaimsAfter = Duration::Seconds(1);
 // After a kill, the requests that began within this time after the last save are counted from their usage rows.
 constexpr Duration kRebuildSpan = kSaveEvery * 3;
 // How long after its start a node that has heard of no other nodes counts alone. It waits less if there is no control
@@ -42,7 +44,11 @@ Driver::Driver(DriverOptions options)
                 [this](quota::NodeId hub, const remote::Batch& batch) { SendClaims(hub, batch); }),
       step_(loop_, [this] { Step(); }),
       connect_(loop_, [this] { Connect(); }),
-      save_(loop_, [this] { Save(false); }) {
+      save_(loop_, [this] { Save(false); }),
+      save_claims_(loop_, [this] {
+        has_unsaved_claims_ = false;
+        Save(false);
+      }) {
   thread_ = std::thread([this] { Run(); });
 }
 
@@ -256,6 +262,9 @@ remote::Batch Driver::Serve(quota::NodeId leaf, const remote::Batch& batch) {
       keeper.Step(now, out);
     }
   });
+  if (!batch.claims.empty() && !std::exchange(has_unsaved_claims_, true)) {
+    save_claims_.Start(kSaveClaimsAfter);
+  }
   return response;
 }
 

@@ -127,6 +127,8 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   uv::Timer step_;
   uv::Timer connect_;
   uv::Timer save_;
+  uv::Timer save_claims_;
+  bool has_unsaved_claims_ = false;
   std::unique_ptr<uv::PacketSocket> control_;
   std::map<quota::NodeId, Known> known_;
   std::vector<quota::NodeId> hubs_;  // of a leaf
