@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 from browser import Balancer, Browser, why_none
 from cluster import Cluster
+from mcp_peers import MODERN, Client
 from node import until
 from test_dashboard import act, look, quiet, sign_in
 
@@ -32,6 +33,7 @@ KINDS: dict[str, tuple[dict[str, Any], dict[str, Any]]] = {
         {"name": "shown", "type": "regex_block", "user_path": "/shown", "config": {"patterns": ["x"]}},
         {"order": 3},
     ),
+    "mcp-servers": ({"name": "shown", "url": "http://127.0.0.1:1/mcp"}, {"enabled": False}),
     "rate-limits": ({"scope": "path:/shown", "requests_per_minute": 5}, {"requests_per_minute": 7}),
     "budgets": ({"scope": "path:/shown", "period": "month", "limit_usd": 5}, {"limit_usd": 7}),
 }
@@ -166,4 +168,20 @@ def test_a_price_is_added(browser: Browser, balanced: Balancer, trio: Cluster) -
     browser.click("text=Look up")
     browser.see("li:has-text('openai/gpt-4o') >> text=/for a million tokens in/")
     look(browser, "policy-prices")
+    quiet(browser)
+
+
+def test_the_mcp_page_shows_health_tools_and_calls(browser: Browser, balanced: Balancer, trio: Cluster) -> None:
+    node = trio.nodes[0]
+    node.ctl("mcp-servers", "set", "demo", "--url", f"http://{node.host}:9400/mcp", "--wait", "all")
+    node.ctl("mcp-servers", "set", "down", "--url", f"http://{node.host}:1/mcp", "--wait", "all")
+    _, key = node.create_key("agent", "--tools", "demo/*")
+    assert Client([node.proxy], key, MODERN).text("demo__echo") == "hi"
+    until(lambda: all(b"mcp:demo" in trio.rest(one, "GET", "usage/log").body for one in trio.nodes), "its row", 30)
+    sign_in(browser, balanced.url, node.token, "tools")
+    browser.see("[data-server=demo] >> text=Working")
+    browser.see("[data-server=down] >> text=cannot be reached")
+    look(browser, "mcp-tools")
+    act(browser, "[data-tool=demo__echo]", "Calls")
+    browser.see("tbody >> text=mcp:demo/echo")
     quiet(browser)

@@ -456,3 +456,28 @@ def test_the_guardrails_of_a_tool_cannot_be_avoided_by_fetching_its_result_later
     for reply in (client.raw(None, {"last-event-id": "1"}, "GET"), client.send("tasks/result", taskId="1")):
         assert reply.last()["error"]["data"]["code"] == "workflow_not_enforceable"
     assert not server.of("tasks/result")
+
+
+def test_explain_names_the_rule_that_decides(rig, tmp_path):
+    def explained(key, tool):
+        (file := tmp_path / "call.json").write_text(json.dumps({"method": "tools/call", "params": {"name": tool}}))
+        shown = rig.node.ctl("explain", "--as", key.id, "--path", "/mcp", "-f", str(file), check=False)
+        return json.loads(shown.stdout)["result"]
+
+    key = rig.key("new/echo")
+    assert explained(key, "new__echo") == "sent to MCP server new"
+    assert "neither the key's tools nor a grant" in explained(key, "new__drop")
+    assert "no enabled MCP server" in explained(key, "echo")
+
+
+def test_each_person_has_a_limit_of_their_own(rig):
+    write(rig.node, "rate-limits/path:/people/*", {"requests_per_day": 1})
+    client = rig.client(rig.key("new/*", user_path="/people", person_header="x-person"), MODERN)
+    client.addresses = client.addresses[:1]
+
+    def status(person):
+        return client.send("tools/call", {"x-person": person}, name="new__echo").status
+
+    eventually(lambda: status("ann"), 200)
+    eventually(lambda: status("bob"), 200)
+    assert status("ann") == 429

@@ -63,7 +63,7 @@ void AddKeyFlags(CLI::App* command, KeyFlags& f) {
   command->add_option("--models", f.models, "Allowed models, comma-separated; or any, or none");
   command->add_option("--providers", f.providers, "Allowed providers, comma-separated; or any, or none");
   command->add_option("--deny-models", f.denied_models, "Denied models, comma-separated");
-  command->add_option("--tools", f.tools, "Allowed MCP tools, such as 'docs/read,github/*'; or none");
+  command->add_option("--tools", f.tools, "Allowed MCP tools, such as 'wiki/read,github/*'; or none");
   command->add_option("--rpm", f.rpm, "requests per minute, 0 = no limit")->transform(limit);
   command->add_option("--rpd", f.rpd, "requests per day")->transform(limit);
   command->add_option("--tpm", f.tpm, "tokens per minute")->transform(limit);

@@ -16,6 +16,7 @@ import "./styles/console.css";
 const Overview = lazy(() => import("./pages/overview"));
 const Cluster = lazy(() => import("./pages/cluster"));
 const Teams = lazy(() => import("./pages/teams"));
+const Tools = lazy(() => import("./pages/tools"));
 const Models = lazy(() => import("./pages/models"));
 const Keys = lazy(() => import("./pages/keys"));
 const Policy = lazy(() => import("./pages/policy"));
@@ -65,6 +66,7 @@ function Page() {
   if (path === "/joining") return <Joining />;
   if (path === "/files") return <Files />;
   if (path === "/teams") return <Teams />;
+  if (path === "/tools") return <Tools />;
   if (path === "/models") return <Models />;
   if (path === "/keys") return <Keys />;
   if (path === "/policy") return kind === "providers" ? <Providers /> : <Policy key={kind} />;

@@ -131,6 +131,7 @@ export interface AuthKey {
   allowed_providers: string[] | null;
   allowed_models: string[] | null;
   denied_models: string[];
+  tools?: string[];
   person_header: string;
   person_from_body: boolean;
   rate_limits: RateLimits | null;

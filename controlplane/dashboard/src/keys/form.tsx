@@ -10,6 +10,7 @@ export interface KeyText {
   description: string;
   path: string;
   models: string;
+  tools: string;
   rpm: string;
   tpm: string;
   usd: string;
@@ -32,6 +33,7 @@ export const textOf = (key: AuthKey | null, budget: Budget | undefined): KeyText
   description: key?.description ?? "",
   path: key?.user_path ?? "",
   models: (key?.allowed_models ?? []).join(", "),
+  tools: (key?.tools ?? []).join(", "),
   rpm: numeral(key?.rate_limits?.requests_per_minute),
   tpm: numeral(key?.rate_limits?.tokens_per_minute),
   usd: numeral(budget?.limit_usd),
@@ -45,6 +47,7 @@ const kTexts: Record<string, readonly (keyof KeyText)[]> = {
   description: ["description"],
   user_path: ["path"],
   allowed_models: ["models"],
+  tools: ["tools"],
   rate_limits: ["rpm", "tpm"],
   person_header: ["header"],
   person_from_body: ["fromBody"],
@@ -59,12 +62,14 @@ export function changesOf(text: KeyText, of: AuthKey) {
 
 // What the API takes. Limits that the form does not show stay.
 export function bodyOf(text: KeyText, of: AuthKey | null) {
-  const models = text.models.split(",").map((model) => model.trim()).filter(Boolean);
+  const listOf = (names: string) => names.split(",").map((name) => name.trim()).filter(Boolean);
+  const models = listOf(text.models);
   return {
     name: text.name.trim(),
     description: text.description.trim(),
     user_path: text.path.trim(),
     allowed_models: models.length > 0 ? models : null,
+    tools: listOf(text.tools),
     rate_limits: { ...of?.rate_limits, requests_per_minute: Number(text.rpm) || 0, tokens_per_minute: Number(text.tpm) || 0 },
     person_header: text.header.trim(),
     person_from_body: text.fromBody === "true",
@@ -75,6 +80,7 @@ export const kKeyLabels = {
   name: "Name",
   user_path: "Team or user",
   allowed_models: "Allowed models",
+  tools: "Allowed MCP tools",
   "rate_limits.requests_per_minute": "Requests per minute",
   "rate_limits.tokens_per_minute": "Tokens per minute",
   description: "Description",
@@ -114,6 +120,9 @@ export function KeyFields({ text, onChange, children }: { text: KeyText; onChang
       </div>
       <Field label={kKeyLabels.allowed_models} hint="Separated by commas; empty: any">
         {(id, hint) => <input id={id} aria-describedby={hint} {...bound("models")} {...plain} />}
+      </Field>
+      <Field label={kKeyLabels.tools} hint="Separated by commas; empty: none">
+        {(id, hint) => <input id={id} aria-describedby={hint} {...bound("tools")} {...plain} placeholder="wiki/read, github/*" />}
       </Field>
       <div className="pair">
         <Field label={kKeyLabels["rate_limits.requests_per_minute"]} hint="Empty: no limit">

@@ -237,6 +237,13 @@ export const kFields = {
     { label: "Alert threshold in percent", at: "alert_percent", as: "number", placeholder: "80" },
     { label: "Reject models without a price", at: "reject_unpriced", as: "choice", choices: kOnOff, hint: "A budget cannot count what they cost" },
   ],
+  "mcp-servers": [
+    { label: "Name", at: "name", required: true, fixed: true },
+    { label: "URL", at: "url", required: true, placeholder: "https://wiki.example.com/mcp" },
+    { label: "Secret", at: "secret", as: "secret", hint: "Sent as a bearer token, and stored encrypted" },
+    { label: "Header", at: "header", placeholder: "X-Api-Key", hint: "For a secret that is no bearer token" },
+    { label: "Enabled", at: "enabled", as: "choice", choices: kOnOff },
+  ],
   webhooks: [
     { label: "Name", at: "name", required: true, fixed: true },
     { label: "URL", at: "url", required: true, placeholder: "https://hooks.example.com/aurora", hint: "Stored encrypted. The shortened form keeps the stored one" },

@@ -110,6 +110,17 @@ export const kKinds: readonly Kind[] = [
     sample: { scope: "", period: "month" },
   },
   {
+    path: "mcp-servers",
+    list: "mcp_servers",
+    label: "Servers",
+    one: "MCP server",
+    about: "Servers whose tools agents call through /mcp. A key needs permission for each tool.",
+    name: (e) => text(e.name),
+    scoped: false,
+    fields: kFields["mcp-servers"],
+    sample: { name: "", url: "" },
+  },
+  {
     path: "webhooks",
     list: "webhooks",
     label: "Webhooks",
@@ -135,7 +146,7 @@ export const kKinds: readonly Kind[] = [
 ];
 
 // The kinds that a policy file can hold, in the order of an export.
-export const kFileKinds = ["Provider", "Model", "Alias", "Guardrail", "Workflow", "AuthKey", "RateLimit", "Budget", "ModelOverride", "Pricing", "Catalog", "Webhook"];
+export const kFileKinds = ["Provider", "Model", "Alias", "McpServer", "Guardrail", "Workflow", "AuthKey", "RateLimit", "Budget", "ModelOverride", "Pricing", "Catalog", "Webhook"];
 
 // The pages on which the kinds stand together. `first`: a page of its own that comes before them.
 export interface Section {
@@ -149,6 +160,7 @@ export const kSections: readonly Section[] = [
   { title: "Models", about: "Model names, access and prices.", kinds: ["aliases", "models", "model-overrides", "model-pricing"], first: { path: "/models", label: "Served" } },
   { title: "Guardrails", about: "What is checked, replaced or blocked.", kinds: ["guardrails", "workflows"] },
   { title: "Budgets and limits", about: "What keys and teams may use.", kinds: ["budgets", "rate-limits"], first: { path: "/limits", label: "Budget usage" } },
+  { title: "MCP", about: "Tools for agents.", kinds: ["mcp-servers"], first: { path: "/tools", label: "Tools" } },
   { title: "Webhooks", about: "Who is notified of events.", kinds: ["webhooks"] },
 ];
 
