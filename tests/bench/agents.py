@@ -8,6 +8,7 @@ import hashlib
 import json
 import os
 import re
+import resource
 import shutil
 import socket
 import subprocess
@@ -36,7 +37,7 @@ server {{
   listen 127.0.0.1:{port};
   location /mcp {{ proxy_pass http://tools; proxy_set_header Connection ""; }}
   location /v1 {{
-    proxy_pass http://127.0.0.1:{voice}; proxy_buffer_size 16k;
+    proxy_pass http://127.0.0.1:{voice}; proxy_buffer_size 16k; proxy_buffers 8 16k;
     proxy_set_header Upgrade websocket; proxy_set_header Connection Upgrade;
   }}
 }}
@@ -195,11 +196,13 @@ def run(tool, args):
     def idle(rig, api):
         time.sleep(1)  # the process is still starting
         before = tool.rss_kb([rig.pids["aurora"]])
-        sessions = [rig.session("aurora", api == "Realtime") for _ in range(SESSIONS)]
-        each = (tool.rss_kb([rig.pids["aurora"]]) - before) / len(sessions)
+        files = resource.getrlimit(resource.RLIMIT_NOFILE)[0] - 200
+        count = min(SESSIONS, files // 2 if api == "Realtime" else files)
+        sessions = [rig.session("aurora", api == "Realtime") for _ in range(count)]
+        each = (tool.rss_kb([rig.pids["aurora"]]) - before) / count
         for sock in (sock for session in sessions for sock in session):
             sock.close()
-        return row(f"KB for each of {SESSIONS} idle {api} sessions", each, 8)
+        return row(f"KB for each of {count} idle {api} sessions", each, 8)
 
     met = on_rig(tool, args, cpu)
     met += [on_rig(tool, args, lambda rig, api=api: idle(rig, api)) for api in ("Responses", "Realtime")]

@@ -192,8 +192,8 @@ std::string_view Frame(Opcode opcode, std::string_view payload, std::optional<ui
   if (mask.has_value()) {
     std::memcpy(frame + 2 + length_bytes, &*mask, sizeof *mask);
     CopyMasked(payload, *mask, frame + header_bytes);
-  } else {
-    std::ranges::copy(payload, frame + header_bytes);
+  } else if (!payload.empty()) {
+    std::memcpy(frame + header_bytes, payload.data(), payload.size());
   }
   return {frame, header_bytes + payload.size()};
 }
