@@ -24,8 +24,7 @@ absl::StatusOr<std::optional<Proxy>> ParseProxy(std::string_view text, std::stri
   }
   Proxy proxy;
   if (const size_t at = rest.rfind('@'); at != std::string_view::npos) {
-    proxy.authorization_line =
-        "Proxy-Authorization: Basic " + crypto::Base64Encode(rest.substr(0, at)) + "\r\n";
+    proxy.authorization_line = "Proxy-Authorization: Basic " + crypto::Base64Encode(rest.substr(0, at)) + "\r\n";
     rest.remove_prefix(at + 1);
   }
   auto url = http::ParseBaseUrl("http://" + std::string(rest));
@@ -58,8 +57,7 @@ absl::StatusOr<ProxyRules> ProxyRules::Create(const config::OutboundProxy& setti
 bool ProxyRules::Excluded(std::string_view host, uint16_t port) const {
   const std::string with_port = std::string(host) + ":" + std::to_string(port);
   return std::any_of(exclusions_.begin(), exclusions_.end(), [&](const std::string& entry) {
-    if (entry == "*" || http::EqualsIgnoreCase(entry, host) ||
-        http::EqualsIgnoreCase(entry, with_port)) {
+    if (entry == "*" || http::EqualsIgnoreCase(entry, host) || http::EqualsIgnoreCase(entry, with_port)) {
       return true;
     }
     return host.size() > entry.size() && host[host.size() - entry.size() - 1] == '.' &&

@@ -82,7 +82,8 @@ void ReadEndUsers(Draft& draft) {
   } else {
     cause.Say(Severity::kChanged, "finds the end user in " + (header.empty() ? "" : header + " or ") +
                                       "the body's user, not in other headers or in metadata; keys without a team get "
-                                      "the user path " + fallback);
+                                      "the user path " +
+                                      fallback);
   }
   if (usd > 0) {
     for (const std::string& path : paths) {

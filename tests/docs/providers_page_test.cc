@@ -150,9 +150,8 @@ std::string RulesOf(const routes::RouteInfo& route) {
   const bool sent = runs_model || route.handling == Handling::kMcp;
   const bool needs_key = route.handling != Handling::kKeyPage && route.handling != Handling::kMcpMetadata;
   std::string cells = " | " + std::string(ProtocolName(route.dialect)) + " |";
-  for (const bool applies : {needs_key, names_models, names_models, sent,
-                             route.metering != routes::Metering::kFree, sent,
-                             route.response_text != routes::ResponseText::kNotRead,
+  for (const bool applies : {needs_key, names_models, names_models, sent, route.metering != routes::Metering::kFree,
+                             sent, route.response_text != routes::ResponseText::kNotRead,
                              route.objects != routes::Objects::kNone, route.caching != routes::Caching::kNever}) {
     cells += applies ? " yes |" : " no |";
   }

@@ -61,8 +61,8 @@ constexpr std::string_view kDependentsOperation =
     "type": "object", "required": ["kind", "name", "field"],
     "properties": {"kind": {"type": "string"}, "name": {"type": "string"}, "field": {"type": "string"}}}}}}}}}}})";
 
-constexpr std::array kDependentRoutes = {Route{http::Method::kGet, "dependents", "kind name", ListDependents,
-          {"", {}, kDependentsOperation}}};
+constexpr std::array kDependentRoutes = {
+    Route{http::Method::kGet, "dependents", "kind name", ListDependents, {"", {}, kDependentsOperation}}};
 
 }  // namespace
 

@@ -62,8 +62,8 @@ void ExportPolicy(Call call) {
 constexpr std::string_view kExportOperation = R"({"operationId": "ExportPolicy", "responses": {"200": {"content": {
   "application/json": null, "application/yaml": {}}}}})";
 
-constexpr std::array kExportRoutes = {Route{http::Method::kGet, "export", "kind", ExportPolicy,
-          {"", {}, kExportOperation}}};
+constexpr std::array kExportRoutes = {
+    Route{http::Method::kGet, "export", "kind", ExportPolicy, {"", {}, kExportOperation}}};
 
 }  // namespace
 

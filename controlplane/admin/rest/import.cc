@@ -67,8 +67,8 @@ constexpr std::string_view kImportOperation = R"({"operationId": "ImportLiteLlm"
     "notes": {"type": "array", "items": {"type": "object"}},
     "summary": {"type": "array", "items": {"type": "object"}}}}}}}}})";
 
-constexpr std::array kImportRoutes = {Route{http::Method::kPost, "import/litellm", "", ImportLiteLlm,
-          {"", {}, kImportOperation}, nullptr, true}};
+constexpr std::array kImportRoutes = {
+    Route{http::Method::kPost, "import/litellm", "", ImportLiteLlm, {"", {}, kImportOperation}, nullptr, true}};
 
 }  // namespace
 

@@ -293,8 +293,8 @@ class Operation {
       success["description"] = "Created";
       responses["201"] = std::move(success);
     }
-    for (const char* const status : {"400", "401", "403", "404", "409", "412", "413", "415", "422", "429", "500", "501",
-                                     "503", "504"}) {
+    for (const char* const status :
+         {"400", "401", "403", "404", "409", "412", "413", "415", "422", "429", "500", "501", "503", "504"}) {
       responses[status] = {{"$ref", "#/components/responses/Error"}};
     }
     return responses;

@@ -26,8 +26,9 @@ absl::Status CheckServerName(std::string_view field, std::string_view name) {
   const bool valid = IsIdentifier(name) && name.size() <= kServerNameBytesMax &&
                      name.find("__") == std::string_view::npos && !name.ends_with('_');
   return valid ? absl::OkStatus()
-               : Bad(field, Quote(name) + " is not allowed, want 1 to 48 of A-Z a-z 0-9 - _, without \"__\" and "
-                                          "without '_' at the end");
+               : Bad(field, Quote(name) +
+                                " is not allowed, want 1 to 48 of A-Z a-z 0-9 - _, without \"__\" and "
+                                "without '_' at the end");
 }
 
 absl::Status CheckToolName(std::string_view field, std::string_view name) {

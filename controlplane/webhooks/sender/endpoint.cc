@@ -54,12 +54,12 @@ absl::StatusOr<httpclient::Answer> Send(const config::Config& config, const v1::
       httpclient::Connection::Open(server, {.total = Duration::Seconds(5), .proxy = proxy, .cancel = &cancel}));
   const bool absolute = proxy != nullptr && !at->tls;
   const std::string body = webhook.format() == v1::WEBHOOK_FORMAT_SLACK ? SlackBody(event) : StandardBody(event);
-  const crypto::Secret request("POST " + (absolute ? "http://" + at->authority : "") + TargetOf(url.Reveal(), *at) +
-                               " HTTP/1.1\r\nHost: " + at->authority + "\r\n" +
-                               (absolute ? proxy->authorization_line : "") +
-                               SignatureLines(secret.Reveal(), event.id, unix_s, body) +
-                               "User-Agent: aurora\r\nContent-Type: application/json\r\nContent-Length: " +
-                               std::to_string(body.size()) + "\r\nConnection: close\r\n\r\n" + body);
+  const crypto::Secret request(
+      "POST " + (absolute ? "http://" + at->authority : "") + TargetOf(url.Reveal(), *at) +
+      " HTTP/1.1\r\nHost: " + at->authority + "\r\n" + (absolute ? proxy->authorization_line : "") +
+      SignatureLines(secret.Reveal(), event.id, unix_s, body) +
+      "User-Agent: aurora\r\nContent-Type: application/json\r\nContent-Length: " + std::to_string(body.size()) +
+      "\r\nConnection: close\r\n\r\n" + body);
   return connection->Send(request.Reveal(), kResponseBytesMax, Duration::Seconds(10));
 }
 

@@ -43,12 +43,12 @@ inline std::string_view ParentPath(std::string_view path) {
 
 // Limits that cover other keys than one.
 struct SharedLimits {
-  StringMap<CountedLimits> by_key;   // budgets of a key, by its id
-  StringMap<CountedLimits> by_path;  // of a user path and everything below it
+  StringMap<CountedLimits> by_key;           // budgets of a key, by its id
+  StringMap<CountedLimits> by_path;          // of a user path and everything below it
   StringMap<const CountedLimits*> defaults;  // those of by_path that end in kEachChild, by the path before it
   // The paths of by_path whose last segment is not in lower case, by the path that a person of this name has.
   StringMap<std::string> spellings;
-  bool reject_unpriced = false;      // at least one budget does
+  bool reject_unpriced = false;  // at least one budget does
 };
 
 }  // namespace aurora::model

@@ -20,8 +20,8 @@ BudgetNews NewsOf(const std::string& name, const model::CountedLimit& limit, int
 void InstanceAlerts::Add(const model::CountedLimit& instance, int percent, Instant now) {
   std::erase_if(recent_, [now](const auto& entry) { return now - entry.second > kRepeatAfter; });
   if (recent_.size() < kRecentMax && recent_.emplace(std::pair(instance.id, percent == 100), now).second) {
-    news_.push_back(NewsOf("path:" + *instance.path + "@" + std::string(charges::NameOf(instance.window)), instance,
-                           percent));
+    news_.push_back(
+        NewsOf("path:" + *instance.path + "@" + std::string(charges::NameOf(instance.window)), instance, percent));
   }
 }
 

@@ -26,7 +26,7 @@
 namespace aurora::policy {
 class JwtReader;
 struct ClientSecret;
-}
+}  // namespace aurora::policy
 
 namespace aurora::admission {
 
@@ -55,7 +55,7 @@ struct Demand {
   std::string_view model;     // the name that the caller used
   uint64_t prompt_bytes = 0;  // with media counted as the text that costs the same
   routes::Metering metering = routes::Metering::kFree;
-  bool budgets = true;  // false: the workflow switches them off
+  bool budgets = true;           // false: the workflow switches them off
   std::string_view server = {};  // who serves it, if that is no `target`
   bool running = true;           // false: it belongs to a session, which counts as the running request
 };

@@ -32,8 +32,8 @@ const model::Price* PriceOfAlias(const Lister& lister, const routing::Route& rou
     if (price == nullptr && !model::IsOwnMachine(provider.type)) {
       return nullptr;
     }
-    if (price != nullptr && (highest == nullptr || model::TypicalCost(price, provider.type) >
-                                                       model::TypicalCost(highest, provider.type))) {
+    if (price != nullptr &&
+        (highest == nullptr || model::TypicalCost(price, provider.type) > model::TypicalCost(highest, provider.type))) {
       highest = price;
     }
   }

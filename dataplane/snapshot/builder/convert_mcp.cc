@@ -70,9 +70,9 @@ absl::StatusOr<mcp::Server> ConvertMcpServer(std::string_view bytes, const crypt
     address.base_path += '/';
   }
   AddMcpRules(spec, server);
-  server.identity = crypto::HexLower(BytesOf(crypto::Sha256Of(
-      spec.url() + "\n" + spec.token_url() + "\n" + spec.client_id() + "\n" + spec.oauth_scope() + "\n" +
-      spec.header() + "\n" + spec.ca_file() + "\n" + spec.secret().sealed())));
+  server.identity = crypto::HexLower(BytesOf(
+      crypto::Sha256Of(spec.url() + "\n" + spec.token_url() + "\n" + spec.client_id() + "\n" + spec.oauth_scope() +
+                       "\n" + spec.header() + "\n" + spec.ca_file() + "\n" + spec.secret().sealed())));
   if (spec.has_secret()) {
     const absl::StatusOr<crypto::Secret> secret =
         crypto::Open(keys, spec.secret().sealed(), std::string(schema::kMcpServer) + "/" + spec.name() + "/secret");

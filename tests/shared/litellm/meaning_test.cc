@@ -36,11 +36,15 @@ std::string Shares(const std::vector<std::string>& params) {
 }
 
 TEST_CASE("each end user gets the budget below the path of every key, and keys name them as LiteLLM's did") {
-  const Imported got = Read("litellm_settings: {max_end_user_budget: 2.5}\n"
-                            "general_settings: {user_header_mappings: [{header_name: X-OpenWebUI-User-Email, "
-                            "litellm_user_role: customer}, {header_name: X-Id, litellm_user_role: internal_user}]}\n"
-                            "keys: [{key_alias: a, team_alias: search, token: " + std::string(64, 'a') + "},\n"
-                            "       {key_alias: b, token: " + std::string(64, 'b') + "}]\n");
+  const Imported got = Read(
+      "litellm_settings: {max_end_user_budget: 2.5}\n"
+      "general_settings: {user_header_mappings: [{header_name: X-OpenWebUI-User-Email, "
+      "litellm_user_role: customer}, {header_name: X-Id, litellm_user_role: internal_user}]}\n"
+      "keys: [{key_alias: a, team_alias: search, token: " +
+      std::string(64, 'a') +
+      "},\n"
+      "       {key_alias: b, token: " +
+      std::string(64, 'b') + "}]\n");
   for (const auto& [key, path] : {std::pair<std::string, std::string>("a", "/search"), {"b", "/end-users"}}) {
     const Json spec = SpecJson(got, "AuthKey", key);
     CHECK((spec["user_path"] == path && spec["person_from_body"] == true));

@@ -72,7 +72,10 @@ int McpTools(Session& session, const std::string& server) {
     }
   }
   Print(session.out, session.format, protojson::ToJson(response), rows,
-        {{"SERVER", "server"}, {"TOOL", "name"}, {"STATE", "state"}, {"SHA256", "sha256", true},
+        {{"SERVER", "server"},
+         {"TOOL", "name"},
+         {"STATE", "state"},
+         {"SHA256", "sha256", true},
          {"DESCRIPTION", "description"}});
   return working ? kOk : kError;
 }

@@ -84,8 +84,8 @@ absl::Status CheckOwnLimits(const Caller& caller, const store::EditContext& ctx,
       kinds::ScopeOf(before.kind, before.resolved.value_or(*write.spec)) != own) {
     return absl::OkStatus();
   }
-  bool looser = before.resolved.has_value() &&
-                (write.deleted || kinds::Loosens(before.kind, *before.resolved, *write.spec));
+  bool looser =
+      before.resolved.has_value() && (write.deleted || kinds::Loosens(before.kind, *before.resolved, *write.spec));
   if (!write.deleted && !IsEnforced(before)) {
     const std::string id = own.substr(0, own.rfind('/')) + "/*" + before.id.substr(own.size());
     const absl::StatusOr<store::Entry> fallback = ctx.reader.Get(before.kind, id);

@@ -75,8 +75,9 @@ absl::Status SealOne(const crypto::SealKeys& keys, const std::string& aad, const
     return absl::OkStatus();
   }
   if (keys.current.empty()) {
-    return FailedPrecondition(field.name() + " cannot be stored: this node has no AURORA_ENCRYPTION_KEY (base64 of 32 "
-                                             "bytes, read by both processes). Set it and restart");
+    return FailedPrecondition(field.name() +
+                              " cannot be stored: this node has no AURORA_ENCRYPTION_KEY (base64 of 32 "
+                              "bytes, read by both processes). Set it and restart");
   }
   const std::string text = kept ? std::string(before->Reveal()) : secret->text();
   AURORA_ASSIGN_OR_RETURN(*secret->mutable_sealed(), crypto::Seal(keys.current.Reveal(), text, aad));

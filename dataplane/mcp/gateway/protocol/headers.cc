@@ -108,8 +108,8 @@ bool IsHeaderName(std::string_view text) {
 }
 
 std::string EncodeHeaderValue(std::string_view text) {
-  const bool plain = std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~'; }) &&
-                     !text.starts_with(' ') && !text.ends_with(' ') && !IsEncoded(text);
+  const bool plain = std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~'; }) && !text.starts_with(' ') &&
+                     !text.ends_with(' ') && !IsEncoded(text);
   return plain ? std::string(text) : std::string(kEncodedBegin).append(crypto::Base64Encode(text)).append(kEncodedEnd);
 }
 

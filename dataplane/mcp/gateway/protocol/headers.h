@@ -22,8 +22,8 @@ struct ClientHeaders {
   std::optional<std::string> name;  // as it was sent
   std::string accept;
   std::string last_event;
-  std::string params;  // the Mcp-Param lines
-  std::string trace;   // the lines of the trace context
+  std::string params;     // the Mcp-Param lines
+  std::string trace;      // the lines of the trace context
   bool repeated = false;  // a header that must be unique is not
 
   void Read(const http::Head& head);

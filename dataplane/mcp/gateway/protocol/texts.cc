@@ -8,10 +8,28 @@
 namespace aurora::mcp {
 namespace {
 
-constexpr auto kProtocolMembers = std::to_array<std::string_view>(
-    {"_meta", "cacheScope", "capabilities", "clientInfo", "code", "cursor", "isError", "level", "name", "nextCursor",
-     "notifications", "progress", "progressToken", "protocolVersion", "requestId", "requestState", "resultType",
-     "serverInfo", "supportedVersions", "taskId", "total", "ttlMs"});
+constexpr auto kProtocolMembers = std::to_array<std::string_view>({"_meta",
+                                                                   "cacheScope",
+                                                                   "capabilities",
+                                                                   "clientInfo",
+                                                                   "code",
+                                                                   "cursor",
+                                                                   "isError",
+                                                                   "level",
+                                                                   "name",
+                                                                   "nextCursor",
+                                                                   "notifications",
+                                                                   "progress",
+                                                                   "progressToken",
+                                                                   "protocolVersion",
+                                                                   "requestId",
+                                                                   "requestState",
+                                                                   "resultType",
+                                                                   "serverInfo",
+                                                                   "supportedVersions",
+                                                                   "taskId",
+                                                                   "total",
+                                                                   "ttlMs"});
 
 // Guardrails read everything below this member, also the names.
 constexpr std::string_view kFreeMembers = "json";

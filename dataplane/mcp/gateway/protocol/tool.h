@@ -21,7 +21,7 @@ struct Tool {
   std::string name;
   std::string sha256;  // 64 hex digits; "": the server lists two tools of this name
   std::string description;
-  std::string members;        // JSON members, without `name` and `modern_members`
+  std::string members;         // JSON members, without `name` and `modern_members`
   std::string modern_members;  // those that a legacy client would reject
   std::vector<HeaderParam> header_params;
 };

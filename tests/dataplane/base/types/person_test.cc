@@ -50,8 +50,8 @@ TEST_CASE("names that differ only in case or surrounding spaces are one person")
 }
 
 TEST_CASE("any two other names get different paths directly below the key's, which fit a usage row") {
-  const std::vector<std::string> pieces = {"a", "/", ".", "%", "2f", "~", "*", "\xff", "é", "\x01",
-                                           std::string(31, 'x')};
+  const std::vector<std::string> pieces = {
+      "a", "/", ".", "%", "2f", "~", "*", "\xff", "é", "\x01", std::string(31, 'x')};
   for (const std::string& key_path : {std::string("/team"), "/" + std::string(109, 't')}) {
     Rng rng(1);
     std::set<std::string> names;

@@ -103,6 +103,9 @@ TEST_CASE("every endpoint has names of its own, and a route unless this node alo
     REQUIRE(static_cast<size_t>(route->endpoint) < model::kEndpoints);
     used.insert(route->endpoint);
   }
+  for (const RouteInfo& route : kHandlerRoutes) {
+    used.insert(route.endpoint);
+  }
   std::set<std::string_view> metric;
   std::set<std::string_view> usage;
   for (const model::EndpointNames& names : model::kEndpointNames) {

@@ -2,8 +2,8 @@
 
 #include "dataplane/mcp/gateway/protocol/texts.h"
 #include "dataplane/mcp/gateway/protocol/tool.h"
-#include "dataplane/routing/mcp/servers.h"
 #include "dataplane/routing/auth/session_token.h"
+#include "dataplane/routing/mcp/servers.h"
 #include "shared/crypto/seal.h"
 #include "tests/support/test.h"
 
@@ -56,9 +56,13 @@ TEST_CASE("A tool needs a pattern of the key or a grant of the path, and its pin
   server.grants = {{"/search", {"find"}}};
   model::AuthKey key;
   key.tools = {"docs/read", "docs/list_*", "doc/*", "docs2/*"};
-  for (const auto& [path, tool, allowed] :
-       {std::tuple{"", "read", true}, {"", "reader", false}, {"", "list_all", true}, {"", "find", false},
-        {"/search", "find", true}, {"/search/ann", "find", true}, {"/searchers", "find", false}}) {
+  for (const auto& [path, tool, allowed] : {std::tuple{"", "read", true},
+                                            {"", "reader", false},
+                                            {"", "list_all", true},
+                                            {"", "find", false},
+                                            {"/search", "find", true},
+                                            {"/search/ann", "find", true},
+                                            {"/searchers", "find", false}}) {
     CAPTURE(path, tool);
     CHECK(MayUse({key, path}, server, tool, "") == allowed);
   }

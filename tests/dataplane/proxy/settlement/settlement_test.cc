@@ -94,11 +94,11 @@ TEST_CASE("a long stream raises its reservation once a second") {
   CHECK(request.Spent() == 2000);
 }
 
-TEST_CASE("a user is appended to the key's path") {
+TEST_CASE("a request has its key's path until admission identifies the person") {
   PolicyRig rig;
   Settlement settlement(rig.environment);
   settlement.Attribute({&rig.key, "ann"}, true);
-  CHECK(settlement.record().user_path.view() == "/team/ann");
+  CHECK(settlement.record().user_path.view() == "/team");
   CHECK(settlement.record().auth_key_id.view() == "key-1");
 }
 
