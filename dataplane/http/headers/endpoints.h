@@ -22,8 +22,10 @@ struct Match {
 };
 
 Match FindEndpoint(std::string_view path, memory::Arena& arena);
+// Only a GET can be a handshake. In other requests the header is ignored.
 inline bool WantsWebSocket(const http::Head& head) {
-  return head.upgrade && http::HasToken(head.Value(http::HeaderId::kUpgrade), "websocket");
+  return head.upgrade && head.method == http::Method::kGet &&
+         http::HasToken(head.Value(http::HeaderId::kUpgrade), "websocket");
 }
 // False: FindHandlerRoute would return null. Every request passes here, so it looks at a few bytes only.
 inline bool MayHaveHandler(const http::Head& head) {
