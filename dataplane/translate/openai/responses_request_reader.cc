@@ -268,8 +268,8 @@ void ReadResponsesRequest(Json body, Request& request, memory::Arena& arena, Los
       request.user_field = name;
     } else if (name == "previous_response_id" && member) {
       losses.Refuse(name, member.text().starts_with(kOwnResponse)
-                              ? "Only /v1/responses can continue a response that the gateway has stored. Send the "
-                                "whole conversation."
+                              ? "Only /v1/responses continues a translated response, and only if "
+                                "server.kept_responses_bytes is set. Send the whole conversation."
                               : "Only the provider that created this response can continue it.");
     } else {
       ReadPlain(member, request);
