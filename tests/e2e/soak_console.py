@@ -174,6 +174,7 @@ PAGES = {
         for kind in ("aliases", "model-pricing", "budgets", "rate-limits", "guardrails")
     },
     **{f"policy?kind={kind}": "main .empty" for kind in ("models", "model-overrides", "workflows")},
+    **dict.fromkeys(("tools", "policy?kind=mcp-servers"), "main .empty"),
     "keys": "[data-key]",
     "keys?sort=-cost_nano_usd": "[data-key]",
     "limits": "[data-limit]",

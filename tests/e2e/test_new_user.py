@@ -158,6 +158,7 @@ PAGES = {
     "Playground": "textarea",
     "Providers": "tr[data-provider=acme]",
     "Models": "tr[data-model='acme/gpt-4o']",
+    "MCP": "text=No MCP server is enabled",
     "API keys": "[data-key=probe]",
     "Budgets and limits": "tr[data-limit='/serach micro_usd month']",
     "Guardrails": "text=No stored guardrail yet",

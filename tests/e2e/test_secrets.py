@@ -140,7 +140,7 @@ def ask(node, key):
 def routes():
     """Each thing that can be asked of the admin API, from the code's own tables."""
     text = "".join(open(f).read() for f in glob.glob(f"{HERE}/../../controlplane/admin/rest/*.cc"))
-    found = sorted(set(re.findall(r'Route\{Method::kGet, "([^"]+)"', text)))
+    found = sorted(set(re.findall(r'Route\{\s*Method::kGet,\s*"([^"]+)"', text)))
     assert len(found) > 20, "the tables have moved"
     return found
 

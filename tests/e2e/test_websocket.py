@@ -423,8 +423,9 @@ def test_a_spent_budget_ends_a_session_that_only_transcribes(gateway):
     key = new_key(gateway, user_path="/scribes")
     with session(gateway, key, VOICE) as ws:
         transcribe_with(ws, "scribe")
-        for _ in range(5):
-            ws.send('{"type":"input_audio_buffer.commit","event_id":"quiet"}')
+        with contextlib.suppress(ConnectionClosed):  # the session may end before the last one
+            for _ in range(5):
+                ws.send('{"type":"input_audio_buffer.commit","event_id":"quiet"}')
         assert (read_until(ws)["status"], closed(ws)) == (429, 1008)
     assert [int(row["cost_nano_usd"]) for row in rows(gateway, key, 3)] == [500_000_000] * 3
 
