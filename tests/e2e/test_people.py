@@ -202,7 +202,8 @@ def test_the_page_shows_a_pasted_key_as_text(alone, browser):
     key = new_key(alone, "/page", name="<img src=x>", rate_limits={"requests_per_minute": 600})
     write(alone, "budgets/path:/page@month", {"limit_usd": 20})
     assert ask(alone, key).status == 200
-    eventually(lambda: read(alone, key, "/v1/key/usage").json()["total"]["requests"], 1, 30)
+    assert alone.models(key).status == 200  # which costs nothing, also under a price for all models
+    eventually(lambda: read(alone, key, "/v1/key/usage").json()["total"]["requests"], 2, 30)
     browser.open()
     browser.goto(f"{alone.url}/key")
     browser.fill("#key", "wrong")

@@ -55,7 +55,9 @@ Charge ChargeAt(const Price& price, const TokenCounts& tokens) {
 }
 
 Charge ChargeOf(const Catalog& catalog, const Facts* facts, const Bill& bill) {
-  if (bill.failed && bill.tokens->input == 0 && bill.tokens->output == 0 && !bill.tokens->units.any()) {
+  // A price for all models does not apply to what this node serves itself, such as the list of models.
+  const bool no_work = bill.failed || bill.provider.empty();
+  if (no_work && bill.tokens->input == 0 && bill.tokens->output == 0 && !bill.tokens->units.any()) {
     return {};
   }
   if (const Price* stored = FindPrice(catalog.prices, bill.provider, bill.model, bill.began_s); stored != nullptr) {
