@@ -90,11 +90,18 @@ void AddBudgets(const Caller& caller, const config::HostPort& listen, Spending* 
   }
 }
 
+struct SpendingSources {
+  const Deps& deps;
+  UsageKeeper& usage;
+  traffic::Worker& worker;
+};
+
 // Collects the report, the keys and the budgets, then has `build` make the response on the worker's thread.
 template <class Response>
-void FromSpending(const Deps& deps, UsageKeeper& usage, traffic::Worker& worker, const Caller& caller,
-                  const v1::GetUsageSummaryRequest& request,
+void FromSpending(const SpendingSources& from, const Caller& caller, const v1::GetUsageSummaryRequest& request,
                   const std::function<absl::StatusOr<Response>(Spending&)>& build, Reply<Response> reply) {
+  const Deps& deps = from.deps;
+  traffic::Worker& worker = from.worker;
   const auto shared = std::make_shared<Reply<Response>>(std::move(reply));
   const auto spending = std::make_shared<Spending>();
   const auto with_keys = [=, &deps, &worker](const absl::Status& read) {
@@ -104,7 +111,7 @@ void FromSpending(const Deps& deps, UsageKeeper& usage, traffic::Worker& worker,
       return build(*spending);
     });
   };
-  usage.SummarizeForList(request, [=, &deps](absl::StatusOr<traffic::Report> report) {
+  from.usage.SummarizeForList(request, [=, &deps](absl::StatusOr<traffic::Report> report) {
     if (!report.ok()) {
       (*shared)(report.status());
       return;
@@ -313,7 +320,7 @@ void Handlers::Handle(const Caller& c, const v1::ListKeyUsageRequest& r, Reply<v
   request.mutable_filter()->set_user_path(kinds::AskedUserPath(r.filter().user_path()));
   request.mutable_filter()->set_auth_key_id(r.filter().auth_key_id());
   FromSpending<v1::ListKeyUsageResponse>(
-      deps_, chores_->usage(), *worker_, c, request,
+      {deps_, chores_->usage(), *worker_}, c, request,
       [r, month = sums::TimeLabel(sums::TimeUnit::kMonth, now_s)](Spending& spending) {
         return KeysOf(r, month, spending);
       },
@@ -334,7 +341,7 @@ void Handlers::Handle(const Caller& c, const v1::ListTeamsRequest& r, Reply<v1::
     AURORA_RETURN_IF_ERROR(Arrange(QueryOf(r, "-cost_nano_usd"), &out));
     return out;
   };
-  FromSpending<Response>(deps_, chores_->usage(), *worker_, c, request, build, std::move(reply));
+  FromSpending<Response>({deps_, chores_->usage(), *worker_}, c, request, build, std::move(reply));
 }
 
 }  // namespace aurora::admin
