@@ -212,7 +212,10 @@ bool AddRules(const exchange::Context& context, const Served& served, size_t pro
 
 // No server is asked, so it is not known whether it has the tool.
 void ExplainToolCall(const exchange::Context& loop, const exchange::Context& context, const model::AuthKey& key,
-                     const Asked& asked, Json message, Judged judged, Explanation& out) {
+                     const Asked& asked, Judged judged, Explanation& out) {
+  dialect::JsonTree tree;
+  (void)tree.Parse(asked.body);  // else its root is null
+  const Json message = tree.root();
   const mcp::Servers* const servers = context.snapshot->catalog->mcp.get();
   const std::string_view named = std::string_view(asked.path).substr(std::min<size_t>(asked.path.size(), 5));
   out.model.clear();
@@ -324,7 +327,7 @@ Explanation Explain(const exchange::Context& loop, const Asked& asked) {
   Judged judged;
   judged.person = model::PersonPath(key->user_path, model::PersonSegment(person), loop.snapshot->shared_limits.get());
   if (asked.path == "/mcp" || asked.path.starts_with("/mcp/")) {
-    ExplainToolCall(loop, context, *key, asked, tree.root(), judged, out);
+    ExplainToolCall(loop, context, *key, asked, judged, out);
     return out;
   }
   routing::Route route;

@@ -16,7 +16,7 @@ std::string ModelList(const std::vector<std::pair<std::string, std::string>>& de
 }
 
 Json SpecJson(const Imported& imported, const std::string& kind, const std::string& name) {
-  const Json spec = Json::parse(Spec(imported, kind, name), nullptr, false);
+  Json spec = Json::parse(Spec(imported, kind, name), nullptr, false);
   REQUIRE(spec.is_object());
   return spec;
 }

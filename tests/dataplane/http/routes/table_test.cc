@@ -21,7 +21,7 @@ std::vector<const RouteInfo*> AllRoutes() {
 }
 
 std::string ExamplePath(const RouteInfo& route) {
-  const std::string path(route.path.substr(0, route.path.find('{')));
+  std::string path(route.path.substr(0, route.path.find('{')));
   if (route.matching == Matching::kWhole) {
     return path;
   }
