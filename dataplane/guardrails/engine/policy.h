@@ -23,7 +23,7 @@ struct Choice {
 
 class Policy {
  public:
-  // `secret`: for CleanTexts; "": no text is remembered. What is remembered ends with the policy, which is built anew
+  // `secret`: for CleanTexts; "": no text is remembered. What is remembered ends with the policy, which is rebuilt
   // when a guardrail or a workflow changes.
   Policy(std::vector<GuardrailPtr> guardrails, std::vector<Workflow> workflows, std::string secret = "");
 

@@ -8,7 +8,7 @@
 
 namespace aurora::explain {
 
-// An aurora.v1.ListServedModelsResponse in JSON, with the prices in force at this time. The only health
+// An aurora.v1.ListServedModelsResponse in JSON, with the prices in effect at this time. The only health
 // that it knows is "disabled".
 std::string ServedModels(const model::Catalog& catalog, int64_t unix_s);
 

@@ -1,6 +1,6 @@
 // EventReader: divides a response into messages. The body is one message, or a stream of server-sent events.
 // Thread: pure. Bounds: linear in the bytes; the caller limits held_bytes().
-// Always: an event is written anew from what was read, so that a client finds no other data in it than this node did.
+// Always: an event is re-encoded from its parsed form, so a client sees only the data that this node has checked.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// Resolved: the whole table of values in force, in three allocations however many rows there are. Thread: one.
+// Resolved: the whole table of effective values, in three allocations however many rows there are. Thread: one.
 #pragma once
 
 #include <cstddef>
