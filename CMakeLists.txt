@@ -36,6 +36,7 @@ add_subdirectory(controlplane)
 add_subdirectory(dataplane)
 add_subdirectory(tools)
 aurora_link_optimized_first(aurora-dataplane aurora)
+aurora_group_hot_functions(aurora-dataplane aurora)
 if(PROJECT_IS_TOP_LEVEL AND NOT AURORA_GRPC_FREE)
   add_custom_target(programs)  # what tools/up starts
   add_dependencies(programs aurora-controlplane aurora-ctl aurora-dataplane demo-provider)

@@ -24,6 +24,11 @@ elseif(AURORA_QUICK_BUILD)
   set(AURORA_OPTIMIZED_FLAGS -g0)  # line tables cost a tenth of the time; the presets dev and static have them
 endif()
 
+# For tools/cmake/hot_functions.txt, and so that position-independent code may inline the functions of its own unit.
+if(NOT AURORA_SANITIZE)
+  set(AURORA_LAYOUT_FLAGS -ffunction-sections -fno-semantic-interposition)
+endif()
+
 # g++ otherwise collects its garbage from 128 MiB on, which nearly every unit reaches. The code is the same.
 target_compile_options(aurora_flags INTERFACE
   $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=524288 -Wno-error=invalid-pch>)
@@ -69,7 +74,7 @@ function(aurora_tune_module name headers)
   endif()
   if(optimized)
     # With a precompiled <string>, g++ 12 reports impossible lengths in the code that it inlines from there.
-    aurora_precompile(aurora_${name} optimized FLAGS ${AURORA_OPTIMIZED_FLAGS}
+    aurora_precompile(aurora_${name} optimized FLAGS ${AURORA_OPTIMIZED_FLAGS} ${AURORA_LAYOUT_FLAGS}
                       "$<$<CXX_COMPILER_ID:GNU>:SHELL:-Wno-stringop-overflow -Wno-stringop-overread -Wno-array-bounds>")
     file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
     if(folder MATCHES "^(dataplane|shared)/")
@@ -103,6 +108,17 @@ function(aurora_link_optimized_first)
   foreach(program IN LISTS ARGN)
     if(AURORA_QUICK_BUILD AND TARGET ${program})
       target_sources(${program} PRIVATE ${objects})
+    endif()
+  endforeach()
+endfunction()
+
+# Places the functions that run for every event of a stream and for every request side by side (ADR 0025).
+function(aurora_group_hot_functions)
+  set(order ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/hot_functions.txt)
+  foreach(program IN LISTS ARGN)
+    if(LLD AND TARGET ${program})
+      target_link_options(${program} PRIVATE LINKER:--symbol-ordering-file=${order} LINKER:--no-warn-symbol-ordering)
+      set_property(TARGET ${program} APPEND PROPERTY LINK_DEPENDS ${order})
     endif()
   endforeach()
 endfunction()
