@@ -1,7 +1,12 @@
 #include "dataplane/telemetry/metering/traffic_file.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdint>
+#include <filesystem>
+#include <system_error>
+
+#include <sys/statvfs.h>
 
 #include "dataplane/telemetry/metering/names.h"
 #include "shared/base/status.h"
@@ -234,6 +239,16 @@ absl::StatusOr<uint64_t> TrafficFile::UsedBytes() {
 
 absl::Status TrafficFile::Vacuum(int64_t pages) {
   return db_.Execute("PRAGMA incremental_vacuum(" + std::to_string(pages) + ")");
+}
+
+absl::StatusOr<uint64_t> FreeBytes(const std::string& path) {
+  const std::filesystem::path parent = std::filesystem::path(path).parent_path();
+  const std::string directory = parent.empty() ? "." : parent.string();
+  struct statvfs stats = {};
+  if (::statvfs(directory.c_str(), &stats) != 0) {
+    return Unavailable(directory + ": " + std::generic_category().message(errno));
+  }
+  return uint64_t{stats.f_bavail} * uint64_t{stats.f_frsize};
 }
 
 }  // namespace aurora::metering

@@ -68,4 +68,7 @@ class TrafficFile {
       oldest_batches_, delete_batch_, add_counter_, insert_error_, insert_event_;
 };
 
+// Of the file system that holds this file.
+absl::StatusOr<uint64_t> FreeBytes(const std::string& path);
+
 }  // namespace aurora::metering

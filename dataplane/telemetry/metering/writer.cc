@@ -1,17 +1,13 @@
 #include "dataplane/telemetry/metering/writer.h"
 
 #include <pthread.h>
-#include <sys/statvfs.h>
 
 #include <algorithm>
 #include <atomic>
-#include <cerrno>
 #include <chrono>
 #include <condition_variable>
-#include <filesystem>
 #include <mutex>
 #include <optional>
-#include <system_error>
 #include <thread>
 
 #include "dataplane/telemetry/metering/texts.h"
@@ -42,16 +38,6 @@ int64_t UnixMicros() {
   return std::chrono::duration_cast<std::chrono::microseconds>(
              std::chrono::system_clock::now().time_since_epoch())
       .count();
-}
-
-absl::StatusOr<uint64_t> FreeBytes(const std::string& path) {
-  const std::filesystem::path parent = std::filesystem::path(path).parent_path();
-  const std::string directory = parent.empty() ? "." : parent.string();
-  struct statvfs stats = {};
-  if (::statvfs(directory.c_str(), &stats) != 0) {
-    return Unavailable(directory + ": " + std::generic_category().message(errno));
-  }
-  return uint64_t{stats.f_bavail} * uint64_t{stats.f_frsize};
 }
 
 struct RepriceOrder {
@@ -180,6 +166,9 @@ class Writer::Thread {
       DropOldest(kKeepWhileFailing);
       return;
     }
+    if (!last && !HasWork()) {
+      return;
+    }
     const absl::Status status = WriteAll();
     if (!status.ok()) {
       Fail(status);
@@ -194,6 +183,13 @@ class Writer::Thread {
         Fail(kept);
       }
     }
+  }
+
+  // An idle writer looks at its disk only every `retry_every`.
+  bool HasWork() const {
+    const bool records = std::ranges::any_of(rings_, [](const UsageRing* ring) { return ring->Readable() > 0; });
+    const std::lock_guard lock(mu_);
+    return records || !notes_.empty() || file_ == nullptr || Clock::now() >= std::min(next_watch_, next_upkeep_);
   }
 
   absl::Status WriteAll() {
@@ -272,14 +268,11 @@ class Writer::Thread {
     }
     const Counters lost = counters();
     const bool news = lost.dropped_ring != saved_ring_ || lost.dropped_disk != saved_disk_;
-    if (rows > 0 || news) {
+    if (rows == 1 && !news) {  // one statement is a transaction by itself
+      AURORA_RETURN_IF_ERROR(Insert(counts));
+    } else if (rows > 0 || news) {
       AURORA_ASSIGN_OR_RETURN(sqlite::Transaction tx, sqlite::Transaction::Begin(file_->db()));
-      for (size_t r = 0; r < rings_.size(); ++r) {
-        if (counts[r] > 0) {
-          AURORA_RETURN_IF_ERROR(file_->Add(*rings_[r], counts[r], options_.node_id));
-        }
-      }
-      AURORA_RETURN_IF_ERROR(file_->Flush());
+      AURORA_RETURN_IF_ERROR(Insert(counts));
       if (news) {
         AURORA_RETURN_IF_ERROR(file_->AddToCounter(kLostRing, lost.dropped_ring - saved_ring_));
         AURORA_RETURN_IF_ERROR(file_->AddToCounter(kLostDisk, lost.dropped_disk - saved_disk_));
@@ -294,6 +287,13 @@ class Writer::Thread {
     }
     written_.fetch_add(rows, std::memory_order_relaxed);
     return all;
+  }
+
+  absl::Status Insert(const std::vector<size_t>& counts) {
+    for (size_t r = 0; r < rings_.size(); ++r) {
+      AURORA_RETURN_IF_ERROR(file_->Add(*rings_[r], counts[r], options_.node_id));
+    }
+    return file_->Flush();
   }
 
   void TellIfUnpriced(const model::UsageRecord& record) const {
