@@ -67,6 +67,18 @@ void EndMessagesEvent(JsonWriter& writer) {
   writer.out() += "\n\n";
 }
 
+// Nearly every event of a stream is a delta, so its constant parts are written in one piece.
+void WriteDelta(const Event& event, std::string& out) {
+  constexpr std::string_view kCall = R"(,"delta":{"type":"input_json_delta","partial_json":")";
+  constexpr std::string_view kThinking = R"(,"delta":{"type":"thinking_delta","thinking":")";
+  constexpr std::string_view kText = R"(,"delta":{"type":"text_delta","text":")";
+  out += "event: content_block_delta\ndata: {\"type\":\"content_block_delta\",\"index\":";
+  JsonWriter(out).Number(event.index);
+  out += event.block == BlockKind::kToolCall ? kCall : event.block == BlockKind::kThinking ? kThinking : kText;
+  out += event.text;
+  out += "\"}}\n\n";
+}
+
 // Writes what an event adds to the content of a whole answer. `arguments` collects those of a call.
 void WriteBlockPart(const AnswerHead& head, const Event& event, std::string& arguments, JsonWriter& writer,
                     std::string& out) {
@@ -124,20 +136,9 @@ void MessagesAnswerWriter::Write(const AnswerHead& head, const Event& event, std
       EndMessagesEvent(writer);
       return;
     }
-    case Event::Kind::kDelta: {
-      JsonWriter writer = BeginMessagesEvent("content_block_delta", out);
-      writer.Number("index", event.index).Object("delta");
-      if (event.block == BlockKind::kToolCall) {
-        writer.Text("type", "input_json_delta").Text("partial_json", event.text);
-      } else if (event.block == BlockKind::kThinking) {
-        writer.Text("type", "thinking_delta").Text("thinking", event.text);
-      } else {
-        writer.Text("type", "text_delta").Text("text", event.text);
-      }
-      writer.EndObject();
-      EndMessagesEvent(writer);
+    case Event::Kind::kDelta:
+      WriteDelta(event, out);
       return;
-    }
     case Event::Kind::kClose: {
       if (event.block == BlockKind::kThinking) {
         JsonWriter writer = BeginMessagesEvent("content_block_delta", out);

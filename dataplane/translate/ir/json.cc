@@ -13,218 +13,179 @@ namespace {
 
 constexpr size_t kNodesKept = 4096;
 
+// Each function takes the position of what it reads, and returns the position after it; null: the text is not valid.
 class JsonReader {
  public:
-  JsonReader(std::string_view text, std::vector<JsonNode>& nodes)
-      : at_(text.data()), end_(text.data() + text.size()), nodes_(nodes) {}
+  JsonReader(std::string_view text, std::vector<JsonNode>& nodes, const JsonTree::Skipper* skip = nullptr)
+      : begin_(text.data()), end_(text.data() + text.size()), nodes_(nodes), skip_(skip) {}
 
   bool Document() {
-    SkipSpace();
-    if (!Value("", 0, 0)) {
-      return false;
-    }
-    SkipSpace();
-    return at_ == end_;
+    const char* const at = Value(Space(begin_), "", 0);
+    return at != nullptr && Space(at) == end_;
   }
   JsonLimit exceeded() const { return exceeded_; }
 
  private:
-  [[gnu::always_inline]] void SkipSpace() {
-    while (at_ != end_ && *at_ <= ' ' && (*at_ == ' ' || *at_ == '\n' || *at_ == '\r' || *at_ == '\t')) {
-      ++at_;
+  [[gnu::always_inline]] bool Is(const char* at, char c) const { return at != end_ && *at == c; }
+  [[gnu::always_inline]] const char* Space(const char* at) const {
+    while (at != end_ && *at <= ' ' && (*at == ' ' || *at == '\n' || *at == '\r' || *at == '\t')) {
+      ++at;
     }
+    return at;
   }
-  bool Take(char c) {
-    if (at_ == end_ || *at_ != c) {
-      return false;
-    }
-    ++at_;
-    return true;
+  const char* Word(const char* at, std::string_view word) const {
+    return std::string_view(at, end_).starts_with(word) ? at + word.size() : nullptr;
   }
-  bool Word(std::string_view word) {
-    if (static_cast<size_t>(end_ - at_) < word.size() || std::string_view(at_, word.size()) != word) {
-      return false;
+  const char* Digits(const char* from) const {
+    const char* at = from;
+    while (at != end_ && *at >= '0' && *at <= '9') {
+      ++at;
     }
-    at_ += word.size();
-    return true;
+    return at == from ? nullptr : at;
   }
-  bool Digits() {
-    const char* from = at_;
-    while (at_ != end_ && *at_ >= '0' && *at_ <= '9') {
-      ++at_;
+  const char* Number(const char* at) const {
+    at += Is(at, '-') ? 1 : 0;
+    at = Is(at, '0') ? at + 1 : Digits(at);
+    if (at != nullptr && Is(at, '.')) {
+      at = Digits(at + 1);
     }
-    return at_ != from;
+    if (at != nullptr && (Is(at, 'e') || Is(at, 'E'))) {
+      at = Digits(at + (Is(at + 1, '+') || Is(at + 1, '-') ? 2 : 1));
+    }
+    return at;
   }
-  bool Number() {
-    Take('-');
-    if (!Take('0') && !Digits()) {
-      return false;
+  // Requires: `at` is the opening quote.
+  [[gnu::always_inline]] const char* String(const char* at, bool& escaped) const {
+    at = FindJsonSpecial(at + 1, end_);
+    if (Is(at, '"')) [[likely]] {  // most strings are short, and have no escape
+      return at + 1;
     }
-    if (Take('.') && !Digits()) {
-      return false;
-    }
-    if (Take('e') || Take('E')) {
-      if (!Take('+')) {
-        Take('-');
-      }
-      return Digits();
-    }
-    return true;
-  }
-  // Reads a string with its quotes.
-  [[gnu::always_inline]] bool String(bool& escaped) {
-    if (!Take('"')) {
-      return false;
-    }
-    at_ = FindJsonSpecial(at_, end_);
-    if (Take('"')) [[likely]] {  // most strings are short, and have no escape
-      return true;
-    }
-    const size_t end = scan::EndOfJsonString({at_ - 1, end_}, 1);
+    const size_t end = scan::EndOfJsonString({at - 1, end_}, 1);
     escaped = true;
-    at_ += end == scan::kNone ? 0 : end;
-    return end != scan::kNone;
+    return end == scan::kNone ? nullptr : at + end;
   }
 
-  bool Value(const char* name, uint32_t name_size, int depth) {
-    if (at_ == end_) {
-      return false;
+  // Most values are strings, which need no call.
+  [[gnu::always_inline]] const char* Value(const char* at, std::string_view name, int depth) {
+    if (at == end_) {
+      return nullptr;
     }
     if (depth > kJsonDepthMax || nodes_.size() >= kJsonValuesMax) {
       exceeded_ = depth > kJsonDepthMax ? JsonLimit::kDepth : JsonLimit::kValues;
-      return false;
+      return nullptr;
     }
-    const size_t index = nodes_.size();
-    const char* from = at_;
-    JsonNode& node = nodes_.emplace_back();
-    node.name = name;
-    node.name_size = name_size;
-    node.text = from;
-    bool good = false;
-    switch (*at_) {
+    JsonNode node{.name = name.data(), .text = at, .name_size = static_cast<uint32_t>(name.size())};
+    const bool string = *at == '"';
+    const char* const end = string ? String(at, node.escaped) : nullptr;
+    if (end != nullptr) {
+      node.kind = JsonKind::kString;
+      node.size = static_cast<uint32_t>(end - at);
+    }
+    nodes_.push_back(node);
+    return string ? end : OtherValue(at, depth);
+  }
+
+  // Fills in the last node.
+  const char* OtherValue(const char* at, int depth) {
+    const size_t index = nodes_.size() - 1;
+    JsonKind kind = JsonKind::kNull;
+    const char* end = nullptr;
+    switch (*at) {
       case '{':
-        node.kind = JsonKind::kObject;
-        good = Members(depth);
+        kind = JsonKind::kObject;
+        end = Members(at, depth);
         break;
       case '[':
-        node.kind = JsonKind::kArray;
-        good = Elements(depth, index);
-        break;
-      case '"':
-        node.kind = JsonKind::kString;
-        good = String(node.escaped);
+        kind = JsonKind::kArray;
+        end = Elements(at, depth);
         break;
       case 't':
-        node.kind = JsonKind::kTrue;
-        good = Word("true");
+        kind = JsonKind::kTrue;
+        end = Word(at, "true");
         break;
       case 'f':
-        node.kind = JsonKind::kFalse;
-        good = Word("false");
+        kind = JsonKind::kFalse;
+        end = Word(at, "false");
         break;
       case 'n':
-        good = Word("null");
+        end = Word(at, "null");
         break;
       default:
-        node.kind = JsonKind::kNumber;
-        good = Number();
+        kind = JsonKind::kNumber;
+        end = Number(at);
     }
-    // The list may have moved since.
-    nodes_[index].size = static_cast<uint32_t>(at_ - from);
-    nodes_[index].span = static_cast<uint32_t>(nodes_.size() - index);
-    return good;
+    JsonNode& node = nodes_[index];
+    node.kind = kind;
+    node.size = end == nullptr ? 0 : static_cast<uint32_t>(end - at);
+    node.span = static_cast<uint32_t>(nodes_.size() - index);
+    return end;
   }
 
-  bool Members(int depth) {
-    ++at_;
-    SkipSpace();
-    if (Take('}')) {
-      return true;
+  const char* Members(const char* at, int depth) {
+    if (skip_ != nullptr && depth == 2 && !list_.empty()) {
+      if (const size_t size = (*skip_)(list_, {at, end_}); size > 0) {
+        return at + size;
+      }
     }
-    while (true) {
-      const char* name = at_;
+    at = Space(at + 1);
+    if (Is(at, '}')) {
+      return at + 1;
+    }
+    while (Is(at, '"')) {
       bool escaped = false;
-      if (!String(escaped)) {
-        return false;
+      const char* const name_end = String(at, escaped);
+      const char* const colon = name_end == nullptr ? end_ : Space(name_end);
+      if (!Is(colon, ':')) {
+        break;
       }
-      const auto size = static_cast<uint32_t>(at_ - name - 2);
-      SkipSpace();
-      if (!Take(':')) {
-        return false;
+      at = Value(Space(colon + 1), {at + 1, name_end - 1}, depth + 1);
+      at = at == nullptr ? end_ : Space(at);
+      if (!Is(at, ',')) {
+        return Is(at, '}') ? at + 1 : nullptr;
       }
-      SkipSpace();
-      if (!Value(name + 1, size, depth + 1)) {
-        return false;
-      }
-      SkipSpace();
-      if (Take('}')) {
-        return true;
-      }
-      if (!Take(',')) {
-        return false;
-      }
-      SkipSpace();
+      at = Space(at + 1);
     }
+    return nullptr;
   }
 
-  bool Elements(int depth, size_t index) {
-    ++at_;
-    SkipSpace();
-    if (Take(']')) {
-      return true;
+  // Null: the array is not one of numbers alone.
+  const char* Numbers(const char* at) const {
+    while ((at = Number(at)) != nullptr) {
+      at = Space(at);
+      if (!Is(at, ',')) {
+        return Is(at, ']') ? at + 1 : nullptr;
+      }
+      at = Space(at + 1);
     }
-    bool numbers = true;
-    while (true) {
-      if (at_ != end_ && numbers && (*at_ == '-' || (*at_ >= '0' && *at_ <= '9'))) {
-        if (!Number()) {
-          return false;
-        }
-      } else if (numbers && nodes_.size() == index + 1 && nodes_[index].text + 1 != at_ && !OnlySpaceBefore(index)) {
-        return Again(depth, index);  // numbers and other values: read them again as children
-      } else {
-        numbers = false;
-        if (!Value("", 0, depth + 1)) {
-          return false;
-        }
-      }
-      SkipSpace();
-      if (Take(']')) {
-        return true;
-      }
-      if (!Take(',')) {
-        return false;
-      }
-      SkipSpace();
-    }
-  }
-  bool OnlySpaceBefore(size_t index) const {
-    for (const char* p = nodes_[index].text + 1; p != at_; ++p) {
-      if (static_cast<unsigned char>(*p) > ' ') {
-        return false;
-      }
-    }
-    return true;
-  }
-  bool Again(int depth, size_t index) {
-    at_ = nodes_[index].text + 1;
-    while (true) {
-      SkipSpace();
-      if (!Value("", 0, depth + 1)) {
-        return false;
-      }
-      SkipSpace();
-      if (Take(']')) {
-        return true;
-      }
-      if (!Take(',')) {
-        return false;
-      }
-    }
+    return nullptr;
   }
 
-  const char* at_;
-  const char* end_;
+  const char* Elements(const char* at, int depth) {
+    at = Space(at + 1);
+    if (const char* const end = Is(at, ']') ? at + 1 : Numbers(at); end != nullptr) {
+      return end;
+    }
+    if (depth == 1) {
+      list_ = Json(&nodes_.back()).name();
+    }
+    while ((at = Value(at, "", depth + 1)) != nullptr) {
+      at = Space(at);
+      if (!Is(at, ',')) {
+        break;
+      }
+      at = Space(at + 1);
+    }
+    if (depth == 1) {
+      list_ = {};
+    }
+    return at != nullptr && Is(at, ']') ? at + 1 : nullptr;
+  }
+
+  const char* const begin_;
+  const char* const end_;
   std::vector<JsonNode>& nodes_;
+  const JsonTree::Skipper* const skip_;
+  std::string_view list_;  // the name of the document's member whose elements are being read
   JsonLimit exceeded_ = JsonLimit::kNone;
 };
 
@@ -237,11 +198,11 @@ JsonLimit ExceededJsonLimit(std::string_view text) {
   return reader.exceeded();
 }
 
-bool JsonTree::Parse(std::string_view text) {
+bool JsonTree::Read(std::string_view text, const Skipper* skip) {
   constexpr size_t kBytesPerValue = 96;  // in a long conversation
   nodes_.clear();
   nodes_.reserve(std::min(text.size() / kBytesPerValue, kJsonValuesMax));
-  if (text.size() < UINT32_MAX && JsonReader(text, nodes_).Document()) {
+  if (text.size() < UINT32_MAX && JsonReader(text, nodes_, skip).Document()) {
     return true;
   }
   nodes_.clear();

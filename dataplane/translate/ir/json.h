@@ -13,6 +13,8 @@
 #include <string_view>
 #include <vector>
 
+#include <absl/functional/function_ref.h>
+
 namespace aurora::dialect {
 
 inline constexpr int kJsonDepthMax = 200;
@@ -57,6 +59,8 @@ class Json {
 
   // The member of this name; nothing if this is no object.
   Json operator[](std::string_view name) const;
+  // How many values this one consists of, itself included.
+  size_t values() const { return node_->span; }
   // Without elements or members.
   bool empty() const;
 
@@ -83,13 +87,21 @@ class Json {
 
 class JsonTree {
  public:
+  // Is asked about each object in an array that is the member `list` of the document. `rest` begins with the object.
+  // Returns its size if the caller knows that it is valid and does not need its members; otherwise 0.
+  using Skipper = absl::FunctionRef<size_t(std::string_view list, std::string_view rest)>;
+
   // False: the text is not JSON, or exceeds a bound. Then root() is null.
-  bool Parse(std::string_view text);
+  bool Parse(std::string_view text) { return Read(text, nullptr); }
+  // A skipped object has no members, and counts as one value.
+  bool Parse(std::string_view text, Skipper skip) { return Read(text, &skip); }
   Json root() const { return nodes_.empty() ? Json() : Json(nodes_.data()); }
   // Frees what an unusually large document needed.
   void Trim();
 
  private:
+  bool Read(std::string_view text, const Skipper* skip);
+
   std::vector<JsonNode> nodes_;
 };
 

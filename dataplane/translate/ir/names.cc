@@ -9,8 +9,16 @@
 namespace aurora::dialect {
 namespace {
 
+// A table, because no processor predicts branches on the characters of a random id.
 bool NameCharacter(char c) {
-  return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || c == '-';
+  static constexpr std::array<bool, 256> kAllowed = [] {
+    std::array<bool, 256> table{};
+    for (size_t i = 0; i < table.size(); ++i) {
+      table[i] = (i >= '0' && i <= '9') || (i >= 'a' && i <= 'z') || (i >= 'A' && i <= 'Z') || i == '_' || i == '-';
+    }
+    return table;
+  }();
+  return kAllowed[static_cast<unsigned char>(c)];
 }
 
 // FNV-1a, in 16 hexadecimal digits.
