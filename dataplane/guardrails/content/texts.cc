@@ -419,6 +419,11 @@ void FindTextsBeside(Json event, std::string_view except, Texts& out) {
   Walk{.out = out}.Body(event, except);
 }
 
+// Walk::IsFree reads the type of the object that has the list.
+bool HasIndependentLists(Json body) {
+  return body.is_object() && Parent(body, "").type.empty();
+}
+
 size_t CountMessages(Json body) {
   for (const std::string_view name : {"messages", "contents", "input"}) {
     if (const Json list = body[name]; list.is_array()) {

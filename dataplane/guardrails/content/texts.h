@@ -56,6 +56,9 @@ void FindTextsBeside(dialect::Json event, std::string_view except, Texts& out);
 // whole.
 void FindTextsBelow(dialect::Json value, uint64_t stream, Texts& out);
 
+// Whether the texts of an object in one of this request's lists depend only on that object and the name of the list.
+bool HasIndependentLists(dialect::Json body);
+
 // How many messages the request has.
 size_t CountMessages(dialect::Json body);
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "dataplane/guardrails/content/uploads.h"
+#include "dataplane/guardrails/engine/clean_messages.h"
 #include "dataplane/http/payload/sse.h"
 
 namespace aurora::guard {
@@ -20,85 +21,109 @@ bool TooManyMessages(const Checks& checks, dialect::Json body, Report& report) {
   return false;
 }
 
-// False: the body has no form that is known here.
-bool FindBodyTexts(bool output, Form form, std::string_view body, Workspace& work) {
-  work.texts.Clear();
-  if (work.json.Parse(body)) {
-    FindTexts(work.json.root(), output, work.texts);
-    return true;
-  }
-  if (form == Form::kStored) {
-    FindFileTexts(body, work.texts);
-    return true;
-  }
-  return output ? FindDownloadTexts(body, work.texts) : FindFormTexts(body, work.texts);
-}
+// Checks the texts of one JSON body, form or file.
+class BodyCheck {
+ public:
+  BodyCheck(const Plan& plan, bool output, Workspace& work, Report& report)
+      : plan_(plan),
+        output_(output),
+        checks_(output ? plan.output : plan.input),
+        work_(work),
+        report_(report),
+        messages_(checks_, report.tenant, work) {}
 
-// Nothing: the text is not remembered.
-std::optional<CleanTexts::Fingerprint> FingerprintOf(const Checks& checks, const Text& text, Workspace& work,
-                                                     const Report& report) {
-  if (checks.clean == nullptr || report.tenant.empty() || text.content.size() < CleanTexts::kTextBytesMin) {
-    return std::nullopt;
-  }
-  const auto [json, system, thinking] = text.traits;  // a new trait must get a bit
-  uint32_t form = 0;
-  for (const bool bit : {json, system, thinking, text.escaped, text.base64}) {
-    form = form << 1 | (bit ? 1 : 0);
-  }
-  return checks.clean->FingerprintOf({checks.number, form, report.tenant}, text.content, work.sha256);
-}
-
-// Runs the stages over one text. False: it is blocked.
-bool CheckText(const Checks& checks, const Text& text, bool may_change, Workspace& work, Edits& edits, Report& report) {
-  const std::optional<CleanTexts::Fingerprint> fingerprint = FingerprintOf(checks, text, work, report);
-  if (fingerprint.has_value() && checks.clean->Contains(*fingerprint)) {
-    return true;
-  }
-  const std::string_view plain = PlainOf(text, work.plain);
-  const size_t passing = checks.CountPassing(plain, text.traits);
-  if (passing == checks.stages.size()) {
-    if (fingerprint.has_value()) {
-      checks.clean->Add(*fingerprint);
+  // As CheckWhole.
+  bool Run(Form form, std::string_view body, std::string& out) {
+    if (!FindBodyTexts(form, body)) {
+      return Unreadable(plan_, output_, report_);
     }
-    return true;
-  }
-  work.checked.clear();
-  if (!Filter(checks, text.traits, passing).Push(plain, true, work.checked, report)) {
-    return false;
-  }
-  if (may_change && work.checked != plain) {
-    edits.Replace(text, plain, work.checked);
-  }
-  return true;
-}
-
-// Checks the texts that were found in one JSON body, form or file. Appends nothing if no text changes.
-bool CheckTexts(const Plan& plan, bool output, std::string_view body, Workspace& work, std::string& out,
-                Report& report) {
-  const Checks& checks = output ? plan.output : plan.input;
-  // If what cannot be read may pass, the other texts are still checked.
-  if (work.texts.unreadable && !Unreadable(plan, output, report)) {
-    return false;
-  }
-  report.checked = true;
-  if (!output && work.json.root() && TooManyMessages(checks, work.json.root(), report)) {
-    return false;
-  }
-  Edits edits;
-  int64_t characters = 0;
-  for (const Text& text : work.texts.list) {
-    if (work.stopped() ||
-        (!checks.lengths.empty() && !CheckLength(checks, PlainOf(text, work.plain), characters, report)) ||
-        !CheckText(checks, text, output || !text.sealed, work, edits, report)) {
+    // If what cannot be read may pass, the other texts are still checked.
+    if (work_.texts.unreadable && !Unreadable(plan_, output_, report_)) {
       return false;
     }
+    report_.checked = true;
+    if (!output_ && work_.json.root() && TooManyMessages(checks_, work_.json.root(), report_)) {
+      return false;
+    }
+    int64_t characters = 0;
+    for (const Text& text : work_.texts.list) {
+      if (work_.stopped() ||
+          (!checks_.lengths.empty() && !CheckLength(checks_, PlainOf(text, work_.plain), characters, report_)) ||
+          !CheckText(text)) {
+        return false;
+      }
+    }
+    messages_.Remember();
+    if (!edits_.empty()) {
+      edits_.HideLogprobs(work_.texts);
+      edits_.Apply(body, out);
+    }
+    return true;
   }
-  if (!edits.empty()) {
-    edits.HideLogprobs(work.texts);
-    edits.Apply(body, out);
+
+ private:
+  // False: the body has no form that is known here.
+  bool FindBodyTexts(Form form, std::string_view body) {
+    work_.texts.Clear();
+    if (messages_.Parse(body)) {
+      FindTexts(work_.json.root(), output_, work_.texts);
+      messages_.CollectNew();
+      return true;
+    }
+    if (form == Form::kStored) {
+      FindFileTexts(body, work_.texts);
+      return true;
+    }
+    return output_ ? FindDownloadTexts(body, work_.texts) : FindFormTexts(body, work_.texts);
   }
-  return true;
-}
+
+  // Nothing: the text is not remembered by itself.
+  std::optional<CleanTexts::Fingerprint> FingerprintOf(const Text& text) const {
+    if (checks_.clean == nullptr || report_.tenant.empty() || text.content.size() < CleanTexts::kTextBytesMin ||
+        messages_.Covers(text)) {
+      return std::nullopt;
+    }
+    const auto [json, system, thinking] = text.traits;  // a new trait must get a bit
+    uint32_t form = 0;
+    for (const bool bit : {json, system, thinking, text.escaped, text.base64}) {
+      form = form << 1 | (bit ? 1 : 0);
+    }
+    return checks_.clean->FingerprintOf({checks_.number, form, report_.tenant}, text.content, work_.sha256);
+  }
+
+  // Runs the stages over one text. False: it is blocked.
+  bool CheckText(const Text& text) {
+    const std::optional<CleanTexts::Fingerprint> fingerprint = FingerprintOf(text);
+    if (fingerprint.has_value() && checks_.clean->Contains(*fingerprint)) {
+      return true;
+    }
+    const std::string_view plain = PlainOf(text, work_.plain);
+    const size_t passing = checks_.CountPassing(plain, text.traits);
+    if (passing == checks_.stages.size()) {
+      if (fingerprint.has_value()) {
+        checks_.clean->Add(*fingerprint);
+      }
+      return true;
+    }
+    messages_.Exclude(text);
+    work_.checked.clear();
+    if (!Filter(checks_, text.traits, passing).Push(plain, true, work_.checked, report_)) {
+      return false;
+    }
+    if ((output_ || !text.sealed) && work_.checked != plain) {
+      edits_.Replace(text, plain, work_.checked);
+    }
+    return true;
+  }
+
+  const Plan& plan_;
+  const bool output_;
+  const Checks& checks_;
+  Workspace& work_;
+  Report& report_;
+  CleanMessages messages_;
+  Edits edits_;
+};
 
 // An answer that is a JSON list of a stream's events, as Google sends it without alt=sse. Appends its new form.
 bool CheckList(const Plan& plan, std::string_view body, Workspace& work, std::string& out, Report& report) {
@@ -163,8 +188,7 @@ bool CheckWhole(const Plan& plan, bool output, Form form, std::string_view conte
   if (output && form == Form::kBody && content.find_first_not_of(" \t\r\n") == content.find('[')) {
     return CheckList(plan, content, work, out, report);
   }
-  return FindBodyTexts(output, form, content, work) ? CheckTexts(plan, output, content, work, out, report)
-                                                    : Unreadable(plan, output, report);
+  return BodyCheck(plan, output, work, report).Run(form, content, out);
 }
 
 }  // namespace aurora::guard

@@ -76,6 +76,9 @@ void CleanTexts::Add(const Fingerprint& text) {
   for (std::atomic<uint64_t>& tag : buckets_[text.place].tags) {
     const uint64_t older = tag.load(std::memory_order_relaxed);
     tag.store(std::exchange(moved, older), std::memory_order_relaxed);
+    if (older == text.tag) {
+      return;
+    }
   }
 }
 

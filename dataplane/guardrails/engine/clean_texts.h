@@ -33,6 +33,8 @@ class CleanTexts {
   };
   // What the result of a check depends on besides the text, and whose text it is.
   struct Scope {
+    static constexpr uint32_t kFirstMessageForm = 1U << 16;  // above the forms of texts
+
     uint32_t checks = 0;  // Checks::number
     uint32_t form = 0;    // how the text is read
     // Tenants share nothing, so that none can tell from the time of a request what another has sent.

@@ -207,13 +207,16 @@ Finding Patterns::Search(Window& window, std::string_view part, bool last, std::
   if (shards_.empty() || window.text.size() < window.look_from) {
     return {};
   }
-  const std::string_view unsent = std::string_view(window.text).substr(window.context);
-  const bool plain = beginnings_ != nullptr && !beginnings_->MayBeIn(unsent);
-  if (!plain && HasMatch(window, false)) {
-    return {Result::kBlocked, Culprit(window, false)};
-  }
   const size_t end = window.text.size();
-  const size_t begin = plain ? end : FirstUnfinished(window);
+  const std::string_view unsent = std::string_view(window.text).substr(window.context);
+  size_t begin = beginnings_ == nullptr ? 0 : window.context + beginnings_->FirstIn(unsent);
+  // A last byte that may begin a match is kept back without a search, because the next part nearly always rules it out.
+  if (beginnings_ == nullptr || begin + 1 < end) {
+    if (HasMatch(window, false)) {
+      return {Result::kBlocked, Culprit(window, false)};
+    }
+    begin = FirstUnfinished(window);
+  }
   out.append(window.text, window.context, begin - window.context);
   const size_t kept = begin > 0 ? begin - 1 : 0;
   window.text.erase(0, kept);

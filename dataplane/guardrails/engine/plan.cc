@@ -135,14 +135,15 @@ Filter::Filter(const Checks& checks, const Traits& traits, size_t passing)
 }
 
 bool Filter::Push(std::string_view part, bool last, std::string& out, Report& report) {
+  constexpr size_t kKeptBytesMax = 256;
   std::string_view now = part;
-  std::string held;  // what `now` refers to after the first stage
-  std::string next;
+  size_t turn = 0;
   for (size_t i = passing_; i < flows_.size() && (last || !now.empty()); ++i) {
     if (checks_.stages[i]->Spares(traits_)) {
       continue;
     }
     flows_[i].originals = &report.originals;
+    std::string& next = between_[turn++ % between_.size()];
     next.clear();
     const Finding finding = checks_.stages[i]->Push(flows_[i], now, last, next);
     switch (finding.result) {
@@ -160,10 +161,14 @@ bool Filter::Push(std::string_view part, bool last, std::string& out, Report& re
         report.blocked = finding.by;
         return false;
     }
-    held.swap(next);
-    now = held;
+    now = next;
   }
   out += now;
+  for (std::string& text : between_) {
+    if (text.capacity() > kKeptBytesMax) {
+      std::string().swap(text);
+    }
+  }
   return true;
 }
 

@@ -5,6 +5,7 @@
 // one wrote.
 #pragma once
 
+#include <array>
 #include <map>
 #include <memory>
 #include <string>
@@ -90,6 +91,7 @@ class Filter {
   const Traits traits_;
   const size_t passing_;
   std::vector<Flow> flows_;
+  std::array<std::string, 2> between_;  // the input and the output of a stage, so that a short part allocates nothing
 };
 
 }  // namespace aurora::guard

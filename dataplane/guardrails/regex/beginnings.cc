@@ -22,15 +22,15 @@ std::unique_ptr<const Beginnings> Beginnings::Find(const std::function<bool(std:
 }
 
 // Nothing is known of other characters than those of ASCII.
-bool Beginnings::MayBeIn(std::string_view text) const {
+size_t Beginnings::FirstIn(std::string_view text) const {
   for (size_t at = 0; at < text.size(); ++at) {
     const size_t first = static_cast<uint8_t>(text[at]);
     const size_t second = at + 1 < text.size() ? static_cast<uint8_t>(text[at + 1]) : kAscii;
     if (first >= kAscii || (second >= kAscii ? first_[first] : second_[first][second])) {
-      return true;
+      return at;
     }
   }
-  return false;
+  return text.size();
 }
 
 }  // namespace aurora::regex

@@ -20,8 +20,8 @@ class Beginnings {
   // `begins` tells whether a match can begin with one or two bytes of ASCII. Null: there are too many first bytes.
   static std::unique_ptr<const Beginnings> Find(const std::function<bool(std::string_view)>& begins);
 
-  // False: no match begins in this text, whatever follows it.
-  bool MayBeIn(std::string_view text) const;
+  // The first position at which a match may begin, with whatever follows the text; text.size(): there is none.
+  size_t FirstIn(std::string_view text) const;
 
  private:
   static constexpr size_t kAscii = 128;

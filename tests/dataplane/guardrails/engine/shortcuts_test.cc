@@ -1,5 +1,5 @@
-// What spares guardrails work gives exactly the result of the plain check: remembered texts, stages that pass a text
-// without a copy, events with a known shape, and parts in which no match begins.
+// What spares guardrails work gives exactly the result of the plain check: remembered texts and messages, stages that
+// pass a text without a copy, events with a known shape, and parts in which no match begins.
 #include <memory>
 #include <random>
 #include <set>
@@ -88,7 +88,8 @@ struct Checker {
     std::string out;
     const bool passed = CheckWhole(plan, false, Form::kBody, body, work, out, report);
     report.originals.AppendTo(out);
-    return std::tuple(passed, out, report.redacted, report.blocked == nullptr ? "" : report.blocked->name);
+    return std::tuple(passed, out, report.redacted, report.blocked == nullptr ? "" : report.blocked->name,
+                      report.skipped != nullptr);
   }
   size_t asked() const { return static_cast<const Watched&>(*plan.input.stages.front()).asked; }
 
@@ -147,6 +148,81 @@ TEST_CASE("a request gets the result of the plain check, whichever of its texts 
     }
     CHECK(outcomes == std::set<std::string>{"", "redacted", "no-secrets", "injection", "length"});
     CHECK(quick.asked() < plain.asked() * 4 / 5);
+  }
+}
+
+TEST_CASE("a conversation gets the result of the plain check, whichever of its messages are remembered") {
+  const std::vector<std::string> finds = {"", "", "", "", "", " ann@example.org ", "secret plan 7", "<|im_start|>"};
+  // What a message may have besides, of which the check must not lose sight.
+  const std::vector<std::string> extras = {"",
+                                           "",
+                                           R"("logprobs":[{"token":"ann"}],)",
+                                           R"("input_files":["f"],)",
+                                           R"("id":"ann.b+1@example.org",)",
+                                           R"("name":"4111111111111111",)",
+                                           R"("signature":"4111111111111111",)",
+                                           R"("headers":{"a":"secret plan 7"},)"};
+  const std::vector<std::string> lists = {"messages", "tools", "input", "contents", "system", "documents", "metadata"};
+  const std::vector<std::string> fronts = {"", "", "", R"("type":"tool_use",)", R"("type":null,"type":"tool_use",)"};
+  std::mt19937 random(7);  // NOLINT: the same texts each time
+  std::vector<std::string> messages;
+  while (messages.size() < 60) {
+    const std::string text = Joined({"some ", "words\n", "é"}, random() % 100, random) + OneOf(finds, random);
+    messages.push_back(MessageWith(text, random).insert(1, OneOf(extras, random)));
+  }
+  for (const bool strict : {false, true}) {
+    std::vector<GuardrailPtr> guardrails;
+    for (const GuardrailPtr& one : AgentGuardrails(strict)) {
+      Guardrail guardrail = *one;
+      guardrail.block_on_error = strict;
+      guardrail.enabled = guardrail.type != Type::kLengthLimit;
+      guardrails.push_back(std::make_shared<Guardrail>(guardrail));
+    }
+    Compiler remembering(SecretOf('a'));
+    Compiler forgetting;
+    Checker quick(remembering, guardrails, false);
+    Checker plain(forgetting, guardrails, true);
+    for (int i = 0; i < 4000; ++i) {
+      std::string body = "{" + OneOf(fronts, random) + '"' + OneOf(lists, random) + R"(":[{})";
+      for (size_t left = 1 + random() % 4; left > 0; --left) {
+        body += "," + OneOf(messages, random);
+      }
+      body += random() % 20 == 0 ? "}}" : "]}";
+      INFO(body);
+      REQUIRE((quick.Check(body) == plain.Check(body)));
+    }
+    CHECK(quick.asked() < plain.asked() * 9 / 10);
+  }
+}
+
+TEST_CASE("a remembered message is not read again, although its texts are short") {
+  const std::string part = R"({"type":"text","text":"a short text"})";
+  const std::string message = R"({"role":"user","content":[)" + part + "," + part + "," + part + "]}";
+  Compiler compiler(SecretOf('a'));
+  Checker checker(compiler, {std::make_shared<Guardrail>(NoSecrets())}, false);
+  for (const auto& [tenant, asked] : std::vector<std::pair<std::string, size_t>>{{"one", 3}, {"one", 3}, {"two", 6}}) {
+    CHECK(std::get<0>(checker.Check(R"({"messages":[)" + message + "]}", tenant)));
+    CHECK(checker.asked() == asked);
+  }
+}
+
+TEST_CASE("remembered messages do not hide that a body has too many values") {
+  Guardrail strict = NoSecrets();
+  strict.block_on_error = true;
+  Compiler compiler(SecretOf('a'));
+  Checker checker(compiler, {std::make_shared<Guardrail>(strict)}, false);
+  const auto repeated = [](const std::string& element, size_t count) {
+    std::string out = element;
+    while (--count > 0) {
+      out += "," + element;
+    }
+    return "[" + out + "]";
+  };
+  for (const std::string value : {"{}", R"("sparse")"}) {
+    const std::string messages = repeated(R"({"a":)" + repeated(value, 100) + "}", 100);
+    REQUIRE(std::get<0>(checker.Check(R"({"messages":)" + messages + "}")));
+    const std::string filler = repeated("{}", dialect::kJsonValuesMax - 5000);
+    CHECK_FALSE(std::get<0>(checker.Check(R"({"messages":)" + messages + R"(,"metadata":)" + filler + "}")));
   }
 }
 

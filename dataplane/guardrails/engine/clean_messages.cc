@@ -1,0 +1,106 @@
+#include "dataplane/guardrails/engine/clean_messages.h"
+
+#include <algorithm>
+#include <array>
+#include <functional>
+
+#include "dataplane/base/scan/scan.h"
+
+namespace aurora::guard {
+namespace {
+
+// The members of a request that an agent resends.
+constexpr std::array<std::string_view, 5> kLists = {"messages", "tools", "input", "contents", "system"};
+
+// A message with more values than one in so many bytes is not remembered. That bounds the values that are skipped.
+constexpr size_t kBytesPerValueMin = 8;
+
+// The same message may be read differently in another list. 0: its messages are not remembered.
+uint32_t FormOf(std::string_view list) {
+  const auto index = static_cast<uint32_t>(std::ranges::find(kLists, list) - kLists.begin());
+  return index == kLists.size() ? 0 : CleanTexts::Scope::kFirstMessageForm + index;
+}
+
+}  // namespace
+
+CleanTexts::Fingerprint CleanMessages::FingerprintOf(const Message& message) const {
+  return checks_.clean->FingerprintOf({checks_.number, message.form, tenant_}, message.bytes, work_.sha256);
+}
+
+size_t CleanMessages::SizeIfKnown(std::string_view list, std::string_view rest) {
+  constexpr size_t kUnknownMax = 32;  // beyond the known ones; then this is a new conversation, and looking only costs
+  const uint32_t form = FormOf(list);
+  if (work_.stopped() || form == 0 || unknown_ > known_ + kUnknownMax) {
+    return 0;
+  }
+  scan::Skipped skipped;
+  const size_t size = scan::SkipJsonValue(rest, 0, skipped);
+  if (size == scan::kNone || size < kMessageBytesMin) {
+    return 0;
+  }
+  if (!checks_.clean->Contains(FingerprintOf({rest.substr(0, size), form}))) {
+    ++unknown_;
+    return 0;
+  }
+  ++known_;
+  skipped_bytes_ += size;
+  return size;
+}
+
+bool CleanMessages::Parse(std::string_view body) {
+  dialect::JsonTree& json = work_.json;
+  // A length limit counts the characters of all texts.
+  if (checks_.clean == nullptr || tenant_.empty() || !checks_.lengths.empty() || body.size() > kBodyBytesMax) {
+    return json.Parse(body);
+  }
+  if (!json.Parse(body, [this](std::string_view list, std::string_view rest) { return SizeIfKnown(list, rest); })) {
+    return false;
+  }
+  const bool few_values = json.root().values() + skipped_bytes_ / kBytesPerValueMin <= dialect::kJsonValuesMax / 2;
+  remembers_ = few_values && HasIndependentLists(json.root());
+  return remembers_ || known_ == 0 || json.Parse(body);
+}
+
+void CleanMessages::CollectNew() {
+  if (!remembers_ || work_.texts.unreadable || !work_.texts.logprobs.empty()) {  // the next request must find these too
+    return;
+  }
+  for (const dialect::Json list : work_.json.root()) {
+    const uint32_t form = list.is_array() ? FormOf(list.name()) : 0;
+    for (const dialect::Json message : form == 0 ? dialect::Json() : list) {
+      if (message.is_object() && message.values() > 1 &&
+          message.raw().size() >= std::max(kMessageBytesMin, message.values() * kBytesPerValueMin)) {
+        new_.push_back({message.raw(), form});
+      }
+    }
+  }
+}
+
+size_t CleanMessages::Find(const Text& text) const {
+  const std::less<> before;
+  const auto message = std::ranges::partition_point(
+      new_, [&](const Message& one) { return !before(text.content.data(), one.bytes.data() + one.bytes.size()); });
+  const bool inside = message != new_.end() && !before(text.content.data(), message->bytes.data());
+  return inside ? static_cast<size_t>(message - new_.begin()) : new_.size();
+}
+
+bool CleanMessages::Covers(const Text& text) const {
+  const size_t index = Find(text);
+  return index < new_.size() && 2 * text.content.size() > new_[index].bytes.size();
+}
+
+void CleanMessages::Exclude(const Text& text) {
+  if (const size_t index = Find(text); index < new_.size()) {
+    new_[index].clean = false;
+  }
+}
+
+void CleanMessages::Remember() const {
+  for (const Message& message : new_) {
+    if (message.clean && !work_.stopped()) {
+      checks_.clean->Add(FingerprintOf(message));
+    }
+  }
+}
+
+}  // namespace aurora::guard
