@@ -8,6 +8,7 @@
 #include "dataplane/base/types/charge.h"
 #include "dataplane/main/process.h"
 #include "shared/config/hostport.h"
+#include "shared/http/query.h"
 #include "shared/log/log.h"
 
 namespace aurora::server {
@@ -17,17 +18,11 @@ constexpr size_t kToldMax = 1000;
 
 // The value of a number in a query: "since=5&until=7". -1: it is missing or no number.
 int64_t NumberIn(std::string_view query, std::string_view name) {
-  while (!query.empty()) {
-    const std::string_view pair = query.substr(0, query.find('&'));
-    query.remove_prefix(std::min(pair.size() + 1, query.size()));
-    int64_t number = -1;
-    if (pair.starts_with(name) && pair.substr(name.size()).starts_with('=')) {
-      const char* const end = pair.data() + pair.size();
-      const auto parsed = std::from_chars(pair.data() + name.size() + 1, end, number);
-      return parsed.ec == std::errc() && parsed.ptr == end ? number : -1;
-    }
-  }
-  return -1;
+  const std::string_view text = http::ParameterValue(query, name);
+  const char* const end = text.data() + text.size();
+  int64_t number = -1;
+  const auto parsed = std::from_chars(text.data(), end, number);
+  return parsed.ec == std::errc() && parsed.ptr == end ? number : -1;
 }
 
 // The body is an aurora.v1.RepriceUsageResponse.

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "shared/http/query.h"
+
 namespace aurora::heads {
 namespace {
 
@@ -11,11 +13,10 @@ std::string_view Without(std::string_view query, memory::Arena& arena, Drop drop
   char* text = arena.Allocate(query.size());
   char* end = text;
   while (!query.empty()) {
-    const std::string_view parameter = query.substr(0, query.find('&'));
-    query.remove_prefix(std::min(parameter.size() + 1, query.size()));
-    if (!drop(parameter.substr(0, parameter.find('=')))) {
+    const http::QueryParameter parameter = http::TakeParameter(query);
+    if (!drop(parameter.name)) {
       end = end == text ? end : std::copy_n("&", 1, end);
-      end = std::copy(parameter.begin(), parameter.end(), end);
+      end = std::copy(parameter.text.begin(), parameter.text.end(), end);
     }
   }
   return {text, static_cast<size_t>(end - text)};

@@ -6,6 +6,7 @@
 #include "dataplane/objects/registry/object_json.h"
 #include "dataplane/routing/auth/access.h"
 #include "dataplane/translate/ir/json_writer.h"
+#include "shared/http/query.h"
 #include "shared/http/url.h"
 
 namespace aurora::objects {
@@ -42,11 +43,9 @@ std::string WithParameters(std::string_view head, std::string_view name, std::st
   const std::string_view target = head.substr(begin, head.find(' ', begin) - begin);
   std::string out = std::string(head.substr(0, begin)).append(http::PathOf(target)).append("?");
   for (std::string_view query = http::QueryOf(target); !query.empty();) {
-    const std::string_view pair = query.substr(0, query.find('&'));
-    query.remove_prefix(std::min(pair.size() + 1, query.size()));
-    const std::string_view key = pair.substr(0, pair.find('='));
-    if (key != name && (key != "limit" || !full_pages)) {
-      out.append(pair).append("&");
+    const http::QueryParameter parameter = http::TakeParameter(query);
+    if (parameter.name != name && (parameter.name != "limit" || !full_pages)) {
+      out.append(parameter.text).append("&");
     }
   }
   out.append(full_pages ? "limit=100&" : "").append(name).append("=");

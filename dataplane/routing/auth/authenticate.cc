@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "shared/http/query.h"
 #include "shared/http/url.h"
 
 namespace aurora::policy {
@@ -29,19 +30,6 @@ std::string_view BearerToken(std::string_view value) {
     value.remove_prefix(1);
   }
   return value;
-}
-
-// The parameter `key`, in which older clients of Google send their credential.
-std::string_view KeyInQuery(std::string_view query) {
-  constexpr std::string_view kKey = "key=";
-  while (!query.empty()) {
-    const std::string_view parameter = query.substr(0, query.find('&'));
-    if (parameter.substr(0, kKey.size()) == kKey) {
-      return parameter.substr(kKey.size());
-    }
-    query.remove_prefix(std::min(parameter.size() + 1, query.size()));
-  }
-  return {};
 }
 
 }  // namespace
@@ -74,7 +62,8 @@ std::string_view ExtractHeaderCredential(const http::Head& head) {
 
 std::string_view ExtractCredential(const http::Head& head) {
   const std::string_view credential = ExtractHeaderCredential(head);
-  return credential.empty() ? KeyInQuery(http::QueryOf(head.target)) : credential;
+  // Older clients of Google send it in the query.
+  return credential.empty() ? http::ParameterValue(http::QueryOf(head.target), "key") : credential;
 }
 
 std::string_view ExtractSocketCredential(const http::Head& head) {

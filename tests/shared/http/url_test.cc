@@ -1,5 +1,6 @@
 #include "shared/http/url.h"
 
+#include "shared/http/query.h"
 #include "tests/support/test.h"
 
 namespace aurora::http {
@@ -86,6 +87,15 @@ TEST_CASE("percent-encoding is undone once, and refused where it is none", "[htt
     INFO(text);
     CHECK_FALSE(PercentDecode(text, out));
   }
+}
+
+TEST_CASE("a query's parameter is found by its whole name", "[http]") {
+  CHECK(ParameterValue("monkey=1&key&&key=a=b&key=2", "key") == "a=b");
+  CHECK(ParameterValue("key=&key=2", "key").empty());
+  CHECK(ParameterValue("keys=1&", "key").empty());
+  std::string_view query = "flag&a=1";
+  const QueryParameter flag = TakeParameter(query);
+  CHECK((flag.name == "flag" && !flag.value.has_value() && query == "a=1"));
 }
 
 TEST_CASE("a target is cut at its question mark", "[http]") {

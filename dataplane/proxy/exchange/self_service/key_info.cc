@@ -9,6 +9,7 @@
 #include "dataplane/routing/router/models.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "shared/base/civil.h"
+#include "shared/http/query.h"
 #include "shared/http/url.h"
 
 namespace aurora::exchange {
@@ -105,17 +106,10 @@ std::string DescribeKey(const Context& context, const admission::Admission& admi
 }
 
 std::string ParameterOf(std::string_view query, std::string_view name) {
-  while (!query.empty()) {
-    const std::string_view parameter = query.substr(0, query.find('&'));
-    query.remove_prefix(std::min(parameter.size() + 1, query.size()));
-    if (parameter.starts_with(name) && parameter.substr(name.size()).starts_with('=')) {
-      std::string raw(parameter.substr(name.size() + 1));
-      std::replace(raw.begin(), raw.end(), '+', ' ');
-      std::string decoded;
-      return http::PercentDecode(raw, decoded) ? decoded : raw;
-    }
-  }
-  return "";
+  std::string raw(http::ParameterValue(query, name));
+  std::replace(raw.begin(), raw.end(), '+', ' ');
+  std::string decoded;
+  return http::PercentDecode(raw, decoded) ? decoded : raw;
 }
 
 admission::Rejected ChooseDays(const Context& context, std::string_view query, model::KeyUsageQuery& out) {

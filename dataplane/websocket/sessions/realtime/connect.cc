@@ -11,6 +11,7 @@
 #include "dataplane/websocket/sessions/realtime/session.h"
 #include "shared/base/utf8.h"
 #include "shared/crypto/encoding.h"
+#include "shared/http/query.h"
 #include "shared/http/url.h"
 
 namespace aurora::websocket {
@@ -21,16 +22,9 @@ using exchange::AttemptFailure;
 constexpr Duration kHandshakeWithin = Duration::Seconds(30);
 
 std::string QueryValue(std::string_view query, std::string_view name) {
-  while (!query.empty()) {
-    const std::string_view parameter = query.substr(0, query.find('&'));
-    query.remove_prefix(std::min(parameter.size() + 1, query.size()));
-    std::string value;
-    if (parameter.substr(0, parameter.find('=')) == name && parameter.size() > name.size() &&
-        http::PercentDecode(parameter.substr(name.size() + 1), value)) {
-      return value;
-    }
-  }
-  return "";
+  const std::string_view raw = http::ParameterValue(query, name);
+  std::string value;
+  return http::PercentDecode(raw, value) ? value : std::string(raw);
 }
 
 bool Offers(const http::Head& head, std::string_view protocol) {
