@@ -3,9 +3,34 @@
 #include <utility>
 
 #include <sched.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 namespace aurora::uv {
+namespace {
+
+// The argument of sched_setattr(2), which glibc declares only from 2.41 on.
+struct SchedulingAttributes {
+  uint32_t size = sizeof(SchedulingAttributes);
+  uint32_t policy = 0;
+  uint64_t flags = 0;
+  int32_t nice = 0;
+  uint32_t priority = 0;
+  uint64_t runtime_ns = 0;
+  uint64_t deadline_ns = 0;
+  uint64_t period_ns = 0;
+};
+
+// For a core that the calling thread shares with a loop. A batch thread does not interrupt the loop that gives it a
+// job. From Linux 6.12 on, a loop that wakes up interrupts a thread whose time slice is longer than its own.
+void LetLoopsGoFirst() {
+  constexpr int kNicer = 5;
+  constexpr uint64_t kSliceNs = 10'000'000;
+  const SchedulingAttributes attributes{.policy = SCHED_BATCH, .nice = ::nice(kNicer), .runtime_ns = kSliceNs};
+  (void)::syscall(SYS_sched_setattr, 0, &attributes, 0);
+}
+
+}  // namespace
 
 SideThread::SideThread(Loop& loop, size_t threads) : mailbox_(loop, SIZE_MAX), thread_count_(threads) {
   mailbox_.Unref();
@@ -66,11 +91,7 @@ void SideThread::Done(uint64_t id) {
 }
 
 void SideThread::Work() {
-  // Loops go first on a shared core. On Linux this concerns only the calling thread.
-  constexpr int kNicer = 5;
-  [[maybe_unused]] const int niceness = ::nice(kNicer);
-  const sched_param none{};
-  (void)::sched_setscheduler(0, SCHED_BATCH, &none);  // so that a new job does not interrupt the loop that posts it
+  LetLoopsGoFirst();
   std::unique_lock lock(mu_);
   while (true) {
     wake_.wait(lock, [this] { return over_ || !turns_.empty(); });

@@ -95,7 +95,7 @@ class Rig:
         for name, gap, events in (("json", 0, 100), ("gap", 1, 100), ("burst", 0, 100), ("brief", 0, 1)):
             port = self.ports[name] = self.tool.free_port()
             mock = [f"{bench.args.bin}/../bench/mock_upstream", str(port), str(gap), str(events)]
-            bench.spawn(f"mock-{name}", mock, self.load_cores)
+            self.pids[name] = bench.spawn(f"mock-{name}", mock, self.load_cores).pid
             bench.wait_port(port, f"mock-{name}")
         self.ports["slow"] = self.ports["json"]  # tools/bench has a provider for it
         certificate = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key.pem -out cert.pem"
@@ -254,6 +254,7 @@ class Report:
         seconds = 1 if self.args.quick else 3
         os.sched_setaffinity(0, {1})
         with Rig(self.tool, self.args, load_cores="1") as rig:
+            yield_core(rig.pids["burst"])
             for name, unseen in (("continuing", False), ("never seen", True)):
                 quiet, loaded, shares = [], [], []
                 for _ in range(3):
@@ -298,9 +299,14 @@ def small_requests(rig, seconds):
     return times
 
 
+def yield_core(pid):
+    """The client and the provider of the large turns share their core with those of the requests that are timed."""
+    os.sched_setscheduler(pid, os.SCHED_IDLE, os.sched_param(0))
+
+
 def large_turns(rig, unseen, stop, share):
     """Sends turns so that the data plane's core is busy half of the time. `share`: the part that was reached."""
-    os.sched_setscheduler(0, os.SCHED_IDLE, os.sched_param(0))  # this core also serves the client that measures
+    yield_core(0)
     client, conversation = rig.agent("translated and guarded", 2000 * KB, "burst")
     client.turn(conversation.next())
     body, pids = conversation.next(), [rig.pids["aurora"]]

@@ -156,7 +156,10 @@ bool Exchange::Coordinator::Translate(Outbox& out) {
   }
   translation::Task task = Task();
   const std::string with_defaults = BodyWithDefaults(request_, destination());
-  task.body = with_defaults.empty() ? task.body : context_.arena->Copy(with_defaults);
+  if (!with_defaults.empty()) {
+    task.body = context_.arena->Copy(with_defaults);
+    task.abridged = {};
+  }
   if (!PrepareTranslation(context_, request_, task)) {
     return true;
   }

@@ -93,6 +93,7 @@ bool TranslateRequest(Workspace& workspace, Protocol client, Protocol provider, 
     out.refusal = RefusalOf(losses);
     return false;
   }
+  workspace.Pause();
   const Json root = workspace.tree.root();
   Target target;
   target.model = Escape(facts.model, workspace.arena);
@@ -119,6 +120,7 @@ bool TranslateRequest(Workspace& workspace, Protocol client, Protocol provider, 
         facts.files != nullptr && !losses.refused() && !PutFiles(request, provider, target, *facts.files, losses);
     CheckContent(ContentBytes(request), body.size(), facts.files, losses);
     if (!losses.refused() && !out.waits) {
+      workspace.Pause();
       AdaptRequest(request, provider, target.capabilities, workspace.arena, losses);
       to.write(request, target, workspace.arena, losses, out.plan.tools, out.body);
     }

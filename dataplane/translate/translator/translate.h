@@ -13,6 +13,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -38,7 +39,13 @@ struct Workspace {
   memory::Arena arena;
   Request request;
   std::vector<Event> events;
+  std::function<void()> pause;  // may be empty; is called between the steps of a request's translation
 
+  void Pause() const {
+    if (pause) {
+      pause();
+    }
+  }
   // Must be called before each use of the parts.
   void Reset() {
     tree.Trim();

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "dataplane/base/scan/scan.h"
+#include "shared/http/query.h"
 #include "shared/provider/types.h"
 
 namespace aurora::translation {
@@ -26,6 +27,11 @@ provider::Capabilities CapabilitiesOfTask(const Task& task, const model::Facts* 
                                             : provider::CapabilitiesOf(provider.type, task.model_there, sources);
   capabilities.auto_cache = capabilities.auto_cache || task.auto_cache;
   return capabilities;
+}
+
+// What a search for names needs of the body.
+std::string_view NamesOf(const Task& task) {
+  return task.abridged.empty() ? task.body : task.abridged;
 }
 
 // Of a Chat Completions request, without parsing it. Inside a text, the quotes of these names would be escaped.
@@ -95,11 +101,10 @@ bool WantsArray(const Task& task) {
     return false;
   }
   for (std::string_view query = task.query; !query.empty();) {
-    const std::string_view parameter = query.substr(0, query.find('&'));
+    const std::string_view parameter = http::TakeParameter(query).text;
     if (parameter == "alt=sse" || parameter == "$alt=sse" || parameter == "%24alt=sse") {
       return false;
     }
-    query.remove_prefix(std::min(parameter.size() + 1, query.size()));
   }
   return true;
 }
@@ -124,8 +129,8 @@ bool Needed(const Task& task) {
   if (IsCount(task)) {
     return client == Protocol::kResponses || CounterProtocol(task, capabilities) != client;
   }
-  return ProviderProtocol(task, capabilities, client) != client || dialect::HoldsForeignThinking(task.body) ||
-         dialect::MayNeedAdapting(client, capabilities, task.body);
+  return ProviderProtocol(task, capabilities, client) != client || dialect::HoldsForeignThinking(NamesOf(task)) ||
+         dialect::MayNeedAdapting(client, capabilities, NamesOf(task));
 }
 
 bool MayFallBackToChat(const Task& task) {

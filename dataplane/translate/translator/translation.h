@@ -27,8 +27,9 @@ struct Task {
   const routes::RouteInfo* route = nullptr;  // of the client
   std::string_view query;                    // of the client's path
   std::string_view body;
-  std::string_view model;        // the name that the client used
-  std::string_view model_there;  // the name that the provider uses
+  std::string_view abridged = {};  // of the body, as llm::RequestScan::abridged
+  std::string_view model;          // the name that the client used
+  std::string_view model_there;    // the name that the provider uses
   const model::Provider* provider = nullptr;
   int64_t output_max = 0;                                // the model's largest output in tokens; 0 = unknown
   const provider::Capabilities* capabilities = nullptr;  // null: the catalog does not list the model

@@ -34,6 +34,7 @@ translation::Task TaskOf(const ClientRequest& request, const Destination& destin
   translation::Task task{.route = &request.route(),
                          .query = {},
                          .body = request.body(),
+                         .abridged = request.abridged(),
                          .model = request.model(),
                          .model_there = destination.model,
                          .provider = &destination.provider,

@@ -45,6 +45,8 @@ TranslateJob::TranslateJob(const translation::Task& task, std::string_view other
 
 void TranslateJob::Run() {
   const auto own = std::make_unique<dialect::Workspace>();
+  own->pause = [this] { (void)cancelled(); };
+  own->Pause();
   translation_ = std::make_unique<translation::Translation>(*own, task_);
   translation_->MoveTo(workspace_);
 }
