@@ -65,6 +65,8 @@ struct Call {
   bool fresh = false;             // on a connection of its own, which is closed afterwards
   // only while this node may send requests to providers (dataplane/proxy/exchange/gate.h)
   bool gated = false;
+  // May be empty. Sees each part of the response's body. True: the rest is not needed, and may never end.
+  std::function<bool(const http::Head& head, std::string_view bytes)> suffices = nullptr;
 };
 
 // Several requests of which the driver keeps kAtOnce running.

@@ -113,7 +113,12 @@ class Handler(BaseHTTPRequestHandler):
         tools = [{"name": n, "description": d, "inputSchema": SCHEMA} for n, d in self.server.tools.items()]
         more = {"nextCursor": str(at + 3)} if at + 3 < len(tools) or self.server.endless else {}
         cache = {"ttlMs": 0, "cacheScope": "public"} if self.modern else {}
-        self.send(200, self.complete({"tools": tools[at : at + 3], **more, **cache}))
+        page = self.complete({"tools": tools[at : at + 3], **more, **cache})
+        if self.server.keeps_streams_open:
+            self.events({"method": "notifications/message", "params": {"level": "info", "data": "listing"}})
+            self.events(page)
+        else:
+            self.send(200, page)
 
     def tools_call(self) -> None:
         name, text = self.params["name"], self.params.get("arguments", {}).get("text", "")
@@ -157,7 +162,7 @@ class Server(ThreadingHTTPServer):
         self.tools = dict.fromkeys(["echo", "reverse", "wait", "chatter", "crash", "ask", "fail", "drop"], "A tool.")
         self.sessions: set[str | None] = set()
         self.requests: list[tuple[dict[str, str], Message]] = []
-        self.endless, self.aborted = False, 0
+        self.endless, self.keeps_streams_open, self.aborted = False, False, 0
         self.go_on, self.responsive = threading.Event(), threading.Event()
         self.responsive.set()
         threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()

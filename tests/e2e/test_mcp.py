@@ -204,6 +204,15 @@ def test_a_changed_tool_is_hidden_until_it_is_approved(single, version, merged):
         eventually(lambda: (client.tools(), client.text(echo)), ([echo], "echo: hi"))
 
 
+@pytest.mark.parametrize("version", [LEGACY, MODERN])
+def test_a_server_may_keep_its_stream_open_after_a_page_of_tools(single, version):
+    own = single()
+    server = own.add("docs", version)
+    server.keeps_streams_open = True
+    client = own.client(own.key("docs/*"), MODERN, "docs")
+    assert set(client.tools()) == {client.prefix + tool for tool in server.tools}
+
+
 def running_call(client):
     reply = client.send("tools/call", name=client.prefix + "wait", arguments={})
     reply.rest = reply.messages()

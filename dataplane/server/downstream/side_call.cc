@@ -138,6 +138,7 @@ void SideCall::OnUpstreamBody(std::string_view bytes) {
     problem_ = "this gateway's memory for bodies in flight is used up";
   } else {
     body_.append(bytes);
+    ended_ = ended_ || (call_.suffices && call_.suffices(head_->head(), bytes));
   }
 }
 

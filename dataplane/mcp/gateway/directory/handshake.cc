@@ -11,10 +11,31 @@ namespace {
 // From the next revision on a server may close a stream early, and expects its client to resume it.
 constexpr std::string_view kOfferedVersion = "2025-06-18";
 
+// A server should end its stream after the response, but need not.
+class ResponseWatch {
+ public:
+  bool operator()(const http::Head& head, std::string_view bytes) {
+    if (!answer::IsEventStream(head)) {
+      return false;
+    }
+    reader_.Append(bytes);
+    for (exchange::Event event; reader_.Next(event);) {
+      if (Message message; message.Parse(event.data).text.empty() && message.is_response()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+ private:
+  exchange::EventReader reader_{true};
+};
+
 }  // namespace
 
 bool Dialogue::Next(steps::Call& call) {
   call = {.server = &server_->address, .request = request_, .answer_bytes_max = kMessageBytesMax};
+  call.suffices = ResponseWatch();
   return std::exchange(due_, false);
 }
 
