@@ -28,6 +28,7 @@ class Realtime:
         self.requests: list[Any] = []
         self.events: list[dict[str, Any]] = []
         self.bill: list[int] = []  # nano-USD of each turn
+        self.flood_left = 0  # events of 64 KB
         self.closes: list[tuple[int | None, str | None]] = []
         self.server = serve(self.talk, self.host, 9800, process_request=self.check, max_size=None, compression=None)
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
@@ -89,8 +90,10 @@ class Realtime:
                 send("response.created", response={"id": f"resp_{turn}", "status": "in_progress"})
                 if wish == "wait":
                     self.events.append(json.loads(connection.recv()))
-                for _ in range(500 if wish == "flood" else 1):
+                send("response.output_audio.delta", delta="A" * 64000)
+                while wish == "flood" and self.flood_left > 0:
                     send("response.output_audio.delta", delta="A" * 64000)
+                    self.flood_left -= 1
                 if wish == "close":
                     connection.close(4321, "the provider's reason")
                 elif wish == "die":

@@ -4,12 +4,14 @@ import contextlib
 import json
 import signal
 import socket
+import time
 
 import openai
 import pytest
 from billed_cluster import admin
 from elastic import eventually
 from failover import ActivePassive
+from issuer import Issuer
 from mcp_peers import LEGACY, Client, Server
 from node import Node, free_address, request, until
 from polyglot import Said, responses_events
@@ -206,6 +208,33 @@ def test_revocation_ends_a_session(gateway, voice, path, inside):
     assert status_of(gateway, key, path) == 401
 
 
+def test_nothing_outlives_the_token_that_opened_it(voice):
+    issuer = Issuer()
+    with contextlib.ExitStack() as stack:
+        stack.callback(issuer.stop)
+        node = stack.enter_context(contextlib.contextmanager(started)(voice, **issuer.settings("voice=k")))
+        new_key(node)
+
+        def open_all():
+            """False: this machine took longer than the token's last seconds."""
+            # A token is accepted for 60 s after its end, because clocks differ.
+            token["value"] = issuer.token(groups=["voice"], email="ann@example.org", exp=int(time.time()) - 57)
+            headers = {"authorization": f"Bearer {token['value']}"}
+            issued = request(node.proxy, "POST", "/v1/realtime/client_secrets", {}, headers)
+            with contextlib.suppress(InvalidStatus):
+                sessions[:] = [stack.enter_context(session(node, token, path)) for path in (VOICE, "/v1/responses")]
+                secret.update(issued.json())
+                return issued.status == 200 and speak(sessions[0])["type"] == "response.done"
+            return False
+
+        token, secret, sessions = {}, {}, []
+        until(open_all, "the token is accepted", 60)
+        until(lambda: status_of(node, token, VOICE) == 401, "the token has expired", 30)
+        assert status_of(node, secret, VOICE) == 401
+        assert (speak(sessions[0])["error"]["code"], closed(sessions[0])) == ("invalid_token", 1008)
+        assert (turn(sessions[1], input="hi")["error"]["code"], closed(sessions[1])) == ("invalid_token", 1008)
+
+
 def test_a_drain_ends_sessions_between_turns(small):
     key = new_key(small)
     with session(small, key) as idle, session(small, key) as busy, session(small, key, VOICE) as talking:
@@ -309,11 +338,16 @@ def test_the_end_of_either_side_reaches_the_other(gateway, voice):
 
 def test_a_slow_client_pauses_the_provider(gateway, voice):
     with session(gateway, new_key(gateway), VOICE, max_queue=1) as ws:
-        billed = len(voice.bill)
+        voice.flood_left, left = 4000, []  # 256 MB, because the kernel's buffers alone may hold 70
         speak(ws, "flood", "response.output_audio.delta")
-        for _ in range(200):  # time for the provider to send its 32 MB, if nothing stopped it
-            gateway.get_status(gateway.proxy)
-        assert len(voice.bill) == billed
+
+        def provider_has_stopped():
+            left.append(voice.flood_left)
+            return len(left) > 40 and left[-1] == left[-40]
+
+        until(provider_has_stopped, "the provider sends no more", 60)
+        voice.flood_left = 0
+        assert left[-1] > 0
         assert read_until(ws, "response.done")["type"] == "response.done"
 
 

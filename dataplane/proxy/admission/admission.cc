@@ -69,6 +69,7 @@ Rejected Admission::Authenticate(std::string_view credential, crypto::Sha256& sh
                      status == 503 ? kRetrySoon : kChallenge};
   }
   secret_ = auth.secret;
+  token_ends_ms_ = auth.token_ends_ms;
   caller.user = auth.user;
   caller.by_claim = auth.by_claim;
   return std::nullopt;
@@ -97,6 +98,11 @@ Rejected Admission::Resume(const Admission& session) {
   person_ = session.person_;
   Rejected rejected = CheckReadiness();
   rejected = rejected ? rejected : CheckKey(environment_.snapshot.get(), session.key_hash(), environment_.unix_us);
+  if (!rejected && environment_.unix_us / 1000 >= session.token_ends_ms_) {
+    rejected = Rejection{{401, policy::CodeOf(policy::AuthError::kTokenRefused), "The token has expired.", ""},
+                         model::Outcome::kRejected,
+                         kChallenge};
+  }
   snapshot_ = rejected ? session.snapshot_ : environment_.snapshot;
   secret_ = snapshot_->FindKey(session.key_hash());
   return rejected;

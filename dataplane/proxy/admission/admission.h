@@ -145,6 +145,8 @@ class Admission {
 
   bool authenticated() const { return secret_ != nullptr; }
   const model::SecretHash& key_hash() const { return secret_->sha256; }
+  // From this Unix time on, the caller's JWT is no longer valid.
+  int64_t token_ends_ms() const { return token_ends_ms_; }
   const model::AuthKey& key() const { return *secret_->key; }
   const model::Catalog& catalog() const { return *snapshot_->catalog; }
   bool has_limits() const { return snapshot_->counts; }
@@ -169,7 +171,8 @@ class Admission {
   const Environment& environment_;
   std::shared_ptr<const model::Snapshot> snapshot_;
   const model::KeySecret* secret_ = nullptr;  // points into snapshot_
-  uint32_t pinned_ = routing::kNoModel;       // index of a provider in the catalog
+  int64_t token_ends_ms_ = INT64_MAX;
+  uint32_t pinned_ = routing::kNoModel;  // index of a provider in the catalog
   Person person_ = Person::kNone;
 };
 

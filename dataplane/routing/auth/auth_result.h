@@ -29,6 +29,7 @@ struct AuthResult {
   std::string reason = {};     // of the last three errors: for the client, without anything of the token
   std::string_view user = {};  // model::PersonSegment of the token's claim; valid until the next request. "" = unknown
   bool by_claim = false;       // only the token may name the person
+  int64_t token_ends_ms = INT64_MAX;
 };
 
 int StatusOf(AuthError error);

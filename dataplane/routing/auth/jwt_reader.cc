@@ -42,7 +42,7 @@ AuthResult JwtReader::Answer(const Person& person, const model::Snapshot& snapsh
     if (const auto it = snapshot.jwt_keys->find(person.key); it != snapshot.jwt_keys->end()) {
       const model::KeySecret* secret = snapshot.FindKey(it->second);
       if (secret != nullptr && secret->key != nullptr) {
-        return {secret, CheckSecret(*secret, unix_ms), "", person.user, !rules_->user_claim.empty()};
+        return {secret, CheckSecret(*secret, unix_ms), "", person.user, !rules_->user_claim.empty(), person.ends_ms};
       }
     }
   }

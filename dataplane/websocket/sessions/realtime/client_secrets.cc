@@ -76,7 +76,7 @@ admission::Rejected ClientSecrets::Issue(std::string& response) {
   const policy::ClientSecret secret{.key = admission().key_hash(),
                                     .user_path = std::string(admission().PersonOf(record()).path),
                                     .session = std::string(session ? session.raw() : "")};
-  const int64_t expires_s = context().unix_us / 1'000'000 + seconds;
+  const int64_t expires_s = std::min(context().unix_us / 1'000'000 + seconds, admission().token_ends_ms() / 1000);
   dialect::JsonWriter writer(response);
   writer.Object().Text("value", policy::SealClientSecret(admission().catalog(), secret, expires_s));
   writer.Number("expires_at", expires_s).Raw("session", session ? session.raw() : R"({"type":"realtime"})").EndObject();
