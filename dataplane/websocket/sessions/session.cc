@@ -1,10 +1,10 @@
 #include "dataplane/websocket/sessions/session.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "dataplane/translate/ir/json_writer.h"
-#include "dataplane/translate/ir/member_names.h"
 #include "dataplane/websocket/codec/handshake.h"
 #include "shared/base/utf8.h"
 
@@ -23,6 +23,23 @@ uint16_t CloseCodeOf(const llm::ApiError& error) {
     return kTryAgainLater;
   }
   return error.status < 500 ? kPolicyViolation : kInternalError;
+}
+
+// Whether a provider's parser finds the same members as this node's.
+bool HasUnambiguousMembers(Json event) {
+  constexpr size_t kMembersMax = 96;
+  std::array<std::string_view, kMembersMax> seen;
+  size_t count = 0;
+  for (const Json member : event) {
+    const std::string_view name = member.name();
+    const bool plain = std::ranges::all_of(name, [](char c) { return c > ' ' && c != '\\' && c <= '~'; });
+    const auto same = [name](std::string_view other) { return http::EqualsIgnoreCase(name, other); };
+    if (count == kMembersMax || !plain || std::any_of(seen.begin(), seen.begin() + count, same)) {
+      return false;
+    }
+    seen[count++] = name;
+  }
+  return true;
 }
 
 }  // namespace

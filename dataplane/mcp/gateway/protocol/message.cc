@@ -4,7 +4,6 @@
 
 #include "dataplane/http/payload/errors.h"
 #include "dataplane/translate/ir/json_writer.h"
-#include "dataplane/translate/ir/member_names.h"
 #include "shared/base/utf8.h"
 #include "shared/http/message.h"
 
@@ -14,21 +13,30 @@ namespace {
 using dialect::JsonKind;
 using dialect::JsonWriter;
 
+constexpr size_t kMembersMax = 64;
 // The members by which this node decides.
 constexpr std::array<std::string_view, 10> kDecidingNames = {"id",   "method", "params", "result", "error",
                                                              "name", "uri",    "tools",  "_meta",  "arguments"};
 
-// A server that ignores case would read a member that this node does not.
-bool IsUnambiguous(Json object) {
+bool IsPlainName(std::string_view name) {
+  const auto misspells = [name](std::string_view known) {
+    return known.size() == name.size() && known != name && http::EqualsIgnoreCase(known, name);
+  };
+  return std::ranges::none_of(name, [](char c) { return c == '\\' || static_cast<unsigned char>(c) > 0x7f; }) &&
+         std::ranges::none_of(kDecidingNames, misspells);
+}
+
+bool HasUnambiguousMembers(Json object) {
+  std::array<std::string_view, kMembersMax> seen;
+  size_t count = 0;
   for (const Json member : object) {
-    const auto misspells = [name = member.name()](std::string_view known) {
-      return known.size() == name.size() && known != name && http::EqualsIgnoreCase(known, name);
-    };
-    if (std::ranges::any_of(kDecidingNames, misspells)) {
+    auto* const end = seen.begin() + count;
+    if (count == kMembersMax || !IsPlainName(member.name()) || std::find(seen.begin(), end, member.name()) != end) {
       return false;
     }
+    seen[count++] = member.name();
   }
-  return dialect::HasUnambiguousMembers(object);
+  return true;
 }
 
 JsonWriter Envelope(std::string& out, std::string_view id) {
@@ -48,7 +56,7 @@ bool IsLegacyVersion(std::string_view version) {
 
 Message::Problem Message::Parse(std::string_view text) {
   constexpr std::string_view kAmbiguous =
-      "The members of a message and of its params must be at most 96, unique, in ASCII without escapes, and spelt in "
+      "The members of a message and of its params must be at most 64, unique, in ASCII without escapes, and spelt in "
       "the protocol's case.";
   payload_ = Json();
   id_ = "null";
@@ -61,7 +69,7 @@ Message::Problem Message::Parse(std::string_view text) {
   if (!all.is_object()) {
     return {.text = "The message must be one JSON object; batches are not supported."};
   }
-  if (!IsUnambiguous(all)) {
+  if (!HasUnambiguousMembers(all)) {
     return {.text = kAmbiguous};
   }
   if (const Json id = all["id"]; id.is_string() || id.kind() == JsonKind::kNumber) {
@@ -81,7 +89,7 @@ Message::Problem Message::Parse(std::string_view text) {
   if (payload_ && !payload_.is_object()) {
     return {.text = "The params, result or error must be an object."};
   }
-  if (!IsUnambiguous(payload_)) {
+  if (!HasUnambiguousMembers(payload_)) {
     return {.text = kAmbiguous};
   }
   name_ = TextOf(payload_[method_ == "resources/read" ? "uri" : "name"]);

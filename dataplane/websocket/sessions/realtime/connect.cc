@@ -22,9 +22,8 @@ using exchange::AttemptFailure;
 constexpr Duration kHandshakeWithin = Duration::Seconds(30);
 
 std::string QueryValue(std::string_view query, std::string_view name) {
-  const std::string_view raw = http::ParameterValue(query, name);
   std::string value;
-  return http::PercentDecode(raw, value) ? value : std::string(raw);
+  return http::PercentDecode(http::ParameterValue(query, name), value) ? value : "";
 }
 
 bool Offers(const http::Head& head, std::string_view protocol) {

@@ -4,7 +4,6 @@
 #include <string_view>
 #include <vector>
 
-#include "dataplane/translate/ir/member_names.h"
 #include "tests/support/test.h"
 
 namespace aurora::dialect {
@@ -51,16 +50,6 @@ TEST_CASE("only the objects in the document's own lists can be skipped") {
   const Json first = *tree.root()["a"].begin();
   CHECK((first.is_object() && first.raw() == kSkipped && !first["x"]));
   CHECK(tree.root()["b"]["c"]["x"].Int() == 1);
-}
-
-TEST_CASE("members that parsers may read differently are ambiguous") {
-  JsonTree tree;
-  REQUIRE(tree.Parse(R"({"type":1,"types":{"a":1,"a":2}})"));
-  CHECK(HasUnambiguousMembers(tree.root()));
-  for (const std::string_view text : {R"({"a":1,"a":2})", R"({"a":1,"A":2})", R"({"\u0061":1})", R"({"ſ":1})"}) {
-    REQUIRE(tree.Parse(text));
-    CHECK_FALSE(HasUnambiguousMembers(tree.root()));
-  }
 }
 
 }  // namespace aurora::dialect
