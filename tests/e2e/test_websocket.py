@@ -224,14 +224,16 @@ def test_nothing_outlives_the_token_that_opened_it(voice):
             with contextlib.suppress(InvalidStatus):
                 sessions[:] = [stack.enter_context(session(node, token, path)) for path in (VOICE, "/v1/responses")]
                 secret.update(issued.json())
-                return issued.status == 200 and speak(sessions[0])["type"] == "response.done"
+                sessions.append(stack.enter_context(session(node, secret, VOICE)))
+                return speak(sessions[0])["type"] == "response.done"
             return False
 
         token, secret, sessions = {}, {}, []
         until(open_all, "the token is accepted", 60)
         until(lambda: status_of(node, token, VOICE) == 401, "the token has expired", 30)
         assert status_of(node, secret, VOICE) == 401
-        assert (speak(sessions[0])["error"]["code"], closed(sessions[0])) == ("invalid_token", 1008)
+        for ws in sessions[::2]:
+            assert (speak(ws)["error"]["code"], closed(ws)) == ("invalid_token", 1008)
         assert (turn(sessions[1], input="hi")["error"]["code"], closed(sessions[1])) == ("invalid_token", 1008)
 
 

@@ -90,6 +90,7 @@ Rejected Admission::AuthenticateSocket(std::string_view credential, crypto::Sha2
     return rejected;
   }
   secret_ = snapshot_->FindKey(secret.key);
+  token_ends_ms_ = secret.token_ends_ms;
   caller.key = &key();
   return std::nullopt;
 }

@@ -33,8 +33,9 @@ std::optional<std::string> OpenToken(const model::Catalog& catalog, std::string_
 }
 
 std::string SealClientSecret(const model::Catalog& catalog, const ClientSecret& secret, int64_t expires_s) {
-  const std::string content =
-      std::string(secret.key.begin(), secret.key.end()).append(secret.user_path).append("\n").append(secret.session);
+  std::string content(secret.key.begin(), secret.key.end());
+  content.append(std::to_string(secret.token_ends_ms)).append("\n");
+  content.append(secret.user_path).append("\n").append(secret.session);
   return std::string(ClientSecret::kPrefix) + SealToken(catalog, kClientSecretPurpose, expires_s, content);
 }
 
@@ -44,9 +45,11 @@ bool OpenClientSecret(const model::Catalog& catalog, std::string_view token, int
   if (!content.has_value()) {
     return false;
   }
-  const size_t path_end = content->find('\n', secret.key.size());
+  const size_t path_begin = content->find('\n', secret.key.size()) + 1;
+  const size_t path_end = content->find('\n', path_begin);
   std::copy_n(content->begin(), secret.key.size(), secret.key.begin());
-  secret.user_path = content->substr(secret.key.size(), path_end - secret.key.size());
+  std::from_chars(content->data() + secret.key.size(), content->data() + content->size(), secret.token_ends_ms);
+  secret.user_path = content->substr(path_begin, path_end - path_begin);
   secret.session = content->substr(path_end + 1);
   secret.used = true;
   return true;

@@ -26,6 +26,8 @@ struct ClientSecret {
   model::SecretHash key{};
   std::string user_path;  // of the person
   std::string session;    // its settings, a JSON object
+
+  int64_t token_ends_ms = INT64_MAX;  // of the JWT that asked for it
 };
 std::string SealClientSecret(const model::Catalog& catalog, const ClientSecret& secret, int64_t expires_s);
 bool OpenClientSecret(const model::Catalog& catalog, std::string_view token, int64_t now_s, ClientSecret& secret);
