@@ -65,7 +65,7 @@ struct Call {
   bool fresh = false;             // on a connection of its own, which is closed afterwards
   // only while this node may send requests to providers (dataplane/proxy/exchange/gate.h)
   bool gated = false;
-  // May be empty. Sees each part of the response's body. True: the rest is not needed, and may never end.
+  // May be empty. Called with each part of the response's body. Returns true if the rest is not needed.
   std::function<bool(const http::Head& head, std::string_view bytes)> suffices = nullptr;
 };
 

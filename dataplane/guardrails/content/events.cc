@@ -187,6 +187,9 @@ void AppendAddress(Json object, bool top, std::string& out) {
 
 void ReadEvent(Json event, std::string_view frame, EventTexts& out, Texts& texts) {
   const std::string_view type = event["type"].text();
+  if (type == "error" || event["error"].is_object()) {  // clients read nothing after it
+    out.ended.push_back(kEverything);
+  }
   if (!frame.empty()) {
     ReadConverse(event, frame, out, texts);
   } else if (event["choices"].is_array()) {

@@ -12,7 +12,7 @@ namespace {
 // The members of a request that an agent resends.
 constexpr std::array<std::string_view, 5> kLists = {"messages", "tools", "input", "contents", "system"};
 
-// A message with more values than one in so many bytes is not remembered. That bounds the values that are skipped.
+// A message with fewer bytes per value than this is not remembered. That bounds the values that are skipped.
 constexpr size_t kBytesPerValueMin = 8;
 
 // The same message may be read differently in another list. 0: its messages are not remembered.
@@ -28,7 +28,8 @@ CleanTexts::Fingerprint CleanMessages::FingerprintOf(const Message& message) con
 }
 
 size_t CleanMessages::SizeIfKnown(std::string_view list, std::string_view rest) {
-  constexpr size_t kUnknownMax = 32;  // beyond the known ones; then this is a new conversation, and looking only costs
+  // With this many more unknown than known messages the conversation is new, and lookups only add cost.
+  constexpr size_t kUnknownMax = 32;
   const uint32_t form = FormOf(list);
   if (work_.stopped() || form == 0 || unknown_ > known_ + kUnknownMax) {
     return 0;

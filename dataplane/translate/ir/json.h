@@ -87,7 +87,7 @@ class Json {
 
 class JsonTree {
  public:
-  // Is asked about each object in an array that is the member `list` of the document. `rest` begins with the object.
+  // Called for each object in an array that is the member `list` of the document. `rest` begins with the object.
   // Returns its size if the caller knows that it is valid and does not need its members; otherwise 0.
   using Skipper = absl::FunctionRef<size_t(std::string_view list, std::string_view rest)>;
 

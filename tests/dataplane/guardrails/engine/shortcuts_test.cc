@@ -321,6 +321,25 @@ TEST_CASE("events with a known shape are checked like events that are parsed") {
   }
 }
 
+TEST_CASE("text that was kept back goes out before an error event") {
+  const std::shared_ptr<const Plan> plan = Compiler().Compile({std::make_shared<Guardrail>(NoSecrets())}, false);
+  const std::vector<std::vector<std::string>> streams = {
+      {R"({"type":"content_block_delta","index":0,"delta":{"type":"text_delta","text":"a secret"}})",
+       R"({"type":"error","error":{"type":"overloaded_error","message":"Overloaded"}})"},
+      {R"({"choices":[{"index":0,"delta":{"content":"a secret"}}]})", R"({"error":{"message":"Overloaded"}})"}};
+  for (const std::vector<std::string>& stream : streams) {
+    Workspace work;
+    StreamCheck check(*plan, work);
+    Report report;
+    std::string out;
+    for (const std::string& data : stream) {
+      const std::string raw = Event("", data);
+      REQUIRE(check.Take(raw, std::string_view(raw).substr(raw.find('{'), data.size()), out, report));
+    }
+    CHECK(out.find(R"("secret")") < out.find("Overloaded"));
+  }
+}
+
 TEST_CASE("a stream is blocked exactly if RE2 finds a match, also where few bytes can begin one") {
   const std::vector<std::string> patterns = {R"(\bab\b)", R"(\Bc)", "(?m)^d", "^e", "f$",
                                              R"(g\b)",    "(?i)k1", "hé",     "éh"};
