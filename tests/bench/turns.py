@@ -7,6 +7,7 @@ ratio is the median of the ratios of interleaved rounds. Exit 1: a target is mis
 import json
 import multiprocessing
 import os
+import re
 import shutil
 import socket
 import statistics
@@ -49,8 +50,11 @@ class Client:
             f"Authorization: Bearer {key}\r\nContent-Length: "
         ).encode()
 
+    def request(self, body):
+        return self.head + b"%d\r\n\r\n" % len(body) + body
+
     def send(self, body):
-        self.socket.sendall(self.head + b"%d\r\n\r\n" % len(body) + body)
+        self.socket.sendall(self.request(body))
 
     def until(self, end):
         data = b""
@@ -62,6 +66,9 @@ class Client:
 
     def turn(self, body):
         self.send(body)
+        self.read_turn()
+
+    def read_turn(self):
         events = self.until(b"\r\n0\r\n\r\n")
         assert b"message_stop" in events, events[-600:]
 
@@ -309,10 +316,16 @@ def large_turns(rig, unseen, stop, share):
     yield_core(0)
     client, conversation = rig.agent("translated and guarded", 2000 * KB, "burst")
     client.turn(conversation.next())
-    body, pids = conversation.next(), [rig.pids["aurora"]]
+    # The request is changed in place, because building one would keep this core busy for milliseconds.
+    request, pids = bytearray(client.request(conversation.next())), [rig.pids["aurora"]]
+    marks = [slice(*match.span()) for match in re.finditer(b"sameturn", request)] if unseen else []
     began, before = time.perf_counter(), rig.tool.cpu_us(pids)
     while not stop.is_set():
-        client.turn(body.replace(b"sameturn", os.urandom(4).hex().encode()) if unseen else body)
+        mark = os.urandom(4).hex().encode()
+        for place in marks:
+            request[place] = mark
+        client.socket.sendall(request)
+        client.read_turn()
         used = (rig.tool.cpu_us(pids) - before) / 1e6
         time.sleep(max(0, began + 2 * used - time.perf_counter()))
         share.value = used / (time.perf_counter() - began)
