@@ -151,6 +151,7 @@ void Driver::UpdateReady(const quota::Moment& now) {
 
 absl::StatusOr<Driver::Placed> Driver::Place(std::span<const quota::Limit> limits,
                                              std::span<const quota::LimitId> gone) {
+  hub_link_.OnLimitsChanged();
   const std::lock_guard lock(mu_);
   if (keeper_ == nullptr) {
     return FailedPrecondition("limits were configured before the node id was known");

@@ -1,5 +1,6 @@
 #include "dataplane/limits/driver/hub_link.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "shared/crypto/random.h"
@@ -14,7 +15,7 @@ HubLink::HubLink(uv::Loop& loop, uv::Mailbox& mailbox, bool fail_open, Send send
 
 remote::Ticket HubLink::Ask(std::vector<remote::Part> parts) {
   std::unique_lock lock(mu_);
-  const remote::Ticket ticket = client_.Ask(uv::Loop::Now(), std::move(parts));
+  const remote::Ticket ticket = prefetch_.Ask(uv::Loop::Now(), std::move(parts));
   lock.unlock();
   Wake();
   return ticket;
@@ -22,7 +23,7 @@ remote::Ticket HubLink::Ask(std::vector<remote::Part> parts) {
 
 std::optional<remote::Grant> HubLink::TakeVerdict(remote::Ticket ticket) {
   std::unique_lock lock(mu_);
-  std::optional<remote::Grant> verdict = client_.TakeVerdict(ticket);
+  std::optional<remote::Grant> verdict = prefetch_.TakeVerdict(ticket);
   lock.unlock();
   if (verdict.has_value() && verdict->kind == remote::Grant::Kind::kNoHub) {
     Wake();  // a hub may have admitted the request meanwhile
@@ -76,6 +77,14 @@ void HubLink::Receive(quota::NodeId from, const remote::Batch& batch) {
   Wake();
 }
 
+void HubLink::OnLimitsChanged() {
+  const std::lock_guard lock(mu_);
+  prefetch_.Clear();
+  if (!client_.idle()) {
+    Wake();
+  }
+}
+
 bool HubLink::unsettled() const {
   const std::lock_guard lock(mu_);
   return client_.has_hub() && !client_.idle();
@@ -90,8 +99,10 @@ void HubLink::Wake() {
 void HubLink::Flush() {
   woken_ = false;
   std::unique_lock lock(mu_);
-  const auto next = client_.Next(uv::Loop::Now());
-  const Instant deadline = client_.NextDeadline();
+  const Instant now = uv::Loop::Now();
+  prefetch_.Expire(now);
+  const auto next = client_.Next(now);
+  const Instant deadline = std::min(client_.NextDeadline(), prefetch_.NextDeadline());
   WakeDecided();
   lock.unlock();
   deadline == Instant::Never() ? timer_.Stop() : timer_.StartAt(deadline);

@@ -11,6 +11,7 @@
 
 #include "dataplane/limits/admission/hub.h"
 #include "dataplane/limits/remote/client.h"
+#include "dataplane/limits/remote/prefetch.h"
 #include "shared/uv/mailbox.h"
 #include "shared/uv/timer.h"
 
@@ -30,6 +31,8 @@ class HubLink final : public charges::Hub {
 
   void SetHubs(std::vector<quota::NodeId> hubs);
   void Receive(quota::NodeId from, const remote::Batch& batch);
+  // Any thread. What was admitted in advance under the earlier limits is not used.
+  void OnLimitsChanged();
   // Any thread. True if a hub is there and has not confirmed all costs yet.
   bool unsettled() const;
 
@@ -44,6 +47,7 @@ class HubLink final : public charges::Hub {
   std::atomic<bool> woken_{false};
   mutable std::mutex mu_;
   remote::Client client_;                                    // guarded by mu_
+  remote::Prefetch prefetch_{client_};                       // guarded by mu_
   std::map<remote::Ticket, std::function<void()>> watched_;  // guarded by mu_
 };
 

@@ -48,6 +48,20 @@ bool Client::Pending(Ticket ticket) const {
   return found != requests_.end() && found->second.asking;
 }
 
+bool Client::Admitted(Ticket ticket) const {
+  const auto found = requests_.find(ticket);
+  if (found == requests_.end()) {
+    return false;
+  }
+  const std::optional<Grant>& verdict = found->second.verdict;
+  return verdict.has_value() && verdict->kind == Grant::Kind::kAdmitted;
+}
+
+std::span<const Part> Client::PartsOf(Ticket ticket) const {
+  const auto found = requests_.find(ticket);
+  return found == requests_.end() ? std::span<const Part>() : found->second.parts;
+}
+
 Ticket Client::Adopt(std::vector<Part> parts) {
   const Ticket ticket = ++last_ticket_;
   requests_[ticket].parts = std::move(parts);
@@ -79,6 +93,17 @@ void Client::Queue(Ticket ticket, Request& request) {
   if (!std::exchange(request.queued, true)) {
     queue_.push_back(ticket);
   }
+  for (const Part& part : request.parts) {
+    if (request.asking || quota::WindowOf(part.limit) == quota::Window::kRunning) {
+      queue_waits_ = Duration();
+    } else if (part.units != part.counted) {
+      queue_waits_ = std::min(queue_waits_, kCostWaits);
+    }
+  }
+}
+
+Instant Client::QueueDue() const {
+  return queued_at_ == Instant::Never() ? paused_until_ : std::max(paused_until_, queued_at_ + queue_waits_);
 }
 
 void Client::Erase(Requests::iterator request) {
@@ -142,7 +167,8 @@ std::optional<std::pair<quota::NodeId, Batch>> Client::Next(Instant now) {
   while (!queue_.empty() && !requests_.contains(queue_.front())) {
     queue_.pop_front();
   }
-  const bool due = !queue_.empty() || (held_ > 0 && now >= sent_at_ + kKeepalive);
+  queued_at_ = queue_.empty() ? Instant::Never() : std::min(queued_at_, now);
+  const bool due = (!queue_.empty() && now >= QueueDue()) || (held_ > 0 && now >= sent_at_ + kKeepalive);
   if (!due || sent_.has_value() || !has_hub() || now < paused_until_) {
     return std::nullopt;
   }
@@ -158,6 +184,10 @@ std::optional<std::pair<quota::NodeId, Batch>> Client::Next(Instant now) {
       request.queued = false;
       request.sent = true;
     }
+  }
+  if (queue_.empty()) {
+    queued_at_ = Instant::Never();
+    queue_waits_ = kEndWaits;
   }
   sent_ = batch.claims;
   sent_at_ = now;
@@ -222,7 +252,7 @@ Instant Client::NextDeadline() const {
     return std::min(next, sent_at_ + kResponseWithin);
   }
   if (!queue_.empty()) {
-    return std::min(next, paused_until_);
+    next = std::min(next, QueueDue());
   }
   return held_ > 0 ? std::min(next, std::max(sent_at_ + kKeepalive, paused_until_)) : next;
 }

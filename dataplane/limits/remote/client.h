@@ -22,6 +22,10 @@ inline constexpr Duration kResponseWithin = Duration::Seconds(1);
 inline constexpr Duration kVerdictWithin = Duration::Seconds(3);
 inline constexpr Duration kKeepalive = Duration::Seconds(1);  // while a hub holds requests of this leaf
 inline constexpr Duration kAskAgainAfter = Duration::Millis(20);
+// A batch that is on its way delays the next admission. So a claim that no request waits for is held back this long,
+// to travel with the next one: if it changes a count, and if it does not. A concurrency slot is released immediately.
+inline constexpr Duration kCostWaits = Duration::Millis(5);
+inline constexpr Duration kEndWaits = Duration::Millis(50);
 
 class Client {
  public:
@@ -37,6 +41,10 @@ class Client {
   std::optional<Grant> TakeVerdict(Ticket ticket);
   // Whether the request still waits for its verdict.
   bool Pending(Ticket ticket) const;
+  // Whether TakeVerdict would admit the request.
+  bool Admitted(Ticket ticket) const;
+  // Empty if the ticket has ended. Valid until the next call that is not const.
+  std::span<const Part> PartsOf(Ticket ticket) const;
   // The tickets that have got a verdict since the last call.
   std::vector<Ticket> TakeDecided() { return std::exchange(decided_, {}); }
   // For a request that was admitted without a hub, or a cost that has no request. Follow it with Update.
@@ -64,6 +72,7 @@ class Client {
   using Requests = std::map<Ticket, Request>;
 
   void Queue(Ticket ticket, Request& request);
+  Instant QueueDue() const;
   void Erase(Requests::iterator request);
   void Expire(Instant now);
   void StartOver();
@@ -78,6 +87,8 @@ class Client {
   Requests requests_;
   size_t held_ = 0;
   std::deque<Ticket> queue_;
+  Instant queued_at_ = Instant::Never();  // when Next() first saw the claims of queue_
+  Duration queue_waits_ = kEndWaits;      // of the most urgent of them
   std::vector<Ticket> decided_;
   std::deque<std::pair<Instant, Ticket>> expiring_;
   std::deque<std::pair<Instant, Ticket>> repeating_;
