@@ -1,8 +1,44 @@
 #include "controlplane/policy/replication/row.h"
 
 #include <algorithm>
+#include <functional>
 
 namespace aurora::replication {
+namespace {
+
+constexpr uint64_t kFirstTimed = uint64_t{1} << 62;
+
+// The floor is the entry of an origin that no node has. Version 0.2 passes it on like any other.
+Origin FloorOrigin() {
+  return {"floor", 0};
+}
+
+// Every timed write up to the floor counts as replaced, so its sibling and its entry are not needed.
+void DropBelowFloor(Row& row) {
+  const auto found = row.version.counters.find(FloorOrigin());
+  if (found == row.version.counters.end()) {
+    return;
+  }
+  const auto below = [floor = found->second](uint64_t counter) { return counter >= kFirstTimed && counter <= floor; };
+  std::erase_if(row.siblings, [&](const Sibling& sibling) { return below(sibling.dot.counter); });
+  std::erase_if(row.version.counters, [&](const auto& entry) { return &entry != &*found && below(entry.second); });
+}
+
+void RaiseFloor(Row& row) {
+  std::vector<uint64_t> timed;
+  for (const auto& [origin, counter] : row.version.counters) {
+    if (counter >= kFirstTimed) {
+      timed.push_back(counter);  // an earlier floor is the lowest of them
+    }
+  }
+  if (timed.size() > kTimedOriginsMax) {
+    std::sort(timed.begin(), timed.end(), std::greater());
+    row.version.Add({FloorOrigin(), timed[kTimedOriginsMax]});
+    DropBelowFloor(row);
+  }
+}
+
+}  // namespace
 
 // ---- VersionVector ----
 
@@ -56,6 +92,20 @@ const Sibling* Row::Newest() const {
   return it == siblings.end() ? nullptr : &*it;
 }
 
+Dot DotFor(const Row& row, const Dot& next, const Hlc& hlc) {
+  const auto& counters = row.version.counters;
+  const auto own = counters.find(next.origin);
+  if (own == counters.end() ? counters.size() < kPlainOriginsMax : own->second < kFirstTimed) {
+    return next;
+  }
+  // Above all that the row has, also if the clock is behind: the floor must never cover a write that has seen it.
+  uint64_t counter = kFirstTimed | (hlc.unix_ms << 16) | hlc.counter;
+  for (const auto& [origin, seen] : counters) {
+    counter = std::max(counter, seen + 1);
+  }
+  return {next.origin, counter};
+}
+
 Row Merge(const Row& a, const Row& b) {
   Row out;
   // Both lists are sorted by dot, so one pass is enough. It keeps a sibling that both sides have, or that the other
@@ -81,6 +131,7 @@ Row Merge(const Row& a, const Row& b) {
   }
   out.version = a.version;
   out.version.Join(b.version);
+  DropBelowFloor(out);
   out.facts = a.facts;
   out.facts.Join(b.facts);
   return out;
@@ -88,10 +139,13 @@ Row Merge(const Row& a, const Row& b) {
 
 Row WriteRow(const Row& row, const Dot& dot, const Hlc& hlc, const Write& write) {
   Row out = row;
+  out.version.Add(dot);
   if (write.spec.has_value()) {
     out.siblings = {Sibling{dot, *write.spec, hlc, write.deleted}};
+    if (dot.counter >= kFirstTimed) {  // so a sibling above the floor always remains
+      RaiseFloor(out);
+    }
   }
-  out.version.Add(dot);
   out.facts.Join(write.facts);
   return out;
 }

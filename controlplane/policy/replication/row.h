@@ -2,9 +2,11 @@
 // Source: docs/protocols/rows.md. Thread: values. Pure.
 // Always: `siblings` is sorted by dot without duplicates, and `version` covers each sibling's dot. Merge is
 // commutative, associative and idempotent. Facts only grow. A spec is opaque bytes and never changes after its write.
+// Bounds: edits keep `version` at kPlainOriginsMax + kTimedOriginsMax origins and the floor, plus concurrent writers.
 #pragma once
 
 #include <compare>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -80,6 +82,14 @@ struct Row {
   bool empty() const { return siblings.empty() && version.empty() && facts.empty(); }
   bool operator==(const Row&) const = default;
 };
+
+// The first origins that write a row number their writes, and stay in its version vector. Later ones use the time as
+// their counter, so that one entry, the floor, can stand for all but the most recent of them.
+inline constexpr size_t kPlainOriginsMax = 16;
+inline constexpr size_t kTimedOriginsMax = 32;
+
+// The dot for a write of `row`. `next`: the origin's next dot by number.
+Dot DotFor(const Row& row, const Dot& next, const Hlc& hlc);
 
 Row Merge(const Row& a, const Row& b);
 

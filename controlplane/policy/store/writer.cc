@@ -224,11 +224,12 @@ absl::Status Writer::AllOrNothing(const std::function<absl::Status()>& work) {
 
 absl::StatusOr<WriteResult> Writer::WriteOne(const WriteRequest& request, uint64_t wall_ms) {
   WriteResult result;
-  const replication::Dot dot{origin_, counter_ + 1};
+  const replication::Dot next{origin_, counter_ + 1};
   AURORA_ASSIGN_OR_RETURN(result.entry,
-                          Current(request.kind, request.id.empty() ? DotId(dot) : request.id));
+                          Current(request.kind, request.id.empty() ? DotId(next) : request.id));
   Entry& entry = result.entry;
   const replication::Hlc hlc = clock_->Tick(wall_ms);
+  const replication::Dot dot = replication::DotFor(entry.row, next, hlc);
   AURORA_ASSIGN_OR_RETURN(const std::optional<replication::Write> write,
                           request.edit(EditContext{entry, dot, hlc, reader_}));
   if (!write.has_value()) {

@@ -89,7 +89,7 @@ absl::Status Writer::MergeOne(const RemoteRow& remote, uint64_t wall_ms, MergeRe
   if (row == entry.row) {
     return absl::OkStatus();  // nothing new, so no change entry: this ends the relaying of a row
   }
-  if (entry.row.version == remote.row.version) {
+  if (entry.row.version == remote.row.version && row.version == entry.row.version) {
     result.diverged.Add(remote.kind, remote.id);
   }
   std::optional<std::string> resolved;

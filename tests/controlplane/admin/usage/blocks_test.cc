@@ -3,6 +3,7 @@
 
 #include "shared/base/rng.h"
 #include "tests/controlplane/admin/usage/usage_node.h"
+#include "tests/support/table_sizes.h"
 
 namespace aurora::traffic {
 namespace {
@@ -166,7 +167,11 @@ TEST_CASE("hubs that fold different nodes at the same time lose none of them") {
 }
 
 // Three hubs over ten days. Leaves join, serve and go, and now and then a hub is replaced by an empty one.
-std::vector<int64_t> TableSizesAfter(int departures) {
+struct SizesAfterChurn {
+  testing::TableSizes kept;
+  testing::TableSizes expired;  // once those ten days are past the retention
+};
+SizesAfterChurn TableSizesAfter(int departures) {
   Rng rng(static_cast<uint64_t>(departures));
   std::vector<std::unique_ptr<Node>> hubs;
   int named = 0;
@@ -225,23 +230,27 @@ std::vector<int64_t> TableSizesAfter(int departures) {
   for (const auto& hub : hubs) {
     CHECK(hub->Cost(now + 4 * kDayMs) == cost);
   }
-  std::vector<int64_t> sizes;
-  for (const std::string table : {"block", "daily", "hourly", "meta"}) {
-    sizes.push_back(hubs.back()->Number("SELECT COUNT(*) FROM " + table));
-  }
+  Blocks& blocks = hubs.back()->blocks();
+  SizesAfterChurn sizes;
+  sizes.kept = testing::SizesOfTables(blocks.db());
   CHECK(hubs.back()->Number("SELECT SUM(LENGTH(cells)) FROM daily") < 1500);
   // To count each node once, a day's block lists those that served on that day.
   CHECK(hubs.back()->Number("SELECT SUM(LENGTH(header)) FROM block") < 500 + 32 * departures);
+  REQUIRE(blocks.Prune(now + kDayMs, now + kDayMs).ok());
+  sizes.expired = testing::SizesOfTables(blocks.db());
+  CHECK(Must(blocks.LastFoldedIds())->empty());
   return sizes;
 }
 
-TEST_CASE("1000 joins and departures leave no table with more rows than 100 do") {
-  const std::vector<int64_t> few = TableSizesAfter(100);
-  const std::vector<int64_t> many = TableSizesAfter(1000);
-  CHECK(few.front() == 11);  // one for each day
-  for (size_t i = 0; i < few.size(); ++i) {
-    CHECK(many[i] <= few[i]);
-  }
+TEST_CASE("1000 joins and departures leave no more rows than 100 do, and their spans end with their day") {
+  constexpr int64_t kLargerSumsBytes = 100;
+  const SizesAfterChurn few = TableSizesAfter(100);
+  const SizesAfterChurn many = TableSizesAfter(1000);
+  CHECK(few.kept.at("block").rows == 11);  // one for each day
+  CHECK(testing::GrownTables(few.kept, many.kept, INT32_MAX).empty());
+  CHECK(testing::GrownTables(few.kept, many.kept, kLargerSumsBytes) == testing::TableNames{"block"});
+  CHECK(testing::GrownTables(few.expired, many.expired, 1).empty());
+  CHECK(many.expired.at("block").rows == 0);
 }
 
 }  // namespace

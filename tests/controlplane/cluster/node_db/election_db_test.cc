@@ -10,8 +10,10 @@
 #include "shared/base/rng.h"
 #include "shared/schema/aurora_db.h"
 #include "shared/schema/election_db.h"
+#include "tests/controlplane/cluster/roster/roster_rig.h"
 #include "tests/controlplane/policy/store/store_fixture.h"
 #include "tests/support/faulty_vfs.h"
+#include "tests/support/table_sizes.h"
 
 namespace aurora::identity::testing {
 
@@ -79,6 +81,32 @@ void MakeElection(const TempDir& dir, const std::string& uid, const std::string&
 }
 
 }  // namespace
+
+TEST_CASE("no table of election.db is larger after a thousand hubs have come and gone than after a hundred") {
+  const TempDir dir;
+  const std::unique_ptr<ElectionDb> db = OpenDb(dir);
+  sqlite::Database file = schema::OpenElection(db->path(), "").value();
+  roster::Rig rig;
+  rig.Add("hub", 0, "c");
+  rig.Start("hub");
+  std::vector<aurora::testing::TableSizes> sizes;
+  for (int i = 1; i <= 1000; ++i) {
+    const std::string id = "n" + std::to_string(1000 + i);
+    rig.Add(id);
+    rig.Start(id);
+    REQUIRE(rig.Link("hub", id).first.ok());
+    rig.Unlink("hub", id, i % 2 == 0);
+    rig.nodes.erase(id);
+    rig.Gossip("hub", id, i % 2 == 0 ? roster::GossipState::kLeft : roster::GossipState::kFailed);
+    rig.Run(Duration::Seconds(10));
+    if (i % 100 == 0) {
+      REQUIRE(db->SetRoster(rig.nodes["hub"].roster).ok());
+      sizes.push_back(aurora::testing::SizesOfTables(file));
+    }
+  }
+  CHECK(sizes.front().at("peer").rows > 0);
+  CHECK(aurora::testing::GrownTables(sizes.front(), sizes.back()).empty());
+}
 
 TEST_CASE("election.db gives back what was stored and only its owner may read it") {
   const TempDir dir;

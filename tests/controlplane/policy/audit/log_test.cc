@@ -7,11 +7,17 @@
 #include "controlplane/policy/audit/verify.h"
 #include "shared/schema/audit_copies_db.h"
 #include "shared/schema/aurora_db.h"
+#include "tests/support/table_sizes.h"
 #include "tests/support/temp_dir.h"
 #include "tests/support/test.h"
 
 namespace aurora::audit {
 namespace {
+
+using aurora::testing::GrownTables;
+using aurora::testing::SizesOfTables;
+using aurora::testing::TableNames;
+using aurora::testing::TableSizes;
 
 class File {
  public:
@@ -230,14 +236,47 @@ TEST_CASE("the copies are no larger after a thousand nodes without entries have 
   File writer;
   writer.Add(2);
   REQUIRE(copies.Append({.uid = "writer", .node_id = "writer"}, ReadAfter(writer.db(), 0, 1 << 20)->entries).ok());
-  size_t after_hundred = 0;
+  sqlite::Database& db = **copies.Select("writer");
+  TableSizes after_hundred;
   for (int64_t i = 1; i <= 1000; ++i) {
-    const std::string uid = "spot" + std::to_string(i);
+    const std::string uid = "spot" + std::to_string(1000 + i);
     REQUIRE(copies.Append({.uid = uid, .node_id = uid, .heard_ms = i * 10'000, .closed = i % 2 == 0}, {}).ok());
-    after_hundred = i == 100 ? copies.Logs()->size() : after_hundred;
+    after_hundred = i == 100 ? SizesOfTables(db) : after_hundred;
   }
-  CHECK(copies.Logs()->size() == after_hundred);
-  CHECK(List(**copies.Select("writer"), {}, 100)->size() == 2);
+  CHECK(GrownTables(after_hundred, SizesOfTables(db)).empty());
+  CHECK(List(db, {}, 100)->size() == 2);
+}
+
+// Its entries are a hash chain of their own. The row of the log and the mark say where that chain ends.
+TEST_CASE("a former node with entries keeps one row and one mark, and only as long as its entries") {
+  const aurora::testing::TempDir dir;
+  Copies copies(*schema::OpenAuditCopies(dir.Path("copies.db")));
+  sqlite::Database& db = **copies.Select("");
+  File hub;
+  File writer;
+  writer.Add(1);
+  const std::vector<ChainEntry> entries = ReadAfter(writer.db(), 0, 1 << 20)->entries;
+  Mark mark = writer.MarkNow();
+  TableSizes copies_after_hundred;
+  TableSizes own_after_hundred;
+  REQUIRE(hub.db().Execute("BEGIN").ok());
+  for (int64_t i = 1; i <= 1000; ++i) {
+    mark.node_uid = mark.node_id = "spot" + std::to_string(1000 + i);
+    mark.at_ms = i;
+    REQUIRE(copies.Append({.uid = mark.node_uid, .node_id = mark.node_id, .heard_ms = i}, entries).ok());
+    REQUIRE(Remember(hub.db(), {mark}).ok());
+    if (i == 100) {
+      copies_after_hundred = SizesOfTables(db);
+      own_after_hundred = SizesOfTables(hub.db());
+    }
+  }
+  CHECK(GrownTables(copies_after_hundred, SizesOfTables(db)) == TableNames{"entry", "log"});
+  CHECK(GrownTables(own_after_hundred, SizesOfTables(hub.db())) == TableNames{"audit_mark"});
+  REQUIRE(copies.Prune(901).ok());
+  REQUIRE(hub.log().Prune(901, 1001).ok());
+  CHECK(GrownTables(copies_after_hundred, SizesOfTables(db)).empty());
+  CHECK(GrownTables(own_after_hundred, SizesOfTables(hub.db())).empty());
+  CHECK(SizesOfTables(db).at("entry").rows == 100);
 }
 
 }  // namespace

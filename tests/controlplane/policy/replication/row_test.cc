@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
+#include <vector>
 
 #include "shared/base/rng.h"
 #include "tests/support/test.h"
@@ -129,6 +131,82 @@ TEST_CASE("a stale copy cannot bring a deleted value back") {
   const Row gone = WriteRow(old, MakeDot(2, 1), {2, 0}, {"", true, {}});
   CHECK(Merge(old, gone) == gone);
   CHECK(Merge(gone, old).Newest()->deleted);
+}
+
+// The only write of the n-th start of a node, at `ms`.
+Row WriteAsNewOrigin(const Row& row, uint64_t n, uint64_t ms, const Write& write) {
+  const Hlc hlc{ms, 0};
+  return WriteRow(row, DotFor(row, MakeDot(n, 1), hlc), hlc, write);
+}
+
+// The row after each of `count` origins has edited it, one second apart.
+std::vector<Row> EditedByOrigins(uint64_t count) {
+  std::vector<Row> rows(1);
+  for (uint64_t n = 1; n <= count; ++n) {
+    rows.push_back(WriteAsNewOrigin(rows.back(), n, n * 1000, {std::to_string(n), false, {}}));
+  }
+  return rows;
+}
+
+TEST_CASE("a version vector stops growing, and no older copy brings a value or an entry back") {
+  const std::vector<Row> rows = EditedByOrigins(1000);
+  CHECK(rows[100].version.counters.size() == kPlainOriginsMax + kTimedOriginsMax + 1);
+  CHECK(rows[1000].version.counters.size() == rows[100].version.counters.size());
+  for (const Row& older : rows) {
+    REQUIRE(Merge(rows[1000], older) == rows[1000]);
+    REQUIRE(Merge(older, rows[1000]) == rows[1000]);
+  }
+}
+
+TEST_CASE("a concurrent write is a conflict unless more than 32 origins have written the row later") {
+  const std::vector<Row> rows = EditedByOrigins(200);
+  Write write{"cut off", false, {}};
+  write.facts.revoked.insert("secret");
+  const Row cut_off = WriteAsNewOrigin(rows[100], 5000, 100'500, write);
+  CHECK(Merge(rows[100 + kTimedOriginsMax], cut_off).siblings.size() == 2);
+  const Row merged = Merge(rows[101 + kTimedOriginsMax], cut_off);
+  CHECK(merged.siblings == rows[101 + kTimedOriginsMax].siblings);
+  CHECK(merged.facts.revoked.contains("secret"));
+  SECTION("a recent write to an old copy stays") {
+    for (const size_t copy : {0U, 5U, 100U}) {
+      CHECK(Merge(rows[200], WriteAsNewOrigin(rows[copy], 5000, 199'500, write)).siblings.size() == 2);
+    }
+  }
+  SECTION("a clock that is behind loses no write") {
+    const Row behind = WriteAsNewOrigin(rows[200], 5000, 1, write);
+    CHECK(Merge(rows[200], behind).siblings.at(0).spec == "cut off");
+  }
+}
+
+TEST_CASE("merge keeps its laws and a value while origins come and go and clocks differ") {
+  size_t floors = 0;
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
+    Rng rng(seed);
+    std::array<Row, 3> nodes;
+    std::array<Dot, 3> last = {MakeDot(1, 0), MakeDot(2, 0), MakeDot(3, 0)};
+    nodes.fill(WriteAsNewOrigin({}, 4, 1, {"first", false, {}}));
+    for (uint64_t step = 5; step < 400; ++step) {
+      const size_t i = rng.OneIn(20) ? 2 : rng.Below(2);  // the third node is rarely heard
+      if (rng.OneIn(4)) {
+        nodes[i] = Merge(nodes[i], nodes[rng.OneIn(20) ? 2 : rng.Below(2)]);
+        continue;
+      }
+      last[i] = rng.OneIn(3) ? Dot{last[i].origin, last[i].counter + 1} : MakeDot(step, 1);
+      const Hlc hlc{step + rng.Below(100), 0};
+      const Write write{rng.OneIn(4) ? std::nullopt : std::optional(std::to_string(step)), false, {}};
+      const Row before = std::exchange(nodes[i], WriteRow(nodes[i], DotFor(nodes[i], last[i], hlc), hlc, write));
+      const auto& [a, b, c] = nodes;
+      const Row all = Merge(Merge(a, b), c);
+      INFO("seed " << seed << ", step " << step);
+      REQUIRE(Merge(before, nodes[i]) == nodes[i]);
+      REQUIRE(all == Merge(a, Merge(c, b)));
+      REQUIRE(Merge(all, all) == all);
+      REQUIRE(!all.siblings.empty());
+      CheckSound(all);
+    }
+    floors += nodes[0].version.counters.count({"floor", 0});
+  }
+  CHECK(floors == 20);
 }
 
 TEST_CASE("a write replaces exactly what it saw and a facts-only write forks nothing") {

@@ -10,6 +10,7 @@
 #include "tests/controlplane/policy/store/store_fixture.h"
 #include "tests/support/faulty_vfs.h"
 #include "tests/support/sanitized.h"
+#include "tests/support/table_sizes.h"
 
 namespace aurora::store::testing {
 namespace {
@@ -155,6 +156,33 @@ TEST_CASE("there are no more cursors after a thousand peers have come and gone t
     CHECK(peers.contains("peer0"));
     CHECK(peers.contains("peer" + std::to_string(last)));
   }
+}
+
+TEST_CASE("no table of aurora.db is larger after a thousand hubs have edited a row than after a hundred", "[churn]") {
+  const TempDir dir;
+  Disk disk(dir);
+  REQUIRE(disk.Open().ok());
+  Writer& writer = *disk.writer;
+  std::vector<aurora::testing::TableSizes> sizes;
+  replication::Row row;
+  for (const auto& [first, last] : {std::pair<uint64_t, uint64_t>(1001, 1100), {1101, 2000}}) {
+    REQUIRE(writer.Begin().ok());
+    for (uint64_t hub = first; hub <= last; ++hub) {
+      const std::string uid = "hub" + std::to_string(hub);
+      const replication::Hlc hlc{kWall + hub, 0};
+      row = WriteRow(row, DotFor(row, {{uid, hub}, 1}, hlc), hlc, {uid, false, {}});
+      REQUIRE(writer.OpenFeed(uid, std::vector<FeedEpoch>{{hub, 1}}).ok());
+      const std::vector<WireRow> rows = {Wire(std::string(schema::kAlias), "a", row)};
+      const auto merged = writer.Merge(std::span(rows), uid, FeedRange{hub, Lane::kBulk, 0, 1}, kWall + hub);
+      REQUIRE((merged.ok() && merged->changed == 1));
+    }
+    REQUIRE(ForgetFormerPeers(writer.db(), {}).ok());
+    REQUIRE(writer.Commit().ok());
+    sizes.push_back(aurora::testing::SizesOfTables(writer.db()));
+  }
+  CHECK(aurora::testing::GrownTables(sizes[0], sizes[1]).empty());
+  CHECK(writer.counts().conflicts == 0);
+  CHECK(writer.reader().Get(schema::kAlias, "a")->resolved == "v:hub2000");
 }
 
 TEST_CASE("the revoke lane has exactly the rows with facts and finds few of them behind many others at once") {

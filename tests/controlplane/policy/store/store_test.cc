@@ -93,6 +93,7 @@ TEST_CASE(
     "a restart keeps the uid, draws a new epoch and never reuses a dot or falls back in time") {
   const TempDir dir;
   replication::Hlc last;
+  uint64_t last_counter = 0;
   for (uint64_t epoch = 1; epoch <= 70; ++epoch) {
     StoreOptions options = Options(dir, epoch);
     options.fresh_node_uid = epoch == 1 ? std::string(kUid) : std::string(32, 'f');
@@ -102,7 +103,12 @@ TEST_CASE(
     Store store(std::move(options));
     const auto written = Submit(store, Increment("a"));
     REQUIRE(written.ok());
-    CHECK(written->entry.row.siblings[0].dot == replication::Dot{{std::string(kUid), epoch}, 1});
+    const replication::Dot& dot = written->entry.row.siblings[0].dot;
+    CHECK(dot.origin == replication::Origin{std::string(kUid), epoch});
+    CHECK((epoch <= replication::kPlainOriginsMax ? dot.counter == 1 : dot.counter > last_counter));
+    last_counter = dot.counter;
+    CHECK(written->entry.row.version.counters.size() ==
+          std::min<size_t>(epoch, replication::kPlainOriginsMax + replication::kTimedOriginsMax + 1));
     CHECK(last < written->entry.row.siblings[0].hlc);
     last = written->entry.row.siblings[0].hlc;
     CHECK(store.head() == schema::Position{epoch, epoch});
