@@ -298,6 +298,52 @@ def test_forty_nodes_come_and_go_and_half_of_them_are_killed():
         assert json.loads(first.ctl("keys", "deactivate", key_id).stdout)["propagation"]["members"] == 3
 
 
+def test_idle_nodes_send_no_more_after_a_thousand_former_nodes_with_audit_entries_than_after_a_hundred():
+    def copied(node):
+        with closing(sqlite3.connect(f"{node.state}/audit_copies.db")) as db:
+            return db.execute("SELECT COUNT(*) FROM entry WHERE uid LIKE 'gone%'").fetchone()[0]
+
+    with elastic() as cluster:
+        first = cluster.nodes[0]
+        until(lambda: all(Path(node.state, "audit_copies.db-wal").exists() for node in cluster.nodes), "a poll", 30)
+        hour_ago_ms, sent = int(time.time() - 3600) * 1000, []
+        for numbers in (range(100), range(100, 1000)):
+            rows = [{"uid": f"gone{i:028}", "at": hour_ago_ms} for i in numbers]
+            with closing(sqlite3.connect(f"{first.state}/audit_copies.db")) as db, db:
+                db.executemany("INSERT INTO log VALUES (:uid, :uid, 1, :at, :at, 1)", rows)
+                db.executemany(f"INSERT INTO entry VALUES (:uid, 1, 0, 0, :at, zeroblob(32){', :uid' * 8})", rows)
+            with closing(sqlite3.connect(f"{first.state}/aurora.db")) as db, db:
+                db.executemany("INSERT INTO audit_mark VALUES (:uid, :uid, 1, zeroblob(32), :at)", rows)
+            eventually(lambda: {copied(node) for node in cluster.nodes}, {numbers.stop}, 60)
+            windows = []
+            for _ in range(3):  # the first may still have the requests that follow a change
+                before = sum(sample(first)[1])
+                time.sleep(12)  # the interval that is measured: a poll of marks, and three of copies
+                windows.append(sum(sample(first)[1]) - before)
+            sent.append(min(windows))
+        print(f"\nbytes sent in 12 s after 100 and after 1000 former nodes: {sent}")
+        assert sent[1] <= 1.2 * sent[0]
+
+
+def test_hubs_lack_at_most_five_seconds_of_a_leafs_usage():
+    def copied_until(hub):
+        with closing(sqlite3.connect(f"{hub.state}/usage_sums.db")) as db:
+            return db.execute("SELECT COALESCE(MAX(last_id), 0) FROM block WHERE source = 'leaf'").fetchone()[0] / 1e6
+
+    with elastic() as cluster:
+        leaf = cluster.join("leaf", CLUSTER_HUB="never")
+        _, secret = new_key(leaf, "steady", *PATIENT)
+        assert leaf.chat(secret).status == 200
+        until(lambda: is_copied(cluster, leaf, 1), "a hub has its usage", 60)
+        began, lost = time.time(), 0.0
+        while (now := time.time()) < began + 65:  # two of the leaf's own counts
+            assert leaf.chat(secret).status == 200
+            lost = max(lost, now - max(began, *map(copied_until, cluster.nodes)))
+            time.sleep(0.05)  # the rate of requests
+        print(f"\na kill at the worst moment would have lost {lost:.1f} s of usage")
+        assert lost <= 5
+
+
 def test_a_leaf_of_active_passive_follows_the_leader():
     cluster = ActivePassive()
     try:

@@ -11,7 +11,8 @@ namespace aurora::admin {
 namespace {
 
 constexpr int64_t kAskMarksEveryMs = 10'000;
-constexpr int64_t kFetchEveryMs = 5'000;  // a node that is killed loses what it did within this time
+// Every fourth tick. With the age of a node's last count, a node that is killed loses less than 5 s.
+constexpr int64_t kFetchEveryMs = 3'500;
 constexpr Duration kHandOverWithin = Duration::Seconds(5);
 constexpr int64_t kPruneAfterStartMs = 60'000;  // the store is open by then
 constexpr int64_t kPruneEveryMs = 86'400'000;

@@ -1,6 +1,7 @@
 #include "controlplane/admin/handlers/audit/keeper.h"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <utility>
 
@@ -13,6 +14,7 @@ namespace aurora::admin {
 namespace {
 
 constexpr int64_t kClosedCopy = -1;  // v1::AuditCopy::last_seq in a response
+constexpr int64_t kNamedWhileHeardMs = 60'000;
 
 // Adds the entries of `log` after `seq` to the response. `room`: the bytes that it may still grow by.
 absl::Status AddExcerpt(sqlite::Database& db, const audit::CopiedLog& log, int64_t seq, size_t* room,
@@ -74,11 +76,20 @@ absl::StatusOr<std::string> AuditKeeper::Request(bool all) {
   const absl::StatusOr<std::vector<audit::CopiedLog>> logs = copies->Logs();
   if (!logs.ok()) {
     copies_.reset();  // opened again the next time
+    fetched_digests_.clear();
     return logs.status();
   }
   v1::AuditCopiesRequest request;
   request.set_all(all);
+  request.set_own_only(!all && !std::exchange(wants_gone_, false));
+  const int64_t heard_since_ms = deps().unix_ms() - kNamedWhileHeardMs;
   for (const audit::CopiedLog& log : *logs) {
+    if (log.heard_ms < heard_since_ms) {
+      fetched_digests_.erase(log.uid);
+      if (request.own_only()) {
+        continue;
+      }
+    }
     v1::AuditCopy* const known = request.add_known();
     known->set_node_uid(log.uid);
     known->set_last_seq(log.last_seq);
@@ -101,9 +112,17 @@ absl::StatusOr<v1::AuditCopiesResponse> AuditKeeper::Answer(const v1::AuditCopie
   AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenAudit(deps()));
   AURORA_RETURN_IF_ERROR(AddExcerpt(db, own, known[own.uid], &room, &response));
   AURORA_ASSIGN_OR_RETURN(const std::vector<audit::CopiedLog> logs, Absent({}));
+  response.set_own_only(request.own_only());
   for (audit::CopiedLog log : logs) {
-    const bool wanted = request.all() || log.heard_ms < now_ms - traffic::kGoneAfterMs;
-    if (room > 0 && wanted && log.heard_ms >= OldestMs() && log.last_seq > known[log.uid]) {
+    if (log.last_seq == 0 || log.heard_ms < OldestMs()) {
+      continue;
+    }
+    const bool gone = log.heard_ms < now_ms - traffic::kGoneAfterMs;
+    if (gone) {
+      response.set_gone_digest(response.gone_digest() +
+                               std::hash<std::string>()(log.uid + " " + std::to_string(log.last_seq)));
+    }
+    if (room > 0 && (request.all() || gone) && !request.own_only() && log.last_seq > known[log.uid]) {
       log.as_of_ms = std::max<int64_t>(log.as_of_ms, 1);  // 0 would promise more entries
       AURORA_ASSIGN_OR_RETURN(sqlite::Database* const copy, Select(log.uid));
       AURORA_RETURN_IF_ERROR(AddExcerpt(*copy, log, known[log.uid], &room, &response));
@@ -134,6 +153,14 @@ absl::StatusOr<bool> AuditKeeper::Store(const std::string& response) {
                                .closed = copy.last_seq() == kClosedCopy};
     AURORA_RETURN_IF_ERROR(copies->Append(log, entries));
     whole = whole && copy.as_of_ms() > 0;
+  }
+  if (!parsed.logs().empty() && parsed.gone_digest() != 0) {
+    uint64_t& fetched = fetched_digests_[parsed.logs(0).node_uid()];
+    fetched = whole && !parsed.own_only() ? parsed.gone_digest() : fetched;
+    if (fetched != parsed.gone_digest()) {
+      wants_gone_ = true;
+      return false;
+    }
   }
   return whole;
 }

@@ -2,10 +2,13 @@
 // Source: controlplane/policy/audit/copies.h; the question AuditCopies (proto/aurora/v1/kept.proto).
 // Thread: Prune and Close on any; the others, and all work with the file, on the worker's.
 // Bounds: a response has about traffic::kAnswerBytes. A log is kept for storage.changes_max_age after its node was last
-// heard. Errors: those of Fetcher and of SQLite. Without clustering there are no copies.
+// heard. A poll names the nodes that are gone only when a responder's copies of them have changed.
+// Errors: those of Fetcher and of SQLite. Without clustering there are no copies.
 #pragma once
 
 #include <atomic>
+#include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -40,6 +43,8 @@ class AuditKeeper final : public Fetcher {
 
   std::atomic<bool> closed_{false};
   std::optional<audit::Copies> copies_;
+  std::map<std::string, uint64_t> fetched_digests_;  // by responder's uid: its gone_digest when nothing was missing
+  bool wants_gone_ = false;
 };
 
 }  // namespace aurora::admin

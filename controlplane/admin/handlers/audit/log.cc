@@ -379,6 +379,9 @@ void Handlers::Own(const v1::AuditMarksRequest& r, Reply<v1::AuditMarksResponse>
     }
     AURORA_ASSIGN_OR_RETURN(const int64_t first, db.QueryInt64("SELECT COALESCE(MIN(seq), 0) FROM audit_link"));
     out.set_first_seq(first);
+    if (!r.known().empty()) {
+      return out;
+    }
     AURORA_ASSIGN_OR_RETURN(std::vector<audit::Mark> marks, audit::Marks(db));
     for (audit::Mark& mark : marks) {
       mark.remembered_by = deps_.config->cluster.node_id;

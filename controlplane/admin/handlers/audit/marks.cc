@@ -13,6 +13,7 @@ namespace aurora::admin {
 namespace {
 
 constexpr Duration kAnswerWithin = Duration::Seconds(5);
+constexpr size_t kSilentNamedMax = 32;
 
 }  // namespace
 
@@ -52,11 +53,7 @@ void AuditMarks::Ask() {
       busy_ = false;
       return;
     }
-    v1::AuditMarksRequest request;
-    for (const audit::Mark& mark : known) {
-      ToProto(mark, request.add_known());
-      request.mutable_known()->rbegin()->clear_hash();
-    }
+    const v1::AuditMarksRequest request = RequestFor(known);
     deps_.cluster->AskGroup(ClusterApi::Group::kNeighbors, "AuditMarks", request.SerializeAsString(),
                             kPeersAnswerWithin,
                             [this, known = std::move(known)](const PeerAnswers& answers) { Learn(known, answers); });
@@ -64,6 +61,23 @@ void AuditMarks::Ask() {
   if (!worker_.Post(task)) {
     busy_ = false;
   }
+}
+
+// Most marks may be those of nodes that are gone. If one of them responds after all, the next request names it.
+v1::AuditMarksRequest AuditMarks::RequestFor(std::vector<audit::Mark> known) {
+  std::sort(known.begin(), known.end(), [](const audit::Mark& a, const audit::Mark& b) { return a.at_ms > b.at_ms; });
+  v1::AuditMarksRequest request;
+  request.add_known();  // an empty list is the request of `audit verify`
+  named_.clear();
+  size_t silent = 0;
+  for (audit::Mark& mark : known) {
+    if (responded_.contains(mark.node_uid) || ++silent <= kSilentNamedMax) {
+      mark.hash.clear();
+      ToProto(mark, request.add_known());
+      named_.insert(mark.node_uid);
+    }
+  }
+  return request;
 }
 
 void AuditMarks::Tell(const audit::Mark& known) {
@@ -79,6 +93,7 @@ void AuditMarks::Tell(const audit::Mark& known) {
 void AuditMarks::Learn(const std::vector<audit::Mark>& known, const PeerAnswers& answers) {
   const int64_t now_ms = deps_.unix_ms();
   std::vector<audit::Mark> news;
+  responded_.clear();
   for (const auto& [node_id, answer] : answers) {
     v1::AuditMarksResponse response;
     if (!answer.ok() || !response.ParseFromString(*answer) || response.newest().node_uid().empty()) {
@@ -87,8 +102,12 @@ void AuditMarks::Learn(const std::vector<audit::Mark>& known, const PeerAnswers&
     audit::Mark newest = FromProto(response.newest());
     newest.node_id = node_id;
     newest.at_ms = now_ms;
+    responded_.insert(newest.node_uid);
     const auto old = std::find_if(known.begin(), known.end(),
                                   [&](const audit::Mark& mark) { return mark.node_uid == newest.node_uid; });
+    if (old != known.end() && !named_.contains(old->node_uid)) {
+      continue;
+    }
     if (old != known.end()) {
       const bool pruned = old->seq < response.first_seq();
       const bool forgotten = now_ms - old->at_ms > deps_.config->storage.changes_max_age.millis();

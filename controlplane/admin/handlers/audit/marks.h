@@ -32,13 +32,16 @@ class AuditMarks {
   void Ask();
 
  private:
+  v1::AuditMarksRequest RequestFor(std::vector<audit::Mark> known);
   void Learn(const std::vector<audit::Mark>& known, const PeerAnswers& answers);
   void Tell(const audit::Mark& known);
 
   const Deps& deps_;
   traffic::Worker& worker_;
   std::atomic<bool> busy_{false};
-  std::set<std::string> told_;  // uids of nodes whose log no longer fits; used while busy_ is set
+  std::set<std::string> told_;       // uids of nodes whose log no longer fits; used while busy_ is set
+  std::set<std::string> responded_;  // uids, in the last round; likewise
+  std::set<std::string> named_;      // uids of the marks in the request; likewise
 };
 
 }  // namespace aurora::admin

@@ -19,7 +19,7 @@ namespace {
 // A node of a cluster also counts whenever a hub asks. Reports read the rows that are not counted yet from the log.
 constexpr int64_t kCountEveryMs = 30'000;
 // All hubs ask, so what was counted this recently is not counted again for each.
-constexpr int64_t kCountFreshMs = 2000;
+constexpr int64_t kCountFreshMs = 700;
 constexpr int64_t kFirstUpkeepMs = 60'000;
 constexpr int kTotalsPartsAtOnce = 8;
 // Smaller reports are cheap enough to compute each time.
