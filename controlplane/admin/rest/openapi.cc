@@ -189,10 +189,18 @@ class Operation {
     Json parameters = Json::array();
     if (const std::string variable = VariableOf(route_.pattern); !variable.empty()) {
       parameters.push_back({{"name", variable}, {"in", "path"}, {"required", true}, {"schema", text}});
+      parameters.back()["schema"]["minLength"] = 1;
+      if (route_.pattern.find('*') != std::string_view::npos) {
+        parameters.back()["description"] = "May contain /, encoded or not.";
+        parameters.back()["example"] = "openai/gpt-4o";
+      }
     }
     for (const absl::string_view piece : absl::StrSplit(Absl(route_.query), ' ', absl::SkipEmpty())) {
       const std::string name(piece);
       parameters.push_back({{"name", name}, {"in", "query"}, {"schema", QuerySchema(name)}});
+      if (route_.method == http::Method::kGet && parameters.back()["schema"]["type"] == "boolean") {
+        parameters.back()["allowEmptyValue"] = true;  // it means false
+      }
     }
     if (!EntityKindOf(route_).empty()) {
       for (const char* const condition : {"If-Match", "If-None-Match"}) {
@@ -294,7 +302,7 @@ class Operation {
       responses["201"] = std::move(success);
     }
     for (const char* const status :
-         {"400", "401", "403", "404", "409", "412", "413", "415", "422", "429", "500", "501", "503", "504"}) {
+         {"400", "401", "403", "404", "405", "409", "412", "413", "415", "422", "429", "500", "501", "503", "504"}) {
       responses[status] = {{"$ref", "#/components/responses/Error"}};
     }
     return responses;
