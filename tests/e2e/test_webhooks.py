@@ -6,7 +6,7 @@ import hmac
 import json
 import socket
 import threading
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -42,9 +42,13 @@ class Receiver:
             def log_message(self, *args):
                 pass
 
-        self.server = ThreadingHTTPServer((free_address(), 9600), Handler)
+        self.server = HTTPServer((free_address(), 9600), Handler)
         self.url = f"http://{self.server.server_address[0]}:9600{PATH}"
         threading.Thread(target=self.server.serve_forever, args=(0.05,), daemon=True).start()
+
+    def drain(self):
+        """Returns once every earlier connection has been handled, because the server takes them one by one."""
+        assert request(self.server.server_address, "GET", "/").status == 501
 
     def of(self, kind, status=204):
         return [one for one in self.requests if (one.type, one.status) == (kind, status)]
@@ -141,6 +145,7 @@ def test_each_event_is_sent_once_for_the_cluster_also_when_the_sending_node_dies
             cause_a_budget_alert(first, "/pending")
             until(lambda: len(receiver.of("budget_alert", 500)) >= 2, "two attempts have failed", 60)
             kill(first)
+            receiver.drain()  # an attempt that is accepted after its node has died is rightly repeated
             receiver.status = 204
             until(lambda: receiver.of("budget_alert") and receiver.of("node_failed"), "another node takes over", 90)
             for node in (second, third):

@@ -21,7 +21,8 @@ constexpr size_t kWebhooksMax = 1000;
 constexpr size_t kEventsPerTick = 200;
 constexpr size_t kRequestThreads = 4;
 constexpr size_t kTestsWaitingMax = 16;
-constexpr Duration kMergeWithin = Duration::Seconds(2);
+// A hub that responds later counts as absent, and then two hubs may send the same event.
+constexpr Duration kMergeWithin = Duration::Seconds(5);
 // A node that does not send leaves a due delivery to the one that does for this long.
 constexpr int64_t kOverdueMs = 3'000;
 constexpr int64_t kFindHubsMs = 15'000;
