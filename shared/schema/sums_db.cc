@@ -7,7 +7,7 @@
 namespace aurora::schema {
 namespace {
 
-constexpr std::array<std::string_view, 1> kSumsScripts = {R"sql(
+constexpr std::array<std::string_view, 2> kSumsScripts = {R"sql(
 CREATE TABLE block (
   id INTEGER PRIMARY KEY AUTOINCREMENT,
   day INTEGER NOT NULL,
@@ -28,6 +28,19 @@ CREATE TRIGGER block_deleted AFTER DELETE ON block BEGIN
   DELETE FROM hourly WHERE id = old.id;
 END;
 CREATE TABLE meta (name TEXT PRIMARY KEY, value NOT NULL) WITHOUT ROWID;
+)sql",
+                                                          R"sql(
+CREATE TABLE rollup (id INTEGER NOT NULL, level INTEGER NOT NULL, cells BLOB NOT NULL, UNIQUE (id, level));
+CREATE TABLE week (
+  first_day INTEGER NOT NULL,
+  level INTEGER NOT NULL,
+  block_ids TEXT NOT NULL,
+  cells BLOB NOT NULL,
+  UNIQUE (first_day, level)
+);
+CREATE TRIGGER rollups_deleted AFTER DELETE ON block BEGIN
+  DELETE FROM rollup WHERE id = old.id;
+END;
 )sql"};
 
 }  // namespace

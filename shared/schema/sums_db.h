@@ -3,6 +3,8 @@
 // Tables (DDL is in sums_db.cc):
 //    block(id, day, source, last_id, requests, stored_ms, seq, header)   header: aurora.v1.UsageBlockHeader
 //    daily(id, cells), hourly(id, cells)   the cells of a block: controlplane/admin/sums/cells.h
+//    rollup(id, level, cells)   coarser copies of the daily cells: controlplane/admin/sums/rollups.h
+//    week(first_day, level, block_ids, cells)   those of several blocks: controlplane/admin/usage/weeks.h
 //    meta(name, value)
 // `source` is a node id, or "" for a folded block. `seq` is the block's place in this node's feed; NULL: not offered
 // yet. Errors: as in aurora_db.h.

@@ -113,6 +113,31 @@ def test_requests_are_found_by_id_key_and_status(served: Cluster) -> None:
     call(served.nodes[1], "GET", "usage/log?status=teapot", status=400)
 
 
+def test_a_person_is_found_in_any_case_but_teams_that_differ_in_case_stay_apart(node: Node) -> None:
+    chat = call(node, "POST", "auth-keys?wait=all", {"name": "chat", "user_path": "/Org", "person_from_body": True})
+    call(node, "POST", "auth-keys", {"name": "twin", "user_path": "/Org/Web"})
+    for person in ("Émile@Example.com", "Web", "Bob"):
+        assert node.chat(chat["value"], user=person).status == 200
+    until(lambda: call(node, "GET", "usage/summary")["total"]["requests"] == 3, "all are logged", 20)
+
+    def requests(path: str, token: str = "") -> list[int]:
+        query = f"user_path={quote(path)}"
+        return [
+            call(node, "GET", f"usage/summary?{query}", token=token)["total"]["requests"],
+            call(node, "GET", f"usage/teams?{query}", token=token)["parent"]["requests"],
+            len(call(node, "GET", f"usage/log?{query}", token=token)["entries"]),
+        ]
+
+    assert requests("/Org/ÉMILE@example.COM") == requests("/Org/web") == [1, 1, 1]
+    assert requests("/Org/Web") == requests("/org/bob") == [0, 0, 0]
+    for path, found in (("/Org", 1), ("/Org/Bob", 0)):
+        token = call(node, "POST", "admin-tokens", {"name": f"t{found}", "role": "team", "user_path": path})["value"]
+        assert requests("/Org/Bob", token) == [found] * 3
+    for flag, text in (("--search", "ÉMILE@"), ("--user-path", "/Org/Émile@Example.com")):
+        rows = csv.DictReader(io.StringIO(printed(node, "csv", "requests", "list", flag, text)))
+        assert [row["user_path"] for row in rows] == ["/Org/émile@example.com"]
+
+
 def test_cost_and_tokens_are_metrics_of_the_top_level_team(served: Cluster) -> None:
     def page() -> str:
         return str(served.nodes[0].request(served.nodes[0].dataplane_ops, "GET", "/metrics").body.decode())

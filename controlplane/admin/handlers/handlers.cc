@@ -4,8 +4,8 @@
 #include "controlplane/admin/handlers/chores.h"
 #include "controlplane/admin/handlers/cluster_api.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
-#include "controlplane/admin/handlers/listing.h"
 #include "controlplane/admin/handlers/policy/reference_finder.h"
+#include "controlplane/admin/sums/words.h"
 #include "controlplane/admin/usage/worker.h"
 #include "shared/schema/kinds.h"
 
@@ -20,6 +20,7 @@ constexpr size_t kTrialsAtOnce = 4;       // tests of providers; the data plane 
 absl::StatusOr<std::vector<store::Event>> SearchEvents(store::Reader& reader, const std::string& search, int64_t after,
                                                        size_t size) {
   const size_t latest = after < 0 ? static_cast<size_t>(-after) : 0;
+  const sums::Words words(search);
   std::vector<store::Event> found;
   after = std::max<int64_t>(after, 0);
   for (bool more = true; more && (latest > 0 || found.size() < size);) {
@@ -27,7 +28,7 @@ absl::StatusOr<std::vector<store::Event>> SearchEvents(store::Reader& reader, co
     more = page.size() == kPageMax;
     for (store::Event& event : page) {
       after = event.seq;
-      if (HasWords(event.severity + " " + event.type + " " + event.message, search)) {
+      if (words.AreIn(event.severity + " " + event.type + " " + event.message)) {
         found.push_back(std::move(event));
       }
     }

@@ -13,6 +13,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/admin/sums/words.h"
 #include "controlplane/policy/kinds/field.h"
 #include "shared/base/lower_case.h"
 
@@ -165,6 +166,7 @@ absl::StatusOr<std::vector<Match>> MatchMessages(const pb::Message& response, co
   if (!sort.empty()) {
     AURORA_ASSIGN_OR_RETURN(path, PathOfField(items->message_type(), sort));
   }
+  const sums::Words words(search);
   std::vector<Match> matches;
   std::string texts;
   for (int i = 0; i < response.GetReflection()->FieldSize(response, items); ++i) {
@@ -173,7 +175,7 @@ absl::StatusOr<std::vector<Match>> MatchMessages(const pb::Message& response, co
     if (!search.empty()) {
       AppendTexts(item, texts);
     }
-    if (HasWords(texts, search)) {
+    if (words.AreIn(texts)) {
       matches.push_back({i, path.empty() ? SortKey() : KeyOf(item, path)});
     }
   }
@@ -182,6 +184,7 @@ absl::StatusOr<std::vector<Match>> MatchMessages(const pb::Message& response, co
 
 absl::StatusOr<std::vector<Match>> MatchJson(const pb::Message& response, const Field* items, const std::string& search,
                                              const std::string& sort) {
+  const sums::Words words(search);
   std::vector<Match> matches;
   std::set<std::string> members;
   for (int i = 0; i < response.GetReflection()->FieldSize(response, items); ++i) {
@@ -194,7 +197,7 @@ absl::StatusOr<std::vector<Match>> MatchJson(const pb::Message& response, const 
         members.insert(member.key());
       }
     }
-    if (HasWords(texts, search)) {
+    if (words.AreIn(texts)) {
       matches.push_back({i, item.contains(sort) ? KeyOf(item[sort]) : SortKey()});
     }
   }
@@ -307,16 +310,6 @@ void FetchFrom(const std::shared_ptr<PageWalk>& walk, const std::string& page_to
 }
 
 }  // namespace
-
-bool HasWords(std::string_view text, std::string_view search) {
-  const std::string lower = Utf8ToLower(text);
-  for (const absl::string_view word : absl::StrSplit(Absl(search), ' ', absl::SkipEmpty())) {
-    if (lower.find(Utf8ToLower(Std(word))) == std::string::npos) {
-      return false;
-    }
-  }
-  return true;
-}
 
 absl::Status Arrange(const ListQuery& query, pb::Message* response) {
   AURORA_ASSIGN_OR_RETURN(const Page page, PageOf(query.page_size, query.page_token));

@@ -32,9 +32,6 @@ ListQuery QueryOf(const Request& request, std::string_view default_sort = "") {
 // `total_groups`. The items are messages, or JSON objects as texts.
 absl::Status Arrange(const ListQuery& query, google::protobuf::Message* response);
 
-// Whether all words of `search` occur in the text, in any case.
-bool HasWords(std::string_view text, std::string_view search);
-
 using AnyResponse = std::unique_ptr<google::protobuf::Message>;
 // Reads all pages and arranges them. `fetch` gets the token of a page.
 void ArrangePages(ListQuery query, std::function<void(const std::string& page_token, Reply<AnyResponse>)> fetch,

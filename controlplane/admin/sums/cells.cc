@@ -19,19 +19,22 @@ void PutVarint(uint64_t n, std::string& out) {
   out += static_cast<char>(n);
 }
 
-// After an error it returns zeros.
+int64_t Plus(int64_t sum, int64_t added) {
+  return added <= 0 ? sum : sum + std::min(added, INT64_MAX - sum);
+}
+
+// After an error it returns zeros. A report spends most of its time here.
 class CellReader {
  public:
-  explicit CellReader(std::string_view bytes) : left_(bytes) {}
+  explicit CellReader(std::string_view bytes) : at_(bytes.data()), end_(bytes.data() + bytes.size()) {}
 
   bool ok() const { return ok_; }
-  bool done() const { return left_.empty(); }
+  bool done() const { return at_ == end_; }
 
-  uint64_t Varint(uint64_t most) {
+  [[gnu::always_inline]] uint64_t Varint(uint64_t most) {
     uint64_t value = 0;
-    for (unsigned shift = 0; shift < 64 && !left_.empty(); shift += 7) {
-      const auto byte = static_cast<uint8_t>(left_.front());
-      left_.remove_prefix(1);
+    for (unsigned shift = 0; shift < 64 && !done(); shift += 7) {
+      const auto byte = static_cast<uint8_t>(*at_++);
       value |= uint64_t{byte & 0x7fU} << shift;
       if (byte < 0x80) {
         return value <= most ? value : Fail();
@@ -46,43 +49,51 @@ class CellReader {
   }
 
   // Never empty, so that index 0 exists after an error too.
-  std::vector<std::string_view> Names() {
-    std::vector<std::string_view> names(std::max<size_t>(Varint(left_.size()), 1));
+  [[gnu::always_inline]] std::vector<std::string_view> Names() {
+    std::vector<std::string_view> names(std::max<size_t>(Varint(left()), 1));
     for (std::string_view& name : names) {
       const size_t size = Varint(UINT32_MAX);
-      name = left_.substr(0, size <= left_.size() ? size : Fail());
-      left_.remove_prefix(name.size());
+      if (size > left()) {
+        Fail();
+        break;
+      }
+      name = {at_, size};
+      at_ += size;
     }
     return names;
   }
 
-  // Returns whether the requests failed.
-  bool ReadSums(int64_t time_s, Sums& sums) {
-    const uint64_t mask = Varint(UINT64_MAX);
-    sums.numbers = {};
+  // Reads the rest of a cell, after its mask. With null for `sums` it is skipped.
+  [[gnu::always_inline]] void AddSums(uint64_t mask, int64_t time_s, bool with_latencies, Sums* sums) {
     for (uint64_t bits = mask >> 1; bits != 0; bits &= bits - 1) {
       const auto value = static_cast<int64_t>(Varint(INT64_MAX));
-      if (const auto index = static_cast<size_t>(std::countr_zero(bits)); index < kNumbers) {
-        sums.numbers[index] = value;
+      if (const auto index = static_cast<size_t>(std::countr_zero(bits)); sums != nullptr && index < kNumbers) {
+        sums->numbers[index] = Plus(sums->numbers[index], value);
       }
     }
-    sums.last_start_s = time_s + static_cast<int64_t>(Varint(kTimeMaxS));
-    sums.latencies.Clear();
+    const int64_t last_start_s = time_s + static_cast<int64_t>(Varint(kTimeMaxS));
+    if (sums != nullptr) {
+      sums->last_start_s = std::max(sums->last_start_s, last_start_s);
+    }
     for (uint64_t n = Varint(Latencies::kBuckets); n > 0; --n) {
       const uint64_t bucket = Varint(Latencies::kBuckets - 1);
-      sums.latencies.Add(bucket, Varint(UINT64_MAX));
+      const uint64_t count = Varint(UINT64_MAX);
+      if (sums != nullptr && with_latencies) {
+        sums->latencies.Add(bucket, count);
+      }
     }
-    return (mask & 1) != 0;
   }
 
  private:
+  size_t left() const { return static_cast<size_t>(end_ - at_); }
   uint64_t Fail() {
     ok_ = false;
-    left_ = {};
+    at_ = end_;
     return 0;
   }
 
-  std::string_view left_;
+  const char* at_;
+  const char* const end_;
   bool ok_ = true;
 };
 
@@ -103,10 +114,6 @@ void PutSums(int64_t time_s, bool failed, const Sums& sums, std::string& out) {
     PutVarint(entry.bucket, out);
     PutVarint(entry.count, out);
   }
-}
-
-int64_t Plus(int64_t sum, int64_t added) {
-  return added <= 0 ? sum : sum + std::min(added, INT64_MAX - sum);
 }
 
 bool IsAtOrBelow(std::string_view path, std::string_view top) {
@@ -149,13 +156,13 @@ std::string_view PathPrefix(std::string_view path, int depth) {
   return path.substr(0, end);
 }
 
-void Sums::Add(const Sums& other) {
+void Sums::Add(const Sums& other, bool with_latencies) {
   for (size_t i = 0; i < kNumbers; ++i) {
     numbers[i] = Plus(numbers[i], other.numbers[i]);
   }
   last_start_s = std::max(last_start_s, other.last_start_s);
-  for (const Latencies::Entry entry : other.latencies.entries()) {
-    latencies.Add(entry.bucket, entry.count);
+  if (with_latencies) {
+    latencies.Add(other.latencies);
   }
 }
 
@@ -173,7 +180,7 @@ size_t Cells::KeyHash::operator()(const Key& key) const {
   return hash ^ hash >> 32;
 }
 
-Cells::Cells(const Selection& selection) : selection_(selection), names_({""}), indexes_({{"", 0}}) {}
+Cells::Cells(const Selection& selection) : selection_(selection), names_({""}), indexes_({{"", 0}}), last_places_(1) {}
 
 uint32_t Cells::IndexOf(size_t field, std::string_view name) {
   if (field == kPath && selection_.path_depth > 0) {
@@ -184,6 +191,7 @@ uint32_t Cells::IndexOf(size_t field, std::string_view name) {
   }
   const auto index = static_cast<uint32_t>(names_.size());
   indexes_.emplace(names_.emplace_back(name), index);
+  last_places_.push_back(0);
   return index;
 }
 
@@ -194,11 +202,15 @@ Sums& Cells::At(Key key, int64_t time_s, bool failed) {
   }
   key.time_s = last_start_s_;
   key.failed = failed && selection_.by_failed;
-  const auto [place, added] = places_.try_emplace(key, static_cast<uint32_t>(cells_.size()));
-  if (added) {
-    cells_.emplace_back(key, Sums());
+  uint32_t& last = last_places_[key.names[kKey]];
+  if (cells_.empty() || cells_[last].first != key) {
+    const auto [place, added] = places_.try_emplace(key, static_cast<uint32_t>(cells_.size()));
+    if (added) {
+      cells_.emplace_back(key, Sums());
+    }
+    last = place->second;
   }
-  return cells_[place->second].second;
+  return cells_[last].second;
 }
 
 void Cells::Add(const Cell& cell, const Sums& sums) {
@@ -206,7 +218,7 @@ void Cells::Add(const Cell& cell, const Sums& sums) {
   for (size_t field = 0; field < kNames; ++field) {
     key.names[field] = selection_.names[field] ? IndexOf(field, cell.names[field]) : 0;
   }
-  At(key, cell.time_s, cell.failed).Add(sums);
+  At(key, cell.time_s, cell.failed).Add(sums, selection_.latencies);
 }
 
 absl::Status Cells::AddEncoded(std::string_view bytes, const Filter& filter, TimeRange range) {
@@ -216,7 +228,6 @@ absl::Status Cells::AddEncoded(std::string_view bytes, const Filter& filter, Tim
   // Each name is looked up once: as a path, which may be cut, and as anything else.
   std::vector<uint32_t> known(2 * names.size(), kNotSeen);
   Cell cell;
-  Sums sums;
   std::array<size_t, kNames> indexes = {};
   while (!reader.done()) {
     cell.time_s = static_cast<int64_t>(reader.Varint(kTimeMaxS));
@@ -224,8 +235,10 @@ absl::Status Cells::AddEncoded(std::string_view bytes, const Filter& filter, Tim
       indexes[field] = reader.Varint(names.size() - 1);
       cell.names[field] = names[indexes[field]];
     }
-    cell.failed = reader.ReadSums(cell.time_s, sums);
+    const uint64_t mask = reader.Varint(UINT64_MAX);
+    cell.failed = (mask & 1) != 0;
     if (!reader.ok() || cell.time_s < range.since_s || cell.time_s >= range.until_s || !filter.Matches(cell)) {
+      reader.AddSums(mask, cell.time_s, false, nullptr);
       continue;
     }
     Key key;
@@ -236,7 +249,7 @@ absl::Status Cells::AddEncoded(std::string_view bytes, const Filter& filter, Tim
         key.names[field] = index;
       }
     }
-    At(key, cell.time_s, cell.failed).Add(sums);
+    reader.AddSums(mask, cell.time_s, selection_.latencies, &At(key, cell.time_s, cell.failed));
   }
   return reader.ok() ? absl::OkStatus() : Malformed();
 }

@@ -56,7 +56,7 @@ struct Sums {
   int64_t last_start_s = 0;
   Latencies latencies;
 
-  void Add(const Sums& other);
+  void Add(const Sums& other, bool with_latencies = true);
   int64_t operator[](Number number) const { return numbers[number]; }
 };
 
@@ -83,6 +83,7 @@ struct Selection {
   std::array<bool, kNames> names = {true, true, true, true, true, true};  // the others become ""
   int path_depth = 0;                                                     // 0: the whole path
   bool by_failed = true;
+  bool latencies = true;  // adding them up takes a third of the time
 };
 
 struct TimeRange {
@@ -124,6 +125,7 @@ class Cells {
   StringMap<uint32_t> indexes_;
   absl::flat_hash_map<Key, uint32_t, KeyHash> places_;
   std::vector<std::pair<Key, Sums>> cells_;
+  std::vector<uint32_t> last_places_;  // by the index of a key: the cell that it was last added to
   // Consecutive cells often have the same time, and finding its month takes long.
   int64_t last_time_s_ = 0;
   int64_t last_start_s_ = 0;

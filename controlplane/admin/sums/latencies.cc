@@ -17,11 +17,25 @@ void Latencies::Observe(int64_t micros) {
 }
 
 void Latencies::Add(uint64_t bucket, uint64_t count) {
-  auto* at = std::partition_point(entries_.begin(), entries_.end(), [&](Entry e) { return e.bucket < bucket; });
+  // There are few entries, and the branches of a binary search cannot be predicted.
+  auto* at = entries_.begin();
+  for (const Entry entry : entries_) {
+    at += entry.bucket < bucket ? 1 : 0;
+  }
   if (at == entries_.end() || at->bucket != bucket) {
     at = entries_.insert(at, Entry{bucket & 0xff, 0});
   }
   at->count = (at->count + count) & kCountMask;
+}
+
+void Latencies::Add(const Latencies& other) {
+  if (entries_.empty()) {
+    entries_ = other.entries_;
+    return;
+  }
+  for (const Entry entry : other.entries_) {
+    Add(entry.bucket, entry.count);
+  }
 }
 
 int64_t Latencies::PercentileMs(double share) const {

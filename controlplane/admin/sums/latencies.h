@@ -21,7 +21,7 @@ class Latencies {
   void Observe(int64_t micros);
   // Requires: bucket < kBuckets.
   void Add(uint64_t bucket, uint64_t count);
-  void Clear() { entries_.erase(entries_.begin(), entries_.end()); }
+  void Add(const Latencies& other);
 
   // `share`: above 0, at most 1. Returns 0 for an empty histogram.
   int64_t PercentileMs(double share) const;

@@ -83,6 +83,21 @@ absl::Status PutCells(sqlite::Database& db, const std::string& table, int64_t id
   return put.Bind(1, id).BindBlob(2, cells).Run();
 }
 
+// A rollup is stored only if it at least halves what a report reads.
+absl::Status PutDailyCells(sqlite::Database& db, int64_t id, std::string cells) {
+  AURORA_RETURN_IF_ERROR(PutCells(db, "daily", id, cells));
+  for (const sums::Rollup rollup : sums::kRollups) {
+    sums::Cells coarser(sums::SelectionOf(rollup));
+    AURORA_RETURN_IF_ERROR(coarser.AddEncoded(cells));
+    if (std::string bytes = coarser.Encode(); 2 * bytes.size() <= cells.size()) {
+      cells = std::move(bytes);
+      AURORA_ASSIGN_OR_RETURN(sqlite::Statement put, db.Prepare("INSERT INTO rollup VALUES (?1, ?2, ?3)"));
+      AURORA_RETURN_IF_ERROR(put.Bind(1, id).Bind(2, static_cast<int64_t>(rollup)).BindBlob(3, cells).Run());
+    }
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 void AddSpans(const v1::UsageBlockHeader& header, Coverage* coverage) {
@@ -131,6 +146,13 @@ absl::StatusOr<std::string> ReadCells(sqlite::Database& db, const Block& block, 
                                      "(SELECT cells FROM daily WHERE id = ?1))"));
   AURORA_RETURN_IF_ERROR(s.Bind(1, block.id).Bind(2, by_hour ? 1 : 0).Step().status());
   return std::string(s.Blob(0));
+}
+
+absl::StatusOr<std::string> ReadRollup(sqlite::Database& db, const Block& block, sums::Rollup rollup) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s,
+                          db.Prepare("SELECT cells FROM rollup WHERE id = ?1 AND level <= ?2 ORDER BY level DESC"));
+  AURORA_ASSIGN_OR_RETURN(const bool found, s.Bind(1, block.id).Bind(2, static_cast<int64_t>(rollup)).Step());
+  return found ? std::string(s.Blob(0)) : ReadCells(db, block, false);
 }
 
 absl::StatusOr<Blocks> Blocks::Open(const std::string& path) {
@@ -222,7 +244,7 @@ absl::Status Blocks::Store(const Block& block, std::string_view cells, bool offe
   put.Bind(1, block.day).BindText(2, block.source).Bind(3, block.last_id).Bind(4, block.header.requests());
   AURORA_RETURN_IF_ERROR(put.Bind(5, block.stored_ms).BindBlob(6, header).Run());
   const int64_t id = db_.LastInsertRowid();
-  AURORA_RETURN_IF_ERROR(PutCells(db_, "daily", id, daily.Encode()));
+  AURORA_RETURN_IF_ERROR(PutDailyCells(db_, id, daily.Encode()));
   AURORA_RETURN_IF_ERROR(unit == sums::TimeUnit::kHour ? PutCells(db_, "hourly", id, cells) : absl::OkStatus());
   AURORA_RETURN_IF_ERROR(offered ? OfferOne(id) : absl::OkStatus());
   return std::move(tx).Commit();

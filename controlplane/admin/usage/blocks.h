@@ -16,6 +16,7 @@
 #include "aurora/v1/sums.pb.h"
 #include "controlplane/admin/sums/cells.h"
 #include "controlplane/admin/sums/intervals.h"
+#include "controlplane/admin/sums/rollups.h"
 #include "shared/sqlite/database.h"
 
 namespace aurora::traffic {
@@ -49,6 +50,8 @@ absl::StatusOr<std::vector<Block>> FindBlocks(sqlite::Database& db, std::string_
                                               const std::string* text = nullptr);
 // The encoded cells. With `by_hour` those by hour, if the block still has them.
 absl::StatusOr<std::string> ReadCells(sqlite::Database& db, const Block& block, bool by_hour);
+// The encoded cells of this rollup, or the next finer ones that the block has.
+absl::StatusOr<std::string> ReadRollup(sqlite::Database& db, const Block& block, sums::Rollup rollup);
 
 class Blocks {
  public:

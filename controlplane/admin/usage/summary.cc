@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "controlplane/admin/usage/weeks.h"
 #include "shared/base/status.h"
 #include "shared/protojson/valid_text.h"
 #include "shared/schema/sums_db.h"
@@ -71,6 +72,11 @@ void SetSeconds(int64_t unix_s, google::protobuf::Timestamp* time) {
 void SetUnixMs(int64_t unix_ms, google::protobuf::Timestamp* time) {
   time->set_seconds(unix_ms / 1000);
   time->set_nanos(static_cast<int32_t>(unix_ms % 1000) * 1'000'000);
+}
+
+// When the requests of a block may have started.
+sums::TimeRange StartsOf(const Block& block) {
+  return {(block.day * kDayUs - block.header.longest_us()) / kSecondUs - 1, block.last_id / kSecondUs + 1};
 }
 
 absl::Status TooManyGroups() {
@@ -223,17 +229,20 @@ absl::StatusOr<std::string> AnswerSummary(const std::string& traffic_path, const
   return response.SerializeAsString();
 }
 
-Summary::Summary(const v1::GetUsageSummaryRequest& request, const sums::Grouping& grouping)
-    : request_(request), grouping_(grouping), filter_(FilterOf(request.filter())), cells_(grouping.selection()) {}
+Summary::Summary(const v1::GetUsageSummaryRequest& request, const sums::Grouping& grouping,
+                 const sums::Selection& selection)
+    : request_(request), grouping_(grouping), filter_(FilterOf(request.filter())), cells_(selection) {}
 
 absl::StatusOr<std::unique_ptr<Summary>> Summary::Begin(const v1::GetUsageSummaryRequest& request,
                                                         const Sources& sources) {
   AURORA_ASSIGN_OR_RETURN(const sums::Grouping grouping,
                           sums::Grouping::Parse(request.group_by(), request.filter().user_path()));
-  std::unique_ptr<Summary> summary(new Summary(request, grouping));
+  sums::Selection selection = grouping.selection();
+  selection.latencies = sources.latencies;
+  std::unique_ptr<Summary> summary(new Summary(request, grouping, selection));
   const int64_t since = MicrosOf(request.since());
   const int64_t until = MicrosOf(request.until());
-  const bool by_minute = grouping.selection().unit == TimeUnit::kMinute;
+  const bool by_minute = selection.unit == TimeUnit::kMinute;
   if (by_minute && until - since > kDayUs + kHourUs) {
     return InvalidArgument("group_by: minute needs a time range of at most one day");
   }
@@ -327,20 +336,66 @@ void Summary::AddResponse(const std::string& node_id, const absl::StatusOr<std::
   part.set_error(part.trouble());
 }
 
-absl::Status Summary::AddBlock(const Block& block) {
+std::optional<sums::TimeRange> Summary::RangeOf(const Block& block) const {
   const auto node = responded_.find(block.source);
   const bool in_log = node != responded_.end() && block.last_id >= node->second.first_id;
   const sums::TimeRange range = in_log ? inner_ : outer_;
-  const int64_t first_s = (block.day * kDayUs - block.header.longest_us()) / kSecondUs - 1;
-  const int64_t end_s = block.last_id / kSecondUs + 1;
-  if (!Selects(block.source) || (in_log && node->second.whole_log) || range.since_s >= std::min(end_s, range.until_s) ||
-      range.until_s <= first_s) {
+  const sums::TimeRange starts = StartsOf(block);
+  if (!Selects(block.source) || (in_log && node->second.whole_log) ||
+      range.since_s >= std::min(starts.until_s, range.until_s) || range.until_s <= starts.since_s) {
+    return std::nullopt;
+  }
+  return range;
+}
+
+absl::Status Summary::AddWeeks(sums::WeeklyRollup rollup) {
+  // Weekly cells are by month, so only the start of a month may divide a block.
+  const auto is_month = [](int64_t inner_s, int64_t outer_s) {
+    return inner_s == outer_s && sums::StartOf(TimeUnit::kMonth, inner_s) == inner_s;
+  };
+  const bool since_month = is_month(inner_.since_s, outer_.since_s);
+  const bool until_month = is_month(inner_.until_s, outer_.until_s);
+  const sums::TimeRange months = {since_month ? inner_.since_s : 0, until_month ? inner_.until_s : sums::kTimeMaxS};
+  std::map<int64_t, const Block*> usable;
+  for (const Block& block : blocks_) {
+    const sums::TimeRange starts = StartsOf(block);
+    if (RangeOf(block).has_value() && (since_month || starts.since_s >= inner_.since_s) &&
+        (until_month || starts.until_s <= inner_.until_s)) {
+      usable[block.id] = &block;
+    }
+  }
+  std::set<int64_t> added;
+  const auto take = [&](const std::vector<int64_t>& ids) {
+    if (!std::ranges::all_of(ids, [&usable](int64_t id) { return usable.contains(id); })) {
+      return false;
+    }
+    for (const int64_t id : ids) {
+      added.insert(id);
+      as_of_ms_.emplace(usable[id]->source, 0);
+    }
+    return true;
+  };
+  AURORA_RETURN_IF_ERROR(ReadWeeks(*db_, rollup, take, [&](std::string_view bytes) -> absl::Status {
+    AURORA_RETURN_IF_ERROR(cells_.AddEncoded(bytes, filter_, months));
+    return cells_.size() <= kCellsMax ? absl::OkStatus() : TooManyGroups();
+  }));
+  std::erase_if(blocks_, [&added](const Block& block) { return added.contains(block.id); });
+  return absl::OkStatus();
+}
+
+absl::Status Summary::AddBlock(const Block& block) {
+  const std::optional<sums::TimeRange> counted = RangeOf(block);
+  if (!counted.has_value()) {
     return absl::OkStatus();
   }
   as_of_ms_.emplace(block.source, 0);
-  const auto cuts = [&](int64_t s) { return s % sums::kDayS != 0 && s > first_s && s < end_s; };
+  const sums::TimeRange range = *counted;
+  const sums::TimeRange starts = StartsOf(block);
+  const auto cuts = [&](int64_t s) { return s % sums::kDayS != 0 && s > starts.since_s && s < starts.until_s; };
   const bool by_hour = grouping_.selection().unit == TimeUnit::kHour || cuts(range.since_s) || cuts(range.until_s);
-  AURORA_ASSIGN_OR_RETURN(const std::string bytes, ReadCells(*db_, block, by_hour));
+  const sums::Rollup rollup = sums::CoarsestRollup(grouping_.selection(), filter_);
+  AURORA_ASSIGN_OR_RETURN(const std::string bytes,
+                          by_hour ? ReadCells(*db_, block, true) : ReadRollup(*db_, block, rollup));
   AURORA_ASSIGN_OR_RETURN(const TimeUnit unit, sums::UnitOfEncoded(bytes));
   AURORA_RETURN_IF_ERROR(cells_.AddEncoded(bytes, filter_, {sums::StartOf(unit, range.since_s), range.until_s}));
   return cells_.size() <= kCellsMax ? absl::OkStatus() : TooManyGroups();
@@ -404,6 +459,10 @@ absl::Status Summary::NoteAbsent(absl::FunctionRef<int64_t(const std::string&)> 
 }
 
 absl::StatusOr<Report> Summary::Finish(Totals* totals, absl::FunctionRef<int64_t(const std::string&)> caught_up_ms) {
+  if (const auto rollup = sums::WeeklyRollupFor(grouping_.selection(), filter_);
+      rollup.has_value() && !blocks_.empty()) {
+    AURORA_RETURN_IF_ERROR(AddWeeks(*rollup));
+  }
   for (const Block& block : blocks_) {
     AURORA_RETURN_IF_ERROR(AddBlock(block));
   }

@@ -48,6 +48,7 @@ class Summary {
     std::string sums_path;  // "": there are no blocks
     const NodeIds& members;
     int64_t now_ms = 0;
+    bool latencies = true;  // false: the report is faster, and has none
   };
   // Takes a snapshot of the blocks. Requires: SetRange.
   static absl::StatusOr<std::unique_ptr<Summary>> Begin(const v1::GetUsageSummaryRequest& request,
@@ -67,9 +68,13 @@ class Summary {
     bool older_version = false;
   };
 
-  Summary(const v1::GetUsageSummaryRequest& request, const sums::Grouping& grouping);
+  Summary(const v1::GetUsageSummaryRequest& request, const sums::Grouping& grouping, const sums::Selection& selection);
   absl::Status ReadHeaders(const Sources& sources, v1::UsageGapsRequest::Gaps* gaps);
   absl::Status Accept(const std::string& node_id, const std::string& response);
+  // The time range in which the block's cells count. Empty if none of them does.
+  std::optional<sums::TimeRange> RangeOf(const Block& block) const;
+  // Removes the blocks that it has added from blocks_.
+  absl::Status AddWeeks(sums::WeeklyRollup rollup);
   absl::Status AddBlock(const Block& block);
   absl::Status AddTotals(Totals& totals);
   absl::Status NoteAbsent(absl::FunctionRef<int64_t(const std::string&)> caught_up_ms);

@@ -9,6 +9,7 @@
 #include <optional>
 #include <span>
 
+#include "controlplane/admin/sums/words.h"
 #include "controlplane/admin/usage/summary.h"
 #include "controlplane/admin/usage/usage_log.h"
 #include "shared/base/status.h"
@@ -127,11 +128,12 @@ class RequestSearch {
   explicit RequestSearch(const v1::ListUsageRequest& r)
       : request_id_(r.request_id()),
         text_(r.search()),
+        words_(r.search()),
         statuses_(StatusesOf(r.status())),
         text_statuses_(StatusesOf(r.search())),
         keys_(r.search_key_ids().begin(), r.search_key_ids().end()) {}
 
-  bool Matches(std::string_view request_id, int64_t status, std::string_view key) const {
+  bool Matches(std::string_view request_id, int64_t status, std::string_view key, std::string_view path) const {
     const auto within = [status](const auto& range) { return status >= range->first && status <= range->second; };
     if (!request_id.starts_with(request_id_) || (statuses_.has_value() && !within(statuses_))) {
       return false;
@@ -139,12 +141,14 @@ class RequestSearch {
     if (text_statuses_.has_value()) {  // many ids begin with three digits
       return within(text_statuses_) || request_id == text_;
     }
-    return request_id.starts_with(text_) || key == text_ || (!keys_.empty() && keys_.contains(key));
+    return request_id.starts_with(text_) || key == text_ || (!keys_.empty() && keys_.contains(key)) ||
+           words_.AreIn(path);
   }
 
  private:
   const std::string_view request_id_;
   const std::string_view text_;
+  const sums::Words words_;
   const std::optional<std::pair<int64_t, int64_t>> statuses_;
   const std::optional<std::pair<int64_t, int64_t>> text_statuses_;
   const StringSet keys_;
@@ -162,7 +166,7 @@ absl::Status CheckStatusPattern(const std::string& pattern) {
 void KeepMatches(const v1::ListUsageRequest& r, v1::ListUsageResponse* page) {
   const RequestSearch search(r);
   const auto misses = [&](const v1::UsageEntry& e) {
-    return !search.Matches(e.request_id(), e.status(), e.auth_key_id()) ||
+    return !search.Matches(e.request_id(), e.status(), e.auth_key_id(), e.user_path()) ||
            (!r.filter().alias().empty() && e.alias() != r.filter().alias());
   };
   auto* const entries = page->mutable_entries();
@@ -186,7 +190,7 @@ absl::StatusOr<v1::ListUsageResponse> ListUsage(const std::string& path, const v
   v1::ListUsageResponse out;
   AURORA_RETURN_IF_ERROR(log.ForEach({since - 1, before - 1}, true, [&](const schema::UsageRow& row) {
     if (row.started_at_us >= since && row.started_at_us < until &&
-        search.Matches(row.request_id, row.status, row.auth_key_id) && filter.Matches(CellOf(row))) {
+        search.Matches(row.request_id, row.status, row.auth_key_id, row.user_path) && filter.Matches(CellOf(row))) {
       FillEntry(row, out.add_entries());
     }
     return static_cast<size_t>(out.entries_size()) < page_size;

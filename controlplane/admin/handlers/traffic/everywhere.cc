@@ -7,9 +7,10 @@
 
 #include "controlplane/admin/handlers/chores.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
-#include "controlplane/admin/handlers/listing.h"
 #include "controlplane/admin/handlers/traffic/keys_and_limits.h"
+#include "controlplane/admin/handlers/traffic/person_filter.h"
 #include "controlplane/admin/sums/grouping.h"
+#include "controlplane/admin/sums/words.h"
 #include "controlplane/admin/usage/merge.h"
 #include "controlplane/admin/usage/usage_queries.h"
 #include "controlplane/policy/kinds/field.h"
@@ -23,8 +24,9 @@ constexpr int kSearchedKeysMax = 20'000;  // their ids must fit into a question
 absl::Status FindSearchedKeys(store::Reader& reader, v1::ListUsageRequest* request) {
   std::vector<v1::KeyUsage> keys;
   AURORA_RETURN_IF_ERROR(ReadKeys(reader, request->filter().user_path(), 0, &keys));
+  const sums::Words words(request->search());
   for (const v1::KeyUsage& key : keys) {
-    if (HasWords(key.name(), request->search())) {
+    if (words.AreIn(key.name())) {
       request->add_search_key_ids(key.id());
     }
   }
@@ -87,7 +89,9 @@ void Handlers::Own(const v1::HandoverRequest& r, Reply<v1::HandoverResponse> rep
   });
 }
 
-void Handlers::Handle(const Caller&, const v1::ListUsageRequest& r, Reply<v1::ListUsageResponse> reply) {
+void Handlers::Handle(const Caller& c, const v1::ListUsageRequest& r, Reply<v1::ListUsageResponse> reply) {
+  const auto is_empty = [](const v1::ListUsageResponse& out) { return out.entries().empty(); };
+  reply = OrAsPerson(*this, *deps_.store, c, r, is_empty, std::move(reply));
   const auto page = PageOf(r.page_size(), r.page_token());
   const auto request = std::make_shared<v1::ListUsageRequest>(r);
   if (const absl::Status status = page.ok() ? CompleteLogRequest(deps_.unix_ms(), request.get()) : page.status();

@@ -121,13 +121,14 @@ void Handlers::FindHealth(bool models, Reply<ClusterHealth> reply) {
       return absl::StatusOr<ClusterHealth>(std::move(*health));
     });
   };
-  const auto with_attempts = [this, shared, health, with_circuits](absl::StatusOr<traffic::Report> report) {
+  const auto with_attempts = [this, shared, health,
+                              with_circuits](const absl::StatusOr<UsageKeeper::SharedReport>& report) {
     if (!report.ok()) {
       (*shared)(report.status());
       return;
     }
-    health->attempts = std::move(report->groups);
-    health->status.mutable_nodes()->Add(report->nodes.begin(), report->nodes.end());
+    health->attempts = (*report)->groups;
+    health->status.mutable_nodes()->Add((*report)->nodes.begin(), (*report)->nodes.end());
     if (deps_.cluster == nullptr) {
       with_circuits({});
     } else {
@@ -146,7 +147,7 @@ void Handlers::FindHealth(bool models, Reply<ClusterHealth> reply) {
     recent.set_group_by("provider,model");
     recent.mutable_since()->set_seconds(deps_.unix_ms() / 1000 - kRecentS);
     health->status = *std::move(status);
-    chores_->usage().Summarize(recent, with_attempts);
+    chores_->usage().Summarize(recent, {.latencies = false}, with_attempts);
   });
 }
 

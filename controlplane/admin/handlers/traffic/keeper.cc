@@ -9,6 +9,7 @@
 #include "controlplane/admin/handlers/on_worker.h"
 #include "controlplane/admin/usage/feed.h"
 #include "controlplane/admin/usage/summary.h"
+#include "controlplane/admin/usage/weeks.h"
 #include "shared/base/status.h"
 #include "shared/log/log.h"
 #include "shared/protojson/valid_text.h"
@@ -26,6 +27,15 @@ constexpr int kTotalsPartsAtOnce = 8;
 constexpr size_t kReusedFromGroups = 2000;
 constexpr int64_t kReusedForMs = 15'000;
 constexpr size_t kReusedMax = 4;
+
+// The pages of a report, in any order and with any search, have the same key.
+std::string ReportKey(v1::GetUsageSummaryRequest request, bool latencies) {
+  request.clear_page_size();
+  request.clear_page_token();
+  request.clear_search();
+  request.clear_sort();
+  return (latencies ? "+" : "-") + request.SerializeAsString();
+}
 
 }  // namespace
 
@@ -48,12 +58,22 @@ struct UsageKeeper::State {
 
   struct Reused {
     int64_t at_ms = 0;
-    traffic::Report report;
+    SharedReport report;
   };
-  std::map<std::string, Reused> reused;  // by encoded request
+  std::map<std::string, Reused> reused;  // by ReportKey
 
   void ForgetOldReports(int64_t now_ms) {
     std::erase_if(reused, [now_ms](const auto& one) { return std::abs(now_ms - one.second.at_ms) >= kReusedForMs; });
+  }
+  void Remember(const std::string& key, const SharedReport& report, int64_t now_ms) {
+    reused.erase(key);
+    if (report->groups.size() < kReusedFromGroups) {
+      return;
+    }
+    if (reused.size() == kReusedMax) {
+      reused.erase(std::ranges::min_element(reused, {}, [](const auto& one) { return one.second.at_ms; }));
+    }
+    reused[key] = {now_ms, report};
   }
   void Warn(const absl::Status& status) {
     if (std::exchange(warned, status.ToString()) != status.ToString() && !status.ok()) {
@@ -155,7 +175,10 @@ void UsageKeeper::Tick(int64_t now_ms) {
   }
   if (std::abs(now_ms - count_at_ms_) >= kCountEveryMs) {
     count_at_ms_ = now_ms;
-    WithMembers([this] { Count(); });
+    WithMembers([this] {
+      Count();
+      RollUp();
+    });
   }
   upkeep_at_ms_ = upkeep_at_ms_ == 0 ? now_ms + kFirstUpkeepMs : upkeep_at_ms_;
   if (now_ms >= upkeep_at_ms_) {
@@ -179,6 +202,19 @@ void UsageKeeper::Count() {
       }
     };
     state_->catching_up = queries_.Post(next);
+  }
+}
+
+// One week at a time, so that queries have their turn.
+void UsageKeeper::RollUp() {
+  if (state_->files == nullptr) {
+    return;
+  }
+  const absl::StatusOr<bool> all = traffic::UpdateWeeks(state_->files->blocks.db(), deps().unix_ms());
+  if (!all.ok()) {
+    state_->Warn(all.status());
+  } else if (!*all) {
+    Background([this] { RollUp(); });
   }
 }
 
@@ -306,7 +342,7 @@ absl::StatusOr<traffic::Report> UsageKeeper::Finish(traffic::Summary& summary, c
   return report;
 }
 
-void UsageKeeper::Summarize(v1::GetUsageSummaryRequest request, Reply<traffic::Report> reply) {
+void UsageKeeper::Compute(v1::GetUsageSummaryRequest request, bool latencies, Reply<traffic::Report> reply) {
   const int64_t now_ms = deps().unix_ms();
   const int64_t hours_since_ms = now_ms - deps().config->storage.traffic_max_age.millis() - traffic::kDayMs;
   if (const absl::Status status = traffic::SetRange(now_ms, hours_since_ms, &request); !status.ok()) {
@@ -331,32 +367,42 @@ void UsageKeeper::Summarize(v1::GetUsageSummaryRequest request, Reply<traffic::R
                                [finish, begun = *summary](PeerAnswers answers) { finish(begun, std::move(answers)); });
     }
   };
-  OnWorker(queries_, std::move(ask), [this, request, now_ms]() -> absl::StatusOr<Begun> {
+  OnWorker(queries_, std::move(ask), [this, request, now_ms, latencies]() -> absl::StatusOr<Begun> {
     const std::string path = Opened().ok() ? deps().sums_path : "";
-    AURORA_ASSIGN_OR_RETURN(Begun summary, traffic::Summary::Begin(request, {path, state_->members, now_ms}));
+    AURORA_ASSIGN_OR_RETURN(Begun summary,
+                            traffic::Summary::Begin(request, {path, state_->members, now_ms, latencies}));
     return summary;
   });
 }
 
-void UsageKeeper::SummarizeForList(const v1::GetUsageSummaryRequest& request, Reply<traffic::Report> reply) {
-  const std::string key = request.SerializeAsString();
-  Reply<traffic::Report> compute = [this, request, key,
-                                    reply = std::move(reply)](absl::StatusOr<traffic::Report> kept) mutable {
-    if (!absl::IsNotFound(kept.status())) {
+void UsageKeeper::Summarize(const v1::GetUsageSummaryRequest& request, ReportOptions options,
+                            Reply<SharedReport> reply) {
+  const std::string key = ReportKey(request, options.latencies);
+  Reply<SharedReport> compute = [this, request, options, key,
+                                 reply = std::move(reply)](absl::StatusOr<SharedReport> kept) mutable {
+    if (!kept.ok() || *kept != nullptr) {
       reply(std::move(kept));
       return;
     }
-    Summarize(request, [this, key, reply = std::move(reply)](absl::StatusOr<traffic::Report> report) mutable {
-      if (report.ok() && report->groups.size() >= kReusedFromGroups && state_->reused.size() < kReusedMax) {
-        state_->reused[key] = {deps().unix_ms(), *report};
-      }
-      reply(std::move(report));
-    });
+    Compute(request, options.latencies,
+            [this, key, reply = std::move(reply)](absl::StatusOr<traffic::Report> computed) mutable {
+              if (!computed.ok()) {
+                reply(computed.status());
+                return;
+              }
+              const SharedReport report = std::make_shared<traffic::Report>(*std::move(computed));
+              state_->Remember(key, report, deps().unix_ms());
+              reply(report);
+            });
   };
-  OnWorker(queries_, std::move(compute), [this, key]() -> absl::StatusOr<traffic::Report> {
+  if (!options.reuse) {
+    compute(SharedReport());
+    return;
+  }
+  OnWorker(queries_, std::move(compute), [this, key]() -> absl::StatusOr<SharedReport> {
     state_->ForgetOldReports(deps().unix_ms());
     const auto found = state_->reused.find(key);
-    return found == state_->reused.end() ? absl::StatusOr<traffic::Report>(NotFound("")) : found->second.report;
+    return found == state_->reused.end() ? SharedReport() : found->second.report;
   });
 }
 

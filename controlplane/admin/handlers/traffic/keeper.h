@@ -27,10 +27,14 @@ class UsageKeeper final : public Fetcher {
 
   // Counts new rows, and merges and deletes old sums, when that is due. Always on the same thread.
   void Tick(int64_t now_ms);
+  struct ReportOptions {
+    bool latencies = true;
+    // For a further page, or a search as people type: a large report is reused if it is at most 15 s old.
+    bool reuse = false;
+  };
+  using SharedReport = std::shared_ptr<const traffic::Report>;
   // Replies on the worker's thread, unless the time range is invalid.
-  void Summarize(v1::GetUsageSummaryRequest request, Reply<traffic::Report> reply);
-  // The same for lists that people search as they type. A large report may be up to 15 s old.
-  void SummarizeForList(const v1::GetUsageSummaryRequest& request, Reply<traffic::Report> reply);
+  void Summarize(const v1::GetUsageSummaryRequest& request, ReportOptions options, Reply<SharedReport> reply);
   // Responds to "GetUsageSummary", "UsageBlocks" and "UsageTotals". False: the method is another one.
   bool Respond(const std::string& method, const std::string& question, Reply<std::string>& reply);
   // On the worker's thread: the costs of requests since this time have changed.
@@ -48,10 +52,12 @@ class UsageKeeper final : public Fetcher {
   // NotFound if the file does not exist and `create` is false.
   absl::StatusOr<traffic::Totals*> OlderTotals(bool create);
   void Count();
+  void RollUp();
   void Upkeep();
   absl::StatusOr<std::string> RespondWithBlocks(const std::string& question);
   absl::StatusOr<std::string> RespondWithTotals(const std::string& question);
   absl::StatusOr<std::string> RespondWithSummary(const std::string& question);
+  void Compute(v1::GetUsageSummaryRequest request, bool latencies, Reply<traffic::Report> reply);
   absl::StatusOr<traffic::Report> Finish(traffic::Summary& summary, const std::string& node_id, PeerAnswers answers);
   // Runs `then` on the worker's thread, once the members are up to date.
   void WithMembers(std::function<void()> then);

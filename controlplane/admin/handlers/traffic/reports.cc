@@ -1,5 +1,6 @@
 // Reports from the usage sums: the summary, and the lists of keys and teams with their spend.
 #include <algorithm>
+#include <atomic>
 #include <map>
 #include <memory>
 #include <utility>
@@ -11,6 +12,7 @@
 #include "controlplane/admin/handlers/listing.h"
 #include "controlplane/admin/handlers/on_worker.h"
 #include "controlplane/admin/handlers/traffic/keys_and_limits.h"
+#include "controlplane/admin/handlers/traffic/person_filter.h"
 #include "controlplane/admin/usage/summary.h"
 #include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/rbac/rights.h"
@@ -29,19 +31,26 @@ sums::Number RankedBy(std::string_view sort) {
                                                                        : sums::kRequests;
 }
 
-v1::GetUsageSummaryResponse ResponseOf(const v1::GetUsageSummaryRequest& request, traffic::Report report) {
+v1::GetUsageSummaryResponse ResponseOf(const v1::GetUsageSummaryRequest& request, const traffic::Report& report) {
   v1::GetUsageSummaryResponse out;
   *out.mutable_since() = report.since;
   *out.mutable_until() = report.until;
   traffic::FillGroup(report.total, out.mutable_total());
   out.mutable_nodes()->Add(report.nodes.begin(), report.nodes.end());
-  if (!request.with_attempts()) {
-    std::erase_if(report.groups, [](const auto& group) { return group.second[sums::kRequests] == 0; });
-  }
+  const auto omitted = [&request](const auto& group) {
+    return !request.with_attempts() && group.second[sums::kRequests] == 0;
+  };
+  sums::Groups top;
   if (request.top() > 0) {
-    report.groups = sums::KeepTop(report.groups, static_cast<size_t>(request.top()), RankedBy(request.sort()));
+    top = report.groups;
+    std::erase_if(top, omitted);
+    top = sums::KeepTop(top, static_cast<size_t>(request.top()), RankedBy(request.sort()));
   }
-  for (const auto& [values, sums] : report.groups) {
+  for (const auto& one : request.top() > 0 ? top : report.groups) {
+    if (omitted(one)) {
+      continue;
+    }
+    const auto& [values, sums] = one;
     v1::UsageGroup* const group = out.add_groups();
     group->set_group(absl::StrJoin(values, ","));
     group->mutable_values()->Add(values.begin(), values.end());
@@ -64,7 +73,7 @@ void NameGroups(store::Reader& reader, int position, v1::GetUsageSummaryResponse
 
 // What the lists of keys and teams are made of.
 struct Spending {
-  traffic::Report report;
+  UsageKeeper::SharedReport report;
   std::vector<v1::KeyUsage> keys;
   std::map<std::string, v1::LimitState> path_budgets;  // the most used one of each
   std::map<std::string, v1::LimitState> key_budgets;
@@ -94,7 +103,13 @@ struct SpendingSources {
   const Deps& deps;
   UsageKeeper& usage;
   traffic::Worker& worker;
+  bool reuse;  // as in UsageKeeper::ReportOptions
 };
+
+template <class Request>
+bool ContinuesList(const Request& request) {
+  return !request.search().empty() || !request.page_token().empty();
+}
 
 // Collects the report, the keys and the budgets, then has `build` make the response on the worker's thread.
 template <class Response>
@@ -102,25 +117,38 @@ void FromSpending(const SpendingSources& from, const Caller& caller, const v1::G
                   const std::function<absl::StatusOr<Response>(Spending&)>& build, Reply<Response> reply) {
   const Deps& deps = from.deps;
   traffic::Worker& worker = from.worker;
-  const auto shared = std::make_shared<Reply<Response>>(std::move(reply));
-  const auto spending = std::make_shared<Spending>();
-  const auto with_keys = [=, &deps, &worker](const absl::Status& read) {
-    OnWorker(worker, std::move(*shared), [=, &deps]() -> absl::StatusOr<Response> {
-      AURORA_RETURN_IF_ERROR(read);
-      AddBudgets(caller, deps.config->metrics.dataplane_listen, spending.get());
-      return build(*spending);
-    });
+  struct Collected {
+    Reply<Response> reply;
+    Spending spending;
+    absl::Status report_status;
+    absl::Status keys_status;
+    std::atomic<int> missing = 2;  // two threads read the report and the keys at the same time
   };
-  from.usage.SummarizeForList(request, [=, &deps](absl::StatusOr<traffic::Report> report) {
-    if (!report.ok()) {
-      (*shared)(report.status());
+  const auto all = std::make_shared<Collected>();
+  all->reply = std::move(reply);
+  const auto arrived = [=, &deps, &worker] {
+    if (--all->missing > 0) {
       return;
     }
-    spending->report = *std::move(report);
-    deps.store->Read([spending, path = request.filter().user_path(), now_ms = deps.unix_ms()](
-                         store::Reader& reader) { return ReadKeys(reader, path, now_ms, &spending->keys); },
-                     with_keys);
-  });
+    OnWorker(worker, std::move(all->reply), [=, &deps]() -> absl::StatusOr<Response> {
+      AURORA_RETURN_IF_ERROR(all->report_status);
+      AURORA_RETURN_IF_ERROR(all->keys_status);
+      AddBudgets(caller, deps.config->metrics.dataplane_listen, &all->spending);
+      return build(all->spending);
+    });
+  };
+  from.usage.Summarize(request, {.latencies = false, .reuse = from.reuse},
+                       [all, arrived](const absl::StatusOr<UsageKeeper::SharedReport>& report) {
+                         all->report_status = report.status();
+                         all->spending.report = report.value_or(nullptr);
+                         arrived();
+                       });
+  deps.store->Read([all, path = request.filter().user_path(), now_ms = deps.unix_ms()](
+                       store::Reader& reader) { return ReadKeys(reader, path, now_ms, &all->spending.keys); },
+                   [all, arrived](const absl::Status& status) {
+                     all->keys_status = status;
+                     arrived();
+                   });
 }
 
 std::string_view ParentOf(std::string_view path) {
@@ -146,7 +174,7 @@ const v1::LimitState* BudgetOfKey(const Spending& spending, const v1::KeyUsage& 
 absl::StatusOr<v1::ListKeyUsageResponse> KeysOf(const v1::ListKeyUsageRequest& request, const std::string& month,
                                                 Spending& spending) {
   v1::ListKeyUsageResponse out;
-  const sums::Groups& groups = spending.report.groups;
+  const sums::Groups& groups = spending.report->groups;
   for (v1::KeyUsage& key : spending.keys) {
     if ((!request.state().empty() && key.state() != request.state()) ||
         (!request.filter().auth_key_id().empty() && key.id() != request.filter().auth_key_id())) {
@@ -166,7 +194,7 @@ absl::StatusOr<v1::ListKeyUsageResponse> KeysOf(const v1::ListKeyUsageRequest& r
     }
     *out.add_keys() = std::move(key);
   }
-  out.mutable_nodes()->Add(spending.report.nodes.begin(), spending.report.nodes.end());
+  out.mutable_nodes()->Add(spending.report->nodes.begin(), spending.report->nodes.end());
   AURORA_RETURN_IF_ERROR(Arrange(QueryOf(request, "name"), &out));
   return out;
 }
@@ -176,23 +204,27 @@ class TeamTree {
  public:
   TeamTree(std::string top, const Spending& spending) : top_(std::move(top)), spending_(spending) {
     nodes_[top_];
-    for (const auto& [values, sums] : spending.report.groups) {  // by user_path and model
-      Climb(values.front(), [&sums = sums, &model = values.back()](Node& node) {
-        node.sums.Add(sums);
-        node.models[model].Add(sums);
-      });
+    for (const auto& [values, sums] : spending.report->groups) {  // by user_path and model
+      Node& node = At(values.front());
+      node.sums.Add(sums);
+      node.models[values.back()].Add(sums);
     }
     for (const v1::KeyUsage& key : spending.keys) {
       if (key.state() != "revoked") {
-        Climb(key.user_path(), [](Node& node) { ++node.keys; });
+        ++At(key.user_path()).keys;
       }
     }
     for (const auto& [path, budget] : spending.path_budgets) {
       if (access::Covers(top_, path) && !path.ends_with("/*")) {
-        Climb(path, [](Node&) {});
+        At(path);
       }
     }
-    CountChildrenAndPeople();
+    // A path sorts before all paths below it, so each node is complete when it is added to its parent.
+    for (auto at = nodes_.rbegin(); at != nodes_.rend(); ++at) {
+      if (at->first != top_) {
+        AddToParent(ParentOf(at->first), at->second);
+      }
+    }
   }
 
   void Fill(bool recursive, v1::ListTeamsResponse* out) const {
@@ -214,25 +246,28 @@ class TeamTree {
     int people = 0;
   };
 
-  void Climb(std::string_view path, absl::FunctionRef<void(Node&)> visit) {
-    for (; path != top_ && path.size() > 1; path = ParentOf(path)) {
-      auto found = nodes_.find(path);
-      visit((found != nodes_.end() ? found : nodes_.emplace(path, Node()).first)->second);
+  // Creates the node, and those above it.
+  Node& At(std::string_view path) {
+    path = path.size() > 1 ? path : top_;
+    if (const auto found = nodes_.find(path); found != nodes_.end()) {
+      return found->second;
     }
-    visit(nodes_[top_]);
+    for (std::string_view above = path; above.size() > 1 && nodes_.emplace(above, Node()).second;) {
+      above = ParentOf(above);
+    }
+    return nodes_.find(path)->second;
   }
 
-  void CountChildrenAndPeople() {
-    for (const auto& [path, node] : nodes_) {
-      if (path != top_) {
-        ++nodes_.find(ParentOf(path))->second.children;
-      }
+  void AddToParent(std::string_view path, const Node& child) {
+    Node& parent = At(path);
+    parent.sums.Add(child.sums);
+    for (const auto& [model, sums] : child.models) {
+      parent.models[model].Add(sums);
     }
-    for (const auto& [path, node] : nodes_) {
-      if (path != top_ && ParentOf(path) != "/" && node.children == 0 && node.sums[sums::kRequests] > 0) {
-        Climb(ParentOf(path), [](Node& above) { ++above.people; });
-      }
-    }
+    const bool is_person = path != "/" && child.children == 0 && child.sums[sums::kRequests] > 0;
+    parent.people += is_person ? 1 : child.people;
+    parent.keys += child.keys;
+    ++parent.children;
   }
 
   void FillTeam(const std::string& path, const Node& node, v1::Team* team) const {
@@ -272,7 +307,7 @@ class TeamTree {
 
 }  // namespace
 
-void Handlers::Handle(const Caller&, const v1::GetUsageSummaryRequest& r, Reply<v1::GetUsageSummaryResponse> reply) {
+void Handlers::Handle(const Caller& c, const v1::GetUsageSummaryRequest& r, Reply<v1::GetUsageSummaryResponse> reply) {
   using Response = v1::GetUsageSummaryResponse;
   v1::GetUsageSummaryRequest request = r;
   request.mutable_filter()->set_user_path(kinds::AskedUserPath(r.filter().user_path()));
@@ -285,13 +320,15 @@ void Handlers::Handle(const Caller&, const v1::GetUsageSummaryRequest& r, Reply<
   query.page_size = query.page_size == 0 ? kPageMax : query.page_size;
   const auto key = static_cast<int>(grouping->Find("auth_key"));
   const bool by_key = static_cast<size_t>(key) < grouping->size();
-  chores_->usage().Summarize(request, [this, request, query, key, by_key,
-                                       reply = std::move(reply)](absl::StatusOr<traffic::Report> report) mutable {
+  const auto is_empty = [](const Response& out) { return out.total().requests() == 0; };
+  reply = OrAsPerson(*this, *deps_.store, c, r, is_empty, std::move(reply));
+  auto respond = [this, request, query, key, by_key,
+                  reply = std::move(reply)](const absl::StatusOr<UsageKeeper::SharedReport>& report) mutable {
     if (!report.ok()) {
       reply(report.status());
       return;
     }
-    const auto out = std::make_shared<Response>(ResponseOf(request, *std::move(report)));
+    const auto out = std::make_shared<Response>(ResponseOf(request, **report));
     // Only a search or a sort needs the names of all keys.
     const bool names_first = by_key && (!query.search.empty() || query.sort.ends_with("name"));
     const absl::Status arranged = names_first ? absl::OkStatus() : Arrange(query, out.get());
@@ -304,7 +341,8 @@ void Handlers::Handle(const Caller&, const v1::GetUsageSummaryRequest& r, Reply<
       NameGroups(reader, key, named);
       return names_first ? Arrange(query, named) : absl::OkStatus();
     });
-  });
+  };
+  chores_->usage().Summarize(request, {.reuse = !r.page_token().empty()}, std::move(respond));
 }
 
 void Handlers::Handle(const Caller& c, const v1::ListKeyUsageRequest& r, Reply<v1::ListKeyUsageResponse> reply) {
@@ -320,7 +358,7 @@ void Handlers::Handle(const Caller& c, const v1::ListKeyUsageRequest& r, Reply<v
   request.mutable_filter()->set_user_path(kinds::AskedUserPath(r.filter().user_path()));
   request.mutable_filter()->set_auth_key_id(r.filter().auth_key_id());
   FromSpending<v1::ListKeyUsageResponse>(
-      {deps_, chores_->usage(), *worker_}, c, request,
+      {deps_, chores_->usage(), *worker_, ContinuesList(r)}, c, request,
       [r, month = sums::TimeLabel(sums::TimeUnit::kMonth, now_s)](Spending& spending) {
         return KeysOf(r, month, spending);
       },
@@ -334,14 +372,16 @@ void Handlers::Handle(const Caller& c, const v1::ListTeamsRequest& r, Reply<v1::
   request.set_group_by("user_path,model");
   request.set_period(r.period().empty() ? "this_month" : r.period());
   request.mutable_filter()->set_user_path(top);
+  const auto is_empty = [](const Response& out) { return out.parent().requests() == 0 && !out.parent().has_budget(); };
   const auto build = [r, top](Spending& spending) -> absl::StatusOr<Response> {
     Response out;
     TeamTree(top, spending).Fill(r.recursive(), &out);
-    out.mutable_nodes()->Add(spending.report.nodes.begin(), spending.report.nodes.end());
+    out.mutable_nodes()->Add(spending.report->nodes.begin(), spending.report->nodes.end());
     AURORA_RETURN_IF_ERROR(Arrange(QueryOf(r, "-cost_nano_usd"), &out));
     return out;
   };
-  FromSpending<Response>({deps_, chores_->usage(), *worker_}, c, request, build, std::move(reply));
+  FromSpending<Response>({deps_, chores_->usage(), *worker_, ContinuesList(r)}, c, request, build,
+                         OrAsPerson(*this, *deps_.store, c, r, is_empty, std::move(reply)));
 }
 
 }  // namespace aurora::admin

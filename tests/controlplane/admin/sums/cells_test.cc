@@ -4,6 +4,8 @@
 
 #include "controlplane/admin/sums/grouping.h"
 #include "controlplane/admin/sums/intervals.h"
+#include "controlplane/admin/sums/rollups.h"
+#include "controlplane/admin/sums/words.h"
 #include "shared/base/civil.h"
 #include "shared/base/rng.h"
 #include "tests/support/test.h"
@@ -29,13 +31,13 @@ std::string Sample() {
   return cells.Encode();
 }
 
-std::string Costs(std::string_view group_by, const Filter& filter = {}) {
+std::string Costs(std::string_view group_by, const Filter& filter = {}, const std::string& bytes = Sample()) {
   const absl::StatusOr<Grouping> grouping = Grouping::Parse(group_by, filter.path);
   if (!grouping.ok()) {
     return std::string(grouping.status().message());
   }
   Cells cells(grouping->selection());
-  REQUIRE(cells.AddEncoded(Sample(), filter).ok());
+  REQUIRE(cells.AddEncoded(bytes, filter).ok());
   std::string out;
   for (const auto& [values, sums] : grouping->Apply(cells)) {
     for (const std::string& value : values) {
@@ -69,6 +71,37 @@ TEST_CASE("groupings combine, in the order given") {
   CHECK(Costs("team,").starts_with("group_by: \"\" is unknown; allowed are model, provider"));
   CHECK(Costs("team,team").find("each once") != std::string::npos);
   CHECK(Costs("team,model,day,alias,provider").find("at most 4") != std::string::npos);
+}
+
+TEST_CASE("a report from its rollup equals the one from all cells") {
+  std::vector<Filter> filters = {{}, Below("/"), Below("/search"), Below("/search/web"), {}, {}, {}, {}, {}};
+  filters[4].key = "k3";
+  filters[5].only_failed = true;
+  filters[6].model = "q/m1";
+  filters[7].provider = "p";
+  filters[8].alias = "fast";
+  std::set<Rollup> used;
+  for (const Filter& filter : filters) {
+    for (const char* const group_by :
+         {"day", "provider,model", "alias,endpoint", "team,month", "subteam", "team,user_path", "path_tree",
+          "auth_key,month", "auth_key,day", "user_path,model", "auth_key,model"}) {
+      const Selection selection = Grouping::Parse(group_by, filter.path)->selection();
+      const Rollup rollup = CoarsestRollup(selection, filter);
+      const std::optional<WeeklyRollup> weekly = WeeklyRollupFor(selection, filter);
+      Cells coarser(weekly.has_value() ? SelectionOf(*weekly) : SelectionOf(rollup));
+      REQUIRE(coarser.AddEncoded(Sample()).ok());
+      CHECK(Costs(group_by, filter, coarser.Encode()) == Costs(group_by, filter));
+      used.insert(rollup);
+    }
+  }
+  CHECK(used.size() == 1 + kRollups.size());
+}
+
+TEST_CASE("a search needs all its words, in any order and case") {
+  CHECK(Words(" ANN  web").AreIn("/web/ann@example.com"));
+  CHECK(Words("émile").AreIn("/Web/ÉMILE"));
+  CHECK(Words("").AreIn(""));
+  CHECK(!Words("ann bob").AreIn("/web/ann"));
 }
 
 TEST_CASE("the values beyond the top ones are summed as one") {

@@ -1,6 +1,7 @@
 // Reports from blocks and logs equal those from the requests themselves.
 #include <map>
 
+#include "controlplane/admin/usage/weeks.h"
 #include "shared/base/rng.h"
 #include "tests/controlplane/admin/usage/usage_node.h"
 
@@ -60,6 +61,88 @@ TEST_CASE("any time range is exact, however much of the logs was summed and copi
       REQUIRE(got == expected);
     }
   }
+}
+
+TEST_CASE("reports are the same with and without rollups, which are deleted with their blocks") {
+  Node a("a");
+  std::vector<Served> served;
+  for (int i = 0; i < 200; ++i) {
+    served.push_back({kNow - 2 * kDayMs + i, i, i, "/t" + std::to_string(i % 10) + "/p" + std::to_string(i % 50)});
+  }
+  a.Serve(served);
+  a.Count(kNow);
+  a.DeleteLogBefore(kNow);
+  const auto reports = [&a] {
+    std::map<std::vector<std::string>, std::array<int64_t, 3>> all;
+    for (const char* const path : {"", "/t1", "/t1/p1"}) {
+      for (const char* const group_by : {"model", "team", "subteam", "auth_key"}) {
+        v1::GetUsageSummaryRequest request = Between(0, kNow, group_by);
+        request.mutable_filter()->set_user_path(path);
+        for (const auto& [values, sums] : a.Sum(request, kNow).groups) {
+          all[{path, group_by, values[0]}] = {sums[sums::kCostNanoUsd], sums.last_start_s,
+                                              sums.latencies.PercentileMs(0.5)};
+        }
+      }
+    }
+    return all;
+  };
+  CHECK(a.Number("SELECT COUNT(*) FROM rollup") == 2);
+  const auto with_rollups = reports();
+  CHECK(with_rollups.at({"", "model", "m1"})[0] == 199 * 100);
+  REQUIRE(a.blocks().db().Execute("DELETE FROM rollup WHERE level = 2").ok());
+  CHECK(reports() == with_rollups);
+  REQUIRE(a.blocks().db().Execute("UPDATE rollup SET level = 99").ok());  // no report can use it
+  CHECK(reports() == with_rollups);
+  REQUIRE(a.blocks().Prune(kNow, kNow).ok());
+  CHECK(a.Number("SELECT COUNT(*) FROM rollup") == 0);
+}
+
+TEST_CASE("reports by key and person are exact with weekly rollups, also with outdated ones") {
+  Rng rng(5);
+  const auto below = [&rng](int64_t n) { return static_cast<int64_t>(rng.Below(static_cast<uint64_t>(n))); };
+  const int64_t month = sums::StartOf(sums::TimeUnit::kMonth, kNow / 1000) * 1000;
+  Node a("a");
+  Node b("b");
+  std::vector<Served> all;
+  int64_t now = month - 12 * kDayMs;
+  for (int step = 0; step < 16; ++step) {
+    std::vector<Served> some;
+    for (int i = 0; i < 12; ++i) {
+      now += 1 + below(6 * kHourMs);
+      some.push_back({now, 1 + below(1000), below(8 * kHourMs), "/t/p" + std::to_string(below(3))});
+    }
+    (step % 2 == 0 ? a : b).Serve(some);
+    all.insert(all.end(), some.begin(), some.end());
+    a.Count(++now);
+    a.Fetch(b, now);
+    while (step % 3 != 1 && !Must(UpdateWeeks(a.blocks().db(), now + step % 2 * kDayMs, 1))) {
+    }
+    for (int i = 0; i < 12; ++i) {
+      const auto bound = [&] {
+        return i % 3 == 0 ? month + below(2) * 1000 : month + below(30 * kDayMs) - 15 * kDayMs;
+      };
+      const int64_t since = i % 4 == 0 ? 0 : std::min(bound(), now);
+      const int64_t until = i % 2 == 1 ? now : std::max(since, bound());
+      std::map<std::vector<std::string>, int64_t> expected;
+      for (const Served& served : all) {
+        if (const int64_t start = served.end_ms - served.took_ms; start >= since && start < until) {
+          expected[{served.path, i < 6 ? sums::TimeLabel(sums::TimeUnit::kMonth, start / 1000) : "m1"}] += served.cost;
+        }
+      }
+      std::map<std::vector<std::string>, int64_t> got;
+      for (const auto& [values, sums] :
+           a.Sum(Between(since, until, i < 6 ? "auth_key,month" : "user_path,model"), now, {&b}).groups) {
+        got[values] = sums[sums::kCostNanoUsd];
+      }
+      INFO("step " << step << ", from " << since << " to " << until);
+      REQUIRE(got == expected);
+    }
+  }
+  REQUIRE(a.blocks().db().Execute("UPDATE daily SET cells = x''").ok());  // only the weeks can be read now
+  CHECK(a.Sum(Between(0, now, "auth_key"), now, {&b}).total[sums::kRequests] == std::ssize(all));
+  REQUIRE(a.blocks().Prune(now + kDayMs, now).ok());
+  CHECK(Must(UpdateWeeks(a.blocks().db(), now, 1)));
+  CHECK(a.Number("SELECT COUNT(*) FROM week") == 0);
 }
 
 TEST_CASE("a silent node counts in whole hours, and one that nobody knows is missing") {

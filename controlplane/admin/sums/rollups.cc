@@ -1,0 +1,48 @@
+#include "controlplane/admin/sums/rollups.h"
+
+#include <algorithm>
+#include <functional>
+
+namespace aurora::sums {
+
+Selection SelectionOf(Rollup rollup) {
+  Selection selection{.unit = TimeUnit::kDay};
+  selection.names[kKey] = rollup == Rollup::kNone;
+  selection.names[kPath] = rollup != Rollup::kWithoutPaths;
+  selection.path_depth = rollup == Rollup::kByTeam ? 1 : 0;
+  return selection;
+}
+
+Rollup CoarsestRollup(const Selection& selection, const Filter& filter) {
+  const bool below_teams =
+      (selection.names[kPath] && selection.path_depth != 1) || PathPrefix(filter.path, 1) != filter.path;
+  if (selection.names[kKey] || !filter.key.empty() || below_teams) {
+    return Rollup::kNone;
+  }
+  return selection.names[kPath] || (!filter.path.empty() && filter.path != "/") ? Rollup::kByTeam
+                                                                                : Rollup::kWithoutPaths;
+}
+
+Selection SelectionOf(WeeklyRollup rollup) {
+  Selection selection{.unit = TimeUnit::kMonth, .names = {}, .by_failed = false};
+  selection.names[kPath] = true;
+  selection.names[rollup == WeeklyRollup::kByKey ? kKey : kModel] = true;
+  return selection;
+}
+
+std::optional<WeeklyRollup> WeeklyRollupFor(const Selection& selection, const Filter& filter) {
+  if (selection.unit < TimeUnit::kMonth || selection.by_failed || filter.only_failed || !filter.provider.empty() ||
+      !filter.model.empty() || !filter.alias.empty() || CoarsestRollup(selection, filter) != Rollup::kNone) {
+    return std::nullopt;
+  }
+  std::array<bool, kNames> needed = selection.names;
+  needed[kKey] = needed[kKey] || !filter.key.empty();
+  for (const WeeklyRollup rollup : kWeeklyRollups) {
+    if (std::ranges::equal(needed, SelectionOf(rollup).names, std::less_equal())) {
+      return rollup;
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace aurora::sums

@@ -1,0 +1,30 @@
+// Rollups: coarser copies of daily cells, which a report reads instead if they have all that it needs.
+// Source: docs/protocols/usage.md#rollups. Thread: pure functions.
+// Always: a report from the rollup that is chosen here equals the one from the daily cells.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+
+#include "controlplane/admin/sums/cells.h"
+
+namespace aurora::sums {
+
+// Of one block. The values are stored. Each can be computed from the one before it.
+enum class Rollup : uint8_t { kNone, kByTeam, kWithoutPaths };
+inline constexpr std::array kRollups = {Rollup::kByTeam, Rollup::kWithoutPaths};
+
+Selection SelectionOf(Rollup rollup);
+// The coarsest rollup that has all the names which a report selects or filters by.
+Rollup CoarsestRollup(const Selection& selection, const Filter& filter);
+
+// Of the blocks of a week, by month. The values are stored.
+enum class WeeklyRollup : uint8_t { kByKey, kByPathAndModel };
+inline constexpr std::array kWeeklyRollups = {WeeklyRollup::kByKey, WeeklyRollup::kByPathAndModel};
+
+Selection SelectionOf(WeeklyRollup rollup);
+// Empty if none has what the report needs, or if those of single blocks are smaller.
+std::optional<WeeklyRollup> WeeklyRollupFor(const Selection& selection, const Filter& filter);
+
+}  // namespace aurora::sums
