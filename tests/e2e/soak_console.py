@@ -112,6 +112,8 @@ def company() -> Iterator[Company]:
             usage_rows.write(f"{node.state}/traffic.db", name, history(made, i, (ROWS + i) // 3, end_s))
         for node in nodes:
             until(lambda node=node: summed(node.state) >= ROWS, lambda node=node: summed(node.state), 120)
+        for node in nodes:
+            until(lambda node=node: not days_left(node.state), "the past days are rolled up", 120)
         yield made
     finally:
         made.cluster.stop()
@@ -120,6 +122,14 @@ def company() -> Iterator[Company]:
 def summed(state: str) -> int:
     with closing(sqlite3.connect(f"{state}/usage_sums.db")) as db:
         return int(db.execute("SELECT TOTAL(requests) FROM block").fetchone()[0])
+
+
+def days_left(state: str) -> int:
+    """How many past days lack a weekly rollup. In a running company that is yesterday, for 30 s after midnight."""
+    query = """SELECT COUNT(DISTINCT day) FROM block WHERE day BETWEEN ?1 - ?2 + 2 AND ?1 - 1
+               AND id NOT IN (SELECT value FROM week, json_each('[' || block_ids || ']'))"""
+    with closing(sqlite3.connect(f"{state}/usage_sums.db")) as db:
+        return int(db.execute(query, (int(time.time()) // 86_400, DAYS)).fetchone()[0]) if ROWS >= 1_000_000 else 0
 
 
 def test_the_sums_of_teams_equal_the_rows_and_their_budgets_and_add_up_to_the_total(company: Company) -> None:
@@ -173,7 +183,7 @@ PAGES = {
         f"policy?kind={kind}": "[data-entity]"
         for kind in ("aliases", "model-pricing", "budgets", "rate-limits", "guardrails")
     },
-    **{f"policy?kind={kind}": "main .empty" for kind in ("models", "model-overrides", "workflows")},
+    **{f"policy?kind={kind}": "main .empty" for kind in ("models", "model-overrides", "workflows", "webhooks")},
     **dict.fromkeys(("tools", "policy?kind=mcp-servers"), "main .empty"),
     "keys": "[data-key]",
     "keys?sort=-cost_nano_usd": "[data-key]",
@@ -187,11 +197,13 @@ SEARCHES = [
     ("keys", "platform-10 user-49 99", "[data-key='platform-10 user-49 99']"),
     ("teams", "platform-10/user-49", "[data-team='/platform-10/user-49']"),
     ("requests", "platform-10 user-49 99", "[data-request]:first-child:has-text('platform-10 user-49 99')"),
+    ("requests", "/platform-10/USER-48", "[data-request]:first-child:has-text('/platform-10/user-48')"),
     ("requests", "502", "[data-request]:first-child .badge:has-text('502')"),
     ("requests", "no-such-request", "text=No matching requests"),
     ("limits", "platform-10 user-45", "[data-limit^='platform-10 user-45']:only-child"),
     ("policy?kind=budgets", "key-99-90", "[data-entity]:only-child"),
     ("models", "in-house", "[data-model]:only-child"),
+    ("changes", "together", "ol.cards li:has-text('Provider together')"),
 ]
 
 
@@ -231,22 +243,22 @@ def test_every_page_is_accessible(browser: Browser, company: Company, name: str,
 
 
 def test_every_page_and_search_responds_within_a_second(browser: Browser, company: Company) -> None:
-    """The best of three, because the three nodes and the browser share this machine with other work."""
+    """Each is measured once, on its first load. A node reuses a report only for a search or a further page."""
     node = company.cluster.nodes[1]
     sign_in(browser, f"http://{node.host}:7949", node.token)
-    took: dict[str, list[float]] = {}
+    took: dict[str, float] = {}
     for page, typed, there in [(page, "", there) for page, there in PAGES.items()] + SEARCHES:
-        times = took.setdefault(f"{page} {typed}".strip(), [])
-        while len(times) < 3 and min(times, default=math.inf) > WITHIN_S:
+        began = time.monotonic()
+        browser.goto(f"http://{node.host}:7949/admin/dashboard/{page}")
+        if typed:
+            wait_until_loaded(browser, "input[type=search]")
             began = time.monotonic()
-            browser.goto(f"http://{node.host}:7949/admin/dashboard/{page}")
-            if typed:
-                wait_until_loaded(browser, "input[type=search]")
-                began = time.monotonic()
-                browser.fill("input[type=search] >> nth=0", typed)
-                wait_for(browser, "performance.getEntriesByType('resource').some(r => r.name.includes('search='))")
-            wait_until_loaded(browser, there)
-            times.append(time.monotonic() - began)
-        print(f"{page} {typed}".ljust(45), *(f"{seconds:.2f}" for seconds in times), "s", flush=True)
+            browser.evaluate("performance.clearResourceTimings()")
+            browser.fill("input[type=search] >> nth=0", typed)
+            wait_for(browser, "performance.getEntriesByType('resource').some(r => /search=|audit.log/.test(r.name))")
+        wait_until_loaded(browser, there)
+        name = f"{page} {typed}".strip()
+        took[name] = time.monotonic() - began
+        print(f"{name:45} {took[name]:.2f} s", flush=True)
     quiet(browser)
-    assert {name: times for name, times in took.items() if min(times) > WITHIN_S} == {}
+    assert {name: seconds for name, seconds in took.items() if seconds > WITHIN_S} == {}

@@ -163,7 +163,7 @@ def test_a_price_is_added(browser: Browser, balanced: Balancer, trio: Cluster) -
     browser.click("dialog >> text=Save")
     browser.gone("dialog")
     browser.see(".toast >> text=Enforced on 3 of 3 nodes")
-    browser.see("tbody tr:has-text('demo/shown') td >> text='7'")
+    browser.see("tbody tr:has-text('demo/shown') td >> text='$7.00'")
     browser.fill("input[aria-label=Model]", "gpt-4o")
     browser.click("text=Look up")
     browser.see("li:has-text('openai/gpt-4o') >> text=/for a million tokens in/")

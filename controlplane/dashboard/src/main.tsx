@@ -1,9 +1,10 @@
 import { QueryClient, QueryClientProvider } from "@tanstack/react-query";
-import { lazy, StrictMode, Suspense, useEffect } from "react";
+import { StrictMode, useEffect } from "react";
 import { createRoot } from "react-dom/client";
 
 import type { ApiError } from "./api/client";
 import { Empty, Skeleton, Trouble } from "./components/basics";
+import { onDemand } from "./components/ondemand";
 import { Link, Shell } from "./components/shell";
 import { SignIn } from "./pages/signin";
 import { kBase, navigate, useParam, usePath } from "./router";
@@ -13,26 +14,26 @@ import "./styles/layout.css";
 import "./styles/parts.css";
 import "./styles/console.css";
 
-const Overview = lazy(() => import("./pages/overview"));
-const Cluster = lazy(() => import("./pages/cluster"));
-const Teams = lazy(() => import("./pages/teams"));
-const Tools = lazy(() => import("./pages/tools"));
-const Models = lazy(() => import("./pages/models"));
-const Keys = lazy(() => import("./pages/keys"));
-const Policy = lazy(() => import("./pages/policy"));
-const Requests = lazy(() => import("./pages/requests"));
-const Providers = lazy(() => import("./pages/providers"));
-const Limits = lazy(() => import("./pages/limits"));
-const Playground = lazy(() => import("./pages/playground"));
-const Running = lazy(() => import("./pages/running"));
-const Events = lazy(() => import("./pages/events"));
-const Backups = lazy(() => import("./pages/backups"));
-const Changes = lazy(() => import("./pages/changes"));
-const Sync = lazy(() => import("./pages/sync"));
-const Joining = lazy(() => import("./pages/joining"));
-const Files = lazy(() => import("./pages/files"));
-const Access = lazy(() => import("./pages/access"));
-const Settings = lazy(() => import("./pages/settings"));
+const Overview = onDemand(() => import("./pages/overview"));
+const Cluster = onDemand(() => import("./pages/cluster"));
+const Teams = onDemand(() => import("./pages/teams"));
+const Tools = onDemand(() => import("./pages/tools"));
+const Models = onDemand(() => import("./pages/models"));
+const Keys = onDemand(() => import("./pages/keys"));
+const Policy = onDemand(() => import("./pages/policy"));
+const Requests = onDemand(() => import("./pages/requests"));
+const Providers = onDemand(() => import("./pages/providers"));
+const Limits = onDemand(() => import("./pages/limits"));
+const Playground = onDemand(() => import("./pages/playground"));
+const Running = onDemand(() => import("./pages/running"));
+const Events = onDemand(() => import("./pages/events"));
+const Backups = onDemand(() => import("./pages/backups"));
+const Changes = onDemand(() => import("./pages/changes"));
+const Sync = onDemand(() => import("./pages/sync"));
+const Joining = onDemand(() => import("./pages/joining"));
+const Files = onDemand(() => import("./pages/files"));
+const Access = onDemand(() => import("./pages/access"));
+const Settings = onDemand(() => import("./pages/settings"));
 
 // A node of another version may not have this file. Reload the page, which then asks for files that exist.
 window.addEventListener("vite:preloadError", () => window.location.reload());
@@ -100,9 +101,7 @@ function App() {
   if (state.kind === "out") return <SignIn ended={state.ended} tokenAccepted={state.tokenAccepted} issuer={state.issuer} />;
   return (
     <Shell>
-      <Suspense fallback={<Skeleton label="Loading" rows={6} />}>
-        <Page />
-      </Suspense>
+      <Page />
     </Shell>
   );
 }

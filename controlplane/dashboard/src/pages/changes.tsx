@@ -1,5 +1,5 @@
 import { useMutation, useQuery } from "@tanstack/react-query";
-import { useState } from "react";
+import { useEffect, useState } from "react";
 
 import { get, type ApiError, type Answer } from "../api/client";
 import { useSettled } from "../api/list";
@@ -18,6 +18,9 @@ import { Missing } from "../traffic/missing";
 import { ChangeTabs } from "../traffic/tabs";
 
 const kKeys = [["audit"]];
+const kShown = 50;
+const kSearchedAtOnce = 1000;
+const kSearchedUnasked = 20_000;
 const kColumns = ["seq", "at", "actor", "action", "kind", "id", "address", "detail", "node_id"];
 
 interface Details {
@@ -89,7 +92,7 @@ function Check() {
   );
 }
 
-// The API has no search for words, so the page looks through what it has loaded.
+// The API has no search for words, so the page loads older entries until it has enough matches.
 function fits(change: Change, words: string): boolean {
   const { action, kind, id, actor, address, node_id, detail, at } = change;
   return [action, kind, id, actor, address, node_id, detail, at].join(" ").toLowerCase().includes(words.trim().toLowerCase());
@@ -101,11 +104,22 @@ export default function Changes() {
   const [actor, setActor] = useParam("actor", "");
   const [id, setId] = useParam("id", "");
   const whole = { actor: useSettled(actor).trim(), id: useSettled(id).trim() }; // the nodes apply these to their whole logs
-  const log = useChanges(whole, time.range, refresh);
   const [filter, setFilter] = useParam("q", "");
+  const log = useChanges({ ...whole, page_size: String(filter === "" ? kShown : kSearchedAtOnce) }, time.range, refresh);
+  const [wanted, setWanted] = useState(kShown);
   const all = log.data?.data.entries ?? [];
   const fitting = (changes: Change[]) => changes.filter((change) => fits(change, filter));
-  const shown = fitting(all);
+  const matches = fitting(all);
+  const shown = matches.slice(0, wanted);
+  const searching = log.isPlaceholderData || (log.hasNextPage && log.error === null && matches.length < wanted && all.length < kSearchedUnasked);
+  const { isFetching, fetchNextPage } = log;
+  useEffect(() => {
+    if (searching && !isFetching) void fetchNextPage();
+  }, [searching, isFetching, fetchNextPage, all.length]);
+  const showMore = () => {
+    setWanted(shown.length + kShown);
+    if (matches.length === shown.length && !isFetching) void fetchNextPage();
+  };
   return (
     <>
       <PageHead title="Audit log" about="Changes made on all nodes.">
@@ -133,9 +147,9 @@ export default function Changes() {
           <Trouble error={log.error} retry={() => void log.refetch()} />
         )
       ) : (
-        <div className="card">
+        <div className="card" aria-busy={searching}>
           {shown.length === 0 ? (
-            <Empty title={all.length > 0 || actor + id !== "" ? "No matches" : time.chosen === "all" ? "Nothing was changed yet" : "Nothing was changed in this time"} />
+            <Empty title={searching ? "Searching…" : all.length > 0 || actor + id !== "" ? "No matches" : time.chosen === "all" ? "Nothing was changed yet" : "Nothing was changed in this time"} />
           ) : (
             <ol className="cards">
               {shown.map((change) => (
@@ -160,12 +174,12 @@ export default function Changes() {
           )}
         </div>
       )}
-      {log.hasNextPage && (
+      {(log.hasNextPage || matches.length > shown.length) && (
         <div className="pager">
           <span className="muted" role="status">
-            Only the latest {count(all.length)} are {filter === "" ? "shown" : "searched"}.
+            Only the latest {matches.length > shown.length || filter === "" ? `${count(shown.length)} are shown` : `${count(all.length)} are searched`}.
           </span>
-          <button type="button" onClick={() => void (log.isFetchingNextPage || log.fetchNextPage())}>
+          <button type="button" onClick={showMore}>
             {log.isFetchingNextPage ? "Loading…" : "Load older changes"}
           </button>
         </div>

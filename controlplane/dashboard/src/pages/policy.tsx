@@ -5,7 +5,7 @@ import { ActionButton } from "../components/action";
 import { Time } from "../components/basics";
 import { Menu } from "../components/menu";
 import { Cut, ListTable, Search, type Column } from "../components/table";
-import { count } from "../format";
+import { count, usd } from "../format";
 import { KeyName } from "../keys/name";
 import { DeleteDialog, EditDialog } from "../policy/dialogs";
 import { readField, type FieldSpec } from "../policy/fields";
@@ -26,13 +26,14 @@ const kNamedBy: Record<string, string> = { models: "id", "model-overrides": "sel
 
 function shownOf(field: FieldSpec, entity: Entity): string {
   const value = field.when === undefined || field.when(entity) ? readField(field, entity) : "";
-  if (field.as === "number") return value === "" || value === "0" ? "" : Number(value) >= 1000 ? count(Number(value)) : value;
+  if (field.as === "number") return value === "" || value === "0" ? "" : field.usd === true ? usd(Number(value)) : Number(value) >= 1000 ? count(Number(value)) : value;
   return field.choices?.[value] ?? value.replaceAll("\n", ", ");
 }
 
 // A scope such as "path:/team" as people say it.
 function Name({ kind, entity }: { kind: Kind; entity: Entity }) {
   const scope = String(entity.scope ?? "");
+  if (kind.path === "model-pricing") return <>{String(entity.selector)}</>;
   if (!kind.scoped) return <>{labelOf(kind, entity)}</>;
   return scope.startsWith("key:") ? (
     <>
@@ -61,7 +62,8 @@ function columnsOf(kind: Kind, namedBy: string, rows: Entity[]): Column<Entity>[
         </span>
       ),
     },
-    ...common.map((field, i) => ({ title: field.label, sort: sortOf(field), number: field.as === "number", roomy: i > 1, cell: (entity: Entity) => <Cut wide={i === 0} text={shownOf(field, entity)} /> })),
+    ...common.map((field, i) => ({ title: field.column ?? field.label, sort: sortOf(field), number: field.as === "number", roomy: i > 1, cell: (entity: Entity) => <Cut wide={i === 0} text={shownOf(field, entity)} /> })),
+    ...(kind.path === "model-pricing" ? [{ title: "Effective from", sort: "effective_from", latestFirst: true, roomy: true, cell: (entity: Entity) => <span title={String(entity.effective_from)}>{String(entity.effective_from).slice(0, 10)}</span> }] : []),
     ...(typed.length === 0 ? [] : [{ title: "Settings", roomy: true, cell: (entity: Entity) => <Cut text={settingsOf(entity)} /> }]),
     { title: "Changed", sort: changed, latestFirst: true, roomy: true, cell: (entity) => (entity.source === "environment" ? "In the node's settings" : <Time at={String(entity[changed] ?? "")} missing="–" />) },
   ];

@@ -57,6 +57,7 @@ function notesOf(provider: Row): string[] {
   ].filter((note) => note !== false);
 }
 
+const modelsOf = ({ discovered_models, stored }: Row) => (Array.isArray(stored?.models) && stored.models.length) || discovered_models;
 const used = (of: (usage: UsageGroup) => number) => (row: Row) => (row.usage === undefined ? 0 : of(row.usage));
 
 // A cluster has few providers, and their state comes from every node, so this list is sorted here.
@@ -82,7 +83,7 @@ const kColumns: Column<Row>[] = [
   { title: "p95", sort: "latency", number: true, roomy: true, value: used((usage) => usage.latency_p95_ms), cell: ({ usage }) => (usage?.latency_p95_ms ? millis(usage.latency_p95_ms) : "–") },
   { title: "First token", sort: "first", number: true, roomy: true, value: (row) => row.answers_after_ms ?? 0, cell: ({ answers_after_ms: ms }) => (ms ? millis(ms) : "–") },
   { title: "Cost", sort: "cost", number: true, roomy: true, value: used((usage) => usage.cost_usd), cell: ({ usage }) => spent(usage ?? { cost_usd: 0, unpriced: 0 }) },
-  { title: "Models", sort: "models", number: true, roomy: true, value: (row) => row.discovered_models, cell: (row) => row.discovered_models || "–" },
+  { title: "Models", sort: "models", number: true, roomy: true, value: modelsOf, cell: (row) => modelsOf(row) || "–" },
   { title: "Keys", sort: "keys", number: true, roomy: true, value: (row) => row.credentials, cell: (row) => row.credentials },
   { title: "Type", roomy: true, cell: ({ stored }) => <Cut text={stored === undefined ? "from settings" : String(stored.type)} /> },
 ];

@@ -49,6 +49,9 @@ function Row({ of, open }: { of: LoggedRequest; open: () => void }) {
       <td>
         <Cut text={of.auth_key_name} />
       </td>
+      <td>
+        <Cut text={of.user_path} />
+      </td>
       <td className="number">{count(of.input_tokens + of.output_tokens)}</td>
       <td className="number">{costOf(of)}</td>
       <td className="number">{millis(of.latency_us / 1000)}</td>
@@ -69,6 +72,7 @@ function Card({ of, open }: { of: LoggedRequest; open: () => void }) {
       <div className="card-facts">
         <Time at={of.started_at} />
         {of.auth_key_name !== "" && <span>{of.auth_key_name}</span>}
+        {of.user_path !== "" && <span className="wrap-any">{of.user_path}</span>}
         <span>{count(of.input_tokens + of.output_tokens)} tokens</span>
         <span>{costOf(of)}</span>
         <span>{millis(of.latency_us / 1000)}</span>
@@ -115,7 +119,7 @@ export default function Requests() {
       <StaleNotice refresh={refresh} query={log} />
       <div className="section-head">
         <div className="toolbar">
-          <input type="search" placeholder="Request id, key or status" aria-label="Search requests" value={search} onChange={(event) => setSearch(event.target.value)} />
+          <input type="search" placeholder="Id, key, person or status" aria-label="Search requests" value={search} onChange={(event) => setSearch(event.target.value)} />
           <select aria-label="Outcome" value={errors} onChange={(event) => setErrors(event.target.value)}>
             <option value="">All</option>
             <option value="true">Failed</option>
@@ -163,6 +167,7 @@ export default function Requests() {
                     <th scope="col">Status</th>
                     <th scope="col">Model</th>
                     <th scope="col">Key</th>
+                    <th scope="col">Team or user</th>
                     <th scope="col" className="number">
                       Tokens
                     </th>

@@ -83,15 +83,17 @@ export default function Tools() {
     <>
       <SectionHead section={sectionOf("mcp-servers")} current="">
         <button type="button" disabled={query.isFetching} onClick={() => void query.refetch()}>
-          Ask again
+          Refresh now
         </button>
       </SectionHead>
       {query.error !== null && <Trouble error={query.error} />}
       {query.isPending && <Skeleton label="Asking the servers" />}
       {servers?.length === 0 && (
-        <Empty title="No MCP server is enabled">
-          <Link to="/policy?kind=mcp-servers">Add a server, and its tools appear here.</Link>
-        </Empty>
+        <div className="card">
+          <Empty title="No MCP server is enabled">
+            <Link to="/policy?kind=mcp-servers">Add a server, and its tools appear here.</Link>
+          </Empty>
+        </div>
       )}
       {servers !== undefined && servers.length > 0 && <Listing servers={servers} />}
     </>

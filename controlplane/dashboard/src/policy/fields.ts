@@ -5,6 +5,8 @@ export interface FieldSpec {
   label: string;
   at: string; // where it is in the entity: "config.patterns"
   as?: "text" | "number" | "secret" | "list" | "lines" | "long" | "choice" | "models";
+  column?: string; // its title in a table, if that is not the label
+  usd?: boolean;
   hint?: string;
   placeholder?: string;
   required?: boolean;
@@ -232,8 +234,8 @@ export const kFields = {
   ],
   budgets: [
     { ...scope, hint: "All keys with this path or one below it share it; /team/* gives each person their own. A single key has its budget on the page API keys" },
-    { label: "US dollars", at: "limit_usd", as: "number", required: true },
-    { label: "In", at: "period", as: "choice", choices: kPeriods, fixed: true },
+    { label: "US dollars", column: "Limit", usd: true, at: "limit_usd", as: "number", required: true },
+    { label: "In", column: "Period", at: "period", as: "choice", choices: kPeriods, fixed: true },
     { label: "Alert threshold in percent", at: "alert_percent", as: "number", placeholder: "80" },
     { label: "Reject models without a price", at: "reject_unpriced", as: "choice", choices: kOnOff, hint: "A budget cannot count what they cost" },
   ],
@@ -254,8 +256,9 @@ export const kFields = {
   ],
   "model-pricing": [
     { label: "Model", at: "selector", as: "models", required: true, placeholder: "provider/model" },
-    { label: "Input", at: "input_per_mtok", as: "number", required: true, hint: "US dollars per million tokens" },
-    { label: "Output", at: "output_per_mtok", as: "number", required: true },
-    { label: "Cached input", at: "cached_input_per_mtok", as: "number", hint: "Empty: as other input" },
+    { label: "Input", column: "Input / 1M", usd: true, at: "input_per_mtok", as: "number", required: true, hint: "US dollars per million tokens" },
+    { label: "Output", column: "Output / 1M", usd: true, at: "output_per_mtok", as: "number", required: true },
+    { label: "Cached input", column: "Cached / 1M", usd: true, at: "cached_input_per_mtok", as: "number", hint: "Empty: as other input" },
+    { label: "Per request", usd: true, at: "per_request", as: "number", hint: "US dollars, in addition to the tokens" },
   ],
 } satisfies Record<string, readonly FieldSpec[]>;

@@ -165,7 +165,7 @@ export const kSections: readonly Section[] = [
 ];
 
 // What the button says, and the title of the dialog.
-export const addOf = (kind: Kind) => `Add ${/^[aeiou]/.test(kind.one) ? "an" : "a"} ${kind.one}…`;
+export const addOf = (kind: Kind) => `Add ${/^([aeiou]|MCP)/.test(kind.one) ? "an" : "a"} ${kind.one}…`;
 
 export const sectionOf = (kind: string) => kSections.find((section) => section.kinds.includes(kind)) ?? kSections[0]!;
 

@@ -134,7 +134,7 @@ export const useRequests = (query: Record<string, string>, range: Range, refresh
 export const useChanges = (filter: Record<string, string>, range: Range, refresh: Refresh) =>
   useInfiniteQuery<Answer<LogPage<Change>>, ApiError, Answer<LogPage<Change>>, readonly unknown[], string>({
     queryKey: ["audit", "log", filter, range],
-    queryFn: ({ pageParam, signal }) => get(`audit/log?${queryOf({ ...filter, ...boundsOf(range), page_size: "200", page_token: pageParam })}`, signal),
+    queryFn: ({ pageParam, signal }) => get(`audit/log?${queryOf({ ...filter, ...boundsOf(range), page_token: pageParam })}`, signal),
     initialPageParam: "",
     getNextPageParam: (last) => last.data.next_page_token || undefined,
     select: ({ pages }) => {
