@@ -25,13 +25,19 @@ unexpected-methods = ["GET", "PUT", "POST", "DELETE", "OPTIONS", "PATCH", "TRACE
 [checks.positive_data_acceptance]
 expected-statuses = ["2xx", 400, 404, 409, 412, 422]
 """
-# An export is a stream of YAML documents, and schemathesis by itself reads only a single one.
+# An export is a stream of YAML documents, and schemathesis by itself reads only a single one. It also copies empty ids
+# from responses into paths, against their minLength, and its client then shortens the path to that of another route.
 HOOKS = """
 import schemathesis, yaml
 from schemathesis.core.media_types import YAML_MEDIA_TYPES
 @schemathesis.deserializer(*YAML_MEDIA_TYPES)
 def documents(context, response):
     return list(yaml.safe_load_all(response.content))
+@schemathesis.hook
+def before_call(context, case, kwargs):
+    for name, value in (case.path_parameters or {}).items():
+        if value == "":
+            case.path_parameters[name] = "unknown"
 """
 
 
