@@ -138,6 +138,23 @@ def test_a_person_is_found_in_any_case_but_teams_that_differ_in_case_stay_apart(
         assert [row["user_path"] for row in rows] == ["/Org/émile@example.com"]
 
 
+def test_a_team_without_keys_never_gets_the_requests_of_its_lower_case_twin(node: Node) -> None:
+    lower, upper = (
+        call(node, "POST", "auth-keys?wait=all", {"name": path, "user_path": path}) for path in ("/web", "/Web")
+    )
+    assert node.chat(lower["value"], model="unknown/x").status == 404
+    assert [node.chat(key["value"]).status for key in (lower, upper, upper)] == [200] * 3
+    until(lambda: len(call(node, "GET", "usage/log")["entries"]) == 4, "all are logged", 20)
+    node.ctl("keys", "update", upper["id"], "--user-path", "/shop")
+    assert call(node, "GET", "usage/summary?user_path=/Web&errors=true")["total"]["requests"] == 0
+    paths, token = [], ""
+    while not paths or token:
+        page = call(node, "GET", f"usage/log?user_path=/Web&page_size=2&page_token={token}")
+        paths += [row["user_path"] for row in page["entries"]]
+        token = page["next_page_token"]
+    assert paths == ["/Web"] * 2
+
+
 def test_cost_and_tokens_are_metrics_of_the_top_level_team(served: Cluster) -> None:
     def page() -> str:
         return str(served.nodes[0].request(served.nodes[0].dataplane_ops, "GET", "/metrics").body.decode())

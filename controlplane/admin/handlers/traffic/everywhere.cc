@@ -91,7 +91,7 @@ void Handlers::Own(const v1::HandoverRequest& r, Reply<v1::HandoverResponse> rep
 
 void Handlers::Handle(const Caller& c, const v1::ListUsageRequest& r, Reply<v1::ListUsageResponse> reply) {
   const auto is_empty = [](const v1::ListUsageResponse& out) { return out.entries().empty(); };
-  reply = OrAsPerson(*this, *deps_.store, c, r, is_empty, std::move(reply));
+  reply = PersonFallback(*this, *deps_.store, chores_->usage()).Wrap(c, r, is_empty, std::move(reply));
   const auto page = PageOf(r.page_size(), r.page_token());
   const auto request = std::make_shared<v1::ListUsageRequest>(r);
   if (const absl::Status status = page.ok() ? CompleteLogRequest(deps_.unix_ms(), request.get()) : page.status();

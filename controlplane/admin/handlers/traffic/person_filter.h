@@ -9,34 +9,47 @@
 #include <utility>
 
 #include "controlplane/admin/handlers/handlers.h"
+#include "controlplane/admin/handlers/traffic/keeper.h"
 
 namespace aurora::admin {
 
 // The path with its last segment in lower case. "" if that is the same path, or one that the caller may not see.
 std::string PathAsPerson(const Caller& caller, const std::string& typed_path);
-// Calls `then` on the store's thread. It gets true if the store cannot be read.
-void HasKeysAt(store::Store& store, const std::string& typed_path, std::function<void(bool)> then);
+// Calls `then` on another thread, with true if the path has keys or has ever had a request, or if that is not known.
+void IsPathInUse(store::Store& store, UsageKeeper& usage, const std::string& typed_path,
+                 std::function<void(bool)> then);
 
-// Wraps `reply`. If the response is empty and the filter's path has no keys, the call is repeated with PathAsPerson.
-template <class Request, class Response, class IsEmpty>
-Reply<Response> OrAsPerson(Handlers& handlers, store::Store& store, const Caller& caller, const Request& request,
-                           IsEmpty is_empty, Reply<Response> reply) {
-  const std::string person = PathAsPerson(caller, request.filter().user_path());
-  if (person.empty()) {
-    return reply;
-  }
-  const auto shared = std::make_shared<Reply<Response>>(std::move(reply));
-  return [=, &handlers, &store](absl::StatusOr<Response> response) {
-    if (!response.ok() || !is_empty(*response)) {
-      (*shared)(std::move(response));
-      return;
+class PersonFallback {
+ public:
+  PersonFallback(Handlers& handlers, store::Store& store, UsageKeeper& usage)
+      : handlers_(handlers), store_(store), usage_(usage) {}
+
+  // Wraps `reply`. If the response is empty and the filter's path is not in use, the call is repeated with
+  // PathAsPerson. The range, the page and the other filters have no part in that choice.
+  template <class Request, class Response, class IsEmpty>
+  Reply<Response> Wrap(const Caller& caller, const Request& request, IsEmpty is_empty, Reply<Response> reply) const {
+    const std::string person = PathAsPerson(caller, request.filter().user_path());
+    if (person.empty()) {
+      return reply;
     }
-    HasKeysAt(store, request.filter().user_path(), [=, &handlers](bool has_keys) {
-      Request again = request;
-      again.mutable_filter()->set_user_path(person);
-      has_keys ? (*shared)(response) : handlers.Handle(caller, again, std::move(*shared));
-    });
-  };
-}
+    const auto shared = std::make_shared<Reply<Response>>(std::move(reply));
+    return [=, *this](absl::StatusOr<Response> response) {
+      if (!response.ok() || !is_empty(*response)) {
+        (*shared)(std::move(response));
+        return;
+      }
+      IsPathInUse(store_, usage_, request.filter().user_path(), [=, &handlers = handlers_](bool in_use) {
+        Request again = request;
+        again.mutable_filter()->set_user_path(person);
+        in_use ? (*shared)(response) : handlers.Handle(caller, again, std::move(*shared));
+      });
+    };
+  }
+
+ private:
+  Handlers& handlers_;
+  store::Store& store_;
+  UsageKeeper& usage_;
+};
 
 }  // namespace aurora::admin

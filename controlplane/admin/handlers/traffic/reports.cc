@@ -321,7 +321,7 @@ void Handlers::Handle(const Caller& c, const v1::GetUsageSummaryRequest& r, Repl
   const auto key = static_cast<int>(grouping->Find("auth_key"));
   const bool by_key = static_cast<size_t>(key) < grouping->size();
   const auto is_empty = [](const Response& out) { return out.total().requests() == 0; };
-  reply = OrAsPerson(*this, *deps_.store, c, r, is_empty, std::move(reply));
+  reply = PersonFallback(*this, *deps_.store, chores_->usage()).Wrap(c, r, is_empty, std::move(reply));
   auto respond = [this, request, query, key, by_key,
                   reply = std::move(reply)](const absl::StatusOr<UsageKeeper::SharedReport>& report) mutable {
     if (!report.ok()) {
@@ -381,7 +381,7 @@ void Handlers::Handle(const Caller& c, const v1::ListTeamsRequest& r, Reply<v1::
     return out;
   };
   FromSpending<Response>({deps_, chores_->usage(), *worker_, ContinuesList(r)}, c, request, build,
-                         OrAsPerson(*this, *deps_.store, c, r, is_empty, std::move(reply)));
+                         PersonFallback(*this, *deps_.store, chores_->usage()).Wrap(c, r, is_empty, std::move(reply)));
 }
 
 }  // namespace aurora::admin

@@ -5,7 +5,7 @@ import { ActionButton } from "../components/action";
 import { Time } from "../components/basics";
 import { Menu } from "../components/menu";
 import { Cut, ListTable, Search, type Column } from "../components/table";
-import { count, usd } from "../format";
+import { count, exactUsd } from "../format";
 import { KeyName } from "../keys/name";
 import { DeleteDialog, EditDialog } from "../policy/dialogs";
 import { readField, type FieldSpec } from "../policy/fields";
@@ -26,7 +26,7 @@ const kNamedBy: Record<string, string> = { models: "id", "model-overrides": "sel
 
 function shownOf(field: FieldSpec, entity: Entity): string {
   const value = field.when === undefined || field.when(entity) ? readField(field, entity) : "";
-  if (field.as === "number") return value === "" || value === "0" ? "" : field.usd === true ? usd(Number(value)) : Number(value) >= 1000 ? count(Number(value)) : value;
+  if (field.as === "number") return value === "" || value === "0" ? "" : field.usd === true ? exactUsd(Number(value)) : Number(value) >= 1000 ? count(Number(value)) : value;
   return field.choices?.[value] ?? value.replaceAll("\n", ", ");
 }
 
