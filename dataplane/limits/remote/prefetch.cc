@@ -6,7 +6,7 @@
 namespace aurora::remote {
 namespace {
 
-uint64_t HashOfLimits(const std::vector<Part>& parts) {
+uint64_t HashOfLimits(std::span<const Part> parts) {
   uint64_t hash = 0;
   for (const Part& part : parts) {
     hash = hash * 1'000'003 + part.limit;
@@ -55,18 +55,13 @@ std::optional<Ticket> Prefetch::Use(Instant now, Demand& demand, const std::vect
   }
   const Ticket ticket = usable->ticket;
   demand.admissions.erase(usable);
-  std::vector<int64_t> units;
-  units.reserve(parts.size());
-  for (const Part& part : parts) {
-    units.push_back(part.units);
-  }
-  client_.Update(ticket, units, false);
-  return ticket;
+  return ticket;  // The rest of the estimate is not booked, because a hub refunds only what it has admitted.
 }
 
 // Only when half of them are used, so that one batch brings several.
 void Prefetch::Refill(Instant now, Demand& demand, std::vector<Part> parts) {
-  const size_t wanted = demand.has_room && client_.has_hub() ? demand.credit / kRequestsPerPrefetch : 0;
+  const bool has_room = std::ranges::equal(parts, demand.left, HasRoom);
+  const size_t wanted = has_room && client_.has_hub() ? demand.credit / kRequestsPerPrefetch : 0;
   if (wanted == 0 || demand.admissions.size() > wanted / 2) {
     return;
   }
@@ -80,13 +75,10 @@ void Prefetch::Refill(Instant now, Demand& demand, std::vector<Part> parts) {
 }
 
 std::optional<Grant> Prefetch::TakeVerdict(Ticket ticket) {
-  const std::span<const Part> running = client_.PartsOf(ticket);
-  const std::vector<Part> parts(running.begin(), running.end());  // a rejection ends the ticket
+  const uint64_t limits = HashOfLimits(client_.PartsOf(ticket));  // a rejection ends the ticket
   std::optional<Grant> verdict = client_.TakeVerdict(ticket);
-  if (const auto demand = demands_.find(HashOfLimits(parts)); demand != demands_.end() && verdict.has_value()) {
-    demand->second.has_room =
-        verdict->kind == Grant::Kind::kAdmitted &&
-        std::equal(parts.begin(), parts.end(), verdict->left.begin(), verdict->left.end(), HasRoom);
+  if (const auto demand = demands_.find(limits); demand != demands_.end() && verdict.has_value()) {
+    demand->second.left = verdict->kind == Grant::Kind::kAdmitted ? verdict->left : std::vector<int64_t>();
   }
   return verdict;
 }

@@ -44,7 +44,7 @@ class Prefetch {
   struct Demand {
     std::vector<Admission> admissions;  // the oldest first
     size_t credit = 0;                  // requests, minus kRequestsPerPrefetch for each unused admission
-    bool has_room = false;              // by the last verdict
+    std::vector<int64_t> left;          // of each limit, by the last verdict; empty: it was a rejection
     Instant last_request;
   };
 

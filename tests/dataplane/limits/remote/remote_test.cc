@@ -298,6 +298,26 @@ TEST_CASE("requests of a busy limit do not wait for the hub, and each counts exa
   CHECK(rig.prefetches[0].NextDeadline() == Instant::Never());
 }
 
+TEST_CASE("requests of a busy limit that fail cost nothing") {
+  constexpr int64_t kMax = 10'000'000;
+  BusyRig rig(1, 1, kMax);
+  for (int i = 0; i < 100; ++i) {
+    const Ticket ticket = rig.prefetches[0].Ask(rig.hubs.now().at, {{kDay, 1000}});
+    rig.Pass(100);
+    REQUIRE(rig.prefetches[0].TakeVerdict(ticket).value().kind == Kind::kAdmitted);
+    rig.End(0, ticket, 0);
+  }
+  rig.Pass(kPrefetchLasts.millis() + 10);
+  CHECK(rig.LeftAtRest() == kMax);
+}
+
+TEST_CASE("a large request among small ones is not prefetched at its own size") {
+  BusyRig rig(1, 1, 100'000);
+  rig.Burst(15, {kDay, 60});
+  CHECK(rig.Request(0, {kDay, 26'000}));
+  CHECK(rig.Request(0, {kDay, 72'000}));
+}
+
 TEST_CASE("every request waits if the limit is small, rarely used, a concurrency or an instance, or has changed") {
   CHECK(BusyRig(1, 1, kPrefetchRoom).Burst(100, {kDay, 1}) == 100);
   BusyRig rig(1, 1, 1'000'000);
