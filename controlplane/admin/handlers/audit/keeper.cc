@@ -94,6 +94,9 @@ absl::StatusOr<std::string> AuditKeeper::Request(bool all) {
     known->set_node_uid(log.uid);
     known->set_last_seq(log.last_seq);
   }
+  v1::AuditCopy* const own = request.add_known();  // a copy of it would take the room of the others
+  own->set_node_uid(deps().store->origin().node_uid);
+  own->set_last_seq(INT64_MAX);
   return request.SerializeAsString();
 }
 
