@@ -24,17 +24,25 @@ void DropBelowFloor(Row& row) {
   std::erase_if(row.version.counters, [&](const auto& entry) { return &entry != &*found && below(entry.second); });
 }
 
-void RaiseFloor(Row& row) {
+uint64_t TimedCounter(const Hlc& hlc) {
+  return kFirstTimed | (hlc.unix_ms << 16) | hlc.counter;
+}
+
+void RaiseFloor(Row& row, const Hlc& now) {
+  const uint64_t floor_max = TimedCounter({now.unix_ms - std::min(now.unix_ms, kFloorAgeMinMs), 0});
   std::vector<uint64_t> timed;
   for (const auto& [origin, counter] : row.version.counters) {
     if (counter >= kFirstTimed) {
       timed.push_back(counter);  // an earlier floor is the lowest of them
     }
   }
-  if (timed.size() > kTimedOriginsMax) {
-    std::sort(timed.begin(), timed.end(), std::greater());
-    row.version.Add({FloorOrigin(), timed[kTimedOriginsMax]});
-    DropBelowFloor(row);
+  std::sort(timed.begin(), timed.end(), std::greater());
+  for (size_t i = kTimedOriginsMax; i < timed.size(); ++i) {
+    if (timed[i] <= floor_max) {
+      row.version.Add({FloorOrigin(), timed[i]});
+      DropBelowFloor(row);
+      return;
+    }
   }
 }
 
@@ -92,6 +100,10 @@ const Sibling* Row::Newest() const {
   return it == siblings.end() ? nullptr : &*it;
 }
 
+bool HasFloor(const Row& row) {
+  return row.version.counters.contains(FloorOrigin());
+}
+
 Dot DotFor(const Row& row, const Dot& next, const Hlc& hlc) {
   const auto& counters = row.version.counters;
   const auto own = counters.find(next.origin);
@@ -99,7 +111,7 @@ Dot DotFor(const Row& row, const Dot& next, const Hlc& hlc) {
     return next;
   }
   // Above all that the row has, also if the clock is behind: the floor must never cover a write that has seen it.
-  uint64_t counter = kFirstTimed | (hlc.unix_ms << 16) | hlc.counter;
+  uint64_t counter = TimedCounter(hlc);
   for (const auto& [origin, seen] : counters) {
     counter = std::max(counter, seen + 1);
   }
@@ -143,7 +155,7 @@ Row WriteRow(const Row& row, const Dot& dot, const Hlc& hlc, const Write& write)
   if (write.spec.has_value()) {
     out.siblings = {Sibling{dot, *write.spec, hlc, write.deleted}};
     if (dot.counter >= kFirstTimed) {  // so a sibling above the floor always remains
-      RaiseFloor(out);
+      RaiseFloor(out, hlc);
     }
   }
   out.facts.Join(write.facts);

@@ -2,7 +2,7 @@
 // Source: docs/protocols/rows.md. Thread: values. Pure.
 // Always: `siblings` is sorted by dot without duplicates, and `version` covers each sibling's dot. Merge is
 // commutative, associative and idempotent. Facts only grow. A spec is opaque bytes and never changes after its write.
-// Bounds: edits keep `version` at kPlainOriginsMax + kTimedOriginsMax origins and the floor, plus concurrent writers.
+// Bounds: edits keep `version` at kPlainOriginsMax + kTimedOriginsMax origins and the floor, plus recent writers.
 #pragma once
 
 #include <compare>
@@ -87,6 +87,10 @@ struct Row {
 // their counter, so that one entry, the floor, can stand for all but the most recent of them.
 inline constexpr size_t kPlainOriginsMax = 16;
 inline constexpr size_t kTimedOriginsMax = 32;
+// Far more than clocks may differ, so that the floor covers no write that was made after it.
+inline constexpr uint64_t kFloorAgeMinMs = 600'000;
+
+bool HasFloor(const Row& row);
 
 // The dot for a write of `row`. `next`: the origin's next dot by number.
 Dot DotFor(const Row& row, const Dot& next, const Hlc& hlc);

@@ -89,7 +89,9 @@ absl::Status Writer::MergeOne(const RemoteRow& remote, uint64_t wall_ms, MergeRe
   if (row == entry.row) {
     return absl::OkStatus();  // nothing new, so no change entry: this ends the relaying of a row
   }
-  if (entry.row.version == remote.row.version && row.version == entry.row.version) {
+  // A write below the floor brings its facts and leaves no trace in the version.
+  const bool old_facts = replication::HasFloor(row) && row.siblings == entry.row.siblings;
+  if (entry.row.version == remote.row.version && row.version == entry.row.version && !old_facts) {
     result.diverged.Add(remote.kind, remote.id);
   }
   std::optional<std::string> resolved;

@@ -139,11 +139,11 @@ Row WriteAsNewOrigin(const Row& row, uint64_t n, uint64_t ms, const Write& write
   return WriteRow(row, DotFor(row, MakeDot(n, 1), hlc), hlc, write);
 }
 
-// The row after each of `count` origins has edited it, one second apart.
+// The row after each of `count` origins has edited it, one minute apart.
 std::vector<Row> EditedByOrigins(uint64_t count) {
   std::vector<Row> rows(1);
   for (uint64_t n = 1; n <= count; ++n) {
-    rows.push_back(WriteAsNewOrigin(rows.back(), n, n * 1000, {std::to_string(n), false, {}}));
+    rows.push_back(WriteAsNewOrigin(rows.back(), n, n * 60'000, {std::to_string(n), false, {}}));
   }
   return rows;
 }
@@ -162,20 +162,32 @@ TEST_CASE("a concurrent write is a conflict unless more than 32 origins have wri
   const std::vector<Row> rows = EditedByOrigins(200);
   Write write{"cut off", false, {}};
   write.facts.revoked.insert("secret");
-  const Row cut_off = WriteAsNewOrigin(rows[100], 5000, 100'500, write);
+  const Row cut_off = WriteAsNewOrigin(rows[100], 5000, 6'030'000, write);
   CHECK(Merge(rows[100 + kTimedOriginsMax], cut_off).siblings.size() == 2);
   const Row merged = Merge(rows[101 + kTimedOriginsMax], cut_off);
   CHECK(merged.siblings == rows[101 + kTimedOriginsMax].siblings);
   CHECK(merged.facts.revoked.contains("secret"));
   SECTION("a recent write to an old copy stays") {
     for (const size_t copy : {0U, 5U, 100U}) {
-      CHECK(Merge(rows[200], WriteAsNewOrigin(rows[copy], 5000, 199'500, write)).siblings.size() == 2);
+      CHECK(Merge(rows[200], WriteAsNewOrigin(rows[copy], 5000, 11'970'000, write)).siblings.size() == 2);
     }
   }
   SECTION("a clock that is behind loses no write") {
     const Row behind = WriteAsNewOrigin(rows[200], 5000, 1, write);
     CHECK(Merge(rows[200], behind).siblings.at(0).spec == "cut off");
   }
+}
+
+TEST_CASE("a burst of origins replaces no write of a node whose clock is a minute behind") {
+  const Row start = EditedByOrigins(20).back();
+  Row row = start;
+  constexpr uint64_t kNowMs = 10'000'000;
+  for (uint64_t n = 100; n < 200; ++n) {
+    row = WriteAsNewOrigin(row, n, kNowMs + n, {"burst", false, {}});
+  }
+  CHECK(Merge(row, WriteAsNewOrigin(start, 5000, kNowMs - 60'000, {"late", false, {}})).siblings.size() == 2);
+  row = WriteAsNewOrigin(row, 200, kNowMs + 2 * kFloorAgeMinMs, {"later", false, {}});
+  CHECK(row.version.counters.size() == kPlainOriginsMax + kTimedOriginsMax + 1);
 }
 
 TEST_CASE("merge keeps its laws and a value while origins come and go and clocks differ") {
@@ -192,7 +204,7 @@ TEST_CASE("merge keeps its laws and a value while origins come and go and clocks
         continue;
       }
       last[i] = rng.OneIn(3) ? Dot{last[i].origin, last[i].counter + 1} : MakeDot(step, 1);
-      const Hlc hlc{step + rng.Below(100), 0};
+      const Hlc hlc{(step + rng.Below(100)) * 60'000, 0};
       const Write write{rng.OneIn(4) ? std::nullopt : std::optional(std::to_string(step)), false, {}};
       const Row before = std::exchange(nodes[i], WriteRow(nodes[i], DotFor(nodes[i], last[i], hlc), hlc, write));
       const auto& [a, b, c] = nodes;

@@ -169,11 +169,11 @@ TEST_CASE("no table of aurora.db is larger after a thousand hubs have edited a r
     REQUIRE(writer.Begin().ok());
     for (uint64_t hub = first; hub <= last; ++hub) {
       const std::string uid = "hub" + std::to_string(hub);
-      const replication::Hlc hlc{kWall + hub, 0};
+      const replication::Hlc hlc{kWall + hub * 60'000, 0};
       row = WriteRow(row, DotFor(row, {{uid, hub}, 1}, hlc), hlc, {uid, false, {}});
       REQUIRE(writer.OpenFeed(uid, std::vector<FeedEpoch>{{hub, 1}}).ok());
       const std::vector<WireRow> rows = {Wire(std::string(schema::kAlias), "a", row)};
-      const auto merged = writer.Merge(std::span(rows), uid, FeedRange{hub, Lane::kBulk, 0, 1}, kWall + hub);
+      const auto merged = writer.Merge(std::span(rows), uid, FeedRange{hub, Lane::kBulk, 0, 1}, hlc.unix_ms);
       REQUIRE((merged.ok() && merged->changed == 1));
     }
     REQUIRE(ForgetFormerPeers(writer.db(), {}).ok());

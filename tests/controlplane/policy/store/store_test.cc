@@ -107,8 +107,6 @@ TEST_CASE(
     CHECK(dot.origin == replication::Origin{std::string(kUid), epoch});
     CHECK((epoch <= replication::kPlainOriginsMax ? dot.counter == 1 : dot.counter > last_counter));
     last_counter = dot.counter;
-    CHECK(written->entry.row.version.counters.size() ==
-          std::min<size_t>(epoch, replication::kPlainOriginsMax + replication::kTimedOriginsMax + 1));
     CHECK(last < written->entry.row.siblings[0].hlc);
     last = written->entry.row.siblings[0].hlc;
     CHECK(store.head() == schema::Position{epoch, epoch});
