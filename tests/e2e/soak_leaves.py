@@ -392,3 +392,27 @@ def test_tools_up_starts_64_nodes(tmp_path_factory):
         assert [request((host, int(port)), "GET", "/readyz").status for host, port in hosts] == [200] * 64
     finally:
         subprocess.run([tools / "down", "--home", home, "--wipe"], check=True, timeout=200)
+
+
+def test_a_hub_with_a_long_audit_log_gets_the_logs_of_nodes_that_are_gone_again():
+    def copied(node):
+        copies = f"file:{node.state}/audit_copies.db?mode=rw"
+        with suppress(sqlite3.Error), closing(sqlite3.connect(copies, uri=True)) as db:
+            return dict(db.execute("SELECT node_id, last_seq FROM log"))
+        return {}
+
+    with elastic(names=("n1", "n2")) as cluster:
+        first, second = cluster.nodes
+        gone = cluster.join("gone", CLUSTER_HUB="always")
+        new_key(gone, "by-gone")
+        shut_down(gone)
+        for weight in range(1, 901):  # more than one response holds
+            alias = {"context_window_fallbacks": [f"demo/{n}" + "x" * 100 for n in range(4)]}
+            alias["targets"] = [{"model": "demo/demo", "weight": weight}]
+            assert cluster.rest(first, "PUT", "aliases/x?wait=local", alias).status in (200, 201)
+        until(lambda: copied(second).get("n1", 0) >= 900, "the other hub has the long log", 60)
+        first.kill("controlplane")
+        for file in Path(first.state).glob("audit_copies.db*"):
+            file.unlink()
+        first.spawn("controlplane")
+        until(lambda: copied(first).get("gone"), lambda: copied(first), 60)
