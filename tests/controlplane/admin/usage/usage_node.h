@@ -76,7 +76,8 @@ class Node {
       batch.Add(row);
       REQUIRE(insert.Bind(1, row.id).Bind(2, row.started_at_us).BindBlob(3, batch.Finish()).Run().ok());
     }
-    REQUIRE(std::move(tx).Commit().ok());
+    const absl::Status committed = std::move(tx).Commit();
+    REQUIRE(committed.ok());
   }
   void DeleteLogBefore(int64_t ms) {
     sqlite::Database db = Must(schema::OpenTrafficForWrite(traffic_path()));
