@@ -72,8 +72,9 @@ def test_an_idle_replicate_stream_costs_little(trio):
         for n in trio.nodes:
             if (value := metric(n, name)) != last.get(n, (0, 0))[0]:
                 last[n] = value, time.monotonic()
-        return len(last) == 3 and all(time.monotonic() - at > 3 for _, at in last.values())
-    until(quiet, "nothing is exchanged for 3 s", 60)
+        return len(last) == 3 and all(time.monotonic() - at > 1 for _, at in last.values())
+    # Each of the three nodes polls every 4 s, so a longer pause depends on when they started.
+    until(quiet, "nothing is exchanged for 1 s", 60)
     begin, before = time.monotonic(), [metric(n, name) for n in trio.nodes]
     until(lambda: time.monotonic() - begin >= IDLE, "the time is over", IDLE + 30)
     seconds = time.monotonic() - begin
