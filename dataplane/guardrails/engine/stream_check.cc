@@ -230,6 +230,9 @@ bool StreamCheck::TakeParsed(std::string_view raw, std::string_view data, std::s
   if (framed && !frame.valid) {
     return TakeUnread(raw, out, report);
   }
+  if (frame.exception && !Finish(kEverything, out, report)) {
+    return false;
+  }
   if (data.empty()) {
     out += raw;
     return true;
@@ -254,8 +257,10 @@ bool StreamCheck::TakeParsed(std::string_view raw, std::string_view data, std::s
   report.checked = true;
   Edits edits;
   const Envelope envelope(raw, data);
+  // Finish writes before this event, so nothing of the event's own text may be left for it.
+  const bool ends = std::ranges::find(read.ended, kEverything) != read.ended.end();
   for (const EventTexts::Part& part : read.parts) {
-    if (!Check({root, part.group, part.last, envelope}, part.text, edits, report)) {
+    if (!Check({root, part.group, part.last || ends, envelope}, part.text, edits, report)) {
       return false;
     }
   }

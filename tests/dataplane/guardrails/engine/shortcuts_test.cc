@@ -14,6 +14,7 @@
 #include "dataplane/guardrails/engine/clean_texts.h"
 #include "dataplane/guardrails/engine/injection.h"
 #include "dataplane/guardrails/engine/patterns.h"
+#include "dataplane/http/payload/frame.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "tests/dataplane/guardrails/engine/clients.h"
 #include "tests/support/test.h"
@@ -321,22 +322,35 @@ TEST_CASE("events with a known shape are checked like events that are parsed") {
   }
 }
 
-TEST_CASE("text that was kept back goes out before an error event") {
+TEST_CASE("buffered text is sent in order and before an error event") {
   const std::shared_ptr<const Plan> plan = Compiler().Compile({std::make_shared<Guardrail>(NoSecrets())}, false);
+  std::string exception;
+  llm::BeginFrame("throttlingException", true, exception);
+  llm::EndFrame(0, exception += R"({"message":"Overloaded"})");
   const std::vector<std::vector<std::string>> streams = {
-      {R"({"type":"content_block_delta","index":0,"delta":{"type":"text_delta","text":"a secret"}})",
-       R"({"type":"error","error":{"type":"overloaded_error","message":"Overloaded"}})"},
-      {R"({"choices":[{"index":0,"delta":{"content":"a secret"}}]})", R"({"error":{"message":"Overloaded"}})"}};
+      {Event("", R"({"type":"content_block_delta","index":0,"delta":{"type":"text_delta","text":"first secret"}})"),
+       Event("", R"({"type":"error","error":{"type":"overloaded_error","message":"Overloaded"}})")},
+      {Event("", R"({"choices":[{"index":0,"delta":{"content":"first secret"}}]})"),
+       Event("", R"({"error":{"message":"Overloaded"}})")},
+      {Event("", R"({"choices":[{"index":0,"delta":{"content":"first secret"}}],"error":{"message":"Overloaded"}})")},
+      {Event("", R"({"candidates":[{"content":{"parts":[{"text":"first secret"}]}}]})"),
+       Event("", R"({"error":{"code":503,"message":"Overloaded"}})")},
+      {Event("", R"({"type":"response.output_text.delta","output_index":0,"delta":"first secret"})"),
+       Event("", R"({"type":"response.failed","response":{"error":{"message":"Overloaded"}}})")},
+      {FrameWith("contentBlockDelta", R"({"contentBlockIndex":0,"delta":{"text":"first secret"}})"), exception}};
   for (const std::vector<std::string>& stream : streams) {
     Workspace work;
     StreamCheck check(*plan, work);
     Report report;
     std::string out;
-    for (const std::string& data : stream) {
-      const std::string raw = Event("", data);
-      REQUIRE(check.Take(raw, std::string_view(raw).substr(raw.find('{'), data.size()), out, report));
+    for (const std::string_view raw : stream) {
+      const std::string_view data = raw.starts_with('\0') ? llm::ReadFrame(raw).payload : raw.substr(6, raw.size() - 8);
+      REQUIRE(check.Take(raw, data, out, report));
     }
-    CHECK(out.find(R"("secret")") < out.find("Overloaded"));
+    INFO(out);
+    CHECK(out.find("Overloaded") != std::string::npos);
+    CHECK(out.find("first") < out.find("secret"));
+    CHECK(out.find("secret") < out.find("Overloaded"));
   }
 }
 
