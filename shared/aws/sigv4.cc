@@ -6,6 +6,7 @@
 
 #include "shared/base/civil.h"
 #include "shared/crypto/encoding.h"
+#include "shared/http/query.h"
 #include "shared/http/url.h"
 
 namespace aurora::aws {
@@ -51,10 +52,8 @@ void AppendPath(std::string_view path, std::string& out) {
 void AppendQuery(std::string_view query, std::string& out) {
   std::vector<std::pair<std::string_view, std::string_view>> parameters;
   while (!query.empty()) {
-    const std::string_view parameter = query.substr(0, query.find('&'));
-    query.remove_prefix(std::min(parameter.size() + 1, query.size()));
-    const size_t equals = std::min(parameter.find('='), parameter.size());
-    parameters.emplace_back(parameter.substr(0, equals), parameter.substr(std::min(equals + 1, parameter.size())));
+    const http::QueryParameter parameter = http::TakeParameter(query);
+    parameters.emplace_back(parameter.name, parameter.value.value_or(""));
   }
   std::sort(parameters.begin(), parameters.end());
   for (const auto& [name, value] : parameters) {

@@ -9,6 +9,7 @@
 #include "shared/base/status.h"
 #include "shared/crypto/encoding.h"
 #include "shared/crypto/sha256.h"
+#include "shared/http/query.h"
 #include "shared/http/url.h"
 
 namespace aurora::openid {
@@ -143,14 +144,11 @@ absl::StatusOr<Tokens> ParseTokens(int status, std::string_view body) {
 
 std::string Parameter(std::string_view query, std::string_view name) {
   while (!query.empty()) {
-    const size_t end = std::min(query.find('&'), query.size());
-    const std::string_view pair = query.substr(0, end);
-    query.remove_prefix(std::min(end + 1, query.size()));
-    const size_t equals = std::min(pair.find('='), pair.size());
-    std::string value(pair.substr(std::min(equals + 1, pair.size())));
+    const http::QueryParameter parameter = http::TakeParameter(query);
+    std::string value(parameter.value.value_or(""));
     std::replace(value.begin(), value.end(), '+', ' ');
     std::string decoded;
-    if (pair.substr(0, equals) == name && http::PercentDecode(value, decoded)) {
+    if (parameter.name == name && http::PercentDecode(value, decoded)) {
       return decoded;
     }
   }

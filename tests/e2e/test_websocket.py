@@ -208,7 +208,7 @@ def test_revocation_ends_a_session(gateway, voice, path, inside):
     assert status_of(gateway, key, path) == 401
 
 
-def test_nothing_outlives_the_token_that_opened_it(voice):
+def test_an_expired_token_ends_its_client_secrets_and_the_next_turn(voice):
     issuer = Issuer()
     with contextlib.ExitStack() as stack:
         stack.callback(issuer.stop)

@@ -2,7 +2,8 @@
 // next requests need no round trip. To the hub they are ordinary requests.
 // Source: docs/protocols/hubs.md#limits. Pure: call Expire() before Client::Next(), and at NextDeadline().
 // Thread: that of the client. Bounds: kPrefetchMax admissions for each set of limits, each for kPrefetchLasts.
-// Always: an admission that is not used is refunded, and there is at most one such for kRequestsPerPrefetch requests.
+// Always: at most one admission per kRequestsPerPrefetch requests goes unused. It is refunded unless the hub changes
+// or the leaf is killed.
 #pragma once
 
 #include <cstddef>

@@ -15,7 +15,8 @@ namespace aurora::admin {
 
 // The path with its last segment in lower case. "" if that is the same path, or one that the caller may not see.
 std::string PathAsPerson(const Caller& caller, const std::string& typed_path);
-// Calls `then` on another thread, with true if the path has keys or has ever had a request, or if that is not known.
+// Calls `then` on another thread, with true if the path has keys or has ever had a request, or if a read fails. Rows
+// that only an unreachable node has are not seen.
 void IsPathInUse(store::Store& store, UsageKeeper& usage, const std::string& typed_path,
                  std::function<void(bool)> then);
 

@@ -45,7 +45,7 @@ TranslateJob::TranslateJob(const translation::Task& task, std::string_view other
 
 void TranslateJob::Run() {
   const auto own = std::make_unique<dialect::Workspace>();
-  own->pause = [this] { (void)cancelled(); };
+  own->pause = [this] { (void)cancelled(); };  // the driver yields the core in this call
   own->Pause();
   translation_ = std::make_unique<translation::Translation>(*own, task_);
   translation_->MoveTo(workspace_);
