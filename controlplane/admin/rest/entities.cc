@@ -119,10 +119,11 @@ EntityRoutes::EntityRoutes(std::span<const kinds::Kind> kinds) {
 
 void EntityRoutes::Add(const kinds::Kind& kind) {
   const std::string_view all = patterns_.emplace_back(kind.rest);
-  const std::string_view one = patterns_.emplace_back(std::string(kind.rest) + "/*name");
+  const bool versioned = kind.writes == kinds::Writes::kVersions;
+  const std::string_view one = patterns_.emplace_back(std::string(kind.rest) + (versioned ? "/*id" : "/*name"));
   routes_.push_back({Method::kGet, all, kPageParameters, ListEntities, {"ListEntities"}, &kind});
   routes_.push_back({Method::kPost, all, kWriteParameters, PutEntity, {"PutEntity", kWritten}, &kind});
-  if (kind.writes == kinds::Writes::kVersions) {
+  if (versioned) {
     const std::string_view deactivate = patterns_.emplace_back(std::string(one) + "/deactivate");
     routes_.push_back(
         {Method::kPost, deactivate, kWriteParameters, DeactivateEntity, {"DeactivateEntity", kWritten}, &kind});

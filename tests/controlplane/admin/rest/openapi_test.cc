@@ -60,6 +60,13 @@ TEST_CASE("the description needs no token, names each operation once, and define
   }
 }
 
+TEST_CASE("a workflow is addressed by its id, because its name is only a label") {
+  const nlohmann::json paths = Described("openapi.json")["paths"];
+  CHECK(paths.contains("/admin/api/v1/workflows/{id}"));
+  CHECK(paths.contains("/admin/api/v1/workflows/{id}/deactivate"));
+  CHECK(paths.contains("/admin/api/v1/guardrails/{name}"));
+}
+
 TEST_CASE("the schema of policy files has every kind that files hold") {
   const nlohmann::json document = Described("policy.schema.json");
   const std::set<std::string> described = document["$defs"]["Document"]["properties"]["kind"]["enum"];
