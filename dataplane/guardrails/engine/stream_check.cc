@@ -89,6 +89,22 @@ StreamCheck::Envelope::Envelope(std::string_view raw, std::string_view data) : f
   }
 }
 
+void StreamCheck::Envelope::AppendEdited(std::string_view raw, std::string_view data, Edits& edits,
+                                         std::string& out) const {
+  if (edits.empty()) {
+    out += raw;
+  } else if (!frame && data.data() >= raw.data() && data.data() < raw.data() + raw.size()) {
+    edits.Apply(raw, out);
+  } else {
+    const size_t begin = out.size();
+    out += before;
+    const size_t body = out.size();
+    edits.Apply(data, out);
+    std::replace(out.begin() + static_cast<ptrdiff_t>(body), out.end(), '\n', ' ');
+    Close(begin, out);
+  }
+}
+
 void StreamCheck::Envelope::Close(size_t begin, std::string& out) const {
   if (frame) {
     llm::EndFrame(begin, out);
@@ -278,18 +294,7 @@ bool StreamCheck::TakeParsed(std::string_view raw, std::string_view data, std::s
   if (!plan_.output.stages.empty()) {
     edits.HideLogprobs(work_->texts);
   }
-  if (edits.empty()) {
-    out += raw;
-  } else if (!envelope.frame && data.data() >= raw.data() && data.data() < raw.data() + raw.size()) {
-    edits.Apply(raw, out);
-  } else {
-    const size_t begin = out.size();
-    out += envelope.before;
-    const size_t body = out.size();
-    edits.Apply(data, out);
-    std::replace(out.begin() + static_cast<ptrdiff_t>(body), out.end(), '\n', ' ');
-    envelope.Close(begin, out);
-  }
+  envelope.AppendEdited(raw, data, edits, out);
   return true;
 }
 

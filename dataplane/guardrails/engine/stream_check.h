@@ -67,6 +67,7 @@ class StreamCheck {
   // What stands around the data of an event: the lines of a server-sent event, or Amazon's frame.
   struct Envelope {
     Envelope(std::string_view raw, std::string_view data);
+    void AppendEdited(std::string_view raw, std::string_view data, Edits& edits, std::string& out) const;
     // Must be called when `out` holds from `begin` on what stands before the data, and the data.
     void Close(size_t begin, std::string& out) const;
 
