@@ -4,6 +4,7 @@
 #include "controlplane/admin/usage/weeks.h"
 #include "shared/base/rng.h"
 #include "tests/controlplane/admin/usage/usage_node.h"
+#include "tests/support/table_sizes.h"
 
 namespace aurora::traffic {
 namespace {
@@ -214,6 +215,30 @@ TEST_CASE("the totals of a node of version 0.2 count once, and are kept for as l
   REQUIRE(totals->MoveInto(a.blocks(), later).ok());
   CHECK(a.Cost(later, {}, totals.get()) == cost);
   CHECK(a.Cost(later) == cost);
+}
+
+TEST_CASE("usage_totals.db keeps nothing of a thousand former nodes of version 0.2") {
+  Node a("a");
+  const std::unique_ptr<Totals> totals = Must(Totals::Open(a.path("usage_totals.db"), {"uid of a", "a"}));
+  sqlite::Database db = Must(sqlite::Database::Open(a.path("usage_totals.db"), {}));
+  const testing::TableSizes before = testing::SizesOfTables(db);
+  v1::UsageTotalsResponse response;
+  for (int i = 0; i < 1000; ++i) {
+    v1::NodeTotals* const node = response.add_nodes();
+    node->set_node_uid("uid" + std::to_string(i));
+    node->set_node_id("old" + std::to_string(i));
+    node->set_as_of_ms(kNow);
+    v1::UsageTotal* const total = node->add_totals();
+    total->set_hour(kNow / kHourMs - 24 * (i % 20));
+    total->set_requests(1);
+    total->set_cost_nano_usd(1);
+  }
+  REQUIRE(Must(totals->Learn(response, kNow)));
+  const int64_t later = kNow + kFoldAfterMs;
+  REQUIRE(totals->MoveInto(a.blocks(), later).ok());
+  REQUIRE(totals->Prune(later).ok());
+  CHECK(testing::GrownTables(before, testing::SizesOfTables(db)).empty());
+  CHECK(a.Cost(later) == 1000);
 }
 
 TEST_CASE("version 0.2 gets and gives the sums of a whole log") {
