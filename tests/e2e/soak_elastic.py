@@ -7,10 +7,9 @@ import sqlite3
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, contextmanager, suppress
+from contextlib import contextmanager, suppress
 
 import pytest
-import usage_rows
 from elastic import PLANES, admitted, elastic, eventually, kill, new_key, shut_down
 from failover import ActivePassive
 from load import Load
@@ -192,38 +191,6 @@ def test_replacing_every_disk_loses_nothing(ending):
             eventually(lambda node=node: cluster.requests(node), 93)
             eventually(lambda node=node: len(cluster.audited(node, "by-")), 4)
             eventually(lambda node=node: cluster.limit(node, key_id)["left"], 1000 - 93)
-
-
-def test_closed_days_keep_their_sums_and_name_no_node():
-    def sql(node, query):
-        with closing(sqlite3.connect(f"{node.state}/usage_sums.db")) as db, db:
-            return db.execute(query).fetchall()
-
-    def total(node):
-        return int(cluster.get(node, "usage/summary?since=2020-01-01T00:00:00Z")["total"]["requests"])
-
-    with elastic(AURORA_STORAGE_TRAFFIC_MAX_AGE="90d") as cluster:
-        nodes, now_s = cluster.nodes, int(time.time())
-        for node, name in zip(nodes, ("n1", "n2", "n3"), strict=True):
-            ids = [(now_s - days * 86_400) * 1_000_000 for days in (60, 50, 40, 1)]
-            rows = [usage_rows.Row(i, "key", "/team", "demo", "demo", 200, "success", 0, 1, 1, 5) for i in ids]
-            usage_rows.write(f"{node.state}/traffic.db", name, rows)
-        for node in nodes:
-            eventually(lambda node=node: sql(node, "SELECT TOTAL(requests) FROM block"), [(12,)], 60)
-        # The data planes go on with their logs of 90 days, whose rows must not count a second time.
-        for node in nodes[:2]:
-            node.kill("controlplane")
-            sql(node, "UPDATE block SET stored_ms = stored_ms - 7200000")
-            node.extra_env["AURORA_STORAGE_TRAFFIC_MAX_AGE"] = "30d"
-            node.spawn("controlplane")
-        closed = f"SELECT source, requests FROM block WHERE day < {now_s // 86_400 - 30}"
-        for node in nodes:
-            eventually(lambda node=node: sql(node, closed), [("*", 3)] * 3, 120)
-            assert total(node) == 12
-        shut_down(nodes[2])
-        for hub in HUB:
-            node = cluster.join(f"new-{hub}", CLUSTER_HUB=hub)
-            eventually(lambda node=node: total(node), 12)
 
 
 def test_a_budget_is_rebuilt_from_the_usage_rows_after_all_nodes_were_killed():

@@ -11,9 +11,12 @@
 namespace aurora::traffic {
 namespace {
 
+// A node that has just started may still lack blocks, and should not fold before it has them.
+constexpr int64_t kHeldBeforeFoldMs = kHourMs;
 // Two hubs that folded different blocks soon fold the rest too. Only a conflict that lasts this long is decided by
 // size.
 constexpr int64_t kConflictLastsMs = kDayMs;
+constexpr int kDaysPerFold = 32;
 
 // Empty if no node would write this header.
 std::optional<Block> BlockOf(const v1::UsageBlockHeader& header, int64_t now_ms) {
@@ -29,13 +32,10 @@ std::optional<Block> BlockOf(const v1::UsageBlockHeader& header, int64_t now_ms)
   for (const v1::UsageSpan& span : header.spans()) {
     if (span.source().empty() || span.after_id() < 0 || span.last_id() <= span.after_id() ||
         span.last_id() / kDayUs != block.day || block.day > sums::kTimeMaxS / sums::kDayS ||
-        (span.source() != block.source && (!header.folded() || span.source() == kAllNodes))) {
+        (!header.folded() && span.source() != block.source)) {
       return std::nullopt;
     }
     block.last_id = std::max(block.last_id, span.last_id());
-  }
-  if (block.source == kAllNodes && (header.before_join() || block.last_id / 1000 > now_ms - kClosedAgeMinMs)) {
-    return std::nullopt;
   }
   return block;
 }
@@ -52,7 +52,6 @@ struct Overlap {
   int64_t priced_at_ms = 0;
   int64_t stored_ms = 0;
   bool any_folded = false;
-  bool any_before_join = false;
   bool all_covered = true;
 
   // False: they do not overlap.
@@ -74,7 +73,6 @@ struct Overlap {
     priced_at_ms = std::max(priced_at_ms, held.header.priced_at_ms());
     stored_ms = std::max(stored_ms, held.stored_ms);
     any_folded = any_folded || held.header.folded();
-    any_before_join = any_before_join || held.header.before_join();
     all_covered = all_covered && covered;
     return true;
   }
@@ -184,16 +182,10 @@ absl::StatusOr<bool> Blocks::Judge(const Block& block, std::vector<Block>* repla
   if (block.day < first_day) {
     return false;
   }
-  if (block.source == kAllNodes) {
-    return JudgeClosed(block, replaced);
-  }
   AURORA_ASSIGN_OR_RETURN(
       std::vector<Block> held,
-      FindBlocks(db_, block.source.empty() ? "day = ?1 AND ?2 = ''" : "day = ?1 AND source IN (?2, '', '*')", block.day,
+      FindBlocks(db_, block.source.empty() ? "day = ?1 AND ?2 = ''" : "day = ?1 AND source IN (?2, '')", block.day,
                  &block.source));
-  if (!block.header.before_join() && std::ranges::find(held, kAllNodes, &Block::source) != held.end()) {
-    return false;
-  }
   Coverage incoming;
   for (const v1::UsageSpan& span : block.header.spans()) {
     incoming[span.source()].Add(WithinDay(span));
@@ -212,24 +204,8 @@ absl::StatusOr<bool> Blocks::Judge(const Block& block, std::vector<Block>* repla
   if (!overlap.all_covered) {
     return more && header.folded() && block.stored_ms - overlap.stored_ms >= kConflictLastsMs;
   }
-  // Hubs must agree on the mark before the day is closed, or one would close over rows that another keeps apart.
-  if (!more && header.before_join() != overlap.any_before_join) {
-    return header.before_join();
-  }
   return more || replaced->size() > 1 || incoming != overlap.coverage || header.folded() != overlap.any_folded ||
          header.priced_at_ms() > overlap.priced_at_ms;
-}
-
-// A closed block names no node, so the one with the most requests is the most complete.
-absl::StatusOr<bool> Blocks::JudgeClosed(const Block& block, std::vector<Block>* replaced) {
-  AURORA_ASSIGN_OR_RETURN(*replaced, FindBlocks(db_, "day = ?1", block.day));
-  std::erase_if(*replaced, [](const Block& held) { return held.header.before_join(); });
-  int64_t requests = 0;
-  for (const Block& held : *replaced) {
-    requests += std::min(held.header.requests(), INT64_MAX - requests);
-  }
-  const bool closed = !replaced->empty() && replaced->front().source == kAllNodes;
-  return closed ? block.header.requests() > requests : block.header.requests() >= requests;
 }
 
 absl::StatusOr<bool> Blocks::Wants(const v1::UsageBlockHeader& header, int64_t now_ms) {
@@ -255,7 +231,7 @@ absl::Status Blocks::Store(const Block& block, std::string_view cells, bool offe
   if (daily.Total(sums::kRequests) != block.header.requests()) {
     return DataLoss("a usage block does not have the requests that its header names");
   }
-  if (block.header.folded() || block.source == kAllNodes) {
+  if (block.header.folded()) {
     folded_ids_.reset();
   }
   AURORA_ASSIGN_OR_RETURN(sqlite::Transaction tx, sqlite::Transaction::Begin(db_));
@@ -297,9 +273,9 @@ absl::Status Blocks::Offer(int64_t stored_until_ms) {
   return std::move(tx).Commit();
 }
 
-absl::Status Blocks::Merge(std::span<const Block> parts, MergeAs kind, int64_t now_ms) {
+absl::Status Blocks::Merge(std::span<const Block> parts, bool folded, int64_t now_ms) {
   v1::UsageBlockHeader header;
-  header.set_folded(kind == MergeAs::kFolded);
+  header.set_folded(folded);
   Coverage coverage;
   sums::Cells cells;
   sums::TimeUnit coarsest = sums::TimeUnit::kHour;
@@ -311,12 +287,6 @@ absl::Status Blocks::Merge(std::span<const Block> parts, MergeAs kind, int64_t n
     AddSpans(part.header, &coverage);
     header.set_priced_at_ms(std::max(header.priced_at_ms(), part.header.priced_at_ms()));
     header.set_longest_us(std::max(header.longest_us(), part.header.longest_us()));
-    header.set_before_join(header.before_join() || part.header.before_join());
-  }
-  if (kind == MergeAs::kClosed) {
-    const int64_t start_us = parts.front().day * kDayUs;
-    coverage.clear();
-    coverage[std::string(kAllNodes)].Add({std::max<int64_t>(start_us - 1, 0), start_us + kDayUs - 1});
   }
   std::string bytes = cells.Encode();
   if (coarsest != sums::TimeUnit::kHour) {
@@ -330,33 +300,59 @@ absl::Status Blocks::Merge(std::span<const Block> parts, MergeAs kind, int64_t n
   return block.has_value() ? Store(*block, bytes, true, parts) : Internal("the blocks cannot be merged");
 }
 
-absl::Status Blocks::EditHeaders(const std::string& source, absl::FunctionRef<void(v1::UsageBlockHeader&)> edit) {
-  AURORA_ASSIGN_OR_RETURN(std::vector<Block> blocks, FindBlocks(db_, "day >= ?1 AND source = ?2", 0, &source));
+absl::Status Blocks::Rename(const std::string& from, const std::string& to) {
+  AURORA_ASSIGN_OR_RETURN(std::vector<Block> blocks, FindBlocks(db_, "day >= ?1 AND source = ?2", 0, &from));
   AURORA_ASSIGN_OR_RETURN(sqlite::Transaction tx, sqlite::Transaction::Begin(db_));
   AURORA_ASSIGN_OR_RETURN(sqlite::Statement put,
                           db_.Prepare("UPDATE block SET source = ?2, header = ?3 WHERE id = ?1"));
   for (Block& block : blocks) {
-    edit(block.header);
+    for (v1::UsageSpan& span : *block.header.mutable_spans()) {
+      span.set_source(to);
+    }
     const std::string header = block.header.SerializeAsString();
-    AURORA_RETURN_IF_ERROR(put.Bind(1, block.id).BindText(2, block.header.spans(0).source()).BindBlob(3, header).Run());
+    AURORA_RETURN_IF_ERROR(put.Bind(1, block.id).BindText(2, to).BindBlob(3, header).Run());
   }
   return std::move(tx).Commit();
 }
 
-absl::Status Blocks::Rename(const std::string& from, const std::string& to) {
-  return EditHeaders(from, [&to](v1::UsageBlockHeader& header) {
-    for (v1::UsageSpan& span : *header.mutable_spans()) {
-      span.set_source(to);
+absl::StatusOr<NodeIds> Blocks::Departed(const NodeIds& members, int64_t now_ms) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s,
+                          db_.Prepare("SELECT source FROM block WHERE source <> '' GROUP BY source "
+                                      "HAVING MAX(last_id) < ?1 AND MAX(stored_ms) < ?2"));
+  s.Bind(1, (now_ms - kFoldAfterMs) * 1000).Bind(2, now_ms - kHeldBeforeFoldMs);
+  NodeIds departed;
+  while (true) {
+    AURORA_ASSIGN_OR_RETURN(const bool more, s.Step());
+    if (!more) {
+      return departed;
     }
-  });
+    if (!members.contains(s.Text(0))) {
+      departed.emplace(s.Text(0));
+    }
+  }
 }
 
-absl::Status Blocks::MarkBeforeJoin(const std::string& node_id) {
-  return EditHeaders(node_id, [](v1::UsageBlockHeader& header) { header.set_before_join(true); });
-}
-
-absl::StatusOr<int64_t> Blocks::LastClosedId() {
-  return db_.QueryInt64("SELECT COALESCE(MAX(last_id), 0) FROM block WHERE source = '*'");
+absl::StatusOr<bool> Blocks::Fold(const NodeIds& members, int64_t now_ms) {
+  AURORA_ASSIGN_OR_RETURN(NodeIds sources, Departed(members, now_ms));
+  sources.insert("");
+  std::map<int64_t, std::vector<Block>> days;
+  for (const std::string& source : sources) {
+    AURORA_ASSIGN_OR_RETURN(std::vector<Block> blocks, FindBlocks(db_, "last_id > ?1 AND source = ?2", 0, &source));
+    for (Block& block : blocks) {
+      days[block.day].push_back(std::move(block));
+    }
+  }
+  int folded = 0;
+  for (const auto& [day, parts] : days) {
+    if (parts.size() == 1 && parts.front().header.folded()) {
+      continue;
+    }
+    if (++folded > kDaysPerFold) {
+      return false;
+    }
+    AURORA_RETURN_IF_ERROR(Merge(parts, true, now_ms));
+  }
+  return true;
 }
 
 absl::StatusOr<const Blocks::FoldedIds*> Blocks::LastFoldedIds() {

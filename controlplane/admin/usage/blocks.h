@@ -12,7 +12,6 @@
 #include <string_view>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "aurora/v1/sums.pb.h"
 #include "controlplane/admin/sums/cells.h"
@@ -27,10 +26,8 @@ inline constexpr int64_t kHourUs = sums::kHourS * kSecondUs;
 inline constexpr int64_t kDayUs = sums::kDayS * kSecondUs;
 inline constexpr int64_t kHourMs = kHourUs / 1000;
 inline constexpr int64_t kDayMs = kDayUs / 1000;
-// The source of a closed block, which holds all rows of its day except those that were counted before a join.
-inline constexpr std::string_view kAllNodes = "*";
-// No closed block of a younger day is accepted: it would come from a node whose clock is wrong.
-inline constexpr int64_t kClosedAgeMinMs = 30 * kDayMs;
+// The blocks of a node that is no member are folded once its last request is this old.
+inline constexpr int64_t kFoldAfterMs = 2 * kDayMs;
 
 using Coverage = std::map<std::string, sums::Intervals, std::less<>>;  // by node id
 using NodeIds = std::set<std::string, std::less<>>;
@@ -41,7 +38,7 @@ void SetSpans(const Coverage& coverage, v1::UsageBlockHeader* header);
 struct Block {
   int64_t id = 0;
   int64_t day = 0;     // since 1970
-  std::string source;  // "": it is folded; kAllNodes: it is closed
+  std::string source;  // "": it is folded
   int64_t last_id = 0;
   int64_t stored_ms = 0;
   int64_t seq = 0;  // its place in this node's feed; 0: it is not offered yet
@@ -65,22 +62,19 @@ class Blocks {
   // Stores the block in place of those that it overlaps, if it supersedes them. Otherwise does nothing. With `offered`
   // it enters the feed at once.
   absl::Status Add(const v1::UsageBlockHeader& header, std::string_view cells, bool offered, int64_t now_ms);
-  enum class MergeAs { kSameNode, kFolded, kClosed };
   // Replaces blocks of one day by their sum.
-  absl::Status Merge(std::span<const Block> parts, MergeAs kind, int64_t now_ms);
+  absl::Status Merge(std::span<const Block> parts, bool folded, int64_t now_ms);
   absl::Status Remove(const Block& block);
   // Gives the blocks of a node another id. Only for blocks that no other node has.
   absl::Status Rename(const std::string& from, const std::string& to);
-  // Keeps the blocks of a single node apart from the closed days of the cluster that it joins.
-  absl::Status MarkBeforeJoin(const std::string& node_id);
   // Adds the blocks that were stored until this time to the feed.
   absl::Status Offer(int64_t stored_until_ms);
 
+  // Merges the blocks of nodes that are long gone into one for each day. False: more days are left.
+  absl::StatusOr<bool> Fold(const NodeIds& members, int64_t now_ms);
   // The last folded row of each node. Valid until a block is stored.
   using FoldedIds = std::map<std::string, int64_t>;
   absl::StatusOr<const FoldedIds*> LastFoldedIds();
-  // The end of the last closed day; 0: there is none.
-  absl::StatusOr<int64_t> LastClosedId();
   // Deletes the days before `days_since_ms`, and the hours of those before `hours_since_ms`.
   absl::Status Prune(int64_t days_since_ms, int64_t hours_since_ms);
   // The earliest day that is kept.
@@ -98,10 +92,9 @@ class Blocks {
   explicit Blocks(sqlite::Database db) : db_(std::move(db)) {}
   // False: the block is not taken. Otherwise `replaced` has those that it overlaps.
   absl::StatusOr<bool> Judge(const Block& block, std::vector<Block>* replaced);
-  absl::StatusOr<bool> JudgeClosed(const Block& block, std::vector<Block>* replaced);
-  absl::Status EditHeaders(const std::string& source, absl::FunctionRef<void(v1::UsageBlockHeader&)> edit);
   absl::Status Store(const Block& block, std::string_view cells, bool offered, std::span<const Block> replaced);
   absl::Status OfferOne(int64_t id);
+  absl::StatusOr<NodeIds> Departed(const NodeIds& members, int64_t now_ms);
 
   sqlite::Database db_;
   std::optional<FoldedIds> folded_ids_;  // computed when needed

@@ -29,10 +29,7 @@ absl::StatusOr<OwnSums> OwnSums::Open(Blocks& blocks, const std::string& node_id
     AURORA_RETURN_IF_ERROR(blocks.Set("node_id", node_id));
   }
   AURORA_ASSIGN_OR_RETURN(const int64_t was_shared, blocks.Number("shared"));
-  if (shared && was_shared == 0) {
-    AURORA_RETURN_IF_ERROR(blocks.MarkBeforeJoin(node_id));
-    AURORA_RETURN_IF_ERROR(blocks.Set("shared", 1));
-  }
+  AURORA_RETURN_IF_ERROR(shared && was_shared == 0 ? blocks.Set("shared", 1) : absl::OkStatus());
   return own;
 }
 
@@ -86,8 +83,7 @@ absl::StatusOr<bool> OwnSums::Count(int64_t now_ms) {
     }
   }
   AURORA_ASSIGN_OR_RETURN(const int64_t first_day, blocks_->FirstDay());
-  AURORA_ASSIGN_OR_RETURN(const int64_t closed_id, blocks_->LastClosedId());
-  const int64_t after_id = std::max({first_id - 1, state_.floor_id, closed_id, first_day * kDayUs - 1});
+  const int64_t after_id = std::max({first_id - 1, state_.floor_id, first_day * kDayUs - 1});
   AURORA_ASSIGN_OR_RETURN(const bool all, CountGaps(log, after_id, now_ms));
   AURORA_RETURN_IF_ERROR(all ? Compact(after_id, now_ms) : absl::OkStatus());
   return all;
@@ -184,8 +180,7 @@ absl::Status OwnSums::Compact(int64_t after_id, int64_t now_ms) {
       requests += blocks[--begin].header.requests();
     }
     if (end - begin > 1) {
-      AURORA_RETURN_IF_ERROR(
-          blocks_->Merge(std::span(blocks).subspan(begin, end - begin), Blocks::MergeAs::kSameNode, now_ms));
+      AURORA_RETURN_IF_ERROR(blocks_->Merge(std::span(blocks).subspan(begin, end - begin), false, now_ms));
     }
     end = begin;
   }

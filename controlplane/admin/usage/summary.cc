@@ -92,12 +92,12 @@ struct Summed {
 };
 
 Summed SummedOf(const Gaps& gaps, const OwnState& own) {
-  Summed summed{{}, std::max(own.floor_id, std::min(gaps.closed_id(), kTimeMaxUs))};
+  Summed summed{{}, own.floor_id};
   for (const v1::UsageCoverage& coverage : gaps.covered()) {
     if (coverage.source() != own.node_id) {
       continue;
     }
-    summed.floor_id = std::max(summed.floor_id, std::min(coverage.folded_id(), kTimeMaxUs));
+    summed.floor_id = std::clamp(coverage.folded_id(), own.floor_id, std::max(own.floor_id, kTimeMaxUs));
     summed.stale = coverage.priced_at_ms() < own.priced_at_ms;
     for (int i = 0; !summed.stale && i + 1 < coverage.bounds_size(); i += 2) {
       summed.ids.Add({coverage.bounds(i), coverage.bounds(i + 1)});
@@ -274,10 +274,6 @@ absl::Status Summary::ReadHeaders(const Sources& sources, Gaps* gaps) {
   std::map<std::string, v1::UsageCoverage> known;
   for (const Block& block : blocks_) {
     AddSpans(block.header, &coverage_);
-    if (block.source == kAllNodes) {
-      gaps->set_closed_id(block.last_id);
-      continue;
-    }
     for (const v1::UsageSpan& span : block.header.spans()) {
       v1::UsageCoverage& node = known[span.source()];
       node.set_folded_id(block.header.folded() ? std::max(node.folded_id(), span.last_id()) : node.folded_id());
@@ -434,7 +430,7 @@ absl::Status Summary::AddTotals(Totals& totals) {
 
 // A node whose kept sums are used gets `as_of` instead of `trouble`.
 absl::Status Summary::NoteAbsent(absl::FunctionRef<int64_t(const std::string&)> caught_up_ms) {
-  std::set<std::string> listed = {"", std::string(kAllNodes)};  // folded and closed blocks belong to no node
+  std::set<std::string> listed = {""};  // folded blocks belong to no node
   for (const v1::NodePart& part : report_.nodes) {
     listed.insert(part.node_id());
   }

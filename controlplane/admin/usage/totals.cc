@@ -5,7 +5,6 @@
 #include <string_view>
 #include <utility>
 
-#include "controlplane/admin/usage/folding.h"
 #include "shared/base/status.h"
 #include "shared/schema/totals_db.h"
 #include "shared/schema/traffic_db.h"

@@ -8,7 +8,6 @@
 
 #include "controlplane/admin/handlers/on_worker.h"
 #include "controlplane/admin/usage/feed.h"
-#include "controlplane/admin/usage/folding.h"
 #include "controlplane/admin/usage/summary.h"
 #include "controlplane/admin/usage/weeks.h"
 #include "shared/base/status.h"
@@ -224,10 +223,9 @@ void UsageKeeper::Upkeep() {
     const int64_t now_ms = deps().unix_ms();
     const config::Storage& storage = deps().config->storage;
     const int64_t log_since_ms = now_ms - storage.traffic_max_age.millis();
-    const int64_t hours_since_ms = log_since_ms - 2 * traffic::kDayMs;
     AURORA_ASSIGN_OR_RETURN(Files* const files, Opened());
-    AURORA_RETURN_IF_ERROR(
-        files->blocks.Prune(std::min(log_since_ms, now_ms - storage.usage_sums_max_age.millis()), hours_since_ms));
+    AURORA_RETURN_IF_ERROR(files->blocks.Prune(std::min(log_since_ms, now_ms - storage.usage_sums_max_age.millis()),
+                                               log_since_ms - 2 * traffic::kDayMs));
     if (const absl::StatusOr<traffic::Totals*> totals = OlderTotals(false); totals.ok()) {
       AURORA_RETURN_IF_ERROR((*totals)->MoveInto(files->blocks, now_ms));
       AURORA_RETURN_IF_ERROR((*totals)->Prune(std::min(log_since_ms, now_ms - 2 * traffic::kFoldAfterMs)));
@@ -236,13 +234,9 @@ void UsageKeeper::Upkeep() {
       state_->rewound_ms = now_ms;
       files->feed.Rewind();
     }
-    const std::string& own_id = deps().config->cluster.node_id;
-    state_->members.insert(own_id);
-    // A day stays open while logs have its rows, so that new prices reach it.
-    AURORA_ASSIGN_OR_RETURN(const bool closed,
-                            traffic::CloseOldDays(files->blocks, own_id, now_ms - hours_since_ms, now_ms));
-    AURORA_ASSIGN_OR_RETURN(const bool folded, traffic::FoldFormerNodes(files->blocks, state_->members, now_ms));
-    if (!closed || !folded) {
+    state_->members.insert(deps().config->cluster.node_id);
+    AURORA_ASSIGN_OR_RETURN(const bool all, files->blocks.Fold(state_->members, now_ms));
+    if (!all) {
       Background([this] { Upkeep(); });
     }
     return absl::OkStatus();

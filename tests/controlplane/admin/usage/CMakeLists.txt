@@ -1,2 +1,1 @@
-aurora_test(traffic_test SOURCES blocks_test.cc closed_days_test.cc summary_test.cc worker_test.cc
-  DEPS aurora::admin_usage aurora::schema)
+aurora_test(traffic_test SOURCES blocks_test.cc summary_test.cc worker_test.cc DEPS aurora::admin_usage aurora::schema)

@@ -169,8 +169,7 @@ TEST_CASE("hubs that fold different nodes at the same time lose none of them") {
 // Three hubs over ten days. Leaves join, serve and go, and now and then a hub is replaced by an empty one.
 struct SizesAfterChurn {
   testing::TableSizes kept;
-  testing::TableSizes closed;   // once those ten days are closed
-  testing::TableSizes expired;  // once they are past the retention
+  testing::TableSizes expired;  // once those ten days are past the retention
 };
 SizesAfterChurn TableSizesAfter(int departures) {
   Rng rng(static_cast<uint64_t>(departures));
@@ -237,30 +236,19 @@ SizesAfterChurn TableSizesAfter(int departures) {
   CHECK(hubs.back()->Number("SELECT SUM(LENGTH(cells)) FROM daily") < 1500);
   // To count each node once, a day's block lists those that served on that day.
   CHECK(hubs.back()->Number("SELECT SUM(LENGTH(header)) FROM block") < 500 + 32 * departures);
-  now += kCloseAfterMinMs + kDayMs;
-  hubs.front()->Serve({{now, 1}});
-  exchange(now);
-  exchange(now + kDayMs);
-  exchange(now + 2 * kDayMs);
-  for (const auto& hub : hubs) {
-    CHECK(hub->Cost(now + 2 * kDayMs) == cost + 1);
-  }
-  sizes.closed = testing::SizesOfTables(blocks.db());
-  CHECK(Must(blocks.LastFoldedIds())->empty());
   REQUIRE(blocks.Prune(now + kDayMs, now + kDayMs).ok());
   sizes.expired = testing::SizesOfTables(blocks.db());
+  CHECK(Must(blocks.LastFoldedIds())->empty());
   return sizes;
 }
 
-TEST_CASE("1000 joins and departures leave no more rows than 100 do, and no more bytes once their days are closed") {
+TEST_CASE("1000 joins and departures leave no more rows than 100 do, and their spans end with their day") {
   constexpr int64_t kLargerSumsBytes = 100;
   const SizesAfterChurn few = TableSizesAfter(100);
   const SizesAfterChurn many = TableSizesAfter(1000);
   CHECK(few.kept.at("block").rows == 11);  // one for each day
   CHECK(testing::GrownTables(few.kept, many.kept, INT32_MAX).empty());
   CHECK(testing::GrownTables(few.kept, many.kept, kLargerSumsBytes) == testing::TableNames{"block"});
-  CHECK(many.closed.at("block").rows == 12);
-  CHECK(testing::GrownTables(few.closed, many.closed, kLargerSumsBytes).empty());
   CHECK(testing::GrownTables(few.expired, many.expired, 1).empty());
   CHECK(many.expired.at("block").rows == 0);
 }

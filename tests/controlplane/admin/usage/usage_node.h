@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "controlplane/admin/usage/feed.h"
-#include "controlplane/admin/usage/folding.h"
 #include "controlplane/admin/usage/summary.h"
 #include "shared/schema/traffic_db.h"
 #include "tests/support/temp_dir.h"
@@ -90,9 +89,7 @@ class Node {
     }
   }
   void Fold(const NodeIds& members, int64_t now_ms) {
-    while (!Must(CloseOldDays(*blocks_, id_, 0, now_ms))) {
-    }
-    while (!Must(FoldFormerNodes(*blocks_, members, now_ms))) {
+    while (!Must(blocks_->Fold(members, now_ms))) {
     }
   }
   // Returns the bytes of cells that were sent.
