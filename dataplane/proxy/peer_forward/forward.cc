@@ -21,6 +21,8 @@ namespace {
 // the old promises have run out.
 constexpr int64_t kPauseMs = 40;
 constexpr int64_t kPauseSteps = 4;
+// A response that still flows proves the probe of its node wrong.
+constexpr Duration kFlowsWithin = Duration::Seconds(2);
 }  // namespace
 
 Forward::Forward(const Deps& deps, SavedHead head, const Caller& caller, std::string_view request_id)
@@ -321,10 +323,18 @@ void Forward::RoleChanged(Outbox& out) {
 
 // It may continue later and execute the request, so only the client can decide to send it again.
 void Forward::PeerFrozen(uint64_t peer_id, Outbox& out) {
-  if (Awaits(peer_id)) {
+  if (!Awaits(peer_id)) {
+    return;
+  }
+  const llm::ApiError error{502, "active_node_lost",
+                            "The active node stopped responding; the request may have been executed.", ""};
+  if (state_ == State::kSending) {
     DropUpstream(out);
-    Fail({502, "active_node_lost", "The active node stopped responding; the request may have been executed.", ""},
-         "Retry-After: 1\r\n", Ending::kLost, out);
+    Fail(error, "Retry-After: 1\r\n", Ending::kLost, out);
+  } else if (!client_blocked_ && deps_.context.now - heard_at_ >= kFlowsWithin) {
+    DropUpstream(out);
+    Break(error, out);
+    Finish(Ending::kLost, out);
   }
 }
 

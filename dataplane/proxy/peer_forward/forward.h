@@ -97,8 +97,10 @@ class Forward {
   void CloseAfterResponse() { close_ = close_ || !writer_.begun(); }  // a head that is out keeps its promise
   void PolicyChanged(exchange::Outbox& out);
   void RoleChanged(exchange::Outbox& out);
-  // The request was sent to this node (Serving::peer_id), and nothing of the response has arrived.
-  bool Awaits(uint64_t peer_id) const { return state_ == State::kSending && dialled_peer_ == peer_id; }
+  // The request was sent to this node (Serving::peer_id), and its response or session has not ended.
+  bool Awaits(uint64_t peer_id) const {
+    return (state_ == State::kSending || state_ == State::kRelaying) && dialled_peer_ == peer_id;
+  }
   // That node leads no more and does not react.
   void PeerFrozen(uint64_t peer_id, exchange::Outbox& out);
   void ShutDown(exchange::Outbox& out);
@@ -149,6 +151,7 @@ class Forward {
   Instant deadline_ = Instant::Never();
   Instant hold_until_ = Instant::Never();
   Instant held_since_;
+  Instant heard_at_;  // the last bytes of the response, or the end of a pause for the client
   size_t held_bytes_ = 0;
   size_t swallowed_ = 0;
   uint64_t dialled_version_ = 0;

@@ -31,6 +31,7 @@ void Forward::ResponseHead(const http::Head& head, Outbox& out) {
   if (state_ != State::kSending) {
     return;
   }
+  heard_at_ = deps_.context.now;
   if (head.status == 101 && head_.websocket()) {
     Upgrade(head, out);
     return;
@@ -83,6 +84,7 @@ void Forward::ResponseBody(std::string_view bytes, Outbox& out) {
   if (state_ != State::kRelaying || bytes.empty()) {
     return;
   }
+  heard_at_ = deps_.context.now;
   if (record_.time_to_first_token_us == 0) {
     record_.time_to_first_token_us = std::max<int64_t>((deps_.context.now - began_).micros(), 1);
   }
@@ -130,6 +132,7 @@ void Forward::ClientBlocked(Outbox& out) {
 void Forward::ClientDrained(Outbox& out) {
   if (state_ == State::kRelaying && client_blocked_) {
     client_blocked_ = false;
+    heard_at_ = deps_.context.now;
     out.resume_upstream = true;
     deadline_ = deps_.context.now + deps_.rules.silence_max;
   }

@@ -23,9 +23,9 @@ void FormerPeers::Tick(uv::Loop& loop, Instant now, const Requests& requests) {
     bool done = false;
     if (peer.probe != nullptr) {
       // It takes two ticks, because this process may be the one that stood still.
-      done = now - peer.probed_at >= kFrozenAfter && std::exchange(peer.overdue, true);
-      if (done) {
+      if (now - peer.probed_at >= kFrozenAfter && std::exchange(peer.overdue, true)) {
         frozen.push_back(id);
+        peer.probe.reset();  // responses that still flow stay, so it is watched on
       }
     } else if (now - peer.probed_at >= kProbeEvery) {
       done = !requests.any_awaits(id);

@@ -400,6 +400,30 @@ TEST_CASE("a long body is streamed, and then not-executed is relayed instead of 
   CHECK(f.observer.endings == std::vector<Ending>{Ending::kNotExecuted});
 }
 
+TEST_CASE("a stream from a frozen node ends with an error event, unless it flows or waits for its client") {
+  Fixture f;
+  f.Begin(Arrival::kForward);
+  f.Body("body");
+  f.Ready();
+  f.Answer("HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\nTransfer-Encoding: chunked\r\n\r\n");
+  const auto frozen_after = [&f](int64_t seconds, uint64_t peer_id = 0) {
+    f.Advance(Duration::Seconds(seconds));
+    f.Do([&] { f.forward->PeerFrozen(peer_id, f.out); });
+    return !f.observer.endings.empty();
+  };
+  CHECK_FALSE(frozen_after(1));
+  f.Do([&] { f.forward->ResponseBody("data: 1\n\n", f.out); });
+  CHECK_FALSE(frozen_after(1));
+  f.Do([&] { f.forward->ClientBlocked(f.out); });
+  CHECK_FALSE(frozen_after(3));
+  f.Do([&] { f.forward->ClientDrained(f.out); });
+  CHECK_FALSE(frozen_after(1));
+  CHECK_FALSE(frozen_after(1, 7));
+  CHECK(frozen_after(0));
+  CHECK(f.client.find("active_node_lost") != std::string::npos);
+  CHECK(f.Log().ends_with("close;hangup;done;"));
+}
+
 TEST_CASE("a refused request is read to its end, so that its connection can stay") {
   Fixture f;
   f.Begin(Arrival::kNotHere);
