@@ -29,7 +29,10 @@ bool Departure::DataPlaneDrained(Duration waited) const {
 
 void Departure::Poll() {
   const Duration waited = uv::Loop::Now() - began_;
-  if (handed_over_ == nullptr && DataPlaneDrained(waited) && (waited >= kVoteWaitMax || deps_.cluster.MayStop())) {
+  // Asked at every poll, so that it sees each leaf that stops.
+  const bool awaits_leaves = deps_.cluster.AwaitsLeaves() && waited < deps_.drain_max + kDrainSlack;
+  if (handed_over_ == nullptr && !awaits_leaves && DataPlaneDrained(waited) &&
+      (waited >= kVoteWaitMax || deps_.cluster.MayStop())) {
     handed_over_ = std::make_shared<std::atomic<bool>>(false);
     deps_.handlers.HandOver([flag = handed_over_] { *flag = true; });
   }

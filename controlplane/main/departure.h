@@ -1,6 +1,6 @@
 // Departure: what a member of a cluster does between the signal to end and closing its ports. It hands over leadership,
-// waits until its data plane has drained and the others can do without its vote, and hands over its usage and audit
-// log. The control plane ends last, so that a key that is revoked meanwhile is still cut off from running streams.
+// waits until its data plane has drained and the others can do without it, and hands over its usage and audit log.
+// The control plane ends last, so that a key that is revoked meanwhile is still cut off from running streams.
 // Thread: the control loop's. Bounds: each step has a time limit. Always: `done` runs at most once, on the loop.
 #pragma once
 

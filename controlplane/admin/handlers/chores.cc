@@ -49,9 +49,11 @@ void Chores::HandOver(std::function<void()> done) {
   request.set_node_id(deps_.config->cluster.node_id);
   deps_.cluster->AskGroup(
       ClusterApi::Group::kHubs, "Handover", request.SerializeAsString(), kHandOverWithin,
-      [done = std::move(done)](const PeerAnswers& answers) {
+      [done = std::move(done), leaf = deps_.cluster->IsLeaf()](const PeerAnswers& answers) {
         const auto taken = [](const auto& answer) { return answer.second.ok(); };
-        if (!answers.empty() && std::none_of(answers.begin(), answers.end(), taken)) {
+        if (answers.empty() && leaf) {
+          log::Warn("no hub is left to take over the latest usage; it stays on this disk", {});
+        } else if (!answers.empty() && std::none_of(answers.begin(), answers.end(), taken)) {
           log::Warn("no other node has taken over the latest usage and audit entries; they stay on this disk",
                     {{"node", answers.front().first}, {"error", answers.front().second.status()}});
         }

@@ -133,6 +133,7 @@ std::string ClusterImpl::RoleNow() const {
 // twice.
 void ClusterImpl::StepDown(std::function<void()> done) {
   stopping_ = true;
+  stopping_since_ = uv::Loop::Now();
   PublishMeta();
   const streams::PeerState* youngest = nullptr;
   for (const Uid& uid : failover_->View().able) {

@@ -56,6 +56,7 @@ class ClusterImpl final : public Cluster {
   void Leave(std::function<void()> done) override;
   void StepDown(std::function<void()> done) override;
   bool MayStop() override;
+  bool AwaitsLeaves() override;
   std::string SyncProblem() const override { return sync_->Problem(); }
   std::shared_ptr<metrics::Source> metrics() override { return metrics_; }
   void OnHead(uint64_t head, uint64_t urgent) override { sync_->OnHead(head, urgent); }
@@ -382,6 +383,8 @@ class ClusterImpl final : public Cluster {
   const int64_t started_ms_ = WallMs();
   std::atomic<bool> leaf_{false};  // written on the loop
   bool stopping_ = false;
+  Instant stopping_since_;
+  std::set<std::string> stopping_leaves_;  // uids; gossip forgets a leaf before the directory does
   Instant change_at_ = Instant::Never();  // set once a change of the role is decided
   bool changing_role_ = false;  // the roster has not been told the members for the new role yet
   StoredRole stored_role_;

@@ -14,6 +14,8 @@ namespace {
 
 // How long a hub that books nothing more stays one, so that its last frames about limits arrive.
 constexpr Duration kStepDown = Duration::Seconds(1);
+// Gossip reports within this time which other nodes were stopped together with this one.
+constexpr Duration kStopsAreKnown = Duration::Seconds(2);
 
 hubs::Node NodeOf(const membership::NodeMeta& meta, const std::string& node_id, std::string sync_addr) {
   const membership::Placement placement = meta.placement.value_or(membership::Placement{.fixed = true});
@@ -267,6 +269,23 @@ bool ClusterImpl::AwaitsSuccessor() const {
     }
   }
   return possible;
+}
+
+// The stored list counts, because a hub that restarts waits for every leaf in it.
+bool ClusterImpl::AwaitsLeaves() {
+  if (leaf_ || stored_role_.leaves.empty()) {
+    return false;
+  }
+  bool hub_stays = false;
+  for (const hubs::Node& node : std::span(nodes_).subspan(1)) {
+    if (node.leaf && node.stopping) {
+      stopping_leaves_.insert(node.uid);
+    }
+    hub_stays |= node.member && !node.leaf && !node.stopping && !node.witness && sync_->links().up(node.uid);
+  }
+  const auto is_stopping = [this](const hubs::Leaf& leaf) { return stopping_leaves_.contains(leaf.uid); };
+  return uv::Loop::Now() - stopping_since_ < kStopsAreKnown ||
+         (!hub_stays && std::ranges::any_of(stored_role_.leaves, is_stopping));
 }
 
 std::string ClusterImpl::LeafProblem() const {
