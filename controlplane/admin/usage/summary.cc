@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "controlplane/admin/usage/former_nodes.h"
 #include "controlplane/admin/usage/weeks.h"
 #include "shared/base/status.h"
 #include "shared/protojson/valid_text.h"
@@ -283,10 +284,12 @@ absl::Status Summary::ReadHeaders(const Sources& sources, Gaps* gaps) {
       gaps->set_longest_us(std::max(gaps->longest_us(), block.header.longest_us()));
     }
   }
+  const NodeIds latest = LatestFormerNodes(coverage_, sources.members, kFormerNodesAskedMax);
   for (auto& [source, node] : known) {
     const std::span<const sums::Interval> ids = coverage_[source].all();
-    if (node.folded_id() == ids.back().last && !sources.members.contains(source)) {
-      unasked_[source] = node.folded_id();  // there may be thousands of them
+    const bool recent = latest.contains(source) || ids.back().last / 1000 > sources.now_ms - kMayBeMemberMs;
+    if (!sources.members.contains(source) && (node.folded_id() == ids.back().last || !recent)) {
+      unasked_[source] = ids.back().last;
       continue;
     }
     node.set_source(source);
@@ -317,7 +320,7 @@ absl::Status Summary::Accept(const std::string& node_id, const std::string& resp
     return absl::OkStatus();
   }
   const int64_t first_id = parsed.gaps().first_id() > 0 ? parsed.gaps().first_id() : INT64_MAX;
-  if (const auto folded = unasked_.find(node_id); folded != unasked_.end() && folded->second >= first_id) {
+  if (const auto summed = unasked_.find(node_id); summed != unasked_.end() && summed->second >= first_id) {
     return Unavailable("it has just rejoined");
   }
   AURORA_RETURN_IF_ERROR(sums::Cells(grouping_.selection()).AddEncoded(parsed.gaps().cells()));  // all or nothing
@@ -430,15 +433,17 @@ absl::Status Summary::AddTotals(Totals& totals) {
 
 // A node whose kept sums are used gets `as_of` instead of `trouble`.
 absl::Status Summary::NoteAbsent(absl::FunctionRef<int64_t(const std::string&)> caught_up_ms) {
-  std::set<std::string> listed = {""};  // folded blocks belong to no node
+  NodeIds listed = {""};  // folded blocks belong to no node
   for (const v1::NodePart& part : report_.nodes) {
     listed.insert(part.node_id());
   }
+  Coverage counted;
   for (const auto& [node_id, as_of_ms] : as_of_ms_) {
-    if (!listed.contains(node_id)) {
-      report_.nodes.emplace_back().set_node_id(node_id);
-      report_.nodes.back().set_trouble("it is no longer a member");
-    }
+    counted.emplace(node_id, coverage_[node_id]).first->second.Add({0, as_of_ms * 1000 + 1});
+  }
+  for (const std::string& node_id : LatestFormerNodes(counted, listed, kFormerNodesListedMax)) {
+    report_.nodes.emplace_back().set_node_id(node_id);
+    report_.nodes.back().set_trouble("it is no longer a member");
   }
   for (v1::NodePart& part : report_.nodes) {
     if (part.trouble().empty()) {

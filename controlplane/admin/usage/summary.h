@@ -90,7 +90,7 @@ class Summary {
   std::optional<sqlite::Transaction> snapshot_;
   std::vector<Block> blocks_;
   Coverage coverage_;
-  std::map<std::string, int64_t> unasked_;  // the last folded id of nodes whose coverage the question lacks
+  std::map<std::string, int64_t> unasked_;  // the last summed id of nodes whose coverage the question lacks
   std::map<std::string, Node> responded_;
   std::map<std::string, int64_t> as_of_ms_;  // of the nodes that have kept sums in the range
   sums::Cells cells_;

@@ -10,6 +10,21 @@ namespace {
 
 constexpr int64_t kLater = kNow + kFoldAfterMs + kDayMs;
 
+// What a leaf would send for one request: opening two files for each leaf would take most of the time.
+void AddLeafBlock(Node& hub, const std::string& leaf, int64_t cost, int64_t now) {
+  sums::Cells cells;
+  sums::Sums sums;
+  sums.numbers[sums::kRequests] = 1;
+  sums.numbers[sums::kCostNanoUsd] = cost;
+  cells.Add({now / 1000 / sums::kDayS * sums::kDayS, {"key", "/team", "", "p", "m", ""}}, sums);
+  v1::UsageBlockHeader header;
+  Coverage coverage;
+  coverage[leaf].Add({now * 1000 - 1, now * 1000});
+  SetSpans(coverage, &header);
+  header.set_requests(1);
+  REQUIRE(hub.blocks().Add(header, cells.Encode(), false, now).ok());
+}
+
 TEST_CASE("sums outlast the log by 25 months, and a past day is one block") {
   Node a("a");
   for (int i = 0; i < 300; ++i) {
@@ -166,6 +181,33 @@ TEST_CASE("hubs that fold different nodes at the same time lose none of them") {
   CHECK(b.Number("SELECT COUNT(*) FROM block") == 1);
 }
 
+TEST_CASE("a query and its report are no larger after 1000 departures than after 100, also before they are folded") {
+  Node a("a");
+  Node back("leaf-1000");
+  back.Serve({{kNow - 2000, 1}});
+  a.Fetch(back, kNow);
+  const int64_t now = kNow + kHourMs;
+  v1::GetUsageSummaryRequest request;
+  request.mutable_since();
+  REQUIRE(SetRange(now, 0, &request).ok());
+  std::vector<std::pair<size_t, size_t>> sizes;
+  for (int i = 1; i <= 1000; ++i) {
+    AddLeafBlock(a, "leaf-" + std::to_string(1000 + i), 1, kNow + i);
+    if (i == 100 || i == 1000) {
+      const Report report = a.Sum(request, now);
+      CHECK(report.total[sums::kCostNanoUsd] == i + 1);
+      CHECK(report.nodes.back().node_id() == "leaf-" + std::to_string(1000 + i));
+      sizes.emplace_back(Must(Summary::Begin(request, {a.sums_path(), {}, now}))->question().size(),
+                         report.nodes.size());
+    }
+  }
+  CHECK(sizes[0] == sizes[1]);
+  // One that responds although the question does not name it must not count twice.
+  const std::unique_ptr<Summary> summary = Must(Summary::Begin(request, {a.sums_path(), {}, now}));
+  summary->AddResponse(back.id(), AnswerSummary(back.traffic_path(), back.own().state(), summary->question()));
+  CHECK(Must(summary->Finish(nullptr, [](const std::string&) { return 0; })).total[sums::kCostNanoUsd] == 1001);
+}
+
 // Three hubs over ten days. Leaves join, serve and go, and now and then a hub is replaced by an empty one.
 struct SizesAfterChurn {
   testing::TableSizes kept;
@@ -198,19 +240,8 @@ SizesAfterChurn TableSizesAfter(int departures) {
   int64_t now = kNow;
   for (int i = 1; i <= departures; ++i) {
     now = kNow + 10 * kDayMs * i / departures;
-    // What a leaf would send: opening two files for each would take most of the time.
-    sums::Cells cells;
-    sums::Sums sums;
-    sums.numbers[sums::kRequests] = 1;
-    sums.numbers[sums::kCostNanoUsd] = i;
-    cells.Add({now / 1000 / sums::kDayS * sums::kDayS, {"key", "/team", "", "p", "m", ""}}, sums);
-    v1::UsageBlockHeader header;
-    Coverage coverage;
-    coverage["leaf-" + std::to_string(i)].Add({now * 1000 - 1, now * 1000});
-    SetSpans(coverage, &header);
-    header.set_requests(1);
     for (int uplink = 0; uplink < 2; ++uplink) {
-      REQUIRE(hubs[rng.Below(hubs.size())]->blocks().Add(header, cells.Encode(), false, now).ok());
+      AddLeafBlock(*hubs[rng.Below(hubs.size())], "leaf-" + std::to_string(i), i, now);
     }
     cost += i;
     if (i % (departures / 20) == 0) {
