@@ -415,7 +415,7 @@ void Node::Impl::LookAtDataPlane() {
   traffic_events_->Look();
   handlers_->Tick();
   webhooks_->Tick();
-  problems_.Update(page_->Data(), cluster_ == nullptr ? "" : cluster_->SyncProblem(), *store_);
+  problems_.Update(page_->Data(), cluster_ == nullptr ? "" : cluster_->SyncProblem(), handlers_->UsageFile(), *store_);
   certificate_ends_->Look();
   const bool up = page_->DataPlaneAlive();
   if (up != data_plane_up_) {

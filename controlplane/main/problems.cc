@@ -17,7 +17,7 @@ constexpr uint64_t kUsageLostShownNs = uint64_t{3600} * 1'000'000'000;
 }  // namespace
 
 void Problems::Update(const std::optional<rolepage::DataState>& data, const std::string& sync_problem,
-                      store::Store& store) {
+                      const admin::UsageFileState& sums, store::Store& store) {
   const std::set<std::string> before = std::exchange(types_, {});
   std::vector<std::string> list;
   const auto add = [&](const std::string& type, const std::string& text) {
@@ -41,6 +41,11 @@ void Problems::Update(const std::optional<rolepage::DataState>& data, const std:
     add("usage_not_written",
         "usage is not written to traffic.db: the disk may be read-only or below storage.min_free_bytes; the log of "
         "the data plane has the error");
+  }
+  if (sums.lost) {
+    add("usage_sums_lost", "usage_sums.db was deleted or replaced: days that have left the usage log are lost");
+  } else if (!sums.error.empty()) {
+    add("usage_not_summed", "usage is not written to usage_sums.db, so no other node can copy it: " + sums.error);
   }
   const std::lock_guard lock(mutex_);
   list_ = std::move(list);

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "controlplane/admin/handlers/handlers.h"
 #include "controlplane/policy/store/store.h"
 #include "shared/rolepage/control_page.h"
 
@@ -19,7 +20,8 @@ class Problems {
   explicit Problems(const std::string& state_dir) : policy_path_(state_dir + "/aurora.db") {}
 
   // `sync_problem`: Cluster::SyncProblem(), or empty.
-  void Update(const std::optional<rolepage::DataState>& data, const std::string& sync_problem, store::Store& store);
+  void Update(const std::optional<rolepage::DataState>& data, const std::string& sync_problem,
+              const admin::UsageFileState& sums, store::Store& store);
   // The most urgent one first.
   std::vector<std::string> List() const;
 

@@ -15,7 +15,9 @@ from failover import ActivePassive
 from load import Load
 from netns import Net, NetNode, probe
 from node import until
-from test_node_health import full_disk
+from test_node_health import disk_shim, full_disk, reasons
+from test_websocket import create, session, turn
+from websockets.exceptions import ConnectionClosed
 
 SHORT_LIVED = int(os.environ.get("AURORA_E2E_SHORT_LIVED", "70"))
 HUB = ("always", "never")
@@ -274,6 +276,54 @@ def test_requests_forwarded_to_a_frozen_node_end():
         assert (response.status, response.json()["error"]["code"]) == (502, "active_node_lost")
         assert response.headers["retry-after"] == "1"
         assert standby.chat(cluster.key).status == 200
+
+
+def test_streams_and_sessions_on_a_frozen_node_end():
+    with active_passive() as cluster:
+        active = cluster.leader()
+        standby = next(n for n in cluster.nodes if n is not active)
+        with session(standby, {"value": cluster.key}, ping_interval=None) as ws:
+            turn(ws, input="hi")
+            connection, stream = standby.open_stream(cluster.key, words=2000)
+            for plane in PLANES:
+                active.children[plane].send_signal(signal.SIGSTOP)
+            create(ws, model="demo/demo", input="hi")
+            with pytest.raises(ConnectionClosed):
+                ws.recv(15)
+            assert b"active_node_lost" in stream.read()
+            connection.close()
+
+
+def test_hubs_that_stop_with_a_leaf_take_over_its_usage_and_do_not_wait_for_it_afterwards():
+    with elastic() as cluster, ThreadPoolExecutor(1) as pool:
+        leaf = cluster.join("leaf", CLUSTER_HUB="never")
+        _, secret = new_key(cluster.nodes[0], "key")
+        assert admitted([leaf], secret, 10) == 10
+        connection, stream = leaf.open_stream(secret, words=200)
+        read = pool.submit(stream.read)
+        shut_down(*cluster.running())
+        assert b"[DONE]" in read.result()
+        connection.close()
+        for node in cluster.nodes:
+            for plane in PLANES:
+                node.spawn(plane)
+        for node in cluster.nodes:
+            node.wait_ready(20)  # less than cluster.leaf_timeout
+            eventually(lambda node=node: cluster.requests(node), 11)
+
+
+def test_a_leaf_that_cannot_store_its_sums_says_so_and_catches_up(tmp_path):
+    with elastic(names=("n1",)) as cluster:
+        first = cluster.nodes[0]
+        leaf = cluster.join("leaf", CLUSTER_HUB="never", **disk_shim(tmp_path, "usage_sums.db"))
+        _, secret = new_key(first, "key")
+        (tmp_path / "disk").write_text("full")
+        assert admitted([leaf], secret, 10) == 10
+        until(lambda: "usage is not written to usage_sums.db" in reasons(leaf), lambda: reasons(leaf), 30)
+        (tmp_path / "disk").write_text("")
+        eventually(lambda: reasons(leaf), "")
+        shut_down(leaf)
+        assert cluster.requests(first) == 10
 
 
 def test_a_former_active_node_that_runs_finishes_its_requests():

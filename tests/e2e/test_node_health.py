@@ -17,17 +17,22 @@ def reasons(node):
     return " ".join(json.loads(node.ctl("status", check=False).stdout)["reasons"])
 
 
-@contextmanager
-def full_disk(tmp_path):
-    """A node that has missed a revocation and says so: (cluster, node, revoked secret, valid secret)."""
+def disk_shim(tmp_path, file):
+    """The environment of a node that cannot write `file` while tmp_path/disk says "full"."""
     if not shutil.which("cc"):
         pytest.skip("no C compiler: no full disk was tested")
     source = os.path.join(os.path.dirname(__file__), "disk_shim.c")
     subprocess.run(["cc", "-shared", "-fPIC", "-o", tmp_path / "shim.so", source, "-ldl"], check=True)
+    return {"LD_PRELOAD": f"{tmp_path}/shim.so", "AURORA_DISK_SHIM": f"{tmp_path}/disk", "AURORA_DISK_SHIM_FILE": file}
+
+
+@contextmanager
+def full_disk(tmp_path):
+    """A node that has missed a revocation and says so: (cluster, node, revoked secret, valid secret)."""
+    shim = disk_shim(tmp_path, "aurora.db")
     with elastic(names=("n1", "n2")) as cluster:
         first = cluster.nodes[0]
-        shim = {"LD_PRELOAD": f"{tmp_path}/shim.so", "AURORA_DISK_SHIM": f"{tmp_path}/disk"}
-        full = cluster.join("full", AURORA_DISK_SHIM_FILE="aurora.db", **shim)
+        full = cluster.join("full", **shim)
         key_id, secret = new_key(first, "revoked")
         _, other = new_key(first, "other")
         assert full.chat(secret).status == 200
@@ -80,6 +85,21 @@ def test_the_status_reports_a_deleted_usage_log(node, running):
     if not running:
         node.spawn("dataplane")
     until(lambda: "traffic.db was deleted" in reasons(node), lambda: reasons(node))
+
+
+def test_deleted_counters_are_written_again_and_deleted_sums_are_reported(node):
+    _, secret = node.create_key("limited", "--rpd", "100")
+    for _ in range(10):
+        assert node.chat(secret).status == 200
+    node.ctl("usage", "summary")
+    for path in glob.glob(f"{node.state}/limits.db*") + glob.glob(f"{node.state}/usage_sums.db*"):
+        os.remove(path)
+    node.kill("dataplane", 15)
+    node.spawn("dataplane")
+    node.wait_ready()
+    eventually(lambda: json.loads(node.ctl("usage", "limits", "--key", "limited").stdout)["limits"][0]["left"], 90)
+    node.ctl("usage", "summary")
+    until(lambda: "usage_sums.db was deleted" in reasons(node), lambda: reasons(node))
 
 
 def test_limits_are_listed_when_the_metrics_port_is_not_on_loopback():

@@ -108,6 +108,10 @@ void Handlers::HandOver(std::function<void()> done) {
   chores_->HandOver(std::move(done));
 }
 
+UsageFileState Handlers::UsageFile() const {
+  return chores_->usage().FileState();
+}
+
 void Handlers::Stop() {
   chores_->Stop(deps_.unix_ms());
   if (references_ != nullptr) {

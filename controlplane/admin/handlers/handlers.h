@@ -90,6 +90,12 @@ struct Deps {
 };
 
 // The faces call Serve (access/serve.h), which judges the caller's rights first.
+// What is wrong with usage_sums.db.
+struct UsageFileState {
+  std::string error;  // why new usage is not summed; "": it is
+  bool lost = false;  // it was deleted within the last hour, and no other node had copies
+};
+
 class Handlers {
  public:
   explicit Handlers(Deps deps);
@@ -109,6 +115,7 @@ class Handlers {
   // With clustering only, before this node leaves: has the others fetch its usage and audit log. `done` runs on any
   // thread, within a few seconds.
   void HandOver(std::function<void()> done);
+  UsageFileState UsageFile() const;
   // Call this before the store ends. Waits for the running query of traffic.db and refuses later ones.
   void Stop();
 

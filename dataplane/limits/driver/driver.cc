@@ -366,6 +366,10 @@ void Driver::Save(bool all) {
     if (keeper_ == nullptr || options_.totals.empty() || !counting_) {
       return;
     }
+    if (file_ != nullptr && !file_->CheckInPlace().ok()) {
+      log::Warn("limits.db was deleted or replaced; it is written again from memory", {});
+      file_ = nullptr;
+    }
     keeper_->TakeTotals(all || file_ == nullptr, totals);
   }
   if (const absl::Status saved = Write(totals, until_us); !saved.ok()) {

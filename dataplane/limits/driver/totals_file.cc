@@ -71,6 +71,12 @@ absl::Status TotalsFile::Save(std::span<const quota::Total> totals, int64_t comp
   return std::move(tx).Commit();
 }
 
+absl::Status TotalsFile::CheckInPlace() {
+  const absl::Status status = db_.CheckInPlace();
+  db_.SetCheckpointOnClose(status.ok());  // closing would otherwise remove the journal of the new file
+  return status;
+}
+
 absl::Status TotalsFile::Forget(int64_t unix_seconds) {
   for (const quota::Window window :
        {quota::Window::kHour, quota::Window::kDay, quota::Window::kWeek, quota::Window::kMonth}) {

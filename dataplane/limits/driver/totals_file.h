@@ -23,6 +23,8 @@ class TotalsFile {
   absl::StatusOr<int64_t> CompleteUntil();
   // `complete_until_us`: the totals hold what was spent until then, in microseconds since 1970; 0: they hold all.
   absl::Status Save(std::span<const quota::Total> totals, int64_t complete_until_us);
+  // An error if the file was deleted or replaced, so that no later start would find what is saved.
+  absl::Status CheckInPlace();
   // Deletes the rows of periods that have ended.
   absl::Status Forget(int64_t unix_seconds);
 

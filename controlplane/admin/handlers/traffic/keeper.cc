@@ -22,6 +22,8 @@ constexpr int64_t kCountEveryMs = 30'000;
 // All hubs ask, so what was counted this recently is not counted again for each.
 constexpr int64_t kCountFreshMs = 700;
 constexpr int64_t kFirstUpkeepMs = 60'000;
+// A shorter failure, such as a lock, is not worth an alert.
+constexpr int64_t kFailsForMs = 3'000;
 constexpr int kTotalsPartsAtOnce = 8;
 // Smaller reports are cheap enough to compute each time.
 constexpr size_t kReusedFromGroups = 2000;
@@ -53,8 +55,9 @@ struct UsageKeeper::State {
   traffic::NodeIds members;
   int64_t counted_ms = 0;
   int64_t rewound_ms = 0;
-  bool catching_up = false;  // another Count is queued
-  std::string warned;        // the last error in the log
+  int64_t failing_since_ms = 0;  // 0: the last count has succeeded
+  bool catching_up = false;      // another Count is queued
+  std::string warned;            // the last error in the log
 
   struct Reused {
     int64_t at_ms = 0;
@@ -118,6 +121,11 @@ absl::StatusOr<UsageKeeper::Files*> UsageKeeper::Opened() {
   if (files != nullptr && !files->blocks.db().CheckInPlace().ok()) {
     files->blocks.db().SetCheckpointOnClose(false);
     files = nullptr;
+    log::Warn("usage_sums.db was deleted or replaced; it is rebuilt from the usage log and from other hubs", {});
+    if (state_->members.size() <= 1) {
+      const std::lock_guard lock(mutex_);
+      lost_ms_ = deps().unix_ms();
+    }
   }
   if (files == nullptr) {
     if (deps().sums_path.empty()) {
@@ -193,7 +201,7 @@ void UsageKeeper::Count() {
   state_->ForgetOldReports(state_->counted_ms);
   const absl::StatusOr<Files*> files = Opened();
   const absl::StatusOr<bool> all = files.ok() ? (*files)->own->Count(deps().unix_ms()) : files.status();
-  state_->Warn(all.status());
+  NoteCounted(all.status());
   if (!all.value_or(true) && !state_->catching_up) {
     traffic::Worker::Task next = [this](bool run) {
       state_->catching_up = false;
@@ -203,6 +211,22 @@ void UsageKeeper::Count() {
     };
     state_->catching_up = queries_.Post(next);
   }
+}
+
+void UsageKeeper::NoteCounted(const absl::Status& status) {
+  state_->Warn(status);
+  const int64_t now_ms = deps().unix_ms();
+  int64_t& since_ms = state_->failing_since_ms;
+  if (status.ok() || since_ms == 0) {
+    since_ms = status.ok() ? 0 : now_ms;
+  }
+  const std::lock_guard lock(mutex_);
+  error_ = since_ms != 0 && now_ms - since_ms >= kFailsForMs ? Std(status.message()) : "";
+}
+
+UsageFileState UsageKeeper::FileState() const {
+  const std::lock_guard lock(mutex_);
+  return {error_, lost_ms_ != 0 && deps().unix_ms() - lost_ms_ < traffic::kHourMs};
 }
 
 // One week at a time, so that queries have their turn.
@@ -277,13 +301,14 @@ absl::StatusOr<std::string> UsageKeeper::RespondWithBlocks(const std::string& qu
   if (!request.ParseFromString(question)) {
     return InvalidArgument("the query cannot be read");
   }
-  AURORA_ASSIGN_OR_RETURN(Files * files, Opened());
-  AURORA_RETURN_IF_ERROR(
-      files->own->RaiseFloor(traffic::Feed::CursorOf(request, files->own->state().node_id).folded_id()));
+  if (const absl::StatusOr<Files*> files = Opened(); files.ok()) {  // otherwise Count reports the error
+    traffic::OwnSums& own = *(*files)->own;
+    AURORA_RETURN_IF_ERROR(own.RaiseFloor(traffic::Feed::CursorOf(request, own.state().node_id).folded_id()));
+  }
   if (request.all() || std::abs(deps().unix_ms() - state_->counted_ms) >= kCountFreshMs) {
     Count();
-    AURORA_ASSIGN_OR_RETURN(files, Opened());
   }
+  AURORA_ASSIGN_OR_RETURN(Files* const files, Opened());
   AURORA_ASSIGN_OR_RETURN(v1::UsageBlocksResponse response, files->feed.Respond(request, deps().unix_ms()));
   response.set_more(response.more() || (request.all() && state_->catching_up));
   return response.SerializeAsString();

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <string>
 
 #include "controlplane/admin/handlers/fetcher.h"
@@ -39,6 +40,7 @@ class UsageKeeper final : public Fetcher {
   bool Respond(const std::string& method, const std::string& question, Reply<std::string>& reply);
   // On the worker's thread: the costs of requests since this time have changed.
   void Repriced(int64_t since_us);
+  UsageFileState FileState() const;
 
  private:
   struct Files;
@@ -52,6 +54,7 @@ class UsageKeeper final : public Fetcher {
   // NotFound if the file does not exist and `create` is false.
   absl::StatusOr<traffic::Totals*> OlderTotals(bool create);
   void Count();
+  void NoteCounted(const absl::Status& status);
   void RollUp();
   void Upkeep();
   absl::StatusOr<std::string> RespondWithBlocks(const std::string& question);
@@ -68,6 +71,9 @@ class UsageKeeper final : public Fetcher {
   const std::unique_ptr<OlderFetcher> older_;
   struct State;
   const std::unique_ptr<State> state_;  // on the worker's thread
+  mutable std::mutex mutex_;
+  std::string error_;    // guarded by mutex_
+  int64_t lost_ms_ = 0;  // the same
 };
 
 }  // namespace aurora::admin
