@@ -18,8 +18,10 @@ void Process::BoundBodies(loop::ServerOptions& options) {
   // Otherwise glibc raises both thresholds after the first large body, and every thread keeps up to 64 MiB that is
   // free.
   constexpr int kMappedBytesMin = 4 << 20;
+  // NOLINTBEGIN(concurrency-mt-unsafe): mallopt takes the allocator's lock once that is initialized
   mallopt(M_MMAP_THRESHOLD, kMappedBytesMin);
   mallopt(M_TRIM_THRESHOLD, 2 * kMappedBytesMin);
+  // NOLINTEND(concurrency-mt-unsafe)
 #endif
 }
 

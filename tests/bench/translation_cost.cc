@@ -13,9 +13,8 @@
 #include "dataplane/http/payload/frame.h"
 #include "dataplane/translate/translator/translate.h"
 
+namespace aurora::dialect {
 namespace {
-
-using namespace aurora::dialect;
 
 constexpr double kRequestUsMax = 20;
 constexpr double kEventUsMax = 5;
@@ -127,9 +126,7 @@ std::vector<Sample> MakeSamples(Workspace& workspace) {
   return samples;
 }
 
-}  // namespace
-
-int main() {
+int Run() {
   Workspace workspace;
   const std::vector<Sample> samples = MakeSamples(workspace);
   bool within = true;
@@ -164,4 +161,11 @@ int main() {
   }
   std::printf("bounds: %.0f us, %.0f us: %s\n", kRequestUsMax, kEventUsMax, within ? "kept" : "EXCEEDED");
   return within ? 0 : 1;
+}
+
+}  // namespace
+}  // namespace aurora::dialect
+
+int main() {
+  return aurora::dialect::Run();
 }

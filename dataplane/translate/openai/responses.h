@@ -66,6 +66,7 @@ class ResponsesAnswerWriter final : public ResponseWriter {
   void Open(const AnswerHead& head, const Event& event, std::string& out);
   void Delta(const Event& event, std::string& out);
   void Annotate(const std::vector<Citation>& citations, Item& item, uint32_t index, std::string& out);
+  void CloseText(const Event& event, Item& item, std::string& out);
   void Close(const AnswerHead& head, const Event& event, std::string& out);
   static void WriteItem(const Item& item, bool complete, std::string_view envelope, JsonWriter& writer);
   void WriteResponse(const AnswerHead& head, const Answer& answer, std::string_view status, JsonWriter& writer) const;

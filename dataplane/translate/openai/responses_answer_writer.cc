@@ -205,6 +205,28 @@ void ResponsesAnswerWriter::Annotate(const std::vector<Citation>& citations, Ite
   item.annotations += ']';
 }
 
+void ResponsesAnswerWriter::CloseText(const Event& event, Item& item, std::string& out) {
+  const bool thinking = item.kind == BlockKind::kThinking;
+  const bool refusal = item.kind == BlockKind::kRefusal;
+  if (event.citations != nullptr) {
+    Annotate(*event.citations, item, event.index, out);
+  }
+  JsonWriter text = BeginPart(thinking  ? "response.reasoning_summary_text.done"
+                              : refusal ? "response.refusal.done"
+                                        : "response.output_text.done",
+                              item, event.index, out);
+  text.Text(refusal ? "refusal" : "text", item.text);
+  if (!thinking && !refusal) {
+    text.Raw("logprobs", "[]");
+  }
+  EndEvent(text);
+  JsonWriter part = BeginPart(thinking ? "response.reasoning_summary_part.done" : "response.content_part.done", item,
+                              event.index, out);
+  part.Name("part");
+  WriteTextPart(item.kind, item.text, part, item.annotations);
+  EndEvent(part);
+}
+
 void ResponsesAnswerWriter::Close(const AnswerHead& head, const Event& event, std::string& out) {
   Item& item = items_[event.index];
   if (item.kind == BlockKind::kToolCall) {
@@ -217,25 +239,7 @@ void ResponsesAnswerWriter::Close(const AnswerHead& head, const Event& event, st
     writer.Text(item.free_text ? "input" : "arguments", item.text);
     EndEvent(writer);
   } else if (item.kind != BlockKind::kImage && (item.kind != BlockKind::kThinking || !item.text.empty())) {
-    const bool thinking = item.kind == BlockKind::kThinking;
-    const bool refusal = item.kind == BlockKind::kRefusal;
-    if (event.citations != nullptr) {
-      Annotate(*event.citations, item, event.index, out);
-    }
-    JsonWriter text = BeginPart(thinking  ? "response.reasoning_summary_text.done"
-                                : refusal ? "response.refusal.done"
-                                          : "response.output_text.done",
-                                item, event.index, out);
-    text.Text(refusal ? "refusal" : "text", item.text);
-    if (!thinking && !refusal) {
-      text.Raw("logprobs", "[]");
-    }
-    EndEvent(text);
-    JsonWriter part = BeginPart(thinking ? "response.reasoning_summary_part.done" : "response.content_part.done", item,
-                                event.index, out);
-    part.Name("part");
-    WriteTextPart(item.kind, item.text, part, item.annotations);
-    EndEvent(part);
+    CloseText(event, item, out);
   }
   // A signature is valid only for the unchanged text, so both travel together.
   const std::string_view signed_text = event.signature.empty() ? std::string_view() : item.text;

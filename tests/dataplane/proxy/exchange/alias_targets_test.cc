@@ -54,7 +54,7 @@ std::string SentWithDefaults(std::string target, std::string_view path, std::str
   h.AddProvider("bedrock", model::ProviderType::kBedrock, model::Dialect::kConverse, "", {"br"});
   h.Send(Post(path, body));
   h.Ready();
-  const std::string sent = BodyOf(h.upstream);
+  std::string sent = BodyOf(h.upstream);
   CHECK(Has(h.upstream, "Content-Length: " + std::to_string(sent.size()) + "\r\n"));
   return sent;
 }

@@ -19,7 +19,7 @@ Events Decode(std::string_view bytes, size_t piece, bool masked = true, size_t l
   Events events;
   for (size_t at = 0; at < bytes.size(); at += piece) {
     std::string_view in = bytes.substr(at, piece);
-    for (Decoder::Event event; (event = decoder.Next(in, arena)) != Decoder::Event::kNeedMore;) {
+    for (auto event = decoder.Next(in, arena); event != Decoder::Event::kNeedMore; event = decoder.Next(in, arena)) {
       const bool coded = event >= Decoder::Event::kClose;
       events.push_back(kNames[static_cast<size_t>(event)] +
                        (coded ? std::to_string(decoder.code()) : std::string(decoder.payload())));
