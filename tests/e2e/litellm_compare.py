@@ -36,6 +36,8 @@ VENDOR_KEYS = re.findall(
 DEFAULT_PATHS = {"anthropic": "", "azure": "", "bedrock": "", "cohere": "/v2/chat", "gemini": "/v1beta", "ollama": ""}
 # Members that a gateway adds whatever the configuration says, and the prompt, which each one formats in its own way.
 NOT_CONFIGURED = {"messages", "contents", "stream", "usage", "max_retries"}
+ONE_SENDS = ("only Aurora sends", "only LiteLLM sends")
+UNKNOWN_PROVIDER = "is imported as an OpenAI-compatible server"
 
 
 @dataclass
@@ -151,8 +153,11 @@ class Aurora:
         for field, text in self.notes:
             whole = field == entry and text.startswith(("is not imported", "is in no alias"))
             other_api = field == f"{entry}.litellm_params.model" and ("API" in text or "/v1/completions" in text)
-            pattern = field == f"{entry}.model_name" and difference == "request"
-            if whole or other_api or pattern or field == f"{entry}.litellm_params.{parts.get(difference, difference)}":
+            pattern = field == f"{entry}.model_name" and difference in ONE_SENDS
+            # LiteLLM rejects a provider that it does not know. The note excuses no difference between two requests.
+            unknown = field == f"{entry}.litellm_params.model" and text.startswith(UNKNOWN_PROVIDER)
+            part = field == f"{entry}.litellm_params.{parts.get(difference, difference)}"
+            if whole or other_api or pattern or part or (unknown and difference == "only Aurora sends"):
                 return True
         return False
 
@@ -175,13 +180,12 @@ async def compare_deployment(aurora: Aurora, index: int, entry: Json, cache: dic
         ours += cache[probe]
     if not theirs and not ours:
         return "neither sends"
-    options = [differences(a, b, entry["litellm_params"]) for a in theirs for b in ours] or [["request"]]
+    options = [differences(a, b, entry["litellm_params"]) for a in theirs for b in ours]
+    options = options or [[ONE_SENDS[bool(theirs)]]]
     if [] in options:
         return "same"
     if any(all(aurora.names(index, part) for part in option) for option in options):
         return "named"
-    if not theirs:
-        return "only Aurora sends"  # LiteLLM rejects the deployment, so there is no behaviour to keep
     print(f"  model_list[{index}]: {min(options, key=len)}\n    LiteLLM: {theirs}\n    Aurora: {ours[:3]}")
     return "UNNAMED"
 
