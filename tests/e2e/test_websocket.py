@@ -208,7 +208,7 @@ def test_revocation_ends_a_session(gateway, voice, path, inside):
     assert status_of(gateway, key, path) == 401
 
 
-def test_an_expired_token_ends_its_client_secrets_and_the_next_turn(voice):
+def test_an_expired_token_ends_its_client_secrets_and_its_sessions(voice):
     issuer = Issuer()
     with contextlib.ExitStack() as stack:
         stack.callback(issuer.stop)
@@ -221,20 +221,28 @@ def test_an_expired_token_ends_its_client_secrets_and_the_next_turn(voice):
             token["value"] = issuer.token(groups=["voice"], email="ann@example.org", exp=int(time.time()) - 57)
             headers = {"authorization": f"Bearer {token['value']}"}
             issued = request(node.proxy, "POST", "/v1/realtime/client_secrets", {}, headers)
-            with contextlib.suppress(InvalidStatus):
+            with contextlib.suppress(InvalidStatus, ConnectionClosed):
                 sessions[:] = [stack.enter_context(session(node, token, path)) for path in (VOICE, "/v1/responses")]
                 secret.update(issued.json())
                 sessions.append(stack.enter_context(session(node, secret, VOICE)))
-                return speak(sessions[0])["type"] == "response.done"
+                audio = "response.output_audio.delta"
+                return speak(sessions[0], "hold", audio)["type"] == audio
             return False
 
         token, secret, sessions = {}, {}, []
         until(open_all, "the token is accepted", 60)
-        until(lambda: status_of(node, token, VOICE) == 401, "the token has expired", 30)
-        assert status_of(node, secret, VOICE) == 401
-        for ws in sessions[::2]:
-            assert (speak(ws)["error"]["code"], closed(ws)) == ("invalid_token", 1008)
-        assert (turn(sessions[1], input="hi")["error"]["code"], closed(sessions[1])) == ("invalid_token", 1008)
+        for ws in sessions:  # one inside a turn, and two that are idle
+            assert (read_until(ws)["error"]["code"], closed(ws)) == ("invalid_token", 1008)
+        assert (status_of(node, token, VOICE), status_of(node, secret, VOICE)) == (401, 401)
+
+
+def test_a_session_ends_when_its_key_expires_or_its_secret_is_rotated_out(gateway):
+    expiring, rotated = new_key(gateway), new_key(gateway)
+    with session(gateway, expiring) as first, session(gateway, rotated, VOICE) as second:
+        gateway.ctl("keys", "update", expiring["id"], "--expires", "2s")
+        gateway.ctl("keys", "rotate", rotated["id"], "--overlap", "1s")
+        assert (read_until(first)["error"]["code"], closed(first)) == ("expired_api_key", 1008)
+        assert (read_until(second)["error"]["code"], closed(second)) == ("rotated_api_key", 1008)
 
 
 def test_a_drain_ends_sessions_between_turns(small):

@@ -95,15 +95,22 @@ Rejected Admission::AuthenticateSocket(std::string_view credential, crypto::Sha2
   return std::nullopt;
 }
 
+Rejected Admission::CheckCredential() const {
+  if (Rejected rejected = CheckKey(environment_.snapshot.get(), key_hash(), environment_.unix_us)) {
+    return rejected;
+  }
+  if (environment_.unix_us / 1000 < token_ends_ms_) {
+    return std::nullopt;
+  }
+  return Rejection{{401, policy::CodeOf(policy::AuthError::kTokenRefused), "The token has expired.", ""},
+                   model::Outcome::kRejected,
+                   kChallenge};
+}
+
 Rejected Admission::Resume(const Admission& session) {
   person_ = session.person_;
   Rejected rejected = CheckReadiness();
-  rejected = rejected ? rejected : CheckKey(environment_.snapshot.get(), session.key_hash(), environment_.unix_us);
-  if (!rejected && environment_.unix_us / 1000 >= session.token_ends_ms_) {
-    rejected = Rejection{{401, policy::CodeOf(policy::AuthError::kTokenRefused), "The token has expired.", ""},
-                         model::Outcome::kRejected,
-                         kChallenge};
-  }
+  rejected = rejected ? rejected : session.CheckCredential();
   snapshot_ = rejected ? session.snapshot_ : environment_.snapshot;
   secret_ = snapshot_->FindKey(session.key_hash());
   return rejected;

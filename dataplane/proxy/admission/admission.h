@@ -140,6 +140,8 @@ class Admission {
   // afterwards, call it again when the hub has responded.
   Rejected ReadLimits(Reservation& reservation, const model::UsageRecord& record) const;
 
+  // Whether the key and the JWT of a running request are valid now, by the present policy.
+  Rejected CheckCredential() const;
   // Applies a later policy to a running request. `target` is null before the first attempt.
   Rejected Recheck(const model::Snapshot& latest, const policy::Target* target) const;
 

@@ -40,6 +40,9 @@ void Handler::RequestError(int status, std::string_view code, std::string_view m
 
 void Handler::Tick(Outbox& out) {
   woken_ = false;
+  if (!finished_ && context_.now >= expiry_check_at_) {
+    CheckExpiry(out);
+  }
   if (!finished_) {
     OnTick(out);
   }
@@ -53,7 +56,34 @@ void Handler::PolicyChanged(Outbox& out) {
   if (const admission::Rejected rejected = admission_.Recheck(*context_.snapshot, nullptr)) {
     Reject(*rejected, out);
   } else {
+    WatchExpiry();
     OnPolicyChanged(out);
+  }
+}
+
+// By the present policy, because a key's expiry can be changed and its secret rotated.
+void Handler::WatchExpiry() {
+  constexpr int64_t kCheckWithinMs = 60'000;  // timers do not follow a step of the wall clock
+  int64_t expiry_ms = admission_.token_ends_ms();
+  const model::KeySecret* const secret =
+      context_.snapshot == nullptr ? nullptr : context_.snapshot->FindKey(admission_.key_hash());
+  if (secret != nullptr && secret->key != nullptr) {
+    for (const int64_t end_ms : {secret->key->expires_at_ms, secret->not_after_ms}) {
+      expiry_ms = end_ms == 0 ? expiry_ms : std::min(expiry_ms, end_ms);
+    }
+  }
+  expiry_check_at_ = Instant::Never();
+  if (expiry_ms != INT64_MAX && context_.options.revoke_running_streams) {
+    expiry_check_at_ =
+        context_.now + Duration::Millis(std::clamp<int64_t>(expiry_ms - context_.unix_us / 1000, 1, kCheckWithinMs));
+  }
+}
+
+void Handler::CheckExpiry(Outbox& out) {
+  if (const admission::Rejected rejected = admission_.CheckCredential()) {
+    Reject({rejected->error, model::Outcome::kCancelled, rejected->headers}, out);
+  } else {
+    WatchExpiry();
   }
 }
 
@@ -93,6 +123,7 @@ admission::Rejected Handler::Authenticate(const http::Head& head, std::string_vi
   if (rejected) {
     return rejected;
   }
+  WatchExpiry();
   if (secret != nullptr && secret->used) {
     admission_.ResumePerson(secret->user_path, usage());
     return std::nullopt;

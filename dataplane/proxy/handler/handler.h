@@ -2,9 +2,11 @@
 // events, the Outbox and the borrowing rules of an Exchange (dataplane/proxy/exchange/exchange.h), and holds the parts
 // that every such request needs.
 // After an upgrade, all further bytes of the client arrive as RequestBody and those of a provider as ResponseBody.
-// Thread: one loop. Pure. Always: it ends through Finish, which settles the request once.
+// Thread: one loop. Pure. Always: it ends through Finish, which settles the request once. The expiry of its JWT, key or
+// secret ends it as a revocation does.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <string_view>
@@ -52,7 +54,9 @@ class Handler {
   virtual void UpstreamDrained(Outbox& /*out*/) {}
 
   void Tick(Outbox& out);
-  Instant NextDeadline() const { return finished_ ? Instant::Never() : woken_ ? context_.now : Deadline(); }
+  Instant NextDeadline() const {
+    return finished_ ? Instant::Never() : woken_ ? context_.now : std::min(Deadline(), expiry_check_at_);
+  }
   // Context::snapshot is a newer one.
   void PolicyChanged(Outbox& out);
   void CloseAfterResponse();
@@ -94,6 +98,9 @@ class Handler {
   bool finished() const { return finished_; }
 
  private:
+  void WatchExpiry();
+  void CheckExpiry(Outbox& out);
+
   Context& context_;
   const routes::RouteInfo& route_;
   const std::function<void()> wake_;
@@ -101,6 +108,7 @@ class Handler {
   settlement::Settlement settlement_{context_};
   ClientResponse client_{context_, settlement_.record()};
   memory::BodyLease lease_;
+  Instant expiry_check_at_ = Instant::Never();
   bool woken_ = false;
   bool draining_ = false;
   bool finished_ = false;

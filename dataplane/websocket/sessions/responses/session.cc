@@ -238,8 +238,7 @@ void ResponsesSession::Pump(Lane& lane, Outbox& out) {
     return;
   }
   // A 401 may also be a provider's, which says nothing about the client's key.
-  const Rejected rejected = turn.status == 401 ? admission::Admission(context()).Resume(admission()) : Rejected();
-  if (rejected && rejected->error.status == 401) {
+  if (const Rejected rejected = turn.status == 401 ? admission().CheckCredential() : Rejected()) {
     Close(kPolicyViolation, rejected->error.code, out);
   } else {
     EndTurn(lane, out);
