@@ -31,6 +31,7 @@ def decoded(value: str | None) -> str | None:
 
 class Handler(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True  # else each response waits 40 ms, and 200 pages take most of their 10 s
     server: Server
 
     def log_message(self, *args: Any) -> None:
@@ -50,17 +51,29 @@ class Handler(BaseHTTPRequestHandler):
     def complete(self, result: Message) -> Message:
         return {"id": self.message["id"], "result": {"resultType": "complete", **result} if self.modern else result}
 
-    def events(self, *messages: Message, last: bool = False) -> None:
+    def events(self, *messages: Message, last: bool = False, fields: str = "") -> None:
         if not self.streaming:
             self.streaming = True
             self.wfile.write(
                 b"HTTP/1.1 200 OK\r\ncontent-type: text/event-stream\r\ntransfer-encoding: chunked\r\n\r\n"
             )
         data = "".join(f"event: message\ndata: {json.dumps({'jsonrpc': '2.0', **m})}\n\n" for m in messages).encode()
+        data = fields.encode() + data
         self.wfile.write(b"%x\r\n%s\r\n%s" % (len(data), data, b"0\r\n\r\n" if last else b""))
 
     def do_GET(self) -> None:
-        self.send(405, Allow="POST, DELETE")
+        self.streaming = False
+        rest = self.server.unsent.pop((self.headers["mcp-session-id"], self.headers["last-event-id"]), None)
+        if rest is None or self.headers["authorization"] != self.server.authorization:
+            self.send(405, Allow="POST, DELETE")
+        else:
+            self.poll(rest)
+
+    def poll(self, rest: list[Message], abort: bool = False) -> None:
+        """Sends one message and ends the stream. The others need a GET with the id of the last event."""
+        self.server.unsent[self.headers["mcp-session-id"], event := str(uuid.uuid4())] = rest[1:]
+        self.events(*rest[:1], last=not abort, fields=f"id: {event}\nretry: 1\ndata:\n\n")
+        self.close_connection = abort
 
     def do_DELETE(self) -> None:
         self.server.sessions.discard(self.headers["mcp-session-id"])
@@ -133,6 +146,13 @@ class Handler(BaseHTTPRequestHandler):
             self.events(self.complete(text_result("waited")), last=True)
         elif name == "chatter":
             self.events(*[progress] * 2000, self.complete(text_result(text)), last=True)
+        elif name == "poll" and text == "lost":
+            self.events(progress, last=True, fields="id: forgotten\nretry: 1\ndata:\n\n")
+        elif name == "poll":
+            result = self.complete(text_result(text[::-1], isError=text == "fail"))
+            self.poll([progress, progress, result], abort=text == "abort")
+        elif name == "return":
+            self.send(200, self.complete(self.server.result))
         elif name == "silent":
             self.events(progress, last=True)
         elif name == "browse":
@@ -162,6 +182,8 @@ class Server(ThreadingHTTPServer):
         self.tools = dict.fromkeys(["echo", "reverse", "wait", "chatter", "crash", "ask", "fail", "drop"], "A tool.")
         self.sessions: set[str | None] = set()
         self.requests: list[tuple[dict[str, str], Message]] = []
+        self.unsent: dict[tuple[str | None, str | None], list[Message]] = {}
+        self.result: Message = {}  # of the tool "return"
         self.endless, self.keeps_streams_open, self.aborted = False, False, 0
         self.go_on, self.responsive = threading.Event(), threading.Event()
         self.responsive.set()
@@ -229,7 +251,8 @@ class Client:
     def send(self, method: str, headers: dict[str, str] | None = None, **params: Any) -> Reply:
         own = {}
         if self.version == MODERN:
-            params["_meta"] = {META + "protocolVersion": MODERN, META + "clientCapabilities": {}}
+            envelope = {META + "protocolVersion": MODERN, META + "clientCapabilities": {}}
+            params["_meta"] = {**params.get("_meta", {}), **envelope}
             own = {"mcp-protocol-version": MODERN, "mcp-method": method}
             if "name" in params or "uri" in params:
                 own["mcp-name"] = params.get("name", params.get("uri"))

@@ -269,7 +269,7 @@ struct Walk {
     if (name == "input") {
       return !member.is_string() && (of.type.ends_with("tool_use") || of.name == "toolUse");
     }
-    return name == "json" || ((name == "args" || name == "response") && of.named) ||
+    return name == "json" || name == "_meta" || ((name == "args" || name == "response") && of.named) ||
            (name == "document" && of.type == name) || (name == "arguments" && !member.is_string()) ||
            (of.name == "variables" && member.is_string());
   }

@@ -1,7 +1,7 @@
 aurora_module(mcp_gateway
-  SOURCES protocol/headers.cc protocol/message.cc protocol/texts.cc protocol/tool.cc
+  SOURCES protocol/files.cc protocol/headers.cc protocol/message.cc protocol/texts.cc protocol/tool.cc
           directory/directory.cc directory/handshake.cc directory/lister.cc directory/report.cc
           exchange/bridge.cc exchange/call.cc exchange/ending.cc exchange/own_server.cc exchange/request.cc
-          exchange/response.cc
+          exchange/response.cc exchange/resume.cc
   DEPS aurora::base aurora::base_memory aurora::base_types aurora::crypto aurora::filter aurora::http
        aurora::http_payload aurora::routing_mcp aurora::proxy_handler aurora::routing_auth aurora::translate_ir)

@@ -54,10 +54,16 @@ void Exchange::Guard(Outbox& out) {
   OnRequestFiltered(filters_.BeginRequest(FilterInput()), out);
 }
 
+bool Exchange::HasGuardrailsByTool() const {
+  steps::Request input = FilterInput();
+  input.model = input.model_there = "";
+  return context().steps != nullptr && !context().steps->ModelsWithOtherGuardrails(input, *context().snapshot).empty();
+}
+
 // A resumed stream and a task deliver the result of a call without the name of its tool.
 admission::Rejected Exchange::CheckLateResults() const {
   const bool late = !bridged_ && (!headers_.last_event.empty() || message_.method().starts_with("tasks/"));
-  if (!late || context().steps->ModelsWithOtherGuardrails(FilterInput(), *context().snapshot).empty()) {
+  if (!late || !HasGuardrailsByTool()) {
     return std::nullopt;
   }
   return admission::Forbidden("workflow_not_enforceable",
@@ -146,6 +152,11 @@ ServerHeaders Exchange::HeadersOfSession() const {
 }
 
 void Exchange::UpstreamReady(bool reused, Outbox& out) {
+  reused_ = reused;
+  if (resumed_) {
+    SendResume(out);
+    return;
+  }
   if (context().gate != nullptr && !context().gate->Look().open) {
     Reject({{503, "no_active_node", "This node is no longer the active one.", ""},
             model::Outcome::kServerError,
@@ -185,7 +196,6 @@ void Exchange::UpstreamReady(bool reused, Outbox& out) {
   AppendServerHead(*server_, headers, body.size(), head);
   out.upstream.Add(context().arena->Copy(head));
   out.upstream.Add(body);
-  reused_ = reused;
   sent_ = true;
   sent_at_ = context().now;
   Await(Phase::kAwaitHead, server_->address.timeouts.first_byte);
@@ -200,8 +210,7 @@ std::string Exchange::OwnTraceLines() const {
 
 // For a modern server, closing the connection says it.
 void Exchange::CancelAtServer() {
-  const bool legacy = bridged_ ? listing_ != nullptr && !listing_->modern : !modern_;
-  if (sent_ && legacy && !answered_.has_value() && !reader_.ended() && message_.is_request() &&
+  if (sent_ && server_is_legacy() && !answered_.has_value() && !reader_.ended() && message_.is_request() &&
       message_.method() != kInitialize) {
     const std::string params = R"({"requestId":)" + (bridged_ ? own_id_ : std::string(message_.id())) + "}";
     directory_.Notify(server_, HeadersOfSession(), RequestText("", kCancelled, params));

@@ -44,6 +44,8 @@ void Exchange::OnTimeout(Outbox& out) {
     Reject(admission::ClientError(408, "request_timeout", "The body did not arrive in time."), out);
   } else if (phase_ == Phase::kAwaitLimits) {
     Reserve(out);
+  } else if (phase_ == Phase::kAwaitResume && context().now < sent_at_ + server_->address.timeouts.total) {
+    DialToResume(out);
   } else if (answered_.has_value()) {
     Respond(200, "", *answered_, out);
   } else if (client_blocked_) {

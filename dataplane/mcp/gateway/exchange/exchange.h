@@ -65,6 +65,7 @@ class Exchange final : public exchange::Handler, private Directory::Waiter {
     kDial,
     kAwaitHead,
     kRelay,
+    kAwaitResume,
     kOwnStream,  // this node reports list changes
   };
   // What the request needs of the directory. Each is waited for at most once, in this order.
@@ -105,6 +106,7 @@ class Exchange final : public exchange::Handler, private Directory::Waiter {
   // call.cc: from the guardrails to the server
   void Guard(Outbox& out);
   steps::Request FilterInput() const;
+  bool HasGuardrailsByTool() const;
   Rejected CheckLateResults() const;
   void OnRequestFiltered(exchange::Filtered filtered, Outbox& out);
   admission::Demand Demand() const;
@@ -124,6 +126,15 @@ class Exchange final : public exchange::Handler, private Directory::Waiter {
   void OnServerDone(Outbox& out);
   void Write(std::string_view fields, std::string_view data, Outbox& out);
   void WatchServer();
+
+  // resume.cc: the stream of a legacy server that has ended before the result
+  void NoteResumePoint();
+  bool MayResume() const;
+  void OnEarlyEnd(Outbox& out);
+  void AwaitResume();
+  void DialToResume(Outbox& out);
+  void SendResume(Outbox& out);
+  void OnResumeHead(const http::Head& head, Outbox& out);
 
   // ending.cc
   void OnTick(Outbox& out) override;
@@ -147,6 +158,7 @@ class Exchange final : public exchange::Handler, private Directory::Waiter {
     deadline_ = context().now + timeout;
   }
 
+  bool server_is_legacy() const { return bridged_ ? listing_ != nullptr && !listing_->modern : !modern_; }
   bool is_call() const { return message_.method() == kCallTool; }
   // A stream without an end of its own.
   bool listens() const { return method_ == http::Method::kGet || message_.method() == kListen; }
@@ -197,7 +209,9 @@ class Exchange final : public exchange::Handler, private Directory::Waiter {
   exchange::Event event_;
   Message reply_;                           // of event_
   std::optional<model::Outcome> answered_;  // the client has its response
-  bool resumable_ = false;                  // the client has the id of an event
+  std::string last_event_id_;               // of a legacy server
+  Duration resume_after_ = Duration::Seconds(1);
+  bool resumed_ = false;  // the server has the call, and further requests only read its stream
   bool client_blocked_ = false;
   // All that the visible tools depend on.
   struct ToolSources {

@@ -35,10 +35,12 @@ void Exchange::UpstreamFailed(exchange::UpstreamFailure /*failure*/, std::string
   }
   if (answered_.has_value()) {
     Respond(200, "", *answered_, out);
-  } else if (phase_ == Phase::kAwaitHead && reused_ && !counted_) {
-    // The server closed an idle connection. What is not counted does no harm if it arrives twice.
-    Connect(out);
+  } else if (phase_ == Phase::kAwaitHead && reused_ && (resumed_ || !counted_)) {
+    // The server closed an idle connection. Such a request does no harm if it arrives twice.
+    resumed_ ? DialToResume(out) : Connect(out);
     out.fresh_connection = true;
+  } else if (phase_ == Phase::kRelay && !filters_.waiting() && MayResume()) {
+    AwaitResume();
   } else {
     directory_.Doubt(*server_);
     const std::string_view what =
@@ -49,6 +51,10 @@ void Exchange::UpstreamFailed(exchange::UpstreamFailure /*failure*/, std::string
 }
 
 void Exchange::ResponseHead(const http::Head& head, Outbox& out) {
+  if (resumed_) {
+    OnResumeHead(head, out);
+    return;
+  }
   status_ = head.status;
   if (tracer_.active()) {
     tracer_.OnStatus(status_);
@@ -135,8 +141,7 @@ void Exchange::Pump(Outbox& out) {
 }
 
 void Exchange::TakeMessage(Outbox& out) {
-  resumable_ = resumable_ ||
-               (!modern_ && (event_.fields.starts_with("id:") || event_.fields.find("\nid:") != std::string::npos));
+  NoteResumePoint();
   if (reader_.events() && IsBlank(event_.data)) {  // it only has an id, from which the client can resume
     if (!bridged_) {
       Write(event_.fields, "", out);
@@ -271,14 +276,16 @@ void Exchange::OnServerDone(Outbox& out) {
     Respond(200, "", *answered_, out);
   } else if (ReopenSession(out)) {
     return;
-  } else if (bridged_ || (message_.is_request() && !resumable_ && !listens() && status_ < 400)) {
+  } else if (MayResume()) {
+    OnEarlyEnd(out);
+  } else if (bridged_ || (message_.is_request() && last_event_id_.empty() && !listens() && status_ < 400)) {
     Fail("sent no result (status " + std::to_string(status_) + ")", model::Outcome::kServerError, out);
   } else if (status_ >= 400) {
     const std::string message =
         "MCP server '" + server_->name + "' responded with status " + std::to_string(status_) + ".";
     usage().NoteError(message);
     Respond(status_, ErrorText(message_.id(), ErrorCode::kGateway, message), model::OutcomeOf(status_), out);
-  } else {  // a legacy client resumes a stream that has ended early
+  } else {  // if the stream has ended early, the request has no usage row, and its client resumes it
     Respond(status_, "", model::Outcome::kSuccess, out);
   }
 }

@@ -2,35 +2,27 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
+#include "dataplane/mcp/gateway/protocol/files.h"
 #include "dataplane/translate/ir/json_writer.h"
 
 namespace aurora::mcp {
 namespace {
 
-constexpr auto kProtocolMembers = std::to_array<std::string_view>({"_meta",
-                                                                   "cacheScope",
-                                                                   "capabilities",
-                                                                   "clientInfo",
-                                                                   "code",
-                                                                   "cursor",
-                                                                   "isError",
-                                                                   "level",
-                                                                   "name",
-                                                                   "nextCursor",
-                                                                   "notifications",
-                                                                   "progress",
-                                                                   "progressToken",
-                                                                   "protocolVersion",
-                                                                   "requestId",
-                                                                   "requestState",
-                                                                   "resultType",
-                                                                   "serverInfo",
-                                                                   "supportedVersions",
-                                                                   "taskId",
-                                                                   "total",
-                                                                   "ttlMs"});
+constexpr auto kProtocolMembers = std::to_array<std::string_view>(
+    {"cacheScope",      "capabilities", "clientInfo",   "code",          "cursor",     "isError",
+     "level",           "name",         "nextCursor",   "notifications", "progress",   "progressToken",
+     "protocolVersion", "requestId",    "requestState", "resultType",    "serverInfo", "supportedVersions",
+     "taskId",          "total",        "ttlMs"});
 
+// Members of `_meta`. Any other one is a text, also under the protocol's prefix: an extension may address the model.
+constexpr auto kProtocolMeta = std::to_array<std::string_view>({"progressToken", "traceparent", "tracestate"});
+constexpr auto kPrefixedProtocolMeta =
+    std::to_array<std::string_view>({"clientCapabilities", "clientInfo", "logLevel", "protocolVersion", "related-task",
+                                     "serverInfo", "subscriptionId"});
+
+constexpr std::string_view kMeta = "_meta";
 // Guardrails read everything below this member, also the names.
 constexpr std::string_view kFreeMembers = "json";
 
@@ -46,9 +38,30 @@ bool IsContent(Json member) {
          (member.name() == "content" || member.name() == "contents" || member.name() == "messages");
 }
 
-}  // namespace
+bool IsProtocolMeta(Json member) {
+  const std::string name = NameOf(member);
+  return name.starts_with(kMetaPrefix)
+             ? std::ranges::count(kPrefixedProtocolMeta, std::string_view(name).substr(kMetaPrefix.size())) > 0
+             : std::ranges::count(kProtocolMeta, name) > 0;
+}
 
-std::string TextsOf(const Message& message) {
+bool IsMetaObject(Json member) {
+  return member.name() == kMeta && member.is_object();
+}
+
+// The members of `_meta` that belong to the protocol, or the others.
+std::string MetaMembers(Json meta, bool protocol) {
+  std::string members;
+  for (const Json member : meta) {
+    if (IsProtocolMeta(member) == protocol) {
+      members.append(members.empty() ? "\"" : ",\"").append(member.name()).append("\":").append(member.raw());
+    }
+  }
+  return members;
+}
+
+// The texts with their files in place.
+std::string DocumentOf(const Message& message) {
   std::string out;
   dialect::JsonWriter writer(out);
   bool any = false;
@@ -61,7 +74,12 @@ std::string TextsOf(const Message& message) {
   }
   writer.Object(kFreeMembers);
   for (const Json member : message.payload()) {
-    if (!IsContent(member) && !IsProtocol(message, member)) {
+    if (IsMetaObject(member)) {
+      if (const std::string texts = MetaMembers(member, false); !texts.empty()) {
+        writer.Object(kMeta).Raw(texts).EndObject();
+        any = true;
+      }
+    } else if (!IsContent(member) && !IsProtocol(message, member)) {
       writer.Raw(member.name(), member.raw());
       any = true;
     }
@@ -70,11 +88,19 @@ std::string TextsOf(const Message& message) {
   return any ? out : std::string();
 }
 
-std::string WithTexts(const Message& message, std::string_view texts) {
-  dialect::JsonTree tree;
-  if (!tree.Parse(texts)) {
-    return "";
+void WriteMeta(Json original, Json texts, dialect::JsonWriter& writer) {
+  writer.Object(kMeta);
+  if (const std::string members = MetaMembers(original, true); !members.empty()) {
+    writer.Raw(members);
   }
+  for (const Json member : texts) {
+    writer.Raw(member.name(), member.raw());
+  }
+  writer.EndObject();
+}
+
+std::string WithDocument(const Message& message, Json document) {
+  const Json meta = message.payload()[kMeta];
   std::string payload;
   dialect::JsonWriter writer(payload);
   writer.Object();
@@ -83,16 +109,38 @@ std::string WithTexts(const Message& message, std::string_view texts) {
       writer.Raw(member.name(), member.raw());
     }
   }
-  for (const Json member : tree.root()) {
+  if (meta.is_object()) {
+    WriteMeta(meta, document[kFreeMembers][kMeta], writer);
+  }
+  for (const Json member : document) {
     if (IsContent(member)) {
       writer.Raw(member.name(), member.raw());
     }
   }
-  for (const Json member : tree.root()[kFreeMembers]) {
-    writer.Raw(member.name(), member.raw());
+  for (const Json member : document[kFreeMembers]) {
+    if (!IsMetaObject(member)) {
+      writer.Raw(member.name(), member.raw());
+    }
   }
   writer.EndObject();
   return WithPayload(message, payload);
+}
+
+}  // namespace
+
+std::string TextsOf(const Message& message) {
+  std::string document = DocumentOf(message);
+  return HasFiles(message.payload()) ? ListFiles(std::move(document), kFreeMembers) : document;
+}
+
+std::string WithTexts(const Message& message, std::string_view texts) {
+  std::string restored;
+  if (HasFiles(message.payload())) {
+    restored = RestoreFiles(DocumentOf(message), texts, kFreeMembers);
+    texts = restored;
+  }
+  dialect::JsonTree tree;
+  return tree.Parse(texts) ? WithDocument(message, tree.root()) : "";
 }
 
 }  // namespace aurora::mcp

@@ -11,7 +11,7 @@ namespace aurora::mcp {
 
 // "": the message has no texts.
 std::string TextsOf(const Message& message);
-// `texts`: the result of TextsOf, with changes. "": it is not JSON any more.
+// `texts`: the result of TextsOf, with changes. "": they have broken its structure.
 std::string WithTexts(const Message& message, std::string_view texts);
 
 }  // namespace aurora::mcp

@@ -50,6 +50,42 @@ TEST_CASE("Guardrails get every text of a message, and nothing of the protocol")
         R"({"id":1,"method":"tools/call","params":{"name":"n","requestState":"s","arguments":{"a":"new"}}})");
 }
 
+TEST_CASE("Guardrails get the members of _meta that are not the protocol's") {
+  Message message;
+  const std::string protocol = R"("progressToken":"p","io.modelcontextprotocol\/protocolVersion":"v")";
+  const auto call = [&protocol](std::string_view more) {
+    return R"({"id":1,"method":"ping","params":{"_meta":{)" + protocol + std::string(more) + "}}}";
+  };
+  std::string text = call("");
+  REQUIRE(message.Parse(text).text.empty());
+  CHECK(TextsOf(message).empty());
+  text = call(R"(,"io.modelcontextprotocol/hint":"old")");
+  REQUIRE(message.Parse(text).text.empty());
+  CHECK(TextsOf(message) == R"({"json":{"_meta":{"io.modelcontextprotocol/hint":"old"}}})");
+  CHECK(WithTexts(message, R"({"json":{"_meta":{"a":"new"}}})") == call(R"(,"a":"new")"));
+}
+
+TEST_CASE("Guardrails get each file in base64, and their changes return to its place") {
+  Message message;
+  const auto result = [](std::string_view in_content, std::string_view in_free) {
+    return R"({"id":1,"result":{"contents":[{"uri":"u","mimeType":"image/png","mimeType":"a/b","Bl\u006fb":")" +
+           std::string(in_content) + R"("}],"other":{"uri":"u","mimeType":"a/b","blob":")" + std::string(in_free) +
+           R"("}}})";
+  };
+  const auto texts = [](std::string_view as_text, std::string_view first, std::string_view second) {
+    return R"({"contents":[{"uri":"u","mimeType":"image/png","mimeType":"a/b","Bl\u006fb":""}],)"
+           R"("json":{"other":{"uri":"u","mimeType":"a/b","blob":")" +
+           std::string(as_text) + R"("}},"files":[{"type":"base64","data":")" + std::string(first) +
+           R"("},{"type":"base64","mimeType":"a/b","data":")" + std::string(second) + R"("}]})";
+  };
+  const std::string text = result("YQ==", "Yg==");
+  REQUIRE(message.Parse(text).text.empty());
+  CHECK(TextsOf(message) == texts("Yg==", "YQ==", "Yg=="));
+  CHECK(WithTexts(message, texts("Yg==", "Yw==", "ZA==")) == result("Yw==", "ZA=="));
+  CHECK(WithTexts(message, texts("[X]", "YQ==", "Yg==")) == result("YQ==", "[X]"));
+  CHECK(WithTexts(message, R"({"json":{},"files":[]})").empty());
+}
+
 TEST_CASE("A tool needs a pattern of the key or a grant of the path, and its pin") {
   Server server;
   server.name = "docs";

@@ -1,0 +1,139 @@
+#include "dataplane/mcp/gateway/protocol/files.h"
+
+#include <vector>
+
+#include "dataplane/translate/ir/json_writer.h"
+#include "shared/http/message.h"
+
+namespace aurora::mcp {
+namespace {
+
+constexpr std::string_view kFileList = "files";
+
+struct File {
+  Json value;       // a string
+  Json media_type;  // null: unknown
+  bool url = false;
+  bool free = false;
+};
+
+// Some clients ignore the case of names.
+bool IsNamed(Json member, std::string_view name) {
+  const bool escaped = member.name().find('\\') != std::string_view::npos;
+  return escaped ? http::EqualsIgnoreCase(NameOf(member), name) : http::EqualsIgnoreCase(member.name(), name);
+}
+
+bool IsBase64Url(Json value) {
+  const std::string_view text = value.text();
+  return http::StartsWithIgnoreCase(text, "data:") && text.substr(0, text.find(',')).ends_with(";base64");
+}
+
+// What an object says about its members.
+struct FileHolder {
+  explicit FileHolder(Json object) {
+    int media_types = 0;
+    for (const Json member : object) {
+      has_uri = has_uri || IsNamed(member, "uri");
+      is_media = is_media || (IsNamed(member, "type") && (member.text() == "image" || member.text() == "audio"));
+      if (IsNamed(member, "mimeType")) {  // of two, parsers take different ones
+        media_type = ++media_types == 1 && member.is_string() ? member : Json();
+      }
+    }
+  }
+
+  Json media_type;
+  bool has_uri = false;
+  bool is_media = false;
+};
+
+// In the order of the text.
+void FindFiles(Json value, bool free, std::vector<File>& files) {
+  const FileHolder holder(value.is_object() ? value : Json());
+  for (const Json member : value) {
+    if (!member.is_string()) {
+      FindFiles(member, free, files);
+    } else if ((holder.has_uri && IsNamed(member, "blob")) || (free && holder.is_media && IsNamed(member, "data"))) {
+      files.push_back({.value = member, .media_type = holder.media_type, .free = free});
+    } else if (holder.has_uri && IsNamed(member, "uri") && IsBase64Url(member)) {
+      files.push_back({.value = member, .media_type = {}, .url = true, .free = true});
+    }
+  }
+}
+
+std::vector<File> FilesOf(Json document, std::string_view free) {
+  std::vector<File> files;
+  for (const Json member : document) {
+    if (member.name() != kFileList) {
+      FindFiles(member, member.name() == free, files);
+    }
+  }
+  return files;
+}
+
+// Appends what is left of `rest` up to the value, and then `replacement` for the value.
+void ReplaceValue(Json value, std::string_view replacement, std::string_view& rest, std::string& out) {
+  const auto before = static_cast<size_t>(value.raw().data() - rest.data());
+  out.append(rest.substr(0, before)).append(replacement);
+  rest.remove_prefix(before + value.raw().size());
+}
+
+}  // namespace
+
+bool HasFiles(Json value) {
+  std::vector<File> files;
+  FindFiles(value, true, files);
+  return !files.empty();
+}
+
+std::string ListFiles(std::string document, std::string_view free) {
+  dialect::JsonTree tree;
+  const std::vector<File> files = tree.Parse(document) ? FilesOf(tree.root(), free) : std::vector<File>();
+  if (files.empty()) {
+    return document;
+  }
+  std::string out;
+  std::string_view rest = document;
+  for (const File& file : files) {
+    if (!file.free) {
+      ReplaceValue(file.value, R"("")", rest, out);
+    }
+  }
+  out += rest.substr(0, rest.rfind('}'));
+  dialect::JsonWriter writer(out);
+  writer.Array(kFileList);
+  for (const File& file : files) {
+    writer.Object().Text("type", "base64");
+    if (file.media_type) {
+      writer.Raw("mimeType", file.media_type.raw());
+    }
+    writer.Raw(file.url ? "url" : "data", file.value.raw()).EndObject();
+  }
+  writer.EndArray().EndObject();
+  return out;
+}
+
+std::string RestoreFiles(std::string_view document, std::string_view checked, std::string_view free) {
+  dialect::JsonTree before;
+  dialect::JsonTree after;
+  if (!before.Parse(document) || !after.Parse(checked)) {
+    return "";
+  }
+  const std::vector<File> originals = FilesOf(before.root(), free);
+  const std::vector<File> places = FilesOf(after.root(), free);
+  std::vector<Json> listed;
+  for (const Json file : after.root()[kFileList]) {
+    listed.push_back(file["url"] ? file["url"] : file["data"]);
+  }
+  if (places.size() != originals.size() || listed.size() != originals.size()) {
+    return "";
+  }
+  std::string out;
+  for (size_t i = 0; i < places.size(); ++i) {
+    if (!places[i].free || listed[i].raw() != originals[i].value.raw()) {
+      ReplaceValue(places[i].value, listed[i].raw(), checked, out);
+    }
+  }
+  return out.append(checked);
+}
+
+}  // namespace aurora::mcp
