@@ -35,9 +35,6 @@ const Files = onDemand(() => import("./pages/files"));
 const Access = onDemand(() => import("./pages/access"));
 const Settings = onDemand(() => import("./pages/settings"));
 
-// A node of another version may not have this file. Reload the page, which then asks for files that exist.
-window.addEventListener("vite:preloadError", () => window.location.reload());
-
 const queries = new QueryClient({
   defaultOptions: {
     queries: {
