@@ -1,11 +1,14 @@
 #include "controlplane/main/key_usage.h"
 
 #include <algorithm>
+#include <functional>
+#include <map>
 #include <utility>
 
 #include <nlohmann/json.hpp>
 
 #include "controlplane/admin/handlers/access/serve.h"
+#include "controlplane/admin/handlers/traffic/person_filter.h"
 #include "shared/protojson/protojson.h"
 
 namespace aurora::node {
@@ -49,6 +52,66 @@ std::string KeyUsageBody(const v1::ReadKeyUsage& read, v1::GetUsageSummaryRespon
   return body.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
 }
 
+using Usage = v1::GetUsageSummaryResponse;
+
+void AddGroup(const v1::UsageGroup& more, v1::UsageGroup* sum) {
+  sum->set_requests(sum->requests() + more.requests());
+  sum->set_errors(sum->errors() + more.errors());
+  sum->set_input_tokens(sum->input_tokens() + more.input_tokens());
+  sum->set_output_tokens(sum->output_tokens() + more.output_tokens());
+  sum->set_cost_nano_usd(sum->cost_nano_usd() + more.cost_nano_usd());
+  sum->set_cost_usd(static_cast<double>(sum->cost_nano_usd()) / 1e9);
+}
+
+// `spelled` is also grouped by path, because a summary of a path that was never used is that of `lower_path`.
+absl::StatusOr<Usage> Merged(Usage lower, const std::string& lower_path, const Usage& spelled) {
+  std::map<std::pair<std::string, std::string>, v1::UsageGroup*> groups;
+  for (v1::UsageGroup& group : *lower.mutable_groups()) {
+    if (group.values_size() == 2) {
+      groups[{group.values(0), group.values(1)}] = &group;
+    }
+  }
+  for (const v1::UsageGroup& group : spelled.groups()) {
+    if (group.values_size() != 3) {
+      return Internal("a group lacks its values");
+    }
+    if (group.values(2) == lower_path) {
+      return lower;
+    }
+    v1::UsageGroup*& sum = groups[{group.values(0), group.values(1)}];
+    if (sum == nullptr) {
+      sum = lower.add_groups();
+      sum->mutable_values()->Add(group.values().begin(), group.values().begin() + 2);
+    }
+    AddGroup(group, sum);
+  }
+  AddGroup(spelled.total(), lower.mutable_total());
+  lower.mutable_nodes()->MergeFrom(spelled.nodes());
+  lower.mutable_next_page_token()->append(spelled.next_page_token());
+  return lower;
+}
+
+// A limit on /team/Ann decides how her requests are recorded. Those from before it was set are under /team/ann.
+void ReadAllSpellings(admin::Handlers& handlers, uv::Mailbox& mailbox, v1::GetUsageSummaryRequest request,
+                      const std::function<void(absl::StatusOr<Usage>)>& done) {
+  const std::string lower_path = admin::PathAsPerson(admin::Caller(), request.filter().user_path());
+  if (lower_path.empty()) {
+    admin::Serve(handlers, admin::Caller(), request, admin::Reply<Usage>(done));
+    return;
+  }
+  v1::GetUsageSummaryRequest spelled = request;
+  spelled.set_group_by(request.group_by() + ",user_path");
+  request.mutable_filter()->set_user_path(lower_path);
+  const auto after_lower = [=, &handlers, &mailbox](const absl::StatusOr<Usage>& lower) {
+    const auto merge = [=](const absl::StatusOr<Usage>& more) {
+      done(!lower.ok() ? lower : !more.ok() ? more : Merged(*lower, lower_path, *more));
+    };
+    (void)mailbox.Post(
+        [=, &handlers] { admin::Serve(handlers, admin::Caller(), spelled, admin::Reply<Usage>(merge)); });
+  };
+  admin::Serve(handlers, admin::Caller(), request, admin::Reply<Usage>(after_lower));
+}
+
 }  // namespace
 
 void KeyUsageReader::Read(admin::Handlers& handlers, const v1::ReadKeyUsage& read,
@@ -80,7 +143,7 @@ void KeyUsageReader::Read(admin::Handlers& handlers, const v1::ReadKeyUsage& rea
       respond(response);
     });
   };
-  admin::Serve(handlers, admin::Caller(), request, admin::Reply<v1::GetUsageSummaryResponse>(done));
+  ReadAllSpellings(handlers, mailbox_, request, done);
 }
 
 }  // namespace aurora::node

@@ -69,6 +69,13 @@ void Process::AnswerLimits(const httpd::Request& request, const httpd::Responder
     });
     return;
   }
+  if (request.query == "instances=true") {
+    worker->Post([worker, paths = request.body, done = AnswerLater(responder)] {
+      worker->state().Refresh();
+      done(explain::LinesOfInstances(worker->state().context, paths));
+    });
+    return;
+  }
   worker->Post([worker, key = std::string(request.Header("x-aurora-key")),
                 person = std::string(request.Header("x-aurora-person")), done = AnswerLater(responder)] {
     worker->state().Refresh();

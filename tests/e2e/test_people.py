@@ -219,3 +219,45 @@ def test_the_page_shows_a_pasted_key_as_text(alone, browser):
     until(shows_the_spend, browser.text, 60)
     assert "<img src=x>" in browser.text() and "$19.50" in browser.text()
     assert browser.send(axe=True) == []
+
+
+def test_the_lists_of_keys_and_teams_show_a_person_with_their_budget(rig):
+    node, leaf = rig.nodes[0], rig.nodes[3]
+    assert [ask(rig.nodes[1], rig.token(email="Cy")).status for _ in range(2)] == [200, 200]
+    new_key(node, "/search/bot")
+
+    def team_token(path):
+        spec = {"name": path.replace("/", "-")[1:], "role": "team", "user_path": path}
+        return write(node, "admin-tokens", spec, "POST")["value"]
+
+    def listed(path, token, of=node):
+        body = request(of.rest, "GET", f"/admin/api/v1/usage/{path}", None, {"authorization": f"Bearer {token}"}).json()
+        rows = body.get("keys", body.get("teams"))
+        return rows and [(r["user_path"], r["cost_nano_usd"] / 1e9, (r["budget"] or {}).get("left")) for r in rows]
+
+    lead, own = team_token("/search"), team_token("/search/cy")
+    for token, of in [(node.token, node), (lead, leaf)]:
+        for path, expected in [
+            ("keys?user_path=/search/Cy", [("/search", 1, 1_000_000)]),
+            ("keys?user_path=/search/bot", [("/search/bot", 0, 2_000_000)]),
+            ("teams?user_path=/search&search=/cy", [("/search/cy", 1, 1_000_000)]),
+            ("teams?user_path=/search&search=/cy&sort=-budget.used", [("/search/cy", 1, 1_000_000)]),
+        ]:
+            eventually(lambda path=path, token=token, of=of: listed(path, token, of), expected, 30)
+    assert listed("keys", own) == []  # the group's key is outside that path
+    assert admin(node, "GET", "usage/teams?user_path=/search/Cy")["parent"]["budget"]["user_path"] == "/search/cy"
+
+
+def test_a_person_keeps_their_usage_when_a_budget_spells_their_name(alone):
+    key = team(alone, "/spelt", 5, person_from_body=True)
+
+    def spent():
+        usage = read(alone, key, "/v1/key/usage?user=dee").json()
+        return usage["total"]["cost_usd"], sum(row["cost_usd"] for row in usage["data"])
+
+    assert ask(alone, key, {"user": "dee"}).status == 200
+    write(alone, "budgets/path:/spelt/Dee@month", {"limit_usd": 3})
+    eventually(spent, (0.5, 0.5), 30)
+    assert ask(alone, key, {"user": "dee"}).status == 200
+    eventually(lambda: admin(alone, "GET", "usage/summary?user_path=/spelt")["total"]["cost_usd"], 1, 30)
+    eventually(spent, (1, 1), 30)

@@ -83,6 +83,19 @@ std::string JsonOfStates(const std::vector<State>& states) {
   return out;
 }
 
+void AppendLine(const State& state, std::string& out) {
+  out.append(UnitName(state.limit.unit)).append("\t").append(WindowName(state.limit.window)).append("\t");
+  for (const int64_t number : {state.limit.max, state.left, state.set_aside}) {
+    out.append(std::to_string(number)).append("\t");
+  }
+  out.append(state.key).append("\t").append(state.limit.path == nullptr ? "" : *state.limit.path).append("\n");
+}
+
+bool HasSharedLimits(const exchange::Context& loop) {
+  const model::Snapshot* const snapshot = loop.snapshot.get();
+  return snapshot != nullptr && loop.charges != nullptr && snapshot->counts && snapshot->shared_limits != nullptr;
+}
+
 }  // namespace
 
 std::string StateOfLimits(const exchange::Context& loop, std::string_view key, std::string_view person) {
@@ -105,20 +118,34 @@ std::string StateOfLimits(const exchange::Context& loop, std::string_view key, s
 }
 
 std::string LinesOfLimits(const exchange::Context& loop) {
-  const model::Snapshot* const snapshot = loop.snapshot.get();
-  if (snapshot == nullptr || loop.charges == nullptr || !snapshot->counts || snapshot->shared_limits == nullptr) {
+  if (!HasSharedLimits(loop)) {
     return "";
   }
-  std::vector<State> states = Shared(loop, *snapshot->shared_limits);
+  std::vector<State> states = Shared(loop, *loop.snapshot->shared_limits);
   SortByUse(states);
   std::string out;
   for (size_t i = 0; i < std::min(states.size(), kLimitLinesMax); ++i) {
-    const State& state = states[i];
-    out.append(UnitName(state.limit.unit)).append("\t").append(WindowName(state.limit.window)).append("\t");
-    for (const int64_t number : {state.limit.max, state.left, state.set_aside}) {
-      out.append(std::to_string(number)).append("\t");
+    AppendLine(states[i], out);
+  }
+  return out;
+}
+
+std::string LinesOfInstances(const exchange::Context& loop, std::string_view paths) {
+  std::string out;
+  model::AuthKey key;
+  while (!paths.empty() && HasSharedLimits(loop)) {
+    key.user_path = paths.substr(0, paths.find('\n'));
+    paths.remove_prefix(std::min(key.user_path.size() + 1, paths.size()));
+    charges::Hold* const hold = loop.charges->Begin(*loop.snapshot, key, true, {});
+    if (hold == nullptr) {
+      continue;
     }
-    out.append(state.key).append("\t").append(state.limit.path == nullptr ? "" : *state.limit.path).append("\n");
+    for (const model::CountedLimit* limit : hold->limits) {
+      if (limit->instance && *limit->path == key.user_path) {
+        AppendLine(StateOf(loop, *limit, ""), out);
+      }
+    }
+    loop.charges->Cancel(hold);
   }
   return out;
 }

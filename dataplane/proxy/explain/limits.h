@@ -21,5 +21,7 @@ std::string StateOfLimits(const exchange::Context& loop, std::string_view key, s
 // window, max, left, set_aside, key id and user path.
 inline constexpr size_t kLimitLinesMax = 30'000;
 std::string LinesOfLimits(const exchange::Context& loop);
+// Such lines for the instances that user paths have of the defaults of their parents. `paths`: one on each line.
+std::string LinesOfInstances(const exchange::Context& loop, std::string_view paths);
 
 }  // namespace aurora::explain

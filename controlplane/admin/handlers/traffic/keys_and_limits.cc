@@ -45,6 +45,24 @@ int64_t NumberIn(absl::string_view text) {
   return absl::SimpleAtoi(text, &number) ? number : 0;
 }
 
+// The lines are those of dataplane/proxy/explain/limits.h.
+void AddLimitLines(const std::string& text, v1::ListLimitsResponse* out) {
+  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
+    const std::vector<absl::string_view> fields = absl::StrSplit(line, absl::MaxSplits('\t', 6));
+    if (fields.size() == 7) {
+      v1::LimitState* const limit = out->add_limits();
+      limit->set_unit(std::string(fields[0]));
+      limit->set_window(std::string(fields[1]));
+      limit->set_max(NumberIn(fields[2]));
+      limit->set_left(NumberIn(fields[3]));
+      limit->set_set_aside(NumberIn(fields[4]));
+      limit->set_auth_key_id(std::string(fields[5]));
+      limit->set_user_path(std::string(fields[6]));
+      SetUsed(limit);
+    }
+  }
+}
+
 }  // namespace
 
 std::string KeyName(store::Reader& reader, const std::string& id) {
@@ -74,26 +92,28 @@ void SetUsed(v1::LimitState* limit) {
   limit->set_used(limit->max() <= 0 ? 1 : std::clamp(spent / static_cast<double>(limit->max()), 0.0, 1.0));
 }
 
-// The lines are those of dataplane/proxy/explain/limits.h. An older data plane responds with JSON.
+// An older data plane responds with JSON.
 absl::StatusOr<v1::ListLimitsResponse> AskForAllLimits(const config::HostPort& listen) {
   AURORA_ASSIGN_OR_RETURN(const std::string text, traffic::AskDataPlane(listen, "/limits?all=true"));
   v1::ListLimitsResponse out;
   AURORA_RETURN_IF_ERROR(text.starts_with('{') ? protojson::FromJsonText(text, &out).status() : absl::OkStatus());
-  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
-    const std::vector<absl::string_view> fields = absl::StrSplit(line, absl::MaxSplits('\t', 6));
-    if (fields.size() == 7) {
-      v1::LimitState* const limit = out.add_limits();
-      limit->set_unit(std::string(fields[0]));
-      limit->set_window(std::string(fields[1]));
-      limit->set_max(NumberIn(fields[2]));
-      limit->set_left(NumberIn(fields[3]));
-      limit->set_set_aside(NumberIn(fields[4]));
-      limit->set_auth_key_id(std::string(fields[5]));
-      limit->set_user_path(std::string(fields[6]));
+  std::for_each(out.mutable_limits()->begin(), out.mutable_limits()->end(), [](auto& limit) { SetUsed(&limit); });
+  AddLimitLines(text, &out);
+  return out;
+}
+
+absl::StatusOr<v1::ListLimitsResponse> AskForInstances(const config::HostPort& listen,
+                                                       const std::set<std::string_view>& paths) {
+  constexpr int kPathsAtOnce = 1000;  // a loop of the data plane serves nothing else meanwhile
+  v1::ListLimitsResponse out;
+  for (auto path = paths.begin(); path != paths.end();) {
+    std::string body;
+    for (int i = 0; i < kPathsAtOnce && path != paths.end(); ++i, ++path) {
+      body.append(*path).append("\n");
     }
-  }
-  for (v1::LimitState& limit : *out.mutable_limits()) {
-    SetUsed(&limit);
+    AURORA_ASSIGN_OR_RETURN(const std::string text,
+                            traffic::AskDataPlane(listen, "/limits?instances=true", "POST", "", body));
+    AddLimitLines(text, &out);
   }
   return out;
 }

@@ -1,9 +1,11 @@
 // What reports need to know of API keys and limits. Internal to controlplane/admin/handlers.
-// Thread: functions with a Reader on the store's; AskForAllLimits blocks, so on the worker's.
+// Thread: functions with a Reader on the store's; those that ask the data plane block, so on the worker's.
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "controlplane/admin/handlers/handlers.h"
@@ -18,5 +20,8 @@ absl::Status ReadKeys(store::Reader& reader, const std::string& path, int64_t no
 void SetUsed(v1::LimitState* limit);
 // All budgets, and the rate limits of paths, the most used ones first. Without the names of keys.
 absl::StatusOr<v1::ListLimitsResponse> AskForAllLimits(const config::HostPort& listen);
+// The instances that these user paths have of the defaults of their parents, such as a person's budget.
+absl::StatusOr<v1::ListLimitsResponse> AskForInstances(const config::HostPort& listen,
+                                                       const std::set<std::string_view>& paths);
 
 }  // namespace aurora::admin

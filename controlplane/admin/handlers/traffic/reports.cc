@@ -11,6 +11,7 @@
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/listing.h"
 #include "controlplane/admin/handlers/on_worker.h"
+#include "controlplane/admin/handlers/traffic/budgets.h"
 #include "controlplane/admin/handlers/traffic/keys_and_limits.h"
 #include "controlplane/admin/handlers/traffic/person_filter.h"
 #include "controlplane/admin/usage/summary.h"
@@ -75,35 +76,14 @@ void NameGroups(store::Reader& reader, int position, v1::GetUsageSummaryResponse
 struct Spending {
   UsageKeeper::SharedReport report;
   std::vector<v1::KeyUsage> keys;
-  std::map<std::string, v1::LimitState> path_budgets;  // the most used one of each
-  std::map<std::string, v1::LimitState> key_budgets;
 };
-
-// Without the data plane there are no budgets to show, but the rest is true all the same.
-void AddBudgets(const Caller& caller, const config::HostPort& listen, Spending* spending) {
-  absl::StatusOr<v1::ListLimitsResponse> all = AskForAllLimits(listen);
-  if (!all.ok()) {
-    return;
-  }
-  for (v1::LimitState& limit : *all->mutable_limits()) {
-    const bool of_key = !limit.auth_key_id().empty();
-    if (limit.unit() != "micro_usd" ||
-        (!of_key && caller.role == access::kTeam && !access::Covers(caller.user_path, limit.user_path()))) {
-      continue;
-    }
-    v1::LimitState& kept =
-        of_key ? spending->key_budgets[limit.auth_key_id()] : spending->path_budgets[limit.user_path()];
-    if (kept.unit().empty() || limit.used() > kept.used()) {
-      kept = std::move(limit);
-    }
-  }
-}
 
 struct SpendingSources {
   const Deps& deps;
   UsageKeeper& usage;
   traffic::Worker& worker;
   bool reuse;  // as in UsageKeeper::ReportOptions
+  std::string keys_path;
 };
 
 template <class Request>
@@ -114,7 +94,7 @@ bool ContinuesList(const Request& request) {
 // Collects the report, the keys and the budgets, then has `build` make the response on the worker's thread.
 template <class Response>
 void FromSpending(const SpendingSources& from, const Caller& caller, const v1::GetUsageSummaryRequest& request,
-                  const std::function<absl::StatusOr<Response>(Spending&)>& build, Reply<Response> reply) {
+                  const std::function<absl::StatusOr<Response>(Spending&, Budgets&)>& build, Reply<Response> reply) {
   const Deps& deps = from.deps;
   traffic::Worker& worker = from.worker;
   struct Collected {
@@ -133,8 +113,8 @@ void FromSpending(const SpendingSources& from, const Caller& caller, const v1::G
     OnWorker(worker, std::move(all->reply), [=, &deps]() -> absl::StatusOr<Response> {
       AURORA_RETURN_IF_ERROR(all->report_status);
       AURORA_RETURN_IF_ERROR(all->keys_status);
-      AddBudgets(caller, deps.config->metrics.dataplane_listen, &all->spending);
-      return build(all->spending);
+      Budgets budgets(caller, deps.config->metrics.dataplane_listen);
+      return build(all->spending, budgets);
     });
   };
   from.usage.Summarize(request, {.latencies = false, .reuse = from.reuse},
@@ -143,7 +123,7 @@ void FromSpending(const SpendingSources& from, const Caller& caller, const v1::G
                          all->spending.report = report.value_or(nullptr);
                          arrived();
                        });
-  deps.store->Read([all, path = request.filter().user_path(), now_ms = deps.unix_ms()](
+  deps.store->Read([all, path = from.keys_path, now_ms = deps.unix_ms()](
                        store::Reader& reader) { return ReadKeys(reader, path, now_ms, &all->spending.keys); },
                    [all, arrived](const absl::Status& status) {
                      all->keys_status = status;
@@ -151,33 +131,67 @@ void FromSpending(const SpendingSources& from, const Caller& caller, const v1::G
                    });
 }
 
-std::string_view ParentOf(std::string_view path) {
-  const size_t slash = path.rfind('/');
-  return slash == 0 || slash == std::string_view::npos ? "/" : path.substr(0, slash);
+// A list may have 100 000 people, so only a sort by budget asks for those of all rows.
+absl::Status ArrangeWithBudgets(const ListQuery& query, google::protobuf::Message* list,
+                                const std::function<void()>& add_budgets) {
+  if (query.sort.find("budget") != std::string::npos) {
+    add_budgets();
+    return Arrange(query, list);
+  }
+  AURORA_RETURN_IF_ERROR(Arrange(query, list));
+  add_budgets();
+  return absl::OkStatus();
 }
 
-const v1::LimitState* BudgetOfKey(const Spending& spending, const v1::KeyUsage& key) {
-  const auto own = spending.key_budgets.find(key.id());
-  const v1::LimitState* most = own == spending.key_budgets.end() ? nullptr : &own->second;
-  for (std::string_view path = key.user_path();; path = ParentOf(path)) {
-    const auto shared = spending.path_budgets.find(std::string(path));
-    if (shared != spending.path_budgets.end() && (most == nullptr || shared->second.used() > most->used())) {
-      most = &shared->second;
-    }
-    if (path == "/") {
-      return most;
+// `asked`: the path of the list. A key above it is listed for the requests of that person.
+void AddKeyBudgets(std::string_view asked, Budgets& budgets, v1::ListKeyUsageResponse* out) {
+  std::vector<std::string_view> paths;
+  for (const v1::KeyUsage& key : out->keys()) {
+    paths.push_back(key.user_path().size() < asked.size() ? asked : key.user_path());
+  }
+  budgets.ReadInstances(paths);
+  auto path = paths.begin();
+  for (v1::KeyUsage& key : *out->mutable_keys()) {
+    if (const v1::LimitState* budget = budgets.OfKey(key.id(), *path++); budget && key.state() != "revoked") {
+      *key.mutable_budget() = *budget;
     }
   }
 }
 
+void AddTeamBudgets(Budgets& budgets, v1::ListTeamsResponse* out) {
+  std::vector<std::string_view> paths = {out->parent().user_path()};
+  for (const v1::Team& team : out->teams()) {
+    paths.push_back(team.user_path());
+  }
+  budgets.ReadInstances(paths);
+  const auto add = [&budgets](v1::Team& team) {
+    if (const v1::LimitState* budget = budgets.OfPath(team.user_path()); budget != nullptr) {
+      *team.mutable_budget() = *budget;
+    }
+  };
+  add(*out->mutable_parent());
+  std::for_each(out->mutable_teams()->begin(), out->mutable_teams()->end(), add);
+}
+
+// A person has no key of their own: their requests use keys of the path above.
+bool IsKeyOfPath(const v1::KeyUsage& key, const std::string& path, const sums::Groups& groups) {
+  if (path.empty() || access::Covers(path, key.user_path())) {
+    return true;
+  }
+  const auto used = groups.lower_bound({key.id()});
+  return key.user_path() == ParentOf(path) && used != groups.end() && used->first.front() == key.id();
+}
+
 // The report is grouped by auth_key and month.
 absl::StatusOr<v1::ListKeyUsageResponse> KeysOf(const v1::ListKeyUsageRequest& request, const std::string& month,
-                                                Spending& spending) {
+                                                Spending& spending, Budgets& budgets) {
   v1::ListKeyUsageResponse out;
   const sums::Groups& groups = spending.report->groups;
+  const std::string path = kinds::AskedUserPath(request.filter().user_path());
   for (v1::KeyUsage& key : spending.keys) {
     if ((!request.state().empty() && key.state() != request.state()) ||
-        (!request.filter().auth_key_id().empty() && key.id() != request.filter().auth_key_id())) {
+        (!request.filter().auth_key_id().empty() && key.id() != request.filter().auth_key_id()) ||
+        !IsKeyOfPath(key, path, groups)) {
       continue;
     }
     for (auto at = groups.lower_bound({key.id()}); at != groups.end() && at->first.front() == key.id(); ++at) {
@@ -189,20 +203,18 @@ absl::StatusOr<v1::ListKeyUsageResponse> KeysOf(const v1::ListKeyUsageRequest& r
         key.set_unpriced(sums[sums::kUnpriced]);
       }
     }
-    if (const v1::LimitState* budget = BudgetOfKey(spending, key); budget != nullptr && key.state() != "revoked") {
-      *key.mutable_budget() = *budget;
-    }
     *out.add_keys() = std::move(key);
   }
   out.mutable_nodes()->Add(spending.report->nodes.begin(), spending.report->nodes.end());
-  AURORA_RETURN_IF_ERROR(Arrange(QueryOf(request, "name"), &out));
+  AURORA_RETURN_IF_ERROR(
+      ArrangeWithBudgets(QueryOf(request, "name"), &out, [&] { AddKeyBudgets(path, budgets, &out); }));
   return out;
 }
 
 // The user paths at and below one, each with the sums of those below it.
 class TeamTree {
  public:
-  TeamTree(std::string top, const Spending& spending) : top_(std::move(top)), spending_(spending) {
+  TeamTree(std::string top, const Spending& spending, const Budgets& budgets) : top_(std::move(top)) {
     nodes_[top_];
     for (const auto& [values, sums] : spending.report->groups) {  // by user_path and model
       Node& node = At(values.front());
@@ -214,7 +226,7 @@ class TeamTree {
         ++At(key.user_path()).keys;
       }
     }
-    for (const auto& [path, budget] : spending.path_budgets) {
+    for (const auto& [path, budget] : budgets.by_path()) {
       if (access::Covers(top_, path) && !path.ends_with("/*")) {
         At(path);
       }
@@ -270,7 +282,7 @@ class TeamTree {
     ++parent.children;
   }
 
-  void FillTeam(const std::string& path, const Node& node, v1::Team* team) const {
+  static void FillTeam(const std::string& path, const Node& node, v1::Team* team) {
     v1::UsageGroup group;
     traffic::FillGroup(node.sums, &group);
     team->set_user_path(path);
@@ -285,9 +297,6 @@ class TeamTree {
     if (group.has_last_used_at()) {
       *team->mutable_last_used_at() = group.last_used_at();
     }
-    if (const auto budget = spending_.path_budgets.find(path); budget != spending_.path_budgets.end()) {
-      *team->mutable_budget() = budget->second;
-    }
     std::vector<std::tuple<int64_t, int64_t, std::string_view>> used;
     for (const auto& [model, sums] : node.models) {
       if (!model.empty() && sums[sums::kRequests] > sums[sums::kErrors]) {
@@ -301,7 +310,6 @@ class TeamTree {
   }
 
   const std::string top_;
-  const Spending& spending_;
   std::map<std::string, Node, std::less<>> nodes_;
 };
 
@@ -357,12 +365,16 @@ void Handlers::Handle(const Caller& c, const v1::ListKeyUsageRequest& r, Reply<v
   request.mutable_since()->set_seconds(sums::StartOf(sums::TimeUnit::kDay, now_s) - kLastUseDays * sums::kDayS);
   request.mutable_filter()->set_user_path(kinds::AskedUserPath(r.filter().user_path()));
   request.mutable_filter()->set_auth_key_id(r.filter().auth_key_id());
+  const std::string& path = request.filter().user_path();
+  const bool sees_parent = !path.empty() && (c.role != access::kTeam || access::Covers(c.user_path, ParentOf(path)));
+  const auto is_empty = [](const v1::ListKeyUsageResponse& out) { return out.keys().empty(); };
   FromSpending<v1::ListKeyUsageResponse>(
-      {deps_, chores_->usage(), *worker_, ContinuesList(r)}, c, request,
-      [r, month = sums::TimeLabel(sums::TimeUnit::kMonth, now_s)](Spending& spending) {
-        return KeysOf(r, month, spending);
+      {deps_, chores_->usage(), *worker_, ContinuesList(r), sees_parent ? std::string(ParentOf(path)) : path}, c,
+      request,
+      [r, month = sums::TimeLabel(sums::TimeUnit::kMonth, now_s)](Spending& spending, Budgets& budgets) {
+        return KeysOf(r, month, spending, budgets);
       },
-      std::move(reply));
+      PersonFallback(*this, *deps_.store, chores_->usage()).Wrap(c, r, is_empty, std::move(reply)));
 }
 
 void Handlers::Handle(const Caller& c, const v1::ListTeamsRequest& r, Reply<v1::ListTeamsResponse> reply) {
@@ -372,15 +384,19 @@ void Handlers::Handle(const Caller& c, const v1::ListTeamsRequest& r, Reply<v1::
   request.set_group_by("user_path,model");
   request.set_period(r.period().empty() ? "this_month" : r.period());
   request.mutable_filter()->set_user_path(top);
-  const auto is_empty = [](const Response& out) { return out.parent().requests() == 0 && !out.parent().has_budget(); };
-  const auto build = [r, top](Spending& spending) -> absl::StatusOr<Response> {
+  // Any spelling of a name has an instance of a default, so only a stored budget shows that the path is meant.
+  const auto has_budget = std::make_shared<bool>(false);
+  const auto is_empty = [has_budget](const Response& out) { return out.parent().requests() == 0 && !*has_budget; };
+  const auto build = [r, top, has_budget](Spending& spending, Budgets& budgets) -> absl::StatusOr<Response> {
     Response out;
-    TeamTree(top, spending).Fill(r.recursive(), &out);
+    *has_budget = budgets.OfPath(top) != nullptr;
+    TeamTree(top, spending, budgets).Fill(r.recursive(), &out);
     out.mutable_nodes()->Add(spending.report->nodes.begin(), spending.report->nodes.end());
-    AURORA_RETURN_IF_ERROR(Arrange(QueryOf(r, "-cost_nano_usd"), &out));
+    AURORA_RETURN_IF_ERROR(
+        ArrangeWithBudgets(QueryOf(r, "-cost_nano_usd"), &out, [&] { AddTeamBudgets(budgets, &out); }));
     return out;
   };
-  FromSpending<Response>({deps_, chores_->usage(), *worker_, ContinuesList(r)}, c, request, build,
+  FromSpending<Response>({deps_, chores_->usage(), *worker_, ContinuesList(r), top}, c, request, build,
                          PersonFallback(*this, *deps_.store, chores_->usage()).Wrap(c, r, is_empty, std::move(reply)));
 }
 

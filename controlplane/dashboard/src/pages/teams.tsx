@@ -178,7 +178,9 @@ export default function TeamsPage() {
         { label: "Keys", to: `/keys?${queryOf({ path: user_path })}` },
         { label: "Requests", to: `/requests?${queryOf({ path: user_path })}` },
         { label: "Charts", to: `/overview?${queryOf({ path: user_path, range: "this_month" })}` },
-        budget === null ? { label: "Set a budget…", needs: "write", team: true, run: () => setBudgeting(user_path) } : { label: "Budgets", to: `/policy?${queryOf({ kind: "budgets", q: `path:${user_path}` })}` },
+        // Also beside a budget, which may be the default of the parent.
+        { label: "Set a budget…", needs: "write", team: true, run: () => setBudgeting(user_path) },
+        ...(budget === null ? [] : [{ label: "Budgets", to: `/policy?${queryOf({ kind: "budgets", q: `path:${user_path}` })}` }]),
       ]}
     />
   );

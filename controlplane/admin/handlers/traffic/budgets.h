@@ -1,0 +1,47 @@
+// Budgets: the budgets that the lists of keys and teams show. Internal to controlplane/admin/handlers.
+// Thread: the worker's, because it blocks on the data plane. Errors: without the data plane it knows no budget, and the
+// rest of a list is still true. Always: a team gets no budget of a path outside its own.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "controlplane/admin/handlers/handlers.h"
+
+namespace aurora::admin {
+
+// "/" for "/".
+std::string_view ParentOf(std::string_view path);
+
+class Budgets {
+ public:
+  using ByName = std::map<std::string, v1::LimitState, std::less<>>;  // the most used one of each
+
+  // Reads the budgets that are stored.
+  Budgets(Caller caller, config::HostPort listen);
+
+  // Adds the instances of defaults ("/team/*") that these paths and those above them have. No node has a list of them.
+  void ReadInstances(std::span<const std::string_view> paths);
+
+  const ByName& by_path() const { return by_path_; }
+  // Null: there is none.
+  const v1::LimitState* OfPath(std::string_view path) const;
+  // The most used one of those that cover the requests of a key on a path.
+  const v1::LimitState* OfKey(std::string_view id, std::string_view path) const;
+
+ private:
+  bool MaySee(std::string_view path) const;
+  void Add(absl::StatusOr<v1::ListLimitsResponse> limits);
+
+  const Caller caller_;
+  const config::HostPort listen_;
+  ByName by_path_;
+  ByName by_key_;
+  std::set<std::string, std::less<>> defaults_;  // their paths
+};
+
+}  // namespace aurora::admin
