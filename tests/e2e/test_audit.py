@@ -61,6 +61,37 @@ def test_what_changes_the_cluster_is_noted_and_so_are_wrong_tokens(trio: Cluster
     until(noted, "both are in the audit log", 20)
 
 
+def test_the_nodes_search_their_logs(trio: Cluster) -> None:
+    names = [f"needle-{i}" for i in range(6)]
+    for i, name in enumerate(names):
+        for alias in (name, f"hay-{i}"):
+            put = trio.rest(trio.nodes[i % 3], "PUT", f"aliases/{alias}", {"targets": [{"model": "demo"}]})
+            assert put.status < 300, put.body
+    found, token = [], ""
+    for _ in range(3):
+        page = trio.rest(trio.nodes[1], "GET", f"audit/log?search=alias+NEEDLE&page_size=2&page_token={token}").json()
+        found, token = found + [entry["id"] for entry in page["entries"]], page["next_page_token"]
+    assert sorted(found) == names
+    listed = json.loads(ctl(trio.nodes[0], "audit", "list", "--search", f"needle {NAMES[2]}").stdout)["entries"]
+    assert [entry["id"] for entry in listed] == ["needle-5", "needle-2"]
+    assert trio.rest(trio.nodes[0], "GET", "audit/log?search=" + "a" * 257).json()["error"]["param"] == "search"
+
+
+def test_a_search_continues_through_a_long_log_and_finds_an_old_warning(node: Node) -> None:
+    node.ctl("keys", "create", "--name", "needle")
+    with sqlite3.connect(f"{node.state}/aurora.db", timeout=30) as db:
+        hay = "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ?) INSERT INTO "
+        db.execute(hay + "audit_admin (at_ms, actor, action, kind, id, detail) "
+                   "SELECT (SELECT max(at_ms) FROM audit_admin) + i, 'a', 'put', 'Alias', 'hay', '' FROM n", (50_001,))
+        db.execute(hay + "event (at_ms, severity, type, message) "
+                   "SELECT 1, iif(i = 1, 'critical', 'info'), 'made_up', '' FROM n", (1002,))
+    found = json.loads(ctl(node, "audit", "list", "--search", "needle").stdout)["entries"]
+    assert [entry["detail"] for entry in found] == ["needle"]
+    events = json.loads(ctl(node, "events", "tail", "--severity", "warning", "--search", "made_up").stdout)["events"]
+    assert [event["severity"] for event in events] == ["critical"]
+    assert "allowed are info, warning, critical" in ctl(node, "events", "tail", "--severity", "bad").stderr
+
+
 def test_a_log_that_was_tampered_with_is_noticed(trio: Cluster) -> None:
     asked, bad = trio.nodes[0], trio.nodes[2]
     ctl(bad, "keys", "create", "--name", "evidence")

@@ -179,6 +179,7 @@ def test_older_changes_come_on_demand_and_a_time_narrows_them(browser: Browser, 
     rest(shared, "POST", "apply", {"documents": newer})
     visit(browser, shared, "changes?q=oldest")
     browser.see("ol.cards li:has-text('Alias oldest')")  # it is not on the first page of the log
+    assert all("search=oldest" in url for _, _, url, _ in quiet(browser) if "audit/log" in url)
     browser.fill("input[aria-label=Filter]", "")
     browser.see("text=Only the latest 50 are shown")
     browser.fill("input[aria-label='Id of the entity']", "oldest")
@@ -191,7 +192,38 @@ def test_older_changes_come_on_demand_and_a_time_narrows_them(browser: Browser, 
     browser.see(f"ol.cards li:has-text('{detail}')")
     browser.gone("text=Load older changes")
     choose_times(browser, "2020-01-01T00:00", "2020-01-02T00:00")
-    browser.see("text=Nothing was changed in this time")
+    browser.see("text=No matches")
     choose_times(browser, "2020-01-01T00:00", "")
     browser.see(f"ol.cards li:has-text('{detail}')")
+    choose_times(browser, "2020-01-01T00:00", "2020-01-02T00:00")
+    browser.fill("input[aria-label=Filter]", "")
+    browser.see("text=Nothing was changed in this time")
     quiet(browser)
+
+
+def test_a_page_that_cannot_be_loaded_or_shown_says_so(browser: Browser, shared: Node) -> None:
+    visit(browser, shared, "keys")
+    browser.see("h1:text-is('API keys')")
+    browser.send(fulfil={"url": "**/assets/changes-*.js", "status": 404})
+    browser.click("nav >> text='Audit log'")
+    browser.see("h1:text-is('This page could not be loaded')")
+    look(browser, "not-loaded")
+    browser.send(unfulfil="**/assets/changes-*.js")
+    browser.send(fulfil={"url": "**/audit/log?*", "json": {"entries": [None], "nodes": []}})
+    browser.click("text=Reload")
+    browser.see("h1:text-is('This page cannot be shown')")
+    browser.click("nav >> text='API keys'")
+    browser.see("h1:text-is('API keys')")
+
+
+def test_long_lists_are_sorted_and_searched_as_a_whole(browser: Browser, shared: Node) -> None:
+    visit(browser, shared, "sync?q=x")
+    until(lambda: any("sync/conflicts?search=x" in url for _, _, url, _ in quiet(browser)), "a search", 15)
+    tools = [{"name": f"t{i}", "merged_name": f"s__t{i}", "description": "", "state": "unpinned"} for i in range(300)]
+    server = {"name": "s", "protocol_version": "", "error": "", "tools": tools, "warnings": [], "took_ms": 1}
+    browser.send(fulfil={"url": "**/mcp-tools", "json": {"servers": [server]}})
+    browser.goto(f"http://{shared.host}:7949/admin/dashboard/tools")
+    browser.click("th >> button:has-text('Tool')")
+    browser.see("[data-tool=s__t299]")
+    browser.click("button:text-is('Next')")
+    browser.see("[data-tool=s__t274]")

@@ -3,8 +3,10 @@
 import base64
 import http.client
 import json
+import re
 import signal
 import threading
+import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from types import SimpleNamespace
 from urllib.parse import parse_qs
@@ -490,3 +492,95 @@ def test_each_person_has_a_limit_of_their_own(rig):
     eventually(lambda: status("ann"), 200)
     eventually(lambda: status("bob"), 200)
     assert status("ann") == 429
+
+
+def test_a_call_whose_stream_ends_early_is_a_success_only_with_its_result(single):
+    own = single()
+    server = own.add("old", LEGACY)
+    server.tools["poll"] = "A tool."
+    key = own.key("*")
+    relayed, bridged = own.client(key, LEGACY, "old", merged=False), own.client(key, MODERN, "old")
+    stream = relayed.send("tools/call", name="poll", arguments={"text": "fail"}).response.read().decode()
+    for _ in range(2):
+        assert "result" not in stream
+        last = re.findall("id: (.*)", stream)[-1]
+        stream = relayed.raw(None, {"last-event-id": last}, "GET").response.read().decode()
+    assert '"isError": true' in stream
+
+    # The gateway resumes what the client cannot.
+    assert bridged.call("old__poll", "fail")["result"]["isError"]
+    assert bridged.text("old__poll", "abort") == "troba"
+    assert "did not resume it (status 405)" in bridged.text("old__poll", "lost")
+    write(own.node, "guardrails/pii", {"type": "pii_redact", "direction": "output"})
+    write(own.node, "workflows", {"name": "all", "features": {"guardrails": False}}, "POST")
+    scope = {"provider": "mcp:old", "model": "poll"}
+    write(own.node, "workflows", {"name": "tool", **scope, "guardrails": [{"ref": "pii", "step": 1}]}, "POST")
+    assert relayed.text("poll", "gro.elpmaxe@nna") == "[EMAIL]"
+    rows = own.rows(key, 5)
+    assert [row["outcome"] for row in rows] == ["cancelled", *["server_error", "success"] * 2]
+    assert rows[0]["error"].startswith("The result is unknown") and len(server.of("tools/call")) == 5
+
+
+def test_an_expired_token_ends_calls_and_streams(single):
+    issuer = Issuer()
+    try:
+        # Without keep-alive comments, a stream that does not end runs into the client's timeout.
+        own = single(**issuer.settings("search=agent"), AURORA_SERVER_KEEPALIVE_INTERVAL="1h")
+        own.add("docs", MODERN)
+        key = own.key("docs/*")
+
+        def running():
+            """None: this machine took longer than the token's last seconds, which follow 60 s of tolerated skew."""
+            token = issuer.token(groups=["search"], email="ann", exp=int(time.time()) - 58)
+            client = Client([own.node.proxy], token, MODERN)
+            listening = client.send("subscriptions/listen", notifications={}).messages()
+            streams = [listening, client.send("tools/call", name="docs__wait").messages()]
+            return all("method" in next(stream) for stream in streams) and streams
+
+        for stream in until(running, "the token is accepted", 60):
+            assert [message["error"]["data"]["code"] for message in stream] == ["invalid_token"]
+
+        def last_row():
+            rows = admin(own.node, "GET", f"usage/log?auth_key_id={key.id}&model=wait&page_size=1")["entries"]
+            return [(row["status"], row["outcome"]) for row in rows]
+
+        eventually(last_row, [(401, "cancelled")])
+    finally:
+        issuer.stop()
+
+
+def test_guardrails_check_meta_and_files(single):
+    def resource(data, media_type):
+        blob = base64.b64encode(data).decode()
+        return {"type": "resource", "resource": {"uri": "file:///a", "mimeType": media_type, "blob": blob}}
+
+    own = single()
+    server = own.add("docs", MODERN)
+    server.tools["return"] = "A tool."
+    write(own.node, "guardrails/pii", {"type": "pii_redact", "direction": "both"})
+    client = own.client(own.key("*"), MODERN)
+    mail, picture = "ann@example.org", resource(b"\x89PNG\0 ann@example.org", "image/png")
+
+    def result(text):
+        file = resource(f"to {text}".encode(), "text/plain")
+        link = {"type": "resource_link", "name": "a", "uri": "data:text/plain;base64," + file["resource"]["blob"]}
+        content = [file, picture, link, {"type": "text", "text": "", "_meta": {"authorization": text}}]
+        return {"resultType": "complete", "content": content, "structuredContent": file, "_meta": {"owner": text}}
+
+    server.result = result(mail)
+    reply = client.send("tools/call", name="docs__return", _meta={"progressToken": mail, "user": mail})
+    assert reply.last()["result"] == result("[EMAIL]")
+    sent = server.of("tools/call")[-1][1]["params"]["_meta"]
+    assert (sent["progressToken"], sent["user"]) == (mail, "[EMAIL]")
+
+    server.result = {"content": [resource(b"%PDF-1.7", "application/pdf")]}
+    assert "pii" in json.dumps(refused := client.call("docs__return")) and "blob" not in json.dumps(refused)
+    write(own.node, "guardrails/pii", {"type": "pii_redact", "direction": "both", "on_error": "allow"})
+    assert client.call("docs__return")["result"]["content"] == server.result["content"]
+
+
+def test_the_node_searches_tools(rig):
+    listed = admin(rig.node, "GET", "mcp-servers/new/tools?search=REVERSE+tool")["servers"]
+    assert [tool["name"] for tool in listed[0]["tools"]] == ["reverse"]
+    listed = json.loads(rig.node.ctl("mcp-servers", "tools", "old", "--search", "old__ec").stdout)["servers"]
+    assert [tool["name"] for tool in listed[0]["tools"]] == ["echo"]

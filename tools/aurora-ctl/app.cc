@@ -57,6 +57,7 @@ struct Flags {
   std::string shell;
   std::string bundle = "aurora-debug.json";
   int64_t after = 0;
+  std::string severity;
   Watch watch;
   bool repair = false;
   std::string interval = "2s";
@@ -368,8 +369,9 @@ class Builder {
     reprice->add_option("--until,--to", f_.until, "RFC 3339 time or a duration before now");
     CLI::App* tail =
         Leaf(Group("events", "Inspect this node's events"), "tail", "Show the latest events",
-             [this](Session& s) { return EventsTail(s, f_.after, f_.watch); });
+             [this](Session& s) { return EventsTail(s, f_.after, f_.severity, f_.watch); });
     tail->add_option("--search", f_.list.search, "Only events with all these words");
+    tail->add_option("--severity", f_.severity, "Lowest severity to show: info, warning or critical");
     tail->add_option("--after", f_.after, "Only events after this sequence number");
     Watched(tail, "--follow,-F", "Keep printing new entries");
     AddAudit(*Group("audit", "Inspect the audit log of all nodes"), action_);

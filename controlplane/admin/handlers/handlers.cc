@@ -7,6 +7,7 @@
 #include "controlplane/admin/handlers/policy/reference_finder.h"
 #include "controlplane/admin/sums/words.h"
 #include "controlplane/admin/usage/worker.h"
+#include "controlplane/policy/kinds/field.h"
 #include "shared/schema/kinds.h"
 
 namespace aurora::admin {
@@ -16,11 +17,17 @@ namespace {
 constexpr size_t kQuestionsWaiting = 64;  // waiting queries of traffic.db
 constexpr size_t kTrialsAtOnce = 4;       // tests of providers; the data plane runs as many
 
-// As Reader::Events, for the events that have the words.
-absl::StatusOr<std::vector<store::Event>> SearchEvents(store::Reader& reader, const std::string& search, int64_t after,
+// -1: it is none.
+int RankOfSeverity(std::string_view severity) {
+  return severity == "critical" ? 2 : severity == "warning" ? 1 : severity == "info" ? 0 : -1;
+}
+
+// As Reader::Events, for the events that have the words and the severity.
+absl::StatusOr<std::vector<store::Event>> SearchEvents(store::Reader& reader, const v1::ListEventsRequest& request,
                                                        size_t size) {
+  int64_t after = request.after_seq();
   const size_t latest = after < 0 ? static_cast<size_t>(-after) : 0;
-  const sums::Words words(search);
+  const sums::Words words(request.search());
   std::vector<store::Event> found;
   after = std::max<int64_t>(after, 0);
   for (bool more = true; more && (latest > 0 || found.size() < size);) {
@@ -28,7 +35,8 @@ absl::StatusOr<std::vector<store::Event>> SearchEvents(store::Reader& reader, co
     more = page.size() == kPageMax;
     for (store::Event& event : page) {
       after = event.seq;
-      if (words.AreIn(event.severity + " " + event.type + " " + event.message)) {
+      if (RankOfSeverity(event.severity) >= RankOfSeverity(request.severity()) &&
+          words.AreIn(event.severity + " " + event.type + " " + event.message)) {
         found.push_back(std::move(event));
       }
     }
@@ -213,12 +221,16 @@ void Handlers::Handle(const Caller&, const v1::ListEventsRequest& r,
     reply(page.ok() ? InvalidArgument("after_seq: is below -1000") : page.status());
     return;
   }
+  if (!r.severity().empty() && RankOfSeverity(r.severity()) < 0) {
+    reply(InvalidArgument("severity: " + kinds::Quote(r.severity()) +
+                          " is unknown; allowed are info, warning, critical"));
+    return;
+  }
   ReplyFromStore<v1::ListEventsResponse>(
       *deps_.store, std::move(reply),
-      [size = page->size, after = r.after_seq(), search = r.search()](store::Reader& reader,
-                                                                      v1::ListEventsResponse* out) -> absl::Status {
-        AURORA_ASSIGN_OR_RETURN(
-            auto events, search.empty() ? reader.Events(after, size) : SearchEvents(reader, search, after, size));
+      [size = page->size, r](store::Reader& reader, v1::ListEventsResponse* out) -> absl::Status {
+        const bool all = r.search().empty() && r.severity().empty();
+        AURORA_ASSIGN_OR_RETURN(auto events, all ? reader.Events(r.after_seq(), size) : SearchEvents(reader, r, size));
         for (store::Event& e : events) {
           v1::Event* event = out->add_events();
           event->set_seq(e.seq);

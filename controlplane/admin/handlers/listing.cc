@@ -311,15 +311,19 @@ void FetchFrom(const std::shared_ptr<PageWalk>& walk, const std::string& page_to
 
 }  // namespace
 
+absl::Status CheckSearch(std::string_view search) {
+  return search.size() > kSearchBytesMax
+             ? InvalidArgument("search: is longer than " + std::to_string(kSearchBytesMax) + " bytes")
+             : absl::OkStatus();
+}
+
 absl::Status Arrange(const ListQuery& query, pb::Message* response) {
   AURORA_ASSIGN_OR_RETURN(const Page page, PageOf(query.page_size, query.page_token));
   const std::optional<PageToken> start = PageToken::Parse(page.after);
   if (!start.has_value()) {
     return InvalidArgument("page_token: is not a token of this list; use next_page_token of the page before");
   }
-  if (query.search.size() > kSearchBytesMax) {
-    return InvalidArgument("search: is longer than " + std::to_string(kSearchBytesMax) + " bytes");
-  }
+  AURORA_RETURN_IF_ERROR(CheckSearch(query.search));
   const bool descending = query.sort.starts_with('-');
   const std::string sort = query.sort.substr(descending && query.sort.size() > 1 ? 1 : 0);
   const pb::Descriptor& type = *response->GetDescriptor();

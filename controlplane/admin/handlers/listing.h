@@ -28,6 +28,8 @@ ListQuery QueryOf(const Request& request, std::string_view default_sort = "") {
           request.page_token()};
 }
 
+absl::Status CheckSearch(std::string_view search);
+
 // Reduces the first repeated field of the response to the requested page. Sets `next_page_token`, and `total` or
 // `total_groups`. The items are messages, or JSON objects as texts.
 absl::Status Arrange(const ListQuery& query, google::protobuf::Message* response);

@@ -71,7 +71,7 @@ constexpr std::array kLogRoutes = {
     Route{Method::kGet, "usage/teams", "user_path period recursive page_size page_token search sort",
           Query<v1::ListTeamsRequest, v1::ListTeamsResponse>, {"ListTeams"}},
     Route{Method::kGet, "catalog-models", "name", CatalogModel, {"GetCatalogModel"}},
-    Route{Method::kGet, "events", "after_seq page_size last search", Events, {"ListEvents"}},
+    Route{Method::kGet, "events", "after_seq page_size last search severity", Events, {"ListEvents"}},
 };
 
 }  // namespace

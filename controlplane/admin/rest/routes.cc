@@ -320,6 +320,10 @@ void TestWebhook(Call call) {
 void ListMcpTools(Call call) {
   v1::ListMcpToolsRequest request;
   request.set_server(call.id);
+  if (const absl::Status status = ReadQuery(call, &request); !status.ok()) {
+    Fail(call, status);
+    return;
+  }
   Show<v1::ListMcpToolsRequest, v1::ListMcpToolsResponse>(call, request);
 }
 
@@ -391,8 +395,8 @@ constexpr std::array kRoutes = {
     Route{Method::kPost, "providers/:name/test", "", TestProvider, {"TestProvider"}},
     Route{Method::kPost, "providers/:name/reseal", kWrite, ResealProvider, {"PutProvider", kWritten, kReseal}},
     Route{Method::kPost, "webhooks/:name/test", "", TestWebhook, {"TestWebhook"}},
-    Route{Method::kGet, "mcp-tools", "", ListMcpTools, {"ListMcpTools"}},
-    Route{Method::kGet, "mcp-servers/:name/tools", "", ListMcpTools, {"ListMcpTools"}},
+    Route{Method::kGet, "mcp-tools", "search", ListMcpTools, {"ListMcpTools"}},
+    Route{Method::kGet, "mcp-servers/:name/tools", "search", ListMcpTools, {"ListMcpTools"}},
     Route{Method::kGet, "exchanges", "", Plain<v1::ListExchangesRequest, v1::ListExchangesResponse>,
           {"ListExchanges"}},
     Route{Method::kPost, "explain", "", Ask<v1::ExplainRequest, v1::ExplainResponse>, {"Explain"}},

@@ -25,6 +25,7 @@ const std::vector<Column> kAuditedNodeColumns = {
     {"WRONG", "wrong"},  {"REMEMBERED-BY", "witnesses"}, {"HASH", "last_hash", true}};
 
 struct AuditFlags {
+  std::string search;
   std::string actor;
   std::string kind;
   std::string id;
@@ -44,6 +45,7 @@ absl::Status FillAudit(const AuditFlags& flags, v1::ListAuditRequest* request) {
   if (!flags.until.empty()) {
     AURORA_RETURN_IF_ERROR(SetTime("--until", flags.until, "until", request->mutable_until()));
   }
+  request->set_search(flags.search);
   request->set_actor(flags.actor);
   request->set_kind(flags.kind);
   request->set_id(flags.id);
@@ -220,6 +222,7 @@ int AuditVerify(Session& session, const std::string& node) {
 }
 
 void AddAuditFilter(CLI::App* command, AuditFlags& flags) {
+  command->add_option("--search", flags.search, "Only entries with all these words");
   command->add_option("--who", flags.actor, "Part of the actor's name");
   command->add_option("--kind", flags.kind, "Kind, such as AuthKey, Provider, Node or SignIn");
   command->add_option("--id", flags.id, "Id or name of the changed entity");

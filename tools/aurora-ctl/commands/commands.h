@@ -229,7 +229,7 @@ void AddLimits(CLI::App& usage, std::function<int(Session&)>& action);
 int UsageReprice(Session& session, const std::string& since, const std::string& until);
 // What the model catalog says of a model. `name`: gpt-4o or openai/gpt-4o.
 int CatalogShow(Session& session, const std::string& name);
-int EventsTail(Session& session, int64_t after, const Watch& follow);
+int EventsTail(Session& session, int64_t after, const std::string& severity, const Watch& follow);
 // Adds the commands of the audit log.
 void AddAudit(CLI::App& audit, std::function<int(Session&)>& action);
 

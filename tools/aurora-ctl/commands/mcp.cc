@@ -20,8 +20,10 @@ namespace {
 using Json = nlohmann::ordered_json;
 using Pins = std::map<std::string, std::string>;
 
-grpc::Status AskForTools(Session& session, const std::string& server, v1::ListMcpToolsResponse* response) {
+grpc::Status AskForTools(Session& session, const std::string& server, const std::string& search,
+                         v1::ListMcpToolsResponse* response) {
   v1::ListMcpToolsRequest request;
+  request.set_search(search);
   request.set_server(server);
   return session.Call(request, response);
 }
@@ -51,9 +53,9 @@ std::string AddPins(const v1::McpServerState& state, const std::vector<std::stri
 }
 
 // `server` "": all.
-int McpTools(Session& session, const std::string& server) {
+int McpTools(Session& session, const std::string& server, const std::string& search) {
   v1::ListMcpToolsResponse response;
-  if (const grpc::Status status = AskForTools(session, server, &response); !status.ok()) {
+  if (const grpc::Status status = AskForTools(session, server, search, &response); !status.ok()) {
     return session.Fail(status);
   }
   Json rows = Json::array();
@@ -85,7 +87,7 @@ int McpApprove(Session& session, const std::string& server, const std::vector<st
   const std::string kind(schema::kMcpServer);
   v1::ListMcpToolsResponse response;
   policyfile::Document document;
-  grpc::Status status = AskForTools(session, server, &response);
+  grpc::Status status = AskForTools(session, server, "", &response);
   if (status.ok()) {
     status = EachEntity(session, kind, [&](const Json& entity) {
       if (auto stored = policyfile::DocumentOf(kind, entity); stored.ok() && *stored && (*stored)->name == server) {
@@ -123,13 +125,16 @@ int McpApprove(Session& session, const std::string& server, const std::vector<st
 void AddMcp(CLI::App& group, std::function<int(Session&)>& action) {
   struct Flags {
     std::string server;
+    std::string search;
     std::vector<std::string> tools;
     WriteFlags write;
   };
   const auto flags = std::make_shared<Flags>();
   CLI::App* tools = group.add_subcommand("tools", "Ask the servers for their tools now");
   tools->add_option("NAME", flags->server, "One server; default: all");
-  tools->callback([&action, flags] { action = [flags](Session& s) { return McpTools(s, flags->server); }; });
+  tools->add_option("--search", flags->search, "Only tools with all these words");
+  tools->callback(
+      [&action, flags] { action = [flags](Session& s) { return McpTools(s, flags->server, flags->search); }; });
   CLI::App* approve = group.add_subcommand("approve", "Pin the present definitions of tools");
   approve->add_option("NAME", flags->server, "Server name")->required();
   approve->add_option("TOOL", flags->tools, "TOOL, or TOOL=SHA256 of the reviewed definition; default: all");

@@ -83,12 +83,13 @@ int ConfigView(Session& session) {
   return kOk;
 }
 
-int EventsTail(Session& session, int64_t after, const Watch& follow) {
+int EventsTail(Session& session, int64_t after, const std::string& severity, const Watch& follow) {
   bool first = true;
   while (true) {
     v1::ListEventsRequest request;
     request.set_after_seq(after);
     request.set_search(session.list.search);
+    request.set_severity(severity);
     v1::ListEventsResponse response;
     if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
       return session.Fail(status);

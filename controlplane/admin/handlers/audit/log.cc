@@ -1,16 +1,16 @@
 // Calls about the audit log. Each node has a log of its own: the asked node answers for itself and asks the others.
 // For nodes that are absent it answers from its copies of their logs.
 #include <algorithm>
-#include <charconv>
 #include <memory>
 #include <set>
-#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "controlplane/admin/handlers/audit/marks.h"
+#include "controlplane/admin/handlers/audit/pages.h"
 #include "controlplane/admin/handlers/chores.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/admin/handlers/listing.h"
 #include "controlplane/admin/handlers/on_worker.h"
 #include "controlplane/admin/handlers/traffic/everywhere.h"
 #include "controlplane/policy/audit/chain.h"
@@ -18,83 +18,6 @@
 
 namespace aurora::admin {
 namespace {
-
-int64_t MillisOf(const google::protobuf::Timestamp& t) {
-  return t.seconds() * 1000 + t.nanos() / 1'000'000;
-}
-
-// The last entry of the page before, "ms.seq.node". The entries of all nodes have one order: by time, the newest first,
-// then by node.
-struct PageStart {
-  int64_t at_ms = 0;
-  int64_t seq = 0;
-  std::string node_id;
-};
-
-std::string TokenOf(const v1::AuditRecord& last) {
-  return std::to_string(MillisOf(last.at())) + "." + std::to_string(last.seq()) + "." + last.node_id();
-}
-
-absl::StatusOr<PageStart> StartOf(const std::string& token) {
-  PageStart start;
-  const char* const end = token.data() + token.size();
-  const auto ms = std::from_chars(token.data(), end, start.at_ms);
-  if (ms.ec == std::errc() && ms.ptr != end && *ms.ptr == '.') {
-    const auto seq = std::from_chars(ms.ptr + 1, end, start.seq);
-    if (seq.ec == std::errc() && seq.ptr != end && *seq.ptr == '.') {
-      start.node_id.assign(seq.ptr + 1, end);
-      return start;
-    }
-  }
-  return InvalidArgument("page_token: is not a token of this list");
-}
-
-absl::StatusOr<audit::Filter> FilterOf(const v1::ListAuditRequest& r, const std::string& node_id) {
-  audit::Filter filter;
-  filter.actor = r.actor();
-  filter.kind = r.kind();
-  filter.id = r.id();
-  filter.since_ms = r.has_since() ? MillisOf(r.since()) : 0;
-  filter.until_ms = r.has_until() ? MillisOf(r.until()) : INT64_MAX;
-  filter.seq_below = r.before_seq() > 0 ? r.before_seq() : INT64_MAX;
-  if (!r.page_token().empty()) {
-    AURORA_ASSIGN_OR_RETURN(const PageStart start, StartOf(r.page_token()));
-    filter.before_ms = node_id > start.node_id ? start.at_ms + 1 : start.at_ms;
-    filter.before_seq = node_id == start.node_id ? start.seq : 0;
-  }
-  return filter;
-}
-
-void ToProto(const audit::Entry& entry, const std::string& node_id, v1::AuditRecord* out) {
-  out->set_seq(entry.seq);
-  SetMillis(entry.at_ms, out->mutable_at());
-  out->set_actor(entry.actor);
-  out->set_action(entry.action);
-  out->set_kind(entry.kind);
-  out->set_id(entry.id);
-  out->set_detail(entry.detail);
-  out->set_node_id(node_id);
-  out->set_address(entry.address);
-}
-
-void MergePage(v1::ListAuditResponse part, size_t size, v1::ListAuditResponse* all) {
-  auto* const entries = all->mutable_entries();
-  for (v1::AuditRecord& entry : *part.mutable_entries()) {
-    entries->Add(std::move(entry));
-  }
-  std::sort(entries->begin(), entries->end(), [](const v1::AuditRecord& a, const v1::AuditRecord& b) {
-    return std::tuple(-MillisOf(a.at()), a.node_id(), -a.seq()) < std::tuple(-MillisOf(b.at()), b.node_id(), -b.seq());
-  });
-  // A log that continues under a new uid is also in the copy of the old one.
-  const auto same = [](const v1::AuditRecord& a, const v1::AuditRecord& b) {
-    return a.seq() == b.seq() && a.node_id() == b.node_id() && MillisOf(a.at()) == MillisOf(b.at());
-  };
-  entries->erase(std::unique(entries->begin(), entries->end(), same), entries->end());
-  const int kept = std::min(entries->size(), static_cast<int>(size));
-  const bool more = entries->size() > kept || !all->next_page_token().empty() || !part.next_page_token().empty();
-  entries->DeleteSubrange(kept, entries->size() - kept);
-  all->set_next_page_token(more && kept > 0 ? TokenOf(entries->Get(kept - 1)) : "");
-}
 
 v1::VerifiedAudit LogOf(const std::string& node_id, audit::Report report, const std::vector<audit::Mark>& marks) {
   v1::VerifiedAudit out;
@@ -109,19 +32,6 @@ v1::VerifiedAudit LogOf(const std::string& node_id, audit::Report report, const 
     v1::AuditFinding* const to = out.add_findings();
     to->set_seq(finding.seq);
     to->set_what(std::move(finding.what));
-  }
-  return out;
-}
-
-absl::StatusOr<v1::ListAuditResponse> ListPage(sqlite::Database& db, const std::string& node_id,
-                                               const audit::Filter& filter, size_t size) {
-  AURORA_ASSIGN_OR_RETURN(const std::vector<audit::Entry> entries, audit::List(db, filter, size));
-  v1::ListAuditResponse out;
-  for (const audit::Entry& entry : entries) {
-    ToProto(entry, node_id, out.add_entries());
-  }
-  if (entries.size() == size) {
-    out.set_next_page_token(TokenOf(out.entries(out.entries_size() - 1)));
   }
   return out;
 }
@@ -174,8 +84,8 @@ absl::StatusOr<bool> ListAbsent(AuditKeeper& keeper, const v1::ListAuditRequest&
     if ((r.node_id().empty() || r.node_id() == log.node_id) && !other_count) {
       AURORA_ASSIGN_OR_RETURN(const audit::Filter filter, FilterOf(r, log.node_id));
       AURORA_ASSIGN_OR_RETURN(sqlite::Database* const db, keeper.Select(log.uid));
-      AURORA_ASSIGN_OR_RETURN(v1::ListAuditResponse page, ListPage(*db, log.node_id, filter, size));
-      MergePage(std::move(page), size, all);
+      AURORA_ASSIGN_OR_RETURN(v1::ListAuditResponse page, ListPage(*db, log.node_id, filter, r.search(), size));
+      MergePage(std::move(page), r.search(), size, all);
       any = true;
     }
   }
@@ -301,18 +211,18 @@ void Handlers::Own(const v1::ListAuditRequest& r, Reply<v1::ListAuditResponse> r
     reply(!page.ok() ? page.status() : !filter.ok() ? filter.status() : InvalidArgument("before_seq: is negative"));
     return;
   }
-  AfterWrites(
-      *deps_.store, *worker_, std::move(reply),
-      [this, node_id, size = page->size, filter = *std::move(filter)]() -> absl::StatusOr<v1::ListAuditResponse> {
-        AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenAudit(deps_));
-        return ListPage(db, node_id, filter, size);
-      });
+  AfterWrites(*deps_.store, *worker_, std::move(reply),
+              [this, node_id, search = r.search(), size = page->size,
+               filter = *std::move(filter)]() -> absl::StatusOr<v1::ListAuditResponse> {
+                AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenAudit(deps_));
+                return ListPage(db, node_id, filter, search, size);
+              });
 }
 
 void Handlers::Handle(const Caller&, const v1::ListAuditRequest& r, Reply<v1::ListAuditResponse> reply) {
   const auto page = PageOf(r.page_size(), "");
-  if (!page.ok()) {
-    reply(page.status());
+  if (absl::Status valid = page.ok() ? CheckSearch(r.search()) : page.status(); !valid.ok()) {
+    reply(std::move(valid));
     return;
   }
   v1::ListAuditRequest request = r;
@@ -321,8 +231,8 @@ void Handlers::Handle(const Caller&, const v1::ListAuditRequest& r, Reply<v1::Li
   }
   Everywhere<v1::ListAuditRequest, v1::ListAuditResponse>(
       {deps_, *worker_}, "ListAudit", request, [this](const auto& own, auto done) { Own(own, std::move(done)); },
-      [size = page->size](v1::ListAuditResponse part, v1::ListAuditResponse* all) {
-        MergePage(std::move(part), size, all);
+      [search = r.search(), size = page->size](v1::ListAuditResponse part, v1::ListAuditResponse* all) {
+        MergePage(std::move(part), search, size, all);
       },
       WithCopies(*worker_, std::move(reply), [this, request, size = page->size](v1::ListAuditResponse* all) {
         return ListAbsent(chores_->audit(), request, size, all);

@@ -1,21 +1,43 @@
 // The tools of MCP servers. The data plane asks the servers, because it has their credentials and their connections.
+#include <algorithm>
+
 #include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/admin/handlers/listing.h"
 #include "controlplane/admin/handlers/on_worker.h"
+#include "controlplane/admin/sums/words.h"
 #include "controlplane/admin/usage/data_plane.h"
 #include "controlplane/policy/kinds/field.h"
 #include "shared/protojson/protojson.h"
 
 namespace aurora::admin {
+namespace {
+
+// A server without a matching tool stays, because its health is part of the result.
+void KeepMatchingTools(const sums::Words& words, v1::ListMcpToolsResponse* out) {
+  for (v1::McpServerState& server : *out->mutable_servers()) {
+    const auto differs = [&](const v1::McpTool& tool) {
+      return !words.AreIn(server.name() + " " + tool.name() + " " + tool.merged_name() + " " + tool.state() + " " +
+                          tool.description());
+    };
+    auto& tools = *server.mutable_tools();
+    tools.erase(std::remove_if(tools.begin(), tools.end(), differs), tools.end());
+  }
+}
+
+}  // namespace
 
 void Handlers::Handle(const Caller& /*caller*/, const v1::ListMcpToolsRequest& r,
                       Reply<v1::ListMcpToolsResponse> reply) {
   using Response = v1::ListMcpToolsResponse;
   const std::string& name = r.server();
-  if (absl::Status valid = name.empty() ? absl::OkStatus() : kinds::CheckSegment("server", name); !valid.ok()) {
+  absl::Status valid = name.empty() ? absl::OkStatus() : kinds::CheckSegment("server", name);
+  valid.Update(CheckSearch(r.search()));
+  if (!valid.ok()) {
     reply(std::move(valid));
     return;
   }
-  const auto ask = [listen = deps_.config->metrics.dataplane_listen, name]() -> absl::StatusOr<Response> {
+  const auto ask = [listen = deps_.config->metrics.dataplane_listen, name,
+                    words = sums::Words(r.search())]() -> absl::StatusOr<Response> {
     const std::string lines = name.empty() ? "" : "x-aurora-server: " + name + "\r\n";
     AURORA_ASSIGN_OR_RETURN(const std::string json, traffic::AskDataPlane(listen, "/mcp/tools", "POST", lines));
     Response out;
@@ -23,6 +45,7 @@ void Handlers::Handle(const Caller& /*caller*/, const v1::ListMcpToolsRequest& r
     if (!name.empty() && out.servers().empty()) {
       return NotFound("the data plane of this node uses no MCP server " + kinds::Quote(name) + "; is it disabled?");
     }
+    KeepMatchingTools(words, &out);
     return out;
   };
   OnWorker<Response>(*trials_, std::move(reply), ask);

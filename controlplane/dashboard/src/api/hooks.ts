@@ -39,12 +39,19 @@ export const useNodeStatus = (refresh: Refresh | null, enabled = true) =>
 export const useConfig = (on: string, enabled: boolean) =>
   useQuery<Answer<{ values: ConfigValue[] }>, ApiError>({ queryKey: ["config", on], queryFn: ({ signal }) => get("config", signal, on), enabled });
 
-// Entities of one kind of policy. A cluster has few enough of them for one answer.
-export const usePolicy = (path: string) =>
-  useQuery<Answer<Record<string, unknown>>, ApiError>({
-    queryKey: ["policy", path],
-    queryFn: ({ signal }) => get<Record<string, unknown>>(`${path}?page_size=1000`, signal),
-  });
+async function readAll(path: string, signal: AbortSignal): Promise<Answer<Record<string, unknown>>> {
+  const read = (token: string) => get<Record<string, unknown>>(`${path}?page_size=1000${token === "" ? "" : `&page_token=${encodeURIComponent(token)}`}`, signal);
+  const all = await read("");
+  for (let page = all; page.data.next_page_token; ) {
+    page = await read(String(page.data.next_page_token));
+    (all.data[path] as unknown[]).push(...(page.data[path] as unknown[]));
+  }
+  return all;
+}
+
+// All entities of one kind of policy.
+export const usePolicy = (path: "aliases" | "providers") =>
+  useQuery<Answer<Record<string, unknown>>, ApiError>({ queryKey: ["policy", path], queryFn: ({ signal }) => readAll(path, signal) });
 
 // The last events of the node that answers, oldest first.
 export const useEvents = (refresh: Refresh) => usePolled<{ events: NodeEvent[] }>(["events"], "events?last=1000", refresh);

@@ -115,8 +115,13 @@ export function Search({ label, of }: { label: string; of: { search: string; set
   return <input type="search" placeholder={label} aria-label={label} maxLength={80} value={of.search} onChange={(event) => of.setSearch(event.target.value)} />;
 }
 
-function Pager<T extends Listed>({ list, label }: { list: List<T>; label: string }) {
-  const total = list.query.data?.data.total ?? 0;
+interface Turning {
+  page: number; // from 0
+  previous: (() => void) | undefined;
+  next: (() => void) | undefined;
+}
+
+export function Pager({ list, total, label }: { list: Turning; total: number; label: string }) {
   const first = list.page * kPageSize;
   return (
     <nav className="table-foot" aria-label={`Pages of ${label.toLowerCase()}`}>
@@ -157,7 +162,7 @@ export function ListTable<T extends Listed, Row>({ list, empty, ...table }: List
         ) : (
           <>
             <Table {...table} sort={list.sort} setSort={list.setSort} busy={query.isPlaceholderData} />
-            <Pager list={list} label={table.label} />
+            <Pager list={list} total={query.data.data.total ?? 0} label={table.label} />
           </>
         )}
       </div>

@@ -19,8 +19,6 @@ import { ChangeTabs } from "../traffic/tabs";
 
 const kKeys = [["audit"]];
 const kShown = 50;
-const kSearchedAtOnce = 1000;
-const kSearchedUnasked = 20_000;
 const kColumns = ["seq", "at", "actor", "action", "kind", "id", "address", "detail", "node_id"];
 
 interface Details {
@@ -92,33 +90,27 @@ function Check() {
   );
 }
 
-// The API has no search for words, so the page loads older entries until it has enough matches.
-function fits(change: Change, words: string): boolean {
-  const { action, kind, id, actor, address, node_id, detail, at } = change;
-  return [action, kind, id, actor, address, node_id, detail, at].join(" ").toLowerCase().includes(words.trim().toLowerCase());
-}
-
 export default function Changes() {
   const refresh = useRefresh();
   const time = useRange("all");
   const [actor, setActor] = useParam("actor", "");
   const [id, setId] = useParam("id", "");
-  const whole = { actor: useSettled(actor).trim(), id: useSettled(id).trim() }; // the nodes apply these to their whole logs
-  const [filter, setFilter] = useParam("q", "");
-  const log = useChanges({ ...whole, page_size: String(filter === "" ? kShown : kSearchedAtOnce) }, time.range, refresh);
-  const [wanted, setWanted] = useState(kShown);
-  const all = log.data?.data.entries ?? [];
-  const fitting = (changes: Change[]) => changes.filter((change) => fits(change, filter));
-  const matches = fitting(all);
-  const shown = matches.slice(0, wanted);
-  const searching = log.isPlaceholderData || (log.hasNextPage && log.error === null && matches.length < wanted && all.length < kSearchedUnasked);
-  const { isFetching, fetchNextPage } = log;
+  const [search, setSearch] = useParam("q", "");
+  const filter = { search: useSettled(search).trim(), actor: useSettled(actor).trim(), id: useSettled(id).trim() };
+  const log = useChanges({ ...filter, page_size: String(kShown) }, time.range, refresh);
+  const asked = JSON.stringify([filter, time.range]);
+  const [more, setMore] = useState({ asked, wanted: kShown });
+  const wanted = more.asked === asked ? more.wanted : kShown;
+  const shown = log.data?.data.entries ?? [];
+  // A node searches only a part of a long log in one call, so a page may be short although more matches follow.
+  const searching = log.isPlaceholderData || (log.hasNextPage && log.error === null && shown.length < wanted);
+  const { isFetching, fetchNextPage, dataUpdatedAt } = log;
   useEffect(() => {
     if (searching && !isFetching) void fetchNextPage();
-  }, [searching, isFetching, fetchNextPage, all.length]);
+  }, [searching, isFetching, fetchNextPage, dataUpdatedAt]);
   const showMore = () => {
-    setWanted(shown.length + kShown);
-    if (matches.length === shown.length && !isFetching) void fetchNextPage();
+    setMore({ asked, wanted: shown.length + kShown });
+    if (!isFetching) void fetchNextPage();
   };
   return (
     <>
@@ -129,13 +121,13 @@ export default function Changes() {
       <StaleNotice refresh={refresh} query={log} />
       <div className="section-head">
         <div className="toolbar">
-          <input type="search" placeholder="Filter" aria-label="Filter" value={filter} onChange={(event) => setFilter(event.target.value)} />
+          <Search label="Filter" of={{ search, setSearch }} />
           <Search label="Who changed it" of={{ search: actor, setSearch: setActor }} />
           <Search label="Id of the entity" of={{ search: id, setSearch: setId }} />
           <RangeChoice of={time} />
         </div>
         <div className="toolbar">
-          <CsvButton key={JSON.stringify([filter, whole, time.range])} name="changes" columns={kColumns} read={() => readLog("audit/log", { ...whole, ...boundsOf(time.range) }, fitting)} />
+          <CsvButton key={asked} name="changes" columns={kColumns} read={() => readLog("audit/log", { ...filter, ...boundsOf(time.range) }, (entries: Change[]) => entries)} />
           <Check />
         </div>
       </div>
@@ -149,7 +141,7 @@ export default function Changes() {
       ) : (
         <div className="card" aria-busy={searching}>
           {shown.length === 0 ? (
-            <Empty title={searching ? "Searching…" : all.length > 0 || actor + id !== "" ? "No matches" : time.chosen === "all" ? "Nothing was changed yet" : "Nothing was changed in this time"} />
+            <Empty title={searching ? "Searching…" : search + actor + id !== "" ? "No matches" : time.chosen === "all" ? "Nothing was changed yet" : "Nothing was changed in this time"} />
           ) : (
             <ol className="cards">
               {shown.map((change) => (
@@ -174,10 +166,10 @@ export default function Changes() {
           )}
         </div>
       )}
-      {(log.hasNextPage || matches.length > shown.length) && (
+      {log.hasNextPage && (shown.length > 0 || !searching) && (
         <div className="pager">
           <span className="muted" role="status">
-            Only the latest {matches.length > shown.length || filter === "" ? `${count(shown.length)} are shown` : `${count(all.length)} are searched`}.
+            Only the latest {count(shown.length)} are shown.
           </span>
           <button type="button" onClick={showMore}>
             {log.isFetchingNextPage ? "Loading…" : "Load older changes"}

@@ -41,9 +41,10 @@ export default function Events() {
   const refresh = useRefresh();
   const [severity, setSeverity] = useParam("severity", "");
   const [filter, setFilter] = useParam("q", "");
-  const events = useEverywhere<{ events: NodeEvent[] }>(`events?${queryOf({ last: String(kShown), search: useSettled(filter).trim() })}`, refresh);
+  const events = useEverywhere<{ events: NodeEvent[] }>(`events?${queryOf({ last: String(kShown), severity, search: useSettled(filter).trim() })}`, refresh);
   const parts = events.data?.data ?? [];
   const all = joined(parts);
+  // A node of version 0.2 ignores `severity`.
   const shown = all.filter((event) => severity === "" || event.severity !== "info").slice(0, kShown);
   return (
     <>
@@ -71,7 +72,7 @@ export default function Events() {
       ) : (
         <div className="card">
           {shown.length === 0 ? (
-            <Empty title={all.length === 0 && filter === "" ? "Nothing has happened yet" : "No matches"} />
+            <Empty title={all.length === 0 && filter + severity === "" ? "Nothing has happened yet" : "No matches"} />
           ) : (
             <ol className="cards">
               {shown.map((event) => (

@@ -1,13 +1,15 @@
 // Whether all nodes have the same policy, and what is missing where.
-import { useMutation, useQuery } from "@tanstack/react-query";
+import { useMutation } from "@tanstack/react-query";
 
-import { get, post, type Answer, type ApiError } from "../api/client";
+import { post, type Answer, type ApiError } from "../api/client";
 import { useEverywhere, type Part } from "../api/everywhere";
+import { useList, type Listed } from "../api/list";
 import { ClusterTabs } from "../cluster/tabs";
 import { ActionButton } from "../components/action";
 import { Badge, Empty, Skeleton, Time, Trouble, type Tone } from "../components/basics";
 import { RefreshBar, StaleNotice, useRefresh } from "../components/refresh";
 import { PageHead } from "../components/shell";
+import { Pager, Search } from "../components/table";
 import { count, millis } from "../format";
 
 interface Peer {
@@ -130,16 +132,20 @@ function Compare() {
 }
 
 function Conflicts() {
-  const list = useQuery<Answer<{ conflicts: Conflict[] }>, ApiError>({ queryKey: ["conflicts"], queryFn: ({ signal }) => get("sync/conflicts?page_size=200", signal) });
-  const conflicts = list.data?.data.conflicts ?? [];
-  if (list.error !== null) return <Trouble error={list.error} retry={() => void list.refetch()} />;
-  if (conflicts.length === 0) return null;
+  const list = useList<Listed & { conflicts: Conflict[] }>("sync/conflicts", { key: ["conflicts"], sort: "id" });
+  const { error, data, isPlaceholderData, refetch } = list.query;
+  const conflicts = data?.data.conflicts ?? [];
+  if (error !== null) return <Trouble error={error} retry={() => void refetch()} />;
+  if (conflicts.length === 0 && list.search === "" && list.page === 0 && !isPlaceholderData) return null;
   return (
     <section aria-labelledby="conflicts">
       <div className="section-head">
         <div>
           <h2 id="conflicts">Concurrent writes</h2>
           <p className="muted">The newest value applies. Save the entity again to resolve the conflict.</p>
+        </div>
+        <div className="toolbar">
+          <Search label="Search conflicts" of={list} />
         </div>
       </div>
       <ul className="card cards">
@@ -158,6 +164,7 @@ function Conflicts() {
           </li>
         ))}
       </ul>
+      <Pager list={list} total={data?.data.total ?? 0} label="Conflicts" />
     </section>
   );
 }

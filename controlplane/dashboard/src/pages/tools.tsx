@@ -2,10 +2,11 @@
 import { useState } from "react";
 
 import { kOnce, usePolled } from "../api/hooks";
+import { kPageSize } from "../api/list";
 import { Badge, Empty, Skeleton, Trouble, type Tone } from "../components/basics";
 import { Menu } from "../components/menu";
 import { Link } from "../components/shell";
-import { Cut, Table, type Column } from "../components/table";
+import { Cut, Pager, Search, Table, type Column } from "../components/table";
 import { sectionOf } from "../policy/kinds";
 import { SectionHead } from "../policy/section";
 import { queryOf } from "../traffic/api";
@@ -28,7 +29,6 @@ interface Server {
 
 type ToolRow = Tool & { server: string };
 
-const kShownMax = 200;
 const kStates: Record<string, [Tone, string]> = {
   approved: ["ok", "Approved"],
   new: ["warn", "New, hidden"],
@@ -45,28 +45,40 @@ const kServerColumns: Column<Server>[] = [
 ];
 
 const kToolColumns: Column<ToolRow>[] = [
-  { title: "Tool", sort: "name", value: (tool) => tool.merged_name, cell: (tool) => <Cut wide text={tool.merged_name || tool.name} /> },
-  { title: "Pin", sort: "state", value: (tool) => tool.state, cell: ({ state }) => <Badge tone={kStates[state]?.[0] ?? "idle"}>{kStates[state]?.[1] ?? "None"}</Badge> },
+  { title: "Tool", sort: "name", cell: (tool) => <Cut wide text={tool.merged_name || tool.name} /> },
+  { title: "Pin", sort: "state", cell: ({ state }) => <Badge tone={kStates[state]?.[0] ?? "idle"}>{kStates[state]?.[1] ?? "None"}</Badge> },
   { title: "Description", roomy: true, cell: (tool) => <Cut wide text={tool.description} /> },
 ];
 
 const menuOf = (server: string, model = "") => <Menu of={model || server} items={[{ label: "Calls", to: `/requests?${queryOf({ provider: `mcp:${server}`, model })}` }]} />;
 
+// Each call makes the node ask all servers again, so the complete list is searched, sorted and paged here.
+function arranged(all: ToolRow[], search: string, sort: string): ToolRow[] {
+  const words = search.toLowerCase().split(" ");
+  const textOf = (tool: ToolRow) => `${tool.server} ${tool.name} ${tool.merged_name} ${tool.state} ${tool.description}`.toLowerCase();
+  const keyOf = (tool: ToolRow) => (sort.endsWith("state") ? tool.state : tool.merged_name || tool.name);
+  const order = new Intl.Collator("en", { numeric: true });
+  return all.filter((tool) => words.every((word) => textOf(tool).includes(word))).sort((a, b) => (sort.startsWith("-") ? -1 : 1) * order.compare(keyOf(a), keyOf(b)));
+}
+
 function Listing({ servers }: { servers: Server[] }) {
-  const [search, setSearch] = useState("");
-  const [sort, setSort] = useState("name");
+  const [{ search, sort, page: turnedTo }, setView] = useState({ search: "", sort: "name", page: 0 });
+  const setSort = (by: string) => setView({ search, sort: by, page: 0 });
   const all = servers.flatMap((server) => server.tools.map((tool) => ({ ...tool, server: server.name })));
-  const found = all.filter((tool) => `${tool.server} ${tool.name} ${tool.state} ${tool.description}`.toLowerCase().includes(search.trim().toLowerCase()));
+  const found = arranged(all, search, sort);
+  const pages = Math.max(1, Math.ceil(found.length / kPageSize));
+  const page = Math.min(turnedTo, pages - 1);
+  const turn = (to: number) => (to < 0 || to >= pages ? undefined : () => setView({ search, sort, page: to }));
   return (
     <>
       <Table label="MCP servers" columns={kServerColumns} rows={servers} id={(server) => server.name} mark={(server) => ({ "data-server": server.name })} menu={(server) => menuOf(server.name)} sort="" setSort={setSort} />
       <div className="section-head">
         <div className="toolbar">
-          <input type="search" aria-label="Search tools" placeholder="Search tools" value={search} onChange={(event) => setSearch(event.target.value)} />
+          <Search label="Search tools" of={{ search, setSearch: (words) => setView({ search: words, sort, page: 0 }) }} />
         </div>
       </div>
-      <Table label="Tools" columns={kToolColumns} rows={found.slice(0, kShownMax)} id={(tool) => `${tool.server}/${tool.name}`} mark={(tool) => ({ "data-tool": tool.merged_name })} menu={(tool) => menuOf(tool.server, tool.name)} sort={sort} setSort={setSort} />
-      {found.length > kShownMax && <p className="muted">{`${kShownMax} of ${found.length} tools. Search to find the others.`}</p>}
+      <Table label="Tools" columns={kToolColumns} rows={found.slice(page * kPageSize, (page + 1) * kPageSize)} id={(tool) => `${tool.server}/${tool.name}`} mark={(tool) => ({ "data-tool": tool.merged_name })} menu={(tool) => menuOf(tool.server, tool.name)} sort={sort} setSort={setSort} />
+      <Pager list={{ page, previous: turn(page - 1), next: turn(page + 1) }} total={found.length} label="Tools" />
       {all.some(({ state }) => state === "new" || state === "changed") && (
         <p className="muted">
           Review a hidden tool, then run <code>aurora-ctl mcp-servers approve SERVER TOOL</code>.
