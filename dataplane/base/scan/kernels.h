@@ -1,5 +1,5 @@
 // Kernels: the inner loops of this module. Each exists as a plain loop, which defines its result, and with vector
-// instructions: AVX2 on x86-64, NEON on 64-bit Arm. Only this module and its tests include this header.
+// instructions: AVX2 and AVX-512 on x86-64, NEON on 64-bit Arm. Only this module and its tests include this header.
 // Thread: pure.
 #pragma once
 
@@ -17,7 +17,7 @@ namespace aurora::scan {
 struct Kernels {
   // The first position from `from` on that has the first, the middle and the last byte of `part`, which is not empty.
   size_t (*find_candidate)(std::string_view text, std::string_view part, size_t from);
-  size_t (*find_digit_or_at)(std::string_view text, size_t from);
+  size_t (*find_digit_or_at)(std::string_view text, size_t from, LoneDigits lone);
   // Inside a JSON string: the first quote, control character or escape other than \n, \r, \t and \"; text.size(): there
   // is none. Requires: from > 0, and no escape is open there.
   size_t (*skip_plain_json)(std::string_view text, size_t from);
@@ -43,10 +43,17 @@ inline constexpr std::array<char, 256> kShortEscapes = [] {
 const Kernels& ScalarKernels();
 // Null: this processor lacks the instructions.
 const Kernels* VectorKernels();
+const Kernels* Avx512Kernels();
 
-inline const Kernels& BestKernels() {
-  static const Kernels& best = VectorKernels() != nullptr ? *VectorKernels() : ScalarKernels();
-  return best;
+// The best kernels for a text of this size. A core slows down for some microseconds when it begins to use 512-bit
+// registers, which the short events of a stream would pay each time.
+inline const Kernels& KernelsFor(size_t bytes) {
+  constexpr size_t kLongBytes = 512;
+  static const std::array<const Kernels*, 2> kBest = [] {
+    const Kernels* const narrow = VectorKernels() != nullptr ? VectorKernels() : &ScalarKernels();
+    return std::array{narrow, Avx512Kernels() != nullptr ? Avx512Kernels() : narrow};
+  }();
+  return *kBest[bytes < kLongBytes ? 0 : 1];
 }
 
 }  // namespace aurora::scan

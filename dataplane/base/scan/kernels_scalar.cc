@@ -1,4 +1,5 @@
 // The kernels as plain loops.
+#include <algorithm>
 #include <utility>
 
 #include "dataplane/base/scan/kernels.h"
@@ -22,9 +23,11 @@ size_t FindCandidate(std::string_view text, std::string_view part, size_t from) 
   return kNone;
 }
 
-size_t FindDigitOrAt(std::string_view text, size_t from) {
+size_t FindDigitOrAt(std::string_view text, size_t from, LoneDigits lone) {
+  const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
   for (size_t at = from; at < text.size(); ++at) {
-    if ((text[at] >= '0' && text[at] <= '9') || text[at] == '@') {
+    const auto followed = [&] { return std::ranges::any_of(text.substr(at + 1, kDigitReach), is_digit); };
+    if (text[at] == '@' || (is_digit(text[at]) && (lone == LoneDigits::kFind || followed()))) {
       return at;
     }
   }

@@ -1,8 +1,7 @@
-// The kernels with vector instructions. Source of SkipJsonValue: the masks of "Parsing Gigabytes of JSON per Second"
-// (Langdale and Lemire, 2019), without its index of tokens.
+// The kernels with AVX2 or NEON.
 #include <algorithm>
-#include <bit>
 
+#include "dataplane/base/scan/blocks.h"
 #include "dataplane/base/scan/kernels.h"
 #include "dataplane/base/scan/scan.h"
 #include "dataplane/base/scan/vector.h"
@@ -12,20 +11,6 @@ namespace aurora::scan {
 #ifdef AURORA_VECTOR
 namespace vectorized {
 namespace {
-
-constexpr size_t kBlockBytes = 64;  // a uint64_t has a bit for each
-constexpr uint64_t kAll = ~uint64_t{0};
-constexpr uint8_t kLastControl = 0x1F;
-
-AURORA_VECTOR inline size_t First(uint64_t bits) {
-  return static_cast<size_t>(std::countr_zero(bits));
-}
-
-// A body that has just been received is not in the nearest caches, and the processor does not look beyond a page.
-AURORA_VECTOR inline void Prefetch(std::string_view text, size_t at) {
-  constexpr size_t kAheadBytes = 2048;
-  __builtin_prefetch(text.data() + std::min(at + kAheadBytes, text.size()));
-}
 
 // The `kSize` bytes from `at` on. Near the end of the text they are a copy, with spaces after it.
 template <size_t kSize>
@@ -69,15 +54,24 @@ AURORA_VECTOR size_t FindCandidate(std::string_view text, std::string_view part,
   return kNone;
 }
 
-AURORA_VECTOR size_t FindDigitOrAt(std::string_view text, size_t from) {
+AURORA_VECTOR inline Vector Digits(const char* at) {
+  return AtMost(Load(at) ^ '0', 9);
+}
+
+AURORA_VECTOR size_t FindDigitOrAt(std::string_view text, size_t from, LoneDigits lone) {
   size_t at = from;
-  for (; at + kWidth <= text.size(); at += kWidth) {
-    const Vector bytes = Load(text.data() + at);
-    if (const Vector hits = AtMost(bytes ^ '0', 9) | (bytes == '@'); Any(hits)) {
+  for (; at + kWidth + kDigitReach <= text.size(); at += kWidth) {
+    const char* const bytes = text.data() + at;
+    Vector wanted = lone == LoneDigits::kFind ? ~Vector{} : Vector{};
+#pragma GCC unroll 4
+    for (size_t i = 1; i <= kDigitReach; ++i) {
+      wanted |= Digits(bytes + i);
+    }
+    if (const Vector hits = (Digits(bytes) & wanted) | (Load(bytes) == '@'); Any(hits)) {
       return at + First(Bits(hits));
     }
   }
-  return ScalarKernels().find_digit_or_at(text, at);
+  return ScalarKernels().find_digit_or_at(text, at, lone);
 }
 
 // Up to the first stop every backslash begins a plain escape. So a quote after a backslash is escaped.
@@ -99,15 +93,6 @@ AURORA_VECTOR size_t SkipPlainJson(std::string_view text, size_t from) {
   return ScalarKernels().skip_plain_json(text, at > from && text[at - 1] == '\\' ? at - 1 : at);
 }
 
-// The kinds of the bytes of a block.
-struct Block {
-  uint64_t quotes = 0;
-  uint64_t backslashes = 0;
-  uint64_t controls = 0;
-  uint64_t opening = 0;
-  uint64_t closing = 0;
-};
-
 // `seen`: collects the bits of all bytes.
 AURORA_VECTOR inline Block Classify(const char* at, Vector& seen) {
   Block block;
@@ -122,46 +107,6 @@ AURORA_VECTOR inline Block Classify(const char* at, Vector& seen) {
     block.closing |= uint64_t{Bits((bytes | 0x20) == '}')} << i;
   }
   return block;
-}
-
-// The bytes that a backslash escapes: those after a run of backslashes of odd length. `carry`: the first byte is
-// escaped by the block before, and later: this block escapes the first byte of the next one.
-AURORA_VECTOR inline uint64_t Escaped(uint64_t backslashes, uint64_t& carry) {
-  constexpr uint64_t kEven = 0x5555'5555'5555'5555;
-  const uint64_t active = backslashes & ~carry;
-  const uint64_t starts = active & ~(active << 1);
-  // Adding the start of a run to the run sets the bit after its end.
-  const uint64_t after_even = active + (starts & kEven);
-  uint64_t after_odd = 0;
-  const bool reaches_end = __builtin_add_overflow(active, starts & ~kEven, &after_odd);
-  const uint64_t escaped = (after_even & ~active & ~kEven) | (after_odd & ~active & kEven) | carry;
-  carry = reaches_end ? 1 : 0;
-  return escaped;
-}
-
-// Bit i: the number of bits up to i is odd. So bits are set from an opening quote up to its closing quote.
-AURORA_VECTOR inline uint64_t Between(uint64_t quotes) {
-#pragma GCC unroll 6
-  for (size_t shift = 1; shift < kBlockBytes; shift *= 2) {
-    quotes ^= quotes << shift;
-  }
-  return quotes;
-}
-
-// The bit of the bracket that closes the value; 0: it goes on after this block, at the new `depth`.
-AURORA_VECTOR inline uint64_t LastBracket(uint64_t opening, uint64_t closing, uint64_t& depth) {
-  if (static_cast<uint64_t>(std::popcount(closing)) < depth) [[likely]] {
-    depth += static_cast<uint64_t>(std::popcount(opening) - std::popcount(closing));
-    return 0;
-  }
-  for (uint64_t rest = opening | closing; rest != 0; rest &= rest - 1) {
-    const uint64_t bracket = rest & -rest;
-    depth = (opening & bracket) != 0 ? depth + 1 : depth - 1;
-    if (depth == 0) {
-      return bracket;
-    }
-  }
-  return 0;
 }
 
 // Control characters, and quotes that do not follow exactly one backslash.
@@ -188,47 +133,21 @@ AURORA_VECTOR inline size_t SkipStringBlocks(std::string_view text, size_t at, V
   return at;
 }
 
-// 1: the byte at `at` is escaped. `carry` tells the same of the byte at `from`.
-uint64_t CarryAt(std::string_view text, size_t from, uint64_t carry, size_t at) {
-  size_t begin = at;
-  while (begin > from && text[begin - 1] == '\\') {
-    --begin;
+struct BlockReader {
+  AURORA_VECTOR Block Read(size_t at) {
+    std::array<char, kBlockBytes> copy;  // NOLINT(cppcoreguidelines-pro-type-member-init): Padded fills it
+    return Classify(Padded(text, at, copy), seen);
   }
-  return (at - begin + (begin == from ? carry : 0)) % 2;
-}
+  AURORA_VECTOR size_t SkipString(size_t at) { return SkipStringBlocks(text, at, seen); }
+  AURORA_VECTOR bool ascii() const { return !Any(seen); }
 
-AURORA_VECTOR size_t SkipJsonValue(std::string_view text, size_t from, Skipped& skipped) {
-  const bool is_string = text[from] == '"';
-  std::array<char, kBlockBytes> copy;  // NOLINT(cppcoreguidelines-pro-type-member-init): Padded fills it
-  Vector seen{};
-  uint64_t before = 0;  // kAll: the block before ended inside a string
-  uint64_t carry = 0;
-  uint64_t depth = 0;
-  for (size_t at = from; at < text.size();) {
-    const Block block = Classify(Padded(text, at, copy), seen);
-    const uint64_t quotes = block.quotes & ~Escaped(block.backslashes, carry);
-    const uint64_t inside = Between(quotes) ^ before;
-    const uint64_t ends =
-        is_string ? quotes & ~inside : LastBracket(block.opening & ~inside, block.closing & ~inside, depth);
-    if ((block.controls & inside & (ends - 1) & ~ends) != 0) {
-      break;
-    }
-    if (ends != 0) {
-      skipped.ascii = skipped.ascii && !Any(seen);
-      return at + First(ends) + 1;
-    }
-    at += kBlockBytes;
-    before = (inside >> (kBlockBytes - 1)) != 0 ? kAll : 0;
-    if (inside == kAll && at < text.size()) {
-      const size_t later = SkipStringBlocks(text, at, seen);
-      if (skipped.middles != nullptr && later - at > kBlockBytes) {
-        skipped.middles->push_back(text.substr(at, later - at - kBlockBytes));
-      }
-      carry = CarryAt(text, at, carry, later);
-      at = later;
-    }
-  }
-  return kNone;
+  Vector seen;
+  std::string_view text;
+};
+
+[[gnu::flatten]] AURORA_VECTOR size_t SkipJsonValue(std::string_view text, size_t from, Skipped& skipped) {
+  BlockReader reader{Vector{}, text};
+  return SkipJsonValueWith(reader, text, from, skipped);
 }
 
 constexpr size_t kRunReach = kWidth + RunSet::kFrontBytes - 1;

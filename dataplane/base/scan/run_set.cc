@@ -18,6 +18,7 @@ RunSet::Mask RunSet::Add(const Run& run) {
       if (place >= run.size() || run[place][byte]) {
         places_[place].low[byte % 16] |= group;
         places_[place].high[byte / 16] |= group;
+        places_[place].low_six[byte % 64] |= group;
       }
     }
   }
@@ -25,7 +26,7 @@ RunSet::Mask RunSet::Add(const Run& run) {
 }
 
 RunSet::Mask RunSet::FindIn(std::string_view text) const {
-  return BestKernels().find_runs(*this, text);
+  return KernelsFor(text.size()).find_runs(*this, text);
 }
 
 RunSet::Mask RunSet::AtFront(std::string_view text, Mask candidates) const {

@@ -29,6 +29,7 @@ class RunSet {
   struct Place {
     std::array<uint8_t, 16> low = {};
     std::array<uint8_t, 16> high = {};
+    std::array<uint8_t, 64> low_six = {};  // by the lower six bits, which AVX-512 looks up at once
   };
 
   // Returns the bit of the run, which may be there already. Requires: it is, or size() < kRunsMax.

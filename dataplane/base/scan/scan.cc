@@ -32,7 +32,7 @@ size_t Find(std::string_view text, std::string_view part, size_t from) {
   }
   size_t at = from;
   for (size_t misses = 0; misses <= kFreeMisses + (at - from) / (kBytesPerMiss + part.size()); ++misses, ++at) {
-    at = BestKernels().find_candidate(text, part, at);
+    at = KernelsFor(text.size()).find_candidate(text, part, at);
     if (at == kNone || text.substr(at, part.size()) == part) {
       return at;
     }
@@ -41,12 +41,13 @@ size_t Find(std::string_view text, std::string_view part, size_t from) {
   return hit == nullptr ? kNone : static_cast<size_t>(static_cast<const char*>(hit) - text.data());
 }
 
-size_t FindDigitOrAt(std::string_view text, size_t from) {
-  return BestKernels().find_digit_or_at(text, from);
+size_t FindDigitOrAt(std::string_view text, size_t from, LoneDigits lone) {
+  return KernelsFor(text.size()).find_digit_or_at(text, from, lone);
 }
 
 size_t EndOfJsonString(std::string_view text, size_t from) {
-  size_t at = BestKernels().skip_plain_json(text, from);
+  const auto skip_plain = KernelsFor(text.size()).skip_plain_json;
+  size_t at = skip_plain(text, from);
   while (at < text.size() && text[at] != '"') {
     const size_t escape = EscapeBytes(text.substr(at));
     if (escape == 0) {
@@ -54,18 +55,18 @@ size_t EndOfJsonString(std::string_view text, size_t from) {
     }
     at += escape;
     if (at < text.size() && text[at] != '\\') {  // some encoders write whole sentences as escapes
-      at = BestKernels().skip_plain_json(text, at);
+      at = skip_plain(text, at);
     }
   }
   return at < text.size() ? at : kNone;
 }
 
 size_t UnescapeShort(std::string_view content, size_t from, char*& out) {
-  return BestKernels().unescape_short(content, from, out);
+  return KernelsFor(content.size()).unescape_short(content, from, out);
 }
 
 size_t SkipJsonValue(std::string_view text, size_t from, Skipped& skipped) {
-  return BestKernels().skip_json_value(text, from, skipped);
+  return KernelsFor(text.size()).skip_json_value(text, from, skipped);
 }
 
 }  // namespace aurora::scan

@@ -16,8 +16,11 @@ inline bool Contains(std::string_view text, std::string_view part) {
   return Find(text, part) != kNone;
 }
 
+// A digit is lone if none of the kDigitReach bytes after it is a digit.
+inline constexpr size_t kDigitReach = 4;
+enum class LoneDigits : bool { kFind, kSkip };
 // The first digit or '@' from `from` on; kNone: there is none.
-size_t FindDigitOrAt(std::string_view text, size_t from);
+size_t FindDigitOrAt(std::string_view text, size_t from, LoneDigits lone);
 
 // The position of the quote that ends a JSON string. kNone: there is none, or the string has a control character or an
 // invalid escape. UTF-8 is not checked.

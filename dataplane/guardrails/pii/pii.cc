@@ -83,6 +83,7 @@ Pii FindBetween(std::string_view text, size_t at, size_t limit, uint8_t entities
 // Whether so many digits follow in groups, with up to three separators between two of them.
 bool HasDigits(std::string_view text, size_t at, size_t wanted) {
   constexpr size_t kGapMax = 3;
+  static_assert(kGapMax < scan::kDigitReach);
   for (size_t gap = 0; at < text.size() && wanted > 0; ++at) {
     const char c = text[at];
     if (IsDigit(c)) {
@@ -142,7 +143,9 @@ std::string_view PlaceholderOf(Entity entity) {
 Pii FindPii(std::string_view text, size_t at, uint8_t entities, bool last) {
   // What begins after this may be open, and its anchor may be yet to come.
   const size_t decided = last ? text.size() : text.size() - std::min(text.size(), kPiiBytesMax);
-  for (size_t next = at; at < decided && (next = scan::FindDigitOrAt(text, next)) != scan::kNone;
+  // Only an IPv6 address can have an anchor that no other digit follows closely.
+  const scan::LoneDigits lone = (entities & kIpAddress) != 0 ? scan::LoneDigits::kFind : scan::LoneDigits::kSkip;
+  for (size_t next = at; at < decided && (next = scan::FindDigitOrAt(text, next, lone)) != scan::kNone;
        next = EndOfAnchor(text, next)) {
     if (!MayBeAnchor(text, next, entities)) {
       continue;

@@ -61,6 +61,7 @@ std::string_view JsonOutline::Abridge(std::string_view body) {
   if (size > body.size() / 3) {
     return {};  // it would not be worth its memory
   }
+  abridged_.reserve(size);
   const char* at = body.data();
   for (const std::string_view middle : middles_) {
     abridged_.append(at, middle.data());

@@ -74,15 +74,17 @@ class JsonReader {
       exceeded_ = depth > kJsonDepthMax ? JsonLimit::kDepth : JsonLimit::kValues;
       return nullptr;
     }
-    JsonNode node{.name = name.data(), .text = at, .name_size = static_cast<uint32_t>(name.size())};
-    const bool string = *at == '"';
-    const char* const end = string ? String(at, node.escaped) : nullptr;
-    if (end != nullptr) {
-      node.kind = JsonKind::kString;
-      node.size = static_cast<uint32_t>(end - at);
+    JsonNode& node = nodes_.emplace_back();  // filled in place: copying fields that were just written stalls
+    node.name = name.data();
+    node.name_size = static_cast<uint32_t>(name.size());
+    node.text = at;
+    if (*at != '"') {
+      return OtherValue(at, depth);
     }
-    nodes_.push_back(node);
-    return string ? end : OtherValue(at, depth);
+    const char* const end = String(at, node.escaped);
+    node.kind = JsonKind::kString;
+    node.size = end == nullptr ? 0 : static_cast<uint32_t>(end - at);
+    return end;
   }
 
   // Fills in the last node.

@@ -35,12 +35,19 @@ class Texts {
 
 constexpr int kTexts = 30'000;
 
+// Runs the test case once with each set of vector kernels that this processor has.
+const Kernels& EachKernels() {
+  const Kernels* const kernels = GENERATE(VectorKernels(), Avx512Kernels());
+  return kernels != nullptr ? *kernels : ScalarKernels();
+}
+
 }  // namespace
 
 TEST_CASE("Find gives what std::string_view::find gives, also in a text that is full of near misses") {
+  const Kernels& kernels = EachKernels();
   Texts texts;
   const std::string long_part = std::string(35, 'a') + "b" + std::string(36, 'a');
-  const std::vector<std::string_view> parts = {"", "b", "ab", "abaaa", "aaaaaab\xff", long_part};
+  const std::vector<std::string_view> parts = {"", "b", "ab", "abaaa", "aaaaaab\xff", "a  ", long_part};
   for (int i = 0; i < kTexts; ++i) {
     const std::string_view text = texts.Next({"a"}, {"b", "\xff", "c"});
     const std::string_view part = parts[texts.Below(parts.size())];
@@ -48,20 +55,35 @@ TEST_CASE("Find gives what std::string_view::find gives, also in a text that is 
     INFO(text << " " << part << " " << from);
     REQUIRE(Find(text, part, from) == text.find(part, from));
     if (!part.empty()) {
-      REQUIRE(BestKernels().find_candidate(text, part, from) == ScalarKernels().find_candidate(text, part, from));
+      REQUIRE(kernels.find_candidate(text, part, from) == ScalarKernels().find_candidate(text, part, from));
     }
   }
 }
 
 TEST_CASE("FindDigitOrAt stops at digits and at @, and at no other byte") {
+  const Kernels& kernels = EachKernels();
   for (int byte = 0; byte < 256; ++byte) {
     for (size_t at = 0; at < 100; at += 3) {
       std::string text(100, 'x');
       text[at] = static_cast<char>(byte);
       const size_t expected = text.find_first_of("0123456789@", at / 2);
-      REQUIRE(FindDigitOrAt(text, at / 2) == expected);
-      REQUIRE(ScalarKernels().find_digit_or_at(text, at / 2) == expected);
+      REQUIRE(kernels.find_digit_or_at(text, at / 2, LoneDigits::kFind) == expected);
+      REQUIRE(ScalarKernels().find_digit_or_at(text, at / 2, LoneDigits::kFind) == expected);
     }
+  }
+}
+
+TEST_CASE("FindDigitOrAt can skip the digits that no other one follows closely") {
+  CHECK(FindDigitOrAt("1    2   3", 0, LoneDigits::kSkip) == 5);
+  CHECK(FindDigitOrAt("1 @ x 2", 0, LoneDigits::kSkip) == 2);
+  const Kernels& kernels = EachKernels();
+  Texts texts;
+  for (int i = 0; i < kTexts; ++i) {
+    const std::string_view text = texts.Next({"a", "/:", "1    "}, {"0", "9", "@"});
+    const size_t from = texts.Below(text.size() + 1);
+    INFO(text << " " << from);
+    REQUIRE(kernels.find_digit_or_at(text, from, LoneDigits::kSkip) ==
+            ScalarKernels().find_digit_or_at(text, from, LoneDigits::kSkip));
   }
 }
 
@@ -80,16 +102,19 @@ TEST_CASE("a JSON string ends at its first quote that is not escaped, unless it 
 }
 
 TEST_CASE("inside a JSON string the vectors stop where the plain loop stops") {
+  const Kernels& kernels = EachKernels();
   Texts texts;
   for (int i = 0; i < kTexts; ++i) {
-    const std::string_view text = texts.Next({"a", "n", " ", "\\n", "\\\"", "\\t", "\\r", "\xc3\xa9", "\x7f"},
-                                             {"\"", "\\", "\\\\", "\\u", "\n", "\x1f"}, i % 2 == 0 ? "\"" : "\\");
+    const std::string_view text =
+        texts.Next({"a", "n", " ", "\\n", "\\\"", "\\t", "\\r", "\xc3\xa9", "\x7f"},
+                   {"\"", "\\", "\\\\", "\\u", "\n", "\x1f", "\\.", "\\\xee", {"\\\0", 2}}, i % 2 == 0 ? "\"" : "\\");
     INFO(text);
-    REQUIRE(BestKernels().skip_plain_json(text, 1) == ScalarKernels().skip_plain_json(text, 1));
+    REQUIRE(kernels.skip_plain_json(text, 1) == ScalarKernels().skip_plain_json(text, 1));
   }
 }
 
 TEST_CASE("SkipJsonValue ends where the plain loop ends, and misses no byte above 127") {
+  const Kernels& kernels = EachKernels();
   const std::string backslashes(67, '\\');
   Texts texts;
   int ended = 0;
@@ -100,7 +125,7 @@ TEST_CASE("SkipJsonValue ends where the plain loop ends, and misses no byte abov
                    {"\"", "\"]", "\"]]", "\\", "[", "]", "{", "}", "\n", "\xc3", backslashes}, fronts[texts.Below(4)]);
     Skipped quick;
     Skipped plain;
-    const size_t end = SkipJsonValue(text, 0, quick);
+    const size_t end = kernels.skip_json_value(text, 0, quick);
     INFO(text);
     REQUIRE(end == ScalarKernels().skip_json_value(text, 0, plain));
     REQUIRE((end == kNone || plain.ascii || !quick.ascii));
@@ -110,6 +135,7 @@ TEST_CASE("SkipJsonValue ends where the plain loop ends, and misses no byte abov
 }
 
 TEST_CASE("the middles of strings keep their distance from the quotes") {
+  const Kernels& kernels = EachKernels();
   size_t bytes = 0;
   for (size_t shift = 0; shift < 64; ++shift) {
     for (size_t size = 0; size < 400; size += 7) {
@@ -118,32 +144,35 @@ TEST_CASE("the middles of strings keep their distance from the quotes") {
       const std::string text = '[' + std::string(shift, ' ') + string + ',' + string + ']';
       std::vector<std::string_view> middles;
       Skipped skipped{.middles = &middles};
-      REQUIRE(SkipJsonValue(text, 0, skipped) == text.size());
+      REQUIRE(kernels.skip_json_value(text, 0, skipped) == text.size());
       for (const std::string_view middle : middles) {
         REQUIRE(middle.find_first_not_of('x') == kNone);
         bytes += middle.size();
       }
     }
   }
-  CHECK((bytes > 0 || VectorKernels() == nullptr));
+  CHECK((bytes > 0 || &kernels == &ScalarKernels()));
 }
 
 TEST_CASE("UnescapeShort writes what the plain loop writes") {
+  const Kernels& kernels = EachKernels();
   Texts texts;
   for (int i = 0; i < kTexts; ++i) {
-    const std::string_view text = texts.Next({"a", "u", "n", "\xc3\xa9"}, {"\\n", "\\\\", "\\\"", "\\b", "\\", "\\/"});
-    const auto unescaped = [text](const Kernels& kernels) {
+    const std::string_view text = texts.Next({"a", "u", "n", "\xc3\xa9"},
+                                             {"\\n", "\\\\", "\\\"", "\\b", "\\", "\\/", "\\f\\r\\t", "\\.", "\\\xee"});
+    const auto unescaped = [text](const Kernels& with) {
       std::vector<char> out(text.size());
       char* end = out.data();
-      const size_t stop = kernels.unescape_short(text, 0, end);
+      const size_t stop = with.unescape_short(text, 0, end);
       return std::pair(stop, std::string(out.data(), end));
     };
     INFO(text);
-    REQUIRE(unescaped(BestKernels()) == unescaped(ScalarKernels()));
+    REQUIRE(unescaped(kernels) == unescaped(ScalarKernels()));
   }
 }
 
 TEST_CASE("a RunSet finds exactly the runs that a text contains") {
+  const Kernels& kernels = EachKernels();
   constexpr std::string_view kBytes = "aqAb \xe1";
   Texts texts;
   for (int i = 0; i < kTexts / 20; ++i) {
@@ -166,6 +195,7 @@ TEST_CASE("a RunSet finds exactly the runs that a text contains") {
       }
       INFO(text);
       REQUIRE(set.FindIn(text) == expected);
+      REQUIRE(kernels.find_runs(set, text) == expected);
       REQUIRE(ScalarKernels().find_runs(set, text) == expected);
     }
   }
