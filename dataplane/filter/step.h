@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -89,6 +90,12 @@ class Calls {
   virtual bool OnReply(size_t id, const Reply& reply) = 0;
 };
 
+// A replacement of a part of a body.
+struct Edit {
+  llm::ByteRange at;
+  std::string_view text;
+};
+
 // The memory that a step may use, and the fields in which it returns what its verdict needs.
 struct Work {
   explicit Work(memory::Arena& a, bool stays = false) : arena(a), input_stays(stays) {}
@@ -97,6 +104,9 @@ struct Work {
   // one would stall the loop.
   bool input_stays;
   std::string_view text;
+  // Instead of `text`, if Request::takes_edits: sorted edits that do not overlap. They lie inside the arrays of the
+  // conversation and keep them valid, so the body need not be scanned again. Valid until OnRequestReplaced.
+  std::span<const Edit> edits;
   llm::ApiError error;
   model::Outcome outcome = model::Outcome::kRejected;  // with kBlock: how the request is counted
   const Question* question = nullptr;                  // owned by the step, which must keep it until OnReply
@@ -116,6 +126,7 @@ struct Request {
   // Through /p/: the route of the provider's path, if the table knows it. It says where the texts are.
   const routes::RouteInfo* known_route = nullptr;
   bool offloads = false;  // the loop serves other keys, so even a few milliseconds of work should be a job
+  bool takes_edits = false;  // see Work::edits
 
   const routes::RouteInfo& rules() const { return known_route != nullptr ? *known_route : *route; }
 };
@@ -137,10 +148,6 @@ struct Attempt {
 class Edits {
  public:
   static constexpr size_t kMax = 4;
-  struct Edit {
-    llm::ByteRange at;
-    std::string_view text;
-  };
   void Replace(llm::ByteRange at, std::string_view text);
   // Sorted by position.
   const Edit* begin() const { return edits_.data(); }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "dataplane/guardrails/content/uploads.h"
@@ -24,16 +25,17 @@ bool TooManyMessages(const Checks& checks, dialect::Json body, Report& report) {
 // Checks the texts of one JSON body, form or file.
 class BodyCheck {
  public:
-  BodyCheck(const Plan& plan, bool output, Workspace& work, Report& report)
+  BodyCheck(const Plan& plan, bool output, Workspace& work, Edits& edits, Report& report)
       : plan_(plan),
         output_(output),
         checks_(output ? plan.output : plan.input),
         work_(work),
+        edits_(edits),
         report_(report),
         messages_(checks_, report.tenant, work) {}
 
-  // As CheckWhole.
-  bool Run(Form form, std::string_view body, std::string& out) {
+  // False: a guardrail blocks the body.
+  bool Run(Form form, std::string_view body) {
     if (!FindBodyTexts(form, body)) {
       return Unreadable(plan_, output_, report_);
     }
@@ -56,7 +58,6 @@ class BodyCheck {
     messages_.Remember();
     if (!edits_.empty()) {
       edits_.HideLogprobs(work_.texts);
-      edits_.Apply(body, out);
     }
     return true;
   }
@@ -93,6 +94,7 @@ class BodyCheck {
 
   // Runs the stages over one text. False: it is blocked.
   bool CheckText(const Text& text) {
+    messages_.Reach(text);
     const std::optional<CleanTexts::Fingerprint> fingerprint = FingerprintOf(text);
     if (fingerprint.has_value() && checks_.clean->Contains(*fingerprint)) {
       return true;
@@ -120,10 +122,27 @@ class BodyCheck {
   const bool output_;
   const Checks& checks_;
   Workspace& work_;
+  Edits& edits_;
   Report& report_;
   CleanMessages messages_;
-  Edits edits_;
 };
+
+// Whether all edits lie inside the arrays of the conversation, and are few enough for a loop to apply them.
+bool AreInConversation(const std::vector<Edits::Edit>& edits, dialect::Json body) {
+  constexpr size_t kEditsMax = 1024;
+  if (edits.size() > kEditsMax) {
+    return false;
+  }
+  size_t inside = 0;
+  for (const std::string_view name : {"messages", "input", "contents", "system", "tools"}) {
+    if (const dialect::Json list = body[name]; list.is_array()) {
+      inside += static_cast<size_t>(std::ranges::count_if(edits, [raw = list.raw()](const Edits::Edit& edit) {
+        return edit.old.data() > raw.data() && edit.old.data() + edit.old.size() < raw.data() + raw.size();
+      }));
+    }
+  }
+  return inside == edits.size();
+}
 
 // An answer that is a JSON list of a stream's events, as Google sends it without alt=sse. Appends its new form.
 bool CheckList(const Plan& plan, std::string_view body, Workspace& work, std::string& out, Report& report) {
@@ -188,7 +207,23 @@ bool CheckWhole(const Plan& plan, bool output, Form form, std::string_view conte
   if (output && form == Form::kBody && content.find_first_not_of(" \t\r\n") == content.find('[')) {
     return CheckList(plan, content, work, out, report);
   }
-  return BodyCheck(plan, output, work, report).Run(form, content, out);
+  Edits edits;
+  const bool passed = BodyCheck(plan, output, work, edits, report).Run(form, content);
+  if (passed && !edits.empty()) {
+    edits.Apply(content, out);
+  }
+  return passed;
+}
+
+bool CheckRequest(const Plan& plan, std::string_view body, Workspace& work, Edits& edits, std::string& out,
+                  Report& report) {
+  if (!BodyCheck(plan, false, work, edits, report).Run(Form::kBody, body)) {
+    return false;
+  }
+  if (!edits.empty() && !AreInConversation(edits.Sorted(), work.json.root())) {
+    std::exchange(edits, {}).Apply(body, out);
+  }
+  return true;
 }
 
 }  // namespace aurora::guard

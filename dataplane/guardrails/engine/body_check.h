@@ -20,4 +20,8 @@ enum class Form : uint8_t {
 bool CheckWhole(const Plan& plan, bool output, Form form, std::string_view content, Workspace& work, std::string& out,
                 Report& report);
 
+// The same for a request. If its changes can be steps::Work::edits, `edits` gets them, and `out` nothing.
+bool CheckRequest(const Plan& plan, std::string_view body, Workspace& work, Edits& edits, std::string& out,
+                  Report& report);
+
 }  // namespace aurora::guard

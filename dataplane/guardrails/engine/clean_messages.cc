@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <functional>
+#include <span>
 
 #include "dataplane/base/scan/scan.h"
 
@@ -96,10 +97,21 @@ void CleanMessages::Exclude(const Text& text) {
   }
 }
 
-void CleanMessages::Remember() const {
-  for (const Message& message : new_) {
-    if (message.clean && !work_.stopped()) {
-      checks_.clean->Add(FingerprintOf(message));
+void CleanMessages::Reach(const Text& text) {
+  for (; reached_ + 1 < new_.size() && !std::less<>()(text.content.data(), new_[reached_ + 1].bytes.data()) &&
+         !work_.stopped();
+       ++reached_) {
+    new_[reached_].fingerprint = FingerprintOf(new_[reached_]);
+  }
+}
+
+void CleanMessages::Remember() {
+  for (; reached_ < new_.size() && !work_.stopped(); ++reached_) {
+    new_[reached_].fingerprint = FingerprintOf(new_[reached_]);
+  }
+  for (const Message& message : std::span(new_).first(reached_)) {
+    if (message.clean) {
+      checks_.clean->Add(message.fingerprint);
     }
   }
 }

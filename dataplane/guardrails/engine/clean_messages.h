@@ -30,18 +30,21 @@ class CleanMessages {
   bool Parse(std::string_view body);
   // Once the workspace has the texts of that body: notes which of its messages can be remembered.
   void CollectNew();
+  // The check has come to this text. The messages before it get their fingerprints while they are in the cache.
+  void Reach(const Text& text);
   // Whether this text is most of a new message, so that it need not be remembered by itself.
   bool Covers(const Text& text) const;
   // A stage has changed this text, or might do so in another request.
   void Exclude(const Text& text);
   // All texts have been checked: remembers the new messages that were not excluded.
-  void Remember() const;
+  void Remember();
 
  private:
   struct Message {
     std::string_view bytes;
     uint32_t form = 0;
     bool clean = true;
+    CleanTexts::Fingerprint fingerprint = {};
   };
 
   size_t SizeIfKnown(std::string_view list, std::string_view rest);
@@ -56,6 +59,7 @@ class CleanMessages {
   size_t known_ = 0;
   size_t unknown_ = 0;
   size_t skipped_bytes_ = 0;
+  size_t reached_ = 0;        // of `new_`: those before it have their fingerprints
   std::vector<Message> new_;  // in the order of the body
 };
 

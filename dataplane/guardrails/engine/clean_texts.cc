@@ -61,7 +61,9 @@ CleanTexts::Fingerprint CleanTexts::FingerprintOf(const Scope& scope, std::strin
   }
   std::array<uint64_t, 2> words{};
   std::memcpy(words.data(), sha256.Finish().data(), sizeof words);
-  return {words[0] % buckets_.size(), words[1] | 1};
+  const uint64_t place = words[0] % (kTextsMax / kWays);
+  __builtin_prefetch(&buckets_[place]);  // the table is too large for the nearest caches
+  return {place, words[1] | 1};
 }
 
 bool CleanTexts::Contains(const Fingerprint& text) const {

@@ -39,10 +39,6 @@ class GuardStep::Aside final : public steps::Job {
   Passage::State state = Passage::State::kDone;
 };
 
-uint8_t GuardStep::sees() const {
-  return static_cast<uint8_t>(kRequest | (answers_ && !plan_.output.empty() ? kEvents | kAnswer : 0));
-}
-
 Verdict GuardStep::Block(bool output, steps::Work& work) const {
   const Guardrail& by = *report_.blocked;
   const std::string what = output ? "answer" : "request";
@@ -112,6 +108,7 @@ Verdict GuardStep::Act(Passage::State state, steps::Work& work) {
     return Verdict::kPass;
   }
   work.text = passage.content();
+  work.edits = passage.edits();
   return Verdict::kReplace;
 }
 
@@ -158,7 +155,10 @@ Verdict GuardStep::OnRequest(const steps::Request& request, steps::Work& work) {
   if (request.body.empty() || (plan_.input.empty() && plan_.prompts.empty())) {
     return Verdict::kPass;
   }
-  return Begin({.route = &request.rules(), .dialect_there = request.dialect_there, .user_path = user_path_},
+  return Begin({.route = &request.rules(),
+                .dialect_there = request.dialect_there,
+                .user_path = user_path_,
+                .takes_edits = request.takes_edits},
                request.body, work);
 }
 

@@ -26,9 +26,13 @@ class GuardStep final : public steps::Step {
   // `answers`: the answer of this endpoint has texts. `user_path` must live as long as the exchange.
   GuardStep(std::shared_ptr<const model::Catalog> catalog, const Plan& plan, bool answers, std::string_view user_path,
             Workspace& work)
-      : catalog_(std::move(catalog)), plan_(plan), answers_(answers), user_path_(user_path), work_(work) {}
+      : sees_(static_cast<uint8_t>(kRequest | (answers && !plan.output.empty() ? kEvents | kAnswer : 0))),
+        catalog_(std::move(catalog)),
+        plan_(plan),
+        user_path_(user_path),
+        work_(work) {}
 
-  uint8_t sees() const override;
+  uint8_t sees() const override { return sees_; }
   steps::Verdict OnRequest(const steps::Request& request, steps::Work& work) override;
   void OnRequestReplaced() override { run_ = nullptr; }
   steps::Verdict OnEvent(const steps::Event& event, steps::Work& work) override;
@@ -53,9 +57,9 @@ class GuardStep final : public steps::Step {
   steps::Verdict Block(bool output, steps::Work& work) const;
   steps::Verdict RejectAsBusy(bool output, steps::Work& work);
 
+  const uint8_t sees_;
   const std::shared_ptr<const model::Catalog> catalog_;
   const Plan& plan_;
-  const bool answers_;
   const std::string_view user_path_;
   Workspace& work_;
   Report report_;  // empty while another thread has it

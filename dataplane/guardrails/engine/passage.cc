@@ -47,15 +47,28 @@ void Passage::Keep() {
   }
 }
 
+// False: the content is blocked.
+bool Passage::CheckTexts(Workspace& work, Report& report) {
+  const bool read_again = !checks().judges.empty() || !plan_.prompts.empty();
+  std::string out;
+  if (!(subject_.takes_edits && !read_again
+            ? CheckRequest(plan_, content_, work, replacements_, out, report)
+            : CheckWhole(plan_, subject_.output, subject_.form, content_, work, out, report))) {
+    return false;
+  }
+  for (const Edits::Edit& edit : replacements_.Sorted()) {
+    const auto begin = static_cast<uint32_t>(edit.old.data() - content_.data());
+    edits_.push_back({{begin, static_cast<uint32_t>(begin + edit.old.size())}, edit.text});
+  }
+  if (!out.empty()) {
+    Become(std::move(out));
+  }
+  return true;
+}
+
 Passage::State Passage::Run(Workspace& work, Report& report) {
-  if (!subject_.checked && !checks().empty()) {
-    std::string out;
-    if (!CheckWhole(plan_, subject_.output, subject_.form, content_, work, out, report)) {
-      return State::kBlocked;
-    }
-    if (!out.empty()) {
-      Become(std::move(out));
-    }
+  if (!subject_.checked && !checks().empty() && !CheckTexts(work, report)) {
+    return State::kBlocked;
   }
   if (!checks().judges.empty()) {
     texts_ = TextsOf(subject_.output, subject_.form, content_, kJudgedMax, work, all_texts_);

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -30,6 +31,7 @@ class Passage {
     const routes::RouteInfo* route = nullptr;  // of a request
     model::Dialect dialect_there = model::Dialect::kOpenAi;
     std::string_view user_path = {};
+    bool takes_edits = false;  // as steps::Request
   };
   enum class State : uint8_t { kAsks, kBlocked, kDone };
 
@@ -48,11 +50,14 @@ class Passage {
 
   bool output() const { return subject_.output; }
   std::string_view content() const { return content_; }
+  // Unless they are empty, content() still lacks these changes.
+  std::span<const steps::Edit> edits() const { return edits_; }
   // A stream that was kept for its judges always goes out anew.
-  bool changed() const { return changed_ || subject_.form == Form::kStream; }
+  bool changed() const { return changed_ || !edits_.empty() || subject_.form == Form::kStream; }
 
  private:
   const Checks& checks() const { return subject_.output ? plan_.output : plan_.input; }
+  bool CheckTexts(Workspace& work, Report& report);
   State AskNext(Workspace& work, Report& report);
   State Finish(Workspace& work, Report& report);
   void Become(std::string text);
@@ -64,6 +69,8 @@ class Passage {
   std::string_view content_;
   std::string own_;  // holds the content once it has changed or was kept
   bool changed_ = false;
+  Edits replacements_;  // holds the texts of `edits_`
+  std::vector<steps::Edit> edits_;
   std::vector<std::string> texts_;  // for the judges
   bool all_texts_ = true;           // false: there are more than judges read
   size_t next_ = 0;                 // of the judges

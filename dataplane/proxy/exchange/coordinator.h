@@ -119,6 +119,7 @@ class Exchange::Coordinator {
   void RunWorkflow(Outbox& out);
   bool SwitchWorkflow(Outbox& out);
   void ReplaceBody(std::string_view body, Outbox& out);
+  void EditBody(std::span<const steps::Edit> edits, Outbox& out);
   void OnBodyReplaced(Outbox& out);
   Rejected Rescan();
   void OnRequestFiltered(Filtered filtered, Outbox& out);

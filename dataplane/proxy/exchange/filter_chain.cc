@@ -50,6 +50,13 @@ Verdict FilterChain::Reply(int status, std::string_view reply, steps::Work& work
   return At(pending_->filter).OnReply(status, reply, work);
 }
 
+Filtered FilterChain::ReplaceRequest(const steps::Work& work) {
+  if (!work.edits.empty()) {
+    pending().edits = work.edits;
+  }
+  return {Filtered::kReplace, work.text};
+}
+
 Filtered FilterChain::BeginRequest(const steps::Request& request) {
   policy_count_ = static_cast<uint8_t>(list_.size());
   return ContinueRequest(request);
@@ -64,7 +71,7 @@ Filtered FilterChain::ContinueRequest(const steps::Request& request) {
     steps::Work work(*context_.arena, true);
     const Verdict verdict = At(filter).OnRequest(request, work);
     if (verdict != Verdict::kPass) {
-      return verdict == Verdict::kReplace ? Filtered{Filtered::kReplace, work.text} : Stop(filter, verdict, work);
+      return verdict == Verdict::kReplace ? ReplaceRequest(work) : Stop(filter, verdict, work);
     }
   }
   return {};
@@ -76,7 +83,7 @@ Filtered FilterChain::OnRequestReply(int status, std::string_view reply, const s
   if (verdict == Verdict::kPass) {
     return ContinueRequest(request);
   }
-  return verdict == Verdict::kReplace ? Filtered{Filtered::kReplace, work.text} : Stop(pending_->filter, verdict, work);
+  return verdict == Verdict::kReplace ? ReplaceRequest(work) : Stop(pending_->filter, verdict, work);
 }
 
 void FilterChain::OnAttempt(const steps::Attempt& attempt, steps::Edits& edits) const {

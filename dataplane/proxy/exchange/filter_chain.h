@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -53,6 +54,10 @@ class FilterChain {
   // the body must stay where it is.
   Filtered BeginRequest(const steps::Request& request);
   Filtered ContinueRequest(const steps::Request& request);
+  // After kReplace: steps::Work::edits, which stand for its text unless they are empty.
+  std::span<const steps::Edit> TakeRequestEdits() {
+    return pending_ == nullptr ? std::span<const steps::Edit>() : std::exchange(pending_->edits, {});
+  }
   // The caller has copied the text of kReplace.
   void OnRequestReplaced() const {
     if (next_ > 0) {
@@ -133,6 +138,7 @@ class FilterChain {
     memory::BodyBuffer input;                  // the response, or the events that the asking filter has not passed yet
     memory::BodyBuffer passed;                 // the events that the running filter has let through
     std::optional<std::string_view> original;  // instead of `input`: the response that no filter has changed
+    std::span<const steps::Edit> edits;        // of the request
     admission::Rejection rejection;
     size_t asked_size = 0;  // of the event at the front of `input`, which the question is about
     int filter = 0;         // the one that asks or blocks
@@ -145,6 +151,7 @@ class FilterChain {
   int last() const { return static_cast<int>(list_.size()) - 1; }
   Pending& pending();
   Filtered Stop(int filter, steps::Verdict verdict, const steps::Work& work);
+  Filtered ReplaceRequest(const steps::Work& work);
   steps::Verdict Reply(int status, std::string_view reply, steps::Work& work);
   Filtered RunEvents(int filter, std::string_view events, bool ends);
   Filtered RunFilter(int filter, std::string_view events, bool ends);

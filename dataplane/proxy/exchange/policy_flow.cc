@@ -20,7 +20,8 @@ steps::Request Exchange::Coordinator::FilterInput(const routing::Candidate& targ
                              : routing::ModelName(catalog, target, request_.model()),
           .dialect_there = provider.dialect,
           .known_route = &request_.rules(),
-          .offloads = context_.options.offloads};
+          .offloads = context_.options.offloads,
+          .takes_edits = request_.by_model() && !request_.form()};
 }
 
 void Exchange::Coordinator::BeginWorkflow(Outbox& out) {
@@ -93,6 +94,14 @@ void Exchange::Coordinator::ReplaceBody(std::string_view body, Outbox& out) {
   }
 }
 
+void Exchange::Coordinator::EditBody(std::span<const steps::Edit> edits, Outbox& out) {
+  request_.EditBody(edits);
+  filters_.OnRequestReplaced();
+  if (FitMemory(0, out)) {
+    OnRequestFiltered(filters_.ContinueRequest(FilterInput(attempts_.target())), out);
+  }
+}
+
 void Exchange::Coordinator::OnBodyReplaced(Outbox& out) {
   const bool restored = workflows_ != nullptr && std::exchange(workflows_->restoring, false);
   if (const Rejected rejected = Rescan()) {
@@ -130,7 +139,8 @@ Rejected Exchange::Coordinator::Rescan() {
 
 void Exchange::Coordinator::OnRequestFiltered(Filtered filtered, Outbox& out) {
   if (filtered.kind == Filtered::kReplace) {
-    ReplaceBody(filtered.text, out);
+    const std::span<const steps::Edit> edits = filters_.TakeRequestEdits();
+    edits.empty() ? ReplaceBody(filtered.text, out) : EditBody(edits, out);
   } else if (filtered.kind == Filtered::kBlock) {
     Reject(filters_.rejection(), out);
   } else if (filtered.kind == Filtered::kAsk) {

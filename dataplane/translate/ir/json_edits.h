@@ -11,6 +11,11 @@ namespace aurora::dialect {
 
 class JsonEdits {
  public:
+  struct Edit {
+    std::string_view old;
+    std::string text;
+  };
+
   bool empty() const { return edits_.empty(); }
   void Clear() { edits_.clear(); }
 
@@ -25,14 +30,12 @@ class JsonEdits {
     }
   }
 
+  // The edits that count, in the order of the body.
+  const std::vector<Edit>& Sorted();
   // Appends the changed body.
   void Apply(std::string_view body, std::string& out);
 
  private:
-  struct Edit {
-    std::string_view old;
-    std::string text;
-  };
   std::vector<Edit> edits_;
 };
 

@@ -104,7 +104,7 @@ std::span<const std::string_view> UpstreamRequest::BodyPieces(std::span<std::str
   const std::string_view body = request_.body();
   size_t from = 0;
   size_t count = 0;
-  for (const steps::Edits::Edit& edit : edits) {
+  for (const steps::Edit& edit : edits) {
     room[count++] = body.substr(from, edit.at.begin - from);
     room[count++] = edit.text;
     from = edit.at.end;

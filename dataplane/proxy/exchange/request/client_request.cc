@@ -8,6 +8,7 @@
 #include "dataplane/base/memory/body_budget.h"
 #include "dataplane/http/headers/forwarded.h"
 #include "dataplane/http/payload/json_members.h"
+#include "dataplane/proxy/exchange/request/body_edits.h"
 #include "dataplane/proxy/exchange/request/body_jobs.h"
 #include "shared/http/encoder.h"
 #include "shared/http/url.h"
@@ -192,6 +193,25 @@ void ClientRequest::ReplaceBody(std::string_view body) {
   const std::less<> before;
   const bool in_buffer = !before(body.data(), all().data()) && before(body.data(), all().data() + all().size());
   SetBody(in_buffer ? context_.arena->Copy(body) : body);
+}
+
+void ClientRequest::EditBody(std::span<const steps::Edit> edits) {
+  const uint32_t body_size = PositionAfter(edits, body_size_);
+  const size_t size = body_begin() + body_size + model_size_;
+  buffer_.Reserve(*context_.buffers, size);
+  buffer_.Shorten(buffer_.size());  // its bytes stay, and become the room
+  char* const bytes = buffer_.Room().data();
+  EditInPlace(edits, bytes + body_begin(), body_size_ + model_size_);
+  buffer_.Append(*context_.buffers, {bytes, size});
+  body_size_ = body_size;
+  expected_body_ = 0;
+  for (llm::ByteRange* range : {&model_at_, &usage_at_}) {
+    *range = {PositionAfter(edits, range->begin), PositionAfter(edits, range->end)};
+  }
+  if (extras_ != nullptr) {
+    extras_->other_models.reset();
+    AddToAbridged(edits, body(), extras_->abridged);
+  }
 }
 
 void ClientRequest::ReplaceTarget(std::string_view target) {

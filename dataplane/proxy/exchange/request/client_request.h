@@ -89,6 +89,8 @@ class ClientRequest {
   void RenameModel(std::string_view name);
   // The request must be scanned again afterwards. Until then model() stays.
   void ReplaceBody(std::string_view body);
+  // Applies steps::Work::edits in place. What the scan has found stays valid.
+  void EditBody(std::span<const steps::Edit> edits);
   // Whether ReplaceBody may have changed the `instructions` of a Responses request.
   bool instructions_changed() const { return instructions_changed_; }
   // Of a request that is not routed by its model.
