@@ -1,6 +1,7 @@
 #include "dataplane/guardrails/engine/patterns.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "dataplane/guardrails/regex/needed.h"
@@ -16,6 +17,9 @@ constexpr size_t kAlwaysSearched = 1024;
 // its states grow with the program. Once they overflow RE2's cache, it is a hundred times slower. Up to this size they
 // fit.
 constexpr int kShardInstructions = 4096;
+
+// What may stand before a match: each kind of character that \b and ^ tell apart.
+constexpr std::array<std::string_view, 4> kContexts = {"", " ", "a", "\n"};
 
 RE2::Options PatternOptions() {
   RE2::Options options;
@@ -51,6 +55,18 @@ std::unique_ptr<const regex::Prefilter> PrefilterOf(const std::vector<const Guar
   return regex::Prefilter::Build(all);
 }
 
+// Whether the first byte of every match is ASCII.
+bool BeginsWithAscii(const std::string& pattern) {
+  return std::ranges::all_of(kContexts, [&pattern](std::string_view before) {
+    // The other alternative gives the range a bound if the pattern cannot match here.
+    const RE2 after(std::string(before) + "(?:" + pattern + "|!)", PatternOptions());
+    std::string least;
+    std::string most;
+    return after.ok() && after.PossibleMatchRange(&least, &most, static_cast<int>(before.size()) + 1) &&
+           most.size() > before.size() && static_cast<uint8_t>(most[before.size()]) < 0x80;
+  });
+}
+
 Finding Graver(const Finding& first, const Finding& second) {
   return second.result == Result::kPassed ? first : second;
 }
@@ -84,7 +100,8 @@ std::unique_ptr<Patterns> Patterns::Compile(std::vector<const Guardrail*> guardr
     out->shards_ = ShardsOf(out->guardrails_);
   }
   if (out->shards_.size() == 1) {  // asking more of them would delay every change of the policy
-    out->beginnings_ = regex::Beginnings::Find([&out](std::string_view bytes) { return out->MayBeginWith(bytes); });
+    out->beginnings_ = regex::Beginnings::Find([&out](std::string_view bytes) { return out->MayBeginWith(bytes); },
+                                               BeginsWithAscii(out->shards_.front().at_end->pattern()));
   }
   return out;
 }
@@ -123,9 +140,9 @@ std::vector<Patterns::Shard> Patterns::ShardsOf(const std::vector<const Guardrai
   return shards;
 }
 
-// After each kind of character that \b and ^ tell apart. Requires: there is one shard.
+// Requires: there is one shard.
 bool Patterns::MayBeginWith(std::string_view bytes) const {
-  for (const std::string_view before : {"", " ", "a", "\n"}) {
+  for (const std::string_view before : kContexts) {
     const std::string text = std::string(before).append(bytes);
     const auto begins = [&](const RE2& pattern) {
       return pattern.Match(text, before.size(), text.size(), RE2::ANCHOR_START, nullptr, 0);
@@ -224,6 +241,15 @@ Finding Patterns::Search(Window& window, std::string_view part, bool last, std::
   const size_t held = end - begin;
   window.look_from = held > kAlwaysSearched ? window.text.size() + held / 4 : 0;
   return {};
+}
+
+// As in Search, a last byte that may begin a match stays.
+size_t Patterns::Releases(std::string_view text, size_t from) const {
+  if (beginnings_ == nullptr) {
+    return kUndecided;
+  }
+  const size_t begin = from + beginnings_->FirstIn(text.substr(from));
+  return begin + 1 < text.size() ? kUndecided : begin;
 }
 
 Finding Patterns::CheckBothForms(WholeText& text) const {

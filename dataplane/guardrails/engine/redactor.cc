@@ -36,7 +36,7 @@ bool Redactor::Replace(Flow& flow, bool last, std::string& out) const {
   size_t at = flow.context;
   bool changed = false;
   while (true) {
-    const pii::Pii found = pii::FindPii(text, at, guardrail_.entities, last);
+    const pii::Pii found = pii::FindPii(text, at, entities_, last);
     const size_t end = found.match == pii::Match::kNo ? text.size() : found.begin;
     out += unescaper == nullptr ? text.substr(at, end - at) : unescaper->Take(end - at);
     at = end;
@@ -63,7 +63,12 @@ bool Redactor::Replace(Flow& flow, bool last, std::string& out) const {
 }
 
 bool Redactor::Passes(WholeText& text) const {
-  return pii::FindPii(text.Decoded(text.traits().json), 0, guardrail_.entities, true).match == pii::Match::kNo;
+  return pii::FindPii(text.Decoded(text.traits().json), 0, entities_, true).match == pii::Match::kNo;
+}
+
+size_t Redactor::Releases(std::string_view text, size_t from) const {
+  const pii::Pii found = pii::FindPii(text, from, entities_, false);
+  return found.match == pii::Match::kNo ? text.size() : found.match == pii::Match::kOpen ? found.begin : kUndecided;
 }
 
 Finding Redactor::Push(Flow& flow, std::string_view part, bool last, std::string& out) const {

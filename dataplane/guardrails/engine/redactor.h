@@ -10,14 +10,17 @@ namespace aurora::guard {
 class Redactor final : public Stage {
  public:
   // `numbered`: the placeholders are those of the request's Originals.
-  explicit Redactor(const Guardrail& guardrail, bool numbered = false) : guardrail_(guardrail), numbered_(numbered) {}
+  explicit Redactor(const Guardrail& guardrail, bool numbered = false)
+      : guardrail_(guardrail), entities_(guardrail.entities), numbered_(numbered) {}
   bool Passes(WholeText& text) const override;
+  size_t Releases(std::string_view text, size_t from) const override;
   Finding Push(Flow& flow, std::string_view part, bool last, std::string& out) const override;
 
  private:
   bool Replace(Flow& flow, bool last, std::string& out) const;
 
   const Guardrail& guardrail_;
+  const uint8_t entities_;  // a copy, so that an event need not load the guardrail
   const bool numbered_;
 };
 

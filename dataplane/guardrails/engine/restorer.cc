@@ -11,6 +11,10 @@ constexpr std::string_view kPlaceholderCharacters = "ABCDEFGHIJKLMNOPQRSTUVWXYZ0
 
 }  // namespace
 
+size_t Restorer::Releases(std::string_view text, size_t from) const {
+  return text.find('[', from) == std::string_view::npos ? text.size() : kUndecided;
+}
+
 Finding Restorer::Push(Flow& flow, std::string_view part, bool last, std::string& out) const {
   flow.text += part;
   const std::string_view text = flow.text;

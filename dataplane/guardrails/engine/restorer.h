@@ -10,6 +10,7 @@ namespace aurora::guard {
 class Restorer final : public Stage {
  public:
   bool Spares(const Traits& traits) const override { return traits.thinking; }
+  size_t Releases(std::string_view text, size_t from) const override;
   Finding Push(Flow& flow, std::string_view part, bool last, std::string& out) const override;
 };
 

@@ -75,11 +75,16 @@ struct Finding {
 
 class Stage {
  public:
+  static constexpr size_t kUndecided = std::string_view::npos;
+
   virtual ~Stage() = default;
   // Texts that the stage does not see.
   virtual bool Spares(const Traits&) const { return false; }
   // True: Push would let this text through unchanged, in any request. It copies nothing.
   virtual bool Passes(WholeText&) const { return false; }
+  // `text` is the end so far of a text in parts, has no backslash, and has passed up to `from`. Returns the position up
+  // to which Push would let it through unchanged, whatever follows; kUndecided: only Push can tell.
+  virtual size_t Releases(std::string_view /*text*/, size_t /*from*/) const { return kUndecided; }
   // Takes the next part of a text, and appends to `out` what may go on. `last`: the text ends here.
   virtual Finding Push(Flow& flow, std::string_view part, bool last, std::string& out) const = 0;
 };

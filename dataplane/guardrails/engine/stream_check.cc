@@ -23,6 +23,16 @@ std::string_view NameLine(std::string_view raw) {
   return at == 0 && !raw.starts_with("event:") ? "" : raw.substr(at, raw.find_first_of("\r\n", at) - at);
 }
 
+// Whether AppendEscaped writes the text of this string with the same escapes.
+bool HasOnlyOwnEscapes(std::string_view content) {
+  for (size_t at = 0; at + 1 < content.size(); ++at) {
+    if (content[at] == '\\' && content[++at] != 'n' && content[at] != '"' && content[at] != '\\') {
+      return false;
+    }
+  }
+  return true;
+}
+
 // Cohere's first event of a text cannot be repeated: what is left of the text comes as one that continues it.
 void MakeContinue(std::string& front) {
   constexpr std::string_view kStart = "-start";
@@ -124,7 +134,7 @@ StreamCheck::Part* StreamCheck::PartOf(const Event& event, const Text& text) {
     return nullptr;
   }
   Part& part = *parts_.emplace_back(std::make_unique<Part>(
-      Part{text.stream, event.group, Filter(plan_.output, text.traits), event.envelope, {}, {}}));
+      Part{text.stream, event.group, StreamFilter(plan_.output, text.traits), event.envelope, {}, {}}));
   if (!event.last) {
     WriteFrame(event.json, text.content, part.front, part.back);
     if (event.json["type"].text().ends_with("-start")) {
@@ -213,7 +223,7 @@ bool StreamCheck::TakeRepeated(std::string_view raw, std::string_view content, s
   }
   if (work_->checked == plain) {
     out += raw;
-  } else if (text.escaped) {
+  } else if (text.escaped && !HasOnlyOwnEscapes(content)) {
     Edits edits;
     edits.Replace(text, plain, work_->checked);
     edits.Apply(raw, out);

@@ -16,6 +16,7 @@
 #include "dataplane/guardrails/content/edits.h"
 #include "dataplane/guardrails/content/texts.h"
 #include "dataplane/guardrails/engine/plan.h"
+#include "dataplane/guardrails/engine/stream_filter.h"
 #include "dataplane/http/payload/delta_shape.h"
 #include "dataplane/translate/ir/json.h"
 #include "shared/crypto/sha256.h"
@@ -78,7 +79,7 @@ class StreamCheck {
   struct Part {
     uint64_t id;
     uint64_t group;  // texts that end together
-    Filter filter;
+    StreamFilter filter;
     Envelope envelope;
     std::string front;  // the data of an event of this text, up to the text and from there on
     std::string back;

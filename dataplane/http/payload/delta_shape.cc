@@ -5,6 +5,7 @@
 
 #include "dataplane/base/scan/scan.h"
 #include "dataplane/http/payload/token_estimate.h"
+#include "shared/base/json_string.h"
 
 namespace aurora::llm {
 namespace {
@@ -22,7 +23,9 @@ size_t BeginOfPadding(std::string_view event, size_t end, bool spaces) {
 
 // The content of the string that begins at `begin`. "": it does not end, or it is not valid.
 std::string_view StringAt(std::string_view event, size_t begin) {
-  const size_t end = scan::EndOfJsonString(event, begin);
+  const char* const special = FindJsonSpecial(event.data() + begin, event.data() + event.size());
+  const auto plain = static_cast<size_t>(special - event.data());
+  const size_t end = event.substr(plain).starts_with('"') ? plain : scan::EndOfJsonString(event, plain);
   return end == scan::kNone ? std::string_view() : event.substr(begin, end - begin);
 }
 

@@ -14,6 +14,7 @@
 #include "dataplane/guardrails/engine/clean_texts.h"
 #include "dataplane/guardrails/engine/injection.h"
 #include "dataplane/guardrails/engine/patterns.h"
+#include "dataplane/guardrails/engine/stream_filter.h"
 #include "dataplane/http/payload/frame.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "tests/dataplane/guardrails/engine/clients.h"
@@ -322,6 +323,93 @@ TEST_CASE("events with a known shape are checked like events that are parsed") {
   }
 }
 
+TEST_CASE("text that is released early is what the plain filter lets through, and it is never late") {
+  const std::vector<std::string> usual = {" the", " word", "s",   "e", "\n", ".",  "\"",
+                                          " é",   ",",     " se", "{", "+",  "a_b"};
+  const std::vector<std::string> rare = {" ann",
+                                         "@example",
+                                         ".org ",
+                                         " secret",
+                                         " plan",
+                                         " 7",
+                                         " 4111 1111",
+                                         " 1111 1111 ",
+                                         "[EMAIL",
+                                         "_1]",
+                                         "k-",
+                                         "ab::1",
+                                         "\\",
+                                         "\\n",
+                                         "u0040",
+                                         "\\\\u",
+                                         "\\u0073",
+                                         "ecret plan 7",
+                                         std::string(70, 'x'),
+                                         std::string(500, ' ')};
+  Guardrail keys = NoSecrets();
+  keys.patterns = {"sk-[a-z]{3}", R"(\bse\b,)"};
+  std::vector<std::shared_ptr<const Plan>> plans;
+  for (const bool restore : {false, true}) {
+    std::vector<GuardrailPtr> guardrails = AgentGuardrails(restore);
+    plans.push_back(Compiler().Compile(guardrails, false));
+    guardrails.push_back(std::make_shared<Guardrail>(keys));
+    plans.push_back(Compiler().Compile(guardrails, false));
+  }
+  std::mt19937 random(7);  // NOLINT: the same texts each time
+  std::set<std::string> outcomes;
+  for (int round = 0; round < 3000; ++round) {
+    const Checks& checks = OneOf(plans, random)->output;
+    const Traits traits{.json = round % 3 == 0};
+    StreamFilter quick(checks, traits);
+    Filter plain(checks, traits);
+    Report quick_report;
+    Report plain_report;
+    quick_report.originals.Replace(pii::kEmail, "kim@example.org");
+    plain_report.originals.Replace(pii::kEmail, "kim@example.org");
+    std::string text;
+    std::string early;
+    std::string expected;
+    bool passed = true;
+    const size_t rarity = size_t{2} << (random() % 6);
+    for (size_t left = random() % 120; passed && left-- > 0;) {
+      const std::string part = Joined(random() % rarity == 0 ? rare : usual, random() % 4, random);
+      text += part + "|";
+      INFO(text);
+      passed = plain.Push(part, left == 0, expected, plain_report);
+      REQUIRE(quick.Push(part, left == 0, early, quick_report) == passed);
+      // The plain filter holds the last byte once more for each decoded form that it searches.
+      const size_t sooner_max = left > 0 && text.find('\\') != std::string::npos ? 64 : 0;
+      REQUIRE((early.starts_with(expected) && early.size() - expected.size() <= sooner_max));
+    }
+    REQUIRE((quick_report.redacted == plain_report.redacted && quick_report.blocked == plain_report.blocked));
+    outcomes.insert(!passed ? "blocked" : plain_report.redacted ? "redacted" : "passed");
+  }
+  CHECK(outcomes.size() == 3);
+}
+
+TEST_CASE("most parts of an ordinary text do not reach the stages") {
+  struct Counted final : Stage {
+    size_t Releases(std::string_view text, size_t) const override { return text.size(); }
+    Finding Push(Flow&, std::string_view part, bool, std::string& out) const override {
+      ++pushes;
+      out += part;
+      return {};
+    }
+    mutable size_t pushes = 0;
+  };
+  const auto stage = std::make_shared<Counted>();
+  Checks checks;
+  checks.stages = {stage};
+  StreamFilter filter(checks, {});
+  Report report;
+  std::string out;
+  for (size_t count = 1; count <= 1000; ++count) {
+    REQUIRE(filter.Push(" word", count == 1000, out, report));
+    REQUIRE(out.size() == 5 * count);
+  }
+  CHECK(stage->pushes < 50);
+}
+
 TEST_CASE("buffered text is sent in order and before an error event") {
   const std::shared_ptr<const Plan> plan = Compiler().Compile({std::make_shared<Guardrail>(NoSecrets())}, false);
   std::string exception;
@@ -355,8 +443,9 @@ TEST_CASE("buffered text is sent in order and before an error event") {
 }
 
 TEST_CASE("a stream is blocked exactly if RE2 finds a match, also where few bytes can begin one") {
-  const std::vector<std::string> patterns = {R"(\bab\b)", R"(\Bc)", "(?m)^d", "^e", "f$",
-                                             R"(g\b)",    "(?i)k1", "hé",     "éh"};
+  const std::vector<std::string> patterns = {R"(\bab\b)", R"(\Bc)", "(?m)^d",  "^e",     "f$",     R"(g\b)",
+                                             "(?i)k1",    "hé",     "éh",      R"(\Bé)", R"(\bé)", "(?m)^é",
+                                             "[^ -~\n]h", "zzzzz1", "abc|zzé", R"(zz\b)"};
   const std::vector<std::string> pieces = {"a", "b", "c",      "d", "e", "f",  "g", "h",
                                            "é", "K", "\u212a", "1", " ", "\n", "zz"};
   std::mt19937 random(7);  // NOLINT: the same texts each time
