@@ -3,8 +3,11 @@
 #include <utility>
 
 #include <sched.h>
+#include <sys/eventfd.h>
 #include <sys/syscall.h>
 #include <unistd.h>
+
+#include "shared/base/check.h"
 
 namespace aurora::uv {
 namespace {
@@ -32,8 +35,23 @@ void LetLoopsGoFirst() {
 
 }  // namespace
 
-SideThread::SideThread(Loop& loop, size_t threads) : mailbox_(loop, SIZE_MAX), thread_count_(threads) {
+SideThread::SideThread(Loop& loop, size_t threads)
+    : event_fd_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)), mailbox_(loop, SIZE_MAX), thread_count_(threads) {
   mailbox_.Unref();
+  if (event_fd_ < 0) {
+    return;
+  }
+  poll_.reset(new uv_poll_t);
+  AURORA_CHECK(uv_poll_init(loop.raw(), poll_.get(), event_fd_) == 0);
+  poll_->data = this;
+  uv_unref(reinterpret_cast<uv_handle_t*>(poll_.get()));
+  uv_poll_start(poll_.get(), UV_READABLE, [](uv_poll_t* handle, int, int) {
+    if (auto* self = static_cast<SideThread*>(handle->data); self != nullptr) {
+      eventfd_t count = 0;
+      (void)::eventfd_read(self->event_fd_, &count);
+      self->Collect();
+    }
+  });
 }
 
 SideThread::~SideThread() {
@@ -45,11 +63,16 @@ SideThread::~SideThread() {
   for (std::thread& thread : threads_) {
     thread.join();
   }
+  if (event_fd_ >= 0) {
+    poll_.reset();
+    ::close(event_fd_);
+  }
 }
 
 uint64_t SideThread::Run(Job job, Job done, uint32_t owner) {
   const uint64_t id = next_id_++;
   pending_.emplace(id, Pending{owner, std::move(done)});
+  bool wakes = false;
   {
     const std::lock_guard lock(mu_);
     const auto [jobs, is_new] = waiting_.try_emplace(owner);
@@ -57,8 +80,11 @@ uint64_t SideThread::Run(Job job, Job done, uint32_t owner) {
     if (is_new) {
       turns_.push_back(owner);
     }
+    wakes = is_new;  // otherwise a thread has this owner, or is on its way
   }
-  wake_.notify_one();
+  if (wakes) {
+    wake_.notify_one();
+  }
   while (threads_.size() < thread_count_) {
     threads_.emplace_back([this] { Work(); });
   }
@@ -84,6 +110,26 @@ void SideThread::Cancel(uint64_t id, Job ended) {
   }
 }
 
+// On a job's thread.
+void SideThread::Wake() {
+  if (event_fd_ >= 0) {
+    (void)::eventfd_write(event_fd_, 1);
+  } else {
+    (void)mailbox_.Post([this] { Collect(); });  // never full
+  }
+}
+
+void SideThread::Collect() {
+  std::vector<uint64_t> ended;
+  {
+    const std::lock_guard lock(mu_);
+    ended.swap(ended_);
+  }
+  for (const uint64_t id : ended) {
+    Done(id);
+  }
+}
+
 void SideThread::Done(uint64_t id) {
   if (auto entry = pending_.extract(id); !entry.empty() && entry.mapped().done != nullptr) {
     entry.mapped().done();
@@ -105,7 +151,10 @@ void SideThread::Work() {
       lock.unlock();
       next.mapped()();
       next.mapped() = nullptr;
-      (void)mailbox_.Post([this, id = next.key()] { Done(id); });  // never full
+      lock.lock();
+      ended_.push_back(next.key());
+      lock.unlock();
+      Wake();
       lock.lock();
     }
     if (jobs->second.empty()) {

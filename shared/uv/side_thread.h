@@ -41,9 +41,15 @@ class SideThread {
     Job done;
   };
   void Work();
+  void Wake();
+  void Collect();
   void Done(uint64_t id);
 
-  Mailbox mailbox_;
+  // Wakes the loop. Before 1.45 libuv spins for 50 us if the loop has interrupted the sender of an async signal, as it
+  // does on a shared core.
+  const int event_fd_;
+  Handle<uv_poll_t> poll_;
+  Mailbox mailbox_;  // instead, if no file descriptor was left
   const size_t thread_count_;
   absl::flat_hash_map<uint64_t, Pending> pending_;  // used on the loop's thread
   uint64_t next_id_ = 1;                            // used on the loop's thread
@@ -54,6 +60,7 @@ class SideThread {
   // The waiting jobs by owner and id. An owner is listed while it is in `turns_` or its job runs.
   std::map<uint32_t, std::map<uint64_t, Job>> waiting_;  // guarded by mu_
   std::deque<uint32_t> turns_;                           // guarded by mu_
+  std::vector<uint64_t> ended_;                          // guarded by mu_
   bool over_ = false;                                    // guarded by mu_
 };
 

@@ -85,7 +85,7 @@ void ClientConnection::Drain() {
   Instant deadline;
   Step([&](auto& e) { deadline = e.NextDeadline(); });
   if (large_ && exchange_ != nullptr) [[unlikely]] {
-    loop_.ChargeStall(key_share());
+    loop_.ChargeStall([this] { return key_share(); });
   }
   loop_.Arm(*this, awaits_turn() && request_over_ ? Instant::Never() : deadline);  // the body is not late
 }

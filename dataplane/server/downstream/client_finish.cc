@@ -70,7 +70,7 @@ void ClientConnection::ReleaseHandler() {
 
 void ClientConnection::ReleaseExchange() {
   if (std::exchange(large_, false)) [[unlikely]] {
-    loop_.ChargeStall(key_share());
+    loop_.ChargeStall([this] { return key_share(); });
   }
   if (side_call_ != nullptr && side_call_->has_job()) [[unlikely]] {
     // The job borrows from the exchange, whose memory also stays counted until then.

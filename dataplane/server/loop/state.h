@@ -8,6 +8,7 @@
 #include <optional>
 #include <vector>
 
+#include <absl/functional/function_ref.h>
 #include <time.h>
 
 #include "dataplane/base/memory/arena.h"
@@ -136,8 +137,9 @@ struct LoopState {
   }
 
   // Call this at the end of a callback for a large request. Time in which the thread did not run is not the key's
-  // fault, so it is charged at most what the thread has used since the previous call.
-  void ChargeStall(uint32_t key) {
+  // fault, so it is charged at most what the thread has used since the previous call. `key` is asked only
+  // then, because it reads memory that an event does not need otherwise.
+  void ChargeStall(absl::FunctionRef<uint32_t()> key) {
     constexpr Duration kBrief = Duration::Micros(200);  // as an event of a stream; the thread's clock is a system call
     const Instant now = uv::Loop::Now();
     if (now - context.now < kBrief) {
@@ -146,7 +148,7 @@ struct LoopState {
     timespec t{};
     clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
     const Duration used = Duration::Micros(static_cast<int64_t>(t.tv_sec) * 1'000'000 + t.tv_nsec / 1000);
-    turns.Stalled(key, std::min(now - context.now, used - std::exchange(cpu_time, used)), now);
+    turns.Stalled(key(), std::min(now - context.now, used - std::exchange(cpu_time, used)), now);
   }
 
   void RunTimers() {

@@ -5,6 +5,8 @@
 #include <thread>
 #include <vector>
 
+#include <sys/resource.h>
+
 #include "tests/shared/uv/run.h"
 #include "tests/support/test.h"
 
@@ -27,6 +29,19 @@ TEST_CASE("jobs run on another thread one after the other, and their ends on the
   CHECK(order.empty());
   REQUIRE(RunUntil(loop, [&] { return order.size() == 3; }));
   CHECK(order == std::vector<int>{0, 1, 2});
+}
+
+TEST_CASE("a job ends on the loop even if the process had no file descriptor left", "[uv]") {
+  Loop loop;
+  rlimit files{};
+  REQUIRE(::getrlimit(RLIMIT_NOFILE, &files) == 0);
+  const rlimit none{0, files.rlim_max};
+  REQUIRE(::setrlimit(RLIMIT_NOFILE, &none) == 0);
+  SideThread side(loop);
+  REQUIRE(::setrlimit(RLIMIT_NOFILE, &files) == 0);
+  bool ended = false;
+  side.Run([] {}, [&ended] { ended = true; });
+  CHECK(RunUntil(loop, [&] { return ended; }));
 }
 
 TEST_CASE("the end of a cancelled job never comes, nor does one after the thread is gone", "[uv]") {
