@@ -18,7 +18,7 @@ LIST = f"{gates.ROOT}/tools/cmake/hot_functions.txt"
 TURNS = 2
 EVENT_CALLS_MIN = 10 * TURNS  # a response has 100 events
 KNOWN_MIN = 0.75
-HEAD = "# Written by tests/bench/hot_functions.py: first the functions of a stream's events, then those of a request.\n"
+HEAD = "# Written by tests/bench/hot_functions.py: functions of a stream's events, those of a request, vtables.\n"
 
 
 def symbols_of(program):
@@ -37,6 +37,13 @@ def calls_in(dump):
             elif line.startswith("calls="):
                 calls[current] += int(line.removeprefix("calls=").split()[0])
     return [(names[number], calls[number]) for number in sorted(calls)]
+
+
+def vtables_of(functions, symbols):
+    """Those of the classes that have one of the functions. Scattered, each would cost an event a page of its own."""
+    members = [re.sub(r"^_ZNK?", "", name) for name in functions]
+    tables = sorted(name for name in symbols if name.startswith("_ZTVN6aurora"))
+    return [table for table in tables if any(name.startswith(table[len("_ZTVN") : -1]) for name in members)]
 
 
 def profile(args):
@@ -72,8 +79,9 @@ def main():
     if args.action == "write":
         calls = [(name, count) for name, count in profile(args) if name in own]
         hot = dict.fromkeys(name for least in (EVENT_CALLS_MIN, TURNS) for name, count in calls if count >= least)
+        tables = vtables_of([name for name, count in calls if count >= EVENT_CALLS_MIN], own)
         with open(LIST, "w") as file:
-            file.write(HEAD + "".join(f"{name}\n" for name in hot))
+            file.write(HEAD + "".join(f"{name}\n" for name in [*hot, *tables]))
     with open(LIST) as file:
         listed = [line.strip() for line in file if not line.startswith("#")]
     known = sum(name in own for name in listed)
