@@ -58,7 +58,9 @@ void Keeper::RaiseEarlier(const Moment& now, std::span<const Total> totals) {
     if (IsCalendar(window) && total.period == period_[size_t(window)] &&
         (place_of_.contains(total.limit) || HasRoom(1)) &&
         total.units > Open(PlaceOf(total.limit)).Earlier(total.period)) {
-      HearCell({.owner = kEarlier, .version = earlier_until_, .units = total.units, .slot = total.period}, total.limit);
+      // Newer than any stored cell, which has `earlier_until_` itself if the clock has not advanced since that life.
+      const uint64_t version = earlier_until_ + 1;
+      HearCell({.owner = kEarlier, .version = version, .units = total.units, .slot = total.period}, total.limit);
     }
   }
 }

@@ -114,6 +114,20 @@ TEST_CASE("what is rebuilt from usage rows raises what an earlier life spent, an
   CHECK(cluster[1].Free() == cluster[0].Free());
 }
 
+TEST_CASE("what is rebuilt from usage rows counts although the clock was set back between two starts") {
+  const LimitId id = Id(2, Window::kMonth);
+  Cluster cluster(2, {{id, 600}});
+  Total total{.limit = id, .period = PeriodAt(Window::kMonth, Cluster::kUnix), .node = cluster[1].id, .units = 100};
+  total.version = 1'000'000'000;
+  cluster.Start(1, {total});
+  cluster.Run(1'500);
+  total.units = 130;
+  cluster[1].keeper->RaiseEarlier(cluster.now(), {&total, 1});
+  cluster.Run(1'000);
+  CHECK(cluster[0].Free() == 470);
+  CHECK(cluster[1].Free() == 470);
+}
+
 TEST_CASE("running requests of a data plane that is known to be down count no more, and nothing is kept for it") {
   Cluster cluster(2, {{Id(3, Window::kRunning), 10}});
   REQUIRE(cluster[1].Admit(0, 5) == Kind::kAdmitted);
