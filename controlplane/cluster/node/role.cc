@@ -273,6 +273,7 @@ bool ClusterImpl::AwaitsSuccessor() const {
 
 // The stored list counts, because a hub that restarts waits for every leaf in it.
 bool ClusterImpl::AwaitsLeaves() {
+  StoreRole();  // a leaf may have attached since the last tick
   if (leaf_ || stored_role_.leaves.empty()) {
     return false;
   }
