@@ -72,7 +72,7 @@ absl::Status TotalsFile::Save(std::span<const quota::Total> totals, int64_t comp
 }
 
 absl::Status TotalsFile::CheckInPlace() {
-  const absl::Status status = db_.CheckInPlace();
+  absl::Status status = db_.CheckInPlace();
   db_.SetCheckpointOnClose(status.ok());  // closing would otherwise remove the journal of the new file
   return status;
 }
