@@ -106,8 +106,12 @@ Filtered FilterChain::OnEvent(const steps::Event& event, uint8_t wanted) {
     if (Stops(verdict)) {
       return Stop(filter, verdict, work);
     }
-    if (verdict != Verdict::kPass) {
-      return verdict == Verdict::kHold ? Filtered{Filtered::kReplace} : RunEvents(filter - 1, work.text, false);
+    if (verdict == Verdict::kHold) {
+      return {Filtered::kReplace};
+    }
+    if (verdict == Verdict::kReplace) {
+      // The filter may reuse its text for the next event, which it can see before this one is sent.
+      return RunEvents(filter - 1, work.arena.Copy(work.text), false);
     }
   }
   return {};

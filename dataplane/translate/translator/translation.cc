@@ -240,7 +240,7 @@ steps::Verdict Translation::Take(dialect::AnswerTranslator::State state, steps::
     work.outcome = model::Outcome::kServerError;
     return steps::Verdict::kBlock;
   }
-  work.text = work.arena.Copy(text_);
+  work.text = text_;
   return steps::Verdict::kReplace;
 }
 

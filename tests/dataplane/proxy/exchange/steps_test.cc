@@ -172,6 +172,17 @@ TEST_CASE("events run through the steps from the last to the first, each changed
   CHECK(r.h.exchange->finished());
 }
 
+TEST_CASE("a step may reuse the memory of a changed event, although that has not been sent yet") {
+  Rig r(Step::kEvents, 0);
+  r.Ask("", true);
+  r.h.Ready();
+  r.h.Respond(kSseHead);
+  const std::string first(5000, 'a');  // a short event would be copied into its chunk
+  const std::string second(9000, 'b');
+  r.h.Respond(Chunk(Event("SWAP" + first) + Event("SWAP" + second) + Event("SWAP")));
+  CHECK(BodyOf(r.h.client + "0\r\n\r\n") == Event("swapped" + first) + Event("swapped" + second) + Event("swapped"));
+}
+
 TEST_CASE("the steps see the same events however the provider cuts its stream") {
   const std::string stream = Event("SWAP one") + Event("HOLD") + Event("three") + Event("[DONE]");
   std::string whole;
