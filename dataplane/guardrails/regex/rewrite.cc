@@ -7,8 +7,7 @@
 namespace aurora::regex {
 namespace {
 
-// Something that matches one character, or asks what the next character is. At the end of an unfinished text the answer
-// is still open.
+// Something that matches one character, or tests a position. At the end of an unfinished text the result is still open.
 std::string Atom(std::string_view atom, bool unfinished) {
   return unfinished ? "(?:" + std::string(atom) + "|\\z)" : std::string(atom);
 }
@@ -19,6 +18,7 @@ std::string RewrittenPart(const PatternPart& part, bool unfinished) {
       return Atom(RE2::QuoteMeta(re2::StringPiece(part.text.data(), part.text.size())), unfinished);
     case PatternPart::Kind::kEscape:
     case PatternPart::Kind::kClass:
+    case PatternPart::Kind::kBegin:
     case PatternPart::Kind::kEnd:
       return Atom(part.text, unfinished);
     case PatternPart::Kind::kOpen:
