@@ -63,6 +63,11 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_GET(self) -> None:
         self.streaming = False
+        if self.server.failing_polls:
+            if isinstance(status := self.server.failing_polls.pop(0), int):
+                self.send(status)
+            self.close_connection = True
+            return
         rest = self.server.unsent.pop((self.headers["mcp-session-id"], self.headers["last-event-id"]), None)
         if rest is None or self.headers["authorization"] != self.server.authorization:
             self.send(405, Allow="POST, DELETE")
@@ -182,6 +187,7 @@ class Server(ThreadingHTTPServer):
         self.tools = dict.fromkeys(["echo", "reverse", "wait", "chatter", "crash", "ask", "fail", "drop"], "A tool.")
         self.sessions: set[str | None] = set()
         self.requests: list[tuple[dict[str, str], Message]] = []
+        self.failing_polls: list[int | str] = []  # statuses, or "drop"
         self.unsent: dict[tuple[str | None, str | None], list[Message]] = {}
         self.result: Message = {}  # of the tool "return"
         self.endless, self.keeps_streams_open, self.aborted = False, False, 0

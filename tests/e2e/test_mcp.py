@@ -509,6 +509,7 @@ def test_a_call_whose_stream_ends_early_is_a_success_only_with_its_result(single
 
     # The gateway resumes what the client cannot.
     assert bridged.call("old__poll", "fail")["result"]["isError"]
+    server.failing_polls = ["drop", "drop", 503]
     assert bridged.text("old__poll", "abort") == "troba"
     assert "did not resume it (status 405)" in bridged.text("old__poll", "lost")
     write(own.node, "guardrails/pii", {"type": "pii_redact", "direction": "output"})
@@ -572,6 +573,16 @@ def test_guardrails_check_meta_and_files(single):
     assert reply.last()["result"] == result("[EMAIL]")
     sent = server.of("tools/call")[-1][1]["params"]["_meta"]
     assert (sent["progressToken"], sent["user"]) == (mail, "[EMAIL]")
+
+    def with_lookalikes(text):
+        url = "data:text/plain;base64," + base64.b64encode(text.encode()).decode()
+        values = [{"type": "image", "data": "https://example.com/a.png"}, {"uri": "az://c", "blob": "logs/app"}, url]
+        values += [{"type": "audio", "data": f"{text} .mp3"}, {"type": "image", "data": "data:image/png;base64,AA=="}]
+        content = [{"type": "text", "text": "", "_meta": {"url": url}}]
+        return {"resultType": "complete", "content": content, "structuredContent": {"values": values}}
+
+    server.result = with_lookalikes(mail)
+    assert client.call("docs__return")["result"] == with_lookalikes("[EMAIL]")
 
     server.result = {"content": [resource(b"%PDF-1.7", "application/pdf")]}
     assert "pii" in json.dumps(refused := client.call("docs__return")) and "blob" not in json.dumps(refused)

@@ -227,7 +227,7 @@ void Forward::Fail(const llm::ApiError& error, std::string_view extra_lines, End
 // A stream ends with an error event. Any other answer is cut off, so that nobody takes it for complete.
 void Forward::Break(const llm::ApiError& error, Outbox& out) {
   out.close_client = true;
-  if (upgraded()) {
+  if (upgraded() || record_.endpoint == model::Endpoint::kMcp) {  // an error of JSON-RPC would need the call's id
     return;
   }
   const bool inside_event = last_[0] != '\n' || last_[1] != '\n';

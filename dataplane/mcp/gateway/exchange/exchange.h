@@ -132,6 +132,7 @@ class Exchange final : public exchange::Handler, private Directory::Waiter {
   bool MayResume() const;
   void OnEarlyEnd(Outbox& out);
   void AwaitResume();
+  bool RetryResume();
   void DialToResume(Outbox& out);
   void SendResume(Outbox& out);
   void OnResumeHead(const http::Head& head, Outbox& out);
@@ -211,6 +212,7 @@ class Exchange final : public exchange::Handler, private Directory::Waiter {
   std::optional<model::Outcome> answered_;  // the client has its response
   std::string last_event_id_;               // of a legacy server
   Duration resume_after_ = Duration::Seconds(1);
+  uint8_t resume_retries_ = 0;
   bool resumed_ = false;  // the server has the call, and further requests only read its stream
   bool client_blocked_ = false;
   // All that the visible tools depend on.

@@ -41,7 +41,7 @@ void Exchange::UpstreamFailed(exchange::UpstreamFailure /*failure*/, std::string
     out.fresh_connection = true;
   } else if (phase_ == Phase::kRelay && !filters_.waiting() && MayResume()) {
     AwaitResume();
-  } else {
+  } else if (!RetryResume()) {
     directory_.Doubt(*server_);
     const std::string_view what =
         sent_ ? "closed the connection, and may have executed the request: " : "cannot be reached: ";

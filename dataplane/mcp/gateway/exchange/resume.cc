@@ -10,6 +10,7 @@ namespace {
 
 constexpr size_t kEventIdBytesMax = 4096;
 constexpr uint32_t kResumeAfterMinMs = 100;
+constexpr uint8_t kResumeRetriesMax = 3;  // in a row
 
 bool FitsHeader(std::string_view id) {
   return id.size() <= kEventIdBytesMax &&
@@ -56,6 +57,16 @@ void Exchange::AwaitResume() {
   deadline_ = std::min(context().now + resume_after_, sent_at_ + server_->address.timeouts.total);
 }
 
+// Reading the stream again does not repeat the call. False: it has failed too often.
+bool Exchange::RetryResume() {
+  if (!resumed_ || (phase_ != Phase::kDial && phase_ != Phase::kAwaitHead) || resume_retries_ == kResumeRetriesMax) {
+    return false;
+  }
+  ++resume_retries_;
+  AwaitResume();
+  return true;
+}
+
 void Exchange::DialToResume(Outbox& out) {
   phase_ = Phase::kDial;
   deadline_ = sent_at_ + server_->address.timeouts.total;
@@ -75,11 +86,16 @@ void Exchange::SendResume(Outbox& out) {
 
 // `status_` stays that of the call, which the server has accepted.
 void Exchange::OnResumeHead(const http::Head& head, Outbox& out) {
+  if (head.status >= 502 && head.status <= 504 && RetryResume()) {
+    out.close_upstream = true;
+    return;
+  }
   if (head.status != 200 || !answer::IsEventStream(head) || !answer::IsIdentity(head)) {
     Fail("ended its stream before the result, and did not resume it (status " + std::to_string(head.status) + ")",
          model::Outcome::kServerError, out);
     return;
   }
+  resume_retries_ = 0;
   phase_ = Phase::kRelay;
   out.pause_upstream = client_blocked_;
   WatchServer();

@@ -1,7 +1,9 @@
 #include "dataplane/mcp/gateway/protocol/files.h"
 
+#include <algorithm>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "shared/http/message.h"
 
@@ -28,6 +30,19 @@ bool IsBase64Url(Json value) {
   return http::StartsWithIgnoreCase(text, "data:") && text.substr(0, text.find(',')).ends_with(";base64");
 }
 
+// Tools also use these member names for addresses and names of files, which are texts like any other.
+bool IsListed(const File& file) {
+  constexpr size_t kLongerThanNames = 64;
+  const std::string_view text = file.value.text();
+  const auto is_base64 = [](char c) {
+    return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
+           std::string_view("+/-_=\\").find(c) != std::string_view::npos;
+  };
+  return !file.free || file.url ||
+         (std::ranges::all_of(text, is_base64) &&
+          (file.media_type || text.ends_with('=') || text.size() >= kLongerThanNames));
+}
+
 // What an object says about its members.
 struct FileHolder {
   explicit FileHolder(Json object) {
@@ -51,11 +66,11 @@ void FindFiles(Json value, bool free, std::vector<File>& files) {
   const FileHolder holder(value.is_object() ? value : Json());
   for (const Json member : value) {
     if (!member.is_string()) {
-      FindFiles(member, free, files);
+      FindFiles(member, free || member.name() == "_meta", files);
+    } else if ((free || (holder.has_uri && IsNamed(member, "uri"))) && IsBase64Url(member)) {
+      files.push_back({.value = member, .media_type = {}, .url = true, .free = true});
     } else if ((holder.has_uri && IsNamed(member, "blob")) || (free && holder.is_media && IsNamed(member, "data"))) {
       files.push_back({.value = member, .media_type = holder.media_type, .free = free});
-    } else if (holder.has_uri && IsNamed(member, "uri") && IsBase64Url(member)) {
-      files.push_back({.value = member, .media_type = {}, .url = true, .free = true});
     }
   }
 }
@@ -87,7 +102,8 @@ bool HasFiles(Json value) {
 
 std::string ListFiles(std::string document, std::string_view free) {
   dialect::JsonTree tree;
-  const std::vector<File> files = tree.Parse(document) ? FilesOf(tree.root(), free) : std::vector<File>();
+  std::vector<File> files = tree.Parse(document) ? FilesOf(tree.root(), free) : std::vector<File>();
+  std::erase_if(files, [](const File& file) { return !IsListed(file); });
   if (files.empty()) {
     return document;
   }
@@ -124,13 +140,15 @@ std::string RestoreFiles(std::string_view document, std::string_view checked, st
   for (const Json file : after.root()[kFileList]) {
     listed.push_back(file["url"] ? file["url"] : file["data"]);
   }
-  if (places.size() != originals.size() || listed.size() != originals.size()) {
+  if (places.size() != originals.size() || std::ssize(listed) != std::ranges::count_if(originals, IsListed)) {
     return "";
   }
   std::string out;
+  auto next = listed.begin();
   for (size_t i = 0; i < places.size(); ++i) {
-    if (!places[i].free || listed[i].raw() != originals[i].value.raw()) {
-      ReplaceValue(places[i].value, listed[i].raw(), checked, out);
+    const Json file = IsListed(originals[i]) ? *next++ : originals[i].value;
+    if (!places[i].free || file.raw() != originals[i].value.raw()) {
+      ReplaceValue(places[i].value, file.raw(), checked, out);
     }
   }
   return out.append(checked);
