@@ -85,8 +85,9 @@ def test_a_search_continues_through_a_long_log_and_finds_an_old_warning(node: No
                    "SELECT (SELECT max(at_ms) FROM audit_admin) + i, 'a', 'put', 'Alias', 'hay', '' FROM n", (50_001,))
         db.execute(hay + "event (at_ms, severity, type, message) "
                    "SELECT 1, iif(i = 1, 'critical', 'info'), 'made_up', '' FROM n", (1002,))
-    found = json.loads(ctl(node, "audit", "list", "--search", "needle").stdout)["entries"]
-    assert [entry["detail"] for entry in found] == ["needle"]
+    for command in ("list", "tail"):
+        found = json.loads(ctl(node, "audit", command, "--search", "needle").stdout)["entries"]
+        assert [entry["detail"] for entry in found] == ["needle"]
     events = json.loads(ctl(node, "events", "tail", "--severity", "warning", "--search", "made_up").stdout)["events"]
     assert [event["severity"] for event in events] == ["critical"]
     assert "allowed are info, warning, critical" in ctl(node, "events", "tail", "--severity", "bad").stderr

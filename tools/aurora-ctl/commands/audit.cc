@@ -65,26 +65,37 @@ void WarnOfSilent(Session& session, const Nodes& nodes) {
   }
 }
 
+// The newest `limit` entries. A page of a search may be empty although later ones are not.
+grpc::Status ReadEntries(Session& session, v1::ListAuditRequest request, int limit, v1::ListAuditResponse* all) {
+  v1::ListAuditResponse page;
+  do {
+    request.set_page_size(std::min(1000, limit - all->entries_size()));
+    page.Clear();
+    if (grpc::Status status = session.Call(request, &page); !status.ok()) {
+      return status;
+    }
+    all->mutable_entries()->MergeFrom(page.entries());
+    request.set_page_token(page.next_page_token());
+  } while (!page.next_page_token().empty() && all->entries_size() < limit);
+  *all->mutable_nodes() = page.nodes();
+  return grpc::Status::OK;
+}
+
 int AuditList(Session& session, const AuditFlags& flags) {
   v1::ListAuditRequest request;
   if (const absl::Status bad = FillAudit(flags, &request); !bad.ok()) {
     return session.Fail(kUsage, Std(bad.message()));
   }
+  v1::ListAuditResponse found;
+  if (const grpc::Status status = ReadEntries(session, request, flags.limit, &found); !status.ok()) {
+    return session.Fail(status);
+  }
   auto rows = Json::array();
-  v1::ListAuditResponse page;
-  do {
-    request.set_page_size(std::min(1000, flags.limit - static_cast<int>(rows.size())));
-    page.Clear();
-    if (const grpc::Status status = session.Call(request, &page); !status.ok()) {
-      return session.Fail(status);
-    }
-    for (const v1::AuditRecord& entry : page.entries()) {
-      rows.push_back(protojson::ToJson(entry));
-    }
-    request.set_page_token(page.next_page_token());
-  } while (!page.next_page_token().empty() && static_cast<int>(rows.size()) < flags.limit);
+  for (const v1::AuditRecord& entry : found.entries()) {
+    rows.push_back(protojson::ToJson(entry));
+  }
   Print(session.out, session.format, Json{{"entries", rows}}, rows, kAuditColumns);
-  WarnOfSilent(session, page.nodes());
+  WarnOfSilent(session, found.nodes());
   return kOk;
 }
 
@@ -101,7 +112,9 @@ int AuditTail(Session& session, const AuditFlags& flags) {
   bool first = true;
   while (true) {
     v1::ListAuditResponse page;
-    if (const grpc::Status status = session.Call(request, &page); !status.ok()) {
+    const grpc::Status status =
+        first ? ReadEntries(session, request, flags.limit, &page) : session.Call(request, &page);
+    if (!status.ok()) {
       return session.Fail(status);
     }
     v1::ListAuditResponse news;
