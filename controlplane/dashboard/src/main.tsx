@@ -74,7 +74,7 @@ function Page() {
   if (path === "/playground") return <Playground />;
   if (path === "/access") return <Access />;
   if (path === "/changes") return <Changes />;
-  if (path.startsWith("/settings/")) return <Settings tab={path.slice("/settings/".length)} />;
+  if (path.startsWith("/settings/")) return <Settings key={path} tab={path.slice("/settings/".length)} />;
   if (path === "/" || path === "/settings") return null;
   return (
     <Empty title="There is no such page">

@@ -83,10 +83,15 @@ const columnsOf = (narrow: boolean): Column<Key>[] => [
   },
   { title: "This month", sort: "cost_nano_usd", number: true, cell: spentNano },
   { title: "Requests", sort: "requests", number: true, roomy: true, cell: (key) => compact(key.requests) },
-  { title: "Budget", sort: "budget.used", latestFirst: true, cell: ({ budget }) => <BudgetCell of={budget} shared={budget?.auth_key_id === ""} /> },
+  { title: "Budget", sort: "budget.used", latestFirst: true, cell: (key) => <BudgetCell of={key.budget} shared={hasTeamBudget(key)} /> },
   { title: "Last use", sort: "last_used_at", latestFirst: true, roomy: true, cell: (key) => <Time at={key.last_used_at} missing="–" /> },
   { title: "Created", sort: "created_at", latestFirst: true, roomy: true, cell: (key) => <Time at={key.created_at} missing="–" /> },
 ];
+
+// A budget below the key's path is that of one person.
+function hasTeamBudget({ budget, user_path }: Key): boolean {
+  return budget?.auth_key_id === "" && budget.user_path.replace(/\/\*$/, "").length <= user_path.length;
+}
 
 // The list has only a part of each key, and the form needs all of it.
 async function readForChange({ id }: Key): Promise<Opened> {
