@@ -173,7 +173,9 @@ def test_invalid_rules_are_rejected_and_a_team_cannot_outgrow_its_default(alone)
 def test_a_key_shows_its_rules_and_what_is_left(alone):
     limits = {"requests_per_day": 10, "concurrent_requests": 3}
     key = team(alone, "/self", 2, person_from_body=True, allowed_models=["demo/demo"], rate_limits=limits)
-    assert "warnings" not in write(alone, "budgets/path:/self/Ann@month", {"limit_usd": 3})
+    assert "warnings" not in write(alone, "budgets/path:/self/zoe@month", {"limit_usd": 3})
+    (warning,) = write(alone, "budgets/path:/self/Ann@month", {"limit_usd": 3})["warnings"]
+    assert warning.endswith("does not count towards /self/Ann; set the limit on /self/ann instead")
     assert ask(alone, key, {"user": "ann"}).status == 200
 
     def shown():
@@ -240,6 +242,7 @@ def test_the_lists_of_keys_and_teams_show_a_person_with_their_budget(rig):
         for path, expected in [
             ("keys?user_path=/search/Cy", [("/search", 1, 1_000_000)]),
             ("keys?user_path=/search/bot", [("/search/bot", 0, 2_000_000)]),
+            ("keys?user_path=/search/cy&search=/cy&sort=budget.used", []),
             ("teams?user_path=/search&search=/cy", [("/search/cy", 1, 1_000_000)]),
             ("teams?user_path=/search&search=/cy&sort=-budget.used", [("/search/cy", 1, 1_000_000)]),
         ]:

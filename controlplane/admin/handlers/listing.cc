@@ -40,6 +40,11 @@ bool IsTime(const Field& field) {
   return field.message_type() == pb::Timestamp::descriptor();
 }
 
+// A row gets its budget before the search only if the list is sorted by it.
+bool IsSearched(const Field& field) {
+  return !IsTime(field) && field.name() != "budget";
+}
+
 void AppendTexts(const pb::Message& item, std::string& out) {
   const pb::Reflection& r = *item.GetReflection();
   std::vector<const Field*> fields;
@@ -53,7 +58,7 @@ void AppendTexts(const pb::Message& item, std::string& out) {
             many ? r.GetRepeatedStringReference(item, field, i, &scratch) : r.GetStringReference(item, field, &scratch);
       } else if (field->type() == Field::TYPE_ENUM && !many) {
         out += r.GetEnum(item, field)->name();
-      } else if (field->type() == Field::TYPE_MESSAGE && !IsTime(*field)) {
+      } else if (field->type() == Field::TYPE_MESSAGE && IsSearched(*field)) {
         AppendTexts(many ? r.GetRepeatedMessage(item, field, i) : r.GetMessage(item, field), out);
       }
       out += '\n';

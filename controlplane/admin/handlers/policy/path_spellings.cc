@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "aurora/v1/policy.pb.h"
 #include "controlplane/policy/kinds/resolve.h"
+#include "shared/base/lower_case.h"
 #include "shared/schema/kinds.h"
 
 namespace aurora::admin {
@@ -100,6 +101,21 @@ std::string PathSpellings::Conflict(std::string_view path, bool of_key) const {
     }
   }
   return "";
+}
+
+std::string PathSpellings::MovesPerson(std::string_view path) const {
+  const auto uses_of = [this](const std::string& spelling) {
+    const auto group = spellings_.find(absl::AsciiStrToLower(spelling));
+    return group != spellings_.end() && group->second.contains(spelling) ? group->second.at(spelling) : Uses();
+  };
+  const std::string parent(path.substr(0, path.rfind('/') + 1));
+  const std::string person = parent + Utf8ToLower(path.substr(parent.size()));
+  const bool has_default = uses_of(parent + "*").first > 0;
+  const bool has_keys = uses_of(std::string(path)).second > 0;
+  return person == path || !has_default || has_keys
+             ? ""
+             : absl::StrCat("people are counted in lower case, so what was spent as ", person,
+                            " does not count towards ", std::string(path), "; set the limit on ", person, " instead");
 }
 
 }  // namespace aurora::admin

@@ -24,6 +24,8 @@ class PathSpellings {
   // A sentence if `path`, or a path above it, differs from a known one only in case; otherwise "". One stray key must
   // not cause a warning for every other key, so keys with the most used spelling get none.
   std::string Conflict(std::string_view path, bool of_key) const;
+  // A sentence if a limit on `path` would move a person from the default that has counted them; otherwise "".
+  std::string MovesPerson(std::string_view path) const;
 
  private:
   using Uses = std::pair<int64_t, int64_t>;  // by rules, by keys; a rule outweighs any number of keys

@@ -242,6 +242,13 @@ class Collector {
     }
   }
 
+  void LimitedPath(std::string_view path) {
+    UserPath("scope", path, false);
+    if (policy_.paths != nullptr) {
+      Add("scope", policy_.paths->MovesPerson(path));
+    }
+  }
+
   void Key(const v1::AuthKeyResolved& key) {
     const v1::AuthKeySpec& spec = key.spec();
     if (!key.enabled() || key.has_deactivated_at()) {
@@ -454,7 +461,7 @@ std::vector<std::string> WarningsOf(const KnownPolicy& policy, std::string_view 
   const std::string scope = ScopeOf(kind, value);
   const std::string name = scope.substr(scope.find(':') + 1);
   if (scope.starts_with("path:")) {
-    collect.UserPath("scope", name, false);
+    collect.LimitedPath(name);
   }
   if (policy.idle.contains(scope)) {
     collect.Add("scope",
