@@ -578,6 +578,7 @@ def test_guardrails_check_meta_and_files(single):
         url = "data:text/plain;base64," + base64.b64encode(text.encode()).decode()
         values = [{"type": "image", "data": "https://example.com/a.png"}, {"uri": "az://c", "blob": "logs/app"}, url]
         values += [{"type": "audio", "data": f"{text} .mp3"}, {"type": "image", "data": "data:image/png;base64,AA=="}]
+        values += ["data:text/plain;base64,<your data>", {"uri": "a", "blob": url.split(",")[1]}]
         content = [{"type": "text", "text": "", "_meta": {"url": url}}]
         return {"resultType": "complete", "content": content, "structuredContent": {"values": values}}
 

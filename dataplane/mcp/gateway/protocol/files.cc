@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "absl/strings/ascii.h"
+#include "dataplane/guardrails/content/files.h"
 #include "dataplane/translate/ir/json_writer.h"
 #include "shared/http/message.h"
 
@@ -32,15 +32,17 @@ bool IsBase64Url(Json value) {
 
 // Tools also use these member names for addresses and names of files, which are texts like any other.
 bool IsListed(const File& file) {
-  constexpr size_t kLongerThanNames = 64;
-  const std::string_view text = file.value.text();
-  const auto is_base64 = [](char c) {
-    return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
-           std::string_view("+/-_=\\").find(c) != std::string_view::npos;
-  };
-  return !file.free || file.url ||
-         (std::ranges::all_of(text, is_base64) &&
-          (file.media_type || text.ends_with('=') || text.size() >= kLongerThanNames));
+  constexpr size_t kLongerThanNames = 256;
+  std::string_view base64 = file.value.text();
+  base64.remove_prefix(file.url ? std::min(base64.find(',') + 1, base64.size()) : 0);
+  const bool is_long = base64.size() > kLongerThanNames;
+  if (is_long) {  // its beginning decides, cut outside of any escape
+    base64 = base64.substr(0, std::min(base64.find('\\'), kLongerThanNames));
+  }
+  std::string bytes;
+  return !file.free ||
+         (guard::AppendFromBase64(bytes, base64) && (is_long || file.url || file.media_type || base64.ends_with('=') ||
+                                                     guard::KindOfFile("", bytes) != guard::FileKind::kUnreadable));
 }
 
 // What an object says about its members.
