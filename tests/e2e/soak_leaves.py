@@ -289,7 +289,8 @@ def test_forty_nodes_come_and_go_and_half_of_them_are_killed():
             assert limit["set_aside"] == 0 and 570 <= limit["left"] <= 600
             assert len(cluster.audited(node, "by-")) == 40
         eventually(lambda: cluster.status(first)["node_count"], 3)
-        eventually(lambda: len(cluster.get(first, "cluster/nodes")["nodes"]), 3 + GONE_MAX)
+        # A failed leaf stays listed until gossip has given it up too, which takes a minute for so many.
+        eventually(lambda: len(cluster.get(first, "cluster/nodes")["nodes"]), 3 + GONE_MAX, 180)
         with closing(sqlite3.connect(f"file:{first.state}/aurora.db?mode=ro", uri=True)) as db:
             peers = "SELECT COUNT(DISTINCT peer_uid) FROM cursor"
             until(lambda: db.execute(peers).fetchone()[0] <= 2 + GONE_MAX, "former peers are forgotten", 30)
