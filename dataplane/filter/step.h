@@ -193,6 +193,8 @@ class Step {
     (void)status, (void)body;
     return Verdict::kPass;
   }
+  // Another attempt follows. What the step holds of this response must not reach the client.
+  virtual void OnResponseDropped() {}
   // The next bytes of the provider's response, decompressed, before any step has changed them.
   virtual void OnBytes(std::string_view) {}
   // The reply to a question; status 0: no reply came in time. The verdict applies to the text that the question was

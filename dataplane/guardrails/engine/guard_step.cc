@@ -69,7 +69,6 @@ Verdict GuardStep::RejectAsBusy(bool output, steps::Work& work) {
 Verdict GuardStep::Begin(const Passage::Subject& subject, std::string_view content, steps::Work& work) {
   run_ = std::make_shared<Aside>(catalog_, plan_, subject, content, offloads_ ? kOffloadBytes : kAsideBytes);
   borrows_ = work.input_stays;
-  event_ = nullptr;  // of an attempt that failed while it was checked
   if (run_->large) {
     KeepContent();
     return RunAside(work);
@@ -164,7 +163,6 @@ Verdict GuardStep::OnRequest(const steps::Request& request, steps::Work& work) {
 
 Verdict GuardStep::OnEvent(const steps::Event& event, steps::Work& work) {
   if (stream_ == nullptr) {
-    run_ = nullptr;  // of the response of an attempt that failed
     stream_ = std::make_unique<StreamCheck>(plan_, work_);
   }
   const bool judged = !plan_.output.judges.empty();  // nothing may go out before the judges have read all
@@ -216,6 +214,13 @@ Verdict GuardStep::OnAnswer(int status, std::string_view body, steps::Work& work
     return Verdict::kPass;
   }
   return Begin({.output = true, .form = response_form_, .user_path = user_path_}, body, work);
+}
+
+void GuardStep::OnResponseDropped() {
+  run_ = nullptr;
+  event_ = nullptr;
+  stream_ = nullptr;
+  text_.clear();
 }
 
 // Requests that differ only in their personal data are equal once they are redacted, but their responses are not.

@@ -39,6 +39,7 @@ class GuardStep final : public steps::Step {
   steps::Verdict OnEnd(steps::Work& work) override;
   steps::Verdict OnAnswer(int status, std::string_view body, steps::Work& work) override;
   steps::Verdict OnReply(int status, std::string_view body, steps::Work& work) override;
+  void OnResponseDropped() override;
   void AppendCacheKey(std::string& key) const override;
   size_t held_bytes() const override;
   void Settle(model::UsageRecord& record) const override;

@@ -29,6 +29,7 @@ class AnswerRecorder final : public steps::Step {
   uint8_t sees() const override { return answers_ ? kEvents | kAnswer : 0; }
   steps::Verdict OnEvent(const steps::Event& event, steps::Work& work) override;
   steps::Verdict OnAnswer(int status, std::string_view body, steps::Work& work) override;
+  void OnResponseDropped() override { answer_.clear(); }
   void Settle(model::UsageRecord& record) const override;
   void LetGo() override { delete this; }
 

@@ -121,7 +121,12 @@ class FilterChain {
 
   bool waiting() const { return pending_ != nullptr && pending_->asking; }
   // Forgets the response, because another attempt follows.
-  void DropResponse() { pending_.reset(); }
+  void DropResponse() {
+    pending_.reset();
+    for (int i = 0; i < policy_count_; ++i) {
+      At(i).OnResponseDropped();
+    }
+  }
   // After kBlock.
   admission::Rejection rejection() const { return pending_->rejection; }
   bool blocked_by_policy() const { return pending_->filter < policy_count_; }

@@ -80,7 +80,8 @@ int TranslateCountAnswer(Workspace& workspace, Protocol client, CountPlan& plan,
   }
   int64_t tokens = plan.estimate;
   workspace.Reset();
-  if (!plan.estimated && workspace.tree.Parse(body)) {
+  plan.estimated = plan.estimated || !workspace.tree.Parse(body);
+  if (!plan.estimated) {
     const Json count = workspace.tree.root()[InfoOf(plan.provider).counter->count];
     plan.estimated = !count.Int().has_value();
     tokens = count.Int().value_or(tokens);

@@ -278,13 +278,4 @@ std::string_view Translation::Estimate() {
   return text_;
 }
 
-std::string_view Translation::Break() {
-  text_.clear();
-  workspace_->Reset();
-  if (answer_.has_value() && answer_->End(*workspace_, text_) == dialect::AnswerTranslator::State::kFailed) {
-    text_.clear();
-  }
-  return text_;
-}
-
 }  // namespace aurora::translation

@@ -102,10 +102,9 @@ class Translation final : public steps::Step {
   int64_t retry_after_s() const { return answer_.has_value() ? answer_->failure().retry_after_s : -1; }
   // The tokens of embeddings, for which some providers have names that only the translation knows; 0 = none.
   int64_t embedded_tokens() const { return plan_.tokens; }
-  // What a client receives instead of the rest of a stream that broke off.
-  std::string_view Break();
 
-  uint8_t sees() const override { return relays_answer() ? 0 : kEvents | kAnswer; }
+  // Embeddings and token counts are never streamed.
+  uint8_t sees() const override { return relays_answer() ? 0 : answer_.has_value() ? kEvents | kAnswer : kAnswer; }
   steps::Verdict OnEvent(const steps::Event& event, steps::Work& work) override;
   steps::Verdict OnEnd(steps::Work& work) override;
   steps::Verdict OnAnswer(int status, std::string_view body, steps::Work& work) override;

@@ -142,7 +142,8 @@ ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source&
 // `plain`: the body can be read here.
 ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const Source& source, bool plain,
                                                    Outbox& out) {
-  const bool events = plain && answer::HasEvents(head);
+  const bool reads_events = !TranslatesResponse(filters_) || (filters_.translation()->sees() & kAnyEvents) != 0;
+  const bool events = plain && reads_events && answer::HasEvents(head);
   record_.stream |= events;
   suspect_options_ = RejectsBody(head.status) && source.added_stream_options && plain;
   suspect_path_ = source.may_lack_responses && plain;
@@ -151,7 +152,7 @@ ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const
                                  suspect_options_ || suspect_path_ || rewords_);
   const answer::Passes passes = PassesOf(decompresses_, source.limited);
   if (TranslatesResponse(filters_) && plain) [[unlikely]] {
-    BeginTranslated(head, source.pause);
+    BeginTranslated(head, events, source.pause);
   } else if (whole && !plain) [[unlikely]] {
     unusable_ = true;
     return {Result::kUnusable, "unexpected Content-Encoding"};
@@ -182,10 +183,10 @@ ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const
 }
 
 // The provider's headers belong to its own protocol, so the client gets new ones.
-void ResponseRelay::BeginTranslated(const http::Head& head, Duration pause) {
+void ResponseRelay::BeginTranslated(const http::Head& head, bool events, Duration pause) {
   translation::Translation& translation = *filters_.translation();
   translation.ReleaseBody();
-  if (answer::HasEvents(head) && head.status < 300) {
+  if (events && head.status < 300) {
     reading_ = Reading::kEvents;
     undecided_ = true;
     return;
@@ -352,7 +353,11 @@ ResponseRelay::Result ResponseRelay::Complete(Outbox& out) {
     meter_.ReadWhole(body, record_.tokens);
   }
   const std::string reworded = rewords_ ? translation::RewordRelayedError(request_.route().dialect, body) : "";
-  return OnWhole(filters_.OnResponse(record_.status, reworded.empty() ? body : context_.arena->Copy(reworded)), out);
+  if (!reworded.empty()) {  // a filter that waits borrows the body, so it cannot lie in the arena
+    held_->body.Clear();
+    held_->body.Append(*context_.buffers, reworded);
+  }
+  return OnWhole(filters_.OnResponse(record_.status, held_->body.view()), out);
 }
 
 ResponseRelay::Result ResponseRelay::OnReply(int status, std::string_view body, Outbox& out) {
@@ -431,13 +436,14 @@ ResponseRelay::Result ResponseRelay::End(Outbox& out) {
 
 void ResponseRelay::Break(const llm::ApiError& error, Outbox& out) {
   record_.NoteError(error.message);
-  const std::string_view end =
-      filters_.translation() != nullptr && client_.events() ? filters_.translation()->Break() : std::string_view();
-  if (end.empty()) {
+  // A translation ends the stream in the client's protocol. Those events may repeat its text, so they are filtered too.
+  const bool translated = TranslatesResponse(filters_) && client_.events() && !filters_.waiting();
+  const Filtered end = translated ? filters_.OnStreamEnd({}) : Filtered();
+  if (end.kind != Filtered::kReplace || end.text.empty()) {
     client_.Break(error, reading_ == Reading::kLongEvent, out);
     return;
   }
-  client_.Write(context_.arena->Copy(end), out);
+  client_.Write(end.text, out);
   client_.CloseConnection();
   client_.End(out);
 }

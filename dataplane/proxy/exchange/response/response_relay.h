@@ -119,7 +119,7 @@ class ResponseRelay {
 
   // dataplane/proxy/exchange/response/response_relay.cc
   Result ChooseReading(const http::Head& head, const Source& source, bool plain, Outbox& out);
-  void BeginTranslated(const http::Head& head, Duration pause);
+  void BeginTranslated(const http::Head& head, bool events, Duration pause);
   void BeginUnits(const model::Model* listed);
   void FinishUnits();
   bool StartInflater(const http::Head& head);

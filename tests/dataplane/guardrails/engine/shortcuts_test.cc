@@ -443,8 +443,8 @@ TEST_CASE("buffered text is sent in order and before an error event") {
 }
 
 TEST_CASE("a stream is blocked exactly if RE2 finds a match, also where few bytes can begin one") {
-  const std::vector<std::string> patterns = {R"(\bab\b)", R"(\Bc)", "(?m)^d",  "^e",     "f$",     R"(g\b)",
-                                             "(?i)k1",    "hé",     "éh",      R"(\Bé)", R"(\bé)", "(?m)^é",
+  const std::vector<std::string> patterns = {R"(\bab\b)", R"(\Bc)", "(?m)^d",  "^e",      "f$",           R"(g\b)",
+                                             "(?i)k1",    "hé",     "éh",      R"(\Bé)",  R"(\bé)",       "(?m)^é",
                                              "[^ -~\n]h", "zzzzz1", "abc|zzé", R"(zz\b)", R"((?m)a\s*^b)"};
   const std::vector<std::string> pieces = {"a", "b", "c",      "d", "e", "f",  "g", "h",
                                            "é", "K", "\u212a", "1", " ", "\n", "zz"};
