@@ -1,5 +1,6 @@
 """Guardrails on responses that break off, are retried, or are not what the provider should send."""
 
+import gzip
 import json
 
 import pytest
@@ -27,7 +28,7 @@ class Rig:
         self.upstream = Upstream(self.serve)
         self.url = f"http://127.0.0.1:{self.upstream.port}"
         toml = "[admin]\nallow_private_networks = true\n"
-        for name, kind in (("first", "openai"), ("second", "openai"), ("google", "gemini")):
+        for name, kind in (("first", "openai"), ("second", "openai"), ("google", "gemini"), ("claude", "anthropic")):
             toml += f'[providers.{name}]\ntype = "{kind}"\nbase_url = "{self.url}/{name}"\napi_key = "k"\n'
             toml += f'models = ["m"]\n[providers.{name}.resilience]\nmax_retries = 1\nbreaker_failures = 0\n'
         self.node = Node(toml=toml, AURORA_SERVER_LOOPS="1")
@@ -39,7 +40,7 @@ class Rig:
         if head.startswith("POST /hook"):
             self.before_verdict()
             connection.answer('{"action":"allow"}', headers="connection: close\r\n")
-        elif head.startswith("POST"):
+        elif head.startswith("POST") or "/content" in head:
             self.respond(connection, head.split("/")[1])
         else:
             connection.answer('{"data":[]}', headers="connection: close\r\n")
@@ -136,3 +137,53 @@ def test_a_stream_is_unreadable_where_a_translation_expects_none(rig):
     assert rig.post(rig.redacted, "/v1/embeddings", model="google/m", input="hi").status == 502
     counted = rig.post(rig.redacted, "/v1/messages/count_tokens", model="google/m", messages=HI)
     assert (counted.status, counted.headers["x-aurora-estimated"]) == (200, "tokens")
+
+
+def raw_response(body, status=200, headers="content-type: text/event-stream"):
+    head = f"HTTP/1.1 {status} X\r\n{headers}\r\nconnection: close\r\ncontent-length: {len(body)}\r\n\r\n"
+    return lambda connection, _: connection.send(head.encode() + body)
+
+
+@pytest.mark.parametrize("form", ["{}", "{}\n{}\n", "data: {{}}\n{}\n\n", "data: [DONE] {}\n\n"])
+def test_text_outside_of_events_cannot_be_checked(rig, form):
+    rig.respond = raw_response(form.format(*[chat_event("ann@example.org")] * 2).encode())
+    text = rig.post(rig.redacted, "/v1/chat/completions", model="first/m", stream=True, messages=HI).body.decode()
+    assert "@" not in text and "cannot check" in text
+
+
+def test_comments_and_other_fields_of_events_pass(rig):
+    stream = f"\ufeff: hi\r\n\r\nid: 1\r\nretry: 5\r\ndata:{chat_event('a ', 'stop')}\r\n\r\ndata: [DONE] \n\n"
+    rig.respond = raw_response(stream.encode())
+    text = rig.post(rig.redacted, "/v1/chat/completions", model="first/m", stream=True, messages=HI).body.decode()
+    assert '"a "' in text and "[DONE]" in text and "error" not in text
+
+
+def test_a_part_of_a_download_is_not_sent(rig):
+    def download(respond):
+        rig.respond = respond
+        headers = {"authorization": f"Bearer {rig.redacted}"}
+        return request(rig.node.proxy, "GET", "/p/first/files/file-1/content", None, headers)
+
+    packed, plain = gzip.compress(b"to ann@example.org"), "content-type: text/plain"
+    assert download(raw_response(packed, 200, plain + "\r\ncontent-encoding: gzip")).body == b"to [EMAIL]"
+    assert download(raw_response(packed[:-12], 200, plain + "\r\ncontent-encoding: gzip")).status == 502
+    assert download(raw_response(b"to ann@", 206, plain)).json()["error"]["code"] == "guardrail_violation"
+
+
+@pytest.mark.parametrize("path", STREAMS)
+def test_a_stream_that_is_made_of_a_whole_response_is_checked_as_a_stream(rig, path):
+    body = gemini_event("Ask ann@example.org", finishReason="STOP").encode()
+    rig.respond = raw_response(body, 200, "content-type: application/json")
+    for secret, expected in ((rig.redacted, "Ask [EMAIL]"), (rig.judged, "Ask ann@example.org")):
+        response = rig.post(secret, path, model="google/m", stream=True, **STREAMS[path])
+        assert response.headers["content-type"].startswith("text/event-stream")
+        lines = response.body.decode().splitlines()
+        events = [json.loads(line[6:]) for line in lines if line.startswith("data: ") and line != "data: [DONE]"]
+        deltas = [event.get("delta") or (event.get("choices") or [{}])[0].get("delta", {}) for event in events]
+        assert "".join(d if isinstance(d, str) else d.get("text") or d.get("content") or "" for d in deltas) == expected
+
+
+def test_a_stream_through_p_breaks_off_in_the_protocol_of_its_provider(rig):
+    rig.respond = lambda connection, _: connection.sse('{"type":"ping"}')
+    response = rig.post(rig.redacted, "/p/claude/v1/messages", model="m", stream=True, messages=HI, max_tokens=9)
+    assert b'event: error\ndata: {"type":"error"' in response.body

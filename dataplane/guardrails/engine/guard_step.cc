@@ -213,6 +213,9 @@ Verdict GuardStep::OnAnswer(int status, std::string_view body, steps::Work& work
   if (body.empty() || (status >= 300 && body.find("\"failed_generation\"") == std::string_view::npos)) {
     return Verdict::kPass;
   }
+  if (status == 206 && !Unreadable(plan_, true, report_)) {  // a match may lie in two ranges
+    return Block(true, work);
+  }
   return Begin({.output = true, .form = response_form_, .user_path = user_path_}, body, work);
 }
 

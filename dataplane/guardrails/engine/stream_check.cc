@@ -1,6 +1,7 @@
 #include "dataplane/guardrails/engine/stream_check.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "dataplane/guardrails/content/events.h"
 #include "dataplane/guardrails/content/files.h"
@@ -31,6 +32,32 @@ bool HasOnlyOwnEscapes(std::string_view content) {
     }
   }
   return true;
+}
+
+// Whether the event has a line that is neither a field nor a comment, as a body has that is no event stream at all.
+bool HasForeignLine(std::string_view raw, std::string_view data) {
+  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
+  raw.remove_prefix(raw.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0);
+  while (!raw.empty()) {
+    size_t end = raw.find_first_of(":\r\n");
+    const std::string_view field = raw.substr(0, end);
+    if (field != "data" && field != "event" && field != "id" && field != "retry" &&
+        field.find_first_not_of(" \t") != std::string_view::npos) {
+      return true;
+    }
+    // The data may be an element of a JSON list, with line breaks of its own.
+    if (field == "data" && !std::less<>()(data.data(), raw.data()) &&
+        std::less<>()(data.data(), raw.data() + raw.size())) {
+      end = std::max(field.size(), static_cast<size_t>(data.data() - raw.data()) + data.size());
+    }
+    raw.remove_prefix(std::min(raw.find_first_of("\r\n", end), raw.size() - 1) + 1);
+  }
+  return false;
+}
+
+bool IsDone(std::string_view data) {
+  constexpr std::string_view kDone = "[DONE]";
+  return data.starts_with(kDone) && data.find_first_not_of(" \t\r\n", kDone.size()) == std::string_view::npos;
 }
 
 // Cohere's first event of a text cannot be repeated: what is left of the text comes as one that continues it.
@@ -209,6 +236,9 @@ bool StreamCheck::Take(std::string_view raw, std::string_view data, std::string&
     return TakeRepeated(raw, content, out, report);
   }
   shape_.Forget();
+  if (!raw.starts_with('\0') && HasForeignLine(raw, data) && !Unreadable(plan_, true, report)) {
+    return false;
+  }
   return TakeParsed(raw, data, out, report);
 }
 
@@ -263,7 +293,7 @@ bool StreamCheck::TakeParsed(std::string_view raw, std::string_view data, std::s
     out += raw;
     return true;
   }
-  if (data.starts_with("[DONE]")) {
+  if (IsDone(data)) {
     if (!Finish(kEverything, out, report)) {
       return false;
     }

@@ -198,6 +198,9 @@ Filtered FilterChain::RunResponse(int filter, int status, std::string_view body,
     }
     body = OutputOf(verdict, body, work);
     original = original && verdict == Verdict::kPass;
+    if (&At(filter) == translation_.get() && translation_->wrote_stream()) {
+      return RunEvents(filter - 1, body, true);
+    }
   }
   return {Filtered::kReplace, body};
 }

@@ -115,7 +115,7 @@ class FilterChain {
   bool stream_ended() const { return pending_->stream_ends; }
 
   // A complete response. Unless a filter asks or blocks, the result is kReplace. `body` must stay valid as long as
-  // the chain.
+  // the chain. If the translation makes a stream of it, the result is that of OnStreamEnd.
   Filtered OnResponse(int status, std::string_view body) { return RunResponse(last(), status, body, true); }
   Filtered OnResponseReply(int status, std::string_view reply, int response_status);
 

@@ -167,6 +167,8 @@ class AnswerTranslator {
   const Failure& failure() const { return answer_.failure; }
   // The tokens that the provider has reported so far.
   const Usage& usage() const { return answer_.usage; }
+  // The client has asked for a stream, which ReadWhole then writes too.
+  bool streams() const { return stream_; }
 
  private:
   // Three events of a stream repeat the request's settings.

@@ -262,6 +262,7 @@ steps::Verdict Translation::OnAnswer(int status, std::string_view body, steps::W
   status_ = counts_       ? dialect::TranslateCountAnswer(*workspace_, client_, count_, status, body, text_)
             : embeddings_ ? dialect::TranslateEmbeddingsAnswer(*workspace_, client_, plan_, model_, status, body, text_)
                           : answer_->ReadWhole(*workspace_, status, body, text_);
+  wrote_stream_ = status_ < 300 && answer_.has_value() && answer_->streams();
   if (array_ && status_ < 300) {
     text_.insert(0, 1, '[');
     text_ += ']';

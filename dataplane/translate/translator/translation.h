@@ -98,6 +98,8 @@ class Translation final : public steps::Step {
   // The content type of a stream for this client.
   std::string_view stream_type() const { return dialect::InfoOf(client_).response.stream_type; }
   int status() const { return status_; }  // of a whole answer, after OnAnswer
+  // OnAnswer has returned events: the client asked for a stream, and the provider sent none.
+  bool wrote_stream() const { return wrote_stream_; }
   // The pause that the body of an error asks for, in seconds; -1: none.
   int64_t retry_after_s() const { return answer_.has_value() ? answer_->failure().retry_after_s : -1; }
   // The tokens of embeddings, for which some providers have names that only the translation knows; 0 = none.
@@ -127,6 +129,7 @@ class Translation final : public steps::Step {
   bool counts_ = false;
   bool array_ = false;  // see WantsArray
   bool served_ = false;
+  bool wrote_stream_ = false;
 };
 
 }  // namespace aurora::translation

@@ -169,12 +169,18 @@ ResponseRelay::Result ResponseRelay::EndStream(Outbox& out) {
   const std::string_view rest = context_.arena->Copy(carry_.view());
   carry_.Release();
   if ((filters_.sees() & steps::Step::kEvents) != 0) [[unlikely]] {
-    const Result result = OnEvents(filters_.OnStreamEnd(rest), out);
-    if (result.kind != Result::kRunning || filters_.waiting()) {
-      return result;
-    }
-  } else if (!rest.empty() && FilterEvent(rest).kind == Filtered::kPass) {
+    return OnLastEvents(filters_.OnStreamEnd(rest), out);
+  }
+  if (!rest.empty() && FilterEvent(rest).kind == Filtered::kPass) {
     client_.Write(rest, out);
+  }
+  return OnLastEvents({}, out);
+}
+
+ResponseRelay::Result ResponseRelay::OnLastEvents(const Filtered& filtered, Outbox& out) {
+  const Result result = OnEvents(filtered, out);
+  if (result.kind != Result::kRunning || filters_.waiting()) {
+    return result;
   }
   if (undecided_) [[unlikely]] {
     Decide(out);  // a filter has dropped every event

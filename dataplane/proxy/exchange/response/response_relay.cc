@@ -54,6 +54,10 @@ std::string_view AdaptedHeaders(const FilterChain& filters, memory::Arena& arena
 
 constexpr uint8_t kAnyEvents = steps::Step::kEvents | steps::Step::kUsageEvents;
 
+bool ReadsEvents(const http::Head& head, const FilterChain& filters) {
+  return answer::HasEvents(head) && (!TranslatesResponse(filters) || (filters.translation()->sees() & kAnyEvents) != 0);
+}
+
 }  // namespace
 
 std::string_view TranslationHeaders(const translation::Translation& translation, memory::Arena& arena) {
@@ -136,14 +140,17 @@ ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source&
     const bool filtered = (filters_.sees() & reads) != 0;
     decompresses_ = (filtered || client_.provisional() || TranslatesResponse(filters_)) && StartInflater(head);
   }
-  return ChooseReading(head, source, identity || decompresses_, out);
+  const Result result = ChooseReading(head, source, identity || decompresses_, out);
+  if (request_.route().handling == routes::Handling::kPassthrough && streaming_) [[unlikely]] {
+    client_.set_dialect(request_.rules().dialect);  // its client ignores an error event of another protocol
+  }
+  return result;
 }
 
 // `plain`: the body can be read here.
 ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const Source& source, bool plain,
                                                    Outbox& out) {
-  const bool reads_events = !TranslatesResponse(filters_) || (filters_.translation()->sees() & kAnyEvents) != 0;
-  const bool events = plain && reads_events && answer::HasEvents(head);
+  const bool events = plain && ReadsEvents(head, filters_);
   record_.stream |= events;
   suspect_options_ = RejectsBody(head.status) && source.added_stream_options && plain;
   suspect_path_ = source.may_lack_responses && plain;
@@ -337,6 +344,9 @@ ResponseRelay::Result ResponseRelay::Complete(Outbox& out) {
   if (reading_ != Reading::kWhole) [[likely]] {
     return End(out);
   }
+  if (decompresses_ && !inflater_->between_members()) {
+    return {Result::kBroken, "its compressed response is incomplete"};
+  }
   held_->body.Reserve(*context_.buffers, 1);  // an empty body needs its padding too
   const std::string_view body = held_->body.view();
   if (suspect_options_ && body.find("stream_options") != std::string_view::npos) {
@@ -367,6 +377,12 @@ ResponseRelay::Result ResponseRelay::OnReply(int status, std::string_view body, 
 }
 
 ResponseRelay::Result ResponseRelay::OnWhole(const Filtered& filtered, Outbox& out) {
+  if (filters_.translation() != nullptr && filters_.translation()->wrote_stream()) [[unlikely]] {
+    reading_ = Reading::kEvents;
+    undecided_ = true;
+    unreported_ = meter_.reported() ? 0 : held_->body.size();
+    return OnLastEvents(filtered, out);
+  }
   if (filtered.kind == Filtered::kAsk) {
     Ask(*filtered.question, out);
     return {};

@@ -147,6 +147,7 @@ class ResponseRelay {
   void ForwardComments(Outbox& out);
   void ReadLongEvent(std::string_view part, bool last);
   Result EndStream(Outbox& out);
+  Result OnLastEvents(const Filtered& filtered, Outbox& out);
   Result ResumeStream(const Filtered& filtered, Outbox& out);
   void Decide(Outbox& out);
 
