@@ -38,8 +38,10 @@ class Planted(Node):
 
     def file(self, name, text):
         path = f"{self.dir}/{name}"
-        with open(path, "w", opener=lambda p, flags: os.open(p, flags, 0o600)) as f:
+        # Each spawn writes it again, while the process before may be reading it.
+        with open(f"{path}.new", "w", opener=lambda p, flags: os.open(p, flags, 0o600)) as f:
             f.write(text + "\n")
+        os.replace(f"{path}.new", path)
         return path
 
     def env(self):
