@@ -34,7 +34,7 @@ bool HasOnlyOwnEscapes(std::string_view content) {
   return true;
 }
 
-// Whether the event has a line that is neither a field nor a comment, as a body has that is no event stream at all.
+// Whether the event has a line that is neither a field nor a comment. Mislabelled bodies have such lines.
 bool HasForeignLine(std::string_view raw, std::string_view data) {
   constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
   raw.remove_prefix(raw.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0);

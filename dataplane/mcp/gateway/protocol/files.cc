@@ -33,6 +33,9 @@ bool IsBase64Url(Json value) {
 // Tools also use these member names for addresses and names of files, which are texts like any other.
 bool IsListed(const File& file) {
   constexpr size_t kLongerThanNames = 256;
+  if (!file.free) {
+    return true;
+  }
   std::string_view base64 = file.value.text();
   base64.remove_prefix(file.url ? std::min(base64.find(',') + 1, base64.size()) : 0);
   const bool is_long = base64.size() > kLongerThanNames;
@@ -40,9 +43,11 @@ bool IsListed(const File& file) {
     base64 = base64.substr(0, std::min(base64.find('\\'), kLongerThanNames));
   }
   std::string bytes;
-  return !file.free ||
-         (guard::AppendFromBase64(bytes, base64) && (is_long || file.url || file.media_type || base64.ends_with('=') ||
-                                                     guard::KindOfFile("", bytes) != guard::FileKind::kUnreadable));
+  if (!guard::AppendFromBase64(bytes, base64)) {
+    return false;
+  }
+  const bool is_clearly_file = is_long || file.url || file.media_type || base64.ends_with('=');
+  return is_clearly_file || guard::KindOfFile("", bytes) != guard::FileKind::kUnreadable;
 }
 
 // What an object says about its members.

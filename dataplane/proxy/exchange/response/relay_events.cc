@@ -190,15 +190,12 @@ ResponseRelay::Result ResponseRelay::OnLastEvents(const Filtered& filtered, Outb
 
 // A filter has got its reply. The bytes that arrived in the meantime follow its events.
 ResponseRelay::Result ResponseRelay::ResumeStream(const Filtered& filtered, Outbox& out) {
+  if (filters_.stream_ended()) {
+    return OnLastEvents(filtered, out);
+  }
   Result result = OnEvents(filtered, out);
   if (result.kind != Result::kRunning || filters_.waiting()) {
     return result;
-  }
-  if (filters_.stream_ended()) {
-    if (undecided_) {
-      Decide(out);
-    }
-    return End(out);
   }
   const std::string_view later = context_.arena->Copy(held().body.view());
   held_->body.Clear();

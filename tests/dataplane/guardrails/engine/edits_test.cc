@@ -1,4 +1,4 @@
-// A request that is edited in place equals one that is written anew and scanned again.
+// A request that is edited in place equals one that is rewritten and scanned again.
 #include <algorithm>
 #include <memory>
 #include <random>
