@@ -13,34 +13,55 @@ Origin FloorOrigin() {
   return {"floor", 0};
 }
 
+// A timed write that only adds facts has no sibling to identify, so all such writes share this entry of the version.
+Origin FactsOrigin() {
+  return {"facts", 0};
+}
+
+uint64_t FloorOf(const VersionVector& vector) {
+  const auto found = vector.counters.find(FloorOrigin());
+  return found == vector.counters.end() ? 0 : found->second;
+}
+
+bool IsBelow(uint64_t floor, uint64_t counter) {
+  return counter >= kFirstTimed && counter <= floor;
+}
+
+void DropBelow(uint64_t floor, VersionVector& vector) {
+  std::erase_if(vector.counters,
+                [floor](const auto& entry) { return IsBelow(floor, entry.second) && entry.first != FloorOrigin(); });
+}
+
 // Every timed write up to the floor counts as replaced, so its sibling and its entry are not needed.
 void DropBelowFloor(Row& row) {
-  const auto found = row.version.counters.find(FloorOrigin());
-  if (found == row.version.counters.end()) {
-    return;
-  }
-  const auto below = [floor = found->second](uint64_t counter) { return counter >= kFirstTimed && counter <= floor; };
-  std::erase_if(row.siblings, [&](const Sibling& sibling) { return below(sibling.dot.counter); });
-  std::erase_if(row.version.counters, [&](const auto& entry) { return &entry != &*found && below(entry.second); });
+  const uint64_t floor = FloorOf(row.version);
+  std::erase_if(row.siblings, [floor](const Sibling& sibling) { return IsBelow(floor, sibling.dot.counter); });
+  DropBelow(floor, row.version);
+}
+
+// Every timed disable up to the floor of `undone` counts as undone.
+void DropBelowFloor(Facts& facts) {
+  const uint64_t floor = FloorOf(facts.undone);
+  DropBelow(floor, facts.disables);
+  DropBelow(floor, facts.undone);
 }
 
 uint64_t TimedCounter(const Hlc& hlc) {
   return kFirstTimed | (hlc.unix_ms << 16) | hlc.counter;
 }
 
-void RaiseFloor(Row& row, const Hlc& now) {
+void RaiseFloor(VersionVector& vector, const Hlc& now) {
   const uint64_t floor_max = TimedCounter({now.unix_ms - std::min(now.unix_ms, kFloorAgeMinMs), 0});
   std::vector<uint64_t> timed;
-  for (const auto& [origin, counter] : row.version.counters) {
-    if (counter >= kFirstTimed) {
+  for (const auto& [origin, counter] : vector.counters) {
+    if (counter >= kFirstTimed && origin != FactsOrigin()) {
       timed.push_back(counter);  // an earlier floor is the lowest of them
     }
   }
   std::sort(timed.begin(), timed.end(), std::greater());
   for (size_t i = kTimedOriginsMax; i < timed.size(); ++i) {
     if (timed[i] <= floor_max) {
-      row.version.Add({FloorOrigin(), timed[i]});
-      DropBelowFloor(row);
+      vector.Add({FloorOrigin(), timed[i]});
       return;
     }
   }
@@ -88,6 +109,7 @@ void Facts::Join(const Facts& other) {
   revoked.insert(other.revoked.begin(), other.revoked.end());
   disables.Join(other.disables);
   undone.Join(other.undone);
+  DropBelowFloor(*this);
 }
 
 // ---- Row ----
@@ -100,8 +122,8 @@ const Sibling* Row::Newest() const {
   return it == siblings.end() ? nullptr : &*it;
 }
 
-bool HasFloor(const Row& row) {
-  return row.version.counters.contains(FloorOrigin());
+bool IsCompacted(const Row& row) {
+  return row.version.counters.contains(FloorOrigin()) || row.version.counters.contains(FactsOrigin());
 }
 
 Dot DotFor(const Row& row, const Dot& next, const Hlc& hlc) {
@@ -151,14 +173,20 @@ Row Merge(const Row& a, const Row& b) {
 
 Row WriteRow(const Row& row, const Dot& dot, const Hlc& hlc, const Write& write) {
   Row out = row;
-  out.version.Add(dot);
+  const bool timed = dot.counter >= kFirstTimed;
+  out.version.Add(timed && !write.spec.has_value() ? Dot{FactsOrigin(), dot.counter} : dot);
   if (write.spec.has_value()) {
     out.siblings = {Sibling{dot, *write.spec, hlc, write.deleted}};
-    if (dot.counter >= kFirstTimed) {  // so a sibling above the floor always remains
-      RaiseFloor(out, hlc);
+    if (timed) {  // so a sibling above the floor always remains
+      RaiseFloor(out.version, hlc);
+      DropBelowFloor(out);
     }
   }
   out.facts.Join(write.facts);
+  if (!write.facts.undone.empty()) {
+    RaiseFloor(out.facts.undone, hlc);
+    DropBelowFloor(out.facts);
+  }
   return out;
 }
 

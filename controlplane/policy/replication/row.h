@@ -2,7 +2,8 @@
 // Source: docs/protocols/rows.md. Thread: values. Pure.
 // Always: `siblings` is sorted by dot without duplicates, and `version` covers each sibling's dot. Merge is
 // commutative, associative and idempotent. Facts only grow. A spec is opaque bytes and never changes after its write.
-// Bounds: edits keep `version` at kPlainOriginsMax + kTimedOriginsMax origins and the floor, plus recent writers.
+// Bounds: edits keep `version`, and enables keep `disables` and `undone`, at kPlainOriginsMax + kTimedOriginsMax
+// origins and the floor, plus recent writers.
 #pragma once
 
 #include <compare>
@@ -90,7 +91,8 @@ inline constexpr size_t kTimedOriginsMax = 32;
 // Far more than clocks may differ, so that the floor covers no write that was made after it.
 inline constexpr uint64_t kFloorAgeMinMs = 600'000;
 
-bool HasFloor(const Row& row);
+// True if two copies with this version may have different facts.
+bool IsCompacted(const Row& row);
 
 // The dot for a write of `row`. `next`: the origin's next dot by number.
 Dot DotFor(const Row& row, const Dot& next, const Hlc& hlc);

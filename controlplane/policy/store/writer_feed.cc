@@ -89,8 +89,8 @@ absl::Status Writer::MergeOne(const RemoteRow& remote, uint64_t wall_ms, MergeRe
   if (row == entry.row) {
     return absl::OkStatus();  // nothing new, so no change entry: this ends the relaying of a row
   }
-  // A write below the floor brings its facts and leaves no trace in the version.
-  const bool old_facts = replication::HasFloor(row) && row.siblings == entry.row.siblings;
+  // An older timed write brings its facts and leaves no trace in the version.
+  const bool old_facts = replication::IsCompacted(row) && row.siblings == entry.row.siblings;
   if (entry.row.version == remote.row.version && row.version == entry.row.version && !old_facts) {
     result.diverged.Add(remote.kind, remote.id);
   }

@@ -221,6 +221,96 @@ TEST_CASE("merge keeps its laws and a value while origins come and go and clocks
   CHECK(floors == 20);
 }
 
+// The n-th start of a node disables or enables the key at `ms`.
+Row SetEnabled(const Row& row, bool enabled, const Dot& next, uint64_t ms) {
+  const Hlc hlc{ms, 0};
+  const Dot dot = DotFor(row, next, hlc);
+  Write write;
+  if (enabled) {
+    write.facts.undone = row.facts.disables;
+  } else {
+    write.facts.disables.Add(dot);
+  }
+  return WriteRow(row, dot, hlc, write);
+}
+
+// The key after each of `count` origins has disabled (odd) or enabled (even) it, one minute apart.
+std::vector<Row> ToggledByOrigins(Row row, uint64_t count) {
+  std::vector<Row> rows = {std::move(row)};
+  for (uint64_t n = 1; n <= count; ++n) {
+    rows.push_back(SetEnabled(rows.back(), n % 2 == 0, MakeDot(1000 + n, 1), (1000 + n) * 60'000));
+    REQUIRE(rows.back().facts.Disabled() == (n % 2 == 1));
+  }
+  return rows;
+}
+
+TEST_CASE("a key is no larger after a thousand origins have disabled and enabled it than after a hundred") {
+  const uint64_t edits = GENERATE(1U, 20U, 100U);
+  const std::vector<Row> rows = ToggledByOrigins(EditedByOrigins(edits).back(), 1000);
+  CHECK(rows[1000].version.counters.size() == rows[100].version.counters.size());
+  CHECK(rows[1000].facts.disables.counters.size() == rows[100].facts.disables.counters.size());
+  CHECK(rows[1000].facts.undone.counters.size() == rows[100].facts.undone.counters.size());
+  CHECK(rows[1000].siblings == rows[0].siblings);
+  for (const Row& older : rows) {
+    REQUIRE(Merge(rows[1000], older) == rows[1000]);
+    REQUIRE(Merge(older, rows[1000]) == rows[1000]);
+  }
+}
+
+TEST_CASE("a disable that no enable has seen holds unless more than 32 later ones were undone") {
+  const std::vector<Row> rows = ToggledByOrigins(EditedByOrigins(1).back(), 300);
+  const Row cut_off = SetEnabled(rows[100], false, MakeDot(5000, 1), 1100 * 60'000 + 1);
+  CHECK(Merge(rows[100 + 2 * kTimedOriginsMax], cut_off).facts.Disabled());
+  CHECK_FALSE(Merge(rows[102 + 2 * kTimedOriginsMax], cut_off).facts.Disabled());
+  SECTION("a recent disable of an old copy holds") {
+    for (const size_t copy : {0U, 6U, 100U}) {
+      CHECK(Merge(rows[300], SetEnabled(rows[copy], false, MakeDot(5000, 1), 1295 * 60'000)).facts.Disabled());
+    }
+  }
+  SECTION("a clock that is behind loses no disable") {
+    CHECK(Merge(rows[300], SetEnabled(rows[300], false, MakeDot(5000, 1), 1)).facts.Disabled());
+  }
+  SECTION("edits undo nothing") {
+    Row edited = rows[100];
+    for (uint64_t n = 2000; n < 2100; ++n) {
+      edited = WriteAsNewOrigin(edited, n, n * 60'000, {"edit", false, {}});
+    }
+    CHECK(Merge(edited, cut_off).facts.Disabled());
+  }
+}
+
+TEST_CASE("merge keeps its laws while origins that come and go disable and enable a key") {
+  size_t floors = 0;
+  for (uint64_t seed = 1; seed <= 10; ++seed) {
+    Rng rng(seed);
+    std::array<Row, 3> nodes;
+    nodes.fill(EditedByOrigins(1).back());
+    for (uint64_t step = 5; step < 400; ++step) {
+      const size_t i = rng.OneIn(20) ? 2 : rng.Below(2);  // the third node is rarely heard
+      if (rng.OneIn(4)) {
+        nodes[i] = Merge(nodes[i], nodes[rng.OneIn(20) ? 2 : rng.Below(2)]);
+        continue;
+      }
+      const Row before = nodes[i];
+      const bool enable = before.facts.Disabled();
+      const uint64_t ms = (step + rng.Below(100)) * 60'000;
+      const bool edit = rng.OneIn(4);
+      nodes[i] = edit ? WriteAsNewOrigin(before, step, ms, {std::to_string(step), false, {}})
+                      : SetEnabled(before, enable, MakeDot(step, 1), ms);
+      const auto& [a, b, c] = nodes;
+      const Row all = Merge(Merge(a, b), c);
+      INFO("seed " << seed << ", step " << step);
+      REQUIRE(nodes[i].facts.Disabled() == (edit ? enable : !enable));
+      REQUIRE(Merge(before, nodes[i]) == nodes[i]);
+      REQUIRE(all == Merge(a, Merge(c, b)));
+      REQUIRE(Merge(all, all) == all);
+      CheckSound(all);
+    }
+    floors += nodes[0].facts.undone.counters.count({"floor", 0});
+  }
+  CHECK(floors == 10);
+}
+
 TEST_CASE("a write replaces exactly what it saw and a facts-only write forks nothing") {
   const Row base = WriteRow({}, MakeDot(1, 1), {1, 0}, {"v", false, {}});
   const Row left = WriteRow(base, MakeDot(1, 2), {2, 0}, {"l", false, {}});
