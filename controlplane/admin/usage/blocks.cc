@@ -1,6 +1,7 @@
 #include "controlplane/admin/usage/blocks.h"
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <utility>
 
@@ -100,61 +101,6 @@ absl::Status PutDailyCells(sqlite::Database& db, int64_t id, std::string cells) 
 
 }  // namespace
 
-void AddSpans(const v1::UsageBlockHeader& header, Coverage* coverage) {
-  for (const v1::UsageSpan& span : header.spans()) {
-    (*coverage)[span.source()].Add({span.after_id(), span.last_id()});
-  }
-}
-
-void SetSpans(const Coverage& coverage, v1::UsageBlockHeader* header) {
-  header->clear_spans();
-  for (const auto& [source, ids] : coverage) {
-    for (const sums::Interval interval : ids.all()) {
-      v1::UsageSpan* const span = header->add_spans();
-      span->set_source(source);
-      span->set_after_id(interval.after);
-      span->set_last_id(interval.last);
-    }
-  }
-}
-
-absl::StatusOr<std::vector<Block>> FindBlocks(sqlite::Database& db, std::string_view where, int64_t number,
-                                              const std::string* text) {
-  AURORA_ASSIGN_OR_RETURN(
-      sqlite::Statement s,
-      db.Prepare("SELECT id, day, source, last_id, stored_ms, seq, header FROM block WHERE " + std::string(where)));
-  s.Bind(1, number);
-  if (text != nullptr) {
-    s.BindText(2, *text);
-  }
-  std::vector<Block> blocks;
-  while (true) {
-    AURORA_ASSIGN_OR_RETURN(const bool more, s.Step());
-    if (!more) {
-      return blocks;
-    }
-    blocks.push_back({s.Int64(0), s.Int64(1), std::string(s.Text(2)), s.Int64(3), s.Int64(4), s.Int64(5), {}});
-    if (!blocks.back().header.ParseFromArray(s.Blob(6).data(), static_cast<int>(s.Blob(6).size()))) {
-      return DataLoss("usage_sums.db has a malformed block");
-    }
-  }
-}
-
-absl::StatusOr<std::string> ReadCells(sqlite::Database& db, const Block& block, bool by_hour) {
-  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s,
-                          db.Prepare("SELECT COALESCE((SELECT cells FROM hourly WHERE ?2 AND id = ?1), "
-                                     "(SELECT cells FROM daily WHERE id = ?1))"));
-  AURORA_RETURN_IF_ERROR(s.Bind(1, block.id).Bind(2, by_hour ? 1 : 0).Step().status());
-  return std::string(s.Blob(0));
-}
-
-absl::StatusOr<std::string> ReadRollup(sqlite::Database& db, const Block& block, sums::Rollup rollup) {
-  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s,
-                          db.Prepare("SELECT cells FROM rollup WHERE id = ?1 AND level <= ?2 ORDER BY level DESC"));
-  AURORA_ASSIGN_OR_RETURN(const bool found, s.Bind(1, block.id).Bind(2, static_cast<int64_t>(rollup)).Step());
-  return found ? std::string(s.Blob(0)) : ReadCells(db, block, false);
-}
-
 absl::StatusOr<Blocks> Blocks::Open(const std::string& path) {
   AURORA_ASSIGN_OR_RETURN(sqlite::Database db, schema::OpenSums(path));
   return Blocks(std::move(db));
@@ -231,9 +177,7 @@ absl::Status Blocks::Store(const Block& block, std::string_view cells, bool offe
   if (daily.Total(sums::kRequests) != block.header.requests()) {
     return DataLoss("a usage block does not have the requests that its header names");
   }
-  if (block.header.folded()) {
-    folded_ids_.reset();
-  }
+  Uncache(block);
   AURORA_ASSIGN_OR_RETURN(sqlite::Transaction tx, sqlite::Transaction::Begin(db_));
   for (const Block& old : replaced) {
     AURORA_RETURN_IF_ERROR(Remove(old));
@@ -250,7 +194,16 @@ absl::Status Blocks::Store(const Block& block, std::string_view cells, bool offe
   return std::move(tx).Commit();
 }
 
+void Blocks::Uncache(const Block& changed) {
+  if (changed.header.folded()) {
+    for (const v1::UsageSpan& span : changed.header.spans()) {
+      folded_rows_.erase(span.source());
+    }
+  }
+}
+
 absl::Status Blocks::Remove(const Block& block) {
+  Uncache(block);
   return db_.Execute("DELETE FROM block WHERE id = " + std::to_string(block.id));
 }
 
@@ -333,8 +286,7 @@ absl::StatusOr<NodeIds> Blocks::Departed(const NodeIds& members, int64_t now_ms)
 }
 
 absl::StatusOr<bool> Blocks::Fold(const NodeIds& members, int64_t now_ms) {
-  AURORA_ASSIGN_OR_RETURN(NodeIds sources, Departed(members, now_ms));
-  sources.insert("");
+  AURORA_ASSIGN_OR_RETURN(const NodeIds sources, Departed(members, now_ms));
   std::map<int64_t, std::vector<Block>> days;
   for (const std::string& source : sources) {
     AURORA_ASSIGN_OR_RETURN(std::vector<Block> blocks, FindBlocks(db_, "last_id > ?1 AND source = ?2", 0, &source));
@@ -342,34 +294,38 @@ absl::StatusOr<bool> Blocks::Fold(const NodeIds& members, int64_t now_ms) {
       days[block.day].push_back(std::move(block));
     }
   }
+  AURORA_ASSIGN_OR_RETURN(
+      const std::vector<Block> apart,
+      FindBlocks(db_, "id IN (SELECT MIN(id) FROM block WHERE source = '' GROUP BY day HAVING COUNT(*) > ?1)", 1));
+  for (const Block& block : apart) {
+    days.try_emplace(block.day);
+  }
   int folded = 0;
-  for (const auto& [day, parts] : days) {
-    if (parts.size() == 1 && parts.front().header.folded()) {
-      continue;
-    }
+  for (auto& [day, unfolded] : days) {
     if (++folded > kDaysPerFold) {
       return false;
     }
+    AURORA_ASSIGN_OR_RETURN(std::vector<Block> parts, FindBlocks(db_, "day = ?1 AND source = ''", day));
+    std::ranges::move(unfolded, std::back_inserter(parts));
     AURORA_RETURN_IF_ERROR(Merge(parts, true, now_ms));
   }
   return true;
 }
 
-absl::StatusOr<const Blocks::FoldedIds*> Blocks::LastFoldedIds() {
-  if (!folded_ids_.has_value()) {
-    AURORA_ASSIGN_OR_RETURN(const std::vector<Block> blocks, FindBlocks(db_, "source = '' AND last_id > ?1", 0));
-    FoldedIds& ids = folded_ids_.emplace();
-    for (const Block& block : blocks) {
-      for (const v1::UsageSpan& span : block.header.spans()) {
-        ids[span.source()] = std::max(ids[span.source()], span.last_id());
-      }
-    }
+absl::StatusOr<sums::Intervals> Blocks::FoldedRows(const std::string& node_id) {
+  if (const auto cached = folded_rows_.find(node_id); cached != folded_rows_.end()) {
+    return cached->second;
   }
-  return &*folded_ids_;
+  AURORA_ASSIGN_OR_RETURN(sums::Intervals rows, ReadFoldedRows(db_, 0, node_id));
+  return folded_rows_[node_id] = std::move(rows);
+}
+
+void Blocks::CacheOnly(const NodeIds& members) {
+  std::erase_if(folded_rows_, [&members](const auto& cached) { return !members.contains(cached.first); });
 }
 
 absl::Status Blocks::Prune(int64_t days_since_ms, int64_t hours_since_ms) {
-  folded_ids_.reset();
+  std::erase_if(folded_rows_, [](const auto& cached) { return !cached.second.all().empty(); });
   const int64_t first_day = std::max<int64_t>(days_since_ms / kDayMs, 0);
   AURORA_RETURN_IF_ERROR(Set("first_day", first_day));
   return db_.Execute("DELETE FROM block WHERE day < " + std::to_string(first_day) +

@@ -22,8 +22,6 @@ const v1::UsageFeedCursor& Feed::CursorOf(const v1::UsageBlocksRequest& request,
 
 absl::StatusOr<v1::UsageBlocksRequest> Feed::Request(bool all, int64_t now_ms) {
   std::erase_if(claims_, [&](const auto& claim) { return all || now_ms - claim.second.at_ms > kClaimLastsMs; });
-  AURORA_ASSIGN_OR_RETURN(const Blocks::FoldedIds* const ids, blocks_.LastFoldedIds());
-  const Blocks::FoldedIds& folded = *ids;
   v1::UsageBlocksRequest request;
   request.set_all(all);
   for (const auto& [node_id, peer] : peers_) {
@@ -34,8 +32,8 @@ absl::StatusOr<v1::UsageBlocksRequest> Feed::Request(bool all, int64_t now_ms) {
     cursor->mutable_wanted()->Add(peer.wanted.begin(), peer.wanted.end());
     cursor->set_partial_seq(peer.partial_seq);
     cursor->set_partial_bytes(std::ssize(peer.partial));
-    const auto folded_id = folded.find(node_id);
-    cursor->set_folded_id(folded_id == folded.end() ? 0 : folded_id->second);
+    AURORA_ASSIGN_OR_RETURN(const sums::Intervals folded, blocks_.FoldedRows(node_id));
+    cursor->set_folded_id(folded.all().empty() ? 0 : folded.all().back().last);
   }
   return request;
 }
@@ -142,6 +140,7 @@ absl::StatusOr<bool> Feed::Learn(const v1::UsageBlocksResponse& response, int64_
 
 void Feed::KeepOnly(const NodeIds& members) {
   std::erase_if(peers_, [&](const auto& peer) { return !members.contains(peer.first); });
+  blocks_.CacheOnly(members);
 }
 
 void Feed::Rewind() {

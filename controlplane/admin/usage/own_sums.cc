@@ -119,9 +119,9 @@ absl::StatusOr<bool> OwnSums::Recount(UsageLog& log, int64_t now_ms) {
 }
 
 absl::StatusOr<bool> OwnSums::CountGaps(UsageLog& log, int64_t after_id, int64_t now_ms) {
-  AURORA_ASSIGN_OR_RETURN(const std::vector<Block> blocks,
-                          FindBlocks(blocks_->db(), "source IN (?2, '') AND last_id > ?1", after_id, &state_.node_id));
+  AURORA_ASSIGN_OR_RETURN(const std::vector<Block> blocks, After(after_id));
   Coverage covered;
+  AURORA_ASSIGN_OR_RETURN(covered[state_.node_id], blocks_->FoldedRows(state_.node_id));
   for (const Block& block : blocks) {
     AddSpans(block.header, &covered);
   }

@@ -271,7 +271,8 @@ absl::Status Summary::ReadHeaders(const Sources& sources, Gaps* gaps) {
   AURORA_ASSIGN_OR_RETURN(db_, schema::OpenSumsForRead(sources.sums_path));
   AURORA_ASSIGN_OR_RETURN(sqlite::Transaction snapshot, sqlite::Transaction::BeginRead(*db_));
   snapshot_.emplace(std::move(snapshot));
-  AURORA_ASSIGN_OR_RETURN(blocks_, FindBlocks(*db_, "day >= ?1 ORDER BY day, last_id", outer_.since_s / sums::kDayS));
+  read_ = sources.members;
+  AURORA_ASSIGN_OR_RETURN(blocks_, FindWithSpansOf(*db_, outer_.since_s / sums::kDayS, &read_));
   std::map<std::string, v1::UsageCoverage> known;
   for (const Block& block : blocks_) {
     AddSpans(block.header, &coverage_);
@@ -289,9 +290,9 @@ absl::Status Summary::ReadHeaders(const Sources& sources, Gaps* gaps) {
     const std::span<const sums::Interval> ids = coverage_[source].all();
     const bool recent = latest.contains(source) || ids.back().last / 1000 > sources.now_ms - kMayBeMemberMs;
     if (!sources.members.contains(source) && (node.folded_id() == ids.back().last || !recent)) {
-      unasked_[source] = ids.back().last;
       continue;
     }
+    asked_.insert(source);
     node.set_source(source);
     for (const sums::Interval interval : ids) {
       node.add_bounds(interval.after);
@@ -300,6 +301,13 @@ absl::Status Summary::ReadHeaders(const Sources& sources, Gaps* gaps) {
     *gaps->add_covered() = std::move(node);
   }
   return absl::OkStatus();
+}
+
+absl::StatusOr<sums::Intervals> Summary::SummedRows(const std::string& node_id) {
+  if (!db_.has_value() || read_.contains(node_id)) {
+    return coverage_[node_id];
+  }
+  return ReadFoldedRows(*db_, outer_.since_s / sums::kDayS, node_id);
 }
 
 absl::Status Summary::Accept(const std::string& node_id, const std::string& response) {
@@ -320,7 +328,8 @@ absl::Status Summary::Accept(const std::string& node_id, const std::string& resp
     return absl::OkStatus();
   }
   const int64_t first_id = parsed.gaps().first_id() > 0 ? parsed.gaps().first_id() : INT64_MAX;
-  if (const auto summed = unasked_.find(node_id); summed != unasked_.end() && summed->second >= first_id) {
+  AURORA_ASSIGN_OR_RETURN(const sums::Intervals summed, SummedRows(node_id));
+  if (!asked_.contains(node_id) && summed.Overlaps({first_id - 1, INT64_MAX})) {
     return Unavailable("it has just rejoined");
   }
   AURORA_RETURN_IF_ERROR(sums::Cells(grouping_.selection()).AddEncoded(parsed.gaps().cells()));  // all or nothing
@@ -412,7 +421,7 @@ absl::Status Summary::AddTotals(Totals& totals) {
     if (!Selects(life.node_id) || (older && life.newest)) {
       continue;
     }
-    sums::Intervals counted = coverage_[life.node_id];
+    AURORA_ASSIGN_OR_RETURN(sums::Intervals counted, SummedRows(life.node_id));
     counted.Add(node == responded_.end() || older ? sums::Interval()
                                                   : sums::Interval{node->second.first_id - 1, INT64_MAX});
     bool any = false;

@@ -70,6 +70,8 @@ class Summary {
 
   Summary(const v1::GetUsageSummaryRequest& request, const sums::Grouping& grouping, const sums::Selection& selection);
   absl::Status ReadHeaders(const Sources& sources, v1::UsageGapsRequest::Gaps* gaps);
+  // The rows of a node that the blocks have.
+  absl::StatusOr<sums::Intervals> SummedRows(const std::string& node_id);
   absl::Status Accept(const std::string& node_id, const std::string& response);
   // The time range in which the block's cells count. Empty if none of them does.
   std::optional<sums::TimeRange> RangeOf(const Block& block) const;
@@ -89,8 +91,9 @@ class Summary {
   std::optional<sqlite::Database> db_;
   std::optional<sqlite::Transaction> snapshot_;
   std::vector<Block> blocks_;
-  Coverage coverage_;
-  std::map<std::string, int64_t> unasked_;  // the last summed id of nodes whose coverage the question lacks
+  NodeIds read_;       // the members, and the nodes with blocks of their own
+  Coverage coverage_;  // of those
+  NodeIds asked_;      // the nodes whose coverage the question has
   std::map<std::string, Node> responded_;
   std::map<std::string, int64_t> as_of_ms_;  // of the nodes that have kept sums in the range
   sums::Cells cells_;

@@ -366,7 +366,11 @@ absl::Status Totals::MoveInto(Blocks& blocks, int64_t now_ms) {
   if (lives.empty()) {
     return absl::OkStatus();
   }
-  AURORA_ASSIGN_OR_RETURN(const std::vector<Block> held, FindBlocks(blocks.db(), "day >= ?1", 0));
+  NodeIds nodes;
+  for (const Life& life : lives) {
+    nodes.insert(life.node_id);
+  }
+  AURORA_ASSIGN_OR_RETURN(const std::vector<Block> held, FindWithSpansOf(blocks.db(), 0, &nodes));
   Coverage counted;
   for (const Block& block : held) {
     AddSpans(block.header, &counted);

@@ -208,6 +208,32 @@ TEST_CASE("a query and its report are no larger after 1000 departures than after
   CHECK(Must(summary->Finish(nullptr, [](const std::string&) { return 0; })).total[sums::kCostNanoUsd] == 1001);
 }
 
+TEST_CASE("reports and polls hold the folded rows of members only, and still know a node that returns") {
+  Node a("a");
+  Node back("leaf-1");
+  back.Serve({{kNow - 2000, 1}});
+  a.Fetch(back, kNow);
+  for (int i = 10; i < 110; ++i) {
+    AddLeafBlock(a, "leaf-" + std::to_string(i), 1, kNow + i);
+  }
+  CHECK(Must(a.blocks().FoldedRows(back.id())).all().empty());
+  a.Fold({"a"}, kLater);
+  CHECK(Feed::CursorOf(Must(a.feed().Request(false, kLater)), back.id()).folded_id() == (kNow - 2000) * 1000);
+  NodeIds members = {"a", "leaf-42"};
+  const std::vector<Block> blocks = Must(FindWithSpansOf(a.blocks().db(), 0, &members));
+  REQUIRE(blocks.size() == 1);
+  CHECK(blocks[0].header.requests() == 101);
+  CHECK(blocks[0].header.spans_size() == 1);
+  CHECK(a.Cost(kLater, {&back}) == 101);
+
+  v1::GetUsageSummaryRequest request;
+  request.mutable_since();
+  REQUIRE(SetRange(kLater, 0, &request).ok());
+  const std::unique_ptr<Summary> summary = Must(Summary::Begin(request, {a.sums_path(), members, kLater}));
+  summary->AddResponse(back.id(), AnswerSummary(back.traffic_path(), back.own().state(), summary->question()));
+  CHECK(Must(summary->Finish(nullptr, [](const std::string&) { return 0; })).total[sums::kCostNanoUsd] == 101);
+}
+
 // Three hubs over ten days. Leaves join, serve and go, and now and then a hub is replaced by an empty one.
 struct SizesAfterChurn {
   testing::TableSizes kept;
@@ -267,9 +293,10 @@ SizesAfterChurn TableSizesAfter(int departures) {
   CHECK(hubs.back()->Number("SELECT SUM(LENGTH(cells)) FROM daily") < 1500);
   // To count each node once, a day's block lists those that served on that day.
   CHECK(hubs.back()->Number("SELECT SUM(LENGTH(header)) FROM block") < 500 + 32 * departures);
+  CHECK(Must(blocks.FoldedRows("leaf-1")).all().size() == 1);
   REQUIRE(blocks.Prune(now + kDayMs, now + kDayMs).ok());
   sizes.expired = testing::SizesOfTables(blocks.db());
-  CHECK(Must(blocks.LastFoldedIds())->empty());
+  CHECK(Must(blocks.FoldedRows("leaf-1")).all().empty());
   return sizes;
 }
 
