@@ -1,6 +1,9 @@
 """Nodes that leave or die take neither limits, usage nor audit entries with them. Longer runs: soak_elastic.py."""
 
 import json
+import sqlite3
+import time
+from contextlib import closing
 
 import pytest
 from elastic import admitted, elastic, eventually, kill, new_key, shut_down
@@ -53,3 +56,17 @@ def test_the_share_of_a_killed_node_is_set_aside_and_then_free(cluster):
     assert int(rejected.headers["retry-after"]) <= 4 and "x-should-retry" not in rejected.headers
     eventually(lambda: cluster.limit(first, key_id)["set_aside"], 0)
     assert admitted([first], secret, 3) == limit["set_aside"]
+
+
+def test_the_logs_of_members_are_verified_after_thousands_of_nodes_have_left(cluster):
+    rows = [{"uid": f"gone{i:028}", "at": int(time.time()) * 1000} for i in range(4000)]
+    for node in cluster.nodes:
+        with closing(sqlite3.connect(f"{node.state}/aurora.db", timeout=30)) as db, db:
+            db.executemany("INSERT INTO audit_mark VALUES (:uid, :uid, 1, zeroblob(32), :at)", rows)
+
+    def verified():
+        result = json.loads(cluster.nodes[0].ctl("audit", "verify", check=False).stdout)
+        gaps = [part for part in result["nodes"] if part["node_id"].startswith("gone") and "not copied" in part["error"]]
+        return {log["node_id"] for log in result["logs"]} & {"n1", "n2", "n3"}, len(gaps)
+
+    eventually(verified, ({"n1", "n2", "n3"}, len(rows)), 30)

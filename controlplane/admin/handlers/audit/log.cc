@@ -1,6 +1,7 @@
 // Calls about the audit log. Each node has a log of its own: the asked node answers for itself and asks the others.
 // For nodes that are absent it answers from its copies of their logs.
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <set>
 #include <utility>
@@ -115,31 +116,43 @@ Reply<v1::GetAuditResponse> OrFromCopy(traffic::Worker& worker, AuditKeeper& kee
 
 // What the members said before their logs are checked.
 struct AuditSurvey {
-  v1::CheckAuditRequest request;
-  std::set<std::string> uids;    // of the members that responded
-  std::set<std::string> silent;  // node ids of the others
+  std::string selected;                                   // a node id; "": all
+  std::map<std::string, std::vector<audit::Mark>> marks;  // by uid
+  std::set<std::string> uids;                             // of the members that responded
+  std::set<std::string> silent;                           // node ids of the others
 
-  void Add(const v1::AuditMarksResponse& marks) {
-    request.mutable_marks()->MergeFrom(marks.remembered());
-    uids.insert(marks.newest().node_uid());
+  void Add(const v1::AuditMarksResponse& response) {
+    for (const v1::AuditMark& mark : response.remembered()) {
+      marks[mark.node_uid()].push_back(FromProto(mark));
+    }
+    uids.insert(response.newest().node_uid());
   }
-  bool IsGone(const std::string& uid, const std::string& node_id) const {
-    return !uids.contains(uid) && !silent.contains(node_id) &&
-           (request.node_id().empty() || request.node_id() == node_id);
+  bool IsMember(const std::string& uid, const std::string& node_id) const {
+    return uids.contains(uid) || silent.contains(node_id);
+  }
+  // With the marks of former nodes too, it would soon not fit into a frame.
+  v1::CheckAuditRequest RequestForMembers() const {
+    v1::CheckAuditRequest request;
+    request.set_node_id(selected);
+    for (const auto& [uid, of_log] : marks) {
+      for (const audit::Mark& mark : of_log) {
+        if (IsMember(uid, mark.node_id)) {
+          ToProto(mark, request.add_marks());
+        }
+      }
+    }
+    return request;
   }
 };
 
 // Checks the copy of one log. Entries that members remember and the copy lacks are a gap, not a change.
-absl::Status VerifyCopy(AuditKeeper& keeper, const audit::CopiedLog& log, const AuditSurvey& survey,
+absl::Status VerifyCopy(AuditKeeper& keeper, const audit::CopiedLog& log, std::vector<audit::Mark> marks,
                         v1::VerifyAuditResponse* all) {
-  std::vector<audit::Mark> marks;
   int64_t remembered = 0;
-  for (const v1::AuditMark& mark : survey.request.marks()) {
-    remembered = mark.node_uid() == log.uid ? std::max(remembered, mark.seq()) : remembered;
-    if (mark.node_uid() == log.uid && mark.seq() <= log.last_seq) {
-      marks.push_back(FromProto(mark));
-    }
+  for (const audit::Mark& mark : marks) {
+    remembered = std::max(remembered, mark.seq);
   }
+  std::erase_if(marks, [&log](const audit::Mark& mark) { return mark.seq > log.last_seq; });
   if (log.last_seq > 0) {
     AURORA_ASSIGN_OR_RETURN(sqlite::Database* const db, keeper.Select(log.uid));
     AURORA_ASSIGN_OR_RETURN(audit::Report report, audit::Verify(*db, marks));
@@ -165,16 +178,22 @@ absl::StatusOr<bool> VerifyGone(AuditKeeper& keeper, const AuditSurvey& survey, 
     AddPart("copies", logs.status(), all);
     return false;
   }
-  for (const v1::AuditMark& mark : survey.request.marks()) {
-    const auto same = [&](const audit::CopiedLog& log) { return log.uid == mark.node_uid(); };
-    if (mark.at_ms() >= keeper.OldestMs() && std::none_of(logs->begin(), logs->end(), same)) {
-      logs->push_back({.uid = mark.node_uid(), .node_id = mark.node_id()});  // nothing of it was copied
+  std::set<std::string> copied;
+  for (const audit::CopiedLog& log : *logs) {
+    copied.insert(log.uid);
+  }
+  for (const auto& [uid, marks] : survey.marks) {
+    const audit::Mark& newest = *std::ranges::max_element(marks, {}, &audit::Mark::at_ms);
+    if (newest.at_ms >= keeper.OldestMs() && !copied.contains(uid)) {
+      logs->push_back({.uid = uid, .node_id = newest.node_id});
     }
   }
   bool any = false;
   for (const audit::CopiedLog& log : *logs) {
-    if (survey.IsGone(log.uid, log.node_id)) {
-      AURORA_RETURN_IF_ERROR(VerifyCopy(keeper, log, survey, all));
+    if (!survey.IsMember(log.uid, log.node_id) && (survey.selected.empty() || survey.selected == log.node_id)) {
+      const auto marks = survey.marks.find(log.uid);
+      AURORA_RETURN_IF_ERROR(
+          VerifyCopy(keeper, log, marks == survey.marks.end() ? std::vector<audit::Mark>() : marks->second, all));
       any = true;
     }
   }
@@ -327,7 +346,7 @@ void Handlers::Own(const v1::AuditCopiesRequest& r, Reply<v1::AuditCopiesRespons
 void Handlers::Handle(const Caller&, const v1::VerifyAuditRequest& r, Reply<v1::VerifyAuditResponse> reply) {
   using Response = v1::VerifyAuditResponse;
   auto survey = std::make_shared<AuditSurvey>();
-  survey->request.set_node_id(r.node_id());
+  survey->selected = r.node_id();
   auto finish = std::make_shared<Reply<Response>>(
       WithCopies(*worker_, std::move(reply), [this, survey](Response* all) -> absl::StatusOr<bool> {
         AURORA_ASSIGN_OR_RETURN(const bool any, VerifyGone(chores_->audit(), *survey, all));
@@ -336,7 +355,7 @@ void Handlers::Handle(const Caller&, const v1::VerifyAuditRequest& r, Reply<v1::
       }));
   const auto check = [this, survey, finish] {
     Everywhere<v1::CheckAuditRequest, Response>(
-        {deps_, *worker_}, "CheckAudit", survey->request,
+        {deps_, *worker_}, "CheckAudit", survey->RequestForMembers(),
         [this](const auto& own, auto done) { Own(own, std::move(done)); },
         [](const Response& part, Response* all) { all->mutable_logs()->MergeFrom(part.logs()); },
         [finish](absl::StatusOr<Response> answer) { (*finish)(std::move(answer)); });
