@@ -176,6 +176,19 @@ Match FindProviderEndpoint(std::string_view path, memory::Arena& arena) {
   return match;
 }
 
+std::string_view ProviderPath(std::string_view path) {
+  return path.substr(std::min(path.find('/', 3), path.size()));
+}
+
+model::Dialect DialectOfEvents(const EndpointInfo* route, std::string_view path, bool names_version) {
+  if (route != nullptr) {
+    return route->dialect;
+  }
+  // On Vertex AI the version is in the body.
+  const bool anthropic = names_version || path.find("/publishers/anthropic/") != std::string_view::npos;
+  return anthropic ? model::Dialect::kAnthropic : model::Dialect::kOpenAi;
+}
+
 bool MethodAllowed(const EndpointInfo& info, http::Method method) {
   if (info.allow == "POST") {
     return method == http::Method::kPost;

@@ -40,6 +40,11 @@ model::Dialect DialectOfPath(std::string_view path);
 std::string_view NormalizedPath(std::string_view path, memory::Arena& arena);
 // The route of a provider's path, which may have a prefix of the provider's own.
 Match FindProviderEndpoint(std::string_view path, memory::Arena& arena);
+// A passthrough path without "/p/{provider}".
+std::string_view ProviderPath(std::string_view path);
+// The protocol of the events at a provider's path. A client ignores an error event of another one.
+// `route`: from FindProviderEndpoint. `names_version`: the request has the header anthropic-version.
+model::Dialect DialectOfEvents(const EndpointInfo* route, std::string_view path, bool names_version);
 // The model that a passthrough path names: "…/models/{m}:verb", "…/deployments/{m}/…"; "" if it names none.
 std::string_view ModelInPath(std::string_view path);
 

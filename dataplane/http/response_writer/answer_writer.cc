@@ -12,6 +12,7 @@ namespace {
 constexpr size_t kFrameCopyMax = 4 * 1024;
 // Upper bound of status line, request id, framing headers and ForbidRetry.
 constexpr size_t kLinesMax = 288;
+constexpr std::string_view kFramesType = "application/vnd.amazon.eventstream";
 
 void AppendStatus(http::Buffer& buffer, int status) {
   if (status == 200) [[likely]] {
@@ -84,8 +85,11 @@ std::string_view NameOf(Framing framing) {
 
 bool HasEvents(const http::Head& head) {
   const std::string_view type = head.Value(http::HeaderId::kContentType);
-  return http::StartsWithIgnoreCase(type, "text/event-stream") ||
-         http::StartsWithIgnoreCase(type, "application/vnd.amazon.eventstream");
+  return http::StartsWithIgnoreCase(type, "text/event-stream") || http::StartsWithIgnoreCase(type, kFramesType);
+}
+
+bool HasFrames(const http::Head& head) {
+  return http::StartsWithIgnoreCase(head.Value(http::HeaderId::kContentType), kFramesType);
 }
 
 bool IsEventStream(const http::Head& head) {
@@ -121,6 +125,7 @@ void AnswerWriter::Relay(const http::Head& head, const Asker& asker, Passes pass
                          bool length_may_change, memory::Arena& arena, memory::Pieces& client) {
   ChooseFraming(head, asker, length_may_change);
   events_ = framing_ != Framing::kNoBody && (length_may_change ? HasEvents(head) : IsEventStream(head));
+  frames_ = events_ && HasFrames(head);
   const size_t bound = LinesBound(head, ids) + lines_.size();
   char* text = arena.Allocate(bound);
   http::Buffer buffer(std::span<char>(text, bound));
@@ -261,7 +266,7 @@ void AnswerWriter::End(memory::Arena& arena, memory::Pieces& client) {
 size_t AnswerWriter::Break(llm::ErrorRenderer render_event, const llm::ApiError& error, bool inside_event,
                            memory::Arena& arena, memory::Pieces& client) {
   keep_ = false;
-  if (!events_ || framing_ == Framing::kLength) {
+  if (!events_ || framing_ == Framing::kLength || (frames_ && inside_event)) {
     return 0;
   }
   const size_t sent = inside_event ? Body("\n\n", arena, client) : 0;

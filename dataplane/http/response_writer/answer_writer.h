@@ -41,6 +41,8 @@ using Passes = bool (*)(const http::Header& header);
 
 // Whether the body is a stream of events, compressed or not: server-sent ones or Amazon's frames.
 bool HasEvents(const http::Head& head);
+// Whether they are Amazon's frames.
+bool HasFrames(const http::Head& head);
 // Whether the body is an uncompressed stream of events.
 bool IsEventStream(const http::Head& head);
 // Whether the body is uncompressed.
@@ -92,7 +94,7 @@ class AnswerWriter {
   void End(memory::Arena& arena, memory::Pieces& client);
   // Ends an answer that cannot be completed. A stream gets an error event. The caller must close the connection of any
   // other answer, so that no client takes it for complete. `inside_event`: the bytes so far end within an event.
-  // Returns what Body() returns.
+  // Nothing can follow a part of a frame, so such a stream is left without an end too. Returns what Body() returns.
   size_t Break(llm::ErrorRenderer render_event, const llm::ApiError& error, bool inside_event, memory::Arena& arena,
                memory::Pieces& client);
 
@@ -111,6 +113,7 @@ class AnswerWriter {
   Framing framing_ = Framing::kNotBegun;
   bool keep_ = true;
   bool events_ = false;
+  bool frames_ = false;  // the relayed events are Amazon's frames
   bool forbids_retry_ = false;
 };
 

@@ -25,6 +25,7 @@
 #include "dataplane/proxy/peer_forward/judge.h"
 #include "dataplane/proxy/peer_forward/saved_head.h"
 #include "dataplane/http/payload/errors.h"
+#include "dataplane/http/payload/sse.h"
 #include "dataplane/base/types/usage_record.h"
 
 namespace aurora::forward {
@@ -140,13 +141,14 @@ class Forward {
   SavedHead head_;
   const model::SecretHash sha256_;
   const bool authenticated_;
-  const model::Dialect dialect_;
+  model::Dialect dialect_;  // of errors
   const std::string_view page_lines_;
   model::UsageRecord record_;
   std::string head_text_;
   memory::BodyBuffer kept_;  // body bytes, as long as they may have to be sent (again)
   memory::BodyLease lease_;  // for kept_ and the socket's write queue
   answer::AnswerWriter writer_;
+  llm::SseSplitter splitter_;
   Instant began_;
   Instant deadline_ = Instant::Never();
   Instant hold_until_ = Instant::Never();
@@ -165,7 +167,7 @@ class Forward {
   bool replayable_ = true;     // kept_ contains the whole body received so far
   bool request_over_ = false;
   bool close_ = false;
-  char last_[2] = {'\n', '\n'};  // bytes of a relayed stream
+  bool inside_event_ = false;  // the relayed bytes end within an event
   bool client_blocked_ = false;
 };
 

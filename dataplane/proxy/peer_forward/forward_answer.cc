@@ -4,9 +4,11 @@
 #include <span>
 
 #include "dataplane/base/memory/arena.h"
+#include "dataplane/http/headers/endpoints.h"
 #include "dataplane/proxy/peer_forward/forward.h"
 #include "dataplane/translate/protocols/errors.h"
 #include "shared/http/encoder.h"
+#include "shared/http/url.h"
 
 namespace aurora::forward {
 
@@ -23,6 +25,15 @@ bool NotExecuted(const http::Head& head) {
 
 // A peer has chosen already what a client may see.
 bool Passes(const http::Header&) { return true; }
+
+// The protocol in which the active node would end this stream.
+model::Dialect DialectOfPassthrough(const SavedHead& request, const http::Head& response, memory::Arena& arena) {
+  if (answer::HasFrames(response)) {
+    return model::Dialect::kConverse;
+  }
+  const std::string_view path = heads::ProviderPath(http::PathOf(request.target()));
+  return heads::DialectOfEvents(heads::FindProviderEndpoint(path, arena).endpoint, path, request.names_version());
+}
 
 }  // namespace
 
@@ -66,6 +77,9 @@ void Forward::Commit(const http::Head& head, Outbox& out) {
   writer_.Relay(head, AskerNow(), Passes, {}, false, *deps_.context.arena, out.client);
   close_ = close_ || !writer_.keeps_connection();
   record_.stream = writer_.events() && writer_.framing() != answer::Framing::kLength;
+  if (record_.stream && record_.endpoint == model::Endpoint::kPassthrough) {
+    dialect_ = DialectOfPassthrough(head_, head, *deps_.context.arena);
+  }
 }
 
 void Forward::Upgrade(const http::Head& head, Outbox& out) {
@@ -96,9 +110,10 @@ void Forward::ResponseBody(std::string_view bytes, Outbox& out) {
     record_.response_bytes += bytes.size();
     return;
   }
-  if (writer_.events()) {
-    last_[0] = bytes.size() > 1 ? bytes[bytes.size() - 2] : last_[1];
-    last_[1] = bytes.back();
+  for (std::string_view rest = bytes; writer_.events() && !rest.empty();) {
+    const llm::SseSplitter::Step step = splitter_.Next(rest);
+    inside_event_ = !step.complete;
+    rest.remove_prefix(step.bytes);
   }
   record_.response_bytes += writer_.Body(bytes, *deps_.context.arena, out.client);
 }
@@ -230,9 +245,8 @@ void Forward::Break(const llm::ApiError& error, Outbox& out) {
   if (upgraded() || record_.endpoint == model::Endpoint::kMcp) {  // an error of JSON-RPC would need the call's id
     return;
   }
-  const bool inside_event = last_[0] != '\n' || last_[1] != '\n';
   record_.response_bytes +=
-      writer_.Break(dialect::ErrorEventOf(dialect_), error, inside_event, *deps_.context.arena, out.client);
+      writer_.Break(dialect::ErrorEventOf(dialect_), error, inside_event_, *deps_.context.arena, out.client);
 }
 
 void Forward::DropUpstream(Outbox& out) {

@@ -20,6 +20,7 @@ void SavedHead::Save(const http::Head& head) {
   line_end_ = text_.size();
   text_ += "\r\n";
   encoding_size_ = 0;
+  names_version_ = false;
   const std::string_view connection = http::NamedByConnection(head);
   bool host = false;
   for (const http::Header& header : head.all()) {
@@ -27,6 +28,7 @@ void SavedHead::Save(const http::Head& head) {
       continue;
     }
     host = host || header.id == http::HeaderId::kHost;
+    names_version_ = names_version_ || header.id == http::HeaderId::kAnthropicVersion;
     const size_t at = text_.size();
     http::AppendHeader(text_, header.name, header.value);
     if (header.id == http::HeaderId::kContentEncoding) {
@@ -47,6 +49,11 @@ void SavedHead::Save(const http::Head& head) {
   old_client_ = head.minor_version == 0;
   keep_alive_ = head.keep_alive;
   expect_continue_ = head.expect_continue;
+}
+
+std::string_view SavedHead::target() const {
+  const size_t begin = text_.find(' ') + 1;
+  return std::string_view(text_).substr(begin, text_.find(' ', begin) - begin);
 }
 
 void SavedHead::SetBody(uint64_t size, bool inflated) {

@@ -23,12 +23,14 @@ class SavedHead {
   void AppendAsReceived(std::string& out, std::string_view request_id) const;
 
   http::Method method() const { return method_; }
+  std::string_view target() const;
   http::Head::Body body() const { return body_; }
   uint64_t content_length() const { return content_length_; }
   bool old_client() const { return old_client_; }  // the client uses HTTP/1.0
   bool keep_alive() const { return keep_alive_; }
   bool websocket() const { return websocket_; }  // it is a handshake, and keeps the headers that say so
   bool expect_continue() const { return expect_continue_; }
+  bool names_version() const { return names_version_; }  // it has the header anthropic-version
 
  private:
   void AppendTail(std::string& out, std::string_view request_id) const;
@@ -44,6 +46,7 @@ class SavedHead {
   bool keep_alive_ = true;
   bool expect_continue_ = false;
   bool websocket_ = false;
+  bool names_version_ = false;
 };
 
 }  // namespace aurora::forward

@@ -129,6 +129,8 @@ class ClientRequest {
   // The client sent anthropic-version, so it speaks that protocol on every route.
   bool names_version() const { return names_version_; }
   model::Dialect dialect() const { return names_version_ ? model::Dialect::kAnthropic : route_->dialect; }
+  // Of a stream through /p/, after FindModels.
+  model::Dialect event_dialect() const { return event_dialect_; }
   bool path_names_model() const { return path_model_size_ > 0; }
   bool takes_comments() const { return route_->keep_alive == routes::KeepAlive::kComments; }
   // Whether `stream_options` would make the provider report usage that the client has not asked for.
@@ -216,6 +218,7 @@ class ClientRequest {
   llm::UsageEdit usage_edit_ = llm::UsageEdit::kNone;
   http::Method method_ = http::Method::kPost;
   routes::Metering metering_ = routes::Metering::kFree;
+  model::Dialect event_dialect_ = model::Dialect::kOpenAi;
   Encoding encoding_ = Encoding::kIdentity;
   Stage stage_ = Stage::kReceived;
   bool ended_ = false;

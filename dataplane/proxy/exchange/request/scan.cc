@@ -219,6 +219,7 @@ admission::NamedModels ClientRequest::FindModels(model::UsageRecord& record) {
   heads::Match match;
   if (route_->handling == routes::Handling::kPassthrough) {
     match = heads::FindProviderEndpoint(path, arena);
+    event_dialect_ = heads::DialectOfEvents(match.endpoint, path, names_version_);
   }
   const bool known = IsServed(match, method_);
   SetRules(known ? *match.endpoint : *route_, path);
@@ -262,8 +263,7 @@ void ClientRequest::RenameModel(std::string_view name) {
 
 std::string_view ClientRequest::upstream_path() const {
   const std::string_view path = http::PathOf(target());
-  return route_->handling == routes::Handling::kPassthrough ? path.substr(std::min(path.find('/', 3), path.size()))
-                                                            : path;
+  return route_->handling == routes::Handling::kPassthrough ? heads::ProviderPath(path) : path;
 }
 
 bool ClientRequest::HasObjectId() const {

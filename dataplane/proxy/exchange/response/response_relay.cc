@@ -142,7 +142,7 @@ ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source&
   }
   const Result result = ChooseReading(head, source, identity || decompresses_, out);
   if (request_.route().handling == routes::Handling::kPassthrough && streaming_) [[unlikely]] {
-    client_.set_dialect(request_.rules().dialect);  // its client ignores an error event of another protocol
+    client_.set_dialect(answer::HasFrames(head) ? model::Dialect::kConverse : request_.event_dialect());
   }
   return result;
 }

@@ -1,4 +1,5 @@
 // Laws of an event stream on its way through one exchange.
+#include "dataplane/http/payload/frame.h"
 #include "tests/dataplane/proxy/exchange/harness.h"
 #include "tests/support/test.h"
 
@@ -89,6 +90,24 @@ TEST_CASE("a stream that the client left costs what it had used") {
   h.Respond(Chunk(EventOf(R"({"choices":[{}],"usage":{"prompt_tokens":7,"completion_tokens":3}})")));
   h.ClientLeaves();
   CHECK(h.exchange->record().cost_nano_usd == 10'000);
+}
+
+TEST_CASE("through /p/, a broken stream at a path without a route ends in the protocol that the request shows") {
+  const auto end_of = [](std::string_view path, std::string_view headers, std::string_view type) {
+    Harness h;
+    h.Send(Post(path, "{}", headers));
+    h.Ready();
+    h.Respond("HTTP/1.1 200 OK\r\nContent-Type: " + std::string(type) + "\r\nTransfer-Encoding: chunked\r\n\r\n");
+    h.UpstreamFails(UpstreamFailure::kReset);
+    return BodyOf(h.client);
+  };
+  constexpr std::string_view kType = "text/event-stream";
+  CHECK(end_of("/p/anthropic/v1/complete", "anthropic-version: 2023-06-01\r\n", kType).starts_with("event: error\n"));
+  CHECK(end_of("/p/openai/publishers/anthropic/models/m:streamRawPredict", "", kType).starts_with("event: error\n"));
+  CHECK(end_of("/p/openai/other", "", kType).starts_with(R"(data: {"error":)"));
+  const std::string frame =
+      end_of("/p/openai/model/m/invoke-with-response-stream", "", "application/vnd.amazon.eventstream");
+  CHECK((llm::FrameBytes(frame) == frame.size() && llm::ReadFrame(frame).exception));
 }
 
 }  // namespace aurora::exchange

@@ -3,6 +3,7 @@
 #include <cstring>
 
 #include "dataplane/base/memory/arena.h"
+#include "dataplane/http/payload/frame.h"
 #include "dataplane/proxy/exchange/tools.h"
 #include "dataplane/proxy/peer_forward/forward.h"
 #include "dataplane/proxy/peer_forward/judge.h"
@@ -65,8 +66,9 @@ struct Fixture {
     serving.leader_id = "a";
     serving.version = 1;
     SavedHead saved;
-    saved.Save(Parse(head_text, scratch));
-    Caller caller;
+    const http::Head head = Parse(head_text, scratch);
+    saved.Save(head);
+    Caller caller = CallerOf(head, arena);
     caller.authenticated = authenticated;
     if (authenticated) {
       caller.sha256 = crypto::Sha256Of("k");
@@ -457,6 +459,92 @@ TEST_CASE("a large body waits for memory before it is forwarded, and is rejected
     CHECK(f.upstream.ends_with(std::string(5000, 'x')) == freed);
     CHECK((f.client.find("gateway_busy") == std::string::npos) == freed);
   }
+}
+
+namespace {
+
+constexpr std::string_view kSse = "text/event-stream";
+constexpr std::string_view kFrames = "application/vnd.amazon.eventstream";
+
+// What the client gets after `stream`, which arrives `piece` bytes at a time, when the leader is lost. "<aborted>" ends
+// it if the last chunk is missing.
+std::string EndOfLostStream(const std::string& path, std::string_view type, std::string_view stream,
+                            const std::string& headers = "", size_t piece = 4096) {
+  Fixture f("POST " + path + " HTTP/1.1\r\nHost: g\r\n" + headers + "Content-Length: 4\r\n\r\n");
+  f.Begin(Arrival::kForward);
+  f.Body("body");
+  f.Ready();
+  f.Answer("HTTP/1.1 200 OK\r\nContent-Type: " + std::string(type) + "\r\nTransfer-Encoding: chunked\r\n\r\n");
+  for (size_t at = 0; at < stream.size(); at += piece) {
+    f.Do([&] { f.forward->ResponseBody(stream.substr(at, piece), f.out); });
+  }
+  f.client.clear();
+  f.Fails(UpstreamFailure::kReset);
+  CHECK(f.Log().ends_with("hangup;done;"));
+  std::string body;
+  for (size_t at = 0; at < f.client.size();) {
+    const size_t size = std::stoul(f.client.substr(at), nullptr, 16);
+    if (size == 0) {
+      return body;
+    }
+    at = f.client.find('\n', at) + 1;
+    body += f.client.substr(at, size);
+    at += size + 2;
+  }
+  return body + "<aborted>";
+}
+
+std::string FrameOf(std::string_view type) {
+  std::string frame;
+  const size_t begin = llm::BeginFrame(type, false, frame);
+  frame += "{}";
+  llm::EndFrame(begin, frame);
+  return frame;
+}
+
+}  // namespace
+
+TEST_CASE("a stream whose leader is lost ends with the error event of its protocol, also through /p/") {
+  const std::pair<std::string, std::string_view> cases[] = {
+      {"/v1/messages?beta=true", "event: error\ndata: {\"type\":\"error\""},
+      {"/v1beta/models/m:streamGenerateContent?alt=sse", R"(data: {"error":{"code":502)"},
+      {"/v2/chat", "event: message-end\n"},
+      {"/v1/responses", R"(data: {"error":{"type":"api_error")"},
+      {"/v1/chat/completions", R"(data: {"error":{"type":"api_error")"},
+  };
+  for (const auto& [path, begin] : cases) {
+    INFO(path);
+    const std::string end = EndOfLostStream(path, kSse, "data: {}\n\n");
+    CHECK(end.starts_with(begin));
+    CHECK(end.ends_with("}\n\n"));
+    CHECK(EndOfLostStream("/p/vendor" + path, kSse, "data: {}\n\n") == end);
+    CHECK(EndOfLostStream(path, kSse, "data: {}\r\n\r\n", "", 1) == end);
+    CHECK(EndOfLostStream(path, kSse, "data: {}\n\ndata: {") == "\n\n" + end);
+  }
+}
+
+TEST_CASE("a lost stream of Anthropic's at a path without a route ends with Anthropic's error event") {
+  CHECK(EndOfLostStream("/p/a/anthropic/v1/messages", kSse, "", "anthropic-version: 2023-06-01\r\n")
+            .starts_with("event: error\n"));
+  CHECK(EndOfLostStream("/p/v/v1/projects/p/locations/l/publishers/anthropic/models/m:streamRawPredict", kSse, "")
+            .starts_with("event: error\n"));
+  CHECK(EndOfLostStream("/p/vendor", kSse, "").starts_with(R"(data: {"error":)"));
+}
+
+TEST_CASE("a lost stream of Amazon's frames ends with an exception, or is aborted inside a frame") {
+  const std::string frame = FrameOf("contentBlockDelta");
+  for (const std::string path :
+       {"/model/m/converse-stream", "/p/b/model/m/converse-stream", "/p/b/model/m/invoke-with-response-stream"}) {
+    INFO(path);
+    const std::string end = EndOfLostStream(path, kFrames, frame + frame, "", 7);
+    CHECK((llm::FrameBytes(end) == end.size() && llm::ReadFrame(end).exception));
+    CHECK(EndOfLostStream(path, kFrames, frame + frame.substr(0, 20)) == "<aborted>");
+  }
+}
+
+TEST_CASE("a lost response for which no error event exists is aborted") {
+  CHECK(EndOfLostStream("/mcp", kSse, "data: {}\n\n") == "<aborted>");
+  CHECK(EndOfLostStream("/p/g/v1beta/models/m:streamGenerateContent", "application/json", "[{}") == "<aborted>");
 }
 
 }  // namespace aurora::forward
