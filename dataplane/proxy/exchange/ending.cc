@@ -75,6 +75,9 @@ void Exchange::Coordinator::OnRelayTimeout(Outbox& out) {
   const bool time_left = context_.now < total_deadline();
   if (filters_.waiting() && time_left) {
     OnReplied(0, "", out);
+  } else if (relay_.has_last_event() && !relay_.client_blocked()) {
+    attempts_.Drop(out);
+    OnRelayed(relay_.OnEnd(out), out);
   } else if (relay_.undecided()) {
     StreamFailedEarly(AttemptFailure::kFirstByteTimeout, attempts_.ErrorOf(AttemptFailure::kFirstByteTimeout, ""), out);
   } else if (relay_.client_blocked() && time_left) {
@@ -181,8 +184,11 @@ void Exchange::Coordinator::Interrupt(const Rejection& rejection, Outbox& out) {
     return;
   }
   attempts_.Drop(out);
-  relay_.Break(rejection.error, out);
-  Finish(rejection.outcome, out);
+  if (relay_.Break(rejection.error, out)) {
+    Finish(rejection.outcome, out);
+  } else {
+    OnRelayed({ResponseRelay::Result::kComplete}, out);
+  }
 }
 
 // A successful response of this node. Its body is JSON, or empty.

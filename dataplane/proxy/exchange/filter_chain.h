@@ -90,6 +90,7 @@ class FilterChain {
     translation_ = std::move(translation);
   }
   translation::Translation* translation() const { return translation_.get(); }
+  bool translates_response() const { return translation_ != nullptr && !translation_->relays_answer(); }
   // The request is about to be written, perhaps for the second time in this attempt.
   void BeginAttempt() {
     list_.Keep(policy_count_);

@@ -357,7 +357,7 @@ void Exchange::Coordinator::OnStreamBlocked(const Rejection& rejection, Outbox& 
     return;
   }
   attempts_.Drop(out);
-  client_.Break(rejection.error, false, out);  // a translation would only say that the stream broke off
+  client_.Break(rejection.error, false, out);  // a filter that has blocked is not called again
   Finish(rejection.outcome, out);
 }
 
@@ -382,7 +382,9 @@ void Exchange::Coordinator::OnUpstreamFailed(UpstreamFailure failure, std::strin
     ScheduleRetry(out);
   } else if (phase_ == Phase::kRelay) {
     attempts_.Disconnected();
-    if (relay_.undecided()) {
+    if (relay_.has_last_event()) {
+      OnRelayed(relay_.OnEnd(out), out);
+    } else if (relay_.undecided()) {
       StreamFailedEarly(lost, {attempts_.StreamError(late), outcome}, out);
     } else {
       attempts_.OnBrokenResponse();

@@ -24,8 +24,8 @@
 #include "dataplane/proxy/peer_forward/hold_budget.h"
 #include "dataplane/proxy/peer_forward/judge.h"
 #include "dataplane/proxy/peer_forward/saved_head.h"
+#include "dataplane/proxy/peer_forward/stream_position.h"
 #include "dataplane/http/payload/errors.h"
-#include "dataplane/http/payload/sse.h"
 #include "dataplane/base/types/usage_record.h"
 
 namespace aurora::forward {
@@ -148,7 +148,7 @@ class Forward {
   memory::BodyBuffer kept_;  // body bytes, as long as they may have to be sent (again)
   memory::BodyLease lease_;  // for kept_ and the socket's write queue
   answer::AnswerWriter writer_;
-  llm::SseSplitter splitter_;
+  StreamPosition position_;
   Instant began_;
   Instant deadline_ = Instant::Never();
   Instant hold_until_ = Instant::Never();
@@ -167,7 +167,6 @@ class Forward {
   bool replayable_ = true;     // kept_ contains the whole body received so far
   bool request_over_ = false;
   bool close_ = false;
-  bool inside_event_ = false;  // the relayed bytes end within an event
   bool client_blocked_ = false;
 };
 

@@ -110,10 +110,8 @@ void Forward::ResponseBody(std::string_view bytes, Outbox& out) {
     record_.response_bytes += bytes.size();
     return;
   }
-  for (std::string_view rest = bytes; writer_.events() && !rest.empty();) {
-    const llm::SseSplitter::Step step = splitter_.Next(rest);
-    inside_event_ = !step.complete;
-    rest.remove_prefix(step.bytes);
+  if (record_.stream) {
+    position_.Advance(bytes);
   }
   record_.response_bytes += writer_.Body(bytes, *deps_.context.arena, out.client);
 }
@@ -239,14 +237,18 @@ void Forward::Fail(const llm::ApiError& error, std::string_view extra_lines, End
   out.resume_client = true;
 }
 
-// A stream ends with an error event. Any other answer is cut off, so that nobody takes it for complete.
+// An incomplete stream ends with an error event. Any other answer is cut off, so that nobody takes it for complete.
 void Forward::Break(const llm::ApiError& error, Outbox& out) {
   out.close_client = true;
   if (upgraded() || record_.endpoint == model::Endpoint::kMcp) {  // an error of JSON-RPC would need the call's id
     return;
   }
+  if (position_.at_end()) {
+    writer_.End(*deps_.context.arena, out.client);
+    return;
+  }
   record_.response_bytes +=
-      writer_.Break(dialect::ErrorEventOf(dialect_), error, inside_event_, *deps_.context.arena, out.client);
+      writer_.Break(dialect::ErrorEventOf(dialect_), error, position_.inside_event(), *deps_.context.arena, out.client);
 }
 
 void Forward::DropUpstream(Outbox& out) {

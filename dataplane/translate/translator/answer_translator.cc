@@ -166,6 +166,8 @@ AnswerTranslator::State AnswerTranslator::End(Workspace& workspace, std::string&
   AnswerSink sink = Sink(workspace);
   if (provider_.response.stream_end == StreamEnd::kStopReason && answer_.stop != Stop::kNone) {
     sink.End();
+  } else if (break_reason_ != nullptr && answer_.failure.status == 0) {
+    answer_.failure = *break_reason_;
   } else {
     sink.Fail(502, "", "The provider's response is incomplete.");
   }

@@ -17,6 +17,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "dataplane/base/memory/arena.h"
@@ -163,6 +164,10 @@ class AnswerTranslator {
   State ReadEvent(Workspace& workspace, std::string_view event, std::string& out);
   // The provider's body has ended. Must be called once for a stream, also if the connection broke.
   State End(Workspace& workspace, std::string& out);
+  // What End reports if the response is incomplete.
+  void SetBreakReason(Failure reason) { break_reason_ = std::make_unique<Failure>(std::move(reason)); }
+  // The last event has been written.
+  bool finished() const { return finished_; }
 
   const Failure& failure() const { return answer_.failure; }
   // The tokens that the provider has reported so far.
@@ -189,6 +194,7 @@ class AnswerTranslator {
   size_t written_ = 0;     // of all events
   std::vector<ToolName> tools_;
   std::string error_kind_;
+  std::unique_ptr<Failure> break_reason_;
   AnswerHead head_;
   Answer answer_;
   OpenBlocks open_;

@@ -230,6 +230,15 @@ void Translation::Translate(const Task& task) {
   }
 }
 
+void Translation::SetBreakReason(const llm::ApiError& error) {
+  if (answer_.has_value()) {
+    answer_->SetBreakReason({.status = error.status,
+                             .code = std::string(error.code),
+                             .message = std::string(error.message),
+                             .param = std::string(error.param)});
+  }
+}
+
 std::string_view Translation::content_type() const {
   return answer_.has_value() ? answer_->content_type() : std::string_view("application/json");
 }

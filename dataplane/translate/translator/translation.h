@@ -94,6 +94,10 @@ class Translation final : public steps::Step {
       answer_->SetErrorKind(kind);
     }
   }
+  // The error with which OnEnd ends a stream that is incomplete.
+  void SetBreakReason(const llm::ApiError& error);
+  // It has returned the last event of the client's stream.
+  bool finished() const { return answer_.has_value() && answer_->finished(); }
   std::string_view content_type() const;
   // The content type of a stream for this client.
   std::string_view stream_type() const { return dialect::InfoOf(client_).response.stream_type; }

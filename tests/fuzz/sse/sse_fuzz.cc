@@ -7,6 +7,7 @@
 #include "dataplane/http/payload/error_text.h"
 #include "dataplane/http/payload/failure_class.h"
 #include "dataplane/http/payload/json_members.h"
+#include "dataplane/http/payload/last_event.h"
 #include "dataplane/http/payload/sse.h"
 #include "dataplane/http/payload/token_estimate.h"
 #include "dataplane/http/payload/unit_count.h"
@@ -20,12 +21,14 @@ std::vector<std::string> Split(std::string_view text, size_t piece) {
   aurora::llm::SseSplitter splitter;
   std::vector<std::string> data;
   std::string carry;
+  aurora::llm::LastEventWatch watch;
   const auto end = [&] {
     std::string scratch(carry.size() + 1, '\0');
     const aurora::llm::SseEvent event = aurora::llm::ParseSseEvent(carry, scratch.data());
     if (event.has_data) {
       data.emplace_back(event.data);
     }
+    watch.Read(carry);
     carry.clear();
   };
   while (!text.empty()) {
@@ -42,6 +45,7 @@ std::vector<std::string> Split(std::string_view text, size_t piece) {
     }
   }
   end();
+  data.emplace_back(watch.seen() ? "ended" : "open");
   return data;
 }
 

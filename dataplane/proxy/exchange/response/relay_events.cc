@@ -53,6 +53,7 @@ ResponseRelay::Result ResponseRelay::ReadEvents(std::string_view bytes, Outbox& 
 
 // Reads the usage and the error that an event reports, and shows it to the filters that want it.
 Filtered ResponseRelay::FilterEvent(std::string_view raw) {
+  last_event_.Read(raw);
   if (llm::IsErrorEvent(raw)) [[unlikely]] {
     NoteError(raw);
   }
@@ -80,6 +81,7 @@ Filtered ResponseRelay::FilterEvent(std::string_view raw) {
 
 // Acts on what the filters made of some events.
 ResponseRelay::Result ResponseRelay::OnEvents(const Filtered& filtered, Outbox& out) {
+  event_withheld_ = filtered.kind != Filtered::kPass && filtered.text.empty();
   if (!filtered.text.empty()) {
     if (undecided_) {
       Decide(out);
@@ -127,6 +129,7 @@ ResponseRelay::Result ResponseRelay::HoldPart(std::string_view part, Outbox& out
     const std::string_view event = context_.arena->Copy(carry_.view());
     carry_.Release();
     client_.Write(event, out);
+    last_event_.Read(event);
     ReadLongEvent(event, false);
     event_dropped_ = false;
   }
@@ -208,6 +211,36 @@ ResponseRelay::Result ResponseRelay::ResumeStream(const Filtered& filtered, Outb
   }
   out.resume_upstream = !client_blocked_;
   return {};
+}
+
+bool ResponseRelay::has_last_event() const {
+  return last_event_.seen() && reading_ == Reading::kEvents && carry_.empty() && !filters_.waiting() &&
+         client_.framing() != answer::Framing::kLength;  // otherwise the client waits for more bytes
+}
+
+bool ResponseRelay::Break(const llm::ApiError& error, Outbox& out) {
+  bool complete = has_last_event() && !(event_dropped_ && event_withheld_);
+  std::string_view last_events;
+  if (filters_.translates_response() && client_.events() && !filters_.waiting()) {
+    // A translation ends the stream in the client's protocol. Its events may repeat the text, so they are filtered too.
+    translation::Translation& translation = *filters_.translation();
+    const bool finished = translation.finished();
+    translation.SetBreakReason(error);
+    const Filtered end = filters_.OnStreamEnd({});
+    complete = finished && end.kind == Filtered::kReplace;
+    last_events = end.kind == Filtered::kReplace ? end.text : std::string_view();
+  }
+  if (!complete) {
+    record_.NoteError(error.message);
+  }
+  if (complete || !last_events.empty()) {
+    client_.Write(last_events, out);
+    client_.CloseConnection();
+    client_.End(out);
+  } else {
+    client_.Break(error, reading_ == Reading::kLongEvent, out);
+  }
+  return !complete;
 }
 
 }  // namespace aurora::exchange

@@ -26,10 +26,6 @@ bool IsAboutModel(std::string_view error) {
   return error.find("odel") != std::string_view::npos || error.find("eployment") != std::string_view::npos;
 }
 
-bool TranslatesResponse(const FilterChain& filters) {
-  return filters.translation() != nullptr && !filters.translation()->relays_answer();
-}
-
 llm::UnitCounter::Of SearchUnitOf(const model::Provider& provider, const model::Model* listed, std::string_view model) {
   const bool by_query =
       (provider.dialect == model::Dialect::kGemini || provider.dialect == model::Dialect::kVertex) &&
@@ -43,7 +39,7 @@ llm::UnitCounter::Of SearchUnitOf(const model::Provider& provider, const model::
 // Many servers copy these two protocols, with errors of their own.
 bool MayReword(int status, const ClientRequest& request, const model::Provider& provider, const FilterChain& filters) {
   return (status == 400 || status == 413) && request.route().action == routes::Action::kGenerate &&
-         !TranslatesResponse(filters) &&
+         !filters.translates_response() &&
          (provider.dialect == model::Dialect::kChat || provider.dialect == model::Dialect::kMessages);
 }
 
@@ -55,7 +51,8 @@ std::string_view AdaptedHeaders(const FilterChain& filters, memory::Arena& arena
 constexpr uint8_t kAnyEvents = steps::Step::kEvents | steps::Step::kUsageEvents;
 
 bool ReadsEvents(const http::Head& head, const FilterChain& filters) {
-  return answer::HasEvents(head) && (!TranslatesResponse(filters) || (filters.translation()->sees() & kAnyEvents) != 0);
+  return answer::HasEvents(head) &&
+         (!filters.translates_response() || (filters.translation()->sees() & kAnyEvents) != 0);
 }
 
 }  // namespace
@@ -138,7 +135,7 @@ ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source&
   if (!identity) [[unlikely]] {
     const int reads = steps::Step::kBytes | (answer::HasEvents(head) ? kAnyEvents : +steps::Step::kAnswer);
     const bool filtered = (filters_.sees() & reads) != 0;
-    decompresses_ = (filtered || client_.provisional() || TranslatesResponse(filters_)) && StartInflater(head);
+    decompresses_ = (filtered || client_.provisional() || filters_.translates_response()) && StartInflater(head);
   }
   const Result result = ChooseReading(head, source, identity || decompresses_, out);
   if (request_.route().handling == routes::Handling::kPassthrough && streaming_) [[unlikely]] {
@@ -158,7 +155,7 @@ ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const
   const bool whole = !events && ((filters_.sees() & steps::Step::kAnswer) != 0 || client_.provisional() ||
                                  suspect_options_ || suspect_path_ || rewords_);
   const answer::Passes passes = PassesOf(decompresses_, source.limited);
-  if (TranslatesResponse(filters_) && plain) [[unlikely]] {
+  if (filters_.translates_response() && plain) [[unlikely]] {
     BeginTranslated(head, events, source.pause);
   } else if (whole && !plain) [[unlikely]] {
     unusable_ = true;
@@ -450,25 +447,12 @@ ResponseRelay::Result ResponseRelay::End(Outbox& out) {
   return {Result::kComplete};
 }
 
-void ResponseRelay::Break(const llm::ApiError& error, Outbox& out) {
-  record_.NoteError(error.message);
-  // A translation ends the stream in the client's protocol. Those events may repeat its text, so they are filtered too.
-  const bool translated = TranslatesResponse(filters_) && client_.events() && !filters_.waiting();
-  const Filtered end = translated ? filters_.OnStreamEnd({}) : Filtered();
-  if (end.kind != Filtered::kReplace || end.text.empty()) {
-    client_.Break(error, reading_ == Reading::kLongEvent, out);
-    return;
-  }
-  client_.Write(end.text, out);
-  client_.CloseConnection();
-  client_.End(out);
-}
-
 void ResponseRelay::Abandon() {
   reading_ = Reading::kBytes;
-  undecided_ = decompresses_ = provider_done_ = false;
+  undecided_ = decompresses_ = provider_done_ = event_withheld_ = false;
   carry_.Release();
   splitter_ = {};
+  last_event_ = {};
   held_.reset();
   inflater_.reset();
   units_.reset();

@@ -13,6 +13,7 @@
 #include <string_view>
 
 #include "dataplane/http/payload/echoes.h"
+#include "dataplane/http/payload/last_event.h"
 #include "dataplane/http/payload/sse.h"
 #include "dataplane/http/payload/token_estimate.h"
 #include "dataplane/http/payload/unit_count.h"
@@ -70,8 +71,9 @@ class ResponseRelay {
   void OnClientBlocked(Outbox& out);
   void OnClientDrained(Outbox& out);
 
-  // Ends a response that the client has begun to receive, with an error in its protocol.
-  void Break(const llm::ApiError& error, Outbox& out);
+  // Ends a response that the client has begun to receive, with an error in its protocol. False: the client has the
+  // whole stream already, so it ends without the error.
+  bool Break(const llm::ApiError& error, Outbox& out);
   // Forgets a response of which the client has received nothing.
   void Abandon();
   // Reads the rest of the usage. True: the provider has reported any.
@@ -92,6 +94,8 @@ class ResponseRelay {
   bool undecided() const { return undecided_; }
   // The client receives a provider's events. No total timeout applies to them.
   bool streaming() const { return streaming_; }
+  // The provider has sent the last event of its stream, so OnEnd may be called however its connection ends.
+  bool has_last_event() const;
   // Of a response that is collected for the filters, with the rest that it has announced.
   size_t held_bytes() const { return held_ == nullptr ? 0 : std::max(held_->body.size(), announced_bytes()); }
   bool client_blocked() const { return client_blocked_; }
@@ -169,6 +173,7 @@ class ResponseRelay {
   std::unique_ptr<llm::UnitCounter> units_;  // null: the response has none that its usage omits
   llm::SseSplitter splitter_;
   llm::UsageMeter meter_;
+  llm::LastEventWatch last_event_;
   Reading reading_ = Reading::kBytes;
   bool accepted_ = false;
   bool unusable_ = false;
@@ -178,6 +183,7 @@ class ResponseRelay {
   bool suspect_options_ : 1 = false;  // an error that may be due to `stream_options`
   bool suspect_path_ : 1 = false;     // see Source::may_lack_responses
   bool rewords_ : 1 = false;          // see translation::RewordRelayedError
+  bool event_withheld_ : 1 = false;   // the filters have returned nothing for the latest event that they saw
   bool provider_done_ = false;
   bool client_blocked_ = false;
   bool event_dropped_ = false;  // the last one; if it ended in CR, the LF in the next read is dropped too

@@ -137,6 +137,89 @@ TEST_CASE("a translated stream that breaks off behind its last word is complete"
   CHECK_FALSE(Has(h.client, "error"));
 }
 
+namespace {
+
+enum class Cut : uint8_t { kReset, kSilence, kRevocation, kDrain };
+
+// Returns what the client gets after the provider's `events`.
+std::string CutStream(Harness& h, std::string_view path, std::string_view ask, std::string_view events, Cut cut) {
+  h.context.options.revoke_running_streams = true;
+  h.context.options.keepalive_comment = Duration::Seconds(100'000);
+  h.Send(Post(path, ask));
+  h.Ready();
+  h.Respond(std::string(kSseHead) + Chunk(events), 1000);
+  const size_t before = BodyOf(h.client).rfind("<cut>");
+  if (cut == Cut::kReset) {
+    h.UpstreamFails(UpstreamFailure::kReset);
+  } else if (cut == Cut::kSilence) {
+    h.AdvanceToDeadline();
+  } else if (cut == Cut::kRevocation) {
+    h.key.enabled = false;
+    h.Policy();
+  } else {
+    h.exchange->ShutDown(h.out);
+    h.Drain();
+  }
+  CHECK(h.finishes == 1);
+  return BodyOf(h.client).substr(before);
+}
+
+}  // namespace
+
+TEST_CASE("a translated stream that is interrupted gives the same reason as a relayed one") {
+  const std::pair<std::string_view, std::string_view> clients[] = {
+      {"/v1/chat/completions", kStreamedAsk},
+      {"/v1/responses", R"({"model":"claude","stream":true,"input":"hi"})"},
+      {"/v2/chat", kStreamedAsk},
+      {"/v1beta/models/claude:streamGenerateContent?alt=sse", R"({"contents":[{"parts":[{"text":"hi"}]}]})"},
+  };
+  for (const Cut cut : {Cut::kReset, Cut::kSilence, Cut::kRevocation, Cut::kDrain}) {
+    Harness relayed;
+    const std::string event = CutStream(relayed, "/v1/messages", kStreamedAsk, AnthropicStart(), cut);
+    const size_t begin = event.find(R"("message":")") + 10;
+    const std::string reason = event.substr(begin, event.find('"', begin + 1) - begin);
+    REQUIRE(reason.size() > 10);
+    for (const auto& [path, ask] : clients) {
+      Harness h;
+      const std::string end = CutStream(h, path, ask, AnthropicStart(), cut);
+      INFO(end);
+      CHECK(Has(end, reason));
+      CHECK(Has(end, "event: response.failed\n") == (path == "/v1/responses"));
+    }
+  }
+  Harness h;
+  CHECK(Has(CutStream(h, "/v1/chat/completions", kStreamedAsk, AnthropicStart(), Cut::kDrain),
+            R"("code":"shutting_down")"));
+}
+
+TEST_CASE("nothing follows the last event of a stream, however its connection ends") {
+  struct Case {
+    std::string_view path;
+    std::string_view ask;
+    std::string events;
+  };
+  constexpr std::string_view kGpt = R"({"model":"gpt-4o","stream":true,"input":"hi"})";
+  const Case cases[] = {
+      {"/v1/messages", kStreamedAsk, AnthropicStart() + AnthropicEnd()},
+      {"/p/anthropic/v1/messages", kStreamedAsk, AnthropicStart() + AnthropicEnd() + ": ping\n\n"},
+      {"/v1/chat/completions", kStreamedAsk, AnthropicStart() + AnthropicEnd()},
+      {"/v1/chat/completions", kGpt, "data: {}\n\ndata: [DONE]\n\n"},
+      {"/v1/responses", kGpt, EventNamed("response.incomplete", "")},
+      {"/v1/responses", kGpt, EventNamed("response.completed", R"(,"x":")" + std::string(100'000, 'x') + "\"")},
+  };
+  for (const auto& [path, ask, events] : cases) {
+    for (const Cut cut : {Cut::kReset, Cut::kSilence, Cut::kRevocation, Cut::kDrain}) {
+      INFO(path << " " << events.substr(0, 30) << " " << static_cast<int>(cut));
+      Harness h;
+      CHECK(CutStream(h, path, ask, events, cut).empty());
+      CHECK(h.exchange->record().outcome == model::Outcome::kSuccess);
+      CHECK(h.exchange->record().error.view().empty());
+      Harness early;
+      CHECK(Has(CutStream(early, path, ask, events.substr(0, events.rfind("data: ") + 8), cut), "error"));
+    }
+  }
+}
+
 TEST_CASE("an error of the provider reaches the client in its own form, with the pause it asks for") {
   Harness h;
   h.catalog->providers[1].resilience.max_retries = 0;

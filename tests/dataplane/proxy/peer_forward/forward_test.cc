@@ -547,4 +547,16 @@ TEST_CASE("a lost response for which no error event exists is aborted") {
   CHECK(EndOfLostStream("/p/g/v1beta/models/m:streamGenerateContent", "application/json", "[{}") == "<aborted>");
 }
 
+TEST_CASE("a stream whose leader is lost after the last event is complete") {
+  const std::string stream = "data: {}\n\nevent: message_stop\ndata: {}\n\n";
+  for (const size_t piece : {size_t{1}, size_t{13}, stream.size()}) {
+    CHECK(EndOfLostStream("/v1/messages", kSse, stream, "", piece).empty());
+  }
+  CHECK(EndOfLostStream("/v1/messages", kSse, stream.substr(0, stream.size() - 1)).starts_with("\n\nevent: error\n"));
+  CHECK(EndOfLostStream("/model/m/converse-stream", kFrames, FrameOf("messageStop") + FrameOf("metadata"), "", 5)
+            .empty());
+  const std::string large = "event: response.completed\ndata: \"" + std::string(100'000, 'x') + "\"\n\n";
+  CHECK(EndOfLostStream("/v1/responses", kSse, large).empty());
+}
+
 }  // namespace aurora::forward
