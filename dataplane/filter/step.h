@@ -20,6 +20,7 @@
 #include "dataplane/base/types/usage_record.h"
 #include "dataplane/http/payload/errors.h"
 #include "dataplane/http/payload/json_scan.h"
+#include "dataplane/http/payload/sse.h"
 #include "dataplane/http/routes/route_info.h"
 #include "shared/base/time.h"
 #include "shared/http/message.h"
@@ -160,9 +161,16 @@ class Edits {
 
 // One event of a stream.
 struct Event {
-  std::string_view raw;   // the original bytes, with the final blank line
-  std::string_view data;  // the data lines, joined; 64 readable bytes follow
+  std::string_view raw;           // the original bytes, with the final blank line
+  std::string_view data;          // the data lines, joined; 64 readable bytes follow
+  bool has_foreign_line = false;  // see llm::SseEvent
 };
+
+// `scratch`: as for llm::ParseSseEvent.
+inline Event ParseEvent(std::string_view raw, char* scratch) {
+  const llm::SseEvent parsed = llm::ParseSseEvent(raw, scratch);
+  return {raw, parsed.data, parsed.has_foreign_line};
+}
 
 class Step {
  public:

@@ -161,7 +161,7 @@ bool CheckList(const Plan& plan, std::string_view body, Workspace& work, std::st
   std::string events;
   for (const std::string& element : elements) {
     const std::string raw = std::string(kBegin) + element + std::string(kEnd);
-    if (!check.Take(raw, std::string_view(raw).substr(kBegin.size(), element.size()), events, report)) {
+    if (!check.Take({raw, std::string_view(raw).substr(kBegin.size(), element.size())}, events, report)) {
       return false;
     }
   }
@@ -189,7 +189,7 @@ bool CheckStream(const Plan& plan, std::string_view events, Workspace& work, std
     const std::string_view raw = events.substr(0, splitter.Next(events).bytes);
     events.remove_prefix(raw.size());
     scratch.resize(raw.size());
-    if (work.stopped() || !check.Take(raw, llm::ParseSseEvent(raw, scratch.data()).data, out, report)) {
+    if (work.stopped() || !check.Take(steps::ParseEvent(raw, scratch.data()), out, report)) {
       return false;
     }
   }

@@ -11,7 +11,6 @@
 #include "dataplane/base/types/snapshot.h"
 #include "dataplane/filter/step.h"
 #include "dataplane/guardrails/engine/stream_check.h"
-#include "dataplane/http/payload/sse.h"
 
 namespace aurora::guard {
 
@@ -20,7 +19,7 @@ struct EventCheck final : steps::Job {
     Workspace work;
     std::string scratch(raw.size(), '\0');
     Workspace& before = stream->Use(work);
-    passed = stream->Take(raw, llm::ParseSseEvent(raw, scratch.data()).data, out, report);
+    passed = stream->Take(steps::ParseEvent(raw, scratch.data()), out, report);
     stream->Use(before);
   }
   uint64_t work_bytes() const override { return WorkBytesFor(raw.size()); }

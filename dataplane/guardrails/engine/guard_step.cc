@@ -170,7 +170,7 @@ Verdict GuardStep::OnEvent(const steps::Event& event, steps::Work& work) {
     text_.clear();
   }
   if (!offloads_ || event.raw.size() <= kAsideBytes) {
-    return AfterEvent(stream_->Take(event.raw, event.data, text_, report_), event.raw, work);
+    return AfterEvent(stream_->Take(event, text_, report_), event.raw, work);
   }
   event_ = std::make_shared<EventCheck>();
   event_->catalog = catalog_;

@@ -1,7 +1,6 @@
 #include "dataplane/guardrails/engine/stream_check.h"
 
 #include <algorithm>
-#include <functional>
 
 #include "dataplane/guardrails/content/events.h"
 #include "dataplane/guardrails/content/files.h"
@@ -32,27 +31,6 @@ bool HasOnlyOwnEscapes(std::string_view content) {
     }
   }
   return true;
-}
-
-// Whether the event has a line that is neither a field nor a comment. Mislabelled bodies have such lines.
-bool HasForeignLine(std::string_view raw, std::string_view data) {
-  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
-  raw.remove_prefix(raw.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0);
-  while (!raw.empty()) {
-    size_t end = raw.find_first_of(":\r\n");
-    const std::string_view field = raw.substr(0, end);
-    if (field != "data" && field != "event" && field != "id" && field != "retry" &&
-        field.find_first_not_of(" \t") != std::string_view::npos) {
-      return true;
-    }
-    // The data may be an element of a JSON list, with line breaks of its own.
-    if (field == "data" && !std::less<>()(data.data(), raw.data()) &&
-        std::less<>()(data.data(), raw.data() + raw.size())) {
-      end = std::max(field.size(), static_cast<size_t>(data.data() - raw.data()) + data.size());
-    }
-    raw.remove_prefix(std::min(raw.find_first_of("\r\n", end), raw.size() - 1) + 1);
-  }
-  return false;
 }
 
 bool IsDone(std::string_view data) {
@@ -231,15 +209,15 @@ bool StreamCheck::TakeUnread(std::string_view raw, std::string& out, Report& rep
   return true;
 }
 
-bool StreamCheck::Take(std::string_view raw, std::string_view data, std::string& out, Report& report) {
-  if (const std::string_view content = shape_.TextOf(raw); !content.empty()) {
-    return TakeRepeated(raw, content, out, report);
+bool StreamCheck::Take(const steps::Event& event, std::string& out, Report& report) {
+  if (const std::string_view content = shape_.TextOf(event.raw); !content.empty()) {
+    return TakeRepeated(event.raw, content, out, report);
   }
   shape_.Forget();
-  if (!raw.starts_with('\0') && HasForeignLine(raw, data) && !Unreadable(plan_, true, report)) {
+  if (event.has_foreign_line && !Unreadable(plan_, true, report)) {
     return false;
   }
-  return TakeParsed(raw, data, out, report);
+  return TakeParsed(event.raw, event.data, out, report);
 }
 
 // The event is like the one before it, but for the content of one string.

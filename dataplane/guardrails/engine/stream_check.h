@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "dataplane/filter/step.h"
 #include "dataplane/guardrails/content/edits.h"
 #include "dataplane/guardrails/content/texts.h"
 #include "dataplane/guardrails/engine/plan.h"
@@ -59,8 +60,8 @@ class StreamCheck {
   // For a change of threads. Returns the workspace that was used so far.
   Workspace& Use(Workspace& work) { return *std::exchange(work_, &work); }
 
-  // Takes one event, and appends what its client gets instead. `raw`, `data`: as steps::Event. False: blocked.
-  bool Take(std::string_view raw, std::string_view data, std::string& out, Report& report);
+  // Takes one event, and appends what its client gets instead. False: blocked.
+  bool Take(const steps::Event& event, std::string& out, Report& report);
   // The stream has ended.
   bool End(std::string& out, Report& report);
 

@@ -126,6 +126,8 @@ SseEvent ParseSseEvent(std::string_view raw, char* scratch) {
       std::memcpy(scratch + joined, value.data(), value.size());
       joined += value.size();
       out.data = {scratch, joined};
+    } else if (field.find_first_not_of(" \t") != std::string_view::npos && field != "id" && field != "retry") {
+      out.has_foreign_line = true;
     }
   }
   return out;

@@ -39,6 +39,7 @@ struct SseEvent {
   std::string_view event;  // "" = message
   std::string_view data;
   bool has_data = false;
+  bool has_foreign_line = false;  // neither a field nor a comment, as in a mislabelled body
 };
 
 // Parses one event. The data of a frame is its payload. Data of a single line is a view into `raw`. Data of several

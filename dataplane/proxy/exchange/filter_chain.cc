@@ -143,9 +143,8 @@ Filtered FilterChain::RunFilter(int filter, std::string_view events, bool ends) 
     events.remove_prefix(raw.size());
     steps::Work work(arena);
     end_due = end_due && !raw.empty();
-    const Verdict verdict =
-        raw.empty() ? At(filter).OnEnd(work)
-                    : At(filter).OnEvent({raw, llm::ParseSseEvent(raw, arena.Allocate(raw.size())).data}, work);
+    const Verdict verdict = raw.empty() ? At(filter).OnEnd(work)
+                                        : At(filter).OnEvent(steps::ParseEvent(raw, arena.Allocate(raw.size())), work);
     if (verdict == Verdict::kAsk) {
       Hold(arena.Copy(raw), arena.Copy(events));
       pending_->stream_ends = ends;

@@ -67,7 +67,7 @@ Filtered ResponseRelay::FilterEvent(std::string_view raw) {
     return {};
   }
   char* scratch = context_.arena->Allocate(raw.size());
-  const llm::SseEvent event = llm::ParseSseEvent(raw, scratch);
+  const steps::Event event = steps::ParseEvent(raw, scratch);
   if (event.data.data() < scratch || event.data.data() >= scratch + raw.size()) {
     context_.arena->ShrinkTo(scratch);  // the event has one data line, which was read in place
   }
@@ -76,7 +76,7 @@ Filtered ResponseRelay::FilterEvent(std::string_view raw) {
     meter_.ReadWhole(event.data, record_.tokens);
     unreported_ = record_.tokens.output == before ? unreported_ : 0;
   }
-  return wanted == 0 ? Filtered() : filters_.OnEvent({raw, event.data}, wanted);
+  return wanted == 0 ? Filtered() : filters_.OnEvent(event, wanted);
 }
 
 // Acts on what the filters made of some events.

@@ -310,7 +310,8 @@ TEST_CASE("events with a known shape are checked like events that are parsed") {
       const auto take = [&data](StreamCheck& check, const std::string& comment, Report& report) {
         const std::string raw = comment + "data: " + data + "\n\n";
         std::string out;
-        const bool taken = check.Take(raw, std::string_view(raw).substr(comment.size() + 6, data.size()), out, report);
+        const bool taken =
+            check.Take({raw, std::string_view(raw).substr(comment.size() + 6, data.size())}, out, report);
         return std::pair(taken, taken ? out.erase(out.find(comment), comment.size()) : "");
       };
       const auto expected = take(plain, ": " + std::to_string(i) + "\n", plain_report);
@@ -433,7 +434,7 @@ TEST_CASE("buffered text is sent in order and before an error event") {
     std::string out;
     for (const std::string_view raw : stream) {
       const std::string_view data = raw.starts_with('\0') ? llm::ReadFrame(raw).payload : raw.substr(6, raw.size() - 8);
-      REQUIRE(check.Take(raw, data, out, report));
+      REQUIRE(check.Take({raw, data}, out, report));
     }
     INFO(out);
     CHECK(out.find("Overloaded") != std::string::npos);

@@ -180,6 +180,22 @@ TEST_CASE("an event stream splits into the same events at every byte boundary an
   }
 }
 
+TEST_CASE("an event reports a line that is neither a field nor a comment") {
+  const auto foreign = [](std::string_view raw) {
+    std::string scratch(raw.size(), '\0');
+    return ParseSseEvent(raw, scratch.data()).has_foreign_line;
+  };
+  for (const std::string_view raw :
+       {"", "data\n\n", ": hi\r\nevent: a\r\nid: 1\r\nretry: 5\r\ndata: a\r\ndata:b\r\n\r\n",
+        "\xEF\xBB\xBF" "data: a\n \t\n\n"}) {
+    CHECK_FALSE(foreign(raw));
+  }
+  for (const std::string_view raw :
+       {"text", "data: a\ntext\n\n", "data: a\rtext\r\r", "text\ndata: a\n\n", " data: a\n\n", R"({"text":"a"})"}) {
+    CHECK(foreign(raw));
+  }
+}
+
 TEST_CASE("the LF that a read cut off from its event is told apart from the next event") {
   SseSplitter splitter;
   const std::string_view first = "data: a\r\n\r";
