@@ -58,7 +58,16 @@ absl::Status TotalsFile::Save(std::span<const quota::Total> totals, int64_t comp
   AURORA_ASSIGN_OR_RETURN(sqlite::Statement progress, db_.Prepare("INSERT OR REPLACE INTO progress VALUES (1, ?1)"));
   AURORA_RETURN_IF_ERROR(progress.Bind(1, complete_until_us).Run());
   AURORA_ASSIGN_OR_RETURN(sqlite::Statement s, db_.Prepare("INSERT OR REPLACE INTO total VALUES (?1, ?2, ?3, ?4, ?5)"));
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement fold,
+                          db_.Prepare("DELETE FROM total WHERE limit_id = ?1 AND period = ?2 AND version <= ?3"));
   for (const quota::Total& total : totals) {
+    if (total.node == quota::kFolded) {
+      fold.Reset();
+      fold.Bind(1, static_cast<int64_t>(total.limit))
+          .Bind(2, int64_t{total.period})
+          .Bind(3, static_cast<int64_t>(total.version));
+      AURORA_RETURN_IF_ERROR(fold.Step().status());
+    }
     s.Reset();
     s.Bind(1, static_cast<int64_t>(total.limit))
         .Bind(2, int64_t{total.period})
@@ -68,6 +77,7 @@ absl::Status TotalsFile::Save(std::span<const quota::Total> totals, int64_t comp
     AURORA_RETURN_IF_ERROR(s.Step().status());
   }
   s.Reset();
+  fold.Reset();
   return std::move(tx).Commit();
 }
 

@@ -22,6 +22,7 @@ class TotalsFile {
   // The time that the last Save was given; 0: none.
   absl::StatusOr<int64_t> CompleteUntil();
   // `complete_until_us`: the totals hold what was spent until then, in microseconds since 1970; 0: they hold all.
+  // A total of quota::kFolded replaces the rows of its limit and period up to its version.
   absl::Status Save(std::span<const quota::Total> totals, int64_t complete_until_us);
   // An error if the file was deleted or replaced, so that no later start would find what is saved.
   absl::Status CheckInPlace();

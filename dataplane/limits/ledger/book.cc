@@ -12,8 +12,23 @@ Cell* Book::Find(uint64_t owner, uint32_t slot) {
   return nullptr;
 }
 
+Cell* Book::Folded(uint32_t slot) {
+  for (size_t i = 0; i < cells_.size() && cells_[i].owner == kFolded; ++i) {
+    if (cells_[i].slot == slot) {
+      return &cells_[i];
+    }
+  }
+  return nullptr;
+}
+
 Cell& Book::Add(uint64_t owner, uint32_t slot, Tick ends) {
-  Cell& cell = cells_.emplace_back();
+  if (cells_.size() == kRecent + 1) {
+    // Until now a new version alone was not saved. In a crowded book it decides what is folded.
+    for (Cell& cell : cells_) {
+      cell.unsaved = 1;
+    }
+  }
+  Cell& cell = owner == kFolded ? *cells_.emplace(cells_.begin()) : cells_.emplace_back();
   cell.owner = owner;
   cell.slot = slot;
   cell.ends = ends & kEndsMask;

@@ -1,6 +1,6 @@
 // Book: what one node knows that all nodes have spent of one limit. Source: ours (docs/protocols/ledger.md).
 // Thread: the keeper's. Time: ticks of 1/8 second since the keeper started.
-// Bounds: kTellingsMax tellings of 24 bytes; cells of 32 bytes, of which the keeper accepts kCellsMax from other nodes.
+// Bounds: kTellingsMax tellings of 24 bytes; cells of 32 bytes, of which the keeper keeps kCellsMax apart by owner.
 // Always: total() is the sum of all cells; Unconfirmed() is at least what some other node does not know of this node's
 // spending.
 #pragma once
@@ -33,11 +33,11 @@ inline constexpr uint64_t kEarlier = 0;
 
 // What one owner spent in one slot.
 struct Cell {
-  uint64_t owner = 0;    // minutes, running: a Life; calendar: a NodeId, or kEarlier
-  uint64_t version = 0;  // the owner's frame that said so
+  uint64_t owner = 0;    // minutes, running: a Life; calendar: a NodeId, kEarlier or kFolded
+  uint64_t version = 0;  // the owner's frame that said so; in a crowded book, milliseconds since 1970
   int64_t units = 0;
   uint32_t slot = 0;
-  Tick ends : 30 = 0;    // minutes only
+  Tick ends : 30 = 0;    // minutes; calendar: the tick after a frame last changed it, 0 if none did
   Tick changed : 1 = 0;  // since it was last told
   Tick unsaved : 1 = 0;  // since it was last written to disk
 };
@@ -48,9 +48,10 @@ class Book {
 
   static constexpr size_t kCellsMax = 8192;
   static constexpr size_t kTellingsMax = 16;
+  static constexpr size_t kRecent = 48;  // 16 hubs and 32 former ones
 
   Cell* Find(uint64_t owner, uint32_t slot);
-  // A new cell with 0 units.
+  // A new cell with 0 units. Folded cells come first, so tables and the disk get them before the others.
   Cell& Add(uint64_t owner, uint32_t slot, Tick ends);
   void Set(Cell& cell, int64_t units) {
     total_ += units - cell.units;
@@ -78,6 +79,13 @@ class Book {
     const Cell* cell = Find(kEarlier, slot);
     return cell == nullptr ? 0 : cell->units;
   }
+  Cell* Folded(uint32_t slot);
+  bool IsBelowFloor(const Cell& cell) {
+    const Cell* folded = Folded(cell.slot);
+    return folded != nullptr && cell.version <= folded->version;
+  }
+  // For calendar limits. One cell may be kEarlier.
+  bool crowded() const { return cells_.size() > kRecent + 1 || (!cells_.empty() && cells_.front().owner == kFolded); }
   Cells& cells() { return cells_; }
   const Cells& cells() const { return cells_; }
   int64_t total() const { return total_; }

@@ -195,17 +195,23 @@ void Keeper::Change(Index limit, Cell& cell, int64_t units) {
   Book& book = *places_[limit].book;
   book.BeginEra(era_);
   book.Set(cell, std::max<int64_t>(units, 0));
-  cell.changed = 1;
   cell.unsaved = 1;
   if (WindowOf(places_[limit].id) != Window::kMinute) {
     book.spent = cell.units + book.Earlier(cell.slot);
   }
+  MarkChanged(limit, cell);
+  PlanLazily();
+  Publish(limit);
+}
+
+// The next frame reports the cell.
+void Keeper::MarkChanged(Index limit, Cell& cell) {
+  Book& book = *places_[limit].book;
+  cell.changed = 1;
   if (!book.dirty) {
     book.dirty = true;
     dirty_.push_back(limit);
   }
-  PlanLazily();
-  Publish(limit);
 }
 
 // Moves Word::free by what the book says now against what it said before. What loops take meanwhile stays taken.

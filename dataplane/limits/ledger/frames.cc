@@ -44,6 +44,8 @@ void Keeper::HearAll(Member& from, const Head& head, std::span<const Entry> entr
   for (const Entry& entry : entries) {
     if (entry.limit != kMemberEntry) {
       Hear(from, head, entry);
+    } else if (entry.version == kMemberEntryVersion) {
+      from.folds = true;
     }
   }
 }
@@ -95,7 +97,7 @@ bool Keeper::Follows(Member& from, const Head& head) {
     }
     from.life = head.life;
     from.heard = from.confirmed = 0;
-    from.tabled = false;
+    from.tabled = from.folds = false;
   }
   if (head.kind != Head::Kind::kNews || (from.tabled && head.number == from.heard + 1)) {
     return true;
@@ -132,21 +134,46 @@ void Keeper::Hear(const Member& from, const Head& head, const Entry& entry) {
     }
     heard.slot = 0;
   } else {
-    const uint32_t period = period_[size_t(window)];
-    if (entry.slot != period && entry.slot != period + 1) {
-      return;
-    }
-    if (heard.owner == node_) {
-      if (heard.version > earlier_until_ && ready_) {
-        return;  // this life said so itself
-      }
-      // If the clock was set back between two lives: what this one will say must be newer.
-      earlier_until_ = std::max(earlier_until_, heard.version);
-      number_ = std::max(number_, heard.version);
-      heard.owner = kEarlier;
-    }
+    HearCalendarCell(from, heard, entry);
+    return;
   }
   HearCell(heard, entry.limit);
+}
+
+void Keeper::HearCalendarCell(const Member& from, Cell heard, const Entry& entry) {
+  const uint32_t period = period_[size_t(WindowOf(entry.limit))];
+  if (entry.slot != period && entry.slot != period + 1) {
+    return;
+  }
+  if (heard.owner == node_) {
+    if (heard.version > earlier_until_ && was_ready_) {
+      return;  // this life said so itself
+    }
+    // If the clock was set back between two lives: what this one will say must be newer.
+    earlier_until_ = std::max(earlier_until_, heard.version);
+    number_ = std::max(number_, heard.version);
+    heard.owner = kEarlier;
+    HearCell(heard, entry.limit);
+    return;
+  }
+  if (!place_of_.contains(entry.limit) && !HasRoom(1)) {
+    return;
+  }
+  const Index limit = PlaceOf(entry.limit);
+  Book& book = Open(limit);
+  if (heard.owner == kFolded) {
+    HearFold(from, heard, limit);
+    return;
+  }
+  if (const Cell* folded = book.Folded(heard.slot); folded != nullptr && entry.owner == 0) {
+    // The sender does not know the floor, and its frame numbers may be below it. Its own report always counts.
+    const Cell* known = book.Find(heard.owner, heard.slot);
+    heard.version = std::max(heard.version, (known != nullptr ? known : folded)->version + 1);
+  }
+  if (!book.IsBelowFloor(heard)) {
+    heard.ends = from.life == 0 ? 0 : (tick_ + 1) & kEndsMask;  // Restore() has no sender
+    HearCell(heard, entry.limit);
+  }
 }
 
 // First lowers what loops may admit, then collects what they admitted until then. The frame that confirms this one
@@ -159,7 +186,8 @@ void Keeper::HearCell(const Cell& heard, LimitId id) {
   Book& book = Open(limit);
   Cell* cell = book.Find(heard.owner, heard.slot);
   if (cell == nullptr) {
-    if (book.cells().size() >= Book::kCellsMax) {
+    if (book.cells().size() >= Book::kCellsMax && heard.owner != kEarlier) {
+      CountOverflow(heard, limit);
       return;
     }
     cell = &book.Add(heard.owner, heard.slot, heard.ends);
@@ -167,7 +195,11 @@ void Keeper::HearCell(const Cell& heard, LimitId id) {
     return;
   }
   cell->version = heard.version;
+  if (IsCrowded(places_[limit])) {
+    cell->unsaved = 1;
+  }
   if (cell->units != heard.units) {
+    cell->ends = IsCalendar(WindowOf(id)) ? heard.ends : cell->ends;
     book.BeginEra(era_);
     book.Set(*cell, heard.units);
     cell->unsaved = 1;
@@ -251,10 +283,11 @@ void Keeper::Tell(Outbox& out) {
       if (cell.changed) {
         cell.changed = 0;
         last = number();
-        const Entry entry = EntryOf(place, cell);
-        own |= entry.owner == 0;
-        cell.version = entry.owner == 0 ? last : cell.version;
-        out.entries.push_back(entry);
+        if (IsOwn(place, cell)) {
+          own = true;
+          cell.version = NextVersion(place, cell, last);
+        }
+        out.entries.push_back(EntryOf(place, cell));
       }
     }
     if (own) {
@@ -298,6 +331,10 @@ void Keeper::SendTable(Member& member, Outbox& out) {
       out.entries.push_back(EntryOf(other));
     }
   }
+  if (out.entries.size() == first) {
+    // Receivers take nothing from it but its version.
+    out.entries.push_back({.limit = kMemberEntry, .slot = kMemberDown, .owner = node_, .version = kMemberEntryVersion});
+  }
   for (const Active& active : active_) {
     const Place& place = places_[active.limit];
     for (const Cell& cell : place.book->cells()) {
@@ -333,11 +370,12 @@ Head Keeper::HeadFor(const Member& member) const {
 
 Entry Keeper::EntryOf(const Place& place, const Cell& cell) const {
   const Window window = WindowOf(place.id);
-  const bool own = cell.owner == (IsCalendar(window) ? node_ : life_);
+  const bool own = IsOwn(place, cell);
   Entry entry{.limit = place.id, .slot = cell.slot, .units = cell.units};
   if (own && IsCalendar(window)) {
     entry.units += place.book->Earlier(cell.slot);
-  } else if (!own) {
+  }
+  if (!own || IsCrowded(place)) {
     entry.owner = cell.owner == kEarlier ? node_ : cell.owner;
     entry.version = cell.version;
     const int64_t left = int64_t{cell.ends} * kTickMs - LifeMs();

@@ -99,8 +99,9 @@ void Keeper::ChangePeriod(Window window, uint32_t period) {
     }
     Book& book = *place.book;
     const auto ended = [&](const Cell& cell) { return cell.slot != period && cell.slot != period + 1; };
-    for (const Cell& cell : book.cells()) {
+    for (Cell& cell : book.cells()) {
       if (ended(cell) && cell.changed) {
+        cell.version = IsOwn(place, cell) ? NextVersion(place, cell, number_ + 1) : cell.version;
         ended_.push_back(EntryOf(place, cell));
       }
     }
@@ -133,6 +134,9 @@ bool Keeper::Visit(Active& active) {
       active.due = std::min<Tick>(active.due, cell.ends);
     }
     book.Confirmed(least_, tick_ > kOverTicks ? tick_ - kOverTicks : 0);
+  } else if (ready_ && IsCrowded(place)) {
+    RenewOwnCell(active.limit);
+    Fold(active.limit);
   }
   Publish(active.limit);
   Repair(active.limit);

@@ -94,7 +94,8 @@ class Keeper {
   bool ready() const { return ready_; }
 
   // Totals of calendar limits for the disk: what changed since the last call, or all. Restore() takes them back, before
-  // SetMembers(); those of past periods are ignored.
+  // SetMembers(); those of past periods are ignored. Write them in order: one of kFolded first deletes the rows of its
+  // limit and period up to its version.
   void TakeTotals(bool all, std::vector<Total>& out);
   void Restore(const Moment& now, std::span<const Total> totals);
   // Once ready(): earlier lives of this node spent at least this much.
@@ -132,6 +133,7 @@ class Keeper {
     bool shares = false;           // it may have admitted requests, so it may go on while it is lost
     bool confirmed_share = false;  // a table said so; otherwise `shares` is an assumption from the start
     bool adopted = false;          // only another member's table names it; it counts as lost
+    bool folds = false;            // its member entries show that it is newer than version 0.2
     bool expired = false;          // it has been lost for Rules::keep_lost
     Instant lost_at = Instant::Never();
 
@@ -184,6 +186,7 @@ class Keeper {
   void TakeBack(const Refund& refund);
   Book& Open(Index limit);
   void Change(Index limit, Cell& cell, int64_t units);
+  void MarkChanged(Index limit, Cell& cell);
   void Publish(Index limit);
   void PublishAll();
   void Repair(Index limit);
@@ -223,10 +226,14 @@ class Keeper {
   void HearMembers(NodeId from, std::span<const Entry> entries);
   void HearHead(Member& from, const Head& head);
   void Hear(const Member& from, const Head& head, const Entry& entry);
+  void HearCalendarCell(const Member& from, Cell heard, const Entry& entry);
   void HearCell(const Cell& heard, LimitId id);
   void HearMember(NodeId from, const Entry& entry);
   void Adopt(const Entry& entry);
   Entry EntryOf(const Member& member) const;
+  bool IsOwn(const Place& place, const Cell& cell) const {
+    return cell.owner == (IsCalendar(WindowOf(place.id)) ? node_ : life_);
+  }
   bool Follows(Member& from, const Head& head);
   void Tell(Outbox& out);
   void SendToAll(size_t first, Outbox& out);
@@ -235,6 +242,16 @@ class Keeper {
   Entry EntryOf(const Place& place, const Cell& cell) const;
   void TellEarlier(Index limit);
   void TellIfDue(Outbox& out);
+
+  // folding.cc
+  static bool IsCrowded(const Place& place) { return IsCalendar(WindowOf(place.id)) && place.book->crowded(); }
+  uint64_t NextVersion(const Place& place, const Cell& own, uint64_t frame) const;
+  void RenewOwnCell(Index limit);
+  bool MayFold() const;
+  void Fold(Index limit);
+  void HearFold(const Member& from, const Cell& heard, Index limit);
+  Cell& RaiseFold(Index limit, const Cell& to);
+  void CountOverflow(const Cell& heard, Index limit);
 
   // report.cc
   Duration UntilUnitsReturn(Index limit, int64_t units);
@@ -271,12 +288,14 @@ class Keeper {
   std::vector<Member> members_;
   bool has_members_ = false;  // SetMembers() was called
   bool ready_ = false;
+  bool was_ready_ = false;  // stays set after Resign()
   int64_t weight_ = 1;
   uint64_t least_ = 0;  // everybody has confirmed all frames up to this one
   std::array<uint32_t, kWindows> aside_ppm_{};
   int64_t aside_known_ = 0;                 // tick; what was spent until then, the members that are cut off know
   Instant aside_until_ = Instant::Never();  // when the next share that is set aside becomes free
   Instant minority_at_;                     // when this node last saw less than half of the members
+  Instant fold_from_;                       // nothing is folded before it
   uint32_t era_ = 1;
   Instant era_at_;
 

@@ -22,6 +22,9 @@ inline constexpr Duration kSideBack = Duration::Seconds(10);
 inline constexpr Duration kNoticed = Duration::Seconds(7);
 // The longest wait that a client is told while only a share that is set aside keeps its request out.
 inline constexpr Duration kAsideRetry = Duration::Seconds(60);
+// A cell is folded only when it has not changed for this long, and not until the responses to a table have arrived.
+inline constexpr Duration kFoldAge = Duration::Seconds(600);
+inline constexpr Duration kFoldAfterTable = Duration::Seconds(2);
 // After this, what a frame told of minutes has ended everywhere.
 inline constexpr Tick kOverTicks = 62 * kTicksPerSecond;
 inline constexpr int64_t kSlotLeftMsMax = 62'000;

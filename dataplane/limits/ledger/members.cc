@@ -69,6 +69,9 @@ void Keeper::Resign(const Moment& now) {
 
 // A member is removed. The others are told, as they may have adopted it.
 void Keeper::Forget(const Member& member) {
+  if (member.met && !member.folds) {
+    fold_from_ = at_ + kFoldAge;  // version 0.2 does not renew its cells, and it may be back after its upgrade
+  }
   ForgetRunning(member, UINT64_MAX);
   Share(member);
   ended_.push_back(
@@ -149,11 +152,7 @@ void Keeper::Share(const Member& member) {
     const uint64_t owner = IsCalendar(window) ? member.node : member.life;
     for (Cell& cell : place.book->cells()) {
       if (cell.owner == owner && window != Window::kRunning) {
-        cell.changed = 1;
-        if (!place.book->dirty) {
-          place.book->dirty = true;
-          dirty_.push_back(active.limit);
-        }
+        MarkChanged(active.limit, cell);
       }
     }
   }
@@ -317,6 +316,7 @@ void Keeper::CheckReady() {
   if (!ready_) {
     return;
   }
+  was_ready_ = true;
   for (const Active& active : active_) {
     TellEarlier(active.limit);
   }

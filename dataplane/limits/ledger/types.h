@@ -18,6 +18,9 @@ using Index = uint32_t;   // where the words of a limit are; constant while a sn
 inline constexpr int64_t kUnitsMax = int64_t{1} << 48;
 inline constexpr size_t kMembersMax = 64;
 inline constexpr size_t kFrameEntriesMax = 4000;
+// The owner of what former hubs spent together. Its version is a floor, and it replaces all cells up to that version.
+// As a signed number it is the smallest, so it is read from disk first.
+inline constexpr NodeId kFolded = NodeId{1} << 63;
 
 enum class Window : uint8_t {
   kRunning,  // concurrent requests: what runs now

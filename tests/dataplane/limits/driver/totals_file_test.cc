@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "dataplane/limits/ledger/calendar.h"
+#include "tests/dataplane/limits/ledger/churn.h"
 #include "tests/support/table_sizes.h"
 #include "tests/support/temp_dir.h"
 #include "tests/support/test.h"
@@ -13,7 +14,7 @@ namespace aurora::limits {
 namespace {
 
 // The row is what that hub has spent. Leaves have none.
-TEST_CASE("a former hub keeps one row of each limit that it has counted, until the period ends") {
+TEST_CASE("the rows of hubs are deleted when their period ends") {
   constexpr int64_t kUnix = 1'767'571'200;
   constexpr int64_t kDayS = 86'400;
   const aurora::testing::TempDir dir;
@@ -34,6 +35,33 @@ TEST_CASE("a former hub keeps one row of each limit that it has counted, until t
         aurora::testing::TableNames{"total"});
   REQUIRE(file->Forget(kUnix + kDayS).ok());
   CHECK(aurora::testing::GrownTables(before, aurora::testing::SizesOfTables(db)).empty());
+}
+
+TEST_CASE("after 1000 hubs have spent and gone, limits.db has no more rows than after 100") {
+  const aurora::testing::TempDir dir;
+  const std::unique_ptr<TotalsFile> file = TotalsFile::Open(dir.Path("limits.db")).value();
+  quota::Churn churn;
+  churn.on_save = [&](quota::NodeId id, const std::vector<quota::Total>& totals) {
+    REQUIRE((id != 1 || file->Save(totals, 1).ok()));
+  };
+  const auto saved_rows = [&] {
+    churn.Run(10);
+    const std::vector<quota::Total> rows = file->Load().value();
+    int64_t units = 0;
+    for (const quota::Total& row : rows) {
+      units += row.units;
+    }
+    CHECK(units == churn.admitted());
+    CHECK(rows.front().node == quota::kFolded);
+    return rows.size();
+  };
+  churn.Start(1);
+  churn.Spend(1, 1'000'000);
+  churn.Start(2);
+  quota::ComeAndGo(churn, 101, 200);
+  const size_t after_100 = saved_rows();
+  quota::ComeAndGo(churn, 201, 1100);
+  CHECK(saved_rows() <= after_100);
 }
 
 }  // namespace

@@ -1,0 +1,156 @@
+// Keeper: keeps calendar books small while hubs come and go. The oldest cells are replaced by one folded cell, whose
+// version is a floor: it stands for every cell with a version up to it. Source: docs/protocols/ledger.md#former-hubs.
+#include <algorithm>
+#include <functional>
+
+#include "absl/container/inlined_vector.h"
+#include "dataplane/limits/ledger/keeper.h"
+#include "dataplane/limits/ledger/keeper_times.h"
+
+namespace aurora::quota {
+namespace {
+
+// A running hub keeps its cell among the kRecent newest. So it can miss as many other hubs again before it is folded.
+constexpr size_t kKept = 2 * Book::kRecent;
+
+bool IsOfHub(const Cell& cell, uint32_t period) {
+  return cell.slot == period && cell.owner != kFolded && cell.owner != kEarlier;
+}
+
+// The version of the nth newest cell, counted from 1; 0 if there are fewer.
+uint64_t NthNewest(const Book& book, uint32_t period, size_t n) {
+  absl::InlinedVector<uint64_t, 2 * kKept> versions;
+  for (const Cell& cell : book.cells()) {
+    if (IsOfHub(cell, period)) {
+      versions.push_back(cell.version);
+    }
+  }
+  if (versions.size() < n) {
+    return 0;
+  }
+  const auto nth = versions.begin() + static_cast<ptrdiff_t>(n - 1);
+  std::nth_element(versions.begin(), nth, versions.end(), std::greater<>());
+  return *nth;
+}
+
+}  // namespace
+
+// Frame numbers of different hubs are not comparable, so a crowded book is ordered by time. With a slow clock the cell
+// still gets among the recent ones. It need not pass the newest, or one fast clock would drag all others along.
+uint64_t Keeper::NextVersion(const Place& place, const Cell& own, uint64_t frame) const {
+  if (!IsCrowded(place)) {
+    return frame;
+  }
+  uint64_t after = std::max(own.version, NthNewest(*place.book, own.slot, Book::kRecent / 2));
+  for (const Cell& cell : place.book->cells()) {
+    if (cell.owner == kFolded || cell.owner == kEarlier) {
+      after = std::max(after, cell.version);
+    }
+  }
+  return std::max({frame, static_cast<uint64_t>(unix_) * 1000, after + 1});
+}
+
+void Keeper::RenewOwnCell(Index limit) {
+  Book& book = *places_[limit].book;
+  const uint32_t period = period_[size_t(WindowOf(places_[limit].id))];
+  Cell* own = book.Find(node_, period);
+  if (own != nullptr && (book.IsBelowFloor(*own) || own->version < NthNewest(book, period, Book::kRecent + 1))) {
+    Change(limit, *own, own->units);
+  }
+}
+
+// A fold must hold all that the other hubs know below its floor. Version 0.2 would count it in addition to its cells.
+bool Keeper::MayFold() const {
+  return at_ >= fold_from_ && std::all_of(members_.begin(), members_.end(), [&](const Member& member) {
+           const bool settled = member.tabled ? at_ - member.back_at >= kFoldAfterTable : member.lost || member.down;
+           return settled && (member.folds || !member.met);
+         });
+}
+
+void Keeper::Fold(Index limit) {
+  Book& book = *places_[limit].book;
+  if (book.cells().size() <= kKept || !MayFold()) {
+    return;
+  }
+  const uint32_t period = period_[size_t(WindowOf(places_[limit].id))];
+  const auto old = static_cast<uint64_t>(std::max<int64_t>(unix_ * 1000 - kFoldAge.millis(), 0));
+  uint64_t keep_from = std::min(NthNewest(book, period, kKept), old);
+  for (const Cell& cell : book.cells()) {
+    if (cell.slot == period && cell.version < keep_from) {
+      const Member* member = Find(cell.owner);
+      keep_from = cell.owner == node_ || (member != nullptr && member->tabled) ? cell.version : keep_from;
+    }
+  }
+  uint64_t floor = 0;
+  int64_t units = book.Folded(period) == nullptr ? 0 : book.Folded(period)->units;
+  for (const Cell& cell : book.cells()) {
+    if (IsOfHub(cell, period) && cell.version < keep_from) {
+      floor = std::max(floor, cell.version);
+      units += cell.units;
+    }
+  }
+  if (floor > 0) {
+    MarkChanged(limit, RaiseFold(limit, {.owner = kFolded, .version = floor, .units = units, .slot = period}));
+    PlanLazily();
+  }
+}
+
+// A floor that reaches this node's recent cells comes from the other side of a long partition. What changed since the
+// last contact may be missing from that fold, so it moves above the floor: it may count twice, but is not forgotten.
+void Keeper::HearFold(const Member& from, const Cell& heard, Index limit) {
+  Book& book = *places_[limit].book;
+  const Cell* known = book.Folded(heard.slot);
+  if (known != nullptr && heard.version <= known->version && heard.units <= known->units) {
+    return;
+  }
+  const uint64_t recent = NthNewest(book, heard.slot, Book::kRecent);
+  const int64_t contact = std::max<int64_t>((from.contact - kSpread - start_).millis() / kTickMs, 0);
+  for (Cell& cell : book.cells()) {
+    if (ready_ && IsOfHub(cell, heard.slot) && cell.version >= recent && cell.version <= heard.version &&
+        cell.ends > contact) {
+      cell.version = heard.version + 1;
+      cell.unsaved = 1;
+      MarkChanged(limit, cell);
+      PlanNow();
+    }
+  }
+  RaiseFold(limit, heard);
+  Collect(limit);
+  if (ready_) {
+    RenewOwnCell(limit);
+  }
+}
+
+// Floor and units only rise, so hubs that fold at the same time agree. A node never drops its own spending, because it
+// cannot know whether the fold has all of it.
+Cell& Keeper::RaiseFold(Index limit, const Cell& to) {
+  Book& book = *places_[limit].book;
+  Cell& folded = book.Folded(to.slot) != nullptr ? *book.Folded(to.slot) : book.Add(kFolded, to.slot, 0);
+  book.BeginEra(era_);
+  book.Set(folded, std::clamp(to.units, folded.units, kUnitsMax));
+  folded.version = std::max(folded.version, to.version);
+  const uint64_t floor = folded.version;
+  book.Expire([&](const Cell& cell) { return IsOfHub(cell, to.slot) && cell.owner != node_ && cell.version <= floor; });
+  // Saving the fold deletes all rows below its floor, and the own row may be one of them.
+  for (Cell& cell : book.cells()) {
+    if (cell.owner == kFolded || cell.owner == kEarlier || cell.owner == node_) {
+      cell.unsaved = 1;
+    }
+  }
+  Publish(limit);
+  return *book.Folded(to.slot);
+}
+
+// The book has no room for the cell. Its units count without their owner, so a repeated report counts again.
+void Keeper::CountOverflow(const Cell& heard, Index limit) {
+  Book& book = *places_[limit].book;
+  const uint32_t slot = WindowOf(places_[limit].id) == Window::kMinute ? heard.ends : heard.slot;
+  Cell& folded = book.Folded(slot) != nullptr ? *book.Folded(slot) : book.Add(kFolded, slot, heard.ends);
+  book.BeginEra(era_);
+  book.Set(folded, std::min(folded.units + heard.units, kUnitsMax));
+  folded.unsaved = 1;
+  Publish(limit);
+  Collect(limit);
+}
+
+}  // namespace aurora::quota

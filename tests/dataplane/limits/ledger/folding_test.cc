@@ -1,0 +1,266 @@
+#include <algorithm>
+#include <map>
+#include <vector>
+
+#include "dataplane/limits/ledger/calendar.h"
+#include "shared/base/rng.h"
+#include "tests/dataplane/limits/ledger/churn.h"
+#include "tests/support/test.h"
+
+namespace aurora::quota {
+namespace {
+
+void StartThreeHubs(Churn& churn) {
+  for (NodeId id = 1; id <= 3; ++id) {
+    churn.Start(id);
+    churn.Spend(id, 1'000'000);
+  }
+  churn.Run(1);
+}
+
+void RequireSpent(const Churn& churn, int64_t units) {
+  for (const auto& [id, hub] : churn.running()) {
+    CAPTURE(id);
+    REQUIRE(churn.Spent(id) == units);
+  }
+}
+
+bool HasFolded(Churn& churn, NodeId id) {
+  return churn.Cells(id).front().node == kFolded;
+}
+
+// Random joins, departures, kills, returns, restarts and partitions, among at most 16 hubs.
+class RandomChurn {
+ public:
+  // A hub or the larger side of a partition is away for at most `away` starts, the smaller side sees at most 32.
+  RandomChurn(uint64_t seed, int away) : rng_(seed), away_(away) { StartThreeHubs(churn); }
+
+  void Step() {
+    const int side = parted() && small_side_starts_ < 32 ? static_cast<int>(rng_.Below(2)) : 0;
+    const std::vector<NodeId> hubs = HubsOf(side);
+    const NodeId hub = hubs[rng_.Below(hubs.size())];
+    const uint64_t dice = rng_.Below(100);
+    if (dice < 40 && churn.running().size() < 16) {
+      Start(dice < 8 ? Returning(side) : ++last_id_, side);
+    } else if (dice < 80 && hubs.size() > 1) {
+      dice % 2 == 0 ? churn.Kill(hub) : churn.Leave(hub);
+      gone_[hub] = {starts_, side};
+    } else if (dice < 93) {
+      churn.Spend(hub, 1000);
+    } else if (dice < 95 && hubs.size() > 1) {
+      churn.StepDownAndBack(hub);
+    } else if (dice < 96 && !parted()) {
+      RestartAll(hubs);
+    } else if (!parted() && hubs.size() > 1) {
+      churn.CutOff({hubs.begin(), hubs.begin() + static_cast<ptrdiff_t>(1 + rng_.Below(hubs.size() - 1))});
+      heal_at_ = starts_ + 1 + static_cast<int>(rng_.Below(static_cast<uint64_t>(away_)));
+      small_side_starts_ = 0;
+    }
+    churn.Run(5 + static_cast<int>(rng_.Below(5)));
+    if (parted() && starts_ >= heal_at_) {
+      churn.Heal();
+      heal_at_ = 0;
+    }
+  }
+  bool parted() const { return heal_at_ != 0; }
+
+  Churn churn;
+
+ private:
+  struct Gone {
+    int starts = 0;
+    int side = 0;
+  };
+
+  std::vector<NodeId> HubsOf(int side) const {
+    std::vector<NodeId> hubs;
+    for (const auto& [id, hub] : churn.running()) {
+      if (hub.side == side) {
+        hubs.push_back(id);
+      }
+    }
+    return hubs;
+  }
+  // Not across a partition, where nobody knows what a killed hub has not saved. One that returns during a partition
+  // stays away from the other side until it heals.
+  NodeId Returning(int side) {
+    std::vector<NodeId> ids;
+    for (const auto& [id, gone] : gone_) {
+      if (gone.side == side && std::max(starts_, heal_at_) - gone.starts <= away_) {
+        ids.push_back(id);
+      }
+    }
+    return ids.empty() ? ++last_id_ : ids[rng_.Below(ids.size())];
+  }
+  void Start(NodeId id, int side) {
+    gone_.erase(id);
+    ++starts_;
+    small_side_starts_ += side;
+    churn.Start(id, side);
+    churn.Spend(id, static_cast<int64_t>(1 + rng_.Below(1000)));
+  }
+  void RestartAll(const std::vector<NodeId>& hubs) {
+    churn.Run(11);  // every hub saves
+    for (const NodeId id : hubs) {
+      churn.Kill(id);
+    }
+    for (const NodeId id : hubs) {
+      churn.Start(id);
+    }
+  }
+
+  Rng rng_;
+  const int away_;
+  std::map<NodeId, Gone> gone_;
+  NodeId last_id_ = 3;
+  int starts_ = 0;
+  int heal_at_ = 0;
+  int small_side_starts_ = 0;
+};
+
+TEST_CASE("after 1000 hubs have spent and gone, books and tables are no larger than after 100") {
+  Churn churn;
+  size_t table = 0;
+  churn.on_frame = [&](NodeId, const Head& head, std::vector<Entry>& entries) {
+    table = head.kind == Head::Kind::kTable ? std::max(table, entries.size()) : table;
+  };
+  StartThreeHubs(churn);
+  ComeAndGo(churn, 101, 200);
+  const size_t cells_after_100 = churn.Cells(1).size();
+  const size_t table_after_100 = std::exchange(table, 0);
+  for (NodeId id = 201; id <= 1100; ++id) {
+    ComeAndGo(churn, id, id);
+    RequireSpent(churn, churn.admitted());
+  }
+  CHECK(churn.admitted() == 3'000'000 + (101 + 1100) * 500);
+  CHECK(churn.Cells(1).size() <= cells_after_100);
+  CHECK(table <= table_after_100);
+}
+
+TEST_CASE("totals stay exact while no hub misses more than 32 others") {
+  for (uint64_t seed = 1; seed <= 2; ++seed) {
+    RandomChurn random(seed, 32);
+    for (int step = 0; step < 700 || random.parted(); ++step) {
+      CAPTURE(seed, step);
+      random.Step();
+      if (!random.parted()) {
+        RequireSpent(random.churn, random.churn.admitted());
+      }
+    }
+    CHECK(HasFolded(random.churn, random.churn.running().begin()->first));
+  }
+}
+
+TEST_CASE("no spending is forgotten when hubs miss hundreds of others") {
+  for (uint64_t seed = 1; seed <= 2; ++seed) {
+    RandomChurn random(seed, 250);
+    for (int step = 0; step < 700 || random.parted(); ++step) {
+      CAPTURE(seed, step);
+      random.Step();
+      for (const auto& [id, hub] : random.churn.running()) {
+        REQUIRE((random.parted() || random.churn.Spent(id) >= random.churn.admitted()));
+      }
+    }
+  }
+}
+
+TEST_CASE("a hub that returns after its cell was folded counts only its own spending twice") {
+  Churn churn;
+  StartThreeHubs(churn);
+  ComeAndGo(churn, 101, 300);
+  churn.Start(121);
+  RequireSpent(churn, churn.admitted() + 121);
+}
+
+TEST_CASE("a fold from the other side of a long partition keeps what former hubs spent on this side") {
+  Churn churn;
+  StartThreeHubs(churn);
+  churn.CutOff({3});
+  ComeAndGo(churn, 11, 42, 1);
+  ComeAndGo(churn, 101, 300);
+  churn.Heal();
+  churn.Run(10);
+  RequireSpent(churn, churn.admitted() + 1'000'000);  // hub 3 was folded while it ran
+}
+
+TEST_CASE("with 16 hubs and 32 former ones nothing is folded or renewed") {
+  Churn churn;
+  for (NodeId id = 1; id <= 16; ++id) {
+    churn.Start(id);
+    churn.Spend(id, 1);
+  }
+  churn.Run(1);
+  const uint64_t version = churn.Cells(1).front().version;
+  ComeAndGo(churn, 101, 132);
+  churn.Run(700);
+  CHECK(churn.Cells(1).size() == 48);
+  CHECK(churn.Cells(1).front().version == version);
+}
+
+TEST_CASE("nothing is folded while a member runs version 0.2") {
+  Churn churn;
+  churn.on_frame = [](NodeId from, const Head&, std::vector<Entry>& entries) {
+    std::erase_if(entries, [&](const Entry& entry) { return from == 3 && entry.owner == kFolded; });
+    for (Entry& entry : entries) {
+      entry.version = from == 3 && entry.limit == kMemberEntry ? 0 : entry.version;
+    }
+  };
+  StartThreeHubs(churn);
+  ComeAndGo(churn, 101, 220);
+  CHECK_FALSE(HasFolded(churn, 1));
+  churn.Leave(3);
+  churn.Run(590);
+  CHECK_FALSE(HasFolded(churn, 1));
+  churn.Run(20);
+  CHECK(HasFolded(churn, 1));
+  RequireSpent(churn, churn.admitted());
+}
+
+TEST_CASE("a single stable hub folds the hubs that visit it") {
+  Churn churn;
+  churn.Start(1);
+  for (NodeId id = 101; id <= 339; id += 2) {
+    ComeAndGo(churn, id, id);
+  }
+  CHECK(HasFolded(churn, 1));
+  RequireSpent(churn, churn.admitted());
+}
+
+TEST_CASE("a sender's own report counts even if its frame number is below the floor") {
+  Cluster cluster(2, {Churn::kLimit});
+  const uint32_t period = PeriodAt(Window::kMonth, Cluster::kUnix);
+  cluster.Start(0, {{Churn::kLimit.id, period, kFolded, 500, 1'000'000}});
+  cluster.Run(2000);
+  for (int i = 0; i < 2; ++i) {
+    Outbox out;
+    const Entry entry{.limit = Churn::kLimit.id, .slot = period, .units = 7 + i};
+    cluster[0].keeper->Receive(cluster.now(), 101, {.kind = Head::Kind::kTable, .life = 99, .number = 5}, {&entry, 1},
+                               out);
+    CHECK(cluster[0].Left() == Churn::kLimit.max - 507 - i);
+  }
+}
+
+TEST_CASE("spending that a full book has no cell for still counts") {
+  const Window window = GENERATE(Window::kMinute, Window::kMonth);
+  Cluster cluster(2, {{Id(1, window), 10'000}});
+  for (uint64_t owner = 1000; owner < 10'000; ++owner) {
+    Outbox out;
+    const Entry entry{Id(1, window), PeriodAt(window, Cluster::kUnix), 1, owner, 30'000, 1};
+    cluster[0].keeper->Receive(cluster.now(), 101, {.kind = Head::Kind::kTablePart, .life = 2}, {&entry, 1}, out);
+  }
+  CHECK(cluster[0].Left() == 1000);
+  cluster.Run(31'000);
+  CHECK(cluster[0].Left() == (window == Window::kMinute ? 10'000 : 1000));
+}
+
+TEST_CASE("a hub that was a leaf for a while counts its own spending once") {
+  Churn churn;
+  StartThreeHubs(churn);
+  churn.StepDownAndBack(1);
+  churn.Spend(1, 5);
+  churn.Run(1);
+  RequireSpent(churn, 3'000'005);
+}
+
+}  // namespace
+}  // namespace aurora::quota
