@@ -185,13 +185,17 @@ void Keeper::HearCell(const Cell& heard, LimitId id) {
   const Index limit = PlaceOf(id);
   Book& book = Open(limit);
   Cell* cell = book.Find(heard.owner, heard.slot);
-  if (cell == nullptr) {
+  const bool known = cell != nullptr;
+  if (!known) {
     if (book.cells().size() >= Book::kCellsMax && heard.owner != kEarlier) {
       CountOverflow(heard, limit);
       return;
     }
     cell = &book.Add(heard.owner, heard.slot, heard.ends);
-  } else if (heard.version <= cell->version) {
+  } else if (cell->ends == 0) {
+    cell->ends = heard.ends;  // a calendar cell from disk, which a running node knows too
+  }
+  if (known && heard.version <= cell->version) {
     return;
   }
   cell->version = heard.version;
