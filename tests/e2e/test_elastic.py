@@ -59,14 +59,21 @@ def test_the_share_of_a_killed_node_is_set_aside_and_then_free(cluster):
 
 
 def test_the_logs_of_members_are_verified_after_thousands_of_nodes_have_left(cluster):
-    rows = [{"uid": f"gone{i:028}", "at": int(time.time()) * 1000} for i in range(4000)]
-    for node in cluster.nodes:
-        with closing(sqlite3.connect(f"{node.state}/aurora.db", timeout=30)) as db, db:
-            db.executemany("INSERT INTO audit_mark VALUES (:uid, :uid, 1, zeroblob(32), :at)", rows)
+    def remember(nodes, numbers):
+        rows = [{"uid": f"gone{i:028}", "at": int(time.time()) * 1000} for i in numbers]
+        for node in nodes:
+            with closing(sqlite3.connect(f"{node.state}/aurora.db", timeout=30)) as db, db:
+                db.executemany("INSERT INTO audit_mark VALUES (:uid, :uid, 1, zeroblob(32), :at)", rows)
+
+    def verify():
+        return json.loads(cluster.nodes[0].ctl("audit", "verify", check=False).stdout)
 
     def verified():
-        result = json.loads(cluster.nodes[0].ctl("audit", "verify", check=False).stdout)
+        result = verify()
         gaps = [part for part in result["nodes"] if part["node_id"].startswith("gone") and "not copied" in part["error"]]
         return {log["node_id"] for log in result["logs"]} & {"n1", "n2", "n3"}, len(gaps)
 
-    eventually(verified, ({"n1", "n2", "n3"}, len(rows)), 30)
+    remember(cluster.nodes, range(4000))
+    eventually(verified, ({"n1", "n2", "n3"}, 4000), 30)
+    remember(cluster.nodes[1:2], range(4000, 10_000))  # more than its response can hold
+    eventually(lambda: [part["node_id"] for part in verify()["nodes"] if "marks" in part["error"]], ["n2"], 30)

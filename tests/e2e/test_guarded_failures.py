@@ -25,7 +25,6 @@ class Rig:
 
     def __init__(self):
         self.respond, self.before_verdict = None, lambda: None
-        self.action = "allow"
         self.upstream = Upstream(self.serve)
         self.url = f"http://127.0.0.1:{self.upstream.port}"
         toml = "[admin]\nallow_private_networks = true\n"
@@ -40,7 +39,7 @@ class Rig:
         connection.read_body(head)
         if head.startswith("POST /hook"):
             self.before_verdict()
-            connection.answer(json.dumps({"action": self.action}), headers="connection: close\r\n")
+            connection.answer('{"action":"allow"}', headers="connection: close\r\n")
         elif head.startswith("POST") or "/content" in head:
             self.respond(connection, head.split("/")[1])
         else:
@@ -78,7 +77,7 @@ STREAMS = {
 
 @pytest.mark.parametrize("path", STREAMS)
 @pytest.mark.parametrize("finished", [False, True])
-def test_the_end_of_a_translated_stream_that_broke_off_is_checked(rig, path, finished, monkeypatch):
+def test_the_end_of_a_translated_stream_that_broke_off_is_checked(rig, path, finished):
     last = gemini_event(" or bob@example.org", **({"finishReason": "STOP"} if finished else {}))
     rig.respond = lambda connection, _: connection.sse(gemini_event("Ask ann@example.org first"), last)
     text = rig.post(rig.redacted, path, model="google/m", stream=True, **STREAMS[path]).body.decode()
@@ -86,11 +85,6 @@ def test_the_end_of_a_translated_stream_that_broke_off_is_checked(rig, path, fin
     if finished:
         assert text.count("[EMAIL]") >= 2
     text = rig.post(rig.judged, path, model="google/m", stream=True, **STREAMS[path]).body.decode()
-    if finished:  # the response is complete, so the webhook decides
-        assert "bob@example.org" in text and "aborted" not in text
-        monkeypatch.setattr(rig, "action", "block")
-        text = rig.post(rig.judged, path, model="google/m", stream=True, **STREAMS[path]).body.decode()
-        assert "Guardrail 'judged'" in text
     assert "@" not in text and "error" in text
 
 

@@ -119,7 +119,7 @@ struct AuditSurvey {
   std::string selected;                                   // a node id; "": all
   std::map<std::string, std::vector<audit::Mark>> marks;  // by uid
   std::set<std::string> uids;                             // of the members that responded
-  std::set<std::string> silent;                           // node ids of the others
+  std::map<std::string, std::string> silent;              // why the others did not, by node id
 
   void Add(const v1::AuditMarksResponse& response) {
     for (const v1::AuditMark& mark : response.remembered()) {
@@ -200,7 +200,14 @@ absl::StatusOr<bool> VerifyGone(AuditKeeper& keeper, const AuditSurvey& survey, 
   return any;
 }
 
-void Conclude(v1::VerifyAuditResponse* all) {
+void Conclude(const AuditSurvey& survey, v1::VerifyAuditResponse* all) {
+  // Without a member's marks a rewritten log could pass.
+  for (v1::NodePart& part : *all->mutable_nodes()) {
+    if (const auto why = survey.silent.find(part.node_id()); why != survey.silent.end() && part.trouble().empty()) {
+      part.set_trouble("its marks of the other logs are missing: " + why->second);
+      part.set_error(part.trouble());
+    }
+  }
   const auto& logs = all->logs();
   const auto& nodes = all->nodes();
   all->set_good(std::all_of(logs.begin(), logs.end(), [](const auto& log) { return log.wrong() == 0; }));
@@ -350,7 +357,7 @@ void Handlers::Handle(const Caller&, const v1::VerifyAuditRequest& r, Reply<v1::
   auto finish = std::make_shared<Reply<Response>>(
       WithCopies(*worker_, std::move(reply), [this, survey](Response* all) -> absl::StatusOr<bool> {
         AURORA_ASSIGN_OR_RETURN(const bool any, VerifyGone(chores_->audit(), *survey, all));
-        Conclude(all);
+        Conclude(*survey, all);
         return any;
       }));
   const auto check = [this, survey, finish] {
@@ -373,7 +380,7 @@ void Handlers::Handle(const Caller&, const v1::VerifyAuditRequest& r, Reply<v1::
         if (v1::AuditMarksResponse marks; answer.ok() && marks.ParseFromString(*answer)) {
           survey->Add(marks);
         } else {
-          survey->silent.insert(node_id);
+          survey->silent[node_id] = answer.ok() ? "its response cannot be read" : Std(answer.status().message());
         }
       }
       check();
