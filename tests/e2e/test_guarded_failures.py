@@ -23,7 +23,7 @@ def gemini_event(text, **more):
 class Rig:
     """Its provider closes each connection after one response, whether that is complete or not."""
 
-    def __init__(self):
+    def __init__(self, more_toml="", **env):
         self.respond, self.before_verdict = None, lambda: None
         self.upstream = Upstream(self.serve)
         self.url = f"http://127.0.0.1:{self.upstream.port}"
@@ -31,7 +31,7 @@ class Rig:
         for name, kind in (("first", "openai"), ("second", "openai"), ("google", "gemini"), ("claude", "anthropic")):
             toml += f'[providers.{name}]\ntype = "{kind}"\nbase_url = "{self.url}/{name}"\napi_key = "k"\n'
             toml += f'models = ["m"]\n[providers.{name}.resilience]\nmax_retries = 1\nbreaker_failures = 0\n'
-        self.node = Node(toml=toml, AURORA_SERVER_LOOPS="1")
+        self.node = Node(toml=toml + more_toml, AURORA_SERVER_LOOPS="1", **env)
 
     def serve(self, connection):
         if (head := connection.read_head()) is None:
@@ -86,6 +86,25 @@ def test_the_end_of_a_translated_stream_that_broke_off_is_checked(rig, path, fin
         assert text.count("[EMAIL]") >= 2
     text = rig.post(rig.judged, path, model="google/m", stream=True, **STREAMS[path]).body.decode()
     assert "@" not in text and "error" in text
+
+
+def test_a_held_stream_that_stalls_after_a_keep_alive_ends_with_an_error_and_is_billed():
+    def respond(connection, _):
+        connection.sse(chat_event("word " * 100), chat_event("", "stop"))
+        connection.wait_closed(30)
+
+    own = Rig('[providers.first.timeouts]\nidle = "2s"\n', AURORA_SERVER_KEEPALIVE_INTERVAL="100ms")
+    own.respond = respond
+    try:
+        own.node.start()
+        secret = own.key("judged", "webhook", url=f"{own.url}/hook")
+        text = own.post(secret, "/v1/messages", model="first/m", stream=True, messages=HI, max_tokens=999).body.decode()
+        assert text.startswith(": keep-alive") and "provider_timeout" in text and "message_stop" not in text
+        (row,) = until(lambda: admin(own.node, "GET", "usage/log").json()["entries"], "the request is logged", 30)
+        assert row["outcome"] == "timeout" and row["output_tokens"] > 50
+    finally:
+        own.node.stop()
+        own.upstream.stop()
 
 
 def test_a_fallback_does_not_send_what_a_webhook_has_held_of_the_failed_attempt(rig):

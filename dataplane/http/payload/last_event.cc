@@ -28,26 +28,7 @@ bool BeginsWithName(std::string_view text, std::string_view end_marks) {
   });
 }
 
-// The text from the value of the next member with this name; "" if there is none. Quotes in strings are escaped.
-std::string_view AfterMemberName(std::string_view text, std::string_view name) {
-  text.remove_prefix(std::min(text.find(name), text.size()));
-  TakeFieldName(text, name);
-  return text;
-}
-
 }  // namespace
-
-// Google has no last event. A stream with one candidate ends with its finish reason; with several, only the request
-// says how many must finish.
-bool LastEventWatch::EndsCandidates(std::string_view raw) {
-  for (std::string_view rest = raw; !rest.empty() && !several_candidates_;) {
-    rest = AfterMemberName(rest, R"("index":)");
-    several_candidates_ = !rest.empty() && rest.front() != '0';
-  }
-  const std::string_view reason = AfterMemberName(raw, R"("finishReason":)");
-  return !several_candidates_ && reason.size() > 1 && reason[0] == '"' && reason[1] != '"' &&
-         !reason.starts_with(R"("FINISH_REASON_UNSPECIFIED)");
-}
 
 void LastEventWatch::Read(std::string_view raw) {
   if (raw.starts_with('\0')) [[unlikely]] {
@@ -69,7 +50,7 @@ void LastEventWatch::Read(std::string_view raw) {
   } else if (TakeFieldName(raw, R"({"type":)")) {
     seen_ = raw.starts_with('"') && BeginsWithName(raw.substr(1), "\"");
   } else {
-    seen_ = raw.starts_with(R"({"candidates":)") ? EndsCandidates(raw) : raw.starts_with("[DONE]");
+    seen_ = raw.starts_with("[DONE]");
   }
 }
 

@@ -1,7 +1,8 @@
 // LastEventWatch: recognizes the event after which a stream has nothing more to say, so that a connection that fails
 // afterwards is no error. It needs no protocol, because /p/ does not always name one.
-// Source: the streams of OpenAI, Anthropic, Cohere, Google and Amazon. Thread: pure. Memory: two flags.
-// Always: in doubt a stream has not ended.
+// Source: the streams of OpenAI, Anthropic, Cohere and Amazon. Thread: pure.
+// Always: in doubt a stream has not ended. Google has no last event: usage or another candidate may follow a finish
+// reason.
 #pragma once
 
 #include <string_view>
@@ -16,10 +17,7 @@ class LastEventWatch {
   bool seen() const { return seen_; }
 
  private:
-  bool EndsCandidates(std::string_view raw);
-
-  bool seen_ : 1 = false;
-  bool several_candidates_ : 1 = false;
+  bool seen_ = false;
 };
 
 }  // namespace aurora::llm

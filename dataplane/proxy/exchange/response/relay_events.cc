@@ -221,7 +221,8 @@ bool ResponseRelay::has_last_event() const {
 bool ResponseRelay::Break(const llm::ApiError& error, Outbox& out) {
   bool complete = has_last_event() && !(event_dropped_ && event_withheld_);
   std::string_view last_events;
-  if (filters_.translates_response() && client_.events() && !filters_.waiting()) {
+  // Before streaming has begun the client has only keep-alives, however far the translation has come.
+  if (streaming_ && filters_.translates_response() && client_.events() && !filters_.waiting()) {
     // A translation ends the stream in the client's protocol. Its events may repeat the text, so they are filtered too.
     translation::Translation& translation = *filters_.translation();
     const bool finished = translation.finished();

@@ -307,7 +307,7 @@ bool ResponseRelay::FinishUsage() {
   // The text of a response that is no stream has not been counted, but it is most of the response.
   const bool whole = reading_ != Reading::kEvents && reading_ != Reading::kLongEvent;
   if (!meter_.reported() && whole && accepted_ && request_.rules().action == routes::Action::kGenerate) [[unlikely]] {
-    unreported_ = record_.status < 300 ? record_.response_bytes : 0;
+    unreported_ = std::max<uint64_t>(unreported_, record_.status < 300 ? record_.response_bytes : 0);
   }
   return meter_.reported();
 }

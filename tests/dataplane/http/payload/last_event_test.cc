@@ -22,8 +22,7 @@ TEST_CASE("the last event of each protocol ends a stream until another event fol
   for (const std::string_view last :
        {"data: [DONE]\n\n", "data:[DONE]\r\n\r\n", "\n: ping\nevent: message_stop\ndata: {}\n\n",
         "event:response.completed\r\n", "event: response.incomplete\n", "event: response.failed\n",
-        "event: message-end\n", R"(data: {"type":"message-end","delta":{}})",
-        R"(data: {"candidates": [{"content": {},"finishReason": "STOP","index": 0}]})"}) {
+        "event: message-end\n", R"(data: {"type":"message-end","delta":{}})"}) {
     INFO(last);
     CHECK(EndsStream({"data: {}\n\n", last}));
     CHECK(EndsStream({last, ": keep-alive\n\n"}));
@@ -35,14 +34,11 @@ TEST_CASE("an event that only resembles the last one does not end a stream") {
   for (const std::string_view event :
        {"", ":", "event: message_stop", "event: message_stopped\n", "event: content_block_stop\n", "[DONE]\n\n",
         R"(data: {"text":"data: [DONE]"})", R"(data: {"type":"response.completed.x"})",
-        R"(data: {"candidates":[{"content":{"parts":[{"text":"\"finishReason\":\"STOP\""}]}}]})",
-        R"(data: {"candidates":[{"finishReason":null}]})", R"(data: {"candidates":[{"finishReason":""}]})",
-        R"(data: {"candidates":[{"finishReason":"FINISH_REASON_UNSPECIFIED"}]})"}) {
+        R"(data: {"candidates":[{"content":{"parts":[{"functionCall":{"args":{"finishReason":"done"}}}]}}]})",
+        R"(data: {"candidates":[{"finishReason":"STOP","index":0}]})"}) {
     INFO(event);
     CHECK_FALSE(EndsStream({event}));
   }
-  CHECK_FALSE(EndsStream({R"(data: {"candidates":[{"index":0},{"index":1}]})",
-                          R"(data: {"candidates":[{"finishReason":"STOP","index":0}]})"}));
 }
 
 }  // namespace aurora::llm
