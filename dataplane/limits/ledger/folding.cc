@@ -59,6 +59,34 @@ void Keeper::RenewOwnCell(Index limit) {
   }
 }
 
+// With a slow clock, others may have a higher version of this node's cell: from an earlier run, or from HearFold. They
+// would ignore what it reports.
+void Keeper::OvertakeEarlier(const Cell& heard, LimitId id) {
+  const auto found = place_of_.find(id);
+  if (found == place_of_.end() || places_[*found].book == nullptr || !IsCrowded(places_[*found])) {
+    return;
+  }
+  Book& book = *places_[*found].book;
+  Cell* own = book.Find(node_, heard.slot);
+  if (own == nullptr || heard.version < own->version) {
+    return;
+  }
+  if (heard.version > own->version || heard.units != own->units + book.Earlier(heard.slot)) {
+    own->version = heard.version;
+    Change(*found, *own, own->units);
+  }
+}
+
+// Version 0.2 never renewed a cell, so in its limits.db the oldest are those of hubs that are about to start too.
+void Keeper::DelayFirstFold() {
+  for (const Active& active : active_) {
+    const Book::Cells& cells = places_[active.limit].book->cells();
+    if (cells.size() > kKept && cells.front().owner != kFolded) {
+      fold_from_ = at_ + kFoldAge;
+    }
+  }
+}
+
 // A fold must hold all that the other hubs know below its floor. Version 0.2 would count it in addition to its cells.
 bool Keeper::MayFold() const {
   return at_ >= fold_from_ && std::all_of(members_.begin(), members_.end(), [&](const Member& member) {
@@ -78,7 +106,8 @@ void Keeper::Fold(Index limit) {
   for (const Cell& cell : book.cells()) {
     if (cell.slot == period && cell.version < keep_from) {
       const Member* member = Find(cell.owner);
-      keep_from = cell.owner == node_ || (member != nullptr && member->tabled) ? cell.version : keep_from;
+      const bool renews = member != nullptr && member->tabled && cell.units > 0;  // not an earlier run's empty cell
+      keep_from = cell.owner == node_ || renews ? cell.version : keep_from;
     }
   }
   uint64_t floor = 0;
@@ -95,9 +124,21 @@ void Keeper::Fold(Index limit) {
   }
 }
 
+// What this node would have folded up to the floor of `fold`. A member's cell may have a newer version on its way.
+int64_t Keeper::FormerUnitsUpTo(const Book& book, const Cell& fold) {
+  int64_t units = 0;
+  for (const Cell& cell : book.cells()) {
+    if (cell.slot == fold.slot && cell.version <= fold.version && cell.owner != kEarlier && cell.owner != node_ &&
+        Find(cell.owner) == nullptr) {
+      units += cell.units;
+    }
+  }
+  return units;
+}
+
 // A floor that reaches this node's recent cells comes from the other side of a long partition. What changed since the
 // last contact may be missing from that fold, so it moves above the floor: it may count twice, but is not forgotten.
-void Keeper::HearFold(const Member& from, const Cell& heard, Index limit) {
+void Keeper::HearFold(const Member& from, const Head& head, const Cell& heard, Index limit) {
   Book& book = *places_[limit].book;
   const Cell* known = book.Folded(heard.slot);
   if (known != nullptr && heard.version <= known->version && heard.units <= known->units) {
@@ -105,16 +146,27 @@ void Keeper::HearFold(const Member& from, const Cell& heard, Index limit) {
   }
   const uint64_t recent = NthNewest(book, heard.slot, Book::kRecent);
   const int64_t contact = std::max<int64_t>((from.contact - kSpread - start_).millis() / kTickMs, 0);
+  // Hubs whose links are not back yet still fold without these cells, so just above the floor would not be enough.
+  const auto not_yet_old = static_cast<uint64_t>(std::max<int64_t>(unix_ * 1000 - kFoldAge.millis() / 2, 0));
   for (Cell& cell : book.cells()) {
     if (ready_ && IsOfHub(cell, heard.slot) && cell.version >= recent && cell.version <= heard.version &&
         cell.ends > contact) {
-      cell.version = heard.version + 1;
+      cell.version = std::max(heard.version + 1, not_yet_old);
       cell.unsaved = 1;
       MarkChanged(limit, cell);
       PlanNow();
     }
   }
-  RaiseFold(limit, heard);
+  // This node may have learned of former hubs over a link that the sender does not have back yet. During a table it
+  // cannot tell, because the newer versions of its cells follow the fold.
+  Cell fold = heard;
+  if (ready_ && from.tabled && head.kind == Head::Kind::kNews) {
+    fold.units = std::max(heard.units, FormerUnitsUpTo(book, heard));
+  }
+  if (Cell& folded = RaiseFold(limit, fold); fold.units > heard.units) {
+    MarkChanged(limit, folded);
+    PlanNow();
+  }
   Collect(limit);
   if (ready_) {
     RenewOwnCell(limit);

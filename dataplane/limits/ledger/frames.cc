@@ -134,19 +134,20 @@ void Keeper::Hear(const Member& from, const Head& head, const Entry& entry) {
     }
     heard.slot = 0;
   } else {
-    HearCalendarCell(from, heard, entry);
+    HearCalendarCell(from, head, heard, entry);
     return;
   }
   HearCell(heard, entry.limit);
 }
 
-void Keeper::HearCalendarCell(const Member& from, Cell heard, const Entry& entry) {
+void Keeper::HearCalendarCell(const Member& from, const Head& head, Cell heard, const Entry& entry) {
   const uint32_t period = period_[size_t(WindowOf(entry.limit))];
   if (entry.slot != period && entry.slot != period + 1) {
     return;
   }
   if (heard.owner == node_) {
     if (heard.version > earlier_until_ && was_ready_) {
+      OvertakeEarlier(heard, entry.limit);
       return;  // this life said so itself
     }
     // If the clock was set back between two lives: what this one will say must be newer.
@@ -162,7 +163,7 @@ void Keeper::HearCalendarCell(const Member& from, Cell heard, const Entry& entry
   const Index limit = PlaceOf(entry.limit);
   Book& book = Open(limit);
   if (heard.owner == kFolded) {
-    HearFold(from, heard, limit);
+    HearFold(from, head, heard, limit);
     return;
   }
   if (const Cell* folded = book.Folded(heard.slot); folded != nullptr && entry.owner == 0) {

@@ -226,7 +226,7 @@ class Keeper {
   void HearMembers(NodeId from, std::span<const Entry> entries);
   void HearHead(Member& from, const Head& head);
   void Hear(const Member& from, const Head& head, const Entry& entry);
-  void HearCalendarCell(const Member& from, Cell heard, const Entry& entry);
+  void HearCalendarCell(const Member& from, const Head& head, Cell heard, const Entry& entry);
   void HearCell(const Cell& heard, LimitId id);
   void HearMember(NodeId from, const Entry& entry);
   void Adopt(const Entry& entry);
@@ -247,9 +247,12 @@ class Keeper {
   static bool IsCrowded(const Place& place) { return IsCalendar(WindowOf(place.id)) && place.book->crowded(); }
   uint64_t NextVersion(const Place& place, const Cell& own, uint64_t frame) const;
   void RenewOwnCell(Index limit);
+  void OvertakeEarlier(const Cell& heard, LimitId id);
+  void DelayFirstFold();
   bool MayFold() const;
   void Fold(Index limit);
-  void HearFold(const Member& from, const Cell& heard, Index limit);
+  int64_t FormerUnitsUpTo(const Book& book, const Cell& fold);
+  void HearFold(const Member& from, const Head& head, const Cell& heard, Index limit);
   Cell& RaiseFold(Index limit, const Cell& to);
   void CountOverflow(const Cell& heard, Index limit);
 

@@ -7,6 +7,8 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
+#include <utility>
 #include <vector>
 
 #include "dataplane/limits/ledger/driver.h"
@@ -26,7 +28,11 @@ class Churn {
     std::vector<NodeId> members;
   };
 
-  Moment now() const { return {Instant::FromMicros(5'000'000 + ms_ * 1000), Cluster::kUnix + ms_ / 1000}; }
+  // By the clock of the hub that is being called.
+  Moment now() const {
+    const int64_t behind_s = called_ == slow_hub ? 600 : 0;
+    return {Instant::FromMicros(5'000'000 + ms_ * 1000), Cluster::kUnix + ms_ / 1000 - behind_s};
+  }
   const std::map<NodeId, Hub>& running() const { return running_; }
   int64_t admitted() const { return admitted_; }
   int64_t Spent(NodeId id) const { return running_.at(id).keeper->Explain(now(), running_.at(id).place).spent; }
@@ -46,6 +52,7 @@ class Churn {
 
   // From its disk, if it has run before.
   void Start(NodeId id, int side = 0) {
+    called_ = id;
     Hub& hub = running_[id];
     hub.side = side;
     hub.words = std::make_unique<Words>(1);
@@ -64,6 +71,21 @@ class Churn {
     if (hub.keeper->ready() && Admission(*hub.words, 0).Admit({&booking, 1}).kind == Verdict::Kind::kAdmitted) {
       admitted_ += units;
     }
+  }
+  // A request that is reported, and then refunded in full.
+  void SpendAndRefund(NodeId id) {
+    const Hub& hub = running_.at(id);
+    Booking booking{.limit = hub.place, .units = 500};
+    Admission admission(*hub.words, 0);
+    if (admission.Admit({&booking, 1}).kind == Verdict::Kind::kAdmitted) {
+      Run(1);
+      admission.Settle(booking, 0);
+    }
+  }
+  void WriteRow(NodeId id, const Total& row) { disks_[id][static_cast<int64_t>(row.node)] = row; }
+  void Link(NodeId a, NodeId b) {
+    blocked.erase(std::minmax(a, b));
+    Call(a, [&](Keeper& keeper, Outbox& out) { keeper.Connected(now(), b, out); });
   }
   void Leave(NodeId id) {
     Run(1);
@@ -122,6 +144,8 @@ class Churn {
     }
   }
 
+  NodeId slow_hub = UINT64_MAX;                 // its clock is 10 minutes behind
+  std::set<std::pair<NodeId, NodeId>> blocked;  // links that lose all frames; the lower id first
   std::function<void(NodeId, const std::vector<Total>&)> on_save;
   std::function<void(NodeId from, const Head&, std::vector<Entry>&)> on_frame;
 
@@ -183,6 +207,7 @@ class Churn {
     }
   }
   void Call(NodeId id, const std::function<void(Keeper&, Outbox&)>& call) {
+    called_ = id;
     Outbox out;
     call(*running_.at(id).keeper, out);
     for (const Envelope& envelope : out.envelopes) {
@@ -194,6 +219,7 @@ class Churn {
     for (; !frames_.empty(); frames_.pop_front()) {
       Frame& frame = frames_.front();
       if (!running_.contains(frame.from) || !running_.contains(frame.to) ||
+          blocked.contains(std::minmax(frame.from, frame.to)) ||
           running_.at(frame.from).side != running_.at(frame.to).side) {
         continue;
       }
@@ -208,6 +234,7 @@ class Churn {
   std::map<NodeId, Hub> running_;
   std::map<NodeId, std::map<int64_t, Total>> disks_;  // in the order of limits.db
   std::deque<Frame> frames_;
+  NodeId called_ = 0;
   int64_t ms_ = 0;
   Life lives_ = uint64_t{1} << 32;
   int64_t admitted_ = 0;

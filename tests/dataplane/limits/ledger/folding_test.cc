@@ -183,6 +183,88 @@ TEST_CASE("a fold from the other side of a long partition keeps what former hubs
   RequireSpent(churn, churn.admitted() + 1'000'000);  // hub 3 was folded while it ran
 }
 
+TEST_CASE("what former hubs spent in a long partition survives links that return one by one") {
+  const int wait_s = GENERATE(range(0, 4));
+  Churn churn;
+  StartThreeHubs(churn);
+  churn.CutOff({3});
+  churn.Start(11, 1);
+  churn.Spend(11, 50'000);
+  churn.Leave(11);
+  for (NodeId id = 101; id <= 300; ++id) {  // quickly, so that cells keep getting old enough to be folded
+    churn.Start(id);
+    churn.Spend(id, 10);
+    churn.Leave(id);
+  }
+  churn.Run(wait_s);
+  churn.blocked = {{2, 3}};
+  churn.Heal();
+  churn.Run(1);
+  churn.Link(3, 2);
+  churn.Run(20);
+  RequireSpent(churn, churn.admitted() + 1'000'000);  // hub 3 was folded while it ran
+}
+
+TEST_CASE("the first hub that starts with the rows of version 0.2 does not fold the others") {
+  Churn churn;
+  StartThreeHubs(churn);
+  churn.Run(11);
+  const auto version = static_cast<uint64_t>(churn.now().unix_seconds) * 1000;
+  for (NodeId id = 1; id <= 3; ++id) {
+    churn.Leave(id);
+    for (NodeId former = 101; former <= 200; ++former) {
+      churn.WriteRow(id, {Churn::kLimit.id, PeriodAt(Window::kMonth, Cluster::kUnix), former, 1, version + former});
+    }
+  }
+  churn.Run(3600);
+  for (NodeId id = 1; id <= 3; ++id) {
+    churn.Start(id);
+    churn.Run(10);
+  }
+  churn.Run(610);
+  CHECK(HasFolded(churn, 1));
+  RequireSpent(churn, churn.admitted() + 100);
+}
+
+TEST_CASE("a hub with a slow clock that restarts while it is cut off is heard again") {
+  Churn churn;
+  churn.slow_hub = 3;
+  StartThreeHubs(churn);
+  ComeAndGo(churn, 101, 160);
+  churn.Spend(3, 5);
+  churn.Run(11);
+  const std::vector<Total> saved = churn.Disk(3);
+  for (int i = 0; i < 8; ++i) {
+    churn.Spend(3, 1);
+    churn.Run(1);
+  }
+  churn.Kill(3);
+  for (const Total& row : saved) {
+    churn.WriteRow(3, row);
+  }
+  churn.Start(3, 1);
+  churn.Spend(3, 70'000);
+  churn.Run(5);
+  churn.Heal();
+  churn.Run(10);
+  RequireSpent(churn, churn.admitted() - 8);  // the driver rebuilds what was not saved from the usage rows
+}
+
+TEST_CASE("empty cells of earlier runs do not hold up folding") {
+  Churn churn;
+  StartThreeHubs(churn);
+  for (NodeId id = 4; id <= 5; ++id) {
+    churn.Start(id);
+    churn.SpendAndRefund(id);
+    churn.Run(11);
+    churn.Kill(id);
+    churn.Start(id);
+  }
+  ComeAndGo(churn, 101, 250);
+  CHECK(churn.Cells(1).size() < 100);
+  RequireSpent(churn, churn.admitted());
+}
+
 TEST_CASE("with 16 hubs and 32 former ones nothing is folded or renewed") {
   Churn churn;
   for (NodeId id = 1; id <= 16; ++id) {
