@@ -70,7 +70,7 @@ def test_the_logs_of_members_are_verified_after_thousands_of_nodes_have_left(clu
 
     def verified():
         result = verify()
-        gaps = [part for part in result["nodes"] if part["node_id"].startswith("gone") and "not copied" in part["error"]]
+        gaps = [p for p in result["nodes"] if p["node_id"].startswith("gone") and "not copied" in p["error"]]
         return {log["node_id"] for log in result["logs"]} & {"n1", "n2", "n3"}, len(gaps)
 
     remember(cluster.nodes, range(4000))
