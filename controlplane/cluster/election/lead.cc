@@ -66,6 +66,9 @@ void Election::OnRenewAck(Instant now, const Uid& from, Term term, const RenewAc
   peer.acked_at = now;
   peer.config = std::max(peer.config, ack.config);
   peer.can_lead = ack.can_lead;
+  if (peer.stopping && !ack.stopping) {
+    peer.restarted_at = now;
+  }
   peer.stopping = ack.stopping;
   peer.dismissed &= ack.stopping;
   peer.rank = ack.rank;

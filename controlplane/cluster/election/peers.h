@@ -28,6 +28,7 @@ struct Peer {
   Rank rank;
   bool stopping = false;   // by its last RenewAck
   bool dismissed = false;  // it was told that it may stop, so it may be gone at any moment
+  std::optional<Instant> restarted_at;  // its first RenewAck after it was stopping
 
   void BeginTerm() {
     acked_at.reset();

@@ -2,6 +2,7 @@
 // is named.
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "controlplane/cluster/election/election.h"
 #include "shared/base/status.h"
@@ -68,13 +69,18 @@ bool Election::GoodTarget(Instant now, const Uid& uid) const {
          it->second.AckedWithin(now, settings_.timers.renew * 2) && it->second.config == state().config.id;
 }
 
+// In a rolling restart, a voter that has had its turn will not have to hand over again.
 Uid Election::BestTarget(Instant now) const {
-  for (const Uid& uid : Successors(now)) {
-    if (GoodTarget(now, uid)) {
+  std::vector<Uid> targets = Successors(now);
+  std::erase_if(targets, [&](const Uid& uid) { return !GoodTarget(now, uid); });
+  for (const Uid& uid : targets) {
+    const Peer& peer = peers_.at(uid);
+    if (peer.rank.priority == peers_.at(targets.front()).rank.priority && peer.restarted_at &&
+        now - *peer.restarted_at <= kRollingRestart) {
       return uid;
     }
   }
-  return {};
+  return targets.empty() ? Uid() : targets.front();
 }
 
 absl::Status Election::Transfer(Instant now, std::string_view node_id, Outbox& out) {

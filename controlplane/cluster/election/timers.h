@@ -25,6 +25,8 @@ inline constexpr Duration kDiskRetry = Duration::Seconds(1);
 inline constexpr Duration kCloseTimeout = Duration::Millis(100);
 // A node that has handed over does not campaign for this long.
 inline constexpr Duration kTransferTimeout = Duration::Seconds(10);
+// How long a rolling restart may take to reach the leader after a standby.
+inline constexpr Duration kRollingRestart = Duration::Seconds(600);
 
 struct Timers {
   Duration renew;

@@ -53,6 +53,33 @@ TEST_CASE("a voter that is not needed stops at once and keeps its vote") {
   CHECK(bench.core("a").config().Voters() == Names{"a", "b", "c"});
 }
 
+TEST_CASE("a rolling restart in any order changes the leader at most twice") {
+  Names order = {"a", "b", "c"};
+  do {
+    for (const std::string first : {"b", "c"}) {
+      CAPTURE(order, first);
+      Bench bench({"a", "b", "c"});
+      Settle(bench);
+      bench.Call("a", [&](Election& e, Outbox& out) { REQUIRE(e.Transfer(bench.now, first, out).ok()); });
+      REQUIRE(bench.RunUntilActive(first));
+      bench.Run(11'000);
+      int changes = 0;
+      for (const std::string& name : order) {
+        changes += bench.Active() == name ? 1 : 0;
+        ShutDown(bench, {name});
+        bench.Restart(name);
+        for (const std::string& other : order) {
+          bench.Call(other, [&](Election& e, Outbox& out) {
+            e.SetMembers(bench.now, std::vector<Member>{{"a", "a"}, {"b", "b"}, {"c", "c"}}, out);
+          });
+        }
+        bench.Run(11'000);
+      }
+      CHECK(changes <= 2);
+    }
+  } while (std::ranges::next_permutation(order).found);
+}
+
 TEST_CASE("all standbys may stop, and they get their votes back") {
   Bench bench({"a", "b", "c"});
   Settle(bench);
