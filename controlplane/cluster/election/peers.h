@@ -26,8 +26,8 @@ struct Peer {
   ConfigId config;                     // the newest config on its disk
   bool can_lead = false;
   Rank rank;
-  bool stopping = false;   // by its last RenewAck
-  bool dismissed = false;  // it was told that it may stop, so it may be gone at any moment
+  bool stopping = false;                // by its last RenewAck
+  bool dismissed = false;               // it was told that it may stop, so it may be gone at any moment
   std::optional<Instant> restarted_at;  // its first RenewAck after it was stopping
 
   void BeginTerm() {
