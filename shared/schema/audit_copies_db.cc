@@ -8,7 +8,7 @@
 namespace aurora::schema {
 namespace {
 
-constexpr std::array<std::string_view, 1> kAuditCopiesScripts = {R"sql(
+constexpr std::array<std::string_view, 2> kAuditCopiesScripts = {R"sql(
 CREATE TABLE log (
   uid TEXT PRIMARY KEY,
   node_id TEXT NOT NULL,
@@ -35,6 +35,14 @@ CREATE TABLE entry (
   PRIMARY KEY (uid, seq)
 );
 CREATE INDEX entry_by_time ON entry (uid, at_ms, seq);
+)sql",
+                                                                 R"sql(
+ALTER TABLE log ADD COLUMN archived_seq INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE entry ADD COLUMN node_id TEXT NOT NULL DEFAULT '';
+ALTER TABLE entry ADD COLUMN as_of_ms INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE entry ADD COLUMN heard_ms INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE entry ADD COLUMN closed INTEGER NOT NULL DEFAULT 0;
+UPDATE entry SET node_id = COALESCE((SELECT node_id FROM log WHERE log.uid = entry.uid), '');
 )sql"};
 
 constexpr std::string_view kAuditCopiesViews = R"sql(

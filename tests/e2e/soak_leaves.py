@@ -15,6 +15,7 @@ from elastic import PLANES, admitted, elastic, eventually, kill, new_key, shut_d
 from failover import ActivePassive
 from load import Load
 from node import BIN, request, until
+from test_audit_archive import add_former_writers
 
 PATIENT = ("--wait-timeout-ms", "9000")
 IDLE_SECONDS = 30
@@ -307,14 +308,9 @@ def test_idle_nodes_send_no_more_after_a_thousand_former_nodes_with_audit_entrie
     with elastic() as cluster:
         first = cluster.nodes[0]
         until(lambda: all(Path(node.state, "audit_copies.db-wal").exists() for node in cluster.nodes), "a poll", 30)
-        hour_ago_ms, sent = int(time.time() - 3600) * 1000, []
+        sent = []
         for numbers in (range(100), range(100, 1000)):
-            rows = [{"uid": f"gone{i:028}", "at": hour_ago_ms} for i in numbers]
-            with closing(sqlite3.connect(f"{first.state}/audit_copies.db")) as db, db:
-                db.executemany("INSERT INTO log VALUES (:uid, :uid, 1, :at, :at, 1)", rows)
-                db.executemany(f"INSERT INTO entry VALUES (:uid, 1, 0, 0, :at, zeroblob(32){', :uid' * 8})", rows)
-            with closing(sqlite3.connect(f"{first.state}/aurora.db")) as db, db:
-                db.executemany("INSERT INTO audit_mark VALUES (:uid, :uid, 1, zeroblob(32), :at)", rows)
+            add_former_writers(first, numbers)
             eventually(lambda: {copied(node) for node in cluster.nodes}, {numbers.stop}, 60)
             windows = []
             for _ in range(3):  # the first may still have the requests that follow a change

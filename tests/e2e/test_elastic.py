@@ -75,5 +75,5 @@ def test_the_logs_of_members_are_verified_after_thousands_of_nodes_have_left(clu
 
     remember(cluster.nodes, range(4000))
     eventually(verified, ({"n1", "n2", "n3"}, 4000), 30)
-    remember(cluster.nodes[1:2], range(4000, 10_000))  # more than its response can hold
-    eventually(lambda: [part["node_id"] for part in verify()["nodes"] if "marks" in part["error"]], ["n2"], 30)
+    remember(cluster.nodes[1:2], range(4000, 10_000))  # more than one response can hold
+    eventually(verified, ({"n1", "n2", "n3"}, 10_000), 30)

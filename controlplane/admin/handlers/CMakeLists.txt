@@ -1,8 +1,8 @@
 aurora_module(admin_handlers PCH messages
   SOURCES access/forwarded.cc access/handlers_tokens.cc access/key_lookup.cc access/leaf_calls.cc access/team.cc
        access/token_book.cc
-       audit/keeper.cc audit/log.cc audit/marks.cc audit/pages.cc audit/sign_ins.cc audit/teach.cc chores.cc fetcher.cc
-       handlers.cc handlers_backup.cc
+       audit/keeper.cc audit/log.cc audit/marks.cc audit/pages.cc audit/sign_ins.cc audit/teach.cc audit/verify.cc
+       chores.cc fetcher.cc handlers.cc handlers_backup.cc
        handlers_catalog.cc handlers_cluster.cc handlers_entities.cc handlers_failover.cc handlers_guardrails.cc
        handlers_keys.cc handlers_models.cc handlers_providers.cc handlers_sync.cc handlers_workflows.cc policy/apply.cc
        policy/apply_set.cc policy/older_nodes.cc policy/path_spellings.cc policy/plan.cc policy/precondition.cc

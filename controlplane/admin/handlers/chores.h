@@ -20,7 +20,7 @@ namespace aurora::admin {
 class Chores {
  public:
   Chores(const Deps& deps, traffic::Worker& worker)
-      : deps_(deps), marks_(deps, worker), audit_(deps, worker), usage_(deps, worker) {}
+      : deps_(deps), audit_(deps, worker), marks_(deps, worker, audit_), usage_(deps, worker) {}
 
   void Tick(int64_t now_ms);
   void NoteSignIn(const std::string& address, bool accepted, int64_t now_ms);
@@ -32,14 +32,15 @@ class Chores {
   void TakeOver(const std::string& node_id, const Fetcher::Done& done);
   UsageKeeper& usage() { return usage_; }
   AuditKeeper& audit() { return audit_; }
+  AuditMarks& marks() { return marks_; }
 
  private:
   void WriteSignIns(int64_t now_ms, bool all);
   void PruneAudit(int64_t now_ms);
 
   const Deps& deps_;
-  AuditMarks marks_;
   AuditKeeper audit_;
+  AuditMarks marks_;
   UsageKeeper usage_;
   int64_t ask_marks_at_ = 0;
   int64_t fetch_at_ = 0;

@@ -1,7 +1,7 @@
 // Copies: the audit logs of other nodes, entry by entry and with their hashes, so that a log outlasts its node.
 // Source: shared/schema/audit_copies_db.h. Thread: one at a time. Units: ms since 1970.
-// Bounds: ReadAfter returns about as many bytes as it is asked for. Of the nodes that are gone and wrote no entry, 32
-// are kept. Errors: those of SQLite.
+// Bounds: ReadAfter returns about as many bytes as it is asked for. Of the nodes that are gone, kFormerLogsMax keep a
+// row. The logs of the others are archived: only their entries are left. Errors: those of SQLite.
 // Always: a stored entry is never replaced, so the same entries may arrive twice and by any way. A prune of the
 // original is repeated in the copy.
 #pragma once
@@ -9,15 +9,19 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "controlplane/policy/audit/verify.h"
 #include "shared/sqlite/database.h"
 
 namespace aurora::audit {
+
+inline constexpr int64_t kFormerLogsMax = 32;
 
 // An entry with everything that its hash covers; the fields are those of Link (chain.h).
 struct ChainEntry {
@@ -47,6 +51,9 @@ struct CopiedLog {
   bool closed = false;   // its node was shutting down, so the copy is complete
 };
 
+// Changes with the end of a log. That of several logs is the sum.
+uint64_t DigestOf(const CopiedLog& log);
+
 class Copies {
  public:
   // `db`: from schema::OpenAuditCopies.
@@ -54,17 +61,32 @@ class Copies {
 
   // By node id; among those of one id, the one that was heard last comes first.
   absl::StatusOr<std::vector<CopiedLog>> Logs();
+  // By uid.
+  absl::StatusOr<std::vector<CopiedLog>> LogsAfter(const std::string& uid, size_t limit);
+  // Those that are not archived.
+  absl::StatusOr<std::vector<CopiedLog>> RecentLogs();
+  absl::StatusOr<uint64_t> DigestOfArchived();
   // Appends the entries that the copy lacks. `log.last_seq` is ignored.
   absl::Status Append(const CopiedLog& log, std::span<const ChainEntry> entries);
   // The database in which the functions of query.h and verify.h find this log, until the next call.
   absl::StatusOr<sqlite::Database*> Select(const std::string& uid);
+  // Archives the logs of nodes that were last heard before this time, except for the latest kFormerLogsMax.
+  absl::Status Archive(int64_t before_ms);
+  // The entry at which a log was archived, also if its node has returned since. Empty if it never was.
+  absl::StatusOr<std::optional<Mark>> MarkOf(const std::string& uid);
+  // Whether the log is archived and has this entry, so that MarkOf proves all that this mark does.
+  absl::StatusOr<bool> Supersedes(const Mark& mark);
   // Deletes the logs of nodes that were last heard before this time.
   absl::Status Prune(int64_t before_ms);
 
  private:
-  absl::Status Put(const std::string& uid, const ChainEntry& entry);
+  absl::Status Put(const CopiedLog& log, const ChainEntry& entry);
+  absl::StatusOr<std::vector<CopiedLog>> ArchivedLogs(const std::string& after_uid, size_t limit);
 
   sqlite::Database db_;
+  sqlite::Statement select_;  // these two run for each of thousands of logs in one call
+  sqlite::Statement mark_of_;
+  std::optional<uint64_t> archived_digest_;  // a cache, because every poll needs it
 };
 
 }  // namespace aurora::audit

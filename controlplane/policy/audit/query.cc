@@ -32,18 +32,22 @@ Entry ReadEntry(const sqlite::Statement& row) {
 
 }  // namespace
 
-absl::StatusOr<std::vector<Entry>> List(sqlite::Database& db, const Filter& filter, size_t limit) {
-  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s, db.Prepare(kList));
-  s.Bind(1, filter.since_ms).Bind(2, filter.until_ms).Bind(3, filter.before_ms).Bind(4, filter.before_seq);
-  s.Bind(5, filter.seq_below).BindText(6, filter.actor).BindText(7, filter.kind).BindText(8, filter.id);
-  s.Bind(9, static_cast<int64_t>(limit));
+absl::StatusOr<Lister> Lister::Open(sqlite::Database& db) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement list, db.Prepare(kList));
+  return Lister(std::move(list));
+}
+
+absl::StatusOr<std::vector<Entry>> Lister::List(const Filter& filter, size_t limit) {
+  list_.Bind(1, filter.since_ms).Bind(2, filter.until_ms).Bind(3, filter.before_ms).Bind(4, filter.before_seq);
+  list_.Bind(5, filter.seq_below).BindText(6, filter.actor).BindText(7, filter.kind).BindText(8, filter.id);
+  list_.Bind(9, static_cast<int64_t>(limit));
   std::vector<Entry> entries;
   while (true) {
-    AURORA_ASSIGN_OR_RETURN(const bool more, s.Step());
+    AURORA_ASSIGN_OR_RETURN(const bool more, list_.Step());
     if (!more) {
       return entries;
     }
-    entries.push_back(ReadEntry(s));
+    entries.push_back(ReadEntry(list_));
   }
 }
 
@@ -99,6 +103,14 @@ absl::Status Remember(sqlite::Database& db, const std::vector<Mark>& marks) {
   for (const Mark& mark : marks) {
     s.BindText(1, mark.node_uid).BindText(2, mark.node_id).Bind(3, mark.seq).BindBlob(4, mark.hash).Bind(5, mark.at_ms);
     AURORA_RETURN_IF_ERROR(s.Run());
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Forget(sqlite::Database& db, const std::vector<Mark>& marks) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s, db.Prepare("DELETE FROM audit_mark WHERE node_uid = ?1"));
+  for (const Mark& mark : marks) {
+    AURORA_RETURN_IF_ERROR(s.BindText(1, mark.node_uid).Run());
   }
   return absl::OkStatus();
 }

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -28,8 +29,19 @@ struct Filter {
   int64_t seq_below = INT64_MAX;  // only entries with a smaller number, whatever their time
 };
 
-// The newest first, without their values.
-absl::StatusOr<std::vector<Entry>> List(sqlite::Database& db, const Filter& filter, size_t limit);
+// One Lister reads all copies, each once it is selected. `db` must outlive it.
+class Lister {
+ public:
+  static absl::StatusOr<Lister> Open(sqlite::Database& db);
+
+  // The newest first, without their values.
+  absl::StatusOr<std::vector<Entry>> List(const Filter& filter, size_t limit);
+
+ private:
+  explicit Lister(sqlite::Statement list) : list_(std::move(list)) {}
+
+  sqlite::Statement list_;
+};
 
 struct Linked {
   Entry entry;
@@ -47,5 +59,6 @@ absl::StatusOr<std::string> HashAt(sqlite::Database& db, int64_t seq);
 // What this node remembers of the logs of others.
 absl::StatusOr<std::vector<Mark>> Marks(sqlite::Database& db);
 absl::Status Remember(sqlite::Database& db, const std::vector<Mark>& marks);
+absl::Status Forget(sqlite::Database& db, const std::vector<Mark>& marks);
 
 }  // namespace aurora::audit

@@ -131,31 +131,41 @@ void Report::Add(int64_t seq, std::string what) {
   }
 }
 
-absl::StatusOr<Report> Verify(sqlite::Database& db, const std::vector<Mark>& marks) {
-  AURORA_ASSIGN_OR_RETURN(const sqlite::Transaction view, sqlite::Transaction::BeginRead(db));
+absl::StatusOr<Verifier> Verifier::Open(sqlite::Database& db) {
+  Verifier verifier(db);
+  AURORA_ASSIGN_OR_RETURN(verifier.last_prune_, db.Prepare(kLastPrune));
+  AURORA_ASSIGN_OR_RETURN(verifier.chain_, db.Prepare(kChain));
+  AURORA_ASSIGN_OR_RETURN(verifier.unlinked_, db.Prepare(kUnlinked));
+  return verifier;
+}
+
+absl::StatusOr<Report> Verifier::Verify(const std::vector<Mark>& marks) {
+  AURORA_ASSIGN_OR_RETURN(const sqlite::Transaction view, sqlite::Transaction::BeginRead(*db_));
   Checker checker(marks);
-  AURORA_ASSIGN_OR_RETURN(sqlite::Statement prune, db.Prepare(kLastPrune));
-  AURORA_ASSIGN_OR_RETURN(const bool pruned, prune.BindText(1, kPruneKind).BindText(2, kPruneAction).Step());
+  AURORA_ASSIGN_OR_RETURN(const bool pruned, last_prune_.BindText(1, kPruneKind).BindText(2, kPruneAction).Step());
   if (pruned) {
-    checker.Begin(prune.Text(0), prune.Text(1));
+    checker.Begin(last_prune_.Text(0), last_prune_.Text(1));
   }
-  prune.Reset();
-  AURORA_ASSIGN_OR_RETURN(sqlite::Statement chain, db.Prepare(kChain));
+  last_prune_.Reset();
   while (true) {
-    AURORA_ASSIGN_OR_RETURN(const bool more, chain.Step());
+    AURORA_ASSIGN_OR_RETURN(const bool more, chain_.Step());
     if (!more) {
       break;
     }
-    checker.Next(chain);
+    checker.Next(chain_);
   }
-  AURORA_ASSIGN_OR_RETURN(sqlite::Statement unlinked, db.Prepare(kUnlinked));
   while (true) {
-    AURORA_ASSIGN_OR_RETURN(const bool more, unlinked.Step());
+    AURORA_ASSIGN_OR_RETURN(const bool more, unlinked_.Step());
     if (!more) {
       return checker.End();
     }
-    checker.report().Add(unlinked.Int64(0), "was added outside the hash chain");
+    checker.report().Add(unlinked_.Int64(0), "was added outside the hash chain");
   }
+}
+
+absl::StatusOr<Report> Verify(sqlite::Database& db, const std::vector<Mark>& marks) {
+  AURORA_ASSIGN_OR_RETURN(Verifier verifier, Verifier::Open(db));
+  return verifier.Verify(marks);
 }
 
 }  // namespace aurora::audit

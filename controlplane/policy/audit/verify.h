@@ -42,7 +42,24 @@ struct Report {
   void Add(int64_t seq, std::string what);
 };
 
-// `marks`: of this node's log.
+// Preparing the queries takes longer than checking a short log, so one Verifier checks all copies, each once it is
+// selected. `db` must outlive it.
+class Verifier {
+ public:
+  static absl::StatusOr<Verifier> Open(sqlite::Database& db);
+
+  // `marks`: of this log.
+  absl::StatusOr<Report> Verify(const std::vector<Mark>& marks);
+
+ private:
+  explicit Verifier(sqlite::Database& db) : db_(&db) {}
+
+  sqlite::Database* db_;
+  sqlite::Statement last_prune_;
+  sqlite::Statement chain_;
+  sqlite::Statement unlinked_;
+};
+
 absl::StatusOr<Report> Verify(sqlite::Database& db, const std::vector<Mark>& marks);
 
 }  // namespace aurora::audit

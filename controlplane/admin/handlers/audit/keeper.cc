@@ -1,7 +1,6 @@
 #include "controlplane/admin/handlers/audit/keeper.h"
 
 #include <algorithm>
-#include <functional>
 #include <map>
 #include <utility>
 
@@ -16,11 +15,26 @@ namespace {
 constexpr int64_t kClosedCopy = -1;  // v1::AuditCopy::last_seq in a response
 constexpr int64_t kNamedWhileHeardMs = 60'000;
 
+bool IsGone(const audit::CopiedLog& log, int64_t now_ms) {
+  return log.heard_ms < now_ms - traffic::kGoneAfterMs;
+}
+
+// Shortens the range if it has too many logs.
+absl::StatusOr<std::vector<audit::CopiedLog>> LogsIn(audit::Copies& copies, v1::UidRange* range) {
+  AURORA_ASSIGN_OR_RETURN(std::vector<audit::CopiedLog> logs, copies.LogsAfter(range->after(), kLogsInRangeMax));
+  std::erase_if(logs, [range](const auto& log) { return !range->until().empty() && log.uid > range->until(); });
+  if (logs.size() == kLogsInRangeMax) {
+    range->set_until(logs.back().uid);
+  }
+  return logs;
+}
+
 // Adds the entries of `log` after `seq` to the response. `room`: the bytes that it may still grow by.
 absl::Status AddExcerpt(sqlite::Database& db, const audit::CopiedLog& log, int64_t seq, size_t* room,
                         v1::AuditCopiesResponse* response) {
   AURORA_ASSIGN_OR_RETURN(audit::Excerpt excerpt, audit::ReadAfter(db, seq, *room));
-  *room -= std::min(*room, excerpt.bytes);
+  *room -= std::min(*room, excerpt.bytes + log.uid.size() + log.node_id.size());
+  response->set_more(*room == 0);
   v1::AuditCopy* const copy = response->add_logs();
   copy->set_node_uid(log.uid);
   copy->set_node_id(log.node_id);
@@ -71,33 +85,56 @@ absl::StatusOr<sqlite::Database*> AuditKeeper::Select(const std::string& uid) {
   return copies->Select(uid);
 }
 
-absl::StatusOr<std::string> AuditKeeper::Request(bool all) {
-  AURORA_ASSIGN_OR_RETURN(audit::Copies* const copies, Opened());
-  const absl::StatusOr<std::vector<audit::CopiedLog>> logs = copies->Logs();
-  if (!logs.ok()) {
-    copies_.reset();  // opened again the next time
-    fetched_digests_.clear();
-    return logs.status();
-  }
-  v1::AuditCopiesRequest request;
-  request.set_all(all);
-  request.set_own_only(!all && !std::exchange(wants_gone_, false));
+absl::StatusOr<audit::Copies*> AuditKeeper::CopiesIfAny() {
+  return deps().cluster == nullptr || deps().audit_copies_path.empty() ? nullptr : Opened();
+}
+
+// Names the logs of the nodes that may respond, and as many from the start of the range as fit.
+absl::Status AuditKeeper::AddKnown(audit::Copies& copies, v1::AuditCopiesRequest* request) const {
   const int64_t heard_since_ms = deps().unix_ms() - kNamedWhileHeardMs;
-  for (const audit::CopiedLog& log : *logs) {
-    if (log.heard_ms < heard_since_ms) {
-      fetched_digests_.erase(log.uid);
-      if (request.own_only()) {
-        continue;
-      }
-    }
-    v1::AuditCopy* const known = request.add_known();
+  AURORA_RETURN_IF_ERROR(copies.Archive(heard_since_ms));
+  const auto add = [request](const audit::CopiedLog& log) {
+    v1::AuditCopy* const known = request->add_known();
     known->set_node_uid(log.uid);
     known->set_last_seq(log.last_seq);
+  };
+  AURORA_ASSIGN_OR_RETURN(std::vector<audit::CopiedLog> logs, copies.RecentLogs());
+  std::erase_if(logs, [heard_since_ms](const audit::CopiedLog& log) { return log.heard_ms < heard_since_ms; });
+  std::ranges::for_each(logs, add);
+  if (!request->own_only()) {
+    AURORA_ASSIGN_OR_RETURN(logs, LogsIn(copies, request->mutable_range()));
+    std::ranges::for_each(logs, add);
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> AuditKeeper::Request(bool all) {
+  AURORA_ASSIGN_OR_RETURN(audit::Copies* const copies, Opened());
+  v1::AuditCopiesRequest request;
+  request.set_all(all);
+  if (const std::optional<std::string> after = sweeps_.Next(all, deps().unix_ms()); after.has_value()) {
+    request.mutable_range()->set_after(*after);
+  } else {
+    request.set_own_only(true);
+  }
+  if (absl::Status listed = AddKnown(*copies, &request); !listed.ok()) {
+    copies_.reset();  // opened again the next time
+    sweeps_ = {};
+    return listed;
   }
   v1::AuditCopy* const own = request.add_known();  // a copy of it would take the room of the others
   own->set_node_uid(deps().store->origin().node_uid);
   own->set_last_seq(INT64_MAX);
   return request.SerializeAsString();
+}
+
+absl::StatusOr<uint64_t> AuditKeeper::DigestOfGone(audit::Copies& copies) const {
+  AURORA_ASSIGN_OR_RETURN(uint64_t digest, copies.DigestOfArchived());
+  AURORA_ASSIGN_OR_RETURN(const std::vector<audit::CopiedLog> logs, copies.RecentLogs());
+  for (const audit::CopiedLog& log : logs) {
+    digest += log.last_seq > 0 && IsGone(log, deps().unix_ms()) ? audit::DigestOf(log) : 0;
+  }
+  return digest;
 }
 
 absl::StatusOr<v1::AuditCopiesResponse> AuditKeeper::Answer(const v1::AuditCopiesRequest& request) {
@@ -114,18 +151,22 @@ absl::StatusOr<v1::AuditCopiesResponse> AuditKeeper::Answer(const v1::AuditCopie
   size_t room = traffic::kAnswerBytes;
   AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenAudit(deps()));
   AURORA_RETURN_IF_ERROR(AddExcerpt(db, own, known[own.uid], &room, &response));
-  AURORA_ASSIGN_OR_RETURN(const std::vector<audit::CopiedLog> logs, Absent({}));
   response.set_own_only(request.own_only());
+  response.set_all(request.all());
+  *response.mutable_range() = request.range();
+  AURORA_ASSIGN_OR_RETURN(audit::Copies* const copies, CopiesIfAny());
+  if (copies == nullptr) {
+    return response;
+  }
+  AURORA_ASSIGN_OR_RETURN(const uint64_t digest, DigestOfGone(*copies));
+  response.set_gone_digest(digest);
+  if (request.own_only()) {
+    return response;
+  }
+  AURORA_ASSIGN_OR_RETURN(const std::vector<audit::CopiedLog> logs, LogsIn(*copies, response.mutable_range()));
   for (audit::CopiedLog log : logs) {
-    if (log.last_seq == 0 || log.heard_ms < OldestMs()) {
-      continue;
-    }
-    const bool gone = log.heard_ms < now_ms - traffic::kGoneAfterMs;
-    if (gone) {
-      response.set_gone_digest(response.gone_digest() +
-                               std::hash<std::string>()(log.uid + " " + std::to_string(log.last_seq)));
-    }
-    if (room > 0 && (request.all() || gone) && !request.own_only() && log.last_seq > known[log.uid]) {
+    if (room > 0 && (request.all() || IsGone(log, now_ms)) && log.heard_ms >= OldestMs() &&
+        log.last_seq > known[log.uid]) {
       log.as_of_ms = std::max<int64_t>(log.as_of_ms, 1);  // 0 would promise more entries
       AURORA_ASSIGN_OR_RETURN(sqlite::Database* const copy, Select(log.uid));
       AURORA_RETURN_IF_ERROR(AddExcerpt(*copy, log, known[log.uid], &room, &response));
@@ -136,11 +177,10 @@ absl::StatusOr<v1::AuditCopiesResponse> AuditKeeper::Answer(const v1::AuditCopie
 
 absl::StatusOr<bool> AuditKeeper::Store(const std::string& response) {
   v1::AuditCopiesResponse parsed;
-  if (!parsed.ParseFromString(response)) {
+  if (!parsed.ParseFromString(response) || parsed.logs().empty()) {
     return InvalidArgument("the response cannot be read");
   }
   AURORA_ASSIGN_OR_RETURN(audit::Copies* const copies, Opened());
-  bool whole = true;
   for (int i = 0; i < parsed.logs_size(); ++i) {
     const v1::AuditCopy& copy = parsed.logs(i);
     if (copy.node_uid().empty() || copy.node_uid() == deps().store->origin().node_uid) {
@@ -155,25 +195,20 @@ absl::StatusOr<bool> AuditKeeper::Store(const std::string& response) {
                                .heard_ms = i == 0 ? deps().unix_ms() : passed_on_ms,
                                .closed = copy.last_seq() == kClosedCopy};
     AURORA_RETURN_IF_ERROR(copies->Append(log, entries));
-    whole = whole && copy.as_of_ms() > 0;
   }
-  if (!parsed.logs().empty() && parsed.gone_digest() != 0) {
-    uint64_t& fetched = fetched_digests_[parsed.logs(0).node_uid()];
-    fetched = whole && !parsed.own_only() ? parsed.gone_digest() : fetched;
-    if (fetched != parsed.gone_digest()) {
-      wants_gone_ = true;
-      return false;
-    }
+  audit::Sweeps::Response swept{parsed.logs(0).node_uid(), parsed.all(), parsed.gone_digest(), std::nullopt};
+  if (!parsed.more() && !parsed.own_only()) {
+    swept.fetched = {parsed.range().after(), parsed.range().until()};
   }
-  return whole;
+  return sweeps_.Learn(swept, deps().unix_ms()) && !parsed.more();
 }
 
 absl::StatusOr<std::vector<audit::CopiedLog>> AuditKeeper::Absent(const std::set<std::string>& responded) {
   std::vector<audit::CopiedLog> absent;
-  if (deps().cluster == nullptr || deps().audit_copies_path.empty()) {
+  AURORA_ASSIGN_OR_RETURN(audit::Copies* const copies, CopiesIfAny());
+  if (copies == nullptr) {
     return absent;
   }
-  AURORA_ASSIGN_OR_RETURN(audit::Copies* const copies, Opened());
   AURORA_ASSIGN_OR_RETURN(const std::vector<audit::CopiedLog> logs, copies->Logs());
   for (size_t i = 0; i < logs.size(); ++i) {
     const std::string& node_id = logs[i].node_id;

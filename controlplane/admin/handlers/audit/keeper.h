@@ -8,7 +8,6 @@
 
 #include <atomic>
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -17,8 +16,12 @@
 #include "controlplane/admin/handlers/fetcher.h"
 #include "controlplane/policy/audit/copies.h"
 #include "controlplane/policy/audit/query.h"
+#include "controlplane/policy/audit/sweeps.h"
 
 namespace aurora::admin {
+
+// Of one request or response. Their uids take about 200 kB.
+inline constexpr size_t kLogsInRangeMax = 4000;
 
 class AuditKeeper final : public Fetcher {
  public:
@@ -33,6 +36,8 @@ class AuditKeeper final : public Fetcher {
   absl::StatusOr<std::vector<audit::CopiedLog>> Absent(const std::set<std::string>& responded);
   // Copies::Select.
   absl::StatusOr<sqlite::Database*> Select(const std::string& uid);
+  // Null if this node keeps no copies.
+  absl::StatusOr<audit::Copies*> CopiesIfAny();
   // Logs and marks from before this time are not kept.
   int64_t OldestMs() const { return deps().unix_ms() - deps().config->storage.changes_max_age.millis(); }
 
@@ -40,11 +45,12 @@ class AuditKeeper final : public Fetcher {
   absl::StatusOr<std::string> Request(bool all) override;
   absl::StatusOr<bool> Store(const std::string& response) override;
   absl::StatusOr<audit::Copies*> Opened();
+  absl::Status AddKnown(audit::Copies& copies, v1::AuditCopiesRequest* request) const;
+  absl::StatusOr<uint64_t> DigestOfGone(audit::Copies& copies) const;
 
   std::atomic<bool> closed_{false};
   std::optional<audit::Copies> copies_;
-  std::map<std::string, uint64_t> fetched_digests_;  // by responder's uid: its gone_digest when nothing was missing
-  bool wants_gone_ = false;
+  audit::Sweeps sweeps_;
 };
 
 }  // namespace aurora::admin

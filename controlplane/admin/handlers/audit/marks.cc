@@ -1,8 +1,12 @@
 #include "controlplane/admin/handlers/audit/marks.h"
 
 #include <algorithm>
+#include <iterator>
+#include <map>
+#include <optional>
 #include <utility>
 
+#include "controlplane/admin/usage/totals.h"
 #include "controlplane/policy/audit/query.h"
 #include "controlplane/policy/store/writer.h"
 #include "shared/base/status.h"
@@ -37,30 +41,102 @@ audit::Mark FromProto(const v1::AuditMark& mark) {
 }
 
 void AuditMarks::Ask() {
-  if (deps_.cluster == nullptr || busy_.exchange(true)) {
-    return;
+  if (deps_.cluster != nullptr && !busy_.exchange(true)) {
+    Step([this] { Send(); });
   }
-  traffic::Worker::Task task = [this](bool run) {
-    std::vector<audit::Mark> known;
+}
+
+void AuditMarks::Step(std::function<void()> step) {
+  traffic::Worker::Task task = [this, step = std::move(step)](bool run) {
     if (run) {
-      if (auto db = OpenAudit(deps_); db.ok()) {
-        known = audit::Marks(*db).value_or(std::vector<audit::Mark>());
-      } else {
-        run = false;  // without what is known, a changed log would be taken for a new one
-      }
-    }
-    if (!run) {
+      step();
+    } else {
       busy_ = false;
-      return;
     }
-    const v1::AuditMarksRequest request = RequestFor(known);
-    deps_.cluster->AskGroup(ClusterApi::Group::kNeighbors, "AuditMarks", request.SerializeAsString(),
-                            kPeersAnswerWithin,
-                            [this, known = std::move(known)](const PeerAnswers& answers) { Learn(known, answers); });
   };
   if (!worker_.Post(task)) {
     busy_ = false;
   }
+}
+
+void AuditMarks::Send() {
+  absl::StatusOr<sqlite::Database> db = OpenAudit(deps_);
+  absl::StatusOr<std::vector<audit::Mark>> stored = db.ok() ? audit::Marks(*db) : db.status();
+  if (!stored.ok()) {
+    busy_ = false;  // without what is known, a changed log would be taken for a new one
+    return;
+  }
+  std::vector<audit::Mark> known = *std::move(stored);
+  Recall(&known);
+  const v1::AuditMarksRequest request = RequestFor(known);
+  deps_.cluster->AskGroup(ClusterApi::Group::kNeighbors, "AuditMarks", request.SerializeAsString(), kPeersAnswerWithin,
+                          [this, known = std::move(known)](PeerAnswers answers) {
+                            Step([this, known, answers = std::move(answers)] { Learn(known, answers); });
+                          });
+}
+
+// Errors of audit_copies.db are ignored, so that the marks of members work without that file.
+void AuditMarks::Recall(std::vector<audit::Mark>* known) {
+  audit::Copies* const copies = keeper_.CopiesIfAny().value_or(nullptr);
+  if (copies == nullptr) {
+    return;
+  }
+  std::set<std::string> lacking = responded_;
+  for (const audit::Mark& mark : *known) {
+    lacking.erase(mark.node_uid);
+  }
+  for (const std::string& uid : lacking) {
+    if (std::optional<audit::Mark> mark = copies->MarkOf(uid).value_or(std::nullopt); mark.has_value()) {
+      known->push_back(*std::move(mark));
+    }
+  }
+}
+
+std::vector<audit::Mark> AuditMarks::Superseded(const std::vector<audit::Mark>& known) {
+  audit::Copies* const copies = keeper_.CopiesIfAny().value_or(nullptr);
+  std::vector<audit::Mark> superseded;
+  for (const audit::Mark& mark : known) {
+    if (copies != nullptr && !responded_.contains(mark.node_uid) && copies->Supersedes(mark).value_or(false)) {
+      superseded.push_back(mark);
+    }
+  }
+  return superseded;
+}
+
+absl::Status AuditMarks::AddRemembered(sqlite::Database& db, const std::string& after_uid,
+                                       v1::AuditMarksResponse* response) {
+  AURORA_ASSIGN_OR_RETURN(std::vector<audit::Mark> stored, audit::Marks(db));
+  AURORA_ASSIGN_OR_RETURN(audit::Copies* const copies, keeper_.CopiesIfAny());
+  std::vector<audit::CopiedLog> logs;
+  if (copies != nullptr) {
+    AURORA_ASSIGN_OR_RETURN(logs, copies->LogsAfter(after_uid, kLogsInRangeMax + 1));
+  }
+  std::map<std::string, std::optional<audit::Mark>> marks;
+  for (const audit::CopiedLog& log : logs) {
+    marks.try_emplace(log.uid);
+  }
+  for (audit::Mark& mark : stored) {
+    const std::string uid = mark.node_uid;
+    marks[uid] = std::move(mark);
+  }
+  size_t bytes = 0;
+  size_t read = 0;
+  for (auto next = marks.upper_bound(after_uid); next != marks.end(); ++next) {
+    if (bytes >= traffic::kAnswerBytes || ++read > kLogsInRangeMax) {
+      response->set_more_after_uid(std::prev(next)->first);
+      break;
+    }
+    auto& [uid, mark] = *next;
+    if (!mark.has_value()) {
+      AURORA_ASSIGN_OR_RETURN(mark, copies->MarkOf(uid));
+    }
+    if (mark.has_value()) {
+      mark->remembered_by = deps_.config->cluster.node_id;
+      ToProto(*mark, response->add_remembered());
+      bytes += response->remembered().rbegin()->ByteSizeLong();
+    }
+  }
+  return absl::OkStatus();
 }
 
 // Most marks may be those of nodes that are gone. If one of them responds after all, the next request names it.
@@ -90,19 +166,23 @@ void AuditMarks::Tell(const audit::Mark& known) {
   deps_.store->AppendEvent("critical", "audit_log_changed", text);
 }
 
-void AuditMarks::Learn(const std::vector<audit::Mark>& known, const PeerAnswers& answers) {
+void AuditMarks::Learn(std::vector<audit::Mark> known, const PeerAnswers& answers) {
   const int64_t now_ms = deps_.unix_ms();
-  std::vector<audit::Mark> news;
+  std::map<std::string, v1::AuditMarksResponse> responses;  // by node id
   responded_.clear();
   for (const auto& [node_id, answer] : answers) {
     v1::AuditMarksResponse response;
-    if (!answer.ok() || !response.ParseFromString(*answer) || response.newest().node_uid().empty()) {
-      continue;
+    if (answer.ok() && response.ParseFromString(*answer) && !response.newest().node_uid().empty()) {
+      responded_.insert(response.newest().node_uid());
+      responses[node_id] = std::move(response);
     }
+  }
+  Recall(&known);
+  std::vector<audit::Mark> news;
+  for (const auto& [node_id, response] : responses) {
     audit::Mark newest = FromProto(response.newest());
     newest.node_id = node_id;
     newest.at_ms = now_ms;
-    responded_.insert(newest.node_uid);
     const auto old = std::find_if(known.begin(), known.end(),
                                   [&](const audit::Mark& mark) { return mark.node_uid == newest.node_uid; });
     if (old != known.end() && !named_.contains(old->node_uid)) {
@@ -123,12 +203,16 @@ void AuditMarks::Learn(const std::vector<audit::Mark>& known, const PeerAnswers&
       news.push_back(std::move(newest));
     }
   }
-  if (news.empty()) {
+  std::vector<audit::Mark> superseded = Superseded(known);
+  if (news.empty() && superseded.empty()) {
     busy_ = false;
     return;
   }
   deps_.store->Background(
-      [news = std::move(news)](store::Writer& writer, uint64_t) { return audit::Remember(writer.db(), news); },
+      [news = std::move(news), superseded = std::move(superseded)](store::Writer& writer, uint64_t) {
+        AURORA_RETURN_IF_ERROR(audit::Forget(writer.db(), superseded));
+        return audit::Remember(writer.db(), news);
+      },
       [this](const absl::Status&) { busy_ = false; });
 }
 

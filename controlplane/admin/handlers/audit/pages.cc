@@ -123,7 +123,7 @@ void MergePage(v1::ListAuditResponse part, const std::string& search, size_t siz
   all->set_next_page_token(end.has_value() ? end->Token() : "");
 }
 
-absl::StatusOr<v1::ListAuditResponse> ListPage(sqlite::Database& db, const std::string& node_id, audit::Filter filter,
+absl::StatusOr<v1::ListAuditResponse> ListPage(audit::Lister& log, const std::string& node_id, audit::Filter filter,
                                                const std::string& search, size_t size) {
   const sums::Words words(search);
   const size_t batch = search.empty() ? size : kPageMax;
@@ -133,7 +133,7 @@ absl::StatusOr<v1::ListAuditResponse> ListPage(sqlite::Database& db, const std::
     if (filter.before_ms < filter.until_ms) {
       filter.until_ms = filter.before_ms + 1;  // this bound uses the index
     }
-    AURORA_ASSIGN_OR_RETURN(const std::vector<audit::Entry> entries, audit::List(db, filter, batch));
+    AURORA_ASSIGN_OR_RETURN(const std::vector<audit::Entry> entries, log.List(filter, batch));
     for (const audit::Entry& entry : entries) {
       ToProto(entry, node_id, &record);
       if (search.empty() || HasWords(record, words)) {

@@ -15,7 +15,7 @@ namespace aurora::admin {
 absl::StatusOr<audit::Filter> FilterOf(const v1::ListAuditRequest& r, const std::string& node_id);
 void ToProto(const audit::Entry& entry, const std::string& node_id, v1::AuditRecord* out);
 
-absl::StatusOr<v1::ListAuditResponse> ListPage(sqlite::Database& db, const std::string& node_id, audit::Filter filter,
+absl::StatusOr<v1::ListAuditResponse> ListPage(audit::Lister& log, const std::string& node_id, audit::Filter filter,
                                                const std::string& search, size_t size);
 void MergePage(v1::ListAuditResponse part, const std::string& search, size_t size, v1::ListAuditResponse* all);
 

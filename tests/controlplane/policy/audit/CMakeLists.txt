@@ -1,1 +1,1 @@
-aurora_test(audit_test SOURCES log_test.cc DEPS aurora::policy_audit aurora::schema)
+aurora_test(audit_test SOURCES log_test.cc sweeps_test.cc DEPS aurora::policy_audit aurora::schema)

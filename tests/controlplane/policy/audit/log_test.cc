@@ -1,6 +1,9 @@
 // The audit log in a real aurora.db, and what Verify says after somebody has changed the file.
 #include "controlplane/policy/audit/log.h"
 
+#include <tuple>
+#include <utility>
+
 #include "controlplane/policy/audit/chain.h"
 #include "controlplane/policy/audit/copies.h"
 #include "controlplane/policy/audit/query.h"
@@ -18,6 +21,10 @@ using aurora::testing::GrownTables;
 using aurora::testing::SizesOfTables;
 using aurora::testing::TableNames;
 using aurora::testing::TableSizes;
+
+absl::StatusOr<std::vector<Entry>> List(sqlite::Database& db, const Filter& filter, size_t limit) {
+  return Lister::Open(db)->List(filter, limit);
+}
 
 class File {
  public:
@@ -214,7 +221,7 @@ TEST_CASE("a copy can be listed and verified like the original, also after repea
   other.Add(2);
   CHECK_FALSE(copy(original, "a", 200));
   CHECK(copy(original, "a", 1 << 20));
-  CHECK(copy(other, "b", 1 << 20));
+  CHECK(copy(other, "b", 200));  // its last entry fills the excerpt
   CHECK(List(**copies.Select("a"), {}, 100)->size() == 6);
   CHECK(List(**copies.Select("b"), {}, 100)->size() == 2);
   CHECK(Get(**copies.Select("a"), 5)->hash == Get(original.db(), 5)->hash);
@@ -241,42 +248,126 @@ TEST_CASE("the copies are no larger after a thousand nodes without entries have 
   for (int64_t i = 1; i <= 1000; ++i) {
     const std::string uid = "spot" + std::to_string(1000 + i);
     REQUIRE(copies.Append({.uid = uid, .node_id = uid, .heard_ms = i * 10'000, .closed = i % 2 == 0}, {}).ok());
+    REQUIRE(copies.Archive(i * 10'000 - 60'000).ok());
     after_hundred = i == 100 ? SizesOfTables(db) : after_hundred;
   }
   CHECK(GrownTables(after_hundred, SizesOfTables(db)).empty());
   CHECK(List(db, {}, 100)->size() == 2);
 }
 
-// Its entries are a hash chain of their own. The row of the log and the mark say where that chain ends.
-TEST_CASE("a former node with entries keeps one row and one mark, and only as long as its entries") {
+// The tables of a hub after so many nodes have written a thousand entries together, and have left.
+std::pair<TableSizes, TableSizes> SizesAfter(int nodes) {
   const aurora::testing::TempDir dir;
   Copies copies(*schema::OpenAuditCopies(dir.Path("copies.db")));
-  sqlite::Database& db = **copies.Select("");
   File hub;
   File writer;
-  writer.Add(1);
-  const std::vector<ChainEntry> entries = ReadAfter(writer.db(), 0, 1 << 20)->entries;
+  writer.Add(1000 / nodes);
+  std::vector<ChainEntry> entries = ReadAfter(writer.db(), 0, 1 << 20)->entries;
+  for (ChainEntry& entry : entries) {
+    entry.texts = entries.front().texts;  // so that all entries have one size
+  }
   Mark mark = writer.MarkNow();
-  TableSizes copies_after_hundred;
-  TableSizes own_after_hundred;
   REQUIRE(hub.db().Execute("BEGIN").ok());
-  for (int64_t i = 1; i <= 1000; ++i) {
+  for (int64_t i = 1; i <= nodes; ++i) {
     mark.node_uid = mark.node_id = "spot" + std::to_string(1000 + i);
-    mark.at_ms = i;
     REQUIRE(copies.Append({.uid = mark.node_uid, .node_id = mark.node_id, .heard_ms = i}, entries).ok());
     REQUIRE(Remember(hub.db(), {mark}).ok());
-    if (i == 100) {
-      copies_after_hundred = SizesOfTables(db);
-      own_after_hundred = SizesOfTables(hub.db());
-    }
+    REQUIRE(copies.Archive(i).ok());
+    std::vector<Mark> superseded = *Marks(hub.db());
+    std::erase_if(superseded, [&copies](const Mark& one) { return !*copies.Supersedes(one); });
+    REQUIRE(Forget(hub.db(), superseded).ok());
   }
-  CHECK(GrownTables(copies_after_hundred, SizesOfTables(db)) == TableNames{"entry", "log"});
-  CHECK(GrownTables(own_after_hundred, SizesOfTables(hub.db())) == TableNames{"audit_mark"});
-  REQUIRE(copies.Prune(901).ok());
-  REQUIRE(hub.log().Prune(901, 1001).ok());
-  CHECK(GrownTables(copies_after_hundred, SizesOfTables(db)).empty());
-  CHECK(GrownTables(own_after_hundred, SizesOfTables(hub.db())).empty());
-  CHECK(SizesOfTables(db).at("entry").rows == 100);
+  CHECK(std::ssize(*copies.Logs()) == nodes);
+  return {SizesOfTables(**copies.Select("")), SizesOfTables(hub.db())};
+}
+
+TEST_CASE("the entries of a thousand former nodes take no more room than as many entries of a hundred") {
+  const auto [copies_of_hundred, own_of_hundred] = SizesAfter(100);
+  const auto [copies_of_thousand, own_of_thousand] = SizesAfter(1000);
+  CHECK(GrownTables(copies_of_hundred, copies_of_thousand) == TableNames());
+  CHECK(GrownTables(own_of_hundred, own_of_thousand) == TableNames());
+  CHECK(copies_of_thousand.at("entry").rows == 1000);
+}
+
+// A hub that has archived the log "a", with three entries.
+struct Archived {
+  Archived() {
+    writer.Add(3);
+    Copy({.uid = "a", .node_id = "n7", .as_of_ms = 4000, .heard_ms = 5000, .closed = true});
+    for (int64_t i = 0; i < kFormerLogsMax; ++i) {
+      REQUIRE(copies.Append({.uid = "later" + std::to_string(i), .node_id = "x", .heard_ms = 6000}, {}).ok());
+    }
+    CHECK(*copies.DigestOfArchived() == 0);
+    CHECK_FALSE(copies.MarkOf("a")->has_value());
+    REQUIRE(copies.Archive(7000).ok());
+  }
+  void Copy(const CopiedLog& log) { REQUIRE(copies.Append(log, ReadAfter(writer.db(), 0, 1 << 20)->entries).ok()); }
+  auto State() {
+    const CopiedLog log = copies.Logs()->front();
+    return std::tuple(log.uid, log.node_id, log.last_seq, log.as_of_ms, log.heard_ms, log.closed);
+  }
+
+  aurora::testing::TempDir dir;
+  Copies copies{*schema::OpenAuditCopies(dir.Path("copies.db"))};
+  File writer;
+};
+
+TEST_CASE_METHOD(Archived, "an archived log keeps its entries and how it ended, until it is pruned") {
+  CHECK(std::ssize(*copies.RecentLogs()) == kFormerLogsMax);
+  CHECK(State() == std::tuple("a", "n7", 3, 4000, 5000, true));
+  CHECK(copies.LogsAfter("", 2)->front().uid == "a");
+  CHECK(copies.LogsAfter("a", 2)->back().uid == "later1");
+  CHECK(Verify(**copies.Select("a"), {writer.MarkNow()})->wrong == 0);
+  CHECK(*copies.DigestOfArchived() == DigestOf(copies.Logs()->front()));
+  Copy({.uid = "a", .node_id = "n7", .as_of_ms = 3500, .heard_ms = 3500});  // an older copy, from another hub
+  CHECK(State() == std::tuple("a", "n7", 3, 4000, 5000, true));
+  CHECK(*copies.DigestOfArchived() == 0);
+  REQUIRE(copies.Archive(7000).ok());
+  REQUIRE(copies.Prune(5000).ok());
+  CHECK(*copies.DigestOfArchived() != 0);
+  REQUIRE(copies.Prune(5001).ok());
+  CHECK(*copies.DigestOfArchived() == 0);
+  CHECK(List(**copies.Select("a"), {}, 100)->empty());
+}
+
+TEST_CASE_METHOD(Archived, "an archived log supersedes only the marks that it confirms") {
+  Mark mark = writer.MarkNow();
+  mark.node_uid = "a";
+  CHECK(*copies.Supersedes(mark));
+  CHECK(*copies.Supersedes({"a", "n7", 2, *HashAt(writer.db(), 2), 0, ""}));
+  CHECK_FALSE(*copies.Supersedes({"a", "n7", 2, mark.hash, 0, ""}));
+  CHECK_FALSE(*copies.Supersedes({"a", "n7", 4, mark.hash, 0, ""}));
+  CHECK_FALSE(*copies.Supersedes({"b", "n8", 3, mark.hash, 0, ""}));
+  Copy({.uid = "a", .node_id = "n7", .as_of_ms = 8000, .heard_ms = 8000});
+  CHECK_FALSE(*copies.Supersedes(mark));
+}
+
+TEST_CASE_METHOD(Archived, "a node that returns with a truncated log is noticed although its mark is gone") {
+  writer.Remove(3);
+  writer.Add(2);
+  Copy({.uid = "a", .node_id = "n7", .as_of_ms = 8000, .heard_ms = 8000});
+  CHECK(State() == std::tuple("a", "n7", 5, 8000, 8000, false));
+  Mark mark = copies.MarkOf("a")->value();
+  mark.remembered_by = "n2";
+  CHECK(writer.Wrong({mark}) == "3 is missing: n2 remembers it\n");
+}
+
+TEST_CASE("the entries of version 1 of the file learn the id of their node") {
+  const aurora::testing::TempDir dir;
+  File writer;
+  writer.Add(2);
+  {
+    Copies copies(*schema::OpenAuditCopies(dir.Path("copies.db")));
+    REQUIRE(copies.Append({.uid = "a", .node_id = "n7"}, ReadAfter(writer.db(), 0, 1 << 20)->entries).ok());
+    std::string to_version_1 = "PRAGMA user_version = 1; ALTER TABLE log DROP archived_seq;";
+    for (const char* const column : {"node_id", "as_of_ms", "heard_ms", "closed"}) {
+      to_version_1.append("ALTER TABLE entry DROP ").append(column).append(";");
+    }
+    REQUIRE((*copies.Select("a"))->Execute(to_version_1).ok());
+  }
+  Copies copies(*schema::OpenAuditCopies(dir.Path("copies.db")));
+  CHECK(*(*copies.Select("a"))->QueryInt64("SELECT COUNT(*) FROM entry WHERE node_id = 'n7'") == 2);
+  CHECK(Verify(**copies.Select("a"), {writer.MarkNow()})->wrong == 0);
 }
 
 }  // namespace
