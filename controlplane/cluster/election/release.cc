@@ -2,7 +2,6 @@
 // is named.
 #include <algorithm>
 #include <utility>
-#include <vector>
 
 #include "controlplane/cluster/election/election.h"
 #include "shared/base/status.h"
@@ -69,18 +68,19 @@ bool Election::GoodTarget(Instant now, const Uid& uid) const {
          it->second.AckedWithin(now, settings_.timers.renew * 2) && it->second.config == state().config.id;
 }
 
-// In a rolling restart, a voter that has had its turn will not have to hand over again.
+// In a rolling restart, a voter that has had its turn will not have to hand over again. The latest restart decides,
+// because an earlier one may predate the rolling restart.
 Uid Election::BestTarget(Instant now) const {
-  std::vector<Uid> targets = Successors(now);
-  std::erase_if(targets, [&](const Uid& uid) { return !GoodTarget(now, uid); });
-  for (const Uid& uid : targets) {
+  const Peer* best = nullptr;
+  for (const Uid& uid : Successors(now)) {
     const Peer& peer = peers_.at(uid);
-    if (peer.rank.priority == peers_.at(targets.front()).rank.priority && peer.restarted_at &&
-        now - *peer.restarted_at <= kRollingRestart) {
-      return uid;
+    const bool restarted = peer.restarted_at && now - *peer.restarted_at <= kRollingRestart;
+    if (GoodTarget(now, uid) && (best == nullptr || (restarted && peer.rank.priority == best->rank.priority &&
+                                                     peer.restarted_at > best->restarted_at))) {
+      best = &peer;
     }
   }
-  return targets.empty() ? Uid() : targets.front();
+  return best == nullptr ? Uid() : best->rank.uid;
 }
 
 absl::Status Election::Transfer(Instant now, std::string_view node_id, Outbox& out) {

@@ -53,6 +53,19 @@ TEST_CASE("a voter that is not needed stops at once and keeps its vote") {
   CHECK(bench.core("a").config().Voters() == Names{"a", "b", "c"});
 }
 
+// Restarts the nodes one by one, and returns how often that changed the leader.
+int RestartInTurn(Bench& bench, const Names& order) {
+  int changes = 0;
+  for (const std::string& name : order) {
+    changes += bench.Active() == name ? 1 : 0;
+    ShutDown(bench, {name});
+    bench.Restart(name);
+    bench.Run(11'000);
+    REQUIRE_FALSE(bench.Active().empty());
+  }
+  return changes;
+}
+
 TEST_CASE("a rolling restart in any order changes the leader at most twice") {
   Names order = {"a", "b", "c"};
   do {
@@ -63,19 +76,25 @@ TEST_CASE("a rolling restart in any order changes the leader at most twice") {
       bench.Call("a", [&](Election& e, Outbox& out) { REQUIRE(e.Transfer(bench.now, first, out).ok()); });
       REQUIRE(bench.RunUntilActive(first));
       bench.Run(11'000);
-      int changes = 0;
-      for (const std::string& name : order) {
-        changes += bench.Active() == name ? 1 : 0;
-        ShutDown(bench, {name});
-        bench.Restart(name);
-        for (const std::string& other : order) {
-          bench.Call(other, [&](Election& e, Outbox& out) {
-            e.SetMembers(bench.now, std::vector<Member>{{"a", "a"}, {"b", "b"}, {"c", "c"}}, out);
-          });
-        }
+      CHECK(RestartInTurn(bench, order) <= 2);
+    }
+  } while (std::ranges::next_permutation(order).found);
+}
+
+TEST_CASE("a rolling restart changes the leader at most twice even if a standby restarted shortly before") {
+  Names order = {"a", "b", "c"};
+  do {
+    for (const std::string standby : {"b", "c"}) {
+      for (const std::string first : {"b", "c"}) {
+        CAPTURE(order, standby, first);
+        Bench bench({"a", "b", "c"});
+        Settle(bench);
+        RestartInTurn(bench, {standby});
+        bench.Call("a", [&](Election& e, Outbox& out) { REQUIRE(e.Transfer(bench.now, first, out).ok()); });
+        REQUIRE(bench.RunUntilActive(first));
         bench.Run(11'000);
+        CHECK(RestartInTurn(bench, order) <= 2);
       }
-      CHECK(changes <= 2);
     }
   } while (std::ranges::next_permutation(order).found);
 }
