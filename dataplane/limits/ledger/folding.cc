@@ -77,16 +77,6 @@ void Keeper::OvertakeEarlier(const Cell& heard, LimitId id) {
   }
 }
 
-// Version 0.2 never renewed a cell, so in its limits.db the oldest are those of hubs that are about to start too.
-void Keeper::DelayFirstFold() {
-  for (const Active& active : active_) {
-    const Book::Cells& cells = places_[active.limit].book->cells();
-    if (cells.size() > kKept && cells.front().owner != kFolded) {
-      fold_from_ = at_ + kFoldAge;
-    }
-  }
-}
-
 // A fold must hold all that the other hubs know below its floor. Version 0.2 would count it in addition to its cells.
 bool Keeper::MayFold() const {
   return at_ >= fold_from_ && std::all_of(members_.begin(), members_.end(), [&](const Member& member) {
@@ -101,6 +91,11 @@ void Keeper::Fold(Index limit) {
     return;
   }
   const uint32_t period = period_[size_t(WindowOf(places_[limit].id))];
+  // Version 0.2 never renewed a cell, so after an upgrade the oldest may be those of hubs that are about to start. This
+  // node cannot tell when the upgrade was, because it may have the cells from a table.
+  if (book.Folded(period) == nullptr && at_ - ready_at_ < kFoldAge) {
+    return;
+  }
   const auto old = static_cast<uint64_t>(std::max<int64_t>(unix_ * 1000 - kFoldAge.millis(), 0));
   uint64_t keep_from = std::min(NthNewest(book, period, kKept), old);
   for (const Cell& cell : book.cells()) {

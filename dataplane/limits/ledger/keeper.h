@@ -248,7 +248,6 @@ class Keeper {
   uint64_t NextVersion(const Place& place, const Cell& own, uint64_t frame) const;
   void RenewOwnCell(Index limit);
   void OvertakeEarlier(const Cell& heard, LimitId id);
-  void DelayFirstFold();
   bool MayFold() const;
   void Fold(Index limit);
   int64_t FormerUnitsUpTo(const Book& book, const Cell& fold);
@@ -292,6 +291,7 @@ class Keeper {
   bool has_members_ = false;  // SetMembers() was called
   bool ready_ = false;
   bool was_ready_ = false;  // stays set after Resign()
+  Instant ready_at_;
   int64_t weight_ = 1;
   uint64_t least_ = 0;  // everybody has confirmed all frames up to this one
   std::array<uint32_t, kWindows> aside_ppm_{};

@@ -317,6 +317,7 @@ void Keeper::CheckReady() {
     return;
   }
   was_ready_ = true;
+  ready_at_ = at_;
   for (const Active& active : active_) {
     TellEarlier(active.limit);
   }

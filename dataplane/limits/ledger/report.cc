@@ -49,7 +49,6 @@ void Keeper::Restore(const Moment& now, std::span<const Total> totals) {
       Hear(nobody, head, {total.limit, total.period, total.units, total.node, 0, total.version});
     }
   }
-  DelayFirstFold();
 }
 
 void Keeper::RaiseEarlier(const Moment& now, std::span<const Total> totals) {

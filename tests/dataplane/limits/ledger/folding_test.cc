@@ -205,7 +205,10 @@ TEST_CASE("what former hubs spent in a long partition survives links that return
   RequireSpent(churn, churn.admitted() + 1'000'000);  // hub 3 was folded while it ran
 }
 
-TEST_CASE("the first hub that starts with the rows of version 0.2 does not fold the others") {
+TEST_CASE("the first hubs that start after an upgrade from version 0.2 do not fold the others") {
+  // Hub 4 is new and has no rows.
+  const std::vector<NodeId> order = GENERATE(values<std::vector<NodeId>>({{1, 2, 3}, {1, 4, 2, 3}, {4, 1, 2, 3}}));
+  CAPTURE(order);
   Churn churn;
   StartThreeHubs(churn);
   churn.Run(11);
@@ -217,7 +220,7 @@ TEST_CASE("the first hub that starts with the rows of version 0.2 does not fold 
     }
   }
   churn.Run(3600);
-  for (NodeId id = 1; id <= 3; ++id) {
+  for (const NodeId id : order) {
     churn.Start(id);
     churn.Run(10);
   }
@@ -291,6 +294,9 @@ TEST_CASE("nothing is folded while a member runs version 0.2") {
   ComeAndGo(churn, 101, 220);
   CHECK_FALSE(HasFolded(churn, 1));
   churn.Leave(3);
+  if (GENERATE(false, true)) {
+    churn.Start(4);  // it has never met hub 3
+  }
   churn.Run(590);
   CHECK_FALSE(HasFolded(churn, 1));
   churn.Run(20);
