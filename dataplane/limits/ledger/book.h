@@ -37,7 +37,7 @@ struct Cell {
   uint64_t version = 0;  // the owner's frame that said so; in a crowded book, milliseconds since 1970
   int64_t units = 0;
   uint32_t slot = 0;
-  Tick ends : 30 = 0;    // minutes; calendar: the tick after its units first came in a frame, or 0
+  Tick ends : 30 = 0;    // minutes; calendar, of other nodes: the tick after its units first came in a frame, or 0
   Tick changed : 1 = 0;  // since it was last told
   Tick unsaved : 1 = 0;  // since it was last written to disk
 };

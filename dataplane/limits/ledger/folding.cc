@@ -2,6 +2,7 @@
 // version is a floor: it stands for every cell with a version up to it. Source: docs/protocols/ledger.md#former-hubs.
 #include <algorithm>
 #include <functional>
+#include <utility>
 
 #include "absl/container/inlined_vector.h"
 #include "dataplane/limits/ledger/keeper.h"
@@ -99,41 +100,42 @@ void Keeper::Fold(Index limit) {
   const auto old = static_cast<uint64_t>(std::max<int64_t>(unix_ * 1000 - kFoldAge.millis(), 0));
   uint64_t keep_from = std::min(NthNewest(book, period, kKept), old);
   for (const Cell& cell : book.cells()) {
-    if (cell.slot == period && cell.version < keep_from) {
-      const Member* member = Find(cell.owner);
-      const bool renews = member != nullptr && member->tabled && cell.units > 0;  // not an earlier run's empty cell
-      keep_from = cell.owner == node_ || renews ? cell.version : keep_from;
+    if (cell.slot == period && cell.version < keep_from && IsRenewed(cell)) {
+      keep_from = cell.version;
     }
   }
-  uint64_t floor = 0;
-  int64_t units = book.Folded(period) == nullptr ? 0 : book.Folded(period)->units;
-  for (const Cell& cell : book.cells()) {
-    if (IsOfHub(cell, period) && cell.version < keep_from) {
-      floor = std::max(floor, cell.version);
-      units += cell.units;
-    }
+  if (keep_from == 0) {
+    return;
   }
-  if (floor > 0) {
-    MarkChanged(limit, RaiseFold(limit, {.owner = kFolded, .version = floor, .units = units, .slot = period}));
+  const Cell fold = FoldUpTo(book, period, keep_from - 1);
+  if (fold.version > 0 && !book.IsBelowFloor(fold)) {
+    MarkChanged(limit, RaiseFold(limit, fold));
     PlanLazily();
   }
 }
 
-// What this node would have folded up to the floor of `fold`. A member's cell may have a newer version on its way.
-int64_t Keeper::FormerUnitsUpTo(const Book& book, const Cell& fold) {
-  int64_t units = 0;
+// Whether the cell's hub runs and reports to this node, so that a newer version may be on its way. A hub does not renew
+// the empty cell of an earlier run.
+bool Keeper::IsRenewed(const Cell& cell) {
+  const Member* member = Find(cell.owner);
+  return cell.owner == node_ || (member != nullptr && member->tabled && cell.units > 0);
+}
+
+// The folded cell for all that this node knows of former hubs up to `version`, its present folded cell included.
+Cell Keeper::FoldUpTo(const Book& book, uint32_t period, uint64_t version) {
+  Cell fold{.owner = kFolded, .slot = period};
   for (const Cell& cell : book.cells()) {
-    if (cell.slot == fold.slot && cell.version <= fold.version && cell.owner != kEarlier && cell.owner != node_ &&
-        Find(cell.owner) == nullptr) {
-      units += cell.units;
+    if (cell.slot == period && cell.version <= version && cell.owner != kEarlier && !IsRenewed(cell)) {
+      fold.version = std::max(fold.version, cell.version);
+      fold.units += cell.units;
     }
   }
-  return units;
+  return fold;
 }
 
 // A floor that reaches this node's recent cells comes from the other side of a long partition. What changed since the
 // last contact may be missing from that fold, so it moves above the floor: it may count twice, but is not forgotten.
-void Keeper::HearFold(const Member& from, const Head& head, const Cell& heard, Index limit) {
+void Keeper::HearFold(Member& from, const Head& head, const Cell& heard, Index limit) {
   Book& book = *places_[limit].book;
   const Cell* known = book.Folded(heard.slot);
   if (known != nullptr && heard.version <= known->version && heard.units <= known->units) {
@@ -141,12 +143,11 @@ void Keeper::HearFold(const Member& from, const Head& head, const Cell& heard, I
   }
   const uint64_t recent = NthNewest(book, heard.slot, Book::kRecent);
   const int64_t contact = std::max<int64_t>((from.contact - kSpread - start_).millis() / kTickMs, 0);
-  // Hubs whose links are not back yet still fold without these cells, so just above the floor would not be enough.
-  const auto not_yet_old = static_cast<uint64_t>(std::max<int64_t>(unix_ * 1000 - kFoldAge.millis() / 2, 0));
+  const bool long_partition = ready_ && heard.version >= recent;
   for (Cell& cell : book.cells()) {
-    if (ready_ && IsOfHub(cell, heard.slot) && cell.version >= recent && cell.version <= heard.version &&
-        cell.ends > contact) {
-      cell.version = std::max(heard.version + 1, not_yet_old);
+    if (long_partition && IsOfHub(cell, heard.slot) && cell.version >= recent && cell.ends > contact) {
+      cell.version = std::max(cell.version, heard.version + 1);
+      from.near_floor.emplace_back(limit, cell);
       cell.unsaved = 1;
       MarkChanged(limit, cell);
       PlanNow();
@@ -156,7 +157,7 @@ void Keeper::HearFold(const Member& from, const Head& head, const Cell& heard, I
   // cannot tell, because the newer versions of its cells follow the fold.
   Cell fold = heard;
   if (ready_ && from.tabled && head.kind == Head::Kind::kNews) {
-    fold.units = std::max(heard.units, FormerUnitsUpTo(book, heard));
+    fold.units = std::max(heard.units, FoldUpTo(book, heard.slot, heard.version).units);
   }
   if (Cell& folded = RaiseFold(limit, fold); fold.units > heard.units) {
     MarkChanged(limit, folded);
@@ -165,6 +166,21 @@ void Keeper::HearFold(const Member& from, const Head& head, const Cell& heard, I
   Collect(limit);
   if (ready_) {
     RenewOwnCell(limit);
+  }
+}
+
+// Hubs whose links are not back yet still fold without the cells that HearFold kept, so just above the floor is not
+// enough. They move only after the whole table, or they would replace the newer versions that it has of them.
+void Keeper::PostponeFolding(Member& from) {
+  const auto not_yet_old = static_cast<uint64_t>(std::max<int64_t>(unix_ * 1000 - kFoldAge.millis() / 2, 0));
+  for (const auto& [limit, kept] : std::exchange(from.near_floor, {})) {
+    Cell* cell = places_[limit].book == nullptr ? nullptr : places_[limit].book->Find(kept.owner, kept.slot);
+    if (cell != nullptr && cell->version == kept.version && cell->version < not_yet_old) {
+      cell->version = not_yet_old;
+      cell->unsaved = 1;
+      MarkChanged(limit, *cell);
+      PlanNow();
+    }
   }
 }
 

@@ -20,6 +20,7 @@ void Keeper::Receive(const Moment& now, NodeId from, const Head& head, std::span
     HearAll(*member, head, entries);
     if (head.kind != Head::Kind::kTablePart) {  // a piece confirms nothing: the next one may hold what was collected
       HearHead(*member, head);
+      PostponeFolding(*member);
     }
     HearMembers(from, entries);  // this may move the members, so `member` is not used after it
     if (head.kind == Head::Kind::kTable) {
@@ -109,7 +110,7 @@ bool Keeper::Follows(Member& from, const Head& head) {
   return false;
 }
 
-void Keeper::Hear(const Member& from, const Head& head, const Entry& entry) {
+void Keeper::Hear(Member& from, const Head& head, const Entry& entry) {
   const uint64_t window_bits = entry.limit & 7;
   if (window_bits >= kWindows || entry.units < 0 || entry.units > kUnitsMax) {
     return;
@@ -140,7 +141,7 @@ void Keeper::Hear(const Member& from, const Head& head, const Entry& entry) {
   HearCell(heard, entry.limit);
 }
 
-void Keeper::HearCalendarCell(const Member& from, const Head& head, Cell heard, const Entry& entry) {
+void Keeper::HearCalendarCell(Member& from, const Head& head, Cell heard, const Entry& entry) {
   const uint32_t period = period_[size_t(WindowOf(entry.limit))];
   if (entry.slot != period && entry.slot != period + 1) {
     return;

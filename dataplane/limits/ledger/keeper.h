@@ -16,6 +16,7 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
@@ -136,6 +137,7 @@ class Keeper {
     bool folds = false;            // its member entries show that it is newer than version 0.2
     bool expired = false;          // it has been lost for Rules::keep_lost
     Instant lost_at = Instant::Never();
+    std::vector<std::pair<Index, Cell>> near_floor{};  // during its table: cells that its folds may lack
 
     bool HasShare() const { return shares && !expired; }
     bool Ignored() const { return lost && !HasShare(); }
@@ -225,8 +227,8 @@ class Keeper {
   void HearAll(Member& from, const Head& head, std::span<const Entry> entries);
   void HearMembers(NodeId from, std::span<const Entry> entries);
   void HearHead(Member& from, const Head& head);
-  void Hear(const Member& from, const Head& head, const Entry& entry);
-  void HearCalendarCell(const Member& from, const Head& head, Cell heard, const Entry& entry);
+  void Hear(Member& from, const Head& head, const Entry& entry);
+  void HearCalendarCell(Member& from, const Head& head, Cell heard, const Entry& entry);
   void HearCell(const Cell& heard, LimitId id);
   void HearMember(NodeId from, const Entry& entry);
   void Adopt(const Entry& entry);
@@ -250,8 +252,10 @@ class Keeper {
   void OvertakeEarlier(const Cell& heard, LimitId id);
   bool MayFold() const;
   void Fold(Index limit);
-  int64_t FormerUnitsUpTo(const Book& book, const Cell& fold);
-  void HearFold(const Member& from, const Head& head, const Cell& heard, Index limit);
+  bool IsRenewed(const Cell& cell);
+  Cell FoldUpTo(const Book& book, uint32_t period, uint64_t version);
+  void HearFold(Member& from, const Head& head, const Cell& heard, Index limit);
+  void PostponeFolding(Member& from);
   Cell& RaiseFold(Index limit, const Cell& to);
   void CountOverflow(const Cell& heard, Index limit);
 

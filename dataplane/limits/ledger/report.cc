@@ -42,7 +42,7 @@ void Keeper::TakeTotals(bool all, std::vector<Total>& out) {
 
 void Keeper::Restore(const Moment& now, std::span<const Total> totals) {
   Advance(now);
-  const Member nobody;
+  Member nobody;
   const Head head;
   for (const Total& total : totals) {
     if ((total.limit & 7) < kWindows && IsCalendar(WindowOf(total.limit))) {

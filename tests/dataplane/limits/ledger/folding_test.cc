@@ -29,6 +29,15 @@ bool HasFolded(Churn& churn, NodeId id) {
   return churn.Cells(id).front().node == kFolded;
 }
 
+// So quickly that cells keep getting old enough to be folded afterwards.
+void ComeAndGoQuickly(Churn& churn, NodeId first, NodeId last) {
+  for (NodeId id = first; id <= last; ++id) {
+    churn.Start(id);
+    churn.Spend(id, 10);
+    churn.Leave(id);
+  }
+}
+
 // Random joins, departures, kills, returns, restarts and partitions, among up to about 16 hubs.
 class RandomChurn {
  public:
@@ -185,24 +194,68 @@ TEST_CASE("a fold from the other side of a long partition keeps what former hubs
 
 TEST_CASE("what former hubs spent in a long partition survives links that return one by one") {
   const int wait_s = GENERATE(range(0, 4));
+  const bool isolated = GENERATE(false, true);  // then the next fold of hub 2 arrives in a table
+  const NodeId last = GENERATE(300U, 310U);     // the floor is just below the cell of hub 11, or above it
+  CAPTURE(wait_s, isolated, last);
   Churn churn;
   StartThreeHubs(churn);
   churn.CutOff({3});
   churn.Start(11, 1);
   churn.Spend(11, 50'000);
   churn.Leave(11);
-  for (NodeId id = 101; id <= 300; ++id) {  // quickly, so that cells keep getting old enough to be folded
-    churn.Start(id);
-    churn.Spend(id, 10);
-    churn.Leave(id);
-  }
+  ComeAndGoQuickly(churn, 101, last);
   churn.Run(wait_s);
   churn.blocked = {{2, 3}};
+  if (isolated) {
+    churn.blocked.insert({1, 2});
+  }
   churn.Heal();
   churn.Run(1);
+  if (isolated) {
+    churn.Link(2, 1);
+  }
   churn.Link(3, 2);
   churn.Run(20);
   RequireSpent(churn, churn.admitted() + 1'000'000);  // hub 3 was folded while it ran
+}
+
+TEST_CASE("a cell from before a long partition does not replace its newer version on the other side") {
+  Churn churn;
+  StartThreeHubs(churn);
+  churn.CutOff({3});
+  churn.Start(4);  // hub 3 has never met it, so it cannot tell which cells are new to it
+  churn.Leave(1);
+  ComeAndGo(churn, 101, 200);
+  churn.Spend(2, 50'000);
+  churn.Leave(2);
+  churn.Run(400);
+  churn.Heal();
+  churn.Run(10);
+  RequireSpent(churn, churn.admitted() + 2'000'000);  // hubs 1 and 3 were folded
+}
+
+TEST_CASE("a hub adds the cells that only it has received to another hub's fold") {
+  const bool member = GENERATE(false, true);  // whether hubs 1 and 2 remember hub 11 as a lost member
+  CAPTURE(member);
+  Churn churn;
+  churn.slow_hub = 2;  // so hub 1 always folds first
+  StartThreeHubs(churn);
+  if (member) {
+    churn.Start(11);
+    churn.Kill(11);
+  }
+  churn.CutOff({3});
+  churn.Start(11, 1);
+  churn.Spend(11, 50'000);
+  churn.Leave(11);
+  ComeAndGoQuickly(churn, 101, 280);
+  churn.blocked = {{1, 3}};
+  churn.Heal();
+  churn.Leave(3);
+  REQUIRE_FALSE(HasFolded(churn, 1));
+  churn.Run(120);
+  CHECK(HasFolded(churn, 1));
+  RequireSpent(churn, churn.admitted());
 }
 
 TEST_CASE("the first hubs that start after an upgrade from version 0.2 do not fold the others") {
