@@ -150,13 +150,6 @@ class Churn {
   std::function<void(NodeId from, const Head&, std::vector<Entry>&)> on_frame;
 
  private:
-  struct Frame {
-    NodeId from = 0;
-    NodeId to = 0;
-    Head head{};
-    std::vector<Entry> entries{};
-  };
-
   void Save(NodeId id) {
     std::vector<Total> totals;
     running_.at(id).keeper->TakeTotals(false, totals);
@@ -210,14 +203,11 @@ class Churn {
     called_ = id;
     Outbox out;
     call(*running_.at(id).keeper, out);
-    for (const Envelope& envelope : out.envelopes) {
-      const auto entries = std::span(out.entries).subspan(envelope.first, envelope.count);
-      frames_.push_back({id, envelope.to, envelope.head, {entries.begin(), entries.end()}});
-    }
+    Enqueue(id, out, frames_);
   }
   void Deliver() {
     for (; !frames_.empty(); frames_.pop_front()) {
-      Frame& frame = frames_.front();
+      TestFrame& frame = frames_.front();
       if (!running_.contains(frame.from) || !running_.contains(frame.to) ||
           blocked.contains(std::minmax(frame.from, frame.to)) ||
           running_.at(frame.from).side != running_.at(frame.to).side) {
@@ -233,7 +223,7 @@ class Churn {
 
   std::map<NodeId, Hub> running_;
   std::map<NodeId, std::map<int64_t, Total>> disks_;  // in the order of limits.db
-  std::deque<Frame> frames_;
+  std::deque<TestFrame> frames_;
   NodeId called_ = 0;
   int64_t ms_ = 0;
   Life lives_ = uint64_t{1} << 32;

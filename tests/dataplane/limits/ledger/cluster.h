@@ -29,6 +29,20 @@ struct TestNode {
   std::vector<LimitId> ids;
 };
 
+struct TestFrame {
+  NodeId from = 0;
+  NodeId to = 0;
+  Head head{};
+  std::vector<Entry> entries{};
+};
+
+inline void Enqueue(NodeId from, const Outbox& out, std::deque<TestFrame>& frames) {
+  for (const Envelope& envelope : out.envelopes) {
+    const auto entries = std::span(out.entries).subspan(envelope.first, envelope.count);
+    frames.push_back({from, envelope.to, envelope.head, {entries.begin(), entries.end()}});
+  }
+}
+
 class Cluster {
  public:
   explicit Cluster(size_t nodes, std::vector<Limit> limits, Rules rules = {})
@@ -101,12 +115,12 @@ class Cluster {
   }
   void Deliver() {
     while (!frames_.empty()) {
-      const Frame frame = frames_.front();
+      const TestFrame frame = frames_.front();
       frames_.pop_front();
-      if (nodes_[frame.to].up) {
+      if (const size_t to = frame.to - 100; nodes_[to].up) {
         Outbox out;
-        nodes_[frame.to].keeper->Receive(now(), 100 + frame.from, frame.head, frame.entries, out);
-        Send(frame.to, out);
+        nodes_[to].keeper->Receive(now(), frame.from, frame.head, frame.entries, out);
+        Send(to, out);
       }
     }
   }
@@ -115,27 +129,19 @@ class Cluster {
   size_t largest_frame() const { return largest_frame_; }
 
  private:
-  struct Frame {
-    size_t from = 0;
-    size_t to = 0;
-    Head head{};
-    std::vector<Entry> entries{};
-  };
   void Send(size_t from, const Outbox& out) {
     for (const Envelope& envelope : out.envelopes) {
-      const auto first = out.entries.begin() + static_cast<ptrdiff_t>(envelope.first);
       largest_frame_ = std::max(largest_frame_, envelope.count);
-      if (linked_) {
-        const auto last = first + static_cast<ptrdiff_t>(envelope.count);
-        frames_.push_back({from, envelope.to - 100, envelope.head, {first, last}});
-      }
+    }
+    if (linked_) {
+      Enqueue(100 + from, out, frames_);
     }
   }
 
   std::vector<Limit> limits_;
   Rules rules_;
   std::vector<TestNode> nodes_;
-  std::deque<Frame> frames_;
+  std::deque<TestFrame> frames_;
   int64_t ms_ = 0;
   Life lives_ = 0;
   bool linked_ = true;
