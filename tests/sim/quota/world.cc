@@ -325,10 +325,18 @@ void World::Boot(int i) {
   const std::vector<bool> before = Reach();
   Start(i);
   Reconnect(before);
-  const std::vector<int>& others = node(i).members;
-  const bool alone = std::none_of(others.begin(), others.end(), [&](int j) { return Reachable(i, j); });
-  if (alone && node(i).counted) {
-    lost_ += setup_.limit / setup_.nodes + 1;  // it cannot know what was spent before, and uses its part of everything
+  const auto alone = [this, i] {
+    return std::ranges::none_of(node(i).members, [&](int j) { return Reachable(i, j); });
+  };
+  if (alone() && node(i).counted) {
+    const int64_t share = setup_.limit / setup_.nodes + 1;
+    lost_ += share;  // it cannot know what was spent before, and uses its part of everything
+    // If it is still alone after keep_lost, it uses the rest too, while the minute that it forgot may still count.
+    if (setup_.window == quota::Window::kMinute && setup_.rules.keep_lost < Duration::Seconds(60)) {
+      At(now_ + setup_.rules.keep_lost.micros(), [this, i, alone, share, life = node(i).life] {
+        lost_ += node(i).life == life && alone() ? setup_.limit - share : 0;
+      });
+    }
   }
   for (const int j : node(i).members) {
     if (!Reachable(i, j)) {
