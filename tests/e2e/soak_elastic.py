@@ -147,6 +147,22 @@ def test_short_lived_nodes_lose_no_usage_and_no_audit_entry():
         assert json.loads(cluster.nodes[0].ctl("audit", "verify").stdout)["complete"]
 
 
+def test_hubs_that_left_stay_left_after_gossip_has_forgotten_them():
+    with elastic(names=("n1",)) as cluster:
+        first = cluster.nodes[0]
+        for wave in range(50, 0, -1):  # the ids sort from the newest to the oldest
+            hubs = [cluster.launch(f"hub{wave:02}-{i}", CLUSTER_HUB="always") for i in range(2)]
+            for hub in hubs:
+                hub.wait_ready(60)
+            shut_down(*hubs)
+            for hub in hubs:
+                hub.stop()
+        others = [node for node in cluster.get(first, "cluster/nodes")["nodes"] if node["node_id"] != "n1"]
+        assert {node["status"] for node in others} == {"left"} and len(others) <= 64
+        new_key(first, "waits for all")
+        assert json.loads(first.ctl("audit", "verify").stdout)["complete"]
+
+
 def test_audit_verify_reports_entries_that_no_node_has_copied():
     with elastic(names=("n1",)) as cluster:
         first, victim = cluster.nodes[0], cluster.join("victim")

@@ -59,7 +59,7 @@ Roster::Peer* Roster::FindUid(std::string_view uid) {
   return nullptr;
 }
 
-// If the list is full, strangers and guests are removed first, then nodes that have left.
+// If the list is full, strangers and guests are removed first, then the node that left first.
 Roster::Peer* Roster::Slot(Instant now, std::string_view node_id, bool leaf) {
   if (const auto at = peers_.find(node_id); at != peers_.end()) {
     return &at->second;
@@ -67,9 +67,12 @@ Roster::Peer* Roster::Slot(Instant now, std::string_view node_id, bool leaf) {
   if (!leaf && peers_.size() - LeafCount() >= kTrackedMax) {
     auto victim = std::find_if(peers_.begin(), peers_.end(),
                                [](const auto& e) { return !e.second.linked && !e.second.known; });
-    if (victim == peers_.end()) {
-      victim = std::find_if(peers_.begin(), peers_.end(),
-                            [](const auto& e) { return !e.second.linked && e.second.status == Status::kLeft; });
+    const bool stranger = victim != peers_.end();
+    for (auto at = peers_.begin(); !stranger && at != peers_.end(); ++at) {
+      if (!at->second.linked && at->second.status == Status::kLeft &&
+          (victim == peers_.end() || at->second.last_seen_ms < victim->second.last_seen_ms)) {
+        victim = at;
+      }
     }
     if (victim == peers_.end()) {
       return nullptr;
@@ -311,6 +314,9 @@ void Roster::OnGossip(Instant now, int64_t wall_ms, const GossipNews& news, Outb
   Peer* peer = Slot(now, news.node_id, false);
   if (peer == nullptr) {
     return;
+  }
+  if (peer->known && peer->gossip == GossipState::kLeft && news.state == GossipState::kUnknown) {
+    return;  // gossip remembers fewer nodes than the roster; one that it has forgotten has still left
   }
   if (here || peer->gossip != news.state) {
     peer->last_seen_ms = wall_ms;  // gossip repeats an end for as long as it remembers the node

@@ -342,6 +342,38 @@ TEST_CASE("a node that leaves is left, counted no more, and forgotten after an h
   CHECK(rig.nodes["a"].roster.peers.size() == 1);
 }
 
+TEST_CASE("a node that has left does not fail when gossip forgets it") {
+  Rig rig;
+  Cluster(rig);
+  rig.nodes["c"].core.reset();
+  rig.Unlink("a", "c", true);
+  rig.Gossip("a", "c", GossipState::kLeft);
+  rig.Run(Duration::Seconds(60));
+  rig.Gossip("a", "c", GossipState::kUnknown);
+  rig.Run(Duration::Seconds(60));
+  CHECK(rig.Lists("a", "c"));
+  CHECK(rig.StatusOf("a", "c") == Status::kLeft);
+  CHECK(rig.Count("a", Event::Kind::kNodeFailed) == 0);
+}
+
+TEST_CASE("a full roster forgets the node that left first, whatever its id") {
+  Rig rig;
+  rig.Add("a", 0, "c1");
+  rig.Start("a");
+  for (int i = 999; i >= 900; --i) {
+    const std::string id = "hub" + std::to_string(i);
+    rig.Add(id, 0, "c1");
+    rig.Start(id);
+    REQUIRE(rig.Link("a", id).first.ok());
+    rig.nodes[id].core.reset();
+    rig.Unlink("a", id, true);
+    rig.Run(Duration::Seconds(1));
+  }
+  CHECK_FALSE(rig.Lists("a", "hub999"));
+  CHECK(rig.Lists("a", "hub901"));
+  CHECK(rig.View("a").node_count == 1);
+}
+
 TEST_CASE("a failed node is remembered for a day, also across a restart, and then forgotten") {
   Rig rig;
   Cluster(rig);
