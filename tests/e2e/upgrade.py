@@ -1,8 +1,8 @@
 """From an earlier release to this version and back, node by node, under load through a load balancer.
 
 tests/e2e/upgrade.py [--release 0.1.0|0.2.0] [--mode active_active|active_passive] [--balancer haproxy|nginx] [--clear]
-A line for each direction. Exits 1 when a request failed, a stream was cut, a row or a served request is missing, or a
-key that was made meanwhile does not work on every node.
+A line for each direction. Exits 1 when a request failed, a stream was cut, a row, an audit entry or a served request is
+missing, or a key that was made meanwhile does not work on every node.
 """
 
 from __future__ import annotations
@@ -11,10 +11,12 @@ import argparse
 import base64
 import json
 import shutil
+import sqlite3
 import subprocess
 import sys
 import tempfile
 from collections.abc import Callable
+from contextlib import closing
 
 from failover import ActivePassive
 from load import Load
@@ -49,6 +51,15 @@ class Cluster(ActivePassive):  # type: ignore[misc]
 
         return sum(map(own, self.nodes))
 
+    def audited(self) -> int:
+        """The entries about keys in the audit logs of all nodes."""
+
+        def own(node: Versioned) -> int:
+            with closing(sqlite3.connect(f"file:{node.state}/aurora.db?mode=ro", uri=True)) as db:
+                return int(db.execute("SELECT COUNT(*) FROM audit_admin WHERE kind = 'AuthKey'").fetchone()[0])
+
+        return sum(map(own, self.nodes))
+
     def equal(self) -> dict[tuple[str, str], str] | None:
         held = [rows(node) for node in self.nodes]
         return held[0] if held[0] == held[1] == held[2] else None
@@ -65,7 +76,7 @@ def make_key(cluster: Cluster, node: Versioned) -> str:
 def roll(cluster: Cluster, balancer: Balancer, folder: str, between: Callable[[Versioned], None]) -> list[str]:
     """Moves every node to the programs in `folder`. Returns what went wrong."""
     before, served = until(cluster.equal, "three equal nodes", 30), cluster.served()
-    keys = []
+    audited, keys = cluster.audited(), []
     with Load([balancer.address], cluster.key, rate=20, streams=4, words=60) as load:
         until(lambda: len(load.good()) > 40, "load runs")
         for node in reversed(cluster.nodes):
@@ -79,6 +90,11 @@ def roll(cluster: Cluster, balancer: Balancer, folder: str, between: Callable[[V
     wrong += [f"lost: {row}" for row in before if row not in after]
     refused = [node.host for node in cluster.nodes for key in keys if node.models(key).status != 200]
     wrong += [f"refused on {host}: a key made meanwhile" for host in refused]
+    if cluster.audited() < audited + len(keys):
+        wrong.append(f"the audit logs have {cluster.audited()} entries of {audited + len(keys)}")
+    if COMMITS["0.1.0"] not in folder:  # that release has no hash chain
+        verified = cluster.nodes[0].ctl("audit", "verify", check=False)
+        wrong += [f"audit verify: {verified.stderr}"] if verified.returncode != 0 else []
     wanted = served + len(load.good()) + load.whole
     try:
         until(lambda: cluster.served() >= wanted, "", 20)
