@@ -122,3 +122,34 @@ def test_a_node_that_returns_with_a_truncated_log_is_noticed_after_its_log_was_a
     away.spawn("controlplane")
     until(lambda: f"away: entry {last} was truncated" in verify(asked)[1], "verify names the entry", 60)
     until(lambda: count(asked, "aurora.db", "event WHERE type = 'audit_log_changed'"), "an event", 60)
+
+
+def test_the_only_hub_hands_all_archived_logs_to_a_successor_that_has_just_started():
+    with elastic(names=("n1",)) as cluster:
+        add_former_writers(cluster.nodes[0], range(FORMER))
+        successor = cluster.join("successor", CLUSTER_HUB="always")
+        shut_down(cluster.nodes[0])
+        assert count(successor, "audit_copies.db", "entry WHERE uid LIKE 'gone%'") == FORMER
+        assert verify(successor)[:2] == (0, "")
+
+
+def test_the_copy_of_a_node_that_left_before_any_poll_of_marks_has_witnesses():
+    with elastic(names=("n1", "n2")) as cluster:
+        brief = cluster.join("brief", CLUSTER_HUB="always")
+        new_key(brief, "evidence")
+        shut_down(brief)
+        asked = cluster.nodes[0]
+        for node in cluster.nodes:
+            query(node, "aurora.db", "DELETE FROM audit_mark WHERE node_id = 'brief'")
+        query(asked, "audit_copies.db", "UPDATE entry SET hash = zeroblob(32) WHERE node_id = 'brief'")
+        assert "was rewritten: n2 remembers another hash" in verify(asked)[1]
+
+
+def test_every_hub_lists_a_former_node_whose_id_a_leaf_has_taken():
+    with elastic() as cluster:
+        former = cluster.join("reused", CLUSTER_HUB="always")
+        new_key(former, "by-former")
+        shut_down(former)
+        cluster.join("reused", CLUSTER_HUB="never")  # it attaches to two of the three hubs
+        cluster.await_status(cluster.nodes, "reused", "alive")
+        assert [cluster.audited(node, "by-") for node in cluster.nodes] == [{"by-former"}] * 3

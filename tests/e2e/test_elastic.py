@@ -1,6 +1,7 @@
 """Nodes that leave or die take neither limits, usage nor audit entries with them. Longer runs: soak_elastic.py."""
 
 import json
+import re
 import sqlite3
 import time
 from contextlib import closing
@@ -70,8 +71,10 @@ def test_the_logs_of_members_are_verified_after_thousands_of_nodes_have_left(clu
 
     def verified():
         result = verify()
-        gaps = [p for p in result["nodes"] if p["node_id"].startswith("gone") and "not copied" in p["error"]]
-        return {log["node_id"] for log in result["logs"]} & {"n1", "n2", "n3"}, len(gaps)
+        gaps = [p["error"] for p in result["nodes"] if p["node_id"].startswith("gone") and "not copied" in p["error"]]
+        older = sum(int(count) for gap in gaps for count in re.findall(r"(\d+) older nodes", gap))
+        assert len(gaps) <= 1001
+        return {log["node_id"] for log in result["logs"]} & {"n1", "n2", "n3"}, len(gaps) + older
 
     remember(cluster.nodes, range(4000))
     eventually(verified, ({"n1", "n2", "n3"}, 4000), 30)

@@ -14,6 +14,7 @@ constexpr int64_t kAskMarksEveryMs = 10'000;
 // Every fourth tick. With the age of a node's last count, a node that is killed loses less than 5 s.
 constexpr int64_t kFetchEveryMs = 3'500;
 constexpr Duration kHandOverWithin = Duration::Seconds(5);
+constexpr int kHandOverAttempts = 4;
 constexpr int64_t kPruneAfterStartMs = 60'000;  // the store is open by then
 constexpr int64_t kPruneEveryMs = 86'400'000;
 
@@ -45,12 +46,24 @@ void Chores::Tick(int64_t now_ms) {
 void Chores::HandOver(std::function<void()> done) {
   WriteSignIns(deps_.unix_ms(), true);
   audit_.Close();
+  AskToTakeOver(kHandOverAttempts, std::move(done));
+}
+
+// A new hub may need longer for a long history. Each attempt continues where the last one ended.
+void Chores::AskToTakeOver(int attempts, std::function<void()> done) {
   v1::HandoverRequest request;
   request.set_node_id(deps_.config->cluster.node_id);
   deps_.cluster->AskGroup(
       ClusterApi::Group::kHubs, "Handover", request.SerializeAsString(), kHandOverWithin,
-      [done = std::move(done), leaf = deps_.cluster->IsLeaf()](const PeerAnswers& answers) {
+      [this, attempts, done = std::move(done), leaf = deps_.cluster->IsLeaf()](const PeerAnswers& answers) {
         const auto taken = [](const auto& answer) { return answer.second.ok(); };
+        const auto unfinished = [](const auto& answer) {
+          return absl::IsDeadlineExceeded(answer.second.status()) || absl::IsResourceExhausted(answer.second.status());
+        };
+        if (attempts > 1 && std::ranges::none_of(answers, taken) && std::ranges::any_of(answers, unfinished)) {
+          AskToTakeOver(attempts - 1, done);
+          return;
+        }
         if (answers.empty() && leaf) {
           log::Warn("no hub is left to take over the latest usage; it stays on this disk", {});
         } else if (!answers.empty() && std::none_of(answers.begin(), answers.end(), taken)) {

@@ -35,6 +35,7 @@ class Chores {
   AuditMarks& marks() { return marks_; }
 
  private:
+  void AskToTakeOver(int attempts, std::function<void()> done);
   void WriteSignIns(int64_t now_ms, bool all);
   void PruneAudit(int64_t now_ms);
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <functional>
 #include <iterator>
-#include <string_view>
 #include <tuple>
 
 #include "controlplane/policy/audit/log.h"
@@ -32,9 +31,10 @@ constexpr std::string_view kArchivedLogs =
 constexpr std::string_view kUnarchive =
     "INSERT OR IGNORE INTO log SELECT uid, node_id, seq, as_of_ms, heard_ms, closed, seq FROM entry WHERE uid = ?1 "
     "ORDER BY seq DESC LIMIT 1";
-constexpr std::string_view kMarkOf =
-    "SELECT node_id, seq, hash, at_ms FROM entry WHERE uid = ?1 AND seq = "
-    "COALESCE((SELECT archived_seq FROM log WHERE uid = ?1), (SELECT MAX(seq) FROM entry WHERE uid = ?1))";
+constexpr std::string_view kArchivedSeq =
+    "SELECT COALESCE((SELECT archived_seq FROM log WHERE uid = ?1), (SELECT MAX(seq) FROM entry WHERE uid = ?1), 0)";
+constexpr std::string_view kPutEntry =
+    "INSERT INTO entry VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, 0, 0, 0)";
 // A prune may have deleted the entry.
 constexpr std::string_view kSupersedes =
     "SELECT 1 WHERE NOT EXISTS (SELECT 1 FROM log WHERE uid = ?1) AND (?2 < (SELECT MIN(seq) FROM entry WHERE uid = "
@@ -123,18 +123,23 @@ absl::StatusOr<uint64_t> Copies::DigestOfArchived() {
   return *archived_digest_;
 }
 
+absl::StatusOr<sqlite::Statement*> Copies::Prepared(std::string_view sql) {
+  sqlite::Statement& statement = prepared_[sql];
+  if (!statement.prepared()) {
+    AURORA_ASSIGN_OR_RETURN(statement, db_.Prepare(sql));
+  }
+  return &statement;
+}
+
 absl::Status Copies::Put(const CopiedLog& log, const ChainEntry& entry) {
-  AURORA_ASSIGN_OR_RETURN(
-      sqlite::Statement put,
-      db_.Prepare(
-          "INSERT INTO entry VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11, ?12, ?13, ?14, ?15, 0, 0, 0)"));
-  put.BindText(1, log.uid).Bind(2, entry.seq).Bind(3, entry.previous).Bind(4, entry.later ? 1 : 0);
-  put.Bind(5, entry.at_ms).BindBlob(6, entry.hash);
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement* const put, Prepared(kPutEntry));
+  put->BindText(1, log.uid).Bind(2, entry.seq).Bind(3, entry.previous).Bind(4, entry.later ? 1 : 0);
+  put->Bind(5, entry.at_ms).BindBlob(6, entry.hash);
   int parameter = 7;
   for (const std::string& text : entry.texts) {
-    put.BindText(parameter++, text);
+    put->BindText(parameter++, text);
   }
-  AURORA_RETURN_IF_ERROR(put.BindText(parameter, log.node_id).Run());
+  AURORA_RETURN_IF_ERROR(put->BindText(parameter, log.node_id).Run());
   if (entry.texts[kKindText] != kPruneKind || entry.texts[kActionText] != kPruneAction) {
     return absl::OkStatus();
   }
@@ -143,35 +148,40 @@ absl::Status Copies::Put(const CopiedLog& log, const ChainEntry& entry) {
   return prune.BindText(1, log.uid).BindText(2, entry.texts[kIdText]).Bind(3, entry.seq).Run();
 }
 
-absl::Status Copies::Append(const CopiedLog& log, std::span<const ChainEntry> entries) {
-  AURORA_ASSIGN_OR_RETURN(sqlite::Transaction tx, sqlite::Transaction::Begin(db_));
-  AURORA_ASSIGN_OR_RETURN(sqlite::Statement unarchive, db_.Prepare(kUnarchive));
-  AURORA_RETURN_IF_ERROR(unarchive.BindText(1, log.uid).Run());
+absl::Status Copies::AppendOne(const Continuation& next) {
+  const CopiedLog& log = next.log;
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement* const unarchive, Prepared(kUnarchive));
+  AURORA_RETURN_IF_ERROR(unarchive->BindText(1, log.uid).Run());
   if (db_.Changes() > 0) {
     archived_digest_.reset();
   }
-  AURORA_ASSIGN_OR_RETURN(sqlite::Statement last,
-                          db_.Prepare("SELECT COALESCE(MAX(seq), 0) FROM entry WHERE uid = ?1"));
-  AURORA_RETURN_IF_ERROR(last.BindText(1, log.uid).Step().status());
-  int64_t last_seq = last.Int64(0);
-  last.Reset();
-  for (const ChainEntry& entry : entries) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement* const last,
+                          Prepared("SELECT COALESCE(MAX(seq), 0) FROM entry WHERE uid = ?1"));
+  AURORA_RETURN_IF_ERROR(last->BindText(1, log.uid).Step().status());
+  int64_t last_seq = last->Int64(0);
+  last->Reset();
+  for (const ChainEntry& entry : next.entries) {
     if (entry.seq > last_seq) {
       AURORA_RETURN_IF_ERROR(Put(log, entry));
       last_seq = entry.seq;
     }
   }
-  AURORA_ASSIGN_OR_RETURN(sqlite::Statement put, db_.Prepare(kPutLog));
-  put.BindText(1, log.uid).BindText(2, log.node_id).Bind(3, last_seq).Bind(4, log.as_of_ms).Bind(5, log.heard_ms);
-  AURORA_RETURN_IF_ERROR(put.Bind(6, log.closed ? 1 : 0).Run());
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement* const put, Prepared(kPutLog));
+  put->BindText(1, log.uid).BindText(2, log.node_id).Bind(3, last_seq).Bind(4, log.as_of_ms).Bind(5, log.heard_ms);
+  return put->Bind(6, log.closed ? 1 : 0).Run();
+}
+
+absl::Status Copies::Append(std::span<const Continuation> logs) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Transaction tx, sqlite::Transaction::Begin(db_));
+  for (const Continuation& next : logs) {
+    AURORA_RETURN_IF_ERROR(AppendOne(next));
+  }
   return std::move(tx).Commit();
 }
 
 absl::StatusOr<sqlite::Database*> Copies::Select(const std::string& uid) {
-  if (!select_.prepared()) {
-    AURORA_ASSIGN_OR_RETURN(select_, db_.Prepare("UPDATE selected SET uid = ?1"));
-  }
-  AURORA_RETURN_IF_ERROR(select_.BindText(1, uid).Run());
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement* const select, Prepared("UPDATE selected SET uid = ?1"));
+  AURORA_RETURN_IF_ERROR(select->BindText(1, uid).Run());
   return &db_;
 }
 
@@ -193,21 +203,27 @@ absl::Status Copies::Archive(int64_t before_ms) {
 }
 
 absl::StatusOr<std::optional<Mark>> Copies::MarkOf(const std::string& uid) {
-  if (!mark_of_.prepared()) {
-    AURORA_ASSIGN_OR_RETURN(mark_of_, db_.Prepare(kMarkOf));
-  }
-  sqlite::Statement& s = mark_of_;
-  const sqlite::ResetGuard reset(s);
-  AURORA_ASSIGN_OR_RETURN(const bool found, s.BindText(1, uid).Step());
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement* const s, Prepared(kArchivedSeq));
+  const sqlite::ResetGuard reset(*s);
+  AURORA_RETURN_IF_ERROR(s->BindText(1, uid).Step().status());
+  return MarkAt(uid, s->Int64(0));
+}
+
+absl::StatusOr<std::optional<Mark>> Copies::MarkAt(const std::string& uid, int64_t seq) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement* const s,
+                          Prepared("SELECT node_id, hash, at_ms FROM entry WHERE uid = ?1 AND seq = ?2"));
+  const sqlite::ResetGuard reset(*s);
+  AURORA_ASSIGN_OR_RETURN(const bool found, s->BindText(1, uid).Bind(2, seq).Step());
   if (!found) {
     return std::nullopt;
   }
-  return Mark{uid, std::string(s.Text(0)), s.Int64(1), std::string(s.Blob(2)), s.Int64(3), ""};
+  return Mark{uid, std::string(s->Text(0)), seq, std::string(s->Blob(1)), s->Int64(2), ""};
 }
 
 absl::StatusOr<bool> Copies::Supersedes(const Mark& mark) {
-  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s, db_.Prepare(kSupersedes));
-  return s.BindText(1, mark.node_uid).Bind(2, mark.seq).BindBlob(3, mark.hash).Step();
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement* const s, Prepared(kSupersedes));
+  const sqlite::ResetGuard reset(*s);
+  return s->BindText(1, mark.node_uid).Bind(2, mark.seq).BindBlob(3, mark.hash).Step();
 }
 
 absl::Status Copies::Prune(int64_t before_ms) {

@@ -9,9 +9,11 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -51,6 +53,11 @@ struct CopiedLog {
   bool closed = false;   // its node was shutting down, so the copy is complete
 };
 
+struct Continuation {
+  CopiedLog log;  // `last_seq` is ignored
+  std::vector<ChainEntry> entries;
+};
+
 // Changes with the end of a log. That of several logs is the sum.
 uint64_t DigestOf(const CopiedLog& log);
 
@@ -66,26 +73,30 @@ class Copies {
   // Those that are not archived.
   absl::StatusOr<std::vector<CopiedLog>> RecentLogs();
   absl::StatusOr<uint64_t> DigestOfArchived();
-  // Appends the entries that the copy lacks. `log.last_seq` is ignored.
-  absl::Status Append(const CopiedLog& log, std::span<const ChainEntry> entries);
+  // Appends the entries that the copies lack, in one transaction.
+  absl::Status Append(std::span<const Continuation> logs);
   // The database in which the functions of query.h and verify.h find this log, until the next call.
   absl::StatusOr<sqlite::Database*> Select(const std::string& uid);
   // Archives the logs of nodes that were last heard before this time, except for the latest kFormerLogsMax.
   absl::Status Archive(int64_t before_ms);
   // The entry at which a log was archived, also if its node has returned since. Empty if it never was.
   absl::StatusOr<std::optional<Mark>> MarkOf(const std::string& uid);
+  // Empty if the copy does not have this entry.
+  absl::StatusOr<std::optional<Mark>> MarkAt(const std::string& uid, int64_t seq);
   // Whether the log is archived and has this entry, so that MarkOf proves all that this mark does.
   absl::StatusOr<bool> Supersedes(const Mark& mark);
   // Deletes the logs of nodes that were last heard before this time.
   absl::Status Prune(int64_t before_ms);
 
  private:
+  absl::Status AppendOne(const Continuation& next);
   absl::Status Put(const CopiedLog& log, const ChainEntry& entry);
+  // Prepared once, because these run for each of thousands of logs in one call. `sql` must be a constant.
+  absl::StatusOr<sqlite::Statement*> Prepared(std::string_view sql);
   absl::StatusOr<std::vector<CopiedLog>> ArchivedLogs(const std::string& after_uid, size_t limit);
 
   sqlite::Database db_;
-  sqlite::Statement select_;  // these two run for each of thousands of logs in one call
-  sqlite::Statement mark_of_;
+  std::map<std::string_view, sqlite::Statement> prepared_;
   std::optional<uint64_t> archived_digest_;  // a cache, because every poll needs it
 };
 

@@ -54,7 +54,7 @@ absl::Status AddExcerpt(sqlite::Database& db, const audit::CopiedLog& log, int64
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::vector<audit::ChainEntry>> EntriesOf(const v1::AuditCopy& copy) {
+absl::StatusOr<audit::Continuation> ContinuationOf(const v1::AuditCopy& copy) {
   std::vector<audit::ChainEntry> entries;
   for (const v1::AuditCopyEntry& in : copy.entries()) {
     audit::ChainEntry entry{in.seq(), in.previous(), in.later(), in.at_ms(), in.hash(), {}};
@@ -64,7 +64,12 @@ absl::StatusOr<std::vector<audit::ChainEntry>> EntriesOf(const v1::AuditCopy& co
     std::copy(in.texts().begin(), in.texts().end(), entry.texts.begin());
     entries.push_back(std::move(entry));
   }
-  return entries;
+  const audit::CopiedLog log{.uid = copy.node_uid(),
+                             .node_id = copy.node_id(),
+                             .as_of_ms = copy.as_of_ms(),
+                             .heard_ms = std::max(copy.as_of_ms(), entries.empty() ? 0 : entries.back().at_ms),
+                             .closed = copy.last_seq() == kClosedCopy};
+  return audit::Continuation{log, std::move(entries)};
 }
 
 }  // namespace
@@ -181,26 +186,27 @@ absl::StatusOr<bool> AuditKeeper::Store(const std::string& response) {
     return InvalidArgument("the response cannot be read");
   }
   AURORA_ASSIGN_OR_RETURN(audit::Copies* const copies, Opened());
-  for (int i = 0; i < parsed.logs_size(); ++i) {
-    const v1::AuditCopy& copy = parsed.logs(i);
-    if (copy.node_uid().empty() || copy.node_uid() == deps().store->origin().node_uid) {
-      continue;
+  // The first log is that of the node that responds; it passes on the others.
+  const v1::AuditCopy& own = parsed.logs(0);
+  std::vector<audit::Continuation> passed_on;
+  for (int i = 1; i < parsed.logs_size(); ++i) {
+    if (!parsed.logs(i).node_uid().empty() && parsed.logs(i).node_uid() != deps().store->origin().node_uid) {
+      AURORA_ASSIGN_OR_RETURN(passed_on.emplace_back(), ContinuationOf(parsed.logs(i)));
     }
-    AURORA_ASSIGN_OR_RETURN(const std::vector<audit::ChainEntry> entries, EntriesOf(copy));
-    // The first log is that of the node that responds; it passes on the others.
-    const int64_t passed_on_ms = std::max(copy.as_of_ms(), entries.empty() ? 0 : entries.back().at_ms);
-    const audit::CopiedLog log{.uid = copy.node_uid(),
-                               .node_id = copy.node_id(),
-                               .as_of_ms = copy.as_of_ms(),
-                               .heard_ms = i == 0 ? deps().unix_ms() : passed_on_ms,
-                               .closed = copy.last_seq() == kClosedCopy};
-    AURORA_RETURN_IF_ERROR(copies->Append(log, entries));
   }
-  audit::Sweeps::Response swept{parsed.logs(0).node_uid(), parsed.all(), parsed.gone_digest(), std::nullopt};
+  AURORA_RETURN_IF_ERROR(copies->Append(passed_on));
+  audit::Sweeps::Response swept{own.node_uid(), parsed.all(), parsed.gone_digest(), std::nullopt};
   if (!parsed.more() && !parsed.own_only()) {
     swept.fetched = {parsed.range().after(), parsed.range().until()};
   }
-  return sweeps_.Learn(swept, deps().unix_ms()) && !parsed.more();
+  const bool whole = sweeps_.Learn(swept, deps().unix_ms()) && !parsed.more();
+  if (!own.node_uid().empty() && own.node_uid() != deps().store->origin().node_uid) {
+    AURORA_ASSIGN_OR_RETURN(audit::Continuation next, ContinuationOf(own));
+    next.log.heard_ms = deps().unix_ms();
+    next.log.closed = next.log.closed && whole;  // a handover includes the logs that the node passes on
+    AURORA_RETURN_IF_ERROR(copies->Append({&next, 1}));
+  }
+  return whole;
 }
 
 absl::StatusOr<std::vector<audit::CopiedLog>> AuditKeeper::Absent(const std::set<std::string>& responded) {
@@ -213,11 +219,16 @@ absl::StatusOr<std::vector<audit::CopiedLog>> AuditKeeper::Absent(const std::set
   for (size_t i = 0; i < logs.size(); ++i) {
     const std::string& node_id = logs[i].node_id;
     const bool newest = (i == 0 || logs[i - 1].node_id != node_id) && node_id != deps().config->cluster.node_id;
-    if (!newest || !responded.contains(node_id)) {
+    // Another node may have taken the id without becoming a neighbor of this one.
+    if (!newest || !responded.contains(node_id) || HasEnded(logs[i])) {
       absent.push_back(logs[i]);
     }
   }
   return absent;
+}
+
+bool AuditKeeper::HasEnded(const audit::CopiedLog& log) const {
+  return log.closed || IsGone(log, deps().unix_ms());
 }
 
 void AuditKeeper::Prune() {

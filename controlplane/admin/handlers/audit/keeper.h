@@ -34,6 +34,8 @@ class AuditKeeper final : public Fetcher {
 
   // The copies, without those of the nodes in `responded`. A node id that responded may still have earlier disks.
   absl::StatusOr<std::vector<audit::CopiedLog>> Absent(const std::set<std::string>& responded);
+  // Its node has shut down or is silent, so the copy no longer follows the original.
+  bool HasEnded(const audit::CopiedLog& log) const;
   // Copies::Select.
   absl::StatusOr<sqlite::Database*> Select(const std::string& uid);
   // Null if this node keeps no copies.

@@ -19,6 +19,32 @@ namespace {
 constexpr Duration kAnswerWithin = Duration::Seconds(5);
 constexpr size_t kSilentNamedMax = 32;
 
+struct Remembered {
+  std::optional<audit::Mark> stored;
+  int64_t end_seq = 0;  // of the copy, if it has ended
+};
+
+// A node may write and leave between two polls of marks, so the end of the copy counts as a mark too. `copies` is null
+// only if there is nothing but a stored mark.
+absl::StatusOr<std::vector<audit::Mark>> MarksOf(const std::string& uid, const Remembered& node,
+                                                 audit::Copies* copies) {
+  std::optional<audit::Mark> mark = node.stored;
+  if (!mark.has_value()) {
+    AURORA_ASSIGN_OR_RETURN(mark, copies->MarkOf(uid));
+  }
+  std::vector<audit::Mark> marks;
+  if (mark.has_value()) {
+    marks.push_back(*std::move(mark));
+  }
+  if (node.end_seq > (marks.empty() ? 0 : marks.front().seq)) {
+    AURORA_ASSIGN_OR_RETURN(mark, copies->MarkAt(uid, node.end_seq));
+    if (mark.has_value()) {
+      marks.push_back(*std::move(mark));
+    }
+  }
+  return marks;
+}
+
 }  // namespace
 
 absl::StatusOr<sqlite::Database> OpenAudit(const Deps& deps) {
@@ -111,28 +137,24 @@ absl::Status AuditMarks::AddRemembered(sqlite::Database& db, const std::string& 
   if (copies != nullptr) {
     AURORA_ASSIGN_OR_RETURN(logs, copies->LogsAfter(after_uid, kLogsInRangeMax + 1));
   }
-  std::map<std::string, std::optional<audit::Mark>> marks;
+  std::map<std::string, Remembered> nodes;
   for (const audit::CopiedLog& log : logs) {
-    marks.try_emplace(log.uid);
+    nodes[log.uid].end_seq = keeper_.HasEnded(log) ? log.last_seq : 0;
   }
-  for (audit::Mark& mark : stored) {
-    const std::string uid = mark.node_uid;
-    marks[uid] = std::move(mark);
+  for (const audit::Mark& mark : stored) {
+    nodes[mark.node_uid].stored = mark;
   }
   size_t bytes = 0;
   size_t read = 0;
-  for (auto next = marks.upper_bound(after_uid); next != marks.end(); ++next) {
+  for (auto next = nodes.upper_bound(after_uid); next != nodes.end(); ++next) {
     if (bytes >= traffic::kAnswerBytes || ++read > kLogsInRangeMax) {
       response->set_more_after_uid(std::prev(next)->first);
       break;
     }
-    auto& [uid, mark] = *next;
-    if (!mark.has_value()) {
-      AURORA_ASSIGN_OR_RETURN(mark, copies->MarkOf(uid));
-    }
-    if (mark.has_value()) {
-      mark->remembered_by = deps_.config->cluster.node_id;
-      ToProto(*mark, response->add_remembered());
+    AURORA_ASSIGN_OR_RETURN(std::vector<audit::Mark> marks, MarksOf(next->first, next->second, copies));
+    for (audit::Mark& mark : marks) {
+      mark.remembered_by = deps_.config->cluster.node_id;
+      ToProto(mark, response->add_remembered());
       bytes += response->remembered().rbegin()->ByteSizeLong();
     }
   }

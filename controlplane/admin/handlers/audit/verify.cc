@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -22,7 +23,7 @@ namespace aurora::admin {
 namespace {
 
 constexpr size_t kMarksSentMax = 3000;  // so that a request fits into a frame
-constexpr size_t kIntactLogsListedMax = 1000;
+constexpr size_t kFormerLogsListedMax = 1000;
 
 v1::VerifiedAudit LogOf(const std::string& node_id, audit::Report report, const std::vector<audit::Mark>& marks) {
   v1::VerifiedAudit out;
@@ -32,7 +33,11 @@ v1::VerifiedAudit LogOf(const std::string& node_id, audit::Report report, const 
   out.set_last_seq(report.last_seq);
   out.set_last_hash(audit::ToHex(report.last_hash));
   out.set_wrong(report.wrong);
-  out.set_witnesses(static_cast<int32_t>(marks.size()));
+  std::set<std::string_view> witnesses;
+  for (const audit::Mark& mark : marks) {
+    witnesses.insert(mark.remembered_by);
+  }
+  out.set_witnesses(static_cast<int32_t>(witnesses.size()));
   for (audit::Finding& finding : report.findings) {
     v1::AuditFinding* const to = out.add_findings();
     to->set_seq(finding.seq);
@@ -126,12 +131,12 @@ absl::Status VerifyCopy(audit::Verifier& selected, const audit::CopiedLog& log, 
     AddPart(log.node_id, absl::OkStatus(), all);
     v1::NodePart& part = *all->mutable_nodes()->rbegin();
     SetMillis(log.as_of_ms, part.mutable_as_of());
-    part.set_silent("it is gone without a handover, so later entries may be missing");
+    part.set_silent("it is gone without a handover, so entries may be missing");
   }
   return absl::OkStatus();
 }
 
-// The intact logs become one line, and so do the warnings, so that the response stays small. Faults keep their own.
+// Intact logs, gaps and warnings become one line each, so that the response stays small. Changed logs keep their own.
 void AddSummarized(const v1::VerifyAuditResponse& older, v1::VerifyAuditResponse* all) {
   v1::VerifiedAudit intact;
   int64_t intact_logs = 0;
@@ -147,19 +152,16 @@ void AddSummarized(const v1::VerifyAuditResponse& older, v1::VerifyAuditResponse
     intact.set_node_id(std::to_string(intact_logs) + " older nodes");
     *all->add_logs() = std::move(intact);
   }
-  std::vector<const v1::NodePart*> warnings;
-  for (const v1::NodePart& part : older.nodes()) {
-    if (part.trouble().empty()) {
-      warnings.push_back(&part);
-    } else {
-      *all->add_nodes() = part;
+  for (const bool gaps : {true, false}) {
+    const auto is_alike = [gaps](const v1::NodePart& part) { return part.trouble().empty() != gaps; };
+    const int64_t count = std::ranges::count_if(older.nodes(), is_alike);
+    if (count == 0) {
+      continue;
     }
-  }
-  if (!warnings.empty()) {
-    v1::NodePart& latest = *all->add_nodes() = *warnings.front();
-    if (warnings.size() > 1) {
-      latest.set_silent(latest.silent() + "; so are " + std::to_string(warnings.size() - 1) + " older nodes");
-    }
+    v1::NodePart& latest = *all->add_nodes() = *std::ranges::find_if(older.nodes(), is_alike);
+    std::string& text = gaps ? *latest.mutable_trouble() : *latest.mutable_silent();
+    text += count == 1 ? "" : "; the same holds for " + std::to_string(count - 1) + " older nodes";
+    latest.set_error(latest.trouble());
   }
 }
 
@@ -195,7 +197,7 @@ absl::StatusOr<bool> VerifyGone(AuditKeeper& keeper, const AuditSurvey& survey, 
     const auto marks = survey.marks.find(log.uid);
     AURORA_RETURN_IF_ERROR(VerifyCopy(verifier, log,
                                       marks == survey.marks.end() ? std::vector<audit::Mark>() : marks->second,
-                                      i < kIntactLogsListedMax ? all : &older));
+                                      i < kFormerLogsListedMax ? all : &older));
   }
   AddSummarized(older, all);
   return true;

@@ -26,6 +26,11 @@ absl::StatusOr<std::vector<Entry>> List(sqlite::Database& db, const Filter& filt
   return Lister::Open(db)->List(filter, limit);
 }
 
+absl::Status Append(Copies& copies, const CopiedLog& log, const std::vector<ChainEntry>& entries) {
+  const Continuation next{log, entries};
+  return copies.Append({&next, 1});
+}
+
 class File {
  public:
   File() : db_(*schema::OpenAuroraForWrite(dir_.Path("aurora.db"))), log_(*Log::Open(&db_)) {}
@@ -214,7 +219,7 @@ TEST_CASE("a copy can be listed and verified like the original, also after repea
   File other;
   const auto copy = [&](File& from, const std::string& uid, size_t bytes_max) {
     const Excerpt excerpt = *ReadAfter(from.db(), 0, bytes_max);
-    REQUIRE(copies.Append({.uid = uid, .node_id = uid, .heard_ms = uid == "a" ? 2 : 1}, excerpt.entries).ok());
+    REQUIRE(Append(copies, {.uid = uid, .node_id = uid, .heard_ms = uid == "a" ? 2 : 1}, excerpt.entries).ok());
     return excerpt.to_end;
   };
   original.Add(6);
@@ -242,12 +247,12 @@ TEST_CASE("the copies are no larger after a thousand nodes without entries have 
   Copies copies(*schema::OpenAuditCopies(dir.Path("copies.db")));
   File writer;
   writer.Add(2);
-  REQUIRE(copies.Append({.uid = "writer", .node_id = "writer"}, ReadAfter(writer.db(), 0, 1 << 20)->entries).ok());
+  REQUIRE(Append(copies, {.uid = "writer", .node_id = "writer"}, ReadAfter(writer.db(), 0, 1 << 20)->entries).ok());
   sqlite::Database& db = **copies.Select("writer");
   TableSizes after_hundred;
   for (int64_t i = 1; i <= 1000; ++i) {
     const std::string uid = "spot" + std::to_string(1000 + i);
-    REQUIRE(copies.Append({.uid = uid, .node_id = uid, .heard_ms = i * 10'000, .closed = i % 2 == 0}, {}).ok());
+    REQUIRE(Append(copies, {.uid = uid, .node_id = uid, .heard_ms = i * 10'000, .closed = i % 2 == 0}, {}).ok());
     REQUIRE(copies.Archive(i * 10'000 - 60'000).ok());
     after_hundred = i == 100 ? SizesOfTables(db) : after_hundred;
   }
@@ -270,7 +275,7 @@ std::pair<TableSizes, TableSizes> SizesAfter(int nodes) {
   REQUIRE(hub.db().Execute("BEGIN").ok());
   for (int64_t i = 1; i <= nodes; ++i) {
     mark.node_uid = mark.node_id = "spot" + std::to_string(1000 + i);
-    REQUIRE(copies.Append({.uid = mark.node_uid, .node_id = mark.node_id, .heard_ms = i}, entries).ok());
+    REQUIRE(Append(copies, {.uid = mark.node_uid, .node_id = mark.node_id, .heard_ms = i}, entries).ok());
     REQUIRE(Remember(hub.db(), {mark}).ok());
     REQUIRE(copies.Archive(i).ok());
     std::vector<Mark> superseded = *Marks(hub.db());
@@ -295,13 +300,13 @@ struct Archived {
     writer.Add(3);
     Copy({.uid = "a", .node_id = "n7", .as_of_ms = 4000, .heard_ms = 5000, .closed = true});
     for (int64_t i = 0; i < kFormerLogsMax; ++i) {
-      REQUIRE(copies.Append({.uid = "later" + std::to_string(i), .node_id = "x", .heard_ms = 6000}, {}).ok());
+      REQUIRE(Append(copies, {.uid = "later" + std::to_string(i), .node_id = "x", .heard_ms = 6000}, {}).ok());
     }
     CHECK(*copies.DigestOfArchived() == 0);
     CHECK_FALSE(copies.MarkOf("a")->has_value());
     REQUIRE(copies.Archive(7000).ok());
   }
-  void Copy(const CopiedLog& log) { REQUIRE(copies.Append(log, ReadAfter(writer.db(), 0, 1 << 20)->entries).ok()); }
+  void Copy(const CopiedLog& log) { REQUIRE(Append(copies, log, ReadAfter(writer.db(), 0, 1 << 20)->entries).ok()); }
   auto State() {
     const CopiedLog log = copies.Logs()->front();
     return std::tuple(log.uid, log.node_id, log.last_seq, log.as_of_ms, log.heard_ms, log.closed);
@@ -358,7 +363,7 @@ TEST_CASE("the entries of version 1 of the file learn the id of their node") {
   writer.Add(2);
   {
     Copies copies(*schema::OpenAuditCopies(dir.Path("copies.db")));
-    REQUIRE(copies.Append({.uid = "a", .node_id = "n7"}, ReadAfter(writer.db(), 0, 1 << 20)->entries).ok());
+    REQUIRE(Append(copies, {.uid = "a", .node_id = "n7"}, ReadAfter(writer.db(), 0, 1 << 20)->entries).ok());
     std::string to_version_1 = "PRAGMA user_version = 1; ALTER TABLE log DROP archived_seq;";
     for (const char* const column : {"node_id", "as_of_ms", "heard_ms", "closed"}) {
       to_version_1.append("ALTER TABLE entry DROP ").append(column).append(";");
