@@ -20,6 +20,12 @@ void Replicator::SetMembers(Instant now, std::vector<Member> members, std::vecto
   std::erase_if(named_by_, [&](const auto& entry) {
     return removed_.contains(entry.first) || (!roster_.contains(entry.first) && Find(entry.first) == nullptr);
   });
+  // The list of a dead peer would teach a node that has left again, once the roster has forgotten it.
+  for (auto& [peer, named] : named_by_) {
+    if (Find(peer) == nullptr) {
+      std::erase_if(named, [this](const Member& member) { return removed_.contains(member.uid); });
+    }
+  }
   UpdateLearned(out);
   std::erase_if(synced_, [&](const std::string& uid) { return !roster_.contains(uid) && !learned_.contains(uid); });
   out.enforced_changed = true;

@@ -170,6 +170,17 @@ TEST_CASE("a learned member ends when no roster names it") {
   }
 }
 
+TEST_CASE("a node that has left and is forgotten is not learned again from the last list of a dead peer") {
+  Rig rig(3);
+  rig.Link(0, 1);
+  rig.Run(Duration::Seconds(1));
+  rig.Cut(0, 1);
+  const std::vector<Member> two = {{Uid(0), "n0"}, {Uid(1), "n1"}};
+  rig.Do(0, [&](Outbox& out) { rig.core(0).SetMembers(rig.now(), two, {Uid(2)}, out); });
+  rig.Do(0, [&](Outbox& out) { rig.core(0).SetMembers(rig.now(), two, {}, out); });
+  CHECK_FALSE(Named(rig.core(0).Members(), 2));
+}
+
 TEST_CASE("a node that was taken out is not learned again from a peer that still names it") {
   Rig rig(3);
   rig.Link(0, 1);
