@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import signal
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -91,6 +92,14 @@ def kill(node: Node) -> None:
     for plane in PLANES:
         if plane in node.children:
             node.kill(plane)
+
+
+def freeze(node: Node) -> None:
+    """Returns when all threads have stopped. On a busy machine they may serve a request after the signal was sent."""
+    for plane in PLANES:
+        node.children[plane].send_signal(signal.SIGSTOP)
+    for plane in PLANES:
+        os.waitid(os.P_PID, node.children[plane].pid, os.WSTOPPED)
 
 
 def shut_down(*nodes: Node) -> None:

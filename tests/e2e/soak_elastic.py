@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 
 import pytest
-from elastic import PLANES, admitted, elastic, eventually, kill, new_key, shut_down
+from elastic import PLANES, admitted, elastic, eventually, freeze, kill, new_key, shut_down
 from failover import ActivePassive
 from load import Load
 from netns import Net, NetNode, probe
@@ -286,8 +286,7 @@ def test_requests_forwarded_to_a_frozen_node_end():
         active = cluster.leader()
         standby = next(n for n in cluster.nodes if n is not active)
         assert standby.chat(cluster.key).status == 200
-        for plane in PLANES:
-            active.children[plane].send_signal(signal.SIGSTOP)
+        freeze(active)
         response = standby.chat(cluster.key, timeout=15)
         assert (response.status, response.json()["error"]["code"]) == (502, "active_node_lost")
         assert response.headers["retry-after"] == "1"
@@ -301,8 +300,7 @@ def test_streams_and_sessions_on_a_frozen_node_end():
         with session(standby, {"value": cluster.key}, ping_interval=None) as ws:
             turn(ws, input="hi")
             connection, stream = standby.open_stream(cluster.key, words=2000)
-            for plane in PLANES:
-                active.children[plane].send_signal(signal.SIGSTOP)
+            freeze(active)
             create(ws, model="demo/demo", input="hi")
             with pytest.raises(ConnectionClosed):
                 ws.recv(15)
