@@ -3,13 +3,14 @@
 import hashlib
 import json
 import os
+import signal
 import sqlite3
 import struct
 import time
 from contextlib import closing, suppress
 
 import pytest
-from elastic import elastic, eventually, new_key, shut_down
+from elastic import PLANES, elastic, eventually, freeze, new_key, shut_down
 from node import until
 
 FORMER = int(os.environ.get("AURORA_E2E_FORMER", "4500"))  # more than one request or response holds
@@ -153,3 +154,15 @@ def test_every_hub_lists_a_former_node_whose_id_a_leaf_has_taken():
         cluster.join("reused", CLUSTER_HUB="never")  # it attaches to two of the three hubs
         cluster.await_status(cluster.nodes, "reused", "alive")
         assert [cluster.audited(node, "by-") for node in cluster.nodes] == [{"by-former"}] * 3
+
+
+def test_a_hub_that_missed_a_handover_learns_of_it_from_another():
+    with elastic(names=("n1", "n2")) as cluster:
+        brief, stalled = cluster.join("brief", CLUSTER_HUB="always"), cluster.nodes[1]
+        until(lambda: count(stalled, "audit_copies.db", "log WHERE node_id = 'brief'"), "a poll", 30)
+        freeze(stalled)
+        shut_down(brief)
+        for plane in PLANES:
+            stalled.children[plane].send_signal(signal.SIGCONT)
+        for node in cluster.nodes:
+            eventually(lambda node=node: verify(node)[:2], (0, ""), 60)

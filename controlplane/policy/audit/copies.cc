@@ -82,7 +82,7 @@ absl::StatusOr<Excerpt> ReadAfter(sqlite::Database& db, int64_t seq, size_t byte
 }
 
 uint64_t DigestOf(const CopiedLog& log) {
-  return std::hash<std::string>()(log.uid + " " + std::to_string(log.last_seq));
+  return std::hash<std::string>()(log.uid + " " + std::to_string(log.last_seq) + (log.closed ? "." : ""));
 }
 
 absl::StatusOr<std::vector<CopiedLog>> Copies::RecentLogs() {

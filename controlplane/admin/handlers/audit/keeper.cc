@@ -19,6 +19,12 @@ bool IsGone(const audit::CopiedLog& log, int64_t now_ms) {
   return log.heard_ms < now_ms - traffic::kGoneAfterMs;
 }
 
+// Whether the copy has entries that the asking hub lacks, or a handover that it has missed.
+bool Continues(const audit::CopiedLog& log, const v1::AuditCopy& known) {
+  return log.last_seq > known.last_seq() ||
+         (log.last_seq == known.last_seq() && log.closed && known.as_of_ms() > 0 && log.as_of_ms > known.as_of_ms());
+}
+
 // Shortens the range if it has too many logs.
 absl::StatusOr<std::vector<audit::CopiedLog>> LogsIn(audit::Copies& copies, v1::UidRange* range) {
   AURORA_ASSIGN_OR_RETURN(std::vector<audit::CopiedLog> logs, copies.LogsAfter(range->after(), kLogsInRangeMax));
@@ -102,6 +108,7 @@ absl::Status AuditKeeper::AddKnown(audit::Copies& copies, v1::AuditCopiesRequest
     v1::AuditCopy* const known = request->add_known();
     known->set_node_uid(log.uid);
     known->set_last_seq(log.last_seq);
+    known->set_as_of_ms(log.closed || request->own_only() ? 0 : std::max<int64_t>(log.as_of_ms, 1));
   };
   AURORA_ASSIGN_OR_RETURN(std::vector<audit::CopiedLog> logs, copies.RecentLogs());
   std::erase_if(logs, [heard_since_ms](const audit::CopiedLog& log) { return log.heard_ms < heard_since_ms; });
@@ -137,15 +144,15 @@ absl::StatusOr<uint64_t> AuditKeeper::DigestOfGone(audit::Copies& copies) const 
   AURORA_ASSIGN_OR_RETURN(uint64_t digest, copies.DigestOfArchived());
   AURORA_ASSIGN_OR_RETURN(const std::vector<audit::CopiedLog> logs, copies.RecentLogs());
   for (const audit::CopiedLog& log : logs) {
-    digest += log.last_seq > 0 && IsGone(log, deps().unix_ms()) ? audit::DigestOf(log) : 0;
+    digest += (log.last_seq > 0 || log.closed) && IsGone(log, deps().unix_ms()) ? audit::DigestOf(log) : 0;
   }
   return digest;
 }
 
 absl::StatusOr<v1::AuditCopiesResponse> AuditKeeper::Answer(const v1::AuditCopiesRequest& request) {
-  std::map<std::string, int64_t> known;
+  std::map<std::string, v1::AuditCopy> known;
   for (const v1::AuditCopy& log : request.known()) {
-    known[log.node_uid()] = log.last_seq();
+    known[log.node_uid()] = log;
   }
   const int64_t now_ms = deps().unix_ms();
   const audit::CopiedLog own{.uid = deps().store->origin().node_uid,
@@ -155,7 +162,7 @@ absl::StatusOr<v1::AuditCopiesResponse> AuditKeeper::Answer(const v1::AuditCopie
   v1::AuditCopiesResponse response;
   size_t room = traffic::kAnswerBytes;
   AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenAudit(deps()));
-  AURORA_RETURN_IF_ERROR(AddExcerpt(db, own, known[own.uid], &room, &response));
+  AURORA_RETURN_IF_ERROR(AddExcerpt(db, own, known[own.uid].last_seq(), &room, &response));
   response.set_own_only(request.own_only());
   response.set_all(request.all());
   *response.mutable_range() = request.range();
@@ -169,12 +176,11 @@ absl::StatusOr<v1::AuditCopiesResponse> AuditKeeper::Answer(const v1::AuditCopie
     return response;
   }
   AURORA_ASSIGN_OR_RETURN(const std::vector<audit::CopiedLog> logs, LogsIn(*copies, response.mutable_range()));
-  for (audit::CopiedLog log : logs) {
+  for (const audit::CopiedLog& log : logs) {
     if (room > 0 && (request.all() || IsGone(log, now_ms)) && log.heard_ms >= OldestMs() &&
-        log.last_seq > known[log.uid]) {
-      log.as_of_ms = std::max<int64_t>(log.as_of_ms, 1);  // 0 would promise more entries
+        Continues(log, known[log.uid])) {
       AURORA_ASSIGN_OR_RETURN(sqlite::Database* const copy, Select(log.uid));
-      AURORA_RETURN_IF_ERROR(AddExcerpt(*copy, log, known[log.uid], &room, &response));
+      AURORA_RETURN_IF_ERROR(AddExcerpt(*copy, log, known[log.uid].last_seq(), &room, &response));
     }
   }
   return response;
@@ -203,7 +209,11 @@ absl::StatusOr<bool> AuditKeeper::Store(const std::string& response) {
   if (!own.node_uid().empty() && own.node_uid() != deps().store->origin().node_uid) {
     AURORA_ASSIGN_OR_RETURN(audit::Continuation next, ContinuationOf(own));
     next.log.heard_ms = deps().unix_ms();
-    next.log.closed = next.log.closed && whole;  // a handover includes the logs that the node passes on
+    // A handover includes the logs that the node passes on. Without a time, this does not undo one that has finished.
+    if (next.log.closed && !whole) {
+      next.log.closed = false;
+      next.log.as_of_ms = 0;
+    }
     AURORA_RETURN_IF_ERROR(copies->Append({&next, 1}));
   }
   return whole;

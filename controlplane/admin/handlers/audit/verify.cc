@@ -130,7 +130,7 @@ absl::Status VerifyCopy(audit::Verifier& selected, const audit::CopiedLog& log, 
   } else if (!log.closed) {
     AddPart(log.node_id, absl::OkStatus(), all);
     v1::NodePart& part = *all->mutable_nodes()->rbegin();
-    SetMillis(log.as_of_ms, part.mutable_as_of());
+    SetMillis(log.as_of_ms > 0 ? log.as_of_ms : log.heard_ms, part.mutable_as_of());
     part.set_silent("it is gone without a handover, so entries may be missing");
   }
   return absl::OkStatus();
