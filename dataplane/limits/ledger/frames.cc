@@ -1,5 +1,6 @@
 // Keeper: frames, in and out.
 #include <algorithm>
+#include <utility>
 
 #include "dataplane/limits/ledger/keeper.h"
 #include "dataplane/limits/ledger/keeper_times.h"
@@ -306,7 +307,10 @@ void Keeper::Tell(Outbox& out) {
   }
   dirty_.clear();
   SendToAll(first, out);
-  urgent_ = false;
+  if (std::exchange(urgent_, false)) {
+    urgent_number_ = number_;
+    urgent_at_ = at_;
+  }
   told_at_ = at_;
   tell_at_ = at_ + kHeartbeat;
   Release();

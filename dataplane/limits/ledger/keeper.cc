@@ -35,7 +35,9 @@ void Keeper::Step(const Moment& now, Outbox& out) {
   Advance(now);
   Gather();
   looked_at_ = at_;
-  if (words_.starved.exchange(false)) {
+  // Every member replies to all others. Repeating the request would queue N * N frames each time ahead of the reply.
+  const bool asked = least_ < urgent_number_ && at_ - urgent_at_ < kHeartbeat && dirty_.empty();
+  if (words_.starved.exchange(false) && !asked) {
     urgent_ = true;
     PlanNow();
   }

@@ -311,6 +311,8 @@ class Keeper {
   Instant tell_at_;
   Instant looked_at_;
   bool urgent_ = false;
+  uint64_t urgent_number_ = 0;  // the last urgent frame
+  Instant urgent_at_;
   // For the next frame: changed cells whose slot has ended, as others' clocks may not be there yet, and member entries.
   std::vector<Entry> ended_;
 };

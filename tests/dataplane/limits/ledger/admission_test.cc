@@ -1,3 +1,6 @@
+#include <algorithm>
+#include <deque>
+
 #include "tests/dataplane/limits/ledger/cluster.h"
 #include "tests/support/test.h"
 
@@ -132,6 +135,23 @@ TEST_CASE("one node may use the whole limit, but not at once") {
   }
   CHECK(admitted >= 600);
   CHECK(admitted <= 602);
+}
+
+TEST_CASE("requests that wait for slow confirmations ask for them once a second") {
+  Cluster cluster(3, {{Id(1, Window::kMinute), 600}});
+  while (cluster[0].Admit(0) == Kind::kAdmitted) {
+  }
+  std::deque<TestFrame> frames;
+  Moment now = cluster.now();
+  for (int ms = 0; ms < 1500; ms += 10) {
+    now.at = now.at + Duration::Millis(10);
+    REQUIRE(cluster[0].Admit(0) == Kind::kUnconfirmed);
+    Outbox out;
+    cluster[0].keeper->Step(now, out);
+    Enqueue(cluster[0].id, out, frames);
+  }
+  const NodeId peer = cluster[1].id;
+  CHECK(std::ranges::count_if(frames, [peer](const TestFrame& f) { return f.to == peer && f.head.urgent; }) == 2);
 }
 
 TEST_CASE("nodes that are hit in the same moment admit no more than the limit and one request for each other node") {
