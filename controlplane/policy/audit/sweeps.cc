@@ -36,7 +36,7 @@ std::optional<std::string> Sweeps::Next(bool all, int64_t now_ms) {
       after = sweep.until;
     }
   }
-  if (all && !after.has_value()) {  // no digest covers the logs of live nodes, so each call starts anew
+  if (all && !after.has_value()) {  // no digest covers the logs of live nodes, so each call starts again
     std::erase_if(sweeps_, [](const auto& one) { return one.first.second; });
     return "";
   }
