@@ -5,7 +5,7 @@
 #include <iterator>
 #include <string>
 
-#include "dataplane/translate/ir/json.h"
+#include "dataplane/base/json/json.h"
 #include "shared/http/message.h"
 
 namespace aurora::cache {

@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/http/payload/frame.h"
 #include "dataplane/http/payload/sse.h"
 #include "dataplane/translate/ir/answer.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/protocols/table.h"
 #include "shared/http/message.h"
 

@@ -22,7 +22,7 @@ FetchContent_MakeAvailable(aurora)
 add_executable(user main.cc)
 target_link_libraries(user aurora::http)
 add_executable(old old.cc)
-target_link_libraries(old aurora::pii aurora_memory)
+target_link_libraries(old aurora::pii aurora_memory aurora::base_json)
 foreach(name {released})
   if(NOT TARGET aurora::${{name}} OR NOT TARGET aurora_${{name}})
     message(SEND_ERROR "the library ${{name}} of 0.2.0 is gone")
@@ -45,7 +45,9 @@ OLD_PROGRAM = """
 #include <iostream>
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/memory/arena.h"
+#include "dataplane/neutral/json.h"
 #include "dataplane/pii/pii.h"
+#include "dataplane/translate/ir/json_writer.h"
 int main() { std::cout << aurora::memory::Arena().Copy("old"); }
 """
 

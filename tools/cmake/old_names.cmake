@@ -1,5 +1,5 @@
-# Version 0.2.0 offered each module as a library. This file keeps its target names and include paths working for projects
-# that use Aurora as a subproject. Aurora's own code uses neither.
+# Released versions offer each module as a library. This file keeps their target names and include paths working for
+# projects that use Aurora as a subproject. Aurora's own code uses neither.
 include_guard()
 
 # The target in 0.2.0 (-: none of its own), the folder in 0.2.0, and the folder that has its headers now.
@@ -54,6 +54,8 @@ set(aurora_moved
   "metering      dataplane/metering       dataplane/telemetry/metering"
   "model         dataplane/model          dataplane/base/types"
   "neutral       dataplane/neutral        dataplane/translate/ir"
+  "-             dataplane/neutral        dataplane/base/json"
+  "-             dataplane/translate/ir   dataplane/base/json"
   "openai        dataplane/openai         dataplane/translate/openai"
   "otlp          dataplane/otlp           dataplane/telemetry/otlp"
   "pii           dataplane/pii            dataplane/guardrails/pii"

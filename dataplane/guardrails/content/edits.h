@@ -4,8 +4,8 @@
 
 #include <string_view>
 
+#include "dataplane/base/json/json_edits.h"
 #include "dataplane/guardrails/content/texts.h"
-#include "dataplane/translate/ir/json_edits.h"
 
 namespace aurora::guard {
 

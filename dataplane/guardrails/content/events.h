@@ -1,5 +1,5 @@
 // ReadEvent: says which texts an event of a stream continues, and which it ends.
-// Thread: pure. Lifetime: as dataplane/translate/ir/json.h.
+// Thread: pure. Lifetime: as dataplane/base/json/json.h.
 #pragma once
 
 #include <cstdint>
@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "dataplane/base/json/json.h"
 #include "dataplane/guardrails/content/texts.h"
-#include "dataplane/translate/ir/json.h"
 
 namespace aurora::guard {
 

@@ -4,7 +4,7 @@
 #include <array>
 #include <iterator>
 
-#include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/base/json/json_writer.h"
 #include "shared/http/message.h"
 
 namespace aurora::guard {

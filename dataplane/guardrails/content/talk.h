@@ -3,9 +3,9 @@
 
 #include <cstdint>
 
+#include "dataplane/base/json/json.h"
 #include "dataplane/base/types/types.h"
 #include "dataplane/http/routes/route_info.h"
-#include "dataplane/translate/ir/json.h"
 #include "dataplane/translate/ir/message.h"
 #include "shared/provider/types.h"
 

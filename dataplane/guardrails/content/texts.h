@@ -1,7 +1,7 @@
 // FindTexts: finds what people and models wrote in a JSON body: system and user texts, the definitions, arguments and
 // results of tools, and text files, in the protocols of OpenAI, Anthropic, Google, Amazon and Cohere. Ids, keys,
 // addresses and media are no texts. Source: docs/guardrails.md.
-// Thread: pure. Lifetime: as dataplane/translate/ir/json.h.
+// Thread: pure. Lifetime: as dataplane/base/json/json.h.
 // Always: a member that is not known here counts as text, so that no text passes unseen.
 #pragma once
 
@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "dataplane/translate/ir/json.h"
+#include "dataplane/base/json/json.h"
 
 namespace aurora::guard {
 

@@ -9,10 +9,10 @@
 #include <string_view>
 #include <vector>
 
+#include "dataplane/base/json/json.h"
 #include "dataplane/guardrails/content/texts.h"
 #include "dataplane/guardrails/engine/plan.h"
 #include "dataplane/guardrails/engine/stream_check.h"
-#include "dataplane/translate/ir/json.h"
 
 namespace aurora::guard {
 

@@ -4,9 +4,9 @@
 #include <span>
 #include <vector>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/http/headers/target.h"
 #include "dataplane/http/routes/route_info.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "shared/provider/types.h"
 
 namespace aurora::guard {

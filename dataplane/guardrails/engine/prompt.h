@@ -5,9 +5,9 @@
 #include <string_view>
 #include <vector>
 
+#include "dataplane/base/json/json.h"
 #include "dataplane/guardrails/content/edits.h"
 #include "dataplane/guardrails/engine/guardrail.h"
-#include "dataplane/translate/ir/json.h"
 #include "dataplane/translate/ir/message.h"
 
 namespace aurora::guard {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <memory>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/guardrails/pii/pii.h"
-#include "dataplane/translate/ir/json_writer.h"
 
 namespace aurora::guard {
 namespace {

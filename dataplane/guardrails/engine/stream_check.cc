@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/guardrails/content/events.h"
 #include "dataplane/guardrails/content/files.h"
 #include "dataplane/http/payload/frame.h"
-#include "dataplane/translate/ir/json_writer.h"
 
 namespace aurora::guard {
 namespace {

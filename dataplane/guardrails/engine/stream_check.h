@@ -13,13 +13,13 @@
 #include <utility>
 #include <vector>
 
+#include "dataplane/base/json/json.h"
 #include "dataplane/filter/step.h"
 #include "dataplane/guardrails/content/edits.h"
 #include "dataplane/guardrails/content/texts.h"
 #include "dataplane/guardrails/engine/plan.h"
 #include "dataplane/guardrails/engine/stream_filter.h"
 #include "dataplane/http/payload/delta_shape.h"
-#include "dataplane/translate/ir/json.h"
 #include "shared/crypto/sha256.h"
 
 namespace aurora::guard {

@@ -1,7 +1,7 @@
 #include "dataplane/guardrails/engine/webhook.h"
 
-#include "dataplane/translate/ir/json.h"
-#include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/base/json/json.h"
+#include "dataplane/base/json/json_writer.h"
 
 namespace aurora::guard {
 

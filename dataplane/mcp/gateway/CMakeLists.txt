@@ -4,5 +4,5 @@ aurora_module(mcp_gateway
           exchange/bridge.cc exchange/call.cc exchange/ending.cc exchange/own_server.cc exchange/request.cc
           exchange/response.cc exchange/resume.cc
   DEPS aurora::base aurora::base_memory aurora::base_types aurora::crypto aurora::filter aurora::http
-       aurora::http_payload aurora::routing_mcp aurora::proxy_handler aurora::routing_auth aurora::translate_ir
+       aurora::http_payload aurora::routing_mcp aurora::proxy_handler aurora::routing_auth aurora::base_json
        aurora::guardrails_content)

@@ -8,9 +8,9 @@
 #include <string>
 #include <string_view>
 
+#include "dataplane/base/json/json.h"
 #include "dataplane/filter/step.h"
 #include "dataplane/objects/registry/ledger.h"
-#include "dataplane/translate/ir/json.h"
 
 namespace aurora::objects {
 

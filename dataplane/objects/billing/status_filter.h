@@ -6,9 +6,9 @@
 #include <string_view>
 #include <utility>
 
+#include "dataplane/base/json/json.h"
 #include "dataplane/filter/step.h"
 #include "dataplane/objects/registry/ledger.h"
-#include "dataplane/translate/ir/json.h"
 
 namespace aurora::objects {
 

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "dataplane/base/json/json.h"
 #include "dataplane/objects/registry/ledger.h"
-#include "dataplane/translate/ir/json.h"
 
 namespace aurora::objects {
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "absl/time/time.h"
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/objects/registry/object_json.h"
 #include "dataplane/routing/auth/access.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "shared/http/query.h"
 #include "shared/http/url.h"
 

@@ -4,10 +4,10 @@
 #include <array>
 #include <utility>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/http/payload/text_find.h"
 #include "dataplane/objects/isolation/sealed_id.h"
 #include "dataplane/routing/auth/access.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/openai/responses.h"
 #include "shared/http/url.h"
 

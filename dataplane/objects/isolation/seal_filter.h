@@ -7,9 +7,9 @@
 #include <utility>
 #include <vector>
 
+#include "dataplane/base/json/json.h"
 #include "dataplane/filter/step.h"
 #include "dataplane/objects/registry/ledger.h"
-#include "dataplane/translate/ir/json.h"
 
 namespace aurora::objects {
 

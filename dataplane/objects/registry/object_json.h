@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <string_view>
 
+#include "dataplane/base/json/json.h"
 #include "dataplane/objects/registry/registry.h"
-#include "dataplane/translate/ir/json.h"
 
 namespace aurora::objects {
 

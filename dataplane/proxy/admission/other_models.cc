@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <array>
 
+#include "dataplane/base/json/json.h"
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/base/scan/scan.h"
 #include "dataplane/http/payload/json_members.h"
-#include "dataplane/translate/ir/json.h"
-#include "dataplane/translate/ir/json_writer.h"
 
 namespace aurora::admission {
 namespace {

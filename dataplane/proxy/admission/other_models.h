@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "dataplane/translate/ir/json_limits.h"
+#include "dataplane/base/json/json_limits.h"
 
 namespace aurora::admission {
 

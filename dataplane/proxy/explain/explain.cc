@@ -4,6 +4,8 @@
 #include <memory>
 #include <utility>
 
+#include "dataplane/base/json/json.h"
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/base/memory/buffer_pool.h"
 #include "dataplane/base/types/charge.h"
@@ -20,8 +22,6 @@
 #include "dataplane/proxy/exchange/tools.h"
 #include "dataplane/proxy/explain/targets.h"
 #include "dataplane/routing/mcp/servers.h"
-#include "dataplane/translate/ir/json.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "shared/http/decoder.h"
 
 namespace aurora::explain {

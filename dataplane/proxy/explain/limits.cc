@@ -5,10 +5,10 @@
 #include <utility>
 #include <vector>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/base/types/person.h"
 #include "dataplane/limits/admission/charges.h"
 #include "dataplane/proxy/explain/explain.h"
-#include "dataplane/translate/ir/json_writer.h"
 
 namespace aurora::explain {
 namespace {

@@ -4,8 +4,8 @@
 #include <set>
 #include <string_view>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/base/types/charge.h"
-#include "dataplane/translate/ir/json_writer.h"
 
 namespace aurora::explain {
 namespace {

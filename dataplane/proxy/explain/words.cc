@@ -1,8 +1,8 @@
 // An explanation as JSON.
 #include <algorithm>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/proxy/explain/explain.h"
-#include "dataplane/translate/ir/json_writer.h"
 
 namespace aurora::explain {
 namespace {

@@ -1,7 +1,7 @@
 #include <iterator>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/anthropic/messages.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/ir/stop_reason.h"
 
 namespace aurora::dialect {

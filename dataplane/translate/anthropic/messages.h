@@ -9,10 +9,10 @@
 #include <string_view>
 #include <vector>
 
+#include "dataplane/base/json/json.h"
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/translate/ir/answer.h"
 #include "dataplane/translate/ir/answer_head.h"
-#include "dataplane/translate/ir/json.h"
 #include "dataplane/translate/ir/losses.h"
 #include "dataplane/translate/ir/message.h"
 #include "dataplane/translate/ir/models.h"

@@ -1,7 +1,7 @@
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/anthropic/messages.h"
 #include "dataplane/translate/ir/cache_marks.h"
 #include "dataplane/translate/ir/fields.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/ir/request_base.h"
 #include "dataplane/translate/ir/text.h"
 #include "dataplane/translate/ir/thinking.h"

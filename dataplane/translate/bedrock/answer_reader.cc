@@ -1,5 +1,5 @@
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/bedrock/converse.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/ir/stop_reason.h"
 
 namespace aurora::dialect {

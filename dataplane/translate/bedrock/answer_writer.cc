@@ -1,7 +1,7 @@
 #include <algorithm>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/bedrock/converse.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/ir/thinking.h"
 
 namespace aurora::dialect {

@@ -1,8 +1,8 @@
 // Embeddings of Titan and of Cohere's models on Amazon Bedrock.
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/bedrock/converse.h"
 #include "dataplane/translate/cohere/cohere.h"
-#include "dataplane/translate/ir/json_writer.h"
 
 namespace aurora::dialect {
 namespace {

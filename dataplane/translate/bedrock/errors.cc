@@ -2,9 +2,9 @@
 
 #include "dataplane/http/payload/errors.h"
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/http/payload/frame.h"
 #include "dataplane/translate/bedrock/converse.h"
-#include "dataplane/translate/ir/json_writer.h"
 
 namespace aurora::dialect {
 namespace {

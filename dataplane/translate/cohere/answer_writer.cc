@@ -1,7 +1,7 @@
 #include <algorithm>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/cohere/cohere.h"
-#include "dataplane/translate/ir/json_writer.h"
 
 namespace aurora::dialect {
 namespace {

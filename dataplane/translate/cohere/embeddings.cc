@@ -1,7 +1,7 @@
 // Cohere's /v2/embed.
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/cohere/cohere.h"
-#include "dataplane/translate/ir/json_writer.h"
 
 namespace aurora::dialect {
 namespace {

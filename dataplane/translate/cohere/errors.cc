@@ -2,8 +2,8 @@
 
 #include "dataplane/http/payload/errors.h"
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/cohere/cohere.h"
-#include "dataplane/translate/ir/json_writer.h"
 
 namespace aurora::dialect {
 namespace {

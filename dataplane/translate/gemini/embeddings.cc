@@ -1,7 +1,7 @@
 // Google's embedContent and batchEmbedContents.
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/gemini/gemini.h"
-#include "dataplane/translate/ir/json_writer.h"
 
 namespace aurora::dialect {
 namespace {

@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/gemini/gemini.h"
-#include "dataplane/translate/ir/json_writer.h"
 
 namespace aurora::dialect {
 namespace {

@@ -8,11 +8,11 @@
 #include <string>
 #include <vector>
 
+#include "dataplane/base/json/json.h"
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/translate/ir/answer.h"
 #include "dataplane/translate/ir/answer_head.h"
-#include "dataplane/translate/ir/json.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/ir/losses.h"
 #include "dataplane/translate/ir/message.h"
 #include "dataplane/translate/ir/models.h"

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/http/payload/usage_report.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/ir/text.h"
 
 namespace aurora::dialect {

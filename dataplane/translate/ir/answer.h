@@ -12,8 +12,8 @@
 #include <string_view>
 #include <vector>
 
+#include "dataplane/base/json/json.h"
 #include "dataplane/base/memory/arena.h"
-#include "dataplane/translate/ir/json.h"
 #include "dataplane/translate/ir/message.h"
 
 namespace aurora::dialect {

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "dataplane/translate/ir/json_limits.h"
+#include "dataplane/base/json/json_limits.h"
 
 namespace aurora::dialect {
 namespace {

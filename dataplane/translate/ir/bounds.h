@@ -9,8 +9,8 @@
 #include <cstddef>
 #include <string_view>
 
+#include "dataplane/base/json/json.h"
 #include "dataplane/translate/ir/files.h"
-#include "dataplane/translate/ir/json.h"
 #include "dataplane/translate/ir/losses.h"
 #include "dataplane/translate/ir/message.h"
 

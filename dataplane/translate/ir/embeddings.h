@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "dataplane/translate/ir/json.h"
+#include "dataplane/base/json/json.h"
 #include "dataplane/translate/ir/message.h"
 
 namespace aurora::dialect {

@@ -7,8 +7,8 @@
 #include <span>
 #include <string_view>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/base/types/required.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/ir/losses.h"
 #include "dataplane/translate/ir/message.h"
 #include "dataplane/translate/ir/models.h"

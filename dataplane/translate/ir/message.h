@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "dataplane/translate/ir/json.h"
+#include "dataplane/base/json/json.h"
 #include "dataplane/translate/ir/schema.h"
 #include "shared/provider/capabilities.h"
 #include "shared/provider/protocol.h"

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/ir/losses.h"
 #include "dataplane/translate/ir/message.h"
 #include "shared/provider/capabilities.h"

@@ -4,7 +4,7 @@
 #include <array>
 #include <cstdint>
 
-#include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/base/json/json_writer.h"
 
 namespace aurora::dialect {
 namespace {

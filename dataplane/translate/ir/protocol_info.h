@@ -9,13 +9,13 @@
 #include <string_view>
 #include <vector>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/http/payload/errors.h"
 #include "dataplane/http/payload/frame.h"
 #include "dataplane/translate/ir/answer.h"
 #include "dataplane/translate/ir/embeddings.h"
 #include "dataplane/translate/ir/fields.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/ir/losses.h"
 #include "dataplane/translate/ir/message.h"
 #include "dataplane/translate/ir/model_list.h"

@@ -4,8 +4,8 @@
 // Thread: pure. Errors: none. A keyword that the provider would reject is named in Losses as "schema.KEYWORD".
 #pragma once
 
-#include "dataplane/translate/ir/json.h"
-#include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/base/json/json.h"
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/ir/losses.h"
 
 namespace aurora::dialect {

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "dataplane/translate/ir/json.h"
+#include "dataplane/base/json/json.h"
 #include "dataplane/translate/ir/losses.h"
 
 namespace aurora::dialect {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/base/json/json_writer.h"
 
 namespace aurora::dialect {
 namespace {

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "dataplane/translate/ir/json.h"
-#include "dataplane/translate/ir/json_edits.h"
+#include "dataplane/base/json/json.h"
+#include "dataplane/base/json/json_edits.h"
 
 namespace aurora::dialect {
 

@@ -6,9 +6,9 @@
 
 #include <simdjson.h>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/ir/bounds.h"
 #include "dataplane/translate/ir/fields.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/ir/losses.h"
 #include "dataplane/translate/ir/names.h"
 #include "shared/crypto/encoding.h"

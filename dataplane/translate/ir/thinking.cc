@@ -4,7 +4,7 @@
 #include <array>
 #include <optional>
 
-#include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/base/json/json_writer.h"
 #include "shared/crypto/encoding.h"
 
 namespace aurora::dialect {

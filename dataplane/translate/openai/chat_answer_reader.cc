@@ -1,4 +1,4 @@
-#include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/ir/stop_reason.h"
 #include "dataplane/translate/ir/text.h"
 #include "dataplane/translate/openai/chat.h"

@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/openai/chat.h"
 #include "dataplane/translate/openai/errors.h"
 #include "dataplane/translate/openai/quirks.h"

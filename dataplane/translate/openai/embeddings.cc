@@ -2,7 +2,7 @@
 #include <bit>
 #include <charconv>
 
-#include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/openai/chat.h"
 #include "shared/crypto/encoding.h"
 

@@ -1,7 +1,7 @@
 #include "dataplane/translate/openai/errors.h"
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/http/payload/errors.h"
-#include "dataplane/translate/ir/json_writer.h"
 
 namespace aurora::dialect {
 namespace {

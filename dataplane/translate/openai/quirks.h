@@ -2,9 +2,9 @@
 // Source: the API descriptions of OpenAI and of compatible providers. Thread: pure.
 #pragma once
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/translate/ir/answer.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/ir/losses.h"
 #include "dataplane/translate/ir/message.h"
 #include "dataplane/translate/ir/models.h"

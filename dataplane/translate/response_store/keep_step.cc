@@ -4,9 +4,9 @@
 #include <map>
 #include <utility>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/http/routes/route_info.h"
 #include "dataplane/translate/ir/bounds.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/openai/responses.h"
 
 namespace aurora::responses {

@@ -10,8 +10,8 @@
 #include <string>
 #include <string_view>
 
+#include "dataplane/base/json/json.h"
 #include "dataplane/filter/step_list.h"
-#include "dataplane/translate/ir/json.h"
 #include "dataplane/translate/response_store/fetch.h"
 #include "dataplane/translate/response_store/store.h"
 

@@ -1,9 +1,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/http/payload/sse.h"
 #include "dataplane/translate/ir/bounds.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/translator/translate.h"
 #include "shared/base/node_tag.h"
 

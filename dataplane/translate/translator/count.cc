@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/ir/bounds.h"
-#include "dataplane/translate/ir/json_writer.h"
 
 namespace aurora::dialect {
 namespace {

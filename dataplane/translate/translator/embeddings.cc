@@ -1,7 +1,7 @@
 #include "dataplane/translate/translator/embeddings.h"
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/ir/bounds.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/protocols/errors.h"
 #include "dataplane/translate/protocols/table.h"
 

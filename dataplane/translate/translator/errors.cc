@@ -1,5 +1,5 @@
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/http/payload/failure_class.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/translator/translate.h"
 
 namespace aurora::dialect {

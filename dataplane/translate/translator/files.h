@@ -3,9 +3,9 @@
 // names them. Always: an address that is not http or https is left as it is, so the writers refuse it.
 #pragma once
 
+#include "dataplane/base/json/json.h"
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/translate/ir/files.h"
-#include "dataplane/translate/ir/json.h"
 #include "dataplane/translate/ir/losses.h"
 #include "dataplane/translate/ir/message.h"
 #include "dataplane/translate/ir/models.h"

@@ -2,9 +2,9 @@
 
 #include <utility>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/base/scan/scan.h"
 #include "dataplane/translate/ir/cache_marks.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/ir/names.h"
 #include "dataplane/translate/ir/text.h"
 #include "dataplane/translate/ir/thinking.h"

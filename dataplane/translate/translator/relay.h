@@ -7,9 +7,9 @@
 #include <string>
 #include <string_view>
 
+#include "dataplane/base/json/json.h"
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/translate/ir/files.h"
-#include "dataplane/translate/ir/json.h"
 #include "dataplane/translate/ir/losses.h"
 #include "dataplane/translate/ir/models.h"
 

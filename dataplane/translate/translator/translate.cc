@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/ir/adapt.h"
 #include "dataplane/translate/ir/bounds.h"
 #include "dataplane/translate/ir/fields.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/translator/files.h"
 #include "dataplane/translate/translator/relay.h"
 

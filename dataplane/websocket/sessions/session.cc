@@ -4,7 +4,7 @@
 #include <array>
 #include <utility>
 
-#include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/websocket/codec/handshake.h"
 #include "shared/base/utf8.h"
 

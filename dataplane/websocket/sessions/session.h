@@ -9,8 +9,8 @@
 #include <string>
 #include <string_view>
 
+#include "dataplane/base/json/json.h"
 #include "dataplane/proxy/handler/handler.h"
-#include "dataplane/translate/ir/json.h"
 #include "dataplane/websocket/sessions/peer.h"
 
 namespace aurora::websocket {

@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/http/payload/frame.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "tests/dataplane/http/routes/route_at.h"
 #include "tests/support/test.h"
 

@@ -2,10 +2,10 @@
 #include <cstdint>
 #include <string>
 
+#include "dataplane/base/json/json.h"
 #include "dataplane/objects/isolation/collections.h"
 #include "dataplane/objects/isolation/references.h"
 #include "dataplane/objects/isolation/sealed_id.h"
-#include "dataplane/translate/ir/json.h"
 #include "shared/base/check.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {

@@ -3,8 +3,8 @@
 #include <utility>
 #include <vector>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/http/payload/errors.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "shared/base/utf8.h"
 
 namespace aurora::mcp {

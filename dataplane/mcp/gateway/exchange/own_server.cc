@@ -1,8 +1,8 @@
 // This node as an MCP server: for /mcp, and for a client that the named server cannot talk to.
 #include <functional>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/mcp/gateway/exchange/exchange.h"
-#include "dataplane/translate/ir/json_writer.h"
 
 namespace aurora::mcp {
 namespace {

@@ -3,10 +3,10 @@
 #include <array>
 
 #include "absl/strings/ascii.h"
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/mcp/gateway/exchange/bridge.h"
 #include "dataplane/mcp/gateway/exchange/exchange.h"
 #include "dataplane/mcp/gateway/protocol/texts.h"
-#include "dataplane/translate/ir/json_writer.h"
 
 namespace aurora::mcp {
 namespace {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/guardrails/content/files.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "shared/http/message.h"
 
 namespace aurora::mcp {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/http/payload/errors.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "shared/base/utf8.h"
 #include "shared/http/message.h"
 

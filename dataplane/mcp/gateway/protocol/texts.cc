@@ -4,8 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/mcp/gateway/protocol/files.h"
-#include "dataplane/translate/ir/json_writer.h"
 
 namespace aurora::mcp {
 namespace {

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/http/payload/errors.h"
 #include "dataplane/mcp/gateway/protocol/headers.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "shared/crypto/encoding.h"
 #include "shared/crypto/sha256.h"
 #include "shared/http/encoder.h"

@@ -5,9 +5,9 @@
 #include <optional>
 #include <vector>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/limits/admission/words.h"
 #include "dataplane/routing/router/models.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "shared/base/civil.h"
 #include "shared/http/query.h"
 #include "shared/http/url.h"

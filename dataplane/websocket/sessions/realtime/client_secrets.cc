@@ -1,8 +1,8 @@
 #include "dataplane/websocket/sessions/realtime/client_secrets.h"
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/routing/auth/authenticate.h"
 #include "dataplane/routing/auth/session_token.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "shared/base/utf8.h"
 
 namespace aurora::websocket {

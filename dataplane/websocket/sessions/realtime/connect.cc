@@ -2,11 +2,11 @@
 #include <algorithm>
 #include <array>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/guardrails/engine/policy.h"
 #include "dataplane/proxy/exchange/gate.h"
 #include "dataplane/routing/auth/authenticate.h"
 #include "dataplane/routing/auth/session_token.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/websocket/codec/handshake.h"
 #include "dataplane/websocket/sessions/realtime/session.h"
 #include "shared/base/utf8.h"

@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/http/payload/json_members.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/websocket/sessions/realtime/session.h"
 
 namespace aurora::websocket {

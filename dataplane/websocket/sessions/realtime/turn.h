@@ -6,9 +6,9 @@
 #include <string>
 #include <string_view>
 
+#include "dataplane/base/json/json.h"
 #include "dataplane/proxy/admission/admission.h"
 #include "dataplane/proxy/settlement/settlement.h"
-#include "dataplane/translate/ir/json.h"
 
 namespace aurora::websocket {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/base/json/json_writer.h"
 
 namespace aurora::websocket {
 

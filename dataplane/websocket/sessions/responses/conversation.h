@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "dataplane/translate/ir/json.h"
+#include "dataplane/base/json/json.h"
 
 namespace aurora::websocket {
 

@@ -4,8 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/routing/auth/authenticate.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "dataplane/translate/openai/responses.h"
 #include "shared/http/url.h"
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/websocket/sessions/responses/session.h"
 
 namespace aurora::websocket {

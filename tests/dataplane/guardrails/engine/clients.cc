@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/http/payload/frame.h"
 #include "dataplane/http/payload/sse.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "tests/support/test.h"
 
 namespace aurora::guard {

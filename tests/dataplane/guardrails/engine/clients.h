@@ -7,10 +7,10 @@
 #include <string_view>
 #include <vector>
 
+#include "dataplane/base/json/json.h"
 #include "dataplane/guardrails/engine/guard_step.h"
 #include "dataplane/guardrails/engine/policy.h"
 #include "dataplane/guardrails/engine/source.h"
-#include "dataplane/translate/ir/json.h"
 #include "tests/dataplane/proxy/exchange/harness.h"
 
 namespace aurora::guard {

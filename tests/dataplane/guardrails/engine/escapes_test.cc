@@ -4,9 +4,9 @@
 #include <utility>
 #include <vector>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/guardrails/content/files.h"
 #include "dataplane/guardrails/content/unescaper.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "tests/dataplane/guardrails/engine/clients.h"
 #include "tests/support/test.h"
 

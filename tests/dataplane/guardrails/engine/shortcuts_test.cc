@@ -9,6 +9,7 @@
 
 #include <re2/re2.h>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/guardrails/content/files.h"
 #include "dataplane/guardrails/engine/body_check.h"
 #include "dataplane/guardrails/engine/clean_texts.h"
@@ -16,7 +17,6 @@
 #include "dataplane/guardrails/engine/patterns.h"
 #include "dataplane/guardrails/engine/stream_filter.h"
 #include "dataplane/http/payload/frame.h"
-#include "dataplane/translate/ir/json_writer.h"
 #include "tests/dataplane/guardrails/engine/clients.h"
 #include "tests/support/test.h"
 

@@ -1,7 +1,7 @@
 #include "dataplane/proxy/explain/explain.h"
 
-#include "dataplane/translate/ir/json.h"
-#include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/base/json/json.h"
+#include "dataplane/base/json/json_writer.h"
 #include "tests/dataplane/proxy/exchange/harness.h"
 #include "tests/support/test.h"
 

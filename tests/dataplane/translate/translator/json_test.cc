@@ -1,4 +1,4 @@
-#include "dataplane/translate/ir/json.h"
+#include "dataplane/base/json/json.h"
 
 #include <string>
 #include <string_view>

@@ -1,4 +1,4 @@
-#include "dataplane/translate/ir/json_writer.h"
+#include "dataplane/base/json/json_writer.h"
 
 #include <algorithm>
 #include <array>

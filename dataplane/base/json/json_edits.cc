@@ -1,4 +1,4 @@
-#include "dataplane/translate/ir/json_edits.h"
+#include "dataplane/base/json/json_edits.h"
 
 #include <algorithm>
 

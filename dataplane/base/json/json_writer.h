@@ -9,8 +9,8 @@
 #include <string>
 #include <string_view>
 
+#include "dataplane/base/json/json.h"
 #include "dataplane/base/memory/arena.h"
-#include "dataplane/translate/ir/json.h"
 
 namespace aurora::dialect {
 

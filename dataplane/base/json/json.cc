@@ -1,11 +1,11 @@
-#include "dataplane/translate/ir/json.h"
+#include "dataplane/base/json/json.h"
 
 #include <algorithm>
 #include <charconv>
 #include <cmath>
 
+#include "dataplane/base/json/json_limits.h"
 #include "dataplane/base/scan/scan.h"
-#include "dataplane/translate/ir/json_limits.h"
 #include "shared/base/json_string.h"
 
 namespace aurora::dialect {
