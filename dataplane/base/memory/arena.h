@@ -2,6 +2,7 @@
 // Thread: one loop. Bounds: 64 KiB without malloc. A step that needs more gets overflow blocks, which Reset() frees.
 // Lifetime: everything is valid until Reset(), which the driver calls after it has drained the Outbox.
 // Always: 64 readable bytes follow every allocation, because simdjson needs them.
+// AddressSanitizer: all other bytes are poisoned, and each step uses other addresses than the step before it.
 #pragma once
 
 #include <cstddef>
@@ -11,13 +12,17 @@
 #include <string_view>
 #include <vector>
 
+#include "dataplane/base/memory/poison.h"
+
 namespace aurora::memory {
 
 inline constexpr size_t kPaddingBytes = 64;
 
 class Arena {
  public:
-  explicit Arena(size_t bytes = 64 * 1024) : block_(new char[bytes + kPaddingBytes]()), bytes_(bytes) {}
+  explicit Arena(size_t bytes = 64 * 1024) : block_(new char[BlockBytes(bytes)]()), bytes_(bytes) {
+    Poison(block_.get(), BlockBytes(bytes));
+  }
   Arena(const Arena&) = delete;
   Arena& operator=(const Arena&) = delete;
 
@@ -27,19 +32,21 @@ class Arena {
       overflow_.push_back(std::make_unique<char[]>(n + kPaddingBytes));
       return overflow_.back().get();
     }
-    char* p = block_.get() + used_;
+    char* p = front() + used_;
     used_ += n;
+    Unpoison(p, n + kPaddingBytes);
     return p;
   }
   // Frees the unused end of the latest allocation, from `end` on. Has no effect on an overflow block.
   void ShrinkTo(const char* end) {
-    if (end >= block_.get() && end <= block_.get() + used_) {
-      used_ = static_cast<size_t>(end - block_.get());
+    if (end >= front() && end <= front() + used_) {
+      Poison(end + kPaddingBytes, static_cast<size_t>(front() + used_ - end));
+      used_ = static_cast<size_t>(end - front());
     }
   }
   // Whether the next Allocate(n) starts exactly at `end`. Then two pieces can be joined.
   bool Continues(const char* end, size_t n) const {
-    return end == block_.get() + used_ && n <= bytes_ - used_;
+    return end == front() + used_ && n <= bytes_ - used_;
   }
   std::string_view Copy(std::string_view s) {
     char* p = Allocate(s.size());
@@ -65,6 +72,9 @@ class Arena {
   }
 
   void Reset() {
+#ifdef AURORA_ADDRESS_SANITIZER
+    MoveFront();
+#endif
     used_ = 0;
     if (!overflow_.empty()) [[unlikely]] {
       overflow_.clear();
@@ -73,6 +83,22 @@ class Arena {
   size_t used() const { return used_; }
 
  private:
+  static size_t BlockBytes(size_t bytes) { return (kPoisons ? 2 * bytes : bytes) + kPaddingBytes; }
+#ifdef AURORA_ADDRESS_SANITIZER
+  char* front() const { return block_.get() + front_; }
+  // If the next step began at the same address, its first allocation would make a stale view accessible again.
+  void MoveFront() {
+    Poison(front(), used_ + kPaddingBytes);
+    if (used_ > 0) {
+      front_ += (used_ + kPaddingBytes + 7) / 8 * 8;
+      front_ = front_ <= bytes_ ? front_ : 0;
+    }
+  }
+
+  size_t front_ = 0;
+#else
+  char* front() const { return block_.get(); }
+#endif
   std::unique_ptr<char[]> block_;
   size_t bytes_;
   size_t used_ = 0;

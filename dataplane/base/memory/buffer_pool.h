@@ -5,6 +5,7 @@
 // load.
 // Always: kPaddingBytes readable bytes follow `capacity`, because simdjson needs them. A BodyBuffer never outlives its
 // pool.
+// AddressSanitizer: a buffer in a free list is poisoned, and the one that has been there longest is used first.
 #pragma once
 
 #include <algorithm>
@@ -18,6 +19,7 @@
 #include <vector>
 
 #include "dataplane/base/memory/arena.h"
+#include "dataplane/base/memory/poison.h"
 #include "shared/base/check.h"
 
 namespace aurora::memory {
@@ -87,6 +89,7 @@ class BufferPool {
     if (c < kClasses.size() && !free_[c].empty()) {
       char* p = free_[c].back();
       free_[c].pop_back();
+      Unpoison(p, capacity + kPaddingBytes);
       return p;
     }
     char* p = static_cast<char*>(std::malloc(capacity + kPaddingBytes));
@@ -106,6 +109,10 @@ class BufferPool {
     bytes_in_use_ -= capacity;
     if (c < kClasses.size() && (free_[c].size() + 1) * capacity <= kIdleBytesMax) {
       free_[c].push_back(p);
+      if constexpr (kPoisons) {
+        Poison(p, capacity + kPaddingBytes);
+        std::rotate(free_[c].begin(), free_[c].end() - 1, free_[c].end());
+      }
     } else {
       std::free(p);
     }
