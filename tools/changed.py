@@ -108,9 +108,9 @@ def make_plan(root: str, build: str, branch: str) -> Plan:
             targets.update(built)
             targets.update(SERVED if inside + "bin" in command else [])
     plan.e2e = [
-        os.path.basename(p)
+        p.removeprefix("tests/e2e/")
         for p in plan.changed
-        if re.fullmatch(r"tests/e2e/test_\w+\.py", p) and os.path.exists(f"{root}/{p}")
+        if re.fullmatch(r"tests/e2e/\w+/test_\w+\.py", p) and os.path.exists(f"{root}/{p}")
     ]
     targets.update(SERVED if plan.e2e else [])
     plan.targets = sorted(targets)

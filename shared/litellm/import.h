@@ -1,5 +1,5 @@
 // Import: Aurora's documents from a LiteLLM proxy's config.yaml and its responses to /team/list and /key/list.
-// Source: the behaviour of LiteLLM 1.114; tests/e2e/litellm_compare.py compares the requests of both.
+// Source: the behaviour of LiteLLM 1.114; tests/e2e/drills/litellm_compare.py compares the requests of both.
 // Thread: pure. Errors: InvalidArgument names a file that cannot be parsed. Everything else becomes a note.
 // Always: each key of the input is imported with the same behaviour or named in a note (source.h). No document or note
 // contains a credential, only the name of the variable that has it.

@@ -1,5 +1,5 @@
 // Sources, December 2026: the vendors' model pages and SDK types, the model profiles and recorded traffic of
-// pydantic/pydantic-ai, and LiteLLM's model list. tests/e2e/strict names the report behind each rejection.
+// pydantic/pydantic-ai, and LiteLLM's model list. tests/e2e/support/strict names the report behind each rejection.
 #include "shared/provider/capability_rules.h"
 
 namespace aurora::provider {

@@ -205,7 +205,7 @@ def shown_metrics():
     """The page of both processes of a node in a cluster of its own, after a request."""
     sys.path.insert(0, f"{ROOT}/tests/e2e")
     os.environ["AURORA_BIN"] = BIN
-    from node import Node, free_address, request, until
+    from support.node import Node, free_address, request, until
     host = free_address()
     node = Node(host=host, CLUSTER_ENABLED="true", CLUSTER_NODE_ID="n1", CLUSTER_BIND_ADDR=host, CLUSTER_SYNC_BIND_ADDR=host,
                 CLUSTER_BOOTSTRAP_EXPECT="1", CLUSTER_FAILOVER_MODE="active_passive")

@@ -8,8 +8,8 @@ import chart
 from chart import BIN, ROOT, Pod, containers, render, secret_values
 
 sys.path.insert(0, f"{ROOT}/tests/e2e")
-import netns  # noqa: E402
-from node import until  # noqa: E402
+from support import netns  # noqa: E402
+from support.node import until  # noqa: E402
 
 IP, USER = "10.9.0.1", "65532"
 SECRETS = {"auth": {"masterKey": "pod-test-master-key-0123456789"}, "encryption": {"key": "a2tra2tra2tra2tra2tra2tra2tra2tra2tra2tra2s="},

@@ -139,7 +139,7 @@ std::string_view ProtocolName(provider::Protocol protocol) {
   return name->second;
 }
 
-// The cells of a route's row after its path. tests/e2e/test_rule_matrix.py tries each one on real processes.
+// The cells of a route's row after its path. tests/e2e/proxy/test_rule_matrix.py tries each one on real processes.
 std::string RulesOf(const routes::RouteInfo& route) {
   using routes::Handling;
   if (route.handling == Handling::kSocketTurns) {

@@ -1,10 +1,10 @@
 import shutil, signal
 
 import pytest
-from browser import Browser, balancer_of
-from cluster import Cluster
-from member import Member
-from node import Node, spawned
+from support.browser import Browser, balancer_of
+from support.cluster import Cluster
+from support.member import Member
+from support.node import Node, spawned
 
 # Started last, one of these would run on alone. Files that compute alternate with files that wait for timeouts.
 LONG_FILES = ["test_cluster_netns.py", "test_dashboard.py", "test_failover.py", "test_agents.py", "test_failover_voters.py",

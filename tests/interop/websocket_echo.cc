@@ -1,5 +1,5 @@
 // Echoes the WebSocket messages of one client with the gateway's codec, for the Autobahn suite
-// (tests/e2e/soak_websocket.py). The client's socket is the standard input.
+// (tests/e2e/websocket_api/soak_websocket.py). The client's socket is the standard input.
 #include <array>
 #include <string_view>
 

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from release import HELM, ROOT, Failure, Release
 
-# These need a container engine or a registry. tests/e2e/test_manual.py checks their flags and paths.
+# These need a container engine or a registry. tests/e2e/operations/test_manual.py checks their flags and paths.
 NOT_RUN = re.compile(r"^(docker|kubectl exec|helm push) .*\n", re.M)
 
 

@@ -1,4 +1,4 @@
-// The OpenAPI description. tests/e2e/soak_openapi.py compares it with a running node.
+// The OpenAPI description. tests/e2e/policy/soak_openapi.py compares it with a running node.
 #include <set>
 
 #include <nlohmann/json.hpp>

@@ -1,0 +1,1 @@
+"""Official SDKs and coding agents as clients."""

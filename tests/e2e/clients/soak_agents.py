@@ -1,0 +1,64 @@
+"""Four coding agents, unchanged but for base URL and key, run parallel tools on the strict providers of polyglot.py.
+They run in a network namespace with loopback alone. Claude Code and Gemini CLI are installed on the first run."""
+
+import glob
+import json
+import os
+import subprocess
+import tempfile
+
+import pytest
+from support.polyglot import MODELS, MORE_MODELS
+from support.suites import install_npm
+
+from clients.test_agents import place  # noqa: F401
+from clients.test_clients import JS, TEXT, codex, opencode, run
+
+AGENTS = os.path.join(os.path.dirname(JS), "agents")
+TARGETS = {name: f"{name}/{MODELS[name][2]}" for name in ("responses", "messages", "gemini", "converse")}
+TARGETS["gpt-5-6"] = f"gpt-5-6/{MORE_MODELS['gpt-5-6'][2]}"
+
+
+@pytest.fixture(scope="module", autouse=True)
+def installed():
+    install_npm("agents")
+
+
+def claude_code(home, url, key, model):
+    (program,) = glob.glob(f"{AGENTS}/node_modules/@anthropic-ai/claude-code-linux-*[46]/claude")
+    variables = {"ANTHROPIC_BASE_URL": url, "ANTHROPIC_API_KEY": key, "CLAUDE_CODE_DISABLE_NONESSENTIAL_TRAFFIC": "1"}
+    return [program, "--print", TEXT, "--model", model, "--allowedTools", "Bash"], variables
+
+
+def gemini_cli(home, url, key, model):
+    os.mkdir(f"{home}/.gemini")
+    with open(f"{home}/.gemini/settings.json", "w", encoding="utf-8") as f:
+        json.dump({"security": {"auth": {"selectedType": "gemini-api-key"}}}, f)
+    variables = {"GOOGLE_GEMINI_BASE_URL": url, "GEMINI_API_KEY": key, "GEMINI_CLI_TRUST_WORKSPACE": "true"}
+    return [f"{AGENTS}/node_modules/.bin/gemini", "--yolo", "--model", model, "--prompt", TEXT], variables
+
+
+@pytest.mark.parametrize("provider", TARGETS)
+@pytest.mark.parametrize("program", (claude_code, gemini_cli))
+def test_an_agent_that_prints_text_finishes_its_task(place, program, provider):  # noqa: F811
+    node, key = place
+    with tempfile.TemporaryDirectory(prefix="aurora-e2e-") as home:
+        command, variables = program(home, node.url, key, TARGETS[provider])
+        done = subprocess.run(
+            [*node.enter(), *command],
+            env={"PATH": os.environ["PATH"], "HOME": home, "SHELL": "/bin/bash", **variables},
+            cwd=home,
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            text=True,
+            timeout=180,
+        )
+    assert "It says: " in done.stdout and "one two" in done.stdout, done.stdout + done.stderr
+
+
+@pytest.mark.parametrize("provider", TARGETS)
+@pytest.mark.parametrize("program", (codex, opencode))
+def test_an_agent_that_prints_events_finishes_its_task(place, program, provider):  # noqa: F811
+    events = run(program, place, TARGETS[provider])
+    said = json.dumps(events[-3:])
+    assert "It says: " in said and "one two" in said, events

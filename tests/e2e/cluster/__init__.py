@@ -1,0 +1,1 @@
+"""Membership, hubs and leaves, regions and zones."""

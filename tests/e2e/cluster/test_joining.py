@@ -1,0 +1,152 @@
+"""Who may join a cluster: control planes in real processes, some of which belong there."""
+
+import json
+import os
+from collections.abc import Callable
+
+import pytest
+from support.member import Member, three, whole
+from support.node import until
+
+Make = Callable[..., Member]
+NO_KEY = {"AURORA_MASTER_KEY": ""}
+
+
+def cluster_of(node: Member) -> dict:
+    """cluster/status over the node's own socket, for nodes without a master key; {} while it is not up."""
+    answer = node.ctl("status").stdout
+    return json.loads(answer).get("cluster", {}) if answer else {}
+
+
+def healthy(nodes: list[Member]) -> bool:
+    views = [cluster_of(node) for node in nodes]
+    return all(view.get("state") == "healthy" and view["healthy_count"] == len(nodes) for view in views)
+
+
+def joined(node: Member, cluster_id: str) -> bool:
+    return cluster_of(node).get("cluster_id") == cluster_id
+
+
+def refusals(node: Member, other: Member) -> list[str]:
+    """What the node's log says of refused joins between it and the other."""
+    said = [json.loads(line)["msg"] for line in node.log().splitlines() if "join_refused" in line]
+    return [text for text in said if other.id in text]
+
+
+def refused(member: Member, stranger: Member, *parts: str) -> None:
+    """Until one line on each side has all of `parts`; the stranger is of no cluster and the member is unharmed."""
+    for node, other in ((member, stranger), (stranger, member)):
+        told = until(lambda node=node, other=other: refusals(node, other), f"{node.id} tells of {other.id}", 60)
+        assert len(told) == 1 and all(part in told[0] for part in parts), told
+    until(lambda: parts[0] in " ".join(cluster_of(stranger)["reasons"]), lambda: f"told in {cluster_of(stranger)}", 20)
+    assert cluster_of(stranger)["cluster_id"] == ""
+    seen = {row["node_id"]: row["role"] for row in json.loads(member.ctl("nodes", "list").stdout)["nodes"]}
+    assert seen.get(stranger.id, "guest") == "guest", seen
+
+
+def token_of(member: Member, *args: str) -> dict:
+    made = member.ctl("cluster", "token", "create", *args)
+    assert made.returncode == 0, made.stderr
+    return json.loads(made.stdout)
+
+
+def state_of(member: Member, token_id: str) -> str:
+    listed = json.loads(member.ctl("cluster", "token", "list").stdout)["tokens"]
+    assert all("token" not in row for row in listed), "a token is shown once"
+    return next((row["state"] for row in listed if row["id"] == token_id), "")
+
+
+def members_key(member: Member) -> str:
+    """The id of the key by which members know each other; "" until it is made."""
+    answer = member.ctl("cluster", "token", "list")
+    rows = json.loads(answer.stdout)["tokens"] if answer.returncode == 0 else []
+    return next((row["id"] for row in rows if row["state"] == "members"), "")
+
+
+@pytest.fixture(scope="module")
+def home(module_members: Make) -> Member:
+    """A cluster of one with a master key."""
+    node = module_members("home").start()
+    until(lambda: node.get("status").get("cluster_id"), "founds alone", 40)
+    return node
+
+
+def test_without_any_secret_nodes_form_a_cluster_and_are_told_that_it_is_open(members: Make) -> None:
+    nodes = [node.start() for node in three(members, **NO_KEY)]
+    until(lambda: healthy(nodes), "three nodes in one cluster", 60)
+    for node in nodes:
+        view = cluster_of(node)
+        assert view["state"] == "healthy" and "any host that reaches port 7947 can join" in view["warnings"][0], view
+        assert "AURORA_MASTER_KEY" in view["warnings"][0]
+        until(lambda node=node: "any host that reaches port 7947" in node.log(), "the log tells it too")
+
+
+def test_a_strangers_node_joins_nothing_and_its_keys_are_unknown(home: Member, members: Make) -> None:
+    stranger = members("stranger", [home.host], **NO_KEY).start()
+    refused(home, stranger, "shares no secret with", "AURORA_MASTER_KEY", "aurora-ctl cluster token create")
+    made = stranger.ctl("keys", "create", "--name", "planted")
+    assert made.returncode == 0, made.stderr
+    assert "planted" not in home.ctl("keys", "list").stdout
+    assert home.get("status")["node_count"] == 1
+
+
+def test_another_master_key_is_a_strangers(home: Member, members: Make) -> None:
+    other = members("other", [home.host], AURORA_MASTER_KEY="another-master-key-9876543210fedcba").start()
+    refused(home, other, "shares no secret with")
+
+
+def test_a_token_lets_one_node_in_that_needs_it_no_more_afterwards(home: Member, members: Make) -> None:
+    cluster_id = home.get("status")["cluster_id"]
+    token = token_of(home)
+    guest = members("guest", [home.host], **NO_KEY, CLUSTER_JOIN_TOKEN=token["token"]).start()
+    until(lambda: joined(guest, cluster_id), "joins with the token", 60)
+    until(lambda: state_of(home, token["id"]) == "used", "the token is used up", 10)
+    assert token["token"] not in home.log() + guest.log()
+    second = members("second", [home.host], **NO_KEY, CLUSTER_JOIN_TOKEN=token["token"]).start()
+    refused(home, second, f"the join token {token['id']} of second", "was already used by guest")
+    second.stop()
+    until(lambda: members_key(home) and members_key(home) == members_key(guest), "the members have a key", 60)
+    guest.stop()
+    del guest.extra["CLUSTER_JOIN_TOKEN"]
+    guest.start()
+    until(lambda: home.status_of("guest") == "alive", "comes back without the token", 60)
+    guest.stop()
+
+
+def test_wrong_expired_and_revoked_tokens_are_refused_by_name(home: Member, members: Make) -> None:
+    expired, revoked = token_of(home, "--valid", "1s"), token_of(home)
+    assert home.ctl("cluster", "token", "revoke", revoked["id"]).returncode == 0
+    until(lambda: state_of(home, expired["id"]) == "expired", "the token expires", 10)
+    wrong = "aurora-join-00c0ffee-" + "A" * 43
+    cases = ((expired["token"], "has expired"), (revoked["token"], "was revoked"), (wrong, "is not known to home"))
+    strangers = [members(f"late{k}", [home.host], **NO_KEY, CLUSTER_JOIN_TOKEN=case[0]) for k, case in enumerate(cases)]
+    for stranger in strangers:
+        stranger.start()
+    for stranger, (token, why) in zip(strangers, cases, strict=True):
+        refused(home, stranger, f"the join token {token.split('-')[2]} of {stranger.id}", why)
+
+
+def test_the_master_key_can_be_changed_node_by_node(members: Make) -> None:
+    nodes = [node.start() for node in three(members)]
+    until(lambda: whole(nodes), "three nodes in one cluster", 60)
+    until(lambda: members_key(nodes[0]) and len({members_key(n) for n in nodes}) == 1, "the members have a key", 60)
+    for node in nodes:
+        node.stop()
+        node.extra["AURORA_MASTER_KEY"] = "the-next-master-key-0f1e2d3c4b5a6978"
+        node.start()
+        until(lambda: healthy(nodes), f"{node.id} is back", 60)
+    assert not any("join_refused" in node.log() for node in nodes)
+
+
+def test_a_member_of_a_cluster_that_was_open_stays_when_it_is_closed(members: Make) -> None:
+    first = members("n1", **NO_KEY).start()
+    second = members("n2", [first.host], **NO_KEY).start()
+    until(lambda: healthy([first, second]), "two nodes without a secret", 60)
+    first.stop()
+    first.extra["AURORA_MASTER_KEY"] = "the-first-master-key-0f1e2d3c4b5a6978"
+    first.start()
+    until(lambda: healthy([first, second]), "n2 stays", 60)
+    until(lambda: members_key(second), "and gets the members' key", 60)
+    late = members("late", [second.host], **NO_KEY).start()
+    refused(second, late, "shares no secret with")
+    assert os.path.exists(f"{late.dir}/state/election.db")

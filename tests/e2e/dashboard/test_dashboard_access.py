@@ -1,0 +1,112 @@
+"""Admin tokens in the browser: made, used with the rights of their role, and revoked."""
+
+from __future__ import annotations
+
+import pytest
+from support.browser import Browser, why_none
+from support.node import Node, until
+
+from dashboard.test_dashboard import act, look, quiet, sign_in
+
+pytestmark = pytest.mark.skipif(bool(why_none()), reason=why_none())
+
+
+def make(browser: Browser, name: str, role: str, path: str = "") -> str:
+    browser.click("text=Create…")
+    browser.fill("dialog input[name=name]", name)
+    browser.select("dialog select", role)
+    if path:
+        browser.fill("dialog input[name=path]", path)
+    browser.click("dialog button[type=submit]")
+    browser.see("[data-testid=secret]")
+    secret = str(browser.call("innerText", "[data-testid=secret]"))
+    browser.click("text=Done")
+    browser.see(f"tr[data-token='{name}']")
+    return secret
+
+
+def test_a_backup_is_made_checked_restored_and_deleted(browser: Browser, shared: Node) -> None:
+    def confirm(action: str) -> None:
+        browser.click(f"li[data-backup] >> text={action}…")
+        browser.fill("dialog input", action.lower())
+        browser.click("dialog button[type=submit]")
+
+    sign_in(browser, f"http://{shared.host}:7949", shared.token, "backups")
+    browser.see("text=No backup yet")
+    browser.click("text=Back up now")
+    browser.click("li[data-backup] >> text=Check")
+    browser.see("li[data-backup] >> text=Intact")
+    look(browser, "backups")
+    confirm("Restore")
+    browser.see("dialog >> text=/rows were restored/")
+    browser.click("dialog button.primary")
+    confirm("Delete")
+    browser.see("dialog >> text=It is deleted")
+    browser.click("dialog button.primary")
+    browser.see("text=No backup yet")
+    browser.goto(f"http://{shared.host}:7949/admin/dashboard/changes")
+    browser.click("text=Verify integrity")
+    browser.see("text=/All .* entries are intact/")
+    quiet(browser)
+
+
+def test_what_runs_now_is_shown(browser: Browser, shared: Node) -> None:
+    _, secret = shared.create_key("runner")
+    connection, _ = shared.open_stream(secret)
+    try:
+        sign_in(browser, f"http://{shared.host}:7949", shared.token, "running")
+        browser.see("main li:has-text('demo/demo-slow'):has-text('runner')")
+        look(browser, "running")
+    finally:
+        connection.close()
+    quiet(browser)
+
+
+def test_a_token_is_made_used_and_revoked(browser: Browser, shared: Node) -> None:
+    url = f"http://{shared.host}:7949"
+    sign_in(browser, url, shared.token, "access")
+    viewer = make(browser, "looks", "viewer")
+    team = make(browser, "search", "team", "/search")
+    look(browser, "access")
+    quiet(browser)
+    sign_in(browser, url, viewer, "access")
+    browser.see("text=You are looks")
+    browser.see("button:disabled:has-text('Create…')")
+    assert 'needs the permission "access"' in str(browser.call("getAttribute", "main button:disabled", "title"))
+    quiet(browser)
+    sign_in(browser, url, team, "")
+    browser.see("nav[aria-label=Path] [aria-current]:text-is('/search')")
+    browser.see("nav >> text=API keys")
+    assert browser.evaluate("document.querySelector('nav').innerText.includes('Audit log')") is False
+    quiet(browser)
+    sign_in(browser, url, shared.token, "access")
+    act(browser, "tr[data-token='search']", "Revoke…")
+    browser.click("dialog button[type=submit]")
+    browser.see(".toast >> text=search is revoked")
+    browser.gone("tr[data-token='search']")
+    headers = {"authorization": f"Bearer {team}"}
+    assert shared.request(shared.rest, "GET", "/admin/api/v1/auth-keys", headers=headers).status == 401
+    quiet(browser)
+
+
+def test_a_rotated_token_works_on_only_if_an_overlap_is_chosen(browser: Browser, shared: Node) -> None:
+    def rotate(old_secret: str) -> str:
+        act(browser, "tr[data-token='turns']", "Rotate…")
+        browser.call("selectOption", "dialog select", {"label": old_secret})
+        browser.click("dialog button[type=submit]")
+        secret = str(browser.text("[data-testid=secret]"))
+        browser.click("text=Done")
+        until(lambda: status(secret) == 200, "the new secret works")
+        return secret
+
+    def status(secret: str) -> int:
+        headers = {"authorization": f"Bearer {secret}"}
+        return int(shared.request(shared.rest, "GET", "/admin/api/v1/auth-keys", headers=headers).status)
+
+    sign_in(browser, f"http://{shared.host}:7949", shared.token, "access")
+    first = make(browser, "turns", "viewer")
+    second = rotate("Works one more hour")
+    assert status(first) == 200
+    rotate("Stops at once")
+    assert status(second) == 401
+    quiet(browser)

@@ -1,0 +1,188 @@
+"""Every kind of policy is written, changed and deleted in the browser, and in force on all three nodes."""
+
+from __future__ import annotations
+
+import json
+import time
+from typing import Any
+
+import pytest
+from support.browser import Balancer, Browser, why_none
+from support.cluster import Cluster
+from support.mcp_peers import MODERN, Client
+from support.node import until
+
+from dashboard.test_dashboard import act, look, quiet, sign_in
+
+pytestmark = pytest.mark.skipif(bool(why_none()), reason=why_none())
+
+KINDS: dict[str, tuple[dict[str, Any], dict[str, Any]]] = {
+    # what is added, and what is then changed
+    "providers": (
+        {
+            "name": "shown",
+            "type": "openai",
+            "base_url": "http://127.0.0.1:1/v1",
+            "credentials": [{"api_key": "sk-shown"}],
+        },
+        {"enabled": False},
+    ),
+    "aliases": ({"name": "shown", "targets": [{"model": "demo/demo"}]}, {"strategy": "cost"}),
+    "models": ({"provider": "demo", "id": "shown"}, {"display_name": "Shown"}),
+    "model-overrides": ({"selector": "demo/shown", "enabled": True}, {"enabled": False}),
+    "guardrails": (
+        {"name": "shown", "type": "regex_block", "user_path": "/shown", "config": {"patterns": ["x"]}},
+        {"order": 3},
+    ),
+    "mcp-servers": ({"name": "shown", "url": "http://127.0.0.1:1/mcp"}, {"enabled": False}),
+    "rate-limits": ({"scope": "path:/shown", "requests_per_minute": 5}, {"requests_per_minute": 7}),
+    "budgets": ({"scope": "path:/shown", "period": "month", "limit_usd": 5}, {"limit_usd": 7}),
+}
+
+
+def add(browser: Browser) -> None:
+    browser.click("text=/^Add an? .+…/")
+    browser.see("dialog label")
+    look(browser, "policy-form")
+    browser.click("text=Edit as JSON")
+
+
+def edit(browser: Browser, name: str) -> None:
+    act(browser, f"tbody tr:has-text('{name}')", "Edit…")
+    browser.click("text=Edit as JSON")
+
+
+def save(browser: Browser, entity: dict[str, Any]) -> None:
+    browser.fill("dialog textarea", json.dumps(entity, indent=2))
+    browser.click("dialog button[type=submit]")
+    browser.gone("dialog")
+    browser.see(".toast >> text=Enforced on 3 of 3 nodes")
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_a_kind_is_added_changed_and_deleted(browser: Browser, balanced: Balancer, trio: Cluster, kind: str) -> None:
+    entity, change = KINDS[kind]
+    sign_in(browser, balanced.url, trio.nodes[0].token, f"policy?kind={kind}")
+    add(browser)
+    save(browser, entity)
+    edit(browser, "shown")
+    shown = json.loads(browser.call("inputValue", "dialog textarea"))
+    assert "sk-shown" not in json.dumps(shown)
+    save(browser, shown | change)
+    for node in trio.nodes:
+        listed = trio.rest(node, "GET", kind).json()[kind.replace("-", "_")]
+        [stored] = [one for one in listed if "shown" in json.dumps(one)]
+        assert {name: stored[name] for name in change} == change
+    look(browser, f"policy-{kind}")
+    act(browser, "tbody tr:has-text('shown')", "Delete…")
+    browser.click("dialog button[type=submit]")
+    browser.see(".toast >> text=Deleted")
+    browser.gone("tbody tr:has-text('shown')")
+    quiet(browser)
+
+
+def test_a_concurrent_edit_is_not_overwritten_and_a_delete_names_dependents(
+    browser: Browser, balanced: Balancer, trio: Cluster
+) -> None:
+    def put(path: str, entity: dict[str, Any]) -> None:
+        assert trio.rest(trio.nodes[0], "PUT", f"{path}?wait=all&timeout_ms=30000", entity).status in (200, 201)
+
+    put("aliases/contested", {"targets": [{"model": "demo/demo"}]})
+    put("model-overrides/contested", {"enabled": True})
+    sign_in(browser, balanced.url, trio.nodes[0].token, "policy?kind=aliases")
+    edit(browser, "contested")
+    put("aliases/contested", {"targets": [{"model": "demo/demo"}], "strategy": "cost"})
+    browser.click("dialog button[type=submit]")
+    browser.see("dialog >> text=Someone else has changed this")
+    assert trio.rest(trio.nodes[0], "GET", "aliases/contested").json()["strategy"] == "cost"
+    browser.click("dialog >> text=Cancel")
+    act(browser, "tbody tr:has-text('contested')", "Delete…")
+    browser.see("dialog li:has-text('ModelOverride contested')")
+    for path in ("model-overrides/contested", "aliases/contested"):
+        assert trio.rest(trio.nodes[0], "DELETE", f"{path}?wait=all&timeout_ms=30000").status == 200
+    quiet(browser)
+
+
+def test_a_workflow_warns_and_a_mistake_is_named(browser: Browser, balanced: Balancer, trio: Cluster) -> None:
+    sign_in(browser, balanced.url, trio.nodes[0].token, "policy?kind=workflows", dark=True, width=390, height=800)
+    add(browser)
+    browser.fill("dialog textarea", "{")
+    browser.click("dialog button[type=submit]")
+    browser.see("text=This is not JSON")
+    browser.fill("dialog textarea", '{"user_paht": "/shown"}')
+    browser.click("dialog button[type=submit]")
+    browser.see("text=did you mean user_path?")
+    look(browser, "policy-mistake")
+    save(browser, {"user_path": "/shown", "features": {"guardrails": True}, "guardrails": [{"ref": "gone", "step": 1}]})
+    browser.see('text=no guardrail "gone" here')
+    browser.see("tbody th >> text='/#/shown'")
+    quiet(browser, "400")
+
+
+def test_a_mistake_in_a_form_is_told_with_the_label_of_its_field(
+    browser: Browser, balanced: Balancer, trio: Cluster
+) -> None:
+    sign_in(browser, balanced.url, trio.nodes[0].token, "policy?kind=providers")
+    browser.click("text=/^Add a provider…/")
+    browser.fill("dialog >> role=textbox[name='Name']", "formed")
+    browser.fill("dialog >> role=textbox[name='Base URL']", "127.0.0.1:9400")
+    browser.click("dialog button[type=submit]")
+    browser.see("text=Base URL: a base URL begins with")
+    sign_in(browser, balanced.url, trio.nodes[0].token, "keys")
+    browser.click("main >> text=Create key")
+    browser.fill("dialog >> role=textbox[name='Name']", "formed")
+    browser.fill("dialog >> role=textbox[name='Team or user']", "search")
+    browser.click("dialog button[type=submit]")
+    browser.see('text=Team or user: "search" is not a path')
+    quiet(browser, "400")
+
+
+def test_a_name_that_leads_nowhere_is_shown_until_it_is_mended(
+    browser: Browser, balanced: Balancer, trio: Cluster
+) -> None:
+    sign_in(browser, balanced.url, trio.nodes[0].token, "policy?kind=aliases")
+    add(browser)
+    save(browser, {"name": "astray", "targets": [{"model": "dmeo/demo"}]})
+    browser.see(".toast >> text=did you mean demo?")
+    browser.see("text=Alias astray: targets[0].model: no provider")
+    look(browser, "policy-astray")
+    edit(browser, "astray")
+    save(browser, {"name": "astray", "targets": [{"model": "demo/demo"}]})
+    browser.gone("text=Alias astray: targets")
+    quiet(browser)
+
+
+def test_a_price_is_added(browser: Browser, balanced: Balancer, trio: Cluster) -> None:
+    sign_in(browser, balanced.url, trio.nodes[0].token, "policy?kind=model-pricing")
+    add(browser)
+    save(browser, {"selector": "demo/shown", "input_per_mtok": 1.5, "output_per_mtok": 6})
+    browser.see("tbody tr:has-text('demo/shown')")
+    second = int(time.time())
+    act(browser, "tbody tr:has-text('demo/shown')", "Edit…")
+    browser.fill("dialog label:text-is('Output') + input", "7")
+    until(lambda: int(time.time()) > second, "a later price may begin, at a whole second")
+    browser.click("dialog >> text=Save")
+    browser.gone("dialog")
+    browser.see(".toast >> text=Enforced on 3 of 3 nodes")
+    browser.see("tbody tr:has-text('demo/shown') td >> text='$7.00'")
+    browser.fill("input[aria-label=Model]", "gpt-4o")
+    browser.click("text=Look up")
+    browser.see("li:has-text('openai/gpt-4o') >> text=/for a million tokens in/")
+    look(browser, "policy-prices")
+    quiet(browser)
+
+
+def test_the_mcp_page_shows_health_tools_and_calls(browser: Browser, balanced: Balancer, trio: Cluster) -> None:
+    node = trio.nodes[0]
+    node.ctl("mcp-servers", "set", "demo", "--url", f"http://{node.host}:9400/mcp", "--wait", "all")
+    node.ctl("mcp-servers", "set", "down", "--url", f"http://{node.host}:1/mcp", "--wait", "all")
+    _, key = node.create_key("agent", "--tools", "demo/*")
+    assert Client([node.proxy], key, MODERN).text("demo__echo") == "hi"
+    until(lambda: all(b"mcp:demo" in trio.rest(one, "GET", "usage/log").body for one in trio.nodes), "its row", 30)
+    sign_in(browser, balanced.url, node.token, "tools")
+    browser.see("[data-server=demo] >> text=Working")
+    browser.see("[data-server=down] >> text=cannot be reached")
+    look(browser, "mcp-tools")
+    act(browser, "[data-tool=demo__echo]", "Calls")
+    browser.see("tbody >> text=mcp:demo/echo")
+    quiet(browser)

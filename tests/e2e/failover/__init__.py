@@ -1,0 +1,1 @@
+"""Election and failover in active_passive."""

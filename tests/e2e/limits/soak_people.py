@@ -1,0 +1,100 @@
+"""100 000 people on three nodes, and per-person limits beside a node of 0.2.0."""
+
+import json
+import os
+import signal
+from concurrent.futures import ThreadPoolExecutor
+from http.client import HTTPConnection
+from pathlib import Path
+
+from drills.limited_keys import memory_mb
+from support.billed_cluster import admin
+from support.elastic import CHAT, elastic, eventually
+from support.node import BIN, Node, until
+from support.released import programs
+
+from limits.test_people import PRICE, ask, new_key, remaining, team, write
+
+PEOPLE = int(os.environ.get("AURORA_E2E_PEOPLE", "100000"))
+
+
+def send_for_each(nodes, key, prefix, expected):
+    def send(first):
+        connection = HTTPConnection(*nodes[first % len(nodes)].proxy)
+        for i in range(first, PEOPLE, 6):
+            body = json.dumps({**CHAT, "user": f"{prefix}{i}@example.com"}).encode()
+            connection.request("POST", "/v1/chat/completions", body, {"authorization": f"Bearer {key}"})
+            response = connection.getresponse()
+            text = response.read()
+            assert response.status == expected, text
+
+    with ThreadPoolExecutor(6) as pool:
+        list(pool.map(send, range(6)))
+
+
+def test_100_000_people_are_counted_and_idle_ones_take_no_memory():
+    with elastic() as cluster:
+        nodes = cluster.nodes
+        write(nodes[0], "model-pricing/%2F", PRICE)
+        rejected = team(nodes[0], "/idle", 0.25, person_from_body=True)
+        served = team(nodes[0], "/busy", 0.75, person_from_body=True, person_header="x-person")
+        send_for_each(nodes, rejected, "warm-up", 429)  # fills the buffers of the request log
+        before = memory_mb(nodes[0])
+        send_for_each(nodes, rejected, "p", 429)
+        idle = memory_mb(nodes[0])
+        send_for_each(nodes, served, "p", 200)
+        busy = memory_mb(nodes[0])
+        print(f"\n{PEOPLE} people: {idle - before:.1f} MB with nothing spent, "
+              f"{busy - idle:.1f} MB with spend this month")
+        assert idle - before < 2 and busy - idle < 50
+
+        # A node that has lost its counters gets them all from the others.
+        nodes[2].kill("dataplane")
+        for file in Path(nodes[2].state).glob("limits.db*"):
+            file.unlink()
+        nodes[2].spawn("dataplane")
+        nodes[2].wait_ready(60)
+        assert remaining(nodes[2], served, x_person="p0@example.com") == [0.25]
+        send_for_each(nodes[2:], served, "p", 429)
+        assert ask(nodes[2], served, {"user": "new"}).status == 200
+
+
+class Switchable(Node):
+    programs = BIN
+
+    def command(self, name):
+        return super().command(name) if name == "demo" else [f"{self.programs}/aurora-{name}"]
+
+    def switch_to(self, folder):
+        for name in ("dataplane", "controlplane"):
+            self.kill(name, signal.SIGTERM)
+        self.programs = folder
+        for name in ("controlplane", "dataplane"):
+            self.spawn(name)
+        self.wait_ready(60)
+
+
+def test_what_an_older_node_would_ignore_is_rejected_or_reported():
+    with elastic(make=Switchable) as cluster:
+        new, _, old = cluster.nodes
+        new_key(new, "/team")
+        write(new, "budgets/path:/team/*@day", {"limit_usd": 1})
+        old.switch_to(programs("0.2.0"))
+
+        def warnings():
+            return " ".join(admin(new, "GET", "node/status")["warnings"])
+
+        until(lambda: "path:/team/*@day: is not enforced on n3" in warnings(), warnings, 60)
+        writes = [
+            ("PUT", "budgets/path:/team/*@month", {"limit_usd": 1}),
+            ("PUT", "rate-limits/path:/team/*", {"requests_per_day": 1}),
+            ("POST", "auth-keys", {"name": "k", "user_path": "/team", "person_from_body": True}),
+            ("POST", "apply", {"documents": [{"kind": "Budget", "name": "path:/*@day", "spec": {"limit_usd": 1}}]}),
+            ("PUT", "webhooks/w", {"url": "http://127.0.0.1:1/", "format": "slack"}),
+        ]
+        for response in (cluster.rest(new, *one) for one in writes):
+            assert response.status == 409 and b"first upgrade n3" in response.body
+        admin(new, "PUT", "budgets/path:/team@month", {"limit_usd": 1})
+        old.switch_to(BIN)
+        eventually(lambda: "is not enforced" in warnings(), False, 60)
+        assert all(cluster.rest(new, *one).status < 300 for one in writes)

@@ -1,0 +1,1 @@
+"""Starting, configuring and upgrading a node, and the examples of the manual."""

@@ -1,0 +1,1 @@
+"""Policy through the admin API, the command line and files."""

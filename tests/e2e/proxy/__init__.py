@@ -1,0 +1,1 @@
+"""The request path: HTTP, faults, bodies and the cache."""

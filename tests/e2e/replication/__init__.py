@@ -1,0 +1,1 @@
+"""Policy replication and backups."""

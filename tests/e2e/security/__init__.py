@@ -1,0 +1,1 @@
+"""Authentication, RBAC, secrets, tenant isolation and the audit log."""

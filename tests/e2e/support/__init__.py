@@ -1,0 +1,1 @@
+"""Nodes, mock providers and clients that the tests share."""

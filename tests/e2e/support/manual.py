@@ -1,0 +1,24 @@
+"""The pages that users read, and their code blocks."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[3]
+FOR_DEVELOPERS = {"adding-a-kind.md", "architecture.md", "metrics.md", "testing.md", "where.md"}
+PAGES = [
+    page
+    for pattern in ("README.md", "docs/*.md", "docs/operations/*.md", "docs/runbooks/*.md", "deploy/**/README.md")
+    for page in sorted(ROOT.glob(pattern))
+    if page.name not in FOR_DEVELOPERS
+]
+
+
+def blocks(page: Path, language: str) -> list[str]:
+    found = re.findall(r"^```(\w*)\n(.*?)^```", page.read_text(), re.S | re.M)
+    return [text for marked, text in found if marked == language]
+
+
+def name_of(page: Path) -> str:
+    return str(page.relative_to(ROOT))

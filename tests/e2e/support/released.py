@@ -1,0 +1,139 @@
+"""Earlier releases: their programs, nodes that run them, and policy of every kind that the oldest knows.
+
+tests/e2e/script released.py FILE: what a node of 0.1.0 leaves on its disk, packed (test_upgrade.py starts from it).
+"""
+
+from __future__ import annotations
+
+import io
+import json
+import os
+import signal
+import sqlite3
+import subprocess
+import sys
+import tarfile
+from pathlib import Path
+from typing import Any
+
+from support.failover import OneProvider
+from support.node import BIN, Node, free_address, until
+
+COMMITS = {"0.1.0": "1ac5c3b", "0.2.0": "5b87486"}
+VERSION = "0.1.0"  # the oldest
+ROOT = Path(__file__).resolve().parents[3]
+PROGRAMS = ("aurora-dataplane", "aurora-controlplane")
+# Not a node's own address: a stored credential never follows its provider to another host.
+STORED_PROVIDER = "127.79.0.1:9400"
+DATABASES = ("aurora.db", "election.db", "traffic.db")
+DOCUMENTS = """
+kind: Guardrail
+name: no-secrets
+spec: {type: regex_block, config: {patterns: ["(?i)top secret"]}}
+---
+kind: Workflow
+name: demo/#/team
+spec: {description: the team's, guardrails: [{ref: no-secrets, step: 1}]}
+---
+kind: Pricing
+name: demo/demo@2026-01-01T00:00:00Z
+spec: {input_per_mtok: 2, output_per_mtok: 8}
+---
+{"kind": "Budget", "name": "path:/team@month", "spec": {"limit_usd": 100}}
+"""
+
+
+def programs(version: str = VERSION) -> str:
+    """The folder with the programs of the release. Builds them from its commit the first time, which takes minutes."""
+    commit = COMMITS[version]
+    source = ROOT / f"build/released-{commit}"
+    found = source / "build/release/bin"
+    if not all((found / name).exists() for name in PROGRAMS):
+        if not source.exists():
+            subprocess.run(["git", "worktree", "add", "--force", "--detach", source, commit], cwd=ROOT, check=True)
+        subprocess.run(["cmake", "--preset", "release"], cwd=source, check=True, stdout=subprocess.DEVNULL)
+        build = ["cmake", "--build", "--preset", "release", "--parallel", "2", "--target", *PROGRAMS]
+        subprocess.run(build, cwd=source, check=True)
+    return str(found)
+
+
+class Versioned(OneProvider):  # type: ignore[misc]
+    """A node whose two processes come from the folder `programs`."""
+
+    programs = BIN
+
+    def command(self, name: str) -> list[str]:
+        return super().command(name) if name == "demo" else [f"{self.programs}/aurora-{name}"]
+
+    def end(self) -> None:
+        """As a service manager does it: both at once, and running requests end."""
+        for name in ("dataplane", "controlplane"):
+            self.children[name].send_signal(signal.SIGTERM)
+        for name in ("dataplane", "controlplane"):
+            assert self.children.pop(name).wait(60) == 0, self.log(name)[-1500:]
+
+
+def admin(node: Node, method: str, path: str, body: Any = None) -> Any:
+    head = {"authorization": f"Bearer {node.token}"}
+    answer = node.request(node.rest, method, f"/admin/api/v1/{path}", body, head)
+    assert answer.status in (200, 201), f"{method} {path}: {answer.status} {answer.body!r}"
+    return answer.json()
+
+
+def write_policy(node: Node) -> None:
+    """A row of every kind that the release has."""
+    credentials = [{"id": "main", "api_key": "stored-provider-key"}]
+    provider = {"type": "openai", "base_url": f"http://{STORED_PROVIDER}/v1", "credentials": credentials}
+    admin(node, "PUT", "providers/stored", provider)
+    admin(node, "PUT", "models/stored/demo", {"display_name": "kept", "context_window": 1000})
+    admin(node, "PUT", "aliases/usual", {"targets": [{"model": "demo/demo", "weight": 1}]})
+    admin(node, "PUT", "model-overrides/demo%2Fdemo-hang", {"enabled": False})
+    path = Path(node.dir, "policy.yaml")
+    path.write_text(DOCUMENTS)
+    node.ctl("apply", "-f", str(path))
+
+
+def rows(node: Node) -> dict[tuple[str, str], str]:
+    """What the node holds: kind and name of each row, with the digest that nodes compare."""
+    db = sqlite3.connect(f"file:{node.state}/aurora.db?mode=ro", uri=True, timeout=5)
+    try:
+        return {(kind, name): digest for kind, name, digest in db.execute("SELECT kind, id, hex(digest) FROM row")}
+    finally:
+        db.close()
+
+
+def keep(target: Path) -> None:
+    """One node in a cluster of its own: policy of every kind, a revoked key, and requests that were served."""
+    host = free_address()
+    node = Versioned(host=host, CLUSTER_ENABLED="true", CLUSTER_NODE_ID="n1", CLUSTER_BIND_ADDR=host,
+                     CLUSTER_SYNC_BIND_ADDR=host, CLUSTER_BOOTSTRAP_EXPECT="1")  # fmt: skip
+    node.provider, node.programs = host, programs()
+    try:
+        node.start()
+        write_policy(node)
+        kept, revoked = node.create_key("kept")[1], node.create_key("revoked")
+        for _ in range(3):
+            assert node.chat(kept).status == 200
+        node.ctl("keys", "deactivate", revoked[0])
+        until(lambda: node.models(revoked[1]).status == 401, "the revoked key is refused")
+        node.end()
+        told = {"kept": kept, "revoked": revoked[1], "rows": sorted(f"{kind} {name}" for kind, name in rows(node))}
+        files = {"keys.json": json.dumps(told, indent=1).encode()}
+        for name in DATABASES:
+            db = sqlite3.connect(f"{node.state}/{name}")
+            db.execute("PRAGMA journal_mode = DELETE")
+            db.execute("VACUUM")
+            db.close()
+            files[name] = Path(node.state, name).read_bytes()
+        with tarfile.open(target, "w:xz") as archive:
+            for name, data in files.items():
+                entry = tarfile.TarInfo(name)
+                entry.size, entry.mode = len(data), 0o600
+                archive.addfile(entry, io.BytesIO(data))
+    finally:
+        node.stop()
+    print(f"{target}: {os.path.getsize(target)} bytes, {len(told['rows'])} rows")
+
+
+if __name__ == "__main__":
+    keep(Path(sys.argv[1]))

@@ -1,0 +1,90 @@
+"""tests/e2e/script suites.py FILE [pytest arguments]: installs the third-party programs of soak_mcp.py or
+soak_websocket.py under build/, then runs the file in a network namespace with loopback alone."""
+
+from __future__ import annotations
+
+import filecmp
+import os
+import shutil
+import subprocess
+import sys
+import tarfile
+import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+E2E = Path(__file__).resolve().parents[1]
+BUILD = E2E.parents[1] / "build"
+NODE = BUILD / "nodejs/bin/node"
+CONFORMANCE = BUILD / "conformance/node_modules/.bin/conformance"
+MCP_PYTHON = BUILD / "mcp-venv/bin/python"
+REFERENCE_SERVER = BUILD / "mcp-venv/everything_server.py"
+WSTEST = BUILD / "autobahn/bin/wstest"
+MCP_VERSION = "2.4.1"
+
+
+def install_npm(folder: str) -> None:
+    lock, done = E2E / folder / "package-lock.json", BUILD / folder / "installed.json"
+    if not done.exists() or not filecmp.cmp(lock, done, shallow=False):
+        shutil.copytree(E2E / folder, BUILD / folder, dirs_exist_ok=True)
+        subprocess.run(["npm", "ci", "--silent", "--ignore-scripts"], cwd=BUILD / folder, check=True)
+        shutil.copy(lock, done)
+
+
+def install_conda(folder: str, *packages: str) -> None:
+    if (BUILD / folder / "conda-meta").exists():
+        return
+    if not shutil.which("micromamba"):
+        print(f"skipped: micromamba is needed to install {packages[0]}")
+        sys.exit(0)
+    subprocess.run(
+        ["micromamba", "create", "-q", "-y", "-p", BUILD / folder, "-c", "conda-forge", *packages], check=True
+    )
+
+
+def install_mcp() -> None:
+    install_conda("nodejs", "nodejs=26.10.0")
+    install_npm("conformance")
+    install_npm("agents")
+    subprocess.run([E2E / "venv", "mcp"], check=True, stdout=subprocess.DEVNULL)
+    if REFERENCE_SERVER.exists():
+        return
+    with tempfile.TemporaryDirectory() as folder:  # only the source package has the examples
+        download = ["download", "-q", "--no-deps", "--no-binary", "mcp", "-d", folder, f"mcp=={MCP_VERSION}"]
+        subprocess.run([MCP_PYTHON, "-m", "pip", "--disable-pip-version-check", *download], check=True)
+        with tarfile.open(f"{folder}/mcp-{MCP_VERSION}.tar.gz") as package:
+            path = f"mcp-{MCP_VERSION}/examples/servers/everything-server/mcp_everything_server/server.py"
+            source = package.extractfile(path)
+            assert source is not None
+            REFERENCE_SERVER.write_bytes(source.read())
+
+
+def install_autobahn() -> None:
+    install_conda("autobahn", "python=2.7", "pip")
+    if not WSTEST.exists():
+        subprocess.run([WSTEST.with_name("pip"), "install", "-q", "-r", E2E / "requirements-autobahn.txt"], check=True)
+
+
+def require_isolation() -> None:
+    routes = Path("/proc/net/route").read_text().splitlines()[1:]
+
+    assert not routes, "run this file with tests/e2e/script suites.py"
+
+
+@contextmanager
+def running(*command: str | Path) -> Iterator[subprocess.Popen[bytes]]:
+    with subprocess.Popen(
+        command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
+    ) as process:
+        try:
+            yield process
+        finally:
+            process.kill()
+
+
+if __name__ == "__main__":
+    {"soak_mcp.py": install_mcp, "soak_websocket.py": install_autobahn}[sys.argv[1]]()
+    subprocess.run([E2E / "run", "--prepare"], check=True, stdout=subprocess.DEVNULL)
+    script = 'ip link set lo up && exec "$0" "$@"'
+    os.execvp("unshare", ["unshare", "-Urn", "sh", "-c", script, str(E2E / "run"), *sys.argv[1:]])
