@@ -6,6 +6,7 @@ A list works in every clone, also in one without history.
 
 from __future__ import annotations
 
+import fcntl
 import json
 import math
 import os
@@ -113,7 +114,10 @@ def check_dashboard(root: str, files: list[str]) -> Iterable[bool]:
     work = f"{root}/build/dashboard-lint"
     shutil.rmtree(work, ignore_errors=True)
     shutil.copytree(home, work, ignore=shutil.ignore_patterns("node_modules", "__pycache__"))
-    os.symlink(build.packages(build.cache_dir(work), "npm"), f"{work}/node_modules")
+    cache = build.cache_dir(work)
+    with open(f"{cache}/lock", "w", encoding="utf-8") as lock:  # a build may be installing the same packages
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        os.symlink(build.packages(cache, "npm"), f"{work}/node_modules")
     names = [path.removeprefix("controlplane/dashboard/") for path in files]
     yield ran("eslint", ["node", "node_modules/eslint/bin/eslint.js", "--max-warnings=0", *names], work)
     yield ran("tsc", ["node", "node_modules/typescript/bin/tsc", "--noEmit"], work)
