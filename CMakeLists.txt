@@ -28,6 +28,7 @@ include(aurora_module)
 
 if(AURORA_TESTS)
   enable_testing()
+  include(warnings)
 endif()
 
 add_subdirectory(proto)

@@ -188,7 +188,7 @@ Playground::~Playground() = default;
 void Playground::Run(const httpd::Request& request, const httpd::Responder& responder) {
   const std::string_view key = request.Header(kKeyHeader);
   if (!IsKey(key)) {
-    responder.Send(Failure(400, "no_key", std::string(kKeyHeader) + ": must contain an API key"));
+    responder.Send(Failure(400, "no_key", std::string(kKeyHeader).append(": must contain an API key")));
     return;
   }
   if (trials_.size() >= kRunningMax) {
