@@ -29,28 +29,11 @@ std::string_view Use::AddTo(std::string_view lines, Instant now) {
   return lines_;
 }
 
-void Use::Copy(std::string_view type, answer::AnswerWriter& writer) {
-  if (found_ == nullptr && control_.keep) {
-    type_ = type;
-    copy_ = {.text = {}, .bytes_max = answers_.rules().answer_bytes_max};
-    copies_ = true;
-    writer.CopyTo(&copy_);
+void Use::Keep(const routes::RouteInfo& route, Answer answer) {
+  if (IsWhole(route, answer.events, answer.body)) {
+    answer.body.shrink_to_fit();
+    answers_.Keep(key_, std::make_shared<Answer>(std::move(answer)));
   }
-}
-
-void Use::Keep(const routes::RouteInfo& route, bool events, std::string_view type, std::string_view lines,
-               Instant now) {
-  if (!copies_ || copy_.cut || !IsWhole(route, events, copy_.text)) {
-    return;
-  }
-  auto answer = std::make_shared<Answer>();
-  answer->type = type.empty() ? std::move(type_) : std::string(type);
-  answer->lines = lines;
-  answer->body = std::move(copy_.text);
-  answer->body.shrink_to_fit();
-  answer->events = events;
-  answer->made = now;
-  answers_.Keep(key_, std::move(answer));
 }
 
 }  // namespace aurora::cache

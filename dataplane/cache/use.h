@@ -2,7 +2,7 @@
 // kept.
 // What is kept is what the client got, after all guardrails. They need not run again, because only requests that obey
 // the same guardrails find it (request.h). So a judge is paid once.
-// Thread: one loop. Memory: a copy of the answer, at most Rules::answer_bytes_max.
+// Thread: one loop.
 #pragma once
 
 #include <memory>
@@ -11,7 +11,6 @@
 
 #include "dataplane/cache/answers.h"
 #include "dataplane/cache/request.h"
-#include "dataplane/http/response_writer/answer_writer.h"
 
 namespace aurora::cache {
 
@@ -28,10 +27,11 @@ class Use {
   // `lines` and the headers that tell of the cache. Valid as long as this object.
   std::string_view AddTo(std::string_view lines, Instant now);
 
-  // The answer that may be kept begins. Its body is copied from now on; `type` is its Content-Type.
-  void Copy(std::string_view type, answer::AnswerWriter& writer);
-  // It has ended well. `type` "": as above.
-  void Keep(const routes::RouteInfo& route, bool events, std::string_view type, std::string_view lines, Instant now);
+  // Whether the provider's response may be stored, and up to which size.
+  bool keeps() const { return found_ == nullptr && control_.keep; }
+  size_t bytes_max() const { return answers_.rules().answer_bytes_max; }
+  // Stores it if its content shows that it is complete.
+  void Keep(const routes::RouteInfo& route, Answer answer);
 
  private:
   Use(Answers& answers, const Key& key, const Control& control) : answers_(answers), key_(key), control_(control) {}
@@ -41,9 +41,6 @@ class Use {
   const Control control_;
   std::shared_ptr<const Answer> found_;
   std::string lines_;
-  std::string type_;
-  answer::Copy copy_;
-  bool copies_ = false;
 };
 
 }  // namespace aurora::cache

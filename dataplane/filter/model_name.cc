@@ -6,50 +6,35 @@
 
 namespace aurora::steps {
 
-ModelName& ModelName::Instance() {
-  static ModelName step;  // NOLINT: it has no state
-  return step;
-}
-
-void ModelName::OnAttempt(const Attempt& attempt, Edits& edits, Work& work) {
+std::optional<Edit> ModelNameEdit(const Attempt& attempt, memory::Arena& arena) {
   if (attempt.model_fits && attempt.model_there == attempt.model) {
-    return;
+    return std::nullopt;
   }
-  if (attempt.model_at.end == 0) {
-    AddName(attempt, edits, work);
-    return;
-  }
-  if (attempt.form) {
-    edits.Replace(attempt.model_at, attempt.model_there);
-    return;
-  }
-  const size_t bound = 6 * attempt.model_there.size() + 2;
-  char* text = work.arena.Allocate(bound);
-  http::Buffer buffer(std::span<char>(text, bound));
-  llm::AppendJsonString(buffer, attempt.model_there);
-  work.arena.ShrinkTo(text + buffer.size());
-  edits.Replace(attempt.model_at, buffer.view());
-}
-
-// The path named the model, and the body does not.
-void ModelName::AddName(const Attempt& attempt, Edits& edits, Work& work) {
-  const std::string_view delimiter = attempt.form ? attempt.body.substr(0, attempt.body.find("\r\n")) : "";
+  const bool adds = attempt.model_at.end == 0;  // the path named the model, and the body does not
+  const std::string_view delimiter = adds && attempt.form ? attempt.body.substr(0, attempt.body.find("\r\n")) : "";
   const size_t bound = 6 * attempt.model_there.size() + delimiter.size() + 64;
-  char* text = work.arena.Allocate(bound);
+  char* text = arena.Allocate(bound);
   http::Buffer buffer(std::span<char>(text, bound));
   if (attempt.form) {
     buffer.Append(delimiter);
-    buffer.Append("\r\nContent-Disposition: form-data; name=\"model\"\r\n\r\n");
+    buffer.Append(adds ? "\r\nContent-Disposition: form-data; name=\"model\"\r\n\r\n" : "");
     buffer.Append(attempt.model_there);
-    buffer.Append("\r\n");
+    buffer.Append(adds ? "\r\n" : "");
   } else {
-    buffer.Append("\"model\":");
+    buffer.Append(adds ? "\"model\":" : "");
     llm::AppendJsonString(buffer, attempt.model_there);
-    buffer.Append(attempt.empty_object ? "" : ",");
+    buffer.Append(adds && !attempt.empty_object ? "," : "");
   }
-  work.arena.ShrinkTo(text + buffer.size());
-  const uint32_t at = attempt.form ? 0 : static_cast<uint32_t>(attempt.body.find('{') + 1);
-  edits.Replace({at, at}, buffer.view());
+  arena.ShrinkTo(text + buffer.size());
+  if (!adds) {
+    return Edit{attempt.model_at, buffer.view()};
+  }
+  const uint32_t front = attempt.form ? 0 : static_cast<uint32_t>(attempt.body.find('{') + 1);
+  return Edit{{front, front}, buffer.view()};
+}
+
+Edit StreamUsageEdit(const Attempt& attempt) {
+  return {attempt.usage_at, llm::UsageEditText(attempt.usage_edit, attempt.empty_object)};
 }
 
 }  // namespace aurora::steps

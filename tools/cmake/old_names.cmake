@@ -96,6 +96,17 @@ foreach(row IN LISTS aurora_moved)
   endif()
 endforeach()
 
+# Released headers that are gone, and the header that has taken over their job.
+foreach(row IN ITEMS "dataplane/filter/stream_usage.h dataplane/filter/model_name.h"
+                     "dataplane/steps/stream_usage.h dataplane/filter/model_name.h"
+                     "dataplane/proxy/exchange/coordinator.h dataplane/proxy/exchange/stages.h")
+  separate_arguments(row UNIX_COMMAND "${row}")
+  list(POP_FRONT row old header)
+  get_filename_component(parent ${links}/${old} DIRECTORY)
+  file(MAKE_DIRECTORY ${parent})
+  file(CREATE_LINK ${PROJECT_SOURCE_DIR}/${header} ${links}/${old} SYMBOLIC)
+endforeach()
+
 # Whichever library a project links, it may include the headers of that library's dependencies.
 get_property(modules GLOBAL PROPERTY AURORA_MODULES)
 foreach(module IN LISTS modules)

@@ -121,8 +121,10 @@ bool FindDownloadTexts(std::string_view body, Texts& out) {
   if (FindBatchTexts(body, true, out)) {
     return true;
   }
-  const std::string_view front = body.substr(std::min(body.find_first_not_of(" \t\r\n"), body.size()));
-  if (KindOfFile("", body) != FileKind::kText ||
+  // A client skips byte order marks, and lines before the first event that it does not understand.
+  const std::string_view front = body.substr(std::min(body.find_first_not_of(" \t\r\n\xEF\xBB\xBF"), body.size()));
+  const auto has = [body](std::string_view part) { return body.find(part) != std::string_view::npos; };
+  if (KindOfFile("", body) != FileKind::kText || has("data: {") || has("data:{") ||
       std::any_of(std::begin(kStreamMarks), std::end(kStreamMarks),
                   [front](std::string_view mark) { return front.starts_with(mark); })) {
     return false;

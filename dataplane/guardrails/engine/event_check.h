@@ -1,4 +1,4 @@
-// EventCheck: checks one large event of a stream on another thread. It owns all that it uses.
+// EventCheck: checks one large event of a stream on another thread. It owns all that it uses but the plan.
 // Thread: made and read on the loop; Run on any thread.
 #pragma once
 
@@ -8,7 +8,6 @@
 #include <string_view>
 #include <utility>
 
-#include "dataplane/base/types/snapshot.h"
 #include "dataplane/filter/step.h"
 #include "dataplane/guardrails/engine/stream_check.h"
 
@@ -24,7 +23,6 @@ struct EventCheck final : steps::Job {
   }
   uint64_t work_bytes() const override { return WorkBytesFor(raw.size()); }
 
-  std::shared_ptr<const model::Catalog> catalog;  // holds the stream's plan
   std::unique_ptr<StreamCheck> stream;
   std::string raw;
   Report report;

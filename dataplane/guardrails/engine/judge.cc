@@ -66,10 +66,11 @@ std::string BodyOf(std::string_view model, std::string_view prompt, std::string_
 
 }  // namespace
 
-const steps::Question* Judge::Ask(const Guardrail& guardrail, std::string_view text, const model::Catalog& catalog) {
+std::optional<steps::Question> Judge::Ask(const Guardrail& guardrail, std::string_view text,
+                                          const model::Catalog& catalog) {
   const model::Model* model = FindModel(catalog, guardrail.model);
   if (model == nullptr) {
-    return nullptr;
+    return std::nullopt;
   }
   const model::Provider& provider = catalog.providers[model->provider_index];
   const std::string body = BodyOf(model->upstream_id, guardrail.text, text);
@@ -85,15 +86,15 @@ const steps::Question* Judge::Ask(const Guardrail& guardrail, std::string_view t
   if (translation::Needed(task)) {
     translation_.emplace(workspace_, task);
     if (translation_->refusal() != nullptr) {
-      return nullptr;
+      return std::nullopt;
     }
   }
-  WriteRequest(provider, model->upstream_id, translation_.has_value() ? translation_->body() : std::string_view(body));
-  question_ = {.server = &provider, .request = request_, .timeout = guardrail.timeout};
-  return &question_;
+  const std::string_view sent = translation_.has_value() ? translation_->body() : std::string_view(body);
+  return steps::Question{
+      .server = &provider, .request = RequestOf(provider, model->upstream_id, sent), .timeout = guardrail.timeout};
 }
 
-void Judge::WriteRequest(const model::Provider& provider, std::string_view model, std::string_view body) {
+std::string Judge::RequestOf(const model::Provider& provider, std::string_view model, std::string_view body) const {
   const heads::Target target{.provider = provider,
                              .endpoint = routes::kChatCompletions,
                              .path = {},
@@ -102,15 +103,16 @@ void Judge::WriteRequest(const model::Provider& provider, std::string_view model
   std::vector<char> room(heads::TargetBytesMax(target));
   http::Buffer path{std::span<char>(room)};
   heads::AppendTarget(target, path);
-  request_ = "POST ";
-  request_ += path.view();
-  request_ += " HTTP/1.1\r\n";
-  request_ += provider.constant_lines;
-  request_ += provider.credentials.empty() ? "" : provider.credentials.front().header_lines;
-  request_ += provider::InfoOf(provider.type).version_header;
-  request_ += "Content-Type: application/json\r\nAccept-Encoding: identity\r\nContent-Length: ";
-  request_ += std::to_string(body.size()) + "\r\n\r\n";
-  request_ += body;
+  std::string request = "POST ";
+  request += path.view();
+  request += " HTTP/1.1\r\n";
+  request += provider.constant_lines;
+  request += provider.credentials.empty() ? "" : provider.credentials.front().header_lines;
+  request += provider::InfoOf(provider.type).version_header;
+  request += "Content-Type: application/json\r\nAccept-Encoding: identity\r\nContent-Length: ";
+  request += std::to_string(body.size()) + "\r\n\r\n";
+  request += body;
+  return request;
 }
 
 Opinion Judge::Read(int status, std::string_view body) {
@@ -120,7 +122,7 @@ Opinion Judge::Read(int status, std::string_view body) {
   memory::Arena arena(0);
   steps::Work work(arena);
   if (translation_.has_value()) {
-    const bool read = translation_->OnAnswer(status, body, work) == steps::Verdict::kReplace;
+    const bool read = translation_->OnBody(status, body, work) == steps::Verdict::kReplace;
     body = read ? work.text : std::string_view();
   }
   dialect::JsonTree json;

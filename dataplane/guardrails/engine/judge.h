@@ -17,16 +17,14 @@ namespace aurora::guard {
 
 class Judge {
  public:
-  // Null: no provider serves the judge's model, or it is disabled. The question is valid until the next call.
-  const steps::Question* Ask(const Guardrail& guardrail, std::string_view text, const model::Catalog& catalog);
+  // Empty: no provider serves the judge's model, or it is disabled.
+  std::optional<steps::Question> Ask(const Guardrail& guardrail, std::string_view text, const model::Catalog& catalog);
   // Reads the reply. kBlock if its first word is "yes", kPass if it is "no".
   Opinion Read(int status, std::string_view body);
 
  private:
-  void WriteRequest(const model::Provider& provider, std::string_view model, std::string_view body);
+  std::string RequestOf(const model::Provider& provider, std::string_view model, std::string_view body) const;
 
-  steps::Question question_;
-  std::string request_;
   dialect::Workspace workspace_;
   std::optional<translation::Translation> translation_;
 };

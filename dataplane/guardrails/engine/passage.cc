@@ -40,11 +40,13 @@ void Passage::Become(std::string text) {
   changed_ = true;
 }
 
-void Passage::Keep() {
-  if (content_.data() != own_.data()) {
-    own_ = content_;
-    content_ = own_;
+std::shared_ptr<const void> Passage::Keep(const steps::Work& work) {
+  if (changed_) {
+    return nullptr;
   }
+  memory::SharedBytes kept = work.Keep(content_);
+  content_ = kept.view;
+  return std::move(kept.owner);
 }
 
 // False: the content is blocked.
@@ -80,7 +82,6 @@ Passage::State Passage::AskNext(Workspace& work, Report& report) {
   const std::vector<const Guardrail*>& judges = checks().judges;
   for (; next_ < judges.size() && (!texts_.empty() || !all_texts_); ++next_) {
     const Guardrail& guardrail = *judges[next_];
-    question_ = nullptr;
     if (all_texts_ && guardrail.type == Type::kWebhook) {
       question_ = webhook_.Ask(guardrail, subject_.output, subject_.user_path, texts_);
     } else if (all_texts_) {
@@ -89,7 +90,7 @@ Passage::State Passage::AskNext(Workspace& work, Report& report) {
       }
       question_ = judge_->Ask(guardrail, Lines(texts_), *catalog_);
     }
-    if (question_ != nullptr) {
+    if (question_.has_value()) {
       return State::kAsks;
     }
     if (!report.Fail(guardrail)) {

@@ -5,9 +5,11 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "dataplane/base/types/snapshot.h"
@@ -41,33 +43,32 @@ class Passage {
       : catalog_(std::move(catalog)), plan_(plan), subject_(subject), content_(content) {}
 
   State Run(Workspace& work, Report& report);
-  // Takes the reply to question().
+  // Takes the reply to TakeQuestion().
   State OnReply(int status, std::string_view body, Workspace& work, Report& report);
-  // Valid until the next call.
-  const steps::Question* question() const { return question_; }
-  // Copies the content, which the caller can then let go.
-  void Keep();
+  // After kAsks.
+  steps::Question TakeQuestion() { return *std::exchange(question_, std::nullopt); }
+  // Makes the content independent of the caller of `work`. It then stays valid as long as the result.
+  std::shared_ptr<const void> Keep(const steps::Work& work);
+  // Replaces the content.
+  void Become(std::string text);
 
-  bool output() const { return subject_.output; }
   std::string_view content() const { return content_; }
   // Unless they are empty, content() still lacks these changes.
   std::span<const steps::Edit> edits() const { return edits_; }
-  // A stream that was kept for its judges always goes out anew.
-  bool changed() const { return changed_ || !edits_.empty() || subject_.form == Form::kStream; }
+  bool changed() const { return changed_ || !edits_.empty(); }
 
  private:
   const Checks& checks() const { return subject_.output ? plan_.output : plan_.input; }
   bool CheckTexts(Workspace& work, Report& report);
   State AskNext(Workspace& work, Report& report);
   State Finish(Workspace& work, Report& report);
-  void Become(std::string text);
   void TakeTexts(std::vector<std::string> texts, Workspace& work);
 
   const std::shared_ptr<const model::Catalog> catalog_;
   const Plan& plan_;
   const Subject subject_;
   std::string_view content_;
-  std::string own_;  // holds the content once it has changed or was kept
+  std::string own_;  // holds the content once it has changed
   bool changed_ = false;
   Edits replacements_;  // holds the texts of `edits_`
   std::vector<steps::Edit> edits_;
@@ -76,7 +77,7 @@ class Passage {
   size_t next_ = 0;                 // of the judges
   std::unique_ptr<Judge> judge_;    // null until the first one is asked
   Webhook webhook_;
-  const steps::Question* question_ = nullptr;
+  std::optional<steps::Question> question_;
 };
 
 }  // namespace aurora::guard

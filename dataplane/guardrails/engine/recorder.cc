@@ -24,23 +24,43 @@ std::string CutText(std::string text, size_t bytes_max) {
 
 }  // namespace
 
+class Recorder::OfResponse final : public steps::ResponseFilter {
+ public:
+  explicit OfResponse(const Recorder& recorder)
+      : recorder_(recorder), work_(recorder.work_), bytes_max_(recorder.keeper_.bytes_max + kMargin) {}
+
+  uint8_t sees() const override { return kEvents | kBody; }
+  steps::Verdict OnEvent(const steps::Event& event, steps::Work& work) override;
+  steps::Verdict OnBody(int status, std::string_view body, steps::Work& work) override;
+  void Settle(model::UsageRecord& record) const override { recorder_.Log(record, answer_); }
+
+ private:
+  void AddText(const Text& text);
+
+  const Recorder& recorder_;
+  Workspace& work_;
+  const size_t bytes_max_;
+  std::string answer_;
+  uint64_t stream_ = 0;  // the text that the last event continued
+};
+
 // Media and files are no text.
-void AnswerRecorder::SetRequest(std::string_view body) {
+void Recorder::SetRequest(std::string_view body) {
   if (body.starts_with('{')) {
     request_ = body.substr(0, keeper_.bytes_max + kMargin);
   }
 }
 
-void AnswerRecorder::AddText(const Text& text) {
+void Recorder::OfResponse::AddText(const Text& text) {
   if (text.stream != stream_ && !answer_.empty()) {
     answer_ += '\n';
   }
   stream_ = text.stream;
-  answer_ += PlainOf(text, work_.plain).substr(0, keeper_.bytes_max + kMargin);
+  answer_ += PlainOf(text, work_.plain).substr(0, bytes_max_);
 }
 
-steps::Verdict AnswerRecorder::OnEvent(const steps::Event& event, steps::Work&) {
-  if (answer_.size() >= keeper_.bytes_max + kMargin || event.data.empty() || !work_.json.Parse(event.data)) {
+steps::Verdict Recorder::OfResponse::OnEvent(const steps::Event& event, steps::Work&) {
+  if (answer_.size() >= bytes_max_ || event.data.empty() || !work_.json.Parse(event.data)) {
     return steps::Verdict::kPass;
   }
   const llm::Frame frame = event.raw.starts_with('\0') ? llm::ReadFrame(event.raw) : llm::Frame();
@@ -53,13 +73,25 @@ steps::Verdict AnswerRecorder::OnEvent(const steps::Event& event, steps::Work&) 
   return steps::Verdict::kPass;
 }
 
-steps::Verdict AnswerRecorder::OnAnswer(int, std::string_view body, steps::Work&) {
-  answer_ = body.substr(0, keeper_.bytes_max + kMargin);
+steps::Verdict Recorder::OfResponse::OnBody(int, std::string_view body, steps::Work&) {
+  if (!body.empty()) {  // an MCP stream has several messages, of which some have no text
+    answer_ = body.substr(0, bytes_max_);
+  }
   return steps::Verdict::kPass;
 }
 
-void AnswerRecorder::Settle(model::UsageRecord& record) const {
-  if (!record.metered || (request_.empty() && answer_.empty())) {
+std::unique_ptr<steps::ResponseFilter> Recorder::ForAttempt(int /*status*/) const {
+  return answers_ ? std::make_unique<OfResponse>(*this) : nullptr;
+}
+
+void Recorder::Settle(model::UsageRecord& record, bool responded) const {
+  if (!responded || !answers_) {
+    Log(record, "");
+  }
+}
+
+void Recorder::Log(const model::UsageRecord& record, const std::string& response) const {
+  if (!record.metered || (request_.empty() && response.empty())) {
     return;  // without a row in the usage log nobody would find it
   }
   model::KeptText kept;
@@ -67,7 +99,7 @@ void AnswerRecorder::Settle(model::UsageRecord& record) const {
   kept.request_id = record.request_id.view();
   kept.auth_key_id = record.auth_key_id.view();
   kept.request = CutText(request_, keeper_.bytes_max);
-  kept.answer = CutText(guard_ == nullptr ? answer_ : guard_->WithoutOriginals(answer_), keeper_.bytes_max);
+  kept.answer = CutText(guard_ == nullptr ? response : guard_->originals().TakenOutOf(response), keeper_.bytes_max);
   keeper_.keep(std::move(kept));
 }
 

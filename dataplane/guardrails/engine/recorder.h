@@ -1,9 +1,7 @@
-// AnswerRecorder, RequestRecorder: keep what was asked and answered, as the guardrails left it, for a workflow with
-// `audit`. Source: docs/guardrails.md#workflows; dataplane/filter/step.h.
-// The request passes the steps in their order and the answer in the reverse one. So there is one step before the
-// guardrails and one behind them.
-// Thread: one loop. Lifetime: each deletes itself when the exchange lets go of its steps. The request has been recorded
-// by then. Bounds: model::TextKeeper::bytes_max for each text.
+// Recorder, RequestRecorder: log the request and its response, as the guardrails left them, for a workflow with
+// `audit`. Source: docs/guardrails.md#workflows; dataplane/filter/step.h. The request passes the filters in their order
+// and the response in the reverse one. So Recorder stands before the guardrails and RequestRecorder behind them.
+// Thread: one loop. Bounds: model::TextKeeper::bytes_max for each text.
 // Always: what pii_redact took out of the request stays out, also where the client's answer gets it back.
 #pragma once
 
@@ -17,44 +15,39 @@
 
 namespace aurora::guard {
 
-class AnswerRecorder final : public steps::Step {
+class Recorder final : public steps::RequestFilter {
  public:
-  // `answers`: the answer of this endpoint has texts.
-  AnswerRecorder(const model::TextKeeper& keeper, bool answers, Workspace& work)
+  // `answers`: the response of this endpoint has texts.
+  Recorder(const model::TextKeeper& keeper, bool answers, Workspace& work)
       : keeper_(keeper), answers_(answers), work_(work) {}
 
   void SetGuard(const GuardStep* guard) { guard_ = guard; }
   void SetRequest(std::string_view body);
 
-  uint8_t sees() const override { return answers_ ? kEvents | kAnswer : 0; }
-  steps::Verdict OnEvent(const steps::Event& event, steps::Work& work) override;
-  steps::Verdict OnAnswer(int status, std::string_view body, steps::Work& work) override;
-  void OnResponseDropped() override { answer_.clear(); }
-  void Settle(model::UsageRecord& record) const override;
-  void LetGo() override { delete this; }
+  bool sees_request() const override { return false; }
+  std::unique_ptr<steps::ResponseFilter> ForAttempt(int status) const override;
+  void Settle(model::UsageRecord& record, bool responded) const override;
 
  private:
-  void AddText(const Text& text);
+  class OfResponse;
+
+  void Log(const model::UsageRecord& record, const std::string& response) const;
 
   const model::TextKeeper& keeper_;
   const bool answers_;
   Workspace& work_;
   const GuardStep* guard_ = nullptr;  // null: there are no guardrails
   std::string request_;
-  std::string answer_;
-  uint64_t stream_ = 0;  // the text that the last event continued
 };
 
-class RequestRecorder final : public steps::Step {
+class RequestRecorder final : public steps::RequestFilter {
  public:
-  explicit RequestRecorder(AnswerRecorder& recorder) : recorder_(recorder) {}
+  explicit RequestRecorder(Recorder& recorder) : recorder_(recorder) {}
 
-  uint8_t sees() const override { return kRequest; }
   steps::Verdict OnRequest(const steps::Request& request, steps::Work& work) override;
-  void LetGo() override { delete this; }
 
  private:
-  AnswerRecorder& recorder_;
+  Recorder& recorder_;
 };
 
 }  // namespace aurora::guard

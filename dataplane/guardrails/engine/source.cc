@@ -39,22 +39,19 @@ void Source::StepsFor(const steps::Request& request, const model::Snapshot& snap
   }
   steps.features.rules = choice.plan;
   const routes::ResponseText response_text = request.rules().response_text;
-  const bool reads_response = response_text != routes::ResponseText::kNotRead;
-  AnswerRecorder* recorder = nullptr;
+  Recorder* recorder = nullptr;
   if (keeper_.keep != nullptr && choice.workflow != nullptr && choice.workflow->audit) {
-    // Steps delete themselves in LetGo.
-    recorder = new AnswerRecorder(keeper_, response_text == routes::ResponseText::kRead, work_);
-    steps.Add(*recorder);
+    recorder = &steps.Add<Recorder>(keeper_, response_text == routes::ResponseText::kRead, work_);
   }
   if (choice.plan != nullptr) {
-    auto* const guard = new GuardStep(snapshot.catalog, *choice.plan, reads_response, request.key->user_path, work_);
-    steps.Add(*guard);
+    const GuardStep& guard = steps.Add<GuardStep>(
+        Setting{snapshot.catalog, *choice.plan, request.key->user_path, work_, request.offloads}, response_text);
     if (recorder != nullptr) {
-      recorder->SetGuard(guard);
+      recorder->SetGuard(&guard);
     }
   }
   if (recorder != nullptr) {
-    steps.Add(*new RequestRecorder(*recorder));
+    steps.Add<RequestRecorder>(*recorder);
   }
 }
 

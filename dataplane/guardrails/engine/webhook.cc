@@ -5,10 +5,10 @@
 
 namespace aurora::guard {
 
-const steps::Question* Webhook::Ask(const Guardrail& guardrail, bool output, std::string_view user_path,
-                                    const std::vector<std::string>& shown) {
+std::optional<steps::Question> Webhook::Ask(const Guardrail& guardrail, bool output, std::string_view user_path,
+                                            const std::vector<std::string>& shown) {
   if (guardrail.server == nullptr) {
-    return nullptr;
+    return std::nullopt;
   }
   std::string body;
   memory::Arena arena;
@@ -21,14 +21,13 @@ const steps::Question* Webhook::Ask(const Guardrail& guardrail, bool output, std
   }
   writer.EndArray().EndObject();
   const model::Provider& server = *guardrail.server;
-  request_ = "POST " + (server.base_path.empty() ? std::string("/") : server.base_path) + " HTTP/1.1\r\n" +
-             server.constant_lines +
-             "Content-Type: application/json\r\nAccept: application/json\r\nAccept-Encoding: identity\r\n"
-             "Content-Length: " +
-             std::to_string(body.size()) + "\r\n\r\n" + body;
+  std::string request = "POST " + (server.base_path.empty() ? std::string("/") : server.base_path) + " HTTP/1.1\r\n" +
+                        server.constant_lines +
+                        "Content-Type: application/json\r\nAccept: application/json\r\nAccept-Encoding: identity\r\n"
+                        "Content-Length: " +
+                        std::to_string(body.size()) + "\r\n\r\n" + body;
   asked_ = shown.size();
-  question_ = {.server = &server, .request = request_, .timeout = guardrail.timeout};
-  return &question_;
+  return steps::Question{.server = &server, .request = std::move(request), .timeout = guardrail.timeout};
 }
 
 Opinion Webhook::Read(int status, std::string_view body) {

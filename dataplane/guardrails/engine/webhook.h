@@ -4,6 +4,7 @@
 // were shown. Thread: one at a time. Bounds: kMessageMax.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,9 +18,9 @@ class Webhook {
  public:
   static constexpr size_t kMessageMax = 1024;
 
-  // Null: the server is not known. The question is valid until the next call.
-  const steps::Question* Ask(const Guardrail& guardrail, bool output, std::string_view user_path,
-                             const std::vector<std::string>& texts);
+  // Empty: the server is not known.
+  std::optional<steps::Question> Ask(const Guardrail& guardrail, bool output, std::string_view user_path,
+                                     const std::vector<std::string>& texts);
   // Reads the reply.
   Opinion Read(int status, std::string_view body);
 
@@ -27,8 +28,6 @@ class Webhook {
   std::vector<std::string> texts;  // with kReplace
 
  private:
-  steps::Question question_;
-  std::string request_;
   size_t asked_ = 0;  // how many texts were shown
 };
 

@@ -256,6 +256,10 @@ FailureClass ClassOfStatus(int status) {
   return status == 408 || status == 424 ? FailureClass::kModel : FailureClass::kNone;
 }
 
+bool HasError(std::string_view object) {
+  return HoldsError(FindMember(object, "error"));
+}
+
 bool IsContextCode(std::string_view code) {
   return ClassOfNames({.names = {code}, .message = {}}, kFailureCodes) == FailureClass::kContextWindow;
 }

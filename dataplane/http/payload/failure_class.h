@@ -1,5 +1,5 @@
 // The class of a provider's failure, from the status and the start of the body. The class decides where the request
-// goes next (docs/request.md#retries).
+// goes next (docs/retries.md).
 // Source: the error responses of the providers that are named in the tables of failure_class.cc.
 // Thread: pure. Bounds: reads at most kFailureStartMax bytes, each a constant number of times.
 // Always: the result does not depend on how the body is divided into reads. A client cannot cause kCredential by a text
@@ -38,6 +38,9 @@ inline bool BodyMayShowFailure(int status) {
 // Whether an error's code, or its message, says that the prompt exceeds the model's context window.
 bool IsContextCode(std::string_view code);
 bool SaysContextIsFull(std::string_view message);
+
+// Whether a JSON object has a member `error` that says something.
+bool HasError(std::string_view object);
 
 // Reads a response until its class is known: an error's whole body, the first JSON object of a success, or the first
 // event of a stream.

@@ -220,21 +220,9 @@ void AnswerWriter::BeginEvents(const RequestIds& ids, const Asker& asker, std::s
   memory::AddJoining(client, arena, head.view());
 }
 
-void Copy::Add(std::string_view bytes) {
-  cut = cut || bytes.size() > bytes_max - text.size();
-  if (cut) {
-    std::string().swap(text);
-  } else {
-    text += bytes;
-  }
-}
-
 size_t AnswerWriter::Body(std::string_view bytes, memory::Arena& arena, memory::Pieces& client) {
   if (bytes.empty() || framing_ == Framing::kNoBody) {
     return 0;
-  }
-  if (copy_ != nullptr) [[unlikely]] {
-    copy_->Add(bytes);
   }
   if (framing_ != Framing::kChunked) {
     memory::AddJoining(client, arena, bytes);

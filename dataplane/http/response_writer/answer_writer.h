@@ -48,23 +48,11 @@ bool IsEventStream(const http::Head& head);
 // Whether the body is uncompressed.
 bool IsIdentity(const http::Head& head);
 
-// A copy of what a client receives of a body. Longer ones are cut.
-struct Copy {
-  std::string text;
-  size_t bytes_max = 0;
-  bool cut = false;
-
-  void Add(std::string_view bytes);
-};
-
 class AnswerWriter {
  public:
   // Adds header lines to every head that this writer writes. Each ends in CRLF. They must outlive the writer.
   void AddLines(std::string_view lines) { lines_ = lines; }
   std::string_view lines() const { return lines_; }
-
-  // From now on the bytes of the body go to `copy` too, which must outlive the writer.
-  void CopyTo(Copy* copy) { copy_ = copy; }
 
   // Tells the client's SDK that it must not send the request again by itself.
   void ForbidRetry() { forbids_retry_ = true; }
@@ -109,7 +97,6 @@ class AnswerWriter {
   void ChooseFraming(const http::Head& head, const Asker& asker, bool length_may_change);
 
   std::string_view lines_;
-  Copy* copy_ = nullptr;
   Framing framing_ = Framing::kNotBegun;
   bool keep_ = true;
   bool events_ = false;

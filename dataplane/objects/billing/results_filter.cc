@@ -20,7 +20,7 @@ void ResultsFilter::AddLine(std::string_view line, Bill& bill) const {
 }
 
 void ResultsFilter::OnBytes(std::string_view bytes) {
-  while (scope_.record.status == 200 && !bytes.empty()) {
+  while (!bytes.empty()) {
     const size_t end = bytes.find('\n');
     line_.append(bytes.substr(0, std::min(end, kLineBytesMax - line_.size())));
     if (end == std::string_view::npos) {

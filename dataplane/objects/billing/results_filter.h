@@ -1,6 +1,6 @@
 // ResultsFilter: charges the results of a batch as they pass, line by line. A download that ends early is charged as
 // far as it came, and a later one continues from there.
-// Thread: one loop. Lifetime: it deletes itself. Memory: one line, of at most kLineBytesMax, and the usage of each.
+// Thread: one loop. Memory: one line, of at most kLineBytesMax, and the usage of each.
 #pragma once
 
 #include <cstddef>
@@ -14,7 +14,7 @@
 
 namespace aurora::objects {
 
-class ResultsFilter final : public steps::Step {
+class ResultsFilter final : public steps::ResponseFilter {
  public:
   static constexpr size_t kLineBytesMax = size_t{32} << 20;
 
@@ -23,7 +23,6 @@ class ResultsFilter final : public steps::Step {
   uint8_t sees() const override { return kBytes; }
   void OnBytes(std::string_view bytes) override;
   void Settle(model::UsageRecord& record) const override;
-  void LetGo() override { delete this; }
 
  private:
   void AddLine(std::string_view line, Bill& bill) const;

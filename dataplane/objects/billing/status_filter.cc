@@ -44,7 +44,7 @@ steps::Verdict StatusFilter::OnEvent(const steps::Event& event, steps::Work& /*w
   return steps::Verdict::kPass;
 }
 
-steps::Verdict StatusFilter::OnAnswer(int status, std::string_view body, steps::Work& /*work*/) {
+steps::Verdict StatusFilter::OnBody(int status, std::string_view body, steps::Work& /*work*/) {
   if (status < 300 && !starts_ && tree_.Parse(body)) {
     ChargeIfFinished(tree_.root());
     for (const dialect::Json entry : EntriesOf(tree_.root())) {

@@ -1,5 +1,5 @@
 // StatusFilter: charges a batch or a background response when a response shows that it has finished.
-// Thread: one loop. Lifetime: it deletes itself.
+// Thread: one loop.
 #pragma once
 
 #include <string>
@@ -12,7 +12,7 @@
 
 namespace aurora::objects {
 
-class StatusFilter final : public steps::Step {
+class StatusFilter final : public steps::ResponseFilter {
  public:
   // `starts`: the request starts a background response. As a stream it is charged like any other, and becomes a job
   // only if it ends early, because the provider continues it.
@@ -20,11 +20,10 @@ class StatusFilter final : public steps::Step {
   StatusFilter(const Scope& scope, bool starts, std::string id)
       : scope_(scope), starts_(starts), running_(std::move(id)) {}
 
-  uint8_t sees() const override { return kEvents | kAnswer; }
+  uint8_t sees() const override { return kEvents | kBody; }
   steps::Verdict OnEvent(const steps::Event& event, steps::Work& work) override;
-  steps::Verdict OnAnswer(int status, std::string_view body, steps::Work& work) override;
+  steps::Verdict OnBody(int status, std::string_view body, steps::Work& work) override;
   void Settle(model::UsageRecord& record) const override;
-  void LetGo() override { delete this; }
 
  private:
   void ChargeIfFinished(dialect::Json status) const;

@@ -78,7 +78,7 @@ bool ListFilter::IsVisible(Json entry) const {
   return CreatedAt(entry) <= since && !IsOutputOfJob(entry);
 }
 
-Verdict ListFilter::OnAnswer(int status, std::string_view body, steps::Work& work) {
+Verdict ListFilter::OnBody(int status, std::string_view body, steps::Work& work) {
   const size_t start = body.find_first_not_of(" \t\r\n");
   const bool json = start != std::string_view::npos && (body[start] == '{' || body[start] == '[');
   return status >= 300 || !json || scope_.provider().share_objects ? Verdict::kPass : OnPage(body, work);
@@ -118,13 +118,11 @@ Verdict ListFilter::OnPage(std::string_view body, steps::Work& work) {
     visible_.resize(wanted_);
     overflow_ = true;
   }
-  request_ = visible_.size() < wanted_ ? NextRequest(root, last_id) : "";
-  if (!request_.empty() && ++pages_ <= kPagesMax) {
-    question_ = {.server = &scope_.provider(), .request = request_, .timeout = Duration::Seconds(30)};
-    work.question = &question_;
-    return Verdict::kAsk;
+  std::string request = visible_.size() < wanted_ ? NextRequest(root, last_id) : "";
+  if (!request.empty() && ++pages_ <= kPagesMax) {
+    return work.Ask({.server = &scope_.provider(), .request = std::move(request), .timeout = Duration::Seconds(30)});
   }
-  if (!request_.empty() && visible_.empty()) {
+  if (!request.empty() && visible_.empty()) {
     return Fail({503, "too_many_objects", "The provider lists too many objects of others before this key's own.", ""},
                 work);
   }

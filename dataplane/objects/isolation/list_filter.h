@@ -1,6 +1,6 @@
 // ListFilter: removes from a provider's list the objects that the key may not see. It reads further pages to fill the
 // client's, because SDKs stop at an empty one and the provider's cursor could be another team's id.
-// Thread: one loop. Lifetime: it deletes itself. Bounds: kPagesMax further pages.
+// Thread: one loop. Bounds: kPagesMax further pages.
 // Errors: 502 for a list that cannot be read; 503 `too_many_objects` if no page within the bound has a visible object.
 #pragma once
 
@@ -19,16 +19,15 @@ namespace aurora::objects {
 
 inline constexpr size_t kPagesMax = 200;
 
-class ListFilter final : public steps::Step {
+class ListFilter final : public steps::ResponseFilter {
  public:
   // `sent`: the head of the request that the provider is responding to. It outlives the filter.
   ListFilter(const Scope& scope, const std::string& sent, Ownership ownership)
       : scope_(scope), sent_(sent), ownership_(ownership) {}
 
-  uint8_t sees() const override { return kAnswer; }
-  steps::Verdict OnAnswer(int status, std::string_view body, steps::Work& work) override;
+  uint8_t sees() const override { return kBody; }
+  steps::Verdict OnBody(int status, std::string_view body, steps::Work& work) override;
   steps::Verdict OnReply(int status, std::string_view body, steps::Work& work) override;
-  void LetGo() override { delete this; }
 
  private:
   bool IsVisible(dialect::Json entry) const;
@@ -44,8 +43,6 @@ class ListFilter final : public steps::Step {
   size_t wanted_ = 0;
   size_t pages_ = 0;
   bool overflow_ = false;  // more are visible than the page takes
-  std::string request_;
-  steps::Question question_;
   dialect::JsonTree tree_;
 };
 

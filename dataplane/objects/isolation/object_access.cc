@@ -101,6 +101,30 @@ Rejected Narrow(const References& named, const model::Catalog& catalog, routing:
   return std::nullopt;
 }
 
+// Gives each response one of the filters for stored objects.
+class ObjectStep final : public steps::RequestFilter {
+ public:
+  using Make = std::function<std::unique_ptr<steps::ResponseFilter>(int status)>;
+  explicit ObjectStep(Make make) : make_(std::move(make)) {}
+
+  bool sees_request() const override { return ledger != nullptr; }
+  steps::Verdict OnRequest(const steps::Request& /*request*/, steps::Work& work) override {
+    return AskToRecord(*ledger, {}, work);
+  }
+  steps::Verdict OnReply(int status, std::string_view /*body*/, steps::Work& work) override {
+    return AfterRecording(status, required, work);
+  }
+  std::unique_ptr<steps::ResponseFilter> ForAttempt(int status) const override { return make_(status); }
+  void AppendCacheKey(std::string& key) const override { key += cache_key; }
+
+  Ledger* ledger = nullptr;  // if set, it must be able to record owners before the request is sent
+  bool required = false;     // see RecordFilter::Task
+  std::string cache_key;
+
+ private:
+  const Make make_;
+};
+
 }  // namespace
 
 bool MayConcernObjects(const Registry& registry, const model::Catalog& catalog, const routing::Route& route,
@@ -217,21 +241,32 @@ void ObjectAccess::PlanGeneration(const Registry& registry, const Call& call, bo
 }
 
 void ObjectAccess::AddFilters(const Scope& scope, steps::StepList& filters) {
-  // A response passes them from the last to the first. Each deletes itself.
+  // A response passes them from the last to the first.
   if (seal_for_.has_value()) {
-    filters.Add(*new SealFilter(scope, *seal_for_, known_ids_));
+    filters.Add<ObjectStep>([this, scope](int) { return std::make_unique<SealFilter>(scope, *seal_for_, known_ids_); })
+        .cache_key.append("owner ")
+        .append(*seal_for_)
+        .push_back('\0');
   }
   if (results_of_ != nullptr) {
-    filters.Add(*new ResultsFilter(scope, results_of_));
+    filters.Add<ObjectStep>([this, scope](int status) {
+      return status == 200 ? std::make_unique<ResultsFilter>(scope, results_of_) : nullptr;
+    });
   } else if (reads_status_) {
-    filters.Add(*new StatusFilter(scope, record_.background, record_.location.id));
+    filters.Add<ObjectStep>(
+        [this, scope](int) { return std::make_unique<StatusFilter>(scope, record_.background, record_.location.id); });
   }
   record_.required = isolates_ || scope.latest->counts;
   if (record_.prepares || record_.deletes || record_.reads) {
-    filters.Add(*new RecordFilter(scope, record_, deferred_));
+    ObjectStep& step = filters.Add<ObjectStep>(
+        [this, scope](int status) { return status < 300 ? std::make_unique<RecordFilter>(scope, record_) : nullptr; });
+    step.ledger = record_.prepares ? &scope.ledger : nullptr;
+    step.required = record_.required;
   }
   if (lists_) {
-    filters.Add(*new ListFilter(scope, sent_, record_.location.collection->ownership));
+    filters.Add<ObjectStep>([this, scope](int) {
+      return std::make_unique<ListFilter>(scope, sent_, record_.location.collection->ownership);
+    });
   }
 }
 

@@ -49,8 +49,6 @@ class ObjectAccess {
   void SetSent(std::string_view head) { sent_ = head; }
   // The model of the background response that the request reads, whose workflow applies; or "".
   std::string_view job_model() const { return job_model_; }
-  // The request has started a job, which is charged when it has finished.
-  bool defers_usage() const { return deferred_; }
 
  private:
   void PlanCollection(const Registry& registry, const Call& call, const model::Provider& provider);
@@ -65,7 +63,6 @@ class ObjectAccess {
   bool isolates_ = false;
   bool lists_ = false;
   bool reads_status_ = false;
-  bool deferred_ = false;
 };
 
 }  // namespace aurora::objects

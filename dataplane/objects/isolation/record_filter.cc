@@ -11,8 +11,7 @@ using steps::Verdict;
 
 uint8_t RecordFilter::sees() const {
   const bool whole = task_.creates || task_.deletes || task_.reads || task_.background || task_.runs_code;
-  return static_cast<uint8_t>((task_.prepares ? kRequest : 0) | (whole ? kAnswer : 0) |
-                              (task_.runs_code || task_.creates ? kEvents : 0));
+  return static_cast<uint8_t>((whole ? kBody : 0) | (task_.runs_code || task_.creates ? kEvents : 0));
 }
 
 // Null: it has an owner already.
@@ -86,19 +85,14 @@ void RecordFilter::Forget(Json root) {
   }
 }
 
-Verdict RecordFilter::Ask(steps::Work& work) {
-  question_.timeout = Ledger::kTimeout;
-  question_.start = [this](Ledger::Done done) { scope_.ledger.Record(std::exchange(found_, {}), std::move(done)); };
-  work.question = &question_;
-  return Verdict::kAsk;
-}
-
-Verdict RecordFilter::OnRequest(const steps::Request& /*request*/, steps::Work& work) {
-  return Ask(work);
+Verdict AskToRecord(Ledger& ledger, std::vector<Object> objects, steps::Work& work) {
+  return work.Ask({.timeout = Ledger::kTimeout, .start = [&ledger, objects = std::move(objects)](Ledger::Done done) {
+                     ledger.Record(objects, std::move(done));
+                   }});
 }
 
 Verdict RecordFilter::OnEvent(const steps::Event& event, steps::Work& work) {
-  if (scope_.record.status >= 300 || !tree_.Parse(event.data)) {
+  if (!tree_.Parse(event.data)) {
     return Verdict::kPass;
   }
   if (std::exchange(task_.creates, false)) {
@@ -110,7 +104,7 @@ Verdict RecordFilter::OnEvent(const steps::Event& event, steps::Work& work) {
   return found_.empty() ? Verdict::kPass : Ask(work);
 }
 
-Verdict RecordFilter::OnAnswer(int status, std::string_view body, steps::Work& work) {
+Verdict RecordFilter::OnBody(int status, std::string_view body, steps::Work& work) {
   if (status >= 300 || !tree_.Parse(body)) {
     return Verdict::kPass;
   }
@@ -138,7 +132,11 @@ Verdict RecordFilter::OnAnswer(int status, std::string_view body, steps::Work& w
 
 Verdict RecordFilter::OnReply(int status, std::string_view /*body*/, steps::Work& work) {
   deferred_ = deferred_ || (starts_job_ && status == Ledger::kDone);
-  if (status != Ledger::kFailed || !task_.required) {
+  return AfterRecording(status, task_.required, work);
+}
+
+Verdict AfterRecording(int status, bool required, steps::Work& work) {
+  if (status != Ledger::kFailed || !required) {
     return Verdict::kPass;
   }
   work.error = {503, "object_registry_unavailable",

@@ -1,6 +1,5 @@
-// RecordFilter: records the owners of the objects that a response reveals, before the client learns their ids. Before
-// the request is sent, it makes sure that this will be possible.
-// Thread: one loop. Lifetime: it deletes itself. Errors: 503 `object_registry_unavailable` if Task::required.
+// RecordFilter: records the owners of the objects that a response reveals, before the client learns their ids.
+// Thread: one loop. Errors: 503 `object_registry_unavailable` if Task::required.
 #pragma once
 
 #include <string>
@@ -15,7 +14,12 @@
 
 namespace aurora::objects {
 
-class RecordFilter final : public steps::Step {
+// Asks the ledger to record the objects. Without any, it shows that a later call is likely to succeed.
+steps::Verdict AskToRecord(Ledger& ledger, std::vector<Object> objects, steps::Work& work);
+// The verdict on the ledger's reply.
+steps::Verdict AfterRecording(int status, bool required, steps::Work& work);
+
+class RecordFilter final : public steps::ResponseFilter {
  public:
   struct Task {
     Location location;
@@ -28,16 +32,13 @@ class RecordFilter final : public steps::Step {
     bool required = false;    // the request fails if an owner cannot be recorded
     StringSet named_containers;
   };
-  // `deferred` is set if the usage of this request will be charged later, as that of a job.
-  RecordFilter(const Scope& scope, Task task, bool& deferred)
-      : scope_(scope), task_(std::move(task)), deferred_(deferred) {}
+  RecordFilter(const Scope& scope, Task task) : scope_(scope), task_(std::move(task)) {}
 
   uint8_t sees() const override;
-  steps::Verdict OnRequest(const steps::Request& request, steps::Work& work) override;
   steps::Verdict OnEvent(const steps::Event& event, steps::Work& work) override;
-  steps::Verdict OnAnswer(int status, std::string_view body, steps::Work& work) override;
+  steps::Verdict OnBody(int status, std::string_view body, steps::Work& work) override;
   steps::Verdict OnReply(int status, std::string_view body, steps::Work& work) override;
-  void LetGo() override { delete this; }
+  bool defers_usage() const override { return deferred_; }
 
  private:
   Object* Add(std::string_view id, const std::string& owner);
@@ -46,15 +47,14 @@ class RecordFilter final : public steps::Step {
   void AddFilesOfRecorded(dialect::Json object);
   void AddToolOutputs(dialect::Json value);
   void Forget(dialect::Json root);
-  steps::Verdict Ask(steps::Work& work);
+  steps::Verdict Ask(steps::Work& work) { return AskToRecord(scope_.ledger, std::exchange(found_, {}), work); }
 
   const Scope scope_;
   Task task_;
-  bool& deferred_;
+  bool deferred_ = false;
   bool starts_job_ = false;
   std::vector<Object> found_;
   StringSet seen_;
-  steps::Question question_;
   dialect::JsonTree tree_;
 };
 

@@ -69,7 +69,7 @@ steps::Verdict SealFilter::OnEvent(const steps::Event& event, steps::Work& work)
   return steps::Verdict::kReplace;
 }
 
-steps::Verdict SealFilter::OnAnswer(int status, std::string_view body, steps::Work& work) {
+steps::Verdict SealFilter::OnBody(int status, std::string_view body, steps::Work& work) {
   std::string out;
   if (status >= 300 || !Seal(body, out)) {
     return steps::Verdict::kPass;

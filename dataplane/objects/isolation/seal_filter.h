@@ -1,5 +1,5 @@
 // SealFilter: replaces the ids in a stored response, a conversation or their items by sealed ones.
-// Thread: one loop. Lifetime: it deletes itself. Memory: the ids of one response.
+// Thread: one loop. Memory: the ids of one response.
 #pragma once
 
 #include <string>
@@ -13,17 +13,15 @@
 
 namespace aurora::objects {
 
-class SealFilter final : public steps::Step {
+class SealFilter final : public steps::ResponseFilter {
  public:
   // `known`: the client's names of the provider's ids that the request has named.
   SealFilter(const Scope& scope, std::string owner, StringMap<std::string> known)
       : scope_(scope), owner_(std::move(owner)), sealed_(std::move(known)) {}
 
-  uint8_t sees() const override { return kEvents | kAnswer; }
+  uint8_t sees() const override { return kEvents | kBody; }
   steps::Verdict OnEvent(const steps::Event& event, steps::Work& work) override;
-  steps::Verdict OnAnswer(int status, std::string_view body, steps::Work& work) override;
-  void AppendCacheKey(std::string& key) const override { key.append("owner ").append(owner_).push_back('\0'); }
-  void LetGo() override { delete this; }
+  steps::Verdict OnBody(int status, std::string_view body, steps::Work& work) override;
 
  private:
   // False: it has no id to replace.

@@ -57,7 +57,7 @@ struct Scope {
   const std::shared_ptr<const model::Snapshot>& latest;  // the loop's, which has the rows that the request has caused
   const model::Catalog& catalog;                         // that the request was admitted by
   const model::AuthKey& key;
-  const model::UsageRecord& record;  // names the provider of the attempt, and its status
+  const model::UsageRecord& record;  // names the provider of the attempt
   bool budgets = true;               // false: the workflow switches them off
 
   const Registry& registry() const { return *latest->objects; }

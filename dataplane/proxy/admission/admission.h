@@ -151,6 +151,7 @@ class Admission {
   int64_t token_ends_ms() const { return token_ends_ms_; }
   const model::AuthKey& key() const { return *secret_->key; }
   const model::Catalog& catalog() const { return *snapshot_->catalog; }
+  const std::shared_ptr<const model::Snapshot>& snapshot() const { return snapshot_; }
   bool has_limits() const { return snapshot_->counts; }
 
  private:

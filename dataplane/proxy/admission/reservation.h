@@ -29,6 +29,7 @@ class Reservation {
   bool held() const { return hold_ != nullptr; }
   // False: the request was rejected, or waits for confirmations by other nodes.
   bool granted() const { return hold_ != nullptr && hold_->admitted; }
+  bool awaits_grant() const { return held() && !granted(); }
 
   // The following methods require held().
 

@@ -1,13 +1,12 @@
 aurora_module(proxy_exchange
-  SOURCES body_flow.cc ending.cc exchange.cc filter_chain.cc key_flow.cc
-          object_flow.cc policy_flow.cc preview_flow.cc
-          request_flow.cc tracer.cc upstream_flow.cc
+  SOURCES delivery.cc dispatch.cc ending.cc exchange.cc filter_chain.cc intake.cc intake_body.cc intake_objects.cc
+          state.cc tracer.cc workflow.cc
           attempts/attempts.cc attempts/errors.cc attempts/retry.cc attempts/target_defaults.cc attempts/text_calls.cc
           attempts/upstream_request.cc
           request/body_edits.cc request/body_jobs.cc request/client_request.cc request/model_list.cc request/scan.cc
           response/cache_lookup.cc response/client_response.cc response/preview.cc response/relay_events.cc
           response/response_relay.cc
-          self_service/key_info.cc self_service/key_page.cc
+          self_service/key_info.cc self_service/key_page.cc self_service/self_service.cc
   DEPS aurora::base aurora::base_memory aurora::base_types aurora::cache aurora::crypto aurora::filter aurora::http
        aurora::http_headers aurora::http_payload aurora::http_response_writer aurora::objects_isolation aurora::proxy_admission
        aurora::proxy_settlement aurora::routing_auth aurora::routing_health aurora::routing_router

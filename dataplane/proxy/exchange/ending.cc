@@ -1,249 +1,183 @@
-// Timeouts, aborts, and the end of an exchange.
-#include <algorithm>
+// The end of an attempt and of a request: what the client sees, and what is recorded.
+#include "dataplane/proxy/exchange/ending.h"
 
-#include "dataplane/proxy/exchange/coordinator.h"
+#include <array>
+
+#include "dataplane/proxy/exchange/stages.h"
 
 namespace aurora::exchange {
 
-Instant Exchange::Coordinator::NextDeadline() const {
-  return running() ? std::min({phase_deadline(), total_deadline(), client_.keepalive_at()}) : Instant::Never();
+EndRule RuleOf(EndReason reason, Progress progress) {
+  constexpr EndRule kNone{false, EndAction::kNone};
+  constexpr EndRule kEnd{false, EndAction::kEndBody};
+  constexpr EndRule kError{false, EndAction::kErrorResponse};
+  constexpr EndRule kEvent{false, EndAction::kErrorEvent};
+  constexpr EndRule kClose{false, EndAction::kClose};
+  constexpr EndRule kRetryOrError{true, EndAction::kErrorResponse};
+  constexpr EndRule kRetryOrEvent{true, EndAction::kErrorEvent};
+  // clang-format off
+  static constexpr std::array<std::array<EndRule, 6>, 5> kRules = {{
+      //                    kNothing       kKeepAlives    kEvents kLastEvent kBodyPart kResponse
+      /* kComplete       */ {kClose,        kClose,        kEnd,   kEnd,      kEnd,     kNone},
+      /* kUpstreamFailed */ {kRetryOrError, kRetryOrEvent, kEvent, kEnd,      kClose,   kNone},
+      /* kRejected       */ {kError,        kEvent,        kEvent, kEnd,      kClose,   kClose},
+      /* kBlocked        */ {kError,        kEvent,        kEvent, kEvent,    kClose,   kClose},
+      /* kClientGone     */ {kClose,        kClose,        kClose, kClose,    kClose,   kClose},
+  }};
+  // clang-format on
+  static_assert(static_cast<size_t>(EndReason::kClientGone) + 1 == kRules.size() &&
+                static_cast<size_t>(Progress::kResponse) + 1 == kRules[0].size());
+  return kRules[static_cast<size_t>(reason)][static_cast<size_t>(progress)];
 }
 
-void Exchange::Coordinator::OnTick(Outbox& out) {
-  if (context_.now >= std::min(phase_deadline(), total_deadline())) {
-    OnTimeout(out);
-  } else if (running() && context_.now >= client_.keepalive_at()) {
-    client_.KeepAlive(relay_.takes_comment(), out);
+namespace {
+
+EndRule RuleFor(const State& s, EndReason reason) {
+  const Progress progress = s.client.progress();
+  const bool last = progress == Progress::kEvents && s.attempt.has_value() && s.attempt->relay.delivered_last_event();
+  return RuleOf(reason, last ? Progress::kLastEvent : progress);
+}
+
+// Writes what the attempt has seen into a record. `cancelled`: the client has left.
+settlement::Ending Summarize(State& s, bool cancelled, model::UsageRecord& record) {
+  settlement::Ending ending{.catalog = s.admission.authenticated() ? &s.admission.catalog() : nullptr,
+                            .model = s.attempts.model(),
+                            .metering = s.request.metering(),
+                            .executed = cancelled && (s.phase == Phase::kAwaitHead || s.phase == Phase::kCalls),
+                            .repeats_usage = s.request.reads_stored_object()};
+  if (s.attempt.has_value()) {
+    s.attempt->relay.Skip(s.attempt->preview.accepted_bytes());
+    ending.executed = ending.executed || (s.phase == Phase::kPreview && s.attempt->preview.accepted());
+    s.attempt->relay.Report(record, ending);
   }
+  return ending;
 }
 
-void Exchange::Coordinator::OnTimeout(Outbox& out) {
-  switch (phase_) {
-    case Phase::kIdle:
-    case Phase::kHandedOver:
-    case Phase::kFinished:
-      return;
-    case Phase::kReadBody:
-      StopReading();
-      Reject(admission::ClientError(408, "request_timeout", "The body did not arrive in time."), out);
-      return;
-    case Phase::kAwaitMemory:
-      ContinueBody(out);
-      return;
-    case Phase::kOffload:
-    case Phase::kAsk:
-    case Phase::kAwaitHub:
-    case Phase::kReport:
-      OnReplied(0, "", out);
-      return;
-    case Phase::kFetch:
-      out.drop_calls = true;
-      OnCallsDone(out);
-      return;
-    case Phase::kCalls:
-      out.drop_calls = true;
-      AttemptFailed(AttemptFailure::kFirstByteTimeout, "", out);
-      return;
-    case Phase::kDial:
-    case Phase::kAwaitHead:
-    case Phase::kPreview:
-      out.close_upstream = true;
-      AttemptFailed(phase_ == Phase::kDial ? AttemptFailure::kConnectTimeout : AttemptFailure::kFirstByteTimeout, "",
-                    out);
-      return;
-    case Phase::kDiscard:
-      out.close_upstream = true;
-      ScheduleRetry(out);
-      return;
-    case Phase::kBackoff:
-      if (context_.now >= total_deadline()) {
-        GiveUp(AttemptFailure::kFirstByteTimeout, "", out);
-      } else {
-        StartAttempt(out);
-      }
-      return;
-    case Phase::kRelay:
-      OnRelayTimeout(out);
-      return;
-    case Phase::kSwallow:
-      Hangup(out);
-      return;
+void TellClient(State& s, const Ending& ending, EndAction action, Outbox& out) {
+  const llm::ApiError& error = ending.rejection.error;
+  if (action == EndAction::kNone || action == EndAction::kEndBody) [[likely]] {
+    s.client.End(out);
+    return;
   }
-}
-
-void Exchange::Coordinator::OnRelayTimeout(Outbox& out) {
-  const bool time_left = context_.now < total_deadline();
-  if (filters_.waiting() && time_left) {
-    OnReplied(0, "", out);
-  } else if (relay_.has_last_event() && !relay_.client_blocked()) {
-    attempts_.Drop(out);
-    OnRelayed(relay_.OnEnd(out), out);
-  } else if (relay_.undecided()) {
-    StreamFailedEarly(AttemptFailure::kFirstByteTimeout, attempts_.ErrorOf(AttemptFailure::kFirstByteTimeout, ""), out);
-  } else if (relay_.client_blocked() && time_left) {
-    Hangup(out);
-  } else if (!client_.begun()) {
-    GiveUp(AttemptFailure::kFirstByteTimeout, "", out);
+  s.record().NoteError(error.message);
+  if (action == EndAction::kErrorResponse) {
+    if (s.attempts.ForbidsClientRetry(ending.failure)) {
+      s.client.ForbidRetry();
+    }
+    s.client.SendError(error, ending.rejection.headers, out);
+  } else if (action == EndAction::kErrorEvent && s.client.provisional()) {
+    s.record().status = static_cast<uint16_t>(error.status);
+    s.client.Break(error, false, out);
+  } else if (action == EndAction::kErrorEvent) {
+    s.attempt->relay.Break(error, out);
   } else {
-    const std::string_view message = context_.arena->Join({"Provider '", attempts_.provider()->name,
-                                                           "' stopped "
-                                                           "sending data."});
-    Interrupt({{504, "provider_timeout", message, ""}, model::Outcome::kTimeout}, out);
+    s.client.Cut(out);
   }
 }
 
-void Exchange::Coordinator::OnRequestError(const llm::ApiError& error, Outbox& out) {
-  if (phase_ == Phase::kFinished) {
-    return;
+model::Outcome OutcomeOf(const Ending& ending, EndAction action, const model::UsageRecord& record) {
+  if (action != EndAction::kEndBody && action != EndAction::kNone) {
+    return ending.rejection.outcome;
   }
-  if (phase_ == Phase::kIdle) {
-    settlement_.Begin();
-  }
-  StopReading();  // the following bytes cannot be trusted to be a request
-  if (!client_.begun()) {
-    Reject({error}, out);
-    return;
-  }
-  attempts_.Drop(out);
-  out.close_client = true;
-  Finish(phase_ == Phase::kSwallow ? record().outcome : model::Outcome::kClientError, out);
+  const bool error_event = record.status < 400 && !record.error.view().empty();
+  return error_event ? model::Outcome::kServerError : model::OutcomeOf(record.status);
 }
 
-void Exchange::Coordinator::OnClientClosed(Outbox& out) {
-  if (phase_ != Phase::kFinished && phase_ != Phase::kIdle) {
-    attempts_.Drop(out);
-    Finish(phase_ == Phase::kSwallow ? record().outcome : model::Outcome::kCancelled, out);
+void Finish(State& s, settlement::Ending ending, Outbox& out) {
+  model::UsageRecord& record = s.record();
+  const ResponseRelay* const relay = s.phase == Phase::kRelay ? &s.attempt->relay : nullptr;
+  ending.outcome = record.outcome;
+  if (s.cache.hit() || (relay != nullptr && relay->filters().defers_usage())) [[unlikely]] {
+    ending.metering = routes::Metering::kFree;
+    ending.repeats_usage = true;
   }
-}
-
-void Exchange::Coordinator::OnPolicyChanged(const model::Snapshot& latest, Outbox& out) {
-  if (!admission_.authenticated() || phase_ == Phase::kFinished || phase_ == Phase::kSwallow ||
-      !context_.options.revoke_running_streams) {
-    return;
+  s.phase = Phase::kFinished;
+  s.attempts.Summarize(record);
+  s.settlement.Settle(ending);
+  s.filters.Settle(record, relay != nullptr);
+  if (relay != nullptr) {
+    relay->filters().Settle(record);
+    if (CacheFill* const fill = relay->fill(); fill != nullptr) [[unlikely]] {
+      fill->Store(s.context, s.request.route(), record, s.attempt->translation.get(), s.client.events());
+    }
   }
-  const model::Provider* const provider = attempts_.provider();
-  const policy::Target target{provider == nullptr ? std::string_view() : provider->name, record().model.view(),
-                              request_.model()};
-  if (const Rejected rejected = admission_.Recheck(latest, provider == nullptr ? nullptr : &target)) {
-    Interrupt(*rejected, out);
+  if (s.tracer.active()) [[unlikely]] {
+    s.tracer.End(*s.context.recorder, record, s.request.has_route() ? s.request.route().path : "", s.request.age());
   }
-}
-
-void Exchange::Coordinator::OnShutDown(Outbox& out) {
-  if (!running()) {
-    return;
-  }
-  StopReading();
-  if (phase_ == Phase::kSwallow) {
-    Hangup(out);
-    return;
-  }
-  Interrupt(
-      {{503, "shutting_down", "This node is shutting down.", ""}, model::Outcome::kCancelled, admission::kRetrySoon},
-      out);
-}
-
-void Exchange::Coordinator::StopReading() {
-  request_.End();
-  client_.CloseConnection();
-}
-
-// Closes the connection of a client that stalls.
-void Exchange::Coordinator::Hangup(Outbox& out) {
-  out.close_client = true;
-  OnClientClosed(out);
-}
-
-// No further attempt follows.
-void Exchange::Coordinator::GiveUp(AttemptFailure failure, std::string_view detail, Outbox& out) {
-  if (attempts_.ForbidsClientRetry(failure)) {
-    client_.ForbidRetry();
-  }
-  Reject(attempts_.ErrorOf(failure, detail), out);
-}
-
-// Ends a request of which the client has received no provider's response.
-void Exchange::Coordinator::Reject(const Rejection& rejection, Outbox& out) {
-  if (client_.provisional()) {
-    record().status = static_cast<uint16_t>(rejection.error.status);
-    Interrupt(rejection, out);
-    return;
-  }
-  record().NoteError(rejection.error.message);
-  if (!request_.skippable()) {
-    client_.CloseConnection();
-  }
-  client_.SendError(rejection.error, rejection.headers, out);
-  Responded(rejection.outcome, out);
-}
-
-// Ends a request in any phase. If the client has headers already, the error follows what it has received.
-void Exchange::Coordinator::Interrupt(const Rejection& rejection, Outbox& out) {
-  if (!client_.begun()) {
-    Reject(rejection, out);
-    return;
-  }
-  attempts_.Drop(out);
-  if (relay_.Break(rejection.error, out)) {
-    Finish(rejection.outcome, out);
-  } else {
-    OnRelayed({ResponseRelay::Result::kComplete}, out);
-  }
-}
-
-// A successful response of this node. Its body is JSON, or empty.
-void Exchange::Coordinator::Respond(int status, std::string_view body, std::string_view headers, Outbox& out,
-                                    std::string_view content_type) {
-  if (!request_.skippable()) {
-    client_.CloseConnection();
-  }
-  client_.Send(status, body.empty() ? "" : content_type, body, headers, out);
-  Responded(model::Outcome::kSuccess, out);
-}
-
-// This node has written a response of its own. A client that is still sending sees it only if the rest of its request
-// is read; otherwise it would get a reset.
-void Exchange::Coordinator::Responded(model::Outcome outcome, Outbox& out) {
-  attempts_.Drop(out);
-  if (request_.expects_more()) {
-    out.resume_client = out.resume_client || phase_ == Phase::kAwaitMemory;
-    request_.Release(false);
-    lease_.Release();
-    record().outcome = outcome;
-    Await(Phase::kSwallow, Duration::Seconds(2));
-    return;
-  }
-  out.close_client = out.close_client || !client_.keeps_connection();
-  Finish(outcome, out);
-}
-
-void Exchange::Coordinator::Finish(model::Outcome outcome, Outbox& out) {
-  const bool in_flight = phase_ == Phase::kAwaitHead || phase_ == Phase::kCalls;
-  const bool executed = phase_ == Phase::kRelay     ? relay_.accepted()
-                        : phase_ == Phase::kPreview ? preview_.accepted()
-                                                    : in_flight && outcome == model::Outcome::kCancelled;
-  const bool usage_reported = relay_.FinishUsage();
-  const bool paid_elsewhere = cache_.hit() || (objects_ != nullptr && objects_->defers_usage());
-  phase_ = Phase::kFinished;
-  attempts_.Summarize(record());
-  settlement_.Settle({.outcome = outcome,
-                      .catalog = admission_.authenticated() ? &admission_.catalog() : nullptr,
-                      .model = attempts_.model(),
-                      .metering = paid_elsewhere ? routes::Metering::kFree : request_.metering(),
-                      .executed = executed,
-                      .usage_reported = usage_reported,
-                      .unreported_output = relay_.unreported_output(),
-                      .repeats_usage = paid_elsewhere || request_.reads_stored_object(),
-                      .streamed_output = relay_.streamed_output(),
-                      .discarded = relay_.unusable()});
-  filters_.Settle(record());
-  if (cache_.active()) [[unlikely]] {
-    cache_.Store(context_, request_.route(), record(), filters_.translation(), client_);
-  }
-  if (tracer_.active()) [[unlikely]] {
-    tracer_.End(*context_.recorder, record(), request_.has_route() ? request_.route().path : "", request_.age());
-  }
+  out.close_client = out.close_client || s.client.closes();
   out.finished = true;
+}
+
+// Tells the provider's health how the attempt has ended. True: another one follows.
+bool EndAttempt(State& s, const Ending& ending, Outbox& out) {
+  s.wait.reset();
+  s.attempts.Drop(out);
+  if (ending.reason != EndReason::kUpstreamFailed) {
+    if (s.phase == Phase::kRelay && s.attempt->relay.accepted()) {
+      s.attempts.OnEnded(s.attempt->relay.failure());
+    }
+    return false;
+  }
+  if (s.tracer.active()) [[unlikely]] {
+    s.tracer.EndAttempt(ending.failure, s.request.age());
+  }
+  return s.attempts.OnFailure(ending.failure, RuleFor(s, ending.reason).may_retry && s.request.held());
+}
+
+}  // namespace
+
+void Conclude(State& s, Ending ending, Outbox& out) {
+  while (EndAttempt(s, ending, out)) {
+    const Ended next = Dispatch(s).Retry(s.attempts.RetryDelay(), out);
+    if (!next) {
+      return;
+    }
+    ending = *next;
+  }
+  const EndAction action = RuleFor(s, ending.reason).action;
+  const bool cancelled = OutcomeOf(ending, action, s.record()) == model::Outcome::kCancelled;
+  const settlement::Ending summary = Summarize(s, cancelled, s.record());
+  if (!s.request.skippable()) {
+    s.client.CloseConnection();
+  }
+  const bool responded = s.phase == Phase::kSwallow;
+  if (responded && !s.client.keeps_connection()) {
+    s.client.CloseConnection();  // the node has begun to drain meanwhile
+  }
+  TellClient(s, responded ? Ending(ending.reason) : ending, action, out);
+  s.record().outcome = responded ? s.record().outcome : OutcomeOf(ending, action, s.record());
+  // A client that is still sending sees the response only if the rest of its request is read; else it gets a reset.
+  if (s.request.expects_more() && action != EndAction::kClose) {
+    out.resume_client = out.resume_client || s.phase == Phase::kAwaitMemory;
+    s.request.Release(false);
+    s.lease.Release();
+    (void)s.Await(Phase::kSwallow, Duration::Seconds(2));
+    return;
+  }
+  Finish(s, summary, out);
+}
+
+void SettleAttempt(State& s, Outbox& out) {
+  settlement::Settlement part(s.context);
+  part.BeginAttemptOf(s.settlement);
+  model::UsageRecord& record = part.record();
+  settlement::Ending ending = Summarize(s, false, record);
+  if (ending.repeats_usage || (record.tokens.input + record.tokens.output == 0 && ending.unreported_output == 0)) {
+    return;
+  }
+  record.NoteError("The response broke off.");
+  record.error = s.context.arena->Join({"Another attempt followed. ", record.error.view()});
+  record.alias = s.attempts.route().alias == nullptr ? "" : s.attempts.route().alias->name;
+  record.attempts = 1;
+  record.upstream_us = s.request.age().micros();
+  ending.model = nullptr;  // Attempts names the next target already, so the price is found by the record's names
+  ending.outcome = model::Outcome::kServerError;
+  part.Settle(ending);
+  if (s.settlement.reservation().held()) {
+    s.admission.Spend(record, s.budgets());
+  }
+  record.metered = s.record().metered;
+  out.failed_attempts.push_back(record);
 }
 
 }  // namespace aurora::exchange

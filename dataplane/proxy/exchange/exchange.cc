@@ -1,121 +1,228 @@
+// Passes each event to the stage that the phase names, and concludes what that stage returns.
 #include "dataplane/proxy/exchange/exchange.h"
 
+#include <algorithm>
 #include <memory>
+#include <utility>
 
 #include "dataplane/proxy/admission/body_memory.h"
-#include "dataplane/proxy/exchange/coordinator.h"
+#include "dataplane/proxy/exchange/stages.h"
 
 namespace aurora::exchange {
+namespace {
 
-Exchange::Exchange(Context& context) : coordinator_(std::make_unique<Coordinator>(context)) {
-  static_assert(sizeof(Coordinator) <= 2304, "an idle stream must stay within its memory budget");
+// Frees what the previous event lent to the driver.
+State& Enter(State& s, const Outbox& out) {
+  s.request.ReleaseIfDue(!out.upstream.empty());
+  return s;
+}
+
+void Take(State& s, const Ended& ended, Outbox& out) {
+  if (ended) {
+    Conclude(s, *ended, out);
+  }
+}
+
+bool IsRunning(const State& s) {
+  return s.phase != Phase::kIdle && s.phase != Phase::kHandedOver && s.phase != Phase::kFinished;
+}
+
+Instant TimeoutOf(const State& s) {
+  return std::min(s.phase == Phase::kRelay ? s.attempt->relay.deadline() : s.deadline, s.total_deadline());
+}
+
+// The following bytes of the client are not needed, or cannot be trusted to be a request.
+void StopReading(State& s) {
+  s.request.End();
+  s.client.CloseConnection();
+}
+
+Ended Resume(State& s, int status, std::string_view body, Outbox& out) {
+  const State::Then then = std::move(s.wait->then);
+  s.wait.reset();
+  return then(status, body, out);
+}
+
+Ended OnTimeout(State& s, Outbox& out) {
+  switch (s.phase) {
+    case Phase::kIdle:
+    case Phase::kHandedOver:
+    case Phase::kFinished:
+      break;
+    case Phase::kReadBody:
+      StopReading(s);
+      return admission::ClientError(408, "request_timeout", "The body did not arrive in time.");
+    case Phase::kAwaitMemory:
+      return Intake(s).ContinueBody(out);
+    case Phase::kOffload:
+    case Phase::kAsk:
+    case Phase::kAwaitHub:
+    case Phase::kReport:
+    case Phase::kFetch:
+    case Phase::kCalls:
+      return Resume(s, 0, "", out);
+    case Phase::kDial:
+      return Delivery(s).Failed(AttemptFailure::kConnectTimeout);
+    case Phase::kAwaitHead:
+    case Phase::kPreview:
+      return Delivery(s).Failed(AttemptFailure::kFirstByteTimeout);
+    case Phase::kDiscard:
+      return Delivery(s).OnEnd(false, out);
+    case Phase::kBackoff:
+      return s.context.now < s.total_deadline()
+                 ? Dispatch(s).Start(out)
+                 : Ending(EndReason::kRejected, s.attempts.ErrorOf(AttemptFailure::kFirstByteTimeout, ""),
+                          AttemptFailure::kFirstByteTimeout);
+    case Phase::kRelay:
+      return Delivery(s).OnTimeout(out);
+    case Phase::kSwallow:
+      return EndReason::kClientGone;
+  }
+  return {};
+}
+
+}  // namespace
+
+Exchange::Exchange(Context& context) : state_(std::make_unique<State>(context)) {
+  static_assert(sizeof(State) <= 2304, "an idle stream must stay within its memory budget");
 }
 
 Exchange::~Exchange() = default;
 
-void Exchange::RequestHead(const http::Head& head, Outbox& out) { coordinator_->OnRequestHead(head, out); }
+void Exchange::RequestHead(const http::Head& head, Outbox& out) {
+  Take(*state_, Intake(*state_).OnHead(head, out), out);
+}
 
-void Exchange::RequestBody(std::string_view bytes, Outbox& out) { coordinator_->Enter(out).OnRequestBody(bytes, out); }
+void Exchange::RequestBody(std::string_view bytes, Outbox& out) {
+  Take(*state_, Intake(Enter(*state_, out)).OnBody(bytes, out), out);
+}
 
-void Exchange::RequestEnd(Outbox& out) { coordinator_->Enter(out).OnRequestEnd(out); }
+void Exchange::RequestEnd(Outbox& out) {
+  Take(*state_, Intake(Enter(*state_, out)).OnEnd(out), out);
+}
 
 std::span<char> Exchange::BodyRoom(uint64_t left) {
-  return coordinator_->phase_ == Phase::kReadBody ? coordinator_->request_.Room(left) : std::span<char>();
+  return state_->phase == Phase::kReadBody ? state_->request.Room(left) : std::span<char>();
 }
 
 void Exchange::RequestError(int status, std::string_view code, std::string_view message, Outbox& out) {
-  coordinator_->OnRequestError({status, code, message, ""}, out);
+  State& s = *state_;
+  if (s.phase == Phase::kIdle) {
+    s.settlement.Begin();
+  }
+  if (s.phase != Phase::kFinished) {
+    StopReading(s);
+    Conclude(s, {s.client.begun() ? EndReason::kClientGone : EndReason::kRejected, {{status, code, message, ""}}}, out);
+  }
 }
 
-void Exchange::ClientClosed(Outbox& out) { coordinator_->Enter(out).OnClientClosed(out); }
-
-void Exchange::UpstreamReady(bool reused, Outbox& out) { coordinator_->OnUpstreamReady(reused, out); }
-
-void Exchange::WriteRefused(Outbox& out) { coordinator_->OnWriteRefused(out); }
-
-std::string_view Exchange::held_body() const { return coordinator_->request_.body(); }
-bool Exchange::inflated() const { return coordinator_->request_.compressed(); }
-const model::SecretHash& Exchange::key_hash() const { return coordinator_->admission_.key_hash(); }
-model::Dialect Exchange::dialect() const { return coordinator_->client_.dialect(); }
-memory::BodyLease& Exchange::lease() { return coordinator_->lease_; }
-uint32_t Exchange::key_share() const {
-  return coordinator_->admission_.authenticated() ? admission::ShareOf(key_hash()) : 0;
+void Exchange::ClientClosed(Outbox& out) {
+  if (State& s = Enter(*state_, out); s.phase != Phase::kFinished && s.phase != Phase::kIdle) {
+    const bool close = out.close_client;
+    Conclude(s, EndReason::kClientGone, out);
+    out.close_client = close;  // there is no connection left to close
+  }
 }
-bool Exchange::reads_in_bulk() const {
-  constexpr uint64_t kBulkBytes = uint64_t{256} << 10;
-  const Coordinator& c = *coordinator_;
-  return c.phase_ == Phase::kSwallow || (c.phase_ == Phase::kReadBody && c.request_.expected_bytes() > kBulkBytes);
+
+void Exchange::UpstreamReady(bool reused, Outbox& out) {
+  Take(*state_, Dispatch(*state_).OnReady(reused, out), out);
 }
-bool Exchange::awaits_reply() const {
-  const Coordinator& c = *coordinator_;
-  return c.phase_ == Phase::kOffload || c.phase_ == Phase::kAwaitHub || c.phase_ == Phase::kReport ||
-         c.filters_.waiting();
-}
-bool Exchange::awaits_body() const {
-  return coordinator_->phase_ == Phase::kReadBody || coordinator_->phase_ == Phase::kAwaitMemory;
+
+void Exchange::WriteRefused(Outbox& out) {
+  Take(*state_, Dispatch(*state_).OnWriteRefused(out), out);
 }
 
 void Exchange::UpstreamFailed(UpstreamFailure failure, std::string_view detail, Outbox& out) {
-  coordinator_->Enter(out).OnUpstreamFailed(failure, detail, out);
+  Take(*state_, Delivery(Enter(*state_, out)).OnFailure(failure, detail, out), out);
 }
 
-void Exchange::ResponseHead(const http::Head& head, Outbox& out) { coordinator_->Enter(out).OnResponseHead(head, out); }
+void Exchange::ResponseHead(const http::Head& head, Outbox& out) {
+  Take(*state_, Delivery(Enter(*state_, out)).OnHead(head, out), out);
+}
 
 void Exchange::ResponseBody(std::string_view bytes, Outbox& out) {
-  coordinator_->Enter(out).OnResponseBody(bytes, out);
+  Take(*state_, Delivery(Enter(*state_, out)).OnBody(bytes, out), out);
 }
 
-void Exchange::ResponseEnd(bool reusable, Outbox& out) { coordinator_->Enter(out).OnResponseEnd(reusable, out); }
+void Exchange::ResponseEnd(bool reusable, Outbox& out) {
+  Take(*state_, Delivery(Enter(*state_, out)).OnEnd(reusable, out), out);
+}
 
 void Exchange::Replied(int status, std::string_view body, Outbox& out) {
-  coordinator_->Enter(out).OnReplied(status, body, out);
-}
-
-void Exchange::CallsDone(Outbox& out) { coordinator_->Enter(out).OnCallsDone(out); }
-
-void Exchange::ClientBlocked(Outbox& out) {
-  if (coordinator_->phase_ == Phase::kRelay) {
-    coordinator_->relay_.OnClientBlocked(out);
+  State& s = Enter(*state_, out);
+  if (s.wait != nullptr) {
+    Take(s, Resume(s, status, body, out), out);
+  } else if (s.phase == Phase::kRelay) {
+    Take(s, Delivery(s).OnReply(status, body, out), out);
   }
 }
 
-void Exchange::ClientDrained(Outbox& out) {
-  if (coordinator_->phase_ == Phase::kRelay) {
-    coordinator_->relay_.OnClientDrained(out);
+void Exchange::SetClientBlocked(bool blocked, Outbox& out) {
+  state_->client.set_blocked(blocked);
+  if (state_->phase == Phase::kRelay) {
+    state_->attempt->relay.Pace(out);
   }
 }
 
-// The whole request is already in a buffer when it is written, so there is no source to pause.
-void Exchange::UpstreamBlocked(Outbox&) {}
-void Exchange::UpstreamDrained(Outbox&) {}
+void Exchange::Tick(Outbox& out) {
+  State& s = Enter(*state_, out);
+  if (IsRunning(s) && s.context.now >= TimeoutOf(s)) {
+    Take(s, OnTimeout(s, out), out);
+  } else if (IsRunning(s) && s.context.now >= s.client.keepalive_at()) {
+    s.client.KeepAlive(s.phase != Phase::kRelay || s.attempt->relay.between_events(), out);
+  }
+}
 
-void Exchange::Tick(Outbox& out) { coordinator_->Enter(out).OnTick(out); }
-
-Instant Exchange::NextDeadline() const { return coordinator_->NextDeadline(); }
+Instant Exchange::NextDeadline() const {
+  return IsRunning(*state_) ? std::min(TimeoutOf(*state_), state_->client.keepalive_at()) : Instant::Never();
+}
 
 void Exchange::PolicyChanged(const std::shared_ptr<const model::Snapshot>& latest, Outbox& out) {
-  if (latest != nullptr) {
-    coordinator_->OnPolicyChanged(*latest, out);
+  State& s = *state_;
+  if (latest == nullptr || !s.admission.authenticated() || s.phase == Phase::kFinished || s.phase == Phase::kSwallow ||
+      !s.context.options.revoke_running_streams) {
+    return;
+  }
+  const model::Provider* const provider = s.attempts.provider();
+  const policy::Target target{provider == nullptr ? std::string_view() : provider->name, s.record().model.view(),
+                              s.request.model()};
+  Take(s, s.admission.Recheck(*latest, provider == nullptr ? nullptr : &target), out);
+}
+
+void Exchange::ShutDown(Outbox& out) {
+  if (State& s = Enter(*state_, out); IsRunning(s)) {
+    StopReading(s);
+    const llm::ApiError error{503, "shutting_down", "This node is shutting down.", ""};
+    Conclude(s, Rejection{error, model::Outcome::kCancelled, admission::kRetrySoon}, out);
   }
 }
 
-void Exchange::CloseAfterResponse() { coordinator_->client_.Drain(); }
+void Exchange::CloseAfterResponse() { state_->client.Drain(); }
+std::string_view Exchange::held_body() const { return state_->request.body(); }
+bool Exchange::inflated() const { return state_->request.compressed(); }
+const model::SecretHash& Exchange::key_hash() const { return state_->admission.key_hash(); }
+model::Dialect Exchange::dialect() const { return state_->client.dialect(); }
+memory::BodyLease& Exchange::lease() { return state_->lease; }
+uint32_t Exchange::key_share() const { return state_->admission.authenticated() ? admission::ShareOf(key_hash()) : 0; }
+bool Exchange::awaits_body() const { return state_->phase == Phase::kReadBody || state_->phase == Phase::kAwaitMemory; }
+bool Exchange::finished() const { return state_->phase == Phase::kFinished; }
+const model::UsageRecord& Exchange::record() const { return state_->record(); }
 
-void Exchange::ShutDown(Outbox& out) { coordinator_->Enter(out).OnShutDown(out); }
-
-Exchange::Running Exchange::running() const {
-  const Coordinator& c = *coordinator_;
-  return {c.phase_, c.client_.framing(), c.request_.age(), static_cast<uint32_t>(c.attempts_.count())};
+bool Exchange::reads_in_bulk() const {
+  constexpr uint64_t kBulkBytes = uint64_t{256} << 10;
+  const State& s = *state_;
+  return s.phase == Phase::kSwallow || (s.phase == Phase::kReadBody && s.request.expected_bytes() > kBulkBytes);
 }
 
-bool Exchange::finished() const { return coordinator_->phase_ == Phase::kFinished; }
-
-const model::UsageRecord& Exchange::record() const { return coordinator_->record(); }
+Exchange::Running Exchange::running() const {
+  const State& s = *state_;
+  return {s.phase, s.client.framing(), s.request.age(), static_cast<uint32_t>(s.attempts.count())};
+}
 
 void Exchange::Reset() {
-  Context& context = coordinator_->context_;
-  std::destroy_at(coordinator_.get());
-  std::construct_at(coordinator_.get(), context);
+  Context& context = state_->context;
+  std::destroy_at(state_.get());
+  std::construct_at(state_.get(), context);
 }
 
 }  // namespace aurora::exchange

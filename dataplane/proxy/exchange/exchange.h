@@ -6,10 +6,10 @@
 // needs longer into a pooled buffer.
 // Phases (dataplane/proxy/exchange/phase.h): before kRelay the client has received no byte of an answer, and another
 // provider may be tried. From kRelay on the answer comes from one provider. In kSwallow the answer has been written,
-// and the rest of the request is dropped. In kFinished the record is final. Steps (dataplane/filter) see the request
+// and the rest of the request is dropped. In kFinished the record is final. Filters (dataplane/filter) see the request
 // after kReadBody and the answer in kRelay. The driver parses with http::Decoder, calls one or more of the methods
 // below with the same Outbox, drains it, and sets its timer to NextDeadline(). After `finished` it may call Reset() and
-// reuse the object, but not before a job of Outbox::ask has ended.
+// reuse the object.
 #pragma once
 
 #include <cstdint>
@@ -27,6 +27,8 @@
 #include "shared/http/message.h"
 
 namespace aurora::exchange {
+
+struct State;  // dataplane/proxy/exchange/state.h
 
 enum class UpstreamFailure : uint8_t { kResolve, kConnect, kTls, kProxy, kReset, kTimeout, kBadResponse, kShutdown };
 
@@ -70,19 +72,16 @@ class Exchange {
   void ResponseBody(std::string_view bytes, Outbox& out);
   void ResponseEnd(bool reusable, Outbox& out);
 
-  // The complete reply to Outbox::ask. Status 0: there is none.
+  // The complete reply to an Outbox::ask that has not been cancelled. Status 0: there is none.
   void Replied(int status, std::string_view body, Outbox& out);
-  // False: the last question has timed out or is no longer needed, and its request may have been freed.
-  bool awaits_reply() const;
-  // All of Outbox::calls have ended.
-  void CallsDone(Outbox& out);
 
   // Backpressure: the bytes that the driver still holds for that side rose above the high watermark, or fell below the
   // low one.
-  void ClientBlocked(Outbox& out);
-  void ClientDrained(Outbox& out);
-  void UpstreamBlocked(Outbox& out);
-  void UpstreamDrained(Outbox& out);
+  void ClientBlocked(Outbox& out) { SetClientBlocked(true, out); }
+  void ClientDrained(Outbox& out) { SetClientBlocked(false, out); }
+  // The whole request is already in a buffer when it is written, so there is no source to pause.
+  void UpstreamBlocked(Outbox& /*out*/) {}
+  void UpstreamDrained(Outbox& /*out*/) {}
 
   void Tick(Outbox& out);  // at or after NextDeadline(); an early call does nothing
   Instant NextDeadline() const;
@@ -109,8 +108,9 @@ class Exchange {
   void Reset();
 
  private:
-  class Coordinator;
-  std::unique_ptr<Coordinator> coordinator_;
+  void SetClientBlocked(bool blocked, Outbox& out);
+
+  std::unique_ptr<State> state_;
 };
 
 }  // namespace aurora::exchange

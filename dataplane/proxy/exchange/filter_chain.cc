@@ -1,221 +1,248 @@
 #include "dataplane/proxy/exchange/filter_chain.h"
 
-#include "dataplane/base/memory/arena.h"
-#include "dataplane/http/payload/sse.h"
-#include "shared/base/check.h"
+#include <algorithm>
+#include <utility>
 
 namespace aurora::exchange {
 
-using steps::Step;
+using steps::ResponseFilter;
 using steps::Verdict;
 
 namespace {
 
-bool Stops(Verdict verdict) {
-  return verdict == Verdict::kAsk || verdict == Verdict::kBlock;
+// The filter may be destroyed before its error is written.
+admission::Rejection RejectionOf(const steps::Work& work) {
+  const llm::ApiError& error = work.error;
+  return {{error.status, work.arena.Copy(error.code), work.arena.Copy(error.message), work.arena.Copy(error.param)},
+          work.outcome};
 }
 
-// What goes on after a verdict that does not stop the chain.
-std::string_view OutputOf(Verdict verdict, std::string_view input, const steps::Work& work) {
-  return verdict == Verdict::kPass ? input : verdict == Verdict::kReplace ? work.text : std::string_view();
+RequestFilters::Result ResultOf(Verdict verdict, steps::Work& work) {
+  AURORA_CHECK(verdict != Verdict::kHold);  // no later text could release it
+  return {verdict, work.text, work.edits, std::move(work.question), RejectionOf(work)};
 }
 
 }  // namespace
 
-FilterChain::Pending& FilterChain::pending() {
-  if (pending_ == nullptr) {
-    pending_ = std::make_unique<Pending>();
-  }
-  return *pending_;
+bool RequestFilters::sees_request() const {
+  return std::ranges::any_of(list_.filters, [](const auto& filter) { return filter->sees_request(); });
 }
 
-Filtered FilterChain::Stop(int filter, Verdict verdict, const steps::Work& work) {
-  AURORA_CHECK(Stops(verdict));  // kHold is allowed only for events
-  pending().filter = filter;
+RequestFilters::Result RequestFilters::Continue(const steps::Request& request, memory::Arena& arena) {
+  while (next_ < list_.filters.size()) {
+    steps::RequestFilter& filter = *list_.filters[next_++];
+    steps::Work work(arena, request.buffer);
+    if (const Verdict verdict = filter.sees_request() ? filter.OnRequest(request, work) : Verdict::kPass;
+        verdict != Verdict::kPass) {
+      return ResultOf(verdict, work);
+    }
+  }
+  return {};
+}
+
+RequestFilters::Result RequestFilters::OnReply(int status, std::string_view reply, const steps::Request& request,
+                                               memory::Arena& arena) {
+  steps::Work work(arena);
+  const Verdict verdict = list_.filters[next_ - 1]->OnReply(status, reply, work);
+  return verdict == Verdict::kPass ? Continue(request, arena) : ResultOf(verdict, work);
+}
+
+std::string RequestFilters::CacheKey() const {
+  std::string key;
+  for (const auto& filter : list_.filters) {
+    filter->AppendCacheKey(key);
+  }
+  return key;
+}
+
+size_t RequestFilters::held_bytes() const {
+  size_t bytes = 0;
+  for (const auto& filter : list_.filters) {
+    bytes += filter->held_bytes();
+  }
+  return bytes;
+}
+
+void ResponseFilters::AddStages(const RequestFilters& request, ResponseFilter* translation) {
+  const auto& makers = request.policy().filters;
+  std::vector<Stage>& stages = chain_->stages;
+  stages.reserve(makers.size() + 1);
+  if (translation != nullptr) {
+    stages.push_back({translation});
+  }
+  for (auto maker = makers.rbegin(); maker != makers.rend(); ++maker) {
+    if (std::unique_ptr<ResponseFilter> made = (*maker)->ForAttempt(chain_->status); made != nullptr) {
+      stages.push_back({made.get(), std::move(made)});
+    }
+  }
+  for (Stage& stage : stages) {
+    stage.sees = stage.filter->sees();
+    stage.ended = (stage.sees & ResponseFilter::kEvents) == 0;
+    chain_->sees |= stage.sees;
+  }
+}
+
+void ResponseFilters::OnBytes(std::string_view bytes) const {
+  for (const Stage& stage : chain_->stages) {
+    stage.filter->OnBytes(bytes);
+  }
+}
+
+bool ResponseFilters::Stops(Verdict verdict, steps::Work& work) {
+  Chain& chain = *chain_;
   if (verdict == Verdict::kBlock) {
-    memory::Arena& arena = *context_.arena;  // the filter may reuse its texts before the error is written
-    const llm::ApiError& error = work.error;
-    pending_->rejection = {{error.status, arena.Copy(error.code), arena.Copy(error.message), arena.Copy(error.param)},
-                           work.outcome};
-    return {Filtered::kBlock};
+    chain.blocked = true;
+    chain.rejection = RejectionOf(work);
+  } else if (verdict == Verdict::kAsk) {
+    chain.call = {std::move(*work.question), chain.snapshot, chain.context.now};
+    for (Stage& stage : chain.stages) {
+      stage.kept = std::exchange(stage.input, {});
+    }
   }
-  AURORA_CHECK(work.question != nullptr &&
-               (work.question->server != nullptr || work.question->job != nullptr || work.question->start));
-  pending_->asking = true;
-  return {Filtered::kAsk, {}, work.question};
+  return verdict == Verdict::kBlock || verdict == Verdict::kAsk;
 }
 
-Verdict FilterChain::Reply(int status, std::string_view reply, steps::Work& work) {
-  pending_->asking = false;
-  return At(pending_->filter).OnReply(status, reply, work);
-}
-
-Filtered FilterChain::ReplaceRequest(const steps::Work& work) {
-  if (!work.edits.empty()) {
-    pending().edits = work.edits;
+// Gives events to the first stage from `stage` on that sees them. Behind the last one they are output.
+void ResponseFilters::Forward(size_t stage, std::string_view events) {
+  Chain& chain = *chain_;
+  while (stage < chain.stages.size() && (chain.stages[stage].sees & ResponseFilter::kEvents) == 0) {
+    ++stage;
   }
-  return {Filtered::kReplace, work.text};
+  if (stage < chain.stages.size()) {
+    chain.stages[stage].input = events;
+  } else if (chain.output.data() + chain.output.size() == events.data()) {
+    chain.output = {chain.output.data(), chain.output.size() + events.size()};
+  } else if (!events.empty()) {
+    chain.joined += std::exchange(chain.output, events);
+  }
 }
 
-Filtered FilterChain::BeginRequest(const steps::Request& request) {
-  policy_count_ = static_cast<uint8_t>(list_.size());
-  return ContinueRequest(request);
+// False: the chain stops.
+bool ResponseFilters::TakeEventVerdict(Verdict verdict, steps::Work& work) {
+  if (Stops(verdict, work)) {
+    return false;
+  }
+  Stage& stage = chain_->stages[chain_->current];
+  const std::string_view shown = stage.input.substr(0, chain_->shown);
+  stage.input.remove_prefix(shown.size());
+  stage.holds = verdict == Verdict::kHold;
+  if (!stage.holds) {  // the filter may reuse its text for the next event, which it can see before this one is sent
+    Forward(chain_->current + 1, verdict == Verdict::kPass ? shown : work.arena.Copy(work.text));
+  }
+  return true;
 }
 
-Filtered FilterChain::ContinueRequest(const steps::Request& request) {
-  while (next_ < policy_count_) {
-    const int filter = next_++;
-    if ((At(filter).sees() & Step::kRequest) == 0) {
+// An event passes all later stages before the next one begins, so nothing is half checked when a filter blocks.
+Filtered ResponseFilters::RunEvents(steps::Event parsed) {
+  Chain& chain = *chain_;
+  for (bool runs = !chain.blocked; runs;) {
+    steps::Work work(*chain.context.arena);
+    size_t behind = chain.stages.size();
+    while (behind > 0 && chain.stages[behind - 1].input.empty()) {
+      --behind;
+    }
+    if (behind > 0) {
+      chain.current = behind - 1;
+      const std::string_view input = chain.stages[chain.current].input;
+      if (input.data() != parsed.raw.data() || input.size() != parsed.raw.size()) {
+        parsed = steps::ParseEvent(input.substr(0, llm::SseSplitter().Next(input).bytes), work.arena);
+      }
+      chain.shown = parsed.raw.size();
+      runs = TakeEventVerdict(chain.stages[chain.current].filter->OnEvent(parsed, work), work);
       continue;
     }
-    steps::Work work(*context_.arena, true);
-    const Verdict verdict = At(filter).OnRequest(request, work);
-    if (verdict != Verdict::kPass) {
-      return verdict == Verdict::kReplace ? ReplaceRequest(work) : Stop(filter, verdict, work);
+    const auto open = chain.ends ? std::ranges::find(chain.stages, false, &Stage::ended) : chain.stages.end();
+    if (open == chain.stages.end()) {
+      break;
     }
+    open->ended = true;
+    chain.current = static_cast<size_t>(open - chain.stages.begin());
+    runs = TakeEventVerdict(open->filter->OnEnd(work), work);
   }
-  return {};
+  return TakeOutput();
 }
 
-Filtered FilterChain::OnRequestReply(int status, std::string_view reply, const steps::Request& request) {
-  steps::Work work(*context_.arena);
-  const Verdict verdict = Reply(status, reply, work);
-  if (verdict == Verdict::kPass) {
-    return ContinueRequest(request);
+Filtered ResponseFilters::TakeOutput() {
+  Chain& chain = *chain_;
+  std::string_view output = std::exchange(chain.output, {});
+  if (!chain.joined.empty()) {
+    output = chain.context.arena->Join({std::exchange(chain.joined, {}), output});
   }
-  return verdict == Verdict::kReplace ? ReplaceRequest(work) : Stop(pending_->filter, verdict, work);
+  return {chain.blocked ? Filtered::kBlocked : waiting() ? Filtered::kWaiting : Filtered::kPassed, Approved(output)};
 }
 
-void FilterChain::OnAttempt(const steps::Attempt& attempt, steps::Edits& edits) const {
-  steps::Work work(*context_.arena);
-  for (size_t i = 0; i < list_.size(); ++i) {
-    list_[i].OnAttempt(attempt, edits, work);
-  }
+Filtered ResponseFilters::OnEvent(const steps::Event& event) {
+  chain_->streams = true;
+  Forward(0, event.raw);
+  return RunEvents(event);
 }
 
-// Most events pass unchanged, so they are shown without a copy until a filter does something else.
-Filtered FilterChain::OnEvent(const steps::Event& event, uint8_t wanted) {
-  steps::Work work(*context_.arena);
-  for (int filter = last(); filter >= 0; --filter) {
-    const Verdict verdict = (At(filter).sees() & wanted) == 0 ? Verdict::kPass : At(filter).OnEvent(event, work);
-    if (verdict == Verdict::kAsk) {
-      Hold(event.raw, {});
-      pending_->passed.Clear();
-      pending_->stream_ends = pending_->saw_end = false;
-    }
-    if (Stops(verdict)) {
-      return Stop(filter, verdict, work);
-    }
-    if (verdict == Verdict::kHold) {
-      return {Filtered::kReplace};
-    }
-    if (verdict == Verdict::kReplace) {
-      // The filter may reuse its text for the next event, which it can see before this one is sent.
-      return RunEvents(filter - 1, work.arena.Copy(work.text), false);
-    }
-  }
-  return {};
+Filtered ResponseFilters::OnStreamEnd() {
+  chain_->streams = chain_->ends = true;
+  return RunEvents({});
 }
 
-// Shows complete events to the filters from `filter` down to the first.
-Filtered FilterChain::RunEvents(int filter, std::string_view events, bool ends) {
-  for (; filter >= 0; --filter) {
-    if ((At(filter).sees() & Step::kEvents) == 0) {
-      continue;
-    }
-    pending().passed.Clear();
-    const Filtered filtered = RunFilter(filter, events, ends);
-    if (filtered.kind != Filtered::kReplace) {
-      return filtered;
-    }
-    events = filtered.text;
+Filtered ResponseFilters::OnBody(std::string_view body, memory::SharedBuffer* buffer) {
+  if (!sees(ResponseFilter::kBody)) {
+    return {Filtered::kPassed, Approved(body)};
   }
-  return {Filtered::kReplace, events};
+  chain_->body = {body, nullptr};
+  chain_->buffer = buffer;
+  chain_->current = 0;
+  steps::Work work(*chain_->context.arena, buffer);
+  const Stage& first = chain_->stages.front();
+  const bool shows = (first.sees & ResponseFilter::kBody) != 0;
+  return RunBody(shows ? first.filter->OnBody(chain_->status, body, work) : Verdict::kPass, work);
 }
 
-// Shows events to one filter, and adds those that it lets through to Pending::passed.
-Filtered FilterChain::RunFilter(int filter, std::string_view events, bool ends) {
-  memory::Arena& arena = *context_.arena;
-  llm::SseSplitter splitter;
-  bool end_due = ends;
-  while (!events.empty() || end_due) {
-    const std::string_view raw = events.substr(0, splitter.Next(events).bytes);
-    events.remove_prefix(raw.size());
-    steps::Work work(arena);
-    end_due = end_due && !raw.empty();
-    const Verdict verdict = raw.empty() ? At(filter).OnEnd(work)
-                                        : At(filter).OnEvent(steps::ParseEvent(raw, arena.Allocate(raw.size())), work);
-    if (verdict == Verdict::kAsk) {
-      Hold(arena.Copy(raw), arena.Copy(events));
-      pending_->stream_ends = ends;
-      pending_->saw_end = ends && !end_due;
-      return Stop(filter, verdict, work);
+// Takes the verdict of the current stage, and shows the body to those behind it.
+Filtered ResponseFilters::RunBody(Verdict verdict, steps::Work& work) {
+  Chain& chain = *chain_;
+  while (!Stops(verdict, work)) {
+    AURORA_CHECK(verdict != Verdict::kHold);
+    chain.body.view = verdict == Verdict::kPass ? chain.body.view : work.text;
+    chain.stages[chain.current].ended = true;
+    if (work.is_stream) {
+      Forward(chain.current + 1, chain.body.view);
+      return OnStreamEnd();
     }
-    if (verdict == Verdict::kBlock) {
-      return {Stop(filter, verdict, work).kind, arena.Copy(pending_->passed.view())};
+    if (chain.current + 1 == chain.stages.size()) {
+      return {Filtered::kPassed, Approved(chain.body.view)};
     }
-    pending_->passed.Append(*context_.buffers, OutputOf(verdict, raw, work));
+    const Stage& next = chain.stages[++chain.current];
+    const bool shows = (next.sees & ResponseFilter::kBody) != 0;
+    verdict = shows ? next.filter->OnBody(chain.status, chain.body.view, work) : Verdict::kPass;
   }
-  return {Filtered::kReplace, arena.Copy(pending_->passed.view())};
+  if (waiting()) {
+    chain.body = work.Keep(chain.body.view);
+  }
+  return TakeOutput();
 }
 
-// Keeps the input of a filter while it waits.
-void FilterChain::Hold(std::string_view asked, std::string_view rest) {
-  pending().input.Clear();
-  pending_->input.Append(*context_.buffers, asked);
-  pending_->input.Append(*context_.buffers, rest);
-  pending_->asked_size = asked.size();
+Filtered ResponseFilters::OnReply(int status, std::string_view reply) {
+  Chain& chain = *chain_;
+  chain.call = {};
+  steps::Work work(*chain.context.arena, chain.buffer);
+  const Verdict verdict = chain.stages[chain.current].filter->OnReply(status, reply, work);
+  if (!chain.streams) {
+    return RunBody(verdict, work);
+  }
+  for (Stage& stage : chain.stages) {
+    stage.input = work.arena.Copy(std::exchange(stage.kept, {}));
+  }
+  return TakeEventVerdict(verdict, work) ? RunEvents({}) : TakeOutput();
 }
 
-Filtered FilterChain::OnEventReply(int status, std::string_view reply) {
-  steps::Work work(*context_.arena);
-  const int filter = pending_->filter;
-  const Verdict verdict = Reply(status, reply, work);
-  if (Stops(verdict)) {
-    return Stop(filter, verdict, work);
-  }
-  const std::string_view input = context_.arena->Copy(pending_->input.view());
-  pending_->passed.Append(*context_.buffers, OutputOf(verdict, input.substr(0, pending_->asked_size), work));
-  const bool ends = pending_->stream_ends;
-  const Filtered filtered = RunFilter(filter, input.substr(pending_->asked_size), ends && !pending_->saw_end);
-  return filtered.kind == Filtered::kReplace ? RunEvents(filter - 1, filtered.text, ends) : filtered;
+bool ResponseFilters::withholds() const {
+  return chain_ != nullptr && (waiting() || chain_->blocked || std::ranges::any_of(chain_->stages, &Stage::holds));
 }
 
-Filtered FilterChain::RunResponse(int filter, int status, std::string_view body, bool original) {
-  for (; filter >= 0; --filter) {
-    if ((At(filter).sees() & Step::kAnswer) == 0) {
-      continue;
-    }
-    steps::Work work(*context_.arena, original);
-    const Verdict verdict = At(filter).OnAnswer(status, body, work);
-    if (verdict == Verdict::kAsk) {
-      Hold(original ? std::string_view() : body, {});
-      pending_->original = original ? std::optional(body) : std::nullopt;
-    }
-    if (verdict != Verdict::kPass && verdict != Verdict::kReplace) {
-      return Stop(filter, verdict, work);
-    }
-    body = OutputOf(verdict, body, work);
-    original = original && verdict == Verdict::kPass;
-    if (&At(filter) == translation_.get() && translation_->wrote_stream()) {
-      return RunEvents(filter - 1, body, true);
-    }
+size_t ResponseFilters::CountHeldBytes() const {
+  size_t bytes = 0;
+  for (const Stage& stage : chain_->stages) {
+    bytes += stage.kept.size() + stage.filter->held_bytes();
   }
-  return {Filtered::kReplace, body};
-}
-
-Filtered FilterChain::OnResponseReply(int status, std::string_view reply, int response_status) {
-  steps::Work work(*context_.arena);
-  const int filter = pending_->filter;
-  const Verdict verdict = Reply(status, reply, work);
-  if (verdict != Verdict::kPass && verdict != Verdict::kReplace) {
-    return Stop(filter, verdict, work);
-  }
-  if (verdict == Verdict::kPass && pending_->original.has_value()) {
-    return RunResponse(filter - 1, response_status, *pending_->original, true);
-  }
-  return RunResponse(filter - 1, response_status,
-                     verdict == Verdict::kPass ? context_.arena->Copy(pending_->input.view()) : work.text, false);
+  return bytes;
 }
 
 }  // namespace aurora::exchange

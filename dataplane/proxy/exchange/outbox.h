@@ -6,32 +6,58 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string_view>
+#include <vector>
 
 #include "dataplane/base/memory/pieces.h"
 #include "dataplane/base/types/types.h"
+#include "dataplane/base/types/usage_record.h"
 #include "dataplane/filter/step.h"
+
+namespace aurora::forward {
+class Forward;
+}
+
+namespace aurora::server {
+class AdminForward;
+}
 
 namespace aurora::exchange {
 
 using memory::Pieces;
 
+// The bytes for the client. ClientResponse adds only those that are Approved. The other two relay another process of
+// this gateway, which has approved them.
+class ClientPieces {
+ public:
+  const Pieces& pieces() const { return pieces_; }
+  bool empty() const { return pieces_.empty(); }
+  size_t count() const { return pieces_.count(); }
+  std::string_view operator[](size_t i) const { return pieces_[i]; }
+
+ private:
+  friend struct Outbox;
+  friend class ClientResponse;
+  friend class forward::Forward;
+  friend class server::AdminForward;
+  Pieces pieces_;
+};
+
 struct Outbox {
   const model::Provider* dial = nullptr;  // take a pooled connection or connect; answer with UpstreamReady/Failed.
                                           // Valid as long as the exchange holds its Snapshot.
-  // A step's question to another server; the reply goes to Exchange::Replied. The question is dropped when the exchange
-  // finishes.
-  const steps::Question* ask = nullptr;
-  // Several requests to other servers; Exchange::CallsDone follows the last reply. They replace those that still run.
-  steps::Calls* calls = nullptr;
+  // What a PendingCall shares. Its reply goes to Exchange::Replied, unless it is cancelled first.
+  std::shared_ptr<const steps::CallData> ask;
+  // The usage of attempts that another one follows. They are recorded, but are no requests of a client.
+  std::vector<model::UsageRecord> failed_attempts;
   Pieces upstream;
-  Pieces client;
+  ClientPieces client;
   // The flags stand side by side, so that clearing them takes few instructions. The driver first gives up connections,
   // then writes, then pauses and resumes, then acts on the other fields.
   bool release_upstream = false;  // the connection can be reused: return it to the pool
   bool close_upstream = false;
   bool fresh_connection = false;  // with `dial`: open a new connection, because the pooled one was stale
-  bool drop_calls = false;        // the calls that still run are not needed any more
   bool expect_no_body = false;    // with `upstream`: the request is a HEAD, so its response has no body
   bool pause_client = false;
   bool resume_client = false;
@@ -44,16 +70,17 @@ struct Outbox {
   bool gate_closed = false;
   bool finished = false;    // the exchange is over: record() is final, and the driver may reuse the object
   bool close_client = false;  // after `client` has been written
+  bool reset_client = false;  // with close_client: by a reset, because an orderly close would end the body
 
   void Clear() {
     release_upstream = close_upstream = fresh_connection = expect_no_body = false;
     pause_client = resume_client = pause_upstream = resume_upstream = finished = close_client = false;
-    hand_over = gate_closed = drop_calls = false;
+    hand_over = gate_closed = reset_client = false;
     dial = nullptr;
     ask = nullptr;
-    calls = nullptr;
+    failed_attempts.clear();
     upstream.Clear();
-    client.Clear();
+    client.pieces_.Clear();
   }
 };
 

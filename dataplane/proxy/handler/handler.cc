@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "dataplane/http/headers/cors.h"
 #include "dataplane/http/headers/request_id.h"
 #include "dataplane/proxy/admission/body_memory.h"
 #include "dataplane/proxy/exchange/request/client_request.h"
@@ -17,14 +16,9 @@ void Handler::RequestHead(const http::Head& head, Outbox& out) {
   usage().endpoint = route_.endpoint;
   client_.Open(head);
   heads::ChooseRequestId(head, context_.rng, usage().request_id);
-  if (context_.options.cors != nullptr) {
-    const std::string_view lines = context_.options.cors->LinesFor(head);
-    client_.set_common_headers(lines);
-    if (heads::Cors::IsPreflight(head)) {
-      client_.Send(204, "", "", heads::Cors::PreflightLines(head, lines, *context_.arena), out);
-      Finish(model::Outcome::kSuccess, out);
-      return;
-    }
+  if (context_.options.cors != nullptr && client_.AnswerPreflight(head, true, out)) {
+    Finish(model::Outcome::kSuccess, out);
+    return;
   }
   if (const admission::Rejected rejected = CheckRoute(head, {&route_, "", ""}, *context_.arena)) {
     Reject(*rejected, out);
@@ -166,7 +160,7 @@ void Handler::Finish(model::Outcome outcome, Outbox& out) {
 
 void ContinueIfExpected(const http::Head& head, Outbox& out) {
   if (head.expect_continue && head.minor_version != 0) {
-    out.client.Add(http::kContinue);
+    ClientResponse::Continue(out);
   }
 }
 

@@ -46,7 +46,6 @@ class Handler {
   virtual void ResponseEnd(bool /*reusable*/, Outbox& /*out*/) {}
   // For a handler that asks.
   virtual void Replied(int /*status*/, std::string_view /*body*/, Outbox& /*out*/) {}
-  virtual bool awaits_reply() const { return false; }
 
   virtual void ClientBlocked(Outbox& /*out*/) {}
   virtual void ClientDrained(Outbox& /*out*/) {}
@@ -64,6 +63,7 @@ class Handler {
 
   const model::UsageRecord& record() const { return settlement_.record(); }
   uint32_t key_share() const;
+  memory::BodyLease& lease() { return lease_; }
 
  protected:
   virtual void Begin(const http::Head& head, Outbox& out) = 0;
@@ -84,6 +84,8 @@ class Handler {
   // Sets the memory that the request holds of the budget for bodies in flight.
   admission::Rejected HoldMemory(uint64_t bytes);
   void Wake();
+  // For text that this node has written. That of a server must pass ResponseFilters.
+  static Approved Own(std::string_view text) { return OwnMessage::Of(text); }
   void Finish(model::Outcome outcome, Outbox& out);
 
   Context& context() const { return context_; }

@@ -51,7 +51,7 @@ void Forward::Begin(Arrival arrival, bool greeted, Outbox& out) {
     return;
   }
   if (head_.expect_continue() && !head_.old_client() && !greeted) {
-    out.client.Add(http::kContinue);
+    out.client.pieces_.Add(http::kContinue);
   }
   if (!AwaitMemory(out)) {
     return;

@@ -74,7 +74,7 @@ void Forward::Commit(const http::Head& head, Outbox& out) {
   record_.status = static_cast<uint16_t>(head.status);
   ending_ = NotExecuted(head) ? Ending::kNotExecuted : Ending::kRelayed;
   close_ = close_ || !request_over_;
-  writer_.Relay(head, AskerNow(), Passes, {}, false, *deps_.context.arena, out.client);
+  writer_.Relay(head, AskerNow(), Passes, {}, false, *deps_.context.arena, out.client.pieces_);
   close_ = close_ || !writer_.keeps_connection();
   record_.stream = writer_.events() && writer_.framing() != answer::Framing::kLength;
   if (record_.stream && record_.endpoint == model::Endpoint::kPassthrough) {
@@ -91,7 +91,7 @@ void Forward::Upgrade(const http::Head& head, Outbox& out) {
   for (const http::Header& header : head.all()) {
     http::AppendHeader(head_text_, header.name, header.value);
   }
-  out.client.Add(head_text_ += "\r\n");
+  out.client.pieces_.Add(head_text_ += "\r\n");
 }
 
 void Forward::ResponseBody(std::string_view bytes, Outbox& out) {
@@ -106,14 +106,14 @@ void Forward::ResponseBody(std::string_view bytes, Outbox& out) {
     deadline_ = deps_.context.now + deps_.rules.silence_max;
   }
   if (upgraded()) {
-    out.client.Add(bytes);
+    out.client.pieces_.Add(bytes);
     record_.response_bytes += bytes.size();
     return;
   }
   if (record_.stream) {
     position_.Advance(bytes);
   }
-  record_.response_bytes += writer_.Body(bytes, *deps_.context.arena, out.client);
+  record_.response_bytes += writer_.Body(bytes, *deps_.context.arena, out.client.pieces_);
 }
 
 void Forward::ResponseEnd(bool reusable, Outbox& out) {
@@ -126,7 +126,7 @@ void Forward::ResponseEnd(bool reusable, Outbox& out) {
     Later(Duration::Millis(40), out);
     return;
   }
-  writer_.End(*deps_.context.arena, out.client);
+  writer_.End(*deps_.context.arena, out.client.pieces_);
   if (client_blocked_) {
     out.resume_upstream = true;  // the connection returns to the pool unpaused
   }
@@ -221,7 +221,7 @@ void Forward::Fail(const llm::ApiError& error, std::string_view extra_lines, End
   writer_.AddLines(page_lines_);
   record_.response_bytes +=
       writer_.Own(error.status, "application/json", body.view(), {.own = record_.request_id.view()}, extra_lines,
-                  AskerNow(), *deps_.context.arena, out.client);
+                  AskerNow(), *deps_.context.arena, out.client.pieces_);
   record_.status = static_cast<uint16_t>(error.status);
   kept_.Release();
   lease_.Release();
@@ -240,15 +240,17 @@ void Forward::Fail(const llm::ApiError& error, std::string_view extra_lines, End
 // An incomplete stream ends with an error event. Any other answer is cut off, so that nobody takes it for complete.
 void Forward::Break(const llm::ApiError& error, Outbox& out) {
   out.close_client = true;
-  if (upgraded() || record_.endpoint == model::Endpoint::kMcp) {  // an error of JSON-RPC would need the call's id
-    return;
+  size_t written = 0;
+  if (!upgraded() && record_.endpoint != model::Endpoint::kMcp) {  // an error of JSON-RPC would need the call's id
+    if (position_.at_end()) {
+      writer_.End(*deps_.context.arena, out.client.pieces_);
+      return;
+    }
+    written = writer_.Break(dialect::ErrorEventOf(dialect_), error, position_.inside_event(), *deps_.context.arena,
+                            out.client.pieces_);
   }
-  if (position_.at_end()) {
-    writer_.End(*deps_.context.arena, out.client);
-    return;
-  }
-  record_.response_bytes +=
-      writer_.Break(dialect::ErrorEventOf(dialect_), error, position_.inside_event(), *deps_.context.arena, out.client);
+  record_.response_bytes += written;
+  out.reset_client = written == 0 && writer_.framing() == answer::Framing::kUntilClose;
 }
 
 void Forward::DropUpstream(Outbox& out) {

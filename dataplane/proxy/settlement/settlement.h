@@ -40,6 +40,13 @@ class Settlement {
     started_ = environment_.now;
     record_.started_unix_us = environment_.unix_us;
   }
+  // In place of Begin, for an attempt of `request` that another one follows. It is priced even without a usage row.
+  void BeginAttemptOf(const Settlement& request) {
+    started_ = request.started_;
+    Expect(request.prompt_tokens_, request.output_max_);
+    record_ = request.record_;
+    record_.metered = true;
+  }
   // Attributes the request to its caller. A request without a known key gets no usage row.
   void Attribute(const admission::Caller& caller, bool authenticated);
 

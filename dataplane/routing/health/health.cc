@@ -116,6 +116,19 @@ void Health::Succeeded(const Target& target) {
   Close(models_, target.model);
 }
 
+void Health::Responding(const Target& target) {
+  Close(providers_, target.provider.slot);
+  if (target.model < models_.size() && models_[target.model].open) {
+    Close(models_, target.model);
+  }
+}
+
+void Health::Completed(const Target& target) {
+  if (target.model < models_.size() && !models_[target.model].open) {
+    models_[target.model].failures = 0;
+  }
+}
+
 // Requires: a slot other than kNoSlot.
 Health::Circuit& Health::At(Circuits& circuits, model::Slot slot) {
   if (slot >= circuits.size()) {

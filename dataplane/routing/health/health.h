@@ -45,6 +45,11 @@ class Health {
   BreakerState Breaker(const Target& target, Instant now) const;
   // The target gave an answer that is no failure.
   void Succeeded(const Target& target);
+  // A successful response has begun. That ends a probe, but earlier failures still count until Completed, so that a
+  // model whose responses break off gets its breaker opened too.
+  void Responding(const Target& target);
+  // That response has ended without a failure. A breaker that has opened meanwhile stays open.
+  void Completed(const Target& target);
   // The model gave an error, or no answer in time. Other models of the provider are not affected.
   void AnswerFailed(const Target& target, Instant now);
   // No connection to the provider. That affects all of its models.

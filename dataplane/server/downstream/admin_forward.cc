@@ -54,7 +54,7 @@ void AdminForward::RequestHead(const http::Head& head, exchange::Outbox& out) {
   }
   held_ += "\r\n";
   if (head.expect_continue) {
-    out.client.Add(http::kContinue);
+    out.client.pieces_.Add(http::kContinue);
   }
   dialled_ = true;
   out.dial = &target_;
@@ -139,17 +139,18 @@ void AdminForward::ResponseHead(const http::Head& head, exchange::Outbox& out) {
   status_ = head.status;
   deadline_ = context_.now + kAnswerTimeout;
   close_ = close_ || !request_over_;
-  writer_.Relay(head, AskerNow(), [](const http::Header&) { return true; }, {}, false, *context_.arena, out.client);
+  writer_.Relay(head, AskerNow(), [](const http::Header&) { return true; }, {}, false, *context_.arena,
+                out.client.pieces_);
   close_ = close_ || !writer_.keeps_connection();
 }
 
 void AdminForward::ResponseBody(std::string_view bytes, exchange::Outbox& out) {
   deadline_ = context_.now + kAnswerTimeout;
-  writer_.Body(bytes, *context_.arena, out.client);
+  writer_.Body(bytes, *context_.arena, out.client.pieces_);
 }
 
 void AdminForward::ResponseEnd(bool reusable, exchange::Outbox& out) {
-  writer_.End(*context_.arena, out.client);
+  writer_.End(*context_.arena, out.client.pieces_);
   dialled_ = false;
   (reusable && request_over_ ? out.release_upstream : out.close_upstream) = true;
   out.close_client = close_;
@@ -188,7 +189,7 @@ void AdminForward::Fail(int status, std::string_view code, std::string_view mess
     const size_t bound = llm::ErrorBytesMax(error);
     http::Buffer body(std::span<char>(context_.arena->Allocate(bound), bound));
     dialect::RenderError(model::Dialect::kOpenAi, error, body);
-    writer_.Own(status, "application/json", body.view(), {}, "", AskerNow(), *context_.arena, out.client);
+    writer_.Own(status, "application/json", body.view(), {}, "", AskerNow(), *context_.arena, out.client.pieces_);
   }
   out.close_client = true;
   Finish(out);

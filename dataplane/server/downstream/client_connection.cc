@@ -3,12 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "dataplane/http/headers/cors.h"
 #include "dataplane/http/headers/endpoints.h"
 #include "dataplane/server/upstream/pool.h"
 #include "shared/base/check.h"
-#include "shared/http/encoder.h"
-#include "shared/http/url.h"
 
 namespace aurora::server {
 
@@ -56,12 +53,13 @@ void ClientConnection::OnWireData(std::span<char> bytes) {
 }
 
 void ClientConnection::Process(std::string_view in) {
-  processing_ = true;
   for (bool more = true; more;) {
     if (phase_ == Phase::kFlushing || phase_ == Phase::kLingering || phase_ == Phase::kClosed) {
       break;  // the data is not needed
     }
-    if (phase_ == Phase::kBusy && request_over_) {
+    // Bytes are decoded in the order of their arrival, and a client that takes no responses gets no further ones.
+    if ((phase_ == Phase::kBusy && request_over_) ||
+        (phase_ == Phase::kIdle && (!pipelined_.empty() || wire_.blocked()) && decoder_.idle())) {
       if (!in.empty()) {
         OnBytesAfterRequest(in);
       }
@@ -106,7 +104,6 @@ void ClientConnection::Process(std::string_view in) {
         break;
     }
   }
-  processing_ = false;
 }
 
 void ClientConnection::OnBytesAfterRequest(std::string_view in) {
@@ -149,39 +146,29 @@ Duration ClientConnection::OnTurn() {
   exchange_->RequestEnd(loop_.outbox);
   exchange_->Tick(loop_.outbox);  // if it waits for memory; the end of the request then changes nothing
   Drain();
-  ProcessPipelined();
   return tiny ? std::min(Duration(), kTinyTimeMax - (uv::Loop::Now() - began)) : Duration();
 }
 
 void ClientConnection::ProcessPipelined() {
-  // Not inside Process, which continues by itself.
-  while (!processing_ && phase_ == Phase::kIdle && !pipelined_.empty()) {
-    std::string bytes = std::move(pipelined_);
-    pipelined_.clear();
-    bytes.reserve(bytes.size() + uv::kReadPadding);
-    wire_.Resume();
-    Process(bytes);
-  }
+  std::string bytes = std::exchange(pipelined_, {});
+  bytes.reserve(bytes.size() + uv::kReadPadding);
+  wire_.Resume();
+  AwaitRequest();
+  Process(bytes);
 }
 
 void ClientConnection::OnHead() {
   const http::Head& head = decoder_.head();
   head_begun_ = false;
   method_ = head.method;
-  if (from_peer_) [[unlikely]] {
-    // This port serves only the client API; the exchange knows no other paths.
-  } else if (head.target.size() > 1 && head.target[1] != 'v' && head.target[1] != 'p') {
-    const std::string_view path = http::PathOf(head.target);
-    if (probes::Ops::IsOpsPath(path)) {
-      AnswerLocally(head, path);
+  if (MayBeProbe(head.target) && !from_peer_) [[unlikely]] {  // that port serves only the client API
+    if (const std::optional<LocalReply> reply = ReplyToProbe(loop_, head, close_when_done_)) {
+      Reply(*reply);
       return;
     }
-  } else if (head.target == "/passive") {
-    AnswerLocally(head, head.target);
-    return;
   }
   if (loop_.context.snapshot == nullptr && !PassesOn()) [[unlikely]] {
-    ReplyStarting(head);
+    Reply(ReplyWhileStarting(loop_, head, close_when_done_, from_peer_));
     return;
   }
   if (loop_.options.admin.has_value() && AdminForward::IsAdminPath(head.target) && !from_peer_) [[unlikely]] {
@@ -228,47 +215,13 @@ void ClientConnection::Open(const http::Head& head) {
   handler_ = owner_.MakeHandler(*route, [this] { loop_.Arm(*this, loop_.context.now); });
 }
 
-void ClientConnection::AnswerLocally(const http::Head& head, std::string_view path) {
-  const probes::OpsAnswer answer = loop_.ops.Answer(path, loop_.context.now);
-  loop_.metrics.Local(model::Endpoint::kHealth, head.method, answer.status);
-  Reply(head, answer.status, answer.body);
-}
-
-std::string_view ClientConnection::PageLines(const http::Head& head) const {
-  const heads::Cors* cors = loop_.context.options.cors.get();
-  return cors == nullptr ? std::string_view() : cors->LinesFor(head);
-}
-
-void ClientConnection::ReplyStarting(const http::Head& head) {
-  const std::string_view page = PageLines(head);
-  if (!page.empty() && heads::Cors::IsPreflight(head)) {
-    Reply(head, 200, "", std::string(page).append(heads::Cors::PreflightLines(head, page, *loop_.context.arena)));
-    return;
-  }
-  Reply(head, 503,
-        R"({"error":{"type":"api_error","message":"the gateway is starting: policy is not loaded yet",)"
-        R"("param":null,"code":"starting"}})",
-        std::string(page).append(from_peer_ ? "Retry-After: 1\r\nx-aurora-not-executed: 1\r\n" : "Retry-After: 1\r\n"));
-}
-
-void ClientConnection::Reply(const http::Head& head, int status, std::string_view json, std::string_view lines) {
-  const bool close = !head.keep_alive || loop_.draining || close_when_done_;
-  std::string text;
-  http::AppendStatusLine(text, status);
-  http::AppendHeader(text, "Content-Type", "application/json");
-  http::AppendHeader(text, "Content-Length", json.size());
-  text += lines;
-  text += close ? "Cache-Control: no-store\r\nConnection: close\r\n\r\n"
-                : "Cache-Control: no-store\r\n\r\n";
-  if (head.method != http::Method::kHead) {
-    text += json;
-  }
+void ClientConnection::Reply(const LocalReply& reply) {
   discarded_ = 0;
   phase_ = Phase::kDiscard;
   loop_.Arm(*this, loop_.context.now + loop_.options.head_timeout);
-  if (!wire_.Write(std::string_view(text))) {
+  if (!wire_.Write(std::string_view(reply.text))) {
     Close();
-  } else if (close) {
+  } else if (reply.close) {
     CloseAfterFlush(true);
   }
 }
@@ -336,7 +289,8 @@ void ClientConnection::OnWireDrained() {
   if (phase_ == Phase::kBusy) {
     Step([&](auto& e) { e.ClientDrained(loop_.outbox); });
     Drain();
-    ProcessPipelined();
+  } else if (phase_ == Phase::kIdle && !pipelined_.empty()) {
+    AwaitRequest();
   }
 }
 
@@ -355,9 +309,12 @@ void ClientConnection::OnDeadline() {
       }
       Step([&](auto& e) { e.Tick(loop_.outbox); });
       Drain();
-      ProcessPipelined();
       return;
     case Phase::kIdle:
+      if (!pipelined_.empty() && !wire_.blocked()) {
+        ProcessPipelined();
+        return;
+      }
       if (head_begun_ && !decoder_.idle()) {
         loop_.metrics.connection_errors[static_cast<size_t>(loop::ConnectionError::kHeaderTimeout)].Add();
         exchange_ = loop_.TakeExchange();
@@ -394,7 +351,6 @@ void ClientConnection::PolicyChanged() {
       forward_->PolicyChanged(loop_.outbox);
     }
     Drain();
-    ProcessPipelined();
   }
 }
 
@@ -402,7 +358,7 @@ void ClientConnection::CloseWhenDone(Duration idle) {
   close_when_done_ = true;
   last_idle_ = from_peer_ ? Duration() : idle;  // other nodes keep spare connections, which would delay every end
   if (phase_ == Phase::kIdle) {
-    loop_.Arm(*this, loop_.context.now + last_idle_);
+    AwaitRequest();
   } else if (phase_ == Phase::kBusy) {
     Step([](auto& e) { e.CloseAfterResponse(); });
   }

@@ -1,8 +1,8 @@
 // ClientConnection: one client with its requests, one after another: bytes -> Decoder -> Exchange -> Outbox -> bytes.
-// Thread: the loop's.
-// Memory: the object, its stream and, while a request runs, an Exchange. Pipelined bytes are stored only if there are
-// any (at most kPipelinedMax, then reading stops). Lifetime: owned by the Worker; Gone() destroys it after the
-// callbacks of the iteration.
+// Thread: the loop's. Memory: the object, its stream and, while a request runs, an Exchange. Pipelined bytes are stored
+// only if there are any (at most kPipelinedMax, then reading stops). They wait for the running request and for a client
+// that is blocked.
+// Lifetime: owned by the Worker; Gone() destroys it after the callbacks of the iteration.
 // Always: there is one exchange at a time, and the loop's Outbox is carried out before any callback returns. A request
 // that this node may not serve runs as a Forward (client_failover.cc). A request changes between Exchange and Forward
 // only while nothing of it was executed. MCP messages and WebSocket sessions run as a Handler instead of an Exchange.
@@ -19,8 +19,8 @@
 #include "dataplane/server/loop/state.h"
 #include "dataplane/server/loop/wire.h"
 #include "dataplane/server/downstream/admin_forward.h"
-#include "dataplane/server/downstream/side_call.h"
-#include "dataplane/server/downstream/side_calls.h"
+#include "dataplane/server/downstream/local_reply.h"
+#include "dataplane/server/downstream/running_call.h"
 #include "dataplane/server/upstream/connection.h"
 
 namespace aurora::server {
@@ -116,7 +116,6 @@ class ClientConnection final : private loop::WireObserver,
   bool TakeTurn();
   void PaceReading();
   uint32_t key_share() const { return exchange_ != nullptr ? exchange_->key_share() : handler_->key_share(); }
-  bool awaits_reply() const { return exchange_ != nullptr ? exchange_->awaits_reply() : handler_->awaits_reply(); }
   void Open(const http::Head& head);
   void OnBytesAfterRequest(std::string_view in);
   bool MayServe(const http::Head& head);
@@ -128,13 +127,8 @@ class ClientConnection final : private loop::WireObserver,
   void HandOverToPeer();
   void ServeAfterAll();
   void LookAtGate();
-  forward::Forward::Deps ForwardDeps();
   forward::Arrival DecideClosed() const;
-  void AnswerLocally(const http::Head& head, std::string_view path);
-  // The header lines that let the caller's web page read an answer of this node.
-  std::string_view PageLines(const http::Head& head) const;
-  void ReplyStarting(const http::Head& head);
-  void Reply(const http::Head& head, int status, std::string_view json, std::string_view lines = {});
+  void Reply(const LocalReply& reply);
   void OnFramingError(const http::Error& error);
   void DrainIfLong();
   void Drain();
@@ -146,13 +140,12 @@ class ClientConnection final : private loop::WireObserver,
   };
   Delivery Deliver();
   void Dial(const model::Provider& provider, bool fresh);
-  void Ask(const steps::Question& question);
-  void RunCalls(steps::Calls* calls);
+  void Ask(std::shared_ptr<const steps::CallData> call);
   void FinishExchange(bool close);
   void Report(const model::UsageRecord& record);
-  void ReleaseExchange();
-  void ReleaseHandler();
+  void ReleaseCallAndMemory(memory::BodyLease& lease);
   void NextRequest();
+  void AwaitRequest();
   void CloseAfterFlush(bool linger);
   void FlushDone();
   void Close();
@@ -164,8 +157,7 @@ class ClientConnection final : private loop::WireObserver,
   std::unique_ptr<exchange::Exchange> exchange_;
   std::unique_ptr<exchange::Handler> handler_;
   std::unique_ptr<AdminForward> admin_;
-  std::unique_ptr<SideCall> side_call_;  // while a step of exchange_ waits for a reply
-  std::unique_ptr<SideCalls> side_calls_;  // while exchange_ waits for several
+  std::unique_ptr<RunningCall> call_;  // while the request waits for a reply
   std::unique_ptr<forward::Forward> forward_;
   forward::SavedHead saved_;      // head of an admitted request; active_passive only
   std::string_view page_lines_;   // of its caller; active_passive only
@@ -185,8 +177,7 @@ class ClientConnection final : private loop::WireObserver,
   bool head_begun_ = false;    // the head timeout is running
   bool client_blocked_ = false;
   bool upstream_blocked_ = false;
-  bool processing_ = false;  // Process is on the stack
-  bool asking_ = false;      // Ask or RunCalls is running; its caller drains the outbox
+  bool asking_ = false;  // Ask is running; its caller drains the outbox
   bool close_when_done_ = false;
   bool websocket_ = false;  // the request is a handshake, so the bytes after it are no further request
   bool linger_ = false;

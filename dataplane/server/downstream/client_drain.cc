@@ -20,12 +20,14 @@ void ClientConnection::Drain() {
     }
     const bool hand_over = out.hand_over;
     const model::Provider* dial = out.dial;
-    const steps::Question* ask = out.ask;
-    steps::Calls* calls = out.calls;
-    const bool drop_calls = out.drop_calls;
+    std::shared_ptr<const steps::CallData> ask = std::move(out.ask);
     const bool fresh = out.fresh_connection;
     const bool finished = out.finished;
     const bool close = out.close_client;
+    for (const model::UsageRecord& record : out.failed_attempts) {
+      loop_.metrics.CountAttempt(record);
+      loop_.Record(record);
+    }
     const Delivery delivery = Deliver();
     out.Clear();
     loop_.arena.Reset();
@@ -33,10 +35,8 @@ void ClientConnection::Drain() {
       FinishExchange(close || delivery.client_lost);
       return;
     }
-    // A call that outlives its question could send memory that now belongs to another request. A job stays until the
-    // exchange is released, because it borrows from it.
-    if (side_call_ != nullptr && !side_call_->has_job() && !awaits_reply()) [[unlikely]] {
-      side_call_.reset();
+    if (call_ != nullptr && call_->cancelled()) [[unlikely]] {
+      call_.reset();
     }
     again = delivery.client_lost || delivery.upstream_lost || delivery.client_blocked ||
             delivery.upstream_blocked || dial != nullptr;
@@ -66,12 +66,8 @@ void ClientConnection::Drain() {
     if (delivery.upstream_blocked) {
       Step([&](auto& e) { e.UpstreamBlocked(out); });
     }
-    if (ask != nullptr) [[unlikely]] {
-      Ask(*ask);
-      again = true;
-    }
-    if (calls != nullptr || drop_calls) [[unlikely]] {
-      RunCalls(calls);
+    if (ask != nullptr && !ask->cancelled) [[unlikely]] {
+      Ask(std::move(ask));
       again = true;
     }
     if (dial != nullptr) {
@@ -105,7 +101,10 @@ ClientConnection::Delivery ClientConnection::Deliver() {
     delivery.upstream_lost = !upstream_->Write(out.upstream);
   }
   if (!out.client.empty()) {
-    delivery.client_lost = !wire_.Write(out.client);
+    delivery.client_lost = !wire_.Write(out.client.pieces());
+  }
+  if (out.reset_client) [[unlikely]] {
+    wire_.Abort();
   }
   if (out.pause_client) {
     wire_.Pause();
@@ -148,45 +147,24 @@ void ClientConnection::Dial(const model::Provider& provider, bool fresh) {
   }
 }
 
-void ClientConnection::Ask(const steps::Question& question) {
-  large_ = large_ || (question.job != nullptr && exchange_ != nullptr && exchange_->lease().bytes() > kLargeBytes);
-  side_call_ = std::make_unique<SideCall>(loop_, question, key_share(), [this](int status, std::string_view body) {
-    loop_.loop.Retire(std::move(side_call_));  // it is on the stack
+void ClientConnection::Ask(std::shared_ptr<const steps::CallData> call) {
+  large_ = large_ || (call->job != nullptr && exchange_ != nullptr && exchange_->lease().bytes() > kLargeBytes);
+  call_ = std::make_unique<RunningCall>(loop_, std::move(call), key_share(), [this](int status, std::string_view body) {
+    loop_.loop.Retire(std::move(call_));  // it is on the stack
     exchange_ != nullptr ? exchange_->Replied(status, body, loop_.outbox)
                          : handler_->Replied(status, body, loop_.outbox);
     if (!asking_) {
       Drain();
-      ProcessPipelined();
     }
   });
   asking_ = true;
-  side_call_->Start();
-  asking_ = false;
-}
-
-// Null: those that still run are dropped.
-void ClientConnection::RunCalls(steps::Calls* calls) {
-  side_calls_.reset();
-  if (calls == nullptr) {
-    return;
-  }
-  side_calls_ = std::make_unique<SideCalls>(loop_, *calls, key_share(), [this] {
-    loop_.loop.Retire(std::move(side_calls_));  // it is on the stack
-    exchange_->CallsDone(loop_.outbox);
-    if (!asking_) {
-      Drain();
-      ProcessPipelined();
-    }
-  });
-  asking_ = true;
-  side_calls_->Start();
+  call_->Start();
   asking_ = false;
 }
 
 void ClientConnection::OnUpstreamReady() {
   Step([&](auto& e) { e.UpstreamReady(false, loop_.outbox); });
   Drain();
-  ProcessPipelined();
 }
 
 void ClientConnection::OnUpstreamFailed(UpstreamFailure failure, std::string_view detail) {
@@ -194,7 +172,6 @@ void ClientConnection::OnUpstreamFailed(UpstreamFailure failure, std::string_vie
   last_failure_ = static_cast<uint8_t>(failure);
   Step([&](auto& e) { e.UpstreamFailed(failure, detail, loop_.outbox); });
   Drain();
-  ProcessPipelined();
 }
 
 void ClientConnection::OnUpstreamHead(const http::Head& head) {
@@ -216,14 +193,12 @@ void ClientConnection::OnUpstreamEnd(bool reusable) {
 
 void ClientConnection::OnUpstreamBatch() {
   Drain();
-  ProcessPipelined();
 }
 
 void ClientConnection::OnUpstreamDrained() {
   upstream_blocked_ = false;
   Step([&](auto& e) { e.UpstreamDrained(loop_.outbox); });
   Drain();
-  ProcessPipelined();
 }
 
 }  // namespace aurora::server

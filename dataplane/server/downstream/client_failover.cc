@@ -11,10 +11,14 @@ namespace aurora::server {
 
 using forward::Arrival;
 
-forward::Forward::Deps ClientConnection::ForwardDeps() {
-  loop::LoopFailover& failover = *loop_.failover;
-  return {loop_.context, failover.serving(), failover.rules(), failover.budget(), failover.metrics()};
+namespace {
+
+forward::Forward::Deps ForwardDeps(loop::LoopState& loop) {
+  loop::LoopFailover& failover = *loop.failover;
+  return {loop.context, failover.serving(), failover.rules(), failover.budget(), failover.metrics()};
 }
+
+}  // namespace
 
 Arrival ClientConnection::DecideClosed() const {
   const loop::LoopFailover& failover = *loop_.failover;
@@ -27,7 +31,7 @@ Arrival ClientConnection::DecideClosed() const {
 // True: an exchange takes the request, to serve it or to refuse it as any node would. False: forward_ has taken it.
 bool ClientConnection::MayServe(const http::Head& head) {
   loop::LoopFailover& failover = *loop_.failover;
-  page_lines_ = PageLines(head);
+  page_lines_ = PageLines(loop_, head);
   const exchange::GateLook look = failover.Look();
   const bool open = look.open && (!from_peer_ || loop_.context.admission == exchange::Admission::kOpen);
   if (open) {
@@ -51,7 +55,7 @@ bool ClientConnection::MayServe(const http::Head& head) {
   model::FixedString<64> id;
   heads::ChooseRequestId(head, loop_.context.rng, id);
   saved_.Save(head);
-  forward_ = std::make_unique<forward::Forward>(ForwardDeps(), std::move(saved_), caller, id.view());
+  forward_ = std::make_unique<forward::Forward>(ForwardDeps(loop_), std::move(saved_), caller, id.view());
   return false;
 }
 
@@ -84,7 +88,8 @@ void ClientConnection::HandOverToPeer() {
   caller.endpoint = record.endpoint;
   caller.page_lines = page_lines_;
   arrival_ = DecideClosed();
-  forward_ = std::make_unique<forward::Forward>(ForwardDeps(), std::move(saved_), caller, record.request_id.view());
+  forward_ =
+      std::make_unique<forward::Forward>(ForwardDeps(loop_), std::move(saved_), caller, record.request_id.view());
   refused->lease().Release();
   large_ = false;
   forward_->Begin(arrival_, true, loop_.outbox);
@@ -135,7 +140,6 @@ void ClientConnection::RoleChanged() {
   if (phase_ == Phase::kBusy && forward_ != nullptr) {
     forward_->RoleChanged(loop_.outbox);
     Drain();
-    ProcessPipelined();
   }
 }
 
@@ -143,7 +147,6 @@ void ClientConnection::PeerFrozen(uint64_t peer_id) {
   if (Awaits(peer_id)) {
     forward_->PeerFrozen(peer_id, loop_.outbox);
     Drain();
-    ProcessPipelined();
   }
 }
 

@@ -11,7 +11,6 @@ void ClientConnection::FinishExchange(bool close) {
     loop_.pool->Close(*std::exchange(upstream_, nullptr));
   }
   loop::Turns::Leave(*this);
-  side_calls_.reset();
   if (admin_ != nullptr) {
     model::UsageRecord record;
     record.endpoint = model::Endpoint::kAdmin;
@@ -27,10 +26,17 @@ void ClientConnection::FinishExchange(bool close) {
     forward_.reset();
   } else if (handler_ != nullptr) {
     Report(handler_->record());
-    ReleaseHandler();
+    ReleaseCallAndMemory(handler_->lease());
+    handler_.reset();
   } else {
     Report(exchange_->record());
-    ReleaseExchange();
+    if (std::exchange(large_, false)) [[unlikely]] {
+      loop_.ChargeStall([this] { return key_share(); });
+    }
+    if (call_ != nullptr || wire_.blocked()) [[unlikely]] {
+      ReleaseCallAndMemory(exchange_->lease());
+    }
+    loop_.GiveExchange(std::move(exchange_));
   }
   if (!wire_.open()) {
     Close();
@@ -55,37 +61,18 @@ inline void ClientConnection::Report(const model::UsageRecord& record) {
   loop_.Record(record);
 }
 
-void ClientConnection::ReleaseHandler() {
-  if (side_call_ != nullptr && side_call_->has_job()) {
-    side_call_->CancelJob([borrowed = std::move(handler_)] {});
+// What a job still reads, and what the client has not taken yet, stays counted.
+void ClientConnection::ReleaseCallAndMemory(memory::BodyLease& lease) {
+  if (call_ != nullptr) {
+    call_->KeepUntilJobEnds(lease);
+    call_.reset();
   }
-  side_call_.reset();
   if (wire_.blocked()) {
     unsent_ = std::make_unique<memory::BodyLease>();
-    unsent_->Open(loop_.context.bodies, handler_ == nullptr ? 0 : key_share());
+    unsent_->MoveFrom(lease);
+    unsent_->Open(loop_.context.bodies, key_share());
     (void)unsent_->Resize(wire_.queued_bytes());
   }
-  handler_.reset();
-}
-
-void ClientConnection::ReleaseExchange() {
-  if (std::exchange(large_, false)) [[unlikely]] {
-    loop_.ChargeStall([this] { return key_share(); });
-  }
-  if (side_call_ != nullptr && side_call_->has_job()) [[unlikely]] {
-    // The job borrows from the exchange, whose memory also stays counted until then.
-    side_call_->CancelJob(
-        [&loop = loop_, used = std::move(exchange_)]() mutable { loop.GiveExchange(std::move(used)); });
-    side_call_.reset();
-    return;
-  }
-  side_call_.reset();
-  if (wire_.blocked() && exchange_->lease().bytes() > 0) [[unlikely]] {
-    unsent_ = std::make_unique<memory::BodyLease>();
-    unsent_->MoveFrom(exchange_->lease());
-    (void)unsent_->Resize(wire_.queued_bytes());
-  }
-  loop_.GiveExchange(std::move(exchange_));
 }
 
 void ClientConnection::NextRequest() {
@@ -93,8 +80,16 @@ void ClientConnection::NextRequest() {
   request_over_ = false;
   phase_ = Phase::kIdle;
   head_begun_ = false;
-  wire_.Resume();
-  loop_.Arm(*this, loop_.context.now + (close_when_done_ ? last_idle_ : loop_.options.idle_timeout));
+  if (pipelined_.size() < kPipelinedMax) {
+    wire_.Resume();
+  }
+  AwaitRequest();
+}
+
+// The timer starts a pipelined request, so it does not matter in which callback the previous one has ended.
+void ClientConnection::AwaitRequest() {
+  const Duration idle = close_when_done_ ? last_idle_ : loop_.options.idle_timeout;
+  loop_.Arm(*this, loop_.context.now + (pipelined_.empty() || wire_.blocked() ? idle : Duration()));
 }
 
 void ClientConnection::CloseAfterFlush(bool linger) {

@@ -35,7 +35,7 @@ class CoreSharing {
 SideCall::SideCall(loop::LoopState& loop, const steps::Question& question, uint32_t key, Done done)
     : loop_(loop),
       call_{.server = question.server, .request = question.request, .answer_bytes_max = kAnswerBytesMax},
-      work_(question.job),
+      work_(question.job.get()),
       start_(question.start),
       key_(key),
       done_(std::move(done)),
@@ -45,9 +45,7 @@ SideCall::SideCall(loop::LoopState& loop, const steps::Call& call, memory::BodyL
     : loop_(loop), call_(call), lease_(&lease), done_(std::move(done)), keeps_head_(true) {}
 
 SideCall::~SideCall() {
-  if (job_ != 0) {
-    CancelJob(nullptr);
-  }
+  AURORA_CHECK(!has_job());
   if (upstream_ != nullptr) {
     loop_.pool->Close(*upstream_);
   }

@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-#include "dataplane/filter/step.h"
+#include "dataplane/filter/call.h"
 #include "dataplane/server/upstream/connection.h"
 #include "shared/http/kept_head.h"
 
@@ -23,7 +23,7 @@ class SideCall final : private upstream::UpstreamUser {
   using Done = std::function<void(int status, std::string_view body)>;
   static constexpr size_t kAnswerBytesMax = size_t{1} << 20;
 
-  // `key`: admission::ShareOf; the jobs of different keys take turns.
+  // `key`: admission::ShareOf; the jobs of different keys take turns. The question must outlive its job (CancelJob).
   SideCall(loop::LoopState& loop, const steps::Question& question, uint32_t key, Done done);
   // Also keeps the response headers. `lease` grows with the response, and must outlive the call's reading.
   SideCall(loop::LoopState& loop, const steps::Call& call, memory::BodyLease& lease, Done done);
@@ -31,7 +31,7 @@ class SideCall final : private upstream::UpstreamUser {
   // The server may have to be connected to first, or cannot be.
   void Start();
   bool has_job() const { return job_ != 0; }
-  // Requires has_job(). `ended` runs when the job no longer uses what it has borrowed, perhaps inside this call.
+  // Requires has_job(). `ended` runs when the job no longer uses the question, perhaps inside this call.
   void CancelJob(uv::SideThread::Job ended);
 
   const http::Head* head() const { return head_ == nullptr ? nullptr : &head_->head(); }
@@ -52,7 +52,7 @@ class SideCall final : private upstream::UpstreamUser {
 
   loop::LoopState& loop_;
   const steps::Call call_;
-  const std::shared_ptr<steps::Job> work_;  // instead of a request
+  steps::Job* const work_ = nullptr;  // instead of a request
   const decltype(steps::Question::start) start_;  // instead of both
   std::shared_ptr<SideCall*> self_;               // lets a late reply to `start_` find out that the call is gone
   const uint32_t key_ = 0;

@@ -155,9 +155,12 @@ void LoopMetrics::Finish(model::Endpoint begun, http::Method method,
   if (record.cached != model::Cached::kNot) [[unlikely]] {
     cached[static_cast<size_t>(record.cached)].Add();
   }
-  if (record.attempts == 0) {
-    return;
+  if (record.attempts > 0) {
+    CountAttempt(record);
   }
+}
+
+void LoopMetrics::CountAttempt(const model::UsageRecord& record) {
   ModelMetrics& m = ModelOf(record);
   m.requests[static_cast<size_t>(record.endpoint) * kOutcomes + static_cast<size_t>(record.outcome)]
       .Add();

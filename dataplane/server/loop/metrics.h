@@ -92,6 +92,8 @@ class LoopMetrics {
   void Begin(model::Endpoint endpoint) { routes_[static_cast<size_t>(endpoint)].in_flight.Add(1); }
   // Counts a finished exchange. `begun`: the endpoint passed to Begin.
   void Finish(model::Endpoint begun, http::Method method, const model::UsageRecord& record);
+  // The part of Finish that concerns the provider. Alone, it counts an attempt that another one has followed.
+  void CountAttempt(const model::UsageRecord& record);
   // Counts an answer that the driver gave itself (health, admin).
   void Local(model::Endpoint endpoint, http::Method method, int status);
   // Exchanges running now. Any thread.

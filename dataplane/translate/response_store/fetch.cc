@@ -33,7 +33,7 @@ void Fetch::Advance(std::string_view previous) {
   }
 }
 
-const steps::Question* Fetch::Next(Instant now) {
+std::optional<steps::Question> Fetch::Next(Instant now) {
   while (!wanted_.empty()) {
     const std::optional<std::string> previous = store_.Previous(owner_, wanted_.back().id, now);
     if (!previous.has_value()) {
@@ -43,18 +43,19 @@ const steps::Question* Fetch::Next(Instant now) {
     Advance(*previous);
   }
   if (wanted_.empty()) {
-    return nullptr;
+    return std::nullopt;
   }
   reply_ = std::make_shared<Reply>();
-  question_.start = [&peers = peers_, wanted = wanted_.back(), owner = std::string(owner_), offset = pages_.size(),
-                     reply = reply_](const std::function<void(int)>& done) {
+  steps::Question question;
+  question.start = [&peers = peers_, wanted = wanted_.back(), owner = std::string(owner_), offset = pages_.size(),
+                    reply = reply_](const std::function<void(int)>& done) {
     peers.ReadPage(wanted.node_tag, owner, wanted.id, offset,
                    [reply, done](Peers::Result result, std::string_view page) {
                      *reply = {result, std::string(page)};
                      done(200);
                    });
   };
-  return &question_;
+  return question;
 }
 
 void Fetch::OnReply(Instant now) {

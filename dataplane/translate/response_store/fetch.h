@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -23,8 +24,8 @@ class Fetch {
 
   // `conversation`: the turns before it are needed too. The node that has a response has those as well.
   void Want(std::string_view id, bool conversation);
-  // The question for the next page. Null: nothing more can be fetched.
-  const steps::Question* Next(Instant now);
+  // The question for the next page. Empty: nothing more can be fetched.
+  std::optional<steps::Question> Next(Instant now);
   // Call it when that question was answered or has timed out.
   void OnReply(Instant now);
   // With the copy that is made when the next page is appended.
@@ -53,8 +54,7 @@ class Fetch {
   std::set<std::string, std::less<>> seen_;  // ids that were wanted
   std::string pages_;                        // of the next one
   std::shared_ptr<Reply> reply_;             // shared with the callback
-  steps::Question question_;
-  size_t turns_ = 0;  // of the conversation
+  size_t turns_ = 0;                         // of the conversation
   bool unavailable_ = false;
 };
 

@@ -99,9 +99,9 @@ Verdict KeepStep::OnRequest(const steps::Request& request, steps::Work& work) {
   }
   if (peers_ != nullptr) {
     BeginFetch(tree.root());
-    if (Fetches(work)) {
-      body_ = request.body;
-      return Verdict::kAsk;
+    if (std::optional<steps::Question> next = fetch_->Next(now_)) {
+      body_ = work.Keep(request.body);
+      return work.Ask(std::move(*next));
     }
     fetch_.reset();
   }
@@ -120,16 +120,12 @@ void KeepStep::BeginFetch(Json root) {
   }
 }
 
-bool KeepStep::Fetches(steps::Work& work) {
-  work.question = fetch_->Next(now_);
-  return work.question != nullptr;
-}
-
 Verdict KeepStep::OnReply(int /*status*/, std::string_view /*body*/, steps::Work& work) {
   fetch_->OnReply(now_);
-  if (Fetches(work)) {
-    return Verdict::kAsk;
+  if (std::optional<steps::Question> next = fetch_->Next(now_)) {
+    return work.Ask(std::move(*next));
   }
+  const memory::SharedBytes request = std::move(body_);
   if (std::exchange(fetch_, nullptr)->unavailable()) {
     work.error = {503, "previous_response_unavailable",
                   "The node that stores the earlier response cannot be reached. Try again, or send the whole "
@@ -138,7 +134,7 @@ Verdict KeepStep::OnReply(int /*status*/, std::string_view /*body*/, steps::Work
     return Verdict::kBlock;
   }
   JsonTree tree;
-  tree.Parse(body_);
+  tree.Parse(request.view);
   return Expand(tree.root(), work);
 }
 
@@ -191,7 +187,7 @@ Verdict KeepStep::Expand(Json root, steps::Work& work) {
 }
 
 // `text` holds the JSON object `response` of a translated answer, which may be complete.
-Verdict KeepStep::KeepAnswer(std::string_view text, std::string_view response, steps::Work& work) {
+Verdict KeepStep::KeepAnswer(std::string_view text, std::string_view response, steps::Work& work) const {
   const size_t at = text.find(kNotKept);
   JsonTree tree;
   if (at == std::string_view::npos || !tree.Parse(response)) {
@@ -216,21 +212,35 @@ Verdict KeepStep::KeepAnswer(std::string_view text, std::string_view response, s
   return Verdict::kReplace;
 }
 
-Verdict KeepStep::OnEvent(const steps::Event& event, steps::Work& work) {
-  // Only the first two events and the last one hold the whole response. Within a text the quotes would be escaped.
-  const std::string begin = R"("response":{"id":")" + std::string(kOwnResponse);
-  return keeps_ && event.data.find(begin) != std::string_view::npos ? KeepAnswer(event.raw, event.data, work)
-                                                                    : Verdict::kPass;
-}
+class KeepStep::Keeper final : public steps::ResponseFilter {
+ public:
+  explicit Keeper(const KeepStep& request) : request_(request) {}
 
-Verdict KeepStep::OnAnswer(int status, std::string_view body, steps::Work& work) {
-  const std::string begin = R"({"id":")" + std::string(kOwnResponse);
-  return keeps_ && status == 200 && body.starts_with(begin) ? KeepAnswer(body, body, work) : Verdict::kPass;
+  uint8_t sees() const override { return kEvents | kBody; }
+  // Only the first two events and the last one hold the whole response. Within a text the quotes would be escaped.
+  Verdict OnEvent(const steps::Event& event, steps::Work& work) override {
+    const std::string begin = R"("response":{"id":")" + std::string(kOwnResponse);
+    return request_.keeps_ && event.data.find(begin) != std::string_view::npos
+               ? request_.KeepAnswer(event.raw, event.data, work)
+               : Verdict::kPass;
+  }
+  Verdict OnBody(int status, std::string_view body, steps::Work& work) override {
+    const std::string begin = R"({"id":")" + std::string(kOwnResponse);
+    return request_.keeps_ && status == 200 && body.starts_with(begin) ? request_.KeepAnswer(body, body, work)
+                                                                       : Verdict::kPass;
+  }
+
+ private:
+  const KeepStep& request_;
+};
+
+std::unique_ptr<steps::ResponseFilter> KeepStep::ForAttempt(int /*status*/) const {
+  return std::make_unique<Keeper>(*this);
 }
 
 void Source::StepsFor(const steps::Request& request, const model::Snapshot& snapshot, steps::StepList& steps) {
   if (request.route->response_store == routes::ResponseStore::kUsed && !request.body.empty()) {
-    steps.Add(*new KeepStep(store_, peers_, now_, request.key->id));  // deletes itself in LetGo
+    steps.Add<KeepStep>(store_, peers_, now_, request.key->id);
   }
   if (next_ != nullptr) {
     next_->StepsFor(request, snapshot, steps);

@@ -1,7 +1,7 @@
 // KeepStep: lets clients of the Responses API continue a translated answer by its id. It writes the conversation into
 // the request that names one, so any provider can serve it, and keeps the answer for the next request.
 // Answers of providers that have the Responses API themselves are kept there. Their ids pass unchanged.
-// Thread: one loop. Lifetime: the step deletes itself. Memory: the items of its request until the answer ends.
+// Thread: one loop. Memory: the items of its request until the answer ends.
 // Errors: an id of this gateway's that neither this node nor the one that made it has is refused by name, because the
 // model would miss the conversation.
 #pragma once
@@ -17,38 +17,34 @@
 
 namespace aurora::responses {
 
-class KeepStep final : public steps::Step {
+class KeepStep final : public steps::RequestFilter {
  public:
   // `now` is the loop's time, and outlives the step. `peers`: null without a cluster.
   KeepStep(Store& store, Peers* peers, const Instant& now, std::string_view owner)
       : store_(store), peers_(peers), now_(now), owner_(owner) {}
 
-  uint8_t sees() const override { return kRequest | kEvents | kAnswer; }
   steps::Verdict OnRequest(const steps::Request& request, steps::Work& work) override;
   steps::Verdict OnReply(int status, std::string_view body, steps::Work& work) override;
-  steps::Verdict OnEvent(const steps::Event& event, steps::Work& work) override;
-  steps::Verdict OnAnswer(int status, std::string_view body, steps::Work& work) override;
+  std::unique_ptr<steps::ResponseFilter> ForAttempt(int status) const override;
   size_t held_bytes() const override { return input_.size() + (fetch_ == nullptr ? 0 : fetch_->held_bytes()); }
-  void LetGo() override { delete this; }
 
  private:
+  class Keeper;
   enum class Input : uint8_t { kUnchanged, kExpanded, kTooLarge };
   void BeginFetch(dialect::Json root);
-  // True: `work` has the next question of the fetch.
-  bool Fetches(steps::Work& work);
   steps::Verdict Expand(dialect::Json root, steps::Work& work);
   Input ReadInput(dialect::Json input);
-  steps::Verdict KeepAnswer(std::string_view text, std::string_view response, steps::Work& work);
+  steps::Verdict KeepAnswer(std::string_view text, std::string_view response, steps::Work& work) const;
 
   Store& store_;
   Peers* const peers_;
   const Instant& now_;
   const std::string owner_;
   std::unique_ptr<Fetch> fetch_;
-  std::string_view body_;  // the request, while it waits for the fetch
-  std::string previous_;   // the response that the request continues
-  std::string input_;      // the request's own items
-  bool keeps_ = false;     // the client has not declined it
+  memory::SharedBytes body_;  // the request, while it waits for the fetch
+  std::string previous_;      // the response that the request continues
+  std::string input_;         // the request's own items
+  bool keeps_ = false;        // the client has not declined it
 };
 
 // Adds the step to requests for the Responses API. Thread: one loop.

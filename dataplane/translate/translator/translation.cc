@@ -265,13 +265,13 @@ steps::Verdict Translation::OnEnd(steps::Work& work) {
   return Take(answer_->End(*workspace_, text_), work);
 }
 
-steps::Verdict Translation::OnAnswer(int status, std::string_view body, steps::Work& work) {
+steps::Verdict Translation::OnBody(int status, std::string_view body, steps::Work& work) {
   text_.clear();
   workspace_->Reset();
   status_ = counts_       ? dialect::TranslateCountAnswer(*workspace_, client_, count_, status, body, text_)
             : embeddings_ ? dialect::TranslateEmbeddingsAnswer(*workspace_, client_, plan_, model_, status, body, text_)
                           : answer_->ReadWhole(*workspace_, status, body, text_);
-  wrote_stream_ = status_ < 300 && answer_.has_value() && answer_->streams();
+  work.is_stream = status_ < 300 && answer_.has_value() && answer_->streams();
   if (array_ && status_ < 300) {
     text_.insert(0, 1, '[');
     text_ += ']';

@@ -1,5 +1,5 @@
 // Translation: carries one attempt of a request to a provider that speaks another protocol than the client, and carries
-// the answer back. It is the last step of its exchange, so the policy's steps see the client's protocol on both ways.
+// the answer back. It is the first to see the response, so the policy's filters see the client's protocol on both ways.
 // Thread: one loop. Pure. Memory: one object for each translated attempt; relayed requests have none.
 // Errors: refusal() says why this provider cannot serve the request; another one may.
 // Always: a stream that breaks off ends with an error in the client's protocol.
@@ -56,7 +56,7 @@ bool MayFallBackToChat(const Task& task);
 // context window in its own way, the error as the protocol's clients know it. "": the body stays.
 std::string RewordRelayedError(dialect::Protocol client, std::string_view body);
 
-class Translation final : public steps::Step {
+class Translation final : public steps::ResponseFilter {
  public:
   // `workspace` is the loop's, and must outlive the object.
   Translation(dialect::Workspace& workspace, const Task& task);
@@ -88,7 +88,7 @@ class Translation final : public steps::Step {
   std::string_view Estimate();
   // Whether the answer, once it is there, is an estimate.
   bool estimated() const { return count_.estimated; }
-  // Must be called before OnAnswer with the provider's x-amzn-ErrorType; "" = it sent none.
+  // Must be called before OnBody with the provider's x-amzn-ErrorType; "" = it sent none.
   void SetErrorKind(std::string_view kind) {
     if (answer_.has_value()) {
       answer_->SetErrorKind(kind);
@@ -98,22 +98,24 @@ class Translation final : public steps::Step {
   void SetBreakReason(const llm::ApiError& error);
   // It has returned the last event of the client's stream.
   bool finished() const { return answer_.has_value() && answer_->finished(); }
+  // Null: the response has not failed.
+  const dialect::Failure* failure() const {
+    return answer_.has_value() && answer_->failure().status != 0 ? &answer_->failure() : nullptr;
+  }
   std::string_view content_type() const;
   // The content type of a stream for this client.
   std::string_view stream_type() const { return dialect::InfoOf(client_).response.stream_type; }
-  int status() const { return status_; }  // of a whole answer, after OnAnswer
-  // OnAnswer has returned events: the client asked for a stream, and the provider sent none.
-  bool wrote_stream() const { return wrote_stream_; }
+  int status() const { return status_; }  // of a whole answer, after OnBody
   // The pause that the body of an error asks for, in seconds; -1: none.
   int64_t retry_after_s() const { return answer_.has_value() ? answer_->failure().retry_after_s : -1; }
   // The tokens of embeddings, for which some providers have names that only the translation knows; 0 = none.
   int64_t embedded_tokens() const { return plan_.tokens; }
 
   // Embeddings and token counts are never streamed.
-  uint8_t sees() const override { return relays_answer() ? 0 : answer_.has_value() ? kEvents | kAnswer : kAnswer; }
+  uint8_t sees() const override { return relays_answer() ? 0 : answer_.has_value() ? kEvents | kBody : kBody; }
   steps::Verdict OnEvent(const steps::Event& event, steps::Work& work) override;
   steps::Verdict OnEnd(steps::Work& work) override;
-  steps::Verdict OnAnswer(int status, std::string_view body, steps::Work& work) override;
+  steps::Verdict OnBody(int status, std::string_view body, steps::Work& work) override;
 
  private:
   void Translate(const Task& task);
@@ -133,7 +135,6 @@ class Translation final : public steps::Step {
   bool counts_ = false;
   bool array_ = false;  // see WantsArray
   bool served_ = false;
-  bool wrote_stream_ = false;
 };
 
 }  // namespace aurora::translation

@@ -64,7 +64,7 @@ Rejected Session::ReadHandshake(const http::Head& head) {
 
 void Session::Accept(std::string_view lines, Outbox& out) {
   http::AppendHeader(accept_lines_, "X-Request-ID", record().request_id.view());
-  out.client.Add(context().arena->Join({accept_lines_, lines, "\r\n"}));
+  client().WriteUnframed(Own(context().arena->Join({accept_lines_, lines, "\r\n"})), out);
   std::string().swap(accept_lines_);
   usage().status = 101;
   open_ = true;
@@ -145,7 +145,7 @@ void Session::OnText(std::string_view text, Outbox& out) {
 
 void Session::SendFrame(Opcode opcode, std::string_view payload, Outbox& out) {
   usage().response_bytes += payload.size();
-  memory::AddJoining(out.client, *context().arena, Frame(opcode, payload, std::nullopt, *context().arena));
+  client().WriteUnframed(Own(Frame(opcode, payload, std::nullopt, *context().arena)), out);
 }
 
 void Session::SendError(const llm::ApiError& error, std::string_view members, Outbox& out) {

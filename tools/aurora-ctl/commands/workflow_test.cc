@@ -103,11 +103,11 @@ void ShowTo(steps::StepList& list, const steps::Request& request, Json& out) {
   memory::Arena arena;
   steps::Work work(arena);
   out["result"] = "passed";
-  for (size_t i = 0; i < list.size(); ++i) {
-    steps::Verdict verdict = list[i].OnRequest(request, work);
+  for (const auto& filter : list.filters) {
+    steps::Verdict verdict = filter->OnRequest(request, work);
     while (verdict == steps::Verdict::kAsk && work.question->job != nullptr) {
       work.question->job->Run();
-      verdict = list[i].OnReply(200, "", work);
+      verdict = filter->OnReply(200, "", work);
     }
     switch (verdict) {
       case steps::Verdict::kPass:

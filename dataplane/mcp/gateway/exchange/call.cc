@@ -45,13 +45,13 @@ void Exchange::Guard(Outbox& out) {
   }
   texts_ = TextsOf(message_);
   admission().ApplyWorkflow(FilterInput(), filters_.policy(), usage());
-  if (counted_ && admission().has_limits() && (filters_.sees() & steps::Step::kRequest) != 0) {
+  if (counted_ && admission().has_limits() && filters_.sees_request()) {
     if (const Rejected rejected = admission().Precheck(Demand(), settlement().reservation(), usage())) {
       Reject(*rejected, out);
       return;
     }
   }
-  OnRequestFiltered(filters_.BeginRequest(FilterInput()), out);
+  OnRequestFiltered(filters_.Continue(FilterInput(), *context().arena), out);
 }
 
 bool Exchange::HasGuardrailsByTool() const {
@@ -71,19 +71,18 @@ admission::Rejected Exchange::CheckLateResults() const {
                               "resumed stream or to a task.");
 }
 
-void Exchange::OnRequestFiltered(exchange::Filtered filtered, Outbox& out) {
-  while (filtered.kind == exchange::Filtered::kReplace) {
+void Exchange::OnRequestFiltered(exchange::RequestFilters::Result filtered, Outbox& out) {
+  while (filtered.verdict == steps::Verdict::kReplace) {
     texts_ = std::string(filtered.text);
     texts_changed_ = true;
-    filtered = filters_.ContinueRequest(FilterInput());
+    filtered = filters_.Continue(FilterInput(), *context().arena);
   }
-  if (filtered.kind == exchange::Filtered::kAsk) {
-    Await(Phase::kAsk, filtered.question->timeout);
-    out.ask = filtered.question;
+  if (filtered.verdict == steps::Verdict::kAsk) {
+    Ask(Phase::kAsk, std::move(*filtered.question), out);
     return;
   }
-  if (filtered.kind == exchange::Filtered::kBlock) {
-    Block(out);
+  if (filtered.verdict == steps::Verdict::kBlock) {
+    Block(filtered.rejection, out);
     return;
   }
   if (texts_changed_) {
@@ -94,6 +93,12 @@ void Exchange::OnRequestFiltered(exchange::Filtered filtered, Outbox& out) {
     }
   }
   Reserve(out);
+}
+
+void Exchange::Ask(Phase phase, steps::Question question, Outbox& out) {
+  Await(phase, question.timeout);
+  call_ = {std::move(question), admission().snapshot(), context().now};
+  out.ask = call_.Share();
 }
 
 void Exchange::Reserve(Outbox& out) {
@@ -107,9 +112,7 @@ void Exchange::Reserve(Outbox& out) {
   if (!reservation.held() || reservation.granted()) {
     Connect(out);
   } else if (reservation.awaits_hub()) {
-    question_ = reservation.AwaitHub();
-    Await(Phase::kAwaitHub, question_.timeout);
-    out.ask = &question_;
+    Ask(Phase::kAwaitHub, reservation.AwaitHub(), out);
   } else {
     Await(Phase::kAwaitLimits, admission::Admission::kReserveAgain);
   }

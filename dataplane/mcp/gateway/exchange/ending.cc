@@ -37,7 +37,7 @@ void Exchange::OnTick(Outbox& out) {
 }
 
 void Exchange::OnTimeout(Outbox& out) {
-  if (awaits_reply()) {
+  if (call_.waiting() || response_filters_.waiting()) {
     Replied(0, "", out);
   } else if (phase_ == Phase::kReadBody) {
     client().CloseConnection();
@@ -61,16 +61,17 @@ void Exchange::OnTimeout(Outbox& out) {
 }
 
 void Exchange::Replied(int status, std::string_view body, Outbox& out) {
-  if (finished() || !awaits_reply()) {
+  if (finished() || !(call_.waiting() || response_filters_.waiting())) {
     return;
   }
+  call_ = {};
   if (phase_ == Phase::kAwaitHub) {
     Reserve(out);
   } else if (phase_ == Phase::kAsk) {
-    OnRequestFiltered(filters_.OnRequestReply(status, body, FilterInput()), out);
+    OnRequestFiltered(filters_.OnReply(status, body, FilterInput(), *context().arena), out);
   } else {
     out.resume_upstream = !client_blocked_;
-    OnResponseFiltered(filters_.OnResponseReply(status, body, 200), out);
+    OnResponseFiltered(response_filters_.OnReply(status, body), out);
     Pump(out);
   }
 }
@@ -117,8 +118,7 @@ void Exchange::Fail(std::string_view what, model::Outcome outcome, Outbox& out) 
 }
 
 // A model reads the result of a tool, and can do something else.
-void Exchange::Block(Outbox& out) {
-  const Rejection rejection = filters_.rejection();
+void Exchange::Block(const Rejection& rejection, Outbox& out) {
   if (!is_call() || !message_.is_request() || rejection.error.status != 400) {
     Reject(rejection, out);
     return;
@@ -158,7 +158,7 @@ void Exchange::RejectMessage(int status, ErrorCode code, std::string_view messag
 void Exchange::Respond(int status, std::string_view text, model::Outcome outcome, Outbox& out) {
   if (!client().begun()) {
     const std::string_view kept = text.data() == event_.data.data() ? text : context().arena->Copy(text);
-    client().Send(status, text.empty() ? "" : "application/json", kept, lines_, out);
+    client().Send(status, text.empty() ? "" : "application/json", Own(kept), lines_, out);
   } else {
     if (!text.empty()) {
       Write("", text, out);
@@ -179,7 +179,8 @@ void Exchange::Summarize(settlement::Ending& ending) {
     ending.catalog = nullptr;  // it has no price
     return;
   }
-  filters_.Settle(record);
+  filters_.Settle(record, status_ != 0);
+  response_filters_.Settle(record);
 }
 
 void Exchange::OnSettled() {

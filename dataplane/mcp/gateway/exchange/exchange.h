@@ -34,7 +34,7 @@ class Exchange final : public exchange::Handler, private Directory::Waiter {
   Exchange(Deps deps, Directory& directory, const Options& options)
       : Handler(std::move(deps)), directory_(directory), options_(options) {}
   ~Exchange() override {
-    if (!finished()) {  // else it has left, and a guardrail's job may have kept it longer than the directory
+    if (!finished()) {  // else it has left
       directory_.Leave(*this, call_name_);
     }
   }
@@ -48,7 +48,6 @@ class Exchange final : public exchange::Handler, private Directory::Waiter {
   void ResponseBody(std::string_view bytes, Outbox& out) override;
   void ResponseEnd(bool reusable, Outbox& out) override;
   void Replied(int status, std::string_view body, Outbox& out) override;
-  bool awaits_reply() const override { return filters_.waiting() || phase_ == Phase::kAwaitHub; }
   void ClientBlocked(Outbox& out) override;
   void ClientDrained(Outbox& out) override;
 
@@ -108,7 +107,7 @@ class Exchange final : public exchange::Handler, private Directory::Waiter {
   steps::Request FilterInput() const;
   bool HasGuardrailsByTool() const;
   Rejected CheckLateResults() const;
-  void OnRequestFiltered(exchange::Filtered filtered, Outbox& out);
+  void OnRequestFiltered(exchange::RequestFilters::Result filtered, Outbox& out);
   admission::Demand Demand() const;
   void Reserve(Outbox& out);
   void Connect(Outbox& out);
@@ -150,10 +149,11 @@ class Exchange final : public exchange::Handler, private Directory::Waiter {
   void Cancel() override;
   // `what` continues "MCP server 'NAME' ".
   void Fail(std::string_view what, model::Outcome outcome, Outbox& out);
-  void Block(Outbox& out);
+  void Block(const Rejection& rejection, Outbox& out);
   void RejectMessage(int status, ErrorCode code, std::string_view message, Outbox& out);
   // Ends the request with this message, which may be empty.
   void Respond(int status, std::string_view text, model::Outcome outcome, Outbox& out);
+  void Ask(Phase phase, steps::Question question, Outbox& out);
   void Await(Phase phase, Duration timeout) {
     phase_ = phase;
     deadline_ = context().now + timeout;
@@ -197,10 +197,11 @@ class Exchange final : public exchange::Handler, private Directory::Waiter {
   bool cancelled_ = false;  // by a later message of the client
   Instant sent_at_;
 
-  exchange::FilterChain filters_{context()};
+  exchange::RequestFilters filters_;
+  exchange::ResponseFilters response_filters_;
   std::string texts_;  // what the filters check
   bool texts_changed_ = false;
-  steps::Question question_;
+  steps::PendingCall call_;  // of a request filter, or to the hub
   exchange::Tracer tracer_;
 
   // The response.

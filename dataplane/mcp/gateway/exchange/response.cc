@@ -39,7 +39,7 @@ void Exchange::UpstreamFailed(exchange::UpstreamFailure /*failure*/, std::string
     // The server closed an idle connection. Such a request does no harm if it arrives twice.
     resumed_ ? DialToResume(out) : Connect(out);
     out.fresh_connection = true;
-  } else if (phase_ == Phase::kRelay && !filters_.waiting() && MayResume()) {
+  } else if (phase_ == Phase::kRelay && !response_filters_.waiting() && MayResume()) {
     AwaitResume();
   } else if (!RetryResume()) {
     directory_.Doubt(*server_);
@@ -56,6 +56,7 @@ void Exchange::ResponseHead(const http::Head& head, Outbox& out) {
     return;
   }
   status_ = head.status;
+  response_filters_.Begin(context(), filters_, admission().snapshot(), 200, nullptr);
   if (tracer_.active()) {
     tracer_.OnStatus(status_);
   }
@@ -93,7 +94,7 @@ void Exchange::ResponseHead(const http::Head& head, Outbox& out) {
 
 // Sets the deadline of the relay phase.
 void Exchange::WatchServer() {
-  if (filters_.waiting()) {
+  if (response_filters_.waiting()) {
     return;  // it is that of the question
   }
   const model::Timeouts& timeouts = server_->address.timeouts;
@@ -129,7 +130,7 @@ void Exchange::ResponseEnd(bool reusable, Outbox& out) {
 }
 
 void Exchange::Pump(Outbox& out) {
-  const auto ready = [this] { return phase_ == Phase::kRelay && !finished() && !filters_.waiting(); };
+  const auto ready = [this] { return phase_ == Phase::kRelay && !finished() && !response_filters_.waiting(); };
   while (ready() && !answered_.has_value() && reader_.Next(event_)) {
     TakeMessage(out);
   }
@@ -168,28 +169,28 @@ void Exchange::TakeMessage(Outbox& out) {
   if (bridged_ && !own) {
     return;
   }
-  texts_ = (filters_.sees() & steps::Step::kAnswer) == 0 ? "" : TextsOf(reply_);
+  texts_ = response_filters_.sees(steps::ResponseFilter::kBody) ? TextsOf(reply_) : "";
   if (texts_.empty()) {
     Deliver(out);
   } else {
-    OnResponseFiltered(filters_.OnResponse(200, texts_), out);
+    OnResponseFiltered(response_filters_.OnBody(texts_, nullptr), out);
   }
 }
 
 void Exchange::OnResponseFiltered(exchange::Filtered filtered, Outbox& out) {
-  if (filtered.kind == exchange::Filtered::kAsk) {
-    deadline_ = context().now + filtered.question->timeout;
-    out.ask = filtered.question;
+  if (filtered.kind == exchange::Filtered::kWaiting) {
+    deadline_ = response_filters_.call().deadline();
+    out.ask = response_filters_.call().Share();
     out.pause_upstream = true;
     out.resume_upstream = false;
     return;
   }
-  if (filtered.kind == exchange::Filtered::kBlock) {
-    Block(out);
+  if (filtered.kind == exchange::Filtered::kBlocked) {
+    Block(response_filters_.rejection(), out);
     return;
   }
-  if (filtered.text != texts_) {
-    event_.data = WithTexts(reply_, filtered.text);
+  if (filtered.output.bytes() != texts_) {
+    event_.data = WithTexts(reply_, filtered.output.bytes());
     if (!reply_.Parse(event_.data).text.empty()) {
       Fail("sent a message that is not valid after its guardrails changed it", model::Outcome::kServerError, out);
       return;
@@ -291,8 +292,8 @@ void Exchange::OnServerDone(Outbox& out) {
 }
 
 void Exchange::Write(std::string_view fields, std::string_view data, Outbox& out) {
-  client().Write(context().arena->Copy(exchange::EventText(fields.empty() ? "event: message\n" : fields, data)), out);
-  client().PostponeKeepAlive();
+  client().Write(Own(context().arena->Copy(exchange::EventText(fields.empty() ? "event: message\n" : fields, data))),
+                 out);
 }
 
 void Exchange::ClientBlocked(Outbox& out) {
@@ -305,7 +306,7 @@ void Exchange::ClientBlocked(Outbox& out) {
 
 void Exchange::ClientDrained(Outbox& out) {
   client_blocked_ = false;
-  out.resume_upstream = !filters_.waiting();
+  out.resume_upstream = !response_filters_.waiting();
   if (phase_ == Phase::kRelay) {
     WatchServer();
   }

@@ -56,17 +56,15 @@ Duration PauseOf(const http::Head& head, int64_t unix_us, Duration fallback) {
 }
 
 void Attempts::Start(bool stream, std::string_view conversation) {
-  in_cooldown_ = false;
-  status_ = 0;
+  latest_ = {};
   const int credential = by_account_ ? PickAccount() : PickHealthy(conversation);
-  provider_ = &ProviderAt(current_);
-  credential_ = credential < 0 ? nullptr : &provider_->credentials[static_cast<size_t>(credential)];
-  location_.reset();
-  connection_ = Connection::kPending;
+  latest_.provider = &ProviderAt(current_);
+  latest_.credential = credential < 0 ? nullptr : &latest_.provider->credentials[static_cast<size_t>(credential)];
+  latest_.connection = Connection::kPending;
   stream_ = stream;
   if (++count_ == 1) {
     first_start_ = context_.now;
-    deadline_ = context_.now + provider_->timeouts.total;
+    deadline_ = context_.now + latest_.provider->timeouts.total;
   }
   if (route_.by_latency) {
     context_.health->latencies().Asked(TargetAt(current_).model, stream, context_.now);
@@ -119,7 +117,7 @@ int Attempts::PickLeastBad(uint32_t first, uint32_t end) {
     }
   }
   current_ = static_cast<uint8_t>(chosen);
-  in_cooldown_ = soonest != Instant::Never() && soonest > context_.now;
+  latest_.in_cooldown = soonest != Instant::Never() && soonest > context_.now;
   (void)health.TryTarget(TargetAt(current_), context_.now);  // its result counts whatever the breaker says
   return credential;
 }
@@ -132,7 +130,7 @@ int Attempts::PickAccount() {
 
 void Attempts::Withdraw() {
   context_.health->Unknown(TargetAt(current_));
-  connection_ = Connection::kNone;
+  latest_.connection = Connection::kNone;
 }
 
 void Attempts::Cancel() {
@@ -152,13 +150,13 @@ bool Attempts::SkipTarget() {
 }
 
 void Attempts::Drop(Outbox& out) {
-  if (connection_ == Connection::kNone) {
+  if (latest_.connection == Connection::kNone) {
     return;
   }
-  if (connection_ == Connection::kPending) {
+  if (latest_.connection == Connection::kPending) {
     context_.health->Unknown(TargetAt(current_));
   }
-  connection_ = Connection::kNone;
+  latest_.connection = Connection::kNone;
   if (out.dial != nullptr) {
     out.dial = nullptr;  // the driver has not acted on it yet
   } else {
@@ -169,49 +167,52 @@ void Attempts::Drop(Outbox& out) {
 bool Attempts::OnResponse(const http::Head& head, llm::FailureClass in_body, bool replayable,
                           bool maybe_other_account) {
   health::Health& health = *context_.health;
-  connection_ = Connection::kResponding;
-  status_ = static_cast<uint16_t>(head.status);
-  last_ = in_body == llm::FailureClass::kNone ? FailureOfStatus(head.status, routed_) : FailureOf(in_body);
-  if (credential_ != nullptr) {
-    if (last_ == AttemptFailure::kCredentialRejected) [[unlikely]] {
-      health.credentials().Rejected(credential_->slot, head.status, context_.now);
+  latest_.connection = Connection::kResponding;
+  latest_.status = static_cast<uint16_t>(head.status);
+  latest_.failure = in_body == llm::FailureClass::kNone ? FailureOfStatus(head.status, routed_) : FailureOf(in_body);
+  if (latest_.credential != nullptr) {
+    if (latest_.failure == AttemptFailure::kCredentialRejected) [[unlikely]] {
+      health.credentials().Rejected(latest_.credential->slot, head.status, context_.now);
     } else if (head.status >= 400 || health.credentials().troubled()) [[unlikely]] {
-      health.credentials().Answered(credential_->slot, head.status, context_.now);
+      health.credentials().Answered(latest_.credential->slot, head.status, context_.now);
     }
-    if (last_ == AttemptFailure::kNone && in_cooldown_) {
-      health.WakeCredential(credential_->slot);
+    if (latest_.failure == AttemptFailure::kNone && latest_.in_cooldown) {
+      health.WakeCredential(latest_.credential->slot);
     }
   }
-  ReportHealth(last_);
-  if (head.status < 400 && last_ == AttemptFailure::kNone) {
-    health.latencies().Answered(TargetAt(current_).model, stream_, context_.now - written_);
+  if (head.status / 100 == 2 && latest_.failure == AttemptFailure::kNone) [[likely]] {
+    health.Responding(TargetAt(current_));
+  } else {
+    ReportHealth(latest_.failure);
+  }
+  if (head.status < 400 && latest_.failure == AttemptFailure::kNone) {
+    health.latencies().Answered(TargetAt(current_).model, stream_, context_.now - latest_.written);
     return false;
   }
   // A credential may lack only this permission, so it gets no cooldown.
-  if (head.status == 403 && last_ == AttemptFailure::kNone && routed_ && !by_account_ &&
+  if (head.status == 403 && latest_.failure == AttemptFailure::kNone && routed_ && !by_account_ &&
       HasOtherCredential(AttemptFailure::kWrongAccount)) {
-    last_ = AttemptFailure::kWrongAccount;
-    return Retry(last_, replayable);
+    latest_.failure = AttemptFailure::kWrongAccount;
+    return Retry(latest_.failure, replayable);
   }
   return (maybe_other_account && in_body == llm::FailureClass::kNone &&
           Retry(AttemptFailure::kWrongAccount, replayable)) ||
-         (ResponseAllowsRetry(head, last_) &&
-          Retry(last_ == AttemptFailure::kNone ? AttemptFailure::kServerError : last_, replayable));
+         (ResponseAllowsRetry(head, latest_.failure) &&
+          Retry(latest_.failure == AttemptFailure::kNone ? AttemptFailure::kServerError : latest_.failure, replayable));
 }
 
 // Also passes on the pause that the response asks for: to the credential after 429, to the model after 503 and 529.
 bool Attempts::ResponseAllowsRetry(const http::Head& head, AttemptFailure failure) {
-  pause_ = {};
-  if (failure == AttemptFailure::kRateLimited && credential_ != nullptr) {
-    const Duration cooldown = PauseOf(head, context_.unix_us, provider_->resilience.cooldown);
-    context_.health->CoolCredential(credential_->slot, context_.now + cooldown);
-  } else if (failure == AttemptFailure::kCredentialRejected && credential_ != nullptr &&
-             (provider_->credentials.size() > 1 || route_.count > 1)) {
-    context_.health->CoolCredential(credential_->slot, context_.now + provider_->resilience.cooldown);
+  if (failure == AttemptFailure::kRateLimited && latest_.credential != nullptr) {
+    const Duration cooldown = PauseOf(head, context_.unix_us, latest_.provider->resilience.cooldown);
+    context_.health->CoolCredential(latest_.credential->slot, context_.now + cooldown);
+  } else if (failure == AttemptFailure::kCredentialRejected && latest_.credential != nullptr &&
+             (latest_.provider->credentials.size() > 1 || route_.count > 1)) {
+    context_.health->CoolCredential(latest_.credential->slot, context_.now + latest_.provider->resilience.cooldown);
   } else if (head.status == 503 || head.status == 529) {
-    pause_ = PauseOf(head, context_.unix_us, Duration());
-    if (pause_ > Duration()) {
-      context_.health->Rest(TargetAt(current_), context_.now + pause_);
+    latest_.pause = PauseOf(head, context_.unix_us, Duration());
+    if (latest_.pause > Duration()) {
+      context_.health->Rest(TargetAt(current_), context_.now + latest_.pause);
     }
   }
   const std::string_view should = head.Value("x-should-retry");
@@ -222,14 +223,18 @@ bool Attempts::ResponseAllowsRetry(const http::Head& head, AttemptFailure failur
 }
 
 bool Attempts::OnFailure(AttemptFailure failure, bool replayable) {
-  connection_ = Connection::kNone;
-  last_ = failure;
+  latest_.connection = Connection::kNone;
+  latest_.failure = failure;
   ReportHealth(failure);
   return failure != AttemptFailure::kNone && Retry(failure, replayable);
 }
 
-void Attempts::OnBrokenResponse() {
-  context_.health->AnswerFailed(TargetAt(current_), context_.now);
+void Attempts::OnEnded(AttemptFailure failure) {
+  if (SparesBreaker(failure)) [[likely]] {
+    context_.health->Completed(TargetAt(current_));
+  } else {
+    ReportHealth(failure);
+  }
 }
 
 void Attempts::ReportHealth(AttemptFailure failure) {
@@ -251,14 +256,15 @@ void Attempts::ReportHealth(AttemptFailure failure) {
 }
 
 uint32_t Attempts::CredentialBit() const {
-  return 1U << ((credential_ - provider_->credentials.data()) & 31);
+  return 1U << ((latest_.credential - latest_.provider->credentials.data()) & 31);
 }
 
 bool Attempts::HasOtherCredential(AttemptFailure failure) const {
   if (by_account_ && failure == AttemptFailure::kWrongAccount) {
-    return account_ + 1U < provider_->credentials.size();
+    return account_ + 1U < latest_.provider->credentials.size();
   }
-  return credential_ != nullptr && context_.health->HasCredential(*provider_, tried_ | CredentialBit(), context_.now);
+  return latest_.credential != nullptr &&
+         context_.health->HasCredential(*latest_.provider, tried_ | CredentialBit(), context_.now);
 }
 
 // route_.count: there is none.
@@ -285,16 +291,16 @@ bool Attempts::Retry(AttemptFailure failure, bool replayable) {
   const RetryAction action = DecideRetry(
       failure,
       {.replayable = replayable,
-       .resend_unanswered = provider_->resilience.resend_unanswered ||
+       .resend_unanswered = latest_.provider->resilience.resend_unanswered ||
                             (failure == AttemptFailure::kFirstByteTimeout && has_own_timeout()),
-       .since_write = context_.now - written_,
+       .since_write = context_.now - latest_.written,
        .attempts = count_,
-       .max_retries = provider_->resilience.max_retries,
+       .max_retries = latest_.provider->resilience.max_retries,
        .time_left = context_.now < deadline_,
        .other_credential = HasOtherCredential(failure),
        .other_target = next < route_.count,
        .breaker_open = context_.health->Breaker(TargetAt(current_), context_.now) == health::BreakerState::kOpen,
-       .pause = pause_});
+       .pause = latest_.pause});
   if (action == RetryAction::kGiveUp) {
     return false;
   }
@@ -320,13 +326,13 @@ bool Attempts::Retry(AttemptFailure failure, bool replayable) {
 }
 
 std::optional<Duration> Attempts::RetryDelay() {
-  if (&ProviderAt(current_) != provider_ || last_ == AttemptFailure::kRateLimited ||
-      last_ == AttemptFailure::kCredentialRejected || IsMismatch(last_)) {
+  if (&ProviderAt(current_) != latest_.provider || latest_.failure == AttemptFailure::kRateLimited ||
+      latest_.failure == AttemptFailure::kCredentialRejected || IsMismatch(latest_.failure)) {
     return std::nullopt;
   }
   const int64_t half = (int64_t{25'000} << std::min<int>(count_, 4)) / 2;
   const auto jitter = static_cast<int64_t>(context_.rng.Below(static_cast<uint64_t>(half)));
-  return std::max(Duration::Micros(half + jitter), pause_);
+  return std::max(Duration::Micros(half + jitter), latest_.pause);
 }
 
 // A redirect is followed on the provider's own host, with the method and the body. The client never sees one: it would
@@ -334,24 +340,25 @@ std::optional<Duration> Attempts::RetryDelay() {
 bool Attempts::FollowRedirect(const http::Head& head, bool replayable) {
   constexpr int kRedirectsMax = 3;
   std::string_view path = head.Value(http::HeaderId::kLocation).substr(0, 2048);
-  const std::string origin = (provider_->tls ? "https://" : "http://") + provider_->authority;
+  const std::string origin = (latest_.provider->tls ? "https://" : "http://") + latest_.provider->authority;
   if (path.starts_with(origin)) {
     path.remove_prefix(origin.size());
   }
   if (path.size() > 1 && path[0] == '/' && path[1] != '/' && redirects_ < kRedirectsMax && replayable &&
       http::IsSafePath(http::PathOf(path))) {
     ++redirects_;
-    location_ = std::make_unique<std::string>(path);
+    latest_.location = std::make_unique<std::string>(path);
     return true;
   }
-  connection_ = Connection::kNone;
+  latest_.connection = Connection::kNone;
   context_.health->Succeeded(TargetAt(current_));
   return false;
 }
 
 // The provider closed an idle connection just as it was taken. It processed nothing, and this is no sign of a fault.
 bool Attempts::ReplaceStaleConnection(bool replayable) {
-  if (!reused_ || stale_replaced_ || !replayable || MayHaveRun(AttemptFailure::kReset, context_.now - written_)) {
+  if (!latest_.reused || stale_replaced_ || !replayable ||
+      MayHaveRun(AttemptFailure::kReset, context_.now - latest_.written)) {
     return false;
   }
   stale_replaced_ = true;

@@ -1,6 +1,6 @@
 // Attempts: chooses the target and the credential of each attempt of a request, applies the retry decision
 // (dataplane/proxy/exchange/attempts/retry.h), and reports every result to the circuit breakers and cooldowns.
-// Source: docs/request.md#retries. Thread: one loop. Pure. Bounds: routing::kCandidatesMax targets.
+// Source: docs/retries.md. Thread: one loop. Pure. Bounds: routing::kCandidatesMax targets.
 // Always: a request counts against the breaker of a target once, however often it was tried there. Provider and
 // credential point into the catalog.
 #pragma once
@@ -54,7 +54,7 @@ class Attempts {
 
   void Written() {
     ++writes_;
-    written_ = context_.now;
+    latest_.written = context_.now;
   }
   void WriteRefused() { --writes_; }
   bool any_written() const { return writes_ > 0; }
@@ -71,12 +71,12 @@ class Attempts {
   bool FollowRedirect(const http::Head& head, bool replayable);
   // The provider has closed a pooled connection before it responded.
   bool ReplaceStaleConnection(bool replayable);
-  void Connected(bool reused) { reused_ = reused; }
+  void Connected(bool reused) { latest_.reused = reused; }
 
-  // The provider has failed in the middle of its response.
-  void OnBrokenResponse();
+  // A successful response has ended in another way than by OnFailure. `failure`: what its events have reported.
+  void OnEnded(AttemptFailure failure);
   // The connection is gone, or goes back to the pool.
-  void Disconnected() { connection_ = Connection::kNone; }
+  void Disconnected() { latest_.connection = Connection::kNone; }
   // Gives up the connection, if there is one.
   void Drop(Outbox& out);
 
@@ -99,13 +99,13 @@ class Attempts {
   uint8_t target_bit() const { return static_cast<uint8_t>(1U << current_); }
   // Whether a failure could lead elsewhere, so that it is worth looking for one in the body of a response.
   bool has_alternative() const {
-    return routed_ && (route_.count > 1 || provider_->credentials.size() > 1 || has_own_timeout());
+    return routed_ && (route_.count > 1 || latest_.provider->credentials.size() > 1 || has_own_timeout());
   }
   // Whether there are targets for context overflow or content policy.
   bool has_class_fallbacks() const { return RoleAt(route_.count - 1) != model::TargetRole::kRegular; }
   bool has_own_timeout() const { return alias_target() != nullptr && alias_target()->timeout > Duration(); }
   Duration first_byte_timeout() const {
-    return has_own_timeout() ? alias_target()->timeout : provider_->timeouts.first_byte;
+    return has_own_timeout() ? alias_target()->timeout : latest_.provider->timeouts.first_byte;
   }
   bool auto_cache() const { return route_.alias != nullptr && route_.alias->auto_cache; }
   // Null: the target has none.
@@ -117,10 +117,10 @@ class Attempts {
     return route_.count == 0 || target().model == routing::kNoModel ? nullptr : &catalog_->models[target().model];
   }
   // Of the latest attempt; null before the first. A provider may have no credential.
-  const model::Provider* provider() const { return provider_; }
-  const model::Credential* credential() const { return credential_; }
+  const model::Provider* provider() const { return latest_.provider; }
+  const model::Credential* credential() const { return latest_.credential; }
   // The path and query that a redirect named; "": none did.
-  std::string_view location() const { return location_ == nullptr ? std::string_view() : *location_; }
+  std::string_view location() const { return latest_.location == nullptr ? std::string_view() : *latest_.location; }
 
  private:
   enum class Connection : uint8_t { kNone, kPending, kResponding };
@@ -147,11 +147,23 @@ class Attempts {
   bool HasOtherCredential(AttemptFailure failure) const;
   uint32_t NextTarget(AttemptFailure failure) const;
 
+  // Each attempt gets a new one.
+  struct Latest {
+    const model::Provider* provider = nullptr;
+    const model::Credential* credential = nullptr;
+    std::unique_ptr<std::string> location;
+    Instant written;
+    Duration pause;       // that the provider asked for before the next attempt
+    uint16_t status = 0;  // of its response
+    AttemptFailure failure = AttemptFailure::kNone;
+    Connection connection = Connection::kNone;
+    bool reused = false;
+    bool in_cooldown = false;  // the credential is used during its cooldown, because no other was ready
+  };
+
   Context& context_;
   const model::Catalog* catalog_ = nullptr;
-  const model::Provider* provider_ = nullptr;
-  const model::Credential* credential_ = nullptr;
-  std::unique_ptr<std::string> location_;
+  Latest latest_;
   struct Log {
     std::string lines;  // for UsageRecord::earlier_attempts
     Instant ended;      // the attempt of the last line
@@ -161,25 +173,18 @@ class Attempts {
   routing::Route route_;
   Instant first_start_;
   Instant deadline_ = Instant::Never();
-  Instant written_;        // the latest write
-  Duration pause_;         // that the provider asked for before the next attempt
   uint32_t tried_ = 0;     // bit mask: the credentials of the current provider that failed
   uint32_t failures_ = 0;  // four bits for each target: the AttemptFailure after which the request went on
-  uint16_t status_ = 0;    // of the response to this attempt
   uint8_t current_ = 0;    // index in route_
   uint8_t account_ = 0;    // with by_account_: index of the credential
   uint8_t count_ = 0;
   uint8_t writes_ = 0;
   uint8_t redirects_ = 0;
   uint8_t blamed_ = 0;  // bit mask: the targets whose breaker has counted this request
-  AttemptFailure last_ = AttemptFailure::kNone;
-  Connection connection_ = Connection::kNone;
-  bool by_account_ = false;
-  bool routed_ = true;
-  bool stream_ = false;
-  bool reused_ = false;
-  bool stale_replaced_ = false;  // happens once, and is no retry
-  bool in_cooldown_ = false;     // the credential is used during its cooldown, because no other was ready
+  bool by_account_ : 1 = false;
+  bool routed_ : 1 = true;
+  bool stream_ : 1 = false;
+  bool stale_replaced_ : 1 = false;  // happens once, and is no retry
 };
 
 }  // namespace aurora::exchange

@@ -32,7 +32,7 @@ bool AdvisesOnRetry(const http::Head& head) {
 }  // namespace
 
 admission::Rejection Attempts::ErrorOf(AttemptFailure failure, std::string_view detail) const {
-  const std::string_view name = provider_ == nullptr ? std::string_view("?") : provider_->name;
+  const std::string_view name = latest_.provider == nullptr ? std::string_view("?") : latest_.provider->name;
   const auto message = [&](std::string_view what, std::string_view why) {
     return context_.arena->Join({"Provider '", name, "' ", what, why.empty() ? "" : ": ", why, "."});
   };
@@ -51,19 +51,23 @@ admission::Rejection Attempts::ErrorOf(AttemptFailure failure, std::string_view 
 
 llm::ApiError Attempts::StreamError(bool late) const {
   return {late ? 504 : 502, late ? "provider_timeout" : "provider_error",
-          context_.arena->Join({"Provider '", provider_->name, "' aborted the stream."}), ""};
+          context_.arena->Join({"Provider '", latest_.provider->name, "' aborted the stream."}), ""};
 }
 
 admission::Rejection Attempts::RedirectError(const http::Head& head) const {
-  const std::string_view message = context_.arena->Join({"Provider '", provider_->name, "' redirects to ",
+  const std::string_view message = context_.arena->Join({"Provider '", latest_.provider->name, "' redirects to ",
                                                          head.Value(http::HeaderId::kLocation).substr(0, 256),
                                                          "; set its base_url to the address that it redirects to."});
   return {{502, "provider_redirects", message, ""}, model::Outcome::kServerError};
 }
 
 bool Attempts::ForbidsClientRetry(AttemptFailure failure) const {
-  return count_ > 1 || (provider_ != nullptr && MayHaveRun(failure, context_.now - written_) &&
-                        !provider_->resilience.resend_unanswered);
+  if (failure == AttemptFailure::kNone ||
+      (failure >= AttemptFailure::kRateLimited && failure != AttemptFailure::kBadResponse)) {
+    return false;  // the error is this node's, or the provider has stated it
+  }
+  return count_ > 1 || (latest_.provider != nullptr && MayHaveRun(failure, context_.now - latest_.written) &&
+                        !latest_.provider->resilience.resend_unanswered);
 }
 
 bool Attempts::ForbidsClientRetry(const http::Head& head) const {
@@ -77,9 +81,9 @@ void Attempts::LogAttempt(AttemptFailure failure) {
   }
   std::string line = "\t";
   if (log_->target != current_) {
-    line = provider_->name + "\t" + (model() == nullptr ? "" : model()->id);
+    line = latest_.provider->name + "\t" + (model() == nullptr ? "" : model()->id);
   }
-  line += "\t" + std::to_string(status_) + "\t" + std::to_string(static_cast<int>(failure)) + "\t" +
+  line += "\t" + std::to_string(latest_.status) + "\t" + std::to_string(static_cast<int>(failure)) + "\t" +
           std::to_string((context_.now - log_->ended).millis()) + "\n";
   log_->ended = context_.now;
   if (log_->lines.size() + line.size() <= decltype(model::UsageRecord::earlier_attempts)::kBytesMax) {

@@ -3,7 +3,6 @@
 #include <array>
 
 #include "dataplane/filter/model_name.h"
-#include "dataplane/filter/stream_usage.h"
 #include "dataplane/http/headers/signature.h"
 #include "dataplane/http/headers/target.h"
 #include "dataplane/http/payload/json_members.h"
@@ -76,38 +75,34 @@ std::string BodyWithDefaults(const ClientRequest& request, const Destination& de
   return added.empty() ? "" : llm::MergeDefaults(request.body(), added);
 }
 
-bool AddsStreamOptions(const Context& context, const ClientRequest& request, const model::Provider& provider,
-                       const FilterChain& filters) {
-  return LacksUsage(context, request, provider) &&
-         (filters.translation() == nullptr || filters.translation()->relays_answer());
-}
-
-// Splits the body into pieces, with the edits of the filters for this provider between them.
-std::span<const std::string_view> UpstreamRequest::BodyPieces(std::span<std::string_view, kBodyPieces> room) {
-  filters_.BeginAttempt();
-  if (const translation::Translation* translated = filters_.translation(); translated != nullptr) {
-    if (AddsStreamOptions(context_, request_, to_.provider, filters_)) {
-      filters_.AddForAttempt(steps::StreamUsage::Instance());  // to hide the usage; the body asks for it already
-    }
-    room[0] = translated->body();
+// Splits the body into pieces, with the edits for this provider between them.
+std::span<const std::string_view> UpstreamRequest::BodyPieces(bool asks_usage,
+                                                              std::span<std::string_view, kBodyPieces> room) {
+  if (translation_ != nullptr) {
+    room[0] = translation_->body();  // it asks for the usage already
     return room.first(1);
   }
-  steps::Edits edits;
+  const steps::Attempt attempt = request_.ForAttempt(to_.model);
   const routes::ModelIn model_in = request_.route().model_in;
+  std::array<std::optional<steps::Edit>, 2> edits;
   if (model_in == routes::ModelIn::kBody || model_in == routes::ModelIn::kBodyOrDefault) {
-    filters_.AddForAttempt(steps::ModelName::Instance());
+    edits[0] = steps::ModelNameEdit(attempt, *context_.arena);
   }
-  if (AddsStreamOptions(context_, request_, to_.provider, filters_)) {
-    filters_.AddForAttempt(steps::StreamUsage::Instance());
+  if (asks_usage) {
+    edits[1] = steps::StreamUsageEdit(attempt);
+    if (edits[0].has_value() && edits[0]->at.begin > edits[1]->at.begin) {
+      std::swap(edits[0], edits[1]);
+    }
   }
-  filters_.OnAttempt(request_.ForAttempt(to_.model), edits);
   const std::string_view body = request_.body();
   size_t from = 0;
   size_t count = 0;
-  for (const steps::Edit& edit : edits) {
-    room[count++] = body.substr(from, edit.at.begin - from);
-    room[count++] = edit.text;
-    from = edit.at.end;
+  for (const std::optional<steps::Edit>& edit : edits) {
+    if (edit.has_value()) {
+      room[count++] = body.substr(from, edit->at.begin - from);
+      room[count++] = edit->text;
+      from = edit->at.end;
+    }
   }
   room[count++] = body.substr(from);
   return room.first(count);
@@ -119,7 +114,7 @@ std::string_view UpstreamRequest::WithDefaults(std::span<const std::string_view>
   for (const std::string_view piece : pieces) {
     body += piece;
   }
-  if (filters_.translation() == nullptr) {
+  if (translation_ == nullptr) {
     if (const std::string added = ParameterDefaults(*to_.defaults, request_.route(), to_.provider, body);
         !added.empty()) {
       body = llm::MergeDefaults(body, added);
@@ -160,13 +155,12 @@ void UpstreamRequest::AppendHeaders(http::Buffer& buffer) const {
 
 std::string_view UpstreamRequest::Render(std::span<const std::string_view> body, size_t body_size,
                                          bool with_body) const {
-  const translation::Translation* const translated = filters_.translation();
   const heads::Target target{.provider = to_.provider,
                              .endpoint = request_.route(),
                              .path = request_.target(),
                              .path_names_model = request_.path_names_model(),
                              .model = to_.model,
-                             .translated = translated == nullptr ? std::string_view() : translated->operation()};
+                             .translated = translation_ == nullptr ? std::string_view() : translation_->operation()};
   const aws::Signer* const signer = to_.credential == nullptr ? nullptr : to_.credential->signer.get();
   const size_t bound = 2048 + (signer == nullptr ? 0 : signer->BytesMax()) + heads::TargetBytesMax(target) +
                        to_.provider.constant_lines.size() +
@@ -206,10 +200,12 @@ std::string_view UpstreamRequest::Render(std::span<const std::string_view> body,
   return head.view();
 }
 
-void UpstreamRequest::Write(memory::Pieces& upstream) {
+bool UpstreamRequest::Write(memory::Pieces& upstream) {
   constexpr size_t kJoinBytesMax = 8 * 1024;  // a smaller body is copied behind the headers, to make one piece
   std::array<std::string_view, kBodyPieces> room;
-  std::span<const std::string_view> body = BodyPieces(room);
+  const bool asks_usage =
+      LacksUsage(context_, request_, to_.provider) && (translation_ == nullptr || translation_->relays_answer());
+  std::span<const std::string_view> body = BodyPieces(asks_usage, room);
   if (to_.defaults != nullptr && !request_.form()) [[unlikely]] {
     room[0] = WithDefaults(body);
     body = {room.data(), 1};
@@ -225,6 +221,7 @@ void UpstreamRequest::Write(memory::Pieces& upstream) {
       memory::AddJoining(upstream, *context_.arena, piece);
     }
   }
+  return asks_usage;
 }
 
 }  // namespace aurora::exchange

@@ -9,9 +9,9 @@
 #include <string_view>
 
 #include "dataplane/base/memory/pieces.h"
-#include "dataplane/proxy/exchange/filter_chain.h"
 #include "dataplane/proxy/exchange/request/client_request.h"
 #include "dataplane/proxy/exchange/tracer.h"
+#include "dataplane/translate/translator/translation.h"
 #include "shared/http/encoder.h"
 
 namespace aurora::exchange {
@@ -35,26 +35,26 @@ bool PrepareTranslation(Context& context, ClientRequest& request, translation::T
 // The body for a translation, with the default parameters of its target. "": there are none to add.
 std::string BodyWithDefaults(const ClientRequest& request, const Destination& destination);
 
-// Whether this gateway adds `stream_options` to the request, to learn the usage of a stream.
-bool AddsStreamOptions(const Context& context, const ClientRequest& request, const model::Provider& provider,
-                       const FilterChain& filters);
-
 class UpstreamRequest {
  public:
   UpstreamRequest(const Context& context, const ClientRequest& request, const Destination& destination,
-                  FilterChain& filters, const model::UsageRecord& record, const Tracer& tracer)
-      : context_(context), request_(request), to_(destination), filters_(filters), record_(record), tracer_(tracer) {}
+                  const translation::Translation* translation, const model::UsageRecord& record, const Tracer& tracer)
+      : context_(context),
+        request_(request),
+        to_(destination),
+        translation_(translation),
+        record_(record),
+        tracer_(tracer) {}
 
-  // Also adds the filters of this attempt to the chain.
-  void Write(memory::Pieces& upstream);
+  // True: this gateway has added `stream_options`, to learn the usage of a stream.
+  bool Write(memory::Pieces& upstream);
   // The whole request with another body.
   std::string_view WithBody(std::string_view body) const;
 
  private:
-  // Every edit splits the body once more.
-  static constexpr size_t kBodyPieces = 2 * steps::Edits::kMax + 1;
+  static constexpr size_t kBodyPieces = 5;  // around and of two edits
 
-  std::span<const std::string_view> BodyPieces(std::span<std::string_view, kBodyPieces> room);
+  std::span<const std::string_view> BodyPieces(bool asks_usage, std::span<std::string_view, kBodyPieces> room);
   std::string_view WithDefaults(std::span<const std::string_view> pieces) const;
   std::string_view Render(std::span<const std::string_view> body, size_t body_size, bool with_body) const;
   void AppendHeaders(http::Buffer& buffer) const;
@@ -62,7 +62,7 @@ class UpstreamRequest {
   const Context& context_;
   const ClientRequest& request_;
   const Destination to_;
-  FilterChain& filters_;
+  const translation::Translation* const translation_;  // null: the request is relayed
   const model::UsageRecord& record_;
   const Tracer& tracer_;
 };

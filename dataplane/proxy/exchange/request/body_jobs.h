@@ -1,7 +1,6 @@
 // The work on a request's body that takes too long for a loop if the body is large: measuring it, decompressing it,
 // scanning it and translating it.
-// Thread: made and read on the loop; Run on any thread. Lifetime: a job borrows from its exchange, so the driver keeps
-// a finished exchange until its job has ended.
+// Thread: made and read on the loop; Run on any thread. Lifetime: the request lies in steps::Job::input.
 #pragma once
 
 #include <cstdint>
@@ -21,8 +20,8 @@ namespace aurora::exchange {
 class DecompressJob final : public steps::Job {
  public:
   // Unless `output` is given, it only measures. `output` must have room for `bytes_max` more bytes.
-  DecompressJob(http::Compression compression, std::string_view input, uint64_t bytes_max)
-      : compression_(compression), input_(input), bytes_max_(bytes_max) {}
+  DecompressJob(http::Compression compression, std::string_view compressed, uint64_t bytes_max)
+      : compression_(compression), input_(compressed), bytes_max_(bytes_max) {}
 
   void Run() override;
   uint64_t work_bytes() const override { return bytes_max_; }  // the window of zstd; for gzip it marks a long job

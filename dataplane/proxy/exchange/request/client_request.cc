@@ -115,8 +115,8 @@ void ClientRequest::SaveHeaders(const http::Head& head, const heads::Match& matc
   }
   expected_body_ = head.body == http::Head::Body::kLength ? static_cast<uint32_t>(head.content_length) : 0;
   const size_t body = expected_body_ <= memory::kUncountedBytes ? expected_body_ : 0;
-  buffer_.Reserve(pool, target.size() + lines + kJson.size() + body + kModelNameMax);
-  buffer_.Append(pool, target);
+  Edit().Reserve(pool, target.size() + lines + kJson.size() + body + kModelNameMax);
+  Edit().Append(pool, target);
   target_size_ = static_cast<uint32_t>(target.size());
   char* scratch = arena.Allocate(lines);
   http::Buffer forwarded(std::span<char>(scratch, lines));
@@ -127,36 +127,36 @@ void ClientRequest::SaveHeaders(const http::Head& head, const heads::Match& matc
       content_type = content_type || header.id == http::HeaderId::kContentType;
     }
   }
-  buffer_.Append(pool, forwarded.view());
+  Edit().Append(pool, forwarded.view());
   arena.ShrinkTo(scratch);
   if (by_model() && !content_type) {
-    buffer_.Append(pool, kJson);
+    Edit().Append(pool, kJson);
   }
   headers_size_ = static_cast<uint32_t>(buffer_.size()) - target_size_;
 }
 
-std::span<char> ClientRequest::Room(uint64_t left) {
+std::span<char> ReceivedRequest::Room(uint64_t left) {
   constexpr size_t kWorthIt = 8 * 1024;
   constexpr uint64_t kReadMax = 1U << 20;  // a connection reads once in an iteration, and others wait meanwhile
-  const std::span<char> room = buffer_.Room();
+  const std::span<char> room = Edit().Room();
   return left < kWorthIt || room.size() < left ? std::span<char>() : room.first(std::min(left, kReadMax));
 }
 
-Rejected ClientRequest::Append(std::string_view bytes) {
+Rejected ReceivedRequest::Append(std::string_view bytes) {
   if (bytes.size() > context_.options.body_bytes_max - body_size_) {
     return TooLarge();
   }
-  buffer_.Append(*context_.buffers, bytes);
+  Edit().Append(*context_.buffers, bytes);
   body_size_ += static_cast<uint32_t>(bytes.size());
   return std::nullopt;
 }
 
-Instant ClientRequest::BodyDeadline() const {
+Instant ReceivedRequest::BodyDeadline() const {
   const Duration timeout = context_.options.body_timeout;
   return std::min(started_ + timeout * kBodyTimeoutsMax, context_.now + timeout);
 }
 
-std::shared_ptr<DecompressJob> ClientRequest::BeginDecompression(uint64_t bytes_max) {
+std::shared_ptr<DecompressJob> ReceivedRequest::BeginDecompression(uint64_t bytes_max) {
   const auto compression = encoding_ == Encoding::kZstd ? http::Compression::kZstd : http::Compression::kGzip;
   auto job = std::make_shared<DecompressJob>(compression, body(), measured() ? expected_body_ : bytes_max);
   if (measured()) {
@@ -166,7 +166,7 @@ std::shared_ptr<DecompressJob> ClientRequest::BeginDecompression(uint64_t bytes_
   return job;
 }
 
-Rejected ClientRequest::EndDecompression(DecompressJob& job) {
+Rejected ReceivedRequest::EndDecompression(DecompressJob& job) {
   if (job.result() == http::Decompressed::kStopped) {
     return admission::ClientError(413, "request_too_large", "The decompressed body is too large for this gateway.");
   }
@@ -177,7 +177,7 @@ Rejected ClientRequest::EndDecompression(DecompressJob& job) {
   }
   expected_body_ = static_cast<uint32_t>(job.size());
   if (measured()) {
-    buffer_.Swap(job.output);
+    Edit().Swap(job.output);
     body_size_ = expected_body_;
   }
   stage_ = measured() ? Stage::kDecompressed : Stage::kMeasured;
@@ -198,11 +198,11 @@ void ClientRequest::ReplaceBody(std::string_view body) {
 void ClientRequest::EditBody(std::span<const steps::Edit> edits) {
   const uint32_t body_size = PositionAfter(edits, body_size_);
   const size_t size = body_begin() + body_size + model_size_;
-  buffer_.Reserve(*context_.buffers, size);
-  buffer_.Shorten(buffer_.size());  // its bytes stay, and become the room
-  char* const bytes = buffer_.Room().data();
+  Edit().Reserve(*context_.buffers, size);
+  Edit().Shorten(buffer_.size());  // its bytes stay, and become the room
+  char* const bytes = Edit().Room().data();
   EditInPlace(edits, bytes + body_begin(), body_size_ + model_size_);
-  buffer_.Append(*context_.buffers, {bytes, size});
+  Edit().Append(*context_.buffers, {bytes, size});
   body_size_ = body_size;
   expected_body_ = 0;
   for (llm::ByteRange* range : {&model_at_, &usage_at_}) {
@@ -214,33 +214,33 @@ void ClientRequest::EditBody(std::span<const steps::Edit> edits) {
   }
 }
 
-void ClientRequest::ReplaceTarget(std::string_view target) {
+void ReceivedRequest::ReplaceTarget(std::string_view target) {
   const std::string_view rest = context_.arena->Copy(all().substr(target_size_));
-  buffer_.Shorten(buffer_.size());
-  buffer_.Append(*context_.buffers, target);
-  buffer_.Append(*context_.buffers, rest);
+  Edit().Shorten(buffer_.size());
+  Edit().Append(*context_.buffers, target);
+  Edit().Append(*context_.buffers, rest);
   target_size_ = static_cast<uint32_t>(target.size());
 }
 
 void ClientRequest::SetBody(std::string_view body) {
   const std::string_view name = context_.arena->Copy(model());
-  buffer_.Shorten(buffer_.size() - body_begin());
+  Edit().Shorten(buffer_.size() - body_begin());
   expected_body_ = 0;
   if (extras_ != nullptr) {
     extras_->other_models.reset();
     extras_->abridged.clear();
   }
-  buffer_.Reserve(*context_.buffers, buffer_.size() + body.size() + kModelNameMax);
-  buffer_.Append(*context_.buffers, body);
+  Edit().Reserve(*context_.buffers, buffer_.size() + body.size() + kModelNameMax);
+  Edit().Append(*context_.buffers, body);
   body_size_ = static_cast<uint32_t>(body.size());
-  buffer_.Append(*context_.buffers, name);
+  Edit().Append(*context_.buffers, name);
 }
 
-bool ClientRequest::skippable() const {
+bool ReceivedRequest::skippable() const {
   return ended_ || (!awaits_continue_ && skipped_ < kSkipMax);
 }
 
-bool ClientRequest::Skip(size_t bytes) {
+bool ReceivedRequest::Skip(size_t bytes) {
   skipped_ += static_cast<uint32_t>(std::min<size_t>(bytes, kSkipMax));
   return skipped_ <= 8 * kSkipMax;
 }
@@ -254,13 +254,17 @@ void ClientRequest::Release(bool lent) {
   }
 }
 
+std::shared_ptr<const void> ClientRequest::Share() {
+  return std::make_shared<std::pair<std::shared_ptr<const void>, std::shared_ptr<Extras>>>(buffer_.Share(), extras_);
+}
+
 size_t ClientRequest::file_bytes() const {
   return extras_ == nullptr ? 0 : dialect::BytesOf(extras_->files);
 }
 
 ClientRequest::Extras& ClientRequest::extras() {
   if (extras_ == nullptr) {
-    extras_ = std::make_unique<Extras>();
+    extras_ = std::make_shared<Extras>();
   }
   return *extras_;
 }

@@ -1,48 +1,34 @@
-// ClientRequest: the client's request, from its headers until no attempt needs it any more. It collects, decompresses
-// and scans the body, and keeps the headers that the provider will see.
-// Thread: one loop. Pure. Memory: one pooled buffer. Bounds: Options::body_bytes_max, also after decompression.
+// ClientRequest: what a received request means: its route, the headers that the provider will see, and what a scan has
+// found in its body. Thread: one loop. Pure.
 // Errors: a Rejection for a request that is malformed or too large. Policy is checked by admission::Admission.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
-#include <utility>
 
-#include "dataplane/base/memory/buffer_pool.h"
-#include "dataplane/filter/step.h"
+#include "dataplane/filter/model_name.h"
 #include "dataplane/http/headers/endpoints.h"
 #include "dataplane/http/payload/json_scan.h"
 #include "dataplane/proxy/admission/admission.h"
-#include "dataplane/proxy/exchange/context.h"
+#include "dataplane/proxy/exchange/request/received_request.h"
 #include "dataplane/translate/ir/files.h"
 #include "shared/http/message.h"
 
 namespace aurora::exchange {
 
-using admission::Rejected;
-using admission::Rejection;
-
 // Rejects a path that is no route, and a method that the route does not allow.
 Rejected CheckRoute(const http::Head& head, const heads::Match& match, memory::Arena& arena);
 
-class DecompressJob;  // dataplane/proxy/exchange/request/body_jobs.h
-
-class ClientRequest {
+class ClientRequest : public ReceivedRequest {
  public:
-  explicit ClientRequest(Context& context) : context_(context) {}
+  using ReceivedRequest::ReceivedRequest;
 
   // The headers have arrived. `route` is null if the path is unknown.
   void Open(const http::Head& head, const routes::RouteInfo* route);
-  // Whether receiving the body costs more than the checks that can be made without it.
-  bool IsCostly(const http::Head& head) const {
-    constexpr uint64_t kSmallBytes = 64 * 1024;
-    return compressed() || head.body == http::Head::Body::kChunked || head.content_length > kSmallBytes;
-  }
   // What metering() will be. `path`: the one that the provider gets.
   routes::Metering MeteringOf(std::string_view path) const;
   // Before Accept. Providers do not get `header`, which must outlive the request. `in_body`: TakeUser will be called.
@@ -51,36 +37,6 @@ class ClientRequest {
   std::string TakeUser();
   // Keeps what is needed of the headers. `own_trace`: each attempt sends a trace context of its own.
   Rejected Accept(const http::Head& head, const heads::Match& match, bool own_trace);
-  // True once, if the client waits for 100 Continue.
-  bool TakeContinue() { return std::exchange(awaits_continue_, false); }
-
-  // The size of the request once its body has arrived, or has been decompressed, as far as that is known.
-  uint64_t expected_bytes() const { return std::max<uint64_t>(buffer_.size(), body_begin() + expected_body_); }
-  // Allocates expected_bytes(). Accept has done so only for a small body.
-  void Reserve() { buffer_.Reserve(*context_.buffers, body_begin() + expected_body_ + kModelNameMax); }
-  // See Exchange::BodyRoom.
-  std::span<char> Room(uint64_t left);
-  Rejected Append(std::string_view bytes);
-  // When the next bytes of the body are due.
-  Instant BodyDeadline() const;
-  // No more bytes are expected.
-  void End() { ended_ = true; }
-  bool ended() const { return ended_; }
-
-  // Decompression takes two jobs, so that the size is known before the memory is needed. The first one only measures.
-  bool needs_decompression() const { return compressed() && stage_ != Stage::kDecompressed; }
-  bool measured() const { return stage_ != Stage::kReceived; }
-  // The next of the two. It fails above `bytes_max`.
-  std::shared_ptr<DecompressJob> BeginDecompression(uint64_t bytes_max);
-  Rejected EndDecompression(DecompressJob& job);
-
-  // For a request that gets its response before its body has arrived.
-  bool expects_more() const { return !ended_ && !awaits_continue_; }
-  // Whether the rest can be skipped to keep the connection. It may be too long, or may never be sent.
-  bool skippable() const;
-  // False: too much has been skipped.
-  bool Skip(size_t bytes);
-
   // Reads the model and `stream` of a request whose model selects the provider, also into `record`.
   Rejected Scan(model::UsageRecord& record);
   // The same for any other request. Through /p/ it also selects rules().
@@ -93,8 +49,6 @@ class ClientRequest {
   void EditBody(std::span<const steps::Edit> edits);
   // Whether ReplaceBody may have changed the `instructions` of a Responses request.
   bool instructions_changed() const { return instructions_changed_; }
-  // Of a request that is not routed by its model.
-  void ReplaceTarget(std::string_view target);
 
   // Whether this status may only mean that the request names an object of another account at the provider.
   bool MayBelongToOtherAccount(int status) const;
@@ -103,14 +57,14 @@ class ClientRequest {
 
   // Frees the request. While `lent`, the driver is about to write it, so it is freed by the next ReleaseIfDue.
   void Release(bool lent);
+  // For steps::Job::input: keeps all that the views of this object refer to.
+  std::shared_ptr<const void> Share();
   void CancelRelease() { release_due_ = false; }
   void ReleaseIfDue(bool lent) {
     if (release_due_ && !lent) {
       Release(false);
     }
   }
-  // False: it has been freed, so it cannot be sent again.
-  bool held() const { return buffer_.holds_memory(); }
 
   bool has_route() const { return route_ != nullptr; }
   const routes::RouteInfo& route() const { return *route_; }
@@ -122,16 +76,15 @@ class ClientRequest {
   }
   bool by_model() const { return route_->handling == routes::Handling::kRelay; }
   http::Method method() const { return method_; }
-  Duration age() const { return context_.now - started_; }
   bool stream() const { return stream_; }
+  // Also a stored response that is read as a stream.
+  bool may_stream() const { return stream_ || (!by_model() && target().find("stream=true") != std::string_view::npos); }
   bool form() const { return multipart_; }
-  bool compressed() const { return encoding_ != Encoding::kIdentity; }
   // The client sent anthropic-version, so it speaks that protocol on every route.
   bool names_version() const { return names_version_; }
   model::Dialect dialect() const { return names_version_ ? model::Dialect::kAnthropic : route_->dialect; }
   // Of a stream through /p/, after FindModels.
   model::Dialect event_dialect() const { return event_dialect_; }
-  bool path_names_model() const { return path_model_size_ > 0; }
   bool takes_comments() const { return route_->keep_alive == routes::KeepAlive::kComments; }
   // Whether `stream_options` would make the provider report usage that the client has not asked for.
   bool lacks_stream_usage() const {
@@ -139,19 +92,12 @@ class ClientRequest {
            rules_->stream_options == routes::StreamOptions::kIncludeUsage;
   }
 
-  std::string_view all() const { return buffer_.view(); }
-  // A query, or a path with its query, or what follows the model in a path that names it.
-  std::string_view target() const { return all().substr(path_model_size_, target_size_ - path_model_size_); }
   // Of a request that is not routed by its model: its path without "/p/{provider}".
   std::string_view upstream_path() const;
-  std::string_view headers() const { return all().substr(target_size_, headers_size_); }
-  std::string_view body() const { return all().substr(body_begin(), body_size_); }
   // What a search for names needs of the body (llm::RequestScan::abridged).
   std::string_view abridged() const {
     return extras_ == nullptr || extras_->abridged.empty() ? body() : std::string_view(extras_->abridged);
   }
-  // The name that the client used.
-  std::string_view model() const { return all().substr(body_begin() + body_size_, model_size_); }
   // The body, if it is a turn of a conversation.
   std::string_view conversation() const {
     return route_->affinity == routes::Affinity::kByConversation && !multipart_ ? body() : std::string_view();
@@ -175,9 +121,6 @@ class ClientRequest {
   size_t file_bytes() const;
 
  private:
-  static constexpr size_t kModelNameMax = 256;
-  enum class Encoding : uint8_t { kIdentity, kGzip, kZstd, kUnknown };
-  enum class Stage : uint8_t { kReceived, kMeasured, kDecompressed };
   // What few requests have.
   struct Extras {
     dialect::Files files;
@@ -197,21 +140,10 @@ class ClientRequest {
   void SetRules(const routes::RouteInfo& rules, std::string_view path);
   Extras& extras();
   void SetBody(std::string_view body);
-  size_t body_begin() const { return size_t{target_size_} + headers_size_; }
 
-  Context& context_;
   const routes::RouteInfo* route_ = nullptr;
   const routes::RouteInfo* rules_ = nullptr;
-  memory::BodyBuffer buffer_;  // [model in the path][target][headers][body][model]
-  std::unique_ptr<Extras> extras_;
-  Instant started_;
-  uint32_t expected_body_ = 0;
-  uint32_t path_model_size_ = 0;
-  uint32_t target_size_ = 0;  // with the model in the path
-  uint32_t headers_size_ = 0;
-  uint32_t body_size_ = 0;
-  uint32_t model_size_ = 0;
-  uint32_t skipped_ = 0;
+  std::shared_ptr<Extras> extras_;
   uint32_t max_tokens_ = 0;
   llm::ByteRange model_at_;  // positions in the body
   llm::ByteRange usage_at_;
@@ -219,10 +151,6 @@ class ClientRequest {
   http::Method method_ = http::Method::kPost;
   routes::Metering metering_ = routes::Metering::kFree;
   model::Dialect event_dialect_ = model::Dialect::kOpenAi;
-  Encoding encoding_ = Encoding::kIdentity;
-  Stage stage_ = Stage::kReceived;
-  bool ended_ = false;
-  bool awaits_continue_ = false;
   bool names_version_ = false;
   bool multipart_ = false;
   bool empty_object_ = false;

@@ -185,7 +185,7 @@ Rejected ClientRequest::ScanForm(model::UsageRecord& record) {
 Rejected ClientRequest::SaveModel(std::string_view in_body, model::UsageRecord& record) {
   const std::string_view name = path_names_model() ? all().substr(0, path_model_size_) : in_body;
   model_in_body_ = name == in_body;
-  buffer_.Shorten(std::exchange(model_size_, 0));
+  Edit().Shorten(std::exchange(model_size_, 0));
   if (name.empty()) {
     if (route_->model_in == routes::ModelIn::kBodyOrDefault) {
       return std::nullopt;
@@ -197,7 +197,7 @@ Rejected ClientRequest::SaveModel(std::string_view in_body, model::UsageRecord& 
     return admission::ClientError(404, "model_not_found", "The model name is too long.", "model");
   }
   model_size_ = static_cast<uint32_t>(name.size());
-  buffer_.Append(*context_.buffers, context_.arena->Copy(name));  // it may lie in the buffer, which grows here
+  Edit().Append(*context_.buffers, context_.arena->Copy(name));  // it may lie in the buffer, which grows here
   return std::nullopt;
 }
 
@@ -250,14 +250,14 @@ admission::NamedModels ClientRequest::FindModels(model::UsageRecord& record) {
   record.stream = stream_;
   record.model = models.first();
   const std::string_view name = models.first().substr(0, kModelNameMax);
-  buffer_.Shorten(std::exchange(model_size_, static_cast<uint32_t>(name.size())));
-  buffer_.Append(*context_.buffers, name);
+  Edit().Shorten(std::exchange(model_size_, static_cast<uint32_t>(name.size())));
+  Edit().Append(*context_.buffers, name);
   return models;
 }
 
 void ClientRequest::RenameModel(std::string_view name) {
-  buffer_.Shorten(model_size_);
-  buffer_.Append(*context_.buffers, name);
+  Edit().Shorten(model_size_);
+  Edit().Append(*context_.buffers, name);
   model_in_body_ = false;
 }
 

@@ -8,7 +8,7 @@ namespace aurora::exchange {
 admission::Rejected CacheLookup::Find(const Context& context, const cache::Question& question, ClientResponse& client,
                                       model::UsageRecord& record) {
   use_ = cache::Use::Begin(*context.cache, question, context.now, context.tools->sha256);
-  if (!active()) {
+  if (use_ == nullptr) {
     return std::nullopt;
   }
   record.cached = hit() ? model::Cached::kHit : model::Cached::kMiss;
@@ -20,38 +20,42 @@ admission::Rejected CacheLookup::Find(const Context& context, const cache::Quest
   return std::nullopt;
 }
 
-void CacheLookup::Respond(ClientResponse& client, Outbox& out) const {
+Ended CacheLookup::Respond(ClientResponse& client, Outbox& out) const {
   const cache::Answer& found = *use_->found();
   if (found.events) {
-    client.BeginStream(found.type, found.lines, out);
-    client.Write(found.body, out);
+    client.provisional() ? client.Confirm() : client.BeginStream(found.type, found.lines, out);
+    client.Write(Approved(found.body), out);
+  } else if (!client.provisional()) {
+    client.Send(200, found.type, Approved(found.body), found.lines, out);
+  } else if (!client.WriteAsEvent(false, true, Approved(found.body), out)) {
+    return Rejection{{502, "provider_error", "The cached response is no stream.", ""}, model::Outcome::kServerError};
+  }
+  return EndReason::kComplete;
+}
+
+void CacheFill::Add(Approved bytes) {
+  too_long_ = too_long_ || bytes.bytes().size() > use_.bytes_max() - answer_.body.size();
+  if (too_long_) {
+    std::string().swap(answer_.body);
   } else {
-    client.Send(200, found.type, found.body, found.lines, out);
-  }
-  client.End(out);
-}
-
-void CacheLookup::Copy(const http::Head& head, bool decompressed, ClientResponse& client) {
-  // Into a provisional stream a whole response is written as an event, which another client could not read.
-  if (head.status == 200 && (decompressed || answer::IsIdentity(head)) &&
-      (answer::HasEvents(head) || !client.provisional())) {
-    use_->Copy(head.Value(http::HeaderId::kContentType), client.writer());
+    answer_.body += bytes.bytes();
   }
 }
 
-void CacheLookup::Store(const Context& context, const routes::RouteInfo& route, const model::UsageRecord& record,
-                        const translation::Translation* translation, const ClientResponse& client) {
+void CacheFill::Store(const Context& context, const routes::RouteInfo& route, const model::UsageRecord& record,
+                      const translation::Translation* translation, bool events) {
   // A hit passes no guardrail, so what one could not check is not stored.
-  if (record.outcome != model::Outcome::kSuccess || record.unread || record.guarded == model::Guarded::kSkipped) {
+  if (too_long_ || record.outcome != model::Outcome::kSuccess || record.unread ||
+      record.guarded == model::Guarded::kSkipped) {
     return;
   }
-  const bool events = client.events();
-  if (translation == nullptr || translation->relays_answer()) {
-    use_->Keep(route, events, "", "", context.now);
-  } else {
-    use_->Keep(route, events, events ? translation->stream_type() : translation->content_type(),
-               TranslationHeaders(*translation, *context.arena), context.now);
+  if (translation != nullptr && !translation->relays_answer()) {
+    answer_.type = events ? translation->stream_type() : translation->content_type();
+    answer_.lines = TranslationHeaders(*translation, *context.arena);
   }
+  answer_.events = events;
+  answer_.made = context.now;
+  use_.Keep(route, std::move(answer_));
 }
 
 }  // namespace aurora::exchange

@@ -1,39 +1,47 @@
-// CacheLookup: the part of the response cache in one exchange (dataplane/cache/use.h). It finds a response that takes
-// the place of the provider's, or stores the one that the client gets. Source: docs/caching.md.
-// Thread: one loop. Pure. Always: only a complete response of the first target is stored, because the key names that
-// target.
+// CacheLookup: the part of the response cache in one request (dataplane/cache/use.h). It finds a response that takes
+// the place of the provider's. CacheFill: the copy of what the client gets of one attempt. Source: docs/caching.md.
+// Thread: one loop. Pure. Always: what is stored is the complete and approved response of one attempt.
 #pragma once
 
 #include <memory>
 
 #include "dataplane/cache/use.h"
-#include "dataplane/proxy/admission/rejection.h"
 #include "dataplane/proxy/exchange/response/client_response.h"
 #include "dataplane/translate/translator/translation.h"
 
 namespace aurora::exchange {
+
+class CacheFill {
+ public:
+  CacheFill(cache::Use& use, std::string_view content_type) : use_(use) { answer_.type = content_type; }
+  void Add(Approved bytes);
+  // The request is settled. `translation` is null if it was relayed.
+  void Store(const Context& context, const routes::RouteInfo& route, const model::UsageRecord& record,
+             const translation::Translation* translation, bool events);
+
+ private:
+  cache::Use& use_;
+  cache::Answer answer_;
+  bool too_long_ = false;
+};
 
 class CacheLookup {
  public:
   // Requires Context::cache. Rejects a request that accepts only a cached response, if there is none.
   admission::Rejected Find(const Context& context, const cache::Question& question, ClientResponse& client,
                            model::UsageRecord& record);
-  // False: the cache has no part in this request.
-  bool active() const { return use_ != nullptr; }
-  bool hit() const { return active() && use_->found() != nullptr; }
+  bool hit() const { return use_ != nullptr && use_->found() != nullptr; }
   // Requires hit().
-  void Respond(ClientResponse& client, Outbox& out) const;
-
-  // The following methods require active().
-
-  // The first target's response begins. `decompressed`: the client gets it without its Content-Encoding.
-  void Copy(const http::Head& head, bool decompressed, ClientResponse& client);
-  // The exchange is settled. `translation` is null if the request was relayed.
-  void Store(const Context& context, const routes::RouteInfo& route, const model::UsageRecord& record,
-             const translation::Translation* translation, const ClientResponse& client);
+  Ended Respond(ClientResponse& client, Outbox& out) const;
+  // For a response of the target that the key names. Null: it will not be stored.
+  std::unique_ptr<CacheFill> Fill(const http::Head& head) const {
+    return use_ != nullptr && use_->keeps() && head.status == 200
+               ? std::make_unique<CacheFill>(*use_, head.Value(http::HeaderId::kContentType))
+               : nullptr;
+  }
 
  private:
-  std::unique_ptr<cache::Use> use_;
+  std::unique_ptr<cache::Use> use_;  // null: the cache has no part in this request
 };
 
 }  // namespace aurora::exchange

@@ -1,33 +1,54 @@
 #include "dataplane/proxy/exchange/response/client_response.h"
 
+#include <algorithm>
 #include <span>
 
+#include "dataplane/http/headers/cors.h"
+#include "dataplane/http/payload/failure_class.h"
+#include "dataplane/http/payload/json_members.h"
 #include "dataplane/translate/protocols/errors.h"
 
 namespace aurora::exchange {
 
-void ClientResponse::Send(int status, std::string_view content_type, std::string_view body, std::string_view headers,
+void ClientResponse::Continue(Outbox& out) {
+  out.client.pieces_.Add(http::kContinue);
+}
+
+bool ClientResponse::AnswerPreflight(const http::Head& head, bool keep, Outbox& out) {
+  const std::string_view headers = context_.options.cors->LinesFor(head);
+  set_common_headers(headers);
+  if (!heads::Cors::IsPreflight(head)) {
+    return false;
+  }
+  close_ = close_ || !keep;
+  Send(204, "", {}, heads::Cors::PreflightLines(head, headers, *context_.arena), out);
+  return true;
+}
+
+void ClientResponse::Send(int status, std::string_view content_type, Approved body, std::string_view headers,
                           Outbox& out) {
   record_.status = static_cast<uint16_t>(status);
   record_.response_bytes +=
-      writer_.Own(status, content_type, body, ids(), headers, asker(), *context_.arena, out.client);
-  HeadersSent();
+      writer_.Own(status, content_type, body.bytes(), ids(), headers, asker(), *context_.arena, out.client.pieces_);
+  HeadersSent(true);
 }
 
 void ClientResponse::SendError(const llm::ApiError& error, std::string_view headers, Outbox& out) {
   const size_t bound = llm::ErrorBytesMax(error);
   http::Buffer body(std::span<char>(context_.arena->Allocate(bound), bound));
   dialect::RenderError(dialect_, error, body);
-  Send(error.status, "application/json", body.view(), headers, out);
+  Send(error.status, "application/json", OwnMessage::Of(body.view()), headers, out);
 }
 
-std::string_view ClientResponse::RelayedHeaders(const http::Head& head, answer::Passes passes) const {
-  return answer::AnswerWriter::LinesOf(head, passes, ids(), *context_.arena);
+std::string_view ClientResponse::RelayedHeaders(const http::Head& head, answer::Passes passes,
+                                                std::string_view upstream_id) const {
+  return answer::AnswerWriter::LinesOf(head, passes, {ids().own, upstream_id.substr(0, 64), ids().anthropic},
+                                       *context_.arena);
 }
 
-void ClientResponse::SendRelayed(std::string_view headers, std::string_view body, Outbox& out) {
-  record_.response_bytes += writer_.RelayWhole(headers, asker(), body, *context_.arena, out.client);
-  HeadersSent();
+void ClientResponse::SendRelayed(std::string_view headers, Approved body, Outbox& out) {
+  record_.response_bytes += writer_.RelayWhole(headers, asker(), body.bytes(), *context_.arena, out.client.pieces_);
+  HeadersSent(true);
 }
 
 void ClientResponse::BeginRelayed(const http::Head& head, answer::Passes passes, std::string_view headers,
@@ -36,25 +57,53 @@ void ClientResponse::BeginRelayed(const http::Head& head, answer::Passes passes,
   if (!headers.empty()) [[unlikely]] {
     set_common_headers(context_.arena->Join({common, headers}));
   }
-  writer_.Relay(head, asker(), passes, ids(), length_may_change, *context_.arena, out.client);
+  writer_.Relay(head, asker(), passes, ids(), length_may_change, *context_.arena, out.client.pieces_);
   set_common_headers(common);
-  HeadersSent();
+  HeadersSent(false);
 }
 
 void ClientResponse::BeginStream(std::string_view content_type, std::string_view headers, Outbox& out) {
-  writer_.BeginEvents(ids(), asker(), headers, *context_.arena, out.client, content_type);
-  HeadersSent();
+  writer_.BeginEvents(ids(), asker(), headers, *context_.arena, out.client.pieces_, content_type);
+  HeadersSent(false);
 }
 
 void ClientResponse::End(Outbox& out) {
-  writer_.End(*context_.arena, out.client);
-  out.close_client = out.close_client || close_;
+  writer_.End(*context_.arena, out.client.pieces_);
+  out.close_client = out.close_client || (close_ && !whole_);
+}
+
+void ClientResponse::Cut(Outbox& out) {
+  out.close_client = true;
+  out.reset_client = framing() == answer::Framing::kUntilClose;
+}
+
+bool ClientResponse::WriteAsEvent(bool error, bool generates, Approved body, Outbox& out) {
+  const std::string_view text = body.bytes();
+  const bool messages = dialect_ == model::Dialect::kMessages;
+  const bool understood = !error     ? dialect_ == model::Dialect::kChat
+                          : messages ? llm::FindMember(text, "type") == R"("error")"
+                                     : provider::FamilyOf(dialect_) == model::Dialect::kChat && llm::HasError(text);
+  if (!understood || !text.starts_with('{')) {
+    return false;
+  }
+  Confirm();
+  Write(error && messages ? Approved("event: error\ndata: ") : Approved("data: "), out);
+  for (size_t begin = 0, end = 0; begin < text.size(); begin = end + 1) {
+    end = std::min(text.find_first_of("\r\n", begin), text.size());
+    Write(begin == 0 ? Approved() : Approved("\ndata: "), out);
+    Write(body.Part(begin, end - begin), out);
+  }
+  Write(error || !generates ? Approved("\n\n") : Approved("\n\ndata: [DONE]\n\n"), out);
+  close_ = close_ || error;
+  return true;
 }
 
 void ClientResponse::Break(const llm::ApiError& error, bool inside_event, Outbox& out) {
-  out.close_client = true;
-  record_.response_bytes +=
-      writer_.Break(dialect::ErrorEventOf(dialect_), error, inside_event, *context_.arena, out.client);
+  const size_t written =
+      writer_.Break(dialect::ErrorEventOf(dialect_), error, inside_event, *context_.arena, out.client.pieces_);
+  record_.response_bytes += written;
+  Cut(out);
+  out.reset_client = out.reset_client && written == 0;
 }
 
 void ClientResponse::KeepAlive(bool may_write, Outbox& out) {
@@ -63,7 +112,7 @@ void ClientResponse::KeepAlive(bool may_write, Outbox& out) {
     provisional_ = true;
     BeginStream("text/event-stream; charset=utf-8", {}, out);
   }
-  if (may_write && framing() != answer::Framing::kLength) {
+  if (may_write && !blocked_ && events()) {
     Write(": keep-alive\n\n", out);
   }
 }

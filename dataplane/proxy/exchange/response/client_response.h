@@ -1,14 +1,16 @@
 // ClientResponse: everything that one exchange writes to its client. It counts the bytes into the usage record, knows
 // whether the connection can be kept, and keeps a waiting stream alive with comments.
 // Thread: one loop. Pure. Lifetime: the output is valid until the arena is reset.
-// Always: the client gets one set of headers, and at most the body that they announce.
+// Always: the client gets one set of headers, at most the body that they announce, and only bytes that are Approved.
 #pragma once
 
 #include <string_view>
 
 #include "dataplane/base/types/usage_record.h"
 #include "dataplane/http/response_writer/answer_writer.h"
+#include "dataplane/proxy/exchange/approved.h"
 #include "dataplane/proxy/exchange/context.h"
+#include "dataplane/proxy/exchange/ending.h"
 #include "dataplane/proxy/exchange/outbox.h"
 #include "shared/http/message.h"
 
@@ -32,38 +34,49 @@ class ClientResponse {
   void set_common_headers(std::string_view headers) { writer_.AddLines(headers); }
   // Tells the client's SDK not to repeat the request.
   void ForbidRetry() { writer_.ForbidRetry(); }
-  // For the response cache, which copies the body.
-  answer::AnswerWriter& writer() { return writer_; }
+  void set_upstream_id(std::string_view id) { record_.upstream_request_id = id; }
 
   // The connection is closed after this response.
   void CloseConnection() { close_ = true; }
   // The same, unless the headers have already promised to keep it.
   void Drain() { draining_ = true; }
   bool keeps_connection() const { return !close_ && !draining_; }
+  bool closes() const { return close_; }
 
+  static void Continue(Outbox& out);
+  // Requires Options::cors. False: the request is no CORS preflight. `keep`: the connection can be kept.
+  bool AnswerPreflight(const http::Head& head, bool keep, Outbox& out);
   // A complete response.
-  void Send(int status, std::string_view content_type, std::string_view body, std::string_view headers, Outbox& out);
+  void Send(int status, std::string_view content_type, Approved body, std::string_view headers, Outbox& out);
   void SendError(const llm::ApiError& error, std::string_view headers, Outbox& out);
   // The provider's, whose headers were saved by RelayedHeaders.
-  void SendRelayed(std::string_view headers, std::string_view body, Outbox& out);
-  std::string_view RelayedHeaders(const http::Head& head, answer::Passes passes) const;
+  void SendRelayed(std::string_view headers, Approved body, Outbox& out);
+  std::string_view RelayedHeaders(const http::Head& head, answer::Passes passes, std::string_view upstream_id) const;
 
   // A response in parts. `headers`: lines that this node adds.
   void BeginRelayed(const http::Head& head, answer::Passes passes, std::string_view headers, bool length_may_change,
                     Outbox& out);
   void BeginStream(std::string_view content_type, std::string_view headers, Outbox& out);
-  void Write(std::string_view bytes, Outbox& out) {
-    record_.response_bytes += writer_.Body(bytes, *context_.arena, out.client);
+  void Write(Approved bytes, Outbox& out) {
+    record_.response_bytes += writer_.Body(bytes.bytes(), *context_.arena, out.client.pieces_);
+    EnableKeepAlive(keepalive_at_ != Instant::Never());
+  }
+  // Continues a provisional stream with a response that is none. False: the client's SDK would not understand it.
+  bool WriteAsEvent(bool error, bool generates, Approved body, Outbox& out);
+  // The response to an upgrade, and the frames that follow it.
+  void WriteUnframed(Approved bytes, Outbox& out) const {
+    memory::AddJoining(out.client.pieces_, *context_.arena, bytes.bytes());
   }
   void End(Outbox& out);
   // Ends a response that cannot be completed. `inside_event`: the bytes so far end within an event.
   void Break(const llm::ApiError& error, bool inside_event, Outbox& out);
+  // The same without an error, by closing the connection.
+  void Cut(Outbox& out);
 
-  // Comments are due whenever nothing else was received for Options::keepalive_comment.
+  // Comments are due whenever nothing else was written for Options::keepalive_comment.
   void EnableKeepAlive(bool on) {
     keepalive_at_ = on ? context_.now + context_.options.keepalive_comment : Instant::Never();
   }
-  void PostponeKeepAlive() { EnableKeepAlive(keepalive_at_ != Instant::Never()); }
   Instant keepalive_at() const { return keepalive_at_; }
   // Sends a comment if `may_write`. A client that has no headers yet first gets those of a stream.
   void KeepAlive(bool may_write, Outbox& out);
@@ -72,6 +85,16 @@ class ClientResponse {
   // A provider's events continue the provisional stream.
   void Confirm() { provisional_ = false; }
 
+  // The driver holds more of the response than its high watermark.
+  bool blocked() const { return blocked_; }
+  void set_blocked(bool blocked) { blocked_ = blocked; }
+  Progress progress() const {
+    return !begun()       ? Progress::kNothing
+           : provisional_ ? Progress::kKeepAlives
+           : whole_       ? Progress::kResponse
+           : events()     ? Progress::kEvents
+                          : Progress::kBodyPart;
+  }
   bool begun() const { return writer_.begun(); }
   bool committed() const { return begun() && !provisional_; }
   bool events() const { return writer_.events(); }
@@ -83,7 +106,11 @@ class ClientResponse {
     return {record_.request_id.view(), record_.upstream_request_id.view(), dialect_ == model::Dialect::kAnthropic};
   }
   answer::Asker asker() const { return {head_request_, old_client_, keeps_connection()}; }
-  void HeadersSent() { close_ = close_ || !writer_.keeps_connection(); }
+  void HeadersSent(bool whole) {
+    close_ = close_ || !writer_.keeps_connection();
+    keepalive_at_ = events() ? keepalive_at_ : Instant::Never();
+    whole_ = whole;
+  }
 
   const Context& context_;
   model::UsageRecord& record_;
@@ -95,6 +122,8 @@ class ClientResponse {
   bool close_ = false;
   bool draining_ = false;
   bool provisional_ = false;
+  bool whole_ = false;
+  bool blocked_ = false;
 };
 
 }  // namespace aurora::exchange

@@ -1,8 +1,10 @@
 #include "dataplane/proxy/exchange/response/preview.h"
 
+#include <algorithm>
 #include <cstring>
 
-#include "dataplane/http/response_writer/answer_writer.h"
+#include "dataplane/http/payload/completion.h"
+#include "shared/http/inflate.h"
 
 namespace aurora::exchange {
 namespace {
@@ -41,17 +43,21 @@ T TakeValue(std::string_view& text) {
 
 }  // namespace
 
-bool ResponsePreview::Helps(const http::Head& head) {
+bool ResponsePreview::MayShowFailure(const http::Head& head) {
   return llm::BodyMayShowFailure(head.status) && head.body != http::Head::Body::kNone && answer::IsIdentity(head) &&
          (head.content_length <= llm::kErrorBytesMax || answer::HasEvents(head));
 }
 
-void ResponsePreview::Begin(const http::Head& head, bool past_opening, memory::BufferPool& pool) {
+void ResponsePreview::BeginDetector(bool events) {
   using Body = llm::FailureDetector::Body;
-  accepted_ = head.status < 300;
-  const Body events = past_opening ? Body::kEventsAfterOpening : Body::kEvents;
-  detector_ = {head.status, accepted_ && answer::HasEvents(head) ? events : Body::kWhole};
-  buffer_.Clear();
+  detector_ = {status_, !events ? Body::kWhole : purpose_.past_opening ? Body::kEventsAfterOpening : Body::kEvents};
+}
+
+void ResponsePreview::Begin(const http::Head& head, Purpose purpose, memory::BufferPool& pool) {
+  status_ = static_cast<uint16_t>(head.status);
+  purpose_ = purpose;
+  compressed_ = !answer::IsIdentity(head);
+  BeginDetector(accepted() && answer::HasEvents(head));
   buffer_.Append(pool, BytesOf(KeptHead{head.content_length, head.header_count, static_cast<uint16_t>(head.status),
                                         static_cast<uint8_t>(head.minor_version), head.body}));
   for (const http::Header& header : head.all()) {
@@ -66,7 +72,25 @@ void ResponsePreview::Begin(const http::Head& head, bool past_opening, memory::B
 
 std::optional<llm::FailureClass> ResponsePreview::Add(std::string_view bytes, bool last, memory::BufferPool& pool) {
   buffer_.Append(pool, bytes);
-  return detector_.Read(buffer_.view().substr(body_begin_), last);
+  if (purpose_.sniffs) [[unlikely]] {
+    const std::optional<bool> events = Sniff(last);
+    if (!events.has_value()) {
+      return std::nullopt;
+    }
+    purpose_.sniffs = false;
+    BeginDetector(mislabelled_ = *events);
+  }
+  return purpose_.classifies ? detector_.Read(body(), last) : llm::FailureClass::kNone;
+}
+
+std::optional<bool> ResponsePreview::Sniff(bool last) const {
+  if (!compressed_) {
+    return llm::StartsWithEvents(body(), last);
+  }
+  char room[256];
+  std::string_view in = body();
+  const absl::StatusOr<size_t> size = http::Inflater().Next(in, room);
+  return size.ok() ? llm::StartsWithEvents({room, *size}, last || body().size() > 4 * sizeof room) : false;
 }
 
 std::string_view ResponsePreview::Take(http::Head& head, memory::Arena& arena) {
@@ -83,6 +107,13 @@ std::string_view ResponsePreview::Take(http::Head& head, memory::Arena& arena) {
     head.headers[i].name = TakeBytes(text, header.name_size);
     head.headers[i].value = TakeBytes(text, header.value_size);
     head.headers[i].id = static_cast<http::HeaderId>(header.id);
+  }
+  if (mislabelled_) [[unlikely]] {
+    const auto end = std::remove_if(&head.headers[0], &head.headers[0] + head.header_count,
+                                    [](const http::Header& one) { return one.id == http::HeaderId::kContentType; });
+    head.header_count = static_cast<uint32_t>(
+        std::min<size_t>(static_cast<size_t>(end - &head.headers[0]), std::size(head.headers) - 1));
+    head.headers[head.header_count++] = {"Content-Type", "text/event-stream", http::HeaderId::kContentType};
   }
   head.connection = head.Value(http::HeaderId::kConnection);
   return text;

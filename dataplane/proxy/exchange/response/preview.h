@@ -1,5 +1,5 @@
 // ResponsePreview: holds back the start of a provider's response until its body shows whether it is a failure after
-// which another credential or target should be tried.
+// which another credential or target should be tried, or a stream with a wrong Content-Type.
 // Thread: one loop. Pure. Memory: one pooled buffer while a response is held; see llm::FailureDetector for its bounds.
 #pragma once
 
@@ -10,31 +10,45 @@
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/base/memory/buffer_pool.h"
 #include "dataplane/http/payload/failure_class.h"
-#include "shared/http/message.h"
+#include "dataplane/http/response_writer/answer_writer.h"
 
 namespace aurora::exchange {
 
 class ResponsePreview {
  public:
-  // Whether the body of this response can show a failure that its status does not.
-  static bool Helps(const http::Head& head);
+  // Whether the body of this response can show what its headers do not.
+  static bool MayShowFailure(const http::Head& head);
+  static bool MayBeMislabelled(const http::Head& head) {
+    return head.status / 100 == 2 && head.body != http::Head::Body::kNone && !answer::HasEvents(head);
+  }
 
-  // `past_opening`: see llm::FailureDetector::Body.
-  void Begin(const http::Head& head, bool past_opening, memory::BufferPool& pool);
+  struct Purpose {
+    bool classifies : 1 = false;
+    bool past_opening : 1 = false;  // see llm::FailureDetector::Body
+    bool sniffs : 1 = false;
+  };
+  void Begin(const http::Head& head, Purpose purpose, memory::BufferPool& pool);
   // Empty: more of the body is needed. `last`: the body has ended.
   std::optional<llm::FailureClass> Add(std::string_view bytes, bool last, memory::BufferPool& pool);
-  // Ends the preview. Returns the body so far; it and `head` lie in the arena.
+  // Ends the preview. Returns the body so far; it and `head` lie in the arena. A stream gets its right Content-Type.
   std::string_view Take(http::Head& head, memory::Arena& arena);
-  void Discard() { buffer_.Release(); }
 
-  // Of the latest response.
-  bool accepted() const { return accepted_; }
+  bool accepted() const { return status_ / 100 == 2; }
+  // The body that is still held, of a successful response.
+  std::string_view accepted_bytes() const { return accepted() && !buffer_.empty() ? body() : std::string_view(); }
 
  private:
+  std::string_view body() const { return buffer_.view().substr(body_begin_); }
+  std::optional<bool> Sniff(bool last) const;
+  void BeginDetector(bool events);
+
   memory::BodyBuffer buffer_;  // the headers, then the body
   llm::FailureDetector detector_;
   uint32_t body_begin_ = 0;
-  bool accepted_ = false;
+  uint16_t status_ = 0;
+  Purpose purpose_;
+  bool compressed_ : 1 = false;
+  bool mislabelled_ : 1 = false;
 };
 
 }  // namespace aurora::exchange

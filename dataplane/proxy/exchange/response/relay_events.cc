@@ -1,146 +1,145 @@
 // Streams: each complete event is forwarded at once, byte for byte unless a filter changes it.
 #include <string>
+#include <utility>
 
 #include "dataplane/http/payload/error_text.h"
 #include "dataplane/proxy/exchange/response/response_relay.h"
 
 namespace aurora::exchange {
 
+using steps::ResponseFilter;
+
 ResponseRelay::Result ResponseRelay::ReadEvents(std::string_view bytes, Outbox& out) {
-  size_t run = 0;  // start of the bytes that pass unchanged and have not been written yet
-  size_t pos = 0;
-  while (pos < bytes.size()) {
-    const llm::SseSplitter::Step step = splitter_.Next(bytes.substr(pos));
-    const std::string_view before = bytes.substr(run, pos - run);
-    std::string_view event = bytes.substr(pos, step.bytes);
-    pos += step.bytes;
-    if (reading_ == Reading::kLongEvent) {
-      ReadLongEvent(event, step.complete);
-      continue;
+  Approved run;  // adjacent events are written as one piece
+  while (!bytes.empty() && !filters_.waiting()) {
+    const llm::SseSplitter::Step step = splitter_.Next(bytes);
+    const std::string_view part = bytes.substr(0, step.bytes);
+    bytes.remove_prefix(step.bytes);
+    Filtered filtered;
+    if (reading_ == Reading::kLongEvent) [[unlikely]] {
+      ReadLongEvent(part, step.complete);
+      filtered.output = filters_.Bypass(ResponseFilter::kEvents, part);
+    } else if (step.belated) [[unlikely]] {  // the LF of a CRLF goes where its event went
+      filtered.output = event_changed_ ? Approved() : Approved("\n");
+    } else if (!step.complete) {
+      Write(run, out);
+      return HoldPart(part, out);
+    } else if (carry_.empty()) [[likely]] {
+      filtered = FilterEvent(part);
+    } else {
+      carry_.Append(*context_.buffers, part);
+      filtered = FilterEvent(TakeCarry());
     }
-    if (step.belated) [[unlikely]] {  // the LF of a CRLF goes where its event went
-      run = event_dropped_ ? pos : run;
-      continue;
-    }
-    if (!step.complete) {
-      client_.Write(before, out);
-      return HoldPart(event, out);
-    }
-    const bool in_place = carry_.empty();
-    if (!in_place) {
-      carry_.Append(*context_.buffers, event);
-      event = context_.arena->Copy(carry_.view());
-      carry_.Release();
-    }
-    const Filtered filtered = FilterEvent(event);
-    event_dropped_ = filtered.kind != Filtered::kPass;
-    if (!event_dropped_ && in_place) [[likely]] {
-      continue;
-    }
-    run = pos;
-    client_.Write(event_dropped_ ? before : event, out);
-    const Result result = OnEvents(filtered, out);
-    if (filters_.waiting()) {
-      held().body.Append(*context_.buffers, bytes.substr(pos));
-    }
-    if (result.kind != Result::kRunning || filters_.waiting()) {
-      return result;
+    if (filtered.kind != Filtered::kPassed) [[unlikely]] {
+      Write(std::exchange(run, {}), out);
+      if (const Result result = OnEvents(filtered, out); result.kind != Result::kRunning) {
+        return result;
+      }
+    } else if (!run.Extend(filtered.output)) {
+      Write(std::exchange(run, filtered.output), out);
     }
   }
-  client_.Write(bytes.substr(run), out);
+  Write(run, out);
+  return bytes.empty() ? Result() : Hold(bytes);  // the provider is paused, but these were on their way
+}
+
+// Reads the usage, the error and the end that an event reports, and shows it to the filters.
+Filtered ResponseRelay::FilterEvent(std::string_view raw) {
+  if (completion_.empty() && raw.starts_with(llm::kByteOrderMark)) [[unlikely]] {
+    raw.remove_prefix(llm::kByteOrderMark.size());  // SDKs would lose the event, as would any client after a keep-alive
+  }
+  const bool aborted_before = completion_.aborted();
+  completion_.Read(raw);
+  if (llm::IsErrorEvent(raw) || completion_.aborted() != aborted_before) [[unlikely]] {
+    NoteProviderError(raw);
+    failure_ = FailureOf(*llm::FailureDetector(200, llm::FailureDetector::Body::kEvents).Read(raw, true));
+  }
+  const auto quarters = static_cast<uint32_t>(accepted() ? llm::EventQuarters(raw) : 0);
+  unreported_ += quarters;
+  streamed_ += quarters;
+  const bool reports = accepted() && llm::MayReportUsage(raw);
+  const bool filters = filters_.sees(ResponseFilter::kEvents);
+  event_changed_ = false;
+  if (!reports && !filters) [[likely]] {
+    return {Filtered::kPassed, filters_.Bypass(ResponseFilter::kEvents, raw)};
+  }
+  const steps::Event event = steps::ParseEvent(raw, *context_.arena);
+  if (reports) {
+    const int64_t before = tokens_.output;
+    meter_.ReadWhole(event.data, tokens_);
+    unreported_ = tokens_.output == before ? unreported_ : 0;
+  }
+  const Filtered filtered = reports && hides_usage_ && llm::IsUsageOnlyChunk(event.data) ? Filtered()
+                            : filters                                                    ? filters_.OnEvent(event)
+                                      : Filtered{Filtered::kPassed, filters_.Bypass(ResponseFilter::kEvents, raw)};
+  event_changed_ = filtered.output.bytes().data() != raw.data();
+  return filtered;
+}
+
+// Acts on what the filters have made of some content.
+ResponseRelay::Result ResponseRelay::OnEvents(const Filtered& filtered, Outbox& out) {
+  Write(filtered.output, out);
+  if (filtered.kind == Filtered::kWaiting) {
+    out.ask = filters_.call().Share();
+    Pace(out);
+  } else if (filtered.kind == Filtered::kBlocked) {
+    return {Result::kBlocked};
+  } else if (filters_.ends()) {
+    Commit(out);  // even if a filter has dropped every event
+    return {Result::kComplete};
+  }
   return {};
 }
 
-// Reads the usage and the error that an event reports, and shows it to the filters that want it.
-Filtered ResponseRelay::FilterEvent(std::string_view raw) {
-  last_event_.Read(raw);
-  if (llm::IsErrorEvent(raw)) [[unlikely]] {
-    NoteError(raw);
+void ResponseRelay::Write(Approved bytes, Outbox& out) {
+  const std::string_view text = bytes.bytes();
+  if (text.empty()) {
+    return;
   }
-  const uint64_t quarters = accepted_ ? llm::EventQuarters(raw) : 0;
-  unreported_ += quarters;
-  streamed_ += quarters;
-  const bool reports = record_.status < 300 && llm::MayReportUsage(raw);
-  const auto wanted =
-      static_cast<uint8_t>(filters_.sees() & (steps::Step::kEvents | (reports ? steps::Step::kUsageEvents : 0)));
-  if (!reports && wanted == 0) [[likely]] {
-    return {};
-  }
-  char* scratch = context_.arena->Allocate(raw.size());
-  const steps::Event event = steps::ParseEvent(raw, scratch);
-  if (event.data.data() < scratch || event.data.data() >= scratch + raw.size()) {
-    context_.arena->ShrinkTo(scratch);  // the event has one data line, which was read in place
-  }
-  if (reports) {
-    const int64_t before = record_.tokens.output;
-    meter_.ReadWhole(event.data, record_.tokens);
-    unreported_ = record_.tokens.output == before ? unreported_ : 0;
-  }
-  return wanted == 0 ? Filtered() : filters_.OnEvent(event, wanted);
-}
-
-// Acts on what the filters made of some events.
-ResponseRelay::Result ResponseRelay::OnEvents(const Filtered& filtered, Outbox& out) {
-  event_withheld_ = filtered.kind != Filtered::kPass && filtered.text.empty();
-  if (!filtered.text.empty()) {
-    if (undecided_) {
-      Decide(out);
+  Commit(out);
+  if (provider_done_ && reads_events()) [[unlikely]] {
+    if (open_event_) {
+      open_event_ = false;
+      Write("\n\n", out);
     }
-    client_.Write(filtered.text, out);
+    open_event_ = !text.starts_with('\0') && !text.ends_with("\n\n") && !text.ends_with("\n\r\n") &&
+                  !text.ends_with('\r') && text != "\n";
   }
-  if (filtered.kind == Filtered::kAsk) {
-    out.pause_upstream = !provider_done_;
-    Ask(*filtered.question, out);
+  client_.Write(bytes, out);
+  if (fill_ != nullptr) [[unlikely]] {
+    fill_->Add(bytes);
   }
-  if (filtered.kind != Filtered::kBlock) {
-    return {};
-  }
-  // The error of a translation has the provider's own words, which may quote the request.
-  const std::string_view message = filters_.rejection().error.message;
-  record_.NoteError(filters_.blocked_by_policy() ? std::string(message) : llm::WithoutEchoes(message, sent()));
-  return {Result::kStreamBlocked};
 }
 
 // A translated stream has produced its first event. From here on no other provider can be tried.
-void ResponseRelay::Decide(Outbox& out) {
-  undecided_ = false;
-  streaming_ = true;
-  client_.Confirm();
-  if (!client_.begun()) {
-    const translation::Translation& translation = *filters_.translation();
-    client_.BeginStream(translation.stream_type(), TranslationHeaders(translation, *context_.arena), out);
+void ResponseRelay::Commit(Outbox& out) {
+  if (client_.committed()) [[likely]] {
+    return;
   }
+  client_.set_upstream_id(held().upstream_id.view());
+  client_.provisional()
+      ? client_.Confirm()
+      : client_.BeginStream(translation_->stream_type(), TranslationHeaders(*translation_, *context_.arena), out);
   request_.Release(!out.upstream.empty());
+}
+
+std::string_view ResponseRelay::TakeCarry() {
+  const std::string_view bytes = context_.arena->Copy(carry_.view());
+  carry_.Release();
+  return bytes;
 }
 
 // Keeps the start of an event until the rest arrives.
 ResponseRelay::Result ResponseRelay::HoldPart(std::string_view part, Outbox& out) {
   carry_.Append(*context_.buffers, part);
-  if ((filters_.sees() & steps::Step::kEvents) != 0) [[unlikely]] {
-    if (carry_.size() > context_.options.body_bytes_max) {
-      return {Result::kBroken, "an event is larger than this gateway can check"};
-    }
-    return {};
+  if (filters_.sees(ResponseFilter::kEvents)) [[unlikely]] {
+    return carry_.size() > context_.options.body_bytes_max
+               ? Result{Result::kUnusable, "an event is larger than this gateway can check"}
+               : Result();
   }
-  if (carry_.view().front() == ':') {
-    ForwardComments(out);
-  }
-  if (carry_.size() > kEventBytesMax) {
-    const std::string_view event = context_.arena->Copy(carry_.view());
-    carry_.Release();
-    client_.Write(event, out);
-    last_event_.Read(event);
-    ReadLongEvent(event, false);
-    event_dropped_ = false;
-  }
-  return {};
-}
-
-// Complete comment lines before an event are forwarded at once, because they keep the client's connection alive.
-void ResponseRelay::ForwardComments(Outbox& out) {
-  const std::string_view kept = context_.arena->Copy(carry_.view());
+  // Complete comment lines before an event are forwarded at once, because they keep the client's connection alive.
   size_t size = 0;
-  while (size < kept.size() && kept[size] == ':') {
+  for (const std::string_view kept = carry_.view(); kept.substr(size).starts_with(':');) {
     const size_t end = kept.find('\n', size);
     if (end == std::string_view::npos) {
       break;
@@ -148,100 +147,97 @@ void ResponseRelay::ForwardComments(Outbox& out) {
     size = end + 1;
   }
   if (size > 0) {
-    client_.Write(kept.substr(0, size), out);
-    carry_.Release();
-    carry_.Append(*context_.buffers, kept.substr(size));
+    Write(filters_.Bypass(ResponseFilter::kEvents, context_.arena->Copy(carry_.view().substr(0, size))), out);
+    carry_.ConsumeFront(size);
   }
+  if (carry_.size() > kEventBytesMax) {
+    const std::string_view event = TakeCarry();
+    Write(filters_.Bypass(ResponseFilter::kEvents, event), out);
+    completion_.Read(event);
+    ReadLongEvent(event, false);
+    event_changed_ = false;
+  }
+  return {};
 }
 
 void ResponseRelay::ReadLongEvent(std::string_view part, bool last) {
+  constexpr size_t kOverlap = llm::StreamCompletion::kOverlapBytes;
   reading_ = last ? Reading::kEvents : Reading::kLongEvent;
-  if (record_.status < 300) {
-    meter_.ReadPart(part, carry_, *context_.buffers, record_.tokens);
+  std::string& tail = held().tail;
+  completion_.ReadMore(tail.append(part.substr(0, kOverlap)));
+  completion_.ReadMore(part);
+  tail = part.size() > kOverlap ? part.substr(part.size() - kOverlap)
+                                : tail.substr(tail.size() - std::min(tail.size(), kOverlap));
+  if (accepted()) {
+    meter_.ReadPart(part, carry_, *context_.buffers, tokens_);
     if (last) {
-      meter_.End(carry_, record_.tokens);
+      meter_.End(carry_, tokens_);
     }
   }
 }
 
-// The bytes that are still held are a last event without its blank line.
+// Whether the bytes behind the last blank line are only a part of an event.
+bool ResponseRelay::IsCut(std::string_view rest) const {
+  const std::string_view data = rest.starts_with('\0') ? "" : steps::ParseEvent(rest, *context_.arena).data;
+  llm::JsonBalance json;
+  json.Read(data);
+  const bool whole = json.closed() || data.starts_with("[DONE]") || (data.empty() && rest.find_first_of(":\r\n") == 0);
+  return lost_ || (completion_.known() ? !whole : until_close_ && json.open());
+}
+
+// A stream of an unknown protocol is complete if HTTP says so.
+bool ResponseRelay::IsComplete() const {
+  if (lost_) {
+    return completion_.has_last_event();
+  }
+  const bool failed = held_ != nullptr && !held_->error.empty();  // the provider has said so itself
+  if (completion_.finished() || failed || !accepted() || (translates() && translation_->finished())) {
+    return true;
+  }
+  const bool generates = request_.rules().action == routes::Action::kGenerate;
+  return !completion_.known() && !(generates && (until_close_ || completion_.empty())) &&
+         (!decompresses_ || held_->inflater->between_members());
+}
+
+// A last event without its blank line takes the same path as any other.
 ResponseRelay::Result ResponseRelay::EndStream(Outbox& out) {
+  const Result incomplete = lost_ ? Result{Result::kLost} : Result{Result::kIncomplete, "the stream is incomplete"};
   if (reading_ == Reading::kLongEvent) {
+    const std::string& tail = held_->tail;
+    if (tail[std::min(tail.find_last_not_of("\r\n"), tail.size() - 1)] != '}' &&
+        (completion_.known() || until_close_)) {
+      return incomplete;
+    }
     ReadLongEvent({}, true);
+    open_event_ = true;
+  } else if (const std::string_view rest = TakeCarry(); !rest.empty() && IsCut(rest)) {
+    if (!completion_.has_last_event()) {
+      return incomplete;
+    }
+  } else if (!rest.empty()) {
+    if (const Result result = OnEvents(FilterEvent(rest), out); result.kind != Result::kRunning || filters_.waiting()) {
+      return result;
+    }
   }
-  const std::string_view rest = context_.arena->Copy(carry_.view());
-  carry_.Release();
-  if ((filters_.sees() & steps::Step::kEvents) != 0) [[unlikely]] {
-    return OnLastEvents(filters_.OnStreamEnd(rest), out);
+  if (!IsComplete()) {
+    return incomplete;
   }
-  if (!rest.empty() && FilterEvent(rest).kind == Filtered::kPass) {
-    client_.Write(rest, out);
-  }
-  return OnLastEvents({}, out);
+  return filters_.sees(ResponseFilter::kEvents) ? OnEvents(filters_.OnStreamEnd(), out) : Result{Result::kComplete};
 }
 
-ResponseRelay::Result ResponseRelay::OnLastEvents(const Filtered& filtered, Outbox& out) {
-  const Result result = OnEvents(filtered, out);
-  if (result.kind != Result::kRunning || filters_.waiting()) {
-    return result;
+void ResponseRelay::Break(const llm::ApiError& error, Outbox& out) {
+  fill_ = nullptr;
+  // A translation ends the stream in the client's protocol. Its events may repeat the text, so they are filtered too.
+  if (translates() && !translation_->finished() && !filters_.withholds()) {
+    translation_->SetBreakReason(error);
+    if (const Filtered end = filters_.OnStreamEnd(); end.kind == Filtered::kPassed && !end.output.bytes().empty()) {
+      Write(end.output, out);
+      client_.CloseConnection();
+      client_.End(out);
+      return;
+    }
   }
-  if (undecided_) [[unlikely]] {
-    Decide(out);  // a filter has dropped every event
-  }
-  return End(out);
-}
-
-// A filter has got its reply. The bytes that arrived in the meantime follow its events.
-ResponseRelay::Result ResponseRelay::ResumeStream(const Filtered& filtered, Outbox& out) {
-  if (filters_.stream_ended()) {
-    return OnLastEvents(filtered, out);
-  }
-  Result result = OnEvents(filtered, out);
-  if (result.kind != Result::kRunning || filters_.waiting()) {
-    return result;
-  }
-  const std::string_view later = context_.arena->Copy(held().body.view());
-  held_->body.Clear();
-  result = ReadEvents(later, out);
-  if (result.kind != Result::kRunning || filters_.waiting()) {
-    return result;
-  }
-  if (provider_done_) {
-    return EndStream(out);
-  }
-  out.resume_upstream = !client_blocked_;
-  return {};
-}
-
-bool ResponseRelay::has_last_event() const {
-  return last_event_.seen() && reading_ == Reading::kEvents && carry_.empty() && !filters_.waiting() &&
-         client_.framing() != answer::Framing::kLength;  // otherwise the client waits for more bytes
-}
-
-bool ResponseRelay::Break(const llm::ApiError& error, Outbox& out) {
-  bool complete = has_last_event() && !(event_dropped_ && event_withheld_);
-  std::string_view last_events;
-  // Before streaming has begun the client has only keep-alives, however far the translation has come.
-  if (streaming_ && filters_.translates_response() && client_.events() && !filters_.waiting()) {
-    // A translation ends the stream in the client's protocol. Its events may repeat the text, so they are filtered too.
-    translation::Translation& translation = *filters_.translation();
-    const bool finished = translation.finished();
-    translation.SetBreakReason(error);
-    const Filtered end = filters_.OnStreamEnd({});
-    complete = finished && end.kind == Filtered::kReplace;
-    last_events = end.kind == Filtered::kReplace ? end.text : std::string_view();
-  }
-  if (!complete) {
-    record_.NoteError(error.message);
-  }
-  if (complete || !last_events.empty()) {
-    client_.Write(last_events, out);
-    client_.CloseConnection();
-    client_.End(out);
-  } else {
-    client_.Break(error, reading_ == Reading::kLongEvent, out);
-  }
-  return !complete;
+  client_.Break(error, !between_events(), out);
 }
 
 }  // namespace aurora::exchange

@@ -6,8 +6,12 @@
 
 #include "dataplane/http/headers/forwarded.h"
 #include "dataplane/http/payload/error_text.h"
+#include "dataplane/http/payload/json_members.h"
 
 namespace aurora::exchange {
+
+using steps::ResponseFilter;
+
 namespace {
 
 answer::Passes PassesOf(bool decompressed, bool limited) {
@@ -37,22 +41,9 @@ llm::UnitCounter::Of SearchUnitOf(const model::Provider& provider, const model::
 }
 
 // Many servers copy these two protocols, with errors of their own.
-bool MayReword(int status, const ClientRequest& request, const model::Provider& provider, const FilterChain& filters) {
+bool MayReword(int status, const ClientRequest& request, const model::Provider& provider) {
   return (status == 400 || status == 413) && request.route().action == routes::Action::kGenerate &&
-         !filters.translates_response() &&
          (provider.dialect == model::Dialect::kChat || provider.dialect == model::Dialect::kMessages);
-}
-
-// For a response that is relayed, although its request was adapted.
-std::string_view AdaptedHeaders(const FilterChain& filters, memory::Arena& arena) {
-  return filters.translation() == nullptr ? std::string_view() : TranslationHeaders(*filters.translation(), arena);
-}
-
-constexpr uint8_t kAnyEvents = steps::Step::kEvents | steps::Step::kUsageEvents;
-
-bool ReadsEvents(const http::Head& head, const FilterChain& filters) {
-  return answer::HasEvents(head) &&
-         (!filters.translates_response() || (filters.translation()->sees() & kAnyEvents) != 0);
 }
 
 }  // namespace
@@ -72,21 +63,26 @@ ResponseRelay::Held& ResponseRelay::held() {
 
 // A byte was transferred.
 void ResponseRelay::Touch() {
-  if (!client_blocked_) {
+  if (!client_.blocked()) {
     deadline_ = context_.now + provider_->timeouts.idle;
   }
 }
 
-void ResponseRelay::Ask(const steps::Question& question, Outbox& out) {
-  out.ask = &question;
-  deadline_ = context_.now + question.timeout;
+void ResponseRelay::Pace(Outbox& out) {
+  const bool pause = !provider_done_ && (client_.blocked() || filters_.waiting());
+  if (pause != paused_) {
+    paused_ = out.pause_upstream = pause;
+    out.resume_upstream = !pause;
+  }
+  // While the client is blocked, it is the one that must make progress.
+  deadline_ = context_.now + (client_.blocked() ? context_.options.body_timeout : provider_->timeouts.idle);
 }
 
 bool ResponseRelay::StartInflater(const http::Head& head) {
   if (!http::Inflater::Knows(head.Value(http::HeaderId::kContentEncoding))) {
     return false;
   }
-  inflater_ = std::make_unique<http::Inflater>();
+  held().inflater.emplace();
   return true;
 }
 
@@ -97,102 +93,110 @@ void ResponseRelay::BeginUnits(const model::Model* listed) {
     return;
   }
   if (route.operation == "/audio/speech") {
-    record_.tokens.units.speech_characters = llm::SpeechCharacters(request_.body());
+    tokens_.units.speech_characters = llm::SpeechCharacters(request_.body());
   } else if (route.endpoint == model::Endpoint::kImages || route.suffix == ":predict") {
-    units_ = std::make_unique<llm::UnitCounter>(llm::UnitCounter::Of::kImages);
+    held().units.emplace(llm::UnitCounter::Of::kImages);
   } else if (route.action == routes::Action::kGenerate &&
-             (route.dialect != model::Dialect::kMessages || filters_.translation() != nullptr) &&
+             (route.dialect != model::Dialect::kMessages || translation_ != nullptr) &&
              (!request_.held() || llm::MayAskForSearch(request_.abridged()))) {
-    units_ = std::make_unique<llm::UnitCounter>(SearchUnitOf(*provider_, listed, record_.model.view()));
+    held().units.emplace(SearchUnitOf(*provider_, listed, model_->view()));
   }
 }
 
-void ResponseRelay::FinishUnits() {
-  model::TokenCounts& tokens = record_.tokens;
-  units_->AddTo(tokens.units);
-  if (request_.rules().endpoint == model::Endpoint::kImages && tokens.image_output == 0) {
-    tokens.image_output = tokens.output;  // gpt-image-1 reports no details of its output
-  }
-}
-
-ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source& source, Outbox& out) {
+ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source& source, const CacheLookup* cache,
+                                           Outbox& out) {
   provider_ = source.provider;
   credential_ = source.credential;
+  translation_ = source.translation;
+  model_ = source.model;
   content_length_ = head.content_length;
-  accepted_ = head.status < 300;
-  unreported_ = streamed_ = 0;
+  status_ = static_cast<uint16_t>(head.status);
+  until_close_ = head.body == http::Head::Body::kUntilClose;
   deadline_ = context_.now + provider_->timeouts.first_byte;
-  record_.status = static_cast<uint16_t>(head.status);
-  const std::string_view id_header = provider::InfoOf(provider_->type).request_id_header;
-  record_.upstream_request_id = id_header.empty() ? head.Value(http::HeaderId::kXRequestId) : head.Value(id_header);
+  filters_.Begin(context_, source.workflow, source.snapshot, head.status, translates() ? translation_ : nullptr);
   if (source.priced_by_tier) {
     meter_.WatchTier();
   }
-  if (accepted_ && (request_.rules().endpoint != model::Endpoint::kChatCompletions || filters_.translation())) {
+  if (accepted() && (request_.rules().endpoint != model::Endpoint::kChatCompletions || translation_ != nullptr)) {
     BeginUnits(source.listed);
   }
   const bool identity = answer::IsIdentity(head);
   if (!identity) [[unlikely]] {
-    const int reads = steps::Step::kBytes | (answer::HasEvents(head) ? kAnyEvents : +steps::Step::kAnswer);
-    const bool filtered = (filters_.sees() & reads) != 0;
-    decompresses_ = (filtered || client_.provisional() || filters_.translates_response()) && StartInflater(head);
+    const bool events = answer::HasEvents(head);
+    const int reads = ResponseFilter::kBytes | (events ? ResponseFilter::kEvents : ResponseFilter::kBody);
+    const bool reads_it = filters_.sees(reads) || (events && hides_usage_) || client_.provisional() || translates();
+    decompresses_ = reads_it && StartInflater(head);
   }
-  const Result result = ChooseReading(head, source, identity || decompresses_, out);
-  if (request_.route().handling == routes::Handling::kPassthrough && streaming_) [[unlikely]] {
+  if (cache != nullptr && (identity || decompresses_)) {
+    fill_ = cache->Fill(head);
+  }
+  const std::string_view id_header = provider::InfoOf(provider_->type).request_id_header;
+  const Result result = ChooseReading(
+      head, source, id_header.empty() ? head.Value(http::HeaderId::kXRequestId) : head.Value(id_header), out);
+  if (request_.route().handling == routes::Handling::kPassthrough && streaming()) [[unlikely]] {
     client_.set_dialect(answer::HasFrames(head) ? model::Dialect::kConverse : request_.event_dialect());
+  }
+  if (client_.blocked()) [[unlikely]] {
+    Pace(out);
   }
   return result;
 }
 
-// `plain`: the body can be read here.
-ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const Source& source, bool plain,
+ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const Source& source, std::string_view id,
                                                    Outbox& out) {
-  const bool events = plain && ReadsEvents(head, filters_);
-  record_.stream |= events;
-  suspect_options_ = RejectsBody(head.status) && source.added_stream_options && plain;
+  const bool plain = decompresses_ || answer::IsIdentity(head);
+  // In a provisional stream the status is not seen, so only an error event can report it.
+  const bool events = plain && answer::HasEvents(head) && (accepted() || !client_.provisional()) &&
+                      (!translates() || filters_.sees(ResponseFilter::kEvents));
   suspect_path_ = source.may_lack_responses && plain;
-  rewords_ = plain && MayReword(head.status, request_, *provider_, filters_);
-  const bool whole = !events && ((filters_.sees() & steps::Step::kAnswer) != 0 || client_.provisional() ||
-                                 suspect_options_ || suspect_path_ || rewords_);
+  rewords_ = plain && !translates() && MayReword(head.status, request_, *provider_);
+  const bool whole = !events && (filters_.sees(ResponseFilter::kBody) || client_.provisional() || suspect_path_ ||
+                                 rewords_ || (hides_usage_ && plain && RejectsBody(head.status)));
   const answer::Passes passes = PassesOf(decompresses_, source.limited);
-  if (filters_.translates_response() && plain) [[unlikely]] {
-    BeginTranslated(head, events, source.pause);
-  } else if (whole && !plain) [[unlikely]] {
+  const std::string_view added = translation_ == nullptr || translates()
+                                     ? std::string_view()
+                                     : TranslationHeaders(*translation_, *context_.arena);  // its request was adapted
+  if (whole || translates()) [[unlikely]] {
+    held().upstream_id = id;
+  }
+  if (!plain && (whole || filters_.sees(answer::HasEvents(head) ? ResponseFilter::kEvents : 0))) [[unlikely]] {
     unusable_ = true;
     return {Result::kUnusable, "unexpected Content-Encoding"};
-  } else if (whole && head.body != http::Head::Body::kNone) [[unlikely]] {
+  }
+  if (translates()) [[unlikely]] {
+    BeginTranslated(head, events && (translation_->sees() & ResponseFilter::kEvents) != 0, source.pause);
+  } else if (whole && (head.body != http::Head::Body::kNone || client_.provisional())) [[unlikely]] {
     reading_ = Reading::kWhole;
-    held().headers.Append(*context_.buffers, client_.RelayedHeaders(head, passes));
-    held().headers.Append(*context_.buffers, AdaptedHeaders(filters_, *context_.arena));
-  } else if (client_.provisional()) {
-    client_.Confirm();
-    reading_ = Reading::kEvents;
+    held().headers.Append(*context_.buffers, client_.RelayedHeaders(head, passes, id));
+    held().headers.Append(*context_.buffers, added);
   } else {
-    client_.BeginRelayed(head, passes, AdaptedHeaders(filters_, *context_.arena),
-                         events && (filters_.sees() & kAnyEvents) != 0, out);
+    client_.set_upstream_id(id);
+    client_.provisional() ? client_.Confirm() : client_.BeginRelayed(head, passes, added, events, out);
     if (events) {
       reading_ = Reading::kEvents;
-    } else if (head.status < 300 && plain) {
+    } else if (accepted() && plain) {
       reading_ = Reading::kJson;
-    } else if (head.status < 300 && StartInflater(head)) {
+    } else if (accepted() && StartInflater(head)) {
       reading_ = Reading::kCompressed;
     }
   }
-  if (head.status < 400 && !undecided_) {  // otherwise the request may be sent again, or be quoted in the error
+  // Otherwise the request may be sent again, or be quoted in the error.
+  if (head.status < 400 && (!reads_events() || client_.committed())) {
     request_.Release(!out.upstream.empty());
   }
-  client_.EnableKeepAlive(events && request_.takes_comments());
-  streaming_ = events && !undecided_;
+  if (reads_events()) {
+    client_.EnableKeepAlive(request_.takes_comments());
+  }
   return {};
 }
 
-// The provider's headers belong to its own protocol, so the client gets new ones.
+// The provider's headers belong to its own protocol, so the client gets new ones. Those of a stream are sent with its
+// first event, and until then another provider can still respond.
 void ResponseRelay::BeginTranslated(const http::Head& head, bool events, Duration pause) {
-  translation::Translation& translation = *filters_.translation();
+  translation::Translation& translation = *translation_;
   translation.ReleaseBody();
-  if (events && head.status < 300) {
+  if (events && accepted()) {
     reading_ = Reading::kEvents;
-    undecided_ = true;
     return;
   }
   reading_ = Reading::kWhole;
@@ -205,9 +209,8 @@ void ResponseRelay::BeginTranslated(const http::Head& head, bool events, Duratio
 }
 
 ResponseRelay::Result ResponseRelay::OnBody(std::string_view bytes, Outbox& out) {
-  client_.PostponeKeepAlive();
-  if (record_.time_to_first_token_us == 0) {
-    record_.time_to_first_token_us = std::max<int64_t>(request_.age().micros(), 1);
+  if (first_byte_us_ == 0) {
+    first_byte_us_ = std::max<int64_t>(request_.age().micros(), 1);
   }
   return decompresses_ ? Decompress(bytes, out) : Read(bytes, out);
 }
@@ -217,9 +220,9 @@ ResponseRelay::Result ResponseRelay::Decompress(std::string_view bytes, Outbox& 
   size_t size = 0;
   do {
     char* const room = context_.arena->Allocate(kInflateRoom);
-    const absl::StatusOr<size_t> written = inflater_->Next(bytes, {room, kInflateRoom});
+    const absl::StatusOr<size_t> written = held_->inflater->Next(bytes, {room, kInflateRoom});
     if (!written.ok()) {
-      return {Result::kBroken, "its response cannot be decompressed"};
+      return {Result::kIncomplete, "its response cannot be decompressed"};
     }
     size = *written;
     context_.arena->ShrinkTo(room + size);
@@ -231,37 +234,32 @@ ResponseRelay::Result ResponseRelay::Decompress(std::string_view bytes, Outbox& 
 }
 
 ResponseRelay::Result ResponseRelay::Read(std::string_view bytes, Outbox& out) {
-  if ((filters_.sees() & steps::Step::kBytes) != 0) [[unlikely]] {
+  if (filters_.sees(ResponseFilter::kBytes)) [[unlikely]] {
     filters_.OnBytes(bytes);
   }
-  if (units_ != nullptr) [[unlikely]] {
-    units_->Read(bytes);
+  if (held_ != nullptr && held_->units.has_value()) [[unlikely]] {
+    held_->units->Read(bytes);
   }
-  if (filters_.waiting()) [[unlikely]] {
-    held().body.Append(*context_.buffers, bytes);  // the provider is paused, but these bytes were on their way
-    return {};
-  }
-  Touch();
-  if (tracer_.active() && reading_ != Reading::kCompressed && record_.status < 300) [[unlikely]] {
+  if (tracer_.active() && reading_ != Reading::kCompressed && accepted()) [[unlikely]] {
     tracer_.OnChunk(bytes, request_.age());
   }
-  if (record_.status >= 400) [[unlikely]] {
-    NoteError(bytes);
+  if (status_ >= 400) [[unlikely]] {
+    NoteProviderError(bytes);
   }
-  switch (reading_) {
-    case Reading::kEvents:
-    case Reading::kLongEvent:
-      return ReadEvents(bytes, out);
-    case Reading::kWhole:
-      return Collect(bytes);
-    case Reading::kJson:
-    case Reading::kCompressed:
-      ReadUsage(bytes);
-      break;
-    case Reading::kBytes:
-      break;
+  Touch();
+  if (reads_events()) {
+    return ReadEvents(bytes, out);
   }
-  client_.Write(bytes, out);
+  if (until_close_ && accepted() && request_.rules().handling == routes::Handling::kRelay) [[unlikely]] {
+    balance_.Read(bytes);
+  }
+  if (reading_ == Reading::kWhole) [[unlikely]] {
+    return Hold(bytes);
+  }
+  if (reading_ != Reading::kBytes) {
+    ReadUsage(bytes);
+  }
+  Write(filters_.Bypass(ResponseFilter::kBody, bytes), out);
   return {};
 }
 
@@ -270,83 +268,125 @@ size_t ResponseRelay::announced_bytes() const {
   return known ? std::min<size_t>(content_length_, context_.options.body_bytes_max) : 0;
 }
 
-ResponseRelay::Result ResponseRelay::Collect(std::string_view bytes) {
-  if (held_->body.size() + bytes.size() > context_.options.body_bytes_max) {
+ResponseRelay::Result ResponseRelay::Hold(std::string_view bytes) {
+  memory::BodyBuffer& body = held().body.Edit(*context_.buffers);
+  if (body.size() + bytes.size() > context_.options.body_bytes_max) {
     unusable_ = true;
     return {Result::kUnusable, "it is larger than this gateway can check"};
   }
-  if (!held_->body.empty()) {  // after the first bytes the exchange has taken held_bytes() from the memory budget
-    held_->body.Reserve(*context_.buffers, announced_bytes());
+  if (!body.empty()) {  // after the first bytes the exchange has taken held_bytes() from the memory budget
+    body.Reserve(*context_.buffers, announced_bytes());
   }
-  held_->body.Append(*context_.buffers, bytes);
+  body.Append(*context_.buffers, bytes);
   return {};
 }
 
 void ResponseRelay::ReadUsage(std::string_view bytes) {
   if (reading_ == Reading::kCompressed) [[unlikely]] {
     char* const room = context_.arena->Allocate(kInflateRoom);
-    if (!meter_.ReadPacked(bytes, *inflater_, {room, kInflateRoom}, carry_, *context_.buffers, record_.tokens)) {
-      meter_.End(carry_, record_.tokens);
+    if (!meter_.ReadPacked(bytes, *held_->inflater, {room, kInflateRoom}, carry_, *context_.buffers, tokens_)) {
+      meter_.End(carry_, tokens_);
       reading_ = Reading::kBytes;
     }
     context_.arena->ShrinkTo(room);
   } else if (client_.framing() == answer::Framing::kLength && carry_.empty() && bytes.size() == content_length_) {
-    meter_.ReadWhole(bytes, record_.tokens);  // in place, because it arrived in one read
+    meter_.ReadWhole(bytes, tokens_);  // in place, because it arrived in one read
   } else {
-    meter_.ReadPart(bytes, carry_, *context_.buffers, record_.tokens);
+    meter_.ReadPart(bytes, carry_, *context_.buffers, tokens_);
   }
 }
 
-bool ResponseRelay::FinishUsage() {
+void ResponseRelay::Skip(std::string_view bytes) {
+  if (!bytes.empty()) [[unlikely]] {
+    meter_.ReadPart(bytes, carry_, *context_.buffers, tokens_);
+    meter_.End(carry_, tokens_);
+  }
+}
+
+void ResponseRelay::Report(model::UsageRecord& record, settlement::Ending& ending) {
   if (reading_ == Reading::kJson || reading_ == Reading::kCompressed) {
-    meter_.End(carry_, record_.tokens);
+    meter_.End(carry_, tokens_);
   }
-  if (units_ != nullptr) [[unlikely]] {
-    FinishUnits();
+  if (held_ != nullptr && held_->units.has_value()) [[unlikely]] {
+    held_->units->AddTo(tokens_.units);
+    if (request_.rules().endpoint == model::Endpoint::kImages && tokens_.image_output == 0) {
+      tokens_.image_output = tokens_.output;  // gpt-image-1 reports no details of its output
+    }
   }
+  if (translation_ != nullptr && translation_->failure() != nullptr) [[unlikely]] {
+    // It has the provider's own words, which may quote the request.
+    NoteError(llm::WithoutEchoes(translation_->failure()->message, sent()));
+  }
+  if (held_ != nullptr) [[unlikely]] {
+    record.NoteError(held_->error);
+    if (!client_.committed()) {
+      record.upstream_request_id = held_->upstream_id.view();
+    }
+  }
+  record.status = record.status == 0 ? status_ : record.status;
+  record.stream = record.stream || reads_events();
+  record.time_to_first_token_us = first_byte_us_;
+  record.tokens = tokens_;
   // The text of a response that is no stream has not been counted, but it is most of the response.
-  const bool whole = reading_ != Reading::kEvents && reading_ != Reading::kLongEvent;
-  if (!meter_.reported() && whole && accepted_ && request_.rules().action == routes::Action::kGenerate) [[unlikely]] {
-    unreported_ = std::max<uint64_t>(unreported_, record_.status < 300 ? record_.response_bytes : 0);
+  if (!meter_.reported() && !reads_events() && record.status / 100 == 2 &&
+      request_.rules().action == routes::Action::kGenerate) [[unlikely]] {
+    unreported_ = static_cast<uint32_t>(std::min<uint64_t>(record.response_bytes, INT32_MAX));
   }
-  return meter_.reported();
+  ending.executed = ending.executed || accepted();
+  ending.usage_reported = meter_.reported();
+  ending.unreported_output = unreported_output();
+  ending.streamed_output = streamed_ / llm::kQuartersPerToken;
+  ending.discarded = unusable_;
 }
 
-// Keeps for the request log what the provider says of its failure.
-void ResponseRelay::NoteError(std::string_view said) {
-  if (record_.error.view().empty()) {
+AttemptFailure ResponseRelay::failure() const {
+  const dialect::Failure* const translated = translation_ == nullptr ? nullptr : translation_->failure();
+  return translated == nullptr ? failure_ : FailureOf(llm::ClassOfStatus(translated->status));
+}
+
+void ResponseRelay::NoteError(std::string_view text) {
+  if (held().error.empty()) {
+    held_->error = text;
+  }
+}
+
+void ResponseRelay::NoteProviderError(std::string_view said) {
+  if (held().error.empty()) {
     const std::string text = llm::ErrorText(said, sent());
-    record_.error = text.empty() ? context_.arena->Join({"Provider '", provider_->name, "' reported an error."}) : text;
+    NoteError(text.empty() ? context_.arena->Join({"Provider '", provider_->name, "' reported an error."}) : text);
   }
 }
 
 llm::Sent ResponseRelay::sent() const {
   return {.request = request_.all(),
           .credential = credential_ == nullptr ? std::string_view() : credential_->header_lines,
-          .model = record_.model.view()};
+          .model = model_->view()};
 }
 
-ResponseRelay::Result ResponseRelay::OnEnd(Outbox& out) {
+ResponseRelay::Result ResponseRelay::OnEnd(bool lost, Outbox& out) {
   provider_done_ = true;
-  if (client_blocked_ || filters_.waiting()) {
-    out.resume_upstream = true;  // the connection returns to the pool unpaused
+  lost_ = lost;
+  if (paused_) [[unlikely]] {
+    Pace(out);  // the connection returns to the pool unpaused
   }
-  return filters_.waiting() ? Result() : Complete(out);
+  return filters_.waiting() ? Result() : reads_events() ? EndStream(out) : Complete(out);
 }
 
 ResponseRelay::Result ResponseRelay::Complete(Outbox& out) {
-  if (reading_ == Reading::kEvents || reading_ == Reading::kLongEvent) {
-    return EndStream(out);
+  if ((decompresses_ || (until_close_ && reading_ == Reading::kCompressed)) && !held_->inflater->between_members())
+      [[unlikely]] {
+    return {Result::kIncomplete, "its compressed response is incomplete"};
+  }
+  if (balance_.open()) [[unlikely]] {
+    return {Result::kIncomplete, "its JSON is incomplete"};
   }
   if (reading_ != Reading::kWhole) [[likely]] {
-    return End(out);
+    return {Result::kComplete};
   }
-  if (decompresses_ && !inflater_->between_members()) {
-    return {Result::kBroken, "its compressed response is incomplete"};
-  }
-  held_->body.Reserve(*context_.buffers, 1);  // an empty body needs its padding too
-  const std::string_view body = held_->body.view();
-  if (suspect_options_ && body.find("stream_options") != std::string_view::npos) {
+  memory::BodyBuffer& buffer = held_->body.Edit(*context_.buffers);
+  buffer.Reserve(*context_.buffers, 1);  // an empty body needs its padding too
+  const std::string_view body = buffer.view();
+  if (hides_usage_ && RejectsBody(status_) && body.find("stream_options") != std::string_view::npos) {
     return {Result::kResendPlain};
   }
   if (suspect_path_ && !IsAboutModel(body)) {
@@ -357,80 +397,81 @@ ResponseRelay::Result ResponseRelay::Complete(Outbox& out) {
     return {Result::kResendAsChat};
   }
   if (!rewords_) {  // an error costs nothing
-    meter_.ReadWhole(body, record_.tokens);
+    meter_.ReadWhole(body, tokens_);
   }
   const std::string reworded = rewords_ ? translation::RewordRelayedError(request_.route().dialect, body) : "";
-  if (!reworded.empty()) {  // a filter that waits borrows the body, so it cannot lie in the arena
-    held_->body.Clear();
-    held_->body.Append(*context_.buffers, reworded);
+  if (!reworded.empty()) {
+    buffer.Clear();
+    buffer.Append(*context_.buffers, reworded);
   }
-  return OnWhole(filters_.OnResponse(record_.status, held_->body.view()), out);
+  return OnWhole(filters_.OnBody(buffer.view(), &held_->body), out);
 }
 
 ResponseRelay::Result ResponseRelay::OnReply(int status, std::string_view body, Outbox& out) {
-  Touch();
-  return reading_ == Reading::kWhole ? OnWhole(filters_.OnResponseReply(status, body, record_.status), out)
-                                     : ResumeStream(filters_.OnEventReply(status, body), out);
+  const Filtered filtered = filters_.OnReply(status, body);
+  if (reading_ == Reading::kWhole) {
+    return OnWhole(filtered, out);
+  }
+  Result result = OnEvents(filtered, out);
+  if (result.kind == Result::kRunning && !filters_.waiting()) {  // what has arrived in the meantime follows
+    const std::string_view later = context_.arena->Copy(held().body.view());
+    held_->body.Release();
+    result = ReadEvents(later, out);
+  }
+  Pace(out);
+  return result.kind == Result::kRunning && !filters_.waiting() && provider_done_ ? EndStream(out) : result;
 }
 
 ResponseRelay::Result ResponseRelay::OnWhole(const Filtered& filtered, Outbox& out) {
-  if (filters_.translation() != nullptr && filters_.translation()->wrote_stream()) [[unlikely]] {
+  if (filters_.streams()) [[unlikely]] {  // the client has asked for a stream, and the translation has made one
     reading_ = Reading::kEvents;
-    undecided_ = true;
-    unreported_ = meter_.reported() ? 0 : held_->body.size();
-    return OnLastEvents(filtered, out);
+    unreported_ = meter_.reported() ? 0 : static_cast<uint32_t>(held_->body.size());
   }
-  if (filtered.kind == Filtered::kAsk) {
-    Ask(*filtered.question, out);
-    return {};
+  if (filters_.streams() || filtered.kind != Filtered::kPassed) {
+    return OnEvents(filtered, out);
   }
-  if (filtered.kind == Filtered::kBlock) {
-    return {Result::kResponseBlocked};
-  }
+  client_.set_upstream_id(held_->upstream_id.view());
   if (client_.provisional()) {
-    return SendAsEvent(filtered.text, out);
+    return SendAsEvent(filtered.output, out);
   }
-  if (filters_.translation() != nullptr) {
-    SendTranslated(filtered.text, out);
+  if (fill_ != nullptr) {
+    fill_->Add(filtered.output);
+  }
+  if (translates()) {
+    SendTranslated(filtered.output, out);
   } else {
-    client_.SendRelayed(context_.arena->Copy(held_->headers.view()), filtered.text, out);
+    client_.SendRelayed(context_.arena->Copy(held_->headers.view()), filtered.output, out);
   }
-  return End(out);
+  return {Result::kComplete};
 }
 
-// The provider responded without a stream after this node had begun one. The body becomes an event: an error if the
-// status says so, otherwise the whole response.
-ResponseRelay::Result ResponseRelay::SendAsEvent(std::string_view body, Outbox& out) {
-  memory::Arena& arena = *context_.arena;
-  const bool error = record_.status >= 400;
-  if (error && !body.starts_with('{')) {
-    Break({record_.status, "provider_error",
-           arena.Join({"Provider '", provider_->name,
-                       "' rejected the "
-                       "request."}),
-           ""},
-          out);
-    return {Result::kCutShort};
-  }
-  client_.Write(error && client_.dialect() == model::Dialect::kAnthropic ? "event: error\ndata: " : "data: ", out);
-  for (size_t end = body.find('\n'); end != std::string_view::npos; end = body.find('\n')) {
-    client_.Write(arena.Join({body.substr(0, end), "\ndata: "}), out);
-    body.remove_prefix(end + 1);
-  }
-  client_.Write(body, out);
-  const bool chat = client_.dialect() == model::Dialect::kChat && request_.route().action == routes::Action::kGenerate;
-  client_.Write(error || !chat ? "\n\n" : "\n\ndata: [DONE]\n\n", out);
+// The provider responded without a stream after this node had begun one. The body becomes an event if the client can
+// read it, and otherwise an error in the client's protocol.
+ResponseRelay::Result ResponseRelay::SendAsEvent(Approved body, Outbox& out) {
+  fill_ = nullptr;  // no other client could read that
+  const int status = translates() ? translation_->status() : status_;
+  const bool error = status >= 300 || llm::HasError(body.bytes());
   if (error) {
-    client_.CloseConnection();
+    NoteProviderError(body.bytes());
   }
-  return End(out);
+  if (client_.WriteAsEvent(error, request_.route().action == routes::Action::kGenerate, body, out)) {
+    return {Result::kComplete};
+  }
+  const std::string said = error ? llm::ErrorText(body.bytes(), sent()) : "";
+  const bool plain = said.empty() || !body.bytes().starts_with('{');
+  const std::string_view what = !error         ? "responded without a stream"
+                                : status < 500 ? "rejected the request"
+                                               : "failed";
+  return {Result::kNoEvent,
+          context_.arena->Join({"Provider '", provider_->name, "' ", what, plain ? "." : ": ", plain ? "" : said}),
+          status >= 400 ? status : 502};
 }
 
-void ResponseRelay::SendTranslated(std::string_view body, Outbox& out) {
+void ResponseRelay::SendTranslated(Approved body, Outbox& out) {
   memory::Arena& arena = *context_.arena;
-  const translation::Translation& translation = *filters_.translation();
+  const translation::Translation& translation = *translation_;
   if (!meter_.reported() && translation.embedded_tokens() > 0) {
-    meter_.ReadWhole(body, record_.tokens);  // the meter knows the client's name for them
+    meter_.ReadWhole(body.bytes(), tokens_);  // the meter knows the client's name for them
   }
   std::string_view pause = held_->headers.view();
   if (pause.empty() && translation.retry_after_s() >= 0) {  // Google says it in the body
@@ -440,40 +481,6 @@ void ResponseRelay::SendTranslated(std::string_view body, Outbox& out) {
       arena.Join({TranslationHeaders(translation, arena), pause.empty() ? "" : "Retry-After: ", pause,
                   pause.empty() ? "" : "\r\n"});
   client_.Send(translation.status(), translation.content_type(), body, headers, out);
-}
-
-ResponseRelay::Result ResponseRelay::End(Outbox& out) {
-  client_.End(out);
-  return {Result::kComplete};
-}
-
-void ResponseRelay::Abandon() {
-  reading_ = Reading::kBytes;
-  undecided_ = decompresses_ = provider_done_ = event_withheld_ = false;
-  carry_.Release();
-  splitter_ = {};
-  last_event_ = {};
-  held_.reset();
-  inflater_.reset();
-  units_.reset();
-  filters_.DropResponse();
-  record_.time_to_first_token_us = 0;
-}
-
-void ResponseRelay::OnClientBlocked(Outbox& out) {
-  if (!client_blocked_) {
-    client_blocked_ = true;
-    out.pause_upstream = true;
-    deadline_ = context_.now + context_.options.body_timeout;  // from now on the client must make progress
-  }
-}
-
-void ResponseRelay::OnClientDrained(Outbox& out) {
-  if (client_blocked_) {
-    client_blocked_ = false;
-    out.resume_upstream = !filters_.waiting();
-    Touch();
-  }
 }
 
 }  // namespace aurora::exchange

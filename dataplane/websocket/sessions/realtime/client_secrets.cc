@@ -40,7 +40,7 @@ void ClientSecrets::RequestEnd(exchange::Outbox& out) {
     Reject(*rejected, out);
     return;
   }
-  client().Send(200, "application/json", context().arena->Copy(response), "Cache-Control: no-store\r\n", out);
+  client().Send(200, "application/json", Own(context().arena->Copy(response)), "Cache-Control: no-store\r\n", out);
   usage().metered = false;  // it has used nothing
   Finish(model::Outcome::kSuccess, out);
 }

@@ -248,7 +248,7 @@ void RealtimeSession::Retry(Outbox& out) {
 
 Instant RealtimeSession::Deadline() const {
   return std::min({Session::Deadline(), deadline_, provider_.deadline(), ends_at(),
-                   check_ == nullptr ? Instant::Never() : check_->deadline});
+                   check_ == nullptr ? Instant::Never() : check_->call.deadline()});
 }
 
 void RealtimeSession::OnTick(Outbox& out) {
@@ -272,7 +272,7 @@ void RealtimeSession::OnTick(Outbox& out) {
     Close(kGoingAway, "session_expired", out);
   } else if (provider_.lost(now)) {
     ResponseEnd(false, out);
-  } else if (check_ != nullptr && now >= check_->deadline) {
+  } else if (check_ != nullptr && now >= check_->call.deadline()) {
     Replied(0, "", out);
   } else if (now >= deadline_) {
     ReserveTurn(out);

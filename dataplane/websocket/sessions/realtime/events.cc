@@ -60,7 +60,7 @@ void RealtimeSession::OnEvent(std::string_view type, Json event, Outbox& out) {
     model::UsageRecord unused;
     check_->admission.ApplyWorkflow(FilterInput(), check_->filters.policy(), unused);
   }
-  OnChecked(check_->filters.BeginRequest(FilterInput()), out);
+  OnChecked(check_->filters.Continue(FilterInput(), *context().arena), out);
 }
 
 // Such as the model that transcribes. The session's route has positions in the catalog of its handshake.
@@ -87,23 +87,23 @@ steps::Request RealtimeSession::FilterInput() const {
           .offloads = context().options.offloads};
 }
 
-void RealtimeSession::OnChecked(exchange::Filtered filtered, Outbox& out) {
-  while (filtered.kind == exchange::Filtered::kReplace) {
+void RealtimeSession::OnChecked(exchange::RequestFilters::Result filtered, Outbox& out) {
+  while (filtered.verdict == steps::Verdict::kReplace) {
     check_->event = std::string(filtered.text);
-    filtered = check_->filters.ContinueRequest(FilterInput());
+    filtered = check_->filters.Continue(FilterInput(), *context().arena);
   }
-  if (filtered.kind == exchange::Filtered::kAsk) {
-    check_->deadline = context().now + filtered.question->timeout;
-    out.ask = filtered.question;
+  if (filtered.verdict == steps::Verdict::kAsk) {
+    check_->call = {std::move(*filtered.question), check_->admission.snapshot(), context().now};
+    out.ask = check_->call.Share();
     return;
   }
-  if (filtered.kind == exchange::Filtered::kBlock && check_->filters.rejection().error.status >= 500) {
-    Reject(check_->filters.rejection(), out);  // a job may still read the event, so the check stays
+  if (filtered.verdict == steps::Verdict::kBlock && filtered.rejection.error.status >= 500) {
+    Reject(filtered.rejection, out);
     return;
   }
   const std::unique_ptr<Check> check = std::move(check_);
-  if (filtered.kind == exchange::Filtered::kBlock) {
-    SendError(check->filters.rejection().error, "", out);
+  if (filtered.verdict == steps::Verdict::kBlock) {
+    SendError(filtered.rejection.error, "", out);
     return;
   }
   asked_ = asked_ || llm::FindMember(check->event, "type") == R"("response.create")";
@@ -113,7 +113,8 @@ void RealtimeSession::OnChecked(exchange::Filtered filtered, Outbox& out) {
 
 void RealtimeSession::Replied(int status, std::string_view body, Outbox& out) {
   if (open() && check_ != nullptr) {
-    OnChecked(check_->filters.OnRequestReply(status, body, FilterInput()), out);
+    check_->call = {};
+    OnChecked(check_->filters.OnReply(status, body, FilterInput(), *context().arena), out);
     ReadClient(out);
   }
 }

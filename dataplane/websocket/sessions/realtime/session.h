@@ -35,7 +35,6 @@ class RealtimeSession final : public Session {
   void UpstreamBlocked(Outbox& out) override;
   void UpstreamDrained(Outbox& out) override;
   void Replied(int status, std::string_view body, Outbox& out) override;
-  bool awaits_reply() const override { return check_ != nullptr; }
 
  private:
   static constexpr size_t kTurnsMax = 64;
@@ -49,11 +48,11 @@ class RealtimeSession final : public Session {
   };
   // An event while the guardrails check it.
   struct Check {
-    explicit Check(exchange::Context& context) : admission(context), filters(context) {}
+    explicit Check(exchange::Context& context) : admission(context) {}
     admission::Admission admission;
-    exchange::FilterChain filters;
+    exchange::RequestFilters filters;
     std::string event;
-    Instant deadline;
+    steps::PendingCall call;
   };
 
   // connect.cc
@@ -76,7 +75,7 @@ class RealtimeSession final : public Session {
   bool TakesEvents() const override { return check_ == nullptr && !provider_blocked_; }
   Rejected CheckOtherModels(const admission::Admission& present, Json event);
   steps::Request FilterInput() const;
-  void OnChecked(exchange::Filtered filtered, Outbox& out);
+  void OnChecked(exchange::RequestFilters::Result filtered, Outbox& out);
   void SendToProvider(Opcode opcode, std::string_view payload, Outbox& out);
   void ReadProvider(Outbox& out);
   void OnProviderEvent(std::string_view text, Outbox& out);

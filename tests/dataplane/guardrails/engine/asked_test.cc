@@ -38,6 +38,7 @@ struct Asking : Rig {
       if (out.ask != nullptr) {
         question = std::string(out.ask->request);
         job = out.ask->job;
+        call = out.ask;
       }
     };
   }
@@ -57,6 +58,7 @@ struct Asking : Rig {
 
   std::string question;
   std::shared_ptr<steps::Job> job;
+  std::shared_ptr<const steps::CallData> call;
 };
 
 }  // namespace
@@ -188,8 +190,11 @@ TEST_CASE("another thread checks what is large, with the same result") {
   gone.h.Send(Post(client.whole_path, WithText(client.asks, filler)));
   const std::shared_ptr<steps::Job> job = gone.job;
   gone.h.ClientLeaves();
+  gone.h.exchange.reset();
   gone.h.context.snapshot = nullptr;
-  job->Run();  // the body that it borrows outlives the end of the request
+  CHECK(gone.call->cancelled);
+  CHECK(gone.h.pool.bytes_in_use() > filler.size());
+  job->Run();  // the call owns the body and the policy, so it outlives the request
 }
 
 TEST_CASE("another thread checks a large event, and the stream goes on in order") {

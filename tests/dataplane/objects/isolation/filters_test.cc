@@ -84,7 +84,7 @@ struct Gateway : exchange::Harness, Ledger {
   RegistryBuilder rows;
   int result = kDone;
   std::vector<Bill> bills;
-  const steps::Question* question = nullptr;
+  std::shared_ptr<const steps::Question> question;
 };
 
 TEST_CASE("the client learns the id of a new object only once its owner is recorded") {

@@ -128,7 +128,7 @@ TEST_CASE("a stream that fails, breaks off or is damaged ends with an error") {
   const std::pair<std::string, std::string_view> cases[] = {
       {Hello() + FrameOf("throttlingException", R"({"message":"slow down"})", true), "slow down"},
       {Hello(), "incomplete"},
-      {Hello() + End().substr(0, 40), "corrupt frame"},
+      {Hello() + End().substr(0, 40), "incomplete"},
       {Hello() + std::string(40, '\0'), "corrupt frame"},
       {damaged, "corrupt frame"}};
   for (const auto& [stream, why] : cases) {

@@ -28,8 +28,8 @@ struct Served {
 struct Calling : Harness {
   Calling() {
     on_drain = [this](const Outbox& box) {
-      calls = box.calls != nullptr ? box.calls : calls;
-      dropped = dropped || box.drop_calls;
+      calls = box.ask != nullptr ? box.ask->calls.get() : calls;
+      asked = box.ask != nullptr ? box.ask : asked;
     };
     AddProvider("bedrock", model::ProviderType::kBedrock, model::Dialect::kConverse, "",
                 {"nova", "amazon.titan-embed-text-v2:0"});
@@ -63,7 +63,7 @@ struct Calling : Harness {
                                      .problem = served.status == 0 ? std::string_view("refused") : "",
                                      .connected = false});
     }
-    exchange->CallsDone(out);
+    exchange->Replied(200, "", out);
     Drain();
   }
   void ServePicture() {
@@ -71,7 +71,7 @@ struct Calling : Harness {
   }
 
   steps::Calls* calls = nullptr;
-  bool dropped = false;
+  std::shared_ptr<const steps::CallData> asked;
   std::vector<std::string> requests;
 };
 
@@ -128,7 +128,7 @@ TEST_CASE("a picture that does not come in time is refused, and a client that le
   Calling late;
   late.Send(Post("/v1/chat/completions", AskAbout("https://a.test/b.png")));
   late.AdvanceToDeadline();
-  CHECK(late.dropped);
+  CHECK(late.asked->cancelled);
   CHECK(Has(late.client, "400 "));
   CHECK(Has(late.client, "the download timed out"));
   Calling left;

@@ -588,7 +588,7 @@ void GoldenPlayer::Saw(const Outbox& out) {
   };
   Flag(out.expect_no_body, "expect no body");
   Bytes("> ", join(out.upstream));
-  Bytes("< ", join(out.client));
+  Bytes("< ", join(out.client.pieces()));
   Flag(out.pause_client, "pause the client");
   Flag(out.resume_client, "resume the client");
   Flag(out.pause_upstream, "pause the provider");

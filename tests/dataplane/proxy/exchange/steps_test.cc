@@ -9,40 +9,32 @@
 namespace aurora::exchange {
 namespace {
 
-using steps::Step;
 using steps::Verdict;
 
-// A step for tests. It records what it sees, and its verdict depends on words in that text.
-class Scripted : public Step {
- public:
-  Scripted(std::string name, uint8_t sees, std::vector<std::string>& log)
-      : name_(std::move(name)), sees_(sees), log_(log) {}
+// What a filter of these tests sees.
+struct Step {
+  enum : uint8_t { kEvents = steps::ResponseFilter::kEvents, kAnswer = steps::ResponseFilter::kBody, kRequest = 64 };
+};
 
-  uint8_t sees() const override { return sees_; }
-  Verdict OnRequest(const steps::Request& request, steps::Work& work) override {
-    return Decide("request", request.body, work);
-  }
-  Verdict OnEvent(const steps::Event& event, steps::Work& work) override {
-    return Decide("event", event.data, work);
-  }
-  Verdict OnEnd(steps::Work& work) override {
-    log_.push_back(name_ + " end");
+// A step for tests. It records what it sees, and its verdict depends on words in that text.
+class Script {
+ public:
+  Script(std::string name, uint8_t sees, std::vector<std::string>& log)
+      : sees_(sees), name_(std::move(name)), log_(log) {}
+
+  Verdict End(steps::Work& work) {
+    Log("end");
     text_ = std::exchange(held_, {});
     work.text = text_;
     return text_.empty() ? Verdict::kPass : Verdict::kReplace;
   }
-  Verdict OnAnswer(int status, std::string_view body, steps::Work& work) override {
-    return Decide("answer " + std::to_string(status), body, work);
-  }
-  Verdict OnReply(int status, std::string_view body, steps::Work& work) override {
-    return Decide("reply " + std::to_string(status), body, work);
-  }
-  void LetGo() override { log_.push_back(name_ + " gone"); }
+  void Log(const std::string& what) { log_.push_back(name_ + " " + what); }
 
+  const uint8_t sees_;
   steps::Question question;
-  std::string_view borrowed;  // what it has asked about, if that stays valid
+  memory::SharedBytes kept;  // what it has asked about
+  bool copied = false;       // `kept` is a copy
 
- private:
   Verdict Decide(const std::string& what, std::string_view seen, steps::Work& work) {
     log_.push_back(name_ + " " + what + ": " + std::string(seen));
     if (Has(seen, "SWAP")) {
@@ -54,6 +46,10 @@ class Scripted : public Step {
       work.text = text_;
       return Verdict::kReplace;
     }
+    if (Has(seen, "SPLIT")) {
+      work.text = "data: SWAP private\n\ndata: BLOCK\n\n";
+      return Verdict::kReplace;
+    }
     if (Has(seen, "HOLD")) {
       held_ += "data: kept\n\n";
       return Verdict::kHold;
@@ -63,18 +59,49 @@ class Scripted : public Step {
       return Verdict::kBlock;
     }
     if (Has(seen, "ASK")) {
-      borrowed = work.input_stays ? seen : "";
-      work.question = &question;
-      return Verdict::kAsk;
+      kept = work.Keep(seen);
+      copied = kept.view.data() != seen.data();
+      return work.Ask(question);
     }
     return Verdict::kPass;
   }
 
+ private:
   const std::string name_;
-  const uint8_t sees_;
   std::vector<std::string>& log_;
   std::string text_;
   std::string held_;
+};
+
+struct OfResponse final : steps::ResponseFilter {
+  explicit OfResponse(Script& s) : script(s) {}
+  ~OfResponse() override { script.Log("response gone"); }
+  uint8_t sees() const override { return script.sees_; }
+  Verdict OnEvent(const steps::Event& event, steps::Work& work) override {
+    return script.Decide("event", event.data, work);
+  }
+  Verdict OnEnd(steps::Work& work) override { return script.End(work); }
+  Verdict OnBody(int status, std::string_view body, steps::Work& work) override {
+    return script.Decide("answer " + std::to_string(status), body, work);
+  }
+  Verdict OnReply(int status, std::string_view body, steps::Work& work) override {
+    return script.Decide("reply " + std::to_string(status), body, work);
+  }
+  Script& script;
+};
+
+struct OfRequest final : steps::RequestFilter {
+  explicit OfRequest(Script& s) : script(s) {}
+  ~OfRequest() override { script.Log("gone"); }
+  bool sees_request() const override { return (script.sees_ & Step::kRequest) != 0; }
+  Verdict OnRequest(const steps::Request& request, steps::Work& work) override {
+    return script.Decide("request", request.body, work);
+  }
+  Verdict OnReply(int status, std::string_view body, steps::Work& work) override {
+    return script.Decide("reply " + std::to_string(status), body, work);
+  }
+  std::unique_ptr<steps::ResponseFilter> ForAttempt(int) const override { return std::make_unique<OfResponse>(script); }
+  Script& script;
 };
 
 struct Rig : steps::StepSource {
@@ -84,9 +111,13 @@ struct Rig : steps::StepSource {
     first.question.server = second.question.server = &judge;
     first.question.request = second.question.request = "POST /judge HTTP/1.1\r\n\r\n";
   }
+  ~Rig() override {  // the bytes lie in the harness's pool
+    first.kept = {};
+    second.kept = {};
+  }
   void StepsFor(const steps::Request&, const model::Snapshot&, steps::StepList& list) override {
-    list.Add(first);
-    list.Add(second);
+    list.Add<OfRequest>(first);
+    list.Add<OfRequest>(second);
   }
   std::string Ask(std::string_view word, bool stream = false) {
     h.Send(Post("/v1/chat/completions", R"({"model":"gpt-4o","x":")" + std::string(word) +
@@ -100,8 +131,8 @@ struct Rig : steps::StepSource {
 
   std::vector<std::string> log;
   model::Provider judge;
-  Scripted first;
-  Scripted second;
+  Script first;
+  Script second;
   Harness h;
 };
 
@@ -259,10 +290,12 @@ TEST_CASE("a whole answer is seen before the client gets its head") {
   CHECK(r.log.at(0).substr(0, 13) == "b answer 200:");
 }
 
-TEST_CASE("a step that waits may borrow a request or an unchanged response, but not another step's text") {
+TEST_CASE("a filter that waits shares a request or an unchanged response, which outlives the exchange") {
   Rig request(Step::kRequest, 0);
   request.Ask("ASK");
-  CHECK(request.first.borrowed == R"({"model":"gpt-4o","x":"ASK"})");
+  request.h.exchange.reset();
+  CHECK(request.first.kept.view == R"({"model":"gpt-4o","x":"ASK"})");
+  CHECK_FALSE(request.first.copied);
 
   const bool changed = GENERATE(false, true);
   Rig r(Step::kAnswer, Step::kAnswer);
@@ -271,12 +304,14 @@ TEST_CASE("a step that waits may borrow a request or an unchanged response, but 
   const std::string filler(300'000, 'x');
   r.h.Respond(exchange::Reply(200, (changed ? "SWAP ASK" : "ASK") + filler), 65536);
   if (!changed) {
-    CHECK((r.second.borrowed == "ASK" + filler));
+    CHECK_FALSE(r.second.copied);
     r.Reply(200, "");
   }
-  CHECK((r.first.borrowed == (changed ? "" : "ASK" + filler)));
+  CHECK(r.first.copied == changed);
   r.Reply(200, "");
   CHECK((BodyOf(r.h.client) == (changed ? "swapped ASK" : "ASK") + filler));
+  r.h.exchange.reset();
+  CHECK((r.first.kept.view == (changed ? "swapped ASK" : "ASK") + filler));
 }
 
 TEST_CASE("a blocked answer reaches no client, not even in part") {
@@ -307,13 +342,59 @@ TEST_CASE("an answer that nobody here can read does not slip past the steps") {
   CHECK(Has(r.h.client, "HTTP/1.1 502 "));
 }
 
-TEST_CASE("steps are let go with the exchange that had them") {
-  Rig r(Step::kAttempt, Step::kAttempt);
+TEST_CASE("response filters are destroyed before the request filters that made them") {
+  Rig r(0, 0);
   r.Ask("");
   r.h.Ready();
   r.h.Respond(exchange::Reply(200, "{}"));
   r.h.exchange->Reset();
-  CHECK(r.log == std::vector<std::string>{"b gone", "a gone"});
+  CHECK(r.log == std::vector<std::string>{"b response gone", "a response gone", "a gone", "b gone"});
+}
+
+TEST_CASE("a call is cancelled when its time is over, and when its request ends") {
+  Rig r(Step::kRequest, Step::kRequest);
+  std::vector<std::shared_ptr<const steps::CallData>> calls;
+  r.h.on_drain = [&calls](const Outbox& out) {
+    if (out.ask != nullptr) {
+      calls.push_back(out.ask);
+    }
+  };
+  r.Ask("ASK");
+  r.h.AdvanceToDeadline();
+  REQUIRE(calls.size() == 2);
+  CHECK(calls[0]->cancelled);
+  CHECK_FALSE(calls[1]->cancelled);
+  r.h.ClientLeaves();
+  CHECK(calls[1]->cancelled);
+  CHECK(calls[1]->request == "POST /judge HTTP/1.1\r\n\r\n");
+}
+
+// Of two events that one filter has made, the next filter lets the first pass and blocks the second.
+struct BlocksLate final : steps::RequestFilter {
+  struct Filter final : steps::ResponseFilter {
+    uint8_t sees() const override { return kEvents; }
+    Verdict OnEvent(const steps::Event& event, steps::Work& work) override {
+      work.error = {400, "guardrail_violation", "No.", ""};
+      return event.data == "BLOCK" ? Verdict::kBlock : Verdict::kPass;
+    }
+  };
+  std::unique_ptr<steps::ResponseFilter> ForAttempt(int) const override { return std::make_unique<Filter>(); }
+};
+
+TEST_CASE("what a filter has released before it blocks still passes the later filters") {
+  struct ThreeFilters : Rig {
+    using Rig::Rig;
+    void StepsFor(const steps::Request&, const model::Snapshot&, steps::StepList& list) override {
+      list.Add<OfRequest>(first);
+      list.Add<BlocksLate>();
+      list.Add<OfRequest>(second);
+    }
+  } r(Step::kEvents, Step::kEvents);
+  r.Ask("", true);
+  r.h.Ready();
+  r.h.Respond(std::string(kSseHead) + Chunk(Event("SPLIT")));
+  CHECK(BodyOf(r.h.client).starts_with(Event("swapped private")));
+  CHECK(Has(r.h.client, "guardrail_violation"));
 }
 
 }  // namespace

@@ -11,20 +11,23 @@ namespace aurora::server::testing {
 namespace {
 
 // Lets a request pass if the other server replies "yes".
-struct Judged final : steps::Step, steps::StepSource {
-  uint8_t sees() const override { return kRequest; }
+struct Asks final : steps::RequestFilter {
+  explicit Asks(const model::Provider& other) : judge(other) {}
   steps::Verdict OnRequest(const steps::Request&, steps::Work& work) override {
-    work.question = &question;
-    return steps::Verdict::kAsk;
+    return work.Ask({&judge, "GET /judge HTTP/1.1\r\nHost: judge\r\n\r\n", Duration::Seconds(5)});
   }
   steps::Verdict OnReply(int status, std::string_view body, steps::Work& work) override {
     work.error = {400, "guardrail_violation", "The judge did not say yes.", ""};
     return status == 200 && body == "yes" ? steps::Verdict::kPass : steps::Verdict::kBlock;
   }
-  void StepsFor(const steps::Request&, const model::Snapshot&, steps::StepList& list) override { list.Add(*this); }
+  const model::Provider& judge;
+};
 
+struct Judged final : steps::StepSource {
+  void StepsFor(const steps::Request&, const model::Snapshot&, steps::StepList& list) override {
+    list.Add<Asks>(judge);
+  }
   model::Provider judge;
-  steps::Question question{&judge, "GET /judge HTTP/1.1\r\nHost: judge\r\n\r\n", Duration::Seconds(5)};
 };
 
 struct Judging {
@@ -96,27 +99,25 @@ struct Slow final : steps::Job {
   bool passed = false;
 };
 
-struct Working final : steps::Step, steps::StepSource {
-  uint8_t sees() const override { return kRequest; }
-  steps::Verdict OnRequest(const steps::Request&, steps::Work& work) override {
-    question.job = job = std::make_shared<Slow>(served);
-    work.question = &question;
-    return steps::Verdict::kAsk;
-  }
+struct Works final : steps::RequestFilter {
+  explicit Works(std::atomic<int>& served) : job(std::make_shared<Slow>(served)) {}
+  steps::Verdict OnRequest(const steps::Request&, steps::Work& work) override { return work.Ask({.job = job}); }
   steps::Verdict OnReply(int status, std::string_view, steps::Work& work) override {
     work.error = {400, "guardrail_violation", "The loop stood still.", ""};
     return status == 200 && job->passed ? steps::Verdict::kPass : steps::Verdict::kBlock;
   }
+  std::shared_ptr<Slow> job;
+};
+
+struct Working final : steps::StepSource {
   void StepsFor(const steps::Request&, const model::Snapshot&, steps::StepList& list) override {
     if (chosen++ == 0) {
-      list.Add(*this);
+      list.Add<Works>(served);
     }
   }
 
   int chosen = 0;
   std::atomic<int> served{0};
-  std::shared_ptr<Slow> job;
-  steps::Question question;
 };
 
 TEST_CASE("a loop serves others while a step's job runs on another thread") {

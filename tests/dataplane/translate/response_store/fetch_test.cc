@@ -30,7 +30,7 @@ class TwoNodes final : public Peers {
   std::string Fetched(std::string_view owner, const std::string& id) {
     Fetch fetch(here, *this, owner);
     fetch.Want(id, true);
-    while (const steps::Question* question = fetch.Next(kNow)) {
+    while (const std::optional<steps::Question> question = fetch.Next(kNow)) {
       question->start([](int /*status*/) {});
       fetch.OnReply(kNow);
     }
@@ -87,7 +87,7 @@ TEST_CASE("a fetch ends although the turns form a cycle or do not fit into the s
   MemoryStore tiny(1);
   Fetch fetch(tiny, nodes, "k");
   fetch.Want(id, true);
-  while (const steps::Question* question = fetch.Next(TwoNodes::kNow)) {
+  while (const std::optional<steps::Question> question = fetch.Next(TwoNodes::kNow)) {
     question->start([](int /*status*/) {});
     fetch.OnReply(TwoNodes::kNow);
   }

@@ -1,0 +1,144 @@
+#include "dataplane/guardrails/engine/inspection.h"
+
+#include <algorithm>
+#include <optional>
+#include <vector>
+
+namespace aurora::guard {
+
+using steps::Verdict;
+
+// A passage with all that it needs on another thread.
+class Inspection::Aside final : public steps::Job {
+ public:
+  Aside(const Setting& setting, const Passage::Subject& subject, std::string_view content)
+      : passage(setting.catalog, setting.plan, subject, content),
+        bytes(content.size()),
+        large(bytes > (setting.offloads ? kOffloadBytes : kAsideBytes)) {}
+
+  void Run() override {
+    Workspace work;
+    work.cancelled = cancelled;
+    state = reply ? passage.OnReply(reply->first, reply->second, work, report) : passage.Run(work, report);
+  }
+  uint64_t work_bytes() const override { return WorkBytesFor(bytes); }
+
+  Passage passage;
+  const size_t bytes;
+  const bool large;
+  std::optional<std::pair<int, std::string>> reply;  // to the passage's question
+  Report report;
+  Passage::State state = Passage::State::kDone;
+};
+
+Verdict Inspection::Block(steps::Work& work) const {
+  const Guardrail& by = *report_.blocked;
+  const std::string what = output_ ? "answer" : "request";
+  std::string message = report_.reason.empty() ? by.message : report_.reason;
+  if (report_.failed) {
+    message = "Guardrail '" + by.name + "' cannot check this " + what + ", and its on_error is block.";
+  } else if (message.empty()) {
+    message = "Guardrail '" + by.name + "' blocked this " + what + ".";
+  } else {
+    message += " (guardrail '" + by.name + "')";
+  }
+  work.error = {400, "guardrail_violation", work.arena.Copy(message), ""};
+  return Verdict::kBlock;
+}
+
+// on_error does not apply: the requests of another key could keep the thread busy, and so switch a guardrail off.
+Verdict Inspection::RejectAsBusy(steps::Work& work) {
+  const std::vector<GuardrailPtr>& guardrails = setting_.plan.guardrails;
+  const auto applies = std::find_if(guardrails.begin(), guardrails.end(), [this](const GuardrailPtr& one) {
+    return output_ ? one->output || one->restore : one->input;
+  });
+  report_.blocked = (applies == guardrails.end() ? guardrails.front() : *applies).get();
+  const std::string message = "Guardrail '" + report_.blocked->name + "' could not check this " +
+                              (output_ ? "response" : "request") + " in time, because the gateway is busy. Try again.";
+  work.error = {503, "guardrail_busy", work.arena.Copy(message), ""};
+  return Verdict::kBlock;
+}
+
+Verdict Inspection::Begin(const Passage::Subject& subject, std::string_view content, steps::Work& work) {
+  run_ = std::make_shared<Aside>(setting_, subject, content);
+  return Start(work);
+}
+
+Verdict Inspection::BeginStream(std::string events, steps::Work& work) {
+  const Passage::Subject subject{
+      .output = true, .form = Form::kStream, .checked = true, .user_path = setting_.user_path};
+  run_ = std::make_shared<Aside>(setting_, subject, events);
+  run_->passage.Become(std::move(events));
+  return Start(work);
+}
+
+Verdict Inspection::Start(steps::Work& work) {
+  const Passage::State state = run_->large ? Passage::State::kAsks : run_->passage.Run(setting_.work, report_);
+  if (state == Passage::State::kAsks) {
+    run_->input = run_->passage.Keep(work);
+  }
+  return run_->large ? RunAside(work) : Act(state, work);
+}
+
+Verdict Inspection::RunAside(steps::Work& work) {
+  run_->report = std::exchange(report_, {});
+  aside_ = true;
+  return work.Ask({.timeout = kAsideMax, .job = run_});
+}
+
+Verdict Inspection::Act(Passage::State state, steps::Work& work) {
+  Passage& passage = run_->passage;
+  if (state == Passage::State::kAsks) {
+    return work.Ask(passage.TakeQuestion());
+  }
+  run_->input = nullptr;  // so that the request can be changed in place
+  if (state == Passage::State::kBlocked) {
+    return Block(work);
+  }
+  if (!passage.changed()) {
+    Release();
+    return Verdict::kPass;
+  }
+  work.edits = passage.edits();
+  work.text = work.edits.empty() ? passage.content() : std::string_view();
+  return Verdict::kReplace;
+}
+
+Verdict Inspection::OnReply(int status, std::string_view body, steps::Work& work) {
+  if (!std::exchange(aside_, false)) {
+    if (run_->large) {
+      run_->reply.emplace(status, body);
+      return RunAside(work);
+    }
+    return Act(run_->passage.OnReply(status, body, setting_.work, report_), work);
+  }
+  if (status == 0) {  // the other thread still has it, or has not begun
+    Release();
+    return RejectAsBusy(work);
+  }
+  report_ = std::move(run_->report);
+  return Act(run_->state, work);
+}
+
+size_t Inspection::held_bytes() const {
+  if (run_ == nullptr) {
+    return 0;
+  }
+  return output_ ? run_->bytes : aside_ ? 0 : run_->passage.content().size();  // a job shares the request
+}
+
+void Inspection::Settle(model::UsageRecord& record) const {
+  using model::Guarded;
+  const Guarded guarded = report_.blocked != nullptr || !setting_.plan.missing.empty() ? Guarded::kBlocked
+                          : report_.skipped != nullptr                                 ? Guarded::kSkipped
+                          : report_.redacted                                           ? Guarded::kRedacted
+                          : report_.checked                                            ? Guarded::kPassed
+                                                                                       : Guarded::kNot;
+  if (guarded > record.guarded) {
+    const Guardrail* by = report_.blocked != nullptr ? report_.blocked : report_.skipped;
+    record.guarded = guarded;
+    record.guardrail = by == nullptr ? std::string_view() : by->lasting_name;
+  }
+}
+
+}  // namespace aurora::guard

@@ -1,0 +1,81 @@
+// Whether a response is what it claims to be, and whether it is complete. HTTP cannot tell: a body may end with the
+// connection, and a proxy ends a chunked body properly after its own upstream has failed.
+// Source: the streams of OpenAI, Anthropic, Google, Cohere and Amazon. Thread: pure. Memory: a few flags.
+// Always: the results do not depend on how the body is divided into reads.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "dataplane/http/payload/last_event.h"
+
+namespace aurora::llm {
+
+inline constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
+
+// Whether a body is a stream of server-sent events, whatever its Content-Type. Empty: more of it is needed.
+std::optional<bool> StartsWithEvents(std::string_view start, bool complete);
+
+// Follows the brackets of a body that may be JSON.
+class JsonBalance {
+ public:
+  void Read(std::string_view bytes);
+  // The bytes so far begin with an object or an array, and end inside one.
+  bool open() const { return kind_ == Kind::kJson && depth_ > 0; }
+  bool closed() const { return kind_ == Kind::kJson && depth_ == 0; }
+
+ private:
+  enum class Kind : uint8_t { kBlank, kJson, kOther };
+  uint32_t depth_ = 0;
+  Kind kind_ = Kind::kBlank;
+  bool in_string_ = false;
+  bool escaped_ = false;
+};
+
+// Recognizes the protocol of a stream by its events, because /p/ does not always name one, and waits for its final
+// event.
+class StreamCompletion {
+ public:
+  // A finish reason is found if one call of ReadMore has this many bytes around it.
+  static constexpr size_t kOverlapBytes = 48;
+
+  // Takes the next event, or the beginning of a long one.
+  void Read(std::string_view raw) {
+    last_.Read(raw);
+    if (!finished_) {
+      ReadUnfinished(raw);
+    }
+  }
+  // A further part of a long event.
+  void ReadMore(std::string_view part);
+
+  // The stream has a protocol, which requires a final event.
+  bool known() const { return kind_ > Kind::kUnknown; }
+  bool empty() const { return kind_ == Kind::kEmpty; }
+  // The final event has passed, or one that says why the model stopped. Usage may still follow.
+  bool finished() const { return finished_; }
+  // The finish reason is "error".
+  bool aborted() const { return aborted_; }
+  // See LastEventWatch.
+  bool has_last_event() const { return last_.seen(); }
+
+ private:
+  enum class Kind : uint8_t {
+    kEmpty,
+    kUnknown,
+    kFinishReason,  // Chat Completions and Gemini
+    kLastEvent,     // see LastEventWatch
+    kClosingEvent,  // audio, images and Amazon's frames
+  };
+  void ReadUnfinished(std::string_view raw);
+  static Kind KindOf(std::string_view raw);
+
+  LastEventWatch last_;
+  Kind kind_ = Kind::kEmpty;
+  bool finished_ = false;
+  bool aborted_ = false;
+};
+
+}  // namespace aurora::llm

@@ -1,0 +1,269 @@
+// From the provider's response to the client.
+#include <algorithm>
+
+#include "dataplane/proxy/admission/body_memory.h"
+#include "dataplane/proxy/exchange/stages.h"
+
+namespace aurora::exchange {
+namespace {
+
+// Before a retry, this much of the failed response is read so that its connection can be reused.
+constexpr uint32_t kDiscardBytesMax = 64 * 1024;
+constexpr Duration kDiscardTimeMax = Duration::Millis(500);
+
+bool IsRedirect(int status) {
+  return status == 301 || status == 302 || status == 303 || status == 307 || status == 308;
+}
+
+}  // namespace
+
+Ended Delivery::OnHead(const http::Head& head, Outbox& out) {
+  if (s_.phase != Phase::kAwaitHead || (head.status >= 100 && head.status < 200 && head.status != 101)) {
+    return {};
+  }
+  if (head.status < 200) {
+    return Failed(AttemptFailure::kBadResponse, "unexpected protocol switch");
+  }
+  if (s_.tracer.active()) [[unlikely]] {
+    s_.tracer.OnStatus(head.status);
+  }
+  if (IsRedirect(head.status)) [[unlikely]] {
+    out.close_upstream = true;
+    return s_.attempts.FollowRedirect(head, s_.replayable()) ? Dispatch(s_).Dial(out)
+                                                             : Ended(s_.attempts.RedirectError(head));
+  }
+  const bool classifies = s_.attempts.has_alternative() && s_.replayable() && ResponsePreview::MayShowFailure(head);
+  const bool sniffs = s_.request.may_stream() && ResponsePreview::MayBeMislabelled(head);
+  if (!classifies && !sniffs) [[likely]] {
+    return RelayOrRetry(head, llm::FailureClass::kNone, out);
+  }
+  s_.attempt->preview.Begin(head, {classifies, s_.attempts.has_class_fallbacks(), sniffs}, *s_.context.buffers);
+  s_.phase = Phase::kPreview;
+  return s_.attempts.has_own_timeout() ? Ended()
+                                       : s_.Await(Phase::kPreview, s_.attempts.provider()->timeouts.first_byte);
+}
+
+Ended Delivery::ContinuePreview(std::string_view bytes, bool last, Outbox& out) {
+  ResponsePreview& preview = s_.attempt->preview;
+  const std::optional<llm::FailureClass> failure = preview.Add(bytes, last, *s_.context.buffers);
+  if (!failure) {
+    return s_.attempts.has_own_timeout() ? Ended() : s_.Await(Phase::kPreview, s_.attempts.provider()->timeouts.idle);
+  }
+  http::Head head;
+  const std::string_view body = preview.Take(head, *s_.context.arena);
+  if (*failure != llm::FailureClass::kNone && preview.accepted()) {
+    s_.attempt->relay.Skip(body);  // it may report usage, and may not be relayed
+  }
+  const Ended ended = RelayOrRetry(head, *failure, out);
+  return ended ? ended : OnBody(body, out);
+}
+
+// `in_body`: the class of failure that the body has shown.
+Ended Delivery::RelayOrRetry(const http::Head& head, llm::FailureClass in_body, Outbox& out) {
+  if (!s_.attempts.OnResponse(head, in_body, s_.replayable(),
+                              head.status >= 400 && s_.request.MayBelongToOtherAccount(head.status))) [[likely]] {
+    return BeginRelay(head, out);
+  }
+  if (s_.tracer.active()) [[unlikely]] {
+    s_.tracer.EndAttempt(head.status < 400 ? AttemptFailure::kBadResponse : AttemptFailure::kNone, s_.request.age());
+  }
+  // A stream may stay open after its error event.
+  if (head.body == http::Head::Body::kUntilClose || head.content_length > kDiscardBytesMax ||
+      (head.status < 300 && answer::HasEvents(head))) {
+    s_.attempts.Drop(out);
+    return Dispatch(s_).Retry(s_.attempts.RetryDelay(), out);
+  }
+  Dispatch(s_).EndAttempt(out);
+  s_.discard_left = kDiscardBytesMax;
+  return s_.Await(Phase::kDiscard, kDiscardTimeMax);
+}
+
+Ended Delivery::BeginRelay(const http::Head& head, Outbox& out) {
+  s_.phase = Phase::kRelay;
+  Attempt& attempt = *s_.attempt;
+  ResponseRelay::Source source{.provider = s_.attempts.provider(),
+                               .credential = s_.attempts.credential(),
+                               .listed = s_.attempts.model(),
+                               .model = &s_.record().model,
+                               .translation = attempt.translation.get(),
+                               .workflow = s_.filters,
+                               .snapshot = s_.admission.snapshot(),
+                               .limited = s_.settlement.reservation().held(),
+                               .priced_by_tier = s_.admission.catalog().has_tiers || s_.attempts.model() == nullptr};
+  if (attempt.translation != nullptr) [[unlikely]] {
+    source.pause = PauseOf(head, s_.context.unix_us, Duration());
+  }
+  if (head.status >= 400) [[unlikely]] {
+    source.may_lack_responses = head.status == 404 && s_.request.by_model() && s_.replayable() &&
+                                !s_.request.MayBelongToOtherAccount(head.status) &&
+                                translation::MayFallBackToChat(Dispatch(s_).Task());
+    if (s_.attempts.ForbidsClientRetry(head)) {
+      s_.client.ForbidRetry();
+    }
+  }
+  // The key names the first target and its workflow.
+  const CacheLookup* const cache = s_.attempts.on_first_target() ? &s_.cache : nullptr;
+  return OnRelayed(attempt.relay.Begin(head, source, cache, out), out);
+}
+
+Ended Delivery::OnBody(std::string_view bytes, Outbox& out) {
+  if (s_.phase == Phase::kRelay && !bytes.empty()) [[likely]] {
+    return OnRelayed(s_.attempt->relay.OnBody(bytes, out), out);
+  }
+  if (s_.phase == Phase::kPreview) {
+    return ContinuePreview(bytes, false, out);
+  }
+  if (s_.phase != Phase::kDiscard) {
+    return {};
+  }
+  s_.discard_left -= static_cast<uint32_t>(std::min<size_t>(s_.discard_left, bytes.size()));
+  return s_.discard_left > 0 ? Ended() : OnEnd(false, out);
+}
+
+Ended Delivery::OnEnd(bool reusable, Outbox& out) {
+  if (s_.phase == Phase::kPreview) [[unlikely]] {
+    if (Ended ended = ContinuePreview("", true, out)) {
+      return ended;
+    }
+  }
+  if (s_.phase != Phase::kRelay && s_.phase != Phase::kDiscard) {
+    return {};  // the end of a 1xx, or of a response that has been given up
+  }
+  s_.attempts.Disconnected();
+  out.release_upstream = reusable;
+  out.close_upstream = !reusable;
+  return s_.phase == Phase::kRelay ? OnRelayed(s_.attempt->relay.OnEnd(false, out), out)
+                                   : Dispatch(s_).Retry(s_.attempts.RetryDelay(), out);
+}
+
+Ended Delivery::OnReply(int status, std::string_view body, Outbox& out) {
+  return s_.attempt->relay.filters().waiting() ? OnRelayed(s_.attempt->relay.OnReply(status, body, out), out) : Ended();
+}
+
+Ended Delivery::OnRelayed(ResponseRelay::Result result, Outbox& out) {
+  if (result.kind != ResponseRelay::Result::kRunning) {
+    return OnStopped(result, out);
+  }
+  const ResponseRelay& relay = s_.attempt->relay;
+  s_.settlement.Progress(relay.output_so_far());
+  return s_.lease.bytes() > 0 || relay.held_bytes() > memory::kUncountedBytes ? FitMemory() : Ended();
+}
+
+// Gives back the memory of a request that has been freed, and takes that of a response that is held.
+Ended Delivery::FitMemory() {
+  constexpr uint64_t kResponseCopies = 4;  // in a buffer that grows, for the filters, and in the socket's write queue
+  const uint64_t held = s_.attempt->relay.held_bytes();
+  const uint64_t kept = s_.filters.held_bytes() + (s_.workflows == nullptr ? 0 : s_.workflows->body.size());
+  const uint64_t total = State::kRequestCopies * s_.request.all().size() + kept + kResponseCopies * held;
+  s_.lease.Open(s_.context.bodies, admission::ShareOf(s_.admission.key_hash()));
+  const memory::Grant grant = s_.lease.Resize(total <= memory::kUncountedBytes ? 0 : total);
+  if (grant == memory::Grant::kGranted || held <= memory::kUncountedBytes) {
+    return {};
+  }
+  Rejection rejection = admission::NoBodyMemory(grant);
+  rejection.outcome = model::Outcome::kRejected;  // the provider has done the work, so it is charged
+  return rejection;
+}
+
+Ended Delivery::OnStopped(ResponseRelay::Result result, Outbox& out) {
+  using Result = ResponseRelay::Result;
+  const ResponseFilters& filters = s_.attempt->relay.filters();
+  switch (result.kind) {
+    case Result::kRunning:
+    case Result::kComplete:
+      break;
+    case Result::kBlocked:
+      if (const AttemptFailure failure = FailureOf(llm::ClassOfStatus(filters.rejection().error.status));
+          !filters.blocked_by_policy() && failure != AttemptFailure::kNone) {
+        return Ending(EndReason::kUpstreamFailed, filters.rejection(), failure);
+      }
+      return Ending(EndReason::kBlocked, filters.rejection());
+    case Result::kNoEvent:
+      return Rejection{{result.status, "provider_error", result.detail, ""}, model::OutcomeOf(result.status)};
+    case Result::kUnusable:
+      return Ending(EndReason::kRejected, s_.attempts.ErrorOf(AttemptFailure::kBadResponse, result.detail),
+                    AttemptFailure::kBadResponse);
+    case Result::kIncomplete:  // the provider has ended it, so it cannot be working on the request any more
+      return Ending(EndReason::kUpstreamFailed, s_.attempts.ErrorOf(AttemptFailure::kReset, result.detail),
+                    AttemptFailure::kServerError);
+    case Result::kLost:
+      return Broken(false, "");
+    case Result::kResendPlain:
+      s_.context.health->StreamOptionsRefused(s_.attempts.provider()->slot);
+      return Dispatch(s_).Retry(std::nullopt, out);
+    case Result::kResendAsChat:
+      s_.without_responses |= s_.attempts.target_bit();
+      return Dispatch(s_).Retry(std::nullopt, out);
+  }
+  return EndReason::kComplete;
+}
+
+// The provider's connection has failed in the middle of its response. `late`: by a timeout.
+Ended Delivery::Broken(bool late, std::string_view detail) {
+  ResponseRelay& relay = s_.attempt->relay;
+  if (!relay.reads_events() && !s_.client.begun()) {
+    return Failed(AttemptFailure::kReset, detail);
+  }
+  relay.NoteError(s_.attempts.ErrorOf(AttemptFailure::kReset, detail).error.message);
+  return Ending(EndReason::kUpstreamFailed,
+                {s_.attempts.StreamError(late && !s_.client.committed()),
+                 late ? model::Outcome::kTimeout : model::Outcome::kServerError},
+                late ? AttemptFailure::kFirstByteTimeout : AttemptFailure::kReset);
+}
+
+Ended Delivery::OnFailure(UpstreamFailure failure, std::string_view detail, Outbox& out) {
+  if (out.dial != nullptr) {
+    return {};  // an event of a connection that has just been given up
+  }
+  const bool late = failure == UpstreamFailure::kTimeout;
+  if (s_.phase == Phase::kAwaitHead && failure == UpstreamFailure::kReset &&
+      s_.attempts.ReplaceStaleConnection(s_.replayable())) {
+    out.fresh_connection = true;
+    return Dispatch(s_).Dial(out);
+  }
+  if (s_.phase == Phase::kDial || s_.phase == Phase::kAwaitHead || s_.phase == Phase::kPreview) {
+    s_.attempts.Disconnected();
+    return Failed(s_.phase == Phase::kDial ? (late ? AttemptFailure::kConnectTimeout : AttemptFailure::kConnect)
+                  : failure == UpstreamFailure::kBadResponse ? AttemptFailure::kBadResponse
+                  : late                                     ? AttemptFailure::kFirstByteTimeout
+                                                             : AttemptFailure::kReset,
+                  detail);
+  }
+  if (s_.phase != Phase::kDiscard && s_.phase != Phase::kRelay) {
+    return {};
+  }
+  s_.attempts.Disconnected();
+  if (s_.phase == Phase::kDiscard) {
+    return Dispatch(s_).Retry(s_.attempts.RetryDelay(), out);
+  }
+  ResponseRelay& relay = s_.attempt->relay;
+  return relay.has_last_event() || relay.filters().waiting() ? OnRelayed(relay.OnEnd(true, out), out)
+                                                             : Broken(late, detail);
+}
+
+Ended Delivery::OnTimeout(Outbox& out) {
+  ResponseRelay& relay = s_.attempt->relay;
+  const bool time_left = s_.context.now < s_.total_deadline();
+  if (relay.filters().waiting()) {
+    return time_left
+               ? OnReply(0, "", out)
+               : Rejection{{504, "provider_timeout", "The response could not be checked within timeouts.total.", ""},
+                           model::Outcome::kTimeout};
+  }
+  if (s_.client.blocked()) {
+    return EndReason::kClientGone;
+  }
+  if (relay.has_last_event()) {
+    s_.attempts.Drop(out);
+    return OnRelayed(relay.OnEnd(true, out), out);
+  }
+  if (!s_.client.committed()) {
+    return Failed(AttemptFailure::kFirstByteTimeout);
+  }
+  const std::string_view message =
+      s_.context.arena->Join({"Provider '", s_.attempts.provider()->name, "' stopped sending data."});
+  return Ending(EndReason::kUpstreamFailed, {{504, "provider_timeout", message, ""}, model::Outcome::kTimeout},
+                AttemptFailure::kFirstByteTimeout);
+}
+
+}  // namespace aurora::exchange

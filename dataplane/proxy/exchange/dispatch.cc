@@ -1,0 +1,244 @@
+// From the choice of a target until the request is written.
+#include <algorithm>
+#include <utility>
+
+#include "dataplane/proxy/exchange/attempts/text_calls.h"
+#include "dataplane/proxy/exchange/gate.h"
+#include "dataplane/proxy/exchange/request/body_jobs.h"
+#include "dataplane/proxy/exchange/stages.h"
+#include "dataplane/proxy/exchange/tools.h"
+#include "dataplane/translate/file_fetch/fetch.h"
+
+namespace aurora::exchange {
+
+Destination Dispatch::destination() const {
+  return {*s_.attempts.provider(), s_.attempts.credential(),
+          routing::UpstreamName(s_.admission.catalog(), s_.attempts.target(), s_.request.model()),
+          s_.attempts.location(), s_.attempts.defaults()};
+}
+
+UpstreamRequest Dispatch::upstream() const {
+  return {s_.context, s_.request, destination(), s_.attempt->translation.get(), s_.record(), s_.tracer};
+}
+
+Ended Dispatch::Start(Outbox& out) {
+  if (s_.admission.has_limits() && !s_.settlement.reservation().granted()) [[unlikely]] {
+    if (Ended ended = Workflow(s_).Reserve(out); ended || s_.settlement.reservation().awaits_grant()) {
+      return ended;
+    }
+  }
+  if (s_.cache.hit()) [[unlikely]] {
+    RecordTarget();
+    s_.record().model_slot = model::kNoSlot;  // the metrics of a model count what its provider served
+    s_.record().status = 200;
+    return s_.cache.Respond(s_.client, out);
+  }
+  s_.attempts.Start(s_.request.stream(), s_.request.conversation());
+  if (s_.workflows != nullptr && Workflow(s_).IsOutdated()) [[unlikely]] {
+    return Workflow(s_).Switch(out);
+  }
+  s_.attempt.emplace(s_.context, s_.request, s_.client, s_.tracer);
+  RecordTarget();
+  s_.KeepAlive();
+  const model::Provider& provider = *s_.attempts.provider();
+  const bool may_translate =
+      s_.request.by_model() && (s_.without_responses != 0 || s_.attempts.auto_cache() ||
+                                s_.context.health->LacksResponses(provider.slot, s_.context.now) ||
+                                MayNeedTranslation(s_.request, provider, s_.attempts.model()));
+  return may_translate ? Translate(out) : Send(out);
+}
+
+void Dispatch::EndAttempt(Outbox& out) {
+  if (s_.attempt.has_value()) {
+    SettleAttempt(s_, out);
+    out.upstream.Clear();  // it may lie in the attempt
+    s_.attempt.reset();
+  }
+}
+
+Ended Dispatch::Retry(std::optional<Duration> delay, Outbox& out) {
+  EndAttempt(out);
+  return delay.has_value() ? s_.Await(Phase::kBackoff, *delay) : Start(out);
+}
+
+void Dispatch::RecordTarget() {
+  const model::Catalog& catalog = s_.admission.catalog();
+  const model::Provider& provider = catalog.providers[s_.attempts.target().provider];
+  model::UsageRecord& record = s_.record();
+  record.provider = provider.name;
+  record.provider_slot = provider.slot;
+  if (const model::Model* const listed = s_.attempts.model(); listed != nullptr) {
+    record.model = listed->id;
+    record.model_slot = listed->slot;
+  } else if (s_.request.by_model()) {
+    record.model = routing::ModelName(catalog, s_.attempts.target(), s_.request.model());
+    record.model_slot = model::kNoSlot;
+  }
+}
+
+translation::Task Dispatch::Task() const {
+  translation::Task task = TaskOf(s_.request, destination(), s_.attempts.model());
+  task.catalog = s_.admission.catalog().facts.get();
+  task.auto_cache = s_.attempts.auto_cache();
+  task.chat_only = (s_.without_responses & s_.attempts.target_bit()) != 0;
+  return task;
+}
+
+// Also after the files that the provider needs were fetched.
+Ended Dispatch::Translate(Outbox& out) {
+  constexpr uint64_t kTranslateBytesMax = uint64_t{64} << 10;  // on the loop, in a few milliseconds at worst
+  if (s_.context.health->LacksResponses(s_.attempts.provider()->slot, s_.context.now) &&
+      translation::MayFallBackToChat(Task()) && !s_.request.MayBelongToOtherAccount(404)) [[unlikely]] {
+    s_.without_responses |= s_.attempts.target_bit();
+  }
+  s_.attempt->translation = nullptr;
+  translation::Task task = Task();
+  const std::string with_defaults = BodyWithDefaults(s_.request, destination());
+  if (!with_defaults.empty()) {
+    task.body = s_.context.arena->Copy(with_defaults);
+    task.abridged = {};
+  }
+  if (!PrepareTranslation(s_.context, s_.request, task)) {
+    return Send(out);
+  }
+  dialect::Workspace& workspace = s_.context.tools->translation;
+  if (!s_.context.options.offloads || task.body.size() + s_.request.file_bytes() <= kTranslateBytesMax) {
+    s_.attempt->translation = std::make_unique<translation::Translation>(workspace, task);
+    return OnTranslated(out);
+  }
+  const auto job = std::make_shared<TranslateJob>(task, with_defaults, workspace);
+  const auto then = [&s = s_, job](Outbox& later) {
+    s.attempt->translation = job->Take();
+    return Dispatch(s).OnTranslated(later);
+  };
+  return s_.Offload(job, then, out);
+}
+
+// The translation is not sent if it needs files first, if the provider cannot serve it, or if no provider is needed.
+Ended Dispatch::OnTranslated(Outbox& out) {
+  translation::Translation& translation = *s_.attempt->translation;
+  if (Rejected rejected =
+          s_.FitMemory(2 * translation.request_bytes())) {  // it is copied into the socket's write queue
+    return rejected;
+  }
+  if (translation.waits()) {
+    const uint64_t most = s_.context.options.body_bytes_max;
+    const auto fetch = std::make_shared<files::Fetch>(
+        s_.request.files(), files::Rules{.bytes_max = most - std::min<uint64_t>(most, s_.request.body().size()),
+                                         .public_only = s_.context.options.public_files_only});
+    const auto then = [&s = s_, fetch](int /*status*/, std::string_view /*body*/, Outbox& later) {
+      fetch->GiveUp();
+      return Dispatch(s).Translate(later);
+    };
+    return s_.Await(Phase::kFetch, {.timeout = files::kTimeMax, .calls = fetch}, then, out);
+  }
+  if (const dialect::Failure* const failure = translation.refusal(); failure != nullptr) {
+    return s_.attempts.SkipTarget() ? Retry(std::nullopt, out) : Rejection{dialect::ToApiError(*failure)};
+  }
+  const std::string_view estimate = translation.Estimate();
+  if (estimate.empty()) {
+    return Send(out);
+  }
+  s_.attempts.Cancel();
+  s_.client.Send(200, "application/json", OwnMessage::Of(estimate), TranslationHeaders(translation, *s_.context.arena),
+                 out);
+  return EndReason::kComplete;
+}
+
+Ended Dispatch::Send(Outbox& out) {
+  if (s_.tracer.active()) [[unlikely]] {
+    const Destination to = destination();
+    s_.tracer.BeginAttempt(to.provider, to.credential, to.model, s_.request.age(), s_.context.rng);
+  }
+  const translation::Translation* const translation = s_.attempt->translation.get();
+  return translation == nullptr || translation->more().empty() ? Dial(out) : SendTexts(out);
+}
+
+// One request for each text. Their responses are joined, and treated like one.
+Ended Dispatch::SendTexts(Outbox& out) {
+  if (!PassesGate()) {
+    return GateClosed(out);
+  }
+  const auto calls =
+      std::make_shared<TextCalls>(*s_.attempts.provider(), *s_.attempt->translation,
+                                  [&s = s_](std::string_view body) { return Dispatch(s).upstream().WithBody(body); });
+  const auto then = [&s = s_, calls](int status, std::string_view /*body*/, Outbox& later) -> Ended {
+    const TextCalls::Joined joined = status == 0 ? TextCalls::Joined{AttemptFailure::kFirstByteTimeout} : calls->Join();
+    Delivery delivery(s);
+    if (joined.failure != AttemptFailure::kNone) {
+      s.attempts.Disconnected();
+      return delivery.Failed(joined.failure, joined.detail);
+    }
+    s.phase = Phase::kAwaitHead;
+    Ended ended = delivery.OnHead(joined.head, later);
+    ended = ended ? ended : delivery.OnBody(s.context.arena->Copy(joined.body), later);
+    return ended ? ended : delivery.OnEnd(false, later);
+  };
+  s_.attempts.Written();
+  return s_.Await(Phase::kCalls, {.timeout = s_.attempts.first_byte_timeout(), .calls = calls}, then, out);
+}
+
+Ended Dispatch::Dial(Outbox& out) {
+  out.dial = s_.attempts.provider();
+  return s_.Await(Phase::kDial, s_.attempts.provider()->timeouts.connect);
+}
+
+Ended Dispatch::OnReady(bool reused, Outbox& out) {
+  if (s_.phase != Phase::kDial) {
+    return {};
+  }
+  if (!PassesGate()) {
+    return GateClosed(out);
+  }
+  s_.attempts.Connected(reused);
+  s_.attempt->relay.set_hides_usage(upstream().Write(out.upstream));
+  if (s_.objects != nullptr && s_.objects->lists()) [[unlikely]] {
+    s_.objects->SetSent(upstream().WithBody(""));
+  }
+  s_.attempts.Written();
+  out.expect_no_body = s_.request.method() == http::Method::kHead;
+  if (s_.context.buffers->bytes_in_use() > s_.context.options.kept_bytes_max) {
+    s_.request.Release(true);  // there is no room to keep it for a retry
+  }
+  return s_.Await(Phase::kAwaitHead, s_.attempts.first_byte_timeout());
+}
+
+// Called directly before a write, because the gate reads the clock.
+bool Dispatch::PassesGate() {
+  if (s_.context.gate == nullptr) [[likely]] {
+    return true;
+  }
+  const GateLook look = s_.context.gate->Look();
+  if (look.open) {
+    s_.record().term = look.term;
+    s_.context.admitted_ns = look.now_ns;
+  }
+  return look.open;
+}
+
+Ended Dispatch::OnWriteRefused(Outbox& out) {
+  AURORA_CHECK(s_.phase == Phase::kAwaitHead && s_.attempts.any_written());
+  out.upstream.Clear();
+  out.expect_no_body = false;
+  s_.request.CancelRelease();
+  s_.attempts.WriteRefused();
+  return GateClosed(out);
+}
+
+// Another node may serve the request only if it was certainly not executed here.
+Ended Dispatch::GateClosed(Outbox& out) {
+  s_.attempts.Withdraw();
+  out.release_upstream = true;  // it was not used
+  out.gate_closed = true;
+  if (s_.attempts.any_written() || s_.client.provisional()) {
+    return Rejection{
+        {503, "no_active_node", "This node stopped being the active one before the request could be tried again.", ""},
+        model::Outcome::kServerError,
+        admission::kRetrySoon};
+  }
+  s_.phase = Phase::kHandedOver;
+  out.hand_over = true;
+  return {};
+}
+
+}  // namespace aurora::exchange

@@ -1,0 +1,215 @@
+// From the request's headers to its targets.
+#include "dataplane/http/headers/request_id.h"
+#include "dataplane/proxy/exchange/stages.h"
+#include "dataplane/proxy/exchange/tools.h"
+#include "dataplane/routing/auth/authenticate.h"
+#include "shared/http/url.h"
+
+namespace aurora::exchange {
+
+Ended Intake::OnHead(const http::Head& head, Outbox& out) {
+  if (s_.phase != Phase::kIdle) {
+    return {};
+  }
+  s_.phase = Phase::kReadBody;
+  const heads::Match match = heads::FindEndpoint(http::PathOf(head.target), *s_.context.arena);
+  s_.settlement.Begin();
+  s_.record().term = s_.context.term;
+  s_.request.Open(head, match.endpoint);
+  s_.client.Open(head);
+  heads::ChooseRequestId(head, s_.context.rng, s_.record().request_id);
+  if (s_.context.options.cors != nullptr && s_.client.AnswerPreflight(head, s_.request.skippable(), out)) {
+    return EndReason::kComplete;
+  }
+  if (s_.context.recorder != nullptr) [[unlikely]] {
+    s_.tracer.Begin(*s_.context.recorder, head, s_.context.rng);
+  }
+  if (Rejected rejected = AdmitEarly(head, match)) {
+    return rejected;
+  }
+  if (s_.request.route().handling == routes::Handling::kModels || s_.record().endpoint == model::Endpoint::kKey) {
+    return SelfService(s_).Serve(head, match.path, out);
+  }
+  if (Rejected over = s_.request.IsCostly(head) ? Workflow(s_).PrecheckHeaders(match) : std::nullopt) {
+    return over;
+  }
+  if (Rejected malformed = s_.request.Accept(head, match, s_.tracer.sends_own_context())) {
+    return malformed;
+  }
+  if (s_.request.expected_bytes() > memory::kUncountedBytes) {
+    return ContinueBody(out);
+  }
+  s_.deadline = s_.request.BodyDeadline();
+  if (s_.request.TakeContinue()) {
+    ClientResponse::Continue(out);
+  }
+  return {};
+}
+
+Rejected Intake::AdmitEarly(const http::Head& head, const heads::Match& match) {
+  const routes::RouteInfo* const route = match.endpoint;
+  s_.client.set_dialect(route == nullptr ? heads::DialectOfPath(http::PathOf(head.target)) : route->dialect);
+  s_.record().endpoint = route == nullptr ? model::Endpoint::kOther : route->endpoint;
+  if (Rejected rejected = CheckRoute(head, match, *s_.context.arena)) {
+    return rejected;
+  }
+  if (route->handling == routes::Handling::kKeyPage) [[unlikely]] {
+    return std::nullopt;
+  }
+  admission::Caller caller;
+  Rejected rejected = s_.admission.Authenticate(policy::ExtractCredential(head), s_.context.tools->sha256,
+                                                s_.context.tools->jwt, caller);
+  s_.settlement.Attribute(caller, !rejected);
+  if (rejected) {
+    return rejected;
+  }
+  if (caller.by_claim || caller.key->person_from_body || !caller.key->person_header.empty()) [[unlikely]] {
+    Rejected unnamed = s_.admission.IdentifyPerson(caller, head.all(), s_.record());
+    s_.request.KeepPerson(caller.key->person_header, s_.admission.awaits_person());
+    if (unnamed) {
+      return unnamed;
+    }
+  }
+  if (s_.request.route().handling == routes::Handling::kUnsupported) {
+    return admission::ClientError(
+        400, "unsupported_operation",
+        s_.context.arena->Join({match.path.substr(0, 128), " is not served by this version."}));
+  }
+  if (s_.request.route().handling == routes::Handling::kAccount ||
+      s_.request.route().model_in == routes::ModelIn::kBodyOrDefault) {
+    if (const http::Header* named = head.Find("x-aurora-provider"); named != nullptr) {
+      return s_.admission.PinProvider(named->value);
+    }
+  }
+  return std::nullopt;
+}
+
+Ended Intake::OnBody(std::string_view bytes, Outbox& out) {
+  if (s_.phase == Phase::kSwallow && !s_.request.Skip(bytes.size())) {
+    return EndReason::kClientGone;
+  }
+  if (s_.phase != Phase::kReadBody && s_.phase != Phase::kAwaitMemory) {
+    return {};
+  }
+  s_.record().request_bytes += bytes.size();
+  if (Rejected rejected = s_.request.Append(bytes)) {
+    s_.client.CloseConnection();
+    return rejected;
+  }
+  if (s_.phase != Phase::kReadBody) {
+    return {};
+  }
+  s_.deadline = s_.request.BodyDeadline();
+  // A chunked body has not announced its size.
+  return s_.request.all().size() > memory::kUncountedBytes ? AwaitMemory(out) : Ended();
+}
+
+Ended Intake::OnEnd(Outbox& out) {
+  s_.request.End();
+  if (s_.phase != Phase::kReadBody) {
+    return s_.phase == Phase::kSwallow ? Ended(EndReason::kComplete) : Ended();
+  }
+  return s_.request.compressed() || s_.request.all().size() > memory::kUncountedBytes ? ContinueBody(out)
+                                                                                      : RouteAndFilter(out);
+}
+
+Ended Intake::RouteAndFilter(Outbox& out) {
+  s_.context.health->RequestStarted(s_.context.now);
+  if (Rejected rejected = Route()) {
+    return rejected;
+  }
+  return s_.context.snapshot->objects == nullptr ? Workflow(s_).Begin(out) : CheckObjects(out);
+}
+
+Ended Intake::Rescan(const std::function<Ended(Outbox&)>& then, Outbox& out) {
+  const auto reroute = [&s = s_, then](Outbox& later) {
+    const Rejected rejected = Intake(s).Reroute();
+    return rejected ? Ended(rejected) : then(later);
+  };
+  return Scan(reroute, out);
+}
+
+Rejected Intake::Reroute() {
+  const std::string_view model = s_.context.arena->Copy(s_.request.model());
+  if (!s_.request.by_model()) {
+    return CheckNamedModels();
+  }
+  if (Rejected rejected = s_.request.Scan(s_.record())) {
+    return rejected;
+  }
+  if (!http::EqualsIgnoreCase(s_.request.model(), model)) {
+    s_.workflows.reset();
+    return Route();
+  }
+  if (s_.request.model() != model) {
+    s_.request.RenameModel(model);
+  }
+  return std::nullopt;
+}
+
+Rejected Intake::Route() {
+  const Rejected unrouted = s_.request.by_model() ? RouteByModel() : RouteByPath();
+  if (s_.admission.awaits_person()) [[unlikely]] {
+    if (Rejected rejected = s_.admission.NamePerson(s_.request.TakeUser(), s_.record())) {
+      return rejected;
+    }
+  }
+  if (unrouted) {
+    return unrouted;
+  }
+  if (s_.admission.needs_prices() && s_.request.metering() != routes::Metering::kFree) [[unlikely]] {
+    if (Rejected rejected =
+            s_.admission.CheckPrices(s_.attempts.mutable_route(), s_.request.json(), s_.request.model(), s_.record())) {
+      return rejected;
+    }
+  }
+  return s_.admission.CheckOtherModels(s_.attempts.route(), s_.request.json(), s_.request.model());
+}
+
+Rejected Intake::RouteByModel() {
+  if (Rejected rejected = s_.request.Scan(s_.record())) {
+    return rejected;
+  }
+  admission::ModelCall call{.model = s_.request.model(),
+                            .route = &s_.request.route(),
+                            .conversation = s_.request.conversation(),
+                            .dialect = s_.request.dialect(),
+                            .stream = s_.request.stream()};
+  Rejected rejected = s_.admission.RouteByModel(call, s_.attempts.Plan(s_.admission.catalog(), false), s_.record());
+  if (call.model.data() != s_.request.model().data()) [[unlikely]] {
+    s_.request.RenameModel(call.model);
+  }
+  return rejected;
+}
+
+// "/p/{provider}/rest", and the routes of stored objects.
+Rejected Intake::RouteByPath() {
+  const std::string_view path = http::PathOf(s_.request.target());
+  if (!http::IsSafePath(path)) {
+    return admission::ClientError(400, "invalid_path", "The path must not contain dot segments or encoded slashes.");
+  }
+  const bool by_account = s_.request.route().handling == routes::Handling::kAccount;
+  routing::Route& route = s_.attempts.Plan(s_.admission.catalog(), by_account);
+  s_.attempts.SetClientPath();
+  Rejected rejected;
+  if (by_account) {
+    rejected = s_.admission.RouteToAccounts(s_.request.dialect(), s_.request.HasObjectId(), route, s_.record());
+  } else {
+    const size_t name_end = path.size() - s_.request.upstream_path().size();
+    rejected = s_.admission.RouteToProvider(path.substr(3, name_end - 3), route, s_.record());
+  }
+  return rejected ? rejected : CheckNamedModels();
+}
+
+Rejected Intake::CheckNamedModels() {
+  const admission::NamedModels models = s_.request.FindModels(s_.record());
+  const model::Provider& provider = s_.admission.catalog().providers[s_.attempts.route().candidates[0].provider];
+  if (const std::string_view listed = s_.admission.ListedName(provider, s_.request.model());
+      listed != s_.request.model()) {
+    s_.record().model = listed;
+    s_.request.RenameModel(listed);
+  }
+  return s_.admission.CheckModels(s_.attempts.route(), models);
+}
+
+}  // namespace aurora::exchange

@@ -1,0 +1,102 @@
+// What this node responds to itself: the list of models, /v1/key, /v1/key/usage and the page that shows them.
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "dataplane/proxy/exchange/request/model_list.h"
+#include "dataplane/proxy/exchange/self_service/key_info.h"
+#include "dataplane/proxy/exchange/self_service/key_page.h"
+#include "dataplane/proxy/exchange/stages.h"
+#include "shared/http/url.h"
+
+namespace aurora::exchange {
+namespace {
+
+constexpr std::string_view kJsonType = "application/json";
+constexpr std::string_view kNotStored = "Cache-Control: no-store\r\n";
+
+}  // namespace
+
+Ended SelfService::Respond(std::string_view type, std::string_view body, std::string_view headers, Outbox& out) {
+  if (!s_.request.skippable()) {
+    s_.client.CloseConnection();
+  }
+  s_.client.Send(200, type, OwnMessage::Of(body), headers, out);
+  return EndReason::kComplete;
+}
+
+Ended SelfService::Serve(const http::Head& head, std::string_view path, Outbox& out) {
+  const routes::Handling handling = s_.request.route().handling;
+  if (handling == routes::Handling::kModels) {
+    s_.client.set_dialect(s_.request.dialect());
+    std::string_view body;
+    const Rejected rejected = ListModels(s_.context, s_.admission, path, s_.request.dialect(), body);
+    return rejected ? rejected : Respond(kJsonType, body, "", out);
+  }
+  s_.record().metered = false;  // looking at the usage does not add to it
+  if (handling == routes::Handling::kKeyPage) {
+    return Respond("text/html; charset=utf-8", KeyPage(), KeyPageHeaders(), out);
+  }
+  const std::string_view query = http::QueryOf(head.target);
+  if (Rejected rejected = s_.admission.awaits_person()
+                              ? s_.admission.NamePerson(ParameterOf(query, "user"), s_.record())
+                              : std::nullopt) {
+    return rejected;
+  }
+  return handling == routes::Handling::kKey ? ReportKey(out) : ReportUsage(query, out);
+}
+
+Ended SelfService::ReportKey(Outbox& out) {
+  admission::Reservation& reservation = s_.settlement.reservation();
+  const Rejected rejected = s_.admission.ReadLimits(reservation, s_.record());
+  if (!rejected && reservation.held() && reservation.awaits_hub()) {
+    const auto again = [&s = s_](int, std::string_view, Outbox& later) { return SelfService(s).ReportKey(later); };
+    return s_.Await(Phase::kReport, reservation.AwaitHub(), again, out);
+  }
+  const std::string body = rejected ? ""
+                                    : DescribeKey(s_.context, s_.admission, s_.admission.PersonOf(s_.record()).path,
+                                                  reservation.held() ? &reservation.hold() : nullptr);
+  if (reservation.held()) {
+    reservation.Cancel();
+  }
+  return rejected ? rejected : Respond(kJsonType, s_.context.arena->Copy(body), kNotStored, out);
+}
+
+Ended SelfService::ReportUsage(std::string_view query, Outbox& out) {
+  if (s_.admission.lacks_claim()) {
+    return admission::Forbidden("person_required",
+                                "This token names no person, and the usage of its API key includes other people's.");
+  }
+  model::KeyUsageQuery asked{s_.admission.key().id, std::string(s_.admission.PersonOf(s_.record()).path)};
+  if (Rejected rejected = ChooseDays(s_.context, query, asked)) {
+    return rejected;
+  }
+  const auto body = std::make_shared<std::string>();
+  const auto start = [source = s_.context.key_usage, asked = std::move(asked), body](std::function<void(int)> done) {
+    if (source == nullptr) {
+      done(503);
+      return;
+    }
+    source->ReadKeyUsage(asked, [body, done = std::move(done)](int status, std::string_view text) {
+      *body = text;
+      done(status);
+    });
+  };
+  const auto then = [&s = s_, body](int status, std::string_view /*reply*/, Outbox& later) -> Ended {
+    if (status == 200) {
+      return SelfService(s).Respond(kJsonType, s.context.arena->Copy(*body), kNotStored, later);
+    }
+    if (status == 429) {
+      return Rejection{{429, "rate_limit_exceeded", "Too many usage queries are running. Try again.", ""},
+                       model::Outcome::kRateLimited,
+                       admission::kRetrySoon};
+    }
+    return Rejection{{503, "usage_unavailable", "This node cannot read the usage now. Try again.", ""},
+                     model::Outcome::kServerError,
+                     admission::kRetrySoon};
+  };
+  return s_.Await(Phase::kReport, {.start = start}, then, out);
+}
+
+}  // namespace aurora::exchange

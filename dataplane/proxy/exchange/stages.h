@@ -1,0 +1,147 @@
+// The stages of an exchange, in the order in which a request meets them. A stage has no state of its own: it is made
+// for one event, and works on the State.
+// Source: docs/request.md. Thread: one loop. Pure.
+// Always: no stage ends a request. It returns an Ended, and only Conclude acts on that.
+#pragma once
+
+#include <functional>
+#include <string_view>
+
+#include "dataplane/proxy/exchange/attempts/upstream_request.h"
+#include "dataplane/proxy/exchange/exchange.h"
+#include "dataplane/proxy/exchange/state.h"
+
+namespace aurora::exchange {
+
+// From the request's headers to its targets.
+class Intake {
+ public:
+  explicit Intake(State& state) : s_(state) {}
+  Ended OnHead(const http::Head& head, Outbox& out);
+  Ended OnBody(std::string_view bytes, Outbox& out);
+  Ended OnEnd(Outbox& out);
+  // Takes the next step towards a complete, decompressed and scanned body.
+  Ended ContinueBody(Outbox& out);
+  // The body has been replaced. The targets stay unless the new one names another model.
+  Ended Rescan(const std::function<Ended(Outbox&)>& then, Outbox& out);
+
+ private:
+  Rejected AdmitEarly(const http::Head& head, const heads::Match& match);
+  Ended RouteAndFilter(Outbox& out);
+  Rejected Route();
+  Rejected RouteByModel();
+  Rejected RouteByPath();
+  Rejected CheckNamedModels();
+  Rejected Reroute();
+  // dataplane/proxy/exchange/intake_body.cc
+  Ended AwaitMemory(Outbox& out);
+  Ended Decompress(Outbox& out);
+  Ended Scan(std::function<Ended(Outbox&)> then, Outbox& out);
+  // dataplane/proxy/exchange/intake_objects.cc
+  Ended CheckObjects(Outbox& out);
+
+  State& s_;
+};
+
+// The list of models, /v1/key, /v1/key/usage and the page that shows them.
+class SelfService {
+ public:
+  explicit SelfService(State& state) : s_(state) {}
+  Ended Serve(const http::Head& head, std::string_view path, Outbox& out);
+
+ private:
+  Ended ReportKey(Outbox& out);
+  Ended ReportUsage(std::string_view query, Outbox& out);
+  Ended Respond(std::string_view type, std::string_view body, std::string_view headers, Outbox& out);
+
+  State& s_;
+};
+
+// From the targets to the point where the request may be sent: the filters, the cache and the limits.
+class Workflow {
+ public:
+  explicit Workflow(State& state) : s_(state) {}
+  // Rejects what can be rejected before a large body is received or any body is decompressed.
+  Rejected PrecheckHeaders(const heads::Match& match);
+  Ended Begin(Outbox& out);
+  // The target of this attempt has another workflow than the one that has run.
+  bool IsOutdated() const;
+  // That workflow sees the client's request, and then the attempt starts again.
+  Ended Switch(Outbox& out);
+  // Takes an estimate from the limits. If it is not granted yet, Dispatch::Start is called again later.
+  Ended Reserve(Outbox& out);
+
+ private:
+  steps::Request FilterInput(const routing::Candidate& target) const;
+  Ended Run(Outbox& out);
+  Ended Continue(Outbox& out);
+  Ended Rescan(Ended (Workflow::*then)(Outbox&), Outbox& out);
+  Ended OnFiltered(RequestFilters::Result result, Outbox& out);
+  Ended Proceed(Outbox& out);
+  admission::Demand Demand(bool cached) const;
+  void AddLimitHeaders();
+
+  State& s_;
+};
+
+// From the choice of a target until the request is written.
+class Dispatch {
+ public:
+  explicit Dispatch(State& state) : s_(state) {}
+  Ended Start(Outbox& out);
+  // Destroys the attempt, because another one follows.
+  void EndAttempt(Outbox& out);
+  // Also starts that one, at once if there is no `delay`. The connection has been given up.
+  Ended Retry(std::optional<Duration> delay, Outbox& out);
+  Ended Dial(Outbox& out);
+  Ended OnReady(bool reused, Outbox& out);
+  Ended OnWriteRefused(Outbox& out);
+  void RecordTarget();
+  translation::Task Task() const;
+
+ private:
+  Ended Translate(Outbox& out);
+  Ended OnTranslated(Outbox& out);
+  Ended Send(Outbox& out);
+  Ended SendTexts(Outbox& out);
+  bool PassesGate();
+  Ended GateClosed(Outbox& out);
+  Destination destination() const;
+  UpstreamRequest upstream() const;
+
+  State& s_;
+};
+
+// From the provider's response to the client.
+class Delivery {
+ public:
+  explicit Delivery(State& state) : s_(state) {}
+  Ended OnHead(const http::Head& head, Outbox& out);
+  Ended OnBody(std::string_view bytes, Outbox& out);
+  Ended OnEnd(bool reusable, Outbox& out);
+  Ended OnFailure(UpstreamFailure failure, std::string_view detail, Outbox& out);
+  // These two in kRelay.
+  Ended OnReply(int status, std::string_view body, Outbox& out);
+  Ended OnTimeout(Outbox& out);
+  Ended Failed(AttemptFailure failure, std::string_view detail = "") const {
+    return Ending(EndReason::kUpstreamFailed, s_.attempts.ErrorOf(failure, detail), failure);
+  }
+
+ private:
+  Ended ContinuePreview(std::string_view bytes, bool last, Outbox& out);
+  Ended RelayOrRetry(const http::Head& head, llm::FailureClass in_body, Outbox& out);
+  Ended BeginRelay(const http::Head& head, Outbox& out);
+  Ended OnRelayed(ResponseRelay::Result result, Outbox& out);
+  Ended OnStopped(ResponseRelay::Result result, Outbox& out);
+  Ended Broken(bool late, std::string_view detail);
+  Ended FitMemory();
+
+  State& s_;
+};
+
+// Retries, or ends the request as the table says (dataplane/proxy/exchange/ending.cc).
+void Conclude(State& s, Ending ending, Outbox& out);
+// Gives the provider's usage a row and a charge of their own, if an attempt had any and is not the last one.
+void SettleAttempt(State& s, Outbox& out);
+
+}  // namespace aurora::exchange

@@ -1,0 +1,46 @@
+#include "dataplane/proxy/exchange/state.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "dataplane/proxy/admission/body_memory.h"
+
+namespace aurora::exchange {
+
+Ended State::Await(Phase next, steps::Question question, Then then, Outbox& out) {
+  const Duration timeout = question.timeout;
+  wait = std::make_unique<Wait>(Wait{{std::move(question), admission.snapshot(), context.now}, std::move(then)});
+  out.ask = wait->call.Share();
+  return Await(next, timeout);
+}
+
+Ended State::Offload(std::shared_ptr<steps::Job> job, std::function<Ended(Outbox& out)> then, Outbox& out) {
+  constexpr Duration kOffloadTimeMax = Duration::Seconds(60);  // the jobs of one key wait for each other
+  job->input = request.Share();
+  auto resume = [this, job, then = std::move(then)](int status, std::string_view /*body*/, Outbox& later) -> Ended {
+    if (status == 0) {
+      return Rejection{
+          {503, "gateway_busy", "This gateway could not process the body in time, because it is busy. Try again.", ""},
+          model::Outcome::kServerError,
+          admission::kRetrySoon};
+    }
+    job->input = nullptr;  // so that the request can be changed in place
+    phase = Phase::kReadBody;
+    return then(later);
+  };
+  return Await(Phase::kOffload, {.timeout = kOffloadTimeMax, .job = std::move(job)}, std::move(resume), out);
+}
+
+Rejected State::FitMemory(uint64_t bytes) {
+  const uint64_t size = request.all().size();
+  const uint64_t own = size + request.file_bytes() + (workflows == nullptr ? 0 : workflows->body.size());
+  const uint64_t total = std::max(kRequestCopies * size, own + filters.held_bytes() + bytes);
+  if (total <= std::max(lease.bytes(), kRequestCopies * memory::kUncountedBytes)) {
+    return std::nullopt;
+  }
+  lease.Open(context.bodies, admission::ShareOf(admission.key_hash()));
+  const memory::Grant grant = lease.Resize(total);
+  return grant == memory::Grant::kGranted ? Rejected() : admission::NoBodyMemory(grant);
+}
+
+}  // namespace aurora::exchange

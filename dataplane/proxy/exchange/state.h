@@ -1,0 +1,96 @@
+// State: what an exchange holds for one request, and Attempt: what it holds for one attempt. The stages
+// (dataplane/proxy/exchange/stages.h) work on them.
+// Thread: one loop. Bounds: at most 2304 bytes, so that an idle stream needs no more than 4 KiB in total.
+// Always: a member refers only to those above it. Another attempt or another workflow begins by destroying the object
+// of the previous one, so nothing is reset by hand.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string_view>
+
+#include "dataplane/base/memory/body_budget.h"
+#include "dataplane/objects/isolation/object_access.h"
+#include "dataplane/proxy/exchange/attempts/attempts.h"
+#include "dataplane/proxy/exchange/ending.h"
+#include "dataplane/proxy/exchange/phase.h"
+#include "dataplane/proxy/exchange/response/preview.h"
+#include "dataplane/proxy/exchange/response/response_relay.h"
+
+namespace aurora::exchange {
+
+struct Attempt {
+  Attempt(const Context& context, ClientRequest& request, ClientResponse& client, Tracer& tracer)
+      : relay(context, request, client, tracer) {}
+
+  std::unique_ptr<translation::Translation> translation;  // null: the request is relayed
+  ResponsePreview preview;
+  ResponseRelay relay;
+};
+
+struct State {
+  // Kept if the targets of a request have different workflows.
+  struct Workflows {
+    memory::BodyBuffer body;        // as the client sent it
+    const void* applied = nullptr;  // the workflow whose filters have run
+    bool budget = false;            // at least one of them has budgets on
+    bool switched = false;          // the first one has been replaced
+  };
+  // What follows a reply. Status 0: none came in time.
+  using Then = std::function<Ended(int status, std::string_view body, Outbox& out)>;
+  struct Wait {
+    steps::PendingCall call;
+    Then then;
+  };
+
+  // A request exists as it was received, as a filter or a translation has changed it, and in the socket's write queue.
+  static constexpr uint64_t kRequestCopies = 3;
+
+  explicit State(Context& of_loop) : context(of_loop) {}
+
+  Ended Await(Phase next, Duration timeout) {
+    phase = next;
+    deadline = context.now + timeout;
+    return {};
+  }
+  Ended Await(Phase next, steps::Question question, Then then, Outbox& out);
+  // Runs a job on another thread. It may read the request.
+  Ended Offload(std::shared_ptr<steps::Job> job, std::function<Ended(Outbox& out)> then, Outbox& out);
+  // Counts the request, its filters and `bytes` against the budget for bodies in flight.
+  Rejected FitMemory(uint64_t bytes);
+  // The client of a stream gets comments while it waits.
+  void KeepAlive() {
+    if (request.stream() && client.keepalive_at() == Instant::Never() && !client.old_client()) {
+      client.EnableKeepAlive(request.takes_comments());
+    }
+  }
+
+  Instant total_deadline() const {
+    return attempt.has_value() && attempt->relay.streaming() ? Instant::Never() : attempts.deadline();
+  }
+  bool replayable() const { return request.held() && !client.committed(); }
+  bool budgets() const { return workflows == nullptr ? filters.features().budget : workflows->budget; }
+  model::UsageRecord& record() { return settlement.record(); }
+
+  Context& context;
+  Phase phase = Phase::kIdle;
+  uint8_t without_responses = 0;  // bit mask: the targets that have responded to /responses with 404
+  uint32_t discard_left = 0;      // bytes, in kDiscard
+  Instant deadline = Instant::Never();
+  admission::Admission admission{context};
+  settlement::Settlement settlement{context};
+  ClientRequest request{context};
+  Attempts attempts{context};
+  std::unique_ptr<objects::ObjectAccess> objects;  // null: no stored object is concerned
+  std::unique_ptr<Workflows> workflows;            // null: all targets have the same one
+  RequestFilters filters;
+  CacheLookup cache;
+  Tracer tracer;
+  ClientResponse client{context, record()};
+  memory::BodyLease lease;
+  std::optional<Attempt> attempt;
+  std::unique_ptr<Wait> wait;
+};
+
+}  // namespace aurora::exchange

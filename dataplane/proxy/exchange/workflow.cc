@@ -1,0 +1,220 @@
+// From the request's targets to the point where it may be sent: the workflow, the cache and the limits.
+#include <utility>
+
+#include "dataplane/proxy/exchange/stages.h"
+#include "shared/http/url.h"
+
+namespace aurora::exchange {
+
+steps::Request Workflow::FilterInput(const routing::Candidate& target) const {
+  const model::Catalog& catalog = s_.admission.catalog();
+  const model::Provider& provider = catalog.providers[target.provider];
+  return {.body = s_.request.body(),
+          .model = s_.request.model(),
+          .route = &s_.request.route(),
+          .dialect = s_.request.route().dialect,
+          .key = &s_.admission.key(),
+          .provider = provider.name,
+          .model_there = s_.objects != nullptr && !s_.objects->job_model().empty()
+                             ? s_.objects->job_model()
+                             : routing::ModelName(catalog, target, s_.request.model()),
+          .dialect_there = provider.dialect,
+          .known_route = &s_.request.rules(),
+          .offloads = s_.context.options.offloads,
+          .takes_edits = s_.request.by_model() && !s_.request.form(),
+          .buffer = &s_.request.buffer()};
+}
+
+Ended Workflow::Begin(Outbox& out) {
+  if (s_.context.steps == nullptr && s_.objects == nullptr) {
+    return Proceed(out);
+  }
+  const routing::Route& route = s_.attempts.route();
+  if (route.count > 1 && s_.context.steps != nullptr) {
+    const steps::StepSource::Workflow first = s_.admission.WorkflowOf(FilterInput(route.candidates[0]));
+    bool differ = false;
+    bool budget = first.budget;
+    for (uint32_t i = 1; i < route.count; ++i) {
+      const steps::StepSource::Workflow other = s_.admission.WorkflowOf(FilterInput(route.candidates[i]));
+      differ = differ || other.id != first.id;
+      budget = budget || other.budget;
+    }
+    if (differ) {
+      s_.workflows = std::make_unique<State::Workflows>();
+      s_.workflows->body.Append(*s_.context.buffers, s_.request.body());
+      s_.workflows->applied = first.id;
+      s_.workflows->budget = budget;
+    }
+  }
+  return Run(out);
+}
+
+Ended Workflow::Run(Outbox& out) {
+  const steps::Request input = FilterInput(s_.attempts.target());
+  if (s_.context.steps != nullptr) {
+    s_.admission.ApplyWorkflow(input, s_.filters.policy(), s_.record());
+    if (Rejected rejected = s_.admission.CheckOtherWorkflows(input, s_.request.json())) {
+      return rejected;
+    }
+  }
+  if (s_.objects != nullptr && s_.context.ledger != nullptr) [[unlikely]] {
+    s_.objects->AddFilters({.ledger = *s_.context.ledger,
+                            .latest = s_.context.snapshot,
+                            .catalog = s_.admission.catalog(),
+                            .key = s_.admission.key(),
+                            .record = s_.record(),
+                            .budgets = s_.filters.features().budget},
+                           s_.filters.policy());
+  }
+  if (s_.admission.has_limits() && s_.filters.sees_request() && !s_.settlement.reservation().held()) {
+    // A request that the limits reject is not scanned, and calls no judge or webhook.
+    const admission::Demand demand = Demand(s_.context.cache != nullptr && s_.filters.features().cache &&
+                                            s_.request.route().caching != routes::Caching::kNever);
+    if (Rejected rejected = s_.admission.Precheck(demand, s_.settlement.reservation(), s_.record())) {
+      AddLimitHeaders();
+      return rejected;
+    }
+  }
+  return OnFiltered(s_.filters.Continue(input, *s_.context.arena), out);
+}
+
+Ended Workflow::Continue(Outbox& out) {
+  return OnFiltered(s_.filters.Continue(FilterInput(s_.attempts.target()), *s_.context.arena), out);
+}
+
+bool Workflow::IsOutdated() const {
+  return s_.admission.WorkflowOf(FilterInput(s_.attempts.target())).id != s_.workflows->applied;
+}
+
+Ended Workflow::Switch(Outbox& out) {
+  s_.workflows->applied = s_.admission.WorkflowOf(FilterInput(s_.attempts.target())).id;
+  s_.workflows->switched = true;
+  s_.attempts.Cancel();
+  s_.filters = {};
+  s_.request.ReplaceBody(s_.workflows->body.view());
+  return Rescan(&Workflow::Run, out);
+}
+
+Ended Workflow::Rescan(Ended (Workflow::*then)(Outbox&), Outbox& out) {
+  if (Rejected rejected = s_.FitMemory(0)) {
+    return rejected;
+  }
+  const auto go_on = [&s = s_, then](Outbox& later) {
+    if (s.workflows != nullptr && s.workflows->switched) {
+      Dispatch(s).RecordTarget();  // if its workflow rejects the request, the log names this target
+    }
+    return (Workflow(s).*then)(later);
+  };
+  return Intake(s_).Rescan(go_on, out);
+}
+
+Ended Workflow::OnFiltered(RequestFilters::Result result, Outbox& out) {
+  if (result.verdict == steps::Verdict::kBlock) {
+    return result.rejection;
+  }
+  const bool replaces = result.verdict == steps::Verdict::kReplace;
+  if (replaces) {
+    result.edits.empty() ? s_.request.ReplaceBody(result.text) : s_.request.EditBody(result.edits);
+    s_.filters.OnRequestReplaced();
+  }
+  if (replaces && result.edits.empty()) {
+    return Rescan(&Workflow::Continue, out);
+  }
+  if (Rejected rejected = s_.FitMemory(0)) {
+    return rejected;
+  }
+  if (result.verdict == steps::Verdict::kAsk) {
+    const auto then = [&s = s_](int status, std::string_view reply, Outbox& later) {
+      Workflow workflow(s);
+      s.phase = Phase::kReadBody;
+      return workflow.OnFiltered(
+          s.filters.OnReply(status, reply, workflow.FilterInput(s.attempts.target()), *s.context.arena), later);
+    };
+    s_.KeepAlive();
+    return s_.Await(Phase::kAsk, std::move(*result.question), then, out);
+  }
+  if (!replaces && !s_.filters.features().fallback && s_.request.by_model()) {
+    s_.attempts.DisableFallback();
+  }
+  return replaces ? Continue(out) : Proceed(out);
+}
+
+// The filters have let the request pass.
+Ended Workflow::Proceed(Outbox& out) {
+  s_.settlement.Expect(s_.request.PromptBytes() / llm::kQuartersPerToken, s_.request.max_tokens());
+  const bool first = s_.workflows == nullptr || !s_.workflows->switched;
+  if (s_.context.cache != nullptr && s_.filters.features().cache && s_.request.by_model() && first) [[unlikely]] {
+    const model::Catalog& catalog = s_.admission.catalog();
+    std::string of_filters = s_.filters.CacheKey();
+    if (const model::TargetDefaults* const defaults = s_.attempts.defaults(); defaults != nullptr) {
+      of_filters +=
+          "\n" + defaults->reasoning_effort + " " + std::to_string(defaults->max_tokens) + defaults->extra_body;
+    }
+    const cache::Question question{
+        .route = &s_.request.route(),
+        .path = s_.request.route().path,
+        .target = s_.request.target(),
+        .lines = s_.request.headers(),
+        .body = s_.request.body(),
+        .model_there = routing::UpstreamName(catalog, s_.attempts.target(), s_.request.model()),
+        .provider = &catalog.providers[s_.attempts.target().provider],
+        .key = &s_.admission.key(),
+        .guards_number = catalog.guards_number,
+        .rules = s_.filters.features().rules,
+        .of_filters = of_filters};
+    if (Rejected rejected = s_.cache.Find(s_.context, question, s_.client, s_.record())) {
+      return rejected;
+    }
+  }
+  return Dispatch(s_).Start(out);
+}
+
+Rejected Workflow::PrecheckHeaders(const heads::Match& match) {
+  std::string_view path = match.path;
+  if (s_.request.route().handling == routes::Handling::kPassthrough && http::IsSafePath(path)) {
+    const std::string_view provider = path.substr(3, path.find('/', 3) - 3);
+    path.remove_prefix(3 + provider.size());
+    routing::Route route;
+    if (Rejected rejected = s_.admission.RouteToProvider(provider, route, s_.record())) {
+      return rejected;
+    }
+  }
+  if (!s_.admission.has_limits()) {
+    return std::nullopt;
+  }
+  const bool may_be_cached = s_.context.cache != nullptr && s_.request.route().caching != routes::Caching::kNever;
+  Rejected rejected = s_.admission.PrecheckEarly(may_be_cached ? routes::Metering::kFree : s_.request.MeteringOf(path),
+                                                 s_.settlement.reservation(), s_.record());
+  AddLimitHeaders();
+  return rejected;
+}
+
+// `cached`: the response comes from the cache, or may.
+admission::Demand Workflow::Demand(bool cached) const {
+  return {.target = s_.attempts.target(),
+          .model = s_.request.model(),
+          .prompt_bytes = s_.request.PromptBytes(),
+          .metering = cached ? routes::Metering::kFree : s_.request.metering(),
+          .budgets = s_.budgets()};
+}
+
+Ended Workflow::Reserve(Outbox& out) {
+  admission::Reservation& reservation = s_.settlement.reservation();
+  Rejected rejected = s_.admission.Reserve(Demand(s_.cache.hit()), reservation, s_.record());
+  if (rejected || !reservation.awaits_grant()) {
+    AddLimitHeaders();
+    return rejected;
+  }
+  const auto again = [&s = s_](int, std::string_view, Outbox& later) { return Dispatch(s).Start(later); };
+  return reservation.awaits_hub() ? s_.Await(Phase::kAwaitHub, reservation.AwaitHub(), again, out)
+                                  : s_.Await(Phase::kBackoff, admission::Admission::kReserveAgain);
+}
+
+void Workflow::AddLimitHeaders() {
+  if (admission::Reservation& reservation = s_.settlement.reservation(); reservation.held()) {
+    s_.client.set_common_headers(reservation.AppendHeaders(
+        s_.client.common_headers(), s_.client.dialect() == model::Dialect::kAnthropic, s_.context.unix_us / 1'000'000));
+  }
+}
+
+}  // namespace aurora::exchange
