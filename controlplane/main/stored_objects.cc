@@ -51,7 +51,7 @@ ObjectLedger::Deps LedgerDeps(uv::Mailbox& mailbox, const admin::Deps& handlers)
   return deps;
 }
 
-// The response of the data plane: dataplane/main/process_explain.cc.
+// The response of the data plane: dataplane/main/cache_wiring.cc.
 absl::StatusOr<std::string> ReadPage(const config::HostPort& data_plane, const v1::ReadResponse& read) {
   if (read.id().find_first_of("\r\n") != std::string::npos) {
     return InvalidArgument("id: contains a line break");

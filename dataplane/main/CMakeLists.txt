@@ -1,7 +1,8 @@
 aurora_module(dataplane
-  SOURCES commit_watch.cc entry.cc process.cc process_cache.cc process_explain.cc process_jwt.cc process_limits.cc
-       process_metrics.cc process_page.cc process_policy.cc process_prices.cc process_providers.cc process_telemetry.cc
-       process_agents.cc process_bodies.cc process_drain.cc process_tls.cc provider_trials.cc unpriced_models.cc
+  SOURCES agent_wiring.cc body_wiring.cc cache_wiring.cc commit_watch.cc entry.cc explain_wiring.cc failover_wiring.cc
+       jwt_wiring.cc limits_wiring.cc metering_wiring.cc ops_routes.cc policy_wiring.cc price_wiring.cc process.cc
+       process_metrics.cc provider_trials.cc provider_wiring.cc published_snapshots.cc role_wiring.cc
+       telemetry_wiring.cc tls_wiring.cc unpriced_models.cc workers.cc
   DEPS aurora::server_downstream aurora::proxy_explain aurora::http_headers aurora::limits_driver
        aurora::snapshot_builder aurora::telemetry_metering aurora::metrics aurora::telemetry_otlp aurora::idprovider
        aurora::routing_auth aurora::rolepage aurora::process)

@@ -11,11 +11,9 @@
 #include <sched.h>
 
 #include "dataplane/http/headers/cors.h"
-#include "dataplane/telemetry/metering/earlier_run.h"
 #include "dataplane/server/upstream/outbound_proxy.h"
 #include "shared/crypto/random.h"
 #include "shared/log/log.h"
-#include "shared/rolepage/boottime.h"
 
 namespace aurora::server {
 namespace {
@@ -92,9 +90,7 @@ size_t LoopCount(const config::Server& server) {
   return std::min(static_cast<size_t>(std::max(count, 1)), rolepage::kMaxLoops);
 }
 
-Process::Process(config::Config config)
-    : config_(std::move(config)),
-      sync_gate_({config_.cluster.enabled, config_.cluster.stale_policy == config::StalePolicy::kRefuse}) {}
+Process::Process(config::Config config) : config_(std::move(config)) {}
 
 absl::StatusOr<std::unique_ptr<Process>> Process::Create(config::Config config,
                                                          std::string_view version) {
@@ -108,17 +104,15 @@ absl::Status Process::Open(std::string_view version) {
   registry_ = std::make_unique<metrics::Registry>("data-plane", version, "");
   mailbox_ = std::make_unique<uv::Mailbox>(loop_, kMailboxCapacity);
   mailbox_->Unref();
-  WatchProviders();
-  StartLimits();
-  AURORA_RETURN_IF_ERROR(StartTelemetry(version));
-  StartJwt();
+  routes_.emplace(*mailbox_, *registry_, ops_);
+  metering_.emplace(config_, *page_);
+  limits_.emplace(config_, loops_, workers_, snapshots_, *metering_);
+  providers_.emplace(config_, loop_, workers_, snapshots_, *metering_, limits_->driver(), *routes_);
+  AURORA_ASSIGN_OR_RETURN(telemetry_, TelemetryWiring::Create(config_, loops_, version, *registry_));
+  jwt_.emplace(config_.server.jwt, loops_);
   AURORA_RETURN_IF_ERROR(StartWorkers());
   AURORA_RETURN_IF_ERROR(OpenOps());
   StartMetering();
-  metrics_ = std::make_shared<ProcessMetrics>(*metering_, *page_);
-  metrics_->SetBodyBudget(bodies_);
-  TellCertificateEnds();
-  registry_->Add(metrics_);
   StartPolicy();
   tick_ = std::make_unique<uv::Timer>(loop_, [this] { Tick(); });
   tick_->Start(kTick);
@@ -144,8 +138,7 @@ absl::Status Process::OpenDirectories() {
   AURORA_RETURN_IF_ERROR(lock.status());
   lock_.emplace(*std::move(lock));
   auto page = WithPatience(absl::StatusCode::kUnavailable, [&] {
-    return rolepage::DataPage::Open(config_.storage.runtime_dir + "/role.page",
-                                    LoopCount(config_.server), RandomWord());
+    return rolepage::DataPage::Open(config_.storage.runtime_dir + "/role.page", loops_, RandomWord());
   });
   AURORA_RETURN_IF_ERROR(page.status());
   page_ = *std::move(page);
@@ -153,109 +146,76 @@ absl::Status Process::OpenDirectories() {
 }
 
 Worker::Options Process::WorkerOptions(size_t index, const loop::ServerOptions& server) {
-  loop_metrics_.push_back(std::make_shared<loop::LoopMetrics>());
-  rings_.push_back(std::make_unique<metering::UsageRing>());
   Worker::Options worker;
   worker.index = index;
   worker.seed = RandomWord();
   worker.server = server;
-  worker.metrics = loop_metrics_.back();
-  worker.ops = ops_.get();
-  worker.usage = [ring = rings_.back().get()](const model::UsageRecord& record) { return ring->Push(record); };
-  worker.on_tick = [this](size_t i) { page_->CopyCloseSeq(i); };
-  worker.on_breaker = [watch = provider_watch_.get()](const model::Provider& provider, std::string_view model,
-                                                      bool open) { watch->BreakerChanged(provider, model, open); };
-  WatchTrouble(worker);
-  worker.failed_before = [watch = provider_watch_.get()](const model::Provider& provider, std::string_view model) {
-    return watch->Failing(provider, model);
-  };
-  // If the mailbox is full, the next tick publishes it.
-  worker.on_applied = [this] { (void)mailbox_->Post([this] { PublishRolePage(); }); };
-  worker.term = [this] { return page_->term(); };
-  worker.words = &limits_->words();
-  worker.keeper = limits_.get();
-  worker.park = config_.quota.park;
-  worker.responses = responses_.get();
+  worker.ops = &ops_;
   worker.clustered = config_.cluster.enabled;
   worker.objects_socket = config_.storage.runtime_dir + "/objects.sock";
-  // There is no policy, and so no such text, before metering has started.
-  worker.texts = {[this](model::KeptText text) { metering_->SaveText(std::move(text)); },
-                  static_cast<size_t>(config_.server.audit_body_max_bytes)};
-  worker.handlers = HandlerOptions();
-  worker.cache = Cache();
-  worker.recorder = RecorderOf(index);
-  worker.jwt = JwtReaderOf(index);
-  if (gated() || passes_on()) {
-    worker.every_node_serves = !gated();
-    failover_metrics_.push_back(std::make_shared<loop::FailoverMetrics>());
-    if (hold_budget_ == nullptr) {
-      hold_budget_ = std::make_shared<loop::SharedHoldBudget>();
-    }
-    loop::FailoverOptions failover;
-    failover.page = page_.get();
-    failover.node_id = config_.cluster.node_id;
-    failover.rules.forwards = config_.cluster.passive_behavior == config::PassiveBehavior::kForward;
-    failover.peer_tls = config_.cluster.tls.enabled();
-    failover.budget = hold_budget_;
-    failover.metrics = failover_metrics_.back();
-    worker.failover = std::move(failover);
-  }
+  worker.on_refused = [this](std::string_view address, uint64_t requests) {
+    key_watch_.Refused(address, requests, uv::Loop::Now());
+  };
+  metering_->Wire(worker);
+  limits_->Wire(worker);
+  providers_->Wire(worker);
+  telemetry_->Wire(worker);
+  jwt_->Wire(worker);
+  role_->Wire(worker);
+  bodies_->Wire(worker);
+  cache_->Wire(worker);
+  agents_->Wire(worker);
+  failover_->Wire(worker);
   return worker;
 }
 
 absl::Status Process::StartWorkers() {
-  const size_t loops = LoopCount(config_.server);
   AURORA_ASSIGN_OR_RETURN(upstream::OutboundProxy proxy, upstream::OutboundProxy::Create(config_.proxy));
   AURORA_ASSIGN_OR_RETURN(
       Listeners listeners,
-      BindListeners(config_.server.listen, static_cast<int>(loops), kPatience, "server.listen"));
+      BindListeners(config_.server.listen, static_cast<int>(loops_), kPatience, "server.listen"));
   std::optional<Listeners> peers;
   if (config_.cluster.enabled) {
-    auto bound = BindListeners(config_.cluster.peer_listen, static_cast<int>(loops), kPatience, "cluster.peer_listen");
+    auto bound = BindListeners(config_.cluster.peer_listen, static_cast<int>(loops_), kPatience, "cluster.peer_listen");
     AURORA_RETURN_IF_ERROR(bound.status());
     peers = *std::move(bound);
   }
-  ops_ = std::make_unique<probes::Ops>(loops);
-  ops_->SetRoleSource([this] { return RoleNow(); });
-  WatchSync();
-  loop::ServerOptions options = OptionsFrom(config_, std::move(proxy), loops);
-  BoundBodies(options);
-  for (size_t i = 0; i < loops; ++i) {
-    workers_.push_back(std::make_unique<Worker>(WorkerOptions(i, options)));
+  role_.emplace(config_.cluster, *page_, workers_, ops_, limits_->driver(), *mailbox_);
+  bodies_.emplace(config_.server);
+  cache_.emplace(config_, *registry_, *routes_);
+  agents_.emplace(config_.server, workers_, *metering_, *routes_);
+  failover_.emplace(config_.cluster, *page_);
+  const loop::ServerOptions options = OptionsFrom(config_, std::move(proxy), loops_);
+  for (size_t i = 0; i < loops_; ++i) {
+    workers_.Add(WorkerOptions(i, options));
   }
-  source_ = std::make_shared<loop::MetricsSource>(loop_metrics_);
-  registry_->Add(source_);
-  if (gated() || passes_on()) {
-    failover_source_ = std::make_shared<loop::FailoverSource>(failover_metrics_, [this] {
-      const std::optional<bool> open = gated() ? std::optional(page_->GateOpen(rolepage::BoottimeNs())) : std::nullopt;
-      return loop::FailoverSource::Now{open, hold_budget_->requests()};
-    });
-    registry_->Add(failover_source_);
-  }
-  AURORA_RETURN_IF_ERROR(LoadCertificate());
-  AURORA_RETURN_IF_ERROR(LoadPeerTls());
-  for (size_t i = 0; i < loops; ++i) {
-    AURORA_RETURN_IF_ERROR(workers_[i]->Listen(std::move(listeners.fds[i])));
+  workers_.Register(*registry_);
+  failover_->Register(*registry_);
+  tls_.emplace(config_, workers_);
+  AURORA_RETURN_IF_ERROR(tls_->Load());
+  for (size_t i = 0; i < loops_; ++i) {
+    AURORA_RETURN_IF_ERROR(workers_.all()[i]->Listen(std::move(listeners.fds[i])));
     if (peers.has_value()) {
-      AURORA_RETURN_IF_ERROR(workers_[i]->ListenForPeers(std::move(peers->fds[i])));
+      AURORA_RETURN_IF_ERROR(workers_.all()[i]->ListenForPeers(std::move(peers->fds[i])));
     }
   }
-  for (const auto& worker : workers_) {
+  for (const auto& worker : workers_.all()) {
     worker->Start();
   }
   log::Info("listening",
-            {{"address", config_.server.listen.host}, {"port", listeners.port}, {"loops", loops}});
+            {{"address", config_.server.listen.host}, {"port", listeners.port}, {"loops", loops_}});
   return absl::OkStatus();
 }
 
 absl::Status Process::OpenOps() {
+  explain_.emplace(workers_, snapshots_, *routes_);
   httpd::Server::Options options;
   options.host = config_.metrics.dataplane_listen.host;
   options.port = config_.metrics.dataplane_listen.port;
   auto server = WithPatience(absl::StatusCode::kAlreadyExists, [&] {
     return httpd::Server::Open(
         loop_, options,
-        [this](httpd::Request request, httpd::Responder responder) { Answer(request, responder); });
+        [this](httpd::Request request, httpd::Responder responder) { routes_->Respond(request, responder); });
   });
   if (!server.ok()) {
     return WithContext("metrics.dataplane_listen: stop the process that listens there or choose another address",
@@ -265,171 +225,90 @@ absl::Status Process::OpenOps() {
   return absl::OkStatus();
 }
 
-void Process::Answer(const httpd::Request& request, const httpd::Responder& responder) {
-  if (request.path == "/metrics") {
-    responder.Send({.status = 200,
-                    .content_type = std::string(metrics::Registry::kContentType),
-                    .headers = {},
-                    .body = registry_->Render()});
-  } else if (request.path == "/debug/exchanges") {
-    AnswerExchanges(request, responder);
-  } else if (request.path == "/usage/reprice") {
-    AnswerReprice(request, responder);
-  } else if (request.path == "/explain") {
-    AnswerExplain(request, responder);
-  } else if (request.path == "/responses") {
-    AnswerResponsePage(request, responder);
-  } else if (request.path == "/limits") {
-    AnswerLimits(request, responder);
-  } else if (request.path == "/models") {
-    AnswerModels(request, responder);
-  } else if (request.path == "/providers") {
-    AnswerProviders(request, responder);
-  } else if (request.path == "/providers/test") {
-    AnswerTrial(request, responder);
-  } else if (request.path == "/mcp/tools") {
-    AnswerMcpTools(request, responder);
-  } else if (probes::Ops::IsOpsPath(request.path)) {
-    probes::OpsAnswer answer = ops_->Answer(request.path, uv::Loop::Now());
-    responder.Send({.status = answer.status,
-                    .content_type = "application/json",
-                    .headers = {},
-                    .body = std::move(answer.body)});
-  } else {
-    responder.Send(
-        404,
-        "not found; available paths are /metrics, /livez, /readyz, /health, /active, /passive and /leader\n");
-  }
-}
-
 void Process::StartMetering() {
-  metering::Options options;
-  options.path = config_.storage.state_dir + "/traffic.db";
-  options.node_id = config_.cluster.node_id;
-  options.min_free_bytes = static_cast<uint64_t>(config_.storage.min_free_bytes);
-  options.max_age = config_.storage.traffic_max_age;
-  options.max_bytes = static_cast<uint64_t>(config_.storage.traffic_max_bytes);
-  options.texts_max_age = config_.storage.audit_max_age;
-  options.texts_max_bytes = static_cast<uint64_t>(config_.storage.audit_max_bytes);
-  ReportUsageHealth(options);
-  options.on_unpriced = [this](const model::UsageRecord& record) { TellUnpriced(record); };
-  std::vector<metering::UsageRing*> rings;
-  for (const auto& ring : rings_) {
-    rings.push_back(ring.get());
-  }
-  metering_ = std::make_unique<metering::Writer>(std::move(options), std::move(rings));
+  prices_.emplace(snapshots_, *metering_, *routes_);
+  metering_->Start([&prices = *prices_](const model::UsageRecord& record) { prices.ReportUnpriced(record); });
+  metrics_ = std::make_shared<ProcessMetrics>(metering_->writer(), *page_);
+  metrics_->SetBodyBudget(bodies_->budget());
+  tls_->ReportExpiry(*metrics_);
+  registry_->Add(metrics_);
 }
 
 void Process::StartPolicy() {
-  ops_->SetDiscovering(true);
-  discovery_ = std::make_unique<snapshot::Discovery>(DiscoveryOptions());
-  tokens_ = std::make_unique<snapshot::TokenKeeper>(TokenOptions());
-  snapshot::ReaderOptions options;
-  options.path = config_.storage.state_dir + "/aurora.db";
-  options.environment = config_.providers;
-  options.encryption_key = {config_.storage.encryption_key, config_.storage.encryption_key_previous};
-  options.stored_public_only = !config_.admin.allow_private_networks;
-  options.placer = limits_.get();
-  options.region = config_.cluster.region;
-  options.jwt_keys = JwtKeys();
-  if (config_.cluster.enabled) {  // a failover must not depend on an announcement
-    options.announced_poll_every = options.poll_every;
-  }
-  options.publish = [this](std::shared_ptr<const model::Snapshot> s) { Published(std::move(s)); };
-  options.on_state = [this](const snapshot::ReaderState& state) { PolicyState(state); };
-  auto reader = std::make_unique<snapshot::Reader>(std::move(options));
-  const std::string traffic = config_.storage.state_dir + "/traffic.db";
-  if (const auto events = metering::LoadEvents(traffic); events.ok()) {
-    for (const metering::DataPlaneEvent& event : *events) {
-      provider_watch_->Recall(event.type, event.text);
-    }
-  }
-  // The lists of earlier runs are used until the providers answer.
-  if (auto known = metering::LoadDiscovered(traffic); known.ok()) {
-    for (metering::DiscoveredList& list : *known) {
-      std::vector<snapshot::DiscoveredModel> models;
-      for (std::string& name : list.models) {
-        models.push_back({.id = std::move(name), .created_s = 0});
-      }
-      reader->SetDiscovered(std::move(list.provider), std::move(models));
-    }
-  }
-  {
-    std::lock_guard lock(mutex_);
-    reader_ = std::move(reader);
-  }
-  commit_watch_ = std::make_unique<CommitWatch>(*page_, [this] {
-    std::lock_guard lock(mutex_);
-    if (reader_ != nullptr) {
-      reader_->Look();
-    }
-  });
-}
-
-// Runs on the reader's thread.
-void Process::Published(std::shared_ptr<const model::Snapshot> snapshot) {
-  for (const auto& worker : workers_) {
-    worker->Publish(snapshot);
-  }
-  discovery_->SetCatalog(snapshot->catalog);
-  tokens_->SetCatalog(snapshot->catalog);
-  source_->SetRevision(snapshot->revision);
-  source_->SetCatalog(snapshot->catalog);
-  source_->SetLoaded(std::chrono::duration_cast<std::chrono::seconds>(
-                         std::chrono::system_clock::now().time_since_epoch())
-                         .count());
-  ops_->SetPolicyProblem("");
-  std::lock_guard lock(mutex_);
-  if (published_.empty()) {
-    log::Info("policy loaded",
-              {{"seq", snapshot->seq}, {"providers", snapshot->catalog->providers.size()}});
-  }
-  published_.push_back(std::move(snapshot));
-}
-
-void Process::RetireSnapshots() {
-  std::lock_guard lock(mutex_);
-  if (reader_ == nullptr) {
-    return;
-  }
-  // Keeps the latest snapshot. An older one that nobody else uses is returned, so that it is not freed on a loop.
-  for (size_t i = 0; i + 1 < published_.size();) {
-    if (published_[i].use_count() == 1) {
-      reader_->Retire(std::move(published_[i]));
-      published_.erase(published_.begin() + static_cast<std::ptrdiff_t>(i));
-    } else {
-      ++i;
-    }
-  }
-  if (!published_.empty()) {
-    limits_->Reclaim(published_.front()->limits_generation);
-  }
+  providers_->RecallEarlierRun();
+  policy_.emplace(PolicyWiring::Deps{config_, *page_, workers_, snapshots_, limits_->driver(), metering_->writer(),
+                                     ops_, *metrics_},
+                  jwt_->MappedKeys());
+  workers_.AcceptNodeHints(true);
 }
 
 void Process::Tick() {
-  SaveUnpriced();
-  WatchSync();
-  PublishRolePage();
-  WatchRolePage();
-  RetireSnapshots();
-  ops_->SetDiscovering(!discovery_->first_round_done() || !tokens_->first_round_done() || ReadingJwtKeys());
-  ops_->SetCounting(limits_->ready() || uv::Loop::Now() - started_ > kCountingMax);
-  source_->SetControlPlaneConnected(page_->ControlPlaneAlive());
+  prices_->SaveUnpriced();
+  role_->WatchSync();
+  role_->PublishRolePage();
+  role_->WatchRolePage(*metrics_);
+  policy_->RetireSnapshots();
+  ops_.SetDiscovering(policy_->discovering() || jwt_->AwaitsSigningKeys(uv::Loop::Now() - started_));
+  ops_.SetCounting(limits_->driver().ready() || uv::Loop::Now() - started_ > kCountingMax);
+  workers_.source().SetControlPlaneConnected(page_->ControlPlaneAlive());
   const Instant now = uv::Loop::Now();
   const bool second = now >= second_due_;
   if (second) {
     second_due_ = now + Duration::Seconds(1) - kTick / 2;
-    provider_watch_->Look(now);
+    providers_->Look(now);
     key_watch_.Look(now);
-    ReloadCertificate();
-    ReloadPeerTls();
+    tls_->Reload(*metrics_);
   }
-  if (second || !budget_watch_.looked()) {
-    WatchBudgets();
+  if (second || !limits_->watched_budgets()) {
+    limits_->WatchBudgets(*metrics_);
   }
-  const bool calm = !config_.cluster.enabled && ops_->Answer("/readyz", now).status == 200;
+  const bool calm = !config_.cluster.enabled && ops_.Answer("/readyz", now).status == 200;
   tick_->Start(calm ? kStandaloneTick : kTick);
   Advance();
+}
+
+void Process::Stopping() {
+  if (phase_ != Phase::kServing) {
+    log::Warn("second stop signal: exiting immediately");
+    log::Flush();
+    std::_Exit(1);
+  }
+  log::Info("draining", {{"grace", config_.server.drain_grace}, {"timeout", config_.server.drain_timeout}});
+  ops_.SetDraining();
+  page_->SetDraining(true);
+  for (const auto& worker : workers_.all()) {
+    worker->RetireConnections();
+  }
+  tick_->Start(Duration());  // it may have been slow
+  phase_ = Phase::kGrace;
+  phase_ends_ = uv::Loop::Now() + config_.server.drain_grace;
+}
+
+void Process::Advance() {
+  const Instant now = uv::Loop::Now();
+  if (phase_ == Phase::kGrace && now >= phase_ends_) {
+    constexpr Duration kIdleMax = Duration::Seconds(3);
+    for (const auto& worker : workers_.all()) {
+      worker->StopAccepting(std::min(config_.server.drain_grace, kIdleMax));
+    }
+    phase_ = Phase::kDraining;
+    phase_ends_ = now + config_.server.drain_timeout;
+  }
+  if (phase_ != Phase::kDraining) {
+    return;
+  }
+  const bool drained = std::ranges::all_of(workers_.all(), [](const auto& one) { return one->drained(); });
+  if (!drained && now < phase_ends_) {
+    return;
+  }
+  uint64_t cut = 0;
+  for (const auto& worker : workers_.all()) {
+    worker->Stop();
+    cut += worker->cut_count();
+  }
+  log::Info("drained", {{"cut", cut}});
+  phase_ = Phase::kEnded;
+  loop_.Stop();
 }
 
 int Process::Run() {
@@ -437,22 +316,18 @@ int Process::Run() {
   return 0;
 }
 
+// Open may have failed at any point, so each part may be absent.
 Process::~Process() {
-  commit_watch_.reset();
-  std::unique_ptr<snapshot::Reader> reader;
-  {
-    std::lock_guard lock(mutex_);
-    reader = std::move(reader_);
+  workers_.AcceptNodeHints(false);
+  policy_.reset();  // it publishes to the workers
+  if (providers_.has_value()) {
+    providers_->StopTrials();
   }
-  reader.reset();  // destroyed before the discovery and the workers, because it calls both
-  discovery_.reset();
-  trials_.reset();
-  tokens_.reset();
-  workers_.clear();
-  exporter_.reset();  // sends what the workers recorded
-  limits_.reset();  // its thread takes mutex_ when it hears of other nodes
-  if (metering_ != nullptr) {
-    metering_->Stop();  // what it still writes may call back into it and the mailbox
+  workers_.Clear();
+  telemetry_.reset();  // sends what the workers recorded
+  limits_.reset();
+  if (metering_.has_value()) {
+    metering_->Stop();  // what it still writes may call back into it, prices_ and the mailbox
   }
   mailbox_.reset();  // the workers posted to it
   metrics_.reset();

@@ -1,10 +1,10 @@
-// Process, JSON web tokens of clients: the provider that signs them, and a reader for each loop.
-#include "dataplane/main/process.h"
+#include "dataplane/main/jwt_wiring.h"
+
+#include <utility>
 
 namespace aurora::server {
 
-void Process::StartJwt() {
-  const config::Jwt& jwt = config_.server.jwt;
+JwtWiring::JwtWiring(const config::Jwt& jwt, size_t loops) : jwt_(jwt) {
   if (!jwt.enabled()) {
     return;
   }
@@ -18,36 +18,34 @@ void Process::StartJwt() {
   }
   rules->default_key = jwt.default_key;
   rules->user_claim = jwt.user_claim;
-  const size_t loops = LoopCount(config_.server);
-  jwt_readers_.reserve(loops);
+  readers_.reserve(loops);
   for (size_t i = 0; i < loops; ++i) {
-    jwt_readers_.push_back(std::make_unique<policy::JwtReader>(
+    readers_.push_back(std::make_unique<policy::JwtReader>(
         rules, policy::JwtReader::Source{[provider = id_provider_.get()] { return provider->keys(); },
                                          [provider = id_provider_.get()] { return provider->Renew(); }}));
   }
 }
 
-policy::JwtReader* Process::JwtReaderOf(size_t loop) const {
-  return jwt_readers_.empty() ? nullptr : jwt_readers_[loop].get();
+void JwtWiring::Wire(Worker::Options& worker) const {
+  worker.jwt = readers_.empty() ? nullptr : readers_[worker.index].get();
 }
 
-std::vector<std::string> Process::JwtKeys() const {
+std::vector<std::string> JwtWiring::MappedKeys() const {
   std::vector<std::string> out;
-  if (config_.server.jwt.enabled()) {
-    for (config::Jwt::Rule& rule : config_.server.jwt.Rules()) {
+  if (jwt_.enabled()) {
+    for (config::Jwt::Rule& rule : jwt_.Rules()) {
       out.push_back(std::move(rule.key));
     }
-    if (!config_.server.jwt.default_key.empty()) {
-      out.push_back(config_.server.jwt.default_key);
+    if (!jwt_.default_key.empty()) {
+      out.push_back(jwt_.default_key);
     }
   }
   return out;
 }
 
-// The node is ready without the provider's keys if these cannot be read.
-bool Process::ReadingJwtKeys() const {
+bool JwtWiring::AwaitsSigningKeys(Duration uptime) const {
   constexpr Duration kKeysWithin = Duration::Seconds(5);
-  return id_provider_ != nullptr && !id_provider_->tried() && uv::Loop::Now() - started_ < kKeysWithin;
+  return id_provider_ != nullptr && !id_provider_->tried() && uptime < kKeysWithin;
 }
 
 }  // namespace aurora::server

@@ -1,9 +1,8 @@
-// Process: what is sent to OpenTelemetry's collectors (docs/telemetry.md).
-#include <algorithm>
-#include <utility>
+#include "dataplane/main/telemetry_wiring.h"
 
-#include "dataplane/main/process.h"
-#include "dataplane/telemetry/otlp/exporter.h"
+#include <algorithm>
+#include <string>
+
 #include "shared/crypto/random.h"
 #include "shared/log/log.h"
 
@@ -71,22 +70,23 @@ absl::StatusOr<std::unique_ptr<otlp::Sender>> SenderFor(const config::Telemetry&
 
 }  // namespace
 
-absl::Status Process::StartTelemetry(std::string_view version) {
-  const config::Telemetry& settings = config_.telemetry;
+absl::StatusOr<TelemetryWiring> TelemetryWiring::Create(const config::Config& config, size_t loops,
+                                                        std::string_view version, metrics::Registry& registry) {
+  const config::Telemetry& settings = config.telemetry;
   const std::string traces_url = settings.TracesUrl();
   const std::string metrics_url = settings.MetricsUrl();
   if (traces_url.empty() && metrics_url.empty()) {
-    return absl::OkStatus();
+    return TelemetryWiring(nullptr);
   }
   AURORA_ASSIGN_OR_RETURN(auto traces, SenderFor(settings, traces_url, otlp::Signal::kTraces, version));
   AURORA_ASSIGN_OR_RETURN(auto metrics, SenderFor(settings, metrics_url, otlp::Signal::kMetrics, version));
   otlp::Exporter::Options options;
-  options.loops = LoopCount(config_.server);
-  options.resource = ResourceFrom(config_, version);
+  options.loops = loops;
+  options.resource = ResourceFrom(config, version);
   const bool latest = settings.conventions.find("gen_ai_latest_experimental") != std::string::npos;
   options.resource.schema_url = latest ? "" : "https://opentelemetry.io/schemas/1.41.0";
-  options.spans = {.node_id = config_.cluster.node_id,
-                   .tls = config_.server.tls.enabled(),
+  options.spans = {.node_id = config.cluster.node_id,
+                   .tls = config.server.tls.enabled(),
                    .conventions = latest ? telemetry::Conventions::kLatest : telemetry::Conventions::kV141};
   options.sampling = SamplingFrom(settings);
   options.batches = {.delay = settings.batch_delay,
@@ -97,14 +97,14 @@ absl::Status Process::StartTelemetry(std::string_view version) {
   options.give_up = settings.batch_timeout;
   options.seed = crypto::RandomU64();
   const auto counts = std::make_shared<otlp::Counts>();
-  registry_->Add(counts);
-  exporter_ = std::make_unique<otlp::Exporter>(std::move(options), counts, std::move(traces), std::move(metrics));
+  registry.Add(counts);
+  auto exporter = std::make_unique<otlp::Exporter>(std::move(options), counts, std::move(traces), std::move(metrics));
   log::Info("telemetry is sent", {{"traces", traces_url}, {"metrics", metrics_url}});
-  return absl::OkStatus();
+  return TelemetryWiring(std::move(exporter));
 }
 
-const telemetry::Recorder* Process::RecorderOf(size_t loop) const {
-  return exporter_ == nullptr ? nullptr : exporter_->recorder(loop);
+void TelemetryWiring::Wire(Worker::Options& worker) const {
+  worker.recorder = exporter_ == nullptr ? nullptr : exporter_->recorder(worker.index);
 }
 
 }  // namespace aurora::server

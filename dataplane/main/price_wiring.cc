@@ -1,4 +1,5 @@
-// Process, the prices: who is told that a model has none, and how past costs are computed anew.
+#include "dataplane/main/price_wiring.h"
+
 #include <algorithm>
 #include <charconv>
 #include <chrono>
@@ -6,7 +7,6 @@
 #include <vector>
 
 #include "dataplane/base/types/charge.h"
-#include "dataplane/main/process.h"
 #include "shared/config/hostport.h"
 #include "shared/http/query.h"
 #include "shared/log/log.h"
@@ -14,7 +14,7 @@
 namespace aurora::server {
 namespace {
 
-constexpr size_t kToldMax = 1000;
+constexpr size_t kReportedMax = 1000;
 
 // The value of a number in a query: "since=5&until=7". -1: it is missing or no number.
 int64_t NumberIn(std::string_view query, std::string_view name) {
@@ -61,9 +61,9 @@ int64_t FirstPriced(const model::Catalog& catalog, const model::Facts* facts, co
   return first;
 }
 
-// The price in force when the request began counts. If there was none, the first one does that came later: whoever
-// stores a missing price and then asks for past costs means it for them too.
-model::Charge ChargeAnew(const model::Catalog& catalog, model::Bill bill, int64_t now_s) {
+// The price in effect when the request began counts. If there was none, the first later one does: an operator who
+// stores a missing price and then recalculates past costs means it for them too.
+model::Charge Recalculate(const model::Catalog& catalog, model::Bill bill, int64_t now_s) {
   const model::Facts* const facts = model::FactsOf(catalog, bill.provider, bill.model);
   const model::Charge then = model::ChargeOf(catalog, facts, bill);
   if (then.source != model::CostSource::kNone) {
@@ -75,36 +75,37 @@ model::Charge ChargeAnew(const model::Catalog& catalog, model::Bill bill, int64_
 
 }  // namespace
 
-std::shared_ptr<const model::Catalog> Process::CatalogNow() {
-  const std::lock_guard lock(mutex_);
-  return published_.empty() ? nullptr : published_.back()->catalog;
+PriceWiring::PriceWiring(const PublishedSnapshots& snapshots, const MeteringWiring& metering, OpsRoutes& routes)
+    : snapshots_(snapshots), metering_(metering), routes_(routes) {
+  routes.Add("/usage/reprice",
+             [this](const auto& request, const auto& responder) { ServeReprice(request, responder); });
 }
 
-std::shared_ptr<const model::Snapshot> Process::SnapshotNow() {
-  const std::lock_guard lock(mutex_);
-  return published_.empty() || published_.back()->catalog == nullptr ? nullptr : published_.back();
+std::shared_ptr<const model::Snapshot> PriceWiring::SnapshotWithCatalog() const {
+  std::shared_ptr<const model::Snapshot> snapshot = snapshots_.Latest();
+  return snapshot == nullptr || snapshot->catalog == nullptr ? nullptr : snapshot;
 }
 
-void Process::SaveUnpriced() {
-  if (const std::shared_ptr<const model::Snapshot> snapshot = SnapshotNow(); snapshot != nullptr) {
+void PriceWiring::SaveUnpriced() {
+  if (const std::shared_ptr<const model::Snapshot> snapshot = SnapshotWithCatalog(); snapshot != nullptr) {
     const auto now = std::chrono::system_clock::now().time_since_epoch();
     if (auto models = unpriced_in_budgets_.TakeChange(*snapshot, now / std::chrono::microseconds(1))) {
-      metering_->SaveUnpriced(*std::move(models));
+      metering_.writer().SaveUnpriced(*std::move(models));
     }
   }
 }
 
-// Runs on the metering thread. Models on the operator's own machines need no price.
-void Process::TellUnpriced(const model::UsageRecord& record) {
-  if (const std::shared_ptr<const model::Snapshot> snapshot = SnapshotNow(); snapshot != nullptr) {
+// Models on the operator's own machines need no price.
+void PriceWiring::ReportUnpriced(const model::UsageRecord& record) {
+  if (const std::shared_ptr<const model::Snapshot> snapshot = SnapshotWithCatalog(); snapshot != nullptr) {
     unpriced_in_budgets_.Note(*snapshot, record);
   }
   const std::string name =
       "model " + std::string(record.model.view()) + " of provider " + std::string(record.provider.view());
-  if (unpriced_.size() >= kToldMax || !unpriced_.insert(name).second) {
+  if (unpriced_.size() >= kReportedMax || !unpriced_.insert(name).second) {
     return;
   }
-  if (const std::shared_ptr<const model::Catalog> catalog = CatalogNow(); catalog != nullptr) {
+  if (const std::shared_ptr<const model::Catalog> catalog = snapshots_.Catalog(); catalog != nullptr) {
     const auto found = catalog->provider_by_name.find(record.provider.view());
     if (found != catalog->provider_by_name.end() && model::IsOwnMachine(catalog->providers[found->second].type)) {
       return;
@@ -112,27 +113,24 @@ void Process::TellUnpriced(const model::UsageRecord& record) {
   }
   const std::string text = name + " has no price, so its requests count 0; store one with aurora-ctl pricing set";
   log::Warn(text, {{"event", "model_without_price"}});
-  metering_->SaveEvent("warning", "model_without_price", text);
+  metering_.writer().SaveEvent("warning", "model_without_price", text);
 }
 
-void Process::AnswerReprice(const httpd::Request& request, const httpd::Responder& responder) {
+void PriceWiring::ServeReprice(const httpd::Request& request, const httpd::Responder& responder) const {
   const metering::RepriceRange range{NumberIn(request.query, "since"), NumberIn(request.query, "until"),
                                      NumberIn(request.query, "after")};
-  const std::shared_ptr<const model::Catalog> catalog = CatalogNow();
+  const std::shared_ptr<const model::Catalog> catalog = snapshots_.Catalog();
   if (!config::IsLoopbackHost(request.peer) || request.method != http::Method::kPost || range.since_us < 0 ||
       range.until_us < 0 || range.after < 0 || catalog == nullptr) {
     responder.Send(catalog == nullptr ? 503 : 403, "this is for the control plane of this machine\n");
     return;
   }
-  metering_->Reprice(
+  metering_.writer().Reprice(
       range,
-      [catalog, now_s = std::time(nullptr)](const model::Bill& bill) { return ChargeAnew(*catalog, bill, now_s); },
+      [catalog, now_s = std::time(nullptr)](const model::Bill& bill) { return Recalculate(*catalog, bill, now_s); },
       [this, responder](const absl::StatusOr<metering::Repriced>& done) {
-        httpd::Response response{
-            .status = done.ok() ? 200 : 503, .content_type = "application/json", .headers = {}, .body = {}};
-        response.body = done.ok() ? JsonOf(*done) : std::string(done.status().message());
-        (void)mailbox_->Post(
-            [responder, response = std::move(response)]() mutable { responder.Send(std::move(response)); });
+        routes_.SendLater(responder, done.ok() ? 200 : 503,
+                          done.ok() ? JsonOf(*done) : std::string(done.status().message()));
       });
 }
 

@@ -1,19 +1,18 @@
-// The memory of bodies in flight.
+#include "dataplane/main/body_wiring.h"
+
 #include <malloc.h>
 
-#include "dataplane/main/process.h"
 #include "shared/process/memory_limit.h"
 
 namespace aurora::server {
 
 // By default bodies get half of the memory limit and the side threads a quarter. The rest is for connections, the
 // policy and the kernel's socket buffers.
-void Process::BoundBodies(loop::ServerOptions& options) {
-  const int64_t configured = config_.server.limits.body_memory_bytes;
+BodyWiring::BodyWiring(const config::Server& server) {
+  const int64_t configured = server.limits.body_memory_bytes;
   const int64_t bytes = configured > 0 ? configured : static_cast<int64_t>(process::MemoryLimit() / 2);
-  bodies_ = options.bodies = std::make_shared<memory::BodyBudget>(bytes);
-  options.work_memory = std::make_shared<loop::WorkMemory>(static_cast<uint64_t>(bytes / 2));
-  options.exchange.offloads = true;
+  budget_ = std::make_shared<memory::BodyBudget>(bytes);
+  work_memory_ = std::make_shared<loop::WorkMemory>(static_cast<uint64_t>(bytes / 2));
 #ifdef M_MMAP_THRESHOLD
   // Otherwise glibc raises both thresholds after the first large body, and every thread keeps up to 64 MiB that is
   // free.
@@ -23,6 +22,12 @@ void Process::BoundBodies(loop::ServerOptions& options) {
   mallopt(M_TRIM_THRESHOLD, 2 * kMappedBytesMin);
   // NOLINTEND(concurrency-mt-unsafe)
 #endif
+}
+
+void BodyWiring::Wire(Worker::Options& worker) const {
+  worker.server.bodies = budget_;
+  worker.server.work_memory = work_memory_;
+  worker.server.exchange.offloads = true;
 }
 
 }  // namespace aurora::server

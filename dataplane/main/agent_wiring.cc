@@ -1,0 +1,52 @@
+#include "dataplane/main/agent_wiring.h"
+
+#include "shared/config/hostport.h"
+#include "shared/log/log.h"
+
+namespace aurora::server {
+
+AgentWiring::AgentWiring(const config::Server& server, const Workers& workers, const MeteringWiring& metering,
+                         OpsRoutes& routes)
+    : server_(server), workers_(workers), metering_(metering), routes_(routes) {
+  routes.Add("/mcp/tools", [this](const auto& request, const auto& responder) { ServeMcpTools(request, responder); });
+}
+
+void AgentWiring::Wire(Worker::Options& worker) {
+  Handlers::Options& options = worker.handlers;
+  options.mcp = {server_.public_url, server_.jwt.enabled() ? server_.jwt.issuer : ""};
+  options.on_mcp_health = [this](const std::string& name, const std::string& problem) {
+    ReportMcpHealth(name, problem);
+  };
+  options.sockets.message_bytes_max = static_cast<size_t>(server_.limits.websocket_message_max_bytes);
+  options.sockets.sessions_max = server_.limits.websocket_sessions_max;
+  options.sockets.count = [this](int64_t change) { return socket_count_ += change; };
+}
+
+// Runs on every loop, so only changes are reported.
+void AgentWiring::ReportMcpHealth(const std::string& name, const std::string& problem) {
+  {
+    const std::lock_guard lock(mutex_);
+    if (problem.empty() ? failing_mcp_servers_.erase(name) == 0 : !failing_mcp_servers_.insert(name).second) {
+      return;
+    }
+  }
+  const std::string type = problem.empty() ? "mcp_server_working" : "mcp_server_failing";
+  const std::string text =
+      "MCP server " + name + (problem.empty() ? " lists its tools again" : " fails to list its tools: it " + problem);
+  problem.empty() ? log::Info(text, {{"event", type}}) : log::Warn(text, {{"event", type}});
+  metering_.writer().SaveEvent(problem.empty() ? "info" : "warning", type, text);
+}
+
+void AgentWiring::ServeMcpTools(const httpd::Request& request, const httpd::Responder& responder) const {
+  if (!config::IsLoopbackHost(request.peer) || request.method != http::Method::kPost) {
+    responder.Send(403, "this is for the control plane of this machine\n");
+    return;
+  }
+  Worker* const worker = &workers_.first();
+  worker->Post([worker, name = std::string(request.Header("x-aurora-server")), done = routes_.JsonLater(responder)] {
+    worker->state().Refresh();
+    worker->handlers().ReportMcpTools(name, done);
+  });
+}
+
+}  // namespace aurora::server

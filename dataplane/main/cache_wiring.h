@@ -1,0 +1,31 @@
+// CacheWiring: the responses that all loops share in memory: the response cache, and the stored responses of
+// /v1/responses, which other nodes read through the path /responses.
+// Thread: the main thread; both stores have their own locks. Bounds: cache.max_bytes and server.kept_responses_bytes; 0
+// turns a store off. Errors: 403 for a caller on another machine.
+#pragma once
+
+#include <memory>
+
+#include "dataplane/main/ops_routes.h"
+#include "dataplane/server/downstream/response_store.h"
+#include "dataplane/server/downstream/worker.h"
+#include "dataplane/server/loop/shared_answers.h"
+#include "shared/config/config.h"
+#include "shared/metrics/metrics.h"
+
+namespace aurora::server {
+
+class CacheWiring {
+ public:
+  CacheWiring(const config::Config& config, metrics::Registry& registry, OpsRoutes& routes);
+
+  void Wire(Worker::Options& worker) const;
+
+ private:
+  void ServeResponsePage(const httpd::Request& request, const httpd::Responder& responder) const;
+
+  const std::unique_ptr<SharedStore> responses_;  // null: off
+  std::shared_ptr<loop::SharedAnswers> cache_;    // null: off
+};
+
+}  // namespace aurora::server

@@ -1,0 +1,56 @@
+#include "dataplane/main/limits_wiring.h"
+
+#include <utility>
+
+#include "dataplane/main/failover_wiring.h"
+#include "shared/log/log.h"
+
+namespace aurora::server {
+
+LimitsWiring::LimitsWiring(const config::Config& config, size_t loops, Workers& workers,
+                           const PublishedSnapshots& snapshots, const MeteringWiring& metering)
+    : park_(config.quota.park), snapshots_(snapshots), metering_(metering) {
+  limits::DriverOptions options;
+  options.loops = loops;
+  options.rules = {.policy = static_cast<quota::Policy>(config.quota.policy),
+                   .burst = config.quota.burst,
+                   .one_admits = NeedsLease(config.cluster),
+                   .keep_lost = config.quota.keep_lost};
+  options.totals = config.storage.state_dir + "/limits.db";
+  options.traffic = config.storage.state_dir + "/traffic.db";
+  if (config.cluster.enabled) {
+    options.socket = config.storage.runtime_dir + "/limits.sock";
+  }
+  options.on_hint = [&workers](const health::Hint& hint) { workers.HearFromNode(hint); };
+  driver_ = std::make_unique<limits::Driver>(std::move(options));
+}
+
+void LimitsWiring::Wire(Worker::Options& worker) const {
+  worker.words = &driver_->words();
+  worker.keeper = driver_.get();
+  worker.park = park_;
+}
+
+void LimitsWiring::WatchBudgets(ProcessMetrics& metrics) {
+  const auto report = [this](limits::BudgetNews& news) {
+    log::Warn(news.text, {{"event", news.type}});
+    metering_.writer().SaveEvent("warning", std::string(news.type), std::move(news.text));
+  };
+  for (limits::BudgetNews& news : driver_->TakeAlerts()) {
+    report(news);
+  }
+  const std::shared_ptr<const model::Snapshot> snapshot = snapshots_.Latest();
+  if (snapshot == nullptr || !driver_->ready() || driver_->hub() != nullptr) {
+    return;
+  }
+  quota::Words& words = driver_->words();
+  const auto left = [&words](const model::CountedLimit& limit) { return words[limit.place].Unspent(); };
+  for (limits::BudgetNews& news : budget_watch_.Look(snapshot->shared_limits.get(), left)) {
+    if (driver_->speaks()) {
+      report(news);
+    }
+  }
+  metrics.SetLimits(driver_->counts(), budget_watch_.uses());
+}
+
+}  // namespace aurora::server

@@ -1,0 +1,39 @@
+// LimitsWiring: rate limits and budgets. It runs the driver that counts them (docs/protocols/ledger.md), and reports
+// budgets that run out.
+// Thread: the main thread; the driver has its own, which also passes the hints of other nodes to the loops. Errors:
+// logged by the driver. Always: it outlives the loops.
+#pragma once
+
+#include <memory>
+
+#include "dataplane/limits/driver/budget_watch.h"
+#include "dataplane/limits/driver/driver.h"
+#include "dataplane/main/metering_wiring.h"
+#include "dataplane/main/process_metrics.h"
+#include "dataplane/main/published_snapshots.h"
+#include "dataplane/main/workers.h"
+#include "shared/config/config.h"
+
+namespace aurora::server {
+
+class LimitsWiring {
+ public:
+  LimitsWiring(const config::Config& config, size_t loops, Workers& workers, const PublishedSnapshots& snapshots,
+               const MeteringWiring& metering);
+
+  void Wire(Worker::Options& worker) const;
+  // Call this each second, and on every tick until watched_budgets().
+  void WatchBudgets(ProcessMetrics& metrics);
+  bool watched_budgets() const { return budget_watch_.looked(); }
+
+  limits::Driver& driver() const { return *driver_; }
+
+ private:
+  const Duration park_;
+  const PublishedSnapshots& snapshots_;
+  const MeteringWiring& metering_;
+  limits::BudgetWatch budget_watch_;
+  std::unique_ptr<limits::Driver> driver_;
+};
+
+}  // namespace aurora::server

@@ -1,0 +1,57 @@
+#include "dataplane/main/metering_wiring.h"
+
+#include <filesystem>
+#include <utility>
+
+#include "shared/log/log.h"
+#include "shared/rolepage/boottime.h"
+
+namespace aurora::server {
+
+void MeteringWiring::Wire(Worker::Options& worker) {
+  rings_.push_back(std::make_unique<metering::UsageRing>());
+  worker.usage = [ring = rings_.back().get()](const model::UsageRecord& record) { return ring->Push(record); };
+  worker.texts = {[this](model::KeptText text) { writer_->SaveText(std::move(text)); },
+                  static_cast<size_t>(config_.server.audit_body_max_bytes)};
+}
+
+void MeteringWiring::Start(std::function<void(const model::UsageRecord&)> on_unpriced) {
+  metering::Options options;
+  options.path = config_.storage.state_dir + "/traffic.db";
+  options.node_id = config_.cluster.node_id;
+  options.min_free_bytes = static_cast<uint64_t>(config_.storage.min_free_bytes);
+  options.max_age = config_.storage.traffic_max_age;
+  options.max_bytes = static_cast<uint64_t>(config_.storage.traffic_max_bytes);
+  options.texts_max_age = config_.storage.audit_max_age;
+  options.texts_max_bytes = static_cast<uint64_t>(config_.storage.audit_max_bytes);
+  ReportUsageHealth(options);
+  options.on_unpriced = std::move(on_unpriced);
+  std::vector<metering::UsageRing*> rings;
+  rings.reserve(rings_.size());
+  for (const auto& ring : rings_) {
+    rings.push_back(ring.get());
+  }
+  writer_ = std::make_unique<metering::Writer>(std::move(options), std::move(rings));
+}
+
+void MeteringWiring::Stop() {
+  if (writer_ != nullptr) {
+    writer_->Stop();
+  }
+}
+
+// The control plane puts into the node's status what the role page says about traffic.db.
+void MeteringWiring::ReportUsageHealth(metering::Options& options) {
+  options.on_lost = [this] { page_.SetUsageLost(rolepage::BoottimeNs()); };
+  options.on_alarm = [this](std::string_view why) {
+    page_.SetUsageUnwritten(!why.empty());
+    why.empty() ? log::Info("usage is written again") : log::Error("usage is not written", {{"why", why}});
+  };
+  std::error_code error;
+  const bool ran_before = std::filesystem::exists(config_.storage.state_dir + "/limits.db", error);
+  if (ran_before && !std::filesystem::exists(options.path, error)) {
+    options.on_lost();
+  }
+}
+
+}  // namespace aurora::server

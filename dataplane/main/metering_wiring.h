@@ -1,0 +1,39 @@
+// MeteringWiring: the way of usage records from the loops into traffic.db (docs/usage.md): a ring for each loop, and
+// the writer. The role page reports usage that is lost or not written.
+// Thread: the main thread; after Start any thread may use writer(). Errors: logged. Always: the loops have no policy
+// before Start, so nothing needs the writer earlier.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "dataplane/server/downstream/worker.h"
+#include "dataplane/telemetry/metering/writer.h"
+#include "shared/config/config.h"
+#include "shared/rolepage/data_page.h"
+
+namespace aurora::server {
+
+class MeteringWiring {
+ public:
+  MeteringWiring(const config::Config& config, rolepage::DataPage& page) : config_(config), page_(page) {}
+
+  void Wire(Worker::Options& worker);
+  // Call this after the last Wire. `on_unpriced` runs on the writer's thread.
+  void Start(std::function<void(const model::UsageRecord&)> on_unpriced);
+  // Writes what is left and ends the writer's thread, if it was started.
+  void Stop();
+
+  metering::Writer& writer() const { return *writer_; }
+
+ private:
+  void ReportUsageHealth(metering::Options& options);
+
+  const config::Config& config_;
+  rolepage::DataPage& page_;
+  std::vector<std::unique_ptr<metering::UsageRing>> rings_;  // one per loop
+  std::unique_ptr<metering::Writer> writer_;
+};
+
+}  // namespace aurora::server

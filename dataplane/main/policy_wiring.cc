@@ -1,0 +1,183 @@
+#include "dataplane/main/policy_wiring.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "dataplane/main/provider_wiring.h"
+#include "dataplane/telemetry/metering/earlier_run.h"
+#include "shared/log/log.h"
+
+namespace aurora::server {
+
+PolicyWiring::PolicyWiring(const Deps& deps, std::vector<std::string> jwt_keys)
+    : config_(deps.config),
+      workers_(deps.workers),
+      snapshots_(deps.snapshots),
+      limits_(deps.limits),
+      writer_(deps.writer),
+      ops_(deps.ops),
+      metrics_(deps.metrics) {
+  ops_.SetDiscovering(true);
+  discovery_ = std::make_unique<snapshot::Discovery>(DiscoveryOptions());
+  tokens_ = std::make_unique<snapshot::TokenKeeper>(TokenOptions());
+  StartReader(std::move(jwt_keys));
+  commit_watch_ = std::make_unique<CommitWatch>(deps.page, [this] {
+    const std::lock_guard lock(mutex_);
+    reader_->Look();
+  });
+}
+
+PolicyWiring::~PolicyWiring() {
+  commit_watch_.reset();
+  std::unique_ptr<snapshot::Reader> reader;
+  {
+    const std::lock_guard lock(mutex_);
+    reader = std::move(reader_);
+  }
+  reader.reset();  // before the discovery and the token keeper, because it calls both
+  discovery_.reset();
+  tokens_.reset();
+}
+
+void PolicyWiring::RetireSnapshots() {
+  for (std::shared_ptr<const model::Snapshot>& unused : snapshots_.TakeUnused()) {
+    reader_->Retire(std::move(unused));
+  }
+  if (const std::shared_ptr<const model::Snapshot> oldest = snapshots_.Oldest(); oldest != nullptr) {
+    limits_.Reclaim(oldest->limits_generation);
+  }
+}
+
+void PolicyWiring::StartReader(std::vector<std::string> jwt_keys) {
+  snapshot::ReaderOptions options;
+  options.path = config_.storage.state_dir + "/aurora.db";
+  options.environment = config_.providers;
+  options.encryption_key = {config_.storage.encryption_key, config_.storage.encryption_key_previous};
+  options.stored_public_only = !config_.admin.allow_private_networks;
+  options.placer = &limits_;
+  options.region = config_.cluster.region;
+  options.jwt_keys = std::move(jwt_keys);
+  if (config_.cluster.enabled) {  // a failover must not depend on an announcement
+    options.announced_poll_every = options.poll_every;
+  }
+  options.publish = [this](std::shared_ptr<const model::Snapshot> s) { Published(std::move(s)); };
+  options.on_state = [this](const snapshot::ReaderState& state) { PolicyState(state); };
+  auto reader = std::make_unique<snapshot::Reader>(std::move(options));
+  // The lists of earlier runs are used until the providers respond.
+  if (auto known = metering::LoadDiscovered(config_.storage.state_dir + "/traffic.db"); known.ok()) {
+    for (metering::DiscoveredList& list : *known) {
+      std::vector<snapshot::DiscoveredModel> models;
+      for (std::string& name : list.models) {
+        models.push_back({.id = std::move(name), .created_s = 0});
+      }
+      reader->SetDiscovered(std::move(list.provider), std::move(models));
+    }
+  }
+  const std::lock_guard lock(mutex_);
+  reader_ = std::move(reader);
+}
+
+// Runs on the reader's thread.
+void PolicyWiring::Published(std::shared_ptr<const model::Snapshot> snapshot) {
+  for (const auto& worker : workers_.all()) {
+    worker->Publish(snapshot);
+  }
+  discovery_->SetCatalog(snapshot->catalog);
+  tokens_->SetCatalog(snapshot->catalog);
+  workers_.source().SetRevision(snapshot->revision);
+  workers_.source().SetCatalog(snapshot->catalog);
+  workers_.source().SetLoaded(
+      std::chrono::duration_cast<std::chrono::seconds>(std::chrono::system_clock::now().time_since_epoch()).count());
+  ops_.SetPolicyProblem("");
+  if (snapshots_.Latest() == nullptr) {
+    log::Info("policy loaded", {{"seq", snapshot->seq}, {"providers", snapshot->catalog->providers.size()}});
+  }
+  snapshots_.Add(std::move(snapshot));
+}
+
+// Runs on the reader's thread, at each change. While a policy is loaded, a problem does not remove it. So a problem
+// makes the node unready only while there is no policy.
+void PolicyWiring::PolicyState(const snapshot::ReaderState& state) {
+  const auto missing = [](const auto& from, const auto& problem) {
+    return std::find(from.begin(), from.end(), problem) == from.end();
+  };
+  for (const auto& problem : state.problems) {
+    if (missing(logged_.problems, problem)) {
+      log::Warn("policy left out", {{"what", problem.first}, {"why", problem.second}});
+    }
+  }
+  for (const auto& problem : logged_.problems) {
+    if (missing(state.problems, problem)) {
+      log::Info("policy is no longer left out for this reason", {{"what", problem.first}, {"why", problem.second}});
+    }
+  }
+  const bool same = state.file == logged_.file && state.detail == logged_.detail;
+  const bool read = state.file == snapshot::FileState::kOk;
+  if (!same) {
+    read ? log::Info("the policy file can be read")
+         : log::Warn("the policy file cannot be read; the last loaded policy stays in effect",
+                     {{"state", snapshot::ToString(state.file)}, {"detail", state.detail}});
+  }
+  logged_ = state;
+  metrics_.SetPolicyOk(read);
+  metrics_.SetLeftOut(state.problems.size());
+  metrics_.SetDecryptErrors(state.decrypt_errors);
+  metrics_.SetSealedWithOther(state.sealed_with_other);
+  if (read) {
+    ops_.SetPolicyWarning("");
+    return;
+  }
+  const std::string problem = std::string(snapshot::ToString(state.file)) + ": " + state.detail;
+  snapshots_.Latest() == nullptr ? ops_.SetPolicyProblem(problem) : ops_.SetPolicyWarning(problem);
+}
+
+snapshot::TokenKeeperOptions PolicyWiring::TokenOptions() {
+  snapshot::TokenKeeperOptions options;
+  options.via = ProxyFor(config_);
+  options.on_token = [this](const std::string& account, const std::string& token) {
+    const std::lock_guard lock(mutex_);
+    if (reader_ != nullptr) {
+      reader_->SetToken(account, token);
+    }
+  };
+  options.on_change = [](const std::string& provider, const std::string& error) {
+    error.empty() ? log::Info("a provider's access token can be fetched again", {{"provider", provider}})
+                  : log::Warn("a provider's access token cannot be fetched", {{"provider", provider}, {"why", error}});
+  };
+  return options;
+}
+
+snapshot::DiscoveryOptions PolicyWiring::DiscoveryOptions() {
+  snapshot::DiscoveryOptions discovery;
+  discovery.on_models = [this](const std::string& provider, const std::vector<snapshot::DiscoveredModel>& models) {
+    std::vector<std::string> names;
+    names.reserve(models.size());
+    for (const snapshot::DiscoveredModel& m : models) {
+      names.push_back(m.id);
+    }
+    writer_.SaveDiscovered(provider, std::move(names));
+    const std::lock_guard lock(mutex_);
+    if (reader_ != nullptr) {
+      reader_->SetDiscovered(provider, models);
+    }
+  };
+  discovery.via = ProxyFor(config_);
+  discovery.on_change = [](const snapshot::ProviderDiscovery& list) {
+    list.error.empty()
+        ? log::Info("a provider's list of models can be read again",
+                    {{"provider", list.provider}, {"models", list.models}})
+        : log::Warn("a provider's list of models cannot be read", {{"provider", list.provider}, {"why", list.error}});
+  };
+  discovery.on_failing = [this](const std::vector<snapshot::ProviderDiscovery>& failing) {
+    std::vector<metering::ListError> errors;
+    errors.reserve(failing.size());
+    for (const snapshot::ProviderDiscovery& list : failing) {
+      errors.push_back({list.provider, list.error});
+    }
+    writer_.SaveListErrors(std::move(errors));
+  };
+  return discovery;
+}
+
+}  // namespace aurora::server

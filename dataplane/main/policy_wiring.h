@@ -1,0 +1,74 @@
+// PolicyWiring: loads the policy and publishes each snapshot to the loops (docs/change.md). It also runs what feeds
+// into a snapshot: the discovery of models, and the access tokens of providers.
+// Thread: the main thread. The reader, the discovery, the token keeper and the commit watch each have their own, and
+// call each other through this object. Errors: logged, and shown in /readyz. Always: a loaded policy stays in effect
+// until another one is loaded; no snapshot is freed on a loop.
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "dataplane/limits/driver/driver.h"
+#include "dataplane/main/commit_watch.h"
+#include "dataplane/main/process_metrics.h"
+#include "dataplane/main/published_snapshots.h"
+#include "dataplane/main/workers.h"
+#include "dataplane/server/probes/ops.h"
+#include "dataplane/snapshot/builder/discovery.h"
+#include "dataplane/snapshot/builder/reader.h"
+#include "dataplane/snapshot/builder/token_keeper.h"
+#include "dataplane/telemetry/metering/writer.h"
+#include "shared/config/config.h"
+#include "shared/rolepage/data_page.h"
+
+namespace aurora::server {
+
+class PolicyWiring {
+ public:
+  // All of these outlive it.
+  struct Deps {
+    const config::Config& config;
+    const rolepage::DataPage& page;
+    const Workers& workers;
+    PublishedSnapshots& snapshots;
+    limits::Driver& limits;
+    metering::Writer& writer;
+    probes::Ops& ops;
+    ProcessMetrics& metrics;
+  };
+
+  PolicyWiring(const Deps& deps, std::vector<std::string> jwt_keys);
+  ~PolicyWiring();
+  PolicyWiring(const PolicyWiring&) = delete;
+  PolicyWiring& operator=(const PolicyWiring&) = delete;
+
+  // Hands unused snapshots back to the reader's thread. Call this on every tick.
+  void RetireSnapshots();
+  // True until every provider's models and access token have been requested once.
+  bool discovering() const { return !discovery_->first_round_done() || !tokens_->first_round_done(); }
+
+ private:
+  snapshot::DiscoveryOptions DiscoveryOptions();
+  snapshot::TokenKeeperOptions TokenOptions();
+  void StartReader(std::vector<std::string> jwt_keys);
+  void Published(std::shared_ptr<const model::Snapshot> snapshot);
+  void PolicyState(const snapshot::ReaderState& state);
+
+  const config::Config& config_;
+  const Workers& workers_;
+  PublishedSnapshots& snapshots_;
+  limits::Driver& limits_;
+  metering::Writer& writer_;
+  probes::Ops& ops_;
+  ProcessMetrics& metrics_;
+  snapshot::ReaderState logged_;  // as the log has it; of the reader's thread
+  std::mutex mutex_;
+  std::unique_ptr<snapshot::Discovery> discovery_;
+  std::unique_ptr<snapshot::TokenKeeper> tokens_;
+  std::unique_ptr<snapshot::Reader> reader_;  // the main thread writes it, and others read it, under mutex_
+  std::unique_ptr<CommitWatch> commit_watch_;
+};
+
+}  // namespace aurora::server

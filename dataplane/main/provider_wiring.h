@@ -1,0 +1,51 @@
+// ProviderWiring: the health of providers. It reports what the loops observe to the log, to the other loops and to
+// other nodes, and tests a provider for the path /providers/test.
+// Thread: the main thread; the loops call what Wire gives them. Bounds: those of ProviderWatch and ProviderTrials.
+// Errors: 403 for a caller on another machine; 503 without a policy.
+#pragma once
+
+#include <memory>
+
+#include "dataplane/limits/driver/driver.h"
+#include "dataplane/main/metering_wiring.h"
+#include "dataplane/main/ops_routes.h"
+#include "dataplane/main/provider_trials.h"
+#include "dataplane/main/published_snapshots.h"
+#include "dataplane/main/workers.h"
+#include "dataplane/server/downstream/provider_watch.h"
+#include "shared/config/config.h"
+
+namespace aurora::server {
+
+// Chooses the outbound proxy for calls to a provider that no loop makes.
+ProviderTrials::Via ProxyFor(const config::Config& config);
+
+class ProviderWiring {
+ public:
+  ProviderWiring(const config::Config& config, uv::Loop& loop, const Workers& workers,
+                 const PublishedSnapshots& snapshots, const MeteringWiring& metering, limits::Driver& limits,
+                 OpsRoutes& routes);
+
+  void Wire(Worker::Options& worker);
+  // Loads which providers were failing when the last run ended. Call this before a policy is loaded.
+  void RecallEarlierRun();
+  // Call this each second.
+  void Look(Instant now) { watch_.Look(now); }
+  // Waits for a running test.
+  void StopTrials() { trials_.reset(); }
+
+ private:
+  void Report(const ProviderNews& news) const;
+  void ServeTrial(const httpd::Request& request, const httpd::Responder& responder);
+
+  const config::Config& config_;
+  uv::Loop& loop_;
+  const Workers& workers_;
+  const PublishedSnapshots& snapshots_;
+  const MeteringWiring& metering_;
+  limits::Driver& limits_;
+  ProviderWatch watch_{[this](const ProviderNews& news) { Report(news); }};
+  std::unique_ptr<ProviderTrials> trials_;  // null: no provider has been tested yet
+};
+
+}  // namespace aurora::server

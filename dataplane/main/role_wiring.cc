@@ -1,0 +1,91 @@
+#include "dataplane/main/role_wiring.h"
+
+#include <algorithm>
+
+#include "dataplane/main/failover_wiring.h"
+#include "shared/log/log.h"
+#include "shared/rolepage/boottime.h"
+
+namespace aurora::server {
+
+RoleWiring::RoleWiring(const config::Cluster& cluster, rolepage::DataPage& page, const Workers& workers,
+                       probes::Ops& ops, limits::Driver& limits, uv::Mailbox& mailbox)
+    : cluster_(cluster),
+      page_(page),
+      workers_(workers),
+      ops_(ops),
+      limits_(limits),
+      mailbox_(mailbox),
+      sync_gate_({cluster.enabled, cluster.stale_policy == config::StalePolicy::kRefuse}) {
+  ops_.SetRoleSource([this] { return RoleNow(); });
+  WatchSync();
+}
+
+void RoleWiring::Wire(Worker::Options& worker) {
+  worker.on_tick = [this](size_t i) { page_.CopyCloseSeq(i); };
+  // If the mailbox is full, the next tick publishes it.
+  worker.on_applied = [this] { (void)mailbox_.Post([this] { PublishRolePage(); }); };
+  worker.term = [this] { return page_.term(); };
+}
+
+void RoleWiring::WatchSync() {
+  const probes::SyncSays says{page_.problem().empty(), page_.synced(), page_.sync_ok_until(), page_.unstored(),
+                              page_.leaf()};
+  const exchange::Admission admission = sync_gate_.Look(says, rolepage::BoottimeNs());
+  limits_.ExpectHub(sync_gate_.leaf());
+  if (admission != ops_.admission()) {
+    admission == exchange::Admission::kOpen
+        ? log::Info("requests are admitted")
+        : log::Warn("requests are not admitted", {{"why", probes::WhyNot(admission, sync_gate_.unstored())}});
+  }
+  ops_.SetAdmission(admission, sync_gate_.stale(), sync_gate_.unstored());
+}
+
+void RoleWiring::PublishRolePage() {
+  uint64_t seq = ~uint64_t{0};
+  int64_t in_flight = 0;
+  bool one_epoch = true;
+  const uint64_t epoch = workers_.first().applied_epoch();
+  for (const auto& worker : workers_.all()) {
+    seq = std::min(seq, worker->applied_seq());
+    one_epoch = one_epoch && worker->applied_epoch() == epoch;
+    in_flight += worker->in_flight();
+  }
+  page_.SetTick(rolepage::BoottimeNs());
+  if (one_epoch) {  // otherwise a loop has not adopted the new epoch yet, and the older pair stays
+    page_.SetApplied({.epoch = epoch, .seq = seq});
+  }
+  page_.SetInFlight(static_cast<uint64_t>(std::max<int64_t>(in_flight, 0)));
+  page_.SetReady(ops_.Answer("/readyz", uv::Loop::Now()).status == 200);
+}
+
+// A page that does not match counts as absent. The control plane writes it again when it starts.
+void RoleWiring::WatchRolePage(ProcessMetrics& metrics) {
+  const std::string_view problem = page_.problem();
+  if (problem == page_problem_) {
+    return;
+  }
+  page_problem_ = problem;
+  if (problem.empty()) {
+    log::Info("the role page is valid again");
+  } else {
+    metrics.CountRolePageProblem();
+    log::Warn("the role page is invalid; traffic continues", {{"why", problem}});
+  }
+}
+
+// Called from any thread.
+probes::Role RoleWiring::RoleNow() const {
+  probes::Role role;
+  role.clustered = cluster_.enabled;
+  role.gated = NeedsLease(cluster_);
+  role.open = page_.GateOpen(rolepage::BoottimeNs());
+  if (const auto leader = page_.leader(); leader.has_value()) {
+    role.term = leader->term;
+    role.leader_id = leader->node_id;
+    role.leader_address = leader->address;
+  }
+  return role;
+}
+
+}  // namespace aurora::server

@@ -1,0 +1,44 @@
+// RoleWiring: the role page, which this process shares with the control plane. It publishes what the loops enforce, and
+// reads whether this node may admit requests and which node leads.
+// Thread: the main thread; the loops call what Wire gives them, and any thread may read the role through the probes.
+// Errors: an invalid page is logged and counts as absent. Always: the published policy is one that every loop enforces.
+#pragma once
+
+#include <string>
+
+#include "dataplane/limits/driver/driver.h"
+#include "dataplane/main/process_metrics.h"
+#include "dataplane/main/workers.h"
+#include "dataplane/server/probes/ops.h"
+#include "dataplane/server/probes/sync_gate.h"
+#include "shared/config/config.h"
+#include "shared/rolepage/data_page.h"
+#include "shared/uv/mailbox.h"
+
+namespace aurora::server {
+
+class RoleWiring {
+ public:
+  RoleWiring(const config::Cluster& cluster, rolepage::DataPage& page, const Workers& workers, probes::Ops& ops,
+             limits::Driver& limits, uv::Mailbox& mailbox);
+
+  void Wire(Worker::Options& worker);
+  // Call these three on every tick.
+  void WatchSync();
+  void PublishRolePage();
+  void WatchRolePage(ProcessMetrics& metrics);
+
+ private:
+  probes::Role RoleNow() const;
+
+  const config::Cluster& cluster_;
+  rolepage::DataPage& page_;
+  const Workers& workers_;
+  probes::Ops& ops_;
+  limits::Driver& limits_;
+  uv::Mailbox& mailbox_;
+  probes::SyncGate sync_gate_;
+  std::string page_problem_;  // the last one reported
+};
+
+}  // namespace aurora::server
