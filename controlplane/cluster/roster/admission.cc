@@ -7,32 +7,6 @@
 namespace aurora::roster {
 namespace {
 
-constexpr size_t kComplaintsMax = 64;
-
-std::optional<Event::Kind> KindOf(Refuse reason) {
-  switch (reason) {
-    case Refuse::kForeignCluster:
-      return Event::Kind::kForeignCluster;
-    case Refuse::kProtocolVersion:
-      return Event::Kind::kProtocolVersion;
-    case Refuse::kDuplicateNodeId:
-      return Event::Kind::kDuplicateNodeId;
-    case Refuse::kLabel:
-      return Event::Kind::kLabelMismatch;
-    case Refuse::kFull:
-      return Event::Kind::kClusterFull;
-    case Refuse::kUnproven:
-      return Event::Kind::kUnproven;
-    case Refuse::kNone:
-    case Refuse::kLeaving:
-    case Refuse::kBadFrame:
-    case Refuse::kWrongNode:
-    case Refuse::kNotLinked:
-      return std::nullopt;
-  }
-  return std::nullopt;
-}
-
 std::string Range(uint32_t low, uint32_t high) {
   return std::to_string(low) + (low == high ? "" : "-" + std::to_string(high));
 }
@@ -57,7 +31,7 @@ Admission Roster::OnHello(Instant now, int64_t wall_ms, const PeerHello& hello, 
     if (answer.reason == Refuse::kFull) {
       NoteStranger(hello.node);
     }
-    Complain(now, answer.reason, hello.node.node_id, hello.node.uid, "rejected: " + answer.message, out);
+    complaints_.Report(now, answer.reason, hello.node.node_id, hello.node.uid, "rejected: " + answer.message, out);
   }
   return answer;
 }
@@ -250,36 +224,17 @@ void Roster::OnRefused(Instant now, const Refusal& refusal, Outbox& out) {
   NoteInitialised(now, refusal.reason, refusal.message.substr(0, kTextMax * 2));
   std::string text = "rejected by " + (refusal.node_id.empty() ? refusal.address : refusal.node_id) + ": " +
                      refusal.message.substr(0, kTextMax * 2);
-  Complain(now, refusal.reason, refusal.node_id.empty() ? refusal.address : refusal.node_id, refusal.uid,
-           std::move(text), out);
+  complaints_.Report(now, refusal.reason, refusal.node_id.empty() ? refusal.address : refusal.node_id, refusal.uid,
+                     std::move(text), out);
 }
 
 void Roster::OnGossipForeign(Instant now, std::string_view node_id, std::string_view detail, Outbox& out) {
-  Complain(now, Refuse::kForeignCluster, node_id, "",
-           "gossip found " + std::string(node_id.substr(0, kTextMax)) + " of another cluster: " +
-               std::string(detail.substr(0, kTextMax)) +
-               "; clusters never merge: correct cluster.seed_nodes, or wipe the state directory of the node "
-               "that is to move",
-           out);
-}
-
-void Roster::Complain(Instant now, Refuse reason, std::string_view node_id, std::string_view uid, std::string text,
-                      Outbox& out) {
-  const std::optional<Event::Kind> kind = KindOf(reason);
-  if (!kind.has_value()) {
-    return;
-  }
-  std::erase_if(complaints_, [&](const Complaint& c) { return now >= c.at + config_.repeat_after; });
-  const std::string about(node_id.substr(0, kTextMax));
-  if (std::any_of(complaints_.begin(), complaints_.end(),
-                  [&](const Complaint& c) { return c.reason == reason && c.about == about; })) {
-    return;
-  }
-  if (complaints_.size() >= kComplaintsMax) {
-    complaints_.pop_front();
-  }
-  complaints_.push_back({reason, about, now});
-  out.events.push_back({*kind, true, about, std::string(uid.substr(0, kTextMax)), std::move(text)});
+  complaints_.Report(now, Refuse::kForeignCluster, node_id, "",
+                     "gossip found " + std::string(node_id.substr(0, kTextMax)) +
+                         " of another cluster: " + std::string(detail.substr(0, kTextMax)) +
+                         "; clusters never merge: correct cluster.seed_nodes, or wipe the state directory of the node "
+                         "that is to move",
+                     out);
 }
 
 }  // namespace aurora::roster

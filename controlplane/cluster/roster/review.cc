@@ -27,6 +27,8 @@ std::string Or(std::string_view text, std::string_view otherwise) {
   return std::string(text.empty() ? otherwise : text);
 }
 
+bool Flag(bool& flag, bool value) { return std::exchange(flag, value) != value && value; }
+
 }  // namespace
 
 std::string Short(const RosterRecord& record) {
@@ -71,8 +73,6 @@ bool Roster::IsMember(const Peer& peer) const {
 void Roster::Emit(Outbox& out, Event::Kind kind, bool warning, const Peer& peer, std::string text) const {
   out.events.push_back({kind, warning, peer.node.node_id, peer.node.uid, std::move(text)});
 }
-
-bool Roster::Flag(bool& flag, bool value) { return std::exchange(flag, value) != value && value; }
 
 void Roster::ReviewStatus(Instant now, Peer& peer, Outbox& out) {
   const Evidence evidence = EvidenceOf(peer);

@@ -208,7 +208,7 @@ bool Roster::DropForeign(Instant now, const Peer& peer, Outbox& out) {
   const std::string text =
       peer.node.node_id + " belongs to cluster " + peer.cluster_id + ", " + self_.node_id + " to " + cluster_id() +
       ": clusters never merge; to move a node, wipe its state directory";
-  Complain(now, Refuse::kForeignCluster, peer.node.node_id, peer.node.uid, text, out);
+  complaints_.Report(now, Refuse::kForeignCluster, peer.node.node_id, peer.node.uid, text, out);
   if (peer.linked) {
     out.closes.push_back({peer.node.uid, Refuse::kForeignCluster, text});
   }

@@ -24,6 +24,7 @@
 #include <string_view>
 #include <vector>
 
+#include "controlplane/cluster/roster/complaints.h"
 #include "controlplane/cluster/roster/health.h"
 #include "controlplane/cluster/roster/outbox.h"
 #include "controlplane/cluster/roster/types.h"
@@ -156,8 +157,6 @@ class Roster {
   const Peer* LongestFailed() const;
   void MakeRoom(const NodeInfo& newcomer, Outbox& out);
   std::string Warnings(int64_t wall_ms, const PeerHello& hello) const;
-  void Complain(Instant now, Refuse reason, std::string_view node_id, std::string_view uid, std::string text,
-                Outbox& out);
 
   // roster.cc
   Peer* FindUid(std::string_view uid);
@@ -179,19 +178,12 @@ class Roster {
   void ReviewStatus(Instant now, Peer& peer, Outbox& out);
   void ReviewSettings(Peer& peer, Outbox& out);
   bool Forgettable(int64_t wall_ms, const Peer& peer) const;
-  bool Flag(bool& flag, bool value);
   RosterRecord Record() const;
   std::string RingDifference(const Peer& peer) const;
   void AddProblems(const Peer& peer, std::vector<std::string>& problems) const;
   void AddReasons(Instant now, ClusterView& view) const;
   NodeView ViewOf(Instant now, const Peer& peer) const;
   void Emit(Outbox& out, Event::Kind kind, bool warning, const Peer& peer, std::string text) const;
-
-  struct Complaint {
-    Refuse reason = Refuse::kNone;
-    std::string about;
-    Instant at;
-  };
 
   const Instant started_;
   const RosterConfig config_;
@@ -200,7 +192,7 @@ class Roster {
   LocalState local_;
   Peers peers_;
   std::vector<RemovedNode> removed_;
-  std::deque<Complaint> complaints_;
+  Complaints complaints_{config_.repeat_after};
   std::deque<std::string> early_rejections_;  // uids of nodes that were rejected before gossip reported them
   std::string join_refusal_;  // why this node, while fresh, and a cluster did not take each other's proof
   bool persist_failed_ = false;
