@@ -91,7 +91,7 @@ std::string PeerSession::OnAck(Instant now, Ack ack, Outbox& out) {
   }
   // First, because the positions are judged against the members (rule A14).
   if (!leaf_) {
-    owner_.Learn(member_.uid, std::move(ack.members), out);
+    owner_.members_.Learn(member_.uid, std::move(ack.members), out);
   }
   NotePeerHead(now, ack.head);
   if (!ack.caught_up) {
@@ -394,7 +394,7 @@ Ack PeerSession::MakeAck() {
   ack.serving = owner_.applied_.up;
   ack.caught_up = owner_.caught_up_ && (!leaf_ || owner_.fit_for_leaves_);
   if (!leaf_) {
-    ack.members = owner_.Announced();
+    ack.members = owner_.members_.Announced();
   }
   ack.parked = owner_.parked_.rows;
   ack.parked_overflow = owner_.parked_.overflow;

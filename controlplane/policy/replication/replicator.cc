@@ -44,7 +44,7 @@ Hello Replicator::MakeHello() const {
   hello.node_id = self_.node_id;
   hello.history = history_;
   hello.caught_up = caught_up_;
-  hello.members = Announced();
+  hello.members = members_.Announced();
   hello.schema_min = config_.schema_min;
   hello.schema_max = config_.schema_max;
   return hello;
@@ -69,7 +69,7 @@ void Replicator::PeerUp(Instant now, Hello hello, Outbox& out) {
   std::vector<Member> members = std::move(hello.members);
   members.push_back({hello.node_uid, hello.node_id});
   if (!hello.leaf) {
-    Learn(uid, std::move(members), out);
+    members_.Learn(uid, std::move(members), out);
   }
   auto session = std::make_unique<PeerSession>(*this, next_serial_++, std::move(hello), now);
   PeerSession& peer = *session;

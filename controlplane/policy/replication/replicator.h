@@ -23,6 +23,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "controlplane/policy/replication/member_set.h"
 #include "controlplane/policy/replication/outbox.h"
 #include "shared/base/rng.h"
 #include "shared/base/time.h"
@@ -241,7 +242,7 @@ class Replicator {
   WaitReport ReportLeaves(const RowRef& row, uint64_t seq, bool urgent) const;
 
   // All members sorted by uid, this node included.
-  std::vector<Member> Members() const;
+  std::vector<Member> Members() const { return members_.All(); }
   std::vector<PeerStatus> Peers(Instant now) const;
   const Counters& counters() const { return counters_; }
   uint64_t head() const { return history_.back().last_seq; }
@@ -267,12 +268,6 @@ class Replicator {
   void Drop(Instant now, std::string_view uid);
   void CloseOf(Instant now, std::string uid, CloseReason reason, std::string message, Outbox& out);
   void RaiseHead(uint64_t head);
-  // `members` replace those that this peer named before.
-  void Learn(const std::string& peer, std::vector<Member> members, Outbox& out);
-  void UpdateLearned(Outbox& out);
-  // The members that this node names to its peers: those it knows itself. If it passed on learned ones too, peers would
-  // keep teaching each other a node that is gone.
-  std::vector<Member> Announced() const;
   void NoteRolledBack(uint64_t epoch, std::string_view by, Outbox& out);
   // Runs after every input: first updates the admission, then sends what each stream has room for.
   void Settle(Instant now, Outbox& out);
@@ -300,10 +295,7 @@ class Replicator {
   bool leaf_ = false;
   bool fit_for_leaves_ = true;
   bool members_known_ = false;
-  std::map<std::string, std::string> roster_;   // uid -> node id
-  std::map<std::string, std::string> learned_;  // uid -> node id of members that only peers have named
-  std::map<std::string, std::vector<Member>> named_by_;  // uid of a peer -> the members in its latest frame
-  std::set<std::string> removed_;
+  MemberSet members_{self_, [this](std::string_view uid) { return Find(uid) != nullptr; }};
   bool leaves_have_policy_ = false;
   bool synced_with_leaf_ = false;
   std::set<std::string> synced_;  // Uids of the members whose data we have held up to at least one of their Hellos.
