@@ -11,8 +11,8 @@ namespace aurora::membership {
 
 struct NewsForgotten {
   static void By(Membership& m) {
-    m.queue_.Clear();
-    m.next_gossip_ = Instant::Never();
+    m.gossiper_.queue_.Clear();
+    m.gossiper_.next_gossip_ = Instant::Never();
   }
 };
 

@@ -31,7 +31,7 @@ void Membership::StartCheck(Instant now, const Record& record, const gossipwire:
   AddressCheck check;
   check.claim = claim;
   check.old_address = record.address;
-  check.sequence = ++sequence_;
+  check.sequence = prober_.NextSequence();
   check.next_ping = now;
   check.deadline = now + config_.address_check;
   checks_.push_back(std::move(check));
@@ -39,7 +39,7 @@ void Membership::StartCheck(Instant now, const Record& record, const gossipwire:
   // Other members make their own check. Pass the claim on now, so that each hop does not add the time of a check. An
   // older claim may only be an echo of the previous address.
   if (claim.incarnation > record.incarnation) {
-    Broadcast(now, claim.node, claim);
+    gossiper_.Broadcast(now, claim.node, claim);
   }
   TickChecks(now, out);
 }
@@ -59,7 +59,7 @@ bool Membership::OnCheckAck(Instant now, uint32_t sequence, Outbox& out) {
   out.events.push_back({Event::Kind::kConflict, check->claim.node, check->claim.address, check->claim.incarnation,
                         false, "the old address responds"});
   if (record->state == NodeState::kAlive) {
-    Broadcast(now, record->name, AliveOf(*record));  // replaces the claim that was passed on
+    gossiper_.Broadcast(now, record->name, AliveOf(*record));  // replaces the claim that was passed on
   }
   return true;
 }
@@ -77,7 +77,7 @@ void Membership::TickChecks(Instant now, Outbox& out) {
       continue;
     }
     if (!it->refused && it->next_ping <= now) {
-      Send(it->old_address, gossipwire::Ping{it->sequence, it->claim.node, self_.address, self_.name}, out);
+      gossiper_.Send(it->old_address, gossipwire::Ping{it->sequence, it->claim.node, self_.address, self_.name}, out);
       it->next_ping = now + config_.address_check / kPings;
     }
     check_due_ = std::min(check_due_, it->refused ? it->deadline : std::min(it->deadline, it->next_ping));

@@ -179,9 +179,7 @@ void Membership::OnStreamPong(Instant now, uint64_t id, Outbox& out) {
   (void)out;
   NoticeStall(now);
   heard_ = now;
-  if (probe_.active && probe_.stream_id == id) {
-    probe_.stream_answered = true;  // the probe continues to its end, because UDP may still answer
-  }
+  prober_.OnStreamPong(id);
 }
 
 void Membership::OnStreamFailed(Instant now, uint64_t id, Outbox& out) {
@@ -203,12 +201,12 @@ Duration Membership::PushPullPeriod() const {
 void Membership::TickExchange(Instant now, Outbox& out) {
   // Ours: after a restart of all nodes, each member has news about every other. Datagrams would need a minute or more
   // to carry what one exchange can carry.
-  if (Aurora() && queue_.size() > config_.flood && next_push_pull_ > now + config_.flood_interval * 3 / 2) {
+  if (Aurora() && gossiper_.queue().size() > config_.flood && next_push_pull_ > now + config_.flood_interval * 3 / 2) {
     next_push_pull_ = now + config_.flood_interval / 2 + Stagger(config_.flood_interval);
   }
   if (now >= next_push_pull_) {
     next_push_pull_ = now + PushPullPeriod();
-    Pick(1, [&](const Record& r) { return &r != own_ && r.state == NodeState::kAlive; });
+    Pick(table_, rng_, picked_, 1, [&](const Record& r) { return &r != own_ && r.state == NodeState::kAlive; });
     if (!picked_.empty()) {
       StartPushPull(now, picked_[0]->address, false, out);
     }

@@ -1,10 +1,8 @@
 #include "controlplane/gossip/swim/membership.h"
 
 #include <algorithm>
-#include <cmath>
 #include <utility>
 
-#include "controlplane/gossip/swim/message_size.h"
 #include "controlplane/gossip/swim/pick.h"
 #include "shared/base/check.h"
 
@@ -15,8 +13,6 @@ using gossipwire::Dead;
 using gossipwire::Suspect;
 
 namespace {
-constexpr size_t kCompoundHeader = 2;
-constexpr size_t kCompoundPart = 2;
 constexpr Duration kContestedFor = Duration::Seconds(60);
 }  // namespace
 
@@ -26,7 +22,7 @@ Membership::Membership(Config config, Identity self, uint64_t seed)
       rng_(seed),
       table_(config_.max_members),
       awareness_(config_.awareness_max),
-      sequence_(static_cast<uint32_t>(rng_.Next())) {
+      prober_({config_, self_, rng_, table_, awareness_, stats_, gossiper_, stream_id_}) {
   AURORA_CHECK(!self_.name.empty() && !self_.address.empty() && self_.start_incarnation > 0);
 }
 
@@ -39,22 +35,24 @@ void Membership::Start(Instant now, Outbox& out) {
   own_->incarnation = self_.start_incarnation;
   own_->state = NodeState::kAlive;
   out.persist_incarnation = own_->incarnation;
-  gossip_phase_ = now + Stagger(config_.gossip_interval);
-  next_probe_ = now + Stagger(config_.probe_period);
+  gossiper_.SetPhase(now + Stagger(config_.gossip_interval));
+  prober_.Start(own_, now + Stagger(config_.probe_period));
   next_push_pull_ = now + Stagger(PushPullPeriod());
   if (Aurora()) {
     next_rejoin_ = now + Stagger(config_.lonely_rejoin_interval);
   }
-  Broadcast(now, self_.name, AliveOf(*own_));
+  gossiper_.Broadcast(now, self_.name, AliveOf(*own_));
 }
 
 void Membership::Receive(Instant now, const Address& from, const Message& message, Outbox& out) {
   NoticeStall(now);
   heard_ = now;
   if (const auto* ping = std::get_if<gossipwire::Ping>(&message)) {
-    OnPing(from, *ping, out);
+    prober_.OnPing(from, *ping, out);
   } else if (const auto* ack = std::get_if<gossipwire::Ack>(&message)) {
-    OnAck(now, *ack, out);
+    if (!prober_.OnAck(*ack, out)) {
+      OnCheckAck(now, ack->sequence, out);
+    }
   } else if (const auto* alive = std::get_if<Alive>(&message)) {
     OnAlive(now, from, *alive, out);
   } else if (const auto* suspect = std::get_if<Suspect>(&message)) {
@@ -62,9 +60,9 @@ void Membership::Receive(Instant now, const Address& from, const Message& messag
   } else if (const auto* dead = std::get_if<Dead>(&message)) {
     OnDead(now, from, *dead, out);
   } else if (const auto* indirect = std::get_if<gossipwire::IndirectPing>(&message)) {
-    OnIndirectPing(now, from, *indirect, out);
+    prober_.OnIndirectPing(now, from, *indirect, out);
   } else if (const auto* nack = std::get_if<gossipwire::Nack>(&message)) {
-    OnNack(*nack);
+    prober_.OnNack(*nack);
   } else {
     ++stats_.dropped_invalid;
   }
@@ -72,8 +70,11 @@ void Membership::Receive(Instant now, const Address& from, const Message& messag
 
 void Membership::Tick(Instant now, Outbox& out) {
   NoticeStall(now);
-  TickProbe(now, out);
-  TickRelays(now, out);
+  if (const std::optional<Suspect> suspect = prober_.EndProbeIfDue(now, out)) {
+    OnSuspect(now, self_.address, *suspect, out);
+  }
+  prober_.StartProbeIfDue(now, out);
+  prober_.TickRelays(now, out);
   TickChecks(now, out);
   TickSuspicions(now, out);
   TickExchange(now, out);
@@ -81,16 +82,7 @@ void Membership::Tick(Instant now, Outbox& out) {
 }
 
 Instant Membership::NextDeadline() const {
-  Instant due = std::min({next_gossip_, next_push_pull_, next_rejoin_, suspicion_due_, check_due_});
-  if (probe_.active) {
-    due = std::min(due, probe_.indirect ? probe_.end_at : probe_.timeout_at);
-  } else {
-    due = std::min(due, next_probe_);
-  }
-  if (!relays_.empty()) {
-    due = std::min(due, relays_.front().deadline);
-  }
-  return due;
+  return std::min({gossiper_.due(), prober_.NextDeadline(), next_push_pull_, next_rejoin_, suspicion_due_, check_due_});
 }
 
 void Membership::NoticeStall(Instant now) {
@@ -109,11 +101,7 @@ void Membership::NoteLateness(Instant now, Duration lateness) {
   const Duration by = lateness + config_.stall_threshold;
   ++stats_.stalls;
   awareness_.Add(1);
-  probe_.timeout_at = probe_.timeout_at + by;
-  probe_.end_at = probe_.end_at + by;
-  for (Relay& relay : relays_) {
-    relay.deadline = relay.deadline + by;
-  }
+  prober_.Postpone(by);
   for (AddressCheck& check : checks_) {
     check.deadline = check.deadline + by;
   }
@@ -126,53 +114,18 @@ void Membership::NoteLateness(Instant now, Duration lateness) {
 // --- dissemination ---------------------------------------------------------------------------------------------------
 
 void Membership::TickGossip(Instant now, Outbox& out) {
-  if (now < next_gossip_) {
+  if (now < gossiper_.due()) {
     return;
   }
-  Pick(config_.gossip_nodes, [&](const Record& r) {
+  Pick(table_, rng_, picked_, config_.gossip_nodes, [&](const Record& r) {
     return &r != own_ && (!r.dead_or_left() ||
                           (r.state == NodeState::kDead && now - r.changed <= config_.gossip_to_the_dead));
   });
-  for (const Record* record : picked_) {
-    Datagram datagram;
-    datagram.to = record->address;
-    queue_.Take(config_.datagram_bytes - kCompoundHeader, kCompoundPart, TransmitLimit(), datagram.messages);
-    if (datagram.messages.empty()) {
-      break;
-    }
-    out.datagrams.push_back(std::move(datagram));
-  }
-  next_gossip_ = queue_.empty() ? Instant::Never() : std::max(next_gossip_ + config_.gossip_interval, now);
-  if (leaving_ && !left_told_ && (picked_.empty() || !queue_.Contains(self_.name))) {
+  gossiper_.SendRound(now, picked_, out);
+  if (leaving_ && !left_told_ && (picked_.empty() || !gossiper_.queue().Contains(self_.name))) {
     left_told_ = true;
     Emit(out, Event::Kind::kLeft, *own_);
   }
-}
-
-void Membership::Broadcast(Instant now, std::string_view node, Message message) {
-  queue_.Push(node, std::move(message));
-  if (next_gossip_ == Instant::Never()) {
-    const int64_t interval = config_.gossip_interval.micros();
-    const int64_t into = (now - gossip_phase_).micros() % interval;
-    next_gossip_ = now + Duration::Micros(into < 0 ? -into : interval - into);
-  }
-}
-
-void Membership::Send(const Address& to, Message message, Outbox& out) {
-  Datagram datagram;
-  datagram.to = to;
-  const size_t used = kCompoundHeader + kCompoundPart + MessageSize(message);
-  datagram.messages.push_back(std::move(message));
-  if (used < config_.datagram_bytes && !queue_.empty()) {
-    queue_.Take(config_.datagram_bytes - used, kCompoundPart, TransmitLimit(), datagram.messages);
-  }
-  out.datagrams.push_back(std::move(datagram));
-}
-
-int Membership::TransmitLimit() const {
-  const double n = static_cast<double>(table_.listed());
-  const int limit = config_.retransmit_mult * static_cast<int>(std::ceil(std::log10(n + 1)));
-  return Aurora() ? std::max(config_.min_transmits, limit) : limit;
 }
 
 // --- small helpers ---------------------------------------------------------------------------------------------------
@@ -227,7 +180,7 @@ void Membership::UpdateMeta(Instant now, std::string meta, Outbox& out) {
     return;
   }
   out.persist_incarnation = ++own_->incarnation;
-  Broadcast(now, self_.name, AliveOf(*own_));
+  gossiper_.Broadcast(now, self_.name, AliveOf(*own_));
 }
 
 void Membership::Leave(Instant now, Outbox& out) {
@@ -237,16 +190,16 @@ void Membership::Leave(Instant now, Outbox& out) {
   leaving_ = true;
   own_->state = NodeState::kLeft;
   own_->changed = now;
-  probe_.active = false;
-  next_probe_ = next_push_pull_ = next_rejoin_ = Instant::Never();
+  prober_.Stop();
+  next_push_pull_ = next_rejoin_ = Instant::Never();
   // While two nodes claim our name we send no answer, because others would attribute it to the other node.
   if (Aurora() && contested_ && now - *contested_ < kContestedFor) {
     left_told_ = true;
     Emit(out, Event::Kind::kLeft, *own_);
     return;
   }
-  Broadcast(now, self_.name, Dead{own_->incarnation, self_.name, self_.name});
-  next_gossip_ = now;
+  gossiper_.Broadcast(now, self_.name, Dead{own_->incarnation, self_.name, self_.name});
+  gossiper_.Hurry(now);
   TickGossip(now, out);
 }
 

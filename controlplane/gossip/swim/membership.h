@@ -16,9 +16,11 @@
 #include <string_view>
 #include <vector>
 
+#include "controlplane/gossip/swim/gossiper.h"
+#include "controlplane/gossip/swim/probe.h"
+#include "controlplane/gossip/swim/types.h"
 #include "controlplane/gossip/wire/message.h"
 #include "controlplane/gossip/swim/awareness.h"
-#include "controlplane/gossip/swim/broadcast_queue.h"
 #include "controlplane/gossip/swim/config.h"
 #include "controlplane/gossip/swim/meta.h"
 #include "controlplane/gossip/swim/node_table.h"
@@ -27,26 +29,6 @@
 #include "shared/base/time.h"
 
 namespace aurora::membership {
-
-struct Identity {
-  std::string name;
-  Address address;
-  std::string meta;
-  uint32_t start_incarnation = 1;  // made by StartIncarnation()
-  gossipwire::Versions versions;
-};
-
-// Counters since the start, exported by the driver.
-struct Stats {
-  uint64_t probes = 0;
-  uint64_t probes_failed = 0;
-  uint64_t stalls = 0;
-  uint64_t refutations = 0;
-  // alive messages of an earlier life, or echoes; the sender is told if we hold a stronger suspicion
-  uint64_t stale_alive = 0;
-  uint64_t dropped_invalid = 0;   // empty names, invalid versions or incarnations, user messages
-  uint64_t dropped_full = 0;      // dropped because a bound of Config was reached
-};
 
 class Membership {
  public:
@@ -89,33 +71,13 @@ class Membership {
   size_t LiveCount() const;
   int health() const { return awareness_.score(); }
   const Stats& stats() const { return stats_; }
-  size_t queued() const { return queue_.size(); }
+  size_t queued() const { return gossiper_.queue().size(); }
   // Entries in all lists except the member table. Config bounds their number.
   size_t pending() const {
-    return relays_.size() + checks_.size() + strangers_.size() + streams_.size() + urgent_.size() + suspects_.size();
+    return prober_.pending() + checks_.size() + strangers_.size() + streams_.size() + suspects_.size();
   }
 
  private:
-  struct Probe {
-    bool active = false;
-    bool indirect = false;
-    bool stream_answered = false;
-    std::string target;
-    uint32_t sequence = 0;
-    uint64_t stream_id = 0;
-    int nacks_expected = 0;
-    int nacks = 0;
-    Instant timeout_at;
-    Instant end_at;
-  };
-  // A ping that we sent for another node.
-  struct Relay {
-    uint32_t sequence = 0;
-    uint32_t asked_sequence = 0;
-    Address asker;
-    bool wants_nack = false;
-    Instant deadline;
-  };
   // A known name appeared at a new address, and the old address is pinged until `deadline`. Once `refused` is set, the
   // old address has answered, and the new one is not checked again until `deadline`.
   struct AddressCheck {
@@ -154,18 +116,12 @@ class Membership {
   // membership.cc
   void NoticeStall(Instant now);
   void TickGossip(Instant now, Outbox& out);
-  void Broadcast(Instant now, std::string_view node, Message message);
-  void Send(const Address& to, Message message, Outbox& out);
-  int TransmitLimit() const;
   gossipwire::Alive AliveOf(const Record& record) const;
   Message AccusationOf(const Record& record) const;
   void Emit(Outbox& out, Event::Kind kind, const Record& record, std::string detail = {}) const;
   // For events that a peer can trigger as often as it likes: emits at most one a second of each kind.
   void Notice(Instant now, Event event, Outbox& out);
   Duration Stagger(Duration interval);
-  // Collects up to `count` distinct listed records for which `wanted` holds into picked_.
-  template <class F>
-  void Pick(size_t count, F&& wanted);
 
   // rules.cc
   void OnAlive(Instant now, const Address& from, const gossipwire::Alive& alive, Outbox& out);
@@ -182,19 +138,6 @@ class Membership {
   // True if the incarnation is too far above the known one to be true. This node could hardly ever refute such a value.
   bool Jumps(const Record& record, uint32_t incarnation) const;
   void TickSuspicions(Instant now, Outbox& out);
-
-  // probe.cc
-  void StartProbe(Instant now, Outbox& out);
-  Record* NextTarget(Instant now);
-  void ProbeIndirectly(Instant now, Outbox& out);
-  void EndProbe(Instant now, bool answered, Outbox& out);
-  void NoteTcpOnly(Outbox& out);
-  void TickProbe(Instant now, Outbox& out);
-  void TickRelays(Instant now, Outbox& out);
-  void OnPing(const Address& from, const gossipwire::Ping& ping, Outbox& out);
-  void OnIndirectPing(Instant now, const Address& from, const gossipwire::IndirectPing& ping, Outbox& out);
-  void OnAck(Instant now, const gossipwire::Ack& ack, Outbox& out);
-  void OnNack(const gossipwire::Nack& nack);
 
   // address_check.cc
   void StartCheck(Instant now, const Record& record, const gossipwire::Alive& claim, Outbox& out);
@@ -214,19 +157,15 @@ class Membership {
   Rng rng_;
   NodeTable table_;
   Record* own_ = nullptr;
-  BroadcastQueue queue_;
   Awareness awareness_;
   Stats stats_;
   bool leaving_ = false;
   std::optional<Instant> contested_;  // when another node was last seen under our name
   bool left_told_ = false;
 
-  uint32_t sequence_;
   uint64_t stream_id_ = 0;
-  Probe probe_;
-  int tcp_only_ = 0;  // probes in a row, of any nodes, that only TCP answered
-  std::vector<std::string> urgent_;
-  std::vector<Relay> relays_;          // sorted by deadline
+  Gossiper gossiper_{config_, table_};
+  Prober prober_;
   std::vector<AddressCheck> checks_;
   std::vector<Stranger> strangers_;
   std::vector<PendingStream> streams_;
@@ -237,9 +176,6 @@ class Membership {
 
   Instant started_;
   Instant heard_;  // when any message last arrived
-  Instant gossip_phase_;
-  Instant next_gossip_ = Instant::Never();   // Never while there is no news
-  Instant next_probe_ = Instant::Never();
   Instant next_push_pull_ = Instant::Never();
   Instant next_rejoin_ = Instant::Never();
   Instant suspicion_due_ = Instant::Never();  // at or before the earliest deadline of a suspicion

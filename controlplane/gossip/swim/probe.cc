@@ -1,9 +1,8 @@
-// Membership, the failure detector: direct, indirect and TCP pings, and pings sent for other nodes (SWIM 4.1,
-// Lifeguard's nacks; memberlist probeNode).
+#include "controlplane/gossip/swim/probe.h"
+
 #include <algorithm>
 #include <utility>
 
-#include "controlplane/gossip/swim/membership.h"
 #include "controlplane/gossip/swim/pick.h"
 
 namespace aurora::membership {
@@ -23,25 +22,36 @@ constexpr uint8_t kSpeaksNack = 4;
 constexpr int kTcpOnlyTold = 3;
 }  // namespace
 
-void Membership::TickProbe(Instant now, Outbox& out) {
-  if (probe_.active) {
-    if (!probe_.indirect && now >= probe_.timeout_at) {
-      ProbeIndirectly(now, out);
-    }
-    if (probe_.active && now >= probe_.end_at) {
-      const bool answered = probe_.stream_answered;
-      if (answered) {
-        NoteTcpOnly(out);
-      }
-      EndProbe(now, answered, out);
-    }
+std::optional<Suspect> Prober::EndProbeIfDue(Instant now, Outbox& out) {
+  if (probe_.active && !probe_.indirect && now >= probe_.timeout_at) {
+    ProbeIndirectly(now, out);
   }
+  if (!probe_.active || now < probe_.end_at) {
+    return std::nullopt;
+  }
+  if (!probe_.stream_answered) {
+    return Fail();
+  }
+  NoteTcpOnly(out);
+  Succeed();
+  return std::nullopt;
+}
+
+void Prober::StartProbeIfDue(Instant now, Outbox& out) {
   if (!probe_.active && now >= next_probe_) {
     StartProbe(now, out);
   }
 }
 
-Record* Membership::NextTarget(Instant now) {
+void Prober::Postpone(Duration by) {
+  probe_.timeout_at = probe_.timeout_at + by;
+  probe_.end_at = probe_.end_at + by;
+  for (Relay& relay : relays_) {
+    relay.deadline = relay.deadline + by;
+  }
+}
+
+Record* Prober::NextTarget(Instant now) {
   while (!urgent_.empty()) {
     Record* record = table_.Find(urgent_.front());
     urgent_.erase(urgent_.begin());
@@ -56,7 +66,7 @@ Record* Membership::NextTarget(Instant now) {
       table_.Wrap(now, config_.gossip_to_the_dead, Aurora(), config_.dead_memory, config_.left_memory, rng_, erased);
       table_.TrimGraves(config_.max_graves, erased);
       for (const std::string& name : erased) {
-        queue_.Erase(name);
+        gossiper_.queue().Erase(name);
       }
       record = table_.Next();
     }
@@ -67,7 +77,7 @@ Record* Membership::NextTarget(Instant now) {
   return nullptr;
 }
 
-void Membership::StartProbe(Instant now, Outbox& out) {
+void Prober::StartProbe(Instant now, Outbox& out) {
   const Duration period =
       Aurora() ? awareness_.Scale(config_.probe_period) : std::max(config_.probe_period, config_.probe_window);
   next_probe_ = std::max(next_probe_ + period, now);
@@ -88,23 +98,23 @@ void Membership::StartProbe(Instant now, Outbox& out) {
     out.datagrams.push_back(
         {target->address, {std::move(ping), Suspect{target->incarnation, target->name, self_.name}}});
   } else {
-    Send(target->address, std::move(ping), out);
+    gossiper_.Send(target->address, std::move(ping), out);
   }
 }
 
-void Membership::ProbeIndirectly(Instant now, Outbox& out) {
+void Prober::ProbeIndirectly(Instant now, Outbox& out) {
   (void)now;
   probe_.indirect = true;
   const Record* target = table_.Find(probe_.target);
   if (target == nullptr) {
     return;
   }
-  Pick(config_.indirect_checks,
+  Pick(table_, rng_, picked_, config_.indirect_checks,
        [&](const Record& r) { return &r != own_ && &r != target && r.state == NodeState::kAlive; });
   for (const Record* helper : picked_) {
     const bool nack = helper->versions.protocol_max >= kSpeaksNack;
     probe_.nacks_expected += nack ? 1 : 0;
-    Send(helper->address,
+    gossiper_.Send(helper->address,
          IndirectPing{probe_.sequence, target->address, target->name, nack, self_.address, self_.name}, out);
   }
   if (config_.stream_ping && target->versions.protocol_max >= kSpeaksStreamPing) {
@@ -118,7 +128,7 @@ void Membership::ProbeIndirectly(Instant now, Outbox& out) {
   }
 }
 
-void Membership::NoteTcpOnly(Outbox& out) {
+void Prober::NoteTcpOnly(Outbox& out) {
   Record* target = table_.Find(probe_.target);
   if (target == nullptr) {
     return;
@@ -126,59 +136,62 @@ void Membership::NoteTcpOnly(Outbox& out) {
   ++tcp_only_;
   ++target->tcp_only;
   if (std::max(tcp_only_, target->tcp_only) >= kTcpOnlyTold) {
-    Emit(out, Event::Kind::kOneWayUdp, *target);
+    out.events.push_back(
+        {Event::Kind::kOneWayUdp, target->name, target->address, target->incarnation, target->guest, {}});
   }
 }
 
-void Membership::EndProbe(Instant now, bool answered, Outbox& out) {
+void Prober::Succeed() {
   probe_.active = false;
-  if (answered) {
-    awareness_.Add(-1);
-    return;
-  }
+  awareness_.Add(-1);
+}
+
+std::optional<Suspect> Prober::Fail() {
+  probe_.active = false;
   ++stats_.probes_failed;
   awareness_.Add(probe_.nacks_expected > 0 ? std::max(0, probe_.nacks_expected - probe_.nacks) : 1);
   const Record* target = table_.Find(probe_.target);
   if (target != nullptr && !target->dead_or_left()) {
-    OnSuspect(now, self_.address, Suspect{target->incarnation, target->name, self_.name}, out);
+    return Suspect{target->incarnation, target->name, self_.name};
   }
+  return std::nullopt;
 }
 
 // --- answers ---------------------------------------------------------------------------------------------------------
 
-void Membership::OnPing(const Address& from, const Ping& ping, Outbox& out) {
-  if (!ping.node.empty() && !IsSelf(ping.node)) {
+void Prober::OnPing(const Address& from, const Ping& ping, Outbox& out) {
+  if (!ping.node.empty() && ping.node != self_.name) {
     return;  // the ping was meant for the previous node at this address
   }
   const bool has_source = !ping.source.ip.empty() && ping.source.port != 0;
-  Send(has_source ? ping.source : from, Ack{ping.sequence, {}}, out);
+  gossiper_.Send(has_source ? ping.source : from, Ack{ping.sequence, {}}, out);
 }
 
-void Membership::OnAck(Instant now, const Ack& ack, Outbox& out) {
+bool Prober::OnAck(const Ack& ack, Outbox& out) {
   if (probe_.active && ack.sequence == probe_.sequence) {
     tcp_only_ = 0;
     if (Record* target = table_.Find(probe_.target)) {
       target->tcp_only = 0;
     }
-    EndProbe(now, true, out);
-    return;
+    Succeed();
+    return true;
   }
   auto relay = std::find_if(relays_.begin(), relays_.end(), [&](const Relay& r) { return r.sequence == ack.sequence; });
   if (relay != relays_.end()) {
-    Send(relay->asker, Ack{relay->asked_sequence, {}}, out);
+    gossiper_.Send(relay->asker, Ack{relay->asked_sequence, {}}, out);
     relays_.erase(relay);
-    return;
+    return true;
   }
-  OnCheckAck(now, ack.sequence, out);
+  return false;
 }
 
-void Membership::OnNack(const Nack& nack) {
+void Prober::OnNack(const Nack& nack) {
   if (probe_.active && probe_.indirect && nack.sequence == probe_.sequence && probe_.nacks < probe_.nacks_expected) {
     ++probe_.nacks;
   }
 }
 
-void Membership::OnIndirectPing(Instant now, const Address& from, const IndirectPing& ping, Outbox& out) {
+void Prober::OnIndirectPing(Instant now, const Address& from, const IndirectPing& ping, Outbox& out) {
   if (ping.target.empty() || relays_.size() >= config_.max_relays) {
     ++(ping.target.empty() ? stats_.dropped_invalid : stats_.dropped_full);
     return;
@@ -196,15 +209,15 @@ void Membership::OnIndirectPing(Instant now, const Address& from, const Indirect
   if (target.port == 0) {
     target.port = self_.address.port;
   }
-  Send(target, Ping{relay.sequence, ping.node, self_.address, self_.name}, out);
+  gossiper_.Send(target, Ping{relay.sequence, ping.node, self_.address, self_.name}, out);
 }
 
-void Membership::TickRelays(Instant now, Outbox& out) {
+void Prober::TickRelays(Instant now, Outbox& out) {
   while (!relays_.empty() && relays_.front().deadline <= now) {
     const Relay relay = std::move(relays_.front());
     relays_.erase(relays_.begin());
     if (relay.wants_nack) {
-      Send(relay.asker, Nack{relay.asked_sequence}, out);
+      gossiper_.Send(relay.asker, Nack{relay.asked_sequence}, out);
     }
   }
 }

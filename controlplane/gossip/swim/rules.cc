@@ -109,7 +109,7 @@ void Membership::StoreAlive(Instant now, Record& record, const Alive& alive, Out
     record.state = NodeState::kAlive;
     record.changed = now;
   }
-  Broadcast(now, record.name, alive);
+  gossiper_.Broadcast(now, record.name, alive);
   if (fresh) {
     return;
   }
@@ -183,7 +183,7 @@ void Membership::OnSuspect(Instant now, const Address& from, const Suspect& susp
     }
     if (record->suspicion->Confirm(suspect.from)) {
       suspicion_due_ = std::min(suspicion_due_, record->suspicion->deadline());
-      Broadcast(now, record->name, Suspect{record->incarnation, suspect.node, suspect.from});
+      gossiper_.Broadcast(now, record->name, Suspect{record->incarnation, suspect.node, suspect.from});
     }
     return;
   }
@@ -194,7 +194,7 @@ void Membership::OnSuspect(Instant now, const Address& from, const Suspect& susp
     Refute(now, from, suspect.incarnation, suspect.from, out);
     return;
   }
-  Broadcast(now, record->name, suspect);
+  gossiper_.Broadcast(now, record->name, suspect);
   record->state = NodeState::kSuspect;
   record->changed = now;
   record->incarnation = suspect.incarnation;
@@ -204,9 +204,9 @@ void Membership::OnSuspect(Instant now, const Address& from, const Suspect& susp
   Emit(out, Event::Kind::kSuspect, *record, suspect.from);
   // Ours: probe the suspected member soon, so that the suspicion is confirmed or refuted instead of running out.
   constexpr size_t kUrgentAtMost = 8;
-  if (Aurora() && !IsSelf(suspect.from) && urgent_.size() < kUrgentAtMost && config_.second_opinions > 0 &&
+  if (Aurora() && !IsSelf(suspect.from) && prober_.urgent() < kUrgentAtMost && config_.second_opinions > 0 &&
       rng_.Below(std::max<size_t>(1, table_.listed() - 2)) < config_.second_opinions) {
-    urgent_.push_back(record->name);
+    prober_.ProbeSoon(record->name);
   }
 }
 
@@ -269,7 +269,7 @@ void Membership::OnDead(Instant now, const Address& from, const Dead& dead, Outb
     return;
   }
   EndSuspicion(*record);
-  Broadcast(now, record->name, dead);
+  gossiper_.Broadcast(now, record->name, dead);
   record->incarnation = dead.incarnation;
   record->state = dead.node == dead.from ? NodeState::kLeft : NodeState::kDead;
   record->changed = now;
@@ -292,17 +292,17 @@ void Membership::Refute(Instant now, const Address& from, uint32_t accused, std:
   awareness_.Add(1);
   ++stats_.refutations;
   Emit(out, Event::Kind::kSelfAccused, *own_, std::string(accuser));
-  Broadcast(now, self_.name, AliveOf(*own_));
+  gossiper_.Broadcast(now, self_.name, AliveOf(*own_));
   if (!Aurora()) {
     return;
   }
   // Ours: send the answer to the accuser first. Neither node need choose the other for gossip.
   if (from != self_.address) {
-    Send(from, AliveOf(*own_), out);
+    gossiper_.Send(from, AliveOf(*own_), out);
   }
   const Record* record = table_.Find(accuser);
   if (record != nullptr && record != own_ && record->address != from) {
-    Send(record->address, AliveOf(*own_), out);
+    gossiper_.Send(record->address, AliveOf(*own_), out);
   }
 }
 
@@ -314,9 +314,9 @@ void Membership::Reaccuse(Instant now, Record& record, const Address& subject, O
   }
   record.reaccuse_after = now + config_.reaccuse_interval;
   if (record.dead_or_left()) {
-    Broadcast(now, record.name, AccusationOf(record));
+    gossiper_.Broadcast(now, record.name, AccusationOf(record));
   }
-  Send(subject, AccusationOf(record), out);
+  gossiper_.Send(subject, AccusationOf(record), out);
 }
 
 // Ours: a peer holds a node dead that has since answered with a higher incarnation. Send the peer that answer.
@@ -325,10 +325,10 @@ void Membership::Vindicate(Instant now, Record& record, const Address& from, std
     return;
   }
   record.reaccuse_after = now + config_.gossip_interval;
-  Send(from, AliveOf(record), out);
+  gossiper_.Send(from, AliveOf(record), out);
   const Record* other = table_.Find(accuser);
   if (other != nullptr && other != own_ && other->address != from) {
-    Send(other->address, AliveOf(record), out);
+    gossiper_.Send(other->address, AliveOf(record), out);
   }
 }
 
@@ -347,7 +347,7 @@ void Membership::PassOnStranger(Instant now, std::string_view name, uint32_t inc
   }
   known->incarnation = incarnation;
   known->until = now + config_.gossip_to_the_dead;
-  Broadcast(now, name, std::move(message));
+  gossiper_.Broadcast(now, name, std::move(message));
 }
 
 }  // namespace aurora::membership
