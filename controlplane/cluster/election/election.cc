@@ -4,34 +4,35 @@
 #include <utility>
 
 #include "shared/base/check.h"
+#include "shared/base/status.h"
 
 namespace aurora::election {
 
 Election::Election(Settings settings, Durable durable, uint64_t seed)
-    : settings_(std::move(settings)), rng_(seed), disk_(std::move(durable)), lease_(settings_.timers.promise) {
-  AURORA_CHECK(Validate(settings_.timers).ok());
-  AURORA_CHECK(!settings_.uid.empty());
+    : node_(std::move(settings), std::move(durable), seed) {
+  AURORA_CHECK(Validate(node_.settings.timers).ok());
+  AURORA_CHECK(!node_.settings.uid.empty());
 }
 
 void Election::Start(Instant now, Outbox& out) {
-  role_ = Role::kHoldoff;
-  holdoff_until_ = now + kLargestPromise;
+  node_.role = Role::kHoldoff;
+  node_.holdoff_until = now + kLargestPromise;
   out.gate = Gate{};
   Finish(now, out);
 }
 
 void Election::Receive(Instant now, const Uid& from, const Message& message, Outbox& out) {
-  Peer& peer = peers_[from];
+  Peer& peer = node_.peers[from];
   peer.announced = std::max(peer.announced, message.term);
   // During the holdoff every message is treated as lost.
-  if (from == settings_.uid || peer.rolled_back || role_ == Role::kHoldoff) {
+  if (from == node_.settings.uid || peer.rolled_back || node_.role == Role::kHoldoff) {
     return;
   }
   const Term term = message.term;
   if (const auto* renew = std::get_if<Renew>(&message.body)) {
     OnRenew(now, from, term, *renew, out);
   } else if (const auto* ack = std::get_if<RenewAck>(&message.body)) {
-    OnRenewAck(now, from, term, *ack, out);
+    leadership_.OnRenewAck(now, from, term, *ack, out);
   } else if (const auto* pre_vote = std::get_if<PreVote>(&message.body)) {
     OnPreVote(now, from, *pre_vote, out);
   } else if (const auto* pre_vote_reply = std::get_if<PreVoteReply>(&message.body)) {
@@ -47,7 +48,7 @@ void Election::Receive(Instant now, const Uid& from, const Message& message, Out
   } else if (const auto* push = std::get_if<ConfigPush>(&message.body)) {
     OnConfigPush(now, from, *push, out);
   } else if (const auto* config_ack = std::get_if<ConfigAck>(&message.body)) {
-    OnConfigAck(from, term, *config_ack);
+    leadership_.OnConfigAck(from, term, *config_ack);
   } else {
     OnTermNotice(now, from, term, out);
   }
@@ -55,17 +56,18 @@ void Election::Receive(Instant now, const Uid& from, const Message& message, Out
 }
 
 void Election::Tick(Instant now, Outbox& out) {
-  disk_.Tick(now);
-  if (disk_.ShouldReport(now)) {
-    Emit(out, Event::Kind::kDiskFailed, "a write takes longer than " + std::to_string(kDiskTimeout.millis()) + " ms");
+  node_.disk.Tick(now);
+  if (node_.disk.ShouldReport(now)) {
+    node_.Emit(out, Event::Kind::kDiskFailed,
+               "a write takes longer than " + std::to_string(kDiskTimeout.millis()) + " ms");
   }
-  if (role_ == Role::kHoldoff && now >= holdoff_until_) {
+  if (node_.role == Role::kHoldoff && now >= node_.holdoff_until) {
     // The only voter waits for nobody.
-    const bool alone = Voter() && state().config.VoterCount() == 1;
-    led_at_ = now;
-    ToFollower(alone ? now : now + settings_.timers.suspect + CampaignDelay());
+    const bool alone = node_.Voter() && node_.state().config.VoterCount() == 1;
+    node_.led_at = now;
+    node_.ToFollower(alone ? now : now + node_.settings.timers.suspect + node_.CampaignDelay());
   }
-  switch (role_) {
+  switch (node_.role) {
     case Role::kHoldoff:
       break;
     case Role::kFollower:
@@ -74,162 +76,177 @@ void Election::Tick(Instant now, Outbox& out) {
       TickCampaign(now, out);
       break;
     case Role::kLeader:
-      TickLeader(now, out);
+      leadership_.TickLeader(now, out);
       break;
     case Role::kDraining:
-      if (now >= closing_.end) {
-        EndClose(now, false, out);
-      }
+      leadership_.TickDraining(now, out);
       break;
   }
   Finish(now, out);
 }
 
 Instant Election::NextDeadline() const {
-  const Instant next = disk_.NextDeadline();
-  switch (role_) {
+  const Instant next = node_.disk.NextDeadline();
+  switch (node_.role) {
     case Role::kHoldoff:
-      return std::min(next, holdoff_until_);
+      return std::min(next, node_.holdoff_until);
     case Role::kFollower:
-      return std::min(next, turn_.Due());
+      return std::min(next, node_.turn.Due());
     case Role::kPreCandidate:
     case Role::kCandidate:
-      return std::min({next, campaign_.end(), campaign_.ask_at()});
+      return std::min({next, node_.campaign.end(), node_.campaign.ask_at()});
     case Role::kLeader:
-      return std::min({next, lease_.renewed_at() + settings_.timers.renew,
-                       barrier_passed_ ? Instant::Never() : lease_.barrier()});
     case Role::kDraining:
-      return std::min(next, closing_.end);
+      return std::min(next, leadership_.NextDeadline());
   }
   return next;
 }
 
-void Election::AdoptTerm(Instant now, Term term, Outbox& out) {
-  AURORA_CHECK(term > state().term);
-  if (role_ == Role::kLeader || role_ == Role::kDraining) {
-    CloseGate(now, out);
-    Emit(out, Event::Kind::kStoodDown, "term " + std::to_string(term) + " has begun");
-  }
-  Durable& state = disk_.Change();
-  state.term = term;
-  state.voted_for.clear();
-  leader_.clear();
-  heard_.reset();
-  ToFollower(now + settings_.timers.suspect + CampaignDelay());
-}
-
-void Election::ToFollower(Instant campaign_at) {
-  role_ = Role::kFollower;
-  turn_.Set(campaign_at);
-  campaign_.Clear();
-  lease_.ClearBarrier();
-}
-
-void Election::Send(const Uid& to, decltype(Message::body) body, Outbox& out) {
-  out.messages.push_back({to, Message{disk_.durable().term, std::move(body)}});
-}
-
-void Election::Emit(Outbox& out, Event::Kind kind, std::string detail) const {
-  out.events.push_back({kind, state().term, std::move(detail)});
-}
-
-Rank Election::OwnRank() const {
-  constexpr uint32_t kLeavingPenalty = 1'000'000;
-  const Slot* slot = state().config.Find(settings_.uid);
-  const std::string leaders = leader_ == settings_.uid ? "" : ZoneOf(leader_);
-  return {.priority = settings_.priority,
-          .penalty = penalty_ + (slot != nullptr && slot->leaving ? kLeavingPenalty : 0),
-          .preferred_zone = !leaders.empty() && !settings_.zone.empty() && settings_.zone != leaders,
-          .uid = settings_.uid};
-}
-
-std::string Election::ZoneOf(const Uid& uid) const {
-  const auto peer = peers_.find(uid);
-  return uid == settings_.uid ? settings_.zone : peer == peers_.end() ? std::string() : peer->second.zone;
-}
-
-// The best successor suspects the leader first: the delay is the node's place times a slot, plus jitter.
-Duration Election::CampaignDelay() {
-  const int64_t place = turn_.Place(state().config, settings_.uid, leader_);
-  const auto jitter = static_cast<int64_t>(rng_.Below(static_cast<uint64_t>(settings_.timers.jitter.micros()) + 1));
-  return settings_.timers.rank_slot * place + Duration::Micros(jitter);
-}
-
-std::vector<Uid> Election::Everyone() const {
-  std::vector<Uid> all;
-  for (const auto& [uid, peer] : peers_) {
-    if (uid != settings_.uid && (peer.member || state().config.Votes(uid))) {
-      all.push_back(uid);
-    }
-  }
-  return all;
-}
-
-bool Election::CanLead(Instant now) const {
-  return settings_.kind == Kind::kNode && data_plane_ == DataPlane::kReady && DiskOk(now) && !stopping_since_;
-}
-
 void Election::SetMembers(Instant now, const std::vector<Member>& members, Outbox& out) {
-  for (auto& [uid, peer] : peers_) {
+  for (auto& [uid, peer] : node_.peers) {
     peer.member = false;
   }
   for (const Member& member : members) {
-    if (member.uid != settings_.uid) {
-      Peer& peer = peers_[member.uid];
+    if (member.uid != node_.settings.uid) {
+      Peer& peer = node_.peers[member.uid];
       peer.member = true;
       peer.node_id = member.node_id;
       peer.region = member.region;
       peer.zone = member.zone;
     }
   }
-  std::erase_if(peers_, [&](const auto& entry) {
+  std::erase_if(node_.peers, [&](const auto& entry) {
     const auto& [uid, peer] = entry;
-    const bool gone = !peer.member && !peer.rolled_back && !state().config.Votes(uid);
+    const bool gone = !peer.member && !peer.rolled_back && !node_.state().config.Votes(uid);
     if (gone) {
-      lease_.Revoke(uid);
+      node_.lease.Revoke(uid);
     }
     return gone;
   });
-  for (const Uid& uid : state().config.Voters()) {
-    peers_[uid];
+  for (const Uid& uid : node_.state().config.Voters()) {
+    node_.peers[uid];
   }
   Finish(now, out);
 }
 
 void Election::OnPeerTerm(Instant now, const Uid& uid, Term term, Outbox& out) {
-  Peer& peer = peers_[uid];
+  Peer& peer = node_.peers[uid];
   if (term < peer.announced && !std::exchange(peer.rolled_back, true)) {
-    lease_.Revoke(uid);
+    node_.lease.Revoke(uid);
     peer.acked_at.reset();
-    Emit(out, Event::Kind::kRolledBack, uid);
+    node_.Emit(out, Event::Kind::kRolledBack, uid);
   }
   peer.announced = std::max(peer.announced, term);
   Finish(now, out);
 }
 
 Uid Election::Leader(Instant now) const {
-  if (role_ == Role::kLeader) {
-    return settings_.uid;
+  if (node_.role == Role::kLeader) {
+    return node_.settings.uid;
   }
-  return heard_ && now - *heard_ < settings_.timers.suspect ? leader_ : Uid();
+  return node_.heard && now - *node_.heard < node_.settings.timers.suspect ? node_.leader : Uid();
 }
 
 std::string Election::Warning(Instant now) const {
-  const Config& config = state().config;
+  const Config& config = node_.state().config;
   const size_t voters = config.VoterCount();
   if (config.slots.empty()) {
     return "no voters are known yet";
   }
-  if (role_ != Role::kHoldoff && Voter() && Leader(now).empty() && now - led_at_ > kTransferTimeout) {
+  if (node_.role != Role::kHoldoff && node_.Voter() && Leader(now).empty() && now - node_.led_at > kTransferTimeout) {
     return "no quorum of voters is reachable; if it is lost permanently: aurora-ctl voters unsafe-recover";
   }
-  if (voters == 1 && !Everyone().empty()) {
+  if (voters == 1 && !node_.Everyone().empty()) {
     return "no automatic failover with two nodes: add a third or a witness";
   }
   if (voters % 2 == 0) {
     return "the voters are being changed";
   }
   return {};
+}
+
+void Election::BeginStop(Instant now) {
+  node_.stopping_since = node_.stopping_since.value_or(now);
+  if (node_.role == Role::kPreCandidate || node_.role == Role::kCandidate) {
+    GiveUp(now);
+  }
+}
+
+bool Election::MayStop(Instant now) const {
+  if (node_.role == Role::kLeader || node_.role == Role::kDraining) {
+    return node_.role == Role::kLeader && !voters_.SuccessorExists(now);
+  }
+  if (!Leader(now).empty()) {
+    return !node_.vote_needed;
+  }
+  const bool others_vote = node_.Voter() && node_.state().config.VoterCount() > 1;
+  return !others_vote || now - std::max(node_.led_at, node_.stopping_since.value_or(now)) >= kElectionWait;
+}
+
+void Election::OnGateClosed(Instant now, uint64_t close, Outbox& out) {
+  leadership_.OnClosed(now, close, out);
+  Finish(now, out);
+}
+
+void Election::SetDataPlane(Instant now, DataPlane data_plane, Outbox& out) {
+  if (std::exchange(node_.data_plane, data_plane) == data_plane) {
+    return;
+  }
+  if (data_plane == DataPlane::kReady) {
+    if (node_.role == Role::kFollower && !node_.heard) {
+      const bool alone = node_.Voter() && node_.state().config.VoterCount() == 1;
+      node_.turn.SetNoLaterThan(alone ? now : now + node_.CampaignDelay());
+    }
+  } else if (node_.role == Role::kLeader) {
+    // A frozen data plane cannot acknowledge a close, and it may continue later. So nothing is released.
+    if (data_plane != DataPlane::kFrozen && leadership_.MayRelease(now)) {
+      leadership_.BeginClose(now, leadership_.BestTarget(now), out);
+    } else {
+      leadership_.StandDown(now, "the data plane cannot serve", out);
+    }
+  } else if (node_.role == Role::kPreCandidate || node_.role == Role::kCandidate) {
+    GiveUp(now);
+  }
+  Finish(now, out);
+}
+
+absl::Status Election::UnsafeRecover(Instant now, Outbox& out) {
+  if (node_.role == Role::kLeader || node_.role == Role::kDraining) {
+    return FailedPrecondition("this node is the leader: no recovery is needed");
+  }
+  if (node_.role == Role::kHoldoff) {
+    return Unavailable("this node has just started; try again in a moment");
+  }
+  if (node_.settings.kind != Kind::kNode) {
+    return FailedPrecondition("a witness cannot serve: run this on a node");
+  }
+  node_.AdoptTerm(now, node_.campaign.NextTerm(node_.state().term), out);
+  node_.disk.Change().config = {.id = {node_.state().term, node_.state().config.id.version + 1},
+                           .slots = {{.node_id = node_.settings.node_id, .uid = node_.settings.uid}}};
+  // By the end of this time, every lease that another node may still hold has run out.
+  node_.turn.Set(now);
+  node_.turn.Defer(now + kLargestPromise * 11 / 10);
+  node_.Emit(out, Event::Kind::kConfig, "unsafe-recover");
+  Finish(now, out);
+  return absl::OkStatus();
+}
+
+absl::Status Election::Transfer(Instant now, std::string_view node_id, Outbox& out) {
+  AURORA_RETURN_IF_ERROR(leadership_.BeginTransfer(now, node_id, out));
+  Finish(now, out);
+  return absl::OkStatus();
+}
+
+absl::Status Election::AddVoters(Instant now, std::string_view a, std::string_view b, Outbox& out) {
+  AURORA_RETURN_IF_ERROR(voters_.Add(now, a, b, out));
+  Finish(now, out);
+  return absl::OkStatus();
+}
+
+absl::Status Election::RemoveVoters(Instant now, std::string_view a, std::string_view b, Outbox& out) {
+  AURORA_RETURN_IF_ERROR(voters_.Remove(now, a, b, out));
+  Finish(now, out);
+  return absl::OkStatus();
 }
 
 }  // namespace aurora::election

@@ -9,7 +9,9 @@
 // any message names it; once a term's gate is closed, that term sends no Renew and opens no gate.
 //
 // The parts: Disk (what must be durable before a message leaves), Lease (promises, and until when we may serve),
-// Campaign (votes asked for and got), Turn (when we may campaign), Peers (what we know of the others).
+// Campaign (votes asked for and got), Turn (when we may campaign), Peers (what we know of the others). NodeState
+// holds them. On top of it, VoterChanges decides who votes and Leadership plays the leader. Election itself plays the
+// voter and the candidate.
 #pragma once
 
 #include <cstdint>
@@ -19,32 +21,17 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "controlplane/cluster/election/campaign.h"
-#include "controlplane/cluster/election/disk.h"
 #include "controlplane/cluster/election/gate.h"
-#include "controlplane/cluster/election/lease.h"
+#include "controlplane/cluster/election/leadership.h"
 #include "controlplane/cluster/election/messages.h"
+#include "controlplane/cluster/election/node_state.h"
 #include "controlplane/cluster/election/outbox.h"
-#include "controlplane/cluster/election/peers.h"
 #include "controlplane/cluster/election/timers.h"
-#include "controlplane/cluster/election/turn.h"
 #include "controlplane/cluster/election/types.h"
-#include "shared/base/rng.h"
+#include "controlplane/cluster/election/voter_changes.h"
 #include "shared/base/time.h"
 
 namespace aurora::election {
-
-struct Settings {
-  Uid uid;
-  std::string node_id;
-  std::string region = {};    // empty: unknown, as in Member
-  std::string zone = {};
-  Kind kind = Kind::kNode;
-  int32_t priority = 0;
-  bool grow = true;           // from one voter to three, once two more members have been up long enough
-  Timers timers = LanTimers();
-  Duration voter_timeout = Duration::Seconds(300);  // a voter that is silent for so long loses its vote to a member
-};
 
 // A member of the cluster, as the roster knows it. Each node id appears once, with its newest uid.
 struct Member {
@@ -78,7 +65,7 @@ class Election {
   void OnPeerTerm(Instant now, const Uid& uid, Term term, Outbox& out);
   void SetDataPlane(Instant now, DataPlane state, Outbox& out);
   // Lifeguard's score and loop lag. A higher penalty lets others go first; it excludes nobody.
-  void SetPenalty(uint32_t penalty) { penalty_ = penalty; }
+  void SetPenalty(uint32_t penalty) { node_.penalty = penalty; }
   void OnGateClosed(Instant now, uint64_t close, Outbox& out);
 
   // This node is shutting down. It campaigns no more, and asks the leader to do without its vote.
@@ -96,43 +83,30 @@ class Election {
   // elsewhere, it keeps its own leader.
   absl::Status UnsafeRecover(Instant now, Outbox& out);
 
-  Role role() const { return role_; }
-  Term term() const { return state().term; }
+  Role role() const { return node_.role; }
+  Term term() const { return node_.state().term; }
   // The term that a Hello may name.
-  Term durable_term() const { return disk_.durable().term; }
-  const Config& config() const { return state().config; }
-  const Settings& settings() const { return settings_; }
+  Term durable_term() const { return node_.disk.durable().term; }
+  const Config& config() const { return node_.state().config; }
+  const Settings& settings() const { return node_.settings; }
   // The leader this node has heard from recently; empty: none.
   Uid Leader(Instant now) const;
   // Applies the rule of the gate to the same word.
-  bool Active(Instant now) const { return role_ == Role::kLeader && Admits(now, lease_.word()); }
-  Instant deadline() const { return lease_.word(); }
-  Instant barrier() const { return lease_.barrier(); }
-  const Promise& promise() const { return lease_.promise(); }
-  bool DiskOk(Instant now) const { return disk_.Ok(now); }
+  bool Active(Instant now) const { return node_.Active(now); }
+  Instant deadline() const { return node_.lease.word(); }
+  Instant barrier() const { return node_.lease.barrier(); }
+  const Promise& promise() const { return node_.lease.promise(); }
+  bool DiskOk(Instant now) const { return node_.disk.Ok(now); }
   // Whether this voter could take over from us now. False unless we lead.
   bool Able(Instant now, const Uid& uid) const {
-    return role_ == Role::kLeader && (uid == settings_.uid ? CanLead(now) : GoodTarget(now, uid));
+    return node_.role == Role::kLeader &&
+           (uid == node_.settings.uid ? node_.CanLead(now) : leadership_.GoodTarget(now, uid));
   }
   // One line for the status: why a takeover would fail. Empty: it would not.
   std::string Warning(Instant now) const;
 
  private:
   friend struct Meddler;  // the simulator's mutants
-
-  // election.cc
-  void AdoptTerm(Instant now, Term term, Outbox& out);
-  void ToFollower(Instant campaign_at);
-  void Send(const Uid& to, decltype(Message::body) body, Outbox& out);
-  void Emit(Outbox& out, Event::Kind kind, std::string detail = {}) const;
-  bool Voter() const { return state().config.Votes(settings_.uid); }
-  Rank OwnRank() const;
-  Duration CampaignDelay();
-  // The zone of a voter or member, this node included; empty: unknown.
-  std::string ZoneOf(const Uid& uid) const;
-  // All voters and members except this node.
-  std::vector<Uid> Everyone() const;
-  bool CanLead(Instant now) const;
 
   // durable.cc
   void Finish(Instant now, Outbox& out);
@@ -160,90 +134,9 @@ class Election {
   void OnTransferNow(Instant now, const Uid& from, Term term, const TransferNow& transfer);
   void GiveUp(Instant now);
 
-  // lead.cc
-  void BecomeLeader(Instant now, Outbox& out);
-  void TickLeader(Instant now, Outbox& out);
-  void SendRenews(Instant now, Outbox& out);
-  void OnRenewAck(Instant now, const Uid& from, Term term, const RenewAck& ack, Outbox& out);
-  Instant LeaseUntil() const { return lease_.Until(state().config, settings_.uid); }
-  void UpdateGate(Instant now, Outbox& out);
-  // Sets the word to 0. Our own promise keeps covering the requests that were admitted under it.
-  void CloseGate(Instant now, Outbox& out);
-  void StandDown(Instant now, std::string why, Outbox& out);
-  std::vector<Uid> Successors(Instant now) const;
-
-  // release.cc
-  void BeginClose(Instant now, Uid target, Outbox& out);
-  void EndClose(Instant now, bool released, Outbox& out);
-  bool MayRelease(Instant now) const { return role_ == Role::kLeader && now >= lease_.barrier(); }
-  absl::Status HandOver(Instant now, std::string_view node_id, Outbox& out);
-  bool GoodTarget(Instant now, const Uid& uid) const;
-  Uid BestTarget(Instant now) const;
-
-  // change_voters.cc
-  absl::Status MayChange(Instant now) const;
-  bool Fresh(Instant now, const Uid& uid) const;
-  bool ConfigOnQuorum() const;
-  void Propose(Instant now, Config next, Outbox& out);
-  void PushConfig(Outbox& out);
-  void OnConfigAck(const Uid& from, Term term, const ConfigAck& ack);
-  void TickVoters(Instant now, Outbox& out);
-  bool FinishBusiness(Instant now, Outbox& out);
-  bool ReplaceSuperseded(Instant now, Outbox& out);
-  void Grow(Instant now, Outbox& out);
-  std::vector<const Peer*> Steady(Instant now) const;
-  bool SpreadVoters(Instant now, Outbox& out);
-
-  // move_votes.cc
-  bool Answers(Instant now, const Uid& uid) const;
-  bool Stays(Instant now, const Uid& uid) const;
-  bool QuorumStays(Instant now) const;
-  bool SuccessorExists(Instant now) const;
-  bool VoteNeeded(Instant now, const Uid& uid) const;
-  bool StopAwaitsChange(Instant now) const;
-  Duration ChangePace(Instant now) const { return StopAwaitsChange(now) ? kConfigHurried : kConfigStable; }
-  bool Abandoned(Instant now, const Slot& slot) const;
-  const Peer* SpareFor(Instant now, const Slot& slot) const;
-  void Vacate(Instant now, size_t slot, const Peer* spare, Outbox& out);
-  bool MoveAbandonedVote(Instant now, Outbox& out);
-  bool ShrinkForStop(Instant now, Outbox& out);
-
-  // The state on which this node acts: term, vote, config.
-  const Durable& state() const { return disk_.wanted(); }
-
-  const Settings settings_;
-  Rng rng_;
-
-  Disk disk_;
-  Lease lease_;
-  Campaign campaign_;
-  Turn turn_;
-  Peers peers_;
-
-  Role role_ = Role::kHoldoff;
-  Instant holdoff_until_ = Instant::Never();
-  DataPlane data_plane_ = DataPlane::kGone;
-  uint32_t penalty_ = 0;
-  std::optional<Instant> stopping_since_;
-  bool vote_needed_ = true;                // by the last Renew
-
-  Uid leader_;                             // of this term, once known; only its Renews count
-  std::optional<Instant> heard_;           // when its last Renew arrived; empty: it no longer serves
-  Instant led_at_;                         // when any node last led, as far as we know
-
-  // While this node leads.
-  bool was_active_ = false;                // what the last event said
-  bool barrier_passed_ = false;            // at the last Tick
-  Instant config_taken_at_;
-  Instant handover_after_;                 // a leader that leaves the voters tries to hand over from then on
-
-  // While this node drains.
-  struct Closing {
-    uint64_t number = 0;                   // of the last close
-    Instant end;
-    Uid target;                            // the next leader; empty: any voter
-  };
-  Closing closing_;
+  NodeState node_;
+  VoterChanges voters_{node_};
+  Leadership leadership_{node_, voters_};
 };
 
 }  // namespace aurora::election

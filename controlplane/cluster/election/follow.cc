@@ -6,85 +6,89 @@
 namespace aurora::election {
 
 void Election::OnRenew(Instant now, const Uid& from, Term term, const Renew& renew, Outbox& out) {
-  if (term < state().term) {
-    if (disk_.durable().term > term) {
-      Send(from, TermNotice{}, out);
+  if (term < node_.state().term) {
+    if (node_.disk.durable().term > term) {
+      node_.Send(from, TermNotice{}, out);
     }
     return;
   }
-  if (term > state().term) {
-    AdoptTerm(now, term, out);
+  if (term > node_.state().term) {
+    node_.AdoptTerm(now, term, out);
   }
-  if (lease_.Ended(term)) {
+  if (node_.lease.Ended(term)) {
     return;  // this Renew was sent before its term ended
   }
-  if (role_ == Role::kLeader || role_ == Role::kDraining || (!leader_.empty() && leader_ != from)) {
-    Emit(out, Event::Kind::kTwoLeaders, from);
+  if (node_.role == Role::kLeader || node_.role == Role::kDraining || (!node_.leader.empty() && node_.leader != from)) {
+    node_.Emit(out, Event::Kind::kTwoLeaders, from);
     return;
   }
-  if (leader_.empty()) {
-    leader_ = from;
-    Emit(out, Event::Kind::kLeader, from);
+  if (node_.leader.empty()) {
+    node_.leader = from;
+    node_.Emit(out, Event::Kind::kLeader, from);
   }
-  vote_needed_ = renew.vote_needed;
-  turn_.SetOrder(renew.order);
-  turn_.SupportNobody();
-  ToFollower(now + settings_.timers.suspect + CampaignDelay());
-  heard_ = now;
-  led_at_ = now;
-  lease_.MakePromise(now + settings_.timers.promise, term);
+  node_.vote_needed = renew.vote_needed;
+  node_.turn.SetOrder(renew.order);
+  node_.turn.SupportNobody();
+  node_.ToFollower(now + node_.settings.timers.suspect + node_.CampaignDelay());
+  node_.heard = now;
+  node_.led_at = now;
+  node_.lease.MakePromise(now + node_.settings.timers.promise, term);
   // The ack names the term, so the term must be on disk. Renewing itself writes nothing.
-  disk_.DropAck();
+  node_.disk.DropAck();
   Waiting ack{.step = Step::kAck, .term = term, .to = from, .since = now, .renew_sent_at = renew.sent_at, .config = {}};
-  disk_.Await(std::move(ack), disk_.durable().term == term);
+  node_.disk.Await(std::move(ack), node_.disk.durable().term == term);
 }
 
 void Election::OnRelease(Instant now, const Uid& from, Term term, const LeaseRelease& release) {
-  lease_.Release(term);
-  lease_.End(term);
-  if (role_ != Role::kFollower || term != state().term || leader_ != from) {
+  node_.lease.Release(term);
+  node_.lease.End(term);
+  if (node_.role != Role::kFollower || term != node_.state().term || node_.leader != from) {
     return;
   }
   // The named successor campaigns first. The others follow by rank.
-  heard_.reset();
+  node_.heard.reset();
   const Duration head_start =
-      release.target.empty() || release.target == settings_.uid ? Duration() : settings_.timers.defer;
-  turn_.Set(now + head_start + CampaignDelay());
+      release.target.empty() || release.target == node_.settings.uid ? Duration() : node_.settings.timers.defer;
+  node_.turn.Set(now + head_start + node_.CampaignDelay());
 }
 
 // A newer config may come from the leader, or from a voter that we asked for a vote. The sender's term does not matter.
 // Accepting a config also raises our term. Otherwise we could win the same term again with the new voters.
 void Election::OnConfigPush(Instant now, const Uid& from, const ConfigPush& push, Outbox& out) {
-  if (push.config.id < state().config.id || role_ == Role::kLeader || role_ == Role::kDraining ||
+  if (push.config.id < node_.state().config.id || node_.role == Role::kLeader || node_.role == Role::kDraining ||
       push.config.slots.size() > kSlotsMax) {
     return;
   }
-  if (push.config.id > state().config.id) {
-    if (push.config.id.term > state().term) {
-      AdoptTerm(now, push.config.id.term, out);
+  if (push.config.id > node_.state().config.id) {
+    if (push.config.id.term > node_.state().term) {
+      node_.AdoptTerm(now, push.config.id.term, out);
     }
-    if (role_ != Role::kFollower) {
+    if (node_.role != Role::kFollower) {
       GiveUp(now);  // the old config's voters gave its votes
     }
-    disk_.Change().config = push.config;
-    for (const Uid& uid : state().config.Voters()) {
-      peers_[uid];
+    node_.disk.Change().config = push.config;
+    for (const Uid& uid : node_.state().config.Voters()) {
+      node_.peers[uid];
     }
-    Emit(out, Event::Kind::kConfig);
+    node_.Emit(out, Event::Kind::kConfig);
   }
-  disk_.Await(
-      {.step = Step::kConfigAck, .term = state().term, .to = from, .since = now, .renew_sent_at = {}, .config = {}});
+  node_.disk.Await({.step = Step::kConfigAck,
+                    .term = node_.state().term,
+                    .to = from,
+                    .since = now,
+                    .renew_sent_at = {},
+                    .config = {}});
 }
 
 // Only a voter may raise our term. From other nodes we remember the term for our next campaign.
 void Election::OnTermNotice(Instant now, const Uid& from, Term term, Outbox& out) {
-  if (term <= state().term) {
+  if (term <= node_.state().term) {
     return;
   }
-  if (state().config.Votes(from)) {
-    AdoptTerm(now, term, out);
+  if (node_.state().config.Votes(from)) {
+    node_.AdoptTerm(now, term, out);
   } else {
-    campaign_.HeardOf(term);
+    node_.campaign.HeardOf(term);
   }
 }
 

@@ -2,46 +2,44 @@
 #include <algorithm>
 #include <utility>
 
-#include "controlplane/cluster/election/election.h"
+#include "controlplane/cluster/election/leadership.h"
 
 namespace aurora::election {
 
-void Election::BecomeLeader(Instant now, Outbox& out) {
-  role_ = Role::kLeader;
-  leader_ = settings_.uid;
-  lease_.BeginTerm(now);
+void Leadership::BecomeLeader(Instant now, Outbox& out) {
+  node_.role = Role::kLeader;
+  node_.leader = node_.settings.uid;
+  node_.lease.BeginTerm(now);
   was_active_ = false;
   barrier_passed_ = false;
   handover_after_ = now;
-  for (auto& [uid, peer] : peers_) {
+  for (auto& [uid, peer] : node_.peers) {
     peer.BeginTerm();
   }
-  // The config gets our term. Later changes must start from a config of this term.
-  disk_.Change().config.id = {state().term, state().config.id.version + 1};
-  config_taken_at_ = now;
-  Emit(out, Event::Kind::kElected);
+  voters_.StampConfig(now);
+  node_.Emit(out, Event::Kind::kElected);
   SendRenews(now, out);
   UpdateGate(now, out);
 }
 
-void Election::SendRenews(Instant now, Outbox& out) {
-  lease_.Renewed(now);
-  led_at_ = now;
-  Renew renew{.sent_at = now, .active = Active(now), .order = Successors(now)};
-  for (const Uid& uid : Everyone()) {
-    renew.vote_needed = VoteNeeded(now, uid);
-    peers_[uid].dismissed |= !renew.vote_needed;
-    Send(uid, renew, out);
+void Leadership::SendRenews(Instant now, Outbox& out) {
+  node_.lease.Renewed(now);
+  node_.led_at = now;
+  Renew renew{.sent_at = now, .active = node_.Active(now), .order = Successors(now)};
+  for (const Uid& uid : node_.Everyone()) {
+    renew.vote_needed = voters_.VoteNeeded(now, uid);
+    node_.peers[uid].dismissed |= !renew.vote_needed;
+    node_.Send(uid, renew, out);
   }
 }
 
 // The voters that could take over, best first.
-std::vector<Uid> Election::Successors(Instant now) const {
+std::vector<Uid> Leadership::Successors(Instant now) const {
   std::vector<const Peer*> able;
-  for (const Uid& uid : state().config.Voters()) {
-    const auto it = peers_.find(uid);
-    if (uid != settings_.uid && it != peers_.end() && it->second.can_lead &&
-        it->second.AckedWithin(now, settings_.timers.suspect)) {
+  for (const Uid& uid : node_.state().config.Voters()) {
+    const auto it = node_.peers.find(uid);
+    if (uid != node_.settings.uid && it != node_.peers.end() && it->second.can_lead &&
+        it->second.AckedWithin(now, node_.settings.timers.suspect)) {
       able.push_back(&it->second);
     }
   }
@@ -53,14 +51,14 @@ std::vector<Uid> Election::Successors(Instant now) const {
   return uids;
 }
 
-void Election::OnRenewAck(Instant now, const Uid& from, Term term, const RenewAck& ack, Outbox& out) {
-  if (role_ != Role::kLeader || term != state().term || ack.sent_at > lease_.renewed_at() ||
-      ack.sent_at < lease_.elected_at()) {
+void Leadership::OnRenewAck(Instant now, const Uid& from, Term term, const RenewAck& ack, Outbox& out) {
+  if (node_.role != Role::kLeader || term != node_.state().term || ack.sent_at > node_.lease.renewed_at() ||
+      ack.sent_at < node_.lease.elected_at()) {
     return;
   }
-  lease_.Grant(from, ack.sent_at, ack.promise);
-  Peer& peer = peers_[from];
-  if (!peer.alive_since || !peer.AckedWithin(now, settings_.timers.suspect)) {
+  node_.lease.Grant(from, ack.sent_at, ack.promise);
+  Peer& peer = node_.peers[from];
+  if (!peer.alive_since || !peer.AckedWithin(now, node_.settings.timers.suspect)) {
     peer.alive_since = now;
   }
   peer.acked_at = now;
@@ -73,58 +71,89 @@ void Election::OnRenewAck(Instant now, const Uid& from, Term term, const RenewAc
   peer.dismissed &= ack.stopping;
   peer.rank = ack.rank;
   peer.rank.uid = from;
-  if (ack.config < disk_.durable().config.id && disk_.ConfigIsDurable()) {
-    Send(from, ConfigPush{disk_.durable().config}, out);
+  if (ack.config < node_.disk.durable().config.id && node_.disk.ConfigIsDurable()) {
+    node_.Send(from, ConfigPush{node_.disk.durable().config}, out);
   }
   UpdateGate(now, out);
   TickVoters(now, out);
 }
 
-void Election::UpdateGate(Instant now, Outbox& out) {
-  if (role_ != Role::kLeader || now < lease_.barrier() || data_plane_ != DataPlane::kReady) {
+void Leadership::UpdateGate(Instant now, Outbox& out) {
+  if (node_.role != Role::kLeader || now < node_.lease.barrier() || node_.data_plane != DataPlane::kReady) {
     return;
   }
-  if (lease_.Extend(now, LeaseUntil())) {
-    out.gate = Gate{lease_.word(), state().term};
+  if (node_.lease.Extend(now, node_.LeaseUntil())) {
+    out.gate = Gate{node_.lease.word(), node_.state().term};
   }
-  const bool active = Active(now);
+  const bool active = node_.Active(now);
   if (active != was_active_) {
     was_active_ = active;
-    Emit(out, active ? Event::Kind::kActive : Event::Kind::kLapsed);
+    node_.Emit(out, active ? Event::Kind::kActive : Event::Kind::kLapsed);
   }
 }
 
-void Election::CloseGate(Instant now, Outbox& out) {
-  lease_.Close(now, state().term);
-  was_active_ = false;
-  out.gate = Gate{};
-}
-
-void Election::TickLeader(Instant now, Outbox& out) {
-  barrier_passed_ = now >= lease_.barrier();
-  const Duration lease = LeaseOf(settings_.timers.promise);
+void Leadership::TickLeader(Instant now, Outbox& out) {
+  barrier_passed_ = now >= node_.lease.barrier();
+  const Duration lease = LeaseOf(node_.settings.timers.promise);
   // Two leases have passed without a quorum. This is checked before the next Renew, which counts as our own ack.
-  if (now > std::max(LeaseUntil(), lease_.elected_at() + lease) + lease) {
+  if (now > std::max(node_.LeaseUntil(), node_.lease.elected_at() + lease) + lease) {
     StandDown(now, "no quorum of voters is reachable", out);
     return;
   }
   TickVoters(now, out);
-  if (role_ != Role::kLeader) {
+  if (node_.role != Role::kLeader) {
     return;  // we have begun to hand over, so this term sends no more Renews
   }
-  if (now - lease_.renewed_at() >= settings_.timers.renew) {
+  if (now - node_.lease.renewed_at() >= node_.settings.timers.renew) {
     SendRenews(now, out);
   }
   UpdateGate(now, out);
 }
 
 // Nothing is released. The promises to us run out.
-void Election::StandDown(Instant now, std::string why, Outbox& out) {
-  CloseGate(now, out);
-  Emit(out, Event::Kind::kStoodDown, std::move(why));
-  heard_.reset();
-  lease_.End(state().term);
-  ToFollower(now + settings_.timers.suspect + CampaignDelay());
+void Leadership::StandDown(Instant now, std::string why, Outbox& out) {
+  node_.CloseGate(now, out);
+  node_.Emit(out, Event::Kind::kStoodDown, std::move(why));
+  node_.heard.reset();
+  node_.lease.End(node_.state().term);
+  node_.ToFollower(now + node_.settings.timers.suspect + node_.CampaignDelay());
+}
+
+void Leadership::TickVoters(Instant now, Outbox& out) {
+  if (node_.role != Role::kLeader || now < node_.lease.barrier()) {
+    return;
+  }
+  const Slot* own = node_.state().config.Find(node_.settings.uid);
+  if (own != nullptr && (own->leaving || node_.stopping_since) && now >= handover_after_ && voters_.ConfigOnQuorum()) {
+    if (Uid target = BestTarget(now); !target.empty()) {
+      handover_after_ = now + kTransferTimeout * 2;
+      BeginClose(now, std::move(target), out);
+      return;
+    }
+  }
+  voters_.Advance(now, out);
+}
+
+// Sends the config that is on our own disk, never a newer one.
+void Leadership::PushConfig(Outbox& out) {
+  for (const Uid& uid : node_.Everyone()) {
+    node_.Send(uid, ConfigPush{node_.disk.durable().config}, out);
+  }
+}
+
+void Leadership::OnConfigAck(const Uid& from, Term term, const ConfigAck& ack) {
+  if (node_.role == Role::kLeader && term == node_.state().term) {
+    Peer& peer = node_.peers[from];
+    peer.config = std::max(peer.config, ack.config);
+  }
+}
+
+Instant Leadership::NextDeadline() const {
+  if (node_.role == Role::kDraining) {
+    return closing_.end;
+  }
+  return std::min(node_.lease.renewed_at() + node_.settings.timers.renew,
+                  barrier_passed_ ? Instant::Never() : node_.lease.barrier());
 }
 
 }  // namespace aurora::election

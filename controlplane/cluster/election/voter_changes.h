@@ -1,0 +1,57 @@
+// VoterChanges: the leader's decisions about who votes: an operator's changes, growth, spreading over zones, and the
+// votes of nodes that stop or are gone. Source: docs/protocols/failover.md.
+// Thread: the election's owner. Bounds: kSlotsMax. Errors: a change that is not possible now returns a Status and
+// changes nothing. Always: a change concerns one voter, and starts from a config of this term that a quorum holds.
+#pragma once
+
+#include <string_view>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "controlplane/cluster/election/node_state.h"
+
+namespace aurora::election {
+
+class VoterChanges {
+ public:
+  explicit VoterChanges(NodeState& node) : node_(node) {}
+  VoterChanges(const VoterChanges&) = delete;
+  VoterChanges& operator=(const VoterChanges&) = delete;
+
+  void StampConfig(Instant now);
+  bool ConfigOnQuorum() const;
+  // Makes the next change that is due, if any.
+  void Advance(Instant now, Outbox& out);
+  absl::Status Add(Instant now, std::string_view a, std::string_view b, Outbox& out);
+  absl::Status Remove(Instant now, std::string_view a, std::string_view b, Outbox& out);
+  absl::Status HandOver(Instant now, std::string_view node_id, Outbox& out);
+  bool SuccessorExists(Instant now) const;
+  bool VoteNeeded(Instant now, const Uid& uid) const;
+
+ private:
+  friend struct Meddler;  // the simulator's mutants
+
+  absl::Status MayChange(Instant now) const;
+  bool Fresh(Instant now, const Uid& uid) const;
+  void Propose(Instant now, Config next, Outbox& out);
+  bool FinishBusiness(Instant now, Outbox& out);
+  bool ReplaceSuperseded(Instant now, Outbox& out);
+  std::vector<const Peer*> Steady(Instant now) const;
+  void Grow(Instant now, Outbox& out);
+  bool SpreadVoters(Instant now, Outbox& out);
+  bool Answers(Instant now, const Uid& uid) const;
+  bool Stays(Instant now, const Uid& uid) const;
+  bool QuorumStays(Instant now) const;
+  bool StopAwaitsChange(Instant now) const;
+  bool Abandoned(Instant now, const Slot& slot) const;
+  const Peer* SpareFor(Instant now, const Slot& slot) const;
+  void Vacate(Instant now, size_t slot, const Peer* spare, Outbox& out);
+  bool MoveAbandonedVote(Instant now, Outbox& out);
+  bool ShrinkForStop(Instant now, Outbox& out);
+  Duration ChangePace(Instant now) const { return StopAwaitsChange(now) ? kConfigHurried : kConfigStable; }
+
+  NodeState& node_;
+  Instant config_taken_at_;
+};
+
+}  // namespace aurora::election
