@@ -1,7 +1,7 @@
-// Keeper: its books, what loops did since it last looked, and what they may do next.
+#include "dataplane/limits/ledger/books.h"
+
 #include <algorithm>
 
-#include "dataplane/limits/ledger/keeper.h"
 #include "dataplane/limits/ledger/keeper_times.h"
 #include "shared/base/status.h"
 
@@ -16,9 +16,7 @@ int64_t PartOf(int64_t units, uint32_t ppm) {
 
 }  // namespace
 
-absl::StatusOr<Keeper::Placed> Keeper::SetLimits(const Moment& now, std::span<const Limit> limits,
-                                                 std::span<const LimitId> gone) {
-  Advance(now);
+absl::StatusOr<Books::Placed> Books::Set(std::span<const Limit> limits, std::span<const LimitId> gone) {
   const auto missing =
       std::count_if(limits.begin(), limits.end(), [&](const Limit& limit) { return !place_of_.contains(limit.id); });
   if (!HasRoom(static_cast<size_t>(missing))) {
@@ -40,7 +38,7 @@ absl::StatusOr<Keeper::Placed> Keeper::SetLimits(const Moment& now, std::span<co
   return placed;
 }
 
-void Keeper::SetMax(Index limit, int64_t wanted) {
+void Books::SetMax(Index limit, int64_t wanted) {
   const Place& place = places_[limit];
   Word& word = words_[limit];
   const int64_t max = std::clamp<int64_t>(wanted, 0, kUnitsMax);
@@ -53,7 +51,7 @@ void Keeper::SetMax(Index limit, int64_t wanted) {
   }
 }
 
-std::optional<Index> Keeper::Pin(const Limit& limit) {
+std::optional<Index> Books::Pin(const Limit& limit) {
   if (!place_of_.contains(limit.id) && (place_of_.size() >= kPinnableMax || !HasRoom(1))) {
     return std::nullopt;
   }
@@ -66,12 +64,12 @@ std::optional<Index> Keeper::Pin(const Limit& limit) {
   return index;
 }
 
-void Keeper::Unpin(Index limit) {
+void Books::Unpin(Index limit) {
   --places_[limit].pins;
   FreeIfIdle(limit);
 }
 
-void Keeper::FreeIfIdle(Index limit) {
+void Books::FreeIfIdle(Index limit) {
   if (places_[limit].used && places_[limit].book == nullptr && !IsWanted(places_[limit])) {
     Collect(limit);  // opens a book if a loop did something since the last look
     if (places_[limit].book == nullptr) {
@@ -80,24 +78,24 @@ void Keeper::FreeIfIdle(Index limit) {
   }
 }
 
-std::optional<Index> Keeper::PlaceOfNamed(LimitId id) const {
+std::optional<Index> Books::PlaceOfNamed(LimitId id) const {
   const auto found = place_of_.find(id);
   return found != place_of_.end() && places_[*found].generation == kNamed ? std::optional(*found) : std::nullopt;
 }
 
-void Keeper::Reclaim(uint32_t oldest) {
+void Books::Reclaim(uint32_t oldest) {
   oldest_ = std::max(oldest_, oldest);
   for (Index i = 0; i < places_.size(); ++i) {
     FreeIfIdle(i);
   }
 }
 
-bool Keeper::HasRoom(size_t limits) const {
+bool Books::HasRoom(size_t limits) const {
   return limits <= unused_.size() + (size_t{Words::kChunk} * Words::kChunksMax - words_.size());
 }
 
 // Requires: HasRoom(1), or the limit has a place.
-Index Keeper::PlaceOf(LimitId id) {
+Index Books::PlaceOf(LimitId id) {
   const auto found = place_of_.find(id);
   if (found != place_of_.end()) {
     return *found;
@@ -116,7 +114,7 @@ Index Keeper::PlaceOf(LimitId id) {
   return index;
 }
 
-void Keeper::Free(Index limit) {
+void Books::Free(Index limit) {
   place_of_.erase(places_[limit].id);
   places_[limit] = Place();
   Word& word = words_[limit];
@@ -126,7 +124,7 @@ void Keeper::Free(Index limit) {
   unused_.push_back(limit);
 }
 
-void Keeper::Gather() {
+void Books::Gather() {
   words_.TakeDirty([&](Index limit) { Collect(limit); });
   Refund refund;
   for (RefundRing& ring : words_.rings()) {
@@ -137,7 +135,7 @@ void Keeper::Gather() {
   }
 }
 
-void Keeper::Collect(Index limit) {
+void Books::Collect(Index limit) {
   Word& word = words_[limit];
   if (word.fresh.load() == 0 && word.back.load() == 0) {
     return;
@@ -149,7 +147,7 @@ void Keeper::Collect(Index limit) {
   book.shown -= weight_ * fresh - back;
   const Window window = WindowOf(places_[limit].id);
   const uint64_t owner = IsCalendar(window) ? node_ : life_;
-  const uint32_t slot = window == Window::kMinute ? slot_ : period_[size_t(window)];
+  const uint32_t slot = window == Window::kMinute ? time_.slot : time_.period[size_t(window)];
   Cell* cell = book.Find(owner, slot);
   if (cell == nullptr) {
     cell = &book.Add(owner, slot, static_cast<Tick>((int64_t{slot} * kSlotMs + kMinuteMs + kLateMs) / kTickMs));
@@ -159,53 +157,52 @@ void Keeper::Collect(Index limit) {
   }
   Change(limit, *cell, cell->units + fresh - back);
   if ((weight_ - 1) * book.Unconfirmed() > word.max.load() / 16) {
-    urgent_ = true;
-    PlanNow();
+    schedule_.PlanUrgently();
   }
 }
 
 // Books of the process that ended before a refund are gone, and so is a slot that has ended: nothing goes back there.
-void Keeper::TakeBack(const Refund& refund) {
+void Books::TakeBack(const Refund& refund) {
   const Place& place = places_[refund.limit];
   const Window window = WindowOf(place.id);
   const uint32_t earliest = refund.slot & ~kSlotOrLater;
-  const bool late = window == Window::kMinute ? earliest != refund.slot || earliest < refunds_from_
-                                              : earliest <= period_since_[size_t(window)];
+  const bool late = window == Window::kMinute ? earliest != refund.slot || earliest < time_.refunds_from
+                                              : earliest <= time_.period_since[size_t(window)];
   Cell* cell = late || place.book == nullptr ? nullptr
                : window == Window::kMinute   ? place.book->Find(life_, refund.slot)
-                                             : place.book->Find(node_, period_[size_t(window)]);
+                                             : place.book->Find(node_, time_.period[size_t(window)]);
   if (cell != nullptr) {
     Change(refund.limit, *cell, cell->units - refund.units);
   }
 }
 
-Book& Keeper::Open(Index limit) {
+Book& Books::Open(Index limit) {
   Place& place = places_[limit];
   if (place.book == nullptr) {
     place.book = std::make_unique<Book>();
     place.book->shown = Idle(words_[limit].max.load(), AsidePpm(place));
-    place.book->BeginEra(era_);
-    active_.push_back({limit, tick_});
+    place.book->BeginEra(time_.era);
+    active_.push_back({limit, time_.tick});
   }
   return *place.book;
 }
 
 // This node's own spending changed.
-void Keeper::Change(Index limit, Cell& cell, int64_t units) {
+void Books::Change(Index limit, Cell& cell, int64_t units) {
   Book& book = *places_[limit].book;
-  book.BeginEra(era_);
+  book.BeginEra(time_.era);
   book.Set(cell, std::max<int64_t>(units, 0));
   cell.unsaved = 1;
   if (WindowOf(places_[limit].id) != Window::kMinute) {
     book.spent = cell.units + book.Earlier(cell.slot);
   }
   MarkChanged(limit, cell);
-  PlanLazily();
+  schedule_.PlanLazily();
   Publish(limit);
 }
 
 // The next frame reports the cell.
-void Keeper::MarkChanged(Index limit, Cell& cell) {
+void Books::MarkChanged(Index limit, Cell& cell) {
   Book& book = *places_[limit].book;
   cell.changed = 1;
   if (!book.dirty) {
@@ -215,7 +212,7 @@ void Keeper::MarkChanged(Index limit, Cell& cell) {
 }
 
 // Moves Word::free by what the book says now against what it said before. What loops take meanwhile stays taken.
-void Keeper::Publish(Index limit) {
+void Books::Publish(Index limit) {
   Word& word = words_[limit];
   Book& book = *places_[limit].book;
   const int64_t max = word.max.load();
@@ -229,7 +226,7 @@ void Keeper::Publish(Index limit) {
   word.Show(left, aside);
 }
 
-void Keeper::PublishAll() {
+void Books::PublishAll() {
   for (const Active& active : active_) {
     Publish(active.limit);
   }
@@ -238,7 +235,7 @@ void Keeper::PublishAll() {
 // A loop that admits while the number of nodes changes takes with the old weight what is collected with the new one.
 // If nobody has said anything that is not collected, `free` must be what the keeper showed. A loop may stand between
 // saying and taking; then too little is free until the next call.
-void Keeper::Repair(Index limit) {
+void Books::Repair(Index limit) {
   Word& word = words_[limit];
   int64_t free = word.free.load();
   const int64_t shown = places_[limit].book->shown;
@@ -248,7 +245,7 @@ void Keeper::Repair(Index limit) {
 }
 
 // What is kept of a limit for members that are cut off: their part of what was free when they were last heard.
-int64_t Keeper::Aside(const Place& place, int64_t max) const {
+int64_t Books::Aside(const Place& place, int64_t max) const {
   const Window window = WindowOf(place.id);
   const uint32_t ppm = AsidePpm(place);
   if (ppm == 0) {
@@ -256,7 +253,7 @@ int64_t Keeper::Aside(const Place& place, int64_t max) const {
   }
   int64_t known = 0;
   if (IsCalendar(window)) {
-    known = place.book->TotalBeforeLastEra(era_);
+    known = place.book->TotalBeforeLastEra(time_.era);
   } else if (window == Window::kMinute) {
     for (const Cell& cell : place.book->cells()) {
       known += cell.ends <= aside_known_ + kMinuteMs / kTickMs ? cell.units : 0;
@@ -266,8 +263,83 @@ int64_t Keeper::Aside(const Place& place, int64_t max) const {
 }
 
 // What is free of a limit of which nobody has spent anything.
-int64_t Keeper::Idle(int64_t max, uint32_t aside_ppm) {
+int64_t Books::Idle(int64_t max, uint32_t aside_ppm) {
   return max - PartOf(max, aside_ppm);
+}
+
+void Books::Close(Index limit) {
+  places_[limit].book.reset();
+  if (!IsWanted(places_[limit])) {
+    Free(limit);
+  }
+}
+
+std::optional<Index> Books::Lookup(LimitId id) const {
+  const auto found = place_of_.find(id);
+  return found == place_of_.end() ? std::nullopt : std::optional(*found);
+}
+
+void Books::SetWeight(int64_t weight) {
+  if (weight != weight_) {
+    Gather();  // what was taken with the old weight
+    words_.weight.store(weight);
+    weight_ = weight;
+    PublishAll();
+  }
+}
+
+void Books::SetPartsAside(const std::array<uint32_t, kWindows>& ppm, int64_t known_tick) {
+  for (Index i = 0; i < places_.size(); ++i) {
+    const size_t w = size_t(WindowOf(places_[i].id));
+    if (places_[i].used && places_[i].book == nullptr && ppm[w] != aside_ppm_[w]) {
+      Word& word = words_[i];
+      const int64_t max = word.max.load();
+      word.free.fetch_add(Idle(max, ppm[w]) - Idle(max, aside_ppm_[w]));
+      word.Show(Idle(max, ppm[w]), max - Idle(max, ppm[w]));
+    }
+  }
+  aside_ppm_ = ppm;
+  aside_known_ = known_tick;
+  PublishAll();
+}
+
+// Concurrency is about now: what ran there has ended or is beyond reach. Cells that a frame from `before` on said stay.
+void Books::ForgetRunning(Life life, uint64_t before) {
+  for (const Active& active : active_) {
+    const Place& place = places_[active.limit];
+    if (WindowOf(place.id) == Window::kRunning) {
+      place.book->Expire([&](const Cell& cell) { return cell.owner == life && cell.version < before; });
+      Publish(active.limit);
+    }
+  }
+}
+
+// What earlier lives of this node spent in the period is part of what this one tells.
+void Books::TellEarlier(Index limit) {
+  const Window window = WindowOf(places_[limit].id);
+  const uint32_t period = time_.period[size_t(window)];
+  Book& book = *places_[limit].book;
+  if (IsCalendar(window) && book.Earlier(period) > 0) {
+    Cell* own = book.Find(node_, period);
+    own = own == nullptr ? &book.Add(node_, period, 0) : own;
+    Change(limit, *own, own->units);
+  }
+}
+
+Entry Books::EntryOf(const Place& place, const Cell& cell) const {
+  const Window window = WindowOf(place.id);
+  const bool own = IsOwn(place, cell);
+  Entry entry{.limit = place.id, .slot = cell.slot, .units = cell.units};
+  if (own && IsCalendar(window)) {
+    entry.units += place.book->Earlier(cell.slot);
+  }
+  if (!own || IsCrowded(place)) {
+    entry.owner = cell.owner == kEarlier ? node_ : cell.owner;
+    entry.version = cell.version;
+    const int64_t left = int64_t{cell.ends} * kTickMs - time_.LifeMs();
+    entry.left_ms = window == Window::kMinute ? static_cast<uint32_t>(std::clamp<int64_t>(left, 0, kSlotLeftMsMax)) : 0;
+  }
+  return entry;
 }
 
 }  // namespace aurora::quota

@@ -1,11 +1,10 @@
-// Keeper: keeps calendar books small while hubs come and go. The oldest cells are replaced by one folded cell, whose
-// version is a floor: it stands for every cell with a version up to it. Source: docs/protocols/ledger.md#former-hubs.
+#include "dataplane/limits/ledger/folding.h"
+
 #include <algorithm>
 #include <functional>
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
-#include "dataplane/limits/ledger/keeper.h"
 #include "dataplane/limits/ledger/keeper_times.h"
 
 namespace aurora::quota {
@@ -38,7 +37,7 @@ uint64_t NthNewest(const Book& book, uint32_t period, size_t n) {
 
 // Frame numbers of different hubs are not comparable, so a crowded book is ordered by time. With a slow clock the cell
 // still gets among the recent ones. It need not pass the newest, or one fast clock would drag all others along.
-uint64_t Keeper::NextVersion(const Place& place, const Cell& own, uint64_t frame) const {
+uint64_t Folding::NextVersion(const Place& place, const Cell& own, uint64_t frame) const {
   if (!IsCrowded(place)) {
     return frame;
   }
@@ -48,56 +47,57 @@ uint64_t Keeper::NextVersion(const Place& place, const Cell& own, uint64_t frame
       after = std::max(after, cell.version);
     }
   }
-  return std::max({frame, static_cast<uint64_t>(unix_) * 1000, after + 1});
+  return std::max({frame, static_cast<uint64_t>(time_.unix_s) * 1000, after + 1});
 }
 
-void Keeper::RenewOwnCell(Index limit) {
-  Book& book = *places_[limit].book;
-  const uint32_t period = period_[size_t(WindowOf(places_[limit].id))];
+void Folding::RenewOwnCell(Index limit) {
+  Book& book = *books_[limit].book;
+  const uint32_t period = time_.period[size_t(WindowOf(books_[limit].id))];
   Cell* own = book.Find(node_, period);
   if (own != nullptr && (book.IsBelowFloor(*own) || own->version < NthNewest(book, period, Book::kRecent + 1))) {
-    Change(limit, *own, own->units);
+    books_.Change(limit, *own, own->units);
   }
 }
 
 // With a slow clock, others may have a higher version of this node's cell: from an earlier run, or from HearFold. They
 // would ignore what it reports.
-void Keeper::OvertakeEarlier(const Cell& heard, LimitId id) {
-  const auto found = place_of_.find(id);
-  if (found == place_of_.end() || places_[*found].book == nullptr || !IsCrowded(places_[*found])) {
+void Folding::OvertakeEarlier(const Cell& heard, LimitId id) {
+  const auto found = books_.Lookup(id);
+  if (!found.has_value() || books_[*found].book == nullptr || !IsCrowded(books_[*found])) {
     return;
   }
-  Book& book = *places_[*found].book;
+  Book& book = *books_[*found].book;
   Cell* own = book.Find(node_, heard.slot);
   if (own == nullptr || heard.version < own->version) {
     return;
   }
   if (heard.version > own->version || heard.units != own->units + book.Earlier(heard.slot)) {
     own->version = heard.version;
-    Change(*found, *own, own->units);
+    books_.Change(*found, *own, own->units);
   }
 }
 
 // A fold must hold all that the other hubs know below its floor. Version 0.2 would count it in addition to its cells.
-bool Keeper::MayFold() const {
-  return at_ >= fold_from_ && std::all_of(members_.begin(), members_.end(), [&](const Member& member) {
-           const bool settled = member.tabled ? at_ - member.back_at >= kFoldAfterTable : member.lost || member.down;
+bool Folding::MayFold() const {
+  return time_.at >= fold_from_ && std::all_of(members_.begin(), members_.end(), [&](const Member& member) {
+           const bool settled =
+               member.tabled ? time_.at - member.back_at >= kFoldAfterTable : member.lost || member.down;
            return settled && (member.folds || !member.met);
          });
 }
 
-void Keeper::Fold(Index limit) {
-  Book& book = *places_[limit].book;
+void Folding::Fold(Index limit) {
+  Book& book = *books_[limit].book;
   if (book.cells().size() <= kKept || !MayFold()) {
     return;
   }
-  const uint32_t period = period_[size_t(WindowOf(places_[limit].id))];
+  const uint32_t period = time_.period[size_t(WindowOf(books_[limit].id))];
   // Version 0.2 never renewed a cell, so after an upgrade the oldest may be those of hubs that are about to start. This
   // node cannot tell when the upgrade was, because it may have the cells from a table.
-  if (book.Folded(period) == nullptr && at_ - ready_at_ < kFoldAge) {
+  if (book.Folded(period) == nullptr && time_.at - members_.ready_at() < kFoldAge) {
     return;
   }
-  const auto old = static_cast<uint64_t>(std::max<int64_t>(unix_ * 1000 - kFoldAge.millis(), 0));
+  const auto old = static_cast<uint64_t>(std::max<int64_t>(time_.unix_s * 1000 - kFoldAge.millis(), 0));
   uint64_t keep_from = std::min(NthNewest(book, period, kKept), old);
   for (const Cell& cell : book.cells()) {
     if (cell.slot == period && cell.version < keep_from && IsRenewed(cell)) {
@@ -109,20 +109,20 @@ void Keeper::Fold(Index limit) {
   }
   const Cell fold = FoldUpTo(book, period, keep_from - 1);
   if (fold.version > 0 && !book.IsBelowFloor(fold)) {
-    MarkChanged(limit, RaiseFold(limit, fold));
-    PlanLazily();
+    books_.MarkChanged(limit, RaiseFold(limit, fold));
+    schedule_.PlanLazily();
   }
 }
 
 // Whether the cell's hub runs and reports to this node, so that a newer version may be on its way. A hub does not renew
 // the empty cell of an earlier run.
-bool Keeper::IsRenewed(const Cell& cell) {
-  const Member* member = Find(cell.owner);
+bool Folding::IsRenewed(const Cell& cell) {
+  const Member* member = members_.Find(cell.owner);
   return cell.owner == node_ || (member != nullptr && member->tabled && cell.units > 0);
 }
 
 // The folded cell for all that this node knows of former hubs up to `version`, its present folded cell included.
-Cell Keeper::FoldUpTo(const Book& book, uint32_t period, uint64_t version) {
+Cell Folding::FoldUpTo(const Book& book, uint32_t period, uint64_t version) {
   Cell fold{.owner = kFolded, .slot = period};
   for (const Cell& cell : book.cells()) {
     if (cell.slot == period && cell.version <= version && cell.owner != kEarlier && !IsRenewed(cell)) {
@@ -135,61 +135,61 @@ Cell Keeper::FoldUpTo(const Book& book, uint32_t period, uint64_t version) {
 
 // A floor that reaches this node's recent cells comes from the other side of a long partition. What changed since the
 // last contact may be missing from that fold, so it moves above the floor: it may count twice, but is not forgotten.
-void Keeper::HearFold(Member& from, const Head& head, const Cell& heard, Index limit) {
-  Book& book = *places_[limit].book;
+void Folding::HearFold(Member& from, const Head& head, const Cell& heard, Index limit) {
+  Book& book = *books_[limit].book;
   const Cell* known = book.Folded(heard.slot);
   if (known != nullptr && heard.version <= known->version && heard.units <= known->units) {
     return;
   }
   const uint64_t recent = NthNewest(book, heard.slot, Book::kRecent);
-  const int64_t contact = std::max<int64_t>((from.contact - kSpread - start_).millis() / kTickMs, 0);
-  const bool long_partition = ready_ && heard.version >= recent;
+  const int64_t contact = std::max<int64_t>((from.contact - kSpread - time_.start).millis() / kTickMs, 0);
+  const bool long_partition = members_.ready() && heard.version >= recent;
   for (Cell& cell : book.cells()) {
     if (long_partition && IsOfHub(cell, heard.slot) && cell.version >= recent && cell.ends > contact) {
       cell.version = std::max(cell.version, heard.version + 1);
       from.near_floor.emplace_back(limit, cell);
       cell.unsaved = 1;
-      MarkChanged(limit, cell);
-      PlanNow();
+      books_.MarkChanged(limit, cell);
+      schedule_.PlanNow();
     }
   }
   // This node may have learned of former hubs over a link that the sender does not have back yet. During a table it
   // cannot tell, because the newer versions of its cells follow the fold.
   Cell fold = heard;
-  if (ready_ && from.tabled && head.kind == Head::Kind::kNews) {
+  if (members_.ready() && from.tabled && head.kind == Head::Kind::kNews) {
     fold.units = std::max(heard.units, FoldUpTo(book, heard.slot, heard.version).units);
   }
   if (Cell& folded = RaiseFold(limit, fold); fold.units > heard.units) {
-    MarkChanged(limit, folded);
-    PlanNow();
+    books_.MarkChanged(limit, folded);
+    schedule_.PlanNow();
   }
-  Collect(limit);
-  if (ready_) {
+  books_.Collect(limit);
+  if (members_.ready()) {
     RenewOwnCell(limit);
   }
 }
 
 // Hubs whose links are not back yet still fold without the cells that HearFold kept, so just above the floor is not
 // enough. They move only after the whole table, or they would replace the newer versions that it has of them.
-void Keeper::PostponeFolding(Member& from) {
-  const auto not_yet_old = static_cast<uint64_t>(std::max<int64_t>(unix_ * 1000 - kFoldAge.millis() / 2, 0));
+void Folding::PostponeFolding(Member& from) {
+  const auto not_yet_old = static_cast<uint64_t>(std::max<int64_t>(time_.unix_s * 1000 - kFoldAge.millis() / 2, 0));
   for (const auto& [limit, kept] : std::exchange(from.near_floor, {})) {
-    Cell* cell = places_[limit].book == nullptr ? nullptr : places_[limit].book->Find(kept.owner, kept.slot);
+    Cell* cell = books_[limit].book == nullptr ? nullptr : books_[limit].book->Find(kept.owner, kept.slot);
     if (cell != nullptr && cell->version == kept.version && cell->version < not_yet_old) {
       cell->version = not_yet_old;
       cell->unsaved = 1;
-      MarkChanged(limit, *cell);
-      PlanNow();
+      books_.MarkChanged(limit, *cell);
+      schedule_.PlanNow();
     }
   }
 }
 
 // Floor and units only rise, so hubs that fold at the same time agree. A node never drops its own spending, because it
 // cannot know whether the fold has all of it.
-Cell& Keeper::RaiseFold(Index limit, const Cell& to) {
-  Book& book = *places_[limit].book;
+Cell& Folding::RaiseFold(Index limit, const Cell& to) {
+  Book& book = *books_[limit].book;
   Cell& folded = book.Folded(to.slot) != nullptr ? *book.Folded(to.slot) : book.Add(kFolded, to.slot, 0);
-  book.BeginEra(era_);
+  book.BeginEra(time_.era);
   book.Set(folded, std::clamp(to.units, folded.units, kUnitsMax));
   folded.version = std::max(folded.version, to.version);
   const uint64_t floor = folded.version;
@@ -200,20 +200,20 @@ Cell& Keeper::RaiseFold(Index limit, const Cell& to) {
       cell.unsaved = 1;
     }
   }
-  Publish(limit);
+  books_.Publish(limit);
   return *book.Folded(to.slot);
 }
 
 // The book has no room for the cell. Its units count without their owner, so a repeated report counts again.
-void Keeper::CountOverflow(const Cell& heard, Index limit) {
-  Book& book = *places_[limit].book;
-  const uint32_t slot = WindowOf(places_[limit].id) == Window::kMinute ? heard.ends : heard.slot;
+void Folding::CountOverflow(const Cell& heard, Index limit) {
+  Book& book = *books_[limit].book;
+  const uint32_t slot = WindowOf(books_[limit].id) == Window::kMinute ? heard.ends : heard.slot;
   Cell& folded = book.Folded(slot) != nullptr ? *book.Folded(slot) : book.Add(kFolded, slot, heard.ends);
-  book.BeginEra(era_);
+  book.BeginEra(time_.era);
   book.Set(folded, std::min(folded.units + heard.units, kUnitsMax));
   folded.unsaved = 1;
-  Publish(limit);
-  Collect(limit);
+  books_.Publish(limit);
+  books_.Collect(limit);
 }
 
 }  // namespace aurora::quota

@@ -8,30 +8,30 @@
 namespace aurora::quota {
 
 void Keeper::Receive(const Moment& now, NodeId from, const Head& head, std::span<const Entry> entries, Outbox& out) {
-  Member* member = Find(from);
+  Member* member = members_.Find(from);
   if (member == nullptr || member->adopted || head.life == 0 || entries.size() > kFrameEntriesMax) {
     return;
   }
   Advance(now);
   // Before the frame is heard: it may replace what only this node knows of the sender's earlier lives.
-  if (!member->linked || (head.wants_table && at_ - member->table_at >= kTableGap)) {
+  if (!member->linked || (head.wants_table && time_.at - member->table_at >= kTableGap)) {
     SendTable(*member, out);
   }
   if (Follows(*member, head)) {
     HearAll(*member, head, entries);
     if (head.kind != Head::Kind::kTablePart) {  // a piece confirms nothing: the next one may hold what was collected
       HearHead(*member, head);
-      PostponeFolding(*member);
+      folding_.PostponeFolding(*member);
     }
     HearMembers(from, entries);  // this may move the members, so `member` is not used after it
     if (head.kind == Head::Kind::kTable) {
-      TakeBackMembers();
+      members_.TakeBackMembers();
       SetAside();
     }
     if (head.urgent) {
-      PlanNow();
+      schedule_.PlanNow();
     } else if (!entries.empty()) {
-      PlanLazily();
+      schedule_.PlanLazily();
     }
     Release();
     CheckReady();
@@ -72,29 +72,29 @@ void Keeper::HearHead(Member& from, const Head& head) {
     if (from.acked >= from.asked) {
       from.knew_at = from.asked_at;
       from.asked = number_;
-      from.asked_at = told_at_;
+      from.asked_at = schedule_.sent_at();
     }
   }
   if (head.kind == Head::Kind::kTable) {
-    ForgetRunning(from, head.number);  // what the table does not name runs no more
+    books_.ForgetRunning(from.life, head.number);  // what the table does not name runs no more
     from.tabled = true;
     from.met = from.counts_us = from.shares = from.confirmed_share = true;
     from.expired = false;
-    from.lost_at = from.lost ? at_ : Instant::Never();
-    from.back_at = at_;
+    from.lost_at = from.lost ? time_.at : Instant::Never();
+    from.back_at = time_.at;
     from.down = false;
   }
   from.heard = head.number;
-  from.contact = at_;
+  from.contact = time_.at;
   from.knows = head.nodes > 0 ? head.nodes : from.knows;
-  from.nodes = from.lost ? from.nodes : CommonNodes();
+  from.nodes = from.lost ? from.nodes : members_.CommonNodes();
 }
 
 // Whether the frame is a table or the next one after the last. If one is missing, nothing counts until a table comes.
 bool Keeper::Follows(Member& from, const Head& head) {
   if (head.life != from.life) {
     if (from.life != 0) {
-      ForgetRunning(from, UINT64_MAX);
+      books_.ForgetRunning(from.life, UINT64_MAX);
       Share(from);
     }
     from.life = head.life;
@@ -106,7 +106,7 @@ bool Keeper::Follows(Member& from, const Head& head) {
   }
   if (from.tabled) {
     from.tabled = false;
-    PlanNow();
+    schedule_.PlanNow();
   }
   return false;
 }
@@ -129,7 +129,8 @@ void Keeper::Hear(Member& from, const Head& head, const Entry& entry) {
     if (left <= 0 || heard.owner == life_) {
       return;
     }
-    heard.ends = static_cast<Tick>((LifeMs() + std::min(left, kSlotLeftMsMax) + kTickMs - 1) / kTickMs) & kEndsMask;
+    heard.ends =
+        static_cast<Tick>((time_.LifeMs() + std::min(left, kSlotLeftMsMax) + kTickMs - 1) / kTickMs) & kEndsMask;
   } else if (window == Window::kRunning) {
     if (!own) {
       return;
@@ -143,13 +144,13 @@ void Keeper::Hear(Member& from, const Head& head, const Entry& entry) {
 }
 
 void Keeper::HearCalendarCell(Member& from, const Head& head, Cell heard, const Entry& entry) {
-  const uint32_t period = period_[size_t(WindowOf(entry.limit))];
+  const uint32_t period = time_.period[size_t(WindowOf(entry.limit))];
   if (entry.slot != period && entry.slot != period + 1) {
     return;
   }
   if (heard.owner == node_) {
     if (heard.version > earlier_until_ && was_ready_) {
-      OvertakeEarlier(heard, entry.limit);
+      folding_.OvertakeEarlier(heard, entry.limit);
       return;  // this life said so itself
     }
     // If the clock was set back between two lives: what this one will say must be newer.
@@ -159,13 +160,13 @@ void Keeper::HearCalendarCell(Member& from, const Head& head, Cell heard, const 
     HearCell(heard, entry.limit);
     return;
   }
-  if (!place_of_.contains(entry.limit) && !HasRoom(1)) {
+  if (!books_.HasRoomFor(entry.limit)) {
     return;
   }
-  const Index limit = PlaceOf(entry.limit);
-  Book& book = Open(limit);
+  const Index limit = books_.PlaceOf(entry.limit);
+  Book& book = books_.Open(limit);
   if (heard.owner == kFolded) {
-    HearFold(from, head, heard, limit);
+    folding_.HearFold(from, head, heard, limit);
     return;
   }
   if (const Cell* folded = book.Folded(heard.slot); folded != nullptr && entry.owner == 0) {
@@ -174,7 +175,7 @@ void Keeper::HearCalendarCell(Member& from, const Head& head, Cell heard, const 
     heard.version = std::max(heard.version, (known != nullptr ? known : folded)->version + 1);
   }
   if (!book.IsBelowFloor(heard)) {
-    heard.ends = from.life == 0 ? 0 : (tick_ + 1) & kEndsMask;  // Restore() has no sender
+    heard.ends = from.life == 0 ? 0 : (time_.tick + 1) & kEndsMask;  // Restore() has no sender
     HearCell(heard, entry.limit);
   }
 }
@@ -182,16 +183,16 @@ void Keeper::HearCalendarCell(Member& from, const Head& head, Cell heard, const 
 // First lowers what loops may admit, then collects what they admitted until then. The frame that confirms this one
 // carries it.
 void Keeper::HearCell(const Cell& heard, LimitId id) {
-  if (!place_of_.contains(id) && !HasRoom(1)) {
+  if (!books_.HasRoomFor(id)) {
     return;
   }
-  const Index limit = PlaceOf(id);
-  Book& book = Open(limit);
+  const Index limit = books_.PlaceOf(id);
+  Book& book = books_.Open(limit);
   Cell* cell = book.Find(heard.owner, heard.slot);
   const bool known = cell != nullptr;
   if (!known) {
     if (book.cells().size() >= Book::kCellsMax && heard.owner != kEarlier) {
-      CountOverflow(heard, limit);
+      folding_.CountOverflow(heard, limit);
       return;
     }
     cell = &book.Add(heard.owner, heard.slot, heard.ends);
@@ -202,37 +203,38 @@ void Keeper::HearCell(const Cell& heard, LimitId id) {
     return;
   }
   cell->version = heard.version;
-  if (IsCrowded(places_[limit])) {
+  if (IsCrowded(books_[limit])) {
     cell->unsaved = 1;
   }
   if (cell->units != heard.units) {
     cell->ends = IsCalendar(WindowOf(id)) ? heard.ends : cell->ends;
-    book.BeginEra(era_);
+    book.BeginEra(time_.era);
     book.Set(*cell, heard.units);
     cell->unsaved = 1;
-    Publish(limit);
-    Collect(limit);
-    if (heard.owner == kEarlier && ready_) {
-      TellEarlier(limit);
+    books_.Publish(limit);
+    books_.Collect(limit);
+    if (heard.owner == kEarlier && members_.ready()) {
+      books_.TellEarlier(limit);
     }
   }
 }
 
 // What another node says of a member counts only while this life has not heard that member itself.
 void Keeper::HearMember(NodeId from, const Entry& entry) {
-  if (Find(entry.owner) == nullptr) {
-    Adopt(entry);
-  } else if (std::vector<NodeId>& hears = Find(from)->hears; entry.slot == kMemberHeard && hears.size() < kMembersMax) {
+  if (members_.Find(entry.owner) == nullptr) {
+    members_.Adopt(entry);
+  } else if (std::vector<NodeId>& hears = members_.Find(from)->hears;
+             entry.slot == kMemberHeard && hears.size() < kMembersMax) {
     hears.push_back(entry.owner);
   }
-  Member* member = Find(entry.owner);
+  Member* member = members_.Find(entry.owner);
   if (member == nullptr || member->contact != Instant()) {
     return;
   }
   if (entry.slot == kMemberRemoved) {
     if (member->adopted) {
       Forget(*member);
-      std::erase_if(members_, [&](const Member& m) { return m.node == entry.owner; });
+      members_.EraseIf([&](const Member& m) { return m.node == entry.owner; });
     }
     return;
   }
@@ -243,31 +245,12 @@ void Keeper::HearMember(NodeId from, const Entry& entry) {
     member->shares = false;
   }
   if (entry.slot == kMemberLost) {
-    member->lost_at = std::min(member->lost_at, at_ - Duration::Millis(entry.left_ms));
+    member->lost_at = std::min(member->lost_at, time_.at - Duration::Millis(entry.left_ms));
   }
-}
-
-// A node that joins one side of a partition never meets the other side, but must leave it its share.
-void Keeper::Adopt(const Entry& entry) {
-  if (entry.version == kMemberEntryVersion && entry.slot != kMemberRemoved && entry.units > 0 &&
-      members_.size() + 1 < kMembersMax) {
-    members_.push_back({.node = entry.owner, .nodes = entry.units, .lost = true, .adopted = true, .lost_at = at_});
-  }
-}
-
-Entry Keeper::EntryOf(const Member& member) const {
-  const int64_t lost_ms = member.lost ? (at_ - member.lost_at).millis() : 0;
-  const MemberSlot unheard = member.lost ? kMemberLost : kMemberDown;
-  return {.limit = kMemberEntry,
-          .slot = member.lost || member.down ? unheard : kMemberHeard,
-          .units = member.HasShare() ? member.nodes : 0,
-          .owner = member.node,
-          .left_ms = static_cast<uint32_t>(std::clamp<int64_t>(lost_ms, 0, UINT32_MAX)),
-          .version = kMemberEntryVersion};
 }
 
 void Keeper::TellIfDue(Outbox& out) {
-  if (at_ >= tell_at_) {
+  if (time_.at >= schedule_.due()) {
     Tell(out);
   }
 }
@@ -280,8 +263,8 @@ void Keeper::Tell(Outbox& out) {
   const auto number = [&] { return first_number + (out.entries.size() - first) / kFrameEntriesMax; };
   out.entries.insert(out.entries.end(), ended_.begin(), ended_.end());
   ended_.clear();
-  for (const Index limit : dirty_) {
-    const Place& place = places_[limit];
+  for (const Index limit : books_.dirty()) {
+    const Place& place = books_[limit];
     Book& book = *place.book;
     book.dirty = false;
     bool own = false;
@@ -290,29 +273,28 @@ void Keeper::Tell(Outbox& out) {
       if (cell.changed) {
         cell.changed = 0;
         last = number();
-        if (IsOwn(place, cell)) {
+        if (books_.IsOwn(place, cell)) {
           own = true;
-          cell.version = NextVersion(place, cell, last);
+          cell.version = folding_.NextVersion(place, cell, last);
         }
-        out.entries.push_back(EntryOf(place, cell));
+        out.entries.push_back(books_.EntryOf(place, cell));
       }
     }
     if (own) {
-      book.Told(last, tick_);
+      book.Told(last, time_.tick);
     }
     if (book.Waiting() && !book.in_flight) {
       book.in_flight = true;
       in_flight_.push_back(limit);
     }
   }
-  dirty_.clear();
+  books_.dirty().clear();
   SendToAll(first, out);
-  if (std::exchange(urgent_, false)) {
+  if (schedule_.urgent()) {
     urgent_number_ = number_;
-    urgent_at_ = at_;
+    urgent_at_ = time_.at;
   }
-  told_at_ = at_;
-  tell_at_ = at_ + kHeartbeat;
+  schedule_.Sent();
   Release();
 }
 
@@ -333,34 +315,34 @@ void Keeper::SendToAll(size_t first, Outbox& out) {
 
 // All that this node knows, of every node. Whatever is sent later follows it.
 void Keeper::SendTable(Member& member, Outbox& out) {
-  Gather();
+  books_.Gather();
   Tell(out);  // so that the table holds nothing newer than its number says
   const size_t first = out.entries.size();
   for (const Member& other : members_) {
     if (other.node != member.node) {
-      out.entries.push_back(EntryOf(other));
+      out.entries.push_back(members_.EntryFor(other));
     }
   }
   if (out.entries.size() == first) {
     // Receivers take nothing from it but its version.
     out.entries.push_back({.limit = kMemberEntry, .slot = kMemberDown, .owner = node_, .version = kMemberEntryVersion});
   }
-  for (const Active& active : active_) {
-    const Place& place = places_[active.limit];
+  for (const Active& active : books_.active()) {
+    const Place& place = books_[active.limit];
     for (const Cell& cell : place.book->cells()) {
-      const bool told = cell.owner == kEarlier && ready_;  // as a part of this node's own sum
+      const bool told = cell.owner == kEarlier && members_.ready();  // as a part of this node's own sum
       if (!told && (WindowOf(place.id) != Window::kRunning || cell.owner == life_)) {
-        out.entries.push_back(EntryOf(place, cell));
+        out.entries.push_back(books_.EntryOf(place, cell));
       }
     }
   }
   member.linked = true;
-  member.table_at = at_;
+  member.table_at = time_.at;
   member.confirmed = member.heard;
   const size_t end = out.entries.size();
   for (size_t from = first; from == first || from < end; from += kFrameEntriesMax) {
     Head head = HeadFor(member);
-    head.urgent = !ready_;
+    head.urgent = !members_.ready();
     head.kind = from + kFrameEntriesMax >= end ? Head::Kind::kTable : Head::Kind::kTablePart;
     out.envelopes.push_back({member.node, head, from, std::min(end - from, kFrameEntriesMax)});
   }
@@ -370,28 +352,12 @@ Head Keeper::HeadFor(const Member& member) const {
   return {.kind = Head::Kind::kNews,
           .life = life_,
           .number = number_,
-          .life_ms = static_cast<uint64_t>(LifeMs()),
+          .life_ms = static_cast<uint64_t>(time_.LifeMs()),
           .heard_life = member.life,
           .heard = member.confirmed,
-          .nodes = sharing(),
-          .urgent = urgent_,
+          .nodes = members_.sharing(),
+          .urgent = schedule_.urgent(),
           .wants_table = !member.tabled};
-}
-
-Entry Keeper::EntryOf(const Place& place, const Cell& cell) const {
-  const Window window = WindowOf(place.id);
-  const bool own = IsOwn(place, cell);
-  Entry entry{.limit = place.id, .slot = cell.slot, .units = cell.units};
-  if (own && IsCalendar(window)) {
-    entry.units += place.book->Earlier(cell.slot);
-  }
-  if (!own || IsCrowded(place)) {
-    entry.owner = cell.owner == kEarlier ? node_ : cell.owner;
-    entry.version = cell.version;
-    const int64_t left = int64_t{cell.ends} * kTickMs - LifeMs();
-    entry.left_ms = window == Window::kMinute ? static_cast<uint32_t>(std::clamp<int64_t>(left, 0, kSlotLeftMsMax)) : 0;
-  }
-  return entry;
 }
 
 }  // namespace aurora::quota

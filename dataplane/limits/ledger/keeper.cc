@@ -16,86 +16,87 @@ Keeper::Keeper(const Settings& settings, Words& words, const Moment& now)
       earlier_until_(settings.first_number),
       rules_(settings.rules),
       words_(words),
-      start_(now.at),
-      at_(now.at),
-      unix_(now.unix_seconds),
+      time_(now),
       minority_at_(now.at),
       era_at_(now.at),
       number_(settings.first_number),
-      told_at_(now.at - kLazy),
-      tell_at_(now.at),
       looked_at_(now.at) {
   for (size_t w = 0; w < kWindows; ++w) {
-    period_[w] = PeriodAt(Window(w), unix_);
+    time_.period[w] = PeriodAt(Window(w), time_.unix_s);
   }
-  words_.slot.store(slot_);
+  words_.slot.store(time_.slot);
+}
+
+absl::StatusOr<Keeper::Placed> Keeper::SetLimits(const Moment& now, std::span<const Limit> limits,
+                                                 std::span<const LimitId> gone) {
+  Advance(now);
+  return books_.Set(limits, gone);
 }
 
 void Keeper::Step(const Moment& now, Outbox& out) {
   Advance(now);
-  Gather();
-  looked_at_ = at_;
+  books_.Gather();
+  looked_at_ = time_.at;
   // Every member replies to all others. Repeating the request would queue N * N frames each time ahead of the reply.
-  const bool asked = least_ < urgent_number_ && at_ - urgent_at_ < kHeartbeat && dirty_.empty();
+  const bool asked = least_ < urgent_number_ && time_.at - urgent_at_ < kHeartbeat && books_.dirty().empty();
   if (words_.starved.exchange(false) && !asked) {
-    urgent_ = true;
-    PlanNow();
+    schedule_.PlanUrgently();
   }
   TellIfDue(out);
 }
 
 Instant Keeper::NextDeadline() const {
-  return std::min(tell_at_, looked_at_ + kLook);
+  return std::min(schedule_.due(), looked_at_ + kLook);
 }
 
 void Keeper::Advance(const Moment& now) {
-  at_ = std::max(at_, now.at);
-  unix_ = now.unix_seconds;
+  time_.at = std::max(time_.at, now.at);
+  time_.unix_s = now.unix_seconds;
   ChangePeriods();
-  const auto slot = static_cast<uint32_t>(LifeMs() / kSlotMs + 1);
-  if (slot != slot_) {
+  const auto slot = static_cast<uint32_t>(time_.LifeMs() / kSlotMs + 1);
+  if (slot != time_.slot) {
     CloseSlot(slot);
   }
-  const auto tick = static_cast<Tick>(LifeMs() / kTickMs);
-  if (tick != tick_) {
-    tick_ = tick;
+  const auto tick = static_cast<Tick>(time_.LifeMs() / kTickMs);
+  if (tick != time_.tick) {
+    time_.tick = tick;
     VisitDue();
   }
 }
 
 void Keeper::CloseSlot(uint32_t slot) {
-  words_.slot.store(slot_ | kSlotOrLater);  // from here on loops cannot say to which slot their bookings belong
-  if (LifeMs() > int64_t{slot_} * kSlotMs + kLateMs) {
+  words_.slot.store(time_.slot | kSlotOrLater);  // from here on loops cannot say to which slot their bookings belong
+  if (time_.LifeMs() > int64_t{time_.slot} * kSlotMs + kLateMs) {
     // The keeper was held up. Some of what it collects now was admitted after the end of the slot, so all of it belongs
     // to the new one. Refunds for older slots would then go to the wrong one.
-    slot_ = slot;
-    refunds_from_ = slot;
+    time_.slot = slot;
+    time_.refunds_from = slot;
   }
-  Gather();
-  slot_ = slot;
+  books_.Gather();
+  time_.slot = slot;
   words_.slot.store(slot);
   BeginEra();
-  TakeBackMembers();
+  members_.TakeBackMembers();
   SetAside();
-  std::erase_if(members_, [](const Member& member) { return member.adopted && member.Ignored(); });
+  members_.EraseIf([](const Member& member) { return member.adopted && member.Ignored(); });
 }
 
 // A clock that is set back by less than a period does not bring the last period back: its sums are gone.
 void Keeper::ChangePeriods() {
   for (size_t w = size_t(Window::kHour); w < kWindows; ++w) {
-    const uint32_t period = PeriodAt(Window(w), unix_);
-    if (period != period_[w] && period + 1 != period_[w]) {
+    const uint32_t period = PeriodAt(Window(w), time_.unix_s);
+    if (period != time_.period[w] && period + 1 != time_.period[w]) {
       ChangePeriod(Window(w), period);
     }
   }
 }
 
 void Keeper::ChangePeriod(Window window, uint32_t period) {
-  Gather();
-  period_[size_t(window)] = period;
-  period_since_[size_t(window)] = slot_;
-  for (const Active& active : active_) {
-    Place& place = places_[active.limit];
+  books_.Gather();
+  time_.period[size_t(window)] = period;
+  time_.period_since[size_t(window)] = time_.slot;
+  for (const Active& active : books_.active()) {
+    Place& place = books_[active.limit];
     if (WindowOf(place.id) != window) {
       continue;
     }
@@ -103,21 +104,21 @@ void Keeper::ChangePeriod(Window window, uint32_t period) {
     const auto ended = [&](const Cell& cell) { return cell.slot != period && cell.slot != period + 1; };
     for (Cell& cell : book.cells()) {
       if (ended(cell) && cell.changed) {
-        cell.version = IsOwn(place, cell) ? NextVersion(place, cell, number_ + 1) : cell.version;
-        ended_.push_back(EntryOf(place, cell));
+        cell.version = books_.IsOwn(place, cell) ? folding_.NextVersion(place, cell, number_ + 1) : cell.version;
+        ended_.push_back(books_.EntryOf(place, cell));
       }
     }
     book.Expire(ended);
-    book.Reset(number_, era_);
-    Publish(active.limit);
+    book.Reset(number_, time_.era);
+    books_.Publish(active.limit);
   }
 }
 
 void Keeper::VisitDue() {
-  for (size_t i = 0; i < active_.size();) {
-    if (active_[i].due <= tick_ && !Visit(active_[i])) {
-      active_[i] = active_.back();
-      active_.pop_back();
+  for (size_t i = 0; i < books_.active().size();) {
+    if (books_.active()[i].due <= time_.tick && !Visit(books_.active()[i])) {
+      books_.active()[i] = books_.active().back();
+      books_.active().pop_back();
     } else {
       ++i;
     }
@@ -126,22 +127,22 @@ void Keeper::VisitDue() {
 
 // False: the limit is idle, and its book is gone.
 bool Keeper::Visit(Active& active) {
-  Place& place = places_[active.limit];
+  Place& place = books_[active.limit];
   Book& book = *place.book;
   const bool minute = WindowOf(place.id) == Window::kMinute;
-  active.due = tick_ + (minute ? kTicksPerSecond : 4 * kTicksPerSecond);
+  active.due = time_.tick + (minute ? kTicksPerSecond : 4 * kTicksPerSecond);
   if (minute) {
-    book.Expire([&](const Cell& cell) { return cell.ends <= tick_; });
+    book.Expire([&](const Cell& cell) { return cell.ends <= time_.tick; });
     for (const Cell& cell : book.cells()) {
       active.due = std::min<Tick>(active.due, cell.ends);
     }
-    book.Confirmed(least_, tick_ > kOverTicks ? tick_ - kOverTicks : 0);
-  } else if (ready_ && IsCrowded(place)) {
-    RenewOwnCell(active.limit);
-    Fold(active.limit);
+    book.Confirmed(least_, time_.tick > kOverTicks ? time_.tick - kOverTicks : 0);
+  } else if (members_.ready() && IsCrowded(place)) {
+    folding_.RenewOwnCell(active.limit);
+    folding_.Fold(active.limit);
   }
-  Publish(active.limit);
-  Repair(active.limit);
+  books_.Publish(active.limit);
+  books_.Repair(active.limit);
   // A calendar sum that went back to 0 stays: a member that is cut off may know the old one.
   const bool calendar = IsCalendar(WindowOf(place.id));
   const bool idle = std::all_of(book.cells().begin(), book.cells().end(),
@@ -151,19 +152,8 @@ bool Keeper::Visit(Active& active) {
       word.fresh.load() != 0 || word.back.load() != 0) {
     return true;
   }
-  place.book.reset();
-  if (!IsWanted(place)) {
-    Free(active.limit);
-  }
+  books_.Close(active.limit);
   return false;
-}
-
-void Keeper::PlanNow() {
-  tell_at_ = std::min(tell_at_, std::max(at_, told_at_ + kGap));
-}
-
-void Keeper::PlanLazily() {
-  tell_at_ = std::min(tell_at_, std::max(at_, told_at_ + kLazy));
 }
 
 }  // namespace aurora::quota

@@ -23,15 +23,15 @@ std::vector<std::pair<Tick, int64_t>> Returns(const Book& book) {
 }  // namespace
 
 void Keeper::TakeTotals(bool all, std::vector<Total>& out) {
-  Gather();
-  for (const Active& active : active_) {
-    const Place& place = places_[active.limit];
+  books_.Gather();
+  for (const Active& active : books_.active()) {
+    const Place& place = books_[active.limit];
     if (IsCalendar(WindowOf(place.id))) {
       for (Cell& cell : place.book->cells()) {
         // This node's row is the sum of all its lives.
         const bool in_sum = cell.owner == kEarlier && place.book->Find(node_, cell.slot) != nullptr;
         if ((all || cell.unsaved) && !in_sum) {
-          const Entry entry = EntryOf(place, cell);
+          const Entry entry = books_.EntryOf(place, cell);
           out.push_back({place.id, cell.slot, entry.owner == 0 ? node_ : entry.owner, entry.units, cell.version});
         }
         cell.unsaved = 0;
@@ -55,9 +55,8 @@ void Keeper::RaiseEarlier(const Moment& now, std::span<const Total> totals) {
   Advance(now);
   for (const Total& total : totals) {
     const Window window = WindowOf(total.limit);
-    if (IsCalendar(window) && total.period == period_[size_t(window)] &&
-        (place_of_.contains(total.limit) || HasRoom(1)) &&
-        total.units > Open(PlaceOf(total.limit)).Earlier(total.period)) {
+    if (IsCalendar(window) && total.period == time_.period[size_t(window)] && books_.HasRoomFor(total.limit) &&
+        total.units > books_.Open(books_.PlaceOf(total.limit)).Earlier(total.period)) {
       // Newer than any stored cell, which has `earlier_until_` itself if the clock has not advanced since that life.
       const uint64_t version = earlier_until_ + 1;
       HearCell({.owner = kEarlier, .version = version, .units = total.units, .slot = total.period}, total.limit);
@@ -67,26 +66,27 @@ void Keeper::RaiseEarlier(const Moment& now, std::span<const Total> totals) {
 
 Duration Keeper::RetryAfter(const Moment& now, Index limit, int64_t units) {
   Advance(now);
-  Collect(limit);  // a burst may have used the limit up since the last look
+  books_.Collect(limit);  // a burst may have used the limit up since the last look
   const Duration window = UntilUnitsReturn(limit, units);
   if (words_[limit].Unspent() < units || words_[limit].aside.load() == 0) {
     return window;
   }
   // Only a share that is set aside is in the way, and its member may be back at any moment.
-  const Duration freed = aside_until_ == Instant::Never() ? kAsideRetry : std::max(aside_until_ - at_, kLazy * 2);
+  const Duration freed = aside_until_ == Instant::Never() ? kAsideRetry : std::max(aside_until_ - time_.at, kLazy * 2);
   return std::min({window, freed, kAsideRetry});
 }
 
 // Whoever was told to come back before takes units first: here, and by this node's part of the traffic on the others.
 Duration Keeper::UntilUnitsReturn(Index limit, int64_t units) {
-  Place& place = places_[limit];
+  Place& place = books_[limit];
   const Word& word = words_[limit];
   const Window window = WindowOf(place.id);
   if (word.left.load() >= units) {
     return kLazy * 2;  // only confirmations are missing
   }
   if (IsCalendar(window)) {
-    return Duration::Seconds(std::max<int64_t>(PeriodStart(window, period_[size_t(window)] + 1) - unix_, 1));
+    return Duration::Seconds(
+        std::max<int64_t>(PeriodStart(window, time_.period[size_t(window)] + 1) - time_.unix_s, 1));
   }
   if (window == Window::kRunning || place.book == nullptr) {
     return Duration::Seconds(1);
@@ -96,7 +96,7 @@ Duration Keeper::UntilUnitsReturn(Index limit, int64_t units) {
     book.promises = std::make_unique<Promises>();
   }
   auto& told = book.promises->told;
-  std::erase_if(told, [&](const auto& promise) { return promise.first <= at_; });
+  std::erase_if(told, [&](const auto& promise) { return promise.first <= time_.at; });
   int64_t promised = 0;
   for (const auto& [when, amount] : told) {
     promised += amount;
@@ -105,7 +105,7 @@ Duration Keeper::UntilUnitsReturn(Index limit, int64_t units) {
   for (const Cell& cell : book.cells()) {
     own += cell.owner == life_ ? cell.units : 0;
   }
-  const double fair = 1.0 / static_cast<double>(nodes());
+  const double fair = 1.0 / static_cast<double>(members_.nodes());
   const auto total = static_cast<double>(std::max<int64_t>(book.total(), 1));
   const double part = std::max(fair, static_cast<double>(own) / total);
   const int64_t max = std::max<int64_t>(word.max.load(), 1);
@@ -113,7 +113,7 @@ Duration Keeper::UntilUnitsReturn(Index limit, int64_t units) {
   int64_t need = std::max<int64_t>(units - word.free.load() + before, 0);
   const int64_t laps = std::max<int64_t>(need - 1, 0) / max;  // those who come back fill the next minute like this one
   need -= laps * max;
-  Tick ends = tick_ + kTicksPerSecond;
+  Tick ends = time_.tick + kTicksPerSecond;
   for (const auto& [when, amount] : Returns(book)) {
     ends = when;
     need -= amount;
@@ -121,13 +121,13 @@ Duration Keeper::UntilUnitsReturn(Index limit, int64_t units) {
       break;
     }
   }
-  const Instant back = start_ + Duration::Millis(int64_t{ends} * kTickMs + laps * (kMinuteMs + kSlotMs));
+  const Instant back = time_.start + Duration::Millis(int64_t{ends} * kTickMs + laps * (kMinuteMs + kSlotMs));
   if (told.size() < Promises::kMax) {
     told.emplace_back(back, units);
   } else {
     told.back().second += units;
   }
-  return std::max(back - at_, Duration::Millis(kTickMs));
+  return std::max(back - time_.at, Duration::Millis(kTickMs));
 }
 
 // 0: nobody here knows the owner.
@@ -142,7 +142,7 @@ NodeId Keeper::SpenderOf(const Cell& cell, Window window) const {
 }
 
 Explanation Keeper::Explain(const Moment& now, Index limit) const {
-  const Place& place = places_[limit];
+  const Place& place = books_[limit];
   const Word& word = words_[limit];
   const Window window = WindowOf(place.id);
   Explanation said{.id = place.id, .max = word.max.load(), .free = word.free.load()};
@@ -164,17 +164,17 @@ Explanation Keeper::Explain(const Moment& now, Index limit) const {
     }
     const auto returns = Returns(book);
     if (IsCalendar(window)) {
-      said.next_back = Duration::Seconds(PeriodStart(window, period_[size_t(window)] + 1) - now.unix_seconds);
+      said.next_back = Duration::Seconds(PeriodStart(window, time_.period[size_t(window)] + 1) - now.unix_seconds);
       said.next_units = said.spent;
     } else if (window == Window::kMinute && !returns.empty()) {
-      said.next_back = start_ + Duration::Millis(int64_t{returns.front().first} * kTickMs) - now.at;
+      said.next_back = time_.start + Duration::Millis(int64_t{returns.front().first} * kTickMs) - now.at;
       said.next_units = returns.front().second;
     }
   }
   for (const Member& member : members_) {
     if (member.lost && member.HasShare()) {
       said.cut_off.push_back(member.node);
-    } else if (said.unconfirmed > 0 && WaitsFor(member) && member.acked < number_) {
+    } else if (said.unconfirmed > 0 && members_.WaitsFor(member) && member.acked < number_) {
       said.waiting_for.push_back(member.node);
     }
   }
@@ -182,7 +182,7 @@ Explanation Keeper::Explain(const Moment& now, Index limit) const {
 }
 
 Counts Keeper::counts() const {
-  Counts counts{.limits = place_of_.size(), .active = active_.size()};
+  Counts counts{.limits = books_.size(), .active = books_.active().size()};
   for (const Member& member : members_) {
     counts.down += member.down ? 1 : 0;
     counts.cut_off += member.lost && member.HasShare() ? 1U : 0U;

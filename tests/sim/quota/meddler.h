@@ -9,14 +9,7 @@
 namespace aurora::quota {
 
 struct Meddler {
-  static void SetWeight(Keeper& k, int64_t weight) {
-    if (k.weight_ != weight) {
-      k.Gather();
-      k.words_.weight.store(weight);
-      k.weight_ = weight;
-      k.PublishAll();
-    }
-  }
+  static void SetWeight(Keeper& k, int64_t weight) { k.books_.SetWeight(weight); }
   static void BelieveOne(Keeper& k) {
     uint64_t most = 0;
     for (const auto& member : k.members_) {
@@ -28,19 +21,19 @@ struct Meddler {
     k.Release();
   }
   static void Confirm(Keeper& k, NodeId by, uint64_t number) {
-    if (auto* member = k.Find(by); member != nullptr && member->acked != 0) {
+    if (auto* member = k.members_.Find(by); member != nullptr && member->acked != 0) {
       member->acked = std::max(member->acked, number);
       k.Release();
     }
   }
   static void AcceptGap(Keeper& k, NodeId from, const Head& head) {
-    if (auto* member = k.Find(from); member != nullptr && head.kind == Head::Kind::kNews && member->tabled) {
+    if (auto* member = k.members_.Find(from); member != nullptr && head.kind == Head::Kind::kNews && member->tabled) {
       member->heard = head.number - 1;
     }
   }
-  static uint32_t Period(const Keeper& k, Window window) { return k.period_[size_t(window)]; }
+  static uint32_t Period(const Keeper& k, Window window) { return k.time_.period[size_t(window)]; }
   static size_t NodesKnown(const Keeper& k) { return k.members_.size() + 1; }
-  static const Book* BookOf(const Keeper& k, Index limit) { return k.places_[limit].book.get(); }
+  static const Book* BookOf(const Keeper& k, Index limit) { return k.books_[limit].book.get(); }
   static Life LifeOf(const Keeper& k) { return k.life_; }
 };
 

@@ -1,0 +1,42 @@
+// Folding: keeps calendar books small while hubs come and go. The oldest cells are replaced by one folded cell, whose
+// version is a floor: it stands for every cell with a version up to it. Source: docs/protocols/ledger.md#former-hubs.
+// Thread: the keeper's. Errors: none. Always: floor and units only rise, and a node never folds its own cell.
+#pragma once
+
+#include <cstdint>
+
+#include "dataplane/limits/ledger/books.h"
+#include "dataplane/limits/ledger/members.h"
+#include "dataplane/limits/ledger/timeline.h"
+
+namespace aurora::quota {
+
+class Folding {
+ public:
+  Folding(NodeId node, const Timeline& time, FrameSchedule& schedule, Books& books, Members& members)
+      : node_(node), time_(time), schedule_(schedule), books_(books), members_(members) {}
+
+  void PauseUntil(Instant until) { fold_from_ = until; }
+  uint64_t NextVersion(const Place& place, const Cell& own, uint64_t frame) const;
+  void RenewOwnCell(Index limit);
+  void OvertakeEarlier(const Cell& heard, LimitId id);
+  void Fold(Index limit);
+  void HearFold(Member& from, const Head& head, const Cell& heard, Index limit);
+  void PostponeFolding(Member& from);
+  void CountOverflow(const Cell& heard, Index limit);
+
+ private:
+  bool MayFold() const;
+  bool IsRenewed(const Cell& cell);
+  Cell FoldUpTo(const Book& book, uint32_t period, uint64_t version);
+  Cell& RaiseFold(Index limit, const Cell& to);
+
+  const NodeId node_;
+  const Timeline& time_;
+  FrameSchedule& schedule_;
+  Books& books_;
+  Members& members_;
+  Instant fold_from_;  // nothing is folded before it
+};
+
+}  // namespace aurora::quota
