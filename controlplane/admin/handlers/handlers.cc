@@ -83,6 +83,13 @@ Handlers::Handlers(Deps deps)
     deps_.references = references_.get();
   }
   chores_ = std::make_unique<Chores>(deps_, *worker_);
+  access_.emplace(deps_);
+  policy_.emplace(deps_);
+  cluster_.emplace(deps_);
+  node_.emplace(deps_);
+  backup_.emplace(deps_, *worker_);
+  audit_.emplace(deps_, *worker_, *chores_);
+  traffic_.emplace(deps_, *worker_, *trials_, *chores_);
 }
 Handlers::~Handlers() = default;
 
@@ -129,8 +136,7 @@ void Handlers::Stop() {
   trials_->Stop();
 }
 
-void Handlers::Handle(const Caller&, const v1::GetNodeStatusRequest&,
-                      Reply<v1::GetNodeStatusResponse> reply) {
+void NodeCalls::Handle(const Caller&, const v1::GetNodeStatusRequest&, Reply<v1::GetNodeStatusResponse> reply) {
   v1::GetNodeStatusResponse base;
   const NodeFacts facts = deps_.facts();
   base.set_node_id(deps_.config->cluster.node_id);
@@ -155,8 +161,8 @@ void Handlers::Handle(const Caller&, const v1::GetNodeStatusRequest&,
     reply(std::move(base));  // the status is answered even when nothing can be read
     return;
   }
-  if (references_ != nullptr) {
-    reply = [references = references_.get(),
+  if (deps_.references != nullptr) {
+    reply = [references = deps_.references,
              reply = std::make_shared<Reply<v1::GetNodeStatusResponse>>(std::move(reply))](
                 absl::StatusOr<v1::GetNodeStatusResponse> status) {
       if (!status.ok()) {
@@ -202,8 +208,8 @@ void Handlers::Handle(const Caller&, const v1::GetNodeStatusRequest&,
       });
 }
 
-void Handlers::Handle(const Caller&, const v1::GetEffectiveConfigRequest&,
-                      Reply<v1::GetEffectiveConfigResponse> reply) {
+void NodeCalls::Handle(const Caller&, const v1::GetEffectiveConfigRequest&,
+                       Reply<v1::GetEffectiveConfigResponse> reply) {
   v1::GetEffectiveConfigResponse response;
   for (const config::EffectiveValue& v : deps_.config->values) {
     v1::ConfigValue* out = response.add_values();
@@ -214,8 +220,7 @@ void Handlers::Handle(const Caller&, const v1::GetEffectiveConfigRequest&,
   reply(std::move(response));
 }
 
-void Handlers::Handle(const Caller&, const v1::ListEventsRequest& r,
-                      Reply<v1::ListEventsResponse> reply) {
+void NodeCalls::Handle(const Caller&, const v1::ListEventsRequest& r, Reply<v1::ListEventsResponse> reply) {
   const auto page = PageOf(r.page_size(), "");
   if (!page.ok() || r.after_seq() < -kPageMax) {
     reply(page.ok() ? InvalidArgument("after_seq: is below -1000") : page.status());

@@ -67,7 +67,7 @@ std::string Numbers(const backup::BackupInfo& info) {
 
 }  // namespace
 
-void Handlers::Handle(const Caller& c, const v1::CreateBackupRequest& r, Reply<v1::CreateBackupResponse> reply) {
+void BackupCalls::Handle(const Caller& c, const v1::CreateBackupRequest& r, Reply<v1::CreateBackupResponse> reply) {
   const std::string name =
       r.name().empty() ? backup::DefaultBackupName(deps_.unix_ms(), deps_.config->cluster.node_id) : r.name();
   if (absl::Status wrong = kinds::CheckSegment("name", name); !wrong.ok()) {
@@ -89,7 +89,7 @@ void Handlers::Handle(const Caller& c, const v1::CreateBackupRequest& r, Reply<v
                         });
 }
 
-void Handlers::Handle(const Caller&, const v1::ListBackupsRequest&, Reply<v1::ListBackupsResponse> reply) {
+void BackupCalls::Handle(const Caller&, const v1::ListBackupsRequest&, Reply<v1::ListBackupsResponse> reply) {
   auto shared = std::make_shared<Reply<v1::ListBackupsResponse>>(std::move(reply));
   traffic::Worker::Task task = [shared, dir = deps_.backup_dir](bool run) {
     if (!run) {
@@ -109,12 +109,12 @@ void Handlers::Handle(const Caller&, const v1::ListBackupsRequest&, Reply<v1::Li
     }
     (*shared)(std::move(response));
   };
-  if (!worker_->Post(task)) {
+  if (!worker_.Post(task)) {
     (*shared)(ResourceExhausted("too many queries are queued; try again"));
   }
 }
 
-void Handlers::Handle(const Caller&, const v1::VerifyBackupRequest& r, Reply<v1::VerifyBackupResponse> reply) {
+void BackupCalls::Handle(const Caller&, const v1::VerifyBackupRequest& r, Reply<v1::VerifyBackupResponse> reply) {
   if (absl::Status wrong = kinds::CheckSegment("name", r.name()); !wrong.ok()) {
     reply(std::move(wrong));
     return;
@@ -133,7 +133,7 @@ void Handlers::Handle(const Caller&, const v1::VerifyBackupRequest& r, Reply<v1:
       });
 }
 
-void Handlers::Handle(const Caller& c, const v1::DeleteBackupRequest& r, Reply<v1::DeleteBackupResponse> reply) {
+void BackupCalls::Handle(const Caller& c, const v1::DeleteBackupRequest& r, Reply<v1::DeleteBackupResponse> reply) {
   if (absl::Status wrong = kinds::CheckSegment("name", r.name()); !wrong.ok()) {
     reply(std::move(wrong));
     return;
@@ -152,7 +152,7 @@ void Handlers::Handle(const Caller& c, const v1::DeleteBackupRequest& r, Reply<v
 }
 
 // Every chunk is audited, because a caller may start at any offset.
-void Handlers::Handle(const Caller& c, const v1::DownloadBackupRequest& r, Reply<v1::DownloadBackupResponse> reply) {
+void BackupCalls::Handle(const Caller& c, const v1::DownloadBackupRequest& r, Reply<v1::DownloadBackupResponse> reply) {
   if (absl::Status wrong = kinds::CheckSegment("name", r.name()); !wrong.ok()) {
     reply(std::move(wrong));
     return;
@@ -175,12 +175,12 @@ void Handlers::Handle(const Caller& c, const v1::DownloadBackupRequest& r, Reply
     AnswerAfter<v1::DownloadBackupResponse>(*store, Audit(c, "download", r.name(), range), std::move(*shared),
                                             std::move(response));
   };
-  if (!worker_->Post(task)) {
+  if (!worker_.Post(task)) {
     (*shared)(ResourceExhausted("too many admin requests are queued; try again"));
   }
 }
 
-void Handlers::Handle(const Caller& c, const v1::RestoreBackupRequest& r, Reply<v1::RestoreBackupResponse> reply) {
+void BackupCalls::Handle(const Caller& c, const v1::RestoreBackupRequest& r, Reply<v1::RestoreBackupResponse> reply) {
   if (absl::Status wrong = kinds::CheckSegment("name", r.name()); !wrong.ok()) {
     reply(std::move(wrong));
     return;

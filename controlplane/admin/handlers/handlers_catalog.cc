@@ -122,66 +122,58 @@ absl::StatusOr<std::string> ShowOverride(const store::Entry& entry) {
   return ShowKind<OverrideTraits>(entry);
 }
 
-void Handlers::Handle(const Caller&, const v1::ListModelsRequest& r,
-                      Reply<v1::ListModelsResponse> reply) {
+void PolicyCalls::Handle(const Caller&, const v1::ListModelsRequest& r, Reply<v1::ListModelsResponse> reply) {
   ListKind<ModelTraits>(deps_, r, std::move(reply),
                         [](v1::ListModelsResponse* o) { return o->add_models(); });
 }
-void Handlers::Handle(const Caller&, const v1::GetModelRequest& r,
-                      Reply<v1::GetModelResponse> reply) {
+void PolicyCalls::Handle(const Caller&, const v1::GetModelRequest& r, Reply<v1::GetModelResponse> reply) {
   GetKind<ModelTraits>(deps_, r.id(), std::move(reply),
                        [](v1::GetModelResponse* o) { return o->mutable_model(); });
 }
-void Handlers::Handle(const Caller& c, const v1::PutModelRequest& r,
-                      Reply<v1::PutModelResponse> reply) {
+void PolicyCalls::Handle(const Caller& c, const v1::PutModelRequest& r, Reply<v1::PutModelResponse> reply) {
   PutKind<ModelTraits>(deps_, c, r.model(), r.options(), std::move(reply),
                        [](v1::PutModelResponse* o) { return o->mutable_model(); });
 }
-void Handlers::Handle(const Caller& c, const v1::DeleteModelRequest& r,
-                      Reply<v1::DeleteModelResponse> reply) {
+void PolicyCalls::Handle(const Caller& c, const v1::DeleteModelRequest& r, Reply<v1::DeleteModelResponse> reply) {
   DeleteRow(deps_, c, schema::kModel, r.id(), r.options(), std::move(reply));
 }
 
-void Handlers::Handle(const Caller&, const v1::ListAliasesRequest& r,
-                      Reply<v1::ListAliasesResponse> reply) {
+void PolicyCalls::Handle(const Caller&, const v1::ListAliasesRequest& r, Reply<v1::ListAliasesResponse> reply) {
   ListKind<AliasTraits>(deps_, r, std::move(reply),
                         [](v1::ListAliasesResponse* o) { return o->add_aliases(); });
 }
-void Handlers::Handle(const Caller&, const v1::GetAliasRequest& r,
-                      Reply<v1::GetAliasResponse> reply) {
+void PolicyCalls::Handle(const Caller&, const v1::GetAliasRequest& r, Reply<v1::GetAliasResponse> reply) {
   GetKind<AliasTraits>(deps_, r.name(), std::move(reply),
                        [](v1::GetAliasResponse* o) { return o->mutable_alias(); });
 }
-void Handlers::Handle(const Caller& c, const v1::PutAliasRequest& r,
-                      Reply<v1::PutAliasResponse> reply) {
+void PolicyCalls::Handle(const Caller& c, const v1::PutAliasRequest& r, Reply<v1::PutAliasResponse> reply) {
   PutKind<AliasTraits>(deps_, c, r.alias(), r.options(), std::move(reply),
                        [](v1::PutAliasResponse* o) { return o->mutable_alias(); });
 }
-void Handlers::Handle(const Caller& c, const v1::DeleteAliasRequest& r,
-                      Reply<v1::DeleteAliasResponse> reply) {
+void PolicyCalls::Handle(const Caller& c, const v1::DeleteAliasRequest& r, Reply<v1::DeleteAliasResponse> reply) {
   DeleteRow(deps_, c, schema::kAlias, r.name(), r.options(), std::move(reply));
 }
 
-void Handlers::Handle(const Caller&, const v1::ListModelOverridesRequest& r,
-                      Reply<v1::ListModelOverridesResponse> reply) {
+void PolicyCalls::Handle(const Caller&, const v1::ListModelOverridesRequest& r,
+                         Reply<v1::ListModelOverridesResponse> reply) {
   ListKind<OverrideTraits>(deps_, r, std::move(reply), [](v1::ListModelOverridesResponse* o) {
     return o->add_model_overrides();
   });
 }
-void Handlers::Handle(const Caller&, const v1::GetModelOverrideRequest& r,
-                      Reply<v1::GetModelOverrideResponse> reply) {
+void PolicyCalls::Handle(const Caller&, const v1::GetModelOverrideRequest& r,
+                         Reply<v1::GetModelOverrideResponse> reply) {
   GetKind<OverrideTraits>(
       deps_, r.selector(), std::move(reply),
       [](v1::GetModelOverrideResponse* o) { return o->mutable_model_override(); });
 }
-void Handlers::Handle(const Caller& c, const v1::PutModelOverrideRequest& r,
-                      Reply<v1::PutModelOverrideResponse> reply) {
+void PolicyCalls::Handle(const Caller& c, const v1::PutModelOverrideRequest& r,
+                         Reply<v1::PutModelOverrideResponse> reply) {
   PutKind<OverrideTraits>(
       deps_, c, r.model_override(), r.options(), std::move(reply),
       [](v1::PutModelOverrideResponse* o) { return o->mutable_model_override(); });
 }
-void Handlers::Handle(const Caller& c, const v1::DeleteModelOverrideRequest& r,
-                      Reply<v1::DeleteModelOverrideResponse> reply) {
+void PolicyCalls::Handle(const Caller& c, const v1::DeleteModelOverrideRequest& r,
+                         Reply<v1::DeleteModelOverrideResponse> reply) {
   DeleteRow(deps_, c, schema::kModelOverride, r.selector(), r.options(), std::move(reply));
 }
 

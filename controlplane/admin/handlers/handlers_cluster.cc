@@ -5,15 +5,16 @@
 
 namespace aurora::admin {
 
-void Handlers::Handle(const Caller&, const v1::GetClusterStatusRequest&, Reply<v1::GetClusterStatusResponse> reply) {
+void ClusterCalls::Handle(const Caller&, const v1::GetClusterStatusRequest&,
+                          Reply<v1::GetClusterStatusResponse> reply) {
   ShowCluster(deps_.cluster, std::move(reply), &ClusterApi::Status);
 }
 
-void Handlers::Handle(const Caller&, const v1::ListNodesRequest&, Reply<v1::ListNodesResponse> reply) {
+void ClusterCalls::Handle(const Caller&, const v1::ListNodesRequest&, Reply<v1::ListNodesResponse> reply) {
   ShowCluster(deps_.cluster, std::move(reply), &ClusterApi::Nodes);
 }
 
-void Handlers::Handle(const Caller& c, const v1::RemoveNodeRequest& r, Reply<v1::RemoveNodeResponse> reply) {
+void ClusterCalls::Handle(const Caller& c, const v1::RemoveNodeRequest& r, Reply<v1::RemoveNodeResponse> reply) {
   reply = Audited(deps_, c, {"remove", "Node", r.node_id(), ""}, std::move(reply));
   WithCluster(deps_.cluster, std::move(reply), [&](ClusterApi& cluster, auto to) {
     if (r.node_id().empty()) {
@@ -24,45 +25,45 @@ void Handlers::Handle(const Caller& c, const v1::RemoveNodeRequest& r, Reply<v1:
   });
 }
 
-void Handlers::Handle(const Caller&, const v1::ListGossipKeysRequest&, Reply<v1::ListGossipKeysResponse> reply) {
+void ClusterCalls::Handle(const Caller&, const v1::ListGossipKeysRequest&, Reply<v1::ListGossipKeysResponse> reply) {
   WithCluster(deps_.cluster, std::move(reply), [](ClusterApi& cluster, auto to) { cluster.Keys(std::move(to)); });
 }
 
-void Handlers::Handle(const Caller& c, const v1::InstallGossipKeyRequest& r,
-                      Reply<v1::InstallGossipKeyResponse> reply) {
+void ClusterCalls::Handle(const Caller& c, const v1::InstallGossipKeyRequest& r,
+                          Reply<v1::InstallGossipKeyResponse> reply) {
   reply = Audited(deps_, c, {"install", "GossipKey", "", ""}, std::move(reply),
                   [](const v1::InstallGossipKeyResponse& answer) { return answer.key().fingerprint(); });
   WithCluster(deps_.cluster, std::move(reply),
               [&](ClusterApi& cluster, auto to) { cluster.InstallKey(c.actor, r.key(), std::move(to)); });
 }
 
-void Handlers::Handle(const Caller& c, const v1::UseGossipKeyRequest& r, Reply<v1::UseGossipKeyResponse> reply) {
+void ClusterCalls::Handle(const Caller& c, const v1::UseGossipKeyRequest& r, Reply<v1::UseGossipKeyResponse> reply) {
   reply = Audited(deps_, c, {"use", "GossipKey", r.fingerprint(), ""}, std::move(reply));
   WithCluster(deps_.cluster, std::move(reply),
               [&](ClusterApi& cluster, auto to) { cluster.UseKey(c.actor, r.fingerprint(), std::move(to)); });
 }
 
-void Handlers::Handle(const Caller& c, const v1::RemoveGossipKeyRequest& r,
-                      Reply<v1::RemoveGossipKeyResponse> reply) {
+void ClusterCalls::Handle(const Caller& c, const v1::RemoveGossipKeyRequest& r,
+                          Reply<v1::RemoveGossipKeyResponse> reply) {
   reply = Audited(deps_, c, {"remove", "GossipKey", r.fingerprint(), ""}, std::move(reply));
   WithCluster(deps_.cluster, std::move(reply),
               [&](ClusterApi& cluster, auto to) { cluster.RemoveKey(c.actor, r.fingerprint(), std::move(to)); });
 }
 
-void Handlers::Handle(const Caller& c, const v1::CreateJoinTokenRequest& r,
-                      Reply<v1::CreateJoinTokenResponse> reply) {
+void ClusterCalls::Handle(const Caller& c, const v1::CreateJoinTokenRequest& r,
+                          Reply<v1::CreateJoinTokenResponse> reply) {
   reply = Audited(deps_, c, {"create", "JoinToken", "", ""}, std::move(reply),
                   [](const v1::CreateJoinTokenResponse& answer) { return answer.token().id(); });
   WithCluster(deps_.cluster, std::move(reply),
               [&](ClusterApi& cluster, auto to) { cluster.CreateToken(c.actor, r, std::move(to)); });
 }
 
-void Handlers::Handle(const Caller&, const v1::ListJoinTokensRequest&, Reply<v1::ListJoinTokensResponse> reply) {
+void ClusterCalls::Handle(const Caller&, const v1::ListJoinTokensRequest&, Reply<v1::ListJoinTokensResponse> reply) {
   WithCluster(deps_.cluster, std::move(reply), [](ClusterApi& cluster, auto to) { cluster.Tokens(std::move(to)); });
 }
 
-void Handlers::Handle(const Caller& c, const v1::RevokeJoinTokenRequest& r,
-                      Reply<v1::RevokeJoinTokenResponse> reply) {
+void ClusterCalls::Handle(const Caller& c, const v1::RevokeJoinTokenRequest& r,
+                          Reply<v1::RevokeJoinTokenResponse> reply) {
   reply = Audited(deps_, c, {"revoke", "JoinToken", r.id(), ""}, std::move(reply));
   WithCluster(deps_.cluster, std::move(reply),
               [&](ClusterApi& cluster, auto to) { cluster.RevokeToken(c.actor, r.id(), std::move(to)); });

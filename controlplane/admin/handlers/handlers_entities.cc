@@ -279,7 +279,7 @@ std::string EntityJson(const Message& entity) {
   return protojson::ToJsonText(entity);
 }
 
-void Handlers::Handle(const Caller& c, const v1::ListEntitiesRequest& r, Reply<v1::ListEntitiesResponse> reply) {
+void PolicyCalls::Handle(const Caller& c, const v1::ListEntitiesRequest& r, Reply<v1::ListEntitiesResponse> reply) {
   const auto kind = SharedKind(deps_.entity_kinds, r.kind());
   const auto page = PageOf(r.page_size(), r.page_token());
   if (!kind.ok() || !page.ok()) {
@@ -300,7 +300,7 @@ void Handlers::Handle(const Caller& c, const v1::ListEntitiesRequest& r, Reply<v
       });
 }
 
-void Handlers::Handle(const Caller& c, const v1::GetEntityRequest& r, Reply<v1::GetEntityResponse> reply) {
+void PolicyCalls::Handle(const Caller& c, const v1::GetEntityRequest& r, Reply<v1::GetEntityResponse> reply) {
   const auto kind = SharedKind(deps_.entity_kinds, r.kind());
   if (!kind.ok()) {
     reply(kind.status());
@@ -319,7 +319,7 @@ void Handlers::Handle(const Caller& c, const v1::GetEntityRequest& r, Reply<v1::
       });
 }
 
-void Handlers::Handle(const Caller& c, const v1::PutEntityRequest& r, Reply<v1::PutEntityResponse> reply) {
+void PolicyCalls::Handle(const Caller& c, const v1::PutEntityRequest& r, Reply<v1::PutEntityResponse> reply) {
   const int64_t now_ms = deps_.unix_ms();
   const auto kind = SharedKind(deps_.entity_kinds, r.kind());
   auto entity = kind.ok() ? ReadEntity(**kind, r.name(), r.entity(), now_ms / 1000)
@@ -357,8 +357,8 @@ void Handlers::Handle(const Caller& c, const v1::PutEntityRequest& r, Reply<v1::
       });
 }
 
-void Handlers::Handle(const Caller& c, const v1::DeactivateEntityRequest& r,
-                      Reply<v1::DeactivateEntityResponse> reply) {
+void PolicyCalls::Handle(const Caller& c, const v1::DeactivateEntityRequest& r,
+                         Reply<v1::DeactivateEntityResponse> reply) {
   const auto kind = SharedKind(deps_.entity_kinds, r.kind());
   absl::Status status = kind.ok() ? CheckOptions(r.options()) : kind.status();
   if (status.ok() && (*kind)->writes != Writes::kVersions) {
@@ -371,7 +371,7 @@ void Handlers::Handle(const Caller& c, const v1::DeactivateEntityRequest& r,
   DeactivateVersion(deps_, c, r, std::move(reply));
 }
 
-void Handlers::Handle(const Caller& c, const v1::DeleteEntityRequest& r, Reply<v1::DeleteEntityResponse> reply) {
+void PolicyCalls::Handle(const Caller& c, const v1::DeleteEntityRequest& r, Reply<v1::DeleteEntityResponse> reply) {
   const auto kind = SharedKind(deps_.entity_kinds, r.kind());
   absl::Status status = kind.ok() ? CheckOptions(r.options()) : kind.status();
   if (!status.ok()) {

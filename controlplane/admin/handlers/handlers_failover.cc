@@ -7,12 +7,13 @@
 
 namespace aurora::admin {
 
-void Handlers::Handle(const Caller&, const v1::GetFailoverStatusRequest&, Reply<v1::GetFailoverStatusResponse> reply) {
+void ClusterCalls::Handle(const Caller&, const v1::GetFailoverStatusRequest&,
+                          Reply<v1::GetFailoverStatusResponse> reply) {
   ShowCluster(deps_.cluster, std::move(reply), &ClusterApi::FailoverStatus);
 }
 
-void Handlers::Handle(const Caller& c, const v1::TransferLeadershipRequest& r,
-                      Reply<v1::TransferLeadershipResponse> reply) {
+void ClusterCalls::Handle(const Caller& c, const v1::TransferLeadershipRequest& r,
+                          Reply<v1::TransferLeadershipResponse> reply) {
   constexpr int64_t kTimeoutMaxMs = 60'000;
   if (r.timeout_ms() < 0 || r.timeout_ms() > kTimeoutMaxMs) {
     reply(InvalidArgument("timeout_ms: " + std::to_string(r.timeout_ms()) + " is not allowed, want 0 to 60000"));
@@ -24,33 +25,33 @@ void Handlers::Handle(const Caller& c, const v1::TransferLeadershipRequest& r,
               [&](ClusterApi& cluster, auto to) { cluster.Transfer(c.actor, r, std::move(to)); });
 }
 
-void Handlers::Handle(const Caller& c, const v1::DrainNodeRequest& r, Reply<v1::DrainNodeResponse> reply) {
+void ClusterCalls::Handle(const Caller& c, const v1::DrainNodeRequest& r, Reply<v1::DrainNodeResponse> reply) {
   reply = Audited(deps_, c, {"drain", "Node", r.node_id(), "", true}, std::move(reply),
                   [](const v1::DrainNodeResponse& answer) { return answer.node_id(); });
   WithCluster(deps_.cluster, std::move(reply),
               [&](ClusterApi& cluster, auto to) { cluster.Drain(c.actor, r.node_id(), std::move(to)); });
 }
 
-void Handlers::Handle(const Caller& c, const v1::UndrainNodeRequest& r, Reply<v1::UndrainNodeResponse> reply) {
+void ClusterCalls::Handle(const Caller& c, const v1::UndrainNodeRequest& r, Reply<v1::UndrainNodeResponse> reply) {
   reply = Audited(deps_, c, {"undrain", "Node", r.node_id(), "", true}, std::move(reply),
                   [](const v1::UndrainNodeResponse& answer) { return answer.node_id(); });
   WithCluster(deps_.cluster, std::move(reply),
               [&](ClusterApi& cluster, auto to) { cluster.Undrain(c.actor, r.node_id(), std::move(to)); });
 }
 
-void Handlers::Handle(const Caller& c, const v1::AddVotersRequest& r, Reply<v1::AddVotersResponse> reply) {
+void ClusterCalls::Handle(const Caller& c, const v1::AddVotersRequest& r, Reply<v1::AddVotersResponse> reply) {
   reply = Audited(deps_, c, {"add", "Voters", absl::StrJoin(r.node_ids(), ", "), "", true}, std::move(reply));
   WithCluster(deps_.cluster, std::move(reply),
               [&](ClusterApi& cluster, auto to) { cluster.AddVoters(c.actor, r, std::move(to)); });
 }
 
-void Handlers::Handle(const Caller& c, const v1::RemoveVotersRequest& r, Reply<v1::RemoveVotersResponse> reply) {
+void ClusterCalls::Handle(const Caller& c, const v1::RemoveVotersRequest& r, Reply<v1::RemoveVotersResponse> reply) {
   reply = Audited(deps_, c, {"remove", "Voters", absl::StrJoin(r.node_ids(), ", "), "", true}, std::move(reply));
   WithCluster(deps_.cluster, std::move(reply),
               [&](ClusterApi& cluster, auto to) { cluster.RemoveVoters(c.actor, r, std::move(to)); });
 }
 
-void Handlers::Handle(const Caller& c, const v1::UnsafeRecoverRequest& r, Reply<v1::UnsafeRecoverResponse> reply) {
+void ClusterCalls::Handle(const Caller& c, const v1::UnsafeRecoverRequest& r, Reply<v1::UnsafeRecoverResponse> reply) {
   reply = Audited(deps_, c, {"recover", "Voters", deps_.config->cluster.node_id, "unsafe-recover", true},
                   std::move(reply));
   WithCluster(deps_.cluster, std::move(reply),

@@ -41,8 +41,8 @@ std::string TypeName(const FieldDescriptor& field) {
 
 }  // namespace
 
-void Handlers::Handle(const Caller&, const v1::ListGuardrailTypesRequest&,
-                      Reply<v1::ListGuardrailTypesResponse> reply) {
+void PolicyCalls::Handle(const Caller&, const v1::ListGuardrailTypesRequest&,
+                         Reply<v1::ListGuardrailTypesResponse> reply) {
   v1::ListGuardrailTypesResponse response;
   const auto* config = v1::GuardrailSpec::descriptor()->FindOneofByName("config");
   for (int i = 0; i < config->field_count(); ++i) {

@@ -265,8 +265,7 @@ store::WriteRequest DisableKeyWrite(const Caller& caller, const std::string& id)
   });
 }
 
-void Handlers::Handle(const Caller& c, const v1::ListAuthKeysRequest& r,
-                      Reply<v1::ListAuthKeysResponse> reply) {
+void AccessCalls::Handle(const Caller& c, const v1::ListAuthKeysRequest& r, Reply<v1::ListAuthKeysResponse> reply) {
   const auto page = PageOf(r.page_size(), r.page_token());
   if (!page.ok()) {
     reply(page.status());
@@ -282,8 +281,7 @@ void Handlers::Handle(const Caller& c, const v1::ListAuthKeysRequest& r,
       });
 }
 
-void Handlers::Handle(const Caller& c, const v1::GetAuthKeyRequest& r,
-                      Reply<v1::GetAuthKeyResponse> reply) {
+void AccessCalls::Handle(const Caller& c, const v1::GetAuthKeyRequest& r, Reply<v1::GetAuthKeyResponse> reply) {
   ReplyFromStore<v1::GetAuthKeyResponse>(
       *deps_.store, std::move(reply),
       [id = r.id(), c](store::Reader& reader, v1::GetAuthKeyResponse* out) -> absl::Status {
@@ -295,8 +293,7 @@ void Handlers::Handle(const Caller& c, const v1::GetAuthKeyRequest& r,
       });
 }
 
-void Handlers::Handle(const Caller& c, const v1::CreateAuthKeyRequest& r,
-                      Reply<v1::CreateAuthKeyResponse> reply) {
+void AccessCalls::Handle(const Caller& c, const v1::CreateAuthKeyRequest& r, Reply<v1::CreateAuthKeyResponse> reply) {
   v1::AuthKeySpec spec;
   absl::Status status = ApplyFields(r.auth_key(), EveryField(), &spec);
   if (status.ok()) {
@@ -336,8 +333,7 @@ void Handlers::Handle(const Caller& c, const v1::CreateAuthKeyRequest& r,
                                           FillKey<v1::CreateAuthKeyResponse>(secret.value));
 }
 
-void Handlers::Handle(const Caller& c, const v1::UpdateAuthKeyRequest& r,
-                      Reply<v1::UpdateAuthKeyResponse> reply) {
+void AccessCalls::Handle(const Caller& c, const v1::UpdateAuthKeyRequest& r, Reply<v1::UpdateAuthKeyResponse> reply) {
   if (r.update_fields().empty()) {
     reply(InvalidArgument("update_fields: names no field to change"));
     return;
@@ -353,8 +349,8 @@ void Handlers::Handle(const Caller& c, const v1::UpdateAuthKeyRequest& r,
       v1::WAIT_FOR_LOCAL, std::move(reply), FillKey<v1::UpdateAuthKeyResponse>());
 }
 
-void Handlers::Handle(const Caller& c, const v1::DeactivateAuthKeyRequest& r,
-                      Reply<v1::DeactivateAuthKeyResponse> reply) {
+void AccessCalls::Handle(const Caller& c, const v1::DeactivateAuthKeyRequest& r,
+                         Reply<v1::DeactivateAuthKeyResponse> reply) {
   store::Edit edit =
       [](const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
     AURORA_ASSIGN_OR_RETURN(v1::AuthKeyResolved resolved, Current(ctx));
@@ -370,8 +366,7 @@ void Handlers::Handle(const Caller& c, const v1::DeactivateAuthKeyRequest& r,
       std::move(reply), FillKey<v1::DeactivateAuthKeyResponse>());
 }
 
-void Handlers::Handle(const Caller& c, const v1::RotateAuthKeyRequest& r,
-                      Reply<v1::RotateAuthKeyResponse> reply) {
+void AccessCalls::Handle(const Caller& c, const v1::RotateAuthKeyRequest& r, Reply<v1::RotateAuthKeyResponse> reply) {
   if (absl::Status s =
           kinds::CheckRange("overlap_seconds", r.overlap_seconds(), 0, kOverlapMaxSeconds);
       !s.ok()) {
@@ -395,8 +390,7 @@ void Handlers::Handle(const Caller& c, const v1::RotateAuthKeyRequest& r,
                                           FillKey<v1::RotateAuthKeyResponse>(secret.value));
 }
 
-void Handlers::Handle(const Caller& c, const v1::DeleteAuthKeyRequest& r,
-                      Reply<v1::DeleteAuthKeyResponse> reply) {
+void AccessCalls::Handle(const Caller& c, const v1::DeleteAuthKeyRequest& r, Reply<v1::DeleteAuthKeyResponse> reply) {
   store::Edit edit =
       [](const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
     AURORA_ASSIGN_OR_RETURN(v1::AuthKeyResolved resolved, Current(ctx));

@@ -28,7 +28,7 @@ void AddMatches(const std::string& name, const v1::CatalogSpec& spec, bool store
 
 }  // namespace
 
-void Handlers::Handle(const Caller&, const v1::GetCatalogModelRequest& r, Reply<v1::GetCatalogModelResponse> reply) {
+void PolicyCalls::Handle(const Caller&, const v1::GetCatalogModelRequest& r, Reply<v1::GetCatalogModelResponse> reply) {
   using Response = v1::GetCatalogModelResponse;
   if (r.name().empty()) {
     reply(InvalidArgument("name: is required, such as gpt-4o or openai/gpt-4o"));

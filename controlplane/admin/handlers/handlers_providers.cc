@@ -283,8 +283,7 @@ absl::StatusOr<std::string> ShowProvider(const store::Entry& entry) {
   return ShowKind<ProviderTraits>(entry);
 }
 
-void Handlers::Handle(const Caller&, const v1::ListProvidersRequest& r,
-                      Reply<v1::ListProvidersResponse> reply) {
+void PolicyCalls::Handle(const Caller&, const v1::ListProvidersRequest& r, Reply<v1::ListProvidersResponse> reply) {
   const auto page = PageOf(r.page_size(), r.page_token());
   if (!page.ok()) {
     reply(page.status());
@@ -308,8 +307,7 @@ void Handlers::Handle(const Caller&, const v1::ListProvidersRequest& r,
       });
 }
 
-void Handlers::Handle(const Caller&, const v1::GetProviderRequest& r,
-                      Reply<v1::GetProviderResponse> reply) {
+void PolicyCalls::Handle(const Caller&, const v1::GetProviderRequest& r, Reply<v1::GetProviderResponse> reply) {
   if (const config::ProviderConfig* p = FromEnvironment(deps_, r.name()); p != nullptr) {
     v1::GetProviderResponse response;
     EnvironmentToView(*p, response.mutable_provider());
@@ -320,8 +318,7 @@ void Handlers::Handle(const Caller&, const v1::GetProviderRequest& r,
                           [](v1::GetProviderResponse* o) { return o->mutable_provider(); });
 }
 
-void Handlers::Handle(const Caller& c, const v1::PutProviderRequest& r,
-                      Reply<v1::PutProviderResponse> reply) {
+void PolicyCalls::Handle(const Caller& c, const v1::PutProviderRequest& r, Reply<v1::PutProviderResponse> reply) {
   absl::Status status = RefuseEnvironment(deps_, r.provider().name());
   if (status.ok() && !r.reseal_only()) {
     status = kinds::Validate(ProviderTraits::ToSpec(r.provider()));
@@ -338,8 +335,7 @@ void Handlers::Handle(const Caller& c, const v1::PutProviderRequest& r,
           [](v1::PutProviderResponse* o) { return o->mutable_provider(); }));
 }
 
-void Handlers::Handle(const Caller& c, const v1::DeleteProviderRequest& r,
-                      Reply<v1::DeleteProviderResponse> reply) {
+void PolicyCalls::Handle(const Caller& c, const v1::DeleteProviderRequest& r, Reply<v1::DeleteProviderResponse> reply) {
   if (absl::Status status = RefuseEnvironment(deps_, r.name()); !status.ok()) {
     reply(status);
     return;

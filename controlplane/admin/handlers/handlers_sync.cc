@@ -88,11 +88,11 @@ size_t AddConflict(const store::Entry& entry, v1::ListSyncConflictsResponse* out
 
 }  // namespace
 
-void Handlers::Handle(const Caller&, const v1::GetSyncStatusRequest&, Reply<v1::GetSyncStatusResponse> reply) {
+void ClusterCalls::Handle(const Caller&, const v1::GetSyncStatusRequest&, Reply<v1::GetSyncStatusResponse> reply) {
   ShowCluster(deps_.cluster, std::move(reply), &ClusterApi::SyncStatus);
 }
 
-void Handlers::Handle(const Caller& c, const v1::VerifySyncRequest& r, Reply<v1::VerifySyncResponse> reply) {
+void ClusterCalls::Handle(const Caller& c, const v1::VerifySyncRequest& r, Reply<v1::VerifySyncResponse> reply) {
   if (r.timeout_ms() < 0 || r.timeout_ms() > kVerifyMsMax) {
     reply(InvalidArgument("timeout_ms: " + std::to_string(r.timeout_ms()) + " is out of range; allowed are 0 to " +
                           std::to_string(kVerifyMsMax)));
@@ -126,8 +126,8 @@ void Handlers::Handle(const Caller& c, const v1::VerifySyncRequest& r, Reply<v1:
                });
 }
 
-void Handlers::Handle(const Caller&, const v1::ListSyncConflictsRequest& r,
-                      Reply<v1::ListSyncConflictsResponse> reply) {
+void ClusterCalls::Handle(const Caller&, const v1::ListSyncConflictsRequest& r,
+                          Reply<v1::ListSyncConflictsResponse> reply) {
   const auto page = PageOf(r.page_size(), r.page_token());
   if (!page.ok()) {
     reply(page.status());

@@ -3,7 +3,8 @@
 
 namespace aurora::admin {
 
-void Handlers::Handle(const Caller& /*caller*/, const v1::TestWebhookRequest& r, Reply<v1::TestWebhookResponse> reply) {
+void NodeCalls::Handle(const Caller& /*caller*/, const v1::TestWebhookRequest& r,
+                       Reply<v1::TestWebhookResponse> reply) {
   if (!deps_.test_webhook) {
     reply(Unavailable("this node sends no webhooks"));
     return;

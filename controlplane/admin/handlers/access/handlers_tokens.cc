@@ -104,7 +104,7 @@ std::string RoleOf(const Caller& caller) {
 
 }  // namespace
 
-void Handlers::Handle(const Caller&, const v1::ListAdminTokensRequest& r, Reply<v1::ListAdminTokensResponse> reply) {
+void AccessCalls::Handle(const Caller&, const v1::ListAdminTokensRequest& r, Reply<v1::ListAdminTokensResponse> reply) {
   const auto page = PageOf(r.page_size(), r.page_token());
   if (!page.ok()) {
     reply(page.status());
@@ -118,7 +118,7 @@ void Handlers::Handle(const Caller&, const v1::ListAdminTokensRequest& r, Reply<
       });
 }
 
-void Handlers::Handle(const Caller&, const v1::GetAdminTokenRequest& r, Reply<v1::GetAdminTokenResponse> reply) {
+void AccessCalls::Handle(const Caller&, const v1::GetAdminTokenRequest& r, Reply<v1::GetAdminTokenResponse> reply) {
   ReplyFromStore<v1::GetAdminTokenResponse>(
       *deps_.store, std::move(reply),
       [id = r.id()](store::Reader& reader, v1::GetAdminTokenResponse* out) -> absl::Status {
@@ -127,8 +127,8 @@ void Handlers::Handle(const Caller&, const v1::GetAdminTokenRequest& r, Reply<v1
       });
 }
 
-void Handlers::Handle(const Caller& c, const v1::CreateAdminTokenRequest& r,
-                      Reply<v1::CreateAdminTokenResponse> reply) {
+void AccessCalls::Handle(const Caller& c, const v1::CreateAdminTokenRequest& r,
+                         Reply<v1::CreateAdminTokenResponse> reply) {
   const v1::AdminToken& in = r.admin_token();
   v1::AdminTokenSpec spec;
   spec.set_name(in.name());
@@ -163,8 +163,8 @@ void Handlers::Handle(const Caller& c, const v1::CreateAdminTokenRequest& r,
                                              FillToken<v1::CreateAdminTokenResponse>(std::move(secret.value)));
 }
 
-void Handlers::Handle(const Caller& c, const v1::RotateAdminTokenRequest& r,
-                      Reply<v1::RotateAdminTokenResponse> reply) {
+void AccessCalls::Handle(const Caller& c, const v1::RotateAdminTokenRequest& r,
+                         Reply<v1::RotateAdminTokenResponse> reply) {
   absl::Status status = kinds::CheckRange("overlap_seconds", r.overlap_seconds(), 0, kOverlapMaxSeconds);
   if (!status.ok()) {
     reply(std::move(status));
@@ -190,8 +190,8 @@ void Handlers::Handle(const Caller& c, const v1::RotateAdminTokenRequest& r,
   });
 }
 
-void Handlers::Handle(const Caller& c, const v1::RevokeAdminTokenRequest& r,
-                      Reply<v1::RevokeAdminTokenResponse> reply) {
+void AccessCalls::Handle(const Caller& c, const v1::RevokeAdminTokenRequest& r,
+                         Reply<v1::RevokeAdminTokenResponse> reply) {
   using Response = v1::RevokeAdminTokenResponse;
   WithTokenId<Response>(deps_, r.id(), std::move(reply), [this, c, r](const std::string& id, Reply<Response> done) {
     store::Edit edit = [](const store::EditContext& ctx) -> MaybeTokenWrite {
@@ -214,7 +214,7 @@ void Handlers::Handle(const Caller& c, const v1::RevokeAdminTokenRequest& r,
   });
 }
 
-void Handlers::Handle(const Caller& c, const v1::WhoAmIRequest&, Reply<v1::WhoAmIResponse> reply) {
+void AccessCalls::Handle(const Caller& c, const v1::WhoAmIRequest&, Reply<v1::WhoAmIResponse> reply) {
   v1::WhoAmIResponse out;
   out.set_name(c.actor);
   out.set_role(RoleOf(c));

@@ -91,7 +91,7 @@ Reply<v1::GetAuditResponse> OrFromCopy(traffic::Worker& worker, AuditKeeper& kee
 
 }  // namespace
 
-void Handlers::Own(const v1::ListAuditRequest& r, Reply<v1::ListAuditResponse> reply) {
+void AuditCalls::Own(const v1::ListAuditRequest& r, Reply<v1::ListAuditResponse> reply) {
   const std::string node_id = deps_.config->cluster.node_id;
   const auto page = PageOf(r.page_size(), "");
   auto filter = FilterOf(r, node_id);
@@ -99,7 +99,7 @@ void Handlers::Own(const v1::ListAuditRequest& r, Reply<v1::ListAuditResponse> r
     reply(!page.ok() ? page.status() : !filter.ok() ? filter.status() : InvalidArgument("before_seq: is negative"));
     return;
   }
-  AfterWrites(*deps_.store, *worker_, std::move(reply),
+  AfterWrites(*deps_.store, worker_, std::move(reply),
               [this, node_id, search = r.search(), size = page->size,
                filter = *std::move(filter)]() -> absl::StatusOr<v1::ListAuditResponse> {
                 AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenAudit(deps_));
@@ -108,7 +108,7 @@ void Handlers::Own(const v1::ListAuditRequest& r, Reply<v1::ListAuditResponse> r
               });
 }
 
-void Handlers::Handle(const Caller&, const v1::ListAuditRequest& r, Reply<v1::ListAuditResponse> reply) {
+void AuditCalls::Handle(const Caller&, const v1::ListAuditRequest& r, Reply<v1::ListAuditResponse> reply) {
   const auto page = PageOf(r.page_size(), "");
   if (absl::Status valid = page.ok() ? CheckSearch(r.search()) : page.status(); !valid.ok()) {
     reply(std::move(valid));
@@ -119,26 +119,25 @@ void Handlers::Handle(const Caller&, const v1::ListAuditRequest& r, Reply<v1::Li
     request.set_node_id(deps_.config->cluster.node_id);
   }
   Everywhere<v1::ListAuditRequest, v1::ListAuditResponse>(
-      {deps_, *worker_}, "ListAudit", request, [this](const auto& own, auto done) { Own(own, std::move(done)); },
+      {deps_, worker_}, "ListAudit", request, [this](const auto& own, auto done) { Own(own, std::move(done)); },
       [search = r.search(), size = page->size](v1::ListAuditResponse part, v1::ListAuditResponse* all) {
         MergePage(std::move(part), search, size, all);
       },
-      WithCopies(*worker_, std::move(reply), [this, request, size = page->size](v1::ListAuditResponse* all) {
-        return ListAbsent(chores_->audit(), request, size, all);
+      WithCopies(worker_, std::move(reply), [this, request, size = page->size](v1::ListAuditResponse* all) {
+        return ListAbsent(chores_.audit(), request, size, all);
       }));
 }
 
-void Handlers::Own(const v1::GetAuditRequest& r, Reply<v1::GetAuditResponse> reply) {
-  AfterWrites(*deps_.store, *worker_, std::move(reply),
-              [this, seq = r.seq()]() -> absl::StatusOr<v1::GetAuditResponse> {
-                AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenAudit(deps_));
-                return EntryAt(db, deps_.config->cluster.node_id, seq);
-              });
+void AuditCalls::Own(const v1::GetAuditRequest& r, Reply<v1::GetAuditResponse> reply) {
+  AfterWrites(*deps_.store, worker_, std::move(reply), [this, seq = r.seq()]() -> absl::StatusOr<v1::GetAuditResponse> {
+    AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenAudit(deps_));
+    return EntryAt(db, deps_.config->cluster.node_id, seq);
+  });
 }
 
-void Handlers::Handle(const Caller&, const v1::GetAuditRequest& r, Reply<v1::GetAuditResponse> reply) {
+void AuditCalls::Handle(const Caller&, const v1::GetAuditRequest& r, Reply<v1::GetAuditResponse> reply) {
   const std::string asked = r.node_id().empty() ? deps_.config->cluster.node_id : r.node_id();
-  reply = OrFromCopy(*worker_, chores_->audit(), asked, r.seq(), std::move(reply));
+  reply = OrFromCopy(worker_, chores_.audit(), asked, r.seq(), std::move(reply));
   if (asked == deps_.config->cluster.node_id) {
     Own(r, std::move(reply));
     return;
@@ -164,8 +163,8 @@ void Handlers::Handle(const Caller&, const v1::GetAuditRequest& r, Reply<v1::Get
       });
 }
 
-void Handlers::Own(const v1::AuditCopiesRequest& r, Reply<v1::AuditCopiesResponse> reply) {
-  AfterWrites(*deps_.store, *worker_, std::move(reply), [this, r] { return chores_->audit().Answer(r); });
+void AuditCalls::Own(const v1::AuditCopiesRequest& r, Reply<v1::AuditCopiesResponse> reply) {
+  AfterWrites(*deps_.store, worker_, std::move(reply), [this, r] { return chores_.audit().Answer(r); });
 }
 
 }  // namespace aurora::admin

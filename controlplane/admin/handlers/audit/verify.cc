@@ -221,8 +221,8 @@ void Conclude(const AuditSurvey& survey, v1::VerifyAuditResponse* all) {
 
 }  // namespace
 
-void Handlers::Own(const v1::AuditMarksRequest& r, Reply<v1::AuditMarksResponse> reply) {
-  AfterWrites(*deps_.store, *worker_, std::move(reply), [this, r]() -> absl::StatusOr<v1::AuditMarksResponse> {
+void AuditCalls::Own(const v1::AuditMarksRequest& r, Reply<v1::AuditMarksResponse> reply) {
+  AfterWrites(*deps_.store, worker_, std::move(reply), [this, r]() -> absl::StatusOr<v1::AuditMarksResponse> {
     AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenAudit(deps_));
     AURORA_ASSIGN_OR_RETURN(audit::Mark newest, audit::Newest(db));
     newest.node_uid = deps_.store->origin().node_uid;
@@ -236,14 +236,14 @@ void Handlers::Own(const v1::AuditMarksRequest& r, Reply<v1::AuditMarksResponse>
     AURORA_ASSIGN_OR_RETURN(const int64_t first, db.QueryInt64("SELECT COALESCE(MIN(seq), 0) FROM audit_link"));
     out.set_first_seq(first);
     if (r.known().empty()) {
-      AURORA_RETURN_IF_ERROR(chores_->marks().AddRemembered(db, r.after_uid(), &out));
+      AURORA_RETURN_IF_ERROR(chores_.marks().AddRemembered(db, r.after_uid(), &out));
     }
     return out;
   });
 }
 
-void Handlers::Own(const v1::CheckAuditRequest& r, Reply<v1::VerifyAuditResponse> reply) {
-  AfterWrites(*deps_.store, *worker_, std::move(reply), [this, r]() -> absl::StatusOr<v1::VerifyAuditResponse> {
+void AuditCalls::Own(const v1::CheckAuditRequest& r, Reply<v1::VerifyAuditResponse> reply) {
+  AfterWrites(*deps_.store, worker_, std::move(reply), [this, r]() -> absl::StatusOr<v1::VerifyAuditResponse> {
     const std::string uid = deps_.store->origin().node_uid;
     std::vector<audit::Mark> marks;
     for (const v1::AuditMark& mark : r.marks()) {
@@ -259,19 +259,19 @@ void Handlers::Own(const v1::CheckAuditRequest& r, Reply<v1::VerifyAuditResponse
   });
 }
 
-void Handlers::Handle(const Caller&, const v1::VerifyAuditRequest& r, Reply<v1::VerifyAuditResponse> reply) {
+void AuditCalls::Handle(const Caller&, const v1::VerifyAuditRequest& r, Reply<v1::VerifyAuditResponse> reply) {
   using Response = v1::VerifyAuditResponse;
   auto survey = std::make_shared<AuditSurvey>();
   survey->selected = r.node_id();
   auto finish = std::make_shared<Reply<Response>>(
-      WithCopies(*worker_, std::move(reply), [this, survey](Response* all) -> absl::StatusOr<bool> {
-        AURORA_ASSIGN_OR_RETURN(const bool any, VerifyGone(chores_->audit(), *survey, all));
+      WithCopies(worker_, std::move(reply), [this, survey](Response* all) -> absl::StatusOr<bool> {
+        AURORA_ASSIGN_OR_RETURN(const bool any, VerifyGone(chores_.audit(), *survey, all));
         Conclude(*survey, all);
         return any;
       }));
   const auto check = [this, survey, finish] {
     Everywhere<v1::CheckAuditRequest, Response>(
-        {deps_, *worker_}, "CheckAudit", survey->RequestForMembers(),
+        {deps_, worker_}, "CheckAudit", survey->RequestForMembers(),
         [this](const auto& own, auto done) { Own(own, std::move(done)); },
         [](const Response& part, Response* all) { all->mutable_logs()->MergeFrom(part.logs()); },
         [finish](absl::StatusOr<Response> answer) { (*finish)(std::move(answer)); });
@@ -281,15 +281,17 @@ void Handlers::Handle(const Caller&, const v1::VerifyAuditRequest& r, Reply<v1::
     return;
   }
   const auto ask = [this](const std::string& node_id, const std::string& request, AnswersReply done) {
-    if (node_id != this->node_id()) {
+    if (node_id != deps_.config->cluster.node_id) {
       deps_.cluster->AskPeers(node_id, "AuditMarks", request, kPeersAnswerWithin, std::move(done));
       return;
     }
-    AnswerPeer("AuditMarks", request, [node_id, done = std::move(done)](absl::StatusOr<std::string> own) mutable {
-      done({{node_id, std::move(own)}});
-    });
+    Decoded<v1::AuditMarksRequest, v1::AuditMarksResponse>(
+        request, [this](const auto& own, auto respond) { Own(own, std::move(respond)); },
+        [node_id, done = std::move(done)](absl::StatusOr<std::string> own) mutable {
+          done({{node_id, std::move(own)}});
+        });
   };
-  survey->unread = {{"", ""}, {node_id(), ""}};
+  survey->unread = {{"", ""}, {deps_.config->cluster.node_id, ""}};
   CollectMarks(survey, ask, check);
 }
 

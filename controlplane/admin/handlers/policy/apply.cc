@@ -150,7 +150,7 @@ void Finish(const Deps& deps, const std::shared_ptr<Job>& job, const std::shared
 
 }  // namespace
 
-void Handlers::Handle(const Caller& c, const v1::ApplyRequest& r, Reply<v1::ApplyResponse> reply) {
+void PolicyCalls::Handle(const Caller& c, const v1::ApplyRequest& r, Reply<v1::ApplyResponse> reply) {
   auto job = std::make_shared<Job>();
   job->request = r;
   job->caller = c;

@@ -2,6 +2,7 @@
 #include "controlplane/admin/handlers/traffic/everywhere.h"
 
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <utility>
 
@@ -53,26 +54,28 @@ absl::Status CompleteLogRequest(int64_t now_ms, v1::ListUsageRequest* request) {
 }  // namespace
 
 void Handlers::AnswerPeer(const std::string& method, const std::string& request, Reply<std::string> reply) {
-  const auto own = [this](const auto& r, auto done) { Own(r, std::move(done)); };
+  const auto traffic = [this](const auto& r, auto done) { traffic_->Own(r, std::move(done)); };
+  const auto audit = [this](const auto& r, auto done) { audit_->Own(r, std::move(done)); };
   if (chores_->usage().Respond(method, request, reply)) {
     return;
   }
   if (method == "ListUsage") {
-    Decoded<v1::ListUsageRequest, v1::ListUsageResponse>(request, own, std::move(reply));
+    Decoded<v1::ListUsageRequest, v1::ListUsageResponse>(request, traffic, std::move(reply));
   } else if (method == "Explain") {
-    Decoded<v1::ExplainRequest, v1::ExplainResponse>(request, own, std::move(reply));
+    Decoded<v1::ExplainRequest, v1::ExplainResponse>(request, traffic, std::move(reply));
   } else if (method == "ListAudit") {
-    Decoded<v1::ListAuditRequest, v1::ListAuditResponse>(request, own, std::move(reply));
+    Decoded<v1::ListAuditRequest, v1::ListAuditResponse>(request, audit, std::move(reply));
   } else if (method == "GetAudit") {
-    Decoded<v1::GetAuditRequest, v1::GetAuditResponse>(request, own, std::move(reply));
+    Decoded<v1::GetAuditRequest, v1::GetAuditResponse>(request, audit, std::move(reply));
   } else if (method == "AuditMarks") {
-    Decoded<v1::AuditMarksRequest, v1::AuditMarksResponse>(request, own, std::move(reply));
+    Decoded<v1::AuditMarksRequest, v1::AuditMarksResponse>(request, audit, std::move(reply));
   } else if (method == "AuditCopies") {
-    Decoded<v1::AuditCopiesRequest, v1::AuditCopiesResponse>(request, own, std::move(reply));
+    Decoded<v1::AuditCopiesRequest, v1::AuditCopiesResponse>(request, audit, std::move(reply));
   } else if (method == "Handover") {
-    Decoded<v1::HandoverRequest, v1::HandoverResponse>(request, own, std::move(reply));
+    Decoded<v1::HandoverRequest, v1::HandoverResponse>(request, std::bind_front(&Handlers::TakeOver, this),
+                                                       std::move(reply));
   } else if (method == "CheckAudit") {
-    Decoded<v1::CheckAuditRequest, v1::VerifyAuditResponse>(request, own, std::move(reply));
+    Decoded<v1::CheckAuditRequest, v1::VerifyAuditResponse>(request, audit, std::move(reply));
   } else if (method == kLeafCall) {
     AnswerLeaf(request, std::move(reply));
   } else if (method == "Forwarded") {
@@ -82,16 +85,16 @@ void Handlers::AnswerPeer(const std::string& method, const std::string& request,
   }
 }
 
-void Handlers::Own(const v1::HandoverRequest& r, Reply<v1::HandoverResponse> reply) {
+void Handlers::TakeOver(const v1::HandoverRequest& r, Reply<v1::HandoverResponse> reply) {
   const auto shared = std::make_shared<Reply<v1::HandoverResponse>>(std::move(reply));
   chores_->TakeOver(r.node_id(), [shared](const absl::Status& status) {
     status.ok() ? (*shared)(v1::HandoverResponse()) : (*shared)(status);
   });
 }
 
-void Handlers::Handle(const Caller& c, const v1::ListUsageRequest& r, Reply<v1::ListUsageResponse> reply) {
+void TrafficCalls::Handle(const Caller& c, const v1::ListUsageRequest& r, Reply<v1::ListUsageResponse> reply) {
   const auto is_empty = [](const v1::ListUsageResponse& out) { return out.entries().empty(); };
-  reply = PersonFallback(*this, *deps_.store, chores_->usage()).Wrap(c, r, is_empty, std::move(reply));
+  reply = PersonFallback(*this, *deps_.store, chores_.usage()).Wrap(c, r, is_empty, std::move(reply));
   const auto page = PageOf(r.page_size(), r.page_token());
   const auto request = std::make_shared<v1::ListUsageRequest>(r);
   if (const absl::Status status = page.ok() ? CompleteLogRequest(deps_.unix_ms(), request.get()) : page.status();
@@ -111,9 +114,9 @@ void Handlers::Handle(const Caller& c, const v1::ListUsageRequest& r, Reply<v1::
       });
 }
 
-void Handlers::ListEverywhere(const v1::ListUsageRequest& r, size_t page_size, Reply<v1::ListUsageResponse> reply) {
+void TrafficCalls::ListEverywhere(const v1::ListUsageRequest& r, size_t page_size, Reply<v1::ListUsageResponse> reply) {
   Everywhere<v1::ListUsageRequest, v1::ListUsageResponse>(
-      {deps_, *worker_}, "ListUsage", r, [this](const auto& own, auto done) { Own(own, std::move(done)); },
+      {deps_, worker_}, "ListUsage", r, [this](const auto& own, auto done) { Own(own, std::move(done)); },
       [page_size, request = std::make_shared<v1::ListUsageRequest>(r)](v1::ListUsageResponse part,
                                                                        v1::ListUsageResponse* all) {
         traffic::KeepMatches(*request, &part);
@@ -123,7 +126,7 @@ void Handlers::ListEverywhere(const v1::ListUsageRequest& r, size_t page_size, R
 }
 
 // This node's log is asked first, then all others.
-void Handlers::FindEverywhere(const v1::ExplainRequest& r, Reply<v1::ExplainResponse> reply) {
+void TrafficCalls::FindEverywhere(const v1::ExplainRequest& r, Reply<v1::ExplainResponse> reply) {
   using Response = v1::ExplainResponse;
   Own(r, [cluster = deps_.cluster, bytes = r.SerializeAsString(),
           reply = std::move(reply)](absl::StatusOr<Response> answer) mutable {

@@ -112,12 +112,12 @@ void AddHealth(const ClusterHealth& health, v1::ListServedModelsResponse* out) {
 
 }  // namespace
 
-void Handlers::FindHealth(bool models, Reply<ClusterHealth> reply) {
+void TrafficCalls::FindHealth(bool models, Reply<ClusterHealth> reply) {
   const auto shared = std::make_shared<Reply<ClusterHealth>>(std::move(reply));
   const auto health = std::make_shared<ClusterHealth>();
   const auto with_circuits = [this, shared, health](PeerAnswers answers) {
-    OnWorker(*worker_, std::move(*shared), [this, health, answers = std::move(answers)] {
-      Judge(node_id(), answers, health.get());
+    OnWorker(worker_, std::move(*shared), [this, health, answers = std::move(answers)] {
+      Judge(deps_.config->cluster.node_id, answers, health.get());
       return absl::StatusOr<ClusterHealth>(std::move(*health));
     });
   };
@@ -147,17 +147,18 @@ void Handlers::FindHealth(bool models, Reply<ClusterHealth> reply) {
     recent.set_group_by("provider,model");
     recent.mutable_since()->set_seconds(deps_.unix_ms() / 1000 - kRecentS);
     health->status = *std::move(status);
-    chores_->usage().Summarize(recent, {.latencies = false}, with_attempts);
+    chores_.usage().Summarize(recent, {.latencies = false}, with_attempts);
   });
 }
 
-void Handlers::HandleForCluster(const v1::GetProviderStatusRequest& r, Reply<v1::GetProviderStatusResponse> reply) {
+void TrafficCalls::HandleForCluster(const v1::GetProviderStatusRequest& r, Reply<v1::GetProviderStatusResponse> reply) {
   FindHealth(r.models(), [reply = std::move(reply)](absl::StatusOr<ClusterHealth> health) mutable {
     health.ok() ? reply(std::move(health->status)) : reply(health.status());
   });
 }
 
-void Handlers::Handle(const Caller&, const v1::ListServedModelsRequest& r, Reply<v1::ListServedModelsResponse> reply) {
+void TrafficCalls::Handle(const Caller&, const v1::ListServedModelsRequest& r,
+                          Reply<v1::ListServedModelsResponse> reply) {
   using Response = v1::ListServedModelsResponse;
   // FindHealth replies on the worker's thread, which may wait for the data plane.
   const auto list = [this, r](const absl::StatusOr<ClusterHealth>& health) -> absl::StatusOr<Response> {

@@ -62,7 +62,7 @@ absl::StatusOr<Limits> AskForLimits(const config::HostPort& listen, const std::s
 
 }  // namespace
 
-void Handlers::Handle(const Caller& c, const v1::ListLimitsRequest& r, Reply<Limits> reply) {
+void TrafficCalls::Handle(const Caller& c, const v1::ListLimitsRequest& r, Reply<Limits> reply) {
   if (std::any_of(r.auth_key().begin(), r.auth_key().end(), [](unsigned char k) { return k < ' ' || k == 0x7f; })) {
     reply(InvalidArgument("auth_key: must not contain control characters"));
     return;
@@ -94,7 +94,7 @@ void Handlers::Handle(const Caller& c, const v1::ListLimitsRequest& r, Reply<Lim
           named(key.status());
           return;
         }
-        OnWorker<Limits>(*worker_, std::move(named),
+        OnWorker<Limits>(worker_, std::move(named),
                          [listen = deps_.config->metrics.dataplane_listen, id = *key, person, arranged] {
                            return arranged && id.empty() ? AskForAllLimits(listen) : AskForLimits(listen, id, person);
                          });

@@ -26,8 +26,8 @@ void KeepMatchingTools(const sums::Words& words, v1::ListMcpToolsResponse* out) 
 
 }  // namespace
 
-void Handlers::Handle(const Caller& /*caller*/, const v1::ListMcpToolsRequest& r,
-                      Reply<v1::ListMcpToolsResponse> reply) {
+void TrafficCalls::Handle(const Caller& /*caller*/, const v1::ListMcpToolsRequest& r,
+                          Reply<v1::ListMcpToolsResponse> reply) {
   using Response = v1::ListMcpToolsResponse;
   const std::string& name = r.server();
   absl::Status valid = name.empty() ? absl::OkStatus() : kinds::CheckSegment("server", name);
@@ -48,7 +48,7 @@ void Handlers::Handle(const Caller& /*caller*/, const v1::ListMcpToolsRequest& r
     KeepMatchingTools(words, &out);
     return out;
   };
-  OnWorker<Response>(*trials_, std::move(reply), ask);
+  OnWorker<Response>(trials_, std::move(reply), ask);
 }
 
 }  // namespace aurora::admin

@@ -22,8 +22,8 @@ void IsPathInUse(store::Store& store, UsageKeeper& usage, const std::string& typ
 
 class PersonFallback {
  public:
-  PersonFallback(Handlers& handlers, store::Store& store, UsageKeeper& usage)
-      : handlers_(handlers), store_(store), usage_(usage) {}
+  PersonFallback(TrafficCalls& calls, store::Store& store, UsageKeeper& usage)
+      : calls_(calls), store_(store), usage_(usage) {}
 
   // Wraps `reply`. If the response is empty and the filter's path is not in use, the call is repeated with
   // PathAsPerson. The range, the page and the other filters have no part in that choice.
@@ -39,16 +39,16 @@ class PersonFallback {
         (*shared)(std::move(response));
         return;
       }
-      IsPathInUse(store_, usage_, request.filter().user_path(), [=, &handlers = handlers_](bool in_use) {
+      IsPathInUse(store_, usage_, request.filter().user_path(), [=, &calls = calls_](bool in_use) {
         Request again = request;
         again.mutable_filter()->set_user_path(person);
-        in_use ? (*shared)(response) : handlers.Handle(caller, again, std::move(*shared));
+        in_use ? (*shared)(response) : calls.Handle(caller, again, std::move(*shared));
       });
     };
   }
 
  private:
-  Handlers& handlers_;
+  TrafficCalls& calls_;
   store::Store& store_;
   UsageKeeper& usage_;
 };

@@ -56,7 +56,7 @@ void FillSeen(const config::HostPort& listen, bool models, Status* out) {
 
 }  // namespace
 
-void Handlers::Handle(const Caller&, const v1::GetProviderStatusRequest& r, Reply<Status> reply) {
+void TrafficCalls::Handle(const Caller&, const v1::GetProviderStatusRequest& r, Reply<Status> reply) {
   if (r.cluster()) {
     HandleForCluster(r, std::move(reply));
     return;
@@ -70,7 +70,7 @@ void Handlers::Handle(const Caller&, const v1::GetProviderStatusRequest& r, Repl
           (*shared)(stored.status());
           return;
         }
-        OnWorker<Status>(*worker_, std::move(*shared),
+        OnWorker<Status>(worker_, std::move(*shared),
                          [path = deps_.traffic_path, listen = deps_.config->metrics.dataplane_listen, models,
                           out = *std::move(stored)]() mutable -> absl::StatusOr<Status> {
                            AURORA_RETURN_IF_ERROR(traffic::FillDiscovered(path, &out));
@@ -81,7 +81,7 @@ void Handlers::Handle(const Caller&, const v1::GetProviderStatusRequest& r, Repl
       [config = deps_.config](store::Reader& reader, Status* out) { return ListProviders(*config, reader, out); });
 }
 
-void Handlers::Handle(const Caller&, const v1::TestProviderRequest& r, Reply<v1::TestProviderResponse> reply) {
+void TrafficCalls::Handle(const Caller&, const v1::TestProviderRequest& r, Reply<v1::TestProviderResponse> reply) {
   using Response = v1::TestProviderResponse;
   const std::string& name = r.name();
   if (name.empty() || std::any_of(name.begin(), name.end(), [](unsigned char c) { return c < ' ' || c == 0x7f; })) {
@@ -89,8 +89,7 @@ void Handlers::Handle(const Caller&, const v1::TestProviderRequest& r, Reply<v1:
     return;
   }
   OnWorker<Response>(
-      *trials_, std::move(reply),
-      [listen = deps_.config->metrics.dataplane_listen, name]() -> absl::StatusOr<Response> {
+      trials_, std::move(reply), [listen = deps_.config->metrics.dataplane_listen, name]() -> absl::StatusOr<Response> {
         AURORA_ASSIGN_OR_RETURN(const std::string json, traffic::AskDataPlane(listen, "/providers/test", "POST",
                                                                               "x-aurora-provider: " + name + "\r\n"));
         Response out;

@@ -315,7 +315,8 @@ class TeamTree {
 
 }  // namespace
 
-void Handlers::Handle(const Caller& c, const v1::GetUsageSummaryRequest& r, Reply<v1::GetUsageSummaryResponse> reply) {
+void TrafficCalls::Handle(const Caller& c, const v1::GetUsageSummaryRequest& r,
+                          Reply<v1::GetUsageSummaryResponse> reply) {
   using Response = v1::GetUsageSummaryResponse;
   v1::GetUsageSummaryRequest request = r;
   request.mutable_filter()->set_user_path(kinds::AskedUserPath(r.filter().user_path()));
@@ -329,7 +330,7 @@ void Handlers::Handle(const Caller& c, const v1::GetUsageSummaryRequest& r, Repl
   const auto key = static_cast<int>(grouping->Find("auth_key"));
   const bool by_key = static_cast<size_t>(key) < grouping->size();
   const auto is_empty = [](const Response& out) { return out.total().requests() == 0; };
-  reply = PersonFallback(*this, *deps_.store, chores_->usage()).Wrap(c, r, is_empty, std::move(reply));
+  reply = PersonFallback(*this, *deps_.store, chores_.usage()).Wrap(c, r, is_empty, std::move(reply));
   auto respond = [this, request, query, key, by_key,
                   reply = std::move(reply)](const absl::StatusOr<UsageKeeper::SharedReport>& report) mutable {
     if (!report.ok()) {
@@ -350,10 +351,10 @@ void Handlers::Handle(const Caller& c, const v1::GetUsageSummaryRequest& r, Repl
       return names_first ? Arrange(query, named) : absl::OkStatus();
     });
   };
-  chores_->usage().Summarize(request, {.reuse = !r.page_token().empty()}, std::move(respond));
+  chores_.usage().Summarize(request, {.reuse = !r.page_token().empty()}, std::move(respond));
 }
 
-void Handlers::Handle(const Caller& c, const v1::ListKeyUsageRequest& r, Reply<v1::ListKeyUsageResponse> reply) {
+void TrafficCalls::Handle(const Caller& c, const v1::ListKeyUsageRequest& r, Reply<v1::ListKeyUsageResponse> reply) {
   if (const std::string& s = r.state();
       !s.empty() && s != "active" && s != "disabled" && s != "expired" && s != "revoked") {
     reply(InvalidArgument("state: " + kinds::Quote(s) + " is unknown; allowed are active, disabled, expired, revoked"));
@@ -369,15 +370,14 @@ void Handlers::Handle(const Caller& c, const v1::ListKeyUsageRequest& r, Reply<v
   const bool sees_parent = !path.empty() && (c.role != access::kTeam || access::Covers(c.user_path, ParentOf(path)));
   const auto is_empty = [](const v1::ListKeyUsageResponse& out) { return out.keys().empty(); };
   FromSpending<v1::ListKeyUsageResponse>(
-      {deps_, chores_->usage(), *worker_, ContinuesList(r), sees_parent ? std::string(ParentOf(path)) : path}, c,
-      request,
+      {deps_, chores_.usage(), worker_, ContinuesList(r), sees_parent ? std::string(ParentOf(path)) : path}, c, request,
       [r, month = sums::TimeLabel(sums::TimeUnit::kMonth, now_s)](Spending& spending, Budgets& budgets) {
         return KeysOf(r, month, spending, budgets);
       },
-      PersonFallback(*this, *deps_.store, chores_->usage()).Wrap(c, r, is_empty, std::move(reply)));
+      PersonFallback(*this, *deps_.store, chores_.usage()).Wrap(c, r, is_empty, std::move(reply)));
 }
 
-void Handlers::Handle(const Caller& c, const v1::ListTeamsRequest& r, Reply<v1::ListTeamsResponse> reply) {
+void TrafficCalls::Handle(const Caller& c, const v1::ListTeamsRequest& r, Reply<v1::ListTeamsResponse> reply) {
   using Response = v1::ListTeamsResponse;
   const std::string top = r.filter().user_path().empty() ? "/" : kinds::AskedUserPath(r.filter().user_path());
   v1::GetUsageSummaryRequest request;
@@ -396,8 +396,8 @@ void Handlers::Handle(const Caller& c, const v1::ListTeamsRequest& r, Reply<v1::
         ArrangeWithBudgets(QueryOf(r, "-cost_nano_usd"), &out, [&] { AddTeamBudgets(budgets, &out); }));
     return out;
   };
-  FromSpending<Response>({deps_, chores_->usage(), *worker_, ContinuesList(r), top}, c, request, build,
-                         PersonFallback(*this, *deps_.store, chores_->usage()).Wrap(c, r, is_empty, std::move(reply)));
+  FromSpending<Response>({deps_, chores_.usage(), worker_, ContinuesList(r), top}, c, request, build,
+                         PersonFallback(*this, *deps_.store, chores_.usage()).Wrap(c, r, is_empty, std::move(reply)));
 }
 
 }  // namespace aurora::admin

@@ -114,14 +114,14 @@ v1::ExplainResponse Explained(v1::UsageEntry entry) {
 
 // `then`: void(Response, Reply<Response>), on the worker's thread.
 template <class Response, class Ask, class Then>
-void Handlers::AskTraffic(Reply<Response> reply, Ask ask, Then then) {
+void TrafficCalls::AskTraffic(Reply<Response> reply, Ask ask, Then then) {
   Reply<Response> asked = [reply = std::move(reply), then = std::move(then)](absl::StatusOr<Response> answer) mutable {
     answer.ok() ? then(*std::move(answer), std::move(reply)) : reply(answer.status());
   };
-  OnWorker<Response>(*worker_, std::move(asked), std::move(ask));
+  OnWorker<Response>(worker_, std::move(asked), std::move(ask));
 }
 
-void Handlers::Own(const v1::ListUsageRequest& r, Reply<v1::ListUsageResponse> reply) {
+void TrafficCalls::Own(const v1::ListUsageRequest& r, Reply<v1::ListUsageResponse> reply) {
   using Response = v1::ListUsageResponse;
   const auto page = PageOf(r.page_size(), r.page_token());
   if (!page.ok()) {
@@ -149,7 +149,7 @@ void Handlers::Own(const v1::ListUsageRequest& r, Reply<v1::ListUsageResponse> r
       });
 }
 
-void Handlers::Handle(const Caller& c, const v1::RepriceUsageRequest& r, Reply<v1::RepriceUsageResponse> reply) {
+void TrafficCalls::Handle(const Caller& c, const v1::RepriceUsageRequest& r, Reply<v1::RepriceUsageResponse> reply) {
   using Response = v1::RepriceUsageResponse;
   const int64_t since = r.since().seconds() * 1'000'000 + r.since().nanos() / 1000;
   const int64_t until =
@@ -179,13 +179,13 @@ void Handlers::Handle(const Caller& c, const v1::RepriceUsageRequest& r, Reply<v
       },
       [this, since](Response answer, Reply<Response> done) {
         if (answer.changed() > 0) {
-          chores_->usage().Repriced(since);
+          chores_.usage().Repriced(since);
         }
         done(std::move(answer));
       });
 }
 
-void Handlers::Handle(const Caller&, const v1::ListExchangesRequest&, Reply<v1::ListExchangesResponse> reply) {
+void TrafficCalls::Handle(const Caller&, const v1::ListExchangesRequest&, Reply<v1::ListExchangesResponse> reply) {
   using Response = v1::ListExchangesResponse;
   AskTraffic<Response>(
       std::move(reply),
@@ -198,7 +198,7 @@ void Handlers::Handle(const Caller&, const v1::ListExchangesRequest&, Reply<v1::
       [](Response answer, Reply<Response> done) { done(std::move(answer)); });
 }
 
-void Handlers::Own(const v1::ExplainRequest& r, Reply<v1::ExplainResponse> reply) {
+void TrafficCalls::Own(const v1::ExplainRequest& r, Reply<v1::ExplainResponse> reply) {
   using Response = v1::ExplainResponse;
   AskTraffic<Response>(
       std::move(reply),
@@ -219,7 +219,7 @@ void Handlers::Own(const v1::ExplainRequest& r, Reply<v1::ExplainResponse> reply
       });
 }
 
-void Handlers::Handle(const Caller& c, const v1::ExplainRequest& r, Reply<v1::ExplainResponse> reply) {
+void TrafficCalls::Handle(const Caller& c, const v1::ExplainRequest& r, Reply<v1::ExplainResponse> reply) {
   using Response = v1::ExplainResponse;
   if (!r.request_id().empty()) {
     v1::ExplainRequest question;

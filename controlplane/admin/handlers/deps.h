@@ -1,0 +1,81 @@
+// What all handlers of the admin API share: the type of a reply, and the parts of the node that they use.
+// Thread: any. Requires: everything that Deps points to outlives the replies.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
+#include "absl/status/statusor.h"
+#include "aurora/v1/admin.pb.h"
+#include "controlplane/policy/backup/backup_thread.h"
+#include "controlplane/policy/kinds/resolve.h"
+#include "controlplane/policy/store/store.h"
+#include "shared/base/time.h"
+#include "shared/config/config.h"
+
+namespace aurora::traffic {
+class Worker;
+}
+
+namespace aurora::admin {
+
+template <class Response>
+using Reply = absl::AnyInvocable<void(absl::StatusOr<Response>)>;
+
+// Finds out which members enforce a write. The control loop answers from the role page and the peers
+// (controlplane/cluster/policy_sync).
+struct Enforcement {
+  struct Written {
+    std::string kind;
+    std::string id;
+    uint64_t seq = 0;
+  };
+  // Reports which members enforce the row, as soon as all do or when `timeout` has passed; without a timeout at once.
+  // Runs `done` exactly once.
+  std::function<void(const Written& row, Duration timeout, std::function<void(v1::Propagation)> done)> report;
+  // Waits until this node enforces its feed up to `seq`, or `timeout` has passed. Runs `done` exactly once. May be
+  // empty.
+  std::function<void(uint64_t seq, Duration timeout, std::function<void()> done)> here;
+};
+
+// The facts in GetNodeStatus that do not come from the store.
+struct NodeFacts {
+  std::string version;
+  std::string data_plane;  // up | down | draining
+  int64_t applied_seq = 0;
+  int64_t uptime_seconds = 0;
+  std::vector<std::string> problems;  // why the node cannot do all of its job
+};
+
+class Chores;
+class ClusterApi;
+class ReferenceFinder;
+
+struct Deps {
+  store::Store* store = nullptr;
+  const config::Config* config = nullptr;
+  Enforcement enforcement;
+  std::function<NodeFacts()> facts;
+  std::function<int64_t()> unix_ms;
+  ClusterApi* cluster = nullptr;  // null: clustering is off
+  // Responds to the questions of other nodes that are no admin calls. False: it does not know the method, and has left
+  // `reply` alone. May be empty.
+  std::function<bool(const std::string& method, const std::string& request, Reply<std::string>& reply)> other_questions;
+  // Sends a test event to the webhook of this name. May be empty.
+  std::function<void(const std::string& name, Reply<v1::TestWebhookResponse> reply)> test_webhook;
+  std::string traffic_path;       // opened read-only; the file may not exist yet
+  std::string sums_path;          // usage_sums.db; "" = reports come from the usage logs alone
+  std::string totals_path;        // usage_totals.db; "" = what nodes of version 0.2 have served is not kept
+  std::string audit_copies_path;  // audit_copies.db; "" = the audit logs of other nodes are not kept
+  std::string policy_path;  // aurora.db, opened read-only beside the store; "" = nobody is warned of missing names
+  ReferenceFinder* references = nullptr;  // set by Handlers
+  backup::BackupThread* backups = nullptr;
+  std::string backup_dir;
+  std::span<const kinds::Kind> entity_kinds = kinds::All();
+};
+
+}  // namespace aurora::admin
