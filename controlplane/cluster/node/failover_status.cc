@@ -1,10 +1,9 @@
-// ClusterImpl, the election in cluster/status, cluster/nodes and failover/status.
+#include "controlplane/cluster/node/failover_status.h"
+
 #include <algorithm>
 #include <map>
 #include <string>
 #include <utility>
-
-#include "controlplane/cluster/node/impl.h"
 
 namespace aurora::cluster {
 
@@ -45,25 +44,25 @@ std::vector<const roster::NodeView*> ServingInOneZone(const roster::ClusterView&
 
 }  // namespace
 
-size_t ClusterImpl::VotersReached(const election::Config& config) const {
+size_t FailoverReport::VotersReached(const election::Config& config) const {
   return static_cast<size_t>(std::count_if(config.slots.begin(), config.slots.end(), [&](const Slot& slot) {
-    const streams::PeerState* peer = slot.uid.empty() ? nullptr : links_->Find(slot.uid);
-    return slot.uid == deps_.node_uid || (peer != nullptr && peer->up);
+    const streams::PeerState* peer = slot.uid.empty() ? nullptr : node_.links->Find(slot.uid);
+    return slot.uid == node_.deps.node_uid || (peer != nullptr && peer->up);
   }));
 }
 
-void ClusterImpl::AddVotersTo(const failover::FailoverView& view,
-                              google::protobuf::RepeatedPtrField<v1::Voter>* out) const {
-  const roster::ClusterView members = roster_->View(uv::Loop::Now());
+void FailoverReport::AddVotersTo(const failover::FailoverView& view,
+                                 google::protobuf::RepeatedPtrField<v1::Voter>* out) const {
+  const roster::ClusterView members = node_.roster->View(uv::Loop::Now());
   for (const Slot& slot : view.config.slots) {
     v1::Voter* voter = out->Add();
     voter->set_node_id(slot.node_id);
     voter->set_node_uid(slot.uid);
     voter->set_leaving(slot.leaving);
-    voter->set_self(slot.uid == deps_.node_uid);
+    voter->set_self(slot.uid == node_.deps.node_uid);
     voter->set_leader(!slot.uid.empty() && slot.uid == view.leader);
     voter->set_able(std::find(view.able.begin(), view.able.end(), slot.uid) != view.able.end());
-    const streams::PeerState* peer = slot.uid.empty() ? nullptr : links_->Find(slot.uid);
+    const streams::PeerState* peer = slot.uid.empty() ? nullptr : node_.links->Find(slot.uid);
     voter->set_connected(voter->self() || (peer != nullptr && peer->up));
     const auto same_id = std::find_if(members.nodes.begin(), members.nodes.end(),
                                       [&](const roster::NodeView& n) { return n.node_id == slot.node_id; });
@@ -79,9 +78,9 @@ void ClusterImpl::AddVotersTo(const failover::FailoverView& view,
 }
 
 // Everything that an operator should know about the election, with what to do about it.
-std::vector<std::string> ClusterImpl::FailoverReasons(const failover::FailoverView& view) const {
+std::vector<std::string> FailoverReport::FailoverReasons(const failover::FailoverView& view) const {
   std::vector<std::string> reasons;
-  if (!Leads() || !view.begun || leaf_) {
+  if (!node_.Leads() || !view.begun || role_.leaf()) {
     return reasons;
   }
   const size_t voters = view.config.VoterCount();
@@ -95,8 +94,8 @@ std::vector<std::string> ClusterImpl::FailoverReasons(const failover::FailoverVi
                       std::to_string(view.config.Quorum()) + " are needed for a leader");
   } else if (reached < voters && voters > 1) {
     for (const Slot& slot : view.config.slots) {
-      const streams::PeerState* peer = slot.uid.empty() ? nullptr : links_->Find(slot.uid);
-      if (!slot.uid.empty() && slot.uid != deps_.node_uid && (peer == nullptr || !peer->up)) {
+      const streams::PeerState* peer = slot.uid.empty() ? nullptr : node_.links->Find(slot.uid);
+      if (!slot.uid.empty() && slot.uid != node_.deps.node_uid && (peer == nullptr || !peer->up)) {
         reasons.push_back("voter " + slot.node_id + " is not connected: " +
                           (reached == view.config.Quorum() ? "one more failure loses quorum"
                                                            : std::to_string(reached - view.config.Quorum()) +
@@ -108,23 +107,23 @@ std::vector<std::string> ClusterImpl::FailoverReasons(const failover::FailoverVi
     reasons.push_back("writes to election.db fail or are too slow: this node does not vote or campaign");
   }
   if (view.drained) {
-    reasons.push_back("this node is drained: it cannot become the leader until `nodes undrain " + settings_.node_id +
-                      "`");
+    reasons.push_back("this node is drained: it cannot become the leader until `nodes undrain " +
+                      node_.settings.node_id + "`");
   }
   return reasons;
 }
 
-std::vector<std::string> ClusterImpl::ZoneWarnings(const failover::FailoverView& view) const {
+std::vector<std::string> FailoverReport::ZoneWarnings(const failover::FailoverView& view) const {
   std::vector<std::string> warnings;
   const size_t voters = view.config.VoterCount();
-  const roster::ClusterView members = ViewWithLeaves();
+  const roster::ClusterView members = role_.ViewWithLeaves();
   std::map<election::Uid, std::string> zone_of;
   for (const roster::NodeView& node : members.nodes) {
     zone_of[node.uid] = ZoneIn(node.region, node.zone);
   }
   // Votes matter only where there is a takeover.
   const std::vector<std::string> fatal =
-      Exclusive() && voters >= 3 ? election::FatalZones(view.config, zone_of) : std::vector<std::string>();
+      node_.Exclusive() && voters >= 3 ? election::FatalZones(view.config, zone_of) : std::vector<std::string>();
   if (const std::vector<const roster::NodeView*> serving = ServingInOneZone(members); !serving.empty()) {
     const std::string zone = ZoneIn(serving.front()->region, serving.front()->zone);
     if (std::find(fatal.begin(), fatal.end(), zone) == fatal.end()) {
@@ -146,20 +145,20 @@ std::vector<std::string> ClusterImpl::ZoneWarnings(const failover::FailoverView&
 }
 
 // The states no_leader and partitioned take precedence over other problems.
-std::string ClusterImpl::ClusterState(const failover::FailoverView& view, const std::string& otherwise) const {
-  if (!Exclusive() || !view.begun || leaf_) {
+std::string FailoverReport::ClusterState(const failover::FailoverView& view, const std::string& otherwise) const {
+  if (!node_.Exclusive() || !view.begun || role_.leaf()) {
     return otherwise;
   }
-  const Duration patience = failover_->settings().timers.promise * 2;
+  const Duration patience = node_.failover->settings().timers.promise * 2;
   if (view.leader.empty() && view.leaderless > patience) {
     return VotersReached(view.config) < view.config.Quorum() ? "partitioned" : "no_leader";
   }
   return otherwise;
 }
 
-void ClusterImpl::AddFailoverTo(v1::GetClusterStatusResponse* out) const {
-  const failover::FailoverView view = failover_->View();
-  if (Exclusive()) {
+void FailoverReport::AddFailoverTo(v1::GetClusterStatusResponse* out) const {
+  const failover::FailoverView view = node_.failover->View();
+  if (node_.Exclusive()) {
     for (std::string& reason : FailoverReasons(view)) {
       out->add_reasons(std::move(reason));
     }
@@ -167,67 +166,65 @@ void ClusterImpl::AddFailoverTo(v1::GetClusterStatusResponse* out) const {
   for (std::string& warning : ZoneWarnings(view)) {
     out->add_warnings(std::move(warning));
   }
-  out->set_role(RoleNow());
-  if (Leads()) {
-    out->set_leader_id(NodeIdOf(view.leader));
+  out->set_role(role_.RoleNow());
+  if (node_.Leads()) {
+    out->set_leader_id(node_.NodeIdOf(view.leader));
     out->set_term(static_cast<int64_t>(view.term));
   }
   out->set_state(ClusterState(view, out->reasons().empty() ? "healthy" : "degraded"));
 }
 
 // Names the leader that this node hears now, not what each node last said about itself.
-void ClusterImpl::AddFailoverTo(const roster::NodeView& node, const failover::FailoverView& view,
-                                v1::ClusterNode* out) const {
-  const bool leader = Leads() && !node.uid.empty() && node.uid == view.leader;
+void FailoverReport::AddFailoverTo(const roster::NodeView& node, const failover::FailoverView& view,
+                                   v1::ClusterNode* out) const {
+  const bool leader = node_.Leads() && !node.uid.empty() && node.uid == view.leader;
   out->set_is_leader(leader);
-  if (out->role() == "peer" && Exclusive()) {
+  if (out->role() == "peer" && node_.Exclusive()) {
     out->set_role(leader && view.leader_active ? "active" : "standby");
   }
 }
 
-void ClusterImpl::FailoverStatus(ClusterReply<v1::GetFailoverStatusResponse> reply) {
-  OnLoop(std::move(reply), [this]() -> absl::StatusOr<v1::GetFailoverStatusResponse> {
-    const failover::FailoverView view = failover_->View();
-    const election::Timers& timers = failover_->settings().timers;
-    v1::GetFailoverStatusResponse out;
-    out.set_enabled(true);
-    out.set_node_id(settings_.node_id);
-    out.set_failover_mode(roster_->self().failover_mode);
-    out.set_profile(settings_.election_profile == config::ElectionProfile::kLan ? "lan" : "aggressive");
-    out.set_state(view.begun ? std::string(election::Name(view.role)) : "not-founded");
-    out.set_active(view.active);
-    out.set_leader_id(Leads() ? NodeIdOf(view.leader) : "");
-    out.set_term(static_cast<int64_t>(view.term));
-    out.set_lease_remaining_ms(view.lease_remaining.millis());
-    out.set_barrier_remaining_ms(view.barrier_remaining.millis());
-    out.set_promise_remaining_ms(view.promise_remaining.millis());
-    out.set_config(ConfigText(view.config.id));
-    out.set_quorum(view.config.slots.empty() ? 0 : static_cast<int32_t>(view.config.Quorum()));
-    AddVotersTo(view, out.mutable_voters());
-    out.set_disk_ok(view.disk_ok);
-    out.set_drained(view.drained);
-    v1::FailoverTimers* t = out.mutable_timers();
-    t->set_renew_ms(timers.renew.millis());
-    t->set_promise_ms(timers.promise.millis());
-    t->set_lease_ms(election::LeaseOf(timers.promise).millis());
-    t->set_suspect_ms(timers.suspect.millis());
-    t->set_rank_slot_ms(timers.rank_slot.millis());
-    t->set_jitter_ms(timers.jitter.millis());
-    t->set_vote_timeout_ms(timers.vote_timeout.millis());
-    if (!Leads()) {
-      out.add_explain("cluster.failover_mode is single_node: every node serves requests, and no leader is needed");
-    } else if (!view.begun) {
-      out.add_explain("this node has not joined a cluster yet; see `status` for the reason");
-    }
-    for (std::string& reason : FailoverReasons(view)) {
-      out.add_explain(std::move(reason));
-    }
-    if (Leads() && view.begun) {
-      out.add_explain(Budget(timers, view.config.VoterCount()));
-    }
-    out.set_switches(static_cast<int64_t>(failover_->counters().switches));
-    return out;
-  });
+absl::StatusOr<v1::GetFailoverStatusResponse> FailoverReport::Describe() {
+  const failover::FailoverView view = node_.failover->View();
+  const election::Timers& timers = node_.failover->settings().timers;
+  v1::GetFailoverStatusResponse out;
+  out.set_enabled(true);
+  out.set_node_id(node_.settings.node_id);
+  out.set_failover_mode(node_.roster->self().failover_mode);
+  out.set_profile(node_.settings.election_profile == config::ElectionProfile::kLan ? "lan" : "aggressive");
+  out.set_state(view.begun ? std::string(election::Name(view.role)) : "not-founded");
+  out.set_active(view.active);
+  out.set_leader_id(node_.Leads() ? node_.NodeIdOf(view.leader) : "");
+  out.set_term(static_cast<int64_t>(view.term));
+  out.set_lease_remaining_ms(view.lease_remaining.millis());
+  out.set_barrier_remaining_ms(view.barrier_remaining.millis());
+  out.set_promise_remaining_ms(view.promise_remaining.millis());
+  out.set_config(ConfigText(view.config.id));
+  out.set_quorum(view.config.slots.empty() ? 0 : static_cast<int32_t>(view.config.Quorum()));
+  AddVotersTo(view, out.mutable_voters());
+  out.set_disk_ok(view.disk_ok);
+  out.set_drained(view.drained);
+  v1::FailoverTimers* t = out.mutable_timers();
+  t->set_renew_ms(timers.renew.millis());
+  t->set_promise_ms(timers.promise.millis());
+  t->set_lease_ms(election::LeaseOf(timers.promise).millis());
+  t->set_suspect_ms(timers.suspect.millis());
+  t->set_rank_slot_ms(timers.rank_slot.millis());
+  t->set_jitter_ms(timers.jitter.millis());
+  t->set_vote_timeout_ms(timers.vote_timeout.millis());
+  if (!node_.Leads()) {
+    out.add_explain("cluster.failover_mode is single_node: every node serves requests, and no leader is needed");
+  } else if (!view.begun) {
+    out.add_explain("this node has not joined a cluster yet; see `status` for the reason");
+  }
+  for (std::string& reason : FailoverReasons(view)) {
+    out.add_explain(std::move(reason));
+  }
+  if (node_.Leads() && view.begun) {
+    out.add_explain(Budget(timers, view.config.VoterCount()));
+  }
+  out.set_switches(static_cast<int64_t>(node_.failover->counters().switches));
+  return out;
 }
 
 }  // namespace aurora::cluster

@@ -1,7 +1,6 @@
-// ClusterImpl, the gossip keyring at run time: stores each change, applies it to gossip and sends it to the other
-// members.
+#include "controlplane/cluster/node/gossip_keys.h"
+
 #include "aurora/v1/sync.pb.h"
-#include "controlplane/cluster/node/impl.h"
 #include "controlplane/cluster/node_db/election_thread.h"
 #include "shared/crypto/random.h"
 #include "shared/log/log.h"
@@ -27,64 +26,64 @@ std::string_view Verb(RingChange::Action action) {
 }  // namespace
 
 // Encrypts the change with the key that was primary before. A peer that has not heard of the change has that key.
-bool ClusterImpl::ToFrame(const RingChange& change, v1::ControlFrame* frame) const {
+bool GossipKeys::ToKeyFrame(const RingChange& change, v1::ControlFrame* frame) const {
   v1::GossipKeyChange* out = frame->mutable_gossip_key_change();
   out->set_action(static_cast<v1::GossipKeyChange::Action>(change.action));
   out->set_fingerprint(change.fingerprint);
   out->set_unix_ms(change.unix_ms);
   out->set_node_uid(change.node_uid);
   if (change.action == RingChange::Action::kInstall) {
-    if (ring_.keyring().empty()) {
+    if (node_.ring.keyring().empty()) {
       return false;
     }
-    out->set_sealed_key(gossipwire::SealWith(ring_.keyring(), gossipwire::SealVersion::kPlain,
+    out->set_sealed_key(gossipwire::SealWith(node_.ring.keyring(), gossipwire::SealVersion::kPlain,
                                              crypto::RandomBytes(kNonceBytes), change.key.Reveal(), kAad));
-    out->set_sealed_with(ring_.Fingerprints().front());
+    out->set_sealed_with(node_.ring.Fingerprints().front());
   }
   return true;
 }
 
-void ClusterImpl::ChangeRing(const RingChange& change, const std::string& actor) {
+void GossipKeys::ChangeRing(const RingChange& change, const std::string& actor) {
   v1::ControlFrame frame;
-  const bool sendable = ToFrame(change, &frame);
-  if (ring_.Apply(change)) {
+  const bool sendable = ToKeyFrame(change, &frame);
+  if (node_.ring.Apply(change)) {
     ApplyRing();
   }
   if (sendable) {
-    links_->SendAll(frame);
+    node_.links->SendAll(frame);
   }
-  Tell(false, "gossip_key_changed",
+  node_.Tell(false, "gossip_key_changed",
        "gossip key " + change.fingerprint + " " + std::string(Verb(change.action)) + " by " + actor);
 }
 
-identity::ElectionThread::Work ClusterImpl::RingWrite() const {
+identity::ElectionThread::Work GossipKeys::RingWrite() const {
   std::vector<identity::GossipKeyRecord> records;
-  for (const RingChange& change : ring_.Records()) {
+  for (const RingChange& change : node_.ring.Records()) {
     records.push_back({static_cast<uint8_t>(change.action), change.fingerprint, change.key, change.unix_ms,
                        change.node_uid});
   }
   return [records](identity::ElectionDb& db) { return db.SetGossipKeys(records); };
 }
 
-void ClusterImpl::ApplyRing() {
-  deps_.election->Submit(RingWrite());
-  if (const absl::Status status = gossip_->SetKeys(ring_.Keys()); !status.ok()) {
+void GossipKeys::ApplyRing() {
+  node_.deps.election->Submit(RingWrite());
+  if (const absl::Status status = node_.gossip->SetKeys(node_.ring.Keys()); !status.ok()) {
     log::Error("failed to update the gossip keyring", {{"status", status}});
   }
-  TellLocal();
+  roster_driver_.TellLocal();
 }
 
 // Sends all changes, because the peer may have missed some while it was away.
-void ClusterImpl::SendRing(std::string_view uid) {
-  for (const RingChange& change : ring_.Records()) {
+void GossipKeys::SendRing(std::string_view uid) {
+  for (const RingChange& change : node_.ring.Records()) {
     v1::ControlFrame frame;
-    if (ToFrame(change, &frame)) {
-      (void)links_->Send(uid, frame);
+    if (ToKeyFrame(change, &frame)) {
+      (void)node_.links->Send(uid, frame);
     }
   }
 }
 
-void ClusterImpl::OnKeyChange(const streams::PeerState& from, const v1::GossipKeyChange& change) {
+void GossipKeys::OnKeyChange(const streams::PeerState& from, const v1::GossipKeyChange& change) {
   if (change.action() < v1::GossipKeyChange::ACTION_INSTALL || change.action() > v1::GossipKeyChange::ACTION_REMOVE) {
     log::Warn("a gossip key change of an unknown kind was ignored", {{"peer", from.node_id}});
     return;
@@ -95,9 +94,9 @@ void ClusterImpl::OnKeyChange(const streams::PeerState& from, const v1::GossipKe
   told.unix_ms = change.unix_ms();
   told.node_uid = change.node_uid();
   if (told.action == RingChange::Action::kInstall) {
-    auto key = gossipwire::Unseal(ring_.keyring(), change.sealed_key(), kAad);
+    auto key = gossipwire::Unseal(node_.ring.keyring(), change.sealed_key(), kAad);
     if (!key.ok()) {
-      Tell(true, "gossip_key_unreadable",
+      node_.Tell(true, "gossip_key_unreadable",
            "node " + from.node_id + " installed gossip key " + told.fingerprint + " encrypted with key " +
                change.sealed_with() + ", which this node does not have: install it here too");
       return;
@@ -106,25 +105,25 @@ void ClusterImpl::OnKeyChange(const streams::PeerState& from, const v1::GossipKe
   }
   // Encrypt before our ring changes: the next peer may know only the keys that we knew until now.
   v1::ControlFrame onward;
-  const bool sendable = ToFrame(told, &onward);
-  if (!ring_.Apply(told)) {
+  const bool sendable = ToKeyFrame(told, &onward);
+  if (!node_.ring.Apply(told)) {
     return;
   }
   ApplyRing();
-  Tell(false, "gossip_key_changed",
+  node_.Tell(false, "gossip_key_changed",
        "gossip key " + told.fingerprint + " " + std::string(Verb(told.action)) + ", reported by " + from.node_id);
   if (sendable) {
-    links_->SendAll(onward);  // a node that knows the change ignores it, so the relaying ends
+    node_.links->SendAll(onward);  // a node that knows the change ignores it, so the relaying ends
   }
 }
 
-v1::GossipKeyInfo ClusterImpl::KeyInfo(const std::string& fingerprint) const {
+v1::GossipKeyInfo GossipKeys::KeyInfo(const std::string& fingerprint) const {
   v1::GossipKeyInfo info;
   info.set_fingerprint(fingerprint);
-  const std::vector<std::string> ring = ring_.Fingerprints();
+  const std::vector<std::string> ring = node_.ring.Fingerprints();
   info.set_primary(!ring.empty() && ring.front() == fingerprint);
-  info.set_source(ring_.IsConfigured(fingerprint) ? "config" : "installed");
-  for (const roster::NodeView& node : ViewWithLeaves().nodes) {
+  info.set_source(node_.ring.IsConfigured(fingerprint) ? "config" : "installed");
+  for (const roster::NodeView& node : role_.ViewWithLeaves().nodes) {
     const bool gone = node.status == roster::Status::kLeft ||
                       (node.status == roster::Status::kFailed && node.role == "leaf");
     const bool counts = !node.self && !node.guest && !gone;
@@ -133,6 +132,50 @@ v1::GossipKeyInfo ClusterImpl::KeyInfo(const std::string& fingerprint) const {
     }
   }
   return info;
+}
+
+absl::StatusOr<v1::ListGossipKeysResponse> GossipKeys::ListKeys() {
+  v1::ListGossipKeysResponse out;
+  for (const std::string& fingerprint : node_.ring.Fingerprints()) {
+    *out.add_keys() = KeyInfo(fingerprint);
+  }
+  return out;
+}
+
+absl::StatusOr<v1::InstallGossipKeyResponse> GossipKeys::Install(const std::string& actor,
+                                                                 const std::string& key_base64) {
+  AURORA_ASSIGN_OR_RETURN(const RingChange change, node_.ring.Install(key_base64, WallMs(), node_.deps.node_uid));
+  ChangeRing(change, actor);
+  v1::InstallGossipKeyResponse out;
+  *out.mutable_key() = KeyInfo(change.fingerprint);
+  return out;
+}
+
+absl::StatusOr<v1::UseGossipKeyResponse> GossipKeys::Use(const std::string& actor, const std::string& fingerprint) {
+  AURORA_ASSIGN_OR_RETURN(const RingChange change, node_.ring.Use(fingerprint, WallMs(), node_.deps.node_uid));
+  const v1::GossipKeyInfo before = KeyInfo(fingerprint);
+  if (before.missing_on_size() > 0) {
+    return FailedPrecondition("fingerprint: key " + fingerprint + " is not on every member yet (missing on " +
+                              before.missing_on(0) + "); they could not decrypt this node's gossip");
+  }
+  ChangeRing(change, actor);
+  v1::UseGossipKeyResponse out;
+  *out.mutable_key() = KeyInfo(fingerprint);
+  return out;
+}
+
+absl::StatusOr<v1::RemoveGossipKeyResponse> GossipKeys::Discard(const std::string& actor,
+                                                                const std::string& fingerprint) {
+  AURORA_ASSIGN_OR_RETURN(const RingChange change, node_.ring.Remove(fingerprint, WallMs(), node_.deps.node_uid));
+  for (const roster::NodeView& node : role_.ViewWithLeaves().nodes) {
+    if (!node.self && !node.gossip_keys.empty() && node.gossip_keys.front() == fingerprint &&
+        node.status == roster::Status::kAlive) {
+      return FailedPrecondition("fingerprint: node " + node.node_id + " still encrypts with key " + fingerprint +
+                                "; `keyring use` another one first");
+    }
+  }
+  ChangeRing(change, actor);
+  return v1::RemoveGossipKeyResponse();
 }
 
 }  // namespace aurora::cluster

@@ -1,10 +1,11 @@
-// ClusterImpl, what gossip reports: its events and its members, for the roster and for the role of this node.
+#include "controlplane/cluster/node/gossip_news.h"
+
 #include <algorithm>
 #include <utility>
 
 #include "controlplane/cluster/hubs/plan.h"
-#include "controlplane/cluster/node/impl.h"
 #include "controlplane/cluster/node_db/election_thread.h"
+#include "controlplane/gossip/driver/address.h"
 #include "controlplane/gossip/wire/address.h"
 #include "shared/log/log.h"
 
@@ -44,36 +45,38 @@ roster::GossipNews NewsOf(const gossip::Member& member, const hubs::Plan& plan) 
 
 }  // namespace
 
-gossip::GossipCallbacks ClusterImpl::GossipHooks() {
+gossip::GossipCallbacks GossipWatch::GossipHooks() {
   gossip::GossipCallbacks callbacks;
   callbacks.on_events = [this](std::span<const membership::Event> events) { OnGossipEvents(events); };
   callbacks.on_refused = [this](const gossip::PeerRefused& refused) { OnGossipRefused(refused); };
   callbacks.on_dropping_seeds = [this](const std::vector<std::string>& seeds) { OnDroppingSeeds(seeds); };
   callbacks.on_persist = [this](uint32_t incarnation) {
-    deps_.election->Submit([incarnation](identity::ElectionDb& db) { return db.SetIncarnation(incarnation); });
+    node_.deps.election->Submit([incarnation](identity::ElectionDb& db) { return db.SetIncarnation(incarnation); });
   };
   return callbacks;
 }
 
-void ClusterImpl::OnGossipEvents(std::span<const membership::Event> events) {
+void GossipWatch::OnGossipEvents(std::span<const membership::Event> events) {
   for (const membership::Event& event : events) {
     using Kind = membership::Event::Kind;
     const std::string at = gossipwire::FormatAddress(event.address);
     switch (event.kind) {
       case Kind::kForeign:
-        Step([&](Instant now, int64_t, auto& out) { roster_->OnGossipForeign(now, event.node, event.detail, out); });
+        roster_driver_.Step([&](Instant now, int64_t, auto& out) {
+          node_.roster->OnGossipForeign(now, event.node, event.detail, out);
+        });
         break;
       case Kind::kConflict:
-        Tell(true, "gossip_name_conflict",
-             "two nodes have the id " + event.node + ", one at " + at + ": " + event.detail +
-                 "; give each its own cluster.node_id");
+        node_.Tell(true, "gossip_name_conflict",
+                   "two nodes have the id " + event.node + ", one at " + at + ": " + event.detail +
+                       "; give each its own cluster.node_id");
         break;
       case Kind::kOneWayUdp:
-        Tell(true, "gossip_udp_blocked",
-             "only TCP reaches " + event.node + " at " + at + ": open UDP on the gossip port between the nodes");
+        node_.Tell(true, "gossip_udp_blocked",
+                   "only TCP reaches " + event.node + " at " + at + ": open UDP on the gossip port between the nodes");
         break;
       case Kind::kAlarm:
-        Tell(true, "gossip_alarm", "gossip about " + event.node + " was ignored: " + event.detail);
+        node_.Tell(true, "gossip_alarm", "gossip about " + event.node + " was ignored: " + event.detail);
         break;
       case Kind::kSelfAccused:
         log::Warn("this node was suspected to have failed and refuted it", {{"accused_by", event.detail}});
@@ -86,52 +89,117 @@ void ClusterImpl::OnGossipEvents(std::span<const membership::Event> events) {
   SyncMembers();
   for (const membership::Event& event : events) {
     if (event.kind == membership::Event::Kind::kJoin || event.kind == membership::Event::Kind::kRejoin) {
-      links_->DialNow(event.node);
+      node_.links->DialNow(event.node);
     }
   }
 }
 
 // Passes on the whole list; the roster keeps what is new.
-void ClusterImpl::SyncMembers() {
+void GossipWatch::SyncMembers() {
   std::set<std::string> seen;
-  const std::shared_ptr<const gossip::MemberList> members = gossip_->Members();
-  ReadNodes(*members);
-  ReviewRole();
-  const hubs::Plan plan = hubs::MakePlan(nodes_, false, EnoughHubs());
-  Step([&](Instant now, int64_t wall, auto& out) {
+  const std::shared_ptr<const gossip::MemberList> members = node_.gossip->Members();
+  role_.ReadNodes(*members);
+  role_.ReviewRole();
+  const hubs::Plan plan = hubs::MakePlan(role_.nodes(), false, role_.EnoughHubs());
+  roster_driver_.Step([&](Instant now, int64_t wall, auto& out) {
     for (const gossip::Member& member : *members) {
       if (!member.self) {
         seen.insert(member.name);
-        roster_->OnGossip(now, wall, NewsOf(member, plan), out);
+        node_.roster->OnGossip(now, wall, NewsOf(member, plan), out);
       }
     }
     for (const std::string& name : seen_in_gossip_) {
       if (!seen.contains(name)) {
         roster::GossipNews forgotten;
         forgotten.node_id = name;
-        roster_->OnGossip(now, wall, forgotten, out);
+        node_.roster->OnGossip(now, wall, forgotten, out);
       }
     }
   });
   seen_in_gossip_ = std::move(seen);
-  ReviewLeaves();
-  ReviewUplinks();
-  if (std::exchange(changing_role_, false)) {
-    TellLocal();
-    TellSync();
-    TellLimits();
+  role_.ReviewLeaves();
+  role_.ReviewUplinks();
+  if (role_.FinishChange()) {
+    roster_driver_.TellLocal();
+    roster_driver_.TellSync();
+    limits_.TellLimits();
   }
 }
 
 // Introduce every peer we have a stream to, or this node cannot confirm suspicions yet. After a start, gossip asks only
 // the seeds, and the first node's only seed may be itself.
-void ClusterImpl::MeetInGossip(const std::string& node_id, const std::string& gossip_addr) {
-  const auto members = gossip_->Members();
+void GossipWatch::MeetInGossip(const std::string& node_id, const std::string& gossip_addr) {
+  const auto members = node_.gossip->Members();
   const bool known = std::any_of(members->begin(), members->end(), [&](const gossip::Member& m) {
     return m.name == node_id && m.state == gossipwire::NodeState::kAlive;
   });
   if (const auto address = gossipwire::ParseAddress(gossip_addr); address && !known) {
-    gossip_->Contact(*address);
+    node_.gossip->Contact(*address);
+  }
+}
+
+// A node that founds a cluster alone must be the one behind the first seed entry. This matters only while the node is
+// fresh.
+void GossipWatch::LookAtSeed() {
+  if (node_.settings.seed_nodes.empty() || !node_.roster->cluster_id().empty() || seed_question_ != 0) {
+    return;
+  }
+  const config::HostPort& seed = node_.settings.seed_nodes.front();
+  roster::SeedFacts facts;
+  facts.entry = seed.ToString();
+  seed_question_ =
+      resolver_.Resolve(seed.host, seed.port, [this, facts](absl::StatusOr<uv::Resolver::Addresses> found) mutable {
+        seed_question_ = 0;
+        if (found.ok()) {
+          const std::vector<std::string> local = gossip::LocalIps();
+          std::set<gossipwire::Address> addresses;
+          for (const sockaddr_storage& address : *found) {
+            addresses.insert(gossip::FromSockaddr(address));
+          }
+          facts.addresses = addresses.size();
+          for (const gossipwire::Address& address : addresses) {
+            const bool ours = address == node_.gossip->address() ||
+                              (IsWildcard(node_.settings.bind_addr) &&
+                               std::find(local.begin(), local.end(), address.ip) != local.end());
+            facts.mine |= address.port == node_.gossip->port() && ours;
+          }
+        }
+        roster_driver_.Step([&](Instant now, int64_t wall, auto& out) { node_.roster->OnSeed(now, wall, facts, out); });
+      });
+}
+
+void GossipWatch::OnGossipRefused(const gossip::PeerRefused& refused) {
+  const std::string who = (refused.node.empty() ? "" : refused.node + " at ") + gossipwire::FormatAddress(refused.from);
+  std::string what;
+  switch (refused.reason) {
+    case gossip::Reason::kLabel:
+      what = "uses another cluster.label: set the same one on every node, or it belongs to another cluster";
+      break;
+    case gossip::Reason::kKey:
+      what = "uses a gossip key that is not in this node's keyring (or none): compare `keyring list` on both nodes";
+      break;
+    case gossip::Reason::kForeign:
+    case gossip::Reason::kConflict:
+      return;  // already reported as an event
+    default:
+      what = "sent an invalid message";
+      break;
+  }
+  node_.Tell(
+      true, "gossip_refused_" + std::string(gossip::ReasonName(refused.reason)),
+      "gossip from " + who + " is rejected: it " + what + (refused.detail.empty() ? "" : " (" + refused.detail + ")"));
+}
+
+void GossipWatch::OnDroppingSeeds(const std::vector<std::string>& seeds) {
+  const std::vector<std::string> before = std::exchange(seed_troubles_, {});
+  for (const std::string& seed : seeds) {
+    const std::string& text = seed_troubles_.emplace_back(
+        "the seed " + seed +
+        " accepts the connection but drops the exchange: use its cluster.label and cluster.gossip_keys "
+        "(its log shows which one differs), or correct cluster.seed_nodes");
+    if (std::find(before.begin(), before.end(), text) == before.end()) {
+      node_.Tell(true, "gossip_seed_drops", text);
+    }
   }
 }
 

@@ -1,5 +1,5 @@
-// ClusterImpl, who may join: the secrets by which nodes know each other, the judgement of a peer's proof, and the join
-// tokens. Source: docs/protocols/joining.md.
+#include "controlplane/cluster/node/joining.h"
+
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -7,9 +7,7 @@
 #include "aurora/v1/admin.pb.h"
 #include "aurora/v1/sync.pb.h"
 #include "controlplane/cluster/node/frames.h"
-#include "controlplane/cluster/node/impl.h"
 #include "controlplane/cluster/node_db/election_thread.h"
-#include "controlplane/gossip/wire/address.h"
 #include "shared/crypto/encoding.h"
 #include "shared/crypto/join_token.h"
 #include "shared/crypto/random.h"
@@ -71,20 +69,20 @@ std::string TokenTrouble(const joining::Token* token, const std::string& self, i
 
 }  // namespace
 
-void ClusterImpl::OpenJoining() {
-  const config::Config& config = *deps_.config;
+void JoinAuth::OpenJoining() {
+  const config::Config& config = *node_.deps.config;
   for (const auto& [name, secret] : {std::pair("AURORA_ENCRYPTION_KEY", &config.storage.encryption_key),
                                      {"AURORA_ENCRYPTION_KEY_PREVIOUS", &config.storage.encryption_key_previous}}) {
     if (!secret->empty()) {
       configured_keys_.push_back({name, joining::DeriveKey("encryption key", *secret), ""});
     }
   }
-  if (const auto token = crypto::ParseJoinToken(settings_.join_token.Reveal()); token.has_value()) {
+  if (const auto token = crypto::ParseJoinToken(node_.settings.join_token.Reveal()); token.has_value()) {
     own_token_ = token->id;
     configured_keys_.push_back({"CLUSTER_JOIN_TOKEN", joining::DeriveKey("join token", token->secret), token->id});
   }
   if (const crypto::Secret& master = config.admin.master_key; !master.empty()) {
-    const bool others = !configured_keys_.empty() || !settings_.gossip_keys.empty();
+    const bool others = !configured_keys_.empty() || !node_.settings.gossip_keys.empty();
     joining::JoinKey key{"AURORA_MASTER_KEY", joining::DeriveFromPassword(master), ""};
     key.shy = others && !crypto::WeakBecause(master.Reveal()).empty();
     configured_keys_.push_back(std::move(key));
@@ -94,17 +92,17 @@ void ClusterImpl::OpenJoining() {
   }
 }
 
-bool ClusterImpl::Guarded() const {
-  return !configured_keys_.empty() || !ring_.keyring().empty() || tokens_.HasMembersKey();
+bool JoinAuth::Guarded() const {
+  return !configured_keys_.empty() || !node_.ring.keyring().empty() || tokens_.HasMembersKey();
 }
 
 // Join tokens come last: a node that holds another secret as well does not use one up.
-streams::JoinSecrets ClusterImpl::Secrets() const {
+streams::JoinSecrets JoinAuth::Secrets() const {
   streams::JoinSecrets out;
   out.token_id = own_token_;
   out.keys = tokens_.Keys();
   out.keys.insert(out.keys.end(), configured_keys_.begin(), configured_keys_.end());
-  for (const crypto::Secret& key : ring_.Keys()) {
+  for (const crypto::Secret& key : node_.ring.Keys()) {
     out.keys.push_back({"CLUSTER_GOSSIP_KEYS", joining::DeriveKey("gossip key", key), ""});
   }
   std::stable_partition(out.keys.begin(), out.keys.end(),
@@ -114,25 +112,25 @@ streams::JoinSecrets ClusterImpl::Secrets() const {
 
 // A certificate of the cluster's CA proves as much as a secret. A fresh node trusts its own join token; only members
 // know whether the token still holds.
-roster::PeerHello ClusterImpl::HelloOf(const v1::Hello& hello, const joining::Introduction& introduction) const {
+roster::PeerHello JoinAuth::HelloOf(const v1::Hello& hello, const joining::Introduction& introduction) const {
   const std::string& token = introduction.token_id;
-  const bool fresh = roster_->cluster_id().empty();
+  const bool fresh = node_.roster->cluster_id().empty();
   const bool holds =
       token.empty() || (fresh && token == own_token_) || tokens_.Admits(token, hello.node_uid(), WallMs());
   roster::PeerHello out = FromProto(hello);
-  out.proven = settings_.tls.enabled() || (introduction.proven && holds);
-  if (!out.proven && Guarded() && !settings_.admit_unproven) {
+  out.proven = node_.settings.tls.enabled() || (introduction.proven && holds);
+  if (!out.proven && Guarded() && !node_.settings.admit_unproven) {
     out.unproven = WhyUnproven(hello, introduction);
   }
   return out;
 }
 
-std::string ClusterImpl::WhyUnproven(const v1::Hello& hello, const joining::Introduction& introduction) const {
+std::string JoinAuth::WhyUnproven(const v1::Hello& hello, const joining::Introduction& introduction) const {
   const std::string& peer = hello.node_id();
-  const std::string& self = settings_.node_id;
+  const std::string& self = node_.settings.node_id;
   const std::string create = "`aurora-ctl cluster token create`";
   const std::string& shown = introduction.token_id.empty() ? introduction.claimed_token : introduction.token_id;
-  if (!shown.empty() && !(roster_->cluster_id().empty() && shown == own_token_)) {
+  if (!shown.empty() && !(node_.roster->cluster_id().empty() && shown == own_token_)) {
     return "the join token " + shown.substr(0, kTokenIdChars) + " of " + peer + " " +
            TokenTrouble(tokens_.Find(shown), self, WallMs()) + ": use one that " + create + " prints on a member";
   }
@@ -140,7 +138,7 @@ std::string ClusterImpl::WhyUnproven(const v1::Hello& hello, const joining::Intr
     return peer + " runs version " + hello.version() + ", which cannot authenticate to the cluster of " + self +
            ": upgrade it, or set cluster.admit_unproven on " + self + " until it has joined";
   }
-  if (!own_token_.empty() && roster_->cluster_id().empty()) {
+  if (!own_token_.empty() && node_.roster->cluster_id().empty()) {
     return "the join token " + own_token_ + " of " + self + " is not known to " + peer + ": use one that " + create +
            " prints on a member";
   }
@@ -150,19 +148,19 @@ std::string ClusterImpl::WhyUnproven(const v1::Hello& hello, const joining::Intr
 
 // ---- tokens
 
-void ClusterImpl::OnJoined(const streams::PeerState& peer) {
+void JoinAuth::OnJoined(const streams::PeerState& peer) {
   for (const auto& [id, token] : tokens_.tokens()) {
     SendToken(peer, token);
   }
   const std::string id = peer.introduction.token_id;
   if (!id.empty() && tokens_.Use(id, {peer.uid, peer.node_id, WallMs()})) {
     TellToken(id);
-    Tell(false, "join_token_used", "node " + peer.node_id + " joins with join token " + id);
+    node_.Tell(false, "join_token_used", "node " + peer.node_id + " joins with join token " + id);
   }
 }
 
 // Version 0.1 has no session key and knows no tokens.
-void ClusterImpl::SendToken(const streams::PeerState& peer, const joining::Token& token) {
+void JoinAuth::SendToken(const streams::PeerState& peer, const joining::Token& token) {
   const crypto::Secret& session = peer.introduction.session;
   if (session.empty() || !peer.up) {
     return;
@@ -185,10 +183,10 @@ void ClusterImpl::SendToken(const streams::PeerState& peer, const joining::Token
     to->set_node_id(use.node_id);
     to->set_unix_ms(use.at_ms);
   }
-  (void)links_->Send(std::string(peer.uid), frame);
+  (void)node_.links->Send(std::string(peer.uid), frame);
 }
 
-identity::ElectionThread::Work ClusterImpl::TokensWrite() const {
+identity::ElectionThread::Work JoinAuth::TokensWrite() const {
   std::vector<joining::Token> all;
   all.reserve(tokens_.tokens().size());
   for (const auto& [other, token] : tokens_.tokens()) {
@@ -197,17 +195,17 @@ identity::ElectionThread::Work ClusterImpl::TokensWrite() const {
   return [all = std::move(all)](identity::ElectionDb& db) { return db.SetJoinTokens(all); };
 }
 
-void ClusterImpl::TellToken(const std::string& id) {
-  deps_.election->Submit(TokensWrite());
+void JoinAuth::TellToken(const std::string& id) {
+  node_.deps.election->Submit(TokensWrite());
   const joining::Token* token = tokens_.Find(id);
-  for (const streams::PeerState* peer : links_->Peers()) {
+  for (const streams::PeerState* peer : node_.links->Peers()) {
     if (token != nullptr) {
       SendToken(*peer, *token);
     }
   }
 }
 
-void ClusterImpl::OnToken(const streams::PeerState& from, const v1::JoinToken& told) {
+void JoinAuth::OnToken(const streams::PeerState& from, const v1::JoinToken& told) {
   auto key = crypto::Open(from.introduction.session.Reveal(), told.sealed_key(), TokenAad(told.id()));
   if (!key.ok()) {
     log::Warn("ignored an invalid join token", {{"peer", from.node_id}, {"id", told.id()}});
@@ -228,7 +226,7 @@ void ClusterImpl::OnToken(const streams::PeerState& from, const v1::JoinToken& t
   }
 }
 
-void ClusterImpl::MakeMembersKey() {
+void JoinAuth::MakeMembersKey() {
   joining::Token token;
   token.id = crypto::HexLower(crypto::RandomBytes(kTokenIdChars / 2));
   token.key = RandomSecret(crypto::kSealKeyBytes);
@@ -242,131 +240,89 @@ void ClusterImpl::MakeMembersKey() {
 
 // With this key, members know each other after their other secrets have changed. Of the members that are connected, the
 // one with the lowest node id makes it.
-void ClusterImpl::KeepMembersKey() {
-  if (seconds_ < kMembersKeyAfterSeconds || roster_->cluster_id().empty() || !Guarded() || tokens_.HasMembersKey() ||
-      leaf_) {
+void JoinAuth::KeepMembersKey(int uptime_s) {
+  if (uptime_s < kMembersKeyAfterSeconds || node_.roster->cluster_id().empty() || !Guarded() ||
+      tokens_.HasMembersKey() || role_.leaf()) {
     return;
   }
-  for (const streams::PeerState* peer : links_->Peers()) {
-    if (peer->up && !IsLeafPeer(*peer) && !peer->introduction.session.empty() && peer->node_id < settings_.node_id) {
+  for (const streams::PeerState* peer : node_.links->Peers()) {
+    if (peer->up && !IsLeafPeer(*peer) && !peer->introduction.session.empty() &&
+        peer->node_id < node_.settings.node_id) {
       return;
     }
   }
   MakeMembersKey();
 }
 
-void ClusterImpl::CreateToken(const std::string& actor, const v1::CreateJoinTokenRequest& request,
-                              ClusterReply<v1::CreateJoinTokenResponse> reply) {
-  ChangeOnLoop(std::move(reply), [this, actor, request]() -> absl::StatusOr<v1::CreateJoinTokenResponse> {
-    const int64_t seconds = request.valid_seconds() == 0 ? kTokenValidSeconds : request.valid_seconds();
-    if (seconds < 1 || seconds > kTokenValidMaxSeconds) {
-      return InvalidArgument("valid_seconds: is " + std::to_string(seconds) + ", want 1 to " +
-                             std::to_string(kTokenValidMaxSeconds) + " (30 days)");
-    }
-    const int32_t uses = request.uses() == 0 ? 1 : request.uses();
-    if (uses < 1 || uses > static_cast<int32_t>(joining::kUsesMax)) {
-      return InvalidArgument("uses: is " + std::to_string(uses) + ", want 1 to " + std::to_string(joining::kUsesMax));
-    }
-    if (roster_->cluster_id().empty()) {
-      return FailedPrecondition("this node has not joined a cluster yet; see `status` for the reason");
-    }
-    const crypto::JoinTokenText text = crypto::NewJoinToken(RandomSecret(kTokenIdChars / 2 + crypto::kSealKeyBytes));
-    joining::Token token;
-    token.id = text.id;
-    token.key = joining::DeriveKey("join token", text.secret);
-    token.created_ms = WallMs();
-    token.expires_ms = token.created_ms + seconds * 1000;
-    token.uses_max = static_cast<uint32_t>(uses);
-    v1::CreateJoinTokenResponse out;
-    *out.mutable_token() = InfoOf(token, WallMs());
-    out.mutable_token()->set_token(std::string(crypto::FormatJoinToken(text).Reveal()));
-    AURORA_RETURN_IF_ERROR(tokens_.Add(std::move(token), WallMs()));
-    TellToken(text.id);
-    Tell(false, "join_token_created", "join token " + text.id + " created by " + actor);
-    return out;
-  });
-}
-
-void ClusterImpl::Tokens(ClusterReply<v1::ListJoinTokensResponse> reply) {
-  OnLoop(std::move(reply), [this]() -> absl::StatusOr<v1::ListJoinTokensResponse> {
-    v1::ListJoinTokensResponse out;
-    for (const auto& [id, token] : tokens_.tokens()) {
-      *out.add_tokens() = InfoOf(token, WallMs());
-    }
-    return out;
-  });
-}
-
-void ClusterImpl::RevokeToken(const std::string& actor, const std::string& id,
-                              ClusterReply<v1::RevokeJoinTokenResponse> reply) {
-  ChangeOnLoop(std::move(reply), [this, actor, id]() -> absl::StatusOr<v1::RevokeJoinTokenResponse> {
-    const joining::Token* token = tokens_.Find(id);
-    if (token != nullptr && token->members() && !token->revoked) {
-      MakeMembersKey();  // before the old one goes, so that members always have one
-    }
-    AURORA_RETURN_IF_ERROR(tokens_.Revoke(id));
-    TellToken(id);
-    Tell(false, "join_token_revoked", "join token " + id + " revoked by " + actor);
-    v1::RevokeJoinTokenResponse out;
-    *out.mutable_token() = InfoOf(*tokens_.Find(id), WallMs());
-    return out;
-  });
-}
-
-// ---- peers that gossip does not let in
-
-void ClusterImpl::OnGossipRefused(const gossip::PeerRefused& refused) {
-  const std::string who = (refused.node.empty() ? "" : refused.node + " at ") + gossipwire::FormatAddress(refused.from);
-  std::string what;
-  switch (refused.reason) {
-    case gossip::Reason::kLabel:
-      what = "uses another cluster.label: set the same one on every node, or it belongs to another cluster";
-      break;
-    case gossip::Reason::kKey:
-      what = "uses a gossip key that is not in this node's keyring (or none): compare `keyring list` on both nodes";
-      break;
-    case gossip::Reason::kForeign:
-    case gossip::Reason::kConflict:
-      return;  // already reported as an event
-    default:
-      what = "sent an invalid message";
-      break;
+absl::StatusOr<v1::CreateJoinTokenResponse> JoinAuth::Create(const std::string& actor,
+                                                             const v1::CreateJoinTokenRequest& request) {
+  const int64_t seconds = request.valid_seconds() == 0 ? kTokenValidSeconds : request.valid_seconds();
+  if (seconds < 1 || seconds > kTokenValidMaxSeconds) {
+    return InvalidArgument("valid_seconds: is " + std::to_string(seconds) + ", want 1 to " +
+                           std::to_string(kTokenValidMaxSeconds) + " (30 days)");
   }
-  Tell(true, "gossip_refused_" + std::string(gossip::ReasonName(refused.reason)),
-       "gossip from " + who + " is rejected: it " + what + (refused.detail.empty() ? "" : " (" + refused.detail + ")"));
+  const int32_t uses = request.uses() == 0 ? 1 : request.uses();
+  if (uses < 1 || uses > static_cast<int32_t>(joining::kUsesMax)) {
+    return InvalidArgument("uses: is " + std::to_string(uses) + ", want 1 to " + std::to_string(joining::kUsesMax));
+  }
+  if (node_.roster->cluster_id().empty()) {
+    return FailedPrecondition("this node has not joined a cluster yet; see `status` for the reason");
+  }
+  const crypto::JoinTokenText text = crypto::NewJoinToken(RandomSecret(kTokenIdChars / 2 + crypto::kSealKeyBytes));
+  joining::Token token;
+  token.id = text.id;
+  token.key = joining::DeriveKey("join token", text.secret);
+  token.created_ms = WallMs();
+  token.expires_ms = token.created_ms + seconds * 1000;
+  token.uses_max = static_cast<uint32_t>(uses);
+  v1::CreateJoinTokenResponse out;
+  *out.mutable_token() = InfoOf(token, WallMs());
+  out.mutable_token()->set_token(std::string(crypto::FormatJoinToken(text).Reveal()));
+  AURORA_RETURN_IF_ERROR(tokens_.Add(std::move(token), WallMs()));
+  TellToken(text.id);
+  node_.Tell(false, "join_token_created", "join token " + text.id + " created by " + actor);
+  return out;
 }
 
-void ClusterImpl::OnDroppingSeeds(const std::vector<std::string>& seeds) {
-  const std::vector<std::string> before = std::exchange(seed_troubles_, {});
-  for (const std::string& seed : seeds) {
-    const std::string& text = seed_troubles_.emplace_back(
-        "the seed " + seed +
-        " accepts the connection but drops the exchange: use its cluster.label and cluster.gossip_keys "
-        "(its log shows which one differs), or correct cluster.seed_nodes");
-    if (std::find(before.begin(), before.end(), text) == before.end()) {
-      Tell(true, "gossip_seed_drops", text);
-    }
+absl::StatusOr<v1::ListJoinTokensResponse> JoinAuth::ListTokens() {
+  v1::ListJoinTokensResponse out;
+  for (const auto& [id, token] : tokens_.tokens()) {
+    *out.add_tokens() = InfoOf(token, WallMs());
   }
+  return out;
+}
+
+absl::StatusOr<v1::RevokeJoinTokenResponse> JoinAuth::Revoke(const std::string& actor, const std::string& id) {
+  const joining::Token* token = tokens_.Find(id);
+  if (token != nullptr && token->members() && !token->revoked) {
+    MakeMembersKey();  // before the old one goes, so that members always have one
+  }
+  AURORA_RETURN_IF_ERROR(tokens_.Revoke(id));
+  TellToken(id);
+  node_.Tell(false, "join_token_revoked", "join token " + id + " revoked by " + actor);
+  v1::RevokeJoinTokenResponse out;
+  *out.mutable_token() = InfoOf(*tokens_.Find(id), WallMs());
+  return out;
 }
 
 // ---- status
 
-std::vector<std::string> ClusterImpl::JoinWarnings() const {
+std::vector<std::string> JoinAuth::JoinWarnings() const {
   std::vector<std::string> warnings;
-  if (settings_.tls.enabled()) {
+  if (node_.settings.tls.enabled()) {
     return warnings;
   }
-  const std::string port = "port " + std::to_string(server_->port());
+  const std::string port = "port " + std::to_string(node_.server->port());
   if (!Guarded()) {
     warnings.push_back("any host that reaches " + port + " can join this cluster and read and write its policy: set " +
                        std::string(kSecretSettings) + ", the same on every node");
     return warnings;
   }
-  if (settings_.admit_unproven) {
+  if (node_.settings.admit_unproven) {
     warnings.push_back("cluster.admit_unproven is set, so any host that reaches " + port +
                        " can join this cluster: unset it once the new nodes have joined");
   }
-  for (const streams::PeerState* peer : links_->Peers()) {
+  for (const streams::PeerState* peer : node_.links->Peers()) {
     if (peer->up && !HelloOf(*peer->hello, peer->introduction).proven) {
       warnings.push_back(peer->node_id + " has not authenticated to this cluster (it runs version " +
                          peer->hello->version() + "): upgrade it; it is rejected after seven days offline");

@@ -1,10 +1,11 @@
-// ClusterImpl, the leaves as a hub knows them: the directory, and their part of the status. Source:
+// HubRole, the leaves as a hub knows them: the directory, and their part of the status. Source:
 // docs/protocols/hubs.md#the-directory.
 #include <algorithm>
 #include <utility>
 
 #include "aurora/v1/sync.pb.h"
-#include "controlplane/cluster/node/impl.h"
+#include "controlplane/cluster/node/leaf_codec.h"
+#include "controlplane/cluster/node/role.h"
 
 namespace aurora::cluster {
 namespace {
@@ -63,41 +64,37 @@ roster::NodeView ViewOf(const hubs::Directory::Entry& entry) {
 
 }  // namespace
 
-bool ClusterImpl::IsLeafPeer(const streams::PeerState& peer) {
-  return peer.hello != nullptr && peer.hello->leaf_timeout_ms() != 0;
-}
-
 // Call it before the leaf's Replicate stream can come up: the other hubs must hear of a leaf before it serves.
-void ClusterImpl::TellAttached() {
-  if (leaf_ || leaving_) {
+void HubRole::TellAttached() {
+  if (leaf_ || node_.leaving) {
     return;
   }
   std::vector<hubs::Leaf> attached;
-  for (const roster::LeafView& leaf : roster_->View(uv::Loop::Now()).leaves) {
+  for (const roster::LeafView& leaf : node_.roster->View(uv::Loop::Now()).leaves) {
     attached.push_back(LeafOf(leaf));
   }
   if (attached == attached_) {
     return;
   }
   attached_ = std::move(attached);
-  directory_.SetAttached(uv::Loop::Now(), deps_.node_uid, attached_);
-  for (const std::string& uid : LinkedUids()) {
+  directory_.SetAttached(uv::Loop::Now(), node_.deps.node_uid, attached_);
+  for (const std::string& uid : node_.LinkedUids()) {
     SendAttached(uid);
   }
-  links_->Broadcast(ToFrame());  // it names the leader while there are leaves
+  node_.links->Broadcast(ToFrame());  // it names the leader while there are leaves
 }
 
-void ClusterImpl::SendAttached(const std::string& uid) {
-  if (const streams::PeerState* peer = links_->Find(uid); peer != nullptr && !IsLeafPeer(*peer)) {
+void HubRole::SendAttached(const std::string& uid) {
+  if (const streams::PeerState* peer = node_.links->Find(uid); peer != nullptr && !IsLeafPeer(*peer)) {
     v1::ReplicateFrame frame;
     frame.set_leaves(EncodeLeaves(attached_));
-    sync_->Send(uid, std::move(frame));
+    node_.sync->Send(uid, std::move(frame));
   }
 }
 
-void ClusterImpl::OnReplicateStream(const std::string& uid, bool up) {
+void HubRole::OnReplicateStream(const std::string& uid, bool up) {
   if (leaf_) {
-    TellLimits();
+    on_limits_changed_();
   } else if (!up) {
     directory_.SetAttached(uv::Loop::Now(), uid, {});
   } else if (!attached_.empty()) {
@@ -105,47 +102,44 @@ void ClusterImpl::OnReplicateStream(const std::string& uid, bool up) {
   }
 }
 
-void ClusterImpl::OnReplicateFrame(const std::string& uid, const v1::ReplicateFrame& frame) {
-  if (frame.has_claims() && limits_ != nullptr) {
-    limits_->OnClaims(uid, frame.claims());
-  } else if (frame.has_leaves() && !leaf_) {
-    if (const auto leaves = DecodeLeaves(frame.leaves()); leaves.has_value()) {
-      directory_.SetAttached(uv::Loop::Now(), uid, *leaves);
-    }
+void HubRole::OnLeaves(const std::string& uid, const std::string& encoded) {
+  if (const auto leaves = leaf_ ? std::nullopt : DecodeLeaves(encoded); leaves.has_value()) {
+    directory_.SetAttached(uv::Loop::Now(), uid, *leaves);
   }
 }
 
-void ClusterImpl::ReviewLeaves() {
+void HubRole::ReviewLeaves() {
   if (leaf_) {
     return;
   }
   const Instant now = uv::Loop::Now();
   for (const hubs::Node& node : std::span(nodes_).subspan(1)) {
     if (node.leaf && node.member) {
-      directory_.OnSeen(now, {.uid = node.uid, .node_id = node.node_id, .timeout = settings_.leaf_timeout});
+      directory_.OnSeen(now, {.uid = node.uid, .node_id = node.node_id, .timeout = node_.settings.leaf_timeout});
     } else if (!node.leaf && node.member) {
       directory_.Forget(node.node_id);
     }
   }
   const auto is_member = [](const auto& each) { return each.second.IsMember(); };
-  sync_->SetHasLeaves(std::ranges::any_of(directory_.entries(), is_member));
+  node_.sync->SetHasLeaves(std::ranges::any_of(directory_.entries(), is_member));
   if (directory_.entries().empty()) {
     return;
   }
-  const std::shared_ptr<const gossip::MemberList> members = gossip_->Members();
+  const std::shared_ptr<const gossip::MemberList> members = node_.gossip->Members();
   for (const gossip::Member& member : *members) {
     if (member.state == gossipwire::NodeState::kLeft) {
       directory_.OnLeft(now, member.name, membership::ParseMeta(member.meta).value_or(membership::NodeMeta()).uid);
     }
   }
   for (const std::string& node_id : directory_.Tick(now)) {
-    Tell(true, "node_failed", "the leaf " + node_id + " has failed: no hub has been connected to it for its timeout");
+    node_.Tell(true, "node_failed",
+               "the leaf " + node_id + " has failed: no hub has been connected to it for its timeout");
   }
 }
 
 // A leaf that has failed degrades nothing: it does not serve, and no node depends on it.
-roster::ClusterView ClusterImpl::ViewWithLeaves() const {
-  roster::ClusterView view = roster_->View(uv::Loop::Now());
+roster::ClusterView HubRole::ViewWithLeaves() const {
+  roster::ClusterView view = node_.roster->View(uv::Loop::Now());
   std::set<std::string> listed;
   for (const roster::NodeView& node : view.nodes) {
     listed.insert(node.node_id);

@@ -1,11 +1,11 @@
-// ClusterImpl, hub or leaf: this node's role, and the hubs to which it attaches as a leaf. Source:
-// docs/protocols/hubs.md.
+#include "controlplane/cluster/node/role.h"
+
 #include <algorithm>
 #include <utility>
 
 #include "aurora/v1/sync.pb.h"
 #include "controlplane/cluster/hubs/plan.h"
-#include "controlplane/cluster/node/impl.h"
+#include "controlplane/cluster/node/frames.h"
 #include "controlplane/cluster/node_db/election_thread.h"
 #include "controlplane/gossip/wire/address.h"
 
@@ -35,14 +35,14 @@ hubs::Node NodeOf(const membership::NodeMeta& meta, const std::string& node_id, 
 
 }  // namespace
 
-std::string ClusterImpl::RolePath() const {
-  return deps_.config->storage.state_dir + "/role.pb";
+std::string HubRole::RolePath() const {
+  return node_.deps.config->storage.state_dir + "/role.pb";
 }
 
-void ClusterImpl::LoadRole() {
-  stored_role_ = deps_.cluster_id.empty() ? StoredRole() : ReadRole(RolePath());
+void HubRole::LoadRole() {
+  stored_role_ = node_.deps.cluster_id.empty() ? StoredRole() : ReadRole(RolePath());
   // Also under `always`: a former leaf knows no hubs, and would take itself for the only one.
-  leaf_ = settings_.hub == config::HubChoice::kNever || stored_role_.leaf;
+  leaf_ = node_.settings.hub == config::HubChoice::kNever || stored_role_.leaf;
   if (!leaf_) {
     for (const hubs::Leaf& leaf : stored_role_.leaves) {
       directory_.OnSeen(uv::Loop::Now(), leaf);
@@ -50,7 +50,7 @@ void ClusterImpl::LoadRole() {
   }
 }
 
-void ClusterImpl::StoreRole() {
+void HubRole::StoreRole() {
   StoredRole role{.leaf = leaf_, .leaves = {}};
   for (const auto& [node_id, entry] : directory_.entries()) {
     if (entry.IsMember()) {
@@ -61,45 +61,45 @@ void ClusterImpl::StoreRole() {
   }
   if (role != stored_role_) {
     stored_role_ = role;
-    deps_.election->Submit(
+    node_.deps.election->Submit(
         [path = RolePath(), role = std::move(role)](identity::ElectionDb&) { return WriteRole(path, role); });
   }
 }
 
-membership::Placement ClusterImpl::Placement() const {
+membership::Placement HubRole::Placement() const {
   membership::Placement placement;
   placement.leaf = leaf_;
-  placement.witness = settings_.role == config::ClusterRole::kWitness;
-  placement.fixed = placement.witness || settings_.hub != config::HubChoice::kAuto;
-  placement.region = static_cast<uint32_t>(hubs::Hash(settings_.region));
-  placement.zone = static_cast<uint32_t>(hubs::Hash(settings_.zone));
+  placement.witness = node_.settings.role == config::ClusterRole::kWitness;
+  placement.fixed = placement.witness || node_.settings.hub != config::HubChoice::kAuto;
+  placement.region = static_cast<uint32_t>(hubs::Hash(node_.settings.region));
+  placement.zone = static_cast<uint32_t>(hubs::Hash(node_.settings.zone));
   placement.started_ms = started_ms_;
   // Each change of the meta is gossiped, so a cluster in which no role can change is spared these.
   if (leaf_ || nodes_.size() > hubs::kHubsMax || !directory_.entries().empty()) {
     placement.stopping = stopping_;
-    placement.fixed |= !leaf_ && roster_ != nullptr && failover_->View().config.Votes(deps_.node_uid);
+    placement.fixed |= !leaf_ && node_.roster != nullptr && node_.failover->View().config.Votes(node_.deps.node_uid);
   }
   // A founder is one of the first voters, and may hear of the cluster by gossip before it has stored that it joined.
-  if (!leaf_ && nodes_.size() > EnoughHubs() && roster_ != nullptr && roster_->founding()) {
+  if (!leaf_ && nodes_.size() > EnoughHubs() && node_.roster != nullptr && node_.roster->founding()) {
     placement.fixed = true;
   }
   return placement;
 }
 
 // Only active_active scales out. In the other modes a further node is a standby or a voter, and so must be a hub.
-size_t ClusterImpl::EnoughHubs() const {
-  return settings_.failover_mode == config::FailoverMode::kActiveActive
-             ? std::max(hubs::kHubsPerRegion, static_cast<size_t>(std::max(0, settings_.bootstrap_expect)))
+size_t HubRole::EnoughHubs() const {
+  return node_.settings.failover_mode == config::FailoverMode::kActiveActive
+             ? std::max(hubs::kHubsPerRegion, static_cast<size_t>(std::max(0, node_.settings.bootstrap_expect)))
              : hubs::kHubsMax;
 }
 
-void ClusterImpl::PublishMeta() {
-  if (std::string meta = membership::EncodeMeta(GossipMeta()); meta != meta_ && gossip_->UpdateMeta(meta)) {
+void HubRole::PublishMeta() {
+  if (std::string meta = membership::EncodeMeta(GossipMeta()); meta != meta_ && node_.gossip->UpdateMeta(meta)) {
     meta_ = std::move(meta);
   }
 }
 
-void ClusterImpl::ReadNodes(const gossip::MemberList& members) {
+void HubRole::ReadNodes(const gossip::MemberList& members) {
   nodes_.assign(1, hubs::Node());  // this node; ReviewRole fills it in
   for (const gossip::Member& member : members) {
     const std::optional<membership::NodeMeta> meta = membership::ParseMeta(member.meta);
@@ -117,25 +117,25 @@ void ClusterImpl::ReadNodes(const gossip::MemberList& members) {
   }
 }
 
-std::vector<std::string> ClusterImpl::OlderMembers() const {
+std::vector<std::string> HubRole::OlderMembers() const {
   const std::lock_guard lock(older_mutex_);
   return older_members_;
 }
 
 // True: the role has changed, and the roster has to be told the members of gossip again.
-bool ClusterImpl::ReviewRole() {
-  nodes_.front() = NodeOf(GossipMeta(), settings_.node_id, "");
-  if (leaving_ || stopping_) {
+bool HubRole::ReviewRole() {
+  nodes_.front() = NodeOf(GossipMeta(), node_.settings.node_id, "");
+  if (node_.leaving || stopping_) {
     return false;
   }
-  const bool has_hub = leaf_ && !CaughtUpHubs().empty() && sync_->core()->caught_up();
+  const bool has_hub = leaf_ && !CaughtUpHubs().empty() && node_.sync->core()->caught_up();
   const Instant now = uv::Loop::Now();
-  const bool must_be_hub = settings_.hub == config::HubChoice::kAlways ||
-                           settings_.role == config::ClusterRole::kWitness || promotion_requested_;
+  const bool must_be_hub = node_.settings.hub == config::HubChoice::kAlways ||
+                           node_.settings.role == config::ClusterRole::kWitness || promotion_requested_;
   if (change_at_ == Instant::Never() &&
       ((must_be_hub && has_hub) || role_.ShouldChange(now, nodes_.front(), nodes_, has_hub))) {
     change_at_ = !leaf_ && nodes_.front().member ? now + kStepDown : now;
-    TellLimits();
+    on_limits_changed_();
   }
   const bool change = now >= change_at_;
   if (change) {
@@ -147,42 +147,33 @@ bool ClusterImpl::ReviewRole() {
 }
 
 // A stream belongs to one role, so all are closed and the peers get a new Hello.
-void ClusterImpl::ChangeRole() {
+void HubRole::ChangeRole() {
   changing_role_ = true;
-  links_->SetTargets({});
-  for (const std::string& uid : LinkedUids()) {
-    links_->Close(uid, streams::ByeReason::kShutdown, leaf_ ? "this node becomes a hub" : "this node becomes a leaf");
+  node_.links->SetTargets({});
+  for (const std::string& uid : node_.LinkedUids()) {
+    node_.links->Close(uid, streams::ByeReason::kShutdown,
+                       leaf_ ? "this node becomes a hub" : "this node becomes a leaf");
   }
   leaf_ = !leaf_;
   promotion_requested_ = false;
   directory_ = {};
   attached_.clear();
   hubs_.clear();
-  roster_->SetLeafTimeout(LeafTimeout());
-  sync_->SetLeafTimeout(LeafTimeout());
-  failover_->Follow(leaf_ ? std::optional(failover_->leader_address()) : std::nullopt);
-  nodes_.front() = NodeOf(GossipMeta(), settings_.node_id, "");
+  node_.roster->SetLeafTimeout(LeafTimeout());
+  node_.sync->SetLeafTimeout(LeafTimeout());
+  node_.failover->Follow(leaf_ ? std::optional(node_.failover->leader_address()) : std::nullopt);
+  nodes_.front() = NodeOf(GossipMeta(), node_.settings.node_id, "");
   StoreRole();
-  Tell(false, leaf_ ? "became_leaf" : "became_hub",
-       leaf_ ? "this node is a leaf now: the cluster has enough hubs" : "this node is a hub now");
-}
-
-std::vector<std::string> ClusterImpl::LinkedUids() const {
-  std::vector<std::string> uids;
-  for (const streams::PeerState* peer : links_->Peers()) {
-    if (peer->up) {
-      uids.push_back(peer->uid);
-    }
-  }
-  return uids;
+  node_.Tell(false, leaf_ ? "became_leaf" : "became_hub",
+             leaf_ ? "this node is a leaf now: the cluster has enough hubs" : "this node is a hub now");
 }
 
 // On a leaf: its hubs that have caught up, the preferred one first.
-std::vector<const streams::PeerState*> ClusterImpl::CaughtUpHubs() const {
+std::vector<const streams::PeerState*> HubRole::CaughtUpHubs() const {
   std::vector<const streams::PeerState*> found;
-  if (sync_->core() != nullptr) {
-    for (const replication::PeerStatus& status : sync_->core()->Peers(uv::Loop::Now())) {
-      const streams::PeerState* peer = links_->Find(status.member.uid);
+  if (node_.sync->core() != nullptr) {
+    for (const replication::PeerStatus& status : node_.sync->core()->Peers(uv::Loop::Now())) {
+      const streams::PeerState* peer = node_.links->Find(status.member.uid);
       if (status.caught_up && !status.leaf && peer != nullptr && peer->up) {
         found.push_back(peer);
       }
@@ -196,19 +187,19 @@ std::vector<const streams::PeerState*> ClusterImpl::CaughtUpHubs() const {
 }
 
 // An older member would count a leaf as a member that never responds.
-const hubs::Node* ClusterImpl::LegacyMember() const {
+const hubs::Node* HubRole::LegacyMember() const {
   const auto found = std::find_if(nodes_.begin(), nodes_.end(), [](const auto& n) { return n.member && n.legacy; });
   return found == nodes_.end() || !hubs_.empty() ? nullptr : &*found;
 }
 
-bool ClusterImpl::MayAttachTo(const std::string& uid) const {
+bool HubRole::MayAttachTo(const std::string& uid) const {
   return LegacyMember() == nullptr && std::any_of(nodes_.begin(), nodes_.end(), [&](const hubs::Node& node) {
            return node.uid == uid && !node.legacy && !node.witness;
          });
 }
 
-void ClusterImpl::ReviewUplinks() {
-  if (!leaf_ || leaving_ || LegacyMember() != nullptr) {
+void HubRole::ReviewUplinks() {
+  if (!leaf_ || node_.leaving || LegacyMember() != nullptr) {
     return;
   }
   std::set<std::string, std::less<>> working;
@@ -225,25 +216,25 @@ void ClusterImpl::ReviewUplinks() {
     return;  // the last hubs are still dialled: a hub that restarts may have no seed but itself
   }
   hubs_ = std::move(chosen);
-  links_->SetTargets(hubs_);
+  node_.links->SetTargets(hubs_);
   const auto is_chosen = [this](const std::string& uid) {
     return std::any_of(hubs_.begin(), hubs_.end(), [&](const streams::Target& hub) { return hub.uid == uid; });
   };
   if (std::any_of(working.begin(), working.end(), is_chosen)) {
-    for (const std::string& uid : LinkedUids()) {
+    for (const std::string& uid : node_.LinkedUids()) {
       if (!is_chosen(uid)) {
-        links_->Close(uid, streams::ByeReason::kShutdown, "this leaf uses other hubs");
+        node_.links->Close(uid, streams::ByeReason::kShutdown, "this leaf uses other hubs");
       }
     }
   }
 }
 
-void ClusterImpl::FollowLeader() {
+void HubRole::FollowLeader() {
   if (!leaf_) {
     return;
   }
   std::optional<failover::LeaderAddress> best;
-  for (const streams::PeerState* hub : links_->Peers()) {
+  for (const streams::PeerState* hub : node_.links->Peers()) {
     if (hub->up && hub->heartbeat != nullptr && hub->heartbeat->has_leader()) {
       const v1::LeaderAddress& told = hub->heartbeat->leader();
       if (!best || std::pair(told.term(), !told.node_id().empty()) > std::pair(best->term, !best->node_id.empty())) {
@@ -251,18 +242,18 @@ void ClusterImpl::FollowLeader() {
       }
     }
   }
-  failover_->Follow(best.value_or(failover_->leader_address()));
+  node_.failover->Follow(best.value_or(node_.failover->leader_address()));
 }
 
 // Without a hub no leaf can become one, so the last hub stays until a leaf has taken over.
-bool ClusterImpl::AwaitsSuccessor() const {
+bool HubRole::AwaitsSuccessor() const {
   if (leaf_ || directory_.entries().empty()) {
     return false;
   }
   bool possible = false;
   for (const hubs::Node& node : std::span(nodes_).subspan(1)) {
     if (node.member && !node.stopping && !node.witness) {
-      if (!node.leaf && sync_->links().up(node.uid) && directory_.Find(node.node_id) == nullptr) {
+      if (!node.leaf && node_.sync->links().up(node.uid) && directory_.Find(node.node_id) == nullptr) {
         return false;
       }
       possible = possible || !node.leaf || !node.fixed;
@@ -272,7 +263,7 @@ bool ClusterImpl::AwaitsSuccessor() const {
 }
 
 // The stored list counts, because a hub that restarts waits for every leaf in it.
-bool ClusterImpl::AwaitsLeaves() {
+bool HubRole::AwaitsStoppingLeaves() {
   StoreRole();  // a leaf may have attached since the last tick
   if (leaf_ || stored_role_.leaves.empty()) {
     return false;
@@ -282,18 +273,56 @@ bool ClusterImpl::AwaitsLeaves() {
     if (node.leaf && node.stopping) {
       stopping_leaves_.insert(node.uid);
     }
-    hub_stays |= node.member && !node.leaf && !node.stopping && !node.witness && sync_->links().up(node.uid);
+    hub_stays |= node.member && !node.leaf && !node.stopping && !node.witness && node_.sync->links().up(node.uid);
   }
   const auto is_stopping = [this](const hubs::Leaf& leaf) { return stopping_leaves_.contains(leaf.uid); };
   return uv::Loop::Now() - stopping_since_ < kStopsAreKnown ||
          (!hub_stays && std::ranges::any_of(stored_role_.leaves, is_stopping));
 }
 
-std::string ClusterImpl::LeafProblem() const {
+std::string HubRole::LeafProblem() const {
   if (const hubs::Node* legacy = LegacyMember(); legacy != nullptr) {
     return "this node is a leaf, and " + legacy->node_id + " runs a version without leaves: upgrade it first";
   }
   return "this leaf is not connected to a hub that has caught up; it returns 503 after cluster.leaf_timeout";
+}
+
+membership::NodeMeta HubRole::GossipMeta() const {
+  membership::NodeMeta meta;
+  meta.uid = node_.deps.node_uid;
+  meta.cluster_id = node_.roster == nullptr ? node_.deps.cluster_id : node_.roster->cluster_id();
+  meta.sync_port = node_.server->port();
+  meta.placement = Placement();
+  return meta;
+}
+
+v1::Heartbeat HubRole::ToFrame() const {
+  v1::Heartbeat heartbeat = ToProto(node_.roster->Heartbeat(), RoleNow());
+  if (node_.Exclusive() && !attached_.empty()) {
+    const failover::LeaderAddress& leader = node_.failover->leader_address();
+    heartbeat.mutable_leader()->set_term(leader.term);
+    heartbeat.mutable_leader()->set_node_id(leader.node_id);
+    heartbeat.mutable_leader()->set_peer_addr(leader.address);
+  }
+  return heartbeat;
+}
+
+std::string HubRole::RoleNow() const {
+  const std::string role = roster::RoleOf(node_.roster->self());
+  if (role == "witness" || leaf_ || !node_.Exclusive()) {
+    return role;
+  }
+  return node_.failover != nullptr && node_.failover->View().active ? "active" : "standby";
+}
+
+bool HubRole::IsFixedLeaf(const std::string& node_id) const {
+  return std::ranges::any_of(nodes_, [&](const hubs::Node& n) { return n.node_id == node_id && n.leaf && n.fixed; });
+}
+
+void HubRole::BeginStop() {
+  stopping_ = true;
+  stopping_since_ = uv::Loop::Now();
+  PublishMeta();
 }
 
 }  // namespace aurora::cluster

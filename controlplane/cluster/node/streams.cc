@@ -15,81 +15,80 @@ namespace aurora::cluster {
 streams::LinksCallbacks ClusterImpl::LinkCallbacks() {
   streams::LinksCallbacks callbacks;
   callbacks.hello = [this](v1::Hello& hello) {
-    ToProto(roster_->self(), roster_->cluster_id(), &hello);
+    ToProto(node_.roster->self(), node_.roster->cluster_id(), &hello);
     hello.set_peer_addr(PeerAddr());
     hello.set_counts_limits(true);
-    if (const std::optional<election::Term> term = failover_->durable_term()) {
+    if (const std::optional<election::Term> term = node_.failover->durable_term()) {
       hello.set_election_term(*term);
     }
   };
-  callbacks.secrets = [this] { return Secrets(); };
+  callbacks.secrets = [this] { return join_auth_.Secrets(); };
   callbacks.admit = [this](const v1::Hello& hello, const joining::Introduction& introduction, bool outbound) {
-    if (leaf_ && !outbound && !MayAttachTo(hello.node_uid())) {
-      return streams::Admission{streams::ByeReason::kNotLinked, settings_.node_id + " is a leaf", ""};
+    if (role_.leaf() && !outbound && !role_.MayAttachTo(hello.node_uid())) {
+      return streams::Admission{streams::ByeReason::kNotLinked, node_.settings.node_id + " is a leaf", ""};
     }
     roster::Outbox out;
     const roster::Admission admission =
-        roster_->OnHello(uv::Loop::Now(), WallMs(), HelloOf(hello, introduction), out);
-    Enqueue(std::move(out));
+        node_.roster->OnHello(uv::Loop::Now(), WallMs(), join_auth_.HelloOf(hello, introduction), out);
+    roster_driver_.Enqueue(std::move(out));
     return streams::Admission{static_cast<streams::ByeReason>(admission.reason), admission.message, admission.warning};
   };
   callbacks.up = [this](const streams::PeerState& peer) {
     ++links_up_;
     const std::string uid = peer.uid;
-    const roster::PeerHello hello = HelloOf(*peer.hello, peer.introduction);
-    Step([&](Instant now, int64_t wall, auto& out) { roster_->OnLinkUp(now, wall, hello, out); });
-    TellAttached();
-    if (peer.hello->counts_limits()) {
-      uncounted_.erase(uid);
-    } else {
-      uncounted_.insert(uid);
+    const roster::PeerHello hello = join_auth_.HelloOf(*peer.hello, peer.introduction);
+    roster_driver_.Step([&](Instant now, int64_t wall, auto& out) { node_.roster->OnLinkUp(now, wall, hello, out); });
+    role_.TellAttached();
+    limits_.SetCounted(uid, peer.hello->counts_limits());
+    limits_.TellLimits();
+    keys_.SendRing(uid);
+    join_auth_.OnJoined(peer);
+    gossip_watch_.MeetInGossip(hello.node.node_id, hello.node.gossip_addr);
+    roster_driver_.TellSync();
+    if (peer.hello->has_election_term() && !role_.leaf() && !hello.node.leaf()) {
+      node_.failover->OnPeerTerm(uid, peer.hello->epoch(), peer.hello->election_term());
     }
-    TellLimits();
-    SendRing(uid);
-    OnJoined(peer);
-    MeetInGossip(hello.node.node_id, hello.node.gossip_addr);
-    TellSync();
-    if (peer.hello->has_election_term() && !leaf_ && !hello.node.leaf()) {
-      failover_->OnPeerTerm(uid, peer.hello->epoch(), peer.hello->election_term());
-    }
-    sync_->ControlUp({uid, peer.node_id, peer.outbound ? peer.address : peer.hello->sync_addr(), peer.hello->epoch(),
-                      peer.outbound, peer.introduction.session, hello.node.leaf()});
+    node_.sync->ControlUp({uid, peer.node_id, peer.outbound ? peer.address : peer.hello->sync_addr(),
+                           peer.hello->epoch(), peer.outbound, peer.introduction.session, hello.node.leaf()});
   };
   callbacks.frame = [this](const streams::PeerState& peer, const v1::ControlFrame& frame) {
     if (frame.has_heartbeat()) {
       ++heartbeats_in_;
       const roster::PeerHeartbeat heartbeat = FromProto(frame.heartbeat());
-      Step([&](Instant now, int64_t wall, auto& out) { roster_->OnHeartbeat(now, wall, peer.uid, heartbeat, out); });
-      TellAttached();
-      FollowLeader();
-      TellLimits();  // a data plane may have gone or come
+      roster_driver_.Step([&](Instant now, int64_t wall, auto& out) {
+        node_.roster->OnHeartbeat(now, wall, peer.uid, heartbeat, out);
+      });
+      role_.TellAttached();
+      role_.FollowLeader();
+      limits_.TellLimits();  // a data plane may have gone or come
     } else if (frame.has_gossip_key_change()) {
-      OnKeyChange(peer, frame.gossip_key_change());
+      keys_.OnKeyChange(peer, frame.gossip_key_change());
     } else if (frame.has_join_token()) {
-      OnToken(peer, frame.join_token());
-    } else if (frame.has_election() && !leaf_ && !IsLeafPeer(peer)) {
-      failover_->OnFrame(peer.uid, frame.election());
+      join_auth_.OnToken(peer, frame.join_token());
+    } else if (frame.has_election() && !role_.leaf() && !IsLeafPeer(peer)) {
+      node_.failover->OnFrame(peer.uid, frame.election());
     } else if (frame.has_failover_command()) {
-      OnCommand(peer, frame.failover_command());
+      commands_.OnCommand(peer, frame.failover_command());
     } else if (frame.has_failover_answer()) {
-      relay_.OnAnswer(peer.uid, frame.failover_answer());
-    } else if (frame.has_limits() && limits_ != nullptr) {
-      limits_->OnFrame(peer.uid, frame.limits());
+      commands_.relay().OnAnswer(peer.uid, frame.failover_answer());
+    } else if (frame.has_limits()) {
+      limits_.OnFrame(peer.uid, frame.limits());
     }
   };
   callbacks.down = [this](const streams::PeerState& peer, streams::ByeReason reason, std::string_view message) {
     log::Info("control stream down", {{"peer", peer.node_id}, {"why", streams::Name(reason)}, {"message", message}});
     ++links_down_;
-    sync_->ControlDown(peer.uid);
-    relay_.OnDown(peer.uid);
+    node_.sync->ControlDown(peer.uid);
+    commands_.relay().OnDown(peer.uid);
     // otherwise this node is the one that leaves
-    const bool leaving = reason == streams::ByeReason::kLeaving && !leaving_;
-    Step([&](Instant now, int64_t wall, auto& out) { roster_->OnLinkClosed(now, wall, peer.uid, leaving, out); });
-    TellAttached();
+    const bool leaving = reason == streams::ByeReason::kLeaving && !node_.leaving;
+    roster_driver_.Step(
+        [&](Instant now, int64_t wall, auto& out) { node_.roster->OnLinkClosed(now, wall, peer.uid, leaving, out); });
+    role_.TellAttached();
     if (leaving) {
-      directory_.OnLeft(uv::Loop::Now(), peer.node_id, peer.uid);
+      role_.directory().OnLeft(uv::Loop::Now(), peer.node_id, peer.uid);
     }
-    TellLimits();
+    limits_.TellLimits();
   };
   callbacks.refused = [this](const streams::Refusal& refusal) {
     ++refusals_;
@@ -98,86 +97,55 @@ streams::LinksCallbacks ClusterImpl::LinkCallbacks() {
     }
     const roster::Refusal told{static_cast<roster::Refuse>(refusal.reason), refusal.node_id, refusal.uid,
                                refusal.address, refusal.message};
-    Step([&](Instant now, int64_t, auto& out) { roster_->OnRefused(now, told, out); });
+    roster_driver_.Step([&](Instant now, int64_t, auto& out) { node_.roster->OnRefused(now, told, out); });
   };
   return callbacks;
 }
 
 std::unique_ptr<sync::PolicySync> ClusterImpl::MakeSync(std::shared_ptr<const streams::ControlTls> tls) {
   sync::PolicySyncDeps deps;
-  deps.loop = deps_.loop;
-  deps.mailbox = deps_.mailbox;
-  deps.store = deps_.store;
-  deps.page = deps_.page;
-  deps.core.join_sync_timeout = settings_.join_sync_timeout;
-  deps.core.admit_stale = settings_.stale_policy == config::StalePolicy::kServe;
-  deps.max_staleness = settings_.max_staleness;
-  deps.links.node_id = settings_.node_id;
-  deps.links.node_uid = deps_.node_uid;
+  deps.loop = node_.deps.loop;
+  deps.mailbox = node_.deps.mailbox;
+  deps.store = node_.deps.store;
+  deps.page = node_.deps.page;
+  deps.core.join_sync_timeout = node_.settings.join_sync_timeout;
+  deps.core.admit_stale = node_.settings.stale_policy == config::StalePolicy::kServe;
+  deps.max_staleness = node_.settings.max_staleness;
+  deps.links.node_id = node_.settings.node_id;
+  deps.links.node_uid = node_.deps.node_uid;
   deps.links.seed = crypto::RandomU64();
   deps.links.tls = std::move(tls);
   deps.links.peers_max = kPeersMax;
-  deps.on_stream = [this](const std::string& uid, bool up) { OnReplicateStream(uid, up); };
-  deps.on_frame = [this](const std::string& uid, const v1::ReplicateFrame& frame) { OnReplicateFrame(uid, frame); };
-  deps.seed = crypto::RandomU64();
-  deps.rolled_back = deps_.rolled_back;
-  deps.may_serve = [this] { return !Exclusive() || leaf_ || failover_->counts(); };
-  deps.cluster_id = [this] { return roster_ == nullptr ? deps_.cluster_id : roster_->cluster_id(); };
-  return std::make_unique<sync::PolicySync>(std::move(deps));
-}
-
-// Updates the content of our heartbeats. Links sends a change at once.
-void ClusterImpl::TellLocal() {
-  roster::LocalState local = deps_.local();
-  local.gossip_keys = ring_.Fingerprints();
-  if (std::string problem = sync_->Problem(); !problem.empty()) {
-    local.problem = std::move(problem);  // it is the most urgent one
-  }
-  local.lag_ms = sync_->Lag().millis();
-  local.drained = failover_->drained();
-  Step([&](Instant now, int64_t wall, auto& out) { roster_->SetLocal(now, wall, std::move(local), out); });
-}
-
-void ClusterImpl::TellSync() {
-  if (roster_->cluster_id().empty() || changing_role_) {
-    return;  // the members belong to another cluster, or to none yet
-  }
-  const roster::ClusterView view = roster_->View(uv::Loop::Now());
-  TellFailover(view);
-  std::vector<replication::Member> members;
-  std::vector<std::string> removed;
-  for (const roster::NodeView& node : view.nodes) {
-    if (node.accepted && node.status != roster::Status::kLeft) {
-      members.push_back({node.uid, node.node_id});
-    } else if (node.accepted) {
-      removed.push_back(node.uid);
+  deps.on_stream = [this](const std::string& uid, bool up) { role_.OnReplicateStream(uid, up); };
+  deps.on_frame = [this](const std::string& uid, const v1::ReplicateFrame& frame) {
+    if (frame.has_claims()) {
+      limits_.OnClaims(uid, frame.claims());
+    } else if (frame.has_leaves()) {
+      role_.OnLeaves(uid, frame.leaves());
     }
-  }
-  for (const roster::RemovedNode& node : roster_->Heartbeat().removed) {
-    removed.push_back(node.uid);
-  }
-  // Other hubs may name a hub that has stepped down for a little longer.
-  for (const roster::LeafView& leaf : view.leaves) {
-    removed.push_back(leaf.node.uid);
-  }
-  sync_->SetMembers(std::move(members), std::move(removed));
+  };
+  deps.seed = crypto::RandomU64();
+  deps.rolled_back = node_.deps.rolled_back;
+  deps.may_serve = [this] { return !node_.Exclusive() || role_.leaf() || node_.failover->counts(); };
+  deps.cluster_id = [this] { return node_.roster == nullptr ? node_.deps.cluster_id : node_.roster->cluster_id(); };
+  return std::make_unique<sync::PolicySync>(std::move(deps));
 }
 
 void ClusterImpl::ForgetFormerPeers() {
   if (std::exchange(links_down_, 0) == 0) {
     return;
   }
-  const std::vector<std::string> linked = LinkedUids();
+  const std::vector<std::string> linked = node_.LinkedUids();
   std::set<std::string> uids(linked.begin(), linked.end());
-  for (const roster::NodeView& node : roster_->View(uv::Loop::Now()).nodes) {
+  for (const roster::NodeView& node : node_.roster->View(uv::Loop::Now()).nodes) {
     uids.insert(node.uid);
   }
-  for (const auto& [node_id, entry] : directory_.entries()) {
+  for (const auto& [node_id, entry] : role_.directory().entries()) {
     if (entry.IsMember()) {
       uids.insert(entry.leaf.uid);
     }
   }
-  deps_.store->Background(
+  node_.deps.store->Background(
       [uids = std::move(uids)](store::Writer& writer, uint64_t) { return store::ForgetFormerPeers(writer.db(), uids); },
       {});
 }

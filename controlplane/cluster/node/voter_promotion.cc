@@ -1,10 +1,10 @@
-// ClusterImpl, leaves that are to vote: only a hub can, so they are promoted first. Source:
+// FailoverCommands, leaves that are to vote: only a hub can, so they are promoted first. Source:
 // docs/protocols/hubs.md#roles.
 #include <algorithm>
 #include <utility>
 
 #include "aurora/v1/sync.pb.h"
-#include "controlplane/cluster/node/impl.h"
+#include "controlplane/cluster/node/failover.h"
 
 namespace aurora::cluster {
 namespace {
@@ -13,37 +13,33 @@ constexpr Duration kPromotionRequestTimeout = Duration::Seconds(2);
 
 }  // namespace
 
-bool ClusterImpl::IsFixedLeaf(const std::string& node_id) const {
-  return std::ranges::any_of(nodes_, [&](const hubs::Node& n) { return n.node_id == node_id && n.leaf && n.fixed; });
-}
-
 // False: the node is not a live leaf.
-bool ClusterImpl::RequestPromotion(const std::string& node_id) {
-  const hubs::Directory::Entry* const leaf = directory_.Find(node_id);
+bool FailoverCommands::RequestPromotion(const std::string& node_id) {
+  const hubs::Directory::Entry* const leaf = role_.directory().Find(node_id);
   if (leaf == nullptr || !leaf->IsMember()) {
     return false;
   }
-  router_->Ask(node_id, std::string(kPromoteQuestion), "", kPromotionRequestTimeout,
-               [](const absl::StatusOr<std::string>&) {});
+  questions_.router().Ask(node_id, std::string(kPromoteQuestion), "", kPromotionRequestTimeout,
+                          [](const absl::StatusOr<std::string>&) {});
   return true;
 }
 
 // A voter that is replaced with an empty disk joins as a leaf.
-void ClusterImpl::PromoteVoters() {
-  const failover::FailoverView view = failover_->View();
-  if (view.leader != deps_.node_uid) {
+void FailoverCommands::PromoteVoters() {
+  const failover::FailoverView view = node_.failover->View();
+  if (view.leader != node_.deps.node_uid) {
     return;
   }
   for (const election::Slot& slot : view.config.slots) {
-    if (!slot.leaving && !IsFixedLeaf(slot.node_id)) {
+    if (!slot.leaving && !role_.IsFixedLeaf(slot.node_id)) {
       RequestPromotion(slot.node_id);
     }
   }
 }
 
 // The leader rejects nodes that it does not reach as hubs yet, so that error is retried each second.
-void ClusterImpl::SendVoterChange(const v1::FailoverCommand& command, Instant retry_until,
-                                  const std::function<void(const absl::Status&)>& done) {
+void FailoverCommands::SendVoterChange(const v1::FailoverCommand& command, Instant retry_until,
+                                       const std::function<void(const absl::Status&)>& done) {
   const absl::StatusOr<election::Uid> leader = LeaderToAsk();
   if (!leader.ok()) {
     done(leader.status());
@@ -58,7 +54,7 @@ void ClusterImpl::SendVoterChange(const v1::FailoverCommand& command, Instant re
   });
 }
 
-void ClusterImpl::RetryVoterChanges() {
+void FailoverCommands::RetryVoterChanges() {
   for (const std::function<void()>& retry : std::exchange(voter_retries_, {})) {
     retry();
   }

@@ -1,0 +1,95 @@
+// FailoverCommands: an operator's commands about leadership and voters. It carries them out here or passes them to the
+// node concerned, and replies once their effect is visible. Source: docs/protocols/failover.md.
+// Thread: the control loop's. Errors: those of ClusterApi. Always: the node that carries out a command stores an event.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "aurora/v1/sync.pb.h"
+#include "controlplane/cluster/failover/command_relay.h"
+#include "controlplane/cluster/node/context.h"
+#include "controlplane/cluster/node/failover_status.h"
+#include "controlplane/cluster/node/questions.h"
+#include "controlplane/cluster/node/role.h"
+#include "controlplane/cluster/node/roster_driver.h"
+
+namespace aurora::cluster {
+
+class FailoverCommands {
+ public:
+  FailoverCommands(NodeContext& node, const HubRole& role, RosterDriver& roster_driver, Questions& questions,
+                   const FailoverReport& failover_report)
+      : node_(node),
+        role_(role),
+        roster_driver_(roster_driver),
+        questions_(questions),
+        failover_report_(failover_report) {}
+
+  void OnCommand(const streams::PeerState& from, const v1::FailoverCommand& command);
+  void BeginTransfer(const std::string& actor, const v1::TransferLeadershipRequest& request,
+                     const SharedReply<v1::TransferLeadershipResponse>& shared);
+  void AnswerOperators();
+  void BeginDrain(const std::string& actor, const std::string& node_id,
+                  const SharedReply<v1::DrainNodeResponse>& shared);
+  void BeginUndrain(const std::string& actor, const std::string& node_id,
+                    const SharedReply<v1::UndrainNodeResponse>& shared);
+  void BeginAddVoters(const std::string& actor, const v1::AddVotersRequest& request,
+                      const SharedReply<v1::AddVotersResponse>& shared);
+  void BeginRemoveVoters(const std::string& actor, const v1::RemoveVotersRequest& request,
+                         const SharedReply<v1::RemoveVotersResponse>& shared);
+  absl::StatusOr<v1::UnsafeRecoverResponse> Recover(const std::string& actor, const v1::UnsafeRecoverRequest& request);
+  void PromoteVoters();
+  void RetryVoterChanges();
+  failover::CommandRelay& relay() { return relay_; }
+
+ private:
+  // A switchover that an operator has started.
+  struct Switch {
+    election::Uid from;
+    std::string target;  // a node id; empty: any other node
+    Instant began;
+    Instant until;
+    SharedReply<v1::TransferLeadershipResponse> reply;
+  };
+
+  // A change of the voters that the leader has made. This node answers once it knows of it too.
+  struct VoterChange {
+    bool add = false;
+    std::vector<std::string> pair;
+    Instant until;
+    std::function<void()> answer;
+  };
+
+  absl::Status Execute(const v1::FailoverCommand& command);
+  void Note(const v1::FailoverCommand& command, const absl::Status& status);
+  void Command(const election::Uid& to, v1::FailoverCommand command, failover::CommandRelay::Done done);
+  absl::StatusOr<election::Uid> LeaderToAsk() const;
+  absl::StatusOr<election::Uid> UidOf(const std::string& node_id) const;
+  void LookAtSwitches();
+  template <class Response>
+  void DrainOrNot(bool drain, const std::string& actor, const std::string& node_id,
+                  const SharedReply<Response>& shared);
+  void LookAtVoterChanges();
+  template <class Response>
+  void ChangeVoters(bool add, const std::string& actor, const std::vector<std::string>& pair,
+                    const SharedReply<Response>& shared);
+  bool RequestPromotion(const std::string& node_id);
+  void SendVoterChange(const v1::FailoverCommand& command, Instant retry_until,
+                       const std::function<void(const absl::Status&)>& done);
+
+  NodeContext& node_;
+  const HubRole& role_;
+  RosterDriver& roster_driver_;
+  Questions& questions_;
+  const FailoverReport& failover_report_;
+  failover::CommandRelay relay_{
+      [this](std::string_view uid, const v1::ControlFrame& frame) { return node_.links->Send(uid, frame); }};
+  std::vector<Switch> switches_;
+  std::vector<VoterChange> voter_changes_;
+  std::vector<std::function<void()>> voter_retries_;  // they wait for the promotion of leaves
+};
+
+}  // namespace aurora::cluster

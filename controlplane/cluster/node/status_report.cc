@@ -1,0 +1,173 @@
+#include "controlplane/cluster/node/status_report.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace aurora::cluster {
+namespace {
+
+constexpr Duration kHubShowsWithin = Duration::Seconds(2);
+
+// The cluster as the hub sees it, under the name of the leaf.
+v1::GetClusterStatusResponse LeafStatus(const v1::GetClusterStatusResponse& own, v1::GetClusterStatusResponse of_hub) {
+  of_hub.set_node_id(own.node_id());
+  of_hub.set_node_name(own.node_name());
+  of_hub.set_region(own.region());
+  of_hub.set_zone(own.zone());
+  of_hub.set_role(own.role());
+  of_hub.set_converged(of_hub.converged() && own.converged());
+  return of_hub;
+}
+
+}  // namespace
+
+v1::GetClusterStatusResponse StatusReport::OwnStatus() const {
+  const roster::ClusterView view = role_.ViewWithLeaves();
+  const roster::NodeInfo& self = node_.roster->self();
+  v1::GetClusterStatusResponse out;
+  out.set_enabled(true);
+  out.set_cluster_id(view.cluster_id);
+  out.set_node_id(self.node_id);
+  out.set_node_name(self.node_name);
+  out.set_region(self.region);
+  out.set_zone(self.zone);
+  out.set_failover_mode(self.failover_mode);
+  out.set_node_count(view.node_count);
+  out.set_healthy_count(view.healthy_count);
+  for (const std::string& reason : view.reasons) {
+    out.add_reasons(reason);
+  }
+  // Such a seed is why a fresh node waits. A member works without it.
+  for (const std::string& trouble : gossip_watch_.seed_troubles()) {
+    *(view.cluster_id.empty() ? out.add_reasons() : out.add_warnings()) = trouble;
+  }
+  failover_report_.AddFailoverTo(&out);
+  for (std::string& warning : join_auth_.JoinWarnings()) {
+    out.add_warnings(std::move(warning));
+  }
+  out.set_converged(node_.sync->Converged());
+  out.set_max_lag_ms(std::max(view.max_lag_ms, node_.sync->Lag().millis()));
+  return out;
+}
+
+v1::ListNodesResponse StatusReport::OwnNodes() const {
+  v1::ListNodesResponse out;
+  const failover::FailoverView leads = node_.failover->View();
+  for (const roster::NodeView& node : role_.ViewWithLeaves().nodes) {
+    v1::ClusterNode* to = out.add_nodes();
+    to->set_node_id(node.node_id);
+    to->set_node_name(node.node_name);
+    to->set_region(node.region);
+    to->set_zone(node.zone);
+    to->set_status(std::string(roster::Name(node.status)));
+    to->set_role(node.role);
+    to->set_data_plane(node.data_plane);
+    to->set_drained(node.drained);
+    to->set_advertise_url(node.advertise_url);
+    to->set_gossip_addr(node.gossip_addr);
+    to->set_sync_addr(node.sync_addr);
+    if (node.last_heartbeat_ms > 0) {
+      to->mutable_last_heartbeat()->set_seconds(node.last_heartbeat_ms / 1000);
+      to->mutable_last_heartbeat()->set_nanos(static_cast<int32_t>(node.last_heartbeat_ms % 1000) * 1'000'000);
+    }
+    to->set_lag_ms(node.lag_ms);
+    to->set_version(node.version);
+    failover_report_.AddFailoverTo(node, leads, to);
+  }
+  return out;
+}
+
+// A leaf knows only its own hubs, so it asks one. Without a response it shows what it knows.
+void StatusReport::ReplyStatus(const SharedReply<v1::GetClusterStatusResponse>& shared) {
+  if (!role_.leaf()) {
+    (*shared)(OwnStatus());
+    return;
+  }
+  questions_.AskOwnHub(std::string(kStatusQuestion), "", kHubShowsWithin, [this, shared](const auto& bytes) {
+    v1::GetClusterStatusResponse of_hub;
+    (*shared)(bytes.ok() && of_hub.ParseFromString(*bytes) ? LeafStatus(OwnStatus(), of_hub) : OwnStatus());
+  });
+}
+
+void StatusReport::ReplyNodes(const SharedReply<v1::ListNodesResponse>& shared) {
+  if (!role_.leaf()) {
+    (*shared)(OwnNodes());
+    return;
+  }
+  questions_.AskOwnHub(std::string(kNodesQuestion), "", kHubShowsWithin, [this, shared](const auto& bytes) {
+    v1::ListNodesResponse of_hub;
+    (*shared)(bytes.ok() && of_hub.ParseFromString(*bytes) ? of_hub : OwnNodes());
+  });
+}
+
+absl::StatusOr<std::vector<std::string>> StatusReport::LiveNodeIds() {
+  std::vector<std::string> live =
+      role_.leaf() ? questions_.RoutedNodes(Questions::Group::kAll, "") : std::vector<std::string>();
+  const v1::ListNodesResponse own = OwnNodes();
+  for (const v1::ClusterNode& node : own.nodes()) {
+    if ((node.status() == "alive" || node.status() == "suspect") && node.role() != "guest" &&
+        node.role() != "witness") {
+      live.push_back(node.node_id());
+    }
+  }
+  return live;
+}
+
+absl::StatusOr<v1::GetSyncStatusResponse> StatusReport::OwnSyncStatus() {
+  v1::GetSyncStatusResponse out;
+  out.set_enabled(true);
+  const replication::Replicator* core = node_.sync->core();
+  if (core == nullptr) {
+    return Unavailable("the store is not open yet; see `status` for the reason");
+  }
+  const auto number = [](auto n) { return static_cast<int64_t>(n); };
+  out.set_caught_up(core->caught_up());
+  out.set_admission(std::string(sync::NameOf(core->admission())));
+  out.set_converged(node_.sync->Converged());
+  out.set_max_lag_ms(node_.sync->Lag().millis());
+  out.set_head(number(core->head()));
+  out.set_epoch(std::to_string(node_.deps.epoch));
+  const replication::Counters& counters = core->counters();
+  out.set_rows_in(number(counters.rows_in));
+  out.set_rows_out(number(counters.rows_out));
+  out.set_conflicts(number(counters.conflicts));
+  out.set_full_syncs(number(counters.full_syncs));
+  out.set_digest_rounds(number(counters.digest_rounds));
+  out.set_digest_differences(number(counters.digest_differences));
+  std::map<std::string, std::string> trouble;
+  for (const sync::ReplicateState& link : node_.sync->links().Peers()) {
+    trouble[link.uid] = link.up ? "" : link.trouble;
+  }
+  constexpr auto kBulk = replication::Lane::kBulk;
+  std::vector<replication::PeerStatus> members = core->Peers(uv::Loop::Now());
+  std::sort(members.begin(), members.end(),
+            [](const auto& a, const auto& b) { return a.member.node_id < b.member.node_id; });
+  for (const replication::PeerStatus& peer : members) {
+    v1::SyncPeer* to = out.add_peers();
+    to->set_node_id(peer.member.node_id);
+    to->set_node_uid(peer.member.uid);
+    to->set_streaming(peer.streaming);
+    to->set_caught_up(peer.caught_up);
+    to->set_serving(peer.serving);
+    to->set_synced(peer.synced);
+    to->set_lag_ms(peer.lag.millis());
+    to->set_lag_entries(number(peer.lag_entries));
+    to->set_behind_entries(number(peer.behind_entries));
+    to->set_head(number(peer.head));
+    to->set_cursor(number(peer.cursor[kBulk]));
+    to->set_acked(number(peer.acked[kBulk]));
+    to->set_enforced(peer.enforced[kBulk]);
+    to->set_parked(number(peer.parked));
+    const streams::Traffic traffic = node_.sync->links().TrafficOf(peer.member.uid);
+    to->set_bytes_in(number(traffic.bytes_in));
+    to->set_bytes_out(number(traffic.bytes_out));
+    to->set_trouble(trouble[peer.member.uid]);
+    to->set_error(to->trouble());
+  }
+  return out;
+}
+
+}  // namespace aurora::cluster
