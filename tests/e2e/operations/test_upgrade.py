@@ -1,4 +1,4 @@
-"""This version on the disk of a node of the release before. drills/upgrade.py upgrades a cluster under load."""
+"""This version on the disk of a node of an earlier release. drills/upgrade.py upgrades a cluster under load."""
 
 from __future__ import annotations
 
@@ -6,32 +6,43 @@ import json
 import subprocess
 import tarfile
 from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
 import pytest
 from support.node import BIN, Node, free_address, until
-from support.released import STORED_PROVIDER, VERSION, admin, rows
+from support.released import STORED_PROVIDER, WITH_LEAVES, admin, rows
 
-KEPT = Path(__file__).parent / "data" / f"state-{VERSION}.tar.xz"  # made by released.py
+DATA = Path(__file__).parent / "data"  # made by released.py
+# The archives age, and what is in them must not expire.
+RETENTION = {f"AURORA_STORAGE_{name}_MAX_AGE": "3650d" for name in ("TRAFFIC", "USAGE_SUMS", "CHANGES")}
 
 
 class Upgraded(Node):  # type: ignore[misc]
+    release: str
     told: dict[str, Any]  # what keys.json says: the keys, and which rows there were
 
 
-@pytest.fixture(scope="module")
-def upgraded() -> Iterator[Upgraded]:
+@contextmanager
+def started_on(release: str) -> Iterator[Upgraded]:
     host = free_address()
     node = Upgraded(host=host, CLUSTER_ENABLED="true", CLUSTER_NODE_ID="n1", CLUSTER_BIND_ADDR=host,
-                    CLUSTER_SYNC_BIND_ADDR=host, CLUSTER_BOOTSTRAP_EXPECT="1")  # fmt: skip
-    with tarfile.open(KEPT) as archive:
+                    CLUSTER_SYNC_BIND_ADDR=host, CLUSTER_BOOTSTRAP_EXPECT="1", **RETENTION)  # fmt: skip
+    with tarfile.open(DATA / f"state-{release}.tar.xz") as archive:
         archive.extractall(node.state, filter="data")
+    node.release = release
     node.told = json.loads(Path(node.state, "keys.json").read_text())
     try:
         yield node.start()
     finally:
         node.stop()
+
+
+@pytest.fixture(scope="module", params=["0.1.0", WITH_LEAVES])
+def upgraded(request: pytest.FixtureRequest) -> Iterator[Upgraded]:
+    with started_on(request.param) as node:
+        yield node
 
 
 def test_policy_of_every_kind_is_still_there(upgraded: Upgraded) -> None:
@@ -78,6 +89,21 @@ def test_the_node_is_the_one_it_was(upgraded: Upgraded) -> None:
         seen: dict[str, object] = admin(upgraded, "GET", "cluster/status")
         return seen
 
-    until(lambda: status()["state"] == "healthy", "a cluster of one")
+    if upgraded.release == WITH_LEAVES:
+        until(lambda: status()["reasons"] == ["the leaf leaf is suspect: it is connected to no hub"], status)
+    else:
+        until(lambda: status()["state"] == "healthy", "a cluster of one")
     events = {event["type"] for event in admin(upgraded, "GET", "events?last=1000")["events"]}
     assert "cluster_founded" in events and not events & {"node_disk_lost", "aurora_db_missing", "disk_rolled_back"}
+
+
+def test_what_a_hub_has_stored_of_other_nodes_is_still_there() -> None:
+    """These nodes are gone, so their usage is in usage_sums.db, their audit log in audit_copies.db, and the leaf in
+    role.pb."""
+    with started_on(WITH_LEAVES) as node:
+        leaves = [n["status"] for n in admin(node, "GET", "cluster/nodes")["nodes"] if n["node_id"] == "leaf"]
+        assert leaves == ["suspect"]
+        assert admin(node, "GET", "usage/summary?node_id=former&since=2020-01-01T00:00:00Z")["total"]["requests"] == 2
+        entries = json.loads(node.ctl("audit", "list", "--node", "former").stdout)["entries"]
+        assert "by-former" in [entry["detail"] for entry in entries]
+        assert json.loads(node.ctl("audit", "verify", check=False).stdout)["good"]

@@ -1,6 +1,7 @@
 """Earlier releases: their programs, nodes that run them, and policy of every kind that the oldest knows.
 
-tests/e2e/script released.py FILE: what a node of 0.1.0 leaves on its disk, packed (test_upgrade.py starts from it).
+tests/e2e/script released.py RELEASE FILE: archives what a node of that release leaves on its disk.
+test_upgrade.py starts from these archives.
 """
 
 from __future__ import annotations
@@ -13,19 +14,22 @@ import sqlite3
 import subprocess
 import sys
 import tarfile
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
+from support.elastic import Elastic, elastic, kill, new_key, shut_down
 from support.failover import OneProvider
-from support.node import BIN, Node, free_address, until
+from support.node import BIN, Node, until
 
-COMMITS = {"0.1.0": "1ac5c3b", "0.2.0": "5b87486"}
-VERSION = "0.1.0"  # the oldest
+WITH_LEAVES = "0.2.0+f879983"  # it reports 0.2.0 too
+COMMITS = {"0.1.0": "1ac5c3b", "0.2.0": "5b87486", WITH_LEAVES: "f879983"}
 ROOT = Path(__file__).resolve().parents[3]
 PROGRAMS = ("aurora-dataplane", "aurora-controlplane")
 # Not a node's own address: a stored credential never follows its provider to another host.
 STORED_PROVIDER = "127.79.0.1:9400"
-DATABASES = ("aurora.db", "election.db", "traffic.db")
+FORMER_HOSTS = ("127.79.0.2", "127.79.0.3")  # stored too, so no node of another test may have them
+STORED = (".db", ".pb")
 DOCUMENTS = """
 kind: Guardrail
 name: no-secrets
@@ -43,7 +47,7 @@ spec: {input_per_mtok: 2, output_per_mtok: 8}
 """
 
 
-def programs(version: str = VERSION) -> str:
+def programs(version: str) -> str:
     """The folder with the programs of the release. Builds them from its commit the first time, which takes minutes."""
     commit = COMMITS[version]
     source = ROOT / f"build/released-{commit}"
@@ -51,7 +55,8 @@ def programs(version: str = VERSION) -> str:
     if not all((found / name).exists() for name in PROGRAMS):
         if not source.exists():
             subprocess.run(["git", "worktree", "add", "--force", "--detach", source, commit], cwd=ROOT, check=True)
-        subprocess.run(["cmake", "--preset", "release"], cwd=source, check=True, stdout=subprocess.DEVNULL)
+        configure = ["cmake", "--preset", "release", "-DAURORA_WERROR=OFF"]  # their presets stop at a warning
+        subprocess.run(configure, cwd=source, check=True, stdout=subprocess.DEVNULL)
         build = ["cmake", "--build", "--preset", "release", "--parallel", "2", "--target", *PROGRAMS]
         subprocess.run(build, cwd=source, check=True)
     return str(found)
@@ -102,38 +107,58 @@ def rows(node: Node) -> dict[tuple[str, str], str]:
         db.close()
 
 
-def keep(target: Path) -> None:
+def add_former_nodes(cluster: Elastic, key: str) -> None:
+    """A hub that has left, with usage and an audit entry that only the first node still has, and a leaf that died."""
+    (first,) = cluster.nodes
+    hub = cluster.join("former", FORMER_HOSTS[0], CLUSTER_HUB="always")
+    new_key(hub, "by-former")
+    for _ in range(2):
+        assert hub.chat(key).status == 200
+    shut_down(hub)
+    summary = "usage/summary?node_id=former"
+    until(lambda: cluster.get(first, summary)["total"]["requests"] == 2, "the usage is handed over", 20)
+    leaf = cluster.join("leaf", FORMER_HOSTS[1], CLUSTER_HUB="never")
+    role = Path(first.state, "role.pb")
+    until(lambda: role.exists() and b"leaf" in role.read_bytes(), "the hub has stored its leaf", 60)
+    kill(leaf)
+
+
+def stored_files(node: Node) -> dict[str, bytes]:
+    for path in Path(node.state).glob("*.db"):
+        with closing(sqlite3.connect(path)) as db:
+            db.execute("PRAGMA journal_mode = DELETE")
+            db.execute("VACUUM")
+    return {path.name: path.read_bytes() for path in sorted(Path(node.state).iterdir()) if path.suffix in STORED}
+
+
+def keep(version: str, target: Path) -> None:
     """One node in a cluster of its own: policy of every kind, a revoked key, and requests that were served."""
-    host = free_address()
-    node = Versioned(host=host, CLUSTER_ENABLED="true", CLUSTER_NODE_ID="n1", CLUSTER_BIND_ADDR=host,
-                     CLUSTER_SYNC_BIND_ADDR=host, CLUSTER_BOOTSTRAP_EXPECT="1")  # fmt: skip
-    node.provider, node.programs = host, programs()
-    try:
-        node.start()
+
+    def make(host: str, **env: str) -> Versioned:
+        node = Versioned(host=host, **env)
+        node.provider, node.programs = host, programs(version)
+        return node
+
+    with elastic(make=make, names=["n1"]) as cluster:
+        (node,) = cluster.nodes
         write_policy(node)
         kept, revoked = node.create_key("kept")[1], node.create_key("revoked")
         for _ in range(3):
             assert node.chat(kept).status == 200
         node.ctl("keys", "deactivate", revoked[0])
         until(lambda: node.models(revoked[1]).status == 401, "the revoked key is refused")
+        if version == WITH_LEAVES:
+            add_former_nodes(cluster, kept)
         node.end()
         told = {"kept": kept, "revoked": revoked[1], "rows": sorted(f"{kind} {name}" for kind, name in rows(node))}
-        files = {"keys.json": json.dumps(told, indent=1).encode()}
-        for name in DATABASES:
-            db = sqlite3.connect(f"{node.state}/{name}")
-            db.execute("PRAGMA journal_mode = DELETE")
-            db.execute("VACUUM")
-            db.close()
-            files[name] = Path(node.state, name).read_bytes()
-        with tarfile.open(target, "w:xz") as archive:
-            for name, data in files.items():
-                entry = tarfile.TarInfo(name)
-                entry.size, entry.mode = len(data), 0o600
-                archive.addfile(entry, io.BytesIO(data))
-    finally:
-        node.stop()
-    print(f"{target}: {os.path.getsize(target)} bytes, {len(told['rows'])} rows")
+        files = {"keys.json": json.dumps(told, indent=1).encode(), **stored_files(node)}
+    with tarfile.open(target, "w:xz") as archive:
+        for name, data in files.items():
+            entry = tarfile.TarInfo(name)
+            entry.size, entry.mode = len(data), 0o600
+            archive.addfile(entry, io.BytesIO(data))
+    print(f"{target}: {os.path.getsize(target)} bytes, {len(told['rows'])} rows, {' '.join(files)}")
 
 
 if __name__ == "__main__":
-    keep(Path(sys.argv[1]))
+    keep(sys.argv[1], Path(sys.argv[2]))
