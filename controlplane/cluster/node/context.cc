@@ -2,6 +2,7 @@
 
 #include <chrono>
 
+#include "aurora/v1/sync.pb.h"
 #include "controlplane/gossip/driver/address.h"
 #include "controlplane/gossip/wire/address.h"
 #include "controlplane/policy/store/store.h"
