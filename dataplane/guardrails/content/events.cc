@@ -82,7 +82,8 @@ void ReadCandidates(Json candidates, EventTexts& out, Texts& texts) {
   }
 }
 
-// The events of /v1/responses name their type: "response.output_text.delta", "response.output_text.done".
+// The events of /v1/responses and of Realtime name their type: "response.output_text.delta",
+// "response.output_text.done".
 void ReadTyped(Json event, std::string_view type, EventTexts& out, Texts& texts) {
   const uint64_t group = GroupOf(event["output_index"]);
   if (type.ends_with(".delta") && event["delta"].is_string()) {
@@ -101,10 +102,11 @@ void ReadTyped(Json event, std::string_view type, EventTexts& out, Texts& texts)
     return;
   }
   const Json response = event["response"];
-  if (type.ends_with(".done")) {
-    out.ended.push_back(group);
-  } else if (response && type != "response.created" && type != "response.in_progress") {
+  if ((response && type != "response.created" && type != "response.in_progress") ||
+      type.ends_with("input_audio_transcription.completed")) {
     out.ended.push_back(kEverything);
+  } else if (type.ends_with(".done") && !type.ends_with("audio.done")) {  // a transcript may outlast its audio
+    out.ended.push_back(group);
   }
   FindTexts(response ? response : event, true, texts);
 }
@@ -150,8 +152,9 @@ void ReadConverse(Json event, std::string_view type, EventTexts& out, Texts& tex
 }
 
 // Members that an event needs so that a client knows where its text belongs.
-constexpr std::string_view kAddress[] = {"contentBlockIndex", "content_index", "index",   "item_id", "output_index",
-                                         "sequence_number",   "summary_index", "thought", "type"};
+constexpr std::string_view kAddress[] = {"call_id",         "contentBlockIndex", "content_index", "event_id",
+                                         "index",           "item_id",           "output_index",  "response_id",
+                                         "sequence_number", "summary_index",     "thought",       "type"};
 constexpr std::string_view kHead[] = {"created",           "id", "model", "modelVersion", "object", "responseId",
                                       "system_fingerprint"};
 

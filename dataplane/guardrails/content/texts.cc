@@ -22,9 +22,11 @@ constexpr std::string_view kSettings[] = {"additionalModelResponseFieldPaths",
                                           "citation_options",
                                           "container",
                                           "conversation",
+                                          "conversation_id",
                                           "created",
                                           "created_at",
                                           "encoding_format",
+                                          "event_id",
                                           "function_call",
                                           "generationConfig",
                                           "generation_config",
@@ -39,8 +41,10 @@ constexpr std::string_view kSettings[] = {"additionalModelResponseFieldPaths",
                                           "model",
                                           "modelVersion",
                                           "object",
+                                          "output_modalities",
                                           "p",
                                           "performanceConfig",
+                                          "previous_item_id",
                                           "previous_response_id",
                                           "prompt_cache_key",
                                           "prompt_cache_retention",
@@ -50,6 +54,7 @@ constexpr std::string_view kSettings[] = {"additionalModelResponseFieldPaths",
                                           "requestId",
                                           "requestMetadata",
                                           "responseId",
+                                          "response_id",
                                           "safetySettings",
                                           "safety_identifier",
                                           "safety_mode",
@@ -304,6 +309,8 @@ struct Walk {
       }
     } else if (kIsFileMember.contains(name)) {
       FileMember(of, name, value);
+    } else if (name == "audio" && of.type == "input_audio" && IsKeyword(value.text())) {
+      return;  // base64, in an item of Realtime
     } else if (!kIsOpaque.contains(name)) {
       const bool arguments = name == "input" && of.name == "toolUse";
       const bool thinking = name == "thinking" || of.name == "reasoningText" || of.name == "reasoningContent";

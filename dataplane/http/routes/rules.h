@@ -276,7 +276,7 @@ inline constexpr Rules kSocketTurns{
 
 inline constexpr Rules kRealtime{
     "GET", Handling::kRealtime, ModelIn::kPath, Metering::kReported,
-    RequestText::kNoPrompt, ResponseText::kNotRead,
+    RequestText::kNoPrompt, ResponseText::kReadIfText,
     Caching::kNever, Objects::kNone, ResponseStore::kUnused, Affinity::kNone,
     RelayedBy::kOwnProtocol, TranslatedFor::kNone, Action::kNone,
     Streaming::kAlways, KeepAlive::kNone, StreamOptions::kUnchanged};

@@ -92,13 +92,13 @@ void Session::ReadClient(Outbox& out) {
         Close(kUnsupportedData, "events are JSON in text messages", out);
         break;
       case Decoder::Event::kPing:
-        SendFrame(Opcode::kPong, decoder.payload(), out);
+        SendFrame(Opcode::kPong, Own(decoder.payload()), out);
         break;
       case Decoder::Event::kPong:
         break;
       case Decoder::Event::kClose:
       case Decoder::Event::kError:
-        Close(decoder.code(), decoder.payload(), out);
+        Close(decoder.code(), Own(decoder.payload()), out);
         break;
     }
   }
@@ -143,9 +143,9 @@ void Session::OnText(std::string_view text, Outbox& out) {
   }
 }
 
-void Session::SendFrame(Opcode opcode, std::string_view payload, Outbox& out) {
-  usage().response_bytes += payload.size();
-  client().WriteUnframed(Own(Frame(opcode, payload, std::nullopt, *context().arena)), out);
+void Session::SendFrame(Opcode opcode, Approved payload, Outbox& out) {
+  usage().response_bytes += payload.bytes().size();
+  client().WriteUnframed(Own(Frame(opcode, payload.bytes(), std::nullopt, *context().arena)), out);
 }
 
 void Session::SendError(const llm::ApiError& error, std::string_view members, Outbox& out) {
@@ -160,12 +160,12 @@ void Session::SendError(const llm::ApiError& error, std::string_view members, Ou
   llm::AppendJsonString(event, ValidUtf8(error.message));
   error.param.empty() ? writer.Raw("param", "null") : writer.Text("param", error.param);
   writer.EndObject().EndObject();
-  Send(event, out);
+  Send(Own(event), out);
 }
 
-void Session::Close(uint16_t code, std::string_view reason, Outbox& out) {
-  OnClosing(code, reason, out);
-  SendFrame(Opcode::kClose, ClosePayload(code, reason), out);
+void Session::Close(uint16_t code, Approved reason, Outbox& out) {
+  OnClosing(code, reason.bytes(), out);
+  SendFrame(Opcode::kClose, Own(ClosePayload(code, reason.bytes())), out);
   Finish(model::Outcome::kSuccess, out);
 }
 
@@ -176,7 +176,7 @@ void Session::Reject(const Rejection& rejection, Outbox& out) {
     return;
   }
   SendError(rejection.error, "", out);
-  Close(CloseCodeOf(rejection.error), rejection.error.code, out);
+  Close(CloseCodeOf(rejection.error), Own(rejection.error.code), out);
 }
 
 // The turns have the usage rows.

@@ -18,6 +18,7 @@ namespace aurora::websocket {
 using admission::Rejected;
 using admission::Rejection;
 using dialect::Json;
+using exchange::Approved;
 using exchange::Outbox;
 
 struct Options {
@@ -62,10 +63,11 @@ class Session : public exchange::Handler {
   bool FitMemory(Outbox& out);
   Json ParseEvent(std::string_view text);
 
-  void Send(std::string_view text, Outbox& out) { SendFrame(Opcode::kText, text, out); }
+  // It copies the text.
+  void Send(Approved text, Outbox& out) { SendFrame(Opcode::kText, text, out); }
   // `members`: further members of the event, as JSON.
   void SendError(const llm::ApiError& error, std::string_view members, Outbox& out);
-  void Close(uint16_t code, std::string_view reason, Outbox& out);
+  void Close(uint16_t code, Approved reason, Outbox& out);
   void Reject(const Rejection& rejection, Outbox& out) override;
   void Summarize(settlement::Ending& ending) override;
   // A subclass that overrides these two calls them.
@@ -78,8 +80,10 @@ class Session : public exchange::Handler {
   const Options& options() const { return sessions_.options; }
 
  private:
+  using Handler::Own;  // a subclass has the text of a provider, so it must name the base class
+
   void OnText(std::string_view text, Outbox& out);
-  void SendFrame(Opcode opcode, std::string_view payload, Outbox& out);
+  void SendFrame(Opcode opcode, Approved payload, Outbox& out);
   bool reads() const { return open() && !client_blocked() && TakesEvents(); }
 
   Sessions& sessions_;

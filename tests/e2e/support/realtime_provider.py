@@ -29,6 +29,7 @@ class Realtime:
         self.requests: list[Any] = []
         self.events: list[dict[str, Any]] = []
         self.bill: list[int] = []  # nano-USD of each turn
+        self.script: list[dict[str, Any] | None] = []  # the events of the turn "script"; None: wait for the client
         self.flood_left = 0  # events of 64 KB
         self.closes: list[tuple[int | None, str | None]] = []
         self.server = serve(self.talk, self.host, 9800, process_request=self.check, max_size=None, compression=None)
@@ -67,13 +68,22 @@ class Realtime:
             "output_token_details": {"text_tokens": 30, "audio_tokens": 90},
         }
 
+    def play(self, connection: ServerConnection) -> None:
+        for event in self.script:
+            if event is None:
+                self.events.append(json.loads(connection.recv()))
+            else:
+                connection.send(json.dumps({"event_id": "event_1", **event}))
+
     def talk(self, connection: ServerConnection) -> None:
         def send(kind: str, **more: Any) -> None:
             connection.send(json.dumps({"type": kind, "event_id": "e", **more}))
 
         turn = 0
         try:
-            send("session.created", session={"type": "realtime", "model": "gpt-realtime"})
+            send(
+                "session.created", session={"type": "realtime", "model": "gpt-realtime", "output_modalities": ["audio"]}
+            )
             for text in connection:
                 self.events.append(event := json.loads(text))
                 wish = event.get("response", {}).get("instructions")
@@ -86,6 +96,9 @@ class Realtime:
                     event["type"] not in ("response.create", "input_audio_buffer.commit")
                     or event.get("event_id") == "quiet"
                 ):
+                    continue
+                if wish == "script":
+                    self.play(connection)
                     continue
                 turn += 1
                 send("response.created", response={"id": f"resp_{turn}", "status": "in_progress"})

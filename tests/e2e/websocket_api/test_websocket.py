@@ -369,7 +369,6 @@ def test_guardrails_check_what_a_voice_client_types(small, voice):
         assert "ann@" not in json.dumps(voice.events[-1])
         write(small, "guardrails/pii", {"type": "pii_redact", "direction": "both"})
         assert (read_until(ws)["error"]["code"], closed(ws)) == ("guardrail_unsupported", 1008)
-    assert status_of(small, key, VOICE) == 403
 
 
 def test_a_passive_node_forwards_and_a_client_secret_works_on_any_node(voice):

@@ -110,20 +110,6 @@ admission::Demand RealtimeSession::Demand(routes::Metering metering) const {
           .budgets = workflow == nullptr || workflow->budget};
 }
 
-// Speech that has been played cannot be checked first, and the client can replace the instructions at any time.
-Rejected RealtimeSession::CheckGuardrails(const model::Catalog& catalog) const {
-  const guard::Plan* const plan =
-      catalog.guards == nullptr
-          ? nullptr
-          : catalog.guards->Find(admission().key().user_path, record().provider.view(), record().model.view()).plan;
-  if (plan == nullptr || (plan->output.empty() && plan->prompts.empty() && plan->missing.empty())) {
-    return std::nullopt;
-  }
-  return admission::Forbidden("guardrail_unsupported",
-                              "A guardrail for responses or system prompts applies to this model, and a Realtime "
-                              "session cannot enforce it. Give the model a workflow with input guardrails only.");
-}
-
 // The session counts as one running request.
 void RealtimeSession::Reserve(Outbox& out) {
   admission::Reservation& reservation = settlement().reservation();
@@ -148,7 +134,7 @@ void RealtimeSession::StartAttempt(Outbox& out) {
   usage().model = routing::ModelName(admission().catalog(), attempts_.target(), model_);
   usage().model_slot = attempts_.model() == nullptr ? model::kNoSlot : attempts_.model()->slot;
   usage().alias = attempts_.route().alias == nullptr ? "" : attempts_.route().alias->name;
-  if (const Rejected rejected = CheckGuardrails(admission().catalog())) {
+  if (const Rejected rejected = CheckGuardrails(ModalityOf(ParseEvent(opening_->settings)) == Modality::kAudio)) {
     attempts_.Cancel();
     Reject(*rejected, out);
     return;
@@ -248,7 +234,8 @@ void RealtimeSession::Retry(Outbox& out) {
 
 Instant RealtimeSession::Deadline() const {
   return std::min({Session::Deadline(), deadline_, provider_.deadline(), ends_at(),
-                   check_ == nullptr ? Instant::Never() : check_->call.deadline()});
+                   check_ == nullptr ? Instant::Never() : check_->call.deadline(),
+                   output_waits() ? output_->call().deadline() : Instant::Never()});
 }
 
 void RealtimeSession::OnTick(Outbox& out) {
@@ -272,10 +259,12 @@ void RealtimeSession::OnTick(Outbox& out) {
     Close(kGoingAway, "session_expired", out);
   } else if (provider_.lost(now)) {
     ResponseEnd(false, out);
-  } else if (check_ != nullptr && now >= check_->call.deadline()) {
+  } else if ((check_ != nullptr && now >= check_->call.deadline()) ||
+             (output_waits() && now >= output_->call().deadline())) {
     Replied(0, "", out);
   } else if (now >= deadline_) {
     ReserveTurn(out);
+    SettleEndedTurn();
     ReadProvider(out);
   } else if (provider_.TakePing(now)) {
     SendToProvider(Opcode::kPing, "", out);
@@ -288,7 +277,7 @@ void RealtimeSession::OnPolicyChanged(Outbox& out) {
   }
   const policy::Target target{record().provider.view(), record().model.view(), model_};
   Rejected rejected = admission().Recheck(*context().snapshot, &target);
-  if (rejected = rejected ? rejected : CheckGuardrails(*context().snapshot->catalog); rejected) {
+  if (rejected = rejected ? rejected : CheckGuardrails(modality_ == Modality::kAudio); rejected) {
     Reject(*rejected, out);
   }
 }

@@ -21,6 +21,11 @@ model::Outcome OutcomeOfStatus(std::string_view status) {
                                  : model::Outcome::kSuccess;
 }
 
+// For a session without output guardrails, and for the reason of a close frame, which no model writes.
+Approved Unfiltered(std::string_view text) {
+  return exchange::ResponseFilters().Bypass(steps::ResponseFilter::kEvents, text);
+}
+
 }  // namespace
 
 void RealtimeSession::SendToProvider(Opcode opcode, std::string_view payload, Outbox& out) {
@@ -39,7 +44,7 @@ void RealtimeSession::OnEvent(std::string_view type, Json event, Outbox& out) {
   }
   auto check = std::make_unique<Check>(context());
   Rejected rejected = check->admission.Resume(admission());
-  if (rejected) {
+  if (rejected = rejected ? rejected : CheckModalities(type, event); rejected) {
     Reject(*rejected, out);
     return;
   }
@@ -58,9 +63,9 @@ void RealtimeSession::OnEvent(std::string_view type, Json event, Outbox& out) {
   check_ = std::move(check);
   if (context().steps != nullptr) {
     model::UsageRecord unused;
-    check_->admission.ApplyWorkflow(FilterInput(), check_->filters.policy(), unused);
+    check_->admission.ApplyWorkflow(FilterInput(check_->admission, check_->event), check_->filters.policy(), unused);
   }
-  OnChecked(check_->filters.Continue(FilterInput(), *context().arena), out);
+  OnChecked(check_->filters.Continue(FilterInput(check_->admission, check_->event), *context().arena), out);
 }
 
 // Such as the model that transcribes. The session's route has positions in the catalog of its handshake.
@@ -77,11 +82,11 @@ Rejected RealtimeSession::CheckOtherModels(const admission::Admission& present, 
   return admission().CheckOtherModels(attempts_.route(), body, model_);
 }
 
-steps::Request RealtimeSession::FilterInput() const {
-  return {.body = check_->event,
+steps::Request RealtimeSession::FilterInput(const admission::Admission& present, std::string_view event) const {
+  return {.body = event,
           .model = model_,
           .route = &route(),
-          .key = &check_->admission.key(),
+          .key = &present.key(),
           .provider = record().provider.view(),
           .model_there = record().model.view(),
           .offloads = context().options.offloads};
@@ -90,7 +95,7 @@ steps::Request RealtimeSession::FilterInput() const {
 void RealtimeSession::OnChecked(exchange::RequestFilters::Result filtered, Outbox& out) {
   while (filtered.verdict == steps::Verdict::kReplace) {
     check_->event = std::string(filtered.text);
-    filtered = check_->filters.Continue(FilterInput(), *context().arena);
+    filtered = check_->filters.Continue(FilterInput(check_->admission, check_->event), *context().arena);
   }
   if (filtered.verdict == steps::Verdict::kAsk) {
     check_->call = {std::move(*filtered.question), check_->admission.snapshot(), context().now};
@@ -111,11 +116,22 @@ void RealtimeSession::OnChecked(exchange::RequestFilters::Result filtered, Outbo
   SendToProvider(Opcode::kText, check->event, out);
 }
 
+// The other direction goes first, so that neither can starve it.
 void RealtimeSession::Replied(int status, std::string_view body, Outbox& out) {
   if (open() && check_ != nullptr) {
     check_->call = {};
-    OnChecked(check_->filters.OnReply(status, body, FilterInput(), *context().arena), out);
+    OnChecked(check_->filters.OnReply(status, body, FilterInput(check_->admission, check_->event), *context().arena),
+              out);
+    ReadProvider(out);
     ReadClient(out);
+  } else if (open() && output_waits()) {
+    if (const Rejected rejected = OnOutputFiltered(output_->OnReply(status, body), out)) {
+      Reject(*rejected, out);
+      return;
+    }
+    SettleEndedTurn();
+    ReadClient(out);
+    ReadProvider(out);
   }
 }
 
@@ -154,7 +170,7 @@ void RealtimeSession::ReadProvider(Outbox& out) {
       case Decoder::Event::kPong:
         break;
       case Decoder::Event::kClose:
-        Close(decoder.code(), decoder.payload(), out);
+        Close(decoder.code(), Unfiltered(decoder.payload()), out);
         break;
       case Decoder::Event::kBinary:
       case Decoder::Event::kError:
@@ -170,24 +186,52 @@ void RealtimeSession::ReadProvider(Outbox& out) {
 }
 
 void RealtimeSession::OnProviderEvent(std::string_view text, Outbox& out) {
-  Send(text, out);
+  Rejected rejected;
+  if (FiltersOutput()) {
+    rejected = FilterOutput(text, out);
+  } else {
+    Send(Unfiltered(text), out);
+  }
+  Meter(text, out);  // the provider also bills what the client does not get
+  if (rejected && !finished()) {
+    Reject(*rejected, out);
+  }
+  SettleEndedTurn();
+}
+
+void RealtimeSession::CountDelta(std::string_view type, std::string_view text) {
+  Turn* turn = turns_.back().get();
+  if (turns_.size() > 1) {
+    const std::string_view id = llm::FindMember(text, "response_id");
+    for (const std::unique_ptr<Turn>& other : turns_) {
+      turn = id.size() > 2 && id.substr(1, id.size() - 2) == other->id ? other.get() : turn;
+    }
+  }
+  if (type.ends_with("audio.delta\"")) {
+    turn->output.audio_bytes += text.size();
+    modality_ = modality_ == Modality::kUnspecified ? Modality::kAudio : modality_;
+  } else {
+    turn->output.text_bytes += llm::FindMember(text, "delta").size();
+  }
+}
+
+void RealtimeSession::Meter(std::string_view text, Outbox& out) {
   const std::string_view type = llm::FindMember(text, "type");
   if (type.ends_with(".delta\"")) {
     if (!turns_.empty() && type.starts_with("\"response.")) {
-      Volume& output = turns_.back()->output;
-      type.ends_with("audio.delta\"") ? output.audio_bytes += text.size()
-                                      : output.text_bytes += llm::FindMember(text, "delta").size();
+      CountDelta(type, text);
     }
   } else if (type == R"("response.created")") {
     BeginTurn(ParseEvent(text)["response"]["id"].text(), {}, out);
   } else if (type == R"("response.done")") {
     EndTurn(ParseEvent(text)["response"]);
   } else if (type == R"("conversation.item.input_audio_transcription.completed")") {
-    if (const Json usage = ParseEvent(text)["usage"]) {
-      BeginTurn("", usage, out);
+    if (const Json event = ParseEvent(text); event["usage"]) {
+      BeginTurn(StreamIdOf(event), event["usage"], out);
     }
   } else if (type == R"("session.created")" || type == R"("session.updated")") {
     const Json session = ParseEvent(text)["session"];
+    default_modality_ = ModalityOf(session);
     const Json transcription = session["audio"]["input"]["transcription"];
     transcriber_ =
         (transcription ? transcription : session["input_audio_transcription"])["model"].text().substr(0, 128);
@@ -214,6 +258,8 @@ void RealtimeSession::BeginTurn(std::string_view id, Json usage, Outbox& out) {
   turns_.back()->id = id;
   if (usage) {
     turns_.back()->Report(usage);
+    turns_.back()->transcribes = true;
+    turns_.back()->ending = model::Outcome::kSuccess;
   } else {
     asked_ = false;
   }
@@ -235,25 +281,48 @@ void RealtimeSession::ReserveTurn(Outbox& out) {
   }
   reserving_ = turn.reservation().held() && !turn.reservation().granted();
   deadline_ = reserving_ ? context().now + admission::Admission::kReserveAgain : Instant::Never();
-  if (!reserving_ && turn.reported()) {
-    on_turn_(turn.Complete(model::Outcome::kSuccess));
-    turns_.pop_back();
-  }
 }
 
 void RealtimeSession::EndTurn(Json response) {
   const auto found = std::ranges::find_if(turns_, [&](const auto& turn) { return turn->id == response["id"].text(); });
-  const std::unique_ptr<Turn> turn = found == turns_.end() ? NewTurn(record().model.view()) : std::move(*found);
-  if (found != turns_.end()) {
-    turns_.erase(found);
-  }
+  Turn& turn = found == turns_.end() ? *turns_.emplace_back(NewTurn(record().model.view())) : **found;
+  turn.id = response["id"].text();
   if (const Json usage = response["usage"]) {
-    turn->Report(usage);
+    turn.Report(usage);
   }
-  const model::UsageRecord& row =
-      turn->reported() ? turn->Complete(OutcomeOfStatus(response["status"].text())) : turn->Cut(last_tokens_, input_);
-  last_tokens_ = row.tokens.input > 0 ? row.tokens : last_tokens_;
-  input_ = {};
+  turn.ending = OutcomeOfStatus(response["status"].text());
+}
+
+// The row of a turn waits for its limits and its guardrails. Meanwhile the provider is paused, so no other turn ends.
+void RealtimeSession::SettleEndedTurn() {
+  if (finished() || reserving_ || output_waits()) {
+    return;
+  }
+  const auto ended = std::ranges::find_if(turns_, [](const auto& turn) { return turn->ending.has_value(); });
+  if (ended != turns_.end()) {
+    SettleTurn(**ended);
+    turns_.erase(ended);
+  }
+  if (output_ != nullptr) {
+    output_->Prune();
+    if (output_->empty()) {
+      output_ = nullptr;
+    }
+  }
+}
+
+void RealtimeSession::SettleTurn(Turn& turn) {
+  const bool blocked = output_ != nullptr && output_->Settle(turn.id, turn.record());
+  if (!turn.reported()) {
+    turn.Estimate(last_tokens_, input_);
+  }
+  const model::UsageRecord& row = turn.Settle(blocked                              ? model::Outcome::kRejected
+                                              : turn.reported() && !output_waits() ? *turn.ending
+                                                                                   : model::Outcome::kCancelled);
+  if (turn.ending.has_value() && !turn.transcribes) {
+    last_tokens_ = row.tokens.input > 0 ? row.tokens : last_tokens_;
+    input_ = {};
+  }
   on_turn_(row);
 }
 
@@ -278,7 +347,8 @@ void RealtimeSession::OnClosing(uint16_t code, std::string_view reason, Outbox& 
 }
 
 size_t RealtimeSession::HeldBytes() const {
-  return 3 * provider_.held_bytes() + (check_ == nullptr ? 0 : 2 * check_->event.size());
+  return 3 * provider_.held_bytes() + (check_ == nullptr ? 0 : 2 * check_->event.size()) +
+         (output_ == nullptr ? 0 : output_->held_bytes());
 }
 
 void RealtimeSession::Summarize(settlement::Ending& ending) {
@@ -292,7 +362,7 @@ void RealtimeSession::Summarize(settlement::Ending& ending) {
     turns_.push_back(NewTurn(record().model.view()));
   }
   for (const std::unique_ptr<Turn>& turn : std::exchange(turns_, {})) {
-    on_turn_(turn->reported() ? turn->Complete(model::Outcome::kSuccess) : turn->Cut(last_tokens_, input_));
+    SettleTurn(*turn);
   }
 }
 

@@ -1,7 +1,8 @@
 // RealtimeSession: relays the events of OpenAI's Realtime API between a client and one provider, and meters each turn.
 // Source: docs/websocket.md#realtime. Thread: one loop. Pure. Bounds: kTurnsMax turns run at once.
 // Always: the provider has accepted before the client gets its 101, so a fallback can take over until then. No event is
-// sent twice. Every turn that has begun gets one usage row, however the session ends.
+// sent twice. Every turn that has begun gets one usage row, however the session ends. At most one call to a guardrail
+// is pending, because the driver runs only one: while one direction waits, the other one is paused too.
 #pragma once
 
 #include <cstdint>
@@ -12,8 +13,14 @@
 
 #include "dataplane/proxy/exchange/attempts/attempts.h"
 #include "dataplane/proxy/exchange/filter_chain.h"
+#include "dataplane/websocket/sessions/realtime/modalities.h"
+#include "dataplane/websocket/sessions/realtime/output_filters.h"
 #include "dataplane/websocket/sessions/realtime/turn.h"
 #include "dataplane/websocket/sessions/session.h"
+
+namespace aurora::guard {
+struct Plan;
+}
 
 namespace aurora::websocket {
 
@@ -58,7 +65,6 @@ class RealtimeSession final : public Session {
   // connect.cc
   void Begin(const http::Head& head, Outbox& out) override;
   Rejected Admit(const http::Head& head);
-  Rejected CheckGuardrails(const model::Catalog& catalog) const;
   admission::Demand Demand(routes::Metering metering) const;
   void Reserve(Outbox& out);
   void StartAttempt(Outbox& out);
@@ -70,25 +76,43 @@ class RealtimeSession final : public Session {
   // False: the session has been ended.
   bool PassGate(Outbox& out);
 
+  // guardrails.cc
+  const guard::Plan* PresentPlan() const;
+  bool FiltersOutput() const;
+  // `audio`: the session has audio output.
+  Rejected CheckGuardrails(bool audio) const;
+  Rejected CheckModalities(std::string_view type, Json event);
+  Rejected ChooseWorkflow(OutputFilters::Workflow& workflow);
+  // A rejection of these two ends the session.
+  Rejected FilterOutput(std::string_view text, Outbox& out);
+  Rejected OnOutputFiltered(const OutputFilters::Result& result, Outbox& out);
+  bool output_waits() const { return output_ != nullptr && output_->waiting(); }
+
   // events.cc
   void OnEvent(std::string_view type, Json event, Outbox& out) override;
-  bool TakesEvents() const override { return check_ == nullptr && !provider_blocked_; }
+  bool TakesEvents() const override { return check_ == nullptr && !provider_blocked_ && !output_waits(); }
   Rejected CheckOtherModels(const admission::Admission& present, Json event);
-  steps::Request FilterInput() const;
+  steps::Request FilterInput(const admission::Admission& present, std::string_view event) const;
   void OnChecked(exchange::RequestFilters::Result filtered, Outbox& out);
   void SendToProvider(Opcode opcode, std::string_view payload, Outbox& out);
   void ReadProvider(Outbox& out);
   void OnProviderEvent(std::string_view text, Outbox& out);
+  void Meter(std::string_view text, Outbox& out);
+  void CountDelta(std::string_view type, std::string_view text);
   // `usage` is that of a transcription, which has ended already.
   void BeginTurn(std::string_view id, Json usage, Outbox& out);
   void ReserveTurn(Outbox& out);
   void EndTurn(Json response);
+  void SettleEndedTurn();
+  void SettleTurn(Turn& turn);
   std::unique_ptr<Turn> NewTurn(std::string_view model, Rejected* rejected = nullptr);
   void OnBackpressure(Outbox& out) override { ReadProvider(out); }
   void OnClosing(uint16_t code, std::string_view reason, Outbox& out) override;
   size_t HeldBytes() const override;
   void Summarize(settlement::Ending& ending) override;
-  bool reads_provider() const { return open() && !client_blocked() && !reserving_; }
+  bool reads_provider() const {
+    return open() && !client_blocked() && !reserving_ && !output_waits() && (check_ == nullptr || !FiltersOutput());
+  }
 
   const OnTurn on_turn_;
   Phase phase_ = Phase::kAwaitLimits;
@@ -99,7 +123,10 @@ class RealtimeSession final : public Session {
   std::string transcriber_;
   Peer provider_;
   bool provider_blocked_ = false;
+  Modality modality_ = Modality::kUnspecified;          // that the client has set, or else has received
+  Modality default_modality_ = Modality::kUnspecified;  // the provider's
   std::unique_ptr<Check> check_;
+  std::unique_ptr<OutputFilters> output_;  // null: no response or event is being filtered
   std::vector<std::unique_ptr<Turn>> turns_;
   bool reserving_ = false;  // the last of turns_ waits for its limits
   bool asked_ = false;      // the client has asked for a turn that has not begun

@@ -86,7 +86,7 @@ void Turn::Report(dialect::Json usage) {
   reported_ = true;
 }
 
-const model::UsageRecord& Turn::Cut(const model::TokenCounts& earlier, const Volume& input) {
+void Turn::Estimate(const model::TokenCounts& earlier, const Volume& input) {
   model::TokenCounts& tokens = settlement_.record().tokens;
   tokens.cached_input = earlier.input;
   tokens.cached_audio_input = earlier.audio_input + earlier.cached_audio_input;
@@ -96,7 +96,6 @@ const model::UsageRecord& Turn::Cut(const model::TokenCounts& earlier, const Vol
                  TokensOf(input.text_bytes, kTextBytesPerToken);
   tokens.audio_output = TokensOf(output.audio_bytes, kOutputAudioBytesPerToken);
   tokens.output = tokens.audio_output + TokensOf(output.text_bytes, kTextBytesPerToken);
-  return Settle(model::Outcome::kCancelled);
 }
 
 // The provider bills a turn that the limits have not admitted, too.

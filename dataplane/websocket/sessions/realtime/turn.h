@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -33,17 +34,20 @@ class Turn {
   void Report(dialect::Json usage);
   bool reported() const { return reported_; }
 
-  // Each of the two returns the final record. This one requires reported().
-  const model::UsageRecord& Complete(model::Outcome outcome) { return Settle(outcome); }
-  // `earlier`: the tokens of the turn before, which are this one's context; `input`: what was sent since.
-  const model::UsageRecord& Cut(const model::TokenCounts& earlier, const Volume& input);
+  // Instead of Report. `earlier`: the tokens of the turn before, which are this one's context; `input`: what was sent
+  // since.
+  void Estimate(const model::TokenCounts& earlier, const Volume& input);
 
-  std::string id;  // the provider's
-  Volume output;
-
- private:
+  model::UsageRecord& record() { return settlement_.record(); }
+  // Returns the final record.
   const model::UsageRecord& Settle(model::Outcome outcome);
 
+  std::string id;  // as StreamIdOf
+  Volume output;
+  bool transcribes = false;
+  std::optional<model::Outcome> ending;  // that the provider has reported
+
+ private:
   admission::Admission admission_;
   settlement::Settlement settlement_;
   bool budgets_ = true;

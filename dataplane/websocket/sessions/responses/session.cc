@@ -239,7 +239,7 @@ void ResponsesSession::Pump(Lane& lane, Outbox& out) {
   }
   // A 401 may also be a provider's, which says nothing about the client's key.
   if (const Rejected rejected = turn.status == 401 ? admission().CheckCredential() : Rejected()) {
-    Close(kPolicyViolation, rejected->error.code, out);
+    Close(kPolicyViolation, Handler::Own(rejected->error.code), out);
   } else {
     EndTurn(lane, out);
   }
@@ -331,9 +331,10 @@ void ResponsesSession::EndTurn(Lane& lane, Outbox& out) {
   }
 }
 
+// A turn is a request to this node, whose exchange has approved the events.
 void ResponsesSession::SendIn(const Lane& lane, std::string_view event, Outbox& out) {
   const std::string_view rest = event.substr(event.find('{') + 1);
-  Send(lane.id.empty() ? event : context().arena->Join({R"({"stream_id":)", lane.id, ",", rest}), out);
+  Send(Handler::Own(lane.id.empty() ? event : context().arena->Join({R"({"stream_id":)", lane.id, ",", rest})), out);
 }
 
 void ResponsesSession::SendErrorIn(const Lane& lane, const llm::ApiError& error, Outbox& out) {

@@ -1,0 +1,1 @@
+aurora_test(websocket_sessions_test SOURCES output_filters_test.cc DEPS aurora::websocket_sessions)
