@@ -6,6 +6,8 @@
 namespace aurora::exchange {
 namespace {
 
+constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
+
 void ReadEvent(std::string_view raw, Event& event) {
   event = {};
   while (!raw.empty()) {
@@ -37,7 +39,9 @@ bool EventReader::Next(Event& event) {
     scanned_ += step.bytes;
     if (step.complete) {
       const size_t begin = std::exchange(begin_, scanned_);
-      ReadEvent(std::string_view(held_).substr(begin, scanned_ - begin), event);
+      const std::string_view raw = std::string_view(held_).substr(begin, scanned_ - begin);
+      const bool marked = !std::exchange(has_read_, true) && raw.starts_with(kByteOrderMark);
+      ReadEvent(raw.substr(marked ? kByteOrderMark.size() : 0), event);
       if (event.has_data || !event.fields.empty()) {
         return true;
       }

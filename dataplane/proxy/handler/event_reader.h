@@ -33,6 +33,7 @@ class EventReader {
  private:
   bool events_;
   bool ended_ = false;
+  bool has_read_ = false;  // an event
   std::string held_;
   size_t begin_ = 0;  // of the next event
   size_t scanned_ = 0;

@@ -158,6 +158,14 @@ class Handler(BaseHTTPRequestHandler):
             self.poll([progress, progress, result], abort=text == "abort")
         elif name == "return":
             self.send(200, self.complete(self.server.result))
+        elif name == "raw":
+            self.wfile.write(self.server.raw)
+            self.close_connection = True
+        elif name == "flood":
+            while self.server.flood_left > 0:
+                self.events({"method": "notifications/message", "params": {"level": "info", "data": "a" * 64000}})
+                self.server.flood_left -= 1
+            self.events(self.complete(text_result("flooded")), last=True)
         elif name == "silent":
             self.events(progress, last=True)
         elif name == "browse":
@@ -190,6 +198,8 @@ class Server(ThreadingHTTPServer):
         self.failing_polls: list[int | str] = []  # statuses, or "drop"
         self.unsent: dict[tuple[str | None, str | None], list[Message]] = {}
         self.result: Message = {}  # of the tool "return"
+        self.raw = b""  # the whole response of the tool "raw"
+        self.flood_left = 0  # events of 64 KB
         self.endless, self.keeps_streams_open, self.aborted = False, False, 0
         self.go_on, self.responsive = threading.Event(), threading.Event()
         self.responsive.set()

@@ -1,38 +1,26 @@
-// From the guardrails through the limits to the server.
+// From the guardrails through the limits to the call at the server, and what follows from its events.
 #include "dataplane/base/types/price.h"
-#include "dataplane/mcp/gateway/exchange/bridge.h"
 #include "dataplane/mcp/gateway/exchange/exchange.h"
 #include "dataplane/mcp/gateway/protocol/texts.h"
-#include "dataplane/proxy/exchange/gate.h"
 
 namespace aurora::mcp {
 
-steps::Request Exchange::FilterInput() const {
-  return {.body = texts_,
-          .model = tool_,
-          .route = &route(),
-          .key = &admission().key(),
-          .provider = server_->address.name,
-          .model_there = tool_,
-          .offloads = context().options.offloads};
-}
-
 admission::Demand Exchange::Demand() const {
   const std::string_view name = record().model.view();
-  const bool priced = model::FindPrice(admission().catalog().prices, server_->address.name, name,
+  const bool priced = model::FindPrice(admission().catalog().prices, target_.server->address.name, name,
                                        record().started_unix_us / 1'000'000) != nullptr;
   return {.target = {},
           .model = name,
           .metering = priced ? routes::Metering::kEstimated : routes::Metering::kFree,
           .budgets = filters_.features().budget,
-          .server = server_->address.name};
+          .server = target_.server->address.name};
 }
 
 void Exchange::Guard(Outbox& out) {
-  usage().provider = server_->address.name;
-  usage().model = is_call() ? tool_ : message_.method();
-  if (!server_->problem.empty()) {
-    Fail(server_->problem, model::Outcome::kConnectError, out);
+  usage().provider = target_.server->address.name;
+  usage().model = in_.is_call() ? target_.tool : in_.message.method();
+  if (!target_.server->problem.empty()) {
+    Fail(target_.server->problem, model::Outcome::kConnectError, out);
     return;
   }
   if (context().steps == nullptr) {
@@ -43,27 +31,21 @@ void Exchange::Guard(Outbox& out) {
     Reject(*rejected, out);
     return;
   }
-  texts_ = TextsOf(message_);
-  admission().ApplyWorkflow(FilterInput(), filters_.policy(), usage());
-  if (counted_ && admission().has_limits() && filters_.sees_request()) {
+  texts_ = TextsOf(in_.message);
+  admission().ApplyWorkflow(in_.FilterInput(target_, texts_), filters_.policy(), usage());
+  if (target_.counted && admission().has_limits() && filters_.sees_request()) {
     if (const Rejected rejected = admission().Precheck(Demand(), settlement().reservation(), usage())) {
       Reject(*rejected, out);
       return;
     }
   }
-  OnRequestFiltered(filters_.Continue(FilterInput(), *context().arena), out);
-}
-
-bool Exchange::HasGuardrailsByTool() const {
-  steps::Request input = FilterInput();
-  input.model = input.model_there = "";
-  return context().steps != nullptr && !context().steps->ModelsWithOtherGuardrails(input, *context().snapshot).empty();
+  OnRequestFiltered(filters_.Continue(in_.FilterInput(target_, texts_), *context().arena), out);
 }
 
 // A resumed stream and a task deliver the result of a call without the name of its tool.
 admission::Rejected Exchange::CheckLateResults() const {
-  const bool late = !bridged_ && (!headers_.last_event.empty() || message_.method().starts_with("tasks/"));
-  if (!late || !HasGuardrailsByTool()) {
+  const bool late = !target_.bridged && (!in_.headers.last_event.empty() || in_.message.method().starts_with("tasks/"));
+  if (!late || !in_.HasGuardrailsByTool(target_)) {
     return std::nullopt;
   }
   return admission::Forbidden("workflow_not_enforceable",
@@ -74,8 +56,8 @@ admission::Rejected Exchange::CheckLateResults() const {
 void Exchange::OnRequestFiltered(exchange::RequestFilters::Result filtered, Outbox& out) {
   while (filtered.verdict == steps::Verdict::kReplace) {
     texts_ = std::string(filtered.text);
-    texts_changed_ = true;
-    filtered = filters_.Continue(FilterInput(), *context().arena);
+    target_.texts_changed = true;
+    filtered = filters_.Continue(in_.FilterInput(target_, texts_), *context().arena);
   }
   if (filtered.verdict == steps::Verdict::kAsk) {
     Ask(Phase::kAsk, std::move(*filtered.question), out);
@@ -85,9 +67,9 @@ void Exchange::OnRequestFiltered(exchange::RequestFilters::Result filtered, Outb
     Block(filtered.rejection, out);
     return;
   }
-  if (texts_changed_) {
-    body_ = WithTexts(message_, texts_);
-    if (!message_.Parse(body_).text.empty()) {
+  if (target_.texts_changed) {
+    in_.body = WithTexts(in_.message, texts_);
+    if (!in_.message.Parse(in_.body).text.empty()) {
       RejectMessage(400, ErrorCode::kInvalidParams, "The message is not valid after its guardrails changed it.", out);
       return;
     }
@@ -97,13 +79,13 @@ void Exchange::OnRequestFiltered(exchange::RequestFilters::Result filtered, Outb
 
 void Exchange::Ask(Phase phase, steps::Question question, Outbox& out) {
   Await(phase, question.timeout);
-  call_ = {std::move(question), admission().snapshot(), context().now};
-  out.ask = call_.Share();
+  question_ = {std::move(question), admission().snapshot(), context().now};
+  out.ask = question_.Share();
 }
 
 void Exchange::Reserve(Outbox& out) {
   admission::Reservation& reservation = settlement().reservation();
-  if (counted_ && admission().has_limits()) {
+  if (target_.counted && admission().has_limits()) {
     if (const Rejected rejected = admission().Reserve(Demand(), reservation, usage())) {
       Reject(*rejected, out);
       return;
@@ -119,104 +101,117 @@ void Exchange::Reserve(Outbox& out) {
 }
 
 void Exchange::Connect(Outbox& out) {
-  if (bridged_ && call_name_.empty() && !modern_) {
-    call_name_ = CallName(message_.id());
+  if (target_.bridged && call_name_.empty() && !in_.modern) {
+    call_name_ = in_.CallName(in_.message.id());
     directory_.AddCall(call_name_, *this);
   }
-  if (bridged_ && !listing_->modern) {
-    const Directory::SessionEntry entry = directory_.OpenSession(server_, SessionPurpose());
+  if (target_.bridged && !target_.listing->modern) {
+    const Directory::SessionEntry entry = directory_.OpenSession(target_.server, in_.SessionPurpose());
     if (entry.running) {
       Await(Phase::kAwaitSession, kDialogueTimeMax);
       directory_.Await(*this);
       return;
     }
     if (!entry.problem.empty()) {
-      directory_.Doubt(*server_);
+      directory_.Doubt(*target_.server);
       Fail(entry.problem, model::Outcome::kConnectError, out);
       return;
     }
-    session_ = entry.session;
+    target_.session = entry.session;
   }
-  if (counted_) {
+  if (target_.counted) {
     ++usage().attempts;
     if (tracer_.active()) {
-      tracer_.BeginAttempt(server_->address, nullptr, tool_, age(), context().rng);
+      tracer_.BeginAttempt(target_.server->address, nullptr, target_.tool, age(), context().rng);
     }
   }
-  Await(Phase::kDial, server_->address.timeouts.total);  // the connection has a time limit of its own
-  out.dial = &server_->address;
-}
-
-ServerHeaders Exchange::HeadersOfSession() const {
-  if (bridged_ && listing_->modern) {
-    return {.version = kModernVersion};
-  }
-  return {.version = bridged_ ? session_.version : headers_.version, .session = session_.id};
+  phase_ = Phase::kCall;
+  deadline_ = Instant::Never();
+  call_.emplace(ServerCall::Deps{in_, target_, filters_, directory_, client(), usage(), tracer_}, !reopened_, out);
 }
 
 void Exchange::UpstreamReady(bool reused, Outbox& out) {
-  reused_ = reused;
-  if (resumed_) {
-    SendResume(out);
+  if (calls()) {
+    Follow(call_->OnConnected(reused, out), out);
+  }
+}
+
+void Exchange::UpstreamFailed(exchange::UpstreamFailure /*failure*/, std::string_view detail, Outbox& out) {
+  if (calls() && out.dial == nullptr) {
+    Follow(call_->OnFailure(detail, out), out);
+  }
+}
+
+void Exchange::ResponseHead(const http::Head& head, Outbox& out) {
+  if (calls()) {
+    Follow(call_->OnHead(head, out), out);
+  }
+}
+
+void Exchange::ResponseBody(std::string_view bytes, Outbox& out) {
+  if (!calls() || !call_->takes_body()) {
     return;
   }
-  if (context().gate != nullptr && !context().gate->Look().open) {
-    Reject({{503, "no_active_node", "This node is no longer the active one.", ""},
-            model::Outcome::kServerError,
-            "Retry-After: 1\r\nx-aurora-not-executed: 1\r\n"},
-           out);
-    return;
-  }
-  ServerHeaders headers = HeadersOfSession();
-  std::string lines = tracer_.active() && counted_ && tracer_.sends_own_context() ? OwnTraceLines() : headers_.trace;
-  std::string name;
-  const bool modern_server = bridged_ ? listing_->modern : headers_.method.has_value();
-  if (modern_server) {
-    headers.method = message_.method();
-    name =
-        bridged_ || texts_changed_ ? EncodeHeaderValue(bridged_ ? tool_ : message_.name()) : headers_.name.value_or("");
-    headers.name = name;
-  }
-  if (!bridged_ && !texts_changed_) {
-    lines += headers_.params;
-  } else if (const Tool* const tool = listing_ == nullptr ? nullptr : listing_->Find(tool_); tool && modern_server) {
-    AppendParamHeaders(*tool, message_.payload()["arguments"], lines);
-  }
-  if (bridged_) {
-    own_id_ = std::to_string(directory_.NextId());
-    bridged_body_ = BridgeCall(message_, own_id_, tool_, modern_server);
+  const size_t held = call_->Append(bytes);
+  const size_t both = held + in_.body.size();
+  if (held > kMessageBytesMax) {
+    Fail("sent a message of more than 8 MiB", model::Outcome::kServerError, out);
+  } else if (const Rejected rejected = HoldMemory(both > memory::kUncountedBytes ? kMessageCopies * both : 0)) {
+    Reject(*rejected, out);
   } else {
-    headers.http_method = method_;
-    headers.accept = headers_.accept;
-    if (!headers_.last_event.empty() && !session_.id.empty()) {  // without a session it could be another caller's
-      http::AppendHeader(lines, "Last-Event-ID", headers_.last_event);
-    }
+    Follow(call_->Pump(out), out);
   }
-  headers.lines = lines;
-  const std::string_view body = bridged_ ? bridged_body_ : body_;
-  std::string head;
-  head.reserve(512);
-  AppendServerHead(*server_, headers, body.size(), head);
-  out.upstream.Add(context().arena->Copy(head));
-  out.upstream.Add(body);
-  sent_ = true;
-  sent_at_ = context().now;
-  Await(Phase::kAwaitHead, server_->address.timeouts.first_byte);
 }
 
-std::string Exchange::OwnTraceLines() const {
-  constexpr size_t kLinesMax = 1024;
-  http::Buffer lines(std::span<char>(context().arena->Allocate(kLinesMax), kLinesMax));
-  tracer_.AppendContext(lines);
-  return std::string(lines.view());
+void Exchange::ResponseEnd(bool reusable, Outbox& out) {
+  if (calls()) {
+    Follow(call_->OnEnd(reusable, out), out);
+  }
 }
 
-// For a modern server, closing the connection says it.
-void Exchange::CancelAtServer() {
-  if (sent_ && server_is_legacy() && !answered_.has_value() && !reader_.ended() && message_.is_request() &&
-      message_.method() != kInitialize) {
-    const std::string params = R"({"requestId":)" + (bridged_ ? own_id_ : std::string(message_.id())) + "}";
-    directory_.Notify(server_, HeadersOfSession(), RequestText("", kCancelled, params));
+void Exchange::SetClientBlocked(bool blocked, Outbox& out) {
+  client().set_blocked(blocked);
+  if (calls()) {
+    call_->OnBackpressure(out);
+  }
+}
+
+void Exchange::Follow(const ServerCall::Next& next, Outbox& out) {
+  using Next = ServerCall::Next;
+  switch (next.kind) {
+    case Next::kContinue:
+      break;
+    case Next::kRespond:
+      lines_ = call_->headers();
+      Respond(next.status, next.message, next.outcome, out);
+      break;
+    case Next::kErrorStatus: {
+      const std::string message =
+          "MCP server '" + target_.server->name + "' responded with status " + std::to_string(next.status) + ".";
+      usage().NoteError(message);
+      lines_ = call_->headers();
+      RespondOwn(next.status, ErrorText(in_.message.id(), ErrorCode::kGateway, message), model::OutcomeOf(next.status),
+                 out);
+      break;
+    }
+    case Next::kReject:
+      Reject(next.rejection, out);
+      break;
+    case Next::kBlock:
+      lines_ = call_->headers();
+      Block(next.rejection, out);
+      break;
+    case Next::kDropClient:
+      out.close_client = true;
+      ClientClosed(out);
+      break;
+    case Next::kRedial:
+    case Next::kNewSession:
+      reopened_ = reopened_ || next.kind == Next::kNewSession;
+      call_.reset();
+      Connect(out);
+      out.fresh_connection = next.kind == Next::kRedial;
+      break;
   }
 }
 

@@ -1,8 +1,9 @@
-// This node as an MCP server: for /mcp, and for a client that the named server cannot talk to.
+#include "dataplane/mcp/gateway/exchange/own_server.h"
+
 #include <functional>
+#include <utility>
 
 #include "dataplane/base/json/json_writer.h"
-#include "dataplane/mcp/gateway/exchange/exchange.h"
 
 namespace aurora::mcp {
 namespace {
@@ -21,84 +22,99 @@ std::string DiscoverResult() {
 
 }  // namespace
 
-void Exchange::Serve(Outbox& out) {
-  if (method_ != http::Method::kPost && modern_) {
-    lines_ = "Allow: POST\r\n";
-    RejectMessage(405, ErrorCode::kInvalidRequest, "This protocol version uses only POST.", out);
-  } else if (method_ == http::Method::kGet) {
-    Listen(out);
-  } else if (!message_.is_request()) {  // also DELETE: no node keeps anything of a session
-    if (message_.method() == kCancelled) {
-      directory_.CancelCall(CallName(message_.payload()["requestId"].raw()));
+OwnServer::Decision OwnServer::Error(int status, ErrorCode code, std::string_view text) const {
+  return {.status = status,
+          .message = ErrorText(in_.message.id(), code, text),
+          .outcome = model::Outcome::kClientError,
+          .error = std::string(text)};
+}
+
+OwnServer::Decision OwnServer::Serve() {
+  if (in_.method != http::Method::kPost && in_.modern) {
+    Decision error = Error(405, ErrorCode::kInvalidRequest, "This protocol version uses only POST.");
+    error.headers = "Allow: POST\r\n";
+    return error;
+  }
+  if (in_.method == http::Method::kGet) {
+    return {Decision::kListen};
+  }
+  if (!in_.message.is_request()) {  // also DELETE: no node keeps anything of a session
+    if (in_.message.method() == kCancelled) {
+      directory_.CancelCall(in_.CallName(in_.message.payload()["requestId"].raw()));
     }
-    Respond(method_ == http::Method::kDelete ? 200 : 202, "", model::Outcome::kSuccess, out);
-  } else if (!modern_ || CheckEnvelope(out)) {
-    ServeRequest(out);
+    return {.status = in_.method == http::Method::kDelete ? 200 : 202};
   }
+  std::optional<Decision> error = in_.modern ? CheckEnvelope() : std::nullopt;
+  return error.has_value() ? *std::move(error) : ServeRequest();
 }
 
-void Exchange::ServeRequest(Outbox& out) {
-  const std::string& method = message_.method();
-  if (is_call()) {
-    const Servers* const servers = admission().catalog().mcp.get();
-    const MergedTool found = named_ != nullptr    ? MergedTool{named_.get(), message_.name()}
-                             : servers != nullptr ? servers->FindMerged(message_.name())
-                                                  : MergedTool();
-    server_ = found.server == nullptr ? nullptr : Share(found.server);
-    tool_ = found.tool;
-    bridged_ = true;
-    CallTool(out);
-  } else if (method == kListTools) {
-    ListTools(out);
-  } else if (modern_ && method == kListen) {
-    Listen(out);
-  } else if (modern_ && method == kDiscover) {
-    Respond(200, ResultText(message_.id(), DiscoverResult()), model::Outcome::kSuccess, out);
-  } else if (!modern_ && method == kInitialize) {
-    Initialize(out);
-  } else if (!modern_ && (method == "ping" || method == "logging/setLevel")) {
-    Respond(200, ResultText(message_.id(), "{}"), model::Outcome::kSuccess, out);
-  } else {
-    RejectMessage(modern_ ? 404 : 200, ErrorCode::kMethodNotFound,
-                  "Method not found. Only tools are served here; /mcp/NAME relays all that a server offers.", out);
+OwnServer::Decision OwnServer::ServeRequest() const {
+  const std::string& method = in_.message.method();
+  if (in_.is_call()) {
+    return {Decision::kCallTool};
   }
+  if (method == kListTools) {
+    return {Decision::kListTools};
+  }
+  if (in_.modern && method == kListen) {
+    return {Decision::kListen};
+  }
+  if (in_.modern && method == kDiscover) {
+    return Result(DiscoverResult());
+  }
+  if (!in_.modern && method == kInitialize) {
+    return Initialize();
+  }
+  if (!in_.modern && (method == "ping" || method == "logging/setLevel")) {
+    return Result("{}");
+  }
+  return Error(in_.modern ? 404 : 200, ErrorCode::kMethodNotFound,
+               "Method not found. Only tools are served here; /mcp/NAME relays all that a server offers.");
 }
 
-// False: the request has been rejected.
-bool Exchange::CheckEnvelope(Outbox& out) {
-  const Json version = message_.Meta(kMetaVersion);
-  if (!version.is_string() || !message_.Meta(kMetaCapabilities).is_object()) {
-    RejectMessage(400, ErrorCode::kInvalidParams,
-                  "params._meta needs the protocol version and the client's capabilities.", out);
-  } else if (const std::string_view header = headers_.Mismatch(message_, true); !header.empty()) {
-    RejectMessage(400, ErrorCode::kHeaderMismatch,
-                  context().arena->Join({header, " header does not match the request's body."}), out);
-  } else if (version.text() != kModernVersion) {
-    const std::string_view data =
-        context().arena->Join({R"({"supported":[")", kModernVersion, R"("],"requested":)", version.raw(), "}"});
-    Respond(400, ErrorText(message_.id(), ErrorCode::kUnsupportedVersion, "Unsupported protocol version", data),
-            model::Outcome::kClientError, out);
+std::optional<OwnServer::Decision> OwnServer::CheckEnvelope() const {
+  memory::Arena& arena = *in_.context.arena;
+  const Json version = in_.message.Meta(kMetaVersion);
+  if (!version.is_string() || !in_.message.Meta(kMetaCapabilities).is_object()) {
+    return Error(400, ErrorCode::kInvalidParams,
+                 "params._meta needs the protocol version and the client's capabilities.");
   }
-  return !finished();
+  if (const std::string_view header = in_.headers.Mismatch(in_.message, true); !header.empty()) {
+    return Error(400, ErrorCode::kHeaderMismatch, arena.Join({header, " header does not match the request's body."}));
+  }
+  if (version.text() == kModernVersion) {
+    return std::nullopt;
+  }
+  const std::string_view data =
+      arena.Join({R"({"supported":[")", kModernVersion, R"("],"requested":)", version.raw(), "}"});
+  return Decision{
+      .status = 400,
+      .message = ErrorText(in_.message.id(), ErrorCode::kUnsupportedVersion, "Unsupported protocol version", data),
+      .outcome = model::Outcome::kClientError};
 }
 
-void Exchange::Initialize(Outbox& out) {
-  const std::string_view asked = message_.payload()["protocolVersion"].text();
+OwnServer::Decision OwnServer::Initialize() const {
+  const std::string_view asked = in_.message.payload()["protocolVersion"].text();
   std::string result;
   dialect::JsonWriter writer(result);
   writer.Object().Text("protocolVersion", IsLegacyVersion(asked) ? asked : kLegacyVersions.front());
   writer.Raw("capabilities", kCapabilities).Raw("serverInfo", kOwnInfo).EndObject();
-  lines_ = SessionLine("");
-  Respond(200, ResultText(message_.id(), result), model::Outcome::kSuccess, out);
+  return {.message = ResultText(in_.message.id(), result), .headers = in_.SessionLine("")};
 }
 
-// By the loop's present policy, because a listener may stay for days.
-std::vector<ServerPtr> Exchange::ServersInScope() const {
+MergedTool OwnServer::FindTool() const {
+  const Servers* const servers = in_.admission.catalog().mcp.get();
+  return in_.named != nullptr ? MergedTool{in_.named.get(), in_.message.name()}
+         : servers != nullptr ? servers->FindMerged(in_.message.name())
+                              : MergedTool();
+}
+
+std::vector<ServerPtr> OwnServer::ServersInScope() const {
   std::vector<ServerPtr> scope;
-  const std::shared_ptr<const Servers>& servers = context().snapshot->catalog->mcp;
+  const std::shared_ptr<const Servers>& servers = in_.context.snapshot->catalog->mcp;
   for (size_t i = 0; servers != nullptr && i < servers->list.size(); ++i) {
     const Server& server = servers->list[i];
-    if ((named_ == nullptr || named_->name == server.name) && AccessNow(server) != Access::kNone) {
+    if ((in_.named == nullptr || in_.named->name == server.name) && in_.AccessNow(server) != Access::kNone) {
       scope.emplace_back(servers, &server);
     }
   }
@@ -106,59 +122,49 @@ std::vector<ServerPtr> Exchange::ServersInScope() const {
 }
 
 // The elements of the list, in the order of their names, which keeps the prompt caches of providers valid.
-std::string Exchange::VisibleTools(std::span<const ServerPtr> servers) {
+std::string OwnServer::VisibleTools(std::span<const ServerPtr> servers) const {
   std::string tools;
   for (const ServerPtr& server : servers) {
     const Listing* const listing = directory_.Of(*server).listing.get();
     for (size_t i = 0; listing != nullptr && i < listing->tools.size(); ++i) {
       const Tool& tool = listing->tools[i];
-      const std::string name = named_ != nullptr ? tool.name : server->MergedName(tool.name);
-      if (!name.empty() && MayUseNow(*server, tool.name, tool.sha256)) {
-        AppendTool(tool, name, modern_, tools);
+      const std::string name = in_.named != nullptr ? tool.name : server->MergedName(tool.name);
+      if (!name.empty() && in_.MayUseNow(*server, tool.name, tool.sha256)) {
+        AppendTool(tool, name, in_.modern, tools);
       }
     }
   }
   return tools;
 }
 
-void Exchange::ListTools(Outbox& out) {
-  const std::vector<ServerPtr> servers = ServersInScope();
-  if (AwaitLists(servers, Need::kList)) {
-    const std::string result =
-        R"({"tools":[)" + VisibleTools(servers) + (modern_ ? "]," + std::string(kNotCached) + "}" : "]}");
-    Respond(200, ResultText(message_.id(), result), model::Outcome::kSuccess, out);
-  }
+std::string OwnServer::ListTools(std::span<const ServerPtr> servers) const {
+  return ResultText(in_.message.id(), R"({"tools":[)" + VisibleTools(servers) +
+                                          (in_.modern ? "]," + std::string(kNotCached) + "}" : "]}"));
 }
 
-std::string Exchange::SubscriptionMeta() const {
+std::string OwnServer::SubscriptionMeta() const {
   std::string meta;
-  if (modern_) {
-    dialect::JsonWriter(meta).Object("_meta").Raw(kMetaSubscription, message_.id()).EndObject();
+  if (in_.modern) {
+    dialect::JsonWriter(meta).Object("_meta").Raw(kMetaSubscription, in_.message.id()).EndObject();
   }
   return meta;
 }
 
-void Exchange::Listen(Outbox& out) {
-  Await(Phase::kOwnStream, context().options.keepalive_comment);
-  usage().stream = true;
-  client().BeginStream("text/event-stream", "X-Accel-Buffering: no\r\n", out);
-  usage().status = 200;
-  const bool wants_tools = !modern_ || message_.payload()["notifications"]["toolsListChanged"].is_true();
-  if (modern_) {
-    const std::string params =
-        "{" + SubscriptionMeta() + R"(,"notifications":)" + (wants_tools ? R"({"toolsListChanged":true}})" : "{}}");
-    Write("", RequestText("", "notifications/subscriptions/acknowledged", params), out);
-  }
+std::string OwnServer::Listen(Directory::Waiter& waiter) {
+  const bool wants_tools = !in_.modern || in_.message.payload()["notifications"]["toolsListChanged"].is_true();
   if (wants_tools) {
-    directory_.Listen(*this);
+    directory_.Listen(waiter);
     (void)ToolsHaveChanged(ServersInScope());
   }
+  const std::string params =
+      "{" + SubscriptionMeta() + R"(,"notifications":)" + (wants_tools ? R"({"toolsListChanged":true}})" : "{}}");
+  return in_.modern ? RequestText("", "notifications/subscriptions/acknowledged", params) : "";
 }
 
 // Since the last call. Every listener asks after each write of any policy, and a list may have megabytes.
-bool Exchange::ToolsHaveChanged(std::span<const ServerPtr> servers) {
-  const model::KeySecret* const secret = context().snapshot->FindKey(admission().key_hash());
-  const ToolSources sources{context().snapshot->catalog->mcp, secret == nullptr ? nullptr : secret->key,
+bool OwnServer::ToolsHaveChanged(std::span<const ServerPtr> servers) {
+  const model::KeySecret* const secret = in_.context.snapshot->FindKey(in_.admission.key_hash());
+  const ToolSources sources{in_.context.snapshot->catalog->mcp, secret == nullptr ? nullptr : secret->key,
                             directory_.changes()};
   if (std::exchange(tool_sources_, sources) == sources && tools_hash_ != 0) {
     return false;
@@ -167,21 +173,20 @@ bool Exchange::ToolsHaveChanged(std::span<const ServerPtr> servers) {
   return std::exchange(tools_hash_, hash) != hash;
 }
 
-void Exchange::TellChanges(Outbox& out) {
-  if (tools_hash_ == 0 || client_blocked_) {
-    return;
+std::string OwnServer::TakeChanges() {
+  if (tools_hash_ == 0) {
+    return "";
   }
   const std::vector<ServerPtr> servers = ServersInScope();
   for (const ServerPtr& server : servers) {
     directory_.Refresh(server, Directory::Age::kRecent);
   }
-  if (ToolsHaveChanged(servers)) {
-    Write("", RequestText("", "notifications/tools/list_changed", "{" + SubscriptionMeta() + "}"), out);
-  }
+  return ToolsHaveChanged(servers) ? RequestText("", "notifications/tools/list_changed", "{" + SubscriptionMeta() + "}")
+                                   : "";
 }
 
-std::string Exchange::CallName(std::string_view id) const {
-  return SessionPurpose().append("\n").append(headers_.session).append("\n").append(id);
+std::string OwnServer::EndOfSubscription() const {
+  return in_.modern ? ResultText(in_.message.id(), "{" + SubscriptionMeta() + R"(,"resultType":"complete"})") : "";
 }
 
 }  // namespace aurora::mcp

@@ -11,9 +11,6 @@ namespace aurora::mcp {
 namespace {
 
 constexpr std::string_view kMetadataPath = "/.well-known/oauth-protected-resource";
-constexpr int64_t kSessionSeconds = 7 * 86'400;
-// The text, its parsed form, what guardrails read, and the socket's queue.
-constexpr uint64_t kMessageCopies = 4;
 
 // What a caller needs who may use only some tools. Resources and prompts have no rules of their own.
 bool ConcernsOnlyTools(std::string_view method) {
@@ -55,12 +52,12 @@ admission::Rejection TooLarge() {
 
 void Exchange::Begin(const http::Head& head, Outbox& out) {
   started_ = context().now;
-  method_ = head.method;
+  in_.method = head.method;
   if (route().handling == routes::Handling::kMcpMetadata) {
     AnswerMetadata(http::PathOf(head.target).substr(kMetadataPath.size()), out);
     return;
   }
-  headers_.Read(head);
+  in_.headers.Read(head);
   if (context().recorder != nullptr) {
     tracer_.Begin(*context().recorder, head, context().rng);
   }
@@ -81,7 +78,7 @@ void Exchange::AnswerMetadata(std::string_view path, Outbox& out) {
   llm::AppendJsonString(json, options_.public_url + std::string(path));
   llm::AppendJsonString(json += R"(,"authorization_servers":[)", options_.issuer);
   json += R"(],"bearer_methods_supported":["header"]})";
-  Respond(200, json, model::Outcome::kSuccess, out);
+  RespondOwn(200, json, model::Outcome::kSuccess, out);
 }
 
 admission::Rejected Exchange::Admit(const http::Head& head) {
@@ -102,12 +99,12 @@ admission::Rejected Exchange::Admit(const http::Head& head) {
     const std::string_view name = path.substr(route().path.size() + 1);
     const Servers* const servers = admission().catalog().mcp.get();
     const Server* const server = servers == nullptr ? nullptr : servers->Find(name);
-    if (server == nullptr || AccessNow(*server) == Access::kNone) {
+    if (server == nullptr || in_.AccessNow(*server) == Access::kNone) {
       return admission::ClientError(
           404, "mcp_server_not_found",
           arena.Join({"This API key has no tools on an MCP server named '", name.substr(0, 64), "'."}));
     }
-    named_ = Share(server);
+    in_.named = in_.Share(server);
   }
   if (head.content_length > std::min<uint64_t>(kMessageBytesMax, context().options.body_bytes_max)) {
     return TooLarge();
@@ -115,39 +112,25 @@ admission::Rejected Exchange::Admit(const http::Head& head) {
   if (!answer::IsIdentity(head)) {
     return admission::ClientError(415, "unsupported_encoding", "An MCP message must not be compressed.");
   }
-  return headers_.session.empty() ? std::nullopt : OpenSessionId();
-}
-
-std::string Exchange::SessionPurpose() const {
-  std::string purpose = "mcp session\n";
-  purpose.append(record().auth_key_id.view()).append("\n").append(record().user_path.view());
-  return named_ == nullptr ? purpose : purpose.append("\n").append(named_->name).append("\n").append(named_->url);
+  return in_.headers.session.empty() ? std::nullopt : OpenSessionId();
 }
 
 // The content of an id is the server's own id, or nothing if this node is the server.
 admission::Rejected Exchange::OpenSessionId() {
-  std::optional<std::string> content =
-      policy::OpenToken(admission().catalog(), SessionPurpose(), context().unix_us / 1'000'000, headers_.session);
+  std::optional<std::string> content = policy::OpenToken(admission().catalog(), in_.SessionPurpose(),
+                                                         context().unix_us / 1'000'000, in_.headers.session);
   if (!content.has_value()) {
     return admission::ClientError(404, "mcp_session_not_found", "The session was not found. Initialize a new one.");
   }
-  session_.id = *std::move(content);
+  target_.session.id = *std::move(content);
   return std::nullopt;
-}
-
-std::string Exchange::SessionLine(std::string_view content) const {
-  std::string line;
-  const int64_t expires_s = context().unix_us / 1'000'000 + kSessionSeconds;
-  http::AppendHeader(line, kSessionHeader,
-                     policy::SealToken(admission().catalog(), SessionPurpose(), expires_s, content));
-  return line;
 }
 
 void Exchange::RequestBody(std::string_view bytes, Outbox& out) {
   if (finished()) {
     return;
   }
-  const size_t size = body_.size() + bytes.size();
+  const size_t size = in_.body.size() + bytes.size();
   usage().request_bytes = size;
   const bool fits = size <= std::min<uint64_t>(kMessageBytesMax, context().options.body_bytes_max);
   if (const Rejected rejected =
@@ -155,7 +138,7 @@ void Exchange::RequestBody(std::string_view bytes, Outbox& out) {
     client().CloseConnection();
     Reject(*rejected, out);
   } else {
-    body_ += bytes;
+    in_.body += bytes;
   }
 }
 
@@ -163,18 +146,18 @@ void Exchange::RequestEnd(Outbox& out) {
   if (finished()) {
     return;
   }
-  modern_ = !headers_.version.empty() && !IsLegacyVersion(headers_.version);
-  if (method_ != http::Method::kPost) {
-    body_.clear();
+  in_.modern = !in_.headers.version.empty() && !IsLegacyVersion(in_.headers.version);
+  if (in_.method != http::Method::kPost) {
+    in_.body.clear();
     Route(out);
     return;
   }
-  if (const Message::Problem problem = message_.Parse(body_); !problem.text.empty()) {
+  if (const Message::Problem problem = in_.message.Parse(in_.body); !problem.text.empty()) {
     RejectMessage(400, problem.code, problem.text, out);
     return;
   }
-  modern_ = modern_ || message_.Meta(kMetaVersion);
-  const std::string_view mismatch = headers_.repeated ? "A repeated" : headers_.Mismatch(message_, false);
+  in_.modern = in_.modern || in_.message.Meta(kMetaVersion);
+  const std::string_view mismatch = in_.headers.repeated ? "A repeated" : in_.headers.Mismatch(in_.message, false);
   if (!mismatch.empty()) {
     RejectMessage(400, ErrorCode::kHeaderMismatch,
                   context().arena->Join({mismatch, " header does not match the request's body."}), out);
@@ -185,83 +168,111 @@ void Exchange::RequestEnd(Outbox& out) {
 
 // Runs again after each wait for the directory.
 void Exchange::Route(Outbox& out) {
-  if (named_ == nullptr) {
+  if (in_.named == nullptr) {
     Serve(out);
     return;
   }
-  if (!AwaitLists({&named_, 1}, Need::kGeneration)) {
+  if (!AwaitLists({&in_.named, 1}, Need::kGeneration)) {
     return;
   }
-  const Listing* const listing = directory_.Of(*named_).listing.get();
-  bool speaks = listing == nullptr || (modern_ ? listing->modern : listing->legacy);
-  if (!modern_ && !headers_.session.empty()) {
-    speaks = !session_.id.empty();  // whoever has opened the session goes on with it
+  const Listing* const listing = directory_.Of(*in_.named).listing.get();
+  bool speaks = listing == nullptr || (in_.modern ? listing->modern : listing->legacy);
+  if (!in_.modern && !in_.headers.session.empty()) {
+    speaks = !target_.session.id.empty();  // whoever has opened the session goes on with it
   }
   // A client that asks can change its generation, and then gets all that the server offers.
-  if (speaks || message_.method() == kDiscover) {
+  if (speaks || in_.message.method() == kDiscover) {
     Relay(out);
   } else {
     Serve(out);
   }
 }
 
-void Exchange::Relay(Outbox& out) {
-  server_ = named_;
-  const std::string& method = message_.method();
-  if (is_call()) {
-    tool_ = message_.name();
+void Exchange::Serve(Outbox& out) {
+  const OwnServer::Decision decision = own_server_.Serve();
+  if (decision.kind == OwnServer::Decision::kCallTool) {
+    const MergedTool found = own_server_.FindTool();
+    target_.server = found.server == nullptr ? nullptr : in_.Share(found.server);
+    target_.tool = found.tool;
+    target_.bridged = true;
     CallTool(out);
-  } else if (ConcernsOnlyTools(method) || AccessNow(*server_) == Access::kAll) {
-    counted_ = !ConcernsOnlyTools(method) && ListOf(method).empty();
+  } else if (decision.kind == OwnServer::Decision::kListTools) {
+    if (const std::vector<ServerPtr> servers = own_server_.ServersInScope(); AwaitLists(servers, Need::kList)) {
+      RespondOwn(200, own_server_.ListTools(servers), model::Outcome::kSuccess, out);
+    }
+  } else if (decision.kind == OwnServer::Decision::kListen) {
+    Await(Phase::kOwnStream, context().options.keepalive_comment);
+    usage().stream = true;
+    client().BeginStream("text/event-stream", "X-Accel-Buffering: no\r\n", out);
+    usage().status = 200;
+    Write(OwnCopy(own_server_.Listen(*this)), out);
+  } else {
+    if (!decision.error.empty()) {
+      usage().NoteError(decision.error);
+    }
+    lines_ = decision.headers;
+    RespondOwn(decision.status, decision.message, decision.outcome, out);
+  }
+}
+
+void Exchange::Relay(Outbox& out) {
+  target_.server = in_.named;
+  const std::string& method = in_.message.method();
+  if (in_.is_call()) {
+    target_.tool = in_.message.name();
+    CallTool(out);
+  } else if (ConcernsOnlyTools(method) || in_.AccessNow(*target_.server) == Access::kAll) {
+    target_.counted = !ConcernsOnlyTools(method) && ListOf(method).empty();
     Guard(out);
   } else if (const std::string_view list = ListOf(method); !list.empty()) {
-    const std::string_view rest = modern_ ? R"(,"resultType":"complete","ttlMs":0,"cacheScope":"private"})" : "}";
-    Respond(200, ResultText(message_.id(), context().arena->Join({"{\"", list, "\":[]", rest})),
-            model::Outcome::kSuccess, out);
+    const std::string_view rest = in_.modern ? R"(,"resultType":"complete","ttlMs":0,"cacheScope":"private"})" : "}";
+    RespondOwn(200, ResultText(in_.message.id(), context().arena->Join({"{\"", list, "\":[]", rest})),
+               model::Outcome::kSuccess, out);
   } else {
-    RejectMessage(modern_ ? 404 : 200, ErrorCode::kMethodNotFound,
+    RejectMessage(in_.modern ? 404 : 200, ErrorCode::kMethodNotFound,
                   "Method not found. This API key may use only some tools of this server.", out);
   }
 }
 
-// `server_` and `tool_` are set; the server may be null.
+// `target_.server` and `target_.tool` are set; the server may be null.
 void Exchange::CallTool(Outbox& out) {
-  counted_ = true;
-  usage().model = server_ == nullptr ? message_.name() : tool_;
-  usage().provider = server_ == nullptr ? "" : server_->address.name;
-  const Caller caller{admission().key(), PathOf(admission().key())};
-  bool allowed = server_ != nullptr && !tool_.empty() && IsGranted(caller, *server_, tool_);
+  target_.counted = true;
+  usage().model = target_.server == nullptr ? in_.message.name() : target_.tool;
+  usage().provider = target_.server == nullptr ? "" : target_.server->address.name;
+  const Caller caller{admission().key(), in_.PathOf(admission().key())};
+  bool allowed = target_.server != nullptr && !target_.tool.empty() && IsGranted(caller, *target_.server, target_.tool);
   // A guardrail may change an argument that a header repeats, and only the definition says which one that is.
-  const bool has_params = !headers_.params.empty() && context().steps != nullptr;
+  const bool has_params = !in_.headers.params.empty() && context().steps != nullptr;
   std::string_view sha256;
-  if (allowed && (bridged_ || server_->pinned || has_params)) {
+  if (allowed && (target_.bridged || target_.server->pinned || has_params)) {
     if (!FindListing(out)) {
       return;
     }
-    const Tool* const tool = listing_ == nullptr ? nullptr : listing_->Find(tool_);
+    const Tool* const tool = target_.listing == nullptr ? nullptr : target_.listing->Find(target_.tool);
     sha256 = tool == nullptr ? std::string_view() : tool->sha256;
-    allowed = tool != nullptr || !bridged_;
+    allowed = tool != nullptr || !target_.bridged;
   }
-  if (allowed && MayUseNow(*server_, tool_, sha256)) {
+  if (allowed && in_.MayUseNow(*target_.server, target_.tool, sha256)) {
     Guard(out);
     return;
   }
   usage().NoteError("Unknown tool, or this API key may not use it.");
-  Respond(200, ErrorText(message_.id(), ErrorCode::kInvalidParams, "Unknown tool: " + message_.name().substr(0, 200)),
-          model::Outcome::kRejected, out);
+  RespondOwn(
+      200, ErrorText(in_.message.id(), ErrorCode::kInvalidParams, "Unknown tool: " + in_.message.name().substr(0, 200)),
+      model::Outcome::kRejected, out);
   usage().status = 403;
 }
 
-// Sets `listing_` for a call. False: the request waits, or has failed.
+// Sets `target_.listing` for a call. False: the request waits, or has failed.
 bool Exchange::FindListing(Outbox& out) {
-  const Directory::Entry& entry = directory_.Of(*server_);
-  const bool known = entry.listing != nullptr && entry.listing->Find(tool_) != nullptr;
-  if (!AwaitLists({&server_, 1}, known && !server_->pinned ? Need::kGeneration : Need::kTool)) {
+  const Directory::Entry& entry = directory_.Of(*target_.server);
+  const bool known = entry.listing != nullptr && entry.listing->Find(target_.tool) != nullptr;
+  if (!AwaitLists({&target_.server, 1}, known && !target_.server->pinned ? Need::kGeneration : Need::kTool)) {
     return false;
   }
-  listing_ = entry.listing;
+  target_.listing = entry.listing;
   const bool current = entry.problem.empty() && !entry.running;
-  if (server_->pinned ? !current : bridged_ && !known && !current) {
+  if (target_.server->pinned ? !current : target_.bridged && !known && !current) {
     Fail(entry.problem.empty() ? "did not list its tools in time" : entry.problem, model::Outcome::kConnectError, out);
     return false;
   }
@@ -290,40 +301,6 @@ bool Exchange::AwaitLists(std::span<const ServerPtr> servers, Need need) {
   Await(Phase::kAwaitList, until - context().now);
   directory_.Await(*this);
   return false;
-}
-
-namespace {
-
-// The caller and the server in the loop's present policy.
-struct Present {
-  const model::AuthKey* key = nullptr;
-  const Server* server = nullptr;  // null: one of the two is gone
-};
-
-Present PresentOf(const model::Snapshot& snapshot, const model::SecretHash& key, const Server& server) {
-  const model::KeySecret* const secret = snapshot.FindKey(key);
-  if (secret == nullptr || snapshot.catalog->mcp == nullptr) {
-    return {};
-  }
-  const Server* const now = snapshot.catalog->mcp->Find(server.name);
-  return {secret->key.get(), now != nullptr && now->url == server.url ? now : nullptr};
-}
-
-}  // namespace
-
-std::string_view Exchange::PathOf(const model::AuthKey& key) const {
-  const std::string_view person = admission().PersonOf(record()).path;
-  return !person.empty() && key.user_path == admission().key().user_path ? person : key.user_path;
-}
-
-Access Exchange::AccessNow(const Server& server) const {
-  const Present now = PresentOf(*context().snapshot, admission().key_hash(), server);
-  return now.server == nullptr ? Access::kNone : AccessTo({*now.key, PathOf(*now.key)}, *now.server);
-}
-
-bool Exchange::MayUseNow(const Server& server, std::string_view tool, std::string_view sha256) const {
-  const Present now = PresentOf(*context().snapshot, admission().key_hash(), server);
-  return now.server != nullptr && MayUse({*now.key, PathOf(*now.key)}, *now.server, tool, sha256);
 }
 
 }  // namespace aurora::mcp

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
-#include "dataplane/mcp/gateway/exchange/exchange.h"
+#include "dataplane/mcp/gateway/exchange/server_call.h"
 
 namespace aurora::mcp {
 namespace {
@@ -19,7 +19,7 @@ bool FitsHeader(std::string_view id) {
 
 }  // namespace
 
-void Exchange::NoteResumePoint() {
+void ServerCall::NoteResumePoint() {
   for (std::string_view fields = server_is_legacy() ? event_.fields : std::string_view(); !fields.empty();) {
     const std::string_view line = fields.substr(0, fields.find('\n'));
     fields.remove_prefix(line.size() + 1);
@@ -35,30 +35,30 @@ void Exchange::NoteResumePoint() {
   }
 }
 
-bool Exchange::MayResume() const {
-  return counted_ && message_.is_request() && !last_event_id_.empty();
+bool ServerCall::MayResume() const {
+  return target_.counted && in_.message.is_request() && !last_event_id_.empty();
 }
 
 // A server that ends its stream wants the client to poll, and the conformance suite checks that a relay preserves this.
 // The result may then pass any node, in a request that does not name the call, so the row cannot claim a success.
-void Exchange::OnEarlyEnd(Outbox& out) {
-  if (bridged_ || session_.id.empty() || HasGuardrailsByTool()) {
+ServerCall::Next ServerCall::OnEarlyEnd() {
+  if (target_.bridged || target_.session.id.empty() || in_.HasGuardrailsByTool(target_)) {
     AwaitResume();
-    return;
+    return {};
   }
-  usage().NoteError("The result is unknown: the server ended its stream for the client to resume it.");
-  Respond(200, "", model::Outcome::kCancelled, out);
+  usage_.NoteError("The result is unknown: the server ended its stream for the client to resume it.");
+  return {.kind = Next::kRespond, .outcome = model::Outcome::kCancelled};
 }
 
-void Exchange::AwaitResume() {
+void ServerCall::AwaitResume() {
   resumed_ = true;
   reader_ = exchange::EventReader(true);
   phase_ = Phase::kAwaitResume;
-  deadline_ = std::min(context().now + resume_after_, sent_at_ + server_->address.timeouts.total);
+  deadline_ = std::min(context_.now + resume_after_, total_deadline());
 }
 
 // Reading the stream again does not repeat the call. False: it has failed too often.
-bool Exchange::RetryResume() {
+bool ServerCall::RetryResume() {
   if (!resumed_ || (phase_ != Phase::kDial && phase_ != Phase::kAwaitHead) || resume_retries_ == kResumeRetriesMax) {
     return false;
   }
@@ -67,38 +67,37 @@ bool Exchange::RetryResume() {
   return true;
 }
 
-void Exchange::DialToResume(Outbox& out) {
+void ServerCall::DialToResume(Outbox& out) {
   phase_ = Phase::kDial;
-  deadline_ = sent_at_ + server_->address.timeouts.total;
-  out.dial = &server_->address;
+  deadline_ = total_deadline();
+  out.dial = &server().address;
 }
 
-void Exchange::SendResume(Outbox& out) {
+void ServerCall::SendResume(Outbox& out) {
   std::string lines;
   http::AppendHeader(lines, "Last-Event-ID", last_event_id_);
   ServerHeaders headers = HeadersOfSession();
   headers.http_method = http::Method::kGet;
   headers.lines = lines;
-  out.upstream.Add(context().arena->Copy(ServerRequest(*server_, headers, "")));
+  out.upstream.Add(context_.arena->Copy(ServerRequest(server(), headers, "")));
   phase_ = Phase::kAwaitHead;
-  deadline_ = std::min(deadline_, context().now + server_->address.timeouts.first_byte);
+  deadline_ = std::min(deadline_, context_.now + server().address.timeouts.first_byte);
 }
 
 // `status_` stays that of the call, which the server has accepted.
-void Exchange::OnResumeHead(const http::Head& head, Outbox& out) {
+ServerCall::Next ServerCall::OnResumeHead(const http::Head& head, Outbox& out) {
   if (head.status >= 502 && head.status <= 504 && RetryResume()) {
     out.close_upstream = true;
-    return;
+    return {};
   }
   if (head.status != 200 || !answer::IsEventStream(head) || !answer::IsIdentity(head)) {
-    Fail("ended its stream before the result, and did not resume it (status " + std::to_string(head.status) + ")",
-         model::Outcome::kServerError, out);
-    return;
+    return Fail("ended its stream before the result, and did not resume it (status " + std::to_string(head.status) +
+                ")");
   }
   resume_retries_ = 0;
   phase_ = Phase::kRelay;
-  out.pause_upstream = client_blocked_;
-  WatchServer();
+  OnBackpressure(out);
+  return {};
 }
 
 }  // namespace aurora::mcp
