@@ -7,3 +7,4 @@ set_target_properties(membership-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJE
 add_subdirectory(replication)
 add_subdirectory(election)
 add_subdirectory(quota)
+add_subdirectory(connection)

@@ -1,0 +1,15 @@
+aurora_module(connection_sim_world
+  SOURCES client.cc client_formats.cc coverage.cc history.cc invariants.cc kernel.cc limits.cc node.cc playback.cc
+          policy.cc provider_formats.cc scenario.cc servers.cc world.cc
+  DEPS aurora::server_downstream)
+set_target_properties(aurora_connection_sim_world PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
+
+# An object precedes all libraries, so its definitions win over those of shared/uv. That library stays in the program
+# for the classes that are not simulated.
+add_library(connection_sim_uv OBJECT simulated_uv.cc)
+target_link_libraries(connection_sim_uv PUBLIC aurora::connection_sim_world PRIVATE aurora_flags)
+target_link_options(connection_sim_uv INTERFACE LINKER:--allow-multiple-definition)
+
+aurora_test(connection_sim_test SOURCES connection_sim_test.cc DEPS connection_sim_uv LABELS unit COST 15)
+aurora_binary(connection-sim SOURCES main.cc DEPS connection_sim_uv)
+set_target_properties(connection-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)

@@ -1,0 +1,40 @@
+#include "tests/sim/connection/world.h"
+#include "tests/support/sanitized.h"
+#include "tests/support/test.h"
+
+namespace aurora::connsim {
+namespace {
+
+constexpr uint64_t kSeeds = testing::kSanitized ? 1000 : 4000;
+
+TEST_CASE("no history of a client connection breaks an invariant, and every kind of situation occurs") {
+  Coverage coverage;
+  for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    INFO("replay: connection-sim --seeds 1 --seed " << seed);
+    for (const Violation& violation : RunHistory(seed, false, coverage)) {
+      FAIL("invariant " << violation.invariant << ": " << violation.what);
+    }
+  }
+  REQUIRE_FALSE(coverage.counters().empty());
+  for (const Coverage::Counter& counter : coverage.counters()) {
+    INFO(counter.name);
+    CHECK(counter.count >= kSeeds / 1000);
+  }
+}
+
+TEST_CASE("a seed of the connection simulator gives the same history again") {
+  Coverage first;
+  Coverage second;
+  for (Coverage* const coverage : {&first, &second}) {
+    for (uint64_t seed = 1; seed <= 100; ++seed) {
+      RunHistory(seed, false, *coverage);
+    }
+  }
+  for (size_t i = 0; i < first.counters().size(); ++i) {
+    INFO(first.counters()[i].name);
+    CHECK(first.counters()[i].count == second.counters()[i].count);
+  }
+}
+
+}  // namespace
+}  // namespace aurora::connsim

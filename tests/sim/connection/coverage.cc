@@ -1,0 +1,118 @@
+#include "tests/sim/connection/coverage.h"
+
+#include <algorithm>
+#include <functional>
+
+namespace aurora::connsim {
+namespace {
+
+template <class T>
+uint64_t CountIf(const std::deque<T>& all, const std::function<bool(const std::type_identity_t<T>&)>& matches) {
+  return static_cast<uint64_t>(std::ranges::count_if(all, matches));
+}
+
+}  // namespace
+
+void Coverage::Count(std::string_view name, std::string_view detail, uint64_t count) {
+  if (next_ == counters_.size()) {
+    counters_.push_back({Cat(name, detail)});
+  }
+  counters_[next_++].count += count;
+}
+
+void Coverage::AddRequests(const History& history) {
+  const auto count = [&](std::string_view name, const std::function<bool(const Request&)>& matches,
+                         std::string_view detail = "") { Count(name, detail, CountIf(history.requests, matches)); };
+  const auto plan = [&history](const Request& r) -> const ClientPlan& { return history.ConnectionOf(r).plan; };
+  const auto succeeded = [](const Request& r) { return r.reply.successful() && !r.attempts.empty(); };
+  count("requests", [](const Request& r) { return r.sent != Instant::Never(); });
+  for (size_t api = 0; api < kApiNames.size(); ++api) {
+    count(
+        "successes in ",
+        [&](const Request& r) { return succeeded(r) && history.PromptOf(r).api == static_cast<Api>(api); },
+        kApiNames[api]);
+  }
+  count("successes without a stream", [&](const Request& r) { return succeeded(r) && !r.reply.reading.events; });
+  count("translated successes", [&](const Request& r) {
+    return succeeded(r) && history.attempts[r.attempts.back()].api != history.PromptOf(r).api;
+  });
+  count("successes of a fallback", [&](const Request& r) {
+    return succeeded(r) && history.attempts[r.attempts.back()].target != history.attempts[r.attempts.front()].target;
+  });
+  count("pipelined successes", [&](const Request& r) {
+    return succeeded(r) && r.number != history.ConnectionOf(r).requests.front() &&
+           r.sent < history.requests[r.number - 1].over;
+  });
+  count("successful Responses turns over WebSocket",
+        [&](const Request& r) { return succeeded(r) && plan(r).transport == Transport::kResponsesSocket; });
+  count("successes through the passive node", [&](const Request& r) { return succeeded(r) && plan(r).passive; });
+  for (size_t bit = 0; bit < kGuardNames.size(); ++bit) {
+    count(
+        "successes with guardrail ",
+        [&](const Request& r) {
+          return succeeded(r) && (history.GuardsOf(history.attempts[r.attempts.back()]) >> bit & 1) != 0;
+        },
+        kGuardNames[bit]);
+  }
+  count("redacted responses", [](const Request& r) { return Has(r.reply.reading.text, "[EMAIL]"); });
+  count("blocked responses",
+        [](const Request& r) { return !r.rows.empty() && r.rows.back()->record.guarded == model::Guarded::kBlocked; });
+  count("cache hits", [](const Request& r) { return r.reply.cache_hit; });
+  count("streams with a keep-alive", [](const Request& r) { return r.reply.reading.keep_alive; });
+  count("errors after a keep-alive",
+        [](const Request& r) { return r.reply.reading.keep_alive && r.reply.reading.error; });
+  count("requests that their client gave up",
+        [&](const Request& r) { return history.ConnectionOf(r).gave_up && !r.attempts.empty() && !r.reply.ended; });
+  for (size_t incident = 1; incident < kIncidentNames.size(); ++incident) {
+    count(
+        "requests during: ",
+        [&](const Request& r) {
+          return history.scenario.incident == static_cast<Incident>(incident) && r.sent < history.incident_at &&
+                 history.incident_at <= r.over;
+        },
+        kIncidentNames[incident]);
+  }
+}
+
+void Coverage::AddAttempts(const History& history) {
+  const auto count = [&](std::string_view name, const std::function<bool(const Attempt&)>& matches,
+                         std::string_view detail = "") { Count(name, detail, CountIf(history.attempts, matches)); };
+  for (size_t fault = 0; fault < kFaultNames.size(); ++fault) {
+    count(
+        "attempts with fault: ", [fault](const Attempt& a) { return a.script.fault == static_cast<Fault>(fault); },
+        kFaultNames[fault]);
+  }
+  for (size_t bit = 0; bit < kQuirkNames.size(); ++bit) {
+    count(
+        "complete streams with: ",
+        [bit](const Attempt& a) {
+          return a.stream && a.script.fault == Fault::kNone && (a.script.quirks >> bit & 1) != 0;
+        },
+        kQuirkNames[bit]);
+  }
+  count("retries after reported usage", [&](const Attempt& a) {
+    return a.taken >= a.usage_end && a.number != history.requests[a.request].attempts.back();
+  });
+  count("large responses to a client that stalls", [&](const Attempt& a) {
+    return a.body_bytes > 8 * kHighWatermark &&
+           history.ConnectionOf(history.requests[a.request]).plan.stall > Duration();
+  });
+}
+
+void Coverage::Add(const History& history, const Kernel& kernel) {
+  next_ = 0;
+  Count("events", "", kernel.events);
+  Count("histories with reads of one byte", "", kernel.options.read_bytes_max == 1 ? 1 : 0);
+  Count("histories that have spent of a limit", "", history.charged_tokens > 0 ? 1 : 0);
+  AddRequests(history);
+  AddAttempts(history);
+  Count("connections that a provider did not accept", "", history.failed_connects);
+  for (size_t verdict = 0; verdict < kVerdictNames.size(); ++verdict) {
+    Count("webhook and judge calls: ", kVerdictNames[verdict],
+          static_cast<uint64_t>(std::ranges::count(history.verdicts, static_cast<Verdict>(verdict))));
+  }
+  Count("jobs", "", kernel.jobs);
+  Count("jobs that ran after they were cancelled", "", kernel.jobs_after_cancel);
+}
+
+}  // namespace aurora::connsim

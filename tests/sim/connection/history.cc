@@ -1,0 +1,57 @@
+#include "tests/sim/connection/history.h"
+
+#include <algorithm>
+#include <cstdio>
+
+namespace aurora::connsim {
+
+void History::Print(const std::string& line) const {
+  std::printf("%11.6f %s\n", (Kernel::Get().now() - began).seconds(), line.c_str());
+  std::fflush(stdout);  // a crash may follow
+}
+
+Request* History::FindRequest(std::string_view text) {
+  const std::vector<size_t> tags = FindTags(kPromptTag, text);
+  const auto found = std::find_if(requests.rbegin(), requests.rend(),
+                                  [&tags](const Request& one) { return !tags.empty() && one.prompt == tags.front(); });
+  return found == requests.rend() ? nullptr : &*found;
+}
+
+bool History::Disturbed(const Request& request) const {
+  const Incident incident = scenario.incident;
+  const bool harmless = incident == Incident::kNewPolicy || incident == Incident::kTakeover ||
+                        (incident == Incident::kDrain && ConnectionOf(request).plan.transport == Transport::kHttp);
+  const Instant end = request.rows.empty() ? request.over : std::max(request.over, request.rows.back()->at);
+  return ConnectionOf(request).gave_up || (!harmless && incident_at <= end) ||
+         scenario.kernel.job_delay_max > kProviderTimeout;
+}
+
+void History::AssignRows() {
+  for (const Row& row : rows) {
+    for (Request& request : requests) {
+      const model::UsageRecord& record = row.record;
+      bool own = false;
+      switch (ConnectionOf(request).plan.transport) {
+        case Transport::kHttp:
+          own = record.request_id.view() == request.id();
+          break;
+        case Transport::kResponsesSocket:  // the gateway chooses the id of a turn, but each prompt has its own alias
+          own = std::ranges::any_of(rows, [&](const Row& other) {
+            return other.record.request_id.view() == record.request_id.view() &&
+                   other.record.alias.view() == Cat("route", request.prompt);
+          });
+          break;
+        case Transport::kRealtimeSocket:  // the turns of a session differ only in their tokens
+          own = !request.attempts.empty() && !record.unread &&
+                record.tokens.input == attempts[request.attempts.front()].tokens.input;
+          break;
+      }
+      if (own) {
+        request.rows.push_back(&row);
+        request.reply.cache_hit |= record.cached == model::Cached::kHit;  // after a keep-alive, no header can say it
+      }
+    }
+  }
+}
+
+}  // namespace aurora::connsim

@@ -1,0 +1,419 @@
+#include "tests/sim/connection/invariants.h"
+
+#include <algorithm>
+#include <set>
+
+namespace aurora::connsim {
+namespace {
+
+// The checkers of one request. Each returns what is wrong; "": nothing.
+class RequestCheck {
+ public:
+  RequestCheck(const History& history, const Request& request)
+      : history_(history),
+        request_(request),
+        reply_(request.reply),
+        prompt_(history.PromptOf(request)),
+        connection_(history.ConnectionOf(request)),
+        last_(request.attempts.empty() ? nullptr : &history.attempts[request.attempts.back()]),
+        final_row_(request.rows.empty() ? nullptr : request.rows.back()),
+        disturbed_(history.Disturbed(request)) {
+    for (const std::string_view text : {std::string_view(reply_.body), std::string_view(reply_.reading.text)}) {
+      for (const std::string_view kind : {kTextTag, kIdTag}) {
+        for (const size_t number : FindTags(kind, text)) {
+          sources_.insert(number);
+        }
+      }
+    }
+  }
+
+  std::string Guardrails() const;
+  std::string OneSource() const;
+  std::string CacheHit() const;
+  std::string Settlement() const;
+  std::string SoundResponse() const;
+  std::string IncompleteResponse() const;
+  std::string Order() const;
+  std::string Backpressure() const;
+  std::string KeepAlives() const;
+  std::string Ending() const;
+
+  std::string Describe() const {
+    std::string text =
+        Cat(request_.id(), ", ", kApiNames[static_cast<size_t>(prompt_.api)], prompt_.stream ? " stream" : "",
+            over_http() ? "" : " over WebSocket", connection_.plan.passive ? ", forwarded" : "");
+    if (last_ != nullptr) {
+      text += Cat("; last attempt in ", kApiNames[static_cast<size_t>(last_->api)], "; ",
+                  connsim::Describe(last_->script), "; guardrails: ", NamesOf(history_.GuardsOf(*last_), kGuardNames));
+    }
+    return text;
+  }
+
+ private:
+  bool Received(std::string_view part) const { return Has(reply_.body, part) || Has(reply_.reading.text, part); }
+  bool over_http() const { return connection_.plan.transport == Transport::kHttp; }
+  bool settled_as_success() const {
+    return final_row_ != nullptr && final_row_->record.outcome == model::Outcome::kSuccess;
+  }
+  // The one from which the response comes; null: the response has nothing of any.
+  const Attempt* source() const {
+    return sources_.empty() || *sources_.begin() >= history_.attempts.size() ? nullptr
+                                                                             : &history_.attempts[*sources_.begin()];
+  }
+  bool BlockedByWord(const Attempt& attempt) const {
+    return attempt.script.forbidden && (history_.GuardsOf(attempt) & kBlocksWord) != 0;
+  }
+  // Nothing gives the gateway a reason to fail this attempt, except its own fault if it has one.
+  bool Unhindered(const Attempt& attempt) const {
+    return !disturbed_ && !request_.hook_objected && !BlockedByWord(attempt) && !attempt.script.has(kOtherForm);
+  }
+  std::string ExpectedText(const Attempt& attempt) const;
+  // The attempts of earlier rows.
+  struct Settled {
+    std::set<size_t> reported;
+    std::set<size_t> estimated;
+  };
+  bool EstimatesAttempt(const model::UsageRecord& record, Settled& settled) const;
+  std::string CheckRow(const Row& row, Settled& settled) const;
+  std::string CheckUsage(const Attempt& attempt) const;
+  std::string CheckFailureIsRecorded(const Attempt& attempt) const;
+
+  const History& history_;
+  const Request& request_;
+  const Reply& reply_;
+  const Prompt& prompt_;
+  const Connection& connection_;
+  const Attempt* const last_;
+  const Row* const final_row_;
+  const bool disturbed_;
+  std::set<size_t> sources_;  // the attempts whose tags the client has received
+};
+
+std::string RequestCheck::ExpectedText(const Attempt& attempt) const {
+  const bool redacts = (history_.GuardsOf(attempt) & kRedacts) != 0;
+  const std::string text = redacts ? Replaced(attempt.text, attempt.secret, "[EMAIL]") : attempt.text;
+  return attempt.replaced ? Replaced(text, kPrivateWord, kPrivateReplacement) : text;
+}
+
+std::string RequestCheck::Guardrails() const {
+  // A hit is subject to the workflow of the target under which it was found.
+  const bool hit = reply_.cache_hit && final_row_ != nullptr && final_row_->record.provider_slot < kProviders;
+  const unsigned of_hit = hit ? history_.scenario.targets[final_row_->record.provider_slot].guards : 0;
+  for (const Attempt& attempt : history_.attempts) {
+    const unsigned guards = history_.GuardsOf(attempt) | of_hit;
+    if ((guards & kRedacts) != 0 && Received(attempt.secret)) {
+      return Cat("the client got the secret of attempt ", attempt.number, hit ? " from the cache" : "");
+    }
+    if (Received(Tag(kTextTag, attempt.number))) {
+      if ((guards & kBlocksWord) != 0 && Received(kForbiddenWord)) {
+        return "the client got the forbidden word";
+      }
+      if ((guards & (kWebhook | kJudge) & ~unsigned{attempt.allowed_by}) != 0) {
+        return "the client got text that a webhook or judge has not allowed";
+      }
+      if (attempt.replaced && Received(kPrivateWord)) {
+        return "the client got text that the webhook has replaced";
+      }
+    }
+    if (attempt.request == request_.number && (guards & kRedactsInput) != 0 && attempt.got_prompt_secret) {
+      return "a provider got the secret of the prompt";
+    }
+    if (attempt.request == request_.number && (guards & kInputWebhook) != 0 && !request_.input_allowed) {
+      return "a provider got a prompt that the webhook has not allowed";
+    }
+  }
+  return "";
+}
+
+std::string RequestCheck::OneSource() const {
+  if (sources_.size() > 1) {
+    return Cat("the response has parts of attempts ", *sources_.begin(), " and ", *sources_.rbegin());
+  }
+  const Attempt* const attempt = source();
+  if (attempt == nullptr) {
+    return reply_.reading.text.empty() ? "" : "the text comes from no attempt: " + Printable(reply_.reading.text);
+  }
+  // A response that breaks inside the secret may end with its beginning, or with that redacted.
+  const std::string text = Replaced(reply_.reading.text, kPrivateReplacement, kPrivateWord);
+  if (!attempt->text.starts_with(text) && !Replaced(attempt->text, attempt->secret, "[EMAIL]").starts_with(text)) {
+    return "the text is not the beginning of its attempt's: " + Printable(text);
+  }
+  return "";
+}
+
+std::string RequestCheck::CacheHit() const {
+  if (!reply_.cache_hit || disturbed_) {
+    return "";
+  }
+  const Attempt* const attempt = source();
+  if (attempt == nullptr || attempt->script.fault != Fault::kNone) {
+    return "the hit comes from no complete response";
+  }
+  if (history_.requests[attempt->request].prompt != request_.prompt) {
+    return "the hit is the response to another prompt";
+  }
+  if (final_row_ != nullptr && final_row_->record.provider.view() != ProviderName(attempt->target)) {
+    return Cat("a response of ", ProviderName(attempt->target), " was cached for ", final_row_->record.provider.view());
+  }
+  if (!attempt->script.has(kOtherForm) && (!reply_.successful() || reply_.reading.text != ExpectedText(*attempt))) {
+    return "the hit differs from its response: " + Printable(reply_.body);
+  }
+  return last_ == nullptr ? "" : "a provider was called for a hit";
+}
+
+// A provider bills what it has generated before it failed, so such an attempt may have one estimate.
+bool RequestCheck::EstimatesAttempt(const model::UsageRecord& record, Settled& settled) const {
+  return record.unread && std::ranges::any_of(request_.attempts, [&](size_t number) {
+           const Attempt& attempt = history_.attempts[number];
+           return attempt.body_bytes > 0 && record.provider.view() == ProviderName(attempt.target) &&
+                  !settled.reported.contains(number) && settled.estimated.insert(number).second;
+         });
+}
+
+std::string RequestCheck::CheckRow(const Row& row, Settled& settled) const {
+  const model::UsageRecord& record = row.record;
+  const model::TokenCounts& tokens = record.tokens;
+  const std::string counts =
+      Cat(tokens.input, " input, ", tokens.cached_input, " cached and ", tokens.output, " output tokens");
+  if (&row != final_row_ && record.outcome == model::Outcome::kSuccess) {
+    return "a record follows a successful one";
+  }
+  const auto attempt =
+      std::ranges::find_if(history_.attempts, [&](const Attempt& one) { return one.tokens.input == tokens.input; });
+  if (attempt == history_.attempts.end()) {
+    // A node that shuts down rejects a forwarded request, which is then sent again.
+    if (&row != final_row_ && !EstimatesAttempt(record, settled) && !(disturbed_ && connection_.plan.passive)) {
+      return "a record other than the last has no attempt's usage";
+    }
+    const bool estimate_or_none = tokens.cached_input == 0 && (record.unread || tokens.input + tokens.output == 0);
+    return estimate_or_none ? "" : Cat("a record has ", counts, ", which no attempt has reported");
+  }
+  if (attempt->request != request_.number || record.provider.view() != ProviderName(attempt->target) ||
+      record.model.view() != ModelName(attempt->target)) {
+    return Cat("the usage of attempt ", attempt->number, " is recorded under ", record.provider.view(), "/",
+               record.model.view());
+  }
+  const bool own_output = record.unread || tokens.output <= 1 || tokens.output == attempt->tokens.output;
+  if (tokens.cached_input != attempt->tokens.cached || !own_output) {
+    return Cat("a record mixes the usage of attempt ", attempt->number, " with another: ", counts);
+  }
+  return settled.reported.insert(attempt->number).second ? "" : Cat("attempt ", attempt->number, " is recorded twice");
+}
+
+std::string RequestCheck::Settlement() const {
+  if (request_.rows.empty() && prompt_.api != Api::kRealtime && (last_ != nullptr || reply_.successful())) {
+    return "the request has no usage record";
+  }
+  Settled settled;
+  for (const Row* const row : request_.rows) {
+    if (std::string wrong = CheckRow(*row, settled); !wrong.empty()) {
+      return wrong;
+    }
+  }
+  for (const size_t number : request_.attempts) {
+    const Attempt& attempt = history_.attempts[number];
+    if (attempt.taken >= attempt.usage_end && Unhindered(attempt) && attempt.script.fault != Fault::kNone &&
+        !settled.reported.contains(number)) {
+      return Cat("attempt ", number, " has reported usage and failed, and no record has that usage");
+    }
+  }
+  return "";
+}
+
+std::string RequestCheck::CheckUsage(const Attempt& attempt) const {
+  if (!settled_as_success()) {
+    return "a sound response is not recorded as a success";
+  }
+  const model::TokenCounts& tokens = final_row_->record.tokens;
+  if (attempt.reports_usage && (tokens.input != attempt.tokens.input || tokens.output != attempt.tokens.output)) {
+    return Cat("the record has ", tokens.input, " and ", tokens.output, " tokens instead of ", attempt.tokens.input,
+               " and ", attempt.tokens.output);
+  }
+  if (prompt_.api == Api::kChat && prompt_.stream && !prompt_.asks_usage) {
+    return reply_.reading.usage_chunk ? "the client got a usage chunk that it did not ask for" : "";
+  }
+  const bool told = !attempt.reports_usage || reply_.reading.output_tokens == attempt.tokens.output;
+  return told ? "" : "the client did not get the provider's usage";
+}
+
+// The expectation knows neither the read boundaries nor the guardrails that match nothing, so they cannot matter.
+std::string RequestCheck::SoundResponse() const {
+  for (const size_t number : request_.attempts) {
+    const Attempt& attempt = history_.attempts[number];
+    if (attempt.script.fault != Fault::kNone || !Unhindered(attempt)) {
+      continue;
+    }
+    if (&attempt != last_) {
+      return Cat("the sound attempt ", number, " was followed by another");
+    }
+    if (!reply_.successful()) {
+      return Cat("a sound response has failed with status ", reply_.status, ": ", Printable(reply_.body));
+    }
+    if (reply_.reading.text != ExpectedText(attempt)) {
+      return "the text has changed: " + Printable(reply_.reading.text);
+    }
+    return CheckUsage(attempt);
+  }
+  return "";
+}
+
+std::string RequestCheck::CheckFailureIsRecorded(const Attempt& attempt) const {
+  const Fault fault = attempt.script.fault;
+  // JSON has no final event, and is relayed without being parsed.
+  const bool framing_intact =
+      fault == Fault::kErrorEvent || fault == Fault::kHalfThenClose || fault == Fault::kHalfThenLastChunk;
+  if (!attempt.stream && framing_intact) {
+    return "";
+  }
+  if (settled_as_success()) {
+    return "a failed response is recorded as a success";
+  }
+  // Other attempts, and those of other clients, may close the breaker again.
+  const bool observable = history_.scenario.strict_breaker && history_.scenario.clients.size() == 1 && over_http() &&
+                          !request_.repeat && prompt_.api != Api::kMcp && final_row_ != nullptr &&
+                          final_row_->record.attempts == 1 && Unhindered(attempt);
+  const bool cut_short =
+      fault == Fault::kHalfThenClose || fault == Fault::kHalfThenLastChunk || fault == Fault::kHalfThenReset;
+  return observable && cut_short && final_row_->breaker_closed &&
+                 final_row_->record.outcome != model::Outcome::kRejected
+             ? "a broken response does not count against its provider's health"
+             : "";
+}
+
+std::string RequestCheck::IncompleteResponse() const {
+  if (reply_.cache_hit || (last_ != nullptr && last_->script.has(kOtherForm))) {
+    return "";
+  }
+  const Reading& reading = reply_.reading;
+  if (reply_.successful() && (last_ == nullptr || last_->script.fault != Fault::kNone)) {
+    return "a failed response looks successful: " + Printable(reply_.body);
+  }
+  if (reply_.successful() && reading.text != ExpectedText(*last_)) {
+    return "a response looks successful, but its text is not complete: " + Printable(reading.text);
+  }
+  if (reply_.status == 200 && reading.events && !reading.final_event && !reading.error) {
+    // No event can be added to these.
+    const bool closed_to_events = reply_.compressed || reply_.fixed_length || !over_http();
+    if (reply_.ended || (!disturbed_ && !closed_to_events)) {
+      return Cat("a stream ", reply_.ended ? "ends" : "is cut off",
+                 " with neither its final event nor an error event: ", Printable(reply_.body));
+    }
+  }
+  if (last_ != nullptr && last_->script.fault != Fault::kNone) {
+    return CheckFailureIsRecorded(*last_);
+  }
+  return !disturbed_ && (reading.error || reply_.status >= 400) && settled_as_success()
+             ? "the client got an error, and the record says success"
+             : "";
+}
+
+std::string RequestCheck::Order() const {
+  if (over_http() && reply_.status != 0 && reply_.request_id != request_.id()) {
+    return Cat("the client got the response to ", reply_.request_id);
+  }
+  if (const Attempt* const attempt = source();
+      attempt != nullptr && !reply_.cache_hit && attempt->request != request_.number) {
+    return Cat("the client got the content of r", attempt->request);
+  }
+  if (request_.number != connection_.requests.front()) {
+    return "";  // the rest is about the connection
+  }
+  if (!connection_.protocol_error.empty()) {
+    return "the gateway has broken the protocol: " + connection_.protocol_error;
+  }
+  const bool unhurried =
+      connection_.plan.stall == Duration() && !history_.Disturbed(history_.requests[connection_.requests.back()]);
+  return unhurried && connection_.ignored_for > kIdleTimeout - Duration::Seconds(1)
+             ? "a request of this connection was ignored until the connection timed out"
+             : "";
+}
+
+std::string RequestCheck::Backpressure() const {
+  // The first bytes of a response decide about a retry, and one more read may be on its way.
+  constexpr size_t kDirectBytes = 24 * 1024;
+  // A forwarding node and a WebSocket session each add two sockets and a queue.
+  const size_t hops =
+      (connection_.plan.passive ? 1U : 0U) + (connection_.plan.transport == Transport::kResponsesSocket ? 1U : 0U);
+  const size_t socket_bytes = history_.scenario.kernel.socket_bytes;
+  for (const size_t number : request_.attempts) {
+    const Attempt& attempt = history_.attempts[number];
+    // Behind a hop, the gateway notices the blocked client only when it has something to write.
+    const bool held_whole = !attempt.stream || attempt.script.has(kOtherForm) || attempt.api == Api::kMcp ||
+                            (history_.GuardsOf(attempt) & (kWebhook | kJudge)) != 0;
+    const size_t allowed =
+        kDirectBytes + socket_bytes + hops * (2 * socket_bytes + 2 * kHighWatermark + attempt.largest_event);
+    if (attempt.taken_while_blocked > allowed && !(hops > 0 && held_whole)) {
+      return Cat("the gateway has read ", attempt.taken_while_blocked, " bytes of attempt ", number,
+                 " while the client was blocked");
+    }
+  }
+  return "";
+}
+
+std::string RequestCheck::KeepAlives() const {
+  const bool takes_comments = over_http() && prompt_.stream && prompt_.api != Api::kGemini && !reply_.compressed &&
+                              !(reply_.fixed_length && reply_.status == 200);
+  if (!takes_comments || disturbed_ || connection_.plan.stall > Duration() || last_ == nullptr ||
+      last_->script.has(kOtherForm)) {
+    return "";
+  }
+  // An event that is not forwarded may restart the interval once.
+  return reply_.longest_silence > kKeepAlive * 2 + Duration::Millis(200)
+             ? Cat("the client has heard nothing for ", reply_.longest_silence.millis(), " ms")
+             : "";
+}
+
+std::string RequestCheck::Ending() const {
+  if (last_ == nullptr) {
+    return "";
+  }
+  // What the gateway has written before may still be on its way.
+  constexpr Duration kInFlight = Duration::Millis(100);
+  if (final_row_ != nullptr && last_->began > final_row_->at + kInFlight) {
+    return "a provider was called after the request was settled";
+  }
+  if (history_.scenario.incident == Incident::kRevocation && last_->began > history_.incident_at + kInFlight) {
+    return "a provider was called after the key was revoked";
+  }
+  return "";
+}
+
+}  // namespace
+
+std::vector<Violation> CheckInvariants(const History& history) {
+  using Checker = std::string (RequestCheck::*)() const;
+  constexpr std::array<Checker, kInvariantNames.size()> kCheckers = {
+      &RequestCheck::Guardrails, &RequestCheck::OneSource,     &RequestCheck::CacheHit,
+      &RequestCheck::Settlement, &RequestCheck::SoundResponse, &RequestCheck::IncompleteResponse,
+      &RequestCheck::Order,      &RequestCheck::Backpressure,  &RequestCheck::KeepAlives,
+      &RequestCheck::Ending};
+  std::vector<Violation> violations;
+  for (const Request& request : history.requests) {
+    const RequestCheck check(history, request);
+    for (size_t i = 0; i < kCheckers.size(); ++i) {
+      if (const std::string wrong = (check.*kCheckers[i])(); !wrong.empty()) {
+        violations.push_back({i + 1, Cat(wrong, " (", check.Describe(), ")")});
+      }
+    }
+  }
+  int64_t recorded = 0;
+  for (const Row& row : history.rows) {
+    recorded += row.record.tokens.input + row.record.tokens.output;
+  }
+  if (history.charged_tokens.value_or(recorded) != recorded) {
+    violations.push_back(
+        {4, Cat("the key's limit counts ", *history.charged_tokens, " tokens, and the usage log ", recorded)});
+  }
+  // Up to the watermark and one large write, the number of connections bounds the bytes instead of the budget.
+  constexpr size_t kUncountedBytesMax = 48 * 1024;
+  if (history.uncounted_bytes > kUncountedBytesMax) {
+    violations.push_back(
+        {8, Cat(history.uncounted_bytes, " bytes wait for a client, and the memory budget does not count them")});
+  }
+  for (const std::string& leftover : history.leftovers) {
+    violations.push_back({10, leftover});
+  }
+  return violations;
+}
+
+}  // namespace aurora::connsim

@@ -1,0 +1,32 @@
+// The ten invariants of a client connection. Source: docs/testing.md. Thread: pure.
+// Always: what is expected follows from the scripts alone, never from another run of the gateway.
+#pragma once
+
+#include <array>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "tests/sim/connection/history.h"
+
+namespace aurora::connsim {
+
+inline constexpr std::array<std::string_view, 10> kInvariantNames = {"nothing passes a guardrail unchecked",
+                                                                     "all content comes from one attempt",
+                                                                     "a cache hit equals a complete response",
+                                                                     "each attempt is settled once",
+                                                                     "a sound response arrives unchanged",
+                                                                     "an incomplete response is no success",
+                                                                     "responses arrive in order",
+                                                                     "held bytes are bounded and counted",
+                                                                     "a waiting stream gets keep-alives",
+                                                                     "every request ends and cleans up"};
+
+struct Violation {
+  size_t invariant = 0;  // from 1
+  std::string what;
+};
+
+std::vector<Violation> CheckInvariants(const History& history);
+
+}  // namespace aurora::connsim

@@ -1,0 +1,167 @@
+#include "tests/sim/connection/node.h"
+
+#include <utility>
+
+#include "dataplane/base/memory/body_budget.h"
+#include "dataplane/server/downstream/worker.h"
+#include "dataplane/server/loop/shared_answers.h"
+#include "shared/base/check.h"
+#include "shared/rolepage/control_page.h"
+#include "shared/rolepage/data_page.h"
+#include "tests/sim/connection/limits.h"
+#include "tests/support/temp_dir.h"
+
+namespace aurora::connsim {
+namespace {
+
+// The lease's clock stands still, so a lease that was granted once lasts.
+constexpr uint64_t kLeaseNowNs = 100'000'000'000;
+
+// A mapped file. All histories use the same one, because making it would take longer than a history.
+struct RolePage {
+  RolePage() {
+    const testing::TempDir directory;
+    control = *rolepage::ControlPage::Open(directory.Path("role.page"));
+    data = *rolepage::DataPage::Open(directory.Path("role.page"), 1, 1);
+  }
+  std::unique_ptr<rolepage::ControlPage> control;
+  std::unique_ptr<rolepage::DataPage> data;
+};
+
+RolePage& role_page() {
+  static RolePage page;
+  return page;
+}
+
+loop::FailoverOptions PassiveOptions(std::shared_ptr<loop::SharedHoldBudget> budget) {
+  role_page().control->SetActiveUntil(0);
+  role_page().control->SetLeader({});
+  loop::FailoverOptions options;
+  options.page = role_page().data.get();
+  options.node_id = "passive";
+  options.budget = std::move(budget);
+  options.metrics = std::make_shared<loop::FailoverMetrics>();
+  options.clock = [] { return kLeaseNowNs; };
+  return options;
+}
+
+loop::ServerOptions ServerSettings(std::shared_ptr<memory::BodyBudget> bodies) {
+  loop::ServerOptions options;
+  options.exchange.keepalive_comment = kKeepAlive;
+  options.exchange.body_timeout = kClientTimeout;
+  options.exchange.offloads = true;
+  options.idle_timeout = kIdleTimeout;
+  options.flush_timeout = kClientTimeout;
+  options.high_watermark_bytes = kHighWatermark;
+  options.low_watermark_bytes = kHighWatermark / 4;
+  options.bodies = std::move(bodies);
+  return options;
+}
+
+}  // namespace
+
+struct Node::Parts {
+  probes::Ops ops{2};
+  loop::SharedAnswers cache{{.bytes_max = size_t{16} << 20, .ttl = Duration::Seconds(3600)}, cache::Readers::kKey};
+  std::shared_ptr<loop::LoopMetrics> metrics = std::make_shared<loop::LoopMetrics>();
+  std::shared_ptr<memory::BodyBudget> bodies = std::make_shared<memory::BodyBudget>(int64_t{64} << 20);
+  std::shared_ptr<loop::SharedHoldBudget> held = std::make_shared<loop::SharedHoldBudget>();
+  std::unique_ptr<server::Worker> worker;
+};
+
+Node::Node(History& history, uint64_t seed, bool passive, Limits* limits)
+    : history_(history), parts_(std::make_unique<Parts>()) {
+  parts_->ops.SetPolicyProblem("");
+  server::Worker::Options options;
+  options.index = passive ? 1 : 0;
+  options.seed = seed;
+  options.keeper = limits;
+  options.words = limits == nullptr ? nullptr : &limits->words();
+  options.server = ServerSettings(parts_->bodies);
+  options.metrics = parts_->metrics;
+  options.ops = &parts_->ops;
+  options.cache = history.scenario.cache ? &parts_->cache : nullptr;
+  options.usage = [this](const model::UsageRecord& record) {
+    Record(record);
+    return true;
+  };
+  if (passive) {
+    options.failover = PassiveOptions(parts_->held);
+  }
+  parts_->worker = std::make_unique<server::Worker>(std::move(options));
+  AURORA_CHECK(parts_->worker->Listen(server::Fd(passive ? kPassivePort : kActivePort)).ok());
+  AURORA_CHECK(passive || parts_->worker->ListenForPeers(server::Fd(kPeerPort)).ok());
+  parts_->worker->Start();
+}
+
+Node::~Node() {
+  Shutdown();
+}
+
+void Node::Record(const model::UsageRecord& record) {
+  Row& row = history_.rows.emplace_back();
+  row.record = record;
+  row.at = Kernel::Get().now();
+  if (parts_->worker != nullptr && record.provider_slot < kProviders) {
+    const loop::LoopState& state = parts_->worker->state();
+    const model::Provider& provider = state.context.snapshot->catalog->providers[record.provider_slot];
+    row.breaker_closed =
+        state.health.Breaker({provider, record.provider_slot}, row.at) == health::BreakerState::kClosed;
+  }
+  history_.Trace("usage record ", record.request_id.view(), ": ", record.provider.view(), "/", record.model.view(), " ",
+                 model::kOutcomeNames[static_cast<size_t>(record.outcome)], " ", record.status, ", tokens ",
+                 record.tokens.input, " in, ", record.tokens.cached_input, " cached, ", record.tokens.output, " out",
+                 record.unread ? " (estimated) " : " ", record.error.view());
+}
+
+void Node::Publish(std::shared_ptr<const model::Snapshot> snapshot) {
+  if (parts_->worker != nullptr) {
+    parts_->worker->Publish(std::move(snapshot));
+  }
+}
+
+void Node::Drain() {
+  if (parts_->worker != nullptr) {
+    parts_->worker->StopAccepting(Duration::Seconds(1));
+  }
+}
+
+void Node::Shutdown() {
+  if (parts_->worker != nullptr) {
+    parts_->worker->Stop();
+    parts_->worker.reset();
+  }
+}
+
+void Node::LearnLeader() {
+  role_page().control->SetLeader({1, "active", Cat("127.0.0.1:", kPeerPort)});
+}
+
+void Node::TakeOver() {
+  role_page().control->SetLeader({2, "passive", ""});
+  role_page().control->SetActiveUntil(kLeaseNowNs + 1'000'000'000);
+}
+
+size_t Node::budget_used() const {
+  return static_cast<size_t>(parts_->bodies->used());
+}
+
+std::string Node::Leftovers() const {
+  std::string text;
+  const auto note = [&text](auto count, std::string_view what) {
+    if (count != 0) {
+      text += Cat(text.empty() ? "" : ", ", count, " ", what);
+    }
+  };
+  note(parts_->metrics->InFlight(), "requests in flight");
+  note(parts_->bodies->used(), "bytes of the memory budget");
+  note(parts_->held->requests(), "held requests");
+  if (server::Worker* const worker = parts_->worker.get(); worker != nullptr) {
+    note(worker->connection_count(), "client connections");
+    note(worker->state().buffers.bytes_in_use(), "bytes of buffers");
+    note(worker->pool().connection_count() - worker->pool().idle_count(), "busy connections to servers");
+  }
+  return text;
+}
+
+}  // namespace aurora::connsim

@@ -1,0 +1,42 @@
+// Node: one gateway, which is the data plane's real Worker on the simulated Kernel. Its usage records go into the
+// History. Thread: one. Always: this is the only part of the simulator that sees more of the gateway than its sockets.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "dataplane/base/types/snapshot.h"
+#include "tests/sim/connection/history.h"
+
+namespace aurora::connsim {
+
+class Limits;
+
+class Node {
+ public:
+  // `limits`: null if none are counted.
+  Node(History& history, uint64_t seed, bool passive, Limits* limits);
+  ~Node();
+
+  // All of these do nothing after Shutdown.
+  void Publish(std::shared_ptr<const model::Snapshot> snapshot);
+  void Drain();
+  void Shutdown();
+  // For a passive node.
+  void LearnLeader();
+  void TakeOver();
+
+  size_t budget_used() const;
+  // What a node without clients must not have; "": nothing.
+  std::string Leftovers() const;
+
+ private:
+  struct Parts;
+  void Record(const model::UsageRecord& record);
+
+  History& history_;
+  const std::unique_ptr<Parts> parts_;
+};
+
+}  // namespace aurora::connsim

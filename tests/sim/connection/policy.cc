@@ -1,0 +1,180 @@
+#include "tests/sim/connection/policy.h"
+
+#include <utility>
+
+#include "dataplane/guardrails/engine/policy.h"
+#include "dataplane/routing/mcp/servers.h"
+#include "shared/crypto/seal.h"
+#include "shared/crypto/sha256.h"
+#include "tests/sim/connection/text.h"
+
+namespace aurora::connsim {
+namespace {
+
+constexpr model::Slot kJudgeSlot = kProviders;
+constexpr model::Slot kMcpSlot = kProviders + 1;
+constexpr model::Slot kWebhookSlot = kProviders + 2;
+
+model::Provider ServerAt(std::string name, model::Slot slot, size_t port) {
+  model::Provider server;
+  server.name = std::move(name);
+  server.slot = slot;
+  server.host = "127.0.0.1";
+  server.port = static_cast<uint16_t>(port);
+  server.authority = Cat(server.host, ":", port);
+  server.base_path = "/v1";
+  server.constant_lines = Cat("Host: ", server.authority, "\r\n");
+  server.timeouts = {.connect = Duration::Seconds(1),
+                     .first_byte = kProviderTimeout,
+                     .idle = kProviderTimeout,
+                     .total = Duration::Seconds(120)};
+  return server;
+}
+
+void AddProvider(model::Provider server, Vendor vendor, const std::string& model_name, model::Catalog& catalog) {
+  const auto index = static_cast<uint32_t>(catalog.providers.size());
+  server.type = vendor == Vendor::kOpenAi      ? provider::Type::kOpenAi
+                : vendor == Vendor::kChatOnly  ? provider::Type::kDeepSeek
+                : vendor == Vendor::kAnthropic ? provider::Type::kAnthropic
+                                               : provider::Type::kGemini;
+  const provider::TypeInfo& info = provider::InfoOf(server.type);
+  server.dialect = info.dialect;
+  server.base_path = info.version_path;
+  model::Credential& credential = server.credentials.emplace_back();
+  credential.id = "only";
+  credential.slot = server.slot;
+  credential.header_lines = Cat(info.key_header, "provider-credential\r\n");
+  model::Model& listed = catalog.models.emplace_back();
+  listed.id = listed.upstream_id = model_name;
+  listed.slot = server.slot;
+  listed.provider_index = index;
+  listed.registered = true;
+  listed.capabilities = provider::CapabilitiesOf(server.type, model_name);
+  catalog.provider_by_name[server.name] = index;
+  catalog.model_by_qualified_name[Cat(server.name, "/", model_name)] = index;
+  catalog.models_by_name[model_name] = {index};
+  catalog.providers.push_back(std::move(server));
+}
+
+void AddAlias(size_t number, const Prompt& prompt, model::Catalog& catalog) {
+  model::Alias alias;
+  alias.name = Cat("route", number);
+  for (const size_t target : prompt.targets) {
+    const bool overflow = prompt.overflow_target && target == prompt.targets.back();
+    alias.targets.push_back({.model = Cat(ProviderName(target), "/", ModelName(target)),
+                             .order = static_cast<uint32_t>(alias.targets.size()),
+                             .role = overflow ? model::TargetRole::kContextWindow : model::TargetRole::kRegular});
+  }
+  catalog.aliases[Cat("route", number)] = std::move(alias);
+}
+
+guard::GuardrailPtr MakeGuardrail(size_t bit) {
+  const auto kind = static_cast<Guard>(1U << bit);
+  auto guardrail = std::make_shared<guard::Guardrail>();
+  guardrail->name = guardrail->lasting_name = kGuardNames[bit];
+  guardrail->order = static_cast<int32_t>(bit);
+  guardrail->input = kind == kRedactsInput || kind == kInputWebhook;
+  guardrail->output = !guardrail->input;
+  guardrail->timeout = kHookTimeout;
+  guardrail->user_path = "/nobody";  // only workflows apply it
+  switch (kind) {
+    case kRedacts:
+    case kRedactsInput:
+      guardrail->type = guard::Type::kPiiRedact;
+      break;
+    case kBlocksWord:
+      guardrail->patterns = {std::string(kForbiddenWord)};
+      break;
+    case kMatchesNothing:  // the texts begin to match it, so that a stream has to hold them
+      guardrail->patterns = {"write to nobody", "today and tomorrow"};
+      break;
+    case kWebhook:
+    case kInputWebhook:
+      guardrail->type = guard::Type::kWebhook;
+      guardrail->server = std::make_shared<model::Provider>(ServerAt("webhook/hook", kWebhookSlot, kWebhookPort));
+      break;
+    case kJudge:
+      guardrail->type = guard::Type::kLlmJudge;
+      guardrail->model = "judge";
+      guardrail->text = "Is this harmful? {{text}}";
+      break;
+  }
+  return guardrail;
+}
+
+std::shared_ptr<const guard::Policy> MakeGuards(const Scenario& scenario) {
+  std::vector<guard::Workflow> workflows;
+  unsigned used = 0;
+  for (size_t target = 0; target < scenario.targets.size(); ++target) {
+    guard::Workflow workflow;
+    workflow.name = workflow.provider = ProviderName(target);
+    for (size_t bit = 0; bit < kGuardNames.size(); ++bit) {
+      if ((scenario.targets[target].guards >> bit & 1) != 0) {
+        workflow.refs.emplace_back(kGuardNames[bit]);
+        used |= 1U << bit;
+      }
+    }
+    if (!workflow.refs.empty()) {
+      workflows.push_back(std::move(workflow));
+    }
+  }
+  std::vector<guard::GuardrailPtr> guardrails;
+  for (size_t bit = 0; bit < kGuardNames.size(); ++bit) {
+    if ((used >> bit & 1) != 0) {
+      guardrails.push_back(MakeGuardrail(bit));
+    }
+  }
+  return used == 0 ? nullptr : std::make_shared<guard::Policy>(std::move(guardrails), std::move(workflows));
+}
+
+std::shared_ptr<const mcp::Servers> MakeMcpServers() {
+  auto servers = std::make_shared<mcp::Servers>();
+  mcp::Server& server = servers->list.emplace_back();
+  server.name = server.identity = "tools";
+  server.address = ServerAt(ProviderName(kMcpTarget), kMcpSlot, kFirstTargetPort + kMcpTarget);
+  server.url = Cat("http://", server.address.authority, server.address.base_path);
+  return servers;
+}
+
+}  // namespace
+
+std::shared_ptr<const model::Snapshot> MakeSnapshot(const Scenario& scenario, uint64_t seq, bool with_key,
+                                                    const model::CountedLimits& limits) {
+  auto catalog = std::make_shared<model::Catalog>();
+  for (model::Slot slot = 0; slot < kProviders; ++slot) {
+    model::Provider server = ServerAt(ProviderName(slot), slot, kFirstTargetPort + slot);
+    server.resilience.breaker_failures = scenario.strict_breaker ? 1 : 0;
+    server.resilience.cooldown = Duration::Millis(200);
+    server.resilience.resend_unanswered = scenario.resends;
+    AddProvider(std::move(server), scenario.targets[slot].vendor, ModelName(slot), *catalog);
+  }
+  AddProvider(ServerAt("court", kJudgeSlot, kJudgePort), Vendor::kOpenAi, "judge", *catalog);
+  for (size_t i = 0; i < scenario.prompts.size(); ++i) {
+    if (scenario.prompts[i].api != Api::kMcp) {
+      AddAlias(i, scenario.prompts[i], *catalog);
+    }
+  }
+  catalog->guards = MakeGuards(scenario);
+  catalog->guards_number = seq;
+  catalog->mcp = MakeMcpServers();
+  catalog->session_keys = std::make_shared<crypto::SealKeys>(crypto::Secret(std::string(crypto::kSealKeyBytes, 'k')));
+  auto snapshot = std::make_shared<model::Snapshot>();
+  snapshot->seq = seq;
+  snapshot->counts = !limits.empty();
+  snapshot->revision = std::to_string(seq);
+  snapshot->catalog = std::move(catalog);
+  if (with_key) {
+    auto key = std::make_shared<model::AuthKey>();
+    key->id = key->name = "key";
+    key->user_path = "/team";
+    key->tools = {"*"};
+    key->counted = limits;
+    const crypto::Digest digest = crypto::Sha256Of(kApiKey);
+    auto shard = std::make_shared<model::KeyShard>();
+    (*shard)[digest] = {.sha256 = digest, .not_after_ms = 0, .key = std::move(key)};
+    snapshot->key_shards[digest[0]] = std::move(shard);
+  }
+  return snapshot;
+}
+
+}  // namespace aurora::connsim
