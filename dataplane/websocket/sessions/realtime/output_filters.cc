@@ -147,6 +147,7 @@ OutputFilters::Result OutputFilters::Show(dialect::Json event, bool last) {
     return {.response_id = response ? std::string_view(stream.id) : "", .ended = last};
   }
   if (!stream.filters.sees(steps::ResponseFilter::kEvents)) {
+    stream.ended = true;  // so its next event is checked if a guardrail applies by then
     return {.events = {stream.filters.Bypass(steps::ResponseFilter::kEvents, event.raw())}};
   }
   stream.bytes += event["delta"].text().size();

@@ -64,10 +64,14 @@ class Guarded {
 
  public:
   OutputFilters filters{context_, [this](OutputFilters::Workflow& workflow) {
+                          if (!applies) {
+                            return admission::Rejected();
+                          }
                           workflow.filters.policy().Add<guard::GuardStep>(guard::Setting{nullptr, *plan_, "", work_},
                                                                           routes::ResponseText::kReadIfText);
                           return admission::Rejected();
                         }};
+  bool applies = true;
   std::string sent;
   std::map<std::string, std::string> deltas;  // by response
 };
@@ -148,6 +152,16 @@ TEST_CASE("nothing of a blocked response follows, and other responses continue")
   model::UsageRecord record;
   CHECK(session.filters.Settle("a", record));
   CHECK(record.guarded == model::Guarded::kBlocked);
+}
+
+TEST_CASE("a response that began without a guardrail is checked once one applies") {
+  Guarded session(Redaction());
+  session.applies = false;
+  session.Take(Delta("response.text", "a", "to "));
+  session.applies = true;
+  session.Take(Delta("response.text", "a", "ann@example.org"));
+  session.Take(Done("a"));
+  CHECK(session.deltas["a"] == "to [EMAIL]");
 }
 
 TEST_CASE("an event that cannot be checked ends the session") {
