@@ -99,6 +99,7 @@ endforeach()
 # Released headers that are gone, and the header that has taken over their job.
 foreach(row IN ITEMS "dataplane/filter/stream_usage.h dataplane/filter/model_name.h"
                      "dataplane/steps/stream_usage.h dataplane/filter/model_name.h"
+                     "dataplane/proxy/exchange/request/model_list.h dataplane/proxy/exchange/stages.h"
                      "dataplane/proxy/exchange/coordinator.h dataplane/proxy/exchange/stages.h")
   separate_arguments(row UNIX_COMMAND "${row}")
   list(POP_FRONT row old header)

@@ -32,13 +32,18 @@ std::string_view EventNameOnward(std::string_view raw) {
 
 std::optional<bool> StartsWithEvents(std::string_view start, bool complete) {
   constexpr size_t kBlankMax = 4096;
-  const size_t blank = std::min(start.find_first_not_of("\r\n\xEF\xBB\xBF"), start.size());
+  constexpr std::string_view kBlank = "\r\n\xEF\xBB\xBF";
+  // Plain text may begin with a colon too, so a comment proves nothing.
+  size_t blank = std::min(start.find_first_not_of(kBlank), start.size());
+  while (start.substr(blank).starts_with(':')) {
+    blank = std::min(start.find_first_not_of(kBlank, start.find_first_of("\r\n", blank)), start.size());
+  }
   if (blank > kBlankMax) {
     return false;
   }
   const std::string_view line = start.substr(blank);
   bool undecided = false;
-  for (const std::string_view field : {"data:", "event:", "id:", "retry:", ":"}) {
+  for (const std::string_view field : {"data:", "event:", "id:", "retry:"}) {
     if (line.starts_with(field)) {
       return true;
     }

@@ -3,7 +3,7 @@ aurora_module(proxy_exchange
           state.cc tracer.cc workflow.cc
           attempts/attempts.cc attempts/errors.cc attempts/retry.cc attempts/target_defaults.cc attempts/text_calls.cc
           attempts/upstream_request.cc
-          request/body_edits.cc request/body_jobs.cc request/client_request.cc request/model_list.cc request/scan.cc
+          request/body_edits.cc request/client_request.cc request/scan.cc
           response/cache_lookup.cc response/client_response.cc response/preview.cc response/relay_events.cc
           response/response_relay.cc
           self_service/key_info.cc self_service/key_page.cc self_service/self_service.cc

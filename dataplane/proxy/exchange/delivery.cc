@@ -24,9 +24,7 @@ Ended Delivery::OnHead(const http::Head& head, Outbox& out) {
   if (head.status < 200) {
     return Failed(AttemptFailure::kBadResponse, "unexpected protocol switch");
   }
-  if (s_.tracer.active()) [[unlikely]] {
-    s_.tracer.OnStatus(head.status);
-  }
+  s_.tracer.OnStatus(head.status);
   if (IsRedirect(head.status)) [[unlikely]] {
     out.close_upstream = true;
     return s_.attempts.FollowRedirect(head, s_.replayable()) ? Dispatch(s_).Dial(out)
@@ -38,9 +36,8 @@ Ended Delivery::OnHead(const http::Head& head, Outbox& out) {
     return RelayOrRetry(head, llm::FailureClass::kNone, out);
   }
   s_.attempt->preview.Begin(head, {classifies, s_.attempts.has_class_fallbacks(), sniffs}, *s_.context.buffers);
-  s_.phase = Phase::kPreview;
-  return s_.attempts.has_own_timeout() ? Ended()
-                                       : s_.Await(Phase::kPreview, s_.attempts.provider()->timeouts.first_byte);
+  return s_.Await(Phase::kPreview,
+                  s_.attempts.has_own_timeout() ? s_.deadline - s_.context.now : s_.attempts.first_byte_timeout());
 }
 
 Ended Delivery::ContinuePreview(std::string_view bytes, bool last, Outbox& out) {
@@ -64,9 +61,7 @@ Ended Delivery::RelayOrRetry(const http::Head& head, llm::FailureClass in_body, 
                               head.status >= 400 && s_.request.MayBelongToOtherAccount(head.status))) [[likely]] {
     return BeginRelay(head, out);
   }
-  if (s_.tracer.active()) [[unlikely]] {
-    s_.tracer.EndAttempt(head.status < 400 ? AttemptFailure::kBadResponse : AttemptFailure::kNone, s_.request.age());
-  }
+  s_.tracer.EndAttempt(head.status < 400 ? AttemptFailure::kBadResponse : AttemptFailure::kNone, s_.request.age());
   // A stream may stay open after its error event.
   if (head.body == http::Head::Body::kUntilClose || head.content_length > kDiscardBytesMax ||
       (head.status < 300 && answer::HasEvents(head))) {
@@ -81,18 +76,17 @@ Ended Delivery::RelayOrRetry(const http::Head& head, llm::FailureClass in_body, 
 Ended Delivery::BeginRelay(const http::Head& head, Outbox& out) {
   s_.phase = Phase::kRelay;
   Attempt& attempt = *s_.attempt;
-  ResponseRelay::Source source{.provider = s_.attempts.provider(),
-                               .credential = s_.attempts.credential(),
-                               .listed = s_.attempts.model(),
-                               .model = &s_.record().model,
-                               .translation = attempt.translation.get(),
-                               .workflow = s_.filters,
-                               .snapshot = s_.admission.snapshot(),
-                               .limited = s_.settlement.reservation().held(),
-                               .priced_by_tier = s_.admission.catalog().has_tiers || s_.attempts.model() == nullptr};
-  if (attempt.translation != nullptr) [[unlikely]] {
-    source.pause = PauseOf(head, s_.context.unix_us, Duration());
-  }
+  ResponseRelay::Source source{
+      .provider = s_.attempts.provider(),
+      .credential = s_.attempts.credential(),
+      .listed = s_.attempts.model(),
+      .model = &s_.record().model,
+      .translation = attempt.translation.get(),
+      .workflow = s_.filters,
+      .snapshot = s_.admission.snapshot(),
+      .pause = attempt.translation == nullptr ? Duration() : PauseOf(head, s_.context.unix_us, {}),
+      .limited = s_.settlement.reservation().held(),
+      .priced_by_tier = s_.admission.catalog().has_tiers || s_.attempts.model() == nullptr};
   if (head.status >= 400) [[unlikely]] {
     source.may_lack_responses = head.status == 404 && s_.request.by_model() && s_.replayable() &&
                                 !s_.request.MayBelongToOtherAccount(head.status) &&
@@ -134,10 +128,6 @@ Ended Delivery::OnEnd(bool reusable, Outbox& out) {
   out.close_upstream = !reusable;
   return s_.phase == Phase::kRelay ? OnRelayed(s_.attempt->relay.OnEnd(false, out), out)
                                    : Dispatch(s_).Retry(s_.attempts.RetryDelay(), out);
-}
-
-Ended Delivery::OnReply(int status, std::string_view body, Outbox& out) {
-  return s_.attempt->relay.filters().waiting() ? OnRelayed(s_.attempt->relay.OnReply(status, body, out), out) : Ended();
 }
 
 Ended Delivery::OnRelayed(ResponseRelay::Result result, Outbox& out) {
@@ -201,13 +191,14 @@ Ended Delivery::OnStopped(ResponseRelay::Result result, Outbox& out) {
 // The provider's connection has failed in the middle of its response. `late`: by a timeout.
 Ended Delivery::Broken(bool late, std::string_view detail) {
   ResponseRelay& relay = s_.attempt->relay;
-  if (!relay.reads_events() && !s_.client.begun()) {
-    return Failed(AttemptFailure::kReset, detail);
+  if (!s_.client.committed() && (late || !relay.reads_events())) {
+    return Failed(late ? AttemptFailure::kFirstByteTimeout : AttemptFailure::kReset, detail);
   }
   relay.NoteError(s_.attempts.ErrorOf(AttemptFailure::kReset, detail).error.message);
-  return Ending(EndReason::kUpstreamFailed,
-                {s_.attempts.StreamError(late && !s_.client.committed()),
-                 late ? model::Outcome::kTimeout : model::Outcome::kServerError},
+  const std::string_view message =
+      s_.context.arena->Join({"Provider '", s_.attempts.provider()->name, "' aborted the stream."});
+  const model::Outcome outcome = late ? model::Outcome::kTimeout : model::Outcome::kServerError;
+  return Ending(EndReason::kUpstreamFailed, {{502, "provider_error", message, ""}, outcome},
                 late ? AttemptFailure::kFirstByteTimeout : AttemptFailure::kReset);
 }
 
@@ -229,13 +220,10 @@ Ended Delivery::OnFailure(UpstreamFailure failure, std::string_view detail, Outb
                                                              : AttemptFailure::kReset,
                   detail);
   }
-  if (s_.phase != Phase::kDiscard && s_.phase != Phase::kRelay) {
-    return {};
+  if (s_.phase != Phase::kRelay) {
+    return OnEnd(false, out);
   }
   s_.attempts.Disconnected();
-  if (s_.phase == Phase::kDiscard) {
-    return Dispatch(s_).Retry(s_.attempts.RetryDelay(), out);
-  }
   ResponseRelay& relay = s_.attempt->relay;
   return relay.has_last_event() || relay.filters().waiting() ? OnRelayed(relay.OnEnd(true, out), out)
                                                              : Broken(late, detail);
@@ -246,7 +234,7 @@ Ended Delivery::OnTimeout(Outbox& out) {
   const bool time_left = s_.context.now < s_.total_deadline();
   if (relay.filters().waiting()) {
     return time_left
-               ? OnReply(0, "", out)
+               ? OnRelayed(relay.OnReply(0, "", out), out)
                : Rejection{{504, "provider_timeout", "The response could not be checked within timeouts.total.", ""},
                            model::Outcome::kTimeout};
   }

@@ -2,12 +2,16 @@
 #include <algorithm>
 #include <utility>
 
+#include "dataplane/http/payload/json_members.h"
+#include "dataplane/proxy/exchange/attempts/target_defaults.h"
 #include "dataplane/proxy/exchange/attempts/text_calls.h"
 #include "dataplane/proxy/exchange/gate.h"
 #include "dataplane/proxy/exchange/request/body_jobs.h"
 #include "dataplane/proxy/exchange/stages.h"
 #include "dataplane/proxy/exchange/tools.h"
 #include "dataplane/translate/file_fetch/fetch.h"
+#include "shared/base/node_tag.h"
+#include "shared/http/url.h"
 
 namespace aurora::exchange {
 
@@ -41,10 +45,13 @@ Ended Dispatch::Start(Outbox& out) {
   RecordTarget();
   s_.KeepAlive();
   const model::Provider& provider = *s_.attempts.provider();
-  const bool may_translate =
-      s_.request.by_model() && (s_.without_responses != 0 || s_.attempts.auto_cache() ||
-                                s_.context.health->LacksResponses(provider.slot, s_.context.now) ||
-                                MayNeedTranslation(s_.request, provider, s_.attempts.model()));
+  const model::Model* const listed = s_.attempts.model();
+  const bool may_translate =  // a quick check that spares most requests the full one
+      s_.request.by_model() &&
+      (s_.without_responses != 0 || s_.attempts.auto_cache() || !routing::Relays(provider, s_.request.route()) ||
+       s_.context.health->LacksResponses(provider.slot, s_.context.now) || listed == nullptr ||
+       listed->capabilities.api != provider::Capabilities::Api::kBoth || listed->capabilities.auto_cache ||
+       listed->capabilities.adapt_relayed || dialect::HoldsForeignThinking(s_.request.abridged()));
   return may_translate ? Translate(out) : Send(out);
 }
 
@@ -77,11 +84,29 @@ void Dispatch::RecordTarget() {
 }
 
 translation::Task Dispatch::Task() const {
-  translation::Task task = TaskOf(s_.request, destination(), s_.attempts.model());
-  task.catalog = s_.admission.catalog().facts.get();
-  task.auto_cache = s_.attempts.auto_cache();
-  task.chat_only = (s_.without_responses & s_.attempts.target_bit()) != 0;
-  return task;
+  const ClientRequest& request = s_.request;
+  const model::Model* const listed = s_.attempts.model();
+  // The translator relays a route that no provider relays, with its query.
+  const bool by_method = request.route().matching == routes::Matching::kGoogleMethod;
+  const bool has_query = by_method || request.route().relayed_by == routes::RelayedBy::kNone;
+  const std::string_view target = has_query ? request.target() : std::string_view();
+  return {.route = &request.route(),
+          .query = by_method || request.path_names_model() ? http::QueryOf(target) : target,
+          .body = request.body(),
+          .abridged = request.abridged(),
+          .model = request.model(),
+          .model_there = destination().model,
+          .provider = s_.attempts.provider(),
+          .output_max = listed == nullptr ? 0 : listed->output_max,
+          .capabilities = listed == nullptr ? nullptr : &listed->capabilities,
+          .catalog = s_.admission.catalog().facts.get(),
+          .auto_cache = s_.attempts.auto_cache(),
+          .asks_usage = LacksUsage(s_.context, request, *s_.attempts.provider()),
+          .instructions =
+              request.instructions_changed() ? dialect::Instructions::kChanged : dialect::Instructions::kOfClient,
+          .chat_only = (s_.without_responses & s_.attempts.target_bit()) != 0,
+          .stream = request.stream(),
+          .unix_s = s_.context.unix_us / 1'000'000};
 }
 
 // Also after the files that the provider needs were fetched.
@@ -93,14 +118,20 @@ Ended Dispatch::Translate(Outbox& out) {
   }
   s_.attempt->translation = nullptr;
   translation::Task task = Task();
-  const std::string with_defaults = BodyWithDefaults(s_.request, destination());
+  const model::TargetDefaults* const defaults = s_.attempts.defaults();
+  const std::string added =
+      defaults == nullptr ? "" : ParameterDefaults(*defaults, *task.route, *task.provider, task.body);
+  const std::string with_defaults = added.empty() ? "" : llm::MergeDefaults(task.body, added);
   if (!with_defaults.empty()) {
     task.body = s_.context.arena->Copy(with_defaults);
     task.abridged = {};
   }
-  if (!PrepareTranslation(s_.context, s_.request, task)) {
+  if (!translation::Needed(task)) {
     return Send(out);
   }
+  task.random = s_.context.rng.Next();
+  task.node_tag = task.route->response_store == routes::ResponseStore::kUsed ? NodeTag(s_.context.options.node_id) : 0;
+  task.files = s_.context.options.fetches_files ? &s_.request.files() : nullptr;
   dialect::Workspace& workspace = s_.context.tools->translation;
   if (!s_.context.options.offloads || task.body.size() + s_.request.file_bytes() <= kTranslateBytesMax) {
     s_.attempt->translation = std::make_unique<translation::Translation>(workspace, task);

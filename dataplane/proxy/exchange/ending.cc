@@ -76,11 +76,10 @@ void TellClient(State& s, const Ending& ending, EndAction action, Outbox& out) {
 }
 
 model::Outcome OutcomeOf(const Ending& ending, EndAction action, const model::UsageRecord& record) {
-  if (action != EndAction::kEndBody && action != EndAction::kNone) {
-    return ending.rejection.outcome;
-  }
   const bool error_event = record.status < 400 && !record.error.view().empty();
-  return error_event ? model::Outcome::kServerError : model::OutcomeOf(record.status);
+  return action != EndAction::kEndBody && action != EndAction::kNone ? ending.rejection.outcome
+         : error_event                                               ? model::Outcome::kServerError
+                                                                     : model::OutcomeOf(record.status);
 }
 
 void Finish(State& s, settlement::Ending ending, Outbox& out) {
@@ -118,10 +117,11 @@ bool EndAttempt(State& s, const Ending& ending, Outbox& out) {
     }
     return false;
   }
-  if (s.tracer.active()) [[unlikely]] {
+  const bool may_retry = RuleFor(s, ending.reason).may_retry;
+  if (may_retry) {  // else the span of the attempt ends with the trace, as that of a response
     s.tracer.EndAttempt(ending.failure, s.request.age());
   }
-  return s.attempts.OnFailure(ending.failure, RuleFor(s, ending.reason).may_retry && s.request.held());
+  return s.attempts.OnFailure(ending.failure, may_retry && s.request.held());
 }
 
 }  // namespace
@@ -137,12 +137,9 @@ void Conclude(State& s, Ending ending, Outbox& out) {
   const EndAction action = RuleFor(s, ending.reason).action;
   const bool cancelled = OutcomeOf(ending, action, s.record()) == model::Outcome::kCancelled;
   const settlement::Ending summary = Summarize(s, cancelled, s.record());
-  if (!s.request.skippable()) {
-    s.client.CloseConnection();
-  }
   const bool responded = s.phase == Phase::kSwallow;
-  if (responded && !s.client.keeps_connection()) {
-    s.client.CloseConnection();  // the node has begun to drain meanwhile
+  if (!s.request.skippable() || (responded && !s.client.keeps_connection())) {
+    s.client.CloseConnection();
   }
   TellClient(s, responded ? Ending(ending.reason) : ending, action, out);
   s.record().outcome = responded ? s.record().outcome : OutcomeOf(ending, action, s.record());

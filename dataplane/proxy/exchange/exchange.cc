@@ -152,8 +152,8 @@ void Exchange::Replied(int status, std::string_view body, Outbox& out) {
   State& s = Enter(*state_, out);
   if (s.wait != nullptr) {
     Take(s, Resume(s, status, body, out), out);
-  } else if (s.phase == Phase::kRelay) {
-    Take(s, Delivery(s).OnReply(status, body, out), out);
+  } else if (s.phase == Phase::kRelay && s.attempt->relay.filters().waiting()) {
+    Take(s, Delivery(s).OnRelayed(s.attempt->relay.OnReply(status, body, out), out), out);
   }
 }
 

@@ -4,12 +4,8 @@
 // bounded by Options.
 // Borrowing: spans given to a call must live until the Outbox of that call is drained. The Exchange copies what it
 // needs longer into a pooled buffer.
-// Phases (dataplane/proxy/exchange/phase.h): before kRelay the client has received no byte of an answer, and another
-// provider may be tried. From kRelay on the answer comes from one provider. In kSwallow the answer has been written,
-// and the rest of the request is dropped. In kFinished the record is final. Filters (dataplane/filter) see the request
-// after kReadBody and the answer in kRelay. The driver parses with http::Decoder, calls one or more of the methods
-// below with the same Outbox, drains it, and sets its timer to NextDeadline(). After `finished` it may call Reset() and
-// reuse the object.
+// The driver parses with http::Decoder, calls one or more of the methods below with the same Outbox, drains it, and
+// sets its timer to NextDeadline(). After `finished` it may call Reset() and reuse the object.
 #pragma once
 
 #include <cstdint>

@@ -190,32 +190,31 @@ Filtered ResponseFilters::OnBody(std::string_view body, memory::SharedBuffer* bu
   chain_->buffer = buffer;
   chain_->current = 0;
   steps::Work work(*chain_->context.arena, buffer);
-  const Stage& first = chain_->stages.front();
-  const bool shows = (first.sees & ResponseFilter::kBody) != 0;
-  return RunBody(shows ? first.filter->OnBody(chain_->status, body, work) : Verdict::kPass, work);
+  return RunBody(ShowBody(work), work);
+}
+
+Verdict ResponseFilters::ShowBody(steps::Work& work) {
+  const Stage& stage = chain_->stages[chain_->current];
+  return (stage.sees & ResponseFilter::kBody) == 0 ? Verdict::kPass
+                                                   : stage.filter->OnBody(chain_->status, chain_->body.view, work);
 }
 
 // Takes the verdict of the current stage, and shows the body to those behind it.
 Filtered ResponseFilters::RunBody(Verdict verdict, steps::Work& work) {
   Chain& chain = *chain_;
-  while (!Stops(verdict, work)) {
+  for (; !Stops(verdict, work); verdict = ShowBody(work)) {
     AURORA_CHECK(verdict != Verdict::kHold);
     chain.body.view = verdict == Verdict::kPass ? chain.body.view : work.text;
-    chain.stages[chain.current].ended = true;
+    chain.stages[chain.current++].ended = true;
     if (work.is_stream) {
-      Forward(chain.current + 1, chain.body.view);
+      Forward(chain.current, chain.body.view);
       return OnStreamEnd();
     }
-    if (chain.current + 1 == chain.stages.size()) {
+    if (chain.current == chain.stages.size()) {
       return {Filtered::kPassed, Approved(chain.body.view)};
     }
-    const Stage& next = chain.stages[++chain.current];
-    const bool shows = (next.sees & ResponseFilter::kBody) != 0;
-    verdict = shows ? next.filter->OnBody(chain.status, chain.body.view, work) : Verdict::kPass;
   }
-  if (waiting()) {
-    chain.body = work.Keep(chain.body.view);
-  }
+  chain.body = waiting() ? work.Keep(chain.body.view) : chain.body;
   return TakeOutput();
 }
 

@@ -41,19 +41,13 @@ class RequestFilters {
   Result Continue(const steps::Request& request, memory::Arena& arena);
   Result OnReply(int status, std::string_view reply, const steps::Request& request, memory::Arena& arena);
   // The caller has copied the result of kReplace.
-  void OnRequestReplaced() const {
-    if (next_ > 0) {
-      list_.filters[next_ - 1]->OnRequestReplaced();
-    }
-  }
+  void OnRequestReplaced() const { list_.filters[next_ - 1]->OnRequestReplaced(); }
 
   // As in steps::RequestFilter, of all filters.
   std::string CacheKey() const;
   size_t held_bytes() const;
   void Settle(model::UsageRecord& record, bool responded) const {
-    for (const auto& filter : list_.filters) {
-      filter->Settle(record, responded);
-    }
+    std::ranges::for_each(list_.filters, [&](const auto& filter) { filter->Settle(record, responded); });
   }
 
  private:
@@ -78,7 +72,7 @@ class ResponseFilters {
   void Begin(const Context& context, const RequestFilters& request,
              const std::shared_ptr<const model::Snapshot>& snapshot, int status, steps::ResponseFilter* translation) {
     if (translation != nullptr || !request.policy().filters.empty()) [[unlikely]] {
-      chain_ = std::make_unique<Chain>(context, snapshot, status);
+      chain_ = std::make_unique<Chain>(Chain{context, snapshot, status});
       AddStages(request, translation);
     }
   }
@@ -120,9 +114,7 @@ class ResponseFilters {
     return std::ranges::any_of(stages(), [](const Stage& stage) { return stage.filter->defers_usage(); });
   }
   void Settle(model::UsageRecord& record) const {
-    for (const Stage& stage : stages()) {
-      stage.filter->Settle(record);
-    }
+    std::ranges::for_each(stages(), [&record](const Stage& stage) { stage.filter->Settle(record); });
   }
 
  private:
@@ -152,8 +144,6 @@ class ResponseFilters {
     bool streams = false;
     bool ends = false;
     bool blocked = false;
-    Chain(const Context& c, const std::shared_ptr<const model::Snapshot>& s, int of)
-        : context(c), snapshot(s), status(of) {}
   };
 
   std::span<const Stage> stages() const { return chain_ == nullptr ? std::span<const Stage>() : chain_->stages; }
@@ -164,6 +154,7 @@ class ResponseFilters {
   bool TakeEventVerdict(steps::Verdict verdict, steps::Work& work);
   Filtered RunEvents(steps::Event parsed);
   Filtered TakeOutput();
+  steps::Verdict ShowBody(steps::Work& work);
   Filtered RunBody(steps::Verdict verdict, steps::Work& work);
 
   std::unique_ptr<Chain> chain_;  // null: there is no filter

@@ -33,17 +33,8 @@ Ended Intake::OnHead(const http::Head& head, Outbox& out) {
   if (Rejected over = s_.request.IsCostly(head) ? Workflow(s_).PrecheckHeaders(match) : std::nullopt) {
     return over;
   }
-  if (Rejected malformed = s_.request.Accept(head, match, s_.tracer.sends_own_context())) {
-    return malformed;
-  }
-  if (s_.request.expected_bytes() > memory::kUncountedBytes) {
-    return ContinueBody(out);
-  }
-  s_.deadline = s_.request.BodyDeadline();
-  if (s_.request.TakeContinue()) {
-    ClientResponse::Continue(out);
-  }
-  return {};
+  const Rejected malformed = s_.request.Accept(head, match, s_.tracer.sends_own_context());
+  return malformed ? malformed : ContinueBody(out);
 }
 
 Rejected Intake::AdmitEarly(const http::Head& head, const heads::Match& match) {
@@ -121,12 +112,16 @@ Ended Intake::RouteAndFilter(Outbox& out) {
   return s_.context.snapshot->objects == nullptr ? Workflow(s_).Begin(out) : CheckObjects(out);
 }
 
-Ended Intake::Rescan(const std::function<Ended(Outbox&)>& then, Outbox& out) {
+Ended Intake::Rescan(Ended (Workflow::*then)(Outbox&), Outbox& out) {
   const auto reroute = [&s = s_, then](Outbox& later) {
     const Rejected rejected = Intake(s).Reroute();
-    return rejected ? Ended(rejected) : then(later);
+    if (!rejected && s.workflows != nullptr && s.workflows->switched) {
+      Dispatch(s).RecordTarget();  // if its workflow rejects the request, the log names this target
+    }
+    return rejected ? Ended(rejected) : (Workflow(s).*then)(later);
   };
-  return Scan(reroute, out);
+  const Rejected rejected = s_.FitMemory(0);
+  return rejected ? rejected : Scan(reroute, out);
 }
 
 Rejected Intake::Reroute() {

@@ -47,7 +47,7 @@ Ended OnObjectsChecked(State& s, ObjectCheck& check, Outbox& out) {
     return Workflow(s).Begin(out);
   }
   s.request.ReplaceBody(*check.unsealed.body);
-  return Intake(s).Rescan([&s](Outbox& later) { return Workflow(s).Begin(later); }, out);
+  return Intake(s).Rescan(&Workflow::Begin, out);
 }
 
 }  // namespace

@@ -13,6 +13,8 @@
 
 namespace aurora::exchange {
 
+class Workflow;
+
 // From the request's headers to its targets.
 class Intake {
  public:
@@ -23,7 +25,7 @@ class Intake {
   // Takes the next step towards a complete, decompressed and scanned body.
   Ended ContinueBody(Outbox& out);
   // The body has been replaced. The targets stay unless the new one names another model.
-  Ended Rescan(const std::function<Ended(Outbox&)>& then, Outbox& out);
+  Ended Rescan(Ended (Workflow::*then)(Outbox&), Outbox& out);
 
  private:
   Rejected AdmitEarly(const http::Head& head, const heads::Match& match);
@@ -50,6 +52,7 @@ class SelfService {
   Ended Serve(const http::Head& head, std::string_view path, Outbox& out);
 
  private:
+  Ended ListModels(std::string_view path, Outbox& out);
   Ended ReportKey(Outbox& out);
   Ended ReportUsage(std::string_view query, Outbox& out);
   Ended Respond(std::string_view type, std::string_view body, std::string_view headers, Outbox& out);
@@ -75,7 +78,6 @@ class Workflow {
   steps::Request FilterInput(const routing::Candidate& target) const;
   Ended Run(Outbox& out);
   Ended Continue(Outbox& out);
-  Ended Rescan(Ended (Workflow::*then)(Outbox&), Outbox& out);
   Ended OnFiltered(RequestFilters::Result result, Outbox& out);
   Ended Proceed(Outbox& out);
   admission::Demand Demand(bool cached) const;
@@ -121,7 +123,7 @@ class Delivery {
   Ended OnEnd(bool reusable, Outbox& out);
   Ended OnFailure(UpstreamFailure failure, std::string_view detail, Outbox& out);
   // These two in kRelay.
-  Ended OnReply(int status, std::string_view body, Outbox& out);
+  Ended OnRelayed(ResponseRelay::Result result, Outbox& out);
   Ended OnTimeout(Outbox& out);
   Ended Failed(AttemptFailure failure, std::string_view detail = "") const {
     return Ending(EndReason::kUpstreamFailed, s_.attempts.ErrorOf(failure, detail), failure);
@@ -131,7 +133,6 @@ class Delivery {
   Ended ContinuePreview(std::string_view bytes, bool last, Outbox& out);
   Ended RelayOrRetry(const http::Head& head, llm::FailureClass in_body, Outbox& out);
   Ended BeginRelay(const http::Head& head, Outbox& out);
-  Ended OnRelayed(ResponseRelay::Result result, Outbox& out);
   Ended OnStopped(ResponseRelay::Result result, Outbox& out);
   Ended Broken(bool late, std::string_view detail);
   Ended FitMemory();

@@ -4,37 +4,9 @@
 #include <utility>
 
 namespace aurora::exchange {
-namespace {
-
-std::string_view SpanErrorOf(AttemptFailure failure) {
-  switch (failure) {
-    case AttemptFailure::kConnect:
-      return "connect";
-    case AttemptFailure::kReset:
-      return "reset";
-    case AttemptFailure::kConnectTimeout:
-      return "connect_timeout";
-    case AttemptFailure::kFirstByteTimeout:
-      return "timeout";
-    case AttemptFailure::kBadResponse:
-      return "bad_response";
-    case AttemptFailure::kNone:
-    case AttemptFailure::kRateLimited:
-    case AttemptFailure::kServerError:
-    case AttemptFailure::kCredentialRejected:
-    case AttemptFailure::kModelFailed:
-    case AttemptFailure::kWrongAccount:
-    case AttemptFailure::kContextWindow:
-    case AttemptFailure::kContentPolicy:
-      break;  // the status says it
-  }
-  return "";
-}
-
-}  // namespace
 
 telemetry::Attempt* Tracer::Running() {
-  const bool open = !trace_->attempts.empty() && trace_->attempts.back().ended_us == 0;
+  const bool open = active() && !trace_->attempts.empty() && trace_->attempts.back().ended_us == 0;
   return open ? &trace_->attempts.back() : nullptr;
 }
 
@@ -84,7 +56,7 @@ void Tracer::OnChunk(std::string_view bytes, Duration age) {
 void Tracer::EndAttempt(AttemptFailure failure, Duration age) {
   if (telemetry::Attempt* const attempt = Running(); attempt != nullptr) {
     attempt->ended_us = std::max<int64_t>(age.micros(), 1);
-    attempt->error = SpanErrorOf(failure);
+    attempt->error = RuleOf(failure).span;
   }
 }
 

@@ -20,16 +20,16 @@ class Tracer {
   // Whether each attempt sends its own trace context instead of the client's.
   bool sends_own_context() const { return active() && !trace_->passes_on; }
 
-  // The following methods require active().
+  void OnStatus(int status);
+  void EndAttempt(AttemptFailure failure, Duration age);
 
+  // The following methods require active().
   void BeginAttempt(const model::Provider& provider, const model::Credential* credential, std::string_view model,
                     Duration age, Rng& rng);
   void AppendContext(http::Buffer& headers) const;
   void SetMcpMethod(std::string_view method) { trace_->mcp_method = method.substr(0, 64); }
-  void OnStatus(int status);
   // A part of a successful response has arrived.
   void OnChunk(std::string_view bytes, Duration age);
-  void EndAttempt(AttemptFailure failure, Duration age);
   // Hands the trace over. `route` is a constant; "": the path is unknown.
   void End(const telemetry::Recorder& recorder, const model::UsageRecord& record, std::string_view route, Duration age);
 

@@ -92,20 +92,7 @@ Ended Workflow::Switch(Outbox& out) {
   s_.attempts.Cancel();
   s_.filters = {};
   s_.request.ReplaceBody(s_.workflows->body.view());
-  return Rescan(&Workflow::Run, out);
-}
-
-Ended Workflow::Rescan(Ended (Workflow::*then)(Outbox&), Outbox& out) {
-  if (Rejected rejected = s_.FitMemory(0)) {
-    return rejected;
-  }
-  const auto go_on = [&s = s_, then](Outbox& later) {
-    if (s.workflows != nullptr && s.workflows->switched) {
-      Dispatch(s).RecordTarget();  // if its workflow rejects the request, the log names this target
-    }
-    return (Workflow(s).*then)(later);
-  };
-  return Intake(s_).Rescan(go_on, out);
+  return Intake(s_).Rescan(&Workflow::Run, out);
 }
 
 Ended Workflow::OnFiltered(RequestFilters::Result result, Outbox& out) {
@@ -118,7 +105,7 @@ Ended Workflow::OnFiltered(RequestFilters::Result result, Outbox& out) {
     s_.filters.OnRequestReplaced();
   }
   if (replaces && result.edits.empty()) {
-    return Rescan(&Workflow::Continue, out);
+    return Intake(s_).Rescan(&Workflow::Continue, out);
   }
   if (Rejected rejected = s_.FitMemory(0)) {
     return rejected;

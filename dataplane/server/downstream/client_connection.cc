@@ -327,7 +327,7 @@ void ClientConnection::OnDeadline() {
         return;
       }
       loop_.metrics.connection_errors[static_cast<size_t>(loop::ConnectionError::kIdleTimeout)].Add();
-      Close();
+      wire_.queued_bytes() > 0 ? CloseAfterFlush(!pipelined_.empty()) : Close();
       return;
     case Phase::kDiscard:
       CloseAfterFlush(true);

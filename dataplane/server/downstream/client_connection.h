@@ -143,7 +143,7 @@ class ClientConnection final : private loop::WireObserver,
   void Ask(std::shared_ptr<const steps::CallData> call);
   void FinishExchange(bool close);
   void Report(const model::UsageRecord& record);
-  void ReleaseCallAndMemory(memory::BodyLease& lease);
+  void CountUnsent(memory::BodyLease* finished);
   void NextRequest();
   void AwaitRequest();
   void CloseAfterFlush(bool linger);
@@ -162,7 +162,7 @@ class ClientConnection final : private loop::WireObserver,
   forward::SavedHead saved_;      // head of an admitted request; active_passive only
   std::string_view page_lines_;   // of its caller; active_passive only
   upstream::UpstreamConnection* upstream_ = nullptr;
-  std::unique_ptr<memory::BodyLease> unsent_;  // for a large response that the client has not taken yet
+  std::unique_ptr<memory::BodyLease> unsent_;  // while the client is blocked: what it has not taken yet
   std::string pipelined_;
   size_t discarded_ = 0;
   Duration last_idle_;  // with close_when_done_: how long it still waits for a request

@@ -103,6 +103,9 @@ ClientConnection::Delivery ClientConnection::Deliver() {
   if (!out.client.empty()) {
     delivery.client_lost = !wire_.Write(out.client.pieces());
   }
+  if (wire_.blocked() && !out.finished) [[unlikely]] {
+    CountUnsent(nullptr);
+  }
   if (out.reset_client) [[unlikely]] {
     wire_.Abort();
   }

@@ -11,6 +11,15 @@ void ClientConnection::FinishExchange(bool close) {
     loop_.pool->Close(*std::exchange(upstream_, nullptr));
   }
   loop::Turns::Leave(*this);
+  if (call_ != nullptr || wire_.blocked()) [[unlikely]] {
+    memory::BodyLease* const lease = exchange_ != nullptr  ? &exchange_->lease()
+                                     : handler_ != nullptr ? &handler_->lease()
+                                                           : nullptr;
+    if (const std::unique_ptr<RunningCall> call = std::move(call_); call != nullptr) {
+      call->KeepUntilJobEnds(*lease);
+    }
+    CountUnsent(lease);
+  }
   if (admin_ != nullptr) {
     model::UsageRecord record;
     record.endpoint = model::Endpoint::kAdmin;
@@ -26,15 +35,11 @@ void ClientConnection::FinishExchange(bool close) {
     forward_.reset();
   } else if (handler_ != nullptr) {
     Report(handler_->record());
-    ReleaseCallAndMemory(handler_->lease());
     handler_.reset();
   } else {
     Report(exchange_->record());
     if (std::exchange(large_, false)) [[unlikely]] {
       loop_.ChargeStall([this] { return key_share(); });
-    }
-    if (call_ != nullptr || wire_.blocked()) [[unlikely]] {
-      ReleaseCallAndMemory(exchange_->lease());
     }
     loop_.GiveExchange(std::move(exchange_));
   }
@@ -61,18 +66,20 @@ inline void ClientConnection::Report(const model::UsageRecord& record) {
   loop_.Record(record);
 }
 
-// What a job still reads, and what the client has not taken yet, stays counted.
-void ClientConnection::ReleaseCallAndMemory(memory::BodyLease& lease) {
-  if (call_ != nullptr) {
-    call_->KeepUntilJobEnds(lease);
-    call_.reset();
+// What a blocked client has not taken yet counts against the budget for bodies in flight. It takes the place of the
+// lease of a finished request, which may be null.
+void ClientConnection::CountUnsent(memory::BodyLease* finished) {
+  if (!wire_.blocked()) {
+    return;
   }
-  if (wire_.blocked()) {
+  if (unsent_ == nullptr) {
     unsent_ = std::make_unique<memory::BodyLease>();
-    unsent_->MoveFrom(lease);
-    unsent_->Open(loop_.context.bodies, key_share());
-    (void)unsent_->Resize(wire_.queued_bytes());
+    unsent_->Open(loop_.context.bodies, exchange_ != nullptr || handler_ != nullptr ? key_share() : 0);
   }
+  if (finished != nullptr && finished->bytes() > unsent_->bytes()) {
+    unsent_->MoveFrom(*finished);
+  }
+  (void)unsent_->Resize(wire_.queued_bytes());
 }
 
 void ClientConnection::NextRequest() {

@@ -28,21 +28,13 @@ AttemptFailure FailureOfStatus(int status, bool routed) {
   return FailureOf(llm::ClassOfStatus(status));
 }
 
-// The request does not suit this target or account, which is no sign of a fault.
-bool IsMismatch(AttemptFailure failure) {
-  return failure == AttemptFailure::kWrongAccount || failure == AttemptFailure::kContextWindow ||
-         failure == AttemptFailure::kContentPolicy;
-}
-
-// The next attempt never has the same target and credential.
 bool LeadsElsewhere(AttemptFailure failure) {
-  return failure == AttemptFailure::kCredentialRejected || failure == AttemptFailure::kModelFailed ||
-         IsMismatch(failure);
+  return RuleOf(failure).cause >= FailureRule::kTarget;
 }
 
 // The provider itself has worked.
 bool SparesBreaker(AttemptFailure failure) {
-  return failure == AttemptFailure::kNone || failure == AttemptFailure::kRateLimited || LeadsElsewhere(failure);
+  return RuleOf(failure).cause >= FailureRule::kLoad;
 }
 
 }  // namespace
@@ -230,10 +222,10 @@ bool Attempts::OnFailure(AttemptFailure failure, bool replayable) {
 }
 
 void Attempts::OnEnded(AttemptFailure failure) {
-  if (SparesBreaker(failure)) [[likely]] {
-    context_.health->Completed(TargetAt(current_));
-  } else {
+  if (!SparesBreaker(failure)) [[unlikely]] {
     ReportHealth(failure);
+  } else if (latest_.failure == AttemptFailure::kNone) {  // else its body has begun with an error
+    context_.health->Completed(TargetAt(current_));
   }
 }
 
@@ -327,7 +319,8 @@ bool Attempts::Retry(AttemptFailure failure, bool replayable) {
 
 std::optional<Duration> Attempts::RetryDelay() {
   if (&ProviderAt(current_) != latest_.provider || latest_.failure == AttemptFailure::kRateLimited ||
-      latest_.failure == AttemptFailure::kCredentialRejected || IsMismatch(latest_.failure)) {
+      latest_.failure == AttemptFailure::kCredentialRejected ||
+      RuleOf(latest_.failure).cause == FailureRule::kMismatch) {
     return std::nullopt;
   }
   const int64_t half = (int64_t{25'000} << std::min<int>(count_, 4)) / 2;

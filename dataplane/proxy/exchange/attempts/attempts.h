@@ -81,8 +81,6 @@ class Attempts {
   void Drop(Outbox& out);
 
   admission::Rejection ErrorOf(AttemptFailure failure, std::string_view detail) const;
-  // For a stream that the provider has cut off. `late`: by a timeout.
-  llm::ApiError StreamError(bool late) const;
   admission::Rejection RedirectError(const http::Head& head) const;
   // Whether the client's SDK would repeat what was already repeated here, or what may be billed twice.
   bool ForbidsClientRetry(AttemptFailure failure) const;

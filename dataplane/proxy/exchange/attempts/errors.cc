@@ -1,27 +1,9 @@
 // What the client and the request log are told about failed attempts.
-#include <array>
-
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/proxy/exchange/attempts/attempts.h"
 
 namespace aurora::exchange {
 namespace {
-
-// In the order of AttemptFailure.
-constexpr std::array<std::string_view, 13> kFailureWords = {"",
-                                                            "unreachable",
-                                                            "connection lost",
-                                                            "no connection in time",
-                                                            "no response in time",
-                                                            "rate limited",
-                                                            "server error",
-                                                            "invalid response",
-                                                            "credential rejected",
-                                                            "model failed",
-                                                            "wrong account",
-                                                            "context window exceeded",
-                                                            "content policy"};
-static_assert(static_cast<size_t>(AttemptFailure::kContentPolicy) + 1 == kFailureWords.size());
 
 // Whether a provider's error says that a later attempt may succeed, or whether there should be one.
 bool AdvisesOnRetry(const http::Head& head) {
@@ -49,11 +31,6 @@ admission::Rejection Attempts::ErrorOf(AttemptFailure failure, std::string_view 
   return {{502, "provider_error", message("aborted its response", detail), ""}, model::Outcome::kServerError};
 }
 
-llm::ApiError Attempts::StreamError(bool late) const {
-  return {late ? 504 : 502, late ? "provider_timeout" : "provider_error",
-          context_.arena->Join({"Provider '", latest_.provider->name, "' aborted the stream."}), ""};
-}
-
 admission::Rejection Attempts::RedirectError(const http::Head& head) const {
   const std::string_view message = context_.arena->Join({"Provider '", latest_.provider->name, "' redirects to ",
                                                          head.Value(http::HeaderId::kLocation).substr(0, 256),
@@ -62,12 +39,9 @@ admission::Rejection Attempts::RedirectError(const http::Head& head) const {
 }
 
 bool Attempts::ForbidsClientRetry(AttemptFailure failure) const {
-  if (failure == AttemptFailure::kNone ||
-      (failure >= AttemptFailure::kRateLimited && failure != AttemptFailure::kBadResponse)) {
-    return false;  // the error is this node's, or the provider has stated it
-  }
-  return count_ > 1 || (latest_.provider != nullptr && MayHaveRun(failure, context_.now - latest_.written) &&
-                        !latest_.provider->resilience.resend_unanswered);
+  const bool resends = latest_.provider == nullptr || latest_.provider->resilience.resend_unanswered;
+  return RuleOf(failure).cause == FailureRule::kTransport &&  // else the provider has stated the error, or this node
+         (count_ > 1 || (MayHaveRun(failure, context_.now - latest_.written) && !resends));
 }
 
 bool Attempts::ForbidsClientRetry(const http::Head& head) const {
@@ -118,7 +92,7 @@ void Attempts::Summarize(model::UsageRecord& record) const {
     earlier += earlier.empty() ? "Failed before: " : ", ";
     earlier += ProviderAt(i).name;
     earlier += model == routing::kNoModel ? "" : "/" + catalog_->models[model].id;
-    earlier.append(" (").append(kFailureWords[failure]).append(")");
+    earlier.append(" (").append(RuleOf(static_cast<AttemptFailure>(failure)).words).append(")");
   }
   if (!earlier.empty()) {
     record.error = context_.arena->Join({error, error.empty() ? "" : " ", earlier});

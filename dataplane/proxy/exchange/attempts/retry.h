@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 
 #include "dataplane/http/payload/failure_class.h"
 #include "shared/base/time.h"
@@ -25,6 +26,24 @@ enum class AttemptFailure : uint8_t {
   kContentPolicy,       // the provider's content filter has rejected the request
 };
 
+// What follows from a failure.
+struct FailureRule {
+  enum Ran : uint8_t { kNo, kIfLate, kMaybe };  // whether the provider may have worked on the request
+  enum Cause : uint8_t {
+    kTransport,  // no usable response has arrived
+    kServer,
+    kLoad,      // it has worked, but asks for patience
+    kTarget,    // the next attempt never has the same target and credential
+    kMismatch,  // the same, but the request only does not suit them; it does not count against retries and time
+  };
+  std::string_view words;  // for the request log
+  std::string_view span;   // for a trace; "": the status says it
+  Cause cause;
+  Ran ran;
+  bool next_credential;  // the failure belongs to the credential
+  bool same_target;      // a second attempt can have another result while the client waits
+};
+const FailureRule& RuleOf(AttemptFailure failure);
 AttemptFailure FailureOf(llm::FailureClass failure);
 
 struct RetryState {

@@ -4,13 +4,6 @@
 
 namespace aurora::exchange {
 
-TextCalls::TextCalls(const model::Provider& provider, translation::Translation& texts, Render render)
-    : provider_(provider),
-      texts_(texts),
-      render_(std::move(render)),
-      requests_(1 + texts.more().size()),
-      responses_(requests_.size()) {}
-
 bool TextCalls::Next(steps::Call& call) {
   constexpr size_t kResponseBytesMax = size_t{1} << 20;
   if (next_ == responses_.size()) {

@@ -28,7 +28,8 @@ class TextCalls final : public steps::Calls {
     std::string body = {};
   };
 
-  TextCalls(const model::Provider& provider, translation::Translation& texts, Render render);
+  TextCalls(const model::Provider& provider, translation::Translation& texts, Render render)
+      : provider_(provider), texts_(texts), render_(std::move(render)), requests_(1 + texts.more().size()) {}
 
   bool Next(steps::Call& call) override;
   bool OnReply(size_t id, const Reply& reply) override;
@@ -39,8 +40,8 @@ class TextCalls final : public steps::Calls {
   const model::Provider& provider_;
   translation::Translation& texts_;
   const Render render_;
-  std::vector<std::string> requests_;     // those that run
-  std::vector<std::string> responses_;    // in the order of the texts; with failed_, the first one is the error
+  std::vector<std::string> requests_;               // those that run
+  std::vector<std::string> responses_ = requests_;  // in the order of the texts; with failed_, the error is first
   std::unique_ptr<http::KeptHead> head_;  // of the first response or of the error; null: a call got no response
   std::string problem_;                   // why it got none
   size_t next_ = 0;

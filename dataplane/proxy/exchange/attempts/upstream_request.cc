@@ -2,77 +2,17 @@
 
 #include <array>
 
-#include "dataplane/filter/model_name.h"
 #include "dataplane/http/headers/signature.h"
 #include "dataplane/http/headers/target.h"
 #include "dataplane/http/payload/json_members.h"
 #include "dataplane/proxy/exchange/attempts/target_defaults.h"
 #include "dataplane/proxy/exchange/tools.h"
-#include "shared/base/node_tag.h"
-#include "shared/http/url.h"
 
 namespace aurora::exchange {
-
-namespace {
 
 bool LacksUsage(const Context& context, const ClientRequest& request, const model::Provider& provider) {
   return request.lacks_stream_usage() && provider::InfoOf(provider.type).takes_stream_options &&
          !context.health->RefusesStreamOptions(provider.slot);
-}
-
-}  // namespace
-
-bool MayNeedTranslation(const ClientRequest& request, const model::Provider& provider, const model::Model* listed) {
-  return !routing::Relays(provider, request.route()) || listed == nullptr ||
-         listed->capabilities.api != provider::Capabilities::Api::kBoth || listed->capabilities.auto_cache ||
-         listed->capabilities.adapt_relayed ||
-         dialect::HoldsForeignThinking(request.abridged());
-}
-
-translation::Task TaskOf(const ClientRequest& request, const Destination& destination, const model::Model* listed) {
-  translation::Task task{.route = &request.route(),
-                         .query = {},
-                         .body = request.body(),
-                         .abridged = request.abridged(),
-                         .model = request.model(),
-                         .model_there = destination.model,
-                         .provider = &destination.provider,
-                         .output_max = listed == nullptr ? 0 : listed->output_max,
-                         .capabilities = listed == nullptr ? nullptr : &listed->capabilities,
-                         .stream = request.stream()};
-  if (request.route().matching == routes::Matching::kGoogleMethod) {
-    task.query = http::QueryOf(request.target());
-  } else if (request.route().relayed_by == routes::RelayedBy::kNone) {  // the translator relays it, with its query
-    task.query = request.path_names_model() ? http::QueryOf(request.target()) : request.target();
-  }
-  return task;
-}
-
-bool PrepareTranslation(Context& context, ClientRequest& request, translation::Task& task) {
-  if (!translation::Needed(task)) {
-    return false;
-  }
-  task.unix_s = context.unix_us / 1'000'000;
-  task.random = context.rng.Next();
-  if (request.route().response_store == routes::ResponseStore::kUsed) {
-    task.node_tag = NodeTag(context.options.node_id);
-  }
-  task.asks_usage = LacksUsage(context, request, *task.provider);
-  if (request.instructions_changed()) {
-    task.instructions = dialect::Instructions::kChanged;
-  }
-  if (context.options.fetches_files) {
-    task.files = &request.files();
-  }
-  return true;
-}
-
-std::string BodyWithDefaults(const ClientRequest& request, const Destination& destination) {
-  const std::string added = destination.defaults == nullptr
-                                ? ""
-                                : ParameterDefaults(*destination.defaults, request.route(), destination.provider,
-                                                    request.body());
-  return added.empty() ? "" : llm::MergeDefaults(request.body(), added);
 }
 
 // Splits the body into pieces, with the edits for this provider between them.
@@ -82,26 +22,14 @@ std::span<const std::string_view> UpstreamRequest::BodyPieces(bool asks_usage,
     room[0] = translation_->body();  // it asks for the usage already
     return room.first(1);
   }
-  const steps::Attempt attempt = request_.ForAttempt(to_.model);
-  const routes::ModelIn model_in = request_.route().model_in;
-  std::array<std::optional<steps::Edit>, 2> edits;
-  if (model_in == routes::ModelIn::kBody || model_in == routes::ModelIn::kBodyOrDefault) {
-    edits[0] = steps::ModelNameEdit(attempt, *context_.arena);
-  }
-  if (asks_usage) {
-    edits[1] = steps::StreamUsageEdit(attempt);
-    if (edits[0].has_value() && edits[0]->at.begin > edits[1]->at.begin) {
-      std::swap(edits[0], edits[1]);
-    }
-  }
   const std::string_view body = request_.body();
   size_t from = 0;
   size_t count = 0;
-  for (const std::optional<steps::Edit>& edit : edits) {
-    if (edit.has_value()) {
-      room[count++] = body.substr(from, edit->at.begin - from);
-      room[count++] = edit->text;
-      from = edit->at.end;
+  for (const steps::Edit& edit : request_.EditsFor(to_.model, asks_usage)) {
+    if (!edit.text.empty()) {
+      room[count++] = body.substr(from, edit.at.begin - from);
+      room[count++] = edit.text;
+      from = edit.at.end;
     }
   }
   room[count++] = body.substr(from);

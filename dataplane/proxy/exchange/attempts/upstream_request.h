@@ -25,15 +25,8 @@ struct Destination {
   const model::TargetDefaults* defaults = nullptr;  // null: the target has none
 };
 
-// A quick check that spares most requests the calls below.
-bool MayNeedTranslation(const ClientRequest& request, const model::Provider& provider, const model::Model* listed);
-// `listed` is null if the catalog does not list the model.
-translation::Task TaskOf(const ClientRequest& request, const Destination& destination, const model::Model* listed);
-// Completes the task. False: the provider takes the request as it is.
-bool PrepareTranslation(Context& context, ClientRequest& request, translation::Task& task);
-
-// The body for a translation, with the default parameters of its target. "": there are none to add.
-std::string BodyWithDefaults(const ClientRequest& request, const Destination& destination);
+// Whether the provider would report the usage of this stream only if this gateway adds `stream_options`.
+bool LacksUsage(const Context& context, const ClientRequest& request, const model::Provider& provider);
 
 class UpstreamRequest {
  public:

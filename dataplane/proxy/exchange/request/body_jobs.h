@@ -3,12 +3,11 @@
 // Thread: made and read on the loop; Run on any thread. Lifetime: the request lies in steps::Job::input.
 #pragma once
 
-#include <cstdint>
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <string_view>
 
-#include "dataplane/base/memory/buffer_pool.h"
 #include "dataplane/filter/step.h"
 #include "dataplane/http/payload/json_scan.h"
 #include "dataplane/proxy/admission/other_models.h"
@@ -23,7 +22,18 @@ class DecompressJob final : public steps::Job {
   DecompressJob(http::Compression compression, std::string_view compressed, uint64_t bytes_max)
       : compression_(compression), input_(compressed), bytes_max_(bytes_max) {}
 
-  void Run() override;
+  void Run() override {
+    result_ = http::Decompress(compression_, input_, [this](std::string_view part) {
+      size_ += part.size();
+      if (size_ > bytes_max_ || cancelled()) {
+        return false;
+      }
+      if (output.holds_memory()) {
+        output.AppendInPlace(part);
+      }
+      return true;
+    });
+  }
   uint64_t work_bytes() const override { return bytes_max_; }  // the window of zstd; for gzip it marks a long job
 
   // kStopped: the output exceeds `bytes_max`.
@@ -44,7 +54,22 @@ class ScanJob final : public steps::Job {
  public:
   explicit ScanJob(std::string_view body) : body_(body) {}
 
-  void Run() override;
+  void Run() override {
+    {
+      llm::JsonParser parser;
+      llm::ScanRequest(parser, body_, scan_);
+      model_ = scan_.model;  // these may lie in the parser
+      user_ = scan_.user;
+      abridged_ = scan_.abridged;
+    }
+    scan_.model = model_;
+    scan_.user = user_;
+    scan_.abridged = abridged_;
+    if (scan_.error == llm::ScanError::kNone) {
+      other_models = std::make_unique<admission::OtherModels>(
+          admission::FindOtherModels({.text = body_, .has_model = scan_.has_model, .abridged = abridged_}));
+    }
+  }
   // The parser's index and its copy of the strings.
   uint64_t work_bytes() const override { return 6 * uint64_t{body_.size()}; }
 
@@ -65,10 +90,26 @@ class TranslateJob final : public steps::Job {
  public:
   // `workspace` is the loop's, in which the response will be translated.
   // `other_body` replaces that of the task unless it is empty.
-  TranslateJob(const translation::Task& task, std::string_view other_body, dialect::Workspace& workspace);
+  TranslateJob(const translation::Task& task, std::string_view other_body, dialect::Workspace& workspace)
+      : task_(task), workspace_(workspace) {
+    if (!other_body.empty()) {
+      other_body_.reserve(other_body.size() + memory::kPaddingBytes);
+      other_body_.append(other_body).append(memory::kPaddingBytes, '\0');
+      task_.body = std::string_view(other_body_).substr(0, other_body.size());
+    }
+  }
 
-  void Run() override;
-  uint64_t work_bytes() const override;
+  void Run() override {
+    const auto own = std::make_unique<dialect::Workspace>();
+    own->pause = [this] { (void)cancelled(); };  // the driver yields the core in this call
+    own->Pause();
+    translation_ = std::make_unique<translation::Translation>(*own, task_);
+    translation_->MoveTo(workspace_);
+  }
+  // The tree of values, the neutral message, and the output while its string grows.
+  uint64_t work_bytes() const override {
+    return 4 * task_.body.size() + std::min<uint64_t>(64 * task_.body.size(), uint64_t{96} << 20);
+  }
 
   std::unique_ptr<translation::Translation> Take() { return std::move(translation_); }
 

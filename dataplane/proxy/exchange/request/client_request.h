@@ -3,6 +3,7 @@
 // Errors: a Rejection for a request that is malformed or too large. Policy is checked by admission::Admission.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -78,7 +79,10 @@ class ClientRequest : public ReceivedRequest {
   http::Method method() const { return method_; }
   bool stream() const { return stream_; }
   // Also a stored response that is read as a stream.
-  bool may_stream() const { return stream_ || (!by_model() && target().find("stream=true") != std::string_view::npos); }
+  bool may_stream() const {
+    return stream_ || (!by_model() && rules_->endpoint == model::Endpoint::kResponses &&
+                       target().find("stream=true") != std::string_view::npos);
+  }
   bool form() const { return multipart_; }
   // The client sent anthropic-version, so it speaks that protocol on every route.
   bool names_version() const { return names_version_; }
@@ -114,7 +118,8 @@ class ClientRequest : public ReceivedRequest {
   // The size of the text that would have as many tokens.
   uint64_t PromptBytes() const;
   uint32_t max_tokens() const { return max_tokens_; }  // 0: not known
-  steps::Attempt ForAttempt(std::string_view upstream_model) const;
+  // The edits for a provider that knows the model by this name, sorted. Those that are not needed are empty.
+  std::array<steps::Edit, 2> EditsFor(std::string_view upstream_model, bool asks_usage) const;
   // The files that the request names by URL.
   dialect::Files& files();
   // Of those that have been fetched.

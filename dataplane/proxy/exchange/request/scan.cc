@@ -289,9 +289,15 @@ bool ClientRequest::MayBelongToOtherAccount(int status) const {
   return false;
 }
 
-steps::Attempt ClientRequest::ForAttempt(std::string_view upstream_model) const {
-  return {body(),    model(),       upstream_model, model_at_,     usage_edit_,
-          usage_at_, empty_object_, multipart_,     model_in_body_};
+std::array<steps::Edit, 2> ClientRequest::EditsFor(std::string_view upstream_model, bool asks_usage) const {
+  const bool in_body =
+      route_->model_in == routes::ModelIn::kBody || route_->model_in == routes::ModelIn::kBodyOrDefault;
+  const steps::Edit name = in_body && !(model_in_body_ && upstream_model == model())
+                               ? steps::ModelNameEdit(body(), model_at_, multipart_, upstream_model, *context_.arena)
+                               : steps::Edit();
+  const steps::Edit usage =
+      asks_usage ? steps::Edit{usage_at_, llm::UsageEditText(usage_edit_, empty_object_)} : steps::Edit();
+  return name.at.begin > usage.at.begin ? std::array{usage, name} : std::array{name, usage};
 }
 
 }  // namespace aurora::exchange

@@ -10,10 +10,6 @@
 
 namespace aurora::exchange {
 
-void ClientResponse::Continue(Outbox& out) {
-  out.client.pieces_.Add(http::kContinue);
-}
-
 bool ClientResponse::AnswerPreflight(const http::Head& head, bool keep, Outbox& out) {
   const std::string_view headers = context_.options.cors->LinesFor(head);
   set_common_headers(headers);

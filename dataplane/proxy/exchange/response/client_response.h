@@ -43,7 +43,7 @@ class ClientResponse {
   bool keeps_connection() const { return !close_ && !draining_; }
   bool closes() const { return close_; }
 
-  static void Continue(Outbox& out);
+  static void Continue(Outbox& out) { out.client.pieces_.Add(http::kContinue); }
   // Requires Options::cors. False: the request is no CORS preflight. `keep`: the connection can be kept.
   bool AnswerPreflight(const http::Head& head, bool keep, Outbox& out);
   // A complete response.
@@ -108,7 +108,7 @@ class ClientResponse {
   answer::Asker asker() const { return {head_request_, old_client_, keeps_connection()}; }
   void HeadersSent(bool whole) {
     close_ = close_ || !writer_.keeps_connection();
-    keepalive_at_ = events() ? keepalive_at_ : Instant::Never();
+    EnableKeepAlive(events() && keepalive_at_ != Instant::Never());
     whole_ = whole;
   }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <utility>
 
 #include "dataplane/http/payload/completion.h"
 #include "shared/http/inflate.h"
@@ -9,37 +10,14 @@
 namespace aurora::exchange {
 namespace {
 
-// The buffer has a KeptHead, and then a KeptHeader, the name and the value of each header.
+constexpr std::string_view kEventsType = "text/event-stream";
+
+// The buffer has a KeptHead, the headers, their names and values, and then the body.
 struct KeptHead {
   uint64_t content_length;
   uint32_t header_count;
-  uint16_t status;
-  uint8_t minor_version;
   http::Head::Body body;
 };
-struct KeptHeader {
-  uint32_t name_size;
-  uint32_t value_size;
-  uint32_t id;
-};
-
-template <class T>
-std::string_view BytesOf(const T& value) {
-  return {reinterpret_cast<const char*>(&value), sizeof value};
-}
-
-std::string_view TakeBytes(std::string_view& text, size_t size) {
-  const std::string_view front = text.substr(0, size);
-  text.remove_prefix(size);
-  return front;
-}
-
-template <class T>
-T TakeValue(std::string_view& text) {
-  T value;
-  std::memcpy(&value, TakeBytes(text, sizeof value).data(), sizeof value);
-  return value;
-}
 
 }  // namespace
 
@@ -58,12 +36,10 @@ void ResponsePreview::Begin(const http::Head& head, Purpose purpose, memory::Buf
   purpose_ = purpose;
   compressed_ = !answer::IsIdentity(head);
   BeginDetector(accepted() && answer::HasEvents(head));
-  buffer_.Append(pool, BytesOf(KeptHead{head.content_length, head.header_count, static_cast<uint16_t>(head.status),
-                                        static_cast<uint8_t>(head.minor_version), head.body}));
+  const KeptHead kept{head.content_length, head.header_count, head.body};
+  buffer_.Append(pool, {reinterpret_cast<const char*>(&kept), sizeof kept});
+  buffer_.Append(pool, {reinterpret_cast<const char*>(head.headers.data()), head.all().size_bytes()});
   for (const http::Header& header : head.all()) {
-    buffer_.Append(
-        pool, BytesOf(KeptHeader{static_cast<uint32_t>(header.name.size()), static_cast<uint32_t>(header.value.size()),
-                                 static_cast<uint32_t>(header.id)}));
     buffer_.Append(pool, header.name);
     buffer_.Append(pool, header.value);
   }
@@ -96,24 +72,22 @@ std::optional<bool> ResponsePreview::Sniff(bool last) const {
 std::string_view ResponsePreview::Take(http::Head& head, memory::Arena& arena) {
   std::string_view text = arena.Copy(buffer_.view());
   buffer_.Release();
-  const auto kept = TakeValue<KeptHead>(text);
+  const auto take = [&text](size_t size) { return std::exchange(text, text.substr(size)).substr(0, size); };
+  KeptHead kept{};
+  std::memcpy(&kept, take(sizeof kept).data(), sizeof kept);
   head.content_length = kept.content_length;
   head.header_count = kept.header_count;
-  head.status = kept.status;
-  head.minor_version = kept.minor_version;
+  head.status = status_;
   head.body = kept.body;
-  for (uint32_t i = 0; i < kept.header_count; ++i) {
-    const auto header = TakeValue<KeptHeader>(text);
-    head.headers[i].name = TakeBytes(text, header.name_size);
-    head.headers[i].value = TakeBytes(text, header.value_size);
-    head.headers[i].id = static_cast<http::HeaderId>(header.id);
+  std::memcpy(head.headers.data(), take(head.all().size_bytes()).data(), head.all().size_bytes());
+  for (http::Header& header : std::span(head.headers).first(head.header_count)) {
+    header.name = take(header.name.size());
+    header.value = take(header.value.size());
+    header.value = mislabelled_ && header.id == http::HeaderId::kContentType ? kEventsType : header.value;
   }
-  if (mislabelled_) [[unlikely]] {
-    const auto end = std::remove_if(&head.headers[0], &head.headers[0] + head.header_count,
-                                    [](const http::Header& one) { return one.id == http::HeaderId::kContentType; });
-    head.header_count = static_cast<uint32_t>(
-        std::min<size_t>(static_cast<size_t>(end - &head.headers[0]), std::size(head.headers) - 1));
-    head.headers[head.header_count++] = {"Content-Type", "text/event-stream", http::HeaderId::kContentType};
+  if (mislabelled_ && !answer::HasEvents(head)) {
+    head.header_count = std::min<uint32_t>(head.header_count + 1, http::kHeadersMax);
+    head.headers[head.header_count - 1] = {"Content-Type", kEventsType, http::HeaderId::kContentType};
   }
   head.connection = head.Value(http::HeaderId::kConnection);
   return text;

@@ -19,16 +19,18 @@ ResponseRelay::Result ResponseRelay::ReadEvents(std::string_view bytes, Outbox& 
     if (reading_ == Reading::kLongEvent) [[unlikely]] {
       ReadLongEvent(part, step.complete);
       filtered.output = filters_.Bypass(ResponseFilter::kEvents, part);
-    } else if (step.belated) [[unlikely]] {  // the LF of a CRLF goes where its event went
-      filtered.output = event_changed_ ? Approved() : Approved("\n");
+    } else if (step.belated) [[unlikely]] {
+      filtered.output = added_lf_ ? Approved() : Approved("\n");
     } else if (!step.complete) {
       Write(run, out);
       return HoldPart(part, out);
-    } else if (carry_.empty()) [[likely]] {
-      filtered = FilterEvent(part);
     } else {
-      carry_.Append(*context_.buffers, part);
-      filtered = FilterEvent(TakeCarry());
+      if (!carry_.empty()) [[unlikely]] {
+        carry_.Append(*context_.buffers, part);
+      }
+      const std::string_view event = carry_.empty() ? part : TakeCarry();
+      added_lf_ = event.ends_with("\r\n\r");  // a filter may hold the event, so its LF cannot follow later
+      filtered = FilterEvent(added_lf_ ? context_.arena->Join({event, "\n"}) : event);
     }
     if (filtered.kind != Filtered::kPassed) [[unlikely]] {
       Write(std::exchange(run, {}), out);
@@ -59,7 +61,6 @@ Filtered ResponseRelay::FilterEvent(std::string_view raw) {
   streamed_ += quarters;
   const bool reports = accepted() && llm::MayReportUsage(raw);
   const bool filters = filters_.sees(ResponseFilter::kEvents);
-  event_changed_ = false;
   if (!reports && !filters) [[likely]] {
     return {Filtered::kPassed, filters_.Bypass(ResponseFilter::kEvents, raw)};
   }
@@ -69,11 +70,9 @@ Filtered ResponseRelay::FilterEvent(std::string_view raw) {
     meter_.ReadWhole(event.data, tokens_);
     unreported_ = tokens_.output == before ? unreported_ : 0;
   }
-  const Filtered filtered = reports && hides_usage_ && llm::IsUsageOnlyChunk(event.data) ? Filtered()
-                            : filters                                                    ? filters_.OnEvent(event)
-                                      : Filtered{Filtered::kPassed, filters_.Bypass(ResponseFilter::kEvents, raw)};
-  event_changed_ = filtered.output.bytes().data() != raw.data();
-  return filtered;
+  return reports && hides_usage_ && llm::IsUsageOnlyChunk(event.data) ? Filtered()
+         : filters                                                    ? filters_.OnEvent(event)
+                   : Filtered{Filtered::kPassed, filters_.Bypass(ResponseFilter::kEvents, raw)};
 }
 
 // Acts on what the filters have made of some content.
@@ -155,7 +154,7 @@ ResponseRelay::Result ResponseRelay::HoldPart(std::string_view part, Outbox& out
     Write(filters_.Bypass(ResponseFilter::kEvents, event), out);
     completion_.Read(event);
     ReadLongEvent(event, false);
-    event_changed_ = false;
+    added_lf_ = false;
   }
   return {};
 }

@@ -6,7 +6,6 @@
 
 #include "dataplane/http/headers/forwarded.h"
 #include "dataplane/http/payload/error_text.h"
-#include "dataplane/http/payload/json_members.h"
 
 namespace aurora::exchange {
 
@@ -59,13 +58,6 @@ ResponseRelay::Held& ResponseRelay::held() {
     held_ = std::make_unique<Held>();
   }
   return *held_;
-}
-
-// A byte was transferred.
-void ResponseRelay::Touch() {
-  if (!client_.blocked()) {
-    deadline_ = context_.now + provider_->timeouts.idle;
-  }
 }
 
 void ResponseRelay::Pace(Outbox& out) {
@@ -122,9 +114,8 @@ ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source&
   }
   const bool identity = answer::IsIdentity(head);
   if (!identity) [[unlikely]] {
-    const bool events = answer::HasEvents(head);
-    const int reads = ResponseFilter::kBytes | (events ? ResponseFilter::kEvents : ResponseFilter::kBody);
-    const bool reads_it = filters_.sees(reads) || (events && hides_usage_) || client_.provisional() || translates();
+    const bool reads_it = answer::HasEvents(head) || client_.provisional() ||
+                          filters_.sees(ResponseFilter::kBytes | ResponseFilter::kBody);
     decompresses_ = reads_it && StartInflater(head);
   }
   if (cache != nullptr && (identity || decompresses_)) {
@@ -147,7 +138,7 @@ ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const
   const bool plain = decompresses_ || answer::IsIdentity(head);
   // In a provisional stream the status is not seen, so only an error event can report it.
   const bool events = plain && answer::HasEvents(head) && (accepted() || !client_.provisional()) &&
-                      (!translates() || filters_.sees(ResponseFilter::kEvents));
+                      (!translates() || (translation_->sees() & ResponseFilter::kEvents) != 0);
   suspect_path_ = source.may_lack_responses && plain;
   rewords_ = plain && !translates() && MayReword(head.status, request_, *provider_);
   const bool whole = !events && (filters_.sees(ResponseFilter::kBody) || client_.provisional() || suspect_path_ ||
@@ -164,7 +155,7 @@ ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const
     return {Result::kUnusable, "unexpected Content-Encoding"};
   }
   if (translates()) [[unlikely]] {
-    BeginTranslated(head, events && (translation_->sees() & ResponseFilter::kEvents) != 0, source.pause);
+    BeginTranslated(head, events, source.pause);
   } else if (whole && (head.body != http::Head::Body::kNone || client_.provisional())) [[unlikely]] {
     reading_ = Reading::kWhole;
     held().headers.Append(*context_.buffers, client_.RelayedHeaders(head, passes, id));
@@ -184,7 +175,7 @@ ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const
   if (head.status < 400 && (!reads_events() || client_.committed())) {
     request_.Release(!out.upstream.empty());
   }
-  if (reads_events()) {
+  if (reads_events() && client_.keepalive_at() == Instant::Never()) {
     client_.EnableKeepAlive(request_.takes_comments());
   }
   return {};
@@ -193,14 +184,13 @@ ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const
 // The provider's headers belong to its own protocol, so the client gets new ones. Those of a stream are sent with its
 // first event, and until then another provider can still respond.
 void ResponseRelay::BeginTranslated(const http::Head& head, bool events, Duration pause) {
-  translation::Translation& translation = *translation_;
-  translation.ReleaseBody();
+  translation_->ReleaseBody();
   if (events && accepted()) {
     reading_ = Reading::kEvents;
     return;
   }
   reading_ = Reading::kWhole;
-  translation.SetErrorKind(head.Value("x-amzn-errortype"));
+  translation_->SetErrorKind(head.Value("x-amzn-errortype"));
   held().headers.Append(*context_.buffers, head.Value(http::HeaderId::kRetryAfter));
   if (held_->headers.empty() && pause > Duration()) {
     constexpr int64_t kSecond = 1'000'000;
@@ -212,6 +202,7 @@ ResponseRelay::Result ResponseRelay::OnBody(std::string_view bytes, Outbox& out)
   if (first_byte_us_ == 0) {
     first_byte_us_ = std::max<int64_t>(request_.age().micros(), 1);
   }
+  deadline_ = client_.blocked() ? deadline_ : context_.now + provider_->timeouts.idle;
   return decompresses_ ? Decompress(bytes, out) : Read(bytes, out);
 }
 
@@ -246,7 +237,6 @@ ResponseRelay::Result ResponseRelay::Read(std::string_view bytes, Outbox& out) {
   if (status_ >= 400) [[unlikely]] {
     NoteProviderError(bytes);
   }
-  Touch();
   if (reads_events()) {
     return ReadEvents(bytes, out);
   }

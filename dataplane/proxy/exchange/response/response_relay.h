@@ -158,7 +158,6 @@ class ResponseRelay {
   void NoteProviderError(std::string_view said);
   llm::Sent sent() const;
   Held& held();
-  void Touch();
   bool translates() const { return translation_ != nullptr && !translation_->relays_answer(); }
   uint64_t unreported_output() const { return (unreported_ + llm::kQuartersPerToken - 1) / llm::kQuartersPerToken; }
 
@@ -209,8 +208,8 @@ class ResponseRelay {
   bool suspect_path_ : 1 = false;  // see Source::may_lack_responses
   bool rewords_ : 1 = false;       // see translation::RewordRelayedError
   bool paused_ : 1 = false;
-  bool open_event_ : 1 = false;     // the client's last event lacks its blank line
-  bool event_changed_ : 1 = false;  // the latest one; if it ended in CR, the LF in the next read is dropped
+  bool open_event_ : 1 = false;  // the client's last event lacks its blank line
+  bool added_lf_ : 1 = false;    // the latest event ended inside its CRLF, and has got its LF in advance
 };
 
 }  // namespace aurora::exchange

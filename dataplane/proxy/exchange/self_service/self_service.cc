@@ -1,13 +1,12 @@
 // What this node responds to itself: the list of models, /v1/key, /v1/key/usage and the page that shows them.
 #include <functional>
-#include <memory>
 #include <string>
 #include <utility>
 
-#include "dataplane/proxy/exchange/request/model_list.h"
 #include "dataplane/proxy/exchange/self_service/key_info.h"
 #include "dataplane/proxy/exchange/self_service/key_page.h"
 #include "dataplane/proxy/exchange/stages.h"
+#include "dataplane/routing/router/models.h"
 #include "shared/http/url.h"
 
 namespace aurora::exchange {
@@ -29,10 +28,7 @@ Ended SelfService::Respond(std::string_view type, std::string_view body, std::st
 Ended SelfService::Serve(const http::Head& head, std::string_view path, Outbox& out) {
   const routes::Handling handling = s_.request.route().handling;
   if (handling == routes::Handling::kModels) {
-    s_.client.set_dialect(s_.request.dialect());
-    std::string_view body;
-    const Rejected rejected = ListModels(s_.context, s_.admission, path, s_.request.dialect(), body);
-    return rejected ? rejected : Respond(kJsonType, body, "", out);
+    return ListModels(path, out);
   }
   s_.record().metered = false;  // looking at the usage does not add to it
   if (handling == routes::Handling::kKeyPage) {
@@ -45,6 +41,28 @@ Ended SelfService::Serve(const http::Head& head, std::string_view path, Outbox& 
     return rejected;
   }
   return handling == routes::Handling::kKey ? ReportKey(out) : ReportUsage(query, out);
+}
+
+Ended SelfService::ListModels(std::string_view path, Outbox& out) {
+  constexpr std::string_view kModels = "/models";
+  const model::Dialect dialect = s_.request.dialect();
+  s_.client.set_dialect(dialect);
+  const listing::Lister lister{s_.admission.catalog(), s_.admission.key(), *s_.context.health, s_.context.now,
+                               s_.context.unix_us / 1'000'000};
+  const std::string_view segment = path.substr(path.find(kModels) + kModels.size());  // "", or "/" and a name
+  // Clients encode the name as one path segment: "openai%2Fgpt-4o". A name that cannot be decoded matches no model.
+  std::string name;
+  if (segment.size() > 1 && !http::PercentDecode(segment.substr(1), name)) {
+    name = segment.substr(1);
+  }
+  const std::string body =
+      name.empty() ? listing::ListModels(lister, dialect) : listing::FindModel(lister, dialect, name);
+  if (body.empty()) {
+    const std::string_view message =
+        s_.context.arena->Join({"There is no model '", name.substr(0, 128), "' for this key."});
+    return admission::ClientError(404, "model_not_found", message, "model");
+  }
+  return Respond(kJsonType, s_.context.arena->Copy(body), "", out);
 }
 
 Ended SelfService::ReportKey(Outbox& out) {

@@ -56,6 +56,7 @@ void ResponsesSession::Turn::OnBody(std::string_view bytes) {
 }
 
 void ResponsesSession::Turn::OnEnd() {
+  reader.Append(reader.events() ? "\n\n" : "");  // the last event may lack its blank line
   reader.End();
   session.Wake();
 }

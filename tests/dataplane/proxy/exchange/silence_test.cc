@@ -174,7 +174,7 @@ TEST_CASE("an id that one account does not know is looked for in the next") {
   CHECK(BodyOf(answers.client) == "{}");
 }
 
-TEST_CASE("a packed stream is unpacked when the usage event that only we asked for must be taken out") {
+TEST_CASE("a compressed stream is decompressed, so that its usage and its end can be read") {
   const std::string kept = "data: {\"choices\":[{}]}\n\n";
   const std::string packed = aurora::testing::Gzip(
       kept + "data: {\"choices\":[],\"usage\":{\"prompt_tokens\":7,\"completion_tokens\":3}}\n\n" + kept);
@@ -195,7 +195,8 @@ TEST_CASE("a packed stream is unpacked when the usage event that only we asked f
       Post("/v1/chat/completions", R"({"model":"gpt-4o","stream":true,"stream_options":{"include_usage":true}})"));
   asked.Ready();
   asked.Respond(std::string(kHead) + Chunk(packed) + "0\r\n\r\n");
-  CHECK(BodyOf(asked.client) == packed);
+  CHECK(Has(BodyOf(asked.client), R"("usage":{"prompt_tokens":7)"));
+  CHECK(asked.exchange->record().tokens.input == 7);
 }
 
 }  // namespace aurora::exchange

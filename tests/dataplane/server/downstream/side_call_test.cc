@@ -127,7 +127,7 @@ TEST_CASE("a loop serves others while a step's job runs on another thread") {
   gateway.OnLoop([&] { return (gateway.worker().state().context.steps = &step) != nullptr; });
   Socket first = Socket::Connect(gateway.port());
   REQUIRE(first.Send(ChatRequest()));
-  REQUIRE(Eventually([&] { return gateway.OnLoop([&] { return step.job != nullptr; }); }));
+  REQUIRE(Eventually([&] { return gateway.OnLoop([&] { return step.chosen > 0; }); }));
   Socket second = Socket::Connect(gateway.port());
   REQUIRE(second.Send(ChatRequest()));
   CHECK(second.ReadResponse().status == 200);
