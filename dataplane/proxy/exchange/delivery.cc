@@ -48,6 +48,10 @@ Ended Delivery::ContinuePreview(std::string_view bytes, bool last, Outbox& out) 
   }
   http::Head head;
   const std::string_view body = preview.Take(head, *s_.context.arena);
+  if (body.empty() && preview.accepted() && s_.request.stream() &&
+      s_.request.rules().action == routes::Action::kGenerate) {
+    return OnStopped({ResponseRelay::Result::kIncomplete, "it is empty"}, out);
+  }
   if (*failure != llm::FailureClass::kNone && preview.accepted()) {
     s_.attempt->relay.Skip(body);  // it may report usage, and may not be relayed
   }

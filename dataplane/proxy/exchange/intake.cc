@@ -96,7 +96,9 @@ Ended Intake::OnBody(std::string_view bytes, Outbox& out) {
 }
 
 Ended Intake::OnEnd(Outbox& out) {
-  s_.request.End();
+  if (s_.phase != Phase::kIdle) {
+    s_.request.End();
+  }
   if (s_.phase != Phase::kReadBody) {
     return s_.phase == Phase::kSwallow ? Ended(EndReason::kComplete) : Ended();
   }

@@ -19,7 +19,7 @@ class ResponsePreview {
   // Whether the body of this response can show what its headers do not.
   static bool MayShowFailure(const http::Head& head);
   static bool MayBeMislabelled(const http::Head& head) {
-    return head.status / 100 == 2 && head.body != http::Head::Body::kNone && !answer::HasEvents(head);
+    return head.status / 100 == 2 && (head.body == http::Head::Body::kNone || !answer::HasEvents(head));
   }
 
   struct Purpose {

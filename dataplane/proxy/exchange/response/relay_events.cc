@@ -119,6 +119,7 @@ void ResponseRelay::Commit(Outbox& out) {
   client_.provisional()
       ? client_.Confirm()
       : client_.BeginStream(translation_->stream_type(), TranslationHeaders(*translation_, *context_.arena), out);
+  client_.EnableKeepAlive(request_.takes_comments());
   request_.Release(!out.upstream.empty());
 }
 

@@ -175,7 +175,7 @@ ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const
   if (head.status < 400 && (!reads_events() || client_.committed())) {
     request_.Release(!out.upstream.empty());
   }
-  if (reads_events() && client_.keepalive_at() == Instant::Never()) {
+  if (streaming() && client_.keepalive_at() == Instant::Never()) {
     client_.EnableKeepAlive(request_.takes_comments());
   }
   return {};

@@ -1,7 +1,8 @@
 aurora_test(exchange_test
-  SOURCES admission_test.cc bedrock_test.cc cache_test.cc calls_test.cc endpoints_test.cc fallback_test.cc gate_test.cc
-       golden_player.cc golden_test.cc limits_test.cc metering_test.cc relay_test.cc retry_test.cc robustness_test.cc
-       silence_test.cc split_test.cc steps_test.cc stream_test.cc trace_test.cc translation_test.cc why_failed_test.cc
+  SOURCES admission_test.cc bedrock_test.cc cache_test.cc calls_test.cc endpoints_test.cc fallback_test.cc faults_test.cc
+       gate_test.cc golden_player.cc golden_test.cc limits_test.cc metering_test.cc relay_test.cc retry_test.cc
+       robustness_test.cc silence_test.cc split_test.cc steps_test.cc stream_test.cc trace_test.cc
+       translation_test.cc why_failed_test.cc
   DEPS aurora::proxy_exchange ZLIB::ZLIB)
 aurora_test(bodies_test SOURCES bodies_test.cc DEPS aurora::proxy_exchange ZLIB::ZLIB)
 aurora_test(alias_targets_test SOURCES alias_targets_test.cc DEPS aurora::proxy_exchange)

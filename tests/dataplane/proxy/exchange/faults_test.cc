@@ -1,0 +1,242 @@
+// Failing providers together with fallbacks, keep-alives and wrong headers.
+#include <string>
+#include <vector>
+
+#include "dataplane/proxy/exchange/ending.h"
+#include "tests/dataplane/proxy/exchange/harness.h"
+#include "tests/support/gzip.h"
+#include "tests/support/test.h"
+
+namespace aurora::exchange {
+namespace {
+
+using model::Outcome;
+
+constexpr std::string_view kStreamRequest = R"({"model":"gpt-4o","stream":true})";
+constexpr std::string_view kLastChunkOfBody = "0\r\n\r\n";
+constexpr std::string_view kUntilCloseHead = "HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\n";
+
+std::string DeltaEvent(std::string_view text, std::string_view reason = "null") {
+  return R"(data: {"choices":[{"delta":{"content":")" + std::string(text) + R"("},"finish_reason":)" +
+         std::string(reason) + "}]}\n\n";
+}
+
+std::string UsageEvent() {
+  return "data: {\"choices\":[],\"usage\":{\"prompt_tokens\":10,\"completion_tokens\":3}}\n\n";
+}
+
+struct Streaming : Harness {
+  void Ask(std::string_view body = kStreamRequest, std::string_view path = "/v1/chat/completions") {
+    on_drain = [this](const Outbox& box) {
+      failed.insert(failed.end(), box.failed_attempts.begin(), box.failed_attempts.end());
+      reset = reset || box.reset_client;
+    };
+    Start();
+    request_decoder.Reset();
+    client.clear();
+    Send(Post(path, body));
+    Ready();
+  }
+  void ProviderCloses() {
+    exchange->ResponseEnd(false, out);
+    Drain();
+  }
+  const model::UsageRecord& record() const { return exchange->record(); }
+
+  std::vector<model::UsageRecord> failed;
+  bool reset = false;
+};
+
+}  // namespace
+
+TEST_CASE("only a failure of the provider is retried, and only before the client has any of its response") {
+  for (int reason = 0; reason <= static_cast<int>(EndReason::kClientGone); ++reason) {
+    for (int progress = 0; progress <= static_cast<int>(Progress::kResponse); ++progress) {
+      const auto why = static_cast<EndReason>(reason);
+      const auto seen = static_cast<Progress>(progress);
+      const EndRule rule = RuleOf(why, seen);
+      CAPTURE(reason, progress);
+      CHECK(rule.may_retry == (why == EndReason::kUpstreamFailed && seen <= Progress::kKeepAlives));
+      CHECK((rule.action != EndAction::kErrorResponse || seen == Progress::kNothing));
+      CHECK((rule.action != EndAction::kEndBody || why == EndReason::kComplete || seen == Progress::kLastEvent));
+    }
+  }
+}
+
+TEST_CASE("a stream is complete only with its final event, wherever it is cut and however the body ends") {
+  const std::string last = DeltaEvent("b", R"("stop")");
+  const std::string stream = DeltaEvent("a") + last;
+  const bool until_close = GENERATE(false, true);
+  for (size_t size = DeltaEvent("a").size(); size <= stream.size(); ++size) {
+    Streaming h;
+    h.Ask();
+    if (until_close) {
+      h.Respond(std::string(kUntilCloseHead) + stream.substr(0, size));
+      h.ProviderCloses();
+    } else {
+      h.Respond(std::string(kSseHead) + Chunk(stream.substr(0, size)) + std::string(kLastChunkOfBody));
+    }
+    CAPTURE(size);
+    const bool complete = size >= stream.size() - 2;  // its blank line may be missing
+    CHECK((h.record().outcome == Outcome::kSuccess) == complete);
+    if (complete) {
+      CHECK(BodyOf(h.client) == stream.substr(0, size));
+    } else {
+      CHECK(BodyOf(h.client).starts_with(DeltaEvent("a") + R"(data: {"error":{)"));
+    }
+  }
+}
+
+TEST_CASE("the finish reason of a long event is found in any read") {
+  const std::string event = DeltaEvent(std::string(70'000, 'x'), R"("stop")");
+  for (size_t back = 1; back < 40; ++back) {
+    Streaming h;
+    h.Ask();
+    h.Respond(std::string(kSseHead) + Chunk(event.substr(0, event.size() - back)));
+    h.Respond(Chunk(event.substr(event.size() - back)) + std::string(kLastChunkOfBody));
+    CAPTURE(back);
+    CHECK(h.record().outcome == Outcome::kSuccess);
+  }
+}
+
+TEST_CASE("JSON that ends with its connection is complete only with its closing bracket") {
+  const std::string json = R"({"choices":[{"message":{"content":"a \"}]}\" b"}}]})";
+  for (size_t size = 1; size <= json.size(); ++size) {
+    Streaming h;
+    h.Ask(R"({"model":"gpt-4o"})");
+    h.Respond("HTTP/1.1 200 OK\r\nContent-Type: application/json\r\n\r\n" + json.substr(0, size));
+    h.ProviderCloses();
+    CAPTURE(size);
+    CHECK(BodyOf(h.client) == (size == json.size() ? json : json.substr(0, size) + "<cut>"));
+    CHECK((h.record().outcome == Outcome::kSuccess) == (size == json.size()));
+  }
+}
+
+TEST_CASE("an HTTP/1.0 client gets a reset if its body breaks off, because a close would end the body") {
+  Streaming h;
+  h.on_drain = [&h](const Outbox& box) { h.reset = h.reset || box.reset_client; };
+  std::string request = Post("/v1/chat/completions", R"({"model":"gpt-4o"})");
+  h.Send(request.replace(request.find("HTTP/1.1"), 8, "HTTP/1.0"));
+  h.Ready();
+  h.Respond("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n" + Chunk("{"));
+  CHECK_FALSE(h.reset);
+  h.UpstreamFails(UpstreamFailure::kReset);
+  CHECK(h.reset);
+}
+
+TEST_CASE("responses that break off open the breaker although each has begun well, and a complete one resets it") {
+  Streaming h;
+  h.catalog->providers[0].resilience.breaker_failures = 3;
+  const auto serve = [&h](const std::string& events) {
+    h.Ask();
+    h.Respond(std::string(kSseHead) + Chunk(events) + std::string(kLastChunkOfBody));
+    return h.health.Breaker({h.catalog->providers[0], 0}, h.context.now);
+  };
+  const std::string overloaded = R"(data: {"error":{"type":"server_error","message":"busy"}})" + std::string("\n\n");
+  CHECK(serve(DeltaEvent("a")) == health::BreakerState::kClosed);
+  CHECK(serve(DeltaEvent("a")) == health::BreakerState::kClosed);
+  CHECK(serve(DeltaEvent("a", R"("stop")")) == health::BreakerState::kClosed);
+  CHECK(serve(DeltaEvent("a")) == health::BreakerState::kClosed);
+  CHECK(serve(DeltaEvent("a") + overloaded) == health::BreakerState::kClosed);
+  CHECK(serve(DeltaEvent("a")) == health::BreakerState::kOpen);
+}
+
+TEST_CASE("an empty response to a request for a stream leads to the next target") {
+  const std::string type = GENERATE("text/plain", "text/event-stream");
+  Streaming h;
+  h.AddProvider("second", model::ProviderType::kOpenAi, model::Dialect::kOpenAi, "/v1", {"gpt-4o"});
+  h.Ask();
+  h.Respond("HTTP/1.1 200 OK\r\nContent-Type: " + type + "\r\nContent-Length: 0\r\n\r\n");
+  CHECK(Has(h.log, "dial second;"));
+  CHECK(h.client.empty());
+}
+
+TEST_CASE("a stream with a wrong type is read as a stream, in any reads and also if it is compressed") {
+  const std::string text = DeltaEvent("a", R"("stop")");
+  const std::string start = GENERATE("", "\xEF\xBB\xBF");
+  const std::string type = GENERATE("Content-Type: text/plain\r\n", "");
+  const bool compressed = GENERATE(false, true);
+  const std::string stream = start + text + UsageEvent();
+  for (const size_t piece : {size_t{0}, size_t{1}}) {
+    Streaming h;
+    h.Ask();
+    h.Respond("HTTP/1.1 200 OK\r\n" + type + (compressed ? "Content-Encoding: gzip\r\n" : "") +
+                  "Transfer-Encoding: chunked\r\n\r\n" + Chunk(compressed ? aurora::testing::Gzip(stream) : stream) +
+                  std::string(kLastChunkOfBody),
+              piece);
+    CHECK(Has(h.client, "Content-Type: text/event-stream\r\n"));
+    CHECK(BodyOf(h.client) == text);
+    CHECK(h.record().tokens.input == 10);
+  }
+}
+
+TEST_CASE("text that only begins like a comment is no stream") {
+  Streaming h;
+  h.Ask();
+  h.Respond("HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: 9\r\n\r\n: a\nhello");
+  CHECK(Has(h.client, "Content-Type: text/plain\r\n"));
+  CHECK(BodyOf(h.client) == ": a\nhello");
+}
+
+TEST_CASE("keep-alives go on after a request is sent again without stream_options") {
+  Streaming h;
+  h.Ask();
+  h.Respond(Reply(400, R"({"error":{"message":"Unknown parameter: stream_options"}})"));
+  h.Ready();
+  h.Advance(h.context.options.keepalive_comment);
+  CHECK(BodyOf(h.client) == ": keep-alive\n\n<cut>");
+}
+
+TEST_CASE("after a keep-alive every failure becomes an error event that the client's SDK recognizes") {
+  const std::string response =
+      GENERATE(Reply(504, R"({"message":"Endpoint request timed out"})"), Reply(403, ""), Reply(200, "<html>"),
+               Reply(400, R"({"error":null,"detail":"no"})"), Reply(300, "{}"),
+               "HTTP/1.1 500 X\r\nContent-Type: text/event-stream\r\nContent-Length: 9\r\n\r\ndata: 1\n\n");
+  const bool messages = GENERATE(false, true);
+  Streaming h;
+  h.catalog->providers[0].resilience.max_retries = h.catalog->providers[1].resilience.max_retries = 0;
+  messages ? h.Ask(R"({"model":"claude","stream":true})", "/v1/messages") : h.Ask();
+  h.Advance(h.context.options.keepalive_comment);
+  h.Respond(response);
+  CAPTURE(response);
+  CHECK(BodyOf(h.client).starts_with(messages ? ": keep-alive\n\nevent: error\ndata: {\"type\":\"error\",\"error\":{"
+                                              : ": keep-alive\n\ndata: {\"error\":{"));
+  CHECK(h.record().outcome != Outcome::kSuccess);
+}
+
+TEST_CASE("the usage of a failed attempt is recorded under its own provider, and the fallback inherits none of it") {
+  Streaming h;
+  h.AddProvider("second", model::ProviderType::kOpenAi, model::Dialect::kOpenAi, "/v1", {"gpt-4o"});
+  h.Ask();
+  h.Respond(std::string(kSseHead) +
+            Chunk(R"(data: {"error":{"code":503},"usage":{"prompt_tokens":70000,"completion_tokens":0,)"
+                  R"("prompt_tokens_details":{"cached_tokens":70000}}})"
+                  "\n\n"));
+  h.Ready();
+  h.Respond(std::string(kSseHead) + Chunk(DeltaEvent("a", R"("stop")") + UsageEvent()) + std::string(kLastChunkOfBody));
+  REQUIRE(h.failed.size() == 1);
+  CHECK(h.failed[0].provider.view() == "openai");
+  CHECK(h.failed[0].tokens.cached_input == 70000);
+  CHECK(h.failed[0].outcome == Outcome::kServerError);
+  CHECK(h.failed[0].request_id.view() == h.record().request_id.view());
+  CHECK(h.record().provider.view() == "second");
+  CHECK(h.record().tokens.input == 10);
+  CHECK(h.record().tokens.cached_input == 0);
+}
+
+TEST_CASE("a client that is blocked before the response begins pauses its provider") {
+  Streaming h;
+  h.Ask();
+  h.exchange->ClientBlocked(h.out);
+  h.Respond(kSseHead);
+  CHECK(Has(h.log, "pause;"));
+}
+
+TEST_CASE("a stream that this node cannot read names the reason, and does not blame a broken connection") {
+  Streaming h;
+  h.Ask();
+  h.Respond("HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\nContent-Encoding: gzip\r\n\r\nnot gzip at all");
+  CHECK(Has(h.client, "cannot be decompressed"));
+}
+
+}  // namespace aurora::exchange
