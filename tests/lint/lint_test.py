@@ -7,7 +7,48 @@ import tempfile
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 HEAD = "// A header.\n#pragma once\n"
+# 12 methods, one of each form, among members that are none.
+MEMBERS = """
+ public:
+  explicit A(int a) : a_{a}, b_(1'000) { if (a < 2) { f('}'); } }
+  ~A() override;
+  A(const A&) = delete;
+  A& operator=(const A&) = delete;
+  bool operator<(const A&) const;
+  int operator()(int) const { return 1; }
+  explicit operator bool() const;
+  template <class T, class U = std::pair<int, int>>
+  [[nodiscard]] static std::function<void(T)> Make(U u = {});
+  auto size() const -> size_t { return a_; }
+  decltype(a_) Get() const;
+  void Get(const char* text = "); void f(");
+  virtual void Run() = 0;
+  friend bool operator==(const A&, const A&) { return true; }
+  using Callback = void (*)(int);
+  static_assert(sizeof(int) == 4);
+  enum class Kind : uint8_t { kOne = f(1) };
+  // void Commented();
+ private:
+  std::function<void(int)> callback_{[this](int) { Run(); }};
+  void (*pointer_)(int);
+  alignas(64) int a_ = f(1) < 2;
+  int b_ ABSL_GUARDED_BY(mutex_);
+"""
+
+
+def methods(count):
+    return "".join(f"  void M{i}();\n" for i in range(count))
+
+
+def class_of(count, nested=0):
+    inner = f"  struct Inner {{\n{methods(nested)}  }};\n"
+    return f"namespace n {{\nclass A final : public B<int> {{{MEMBERS}{inner}{methods(count - 12)}}};\n}}\n"
+
+
 PLANTED = {
+    "shared/base/large.h": (HEAD + class_of(61), "A has 61 methods"),
+    "shared/base/nested.cc": (class_of(12, nested=61), "A::Inner has 61 methods"),
+    "shared/base/outside.cc": (f"struct A::B {{\n{methods(61)}}};\n", "A::B has 61 methods"),
     "dataplane/proxy/exchange/a.h": (HEAD + '#include "controlplane/policy/store/store.h"\n', "may not use controlplane/policy/store"),
     "dataplane/routing/auth/b.h": (HEAD + "#include <mutex>\n", "<mutex> in a pure module"),
     "dataplane/http/payload/c.cc": ("int64_t t = std::chrono::steady_clock::now();\n", "a clock"),
@@ -35,6 +76,8 @@ PLANTED = {
 }
 # Nothing is found here.
 CLEAN = {
+    "shared/base/full.h": HEAD + class_of(60, nested=60),
+    "tests/support/large.cc": class_of(61),
     "dataplane/cache/c.cc": "switch (p) {\n  case Protocol::kChat:\n    switch (status) {\n      default:\n        g();\n    }\n}\n",
     "docs/rules.md": "# The rules\n- **A11. One.** `e.h`, [A](m.md#a)\n\n| I3 | two |\n",
     "shared/base/y.h": HEAD + "// Source: docs/rules.md#the-rules, rule A11; e.h, shared/base/e.h. I3 holds. https://a.example/b.md\n",
@@ -45,7 +88,8 @@ def main():
     scratch = tempfile.mkdtemp(prefix="aurora-lint-")
     try:
         os.makedirs(f"{scratch}/tools")
-        shutil.copy(f"{ROOT}/tools/lint", f"{scratch}/tools/lint")
+        for name in ("lint", "class_sizes.py"):
+            shutil.copy(f"{ROOT}/tools/{name}", f"{scratch}/tools/{name}")
         subprocess.run(["git", "init", "-q"], cwd=scratch, check=True)
         for path, text in [(p, text) for p, (text, _) in PLANTED.items()] + list(CLEAN.items()):
             os.makedirs(os.path.dirname(f"{scratch}/{path}"), exist_ok=True)
