@@ -182,7 +182,8 @@ bool ResponseRelay::IsCut(std::string_view rest) const {
   llm::JsonBalance json;
   json.Read(data);
   const bool whole = json.closed() || data.starts_with("[DONE]") || (data.empty() && rest.find_first_of(":\r\n") == 0);
-  return lost_ || (completion_.known() ? !whole : until_close_ && json.open());
+  const bool expects_json = until_close_ || request_.rules().action == routes::Action::kGenerate;
+  return lost_ || (!whole && (completion_.known() || (expects_json && (json.open() || data.empty()))));
 }
 
 // A stream of an unknown protocol is complete if HTTP says so.

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "dataplane/guardrails/engine/response_guard.h"
 #include "tests/dataplane/guardrails/engine/clients.h"
 #include "tests/support/test.h"
 
@@ -260,6 +261,49 @@ TEST_CASE("a long stream goes from the other thread to its judge and back") {
     CHECK(rig.h.exchange->finished());
     CHECK(TextOf(client, BodyOf(rig.h.client)) == filler + " a@b.org");
   }
+}
+
+TEST_CASE("a stream waits for its webhook only up to a bound, beyond which on_error decides", "[long]") {
+  const Client client = Clients().front();
+  Guardrail hook = Hook(false, true);
+  hook.block_on_error = GENERATE(false, true);
+  Asking rig({hook});
+  rig.Sent(client.path, client.request);
+  rig.h.Respond(client.head);
+  const std::string event =
+      Chunk(R"(data: {"choices":[{"index":0,"delta":{"content":")" + std::string(60'000, 'x') + "\"}}]}\n\n");
+  for (size_t sent = 0; sent < kJudgedStreamMax - 2 * event.size(); sent += event.size()) {
+    rig.h.Respond(event);
+  }
+  CHECK_FALSE(Has(rig.h.client, "xxx"));
+  rig.h.Respond(event + event + event + event);
+  CHECK(Has(rig.h.client, "cannot check this answer") == hook.block_on_error);
+  CHECK((rig.h.client.size() > kJudgedStreamMax) == !hook.block_on_error);
+  if (!hook.block_on_error) {
+    rig.h.TakeClient();
+    rig.h.Respond(event);
+    CHECK(Has(rig.h.client, "xxx"));  // nothing is held any more
+    rig.h.Respond(Chunk("data: [DONE]\n\n") + "0\r\n\r\n");
+    CHECK(rig.h.exchange->record().guarded == model::Guarded::kSkipped);
+  }
+}
+
+TEST_CASE("a stream that a webhook holds is counted in the memory budget, and its client gets keep-alives") {
+  const Client client = Clients().front();
+  memory::BodyBudget budget(uint64_t{64} << 20);
+  Asking rig({Hook(false, true)});
+  rig.h.context.bodies = &budget;
+  rig.Sent(client.path, client.request);
+  rig.h.Respond(client.head);
+  for (int second = 0; second < 20; ++second) {
+    rig.h.Respond(
+        Chunk(R"(data: {"choices":[{"index":0,"delta":{"content":")" + std::string(5000, 'x') + "\"}}]}\n\n"));
+    rig.h.Advance(Duration::Seconds(1));
+  }
+  CHECK(BodyOf(rig.h.client) == ": keep-alive\n\n<cut>");
+  CHECK(budget.used() >= 100'000);
+  rig.h.exchange.reset();
+  CHECK(budget.used() == 0);
 }
 
 TEST_CASE("how long 10 MB take with ten patterns and personal data", "[.speed]") {

@@ -105,6 +105,7 @@ struct Fixture {
     }
     log += out.hand_over ? "here;" : "";
     log += out.close_client ? "hangup;" : "";
+    log += out.reset_client ? "reset;" : "";
     log += out.finished ? "done;" : "";
     out.Clear();
     arena.Reset();
@@ -545,6 +546,17 @@ TEST_CASE("a lost stream of Amazon's frames ends with an exception, or is aborte
 TEST_CASE("a lost response for which no error event exists is aborted") {
   CHECK(EndOfLostStream("/mcp", kSse, "data: {}\n\n") == "<aborted>");
   CHECK(EndOfLostStream("/p/g/v1beta/models/m:streamGenerateContent", "application/json", "[{}") == "<aborted>");
+}
+
+TEST_CASE("an HTTP/1.0 client whose body is lost gets a reset, because a close would end the body") {
+  Fixture f("POST /v1/chat/completions HTTP/1.0\r\nHost: g\r\nContent-Length: 4\r\n\r\n");
+  f.Begin(Arrival::kForward);
+  f.Body("body");
+  f.Ready();
+  f.Answer("HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\n");
+  f.Do([&] { f.forward->ResponseBody("{", f.out); });
+  f.Do([&] { f.forward->UpstreamFailed(exchange::UpstreamFailure::kReset, "reset", f.out); });
+  CHECK(f.log.ends_with("hangup;reset;done;"));
 }
 
 TEST_CASE("a stream whose leader is lost after the last event is complete") {
