@@ -85,7 +85,7 @@ void Client::SendRequest() {
   Request& request = history_.requests[connection_.requests[sent_++]];
   request.sent = Kernel::Get().now();
   const Prompt& prompt = history_.PromptOf(request);
-  const std::string text = upgraded_ ? SocketMessage(request, prompt) : HttpRequest(request, prompt);
+  const std::string text = upgraded_ ? SocketMessage(request, prompt) : HttpRequest(request, prompt, plan().http_1_0);
   history_.Trace("client ", number_, " sends ", request.id(), " with prompt ", request.prompt);
   socket_->Write(upgraded_ ? std::string(websocket::Frame(websocket::Opcode::kText, text, 0x5a17c3e9, arena_)) : text);
   if (plan().pipelines) {
@@ -160,6 +160,7 @@ void Client::OnHead(const http::Head& head) {
   reply.cache_hit = head.Value("x-aurora-cache") == "hit";
   reply.compressed = head.Value(http::HeaderId::kContentEncoding) == "gzip";
   reply.fixed_length = head.body == http::Head::Body::kLength;
+  reply.until_close = head.body == http::Head::Body::kUntilClose;
 }
 
 void Client::ReadFrames(std::string_view in) {

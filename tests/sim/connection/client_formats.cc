@@ -17,8 +17,7 @@ std::string PromptText(const Request& request, const Prompt& prompt) {
 }
 
 std::string CommonHeaders(const Request& request) {
-  return Cat(" HTTP/1.1\r\nHost: gateway\r\nAuthorization: Bearer ", kApiKey, "\r\nX-Request-ID: ", request.id(),
-             "\r\n");
+  return Cat("\r\nHost: gateway\r\nAuthorization: Bearer ", kApiKey, "\r\nX-Request-ID: ", request.id(), "\r\n");
 }
 
 void AddText(Json text, Reading& reading) {
@@ -126,7 +125,7 @@ void ReadDocument(Api api, std::string_view name, std::string_view data, Reading
 
 }  // namespace
 
-std::string HttpRequest(const Request& request, const Prompt& prompt) {
+std::string HttpRequest(const Request& request, const Prompt& prompt, bool http_1_0) {
   const std::string text = PromptText(request, prompt);
   const size_t first = prompt.targets.front();
   const bool direct = prompt.targets.size() == 1 && request.prompt % 2 == 0;
@@ -164,15 +163,15 @@ std::string HttpRequest(const Request& request, const Prompt& prompt) {
                  R"(},"_meta":{"progressToken":"t"}}})");
       break;
   }
-  return Cat("POST ", path, CommonHeaders(request), headers,
+  return Cat("POST ", path, http_1_0 ? " HTTP/1.0" : " HTTP/1.1", CommonHeaders(request), headers,
              "Content-Type: application/json\r\nContent-Length: ", body.size(), "\r\n\r\n", body);
 }
 
 std::string SocketHandshake(const Request& first, Transport transport) {
-  return Cat("GET ",
-             transport == Transport::kRealtimeSocket ? Cat("/v1/realtime?model=route", first.prompt) : "/v1/responses",
-             CommonHeaders(first), "Upgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\n",
-             "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n");
+  return Cat(
+      "GET ", transport == Transport::kRealtimeSocket ? Cat("/v1/realtime?model=route", first.prompt) : "/v1/responses",
+      " HTTP/1.1", CommonHeaders(first), "Upgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\n",
+      "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n");
 }
 
 std::string SocketMessage(const Request& request, const Prompt& prompt) {

@@ -9,7 +9,7 @@
 
 namespace aurora::connsim {
 
-std::string HttpRequest(const Request& request, const Prompt& prompt);
+std::string HttpRequest(const Request& request, const Prompt& prompt, bool http_1_0);
 std::string SocketHandshake(const Request& first, Transport transport);
 std::string SocketMessage(const Request& request, const Prompt& prompt);
 bool EndsTurn(std::string_view message);

@@ -46,6 +46,9 @@ void Coverage::AddRequests(const History& history) {
   count("successful Responses turns over WebSocket",
         [&](const Request& r) { return succeeded(r) && plan(r).transport == Transport::kResponsesSocket; });
   count("successes through the passive node", [&](const Request& r) { return succeeded(r) && plan(r).passive; });
+  count("successes over HTTP/1.0", [&](const Request& r) { return succeeded(r) && plan(r).http_1_0; });
+  count("forwarded HTTP/1.0 bodies that broke off",
+        [&](const Request& r) { return plan(r).passive && r.reply.until_close && !r.reply.ended; });
   for (size_t bit = 0; bit < kGuardNames.size(); ++bit) {
     count(
         "successes with guardrail ",
@@ -93,6 +96,7 @@ void Coverage::AddAttempts(const History& history) {
   count("retries after reported usage", [&](const Attempt& a) {
     return a.taken >= a.usage_end && a.number != history.requests[a.request].attempts.back();
   });
+  count("streams too long for their webhook", [](const Attempt& a) { return a.withheld > kWithheldBytesMax / 2; });
   count("large responses to a client that stalls", [&](const Attempt& a) {
     return a.body_bytes > 8 * kHighWatermark &&
            history.ConnectionOf(history.requests[a.request]).plan.stall > Duration();

@@ -40,6 +40,7 @@ struct Attempt {
   size_t body_bytes = 0;
   size_t taken = 0;                // bytes that the gateway has read
   size_t taken_while_blocked = 0;  // the most in one period in which the client was blocked
+  size_t withheld = 0;             // the most by which `taken` exceeded the client's body
   uint8_t allowed_by = 0;          // kWebhook, kJudge
   bool replaced = false;           // by the webhook
 };
@@ -62,6 +63,7 @@ struct Reply {
   bool cache_hit = false;
   bool compressed = false;
   bool fixed_length = false;
+  bool until_close = false;
   bool ended = false;  // as its framing requires
   std::string body;    // decompressed; WebSocket messages are written as events
   Reading reading;

@@ -41,7 +41,8 @@ class RequestCheck {
   std::string Describe() const {
     std::string text =
         Cat(request_.id(), ", ", kApiNames[static_cast<size_t>(prompt_.api)], prompt_.stream ? " stream" : "",
-            over_http() ? "" : " over WebSocket", connection_.plan.passive ? ", forwarded" : "");
+            over_http() ? "" : " over WebSocket", connection_.plan.http_1_0 ? " over HTTP/1.0" : "",
+            connection_.plan.passive ? ", forwarded" : "");
     if (last_ != nullptr) {
       text += Cat("; last attempt in ", kApiNames[static_cast<size_t>(last_->api)], "; ",
                   connsim::Describe(last_->script), "; guardrails: ", NamesOf(history_.GuardsOf(*last_), kGuardNames));
@@ -77,6 +78,7 @@ class RequestCheck {
   std::string CheckRow(const Row& row, Settled& settled) const;
   std::string CheckUsage(const Attempt& attempt) const;
   std::string CheckFailureIsRecorded(const Attempt& attempt) const;
+  std::string CheckReason(const Attempt& attempt) const;
 
   const History& history_;
   const Request& request_;
@@ -108,7 +110,8 @@ std::string RequestCheck::Guardrails() const {
       if ((guards & kBlocksWord) != 0 && Received(kForbiddenWord)) {
         return "the client got the forbidden word";
       }
-      if ((guards & (kWebhook | kJudge) & ~unsigned{attempt.allowed_by}) != 0) {
+      const bool allowed_on_error = attempt.script.padding_bytes > kWithheldBytesMax;
+      if ((guards & (kWebhook | kJudge) & ~unsigned{attempt.allowed_by}) != 0 && !allowed_on_error) {
         return "the client got text that a webhook or judge has not allowed";
       }
       if (attempt.replaced && Received(kPrivateWord)) {
@@ -280,6 +283,21 @@ std::string RequestCheck::CheckFailureIsRecorded(const Attempt& attempt) const {
              : "";
 }
 
+// A provider that ends its stream too early has not lost its connection, and the error must tell the two apart.
+std::string RequestCheck::CheckReason(const Attempt& attempt) const {
+  const Fault fault = attempt.script.fault;
+  const bool ended_early = attempt.stream && (fault == Fault::kHalfThenClose || fault == Fault::kHalfThenLastChunk);
+  // With a part of its text at the client, no other attempt can have caused the error.
+  if (!ended_early || !Unhindered(attempt) || !over_http() || prompt_.api == Api::kMcp || reply_.reading.text.empty() ||
+      final_row_ == nullptr) {
+    return "";
+  }
+  const std::string_view logged = final_row_->record.error.view();
+  return Has(logged, "incomplete") && Has(reply_.body, "incomplete")
+             ? ""
+             : Cat("the error of an incomplete stream gives another reason: ", logged, " ", Printable(reply_.body));
+}
+
 std::string RequestCheck::IncompleteResponse() const {
   if (reply_.cache_hit || (last_ != nullptr && last_->script.has(kOtherForm))) {
     return "";
@@ -299,8 +317,14 @@ std::string RequestCheck::IncompleteResponse() const {
                  " with neither its final event nor an error event: ", Printable(reply_.body));
     }
   }
+  if (reply_.until_close && reply_.ended && reply_.status == 200 && !reading.events && reading.malformed &&
+      last_ != nullptr && last_->script.fault != Fault::kHalfThenLastChunk &&
+      !(last_->script.fault == Fault::kHalfThenClose && last_->script.has(kGzip))) {
+    return "a body has broken off, and an orderly close makes it look complete: " + Printable(reply_.body);
+  }
   if (last_ != nullptr && last_->script.fault != Fault::kNone) {
-    return CheckFailureIsRecorded(*last_);
+    const std::string wrong = CheckFailureIsRecorded(*last_);
+    return wrong.empty() ? CheckReason(*last_) : wrong;
   }
   return !disturbed_ && (reading.error || reply_.status >= 400) && settled_as_success()
              ? "the client got an error, and the record says success"
@@ -346,13 +370,16 @@ std::string RequestCheck::Backpressure() const {
       return Cat("the gateway has read ", attempt.taken_while_blocked, " bytes of attempt ", number,
                  " while the client was blocked");
     }
+    if (attempt.withheld > kWithheldBytesMax + allowed + 4 * attempt.largest_event) {
+      return Cat("the gateway has withheld ", attempt.withheld, " bytes of attempt ", number);
+    }
   }
   return "";
 }
 
 std::string RequestCheck::KeepAlives() const {
   const bool takes_comments = over_http() && prompt_.stream && prompt_.api != Api::kGemini && !reply_.compressed &&
-                              !(reply_.fixed_length && reply_.status == 200);
+                              !(reply_.fixed_length && reply_.status == 200) && !connection_.plan.http_1_0;
   if (!takes_comments || disturbed_ || connection_.plan.stall > Duration() || last_ == nullptr ||
       last_->script.has(kOtherForm)) {
     return "";

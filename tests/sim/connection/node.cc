@@ -45,6 +45,11 @@ loop::FailoverOptions PassiveOptions(std::shared_ptr<loop::SharedHoldBudget> bud
   return options;
 }
 
+// The budget must not end a flood before the guardrail's own bound does.
+int64_t BudgetBytes(const Scenario& scenario) {
+  return int64_t{scenario.focus == Focus::kFlood ? 1024 : 64} << 20;
+}
+
 loop::ServerOptions ServerSettings(std::shared_ptr<memory::BodyBudget> bodies) {
   loop::ServerOptions options;
   options.exchange.keepalive_comment = kKeepAlive;
@@ -61,16 +66,18 @@ loop::ServerOptions ServerSettings(std::shared_ptr<memory::BodyBudget> bodies) {
 }  // namespace
 
 struct Node::Parts {
+  explicit Parts(int64_t budget_bytes) : bodies(std::make_shared<memory::BodyBudget>(budget_bytes)) {}
+
   probes::Ops ops{2};
   loop::SharedAnswers cache{{.bytes_max = size_t{16} << 20, .ttl = Duration::Seconds(3600)}, cache::Readers::kKey};
   std::shared_ptr<loop::LoopMetrics> metrics = std::make_shared<loop::LoopMetrics>();
-  std::shared_ptr<memory::BodyBudget> bodies = std::make_shared<memory::BodyBudget>(int64_t{64} << 20);
+  std::shared_ptr<memory::BodyBudget> bodies;
   std::shared_ptr<loop::SharedHoldBudget> held = std::make_shared<loop::SharedHoldBudget>();
   std::unique_ptr<server::Worker> worker;
 };
 
 Node::Node(History& history, uint64_t seed, bool passive, Limits* limits)
-    : history_(history), parts_(std::make_unique<Parts>()) {
+    : history_(history), parts_(std::make_unique<Parts>(BudgetBytes(history.scenario))) {
   parts_->ops.SetPolicyProblem("");
   server::Worker::Options options;
   options.index = passive ? 1 : 0;

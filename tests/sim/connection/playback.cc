@@ -54,6 +54,10 @@ Body StreamBody(const Attempt& attempt, std::string_view call_id, Rng& rng) {
     if (script.has(kComments) && &event != &stream.events.back() && rng.OneIn(3)) {
       body.parts.back() += ": ping\n\n";
     }
+    constexpr size_t kCommentBytes = 60'000;
+    for (size_t size = 0; &event == &stream.events.front() && size < script.padding_bytes; size += kCommentBytes) {
+      body.parts.push_back(Cat(":", std::string(kCommentBytes, '-'), "\n\n"));
+    }
   }
   if (!partial.empty()) {
     body.parts.push_back(partial);

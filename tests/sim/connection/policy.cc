@@ -68,7 +68,7 @@ void AddAlias(size_t number, const Prompt& prompt, model::Catalog& catalog) {
   catalog.aliases[Cat("route", number)] = std::move(alias);
 }
 
-guard::GuardrailPtr MakeGuardrail(size_t bit) {
+guard::GuardrailPtr MakeGuardrail(const Scenario& scenario, size_t bit) {
   const auto kind = static_cast<Guard>(1U << bit);
   auto guardrail = std::make_shared<guard::Guardrail>();
   guardrail->name = guardrail->lasting_name = kGuardNames[bit];
@@ -76,6 +76,7 @@ guard::GuardrailPtr MakeGuardrail(size_t bit) {
   guardrail->input = kind == kRedactsInput || kind == kInputWebhook;
   guardrail->output = !guardrail->input;
   guardrail->timeout = kHookTimeout;
+  guardrail->block_on_error = scenario.focus != Focus::kFlood;
   guardrail->user_path = "/nobody";  // only workflows apply it
   switch (kind) {
     case kRedacts:
@@ -121,7 +122,7 @@ std::shared_ptr<const guard::Policy> MakeGuards(const Scenario& scenario) {
   std::vector<guard::GuardrailPtr> guardrails;
   for (size_t bit = 0; bit < kGuardNames.size(); ++bit) {
     if ((used >> bit & 1) != 0) {
-      guardrails.push_back(MakeGuardrail(bit));
+      guardrails.push_back(MakeGuardrail(scenario, bit));
     }
   }
   return used == 0 ? nullptr : std::make_shared<guard::Policy>(std::move(guardrails), std::move(workflows));

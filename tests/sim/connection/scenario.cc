@@ -118,8 +118,11 @@ void AddClient(Rng& rng, Scenario& scenario) {
   const bool large = scenario.focus == Focus::kBackpressure;
   const bool realtime = client.transport == Transport::kRealtimeSocket;
   client.passive = scenario.passive_node && Chance(rng, 85);
-  client.pipelines = !realtime && Chance(rng, large ? 75 : 45);
-  const size_t count = large ? 2 : client.pipelines ? 2 + rng.Below(3) : 1 + rng.Below(2);
+  const bool queues = scenario.focus == Focus::kPipelining;
+  client.pipelines = !realtime && Chance(rng, queues ? 100 : large ? 75 : 45);
+  client.http_1_0 =
+      client.transport == Transport::kHttp && !large && Chance(rng, scenario.focus == Focus::kHttp10 ? 100 : 4);
+  const size_t count = client.http_1_0 ? 1 : large ? 2 : client.pipelines ? 2 + rng.Below(3) : 1 + rng.Below(2);
   for (size_t i = 0; i < count; ++i) {
     Prompt prompt = ChoosePrompt(rng, client.transport, scenario.focus);
     if (realtime) {  // a session has one route, and only one vendor speaks its protocol
@@ -128,12 +131,28 @@ void AddClient(Rng& rng, Scenario& scenario) {
       scenario.targets[0].vendor = scenario.targets[1].vendor = Vendor::kOpenAi;
     } else if (large && i == 0 && client.transport == Transport::kHttp && Chance(rng, 60)) {
       prompt.stream = false;  // a response that is written at once can end while its client is blocked
+    } else if (client.http_1_0 && scenario.focus == Focus::kHttp10) {
+      prompt = {.stream = Chance(rng, 25), .targets = {0}, .hook = {}};
+      scenario.targets[0] = {};
     }
     client.prompts.push_back(scenario.prompts.size());
     client.pauses.push_back(i < 2 && Chance(rng, 80) ? Duration() : AnyMoment(rng));
     scenario.prompts.push_back(std::move(prompt));
   }
+  if (queues && client.pipelines && count > 2) {
+    client.pauses[2] = Duration::Millis(500);
+  }
   ChooseMisbehavior(rng, scenario.focus, client);
+}
+
+// Nothing else happens in it, because its size allows only few of them.
+void PlanFlood(Scenario& scenario) {
+  scenario.focus = Focus::kFlood;
+  scenario.kernel.socket_bytes = scenario.kernel.read_bytes_max = 65536;
+  scenario.targets[0].guards = kWebhook;
+  scenario.targets[kMcpTarget].vendor = Vendor::kMcp;
+  scenario.prompts.push_back({.stream = true, .targets = {0}, .hook = {}});
+  scenario.clients.push_back({.prompts = {0}, .pauses = {Duration()}, .stall_after = {}, .stall = {}});
 }
 
 }  // namespace
@@ -147,12 +166,17 @@ std::string ModelName(size_t target) {
 
 Scenario::Scenario(uint64_t seed) {
   using enum Incident;
+  if (seed % 1000 == 0) {
+    PlanFlood(*this);
+    return;
+  }
   Rng rng(seed);
   focus = Chance(rng, 76) ? Focus::kNone : Pick(rng, {Focus::kBackpressure, Focus::kFallback, Focus::kCancellation});
+  focus = Chance(rng, 8) ? Pick(rng, {Focus::kPipelining, Focus::kHttp10}) : focus;
   const bool large = focus == Focus::kBackpressure;
   const bool cancels = focus == Focus::kCancellation;
   cache = focus == Focus::kFallback || Chance(rng, 35);
-  passive_node = Chance(rng, 15);
+  passive_node = Chance(rng, focus == Focus::kHttp10 ? 65 : 15);
   leader_known = Chance(rng, 80);
   resends = Chance(rng, 50);
   strict_breaker = Chance(rng, 30);
@@ -176,17 +200,28 @@ Scenario::Scenario(uint64_t seed) {
     incident = Pick(rng, {kNewPolicy, kNewPolicy, kDrain, kRevocation, kRevocation, kShutdown, kShutdown});
   }
   incident_after = cancels ? MillisUpTo(rng, 1200) : AnyMoment(rng);
+  incident_inside_body = !cancels && Chance(rng, passive_node ? 60 : 25);
+  incident_after = incident_inside_body ? MillisUpTo(rng, 3) : incident_after;
   limits = Chance(rng, 25);
 }
 
 Script Scenario::ChooseScript(Rng& rng, const Prompt& prompt, const Script* previous, bool repeat) const {
   const bool first_attempt = previous == nullptr;
   Script script;
+  if (focus == Focus::kFlood) {
+    script.padding_bytes = kWithheldBytesMax + kWithheldBytesMax / 16;
+    return script;
+  }
   const bool large = focus == Focus::kBackpressure;
   const uint64_t failing = large || repeat ? 12 : !first_attempt ? 25 : prompt.targets.size() > 1 ? 55 : 40;
   script.fault = Chance(rng, failing) ? ChooseFault(rng) : Fault::kNone;
   if (!first_attempt && !BreaksBody(previous->fault) && Chance(rng, 45)) {
     script.fault = previous->fault;  // an outage lasts, so that its error reaches the client
+  }
+  if (first_attempt && focus == Focus::kPipelining && Chance(rng, 50)) {
+    script.fault = Fault::kRedirectWithoutLocation;
+  } else if (first_attempt && prompt.api == Api::kChat && prompt.stream && !prompt.asks_usage && Chance(rng, 12)) {
+    script.fault = Fault::kUnsupported;
   }
   script.quirks = ChooseQuirks(rng);
   script.right_after_opening = Chance(rng, 50);
@@ -200,8 +235,15 @@ Script Scenario::ChooseScript(Rng& rng, const Prompt& prompt, const Script* prev
     script.quirks = kEarlyUsage;
     script.right_after_opening = true;
   }
+  if (focus == Focus::kHttp10 && Chance(rng, 60)) {
+    script.fault = Pick(rng, {Fault::kHalfThenReset, Fault::kHalfThenStall, Fault::kHalfThenClose});
+    script.quirks = prompt.stream ? 0 : kContentLength;  // either way the body has no length
+  }
   const bool foreign = script.fault == Fault::kForeignJson || script.fault == Fault::kHtml;
   script.head_delay = Chance(rng, foreign ? 60 : 12) ? Duration::Millis(1200) + MillisUpTo(rng, 1800) : Duration();
+  if (!first_attempt && previous->fault == Fault::kUnsupported && Chance(rng, 70)) {
+    script.head_delay = Duration::Millis(2600);  // the client of a resent request needs keep-alives
+  }
   if (script.filler_bytes == 0 && Chance(rng, 50)) {
     script.gap = Duration::Millis(Pick<int64_t>(rng, {1, 1, 1, 30, 700, 700, 2600}));
   }

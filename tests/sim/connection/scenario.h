@@ -21,6 +21,8 @@ inline constexpr Duration kHookTimeout = Duration::Seconds(4);
 inline constexpr Duration kClientTimeout = Duration::Seconds(6);
 inline constexpr Duration kIdleTimeout = Duration::Seconds(8);
 inline constexpr size_t kHighWatermark = 4096;
+// How much of a stream may wait for a webhook or judge. It is no setting.
+inline constexpr size_t kWithheldBytesMax = size_t{16} << 20;
 
 inline constexpr uint16_t kActivePort = 8080;
 inline constexpr uint16_t kPassivePort = 8081;
@@ -134,6 +136,7 @@ struct Script {
   bool forbidden = false;  // the text has kForbiddenWord
   bool cached_tokens = false;
   size_t filler_bytes = 0;
+  size_t padding_bytes = 0;  // comments after the opening event
   Duration head_delay;
   Duration gap;  // between events
   HookScript hook;
@@ -158,6 +161,7 @@ struct ClientPlan {
   Transport transport = Transport::kHttp;
   bool passive = false;  // it connects to the passive node
   bool pipelines = false;
+  bool http_1_0 = false;
   std::vector<size_t> prompts;
   std::vector<Duration> pauses;  // before each request: since the previous one if it pipelines, else since the response
   Duration stall_after;          // it does not read for `stall`
@@ -186,6 +190,9 @@ enum class Focus : uint8_t {
   kBackpressure,  // responses exceed the watermark many times, and clients stall
   kFallback,      // first attempts fail after their opening event, with the cache on
   kCancellation,  // requests end while a job or a webhook has their bytes
+  kPipelining,    // requests end at their provider's headers, while one waits behind them and another comes later
+  kHttp10,        // relayed bodies break off, and only the end of the connection delimits them for their client
+  kFlood,         // a stream exceeds kWithheldBytesMax, and its webhook's on_error is allow
 };
 
 struct Scenario {
@@ -208,6 +215,7 @@ struct Scenario {
   bool strict_breaker = false;  // one failure opens it
   Incident incident = Incident::kNone;
   Duration incident_after;
+  bool incident_inside_body = false;  // it waits beyond `incident_after` until a client has a part of a body
 };
 
 // "a, b": the names of the bits that are set.

@@ -245,10 +245,13 @@ void ServerConnection::OnTaken(size_t bytes) {
   if (attempt_ == nullptr) {
     return;
   }
-  const bool blocked = history_.ConnectionOf(history_.requests[attempt_->request]).queued_bytes() > kHighWatermark;
+  const Request& request = history_.requests[attempt_->request];
+  const bool blocked = history_.ConnectionOf(request).queued_bytes() > kHighWatermark;
   taken_while_blocked_ = blocked ? taken_while_blocked_ + bytes : 0;
   attempt_->taken_while_blocked = std::max(attempt_->taken_while_blocked, taken_while_blocked_);
   attempt_->taken += bytes;
+  const size_t received = std::min(attempt_->taken, request.reply.body.size());
+  attempt_->withheld = std::max(attempt_->withheld, attempt_->taken - received);
 }
 
 void ServerConnection::Play(Playback playback) {

@@ -23,6 +23,7 @@ class World {
 
  private:
   void Publish(bool with_key);
+  void CauseIncidentIfDue();
   void CauseIncident();
   void ServeClients();
   void RepeatPrompts();
@@ -40,6 +41,7 @@ class World {
   std::list<Client> clients_;
   std::list<Node> nodes_;  // the active one, then the passive one if there is one
   uint64_t policies_ = 0;
+  bool incident_due_ = false;
 };
 
 World::World(uint64_t seed, bool trace)
@@ -67,6 +69,14 @@ void World::Publish(bool with_key) {
       MakeSnapshot(scenario_, ++policies_, with_key, limits_ == nullptr ? model::CountedLimits() : limits_->of_key());
   for (Node& node : nodes_) {
     node.Publish(snapshot);
+  }
+}
+
+void World::CauseIncidentIfDue() {
+  const auto inside_body = [](const Request& r) { return !r.reply.body.empty() && r.over == Instant::Never(); };
+  if (incident_due_ && (!scenario_.incident_inside_body || std::ranges::any_of(history_.requests, inside_body))) {
+    incident_due_ = false;
+    CauseIncident();
   }
 }
 
@@ -116,6 +126,7 @@ bool World::RunUntil(Duration patience, const std::function<bool()>& done) {
   const Instant give_up = kernel_.now() + patience;
   while (!done() && kernel_.now() < give_up && kernel_.events < kEventsMax && kernel_.Step()) {
     WatchMemory();
+    CauseIncidentIfDue();
   }
   return done();
 }
@@ -172,7 +183,7 @@ std::vector<Violation> World::Run(Coverage& coverage) {
     }
   };
   if (scenario_.incident != Incident::kNone) {
-    kernel_.After(scenario_.incident_after, [this] { CauseIncident(); });
+    kernel_.After(scenario_.incident_after, [this] { incident_due_ = true; });
   }
   for (const ClientPlan& plan : scenario_.clients) {
     clients_.emplace_back(history_, plan, false);
