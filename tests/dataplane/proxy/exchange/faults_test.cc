@@ -141,6 +141,21 @@ TEST_CASE("responses that break off open the breaker although each has begun wel
   CHECK(serve(DeltaEvent("a")) == health::BreakerState::kOpen);
 }
 
+TEST_CASE("responses with status 500 open the breaker, and one with status 400 resets it") {
+  Streaming h;
+  h.catalog->providers[0].resilience.breaker_failures = 2;
+  h.catalog->providers[0].resilience.max_retries = 0;
+  const auto serve = [&h](int status) {
+    h.Ask();
+    h.Respond(Reply(status, R"({"error":{"message":"no"}})"));
+    return h.health.Breaker({h.catalog->providers[0], 0}, h.context.now);
+  };
+  CHECK(serve(500) == health::BreakerState::kClosed);
+  CHECK(serve(400) == health::BreakerState::kClosed);
+  CHECK(serve(500) == health::BreakerState::kClosed);
+  CHECK(serve(500) == health::BreakerState::kOpen);
+}
+
 TEST_CASE("an empty response to a request for a stream leads to the next target") {
   const std::string type = GENERATE("text/plain", "text/event-stream");
   Streaming h;
