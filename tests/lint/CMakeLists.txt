@@ -6,6 +6,10 @@ add_test(NAME lint_finds_planted_violations
   COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 set_tests_properties(lint_finds_planted_violations PROPERTIES LABELS lint TIMEOUT 60)
 
+# The mutants are built only on request, so a change could otherwise outdate their texts unnoticed.
+add_test(NAME mutants_apply COMMAND Python3::Interpreter ${PROJECT_SOURCE_DIR}/tests/mutants/run.py --check)
+set_tests_properties(mutants_apply PROPERTIES LABELS lint TIMEOUT 60)
+
 # Files that are newer than the check; clang-tidy needs the commands and the generated headers of a build.
 add_test(NAME lint_new_files COMMAND Python3::Interpreter ${PROJECT_SOURCE_DIR}/tools/lint --new)
 set_tests_properties(lint_new_files PROPERTIES LABELS lint TIMEOUT 600)  # the first one fetches packages

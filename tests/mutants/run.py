@@ -3,14 +3,17 @@
 
   tools/test --mutants            all of them
   tools/test --mutants breaker    those with that word in their area, title or file
+  tests/mutants/run.py --check    builds nothing, and only checks that every text applies; a CTest too
 
 The mistakes stand in tests/mutants/*.txt, a file for each area:
 
-  tests exchange_test             who should notice; a test, then what Catch2 takes to choose cases. Another test goes
-                                  on the next line. Before the first mistake: of the whole area
+  tests exchange_test             who should notice; a test, then what Catch2 takes to choose cases, or a simulator
+                                  and its options. Another test goes on the next line. Before the first mistake: of
+                                  the whole area
 
   mistake one retry more than allowed is made
-  in dataplane/proxy/exchange           a file, or a folder whose files hold the text once
+  in dataplane/proxy/exchange     a file, or a folder whose files hold the text once. Each further `in` begins another
+                                  edit of the same mistake
   after bool State::MayRetry      if the text occurs more than once: the first one behind this
   - attempt.count >= allowed      the right text, in as many lines as it takes; how it is spaced does not matter
   + attempt.count > allowed       the mistaken one; none: what was there is not done
@@ -48,13 +51,18 @@ class End(enum.Enum):
 
 
 @dataclass
-class Mistake:
-    area: str
-    title: str
-    where: str = ""
+class Edit:
+    where: str
     after: str = ""
     right: list[str] = field(default_factory=list)
     wrong: list[str] = field(default_factory=list)
+
+
+@dataclass
+class Mistake:
+    area: str
+    title: str
+    edits: list[Edit] = field(default_factory=list)
     tests: list[str] = field(default_factory=list)
     survives: str = ""
 
@@ -79,16 +87,16 @@ def parse(area: str, text: str) -> list[Mistake]:
             mistakes.append(Mistake(area, rest))
         elif word == "tests":
             (mistakes[-1].tests if mistakes else shared).append(rest)
-        elif word in ("in", "after", "survives", "-", "+") and mistakes:
-            last = mistakes[-1]
-            if word == "in":
-                last.where = rest
-            elif word == "after":
-                last.after = rest
-            elif word == "survives":
-                last.survives = f"{last.survives} {rest}".strip()
+        elif word == "in" and mistakes:
+            mistakes[-1].edits.append(Edit(rest))
+        elif word == "survives" and mistakes:
+            mistakes[-1].survives = f"{mistakes[-1].survives} {rest}".strip()
+        elif word in ("after", "-", "+") and mistakes and mistakes[-1].edits:
+            edit = mistakes[-1].edits[-1]
+            if word == "after":
+                edit.after = rest
             else:
-                (last.right if word == "-" else last.wrong).append(rest)
+                (edit.right if word == "-" else edit.wrong).append(rest)
         else:
             sys.exit(f"mutants: {area}.txt:{number}: {line!r} is not understood")
     for mistake in mistakes:
@@ -115,39 +123,39 @@ def pattern(text: str) -> re.Pattern[str]:
     return re.compile(out + (r"(?!\w)" if re.match(r"\w", tokens[-1]) else ""))
 
 
-def find(mistake: Mistake, sources: dict[str, str]) -> tuple[str, int, int]:
+def find(edit: Edit, sources: dict[str, str]) -> tuple[str, int, int]:
     """The file that holds the right text, and where."""
-    wanted = pattern("\n".join(mistake.right))
-    inside = [path for path in sources if path == mistake.where or path.startswith(mistake.where + "/")]
+    wanted = pattern("\n".join(edit.right))
+    inside = [path for path in sources if path == edit.where or path.startswith(edit.where + "/")]
     found: list[tuple[str, int, int]] = []
     for path in inside:
-        begins = [m.end() for m in pattern(mistake.after).finditer(sources[path])] if mistake.after else [0]
+        begins = [m.end() for m in pattern(edit.after).finditer(sources[path])] if edit.after else [0]
         if len(begins) > 1:
-            raise Stale(f"{path} holds {mistake.after!r} {len(begins)} times")
+            raise Stale(f"{path} holds {edit.after!r} {len(begins)} times")
         hits = [m.span() for begin in begins for m in wanted.finditer(sources[path], begin)]
-        found += [(path, *span) for span in (hits[:1] if mistake.after else hits)]
+        found += [(path, *span) for span in (hits[:1] if edit.after else hits)]
     if len(found) != 1:
-        raise Stale(f"{mistake.where} holds its text {len(found)} times" if inside else f"there is no {mistake.where}")
+        raise Stale(f"{edit.where} holds its text {len(found)} times" if inside else f"there is no {edit.where}")
     return found[0]
 
 
-def switched(right: str, mistakes: list[Mistake]) -> str:
+def switched(right: str, edits: list[tuple[Mistake, Edit]]) -> str:
     """`right` behind the switches of those who mistake it. On as many lines, so that what is reported fits."""
     out = right
     statements = right.rstrip()[-1] in ";}"
-    for mistake in mistakes:
-        wrong, on = " ".join(mistake.wrong), f"::aurora::Mutant({mistake.number})"
+    for mistake, edit in edits:
+        wrong, on = " ".join(edit.wrong), f"::aurora::Mutant({mistake.number})"
         out = f"if ({on}) {{ {wrong} }} else {{ {out} }}" if statements else f"({on} ? ({wrong}) : ({out}))"
     return out
 
 
 def apply(mistakes: list[Mistake], sources: dict[str, str]) -> tuple[dict[str, str], list[str]]:
     """The files with all mistakes in them, and what does not apply."""
-    places: dict[tuple[str, int, int], list[Mistake]] = {}
+    places: dict[tuple[str, int, int], list[tuple[Mistake, Edit]]] = {}
     stale: list[str] = []
-    for mistake in mistakes:
+    for mistake, edit in [(m, edit) for m in mistakes for edit in m.edits]:
         try:
-            places.setdefault(find(mistake, sources), []).append(mistake)
+            places.setdefault(find(edit, sources), []).append((mistake, edit))
         except Stale as why:
             stale.append(f"{mistake.area}: {mistake.title}: {why}")
     changed: dict[str, str] = {}
@@ -155,7 +163,8 @@ def apply(mistakes: list[Mistake], sources: dict[str, str]) -> tuple[dict[str, s
     for (path, begin, end), here in sorted(places.items(), reverse=True):  # from the end: what is before stays in place
         text = changed.get(path, sources[path])
         if end > limit.get(path, len(text)):
-            stale.append(f"{here[0].area}: {here[0].title}: another mistake begins within its text")
+            first, _ = here[0]
+            stale.append(f"{first.area}: {first.title}: another mistake begins within its text")
             continue
         limit[path] = begin
         changed[path] = text[:begin] + switched(text[begin:end], here) + text[end:]
@@ -198,10 +207,11 @@ def build(targets: list[str], jobs: int) -> None:
 
 
 def run(test: str, number: int, limit_s: float) -> End:
-    name, _, cases = test.partition(" ")
-    command = [f"build/release/tests/{name}", "--abort", "--filenames-as-tags", "--warn", "NoTests"]
+    name, _, rest = test.partition(" ")
+    catch2 = ["--abort", "--filenames-as-tags", "--warn", "NoTests"] + [rest] * bool(rest)
+    command = [f"build/release/tests/{name}", *(rest.split() if name.endswith("-sim") else catch2)]
     env = {k: v for k, v in os.environ.items() if k != "AURORA_REWRITE"} | {"AURORA_MUTANT": str(number)}
-    process = subprocess.Popen(command + [cases] * bool(cases), cwd=TREE, env=env, stdin=subprocess.DEVNULL,
+    process = subprocess.Popen(command, cwd=TREE, env=env, stdin=subprocess.DEVNULL,
                                stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True)
     try:
         return End.PASSED if process.wait(timeout=limit_s) == 0 else End.FAILED
@@ -250,6 +260,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("word", nargs="?", default="", help="only mistakes with it in their area, title or file")
     parser.add_argument("--jobs", type=int, default=os.cpu_count() or 1)
+    parser.add_argument("--check", action="store_true", help="only check that every text applies")
     args = parser.parse_args()
     everything = load()
     sources = {path: (ROOT / path).read_text() for path in tracked()
@@ -258,7 +269,11 @@ def main() -> int:
     if stale:
         print("\n".join(f"does not apply: {line}" for line in stale))
         return 1
-    mistakes = [m for m in everything if any(args.word in text for text in (m.area, m.title, m.where))]
+    if args.check:
+        print(f"mutants: all {len(everything)} apply")
+        return 0
+    mistakes = [m for m in everything
+                if any(args.word in text for text in (m.area, m.title, *(edit.where for edit in m.edits)))]
     tests = sorted({test for m in mistakes for test in m.tests})
     started = time.monotonic()
     copy_tree(changed)
