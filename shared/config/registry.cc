@@ -214,7 +214,7 @@ constexpr Setting kSettings[] = {
     {"server.revoke_running_streams", Bool(), "true", BOOL(server.revoke_running_streams),
      "Cut a running request when its key is revoked or its model denied"},
     {"server.keepalive_interval", Time(100 * kMs, kH), "15s", TIME(server.keepalive_interval),
-     "Interval of SSE keep-alive comments until the response body starts"},
+     "Interval of SSE keep-alive comments while a client receives nothing"},
     {"server.slow_client_watermark_bytes", Bytes(16384, 1LL << 30), "262144",
      INT(server.slow_client_watermark_bytes),
      "Backpressure: unsent bytes at which the provider is paused; it resumes at a quarter of this"},
