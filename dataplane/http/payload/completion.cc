@@ -1,9 +1,14 @@
 #include "dataplane/http/payload/completion.h"
 
 #include <algorithm>
+#include <charconv>
 #include <initializer_list>
+#include <string>
+#include <utility>
 
 #include "dataplane/base/scan/scan.h"
+#include "dataplane/http/payload/json_members.h"
+#include "shared/http/inflate.h"
 
 namespace aurora::llm {
 namespace {
@@ -20,6 +25,20 @@ bool HasClosingName(std::string_view front) {
                              "image_edit.completed"});
 }
 
+bool IsFieldWithoutData(std::string_view line) {
+  return line.starts_with(':') || line.starts_with("event:") || line.starts_with("id:") || line.starts_with("retry:");
+}
+
+// Whether a line such as "event: message_start" says nothing that the event's data do not say too.
+bool RepeatsType(std::string_view line, std::string_view event) {
+  if (line.size() > kEventNameWithin) {
+    return false;
+  }
+  const std::string_view name = line.substr(std::min(line.find_first_not_of(": ", sizeof "event" - 1), line.size()));
+  return name.find_first_not_of("abcdefghijklmnopqrstuvwxyz._-") == std::string_view::npos &&
+         (name == "error" || scan::Contains(event, "\"" + std::string(name) + "\""));
+}
+
 // As LastEventWatch finds it.
 std::string_view EventNameOnward(std::string_view raw) {
   for (const std::string_view prefix : {"event:", "data:", " ", R"({"type":)", " ", "\""}) {
@@ -31,25 +50,48 @@ std::string_view EventNameOnward(std::string_view raw) {
 }  // namespace
 
 std::optional<bool> StartsWithEvents(std::string_view start, bool complete) {
-  constexpr size_t kBlankMax = 4096;
-  constexpr std::string_view kBlank = "\r\n\xEF\xBB\xBF";
-  // Plain text may begin with a colon too, so a comment proves nothing.
-  size_t blank = std::min(start.find_first_not_of(kBlank), start.size());
-  while (start.substr(blank).starts_with(':')) {
-    blank = std::min(start.find_first_not_of(kBlank, start.find_first_of("\r\n", blank)), start.size());
+  constexpr size_t kPrefaceMax = 4096;
+  constexpr std::string_view kBlank = " \r\n\xEF\xBB\xBF";
+  // Plain text may begin with a colon or with "id:" too, so only data prove anything.
+  size_t at = std::min(start.find_first_not_of(kBlank), start.size());
+  while (at <= kPrefaceMax && IsFieldWithoutData(start.substr(at))) {
+    at = std::min(start.find_first_not_of(kBlank, start.find_first_of("\r\n", at)), start.size());
   }
-  if (blank > kBlankMax) {
-    return false;
+  if (at > kPrefaceMax) {  // a provider has sent keep-alives for long
+    return start.starts_with(':') && ContainsAny(start.substr(0, kPrefaceMax), {"\n\n:", "\n\r\n:"});
   }
-  const std::string_view line = start.substr(blank);
+  const std::string_view line = start.substr(at);
   bool undecided = false;
-  for (const std::string_view field : {"data:", "event:", "id:", "retry:"}) {
-    if (line.starts_with(field)) {
+  for (const std::string_view proof : {"data: {", "data:{", "data: [DONE]", "data:[DONE]", "event:", "id:", "retry:"}) {
+    if (line.starts_with(proof)) {
       return true;
     }
-    undecided = undecided || field.starts_with(line);
+    undecided = undecided || proof.starts_with(line);
   }
   return undecided && !complete ? std::nullopt : std::optional(false);
+}
+
+std::optional<bool> InflatesToEvents(std::string_view start, bool complete) {
+  char room[256];
+  const bool enough = complete || start.size() > 4 * sizeof room;
+  const absl::StatusOr<size_t> size = http::Inflater().Next(start, room);
+  return size.ok() ? StartsWithEvents({room, *size}, enough) : false;
+}
+
+std::string_view WithoutUnreadLines(std::string_view raw, memory::Arena& arena) {
+  char* const kept = arena.Allocate(raw.size());
+  size_t size = 0;
+  bool named = false;  // one search for each event keeps the time linear
+  for (std::string_view left = raw; !left.empty();) {
+    const size_t end = std::min(left.find_first_of("\r\n"), left.size());
+    const std::string_view line = left.substr(0, end + (left.substr(end).starts_with("\r\n") ? 2 : 1));
+    left.remove_prefix(line.size());
+    if (!IsFieldWithoutData(line) ||
+        (line.starts_with("event:") && !std::exchange(named, true) && RepeatsType(line.substr(0, end), raw))) {
+      size += line.copy(kept + size, line.size());
+    }
+  }
+  return {kept, size};
 }
 
 void JsonBalance::Read(std::string_view bytes) {
@@ -68,6 +110,39 @@ void JsonBalance::Read(std::string_view bytes) {
       kind_ = Kind::kOther;
     }
   }
+}
+
+StreamRest ClassifyRest(std::string_view rest, std::string_view data) {
+  if (rest.find_first_not_of(" \t\r\n") == std::string_view::npos) {
+    return StreamRest::kBlank;
+  }
+  JsonBalance json;
+  json.Read(data.empty() ? rest : data);
+  if (data.empty()) {
+    return json.closed()                      ? StreamRest::kDocument
+           : rest.find_first_of(":\r\n") == 0 ? StreamRest::kWhole
+                                              : StreamRest::kCutJson;
+  }
+  return json.closed() || data.starts_with("[DONE]") ? StreamRest::kWhole
+         : json.open()                               ? StreamRest::kCutJson
+                                                     : StreamRest::kOther;
+}
+
+void StreamCompletion::ExpectChoicesOf(std::string_view request) {
+  std::string_view count;
+  if (scan::Contains(request, R"("n")")) {
+    count = FindMember(request, "n");
+  } else if (scan::Contains(request, "\"candidate")) {
+    for (const std::string_view config :
+         {FindMember(request, "generationConfig"), FindMember(request, "generation_config")}) {
+      for (const std::string_view name : {"candidateCount", "candidate_count"}) {
+        count = count.empty() ? FindMember(config, name) : count;
+      }
+    }
+  }
+  uint8_t choices = 1;
+  std::from_chars(count.data(), count.data() + count.size(), choices);
+  further_choices_ = static_cast<uint8_t>(std::max<int>(choices, 1) - 1);
 }
 
 StreamCompletion::Kind StreamCompletion::KindOf(std::string_view raw) {
@@ -97,6 +172,9 @@ void StreamCompletion::ReadUnfinished(std::string_view raw) {
   } else if (kind_ == Kind::kUnknown) {  // some servers write no event names, and the members in another order
     finished_ = ContainsAny(raw, {R"("message_stop")", R"("response.completed")", R"("response.incomplete")"});
   }
+  if (further_choices_ > 0 && !has_second_choice_) [[unlikely]] {
+    has_second_choice_ = ContainsAny(raw, {R"("index":1)", R"("index": 1)"});
+  }
   ReadMore(raw);
   finished_ = finished_ || last_.seen();
 }
@@ -115,6 +193,10 @@ void StreamCompletion::ReadMore(std::string_view part) {
       finished_ = name.ends_with(R"("finish_reason")") || name.ends_with(R"("finishReason")") ||
                   name.ends_with(R"("blockReason")");
       aborted_ = finished_ && value.starts_with(R"("error")");
+      if (finished_ && !aborted_ && further_choices_ > 0) {
+        --further_choices_;
+        finished_ = !has_second_choice_;
+      }
     }
   }
 }

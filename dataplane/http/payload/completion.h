@@ -9,18 +9,28 @@
 #include <optional>
 #include <string_view>
 
+#include "dataplane/base/memory/arena.h"
 #include "dataplane/http/payload/last_event.h"
 
 namespace aurora::llm {
 
 inline constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
 
-// Whether a body is a stream of server-sent events, whatever its Content-Type. Empty: more of it is needed.
+// Whether a body is a model's stream of server-sent events, whatever its Content-Type. Empty: more of it is needed.
 std::optional<bool> StartsWithEvents(std::string_view start, bool complete);
+// The same of a compressed body.
+std::optional<bool> InflatesToEvents(std::string_view start, bool complete);
+
+// An event without the lines whose text no guardrail reads: comments, ids, and a name other than its type. A body
+// that only looks like a stream could have any text there.
+std::string_view WithoutUnreadLines(std::string_view raw, memory::Arena& arena);
 
 // Follows the brackets of a body that may be JSON.
 class JsonBalance {
  public:
+  // The body need not be JSON, so it is not followed.
+  void Ignore() { kind_ = Kind::kOther; }
+  bool ignored() const { return kind_ == Kind::kOther; }
   void Read(std::string_view bytes);
   // The bytes so far begin with an object or an array, and end inside one.
   bool open() const { return kind_ == Kind::kJson && depth_ > 0; }
@@ -34,6 +44,17 @@ class JsonBalance {
   bool escaped_ = false;
 };
 
+// The bytes behind the last blank line of a stream.
+enum class StreamRest : uint8_t {
+  kWhole,     // an event or a comment that lacks only its blank line
+  kBlank,     // white space
+  kDocument,  // JSON without a field name, as Google sends its errors
+  kCutJson,   // it ends before its data or inside them
+  kOther,     // data that are no JSON, so their end is unknown
+};
+// `data`: those of `rest` as an event.
+StreamRest ClassifyRest(std::string_view rest, std::string_view data);
+
 // Recognizes the protocol of a stream by its events, because /p/ does not always name one, and waits for its final
 // event.
 class StreamCompletion {
@@ -41,6 +62,8 @@ class StreamCompletion {
   // A finish reason is found if one call of ReadMore has this many bytes around it.
   static constexpr size_t kOverlapBytes = 48;
 
+  // A request for several choices is finished when each has its finish reason.
+  void ExpectChoicesOf(std::string_view request);
   // Takes the next event, or the beginning of a long one.
   void Read(std::string_view raw) {
     last_.Read(raw);
@@ -74,8 +97,10 @@ class StreamCompletion {
 
   LastEventWatch last_;
   Kind kind_ = Kind::kEmpty;
-  bool finished_ = false;
-  bool aborted_ = false;
+  uint8_t further_choices_ = 0;  // finish reasons that are due besides one
+  bool finished_ : 1 = false;
+  bool aborted_ : 1 = false;
+  bool has_second_choice_ : 1 = false;  // many servers ignore `n`
 };
 
 }  // namespace aurora::llm

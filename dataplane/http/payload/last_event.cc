@@ -28,6 +28,18 @@ bool BeginsWithName(std::string_view text, std::string_view end_marks) {
   });
 }
 
+// Whether the first line is blank, a comment or a field that does not tell what the event is.
+bool SaysNothing(std::string_view raw) {
+  return raw.find_first_of(":\r\n") == 0 || raw.starts_with("id:") || raw.starts_with("retry:");
+}
+
+constexpr size_t kDoneBytesMax = 48;
+
+bool EndsWithDone(std::string_view raw) {
+  raw = raw.substr(0, raw.find_last_not_of("\r\n") + 1);
+  return raw.ends_with("\ndata: [DONE]") || raw.ends_with("\ndata:[DONE]");
+}
+
 }  // namespace
 
 void LastEventWatch::Read(std::string_view raw) {
@@ -37,14 +49,14 @@ void LastEventWatch::Read(std::string_view raw) {
             ReadFrame(raw).type == "metadata";
     return;
   }
-  while (!raw.empty() && (raw.front() == ':' || raw.front() == '\r' || raw.front() == '\n')) {
+  while (!raw.empty() && raw.front() != 'd' && raw.front() != 'e' && SaysNothing(raw)) {
     raw.remove_prefix(std::min(raw.find_first_of("\r\n"), raw.size() - 1) + 1);
   }
   if (raw.empty()) {
     return;
   }
   if (TakeFieldName(raw, "event:")) {
-    seen_ = BeginsWithName(raw, "\r\n");
+    seen_ = BeginsWithName(raw, "\r\n") || (raw.size() <= kDoneBytesMax && EndsWithDone(raw));
   } else if (!TakeFieldName(raw, "data:")) {
     seen_ = false;
   } else if (TakeFieldName(raw, R"({"type":)")) {

@@ -36,7 +36,7 @@ OwnServer::Decision OwnServer::Serve() {
     return error;
   }
   if (in_.method == http::Method::kGet) {
-    return {Decision::kListen};
+    return {Decision::kListener};
   }
   if (!in_.message.is_request()) {  // also DELETE: no node keeps anything of a session
     if (in_.message.method() == kCancelled) {
@@ -51,13 +51,13 @@ OwnServer::Decision OwnServer::Serve() {
 OwnServer::Decision OwnServer::ServeRequest() const {
   const std::string& method = in_.message.method();
   if (in_.is_call()) {
-    return {Decision::kCallTool};
+    return {Decision::kToolCall};
   }
   if (method == kListTools) {
-    return {Decision::kListTools};
+    return {Decision::kToolList};
   }
   if (in_.modern && method == kListen) {
-    return {Decision::kListen};
+    return {Decision::kListener};
   }
   if (in_.modern && method == kDiscover) {
     return Result(DiscoverResult());

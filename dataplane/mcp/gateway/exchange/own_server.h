@@ -17,7 +17,7 @@ namespace aurora::mcp {
 class OwnServer {
  public:
   struct Decision {
-    enum Kind : uint8_t { kRespond, kCallTool, kListTools, kListen };
+    enum Kind : uint8_t { kRespond, kToolCall, kToolList, kListener };
     Kind kind = kRespond;
     int status = 200;
     std::string message = {};
@@ -29,13 +29,13 @@ class OwnServer {
   OwnServer(const Inbound& inbound, Directory& directory) : in_(inbound), directory_(directory) {}
 
   Decision Serve();
-  // For kCallTool. Its server may be null.
+  // For kToolCall. Its server may be null.
   MergedTool FindTool() const;
-  // For kListTools. By the loop's present policy, because a listener may stay for days.
+  // For kToolList. By the loop's present policy, because a listener may stay for days.
   std::vector<ServerPtr> ServersInScope() const;
   std::string ListTools(std::span<const ServerPtr> servers) const;
 
-  // For kListen. Each returns a message for the stream, or "".
+  // For kListener. Each returns a message for the stream, or "".
   std::string Listen(Directory::Waiter& waiter);
   std::string TakeChanges();
   std::string EndOfSubscription() const;

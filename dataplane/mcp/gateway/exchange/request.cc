@@ -190,17 +190,17 @@ void Exchange::Route(Outbox& out) {
 
 void Exchange::Serve(Outbox& out) {
   const OwnServer::Decision decision = own_server_.Serve();
-  if (decision.kind == OwnServer::Decision::kCallTool) {
+  if (decision.kind == OwnServer::Decision::kToolCall) {
     const MergedTool found = own_server_.FindTool();
     target_.server = found.server == nullptr ? nullptr : in_.Share(found.server);
     target_.tool = found.tool;
     target_.bridged = true;
     CallTool(out);
-  } else if (decision.kind == OwnServer::Decision::kListTools) {
+  } else if (decision.kind == OwnServer::Decision::kToolList) {
     if (const std::vector<ServerPtr> servers = own_server_.ServersInScope(); AwaitLists(servers, Need::kList)) {
       RespondOwn(200, own_server_.ListTools(servers), model::Outcome::kSuccess, out);
     }
-  } else if (decision.kind == OwnServer::Decision::kListen) {
+  } else if (decision.kind == OwnServer::Decision::kListener) {
     Await(Phase::kOwnStream, context().options.keepalive_comment);
     usage().stream = true;
     client().BeginStream("text/event-stream", "X-Accel-Buffering: no\r\n", out);

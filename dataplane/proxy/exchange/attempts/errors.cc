@@ -1,5 +1,4 @@
 // What the client and the request log are told about failed attempts.
-#include "dataplane/base/memory/arena.h"
 #include "dataplane/proxy/exchange/attempts/attempts.h"
 
 namespace aurora::exchange {

@@ -80,8 +80,9 @@ class ClientRequest : public ReceivedRequest {
   bool stream() const { return stream_; }
   // Also a stored response that is read as a stream.
   bool may_stream() const {
-    return stream_ || (!by_model() && rules_->endpoint == model::Endpoint::kResponses &&
-                       target().find("stream=true") != std::string_view::npos);
+    return (stream_ && method_ == http::Method::kPost) ||
+           (!by_model() && rules_->endpoint == model::Endpoint::kResponses &&
+            target().find("stream=true") != std::string_view::npos);
   }
   bool form() const { return multipart_; }
   // The client sent anthropic-version, so it speaks that protocol on every route.

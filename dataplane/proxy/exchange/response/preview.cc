@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "dataplane/http/payload/completion.h"
-#include "shared/http/inflate.h"
 
 namespace aurora::exchange {
 namespace {
@@ -49,7 +48,7 @@ void ResponsePreview::Begin(const http::Head& head, Purpose purpose, memory::Buf
 std::optional<llm::FailureClass> ResponsePreview::Add(std::string_view bytes, bool last, memory::BufferPool& pool) {
   buffer_.Append(pool, bytes);
   if (purpose_.sniffs) [[unlikely]] {
-    const std::optional<bool> events = Sniff(last);
+    const std::optional<bool> events = (compressed_ ? llm::InflatesToEvents : llm::StartsWithEvents)(body(), last);
     if (!events.has_value()) {
       return std::nullopt;
     }
@@ -57,16 +56,6 @@ std::optional<llm::FailureClass> ResponsePreview::Add(std::string_view bytes, bo
     BeginDetector(mislabelled_ = *events);
   }
   return purpose_.classifies ? detector_.Read(body(), last) : llm::FailureClass::kNone;
-}
-
-std::optional<bool> ResponsePreview::Sniff(bool last) const {
-  if (!compressed_) {
-    return llm::StartsWithEvents(body(), last);
-  }
-  char room[256];
-  std::string_view in = body();
-  const absl::StatusOr<size_t> size = http::Inflater().Next(in, room);
-  return size.ok() ? llm::StartsWithEvents({room, *size}, last || body().size() > 4 * sizeof room) : false;
 }
 
 std::string_view ResponsePreview::Take(http::Head& head, memory::Arena& arena) {

@@ -19,7 +19,7 @@ class ResponsePreview {
   // Whether the body of this response can show what its headers do not.
   static bool MayShowFailure(const http::Head& head);
   static bool MayBeMislabelled(const http::Head& head) {
-    return head.status / 100 == 2 && (head.body == http::Head::Body::kNone || !answer::HasEvents(head));
+    return head.status == 200 && (head.body == http::Head::Body::kNone || !answer::HasEvents(head));
   }
 
   struct Purpose {
@@ -34,12 +34,12 @@ class ResponsePreview {
   std::string_view Take(http::Head& head, memory::Arena& arena);
 
   bool accepted() const { return status_ / 100 == 2; }
+  bool mislabelled() const { return mislabelled_; }
   // The body that is still held, of a successful response.
   std::string_view accepted_bytes() const { return accepted() && !buffer_.empty() ? body() : std::string_view(); }
 
  private:
   std::string_view body() const { return buffer_.view().substr(body_begin_); }
-  std::optional<bool> Sniff(bool last) const;
   void BeginDetector(bool events);
 
   memory::BodyBuffer buffer_;  // the headers, then the body

@@ -56,15 +56,16 @@ Filtered ResponseRelay::FilterEvent(std::string_view raw) {
     NoteProviderError(raw);
     failure_ = FailureOf(*llm::FailureDetector(200, llm::FailureDetector::Body::kEvents).Read(raw, true));
   }
-  const auto quarters = static_cast<uint32_t>(accepted() ? llm::EventQuarters(raw) : 0);
+  const auto quarters = static_cast<uint32_t>(llm::EventQuarters(raw));
   unreported_ += quarters;
   streamed_ += quarters;
-  const bool reports = accepted() && llm::MayReportUsage(raw);
+  const bool reports = llm::MayReportUsage(raw);
   const bool filters = filters_.sees(ResponseFilter::kEvents);
   if (!reports && !filters) [[likely]] {
     return {Filtered::kPassed, filters_.Bypass(ResponseFilter::kEvents, raw)};
   }
-  const steps::Event event = steps::ParseEvent(raw, *context_.arena);
+  const steps::Event event =
+      steps::ParseEvent(guessed_ && filters ? llm::WithoutUnreadLines(raw, *context_.arena) : raw, *context_.arena);
   if (reports) {
     const int64_t before = tokens_.output;
     meter_.ReadWhole(event.data, tokens_);
@@ -168,22 +169,27 @@ void ResponseRelay::ReadLongEvent(std::string_view part, bool last) {
   completion_.ReadMore(part);
   tail = part.size() > kOverlap ? part.substr(part.size() - kOverlap)
                                 : tail.substr(tail.size() - std::min(tail.size(), kOverlap));
-  if (accepted()) {
-    meter_.ReadPart(part, carry_, *context_.buffers, tokens_);
-    if (last) {
-      meter_.End(carry_, tokens_);
-    }
+  meter_.ReadPart(part, carry_, *context_.buffers, tokens_);
+  if (last) {
+    meter_.End(carry_, tokens_);
   }
 }
 
-// Whether the bytes behind the last blank line are only a part of an event.
-bool ResponseRelay::IsCut(std::string_view rest) const {
-  const std::string_view data = rest.starts_with('\0') ? "" : steps::ParseEvent(rest, *context_.arena).data;
-  llm::JsonBalance json;
-  json.Read(data);
-  const bool whole = json.closed() || data.starts_with("[DONE]") || (data.empty() && rest.find_first_of(":\r\n") == 0);
+// A last event without its blank line takes the same path as any other.
+ResponseRelay::Result ResponseRelay::ReadRest(const Result& incomplete, Outbox& out) {
+  using llm::StreamRest;
+  const std::string_view rest = TakeCarry();
+  const StreamRest kind =
+      llm::ClassifyRest(rest, rest.starts_with('\0') ? "" : steps::ParseEvent(rest, *context_.arena).data);
+  if (kind == StreamRest::kDocument && llm::HasError(rest)) {
+    return {Result::kIncomplete, context_.arena->Copy(llm::ErrorText(rest, sent()))};
+  }
   const bool expects_json = until_close_ || request_.rules().action == routes::Action::kGenerate;
-  return lost_ || (!whole && (completion_.known() || (expects_json && (json.open() || data.empty()))));
+  if (lost_ || (kind >= StreamRest::kCutJson && completion_.known()) ||
+      (kind == StreamRest::kCutJson && expects_json)) {
+    return completion_.has_last_event() ? Result() : incomplete;
+  }
+  return kind == StreamRest::kBlank ? Result() : OnEvents(FilterEvent(rest), out);
 }
 
 // A stream of an unknown protocol is complete if HTTP says so.
@@ -192,15 +198,14 @@ bool ResponseRelay::IsComplete() const {
     return completion_.has_last_event();
   }
   const bool failed = held_ != nullptr && !held_->error.empty();  // the provider has said so itself
-  if (completion_.finished() || failed || !accepted() || (translates() && translation_->finished())) {
+  if (completion_.finished() || failed || (translates() && translation_->finished())) {
     return true;
   }
-  const bool generates = request_.rules().action == routes::Action::kGenerate;
+  const bool generates = request_.rules().action == routes::Action::kGenerate && request_.may_stream();
   return !completion_.known() && !(generates && (until_close_ || completion_.empty())) &&
          (!decompresses_ || held_->inflater->between_members());
 }
 
-// A last event without its blank line takes the same path as any other.
 ResponseRelay::Result ResponseRelay::EndStream(Outbox& out) {
   const Result incomplete = lost_ ? Result{Result::kLost} : Result{Result::kIncomplete, "the stream is incomplete"};
   if (reading_ == Reading::kLongEvent) {
@@ -211,12 +216,8 @@ ResponseRelay::Result ResponseRelay::EndStream(Outbox& out) {
     }
     ReadLongEvent({}, true);
     open_event_ = true;
-  } else if (const std::string_view rest = TakeCarry(); !rest.empty() && IsCut(rest)) {
-    if (!completion_.has_last_event()) {
-      return incomplete;
-    }
-  } else if (!rest.empty()) {
-    if (const Result result = OnEvents(FilterEvent(rest), out); result.kind != Result::kRunning || filters_.waiting()) {
+  } else if (!carry_.empty()) {
+    if (const Result result = ReadRest(incomplete, out); result.kind != Result::kRunning || filters_.waiting()) {
       return result;
     }
   }

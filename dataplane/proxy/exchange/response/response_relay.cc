@@ -14,14 +14,19 @@ using steps::ResponseFilter;
 namespace {
 
 answer::Passes PassesOf(bool decompressed, bool limited) {
-  if (decompressed) {
-    return limited ? heads::ToCountedClientUnpacked : heads::ToClientUnpacked;
-  }
-  return limited ? heads::ToCountedClient : heads::ToClient;
+  return decompressed ? (limited ? heads::ToCountedClientUnpacked : heads::ToClientUnpacked)
+                      : (limited ? heads::ToCountedClient : heads::ToClient);
 }
 
 bool RejectsBody(int status) {
   return status == 400 || status == 422;
+}
+
+// Audio may begin with any byte, and a download may be a part.
+bool IsJson(const routes::RouteInfo& route, const http::Head& head) {
+  return route.action != routes::Action::kNone ||
+         (route.handling == routes::Handling::kRelay &&
+          head.Value(http::HeaderId::kContentType).starts_with("application/json"));
 }
 
 // A 404 for an unknown model or deployment would be the same at another path.
@@ -104,6 +109,7 @@ ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source&
   content_length_ = head.content_length;
   status_ = static_cast<uint16_t>(head.status);
   until_close_ = head.body == http::Head::Body::kUntilClose;
+  guessed_ = source.mislabelled;
   deadline_ = context_.now + provider_->timeouts.first_byte;
   filters_.Begin(context_, source.workflow, source.snapshot, head.status, translates() ? translation_ : nullptr);
   if (source.priced_by_tier) {
@@ -136,13 +142,19 @@ ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source&
 ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const Source& source, std::string_view id,
                                                    Outbox& out) {
   const bool plain = decompresses_ || answer::IsIdentity(head);
-  // In a provisional stream the status is not seen, so only an error event can report it.
-  const bool events = plain && answer::HasEvents(head) && (accepted() || !client_.provisional()) &&
+  // Google's errors are JSON, but have the type of the stream that was requested.
+  const bool events = plain && answer::HasEvents(head) && accepted() &&
                       (!translates() || (translation_->sees() & ResponseFilter::kEvents) != 0);
   suspect_path_ = source.may_lack_responses && plain;
   rewords_ = plain && !translates() && MayReword(head.status, request_, *provider_);
   const bool whole = !events && (filters_.sees(ResponseFilter::kBody) || client_.provisional() || suspect_path_ ||
                                  rewords_ || (hides_usage_ && plain && RejectsBody(head.status)));
+  if (events && request_.held()) {
+    completion_.ExpectChoicesOf(request_.abridged());
+  }
+  if (!(until_close_ || request_.stream()) || events || !plain || !accepted() || !IsJson(request_.rules(), head)) {
+    balance_.Ignore();
+  }
   const answer::Passes passes = PassesOf(decompresses_, source.limited);
   const std::string_view added = translation_ == nullptr || translates()
                                      ? std::string_view()
@@ -185,7 +197,7 @@ ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const
 // first event, and until then another provider can still respond.
 void ResponseRelay::BeginTranslated(const http::Head& head, bool events, Duration pause) {
   translation_->ReleaseBody();
-  if (events && accepted()) {
+  if (events) {
     reading_ = Reading::kEvents;
     return;
   }
@@ -240,7 +252,7 @@ ResponseRelay::Result ResponseRelay::Read(std::string_view bytes, Outbox& out) {
   if (reads_events()) {
     return ReadEvents(bytes, out);
   }
-  if (until_close_ && accepted() && request_.rules().handling == routes::Handling::kRelay) [[unlikely]] {
+  if (!balance_.ignored()) [[unlikely]] {
     balance_.Read(bytes);
   }
   if (reading_ == Reading::kWhole) [[unlikely]] {
@@ -367,7 +379,7 @@ ResponseRelay::Result ResponseRelay::Complete(Outbox& out) {
       [[unlikely]] {
     return {Result::kIncomplete, "its compressed response is incomplete"};
   }
-  if (balance_.open()) [[unlikely]] {
+  if (!balance_.ignored() && !balance_.closed()) [[unlikely]] {
     return {Result::kIncomplete, "its JSON is incomplete"};
   }
   if (reading_ != Reading::kWhole) [[likely]] {

@@ -185,12 +185,115 @@ TEST_CASE("a stream with a wrong type is read as a stream, in any reads and also
   }
 }
 
-TEST_CASE("text that only begins like a comment is no stream") {
+TEST_CASE("an error with the type of a stream reaches the client as the provider has sent it") {
+  const std::string error = "{\n \"error\": {\"code\": 400, \"message\": \"No such field.\"}\n}\n";
   Streaming h;
   h.Ask();
-  h.Respond("HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: 9\r\n\r\n: a\nhello");
+  h.Respond("HTTP/1.1 400 Bad Request\r\nContent-Type: text/event-stream\r\nContent-Length: " +
+            std::to_string(error.size()) + "\r\n\r\n" + error);
+  CHECK(h.client.starts_with("HTTP/1.1 400 "));
+  CHECK(BodyOf(h.client) == error);
+  CHECK(h.record().outcome == Outcome::kClientError);
+}
+
+TEST_CASE("a document with the type of a stream is complete if the client has not asked for a stream") {
+  const std::string document = R"({"choices":[{"message":{"content":"a"}}]})";
+  for (const size_t missing : {size_t{0}, size_t{1}}) {
+    Streaming h;
+    h.Ask(R"({"model":"gpt-4o"})");
+    h.Respond(std::string(kSseHead) + Chunk(document.substr(0, document.size() - missing)) +
+              std::string(kLastChunkOfBody));
+    CHECK((BodyOf(h.client) == document) == (missing == 0));
+    CHECK((h.record().outcome == Outcome::kSuccess) == (missing == 0));
+  }
+}
+
+TEST_CASE("an error that follows the events without a field name becomes an error event with its message") {
+  Streaming h;
+  h.Ask();
+  h.Respond(std::string(kSseHead) + Chunk(DeltaEvent("a") + R"({"error":{"code":503,"message":"Overloaded"}})") +
+            std::string(kLastChunkOfBody));
+  CHECK(BodyOf(h.client).starts_with(DeltaEvent("a") + R"(data: {"error":{)"));
+  CHECK(Has(h.client, "Overloaded"));
+  CHECK(h.record().outcome == Outcome::kServerError);
+}
+
+TEST_CASE("a stream is complete in each way that servers end one") {
+  const std::string end = GENERATE(DeltaEvent("b", R"("stop")") + " ", "id: 1\ndata: [DONE]\n\n",
+                                   "event: done\r\ndata: [DONE]\r\n\r\n", "retry: 5\ndata:[DONE]");
+  Streaming h;
+  h.Ask();
+  h.Respond(std::string(kSseHead) + Chunk(DeltaEvent("a") + end) + std::string(kLastChunkOfBody));
+  CAPTURE(end);
+  CHECK(!Has(h.client, "error"));
+  CHECK(h.record().outcome == Outcome::kSuccess);
+}
+
+TEST_CASE("a stream with several choices needs the finish reason of each, unless the provider ignores their number") {
+  const auto choice = [](int index, std::string_view reason) {
+    return R"(data: {"choices":[{"index":)" + std::to_string(index) + R"(,"delta":{},"finish_reason":)" +
+           std::string(reason) + "}]}\n\n";
+  };
+  const auto succeeds = [](const std::string& stream) {
+    Streaming h;
+    h.Ask(R"({"model":"gpt-4o","stream":true,"n":2})");
+    h.Respond(std::string(kUntilCloseHead) + stream);
+    h.ProviderCloses();
+    return h.record().outcome == Outcome::kSuccess;
+  };
+  const std::string one = choice(0, "null") + choice(1, "null") + choice(0, R"("stop")");
+  CHECK(!succeeds(one));
+  CHECK(succeeds(one + choice(1, R"("stop")")));
+  CHECK(succeeds(one + "data: [DONE]\n\n"));
+  CHECK(succeeds(choice(0, "null") + choice(0, R"("stop")")));
+}
+
+TEST_CASE("text that only begins like an event is no stream") {
+  const std::string text = GENERATE(": a\nhello", "id: ann@example.org\n", "event: a\n\n", "data: ann@example.org\n\n");
+  Streaming h;
+  h.Ask();
+  h.Respond("HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: " + std::to_string(text.size()) +
+            "\r\n\r\n" + text);
   CHECK(Has(h.client, "Content-Type: text/plain\r\n"));
-  CHECK(BodyOf(h.client) == ": a\nhello");
+  CHECK(BodyOf(h.client) == text);
+}
+
+TEST_CASE("a stream with a wrong type is recognized behind blank lines and many comments") {
+  std::string comments;
+  while (comments.size() < 5000) {
+    comments += ": processing\n\n";
+  }
+  const std::string start = GENERATE_COPY(std::string(" \n"), comments);
+  Streaming h;
+  h.Ask();
+  h.Respond("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n" +
+            Chunk(start + DeltaEvent("a", R"("stop")") + UsageEvent()) + std::string(kLastChunkOfBody));
+  CHECK(BodyOf(h.client).ends_with(DeltaEvent("a", R"("stop")")));
+  CHECK(h.record().tokens.input == 10);
+}
+
+TEST_CASE("a body that ends with its connection needs a closing bracket only if it is JSON") {
+  const auto succeeds = [](std::string_view path, const std::string& type, const std::string& body) {
+    Streaming h;
+    h.Ask(R"({"model":"gpt-4o"})", path);
+    h.Respond("HTTP/1.1 200 OK\r\nContent-Type: " + type + "\r\n\r\n" + body);
+    h.ProviderCloses();
+    return h.record().outcome == Outcome::kSuccess;
+  };
+  CHECK(succeeds("/v1/audio/speech", "audio/pcm", "[\x01\x02"));
+  CHECK(!succeeds("/v1/moderations", "application/json", "{\"a\":"));
+  CHECK(!succeeds("/v1/chat/completions", "application/json", " \n \n"));
+  CHECK(!succeeds("/v1/chat/completions", "application/json", ""));
+}
+
+TEST_CASE("a stream in the form of an array needs its closing bracket, also if its chunks end properly") {
+  for (const std::string_view body : {"[{}", "[{}]"}) {
+    Streaming h;
+    h.Ask();
+    h.Respond("HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\n" + Chunk(body) +
+              std::string(kLastChunkOfBody));
+    CHECK((h.record().outcome == Outcome::kSuccess) == body.ends_with(']'));
+  }
 }
 
 TEST_CASE("keep-alives go on after a request is sent again without stream_options") {
