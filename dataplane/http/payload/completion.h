@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "dataplane/base/memory/arena.h"
+#include "dataplane/http/payload/error_text.h"
 #include "dataplane/http/payload/last_event.h"
 
 namespace aurora::llm {
@@ -64,12 +65,15 @@ class StreamCompletion {
 
   // A request for several choices is finished when each has its finish reason.
   void ExpectChoicesOf(std::string_view request);
-  // Takes the next event, or the beginning of a long one.
-  void Read(std::string_view raw) {
+  // Takes the next event, or the beginning of a long one. True: it reports that the response has failed.
+  bool Read(std::string_view raw) {
+    raw = WithoutPreface(raw);
     last_.Read(raw);
-    if (!finished_) {
-      ReadUnfinished(raw);
+    if (finished_) {
+      return IsErrorEvent(raw);
     }
+    ReadUnfinished(raw);
+    return aborted_ || IsErrorEvent(raw);
   }
   // A further part of a long event.
   void ReadMore(std::string_view part);
@@ -79,8 +83,6 @@ class StreamCompletion {
   bool empty() const { return kind_ == Kind::kEmpty; }
   // The final event has passed, or one that says why the model stopped. Usage may still follow.
   bool finished() const { return finished_; }
-  // The finish reason is "error".
-  bool aborted() const { return aborted_; }
   // See LastEventWatch.
   bool has_last_event() const { return last_.seen(); }
 
@@ -99,7 +101,7 @@ class StreamCompletion {
   Kind kind_ = Kind::kEmpty;
   uint8_t further_choices_ = 0;  // finish reasons that are due besides one
   bool finished_ : 1 = false;
-  bool aborted_ : 1 = false;
+  bool aborted_ : 1 = false;            // the finish reason is "error"
   bool has_second_choice_ : 1 = false;  // many servers ignore `n`
 };
 

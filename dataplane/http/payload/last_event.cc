@@ -28,11 +28,6 @@ bool BeginsWithName(std::string_view text, std::string_view end_marks) {
   });
 }
 
-// Whether the first line is blank, a comment or a field that does not tell what the event is.
-bool SaysNothing(std::string_view raw) {
-  return raw.find_first_of(":\r\n") == 0 || raw.starts_with("id:") || raw.starts_with("retry:");
-}
-
 constexpr size_t kDoneBytesMax = 48;
 
 bool EndsWithDone(std::string_view raw) {
@@ -42,6 +37,13 @@ bool EndsWithDone(std::string_view raw) {
 
 }  // namespace
 
+std::string_view SkipPreface(std::string_view raw) {
+  while (raw.substr(0, 1).find_first_of(":\r\n") == 0 || raw.starts_with("id:") || raw.starts_with("retry:")) {
+    raw.remove_prefix(std::min(raw.find_first_of("\r\n"), raw.size() - 1) + 1);
+  }
+  return raw;
+}
+
 void LastEventWatch::Read(std::string_view raw) {
   if (raw.starts_with('\0')) [[unlikely]] {
     // The search spares most frames the checksum.
@@ -49,9 +51,7 @@ void LastEventWatch::Read(std::string_view raw) {
             ReadFrame(raw).type == "metadata";
     return;
   }
-  while (!raw.empty() && raw.front() != 'd' && raw.front() != 'e' && SaysNothing(raw)) {
-    raw.remove_prefix(std::min(raw.find_first_of("\r\n"), raw.size() - 1) + 1);
-  }
+  raw = WithoutPreface(raw);
   if (raw.empty()) {
     return;
   }

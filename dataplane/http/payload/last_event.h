@@ -9,6 +9,12 @@
 
 namespace aurora::llm {
 
+// An event from its name or its data on, without the blank lines, comments and ids before them.
+std::string_view SkipPreface(std::string_view raw);
+inline std::string_view WithoutPreface(std::string_view raw) {
+  return raw.starts_with('d') || raw.starts_with('e') ? raw : SkipPreface(raw);
+}
+
 class LastEventWatch {
  public:
   // Takes the next event, or the beginning of a long one.

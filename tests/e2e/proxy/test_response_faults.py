@@ -223,6 +223,25 @@ def test_a_stream_is_redacted_or_rejected_whatever_its_type_and_start(rig, conte
     assert outcome.failed or outcome.text == "[EMAIL]"
 
 
+@pytest.mark.parametrize("status", [200, 206])
+@pytest.mark.parametrize("line", [b"id: ", b": ", b"event: ", b"retry: ", b"data: "])
+@pytest.mark.parametrize("after", [b"", b'data: {"a":1}\n\n'], ids=["text", "event"])
+def test_text_that_looks_like_a_stream_does_not_get_around_a_guardrail(rig, status, line, after):
+    text = line + b"ann@example.org\n" + after
+    head = f"HTTP/1.1 {status} OK\r\ncontent-type: text/plain\r\nconnection: close\r\ncontent-length: {len(text)}"
+    served = []
+
+    def respond(connection, _provider, _body):
+        served.append(True)
+        connection.send(head.encode() + b"\r\n\r\n" + text)
+
+    rig.respond = respond
+    sent = {"authorization": f"Bearer {rig.key('pii_redact')['value']}", "x-aurora-provider": "responses"}
+    for method, path in [("GET", "/v1/files/file-1/content"), ("POST", "/p/chat/generate")]:
+        response = rig.node.request(rig.node.proxy, method, path, {"stream": True}, sent)
+        assert served.pop() and b"ann@example.org" not in response.body
+
+
 @contextmanager
 def tap(address):
     """A URL that leads to `address`, and an event that is set when a keep-alive has passed."""

@@ -167,7 +167,7 @@ class Rig:
         if head.startswith("POST /hook"):
             self.before_verdict()
             connection.send(whole({"action": "allow"}))
-        elif head.startswith("POST"):
+        elif head.startswith("POST") or "/content " in head:
             self.respond(connection, head.split("/")[1], body)
         else:
             connection.send(whole({"data": []}))

@@ -54,6 +54,10 @@ Body StreamBody(const Attempt& attempt, std::string_view call_id, Rng& rng) {
     if (script.has(kComments) && &event != &stream.events.back() && rng.OneIn(3)) {
       body.parts.back() += ": ping\n\n";
     }
+    // A body that is not declared as a stream may be anyone's text, so all of its lines are content.
+    if (script.has(kComments) && script.has(kPlainType) && attempt.api != Api::kRealtime) {
+      body.parts.back().insert(0, Cat(body.parts.size() % 2 == 1 ? "id: " : ": ", attempt.secret, "\n"));
+    }
     constexpr size_t kCommentBytes = 60'000;
     for (size_t size = 0; &event == &stream.events.front() && size < script.padding_bytes; size += kCommentBytes) {
       body.parts.push_back(Cat(":", std::string(kCommentBytes, '-'), "\n\n"));

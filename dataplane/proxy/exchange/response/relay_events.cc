@@ -50,10 +50,8 @@ Filtered ResponseRelay::FilterEvent(std::string_view raw) {
   if (completion_.empty() && raw.starts_with(llm::kByteOrderMark)) [[unlikely]] {
     raw.remove_prefix(llm::kByteOrderMark.size());  // SDKs would lose the event, as would any client after a keep-alive
   }
-  const bool aborted_before = completion_.aborted();
-  completion_.Read(raw);
-  if (llm::IsErrorEvent(raw) || completion_.aborted() != aborted_before) [[unlikely]] {
-    NoteProviderError(raw);
+  if (completion_.Read(raw)) [[unlikely]] {
+    NoteProviderError(llm::WithoutPreface(raw));
     failure_ = FailureOf(*llm::FailureDetector(200, llm::FailureDetector::Body::kEvents).Read(raw, true));
   }
   const auto quarters = static_cast<uint32_t>(llm::EventQuarters(raw));
