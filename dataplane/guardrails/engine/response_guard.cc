@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "dataplane/guardrails/engine/event_check.h"
+#include "dataplane/http/payload/completion.h"
 
 namespace aurora::guard {
 
@@ -71,6 +72,9 @@ Verdict ResponseGuard::OnEnd(steps::Work& work) {
 }
 
 Verdict ResponseGuard::OnBody(int status, std::string_view body, steps::Work& work) {
+  if (status >= 300 && llm::StartsWithEvents(body, true) == true) {  // events can hold the model's text at any status
+    return inspection_.Begin({.output = true, .form = Form::kStream, .user_path = setting_.user_path}, body, work);
+  }
   // An error is the provider's own text, unless it quotes the model's output as Groq does.
   if (body.empty() || (status >= 300 && body.find("\"failed_generation\"") == std::string_view::npos)) {
     return Verdict::kPass;

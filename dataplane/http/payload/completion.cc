@@ -8,6 +8,7 @@
 
 #include "dataplane/base/scan/scan.h"
 #include "dataplane/http/payload/json_members.h"
+#include "dataplane/http/payload/text_find.h"
 #include "shared/http/inflate.h"
 
 namespace aurora::llm {
@@ -37,6 +38,32 @@ bool RepeatsType(std::string_view line, std::string_view event) {
   const std::string_view name = line.substr(std::min(line.find_first_not_of(": ", sizeof "event" - 1), line.size()));
   return name.find_first_not_of("abcdefghijklmnopqrstuvwxyz._-") == std::string_view::npos &&
          (name == "error" || scan::Contains(event, "\"" + std::string(name) + "\""));
+}
+
+unsigned NumberOf(std::string_view text) {
+  unsigned number = 0;
+  std::from_chars(text.data(), text.data() + text.size(), number);
+  return number;
+}
+
+bool IsNonEmptyString(std::string_view value) {
+  return value.size() > 2 && value[0] == '"' && value[1] != '"';
+}
+
+// What follows the name of the first finish reason that ends in `name_end`. Inside a text, its quotes would be escaped.
+std::string_view ValueAfter(std::string_view text, std::string_view name_end) {
+  for (size_t at = 0; (at = scan::Find(text, name_end, at)) != scan::kNone;) {
+    at += name_end.size();
+    const std::string_view name = text.substr(0, at);
+    if (name.ends_with(R"("finish_reason")") || name.ends_with(R"("finishReason")") ||
+        name.ends_with(R"("blockReason")")) {
+      while (at < text.size() && (text[at] == ':' || text[at] == ' ')) {
+        ++at;
+      }
+      return text.substr(at);
+    }
+  }
+  return {};
 }
 
 // As LastEventWatch finds it.
@@ -140,9 +167,7 @@ void StreamCompletion::ExpectChoicesOf(std::string_view request) {
       }
     }
   }
-  uint8_t choices = 1;
-  std::from_chars(count.data(), count.data() + count.size(), choices);
-  further_choices_ = static_cast<uint8_t>(std::max<int>(choices, 1) - 1);
+  several_choices_ = NumberOf(count) > 1;
 }
 
 StreamCompletion::Kind StreamCompletion::KindOf(std::string_view raw) {
@@ -158,45 +183,74 @@ StreamCompletion::Kind StreamCompletion::KindOf(std::string_view raw) {
     return Kind::kClosingEvent;
   }
   const bool chat = scan::Contains(raw, R"("choices")") && ContainsAny(raw, {R"("delta")", R"("text_completion")"});
-  return chat || scan::Contains(raw, R"("candidates")") ? Kind::kFinishReason
-         : scan::Contains(raw, "data")                  ? Kind::kUnknown
-                                                        : Kind::kEmpty;
+  return chat                                     ? Kind::kChoices
+         : scan::Contains(raw, R"("candidates")") ? Kind::kCandidates
+         : scan::Contains(raw, "data")            ? Kind::kUnknown
+                                                  : Kind::kEmpty;
 }
 
-void StreamCompletion::ReadUnfinished(std::string_view raw) {
+bool StreamCompletion::ReadUnfinished(std::string_view raw) {
   if (!known()) [[unlikely]] {
-    kind_ = std::max(kind_, KindOf(raw));
+    kind_ = std::max(Kind{kind_}, KindOf(raw));
   }
   if (kind_ == Kind::kClosingEvent) {
-    finished_ = HasClosingName(raw.substr(0, kEventNameWithin));
+    finished_ = finished_ || HasClosingName(raw.substr(0, kEventNameWithin));
   } else if (kind_ == Kind::kUnknown) {  // some servers write no event names, and the members in another order
-    finished_ = ContainsAny(raw, {R"("message_stop")", R"("response.completed")", R"("response.incomplete")"});
+    finished_ =
+        finished_ || ContainsAny(raw, {R"("message_stop")", R"("response.completed")", R"("response.incomplete")"});
   }
-  if (further_choices_ > 0 && !has_second_choice_) [[unlikely]] {
-    has_second_choice_ = ContainsAny(raw, {R"("index":1)", R"("index": 1)"});
+  const bool aborts = kind_ < Kind::kLastEvent && ReadReasons(raw);
+  if (several_choices_ && known()) [[unlikely]] {
+    ReadChoices(raw);
   }
-  ReadMore(raw);
-  finished_ = finished_ || last_.seen();
+  if (aborts || last_.seen()) [[unlikely]] {
+    finished_ = true;
+    several_choices_ = false;
+  }
+  return aborts;
 }
 
-// Inside a text, the quotes around these names would be escaped.
 void StreamCompletion::ReadMore(std::string_view part) {
-  constexpr std::string_view kNameEnd = "eason\"";
-  if (kind_ > Kind::kFinishReason) {
+  several_choices_ = false;  // a part cannot be parsed, so any finish reason counts from here on
+  if (kind_ < Kind::kLastEvent) {
+    ReadReasons(part);
+  }
+}
+
+bool StreamCompletion::ReadReasons(std::string_view text) {
+  std::string_view reason = kind_ == Kind::kCandidates ? "" : ValueAfter(text, R"(finish_reason")");
+  if (kind_ != Kind::kChoices && !IsNonEmptyString(reason)) {
+    reason = ValueAfter(text, R"(Reason")");
+  }
+  if (!IsNonEmptyString(reason)) [[likely]] {
+    return false;
+  }
+  finished_ = true;
+  return reason.starts_with(R"("error")");
+}
+
+// Only the choices that have begun count, because many servers ignore `n`.
+void StreamCompletion::ReadChoices(std::string_view raw) {
+  const std::string_view data = raw.substr(std::min(raw.find('{'), raw.size()));
+  std::string_view list = FindMember(data, "choices");
+  list = list.empty() ? FindMember(data, "candidates") : list;
+  if (!list.starts_with('[')) {
     return;
   }
-  for (size_t at = 0; !finished_ && (at = scan::Find(part, kNameEnd, at)) != scan::kNone;) {
-    at += kNameEnd.size();
-    const std::string_view name = part.substr(0, at);
-    const std::string_view value = part.substr(std::min(part.find_first_not_of(": ", at), part.size()));
-    if (value.size() > 2 && value[0] == '"' && value[1] != '"') {
-      finished_ = name.ends_with(R"("finish_reason")") || name.ends_with(R"("finishReason")") ||
-                  name.ends_with(R"("blockReason")");
-      aborted_ = finished_ && value.starts_with(R"("error")");
-      if (finished_ && !aborted_ && further_choices_ > 0) {
-        --further_choices_;
-        finished_ = !has_second_choice_;
+  const char* const end = list.data() + list.size();
+  for (const char* at = list.data(); at != nullptr && at != end && (*at == '[' || *at == ',');) {
+    const char* const begin = SkipJsonSpace(at + 1, end);
+    at = begin != end && *begin == '{' ? SkipValue(begin, end) : nullptr;
+    if (at != nullptr) {
+      const std::string_view choice(begin, at);
+      const auto bit = static_cast<uint8_t>(1U << NumberOf(FindMember(choice, "index")) % 8);
+      begun_choices_ |= bit;
+      if (IsNonEmptyString(FindMember(choice, "finish_reason")) ||
+          IsNonEmptyString(FindMember(choice, "finishReason"))) {
+        ended_choices_ |= bit;
       }
+      finished_ = begun_choices_ == ended_choices_;
+      at = SkipJsonSpace(at, end);
     }
   }
 }

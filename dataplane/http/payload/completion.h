@@ -67,13 +67,15 @@ class StreamCompletion {
   void ExpectChoicesOf(std::string_view request);
   // Takes the next event, or the beginning of a long one. True: it reports that the response has failed.
   bool Read(std::string_view raw) {
+    // Most servers end a delta of Chat Completions like this, which spares the search.
+    if (kind_ == Kind::kChoices && !finished_ && !several_choices_ && raw.ends_with("\"finish_reason\":null}]}\n\n") &&
+        raw.starts_with("data: {\"i")) {
+      return false;
+    }
     raw = WithoutPreface(raw);
     last_.Read(raw);
-    if (finished_) {
-      return IsErrorEvent(raw);
-    }
-    ReadUnfinished(raw);
-    return aborted_ || IsErrorEvent(raw);
+    const bool aborts = (!finished_ || several_choices_) && ReadUnfinished(raw);
+    return aborts || IsErrorEvent(raw);
   }
   // A further part of a long event.
   void ReadMore(std::string_view part);
@@ -90,19 +92,24 @@ class StreamCompletion {
   enum class Kind : uint8_t {
     kEmpty,
     kUnknown,
-    kFinishReason,  // Chat Completions and Gemini
+    kChoices,       // Chat Completions: a finish reason
+    kCandidates,    // Gemini: the same
     kLastEvent,     // see LastEventWatch
     kClosingEvent,  // audio, images and Amazon's frames
   };
-  void ReadUnfinished(std::string_view raw);
+  // These return true if a finish reason is "error".
+  bool ReadUnfinished(std::string_view raw);
+  bool ReadReasons(std::string_view text);
+  void ReadChoices(std::string_view raw);
   static Kind KindOf(std::string_view raw);
 
   LastEventWatch last_;
-  Kind kind_ = Kind::kEmpty;
-  uint8_t further_choices_ = 0;  // finish reasons that are due besides one
+  // A bit for each choice. Beyond eight they share bits, which can only make a stream count as finished.
+  uint8_t begun_choices_ = 0;
+  uint8_t ended_choices_ = 0;
+  Kind kind_ : 3 = Kind::kEmpty;
   bool finished_ : 1 = false;
-  bool aborted_ : 1 = false;            // the finish reason is "error"
-  bool has_second_choice_ : 1 = false;  // many servers ignore `n`
+  bool several_choices_ : 1 = false;
 };
 
 }  // namespace aurora::llm

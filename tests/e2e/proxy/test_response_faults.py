@@ -242,6 +242,16 @@ def test_text_that_looks_like_a_stream_does_not_get_around_a_guardrail(rig, stat
         assert served.pop() and b"ann@example.org" not in response.body
 
 
+@pytest.mark.parametrize("status", [400, 500])
+@pytest.mark.parametrize("content_type", ["text/event-stream", "text/plain"])
+def test_the_events_in_an_error_response_are_redacted(rig, status, content_type):
+    response = stream(events_of("chat", "ann@exa", "mple.org"), content_type)
+    rig.always(response.replace(b" 200 ", f" {status} ".encode(), 1))
+    response = rig.post(rig.key("pii_redact"), "chat", "chat")
+    assert response.status == status and b"[EMAIL]" in response.body
+    assert b"ann@exa" not in response.body and b"mple.org" not in response.body
+
+
 @contextmanager
 def tap(address):
     """A URL that leads to `address`, and an event that is set when a keep-alive has passed."""

@@ -142,6 +142,14 @@ Playback PlayBody(Attempt& attempt, std::string_view call_id, Rng& rng) {
   return playback;
 }
 
+// The status says that it has failed, but the body has the model's text.
+Playback ErrorWithEvents(const Attempt& attempt, Duration delay) {
+  const std::string events = Cat(R"(data: {"choices":[{"index":0,"delta":{"content":")", attempt.text, "\"}}]}\n\n");
+  const bool gzip = attempt.script.has(kGzip);
+  return PlainResponse(500, gzip ? http::Gzip(events) : events, delay,
+                       Cat("Content-Type: text/event-stream\r\n", gzip ? "Content-Encoding: gzip\r\n" : ""));
+}
+
 }  // namespace
 
 Playback PlainResponse(int status, std::string_view body, Duration delay, std::string_view headers) {
@@ -166,6 +174,9 @@ Playback PlayAttempt(Attempt& attempt, std::string_view target, std::string_view
     case Fault::kRateLimit:
       return error(429, "rate_limit_exceeded", "Slow down.");
     case Fault::kServerError:
+      if (attempt.stream && attempt.api == Api::kChat && rng.OneIn(2)) {
+        return ErrorWithEvents(attempt, delay);
+      }
       return error(rng.OneIn(2) ? 500 : 503, "server_error", "The server had an error.");
     case Fault::kContextOverflow:
       return error(400, "context_length_exceeded", "prompt is too long: maximum context length is 8 tokens");

@@ -174,7 +174,7 @@ ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const
     held().headers.Append(*context_.buffers, added);
   } else {
     client_.set_upstream_id(id);
-    client_.provisional() ? client_.Confirm() : client_.BeginRelayed(head, passes, added, events, out);
+    client_.provisional() ? client_.Confirm() : client_.BeginRelayed(head, passes, added, events || decompresses_, out);
     if (events) {
       reading_ = Reading::kEvents;
     } else if (accepted() && plain) {

@@ -196,6 +196,17 @@ TEST_CASE("an error with the type of a stream reaches the client as the provider
   CHECK(h.record().outcome == Outcome::kClientError);
 }
 
+TEST_CASE("an error that is decompressed does not keep the length of its compressed form") {
+  const std::string error = R"({"error":{"message":")" + std::string(400, 'x') + "\"}}";
+  const std::string compressed = aurora::testing::Gzip(error);
+  Streaming h;
+  h.Ask();
+  h.Respond("HTTP/1.1 404 Not Found\r\nContent-Type: text/event-stream\r\nContent-Encoding: gzip\r\nContent-Length: " +
+            std::to_string(compressed.size()) + "\r\n\r\n" + compressed);
+  CHECK(!Has(h.client, "Content-Length: " + std::to_string(compressed.size())));
+  CHECK(BodyOf(h.client) == error);
+}
+
 TEST_CASE("a document with the type of a stream is complete if the client has not asked for a stream") {
   const std::string document = R"({"choices":[{"message":{"content":"a"}}]})";
   for (const size_t missing : {size_t{0}, size_t{1}}) {
@@ -244,6 +255,9 @@ TEST_CASE("a stream with several choices needs the finish reason of each, unless
   const std::string one = choice(0, "null") + choice(1, "null") + choice(0, R"("stop")");
   CHECK(!succeeds(one));
   CHECK(succeeds(one + choice(1, R"("stop")")));
+  CHECK(!succeeds(choice(0, R"("stop")") + choice(1, "null")));
+  CHECK(
+      succeeds(R"(data: {"choices":[{"index":0,"delta":{"tool_calls":[{"index":1}]},"finish_reason":"tool_calls"}]})"));
   CHECK(succeeds(one + "data: [DONE]\n\n"));
   CHECK(succeeds(choice(0, "null") + choice(0, R"("stop")")));
 }
