@@ -1,14 +1,36 @@
 #include "dataplane/guardrails/engine/response_guard.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "dataplane/guardrails/engine/event_check.h"
-#include "dataplane/http/payload/completion.h"
+#include "dataplane/http/payload/json_members.h"
 
 namespace aurora::guard {
 
 using steps::Verdict;
+
+namespace {
+
+// A status does not prove what the body is, so one line of data anywhere, or a frame, is enough.
+bool MayHaveEvents(std::string_view body) {
+  return body.starts_with('\0') || body.starts_with("data:") ||
+         body.starts_with(
+             "\xEF\xBB\xBF"
+             "data:") ||
+         body.find("\ndata:") != std::string_view::npos || body.find("\rdata:") != std::string_view::npos;
+}
+
+// An error can quote the model's output, as Groq's do, or be a whole response.
+bool MayHaveOutput(std::string_view body) {
+  const std::string_view object = body.substr(std::min(body.find('{'), body.size()));
+  return body.find("\"failed_generation\"") != std::string_view::npos ||
+         std::ranges::any_of(std::array{"choices", "candidates", "content", "output", "message.content"},
+                             [object](const char* name) { return !llm::FindMember(object, name).empty(); });
+}
+
+}  // namespace
 
 Verdict ResponseGuard::OnEvent(const steps::Event& event, steps::Work& work) {
   if (stream_ == nullptr) {
@@ -72,11 +94,10 @@ Verdict ResponseGuard::OnEnd(steps::Work& work) {
 }
 
 Verdict ResponseGuard::OnBody(int status, std::string_view body, steps::Work& work) {
-  if (status >= 300 && llm::StartsWithEvents(body, true) == true) {  // events can hold the model's text at any status
+  if (status >= 300 && MayHaveEvents(body)) {
     return inspection_.Begin({.output = true, .form = Form::kStream, .user_path = setting_.user_path}, body, work);
   }
-  // An error is the provider's own text, unless it quotes the model's output as Groq does.
-  if (body.empty() || (status >= 300 && body.find("\"failed_generation\"") == std::string_view::npos)) {
+  if (body.empty() || (status >= 300 && !MayHaveOutput(body))) {  // an error is the provider's own text
     return Verdict::kPass;
   }
   if (status == 206 && !Unreadable(setting_.plan, true, inspection_.report())) {  // a match may lie in two ranges

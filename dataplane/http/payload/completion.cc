@@ -8,6 +8,7 @@
 
 #include "dataplane/base/scan/scan.h"
 #include "dataplane/http/payload/json_members.h"
+#include "dataplane/http/payload/sse.h"
 #include "dataplane/http/payload/text_find.h"
 #include "shared/http/inflate.h"
 
@@ -60,7 +61,10 @@ std::string_view ValueAfter(std::string_view text, std::string_view name_end) {
       while (at < text.size() && (text[at] == ':' || text[at] == ' ')) {
         ++at;
       }
-      return text.substr(at);
+      // Gemini's tool arguments are no string, so they can have such a member before the real one.
+      if (name.ends_with(R"(_reason")") || IsNonEmptyString(text.substr(at))) {
+        return text.substr(at);
+      }
     }
   }
   return {};
@@ -113,7 +117,9 @@ std::string_view WithoutUnreadLines(std::string_view raw, memory::Arena& arena) 
     const size_t end = std::min(left.find_first_of("\r\n"), left.size());
     const std::string_view line = left.substr(0, end + (left.substr(end).starts_with("\r\n") ? 2 : 1));
     left.remove_prefix(line.size());
-    if (!IsFieldWithoutData(line) ||
+    // The parser that the guardrails use decides which lines they see.
+    const SseEvent parsed = ParseSseEvent(line, kept + size);
+    if (end == 0 || parsed.has_data || parsed.has_foreign_line ||
         (line.starts_with("event:") && !std::exchange(named, true) && RepeatsType(line.substr(0, end), raw))) {
       size += line.copy(kept + size, line.size());
     }
@@ -182,7 +188,8 @@ StreamCompletion::Kind StreamCompletion::KindOf(std::string_view raw) {
       name.starts_with("image_generation.") || name.starts_with("image_edit.")) {
     return Kind::kClosingEvent;
   }
-  const bool chat = scan::Contains(raw, R"("choices")") && ContainsAny(raw, {R"("delta")", R"("text_completion")"});
+  const bool chat = scan::Find(raw, R"("choices")", 0) < scan::Find(raw, R"("candidates")", 0) &&
+                    ContainsAny(raw, {R"("delta")", R"("text_completion")"});
   return chat                                     ? Kind::kChoices
          : scan::Contains(raw, R"("candidates")") ? Kind::kCandidates
          : scan::Contains(raw, "data")            ? Kind::kUnknown
@@ -226,7 +233,7 @@ bool StreamCompletion::ReadReasons(std::string_view text) {
     return false;
   }
   finished_ = true;
-  return reason.starts_with(R"("error")");
+  return kind_ != Kind::kCandidates && reason.starts_with(R"("error")");
 }
 
 // Only the choices that have begun count, because many servers ignore `n`.

@@ -224,7 +224,9 @@ def test_a_stream_is_redacted_or_rejected_whatever_its_type_and_start(rig, conte
 
 
 @pytest.mark.parametrize("status", [200, 206])
-@pytest.mark.parametrize("line", [b"id: ", b": ", b"event: ", b"retry: ", b"data: "])
+@pytest.mark.parametrize(
+    "line", [b"id: ", b": ", b"event: ", b"retry: ", b"data: ", b"data: {}\n\n : ", b"data: {}\n\n" + BOM + b"id: "]
+)
 @pytest.mark.parametrize("after", [b"", b'data: {"a":1}\n\n'], ids=["text", "event"])
 def test_text_that_looks_like_a_stream_does_not_get_around_a_guardrail(rig, status, line, after):
     text = line + b"ann@example.org\n" + after
@@ -244,12 +246,25 @@ def test_text_that_looks_like_a_stream_does_not_get_around_a_guardrail(rig, stat
 
 @pytest.mark.parametrize("status", [400, 500])
 @pytest.mark.parametrize("content_type", ["text/event-stream", "text/plain"])
-def test_the_events_in_an_error_response_are_redacted(rig, status, content_type):
-    response = stream(events_of("chat", "ann@exa", "mple.org"), content_type)
+@pytest.mark.parametrize("start", [b": a\n", b"data:\n\n", b": comment\n" * 700], ids=["comment", "ping", "comments"])
+def test_the_events_in_an_error_response_are_redacted(rig, status, content_type, start):
+    response = stream([start] + events_of("chat", "ann@exa", "mple.org"), content_type)
     rig.always(response.replace(b" 200 ", f" {status} ".encode(), 1))
     response = rig.post(rig.key("pii_redact"), "chat", "chat")
     assert response.status == status and b"[EMAIL]" in response.body
     assert b"ann@exa" not in response.body and b"mple.org" not in response.body
+
+
+def test_a_whole_response_with_the_status_of_an_error_is_redacted(rig):
+    rig.always(chat_response("ann@example.org").replace(b" 200 ", b" 500 ", 1))
+    response = rig.post(rig.key("pii_redact"), "chat", "chat")
+    assert response.status == 500 and b"[EMAIL]" in response.body and b"ann@" not in response.body
+
+
+def test_a_download_with_the_type_of_a_stream_is_checked_as_a_file(rig):
+    rig.always(stream([b"id: ann@example.org\n\n"]))
+    sent = {"authorization": f"Bearer {rig.key('pii_redact')['value']}", "x-aurora-provider": "responses"}
+    assert rig.node.request(rig.node.proxy, "GET", "/v1/files/file-1/content", None, sent).body == b"id: [EMAIL]\n\n"
 
 
 @contextmanager

@@ -56,7 +56,9 @@ Body StreamBody(const Attempt& attempt, std::string_view call_id, Rng& rng) {
     }
     // A body that is not declared as a stream may be anyone's text, so all of its lines are content.
     if (script.has(kComments) && script.has(kPlainType) && attempt.api != Api::kRealtime) {
-      body.parts.back().insert(0, Cat(body.parts.size() % 2 == 1 ? "id: " : ": ", attempt.secret, "\n"));
+      body.parts.back().insert(
+          0, Cat(std::array{"id: ", ": ", " : "}[attempt.number % 3 * size_t{body.parts.size() > 1}], attempt.secret,
+                 "\n"));
     }
     constexpr size_t kCommentBytes = 60'000;
     for (size_t size = 0; &event == &stream.events.front() && size < script.padding_bytes; size += kCommentBytes) {
@@ -144,7 +146,9 @@ Playback PlayBody(Attempt& attempt, std::string_view call_id, Rng& rng) {
 
 // The status says that it has failed, but the body has the model's text.
 Playback ErrorWithEvents(const Attempt& attempt, Duration delay) {
-  const std::string events = Cat(R"(data: {"choices":[{"index":0,"delta":{"content":")", attempt.text, "\"}}]}\n\n");
+  const std::string ping = attempt.script.has(kComments) ? "data:\n\n" : "";
+  const std::string events =
+      ping + Cat(R"(data: {"choices":[{"index":0,"delta":{"content":")", attempt.text, "\"}}]}\n\n");
   const bool gzip = attempt.script.has(kGzip);
   return PlainResponse(500, gzip ? http::Gzip(events) : events, delay,
                        Cat("Content-Type: text/event-stream\r\n", gzip ? "Content-Encoding: gzip\r\n" : ""));

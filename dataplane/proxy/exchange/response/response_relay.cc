@@ -142,8 +142,10 @@ ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source&
 ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const Source& source, std::string_view id,
                                                    Outbox& out) {
   const bool plain = decompresses_ || answer::IsIdentity(head);
-  // Google's errors are JSON, but have the type of the stream that was requested.
-  const bool events = plain && answer::HasEvents(head) && accepted() &&
+  // Google's errors are JSON, but have the type of the stream that was requested. A stored file can have any type.
+  const bool file = request_.rules().response_text == routes::ResponseText::kReadIfText && !request_.may_stream() &&
+                    request_.method() != http::Method::kPost && filters_.sees(ResponseFilter::kBody);
+  const bool events = plain && answer::HasEvents(head) && accepted() && status_ != 206 && !file &&
                       (!translates() || (translation_->sees() & ResponseFilter::kEvents) != 0);
   suspect_path_ = source.may_lack_responses && plain;
   rewords_ = plain && !translates() && MayReword(head.status, request_, *provider_);
@@ -460,7 +462,7 @@ ResponseRelay::Result ResponseRelay::SendAsEvent(Approved body, Outbox& out) {
     return {Result::kComplete};
   }
   const std::string said = error ? llm::ErrorText(body.bytes(), sent()) : "";
-  const bool plain = said.empty() || !body.bytes().starts_with('{');
+  const bool plain = said.empty() || !(body.bytes().starts_with('{') || body.bytes().starts_with("data: {"));
   const std::string_view what = !error         ? "responded without a stream"
                                 : status < 500 ? "rejected the request"
                                                : "failed";

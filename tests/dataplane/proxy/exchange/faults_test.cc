@@ -2,6 +2,7 @@
 #include <string>
 #include <vector>
 
+#include "dataplane/http/payload/completion.h"
 #include "dataplane/proxy/exchange/ending.h"
 #include "tests/dataplane/proxy/exchange/harness.h"
 #include "tests/support/gzip.h"
@@ -238,6 +239,14 @@ TEST_CASE("a stream is complete in each way that servers end one") {
   CAPTURE(end);
   CHECK(!Has(h.client, "error"));
   CHECK(h.record().outcome == Outcome::kSuccess);
+}
+
+TEST_CASE("the arguments of a tool call in a stream of Gemini do not hide its finish reason") {
+  const std::string arguments = GENERATE(R"({"choices":["alpha","delta"]})", R"({"blockReason":null})");
+  llm::StreamCompletion completion;
+  CHECK(!completion.Read(R"(data: {"candidates":[{"content":{"parts":[{"functionCall":{"args":)" + arguments +
+                         R"(}}]},"finishReason":"STOP"}]})"));
+  CHECK(completion.finished());
 }
 
 TEST_CASE("a stream with several choices needs the finish reason of each, unless the provider ignores their number") {
