@@ -13,20 +13,25 @@ using steps::Verdict;
 
 namespace {
 
-// A status does not prove what the body is, so one line of data anywhere, or a frame, is enough.
+// A status does not prove what the body is, so one line of JSON data anywhere, or a frame, is enough.
 bool MayHaveEvents(std::string_view body) {
-  return body.starts_with('\0') || body.starts_with("data:") ||
-         body.starts_with(
-             "\xEF\xBB\xBF"
-             "data:") ||
-         body.find("\ndata:") != std::string_view::npos || body.find("\rdata:") != std::string_view::npos;
+  constexpr std::string_view kField = "data:";
+  for (size_t at = body.find(kField); at != std::string_view::npos; at = body.find(kField, at + 1)) {
+    const bool begins_line = at == 0 || body[at - 1] == '\n' || body[at - 1] == '\r' || body[at - 1] == '\xBF';
+    const size_t value = body.find_first_not_of(" \t", at + kField.size());
+    if (begins_line && value != std::string_view::npos && body[value] == '{') {
+      return true;
+    }
+  }
+  return body.starts_with('\0');
 }
 
 // An error can quote the model's output, as Groq's do, or be a whole response.
 bool MayHaveOutput(std::string_view body) {
   const std::string_view object = body.substr(std::min(body.find('{'), body.size()));
-  return body.find("\"failed_generation\"") != std::string_view::npos ||
-         std::ranges::any_of(std::array{"choices", "candidates", "content", "output", "message.content"},
+  return std::ranges::any_of(std::array{R"("failed_generation")", R"("candidates":)", R"("choices":)", R"("delta":)"},
+                             [body](const char* name) { return body.find(name) != std::string_view::npos; }) ||
+         std::ranges::any_of(std::array{"choices", "candidates", "content", "output", "text", "message.content"},
                              [object](const char* name) { return !llm::FindMember(object, name).empty(); });
 }
 

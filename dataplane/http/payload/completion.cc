@@ -32,13 +32,13 @@ bool IsFieldWithoutData(std::string_view line) {
 }
 
 // Whether a line such as "event: message_start" says nothing that the event's data do not say too.
-bool RepeatsType(std::string_view line, std::string_view event) {
+bool RepeatsType(std::string_view line, std::string_view data) {
   if (line.size() > kEventNameWithin) {
     return false;
   }
   const std::string_view name = line.substr(std::min(line.find_first_not_of(": ", sizeof "event" - 1), line.size()));
   return name.find_first_not_of("abcdefghijklmnopqrstuvwxyz._-") == std::string_view::npos &&
-         (name == "error" || scan::Contains(event, "\"" + std::string(name) + "\""));
+         (name == "error" || scan::Contains(data, "\"" + std::string(name) + "\""));
 }
 
 unsigned NumberOf(std::string_view text) {
@@ -110,6 +110,7 @@ std::optional<bool> InflatesToEvents(std::string_view start, bool complete) {
 }
 
 std::string_view WithoutUnreadLines(std::string_view raw, memory::Arena& arena) {
+  const std::string_view data = ParseSseEvent(raw, arena.Allocate(raw.size())).data;
   char* const kept = arena.Allocate(raw.size());
   size_t size = 0;
   bool named = false;  // one search for each event keeps the time linear
@@ -120,7 +121,7 @@ std::string_view WithoutUnreadLines(std::string_view raw, memory::Arena& arena) 
     // The parser that the guardrails use decides which lines they see.
     const SseEvent parsed = ParseSseEvent(line, kept + size);
     if (end == 0 || parsed.has_data || parsed.has_foreign_line ||
-        (line.starts_with("event:") && !std::exchange(named, true) && RepeatsType(line.substr(0, end), raw))) {
+        (line.starts_with("event:") && !std::exchange(named, true) && RepeatsType(line.substr(0, end), data))) {
       size += line.copy(kept + size, line.size());
     }
   }

@@ -38,7 +38,7 @@ bool EndsWithDone(std::string_view raw) {
 }  // namespace
 
 std::string_view SkipPreface(std::string_view raw) {
-  while (raw.substr(0, 1).find_first_of(":\r\n") == 0 || raw.starts_with("id:") || raw.starts_with("retry:")) {
+  while (raw.substr(0, 1).find_first_of(" :\r\n") == 0 || raw.starts_with("id:") || raw.starts_with("retry:")) {
     raw.remove_prefix(std::min(raw.find_first_of("\r\n"), raw.size() - 1) + 1);
   }
   return raw;

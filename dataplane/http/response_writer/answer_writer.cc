@@ -124,7 +124,8 @@ void AnswerWriter::ChooseFraming(const http::Head& head, const Asker& asker, boo
 void AnswerWriter::Relay(const http::Head& head, const Asker& asker, Passes passes, const RequestIds& ids,
                          bool length_may_change, memory::Arena& arena, memory::Pieces& client) {
   ChooseFraming(head, asker, length_may_change);
-  events_ = framing_ != Framing::kNoBody && head.status < 300 && (length_may_change ? HasEvents(head) : IsEventStream(head));
+  events_ = framing_ != Framing::kNoBody && head.status < 300 &&
+            (length_may_change ? HasEvents(head) : IsEventStream(head));
   frames_ = events_ && HasFrames(head);
   const size_t bound = LinesBound(head, ids) + lines_.size();
   char* text = arena.Allocate(bound);

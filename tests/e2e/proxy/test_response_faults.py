@@ -261,10 +261,19 @@ def test_a_whole_response_with_the_status_of_an_error_is_redacted(rig):
     assert response.status == 500 and b"[EMAIL]" in response.body and b"ann@" not in response.body
 
 
-def test_a_download_with_the_type_of_a_stream_is_checked_as_a_file(rig):
-    rig.always(stream([b"id: ann@example.org\n\n"]))
+@pytest.mark.parametrize("content_type", ["text/event-stream", "text/plain"])
+def test_a_download_that_looks_like_a_stream_is_checked_across_its_events_and_in_its_ids(rig, content_type):
+    rig.always(stream([b"id: kim@example.org\n\n", *events_of("chat", "ann@exa", "mple.org")], content_type))
     sent = {"authorization": f"Bearer {rig.key('pii_redact')['value']}", "x-aurora-provider": "responses"}
-    assert rig.node.request(rig.node.proxy, "GET", "/v1/files/file-1/content", None, sent).body == b"id: [EMAIL]\n\n"
+    body = rig.node.request(rig.node.proxy, "GET", "/v1/files/file-1/content", None, sent).body
+    assert b"[EMAIL]" in body and b"ann@exa" not in body and b"mple.org" not in body
+
+
+@pytest.mark.parametrize("text", [b'{"error":{"message":"slow"}}\n\ndata: [DONE]\n\n', b"event: error\ndata: slow\n\n"])
+def test_an_error_without_the_models_text_passes_a_guardrail_unchanged(rig, text):
+    rig.always(stream([text], "text/plain").replace(b" 200 ", b" 503 ", 1))
+    response = rig.post(rig.key("pii_redact"), "chat", "chat")
+    assert (response.status, response.body) == (503, text)
 
 
 @contextmanager

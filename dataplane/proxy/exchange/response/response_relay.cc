@@ -109,7 +109,8 @@ ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source&
   content_length_ = head.content_length;
   status_ = static_cast<uint16_t>(head.status);
   until_close_ = head.body == http::Head::Body::kUntilClose;
-  guessed_ = source.mislabelled;
+  guessed_ = source.mislabelled || (request_.rules().response_text == routes::ResponseText::kReadIfText &&
+                                    request_.method() != http::Method::kPost && !request_.may_stream());  // or a file
   deadline_ = context_.now + provider_->timeouts.first_byte;
   filters_.Begin(context_, source.workflow, source.snapshot, head.status, translates() ? translation_ : nullptr);
   if (source.priced_by_tier) {
@@ -142,10 +143,8 @@ ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source&
 ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const Source& source, std::string_view id,
                                                    Outbox& out) {
   const bool plain = decompresses_ || answer::IsIdentity(head);
-  // Google's errors are JSON, but have the type of the stream that was requested. A stored file can have any type.
-  const bool file = request_.rules().response_text == routes::ResponseText::kReadIfText && !request_.may_stream() &&
-                    request_.method() != http::Method::kPost && filters_.sees(ResponseFilter::kBody);
-  const bool events = plain && answer::HasEvents(head) && accepted() && status_ != 206 && !file &&
+  // Google's errors are JSON, but have the type of the stream that was requested.
+  const bool events = plain && answer::HasEvents(head) && accepted() && status_ != 206 &&
                       (!translates() || (translation_->sees() & ResponseFilter::kEvents) != 0);
   suspect_path_ = source.may_lack_responses && plain;
   rewords_ = plain && !translates() && MayReword(head.status, request_, *provider_);
