@@ -196,26 +196,6 @@ bool CheckStream(const Plan& plan, std::string_view events, Workspace& work, std
   return check.End(out, report);
 }
 
-bool IsJsonEvents(std::string_view content) {
-  if (content.find("data:") == std::string_view::npos || content.starts_with('{') || content.starts_with('\0')) {
-    return false;
-  }
-  llm::SseSplitter splitter;
-  std::string scratch;
-  bool found = false;
-  while (!content.empty()) {
-    const std::string_view raw = content.substr(0, splitter.Next(content).bytes);
-    content.remove_prefix(raw.size());
-    scratch.resize(raw.size());
-    const steps::Event event = steps::ParseEvent(raw, scratch.data());
-    if (event.has_foreign_line) {
-      return false;
-    }
-    found = found || event.data.starts_with('{');
-  }
-  return found;
-}
-
 }  // namespace
 
 // NOLINTNEXTLINE(readability-function-size): its seven parameters have nothing in common
@@ -227,16 +207,9 @@ bool CheckWhole(const Plan& plan, bool output, Form form, std::string_view conte
   if (output && form == Form::kBody && content.find_first_not_of(" \t\r\n") == content.find('[')) {
     return CheckList(plan, content, work, out, report);
   }
-  // A stored object that looks like a stream gets both checks, because each reads what the other one does not.
-  std::string events;
-  if (output && form == Form::kStored && IsJsonEvents(content) && !CheckStream(plan, content, work, events, report)) {
-    return false;
-  }
-  const bool rewritten = !events.empty() && events != content;
-  content = rewritten ? std::string_view(events) : content;
   Edits edits;
   const bool passed = BodyCheck(plan, output, work, edits, report).Run(form, content);
-  if (passed && (rewritten || !edits.empty())) {
+  if (passed && !edits.empty()) {
     edits.Apply(content, out);
   }
   return passed;

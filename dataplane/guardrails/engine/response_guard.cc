@@ -18,8 +18,9 @@ bool MayHaveEvents(std::string_view body) {
   constexpr std::string_view kField = "data:";
   for (size_t at = body.find(kField); at != std::string_view::npos; at = body.find(kField, at + 1)) {
     const bool begins_line = at == 0 || body[at - 1] == '\n' || body[at - 1] == '\r' || body[at - 1] == '\xBF';
-    const size_t value = body.find_first_not_of(" \t", at + kField.size());
-    if (begins_line && value != std::string_view::npos && body[value] == '{') {
+    const std::string_view value =
+        body.substr(std::min(body.find_first_not_of(" \t", at + kField.size()), body.size()));
+    if (begins_line && value.substr(0, 1).find_first_of("{[\"") == 0 && !value.starts_with("[DONE]")) {
       return true;
     }
   }
