@@ -20,7 +20,7 @@ ResponseRelay::Result ResponseRelay::ReadEvents(std::string_view bytes, Outbox& 
       ReadLongEvent(part, step.complete);
       filtered.output = filters_.Bypass(ResponseFilter::kEvents, part);
     } else if (step.belated) [[unlikely]] {
-      filtered.output = added_lf_ ? Approved() : Approved("\n");
+      filtered.output = Approved("\n").Part(0, static_cast<size_t>(!added_lf_));
     } else if (!step.complete) {
       Write(run, out);
       return HoldPart(part, out);

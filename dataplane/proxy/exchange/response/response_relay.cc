@@ -120,29 +120,30 @@ ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source&
     BeginUnits(source.listed);
   }
   const bool identity = answer::IsIdentity(head);
-  if (!identity) [[unlikely]] {
-    const bool reads_it = answer::HasEvents(head) || client_.provisional() ||
-                          filters_.sees(ResponseFilter::kBytes | ResponseFilter::kBody);
-    decompresses_ = reads_it && StartInflater(head);
-  }
+  decompresses_ = !identity &&
+                  (answer::HasEvents(head) || client_.provisional() ||
+                   filters_.sees(ResponseFilter::kBytes | ResponseFilter::kBody)) &&
+                  StartInflater(head);
   if (cache != nullptr && (identity || decompresses_)) {
     fill_ = cache->Fill(head);
   }
   const std::string_view id_header = provider::InfoOf(provider_->type).request_id_header;
-  const Result result = ChooseReading(
-      head, source, id_header.empty() ? head.Value(http::HeaderId::kXRequestId) : head.Value(id_header), out);
+  const std::string_view id = id_header.empty() ? head.Value(http::HeaderId::kXRequestId) : head.Value(id_header);
+  ChooseReading(head, source, id, identity || decompresses_);
+  if (unusable_) [[unlikely]] {
+    return {Result::kUnusable, "unexpected Content-Encoding"};
+  }
+  RelayHeaders(head, source, id, out);
   if (request_.route().handling == routes::Handling::kPassthrough && streaming()) [[unlikely]] {
     client_.set_dialect(answer::HasFrames(head) ? model::Dialect::kConverse : request_.event_dialect());
   }
   if (client_.blocked()) [[unlikely]] {
     Pace(out);
   }
-  return result;
+  return {};
 }
 
-ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const Source& source, std::string_view id,
-                                                   Outbox& out) {
-  const bool plain = decompresses_ || answer::IsIdentity(head);
+void ResponseRelay::ChooseReading(const http::Head& head, const Source& source, std::string_view id, bool plain) {
   // Google's errors are JSON, but have the type of the stream that was requested.
   const bool events = plain && answer::HasEvents(head) && accepted() && status_ != 206 &&
                       (!translates() || (translation_->sees() & ResponseFilter::kEvents) != 0);
@@ -156,31 +157,31 @@ ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const
   if (!(until_close_ || request_.stream()) || events || !plain || !accepted() || !IsJson(request_.rules(), head)) {
     balance_.Ignore();
   }
+  if (whole || translates()) [[unlikely]] {
+    held().upstream_id = id;
+  }
+  unusable_ = !plain && (whole || filters_.sees(answer::HasEvents(head) ? ResponseFilter::kEvents : 0));
+  const bool collects = whole && (head.body != http::Head::Body::kNone || client_.provisional());
+  reading_ = events ? Reading::kEvents : collects && !unusable_ ? Reading::kWhole : Reading::kBytes;
+}
+
+void ResponseRelay::RelayHeaders(const http::Head& head, const Source& source, std::string_view id, Outbox& out) {
+  const bool events = reads_events();
   const answer::Passes passes = PassesOf(decompresses_, source.limited);
   const std::string_view added = translation_ == nullptr || translates()
                                      ? std::string_view()
                                      : TranslationHeaders(*translation_, *context_.arena);  // its request was adapted
-  if (whole || translates()) [[unlikely]] {
-    held().upstream_id = id;
-  }
-  if (!plain && (whole || filters_.sees(answer::HasEvents(head) ? ResponseFilter::kEvents : 0))) [[unlikely]] {
-    unusable_ = true;
-    return {Result::kUnusable, "unexpected Content-Encoding"};
-  }
   if (translates()) [[unlikely]] {
-    BeginTranslated(head, events, source.pause);
-  } else if (whole && (head.body != http::Head::Body::kNone || client_.provisional())) [[unlikely]] {
-    reading_ = Reading::kWhole;
+    BeginTranslated(head, source.pause);
+  } else if (reading_ == Reading::kWhole) [[unlikely]] {
     held().headers.Append(*context_.buffers, client_.RelayedHeaders(head, passes, id));
     held().headers.Append(*context_.buffers, added);
   } else {
     client_.set_upstream_id(id);
     client_.provisional() ? client_.Confirm() : client_.BeginRelayed(head, passes, added, events || decompresses_, out);
-    if (events) {
-      reading_ = Reading::kEvents;
-    } else if (accepted() && plain) {
+    if (!events && accepted() && (decompresses_ || answer::IsIdentity(head))) {
       reading_ = Reading::kJson;
-    } else if (accepted() && StartInflater(head)) {
+    } else if (!events && accepted() && StartInflater(head)) {
       reading_ = Reading::kCompressed;
     }
   }
@@ -191,15 +192,13 @@ ResponseRelay::Result ResponseRelay::ChooseReading(const http::Head& head, const
   if (streaming() && client_.keepalive_at() == Instant::Never()) {
     client_.EnableKeepAlive(request_.takes_comments());
   }
-  return {};
 }
 
 // The provider's headers belong to its own protocol, so the client gets new ones. Those of a stream are sent with its
 // first event, and until then another provider can still respond.
-void ResponseRelay::BeginTranslated(const http::Head& head, bool events, Duration pause) {
+void ResponseRelay::BeginTranslated(const http::Head& head, Duration pause) {
   translation_->ReleaseBody();
-  if (events) {
-    reading_ = Reading::kEvents;
+  if (reads_events()) {
     return;
   }
   reading_ = Reading::kWhole;

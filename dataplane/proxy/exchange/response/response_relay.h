@@ -143,8 +143,9 @@ class ResponseRelay {
   };
 
   // dataplane/proxy/exchange/response/response_relay.cc
-  Result ChooseReading(const http::Head& head, const Source& source, std::string_view id, Outbox& out);
-  void BeginTranslated(const http::Head& head, bool events, Duration pause);
+  void ChooseReading(const http::Head& head, const Source& source, std::string_view id, bool plain);
+  void RelayHeaders(const http::Head& head, const Source& source, std::string_view id, Outbox& out);
+  void BeginTranslated(const http::Head& head, Duration pause);
   void BeginUnits(const model::Model* listed);
   bool StartInflater(const http::Head& head);
   Result Decompress(std::string_view bytes, Outbox& out);
