@@ -13,6 +13,7 @@ namespace {
 
 std::vector<RingChange> StoredRing(const std::vector<identity::GossipKeyRecord>& records) {
   std::vector<RingChange> out;
+  out.reserve(records.size());
   for (const identity::GossipKeyRecord& r : records) {
     out.push_back({static_cast<RingChange::Action>(r.action), r.fingerprint, r.key, r.unix_ms, r.node_uid});
   }

@@ -240,7 +240,7 @@ void Questions::OnRowQuestion(bool own_leaves, const std::string& request, Respo
   });
 }
 
-void Questions::ReportRow(replication::RowRef row, Duration timeout, std::function<void(v1::Propagation)> done) {
+void Questions::ReportRow(const replication::RowRef& row, Duration timeout, std::function<void(v1::Propagation)> done) {
   const Instant until = timeout > Duration() ? uv::Loop::Now() + timeout : Instant();
   node_.sync->Report(row, timeout, [this, row, until, done = std::move(done)](v1::Propagation hubs) {
     if (node_.leaving || (!role_.leaf() && role_.directory().entries().empty())) {

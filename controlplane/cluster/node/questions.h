@@ -36,7 +36,7 @@ class Questions {
                 Duration within, const SharedReply<admin::PeerAnswers>& shared);
   void AskOwnHub(const std::string& method, const std::string& request, Duration within, Respond done);
   void CallOwnHub(const std::string& call, const SharedReply<std::string>& shared);
-  void ReportRow(replication::RowRef row, Duration timeout, std::function<void(v1::Propagation)> done);
+  void ReportRow(const replication::RowRef& row, Duration timeout, std::function<void(v1::Propagation)> done);
   void Stop() { leaf_waits_->Stop(); }
   Router& router() { return *router_; }
 

@@ -308,7 +308,7 @@ v1::Heartbeat HubRole::ToFrame() const {
 }
 
 std::string HubRole::RoleNow() const {
-  const std::string role = roster::RoleOf(node_.roster->self());
+  std::string role = roster::RoleOf(node_.roster->self());
   if (role == "witness" || leaf_ || !node_.Exclusive()) {
     return role;
   }

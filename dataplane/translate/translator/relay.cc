@@ -214,6 +214,8 @@ void CopyRequest(Json body, const CopyRules& rules, memory::Arena& arena, Losses
   const Capabilities& capabilities = rules.target.capabilities;
   const RequestFormat& format = InfoOf(rules.protocol).request;
   const bool adapts = rules.protocol == Protocol::kChat && capabilities.adapt_relayed;
+  // A provider that rejects the option reports usage without it, so nothing is lost.
+  const bool omits_options = rules.asks_usage || (adapts && !provider::InfoOf(rules.target.type).takes_stream_options);
   JsonWriter writer(out);
   const Files none;
   Copier messages(rules.files, arena, writer);
@@ -230,7 +232,7 @@ void CopyRequest(Json body, const CopyRules& rules, memory::Arena& arena, Losses
       ChatAdapter(rules.target, messages, arena, losses, writer).Messages(member);
     } else if (adapts && name == "stop" && member && !capabilities.stop) {
       losses.Drop(name);
-    } else if (name != "stream_options" || !rules.asks_usage) {
+    } else if (name != "stream_options" || !omits_options) {
       writer.Name(name);
       (name == "messages" ? messages : others).Copy(member, 1);
     }
