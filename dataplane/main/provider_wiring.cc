@@ -21,6 +21,7 @@ ProviderTrials::Via ProxyFor(const config::Config& config) {
   };
 }
 
+// NOLINTNEXTLINE(readability-function-size): each parameter is another feature that this one uses
 ProviderWiring::ProviderWiring(const config::Config& config, uv::Loop& loop, const Workers& workers,
                                const PublishedSnapshots& snapshots, const MeteringWiring& metering,
                                limits::Driver& limits, OpsRoutes& routes)
