@@ -225,7 +225,7 @@ void Questions::OnRowQuestion(bool own_leaves, const std::string& request, Respo
   const Duration timeout = Duration::Millis(question.timeout_ms());
   auto shared = std::make_shared<Respond>(std::move(respond));
   if (!own_leaves) {
-    ReportRow(std::move(row), timeout, [shared](const v1::Propagation& all) { (*shared)(all.SerializeAsString()); });
+    ReportRow(row, timeout, [shared](const v1::Propagation& all) { (*shared)(all.SerializeAsString()); });
     return;
   }
   node_.sync->ReportLeaves(std::move(row), timeout, [shared](const replication::WaitReport& report) {
