@@ -64,14 +64,14 @@ size_t RequestFilters::held_bytes() const {
 }
 
 void ResponseFilters::AddStages(const RequestFilters& request, ResponseFilter* translation) {
-  const auto& makers = request.policy().filters;
+  const auto& filters = request.policy().filters;
   std::vector<Stage>& stages = chain_->stages;
-  stages.reserve(makers.size() + 1);
+  stages.reserve(filters.size() + 1);
   if (translation != nullptr) {
     stages.push_back({translation});
   }
-  for (auto maker = makers.rbegin(); maker != makers.rend(); ++maker) {
-    if (std::unique_ptr<ResponseFilter> made = (*maker)->ForAttempt(chain_->status); made != nullptr) {
+  for (auto filter = filters.rbegin(); filter != filters.rend(); ++filter) {
+    if (std::unique_ptr<ResponseFilter> made = (*filter)->ForAttempt(chain_->status); made != nullptr) {
       stages.push_back({made.get(), std::move(made)});
     }
   }

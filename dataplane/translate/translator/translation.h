@@ -1,5 +1,5 @@
 // Translation: carries one attempt of a request to a provider that speaks another protocol than the client, and carries
-// the answer back. It is the first to see the response, so the policy's filters see the client's protocol on both ways.
+// the answer back. It is the first to see the response, so the policy's filters always see the client's protocol.
 // Thread: one loop. Pure. Memory: one object for each translated attempt; relayed requests have none.
 // Errors: refusal() says why this provider cannot serve the request; another one may.
 // Always: a stream that breaks off ends with an error in the client's protocol.
