@@ -36,6 +36,17 @@ uint64_t GroupOf(Json index) {
   return PlaceBelow(1, index.raw());
 }
 
+// The element or member that holds the text at `content`; null: there is none.
+Json Around(Json value, const char* content) {
+  for (const Json below : value) {
+    const std::string_view raw = below.raw();
+    if (content >= raw.data() && content < raw.data() + raw.size()) {
+      return below;
+    }
+  }
+  return {};
+}
+
 // OpenAI's chunks: choices with a delta, or with a text at /v1/completions.
 void ReadChoices(Json choices, EventTexts& out, Texts& texts) {
   for (const Json choice : choices) {
@@ -68,6 +79,7 @@ void ReadCandidates(Json candidates, EventTexts& out, Texts& texts) {
         FindTextsBelow(part, 0, texts);
       }
     }
+    FindTextsBeside(candidate["content"], "parts", texts);
     for (const Json member : candidate) {
       const std::string_view name = member.name();
       if (name == "logprobsResult") {
@@ -98,7 +110,7 @@ void ReadTyped(Json event, std::string_view type, EventTexts& out, Texts& texts)
                           .stream = place},
                          group,
                          false});
-    AddLogprobs(event["logprobs"], texts);
+    FindTextsBeside(event, "delta", texts);
     return;
   }
   const Json response = event["response"];
@@ -108,7 +120,8 @@ void ReadTyped(Json event, std::string_view type, EventTexts& out, Texts& texts)
   } else if (type.ends_with(".done") && !type.ends_with("audio.done")) {  // a transcript may outlast its audio
     out.ended.push_back(group);
   }
-  FindTexts(response ? response : event, true, texts);
+  FindTexts(response, true, texts);
+  FindTextsBeside(event, "response", texts);
 }
 
 // False: no protocol's row knows the event.
@@ -123,7 +136,7 @@ bool ReadByTable(Json event, EventTexts& out, Texts& texts) {
     const uint64_t group = PlaceBelow(GroupOf(found.index), found.part);
     if (found.kind == EventText::kDelta) {
       AddParts(found.delta, group, group, false, out, texts);
-      AddLogprobs(event["logprobs"], texts);
+      FindTextsBeside(event, Around(event, found.delta.raw().data()).name(), texts);
       return true;
     }
     if (found.kind != EventText::kWhole) {
@@ -135,11 +148,30 @@ bool ReadByTable(Json event, EventTexts& out, Texts& texts) {
   return false;
 }
 
+// Anthropic's events.
+void ReadMessagesEvent(Json event, std::string_view type, EventTexts& out, Texts& texts) {
+  const uint64_t group = GroupOf(event["index"]);
+  const Json delta = event["delta"];
+  if (type.starts_with("message_")) {
+    FindTexts(delta, true, texts);
+    out.ended.push_back(kEverything);
+  } else if (type == "content_block_delta" && !delta["citation"]) {  // a citation comes whole
+    AddParts(delta, group, group, false, out, texts);
+  } else {
+    FindTextsBelow(delta, 0, texts);
+  }
+  if (type == "content_block_stop") {
+    out.ended.push_back(group);
+  }
+  FindTextsBeside(event, "delta", texts);
+}
+
 // The events of Converse. The type of one stands in its frame.
 void ReadConverse(Json event, std::string_view type, EventTexts& out, Texts& texts) {
   const uint64_t group = GroupOf(event["contentBlockIndex"]);
   if (type == "contentBlockDelta" && !event["delta"]["citation"]) {
     AddParts(event["delta"], group, group, false, out, texts);
+    FindTextsBeside(event, "delta", texts);
     return;
   }
   if (type == "contentBlockStop") {
@@ -157,17 +189,6 @@ constexpr std::string_view kAddress[] = {"call_id",         "contentBlockIndex",
                                          "sequence_number", "summary_index",     "thought",       "type"};
 constexpr std::string_view kHead[] = {"created",           "id", "model", "modelVersion", "object", "responseId",
                                       "system_fingerprint"};
-
-// The element or member that holds the text at `content`; null: there is none.
-Json Around(Json value, const char* content) {
-  for (const Json below : value) {
-    const std::string_view raw = below.raw();
-    if (content >= raw.data() && content < raw.data() + raw.size()) {
-      return below;
-    }
-  }
-  return {};
-}
 
 // Appends the members of an object that the event needs without its text, each with a comma. `top`: it is the event.
 void AppendAddress(Json object, bool top, std::string& out) {
@@ -201,20 +222,8 @@ void ReadEvent(Json event, std::string_view frame, EventTexts& out, Texts& texts
   } else if (event["candidates"].is_array()) {
     ReadCandidates(event["candidates"], out, texts);
     FindTextsBeside(event, "candidates", texts);
-  } else if (type == "content_block_start") {
-    FindTextsBelow(event["content_block"], 0, texts);
-  } else if (type == "content_block_delta") {
-    const uint64_t group = GroupOf(event["index"]);
-    if (event["delta"]["citation"]) {  // it comes whole
-      FindTextsBelow(event["delta"], 0, texts);
-    } else {
-      AddParts(event["delta"], group, group, false, out, texts);
-    }
-  } else if (type == "content_block_stop") {
-    out.ended.push_back(GroupOf(event["index"]));
-  } else if (type == "message_delta" || type == "message_stop") {
-    FindTextsBelow(event["delta"]["stop_details"], 0, texts);
-    out.ended.push_back(kEverything);
+  } else if (type.starts_with("content_block_") || type == "message_delta" || type == "message_stop") {
+    ReadMessagesEvent(event, type, out, texts);
   } else if (ReadByTable(event, out, texts)) {
     return;
   } else if (!type.empty()) {

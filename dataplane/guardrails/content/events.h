@@ -1,5 +1,6 @@
 // ReadEvent: says which texts an event of a stream continues, and which it ends.
 // Thread: pure. Lifetime: as dataplane/base/json/json.h.
+// Always: the members beside those that a protocol defines are read too, as whole texts.
 #pragma once
 
 #include <cstdint>

@@ -181,6 +181,7 @@ bool CheckList(const Plan& plan, std::string_view body, Workspace& work, std::st
   return true;
 }
 
+template <auto kTake>
 bool CheckStream(const Plan& plan, std::string_view events, Workspace& work, std::string& out, Report& report) {
   StreamCheck check(plan, work);
   llm::SseSplitter splitter;
@@ -189,39 +190,54 @@ bool CheckStream(const Plan& plan, std::string_view events, Workspace& work, std
     const std::string_view raw = events.substr(0, splitter.Next(events).bytes);
     events.remove_prefix(raw.size());
     scratch.resize(raw.size());
-    if (work.stopped() || !check.Take(steps::ParseEvent(raw, scratch.data()), out, report)) {
+    if (work.stopped() || !(check.*kTake)(steps::ParseEvent(raw, scratch.data()), out, report)) {
       return false;
     }
   }
   return check.End(out, report);
 }
 
+// A check of events moves text from one to the next. A document in which nothing is found must stay as it is.
+bool CheckEmbeddedEvents(const Plan& plan, std::string_view text, Workspace& work, std::optional<std::string>& out,
+                         Report& report) {
+  const bool redacted_before = std::exchange(report.redacted, false);
+  const bool passed = CheckStream<&StreamCheck::TakeEmbedded>(plan, text, work, out.emplace(), report);
+  if (!report.redacted) {
+    out.reset();
+  }
+  report.redacted = report.redacted || redacted_before;
+  return passed;
+}
+
 }  // namespace
 
 // NOLINTNEXTLINE(readability-function-size): its seven parameters have nothing in common
-bool CheckWhole(const Plan& plan, bool output, Form form, std::string_view content, Workspace& work, std::string& out,
-                Report& report) {
+bool CheckWhole(const Plan& plan, bool output, Form form, std::string_view content, Workspace& work,
+                std::optional<std::string>& out, Report& report) {
   if (form == Form::kStream) {
-    return CheckStream(plan, content, work, out, report);
+    return CheckStream<&StreamCheck::Take>(plan, content, work, out.emplace(), report);
+  }
+  if (form == Form::kEvents) {
+    return CheckEmbeddedEvents(plan, content, work, out, report);
   }
   if (output && form == Form::kBody && content.find_first_not_of(" \t\r\n") == content.find('[')) {
-    return CheckList(plan, content, work, out, report);
+    return CheckList(plan, content, work, out.emplace(), report);
   }
   Edits edits;
   const bool passed = BodyCheck(plan, output, work, edits, report).Run(form, content);
   if (passed && !edits.empty()) {
-    edits.Apply(content, out);
+    edits.Apply(content, out.emplace());
   }
   return passed;
 }
 
-bool CheckRequest(const Plan& plan, std::string_view body, Workspace& work, Edits& edits, std::string& out,
-                  Report& report) {
+bool CheckRequest(const Plan& plan, std::string_view body, Workspace& work, Edits& edits,
+                  std::optional<std::string>& out, Report& report) {
   if (!BodyCheck(plan, false, work, edits, report).Run(Form::kBody, body)) {
     return false;
   }
   if (!edits.empty() && !AreInConversation(edits.Sorted(), work.json.root())) {
-    std::exchange(edits, {}).Apply(body, out);
+    std::exchange(edits, {}).Apply(body, out.emplace());
   }
   return true;
 }

@@ -1,6 +1,7 @@
 // CheckWhole: checks a whole request or answer against a plan, and writes what changes. Thread: one at a time.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -13,15 +14,16 @@ enum class Form : uint8_t {
   kBody,    // JSON, a form or a file
   kStored,  // the same for a stored object or a download, which may be any text, or media
   kStream,  // all events of an answer
+  kEvents,  // the events inside a text that is checked in another form too
 };
 
-// Appends the content with the texts that guardrails replace; nothing: all stays as it is. False: a guardrail blocks
-// the content, as `report` says.
-bool CheckWhole(const Plan& plan, bool output, Form form, std::string_view content, Workspace& work, std::string& out,
-                Report& report);
+// `out` becomes the content with the texts that guardrails replace, which may be ""; without a value, all stays as it
+// is. False: a guardrail blocks the content, as `report` says.
+bool CheckWhole(const Plan& plan, bool output, Form form, std::string_view content, Workspace& work,
+                std::optional<std::string>& out, Report& report);
 
 // The same for a request. If its changes can be steps::Work::edits, `edits` gets them, and `out` nothing.
-bool CheckRequest(const Plan& plan, std::string_view body, Workspace& work, Edits& edits, std::string& out,
-                  Report& report);
+bool CheckRequest(const Plan& plan, std::string_view body, Workspace& work, Edits& edits,
+                  std::optional<std::string>& out, Report& report);
 
 }  // namespace aurora::guard

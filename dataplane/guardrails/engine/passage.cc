@@ -6,6 +6,7 @@
 
 #include "dataplane/guardrails/content/talk.h"
 #include "dataplane/guardrails/engine/prompt.h"
+#include "dataplane/guardrails/engine/readings.h"
 #include "dataplane/guardrails/engine/text_pass.h"
 
 namespace aurora::guard {
@@ -34,8 +35,11 @@ bool AddPromptsTo(const Plan& plan, const Passage::Subject& subject, dialect::Js
 
 }  // namespace
 
-void Passage::Become(std::string text) {
-  own_ = std::move(text);
+void Passage::Become(std::optional<std::string> text) {
+  if (!text.has_value()) {
+    return;
+  }
+  own_ = *std::move(text);
   content_ = own_;
   changed_ = true;
 }
@@ -52,28 +56,32 @@ std::shared_ptr<const void> Passage::Keep(const steps::Work& work) {
 // False: the content is blocked.
 bool Passage::CheckTexts(Workspace& work, Report& report) {
   const bool read_again = !checks().judges.empty() || !plan_.prompts.empty();
-  std::string out;
-  if (!(subject_.takes_edits && !read_again
-            ? CheckRequest(plan_, content_, work, replacements_, out, report)
-            : CheckWhole(plan_, subject_.output, subject_.form, content_, work, out, report))) {
+  std::optional<std::string> out;
+  if (!(subject_.takes_edits && !read_again ? CheckRequest(plan_, content_, work, replacements_, out, report)
+                                            : CheckWhole(plan_, subject_.output, form_, content_, work, out, report))) {
     return false;
   }
   for (const Edits::Edit& edit : replacements_.Sorted()) {
     const auto begin = static_cast<uint32_t>(edit.old.data() - content_.data());
     edits_.push_back({{begin, static_cast<uint32_t>(begin + edit.old.size())}, edit.text});
   }
-  if (!out.empty()) {
-    Become(std::move(out));
-  }
+  Become(std::move(out));
   return true;
 }
 
 Passage::State Passage::Run(Workspace& work, Report& report) {
+  const bool twofold = subject_.output && subject_.form != Form::kStream && MayHoldEvents(content_);
+  return BeginRound(twofold ? Form::kEvents : subject_.form, work, report);
+}
+
+Passage::State Passage::BeginRound(Form form, Workspace& work, Report& report) {
+  form_ = form;
+  next_ = 0;
   if (!subject_.checked && !checks().empty() && !CheckTexts(work, report)) {
     return State::kBlocked;
   }
   if (!checks().judges.empty()) {
-    texts_ = TextsOf(subject_.output, subject_.form, content_, kJudgedMax, work, all_texts_);
+    texts_ = TextsOf(subject_.output, form_, content_, kJudgedMax, work, all_texts_);
   }
   return AskNext(work, report);
 }
@@ -97,7 +105,7 @@ Passage::State Passage::AskNext(Workspace& work, Report& report) {
       return State::kBlocked;
     }
   }
-  return Finish(work, report);
+  return form_ == subject_.form ? Finish(work, report) : BeginRound(subject_.form, work, report);
 }
 
 void Passage::TakeTexts(std::vector<std::string> texts, Workspace& work) {
@@ -110,11 +118,7 @@ void Passage::TakeTexts(std::vector<std::string> texts, Workspace& work) {
   if (changes.empty()) {
     return;
   }
-  std::string out;
-  ReplaceTexts(subject_.output, subject_.form, content_, changes, work, out);
-  if (!out.empty()) {
-    Become(std::move(out));
-  }
+  Become(ReplaceTexts(subject_.output, form_, content_, changes, work));
   texts_ = std::move(texts);
 }
 
@@ -144,11 +148,9 @@ Passage::State Passage::OnReply(int status, std::string_view body, Workspace& wo
 
 Passage::State Passage::Finish(Workspace& work, Report& report) {
   if (subject_.output && plan_.restoring != nullptr) {
-    std::string out;
+    std::optional<std::string> out;
     (void)CheckWhole(*plan_.restoring, true, subject_.form, content_, work, out, report);
-    if (!out.empty()) {
-      Become(std::move(out));
-    }
+    Become(std::move(out));
   }
   if (!subject_.output && !plan_.prompts.empty()) {
     work.json.Parse(content_);

@@ -1,5 +1,6 @@
 // Passage: takes a request or a whole answer through its plan: the texts are checked, judges are asked, and then system
-// prompts or the originals of redacted texts are put in.
+// prompts or the originals of redacted texts are put in. A response that a client could read both as events and as a
+// document passes two rounds of checks and judges, one for each reading.
 // Thread: one at a time, which may change between calls. Bounds: judges read kJudgedMax of texts.
 #pragma once
 
@@ -49,8 +50,8 @@ class Passage {
   steps::Question TakeQuestion() { return *std::exchange(question_, std::nullopt); }
   // Makes the content independent of the caller of `work`. It then stays valid as long as the result.
   std::shared_ptr<const void> Keep(const steps::Work& work);
-  // Replaces the content.
-  void Become(std::string text);
+  // Replaces the content, if `text` has a value.
+  void Become(std::optional<std::string> text);
 
   std::string_view content() const { return content_; }
   // Unless they are empty, content() still lacks these changes.
@@ -59,6 +60,7 @@ class Passage {
 
  private:
   const Checks& checks() const { return subject_.output ? plan_.output : plan_.input; }
+  State BeginRound(Form form, Workspace& work, Report& report);
   bool CheckTexts(Workspace& work, Report& report);
   State AskNext(Workspace& work, Report& report);
   State Finish(Workspace& work, Report& report);
@@ -67,6 +69,7 @@ class Passage {
   const std::shared_ptr<const model::Catalog> catalog_;
   const Plan& plan_;
   const Subject subject_;
+  Form form_ = Form::kBody;  // of this round
   std::string_view content_;
   std::string own_;  // holds the content once it has changed
   bool changed_ = false;

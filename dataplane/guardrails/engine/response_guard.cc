@@ -1,42 +1,14 @@
 #include "dataplane/guardrails/engine/response_guard.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include "dataplane/guardrails/engine/event_check.h"
-#include "dataplane/http/payload/json_members.h"
+#include "dataplane/guardrails/engine/readings.h"
 
 namespace aurora::guard {
 
 using steps::Verdict;
-
-namespace {
-
-// A status does not prove what the body is, so one line of JSON data anywhere, or a frame, is enough.
-bool MayHaveEvents(std::string_view body) {
-  constexpr std::string_view kField = "data:";
-  for (size_t at = body.find(kField); at != std::string_view::npos; at = body.find(kField, at + 1)) {
-    const bool begins_line = at == 0 || body[at - 1] == '\n' || body[at - 1] == '\r' || body[at - 1] == '\xBF';
-    const std::string_view value =
-        body.substr(std::min(body.find_first_not_of(" \t", at + kField.size()), body.size()));
-    if (begins_line && value.substr(0, 1).find_first_of("{[\"") == 0 && !value.starts_with("[DONE]")) {
-      return true;
-    }
-  }
-  return body.starts_with('\0');
-}
-
-// An error can quote the model's output, as Groq's do, or be a whole response.
-bool MayHaveOutput(std::string_view body) {
-  const std::string_view object = body.substr(std::min(body.find('{'), body.size()));
-  return std::ranges::any_of(std::array{R"("failed_generation")", R"("candidates":)", R"("choices":)", R"("delta":)"},
-                             [body](const char* name) { return body.find(name) != std::string_view::npos; }) ||
-         std::ranges::any_of(std::array{"choices", "candidates", "content", "output", "text", "message.content"},
-                             [object](const char* name) { return !llm::FindMember(object, name).empty(); });
-}
-
-}  // namespace
 
 Verdict ResponseGuard::OnEvent(const steps::Event& event, steps::Work& work) {
   if (stream_ == nullptr) {
@@ -61,7 +33,7 @@ Verdict ResponseGuard::OnEvent(const steps::Event& event, steps::Work& work) {
 Verdict ResponseGuard::OnReply(int status, std::string_view body, steps::Work& work) {
   const std::shared_ptr<EventCheck> event = std::move(event_);
   if (event == nullptr) {
-    return inspection_.OnReply(status, body, work);
+    return KeepErrorStatus(inspection_.OnReply(status, body, work), work);
   }
   if (status == 0) {
     return inspection_.RejectAsBusy(work);
@@ -99,17 +71,30 @@ Verdict ResponseGuard::OnEnd(steps::Work& work) {
   return text_.empty() ? Verdict::kPass : Verdict::kReplace;
 }
 
-Verdict ResponseGuard::OnBody(int status, std::string_view body, steps::Work& work) {
-  if (status >= 300 && MayHaveEvents(body)) {
-    return inspection_.Begin({.output = true, .form = Form::kStream, .user_path = setting_.user_path}, body, work);
+// A page or a line of text in an error is read as a text, because it is no reason to hide the error.
+Form ResponseGuard::FormOfError(std::string_view body) const {
+  return MayHoldEvents(body) ? Form::kStream : HoldsJsonEvents(body) ? form_ : Form::kStored;
+}
+
+// Clients retry after these statuses, and must still do so if the text of the error is blocked.
+Verdict ResponseGuard::KeepErrorStatus(Verdict verdict, steps::Work& work) const {
+  if (verdict == Verdict::kBlock && (status_ == 429 || status_ >= 500)) {
+    work.error.status = status_;
   }
-  if (body.empty() || (status >= 300 && !MayHaveOutput(body))) {  // an error is the provider's own text
+  return verdict;
+}
+
+Verdict ResponseGuard::OnBody(int status, std::string_view body, steps::Work& work) {
+  status_ = status;
+  if (body.empty() || (status >= 300 && IsOnlyError(body, setting_.work.json))) {
     return Verdict::kPass;
   }
   if (status == 206 && !Unreadable(setting_.plan, true, inspection_.report())) {  // a match may lie in two ranges
     return inspection_.Block(work);
   }
-  return inspection_.Begin({.output = true, .form = form_, .user_path = setting_.user_path}, body, work);
+  const Form form = status >= 300 ? FormOfError(body) : form_;
+  return KeepErrorStatus(inspection_.Begin({.output = true, .form = form, .user_path = setting_.user_path}, body, work),
+                         work);
 }
 
 }  // namespace aurora::guard

@@ -34,11 +34,14 @@ class ResponseGuard final : public steps::ResponseFilter {
   void Settle(model::UsageRecord& record) const override { inspection_.Settle(record); }
 
  private:
+  Form FormOfError(std::string_view body) const;
+  steps::Verdict KeepErrorStatus(steps::Verdict verdict, steps::Work& work) const;
   steps::Verdict AfterEvent(bool passed, std::string_view raw, steps::Work& work);
 
   const Setting& setting_;
   const Form form_;
-  bool judged_;  // nothing may go out before the judges have read all
+  int status_ = 0;  // of a whole response
+  bool judged_;     // nothing may go out before the judges have read all
   Inspection inspection_;
   std::unique_ptr<StreamCheck> stream_;
   std::shared_ptr<EventCheck> event_;  // while another thread checks it; it has `stream_` then

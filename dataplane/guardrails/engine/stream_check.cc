@@ -1,10 +1,12 @@
 #include "dataplane/guardrails/engine/stream_check.h"
 
 #include <algorithm>
+#include <optional>
 
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/guardrails/content/events.h"
 #include "dataplane/guardrails/content/files.h"
+#include "dataplane/guardrails/engine/event_lines.h"
 #include "dataplane/http/payload/frame.h"
 
 namespace aurora::guard {
@@ -217,7 +219,36 @@ bool StreamCheck::Take(const steps::Event& event, std::string& out, Report& repo
   if (event.has_foreign_line && !Unreadable(plan_, true, report)) {
     return false;
   }
-  return TakeParsed(event.raw, event.data, out, report);
+  const std::optional<std::string> kept = WithoutRejectedLines(plan_.output, event);
+  if (!kept.has_value()) [[likely]] {
+    return TakeParsed(event.raw, event.data, out, report);
+  }
+  report.redacted = true;
+  std::string scratch(kept->size(), '\0');
+  const steps::Event rest = steps::ParseEvent(*kept, scratch.data());
+  const bool passed = TakeParsed(rest.raw, rest.data, out, report);
+  shape_.Forget();
+  return passed;
+}
+
+bool StreamCheck::TakeEmbedded(const steps::Event& event, std::string& out, Report& report) {
+  const auto readable = [this](std::string_view data) { return IsDone(data) || work_->json.Parse(data); };
+  if (event.raw.starts_with('\0') || readable(event.data)) {
+    return TakeParsed(event.raw, event.data, out, report);
+  }
+  // Some clients read each line of data by itself.
+  for (std::string_view rest = event.raw; !rest.empty();) {
+    const std::string_view line = rest.substr(0, llm::FirstLine(rest).size() + 1);
+    rest.remove_prefix(line.size());
+    const std::string_view field = line.substr(std::min(line.find_first_not_of(" \t\xEF\xBB\xBF"), line.size()));
+    const std::string_view data = field.starts_with("data:") ? llm::FirstLine(field).substr(sizeof "data") : "";
+    if (!readable(data)) {
+      out += line;
+    } else if (!TakeParsed(line, data, out, report)) {
+      return false;
+    }
+  }
+  return true;
 }
 
 // The event is like the one before it, but for the content of one string.

@@ -62,6 +62,8 @@ class StreamCheck {
 
   // Takes one event, and appends what its client gets instead. False: blocked.
   bool Take(const steps::Event& event, std::string& out, Report& report);
+  // The same for an event inside a text that is checked as a whole too. Only data that are JSON are read.
+  bool TakeEmbedded(const steps::Event& event, std::string& out, Report& report);
   // The stream has ended.
   bool End(std::string& out, Report& report);
 

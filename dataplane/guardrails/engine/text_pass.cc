@@ -15,23 +15,27 @@ class EachText final : public Stage {
 
   Finding Push(Flow& flow, std::string_view part, bool last, std::string& out) const override {
     flow.text += part;
-    if (last) {
-      out += change_(flow.text);
-      flow.text.clear();
+    if (!last) {
+      return {};
     }
-    return {};
+    const std::string text = std::exchange(flow.text, {});
+    const std::string_view changed = change_(text);
+    out += changed;
+    return {changed == text ? Result::kPassed : Result::kChanged};
   }
 
  private:
   Change change_;
 };
 
-void GoThrough(bool output, Form form, std::string_view content, EachText::Change change, Workspace& work,
-               std::string& out) {
+std::optional<std::string> GoThrough(bool output, Form form, std::string_view content, EachText::Change change,
+                                     Workspace& work) {
   Plan plan;
   (output ? plan.output : plan.input).stages.push_back(std::make_shared<EachText>(std::move(change)));
   Report report;
+  std::optional<std::string> out;
   (void)CheckWhole(plan, output, form, content, work, out, report);  // a plan without guardrails blocks nothing
+  return out;
 }
 
 }  // namespace
@@ -41,7 +45,6 @@ std::vector<std::string> TextsOf(bool output, Form form, std::string_view conten
   std::vector<std::string> texts;
   std::set<std::string, std::less<>> seen;
   size_t bytes = 0;
-  std::string unchanged;
   const auto take = [&](std::string_view text) {
     if (!text.empty() && bytes <= bytes_max && !seen.contains(text)) {
       bytes += text.size();
@@ -52,18 +55,19 @@ std::vector<std::string> TextsOf(bool output, Form form, std::string_view conten
     }
     return text;
   };
-  GoThrough(output, form, content, take, work, unchanged);
+  GoThrough(output, form, content, take, work);
   all = bytes <= bytes_max;
   return texts;
 }
 
-void ReplaceTexts(bool output, Form form, std::string_view content,
-                  const std::map<std::string, std::string, std::less<>>& changes, Workspace& work, std::string& out) {
+std::optional<std::string> ReplaceTexts(bool output, Form form, std::string_view content,
+                                        const std::map<std::string, std::string, std::less<>>& changes,
+                                        Workspace& work) {
   const auto change = [&changes](std::string_view text) {
     const auto found = changes.find(text);
     return found == changes.end() ? text : std::string_view(found->second);
   };
-  GoThrough(output, form, content, change, work, out);
+  return GoThrough(output, form, content, change, work);
 }
 
 }  // namespace aurora::guard

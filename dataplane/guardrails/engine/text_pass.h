@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,8 +17,9 @@ namespace aurora::guard {
 std::vector<std::string> TextsOf(bool output, Form form, std::string_view content, size_t bytes_max, Workspace& work,
                                  bool& all);
 
-// Appends the content with these texts in place of those that they are named by.
-void ReplaceTexts(bool output, Form form, std::string_view content,
-                  const std::map<std::string, std::string, std::less<>>& changes, Workspace& work, std::string& out);
+// The content with these texts in place of those that they are named by. Empty: it stays as it is.
+std::optional<std::string> ReplaceTexts(bool output, Form form, std::string_view content,
+                                        const std::map<std::string, std::string, std::less<>>& changes,
+                                        Workspace& work);
 
 }  // namespace aurora::guard

@@ -3,12 +3,9 @@
 #include <algorithm>
 #include <charconv>
 #include <initializer_list>
-#include <string>
-#include <utility>
 
 #include "dataplane/base/scan/scan.h"
 #include "dataplane/http/payload/json_members.h"
-#include "dataplane/http/payload/sse.h"
 #include "dataplane/http/payload/text_find.h"
 #include "shared/http/inflate.h"
 
@@ -29,16 +26,6 @@ bool HasClosingName(std::string_view front) {
 
 bool IsFieldWithoutData(std::string_view line) {
   return line.starts_with(':') || line.starts_with("event:") || line.starts_with("id:") || line.starts_with("retry:");
-}
-
-// Whether a line such as "event: message_start" says nothing that the event's data do not say too.
-bool RepeatsType(std::string_view line, std::string_view data) {
-  if (line.size() > kEventNameWithin) {
-    return false;
-  }
-  const std::string_view name = line.substr(std::min(line.find_first_not_of(": ", sizeof "event" - 1), line.size()));
-  return name.find_first_not_of("abcdefghijklmnopqrstuvwxyz._-") == std::string_view::npos &&
-         (name == "error" || scan::Contains(data, "\"" + std::string(name) + "\""));
 }
 
 unsigned NumberOf(std::string_view text) {
@@ -107,25 +94,6 @@ std::optional<bool> InflatesToEvents(std::string_view start, bool complete) {
   const bool enough = complete || start.size() > 4 * sizeof room;
   const absl::StatusOr<size_t> size = http::Inflater().Next(start, room);
   return size.ok() ? StartsWithEvents({room, *size}, enough) : false;
-}
-
-std::string_view WithoutUnreadLines(std::string_view raw, memory::Arena& arena) {
-  const std::string_view data = ParseSseEvent(raw, arena.Allocate(raw.size())).data;
-  char* const kept = arena.Allocate(raw.size());
-  size_t size = 0;
-  bool named = false;  // one search for each event keeps the time linear
-  for (std::string_view left = raw; !left.empty();) {
-    const size_t end = std::min(left.find_first_of("\r\n"), left.size());
-    const std::string_view line = left.substr(0, end + (left.substr(end).starts_with("\r\n") ? 2 : 1));
-    left.remove_prefix(line.size());
-    // The parser that the guardrails use decides which lines they see.
-    const SseEvent parsed = ParseSseEvent(line, kept + size);
-    if (end == 0 || parsed.has_data || parsed.has_foreign_line ||
-        (line.starts_with("event:") && !std::exchange(named, true) && RepeatsType(line.substr(0, end), data))) {
-      size += line.copy(kept + size, line.size());
-    }
-  }
-  return {kept, size};
 }
 
 void JsonBalance::Read(std::string_view bytes) {

@@ -9,7 +9,6 @@
 #include <optional>
 #include <string_view>
 
-#include "dataplane/base/memory/arena.h"
 #include "dataplane/http/payload/error_text.h"
 #include "dataplane/http/payload/last_event.h"
 
@@ -21,10 +20,6 @@ inline constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
 std::optional<bool> StartsWithEvents(std::string_view start, bool complete);
 // The same of a compressed body.
 std::optional<bool> InflatesToEvents(std::string_view start, bool complete);
-
-// An event without the lines whose text no guardrail reads: comments, ids, and a name other than its type. A body
-// that only looks like a stream could have any text there.
-std::string_view WithoutUnreadLines(std::string_view raw, memory::Arena& arena);
 
 // Follows the brackets of a body that may be JSON.
 class JsonBalance {

@@ -1,5 +1,6 @@
 #include "dataplane/http/payload/sse.h"
 
+#include <algorithm>
 #include <cstring>
 
 #include "dataplane/http/payload/frame.h"
@@ -9,15 +10,26 @@ namespace {
 
 // The offset of the first CR or LF at or after `from`; in.size() if there is none.
 size_t FindLineEnd(std::string_view in, size_t from) {
-  const char* begin = in.data() + from;
-  const size_t n = in.size() - from;
-  const void* lf = std::memchr(begin, '\n', n);
-  const size_t to_lf = lf == nullptr ? n : static_cast<size_t>(static_cast<const char*>(lf) - begin);
-  const void* cr = std::memchr(begin, '\r', to_lf);
-  return from + (cr == nullptr ? to_lf : static_cast<size_t>(static_cast<const char*>(cr) - begin));
+  // Without a window, each line of a text that has only CRs would search all of the rest for an LF.
+  constexpr size_t kWindowBytes = 1024;
+  for (; from < in.size(); from += kWindowBytes) {
+    const char* const begin = in.data() + from;
+    const size_t size = std::min(kWindowBytes, in.size() - from);
+    const auto* const lf = static_cast<const char*>(std::memchr(begin, '\n', size));
+    const auto* const cr =
+        static_cast<const char*>(std::memchr(begin, '\r', lf == nullptr ? size : static_cast<size_t>(lf - begin)));
+    if (cr != nullptr || lf != nullptr) {
+      return static_cast<size_t>((cr != nullptr ? cr : lf) - in.data());
+    }
+  }
+  return in.size();
 }
 
 }  // namespace
+
+std::string_view FirstLine(std::string_view text) {
+  return text.substr(0, FindLineEnd(text, 0));
+}
 
 // A length that no frame has ends the frame, and whoever reads it finds it damaged.
 SseSplitter::Step SseSplitter::NextFrame(std::string_view in) {

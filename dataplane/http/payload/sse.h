@@ -13,6 +13,9 @@
 
 namespace aurora::llm {
 
+// The text up to its first CR or LF.
+std::string_view FirstLine(std::string_view text);
+
 class SseSplitter {
  public:
   struct Step {

@@ -90,8 +90,7 @@ Ended Delivery::BeginRelay(const http::Head& head, Outbox& out) {
       .snapshot = s_.admission.snapshot(),
       .pause = attempt.translation == nullptr ? Duration() : PauseOf(head, s_.context.unix_us, {}),
       .limited = s_.settlement.reservation().held(),
-      .priced_by_tier = s_.admission.catalog().has_tiers || s_.attempts.model() == nullptr,
-      .mislabelled = attempt.preview.mislabelled()};
+      .priced_by_tier = s_.admission.catalog().has_tiers || s_.attempts.model() == nullptr};
   if (head.status >= 400) [[unlikely]] {
     source.may_lack_responses = head.status == 404 && s_.request.by_model() && s_.replayable() &&
                                 !s_.request.MayBelongToOtherAccount(head.status) &&

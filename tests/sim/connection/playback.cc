@@ -23,13 +23,20 @@ std::string Chunk(std::string_view bytes) {
   return Cat(std::string_view(digits.data(), end), "\r\n", bytes, "\r\n");
 }
 
+// Some servers repeat the text in a member that the protocol does not have.
+std::string WithSnapshot(const Attempt& attempt, const std::string& data) {
+  const bool repeats = attempt.api != Api::kMcp && attempt.number % 5 == 4 && data.ends_with('}');
+  return repeats ? Cat(data.substr(0, data.size() - 1), R"(,"snapshot":")", attempt.secret, "\"}") : data;
+}
+
 std::string Render(const Attempt& attempt, const Event& event) {
+  const std::string data = WithSnapshot(attempt, event.data);
   if (attempt.api == Api::kRealtime) {
     memory::Arena arena(0);
-    return std::string(websocket::Frame(websocket::Opcode::kText, event.data, std::nullopt, arena));
+    return std::string(websocket::Frame(websocket::Opcode::kText, data, std::nullopt, arena));
   }
   const std::string_view line_end = attempt.script.has(kCrLf) ? "\r\n" : "\n";
-  return Cat(event.name.empty() ? "" : Cat("event: ", event.name, line_end), "data: ", event.data, line_end, line_end);
+  return Cat(event.name.empty() ? "" : Cat("event: ", event.name, line_end), "data: ", data, line_end, line_end);
 }
 
 Body StreamBody(const Attempt& attempt, std::string_view call_id, Rng& rng) {
@@ -54,8 +61,8 @@ Body StreamBody(const Attempt& attempt, std::string_view call_id, Rng& rng) {
     if (script.has(kComments) && &event != &stream.events.back() && rng.OneIn(3)) {
       body.parts.back() += ": ping\n\n";
     }
-    // A body that is not declared as a stream may be anyone's text, so all of its lines are content.
-    if (script.has(kComments) && script.has(kPlainType) && attempt.api != Api::kRealtime) {
+    // A body may be anyone's text, so all of its lines are content.
+    if (script.has(kComments) && attempt.api != Api::kRealtime) {
       body.parts.back().insert(
           0, Cat(std::array{"id: ", ": ", " : "}[attempt.number % 3 * size_t{body.parts.size() > 1}], attempt.secret,
                  "\n"));
@@ -180,6 +187,10 @@ Playback PlayAttempt(Attempt& attempt, std::string_view target, std::string_view
     case Fault::kServerError:
       if (attempt.stream && attempt.api == Api::kChat && rng.OneIn(2)) {
         return ErrorWithEvents(attempt, delay);
+      }
+      if (attempt.api == Api::kChat && rng.OneIn(2)) {  // as OpenRouter quotes what its own provider has sent
+        return PlainResponse(
+            500, Cat(R"({"error":{"message":"Failed.","metadata":{"raw":)", Quoted(attempt.text), "}}}"), delay);
       }
       return error(rng.OneIn(2) ? 500 : 503, "server_error", "The server had an error.");
     case Fault::kContextOverflow:

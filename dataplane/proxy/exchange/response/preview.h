@@ -34,7 +34,6 @@ class ResponsePreview {
   std::string_view Take(http::Head& head, memory::Arena& arena);
 
   bool accepted() const { return status_ / 100 == 2; }
-  bool mislabelled() const { return mislabelled_; }
   // The body that is still held, of a successful response.
   std::string_view accepted_bytes() const { return accepted() && !buffer_.empty() ? body() : std::string_view(); }
 

@@ -62,8 +62,7 @@ Filtered ResponseRelay::FilterEvent(std::string_view raw) {
   if (!reports && !filters) [[likely]] {
     return {Filtered::kPassed, filters_.Bypass(ResponseFilter::kEvents, raw)};
   }
-  const steps::Event event =
-      steps::ParseEvent(guessed_ && filters ? llm::WithoutUnreadLines(raw, *context_.arena) : raw, *context_.arena);
+  const steps::Event event = steps::ParseEvent(raw, *context_.arena);
   if (reports) {
     const int64_t before = tokens_.output;
     meter_.ReadWhole(event.data, tokens_);

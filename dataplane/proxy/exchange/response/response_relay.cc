@@ -109,8 +109,6 @@ ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source&
   content_length_ = head.content_length;
   status_ = static_cast<uint16_t>(head.status);
   until_close_ = head.body == http::Head::Body::kUntilClose;
-  // A file can be stored with any type.
-  guessed_ = source.mislabelled || (!request_.by_model() && request_.target().find("/content") != std::string::npos);
   deadline_ = context_.now + provider_->timeouts.first_byte;
   filters_.Begin(context_, source.workflow, source.snapshot, head.status, translates() ? translation_ : nullptr);
   if (source.priced_by_tier) {

@@ -48,7 +48,6 @@ class ResponseRelay {
     Duration pause = {};              // that the response asks for; needed only if it is translated
     bool limited = false;             // this node reports its own rate limits instead of the provider's
     bool priced_by_tier = false;      // the service tier must be read too
-    bool mislabelled = false;         // only its first bytes say that it is a stream
     bool may_lack_responses = false;  // a 404 of /responses, for a request that Chat Completions could serve
   };
 
@@ -205,7 +204,6 @@ class ResponseRelay {
   bool provider_done_ = false;
   bool until_close_ : 1 = false;  // so HTTP cannot tell whether the body is complete
   bool lost_ : 1 = false;         // see OnEnd
-  bool guessed_ : 1 = false;      // see Source::mislabelled
   bool unusable_ : 1 = false;
   bool hides_usage_ : 1 = false;
   bool suspect_path_ : 1 = false;  // see Source::may_lack_responses

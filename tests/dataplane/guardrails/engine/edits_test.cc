@@ -121,13 +121,13 @@ TEST_CASE("a provider gets a redacted request as if its client had sent the reda
     Workspace work;
     Report report;
     Edits edits;
-    std::string redacted;
+    std::optional<std::string> redacted;
     REQUIRE(CheckRequest(*plan, body, work, edits, redacted, report));
     edited += edits.empty() ? 0U : 1U;
-    redacted.clear();
+    redacted.reset();
     REQUIRE(CheckWhole(*plan, false, Form::kBody, body, work, redacted, report));
     Rig unguarded({});
-    const std::string expected = unguarded.Sent("/v1/chat/completions", redacted.empty() ? body : redacted);
+    const std::string expected = unguarded.Sent("/v1/chat/completions", redacted.value_or(body));
     INFO(body << unguarded.h.client);
     REQUIRE_FALSE(expected.empty());
     REQUIRE(Rig({pii}).Sent("/v1/chat/completions", body) == expected);
@@ -145,11 +145,12 @@ TEST_CASE("a change outside of the conversation is no edit, because the request 
     Workspace work;
     Report report;
     Edits edits;
-    std::string out;
+    std::optional<std::string> out;
     INFO(body);
     REQUIRE(CheckRequest(*plan, body, work, edits, out, report));
     CHECK(edits.empty());
-    CHECK((Has(out, "[EMAIL]") && !Has(out, "a@b.org")));
+    REQUIRE(out.has_value());
+    CHECK((Has(*out, "[EMAIL]") && !Has(*out, "a@b.org")));
   }
 }
 

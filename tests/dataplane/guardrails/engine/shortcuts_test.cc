@@ -87,8 +87,9 @@ struct Checker {
   auto Check(std::string_view body, std::string_view tenant = "team") {
     Report report;
     report.tenant = tenant;
-    std::string out;
-    const bool passed = CheckWhole(plan, false, Form::kBody, body, work, out, report);
+    std::optional<std::string> changed;
+    const bool passed = CheckWhole(plan, false, Form::kBody, body, work, changed, report);
+    std::string out = changed.value_or("");
     report.originals.AppendTo(out);
     return std::tuple(passed, out, report.redacted, report.blocked == nullptr ? "" : report.blocked->name,
                       report.skipped != nullptr);
