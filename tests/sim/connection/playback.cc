@@ -61,11 +61,11 @@ Body StreamBody(const Attempt& attempt, std::string_view call_id, Rng& rng) {
     if (script.has(kComments) && &event != &stream.events.back() && rng.OneIn(3)) {
       body.parts.back() += ": ping\n\n";
     }
-    // A body may be anyone's text, so all of its lines are content.
+    // A body may be anyone's text, so all of its lines are content. An id would promise that an MCP call can be
+    // resumed.
     if (script.has(kComments) && attempt.api != Api::kRealtime) {
-      body.parts.back().insert(
-          0, Cat(std::array{"id: ", ": ", " : "}[attempt.number % 3 * size_t{body.parts.size() > 1}], attempt.secret,
-                 "\n"));
+      const size_t field = attempt.api == Api::kMcp ? 1 : attempt.number % 3 * size_t{body.parts.size() > 1};
+      body.parts.back().insert(0, Cat(std::array{"id: ", ": ", " : "}[field], attempt.secret, "\n"));
     }
     constexpr size_t kCommentBytes = 60'000;
     for (size_t size = 0; &event == &stream.events.front() && size < script.padding_bytes; size += kCommentBytes) {

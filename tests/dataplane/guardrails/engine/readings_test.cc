@@ -142,7 +142,8 @@ TEST_CASE("an error is checked unless it has only the members of an error") {
 
 TEST_CASE("an error whose text is blocked keeps a status after which clients retry") {
   for (const auto& [status, expected] : {std::pair{429, "429"}, {501, "501"}, {422, "400"}}) {
-    const std::string response = ResponseTo(NoSecrets(), kChatRequest, Reply(status, R"({"output":"secret plan 7"})"));
+    const std::string response =
+        ResponseTo(NoSecrets(), kChatRequest, Reply(status, R"({"output":"secret plan 7"})", "Retry-After: 3600\r\n"));
     CHECK(response.starts_with(std::string("HTTP/1.1 ") + expected));
     CHECK((Has(response, "guardrail_violation") && !Has(response, "plan 7")));
   }
