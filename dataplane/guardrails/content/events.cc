@@ -33,7 +33,14 @@ void AddLogprobs(Json logprobs, Texts& texts) {
 }
 
 uint64_t GroupOf(Json index) {
-  return PlaceBelow(1, index.raw());
+  return PlaceBelow(1, IndexText(index));
+}
+
+// A reason for the end of a text is a keyword, unless it looks like a text itself.
+void AddReason(Json reason, Texts& texts) {
+  if (!reason.is_string() || !IsKeyword(reason.text())) {
+    FindTextsBelow(reason, 0, texts);
+  }
 }
 
 // The element or member that holds the text at `content`; null: there is none.
@@ -50,6 +57,10 @@ Json Around(Json value, const char* content) {
 // OpenAI's chunks: choices with a delta, or with a text at /v1/completions.
 void ReadChoices(Json choices, EventTexts& out, Texts& texts) {
   for (const Json choice : choices) {
+    if (!choice.is_object()) {
+      FindTextsBelow(choice, 0, texts);
+      continue;
+    }
     const uint64_t group = GroupOf(choice["index"]);
     const bool last = !choice["finish_reason"].text().empty();
     for (const Json member : choice) {
@@ -57,7 +68,9 @@ void ReadChoices(Json choices, EventTexts& out, Texts& texts) {
         AddParts(member, group, group, last, out, texts);
       } else if (member.name() == "logprobs") {
         AddLogprobs(member, texts);
-      } else if (member.name() != "finish_reason") {
+      } else if (member.name() == "finish_reason") {
+        AddReason(member, texts);
+      } else {
         FindTextsBelow(member, 0, texts);
       }
     }
@@ -67,24 +80,37 @@ void ReadChoices(Json choices, EventTexts& out, Texts& texts) {
   }
 }
 
+void ReadCandidateContent(Json content, uint64_t group, bool last, EventTexts& out, Texts& texts) {
+  const Json parts = content["parts"];
+  FindTextsBeside(content, parts.empty() ? "" : "parts", texts);
+  for (const Json part : parts) {
+    if (part["text"]) {
+      AddParts(part, group, PlaceBelow(group, part["thought"].is_true() ? "thought" : ""), last, out, texts);
+    } else {
+      FindTextsBelow(part, 0, texts);
+    }
+  }
+}
+
 // Google's chunks: candidates with parts.
 void ReadCandidates(Json candidates, EventTexts& out, Texts& texts) {
   for (const Json candidate : candidates) {
-    const uint64_t group = GroupOf(candidate["index"]);
-    const bool last = !candidate["finishReason"].text().empty();
-    for (const Json part : candidate["content"]["parts"]) {
-      if (part["text"]) {
-        AddParts(part, group, PlaceBelow(group, part["thought"].raw()), last, out, texts);
-      } else {
-        FindTextsBelow(part, 0, texts);
-      }
+    if (!candidate.is_object()) {
+      FindTextsBelow(candidate, 0, texts);
+      continue;
     }
-    FindTextsBeside(candidate["content"], "parts", texts);
+    const uint64_t group = GroupOf(candidate["index"]);
+    const std::string_view reason = candidate["finishReason"].text();
+    const bool last = !reason.empty() && reason != "FINISH_REASON_UNSPECIFIED";
     for (const Json member : candidate) {
       const std::string_view name = member.name();
-      if (name == "logprobsResult") {
+      if (name == "content") {
+        ReadCandidateContent(member, group, last, out, texts);
+      } else if (name == "logprobsResult") {
         AddLogprobs(member, texts);
-      } else if (name != "content" && name != "finishReason" && name != "safetyRatings") {
+      } else if (name == "finishReason") {
+        AddReason(member, texts);
+      } else if (name != "safetyRatings") {
         FindTextsBelow(member, 0, texts);
       }
     }
@@ -101,7 +127,7 @@ void ReadTyped(Json event, std::string_view type, EventTexts& out, Texts& texts)
   if (type.ends_with(".delta") && event["delta"].is_string()) {
     uint64_t place = PlaceBelow(group, type);
     for (const std::string_view name : {"item_id", "content_index", "summary_index"}) {
-      place = PlaceBelow(place, event[name].raw());
+      place = PlaceBelow(place, IndexText(event[name]));
     }
     const Json delta = event["delta"];
     out.parts.push_back({{.content = delta.text(),
@@ -152,6 +178,13 @@ bool ReadByTable(Json event, EventTexts& out, Texts& texts) {
 void ReadMessagesEvent(Json event, std::string_view type, EventTexts& out, Texts& texts) {
   const uint64_t group = GroupOf(event["index"]);
   const Json delta = event["delta"];
+  const Json block = event["content_block"];
+  const bool begins_text = !block["text"].text().empty() || !block["thinking"].text().empty();
+  if (type == "content_block_start" && begins_text && block["citations"].empty()) {  // the deltas continue it
+    AddParts(block, group, group, false, out, texts);
+    FindTextsBeside(event, "content_block", texts);
+    return;
+  }
   if (type.starts_with("message_")) {
     FindTexts(delta, true, texts);
     out.ended.push_back(kEverything);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 #include "dataplane/guardrails/content/files.h"
 #include "dataplane/guardrails/content/name_set.h"
@@ -131,10 +132,6 @@ bool IsIdentifier(std::string_view name) {
   return name.size() <= kBytesMax;
 }
 
-bool IsKeyword(std::string_view content) {
-  return std::none_of(content.begin(), content.end(), [](char c) { return c == ' ' || c == '@' || c == '\\'; });
-}
-
 // Clients also use "url" and "signature" as names in objects of their own.
 bool IsProseInstead(std::string_view name, std::string_view content) {
   constexpr size_t kSchemeMax = 16;
@@ -168,7 +165,7 @@ struct Parent {
       } else if (key == "role") {
         role = member.text();
       } else if (key == "index") {
-        index = member.raw();
+        index = IndexText(member);
       } else if (key == "media_type" || key == "mimeType" || key == "mime_type") {
         media_type = member;
       } else if (member) {
@@ -182,7 +179,7 @@ struct Parent {
   std::string_view name;
   std::string_view type;
   std::string_view role;
-  std::string_view index;  // the parts of a stream say which call they belong to
+  std::string_view index = IndexText({});  // the parts of a stream say which call they belong to
   Json media_type;
   bool named = false;
   bool has_signature = false;
@@ -368,9 +365,27 @@ struct Walk {
       }
     } else {
       for (const Json element : value) {
-        Value(of, name, element);
+        const bool continues = stream != 0 && name == "content" && element["type"].text() == "text";
+        continues ? ContentPart(element) : Value(of, name, element);
       }
     }
+  }
+
+  // Mistral sends the parts of one text both as `content` and as elements of a list of that name.
+  void ContentPart(Json part) const {
+    const Parent object(part, "content");
+    for (const Json member : part) {
+      member.name() == "text" && member.is_string() ? Add(member, "content") : Whole().Member(object, member);
+    }
+  }
+
+  // Responses repeat the settings of their request, but some have content of their own under the same names: Ollama's
+  // `thinking`, and the `metadata` of an error.
+  bool IsSetting(Json member, bool failed) const {
+    const std::string_view name = member.name();
+    const bool content = answer && (((name == "thinking" || name == "reasoning") && member.is_string()) ||
+                                    (name == "metadata" && failed));
+    return kIsSetting.contains(name) && !content && !(name == "conversation" && member.is_array());
   }
 
   // Google's settings hold the schema of the response.
@@ -388,17 +403,23 @@ struct Walk {
   void Body(Json body, std::string_view except) const {
     Parent top(body, "");
     top.named = false;  // its "response" is no tool's
+    bool skipped = false;
+    const bool failed = answer && body["error"];
     for (const Json member : body) {
       const std::string_view name = member.name();
       const bool prompt = name == "prompt";
-      if ((name == except && !except.empty()) || (answer && (prompt || name == "instructions"))) {
+      if (name == except && !except.empty()) {
+        out.unreadable = std::exchange(skipped, true) || out.unreadable;
+        continue;
+      }
+      if (answer && (prompt || name == "instructions")) {
         continue;
       }
       if (!answer && (((prompt || name == "input") && IsTokens(member)) || (name == "input_file_id" && member))) {
         out.unreadable = true;
       }
       const Walk walk{.out = out, .answer = answer, .system = kIsSystem.contains(name)};
-      if (kIsSetting.contains(name) && !(name == "conversation" && member.is_array())) {
+      if (IsSetting(member, failed)) {
         Setting(member);
       } else if (kIsDefinition.contains(name)) {
         Definition(member);
@@ -413,6 +434,10 @@ struct Walk {
 
 }  // namespace
 
+bool IsKeyword(std::string_view content) {
+  return std::none_of(content.begin(), content.end(), [](char c) { return c == ' ' || c == '@' || c == '\\'; });
+}
+
 void FindTextsBelow(Json value, uint64_t stream, Texts& out) {
   Walk{.out = out, .stream = stream}.Value({}, "", value);
 }
@@ -423,7 +448,8 @@ void FindTexts(Json body, bool answer, Texts& out) {
 }
 
 void FindTextsBeside(Json event, std::string_view except, Texts& out) {
-  Walk{.out = out}.Body(event, except);
+  const Walk walk{.out = out};
+  event.is_object() ? walk.Body(event, except) : walk.Value({}, "", event);
 }
 
 // Walk::IsFree reads the type of the object that has the list.

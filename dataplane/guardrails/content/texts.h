@@ -17,6 +17,7 @@ struct Traits {
   bool json = false;      // JSON itself: the arguments of a tool call
   bool system = false;    // a system prompt, or the definition of a tool or format
   bool thinking = false;  // what a model thought before its answer
+  bool keyword = false;   // the id or name of an event that does not look like a text; judges do not get it
 };
 
 struct Text {
@@ -50,17 +51,26 @@ struct Texts {
 
 // The texts of a request, or of a whole answer. An answer may repeat the request's instructions, which are not its own.
 void FindTexts(dialect::Json body, bool answer, Texts& out);
-// The texts of an event outside of one member, which the caller reads itself. They are whole.
+// The texts of an event outside of one member, which the caller reads itself. They are whole. A second member of that
+// name is unreadable, because clients differ in which one they take.
 void FindTextsBeside(dialect::Json event, std::string_view except, Texts& out);
 // The texts below one value. `stream`: the place of the value, from which its strings get theirs; 0 = all texts are
 // whole.
 void FindTextsBelow(dialect::Json value, uint64_t stream, Texts& out);
+
+// Whether a string could be an id or a keyword.
+bool IsKeyword(std::string_view content);
 
 // Whether the texts of an object in one of this request's lists depend only on that object and the name of the list.
 bool HasIndependentLists(dialect::Json body);
 
 // How many messages the request has.
 size_t CountMessages(dialect::Json body);
+
+// The text of an index. Encoders of Protocol Buffers omit a zero.
+inline std::string_view IndexText(dialect::Json index) {
+  return index ? index.raw() : "0";
+}
 
 // The id of the place that is called `part` within another place.
 constexpr uint64_t PlaceBelow(uint64_t place, std::string_view part) {

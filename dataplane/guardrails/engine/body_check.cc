@@ -84,9 +84,9 @@ class BodyCheck {
         messages_.Covers(text)) {
       return std::nullopt;
     }
-    const auto [json, system, thinking] = text.traits;  // a new trait must get a bit
+    const auto [json, system, thinking, keyword] = text.traits;  // a new trait must get a bit
     uint32_t form = 0;
-    for (const bool bit : {json, system, thinking, text.escaped, text.base64}) {
+    for (const bool bit : {json, system, thinking, keyword, text.escaped, text.base64}) {
       form = form << 1 | (bit ? 1 : 0);
     }
     return checks_.clean->FingerprintOf({checks_.number, form, report_.tenant}, text.content, work_.sha256);
@@ -161,7 +161,7 @@ bool CheckList(const Plan& plan, std::string_view body, Workspace& work, std::st
   std::string events;
   for (const std::string& element : elements) {
     const std::string raw = std::string(kBegin) + element + std::string(kEnd);
-    if (!check.Take({raw, std::string_view(raw).substr(kBegin.size(), element.size())}, events, report)) {
+    if (!check.TakeData(raw, std::string_view(raw).substr(kBegin.size(), element.size()), events, report)) {
       return false;
     }
   }
@@ -181,27 +181,31 @@ bool CheckList(const Plan& plan, std::string_view body, Workspace& work, std::st
   return true;
 }
 
-template <auto kTake>
-bool CheckStream(const Plan& plan, std::string_view events, Workspace& work, std::string& out, Report& report) {
-  StreamCheck check(plan, work);
+bool CheckStream(StreamCheck check, std::string_view events, const Workspace& work, std::string& out, Report& report) {
   llm::SseSplitter splitter;
   std::string scratch;
   while (!events.empty()) {
     const std::string_view raw = events.substr(0, splitter.Next(events).bytes);
     events.remove_prefix(raw.size());
     scratch.resize(raw.size());
-    if (work.stopped() || !(check.*kTake)(steps::ParseEvent(raw, scratch.data()), out, report)) {
+    if (work.stopped() || !check.Take(steps::ParseEvent(raw, scratch.data()), out, report)) {
       return false;
     }
   }
-  return check.End(out, report);
+  std::string rest;
+  const bool passed = check.End(rest, report);
+  const bool open_line = !rest.empty() && !rest.starts_with('\0') && !out.ends_with("\n\n");
+  out += open_line ? "\n\n" : "";
+  out += rest;
+  return passed;
 }
 
-// A check of events moves text from one to the next. A document in which nothing is found must stay as it is.
+// A check of events moves text from one to the next, so the document changes only if a match spans events.
 bool CheckEmbeddedEvents(const Plan& plan, std::string_view text, Workspace& work, std::optional<std::string>& out,
                          Report& report) {
   const bool redacted_before = std::exchange(report.redacted, false);
-  const bool passed = CheckStream<&StreamCheck::TakeEmbedded>(plan, text, work, out.emplace(), report);
+  const bool passed =
+      CheckStream(StreamCheck(plan, work, StreamCheck::Source::kDocument), text, work, out.emplace(), report);
   if (!report.redacted) {
     out.reset();
   }
@@ -215,7 +219,7 @@ bool CheckEmbeddedEvents(const Plan& plan, std::string_view text, Workspace& wor
 bool CheckWhole(const Plan& plan, bool output, Form form, std::string_view content, Workspace& work,
                 std::optional<std::string>& out, Report& report) {
   if (form == Form::kStream) {
-    return CheckStream<&StreamCheck::Take>(plan, content, work, out.emplace(), report);
+    return CheckStream(StreamCheck(plan, work), content, work, out.emplace(), report);
   }
   if (form == Form::kEvents) {
     return CheckEmbeddedEvents(plan, content, work, out, report);

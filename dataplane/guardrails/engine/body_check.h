@@ -14,7 +14,7 @@ enum class Form : uint8_t {
   kBody,    // JSON, a form or a file
   kStored,  // the same for a stored object or a download, which may be any text, or media
   kStream,  // all events of an answer
-  kEvents,  // the events inside a text that is checked in another form too
+  kEvents,  // the events inside a text that has been checked in another form
 };
 
 // `out` becomes the content with the texts that guardrails replace, which may be ""; without a value, all stays as it

@@ -19,16 +19,10 @@ bool IsEventKeyword(std::string_view name, std::string_view data) {
   return name == "error" || name == "message" || scan::Contains(data, "\"" + std::string(name) + "\"");
 }
 
-// As in JSON, only a long number can say anything. Judges would otherwise get the id of each event.
-bool IsShortNumber(std::string_view value) {
-  constexpr size_t kDigitsMax = 8;
-  return value.size() <= kDigitsMax && value.find_first_not_of("0123456789") == std::string_view::npos;
-}
-
-bool PassesUnchanged(const Checks& checks, std::string_view text) {
+bool PassesUnchanged(const Checks& checks, std::string_view text, bool keyword) {
   Report report;
   std::string checked;
-  return IsShortNumber(text) || (Filter(checks).Push(text, true, checked, report) && checked == text);
+  return text.empty() || (Filter(checks, {.keyword = keyword}).Push(text, true, checked, report) && checked == text);
 }
 
 // Removes the first line from `rest`, and returns it without its end.
@@ -53,16 +47,18 @@ std::optional<std::string> WithoutRejectedLines(const Checks& checks, const step
     const std::string_view line = TakeEventLine(rest);
     const std::string_view field = line.substr(0, line.find(':'));
     std::string_view text = line;
-    if (field.empty() || field == "event" || field == "id" || field == "retry") {
+    const bool known = field == "event" || field == "id" || field == "retry";
+    if (field.empty() || known) {
       text.remove_prefix(std::min(field.size() + 1, line.size()));
       text.remove_prefix(text.starts_with(' ') ? 1 : 0);
     }
     const bool passes = field == "data" ||
                         (field == "event" && !std::exchange(named, true) && IsEventKeyword(text, event.data)) ||
-                        PassesUnchanged(checks, text);
+                        PassesUnchanged(checks, text, known && IsKeyword(text));
     if (!passes && !kept.has_value()) {
       kept = event.raw.substr(0, begin);
     } else if (passes && kept.has_value()) {
+      *kept += kept->ends_with('\r') && event.raw[begin] == '\n' ? "\n" : "";  // the two must stay two line ends
       *kept += event.raw.substr(begin, event.raw.size() - rest.size() - begin);
     }
   }

@@ -70,8 +70,7 @@ bool Passage::CheckTexts(Workspace& work, Report& report) {
 }
 
 Passage::State Passage::Run(Workspace& work, Report& report) {
-  const bool twofold = subject_.output && subject_.form != Form::kStream && MayHoldEvents(content_);
-  return BeginRound(twofold ? Form::kEvents : subject_.form, work, report);
+  return BeginRound(subject_.form, work, report);
 }
 
 Passage::State Passage::BeginRound(Form form, Workspace& work, Report& report) {
@@ -105,7 +104,8 @@ Passage::State Passage::AskNext(Workspace& work, Report& report) {
       return State::kBlocked;
     }
   }
-  return form_ == subject_.form ? Finish(work, report) : BeginRound(subject_.form, work, report);
+  const bool document = subject_.output && (form_ == Form::kBody || form_ == Form::kStored);
+  return document && MayHoldEvents(content_) ? BeginRound(Form::kEvents, work, report) : Finish(work, report);
 }
 
 void Passage::TakeTexts(std::vector<std::string> texts, Workspace& work) {

@@ -4,6 +4,7 @@
 
 #include "dataplane/base/scan/scan.h"
 #include "dataplane/guardrails/content/name_set.h"
+#include "dataplane/guardrails/content/texts.h"
 #include "dataplane/http/payload/frame.h"
 
 namespace aurora::guard {
@@ -11,16 +12,23 @@ namespace {
 
 constexpr size_t kOnlyErrorBytesMax = size_t{64} * 1024;
 
-// The members of the error objects of OpenAI, Azure, Anthropic, Google, Amazon, Cohere and FastAPI.
-constexpr std::string_view kErrorMembers[] = {"@type",  "Message",    "__type",     "code",   "detail",    "details",
-                                              "domain", "error",      "errors",     "id",     "loc",       "message",
-                                              "msg",    "object",     "param",      "reason", "requestId", "request_id",
-                                              "status", "retryDelay", "statusCode", "type"};
+// The members of the error objects of OpenAI, Azure, OpenRouter, Anthropic, Google, Amazon, Cohere and FastAPI.
+constexpr std::string_view kErrorMembers[] = {
+    "@type",      "Message",         "__type",     "code",          "description",
+    "detail",     "details",         "domain",     "error",         "errors",
+    "field",      "fieldViolations", "id",         "links",         "loc",
+    "locale",     "location",        "message",    "metadata",      "model",
+    "msg",        "object",          "param",      "provider_name", "quotaDimensions",
+    "quotaId",    "quotaMetric",     "quotaValue", "reason",        "requestId",
+    "request_id", "retryDelay",      "service",    "status",        "type",
+    "url",        "user_id",         "violations"};
 constexpr NameSet kIsErrorMember(kErrorMembers);
 
 bool HasOnlyErrorMembers(dialect::Json value) {
+  constexpr size_t kShortValue = 8;
   for (const dialect::Json below : value) {
-    if ((value.is_object() && !kIsErrorMember.contains(below.name())) || !HasOnlyErrorMembers(below)) {
+    const bool says_nothing = !below.is_string() && below.raw().size() <= kShortValue && IsKeyword(below.name());
+    if ((value.is_object() && !says_nothing && !kIsErrorMember.contains(below.name())) || !HasOnlyErrorMembers(below)) {
       return false;
     }
   }
@@ -63,7 +71,7 @@ bool IsOnlyError(std::string_view body, dialect::JsonTree& json) {
   if (json.Parse(body)) {
     return HasOnlyErrorMembers(json.root());
   }
-  return body.find('{') == std::string_view::npos && !MayHoldEvents(body);  // a page, or a line of text
+  return (body.starts_with('<') || body.find('{') == std::string_view::npos) && !MayHoldEvents(body);  // a page or text
 }
 
 }  // namespace aurora::guard

@@ -76,9 +76,9 @@ Form ResponseGuard::FormOfError(std::string_view body) const {
   return MayHoldEvents(body) ? Form::kStream : HoldsJsonEvents(body) ? form_ : Form::kStored;
 }
 
-// Clients retry after these statuses, and must still do so if the text of the error is blocked.
+// The status of an error tells a client whether to retry, also if its text is blocked.
 Verdict ResponseGuard::KeepErrorStatus(Verdict verdict, steps::Work& work) const {
-  if (verdict == Verdict::kBlock && (status_ == 429 || status_ >= 500)) {
+  if (verdict == Verdict::kBlock && status_ >= 400) {
     work.error.status = status_;
   }
   return verdict;

@@ -40,11 +40,18 @@ bool IsDone(std::string_view data) {
   return data.starts_with(kDone) && data.find_first_not_of(" \t\r\n", kDone.size()) == std::string_view::npos;
 }
 
-// Cohere's first event of a text cannot be repeated: what is left of the text comes as one that continues it.
+// The first event of a text of Cohere or Anthropic cannot be repeated: what is left of the text comes as one that
+// continues it.
 void MakeContinue(std::string& front) {
-  constexpr std::string_view kStart = "-start";
-  for (size_t at = front.find(kStart); at != std::string::npos; at = front.find(kStart, at)) {
-    front.replace(at, kStart.size(), "-delta");
+  constexpr std::pair<std::string_view, std::string_view> kChanges[] = {
+      {"-start", "-delta"},
+      {"content_block_start", "content_block_delta"},
+      {R"("content_block":{"type":"text")", R"("delta":{"type":"text_delta")"},
+      {R"("content_block":{"type":"thinking")", R"("delta":{"type":"thinking_delta")"}};
+  for (const auto& [start, delta] : kChanges) {
+    for (size_t at = front.find(start); at != std::string::npos; at = front.find(start, at)) {
+      front.replace(at, start.size(), delta);
+    }
   }
 }
 
@@ -130,26 +137,61 @@ void StreamCheck::Envelope::Close(size_t begin, std::string& out) const {
   }
 }
 
-// Null: too many texts are open.
+bool StreamCheck::Part::Push(std::string_view text, bool last, std::string& out, Report& report) {
+  const bool passed = filter.Push(text, last, out, report);
+  if (!sent.empty()) [[unlikely]] {
+    const auto same = static_cast<size_t>(std::ranges::mismatch(sent, out).in1 - sent.begin());
+    sent.erase(0, same < out.size() ? sent.size() : same);
+    out.erase(0, same);
+  }
+  return passed;
+}
+
+// Null: too many texts are open, or the event that would carry the rest of this one is too large.
 StreamCheck::Part* StreamCheck::PartOf(const Event& event, const Text& text) {
+  constexpr size_t kFrameBytesMax = 8192;
   for (const auto& part : parts_) {
     if (part->id == text.stream) {
       return part.get();
     }
   }
-  if (parts_.size() == kPartsMax) {
+  if (parts_.size() == kPartsMax || (!event.last && ++opened_ > kPartsMax)) {
     return nullptr;
   }
-  Part& part = *parts_.emplace_back(std::make_unique<Part>(
-      Part{text.stream, event.group, StreamFilter(plan_.output, text.traits), event.envelope, {}, {}}));
+  auto part = std::make_unique<Part>(Part{text.stream,
+                                          event.group,
+                                          StreamFilter(plan_.output, text.traits),
+                                          event.last ? Envelope("", "") : event.envelope,
+                                          {},
+                                          {},
+                                          {}});
   if (!event.last) {
-    WriteFrame(event.json, text.content, part.front, part.back);
-    if (event.json["type"].text().ends_with("-start")) {
-      MakeContinue(part.envelope.before);
-      MakeContinue(part.front);
+    WriteFrame(event.json, text.content, part->front, part->back);
+    if (part->envelope.before.size() + part->front.size() > kFrameBytesMax) {
+      return nullptr;
+    }
+    if (event.json["type"].text().ends_with("start")) {
+      MakeContinue(part->envelope.before);
+      MakeContinue(part->front);
     }
   }
-  return &part;
+  if (const auto tail = std::ranges::find(tails_, text.stream, &Tail::id); tail != tails_.end()) {
+    Report ignored;  // this text has passed before
+    std::string again;
+    part->sent = std::move(tail->text);
+    tails_.erase(tail);
+    (void)part->filter.Push(part->sent, false, again, ignored);
+    part->sent.erase(0, part->sent.starts_with(again) ? again.size() : part->sent.size());
+  }
+  return parts_.emplace_back(std::move(part)).get();
+}
+
+void StreamCheck::KeepTail(uint64_t id, std::string_view sent) {
+  constexpr size_t kTailBytes = 256;
+  if (tails_.size() == kPartsMax) {
+    tails_.erase(tails_.begin());
+  }
+  tails_.push_back({id, std::string(sent.substr(sent.size() - std::min(sent.size(), kTailBytes)))});
 }
 
 // Checks one text of an event, and replaces it by what may go on.
@@ -157,7 +199,8 @@ bool StreamCheck::Check(const Event& event, const Text& text, Edits& edits, Repo
   const std::string_view plain = PlainOf(text, work_->plain);
   work_->checked.clear();
   if (text.stream == 0) {
-    if (!Filter(plan_.output, text.traits).Push(plain, true, work_->checked, report)) {
+    if (!CheckLength(plan_.output, plain, whole_characters_, report) ||
+        !Filter(plan_.output, text.traits).Push(plain, true, work_->checked, report)) {
       return false;
     }
   } else {
@@ -165,11 +208,13 @@ bool StreamCheck::Check(const Event& event, const Text& text, Edits& edits, Repo
     if (part == nullptr) {
       return Unreadable(plan_, true, report);
     }
+    const std::string earlier = event.last ? part->sent : "";
     if (!CheckLength(plan_.output, plain, characters_, report) ||
-        !part->filter.Push(plain, event.last, work_->checked, report)) {
+        !part->Push(plain, event.last, work_->checked, report)) {
       return false;
     }
     if (event.last) {
+      KeepTail(part->id, earlier + work_->checked);
       std::erase_if(parts_, [part](const auto& one) { return one.get() == part; });
     }
   }
@@ -186,9 +231,11 @@ bool StreamCheck::Finish(uint64_t group, std::string& out, Report& report) {
       continue;
     }
     work_->checked.clear();
-    if (!part->filter.Push("", true, work_->checked, report)) {
+    const std::string earlier = part->sent;
+    if (!part->Push("", true, work_->checked, report)) {
       return false;
     }
+    KeepTail(part->id, earlier + work_->checked);
     if (!work_->checked.empty()) {
       const size_t begin = out.size();
       out += part->envelope.before;
@@ -212,6 +259,9 @@ bool StreamCheck::TakeUnread(std::string_view raw, std::string& out, Report& rep
 }
 
 bool StreamCheck::Take(const steps::Event& event, std::string& out, Report& report) {
+  if (source_ == Source::kDocument) [[unlikely]] {
+    return TakeEmbedded(event, out, report);
+  }
   if (const std::string_view content = shape_.TextOf(event.raw); !content.empty()) {
     return TakeRepeated(event.raw, content, out, report);
   }
@@ -221,12 +271,12 @@ bool StreamCheck::Take(const steps::Event& event, std::string& out, Report& repo
   }
   const std::optional<std::string> kept = WithoutRejectedLines(plan_.output, event);
   if (!kept.has_value()) [[likely]] {
-    return TakeParsed(event.raw, event.data, out, report);
+    return TakeData(event.raw, event.data, out, report);
   }
   report.redacted = true;
   std::string scratch(kept->size(), '\0');
   const steps::Event rest = steps::ParseEvent(*kept, scratch.data());
-  const bool passed = TakeParsed(rest.raw, rest.data, out, report);
+  const bool passed = TakeData(rest.raw, rest.data, out, report);
   shape_.Forget();
   return passed;
 }
@@ -234,7 +284,7 @@ bool StreamCheck::Take(const steps::Event& event, std::string& out, Report& repo
 bool StreamCheck::TakeEmbedded(const steps::Event& event, std::string& out, Report& report) {
   const auto readable = [this](std::string_view data) { return IsDone(data) || work_->json.Parse(data); };
   if (event.raw.starts_with('\0') || readable(event.data)) {
-    return TakeParsed(event.raw, event.data, out, report);
+    return TakeData(event.raw, event.data, out, report);
   }
   // Some clients read each line of data by itself.
   for (std::string_view rest = event.raw; !rest.empty();) {
@@ -244,7 +294,7 @@ bool StreamCheck::TakeEmbedded(const steps::Event& event, std::string& out, Repo
     const std::string_view data = field.starts_with("data:") ? llm::FirstLine(field).substr(sizeof "data") : "";
     if (!readable(data)) {
       out += line;
-    } else if (!TakeParsed(line, data, out, report)) {
+    } else if (!TakeData(line, data, out, report)) {
       return false;
     }
   }
@@ -257,7 +307,7 @@ bool StreamCheck::TakeRepeated(std::string_view raw, std::string_view content, s
   const std::string_view plain = PlainOf(text, work_->plain);
   work_->checked.clear();
   if (!CheckLength(plan_.output, plain, characters_, report) ||
-      !continued_->filter.Push(plain, false, work_->checked, report)) {
+      !continued_->Push(plain, false, work_->checked, report)) {
     return false;
   }
   if (work_->checked == plain) {
@@ -289,7 +339,7 @@ void StreamCheck::LearnShape(std::string_view raw, const EventTexts& read) {
   }
 }
 
-bool StreamCheck::TakeParsed(std::string_view raw, std::string_view data, std::string& out, Report& report) {
+bool StreamCheck::TakeData(std::string_view raw, std::string_view data, std::string& out, Report& report) {
   const bool framed = raw.starts_with('\0');
   const llm::Frame frame = framed ? llm::ReadFrame(raw) : llm::Frame();
   if (framed && !frame.valid) {
@@ -316,10 +366,12 @@ bool StreamCheck::TakeParsed(std::string_view raw, std::string_view data, std::s
   EventTexts read;
   const dialect::Json root = work_->json.root();
   ReadEvent(root, frame.type, read, work_->texts);
-  if (work_->texts.unreadable && !Unreadable(plan_, true, report)) {
+  if (work_->texts.unreadable && source_ == Source::kStream && !Unreadable(plan_, true, report)) {
     return false;
   }
   report.checked = true;
+  opened_ = 0;
+  whole_characters_ = 0;
   Edits edits;
   const Envelope envelope(raw, data);
   // Finish writes before this event, so nothing of the event's own text may be left for it.

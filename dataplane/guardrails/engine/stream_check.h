@@ -56,14 +56,20 @@ class StreamCheck {
  public:
   static constexpr size_t kPartsMax = 256;
 
-  StreamCheck(const Plan& plan, Workspace& work) : plan_(plan), work_(&work) {}
+  enum class Source : uint8_t {
+    kStream,
+    kDocument,  // the events lie in a text that has passed as a whole, so only data that are JSON are read
+  };
+
+  StreamCheck(const Plan& plan, Workspace& work, Source source = Source::kStream)
+      : plan_(plan), work_(&work), source_(source) {}
   // For a change of threads. Returns the workspace that was used so far.
   Workspace& Use(Workspace& work) { return *std::exchange(work_, &work); }
 
   // Takes one event, and appends what its client gets instead. False: blocked.
   bool Take(const steps::Event& event, std::string& out, Report& report);
-  // The same for an event inside a text that is checked as a whole too. Only data that are JSON are read.
-  bool TakeEmbedded(const steps::Event& event, std::string& out, Report& report);
+  // The same without a look at the lines around the data.
+  bool TakeData(std::string_view raw, std::string_view data, std::string& out, Report& report);
   // The stream has ended.
   bool End(std::string& out, Report& report);
 
@@ -80,29 +86,42 @@ class StreamCheck {
   };
   // A text that arrives in parts.
   struct Part {
+    bool Push(std::string_view text, bool last, std::string& out, Report& report);
+
     uint64_t id;
     uint64_t group;  // texts that end together
     StreamFilter filter;
     Envelope envelope;
     std::string front;  // the data of an event of this text, up to the text and from there on
     std::string back;
+    std::string sent;  // if the text had ended before: its end, as far as the filter has not yet returned it again
+  };
+  // The end of a finished text. Some providers continue a text after its finish reason.
+  struct Tail {
+    uint64_t id;
+    std::string text;
   };
 
   struct Event;
   bool TakeRepeated(std::string_view raw, std::string_view content, std::string& out, Report& report);
-  bool TakeParsed(std::string_view raw, std::string_view data, std::string& out, Report& report);
+  bool TakeEmbedded(const steps::Event& event, std::string& out, Report& report);
   void LearnShape(std::string_view raw, const EventTexts& read);
   bool TakeUnread(std::string_view raw, std::string& out, Report& report) const;
   bool Check(const Event& event, const Text& text, Edits& edits, Report& report);
   Part* PartOf(const Event& event, const Text& text);
+  void KeepTail(uint64_t id, std::string_view sent);
   bool Finish(uint64_t group, std::string& out, Report& report);
 
   const Plan& plan_;
   Workspace* work_;
+  const Source source_;
   std::vector<std::unique_ptr<Part>> parts_;
+  std::vector<Tail> tails_;  // at most kPartsMax, the oldest first
+  size_t opened_ = 0;        // texts that the current event has begun and not ended
   int64_t characters_ = 0;
-  llm::DeltaShape shape_;      // of the latest event, if it only continued a text
-  Part* continued_ = nullptr;  // that text
+  int64_t whole_characters_ = 0;  // of the current event alone, because later events may repeat them
+  llm::DeltaShape shape_;         // of the latest event, if it only continued a text
+  Part* continued_ = nullptr;     // that text
 };
 
 }  // namespace aurora::guard

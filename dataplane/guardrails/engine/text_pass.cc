@@ -13,6 +13,7 @@ class EachText final : public Stage {
   using Change = std::function<std::string_view(std::string_view)>;
   explicit EachText(Change change) : change_(std::move(change)) {}
 
+  bool Spares(const Traits& traits) const override { return traits.keyword; }
   Finding Push(Flow& flow, std::string_view part, bool last, std::string& out) const override {
     flow.text += part;
     if (!last) {

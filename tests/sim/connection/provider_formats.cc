@@ -168,6 +168,7 @@ Stream MessagesStream(const Attempt& attempt, const Deltas& deltas) {
   return stream;
 }
 
+// Encoders of Protocol Buffers may omit an index of zero.
 std::string GeminiObject(const Attempt& attempt, std::string_view quoted, bool last, bool has_usage) {
   const Tokens& tokens = attempt.tokens;
   const std::string usage = Cat(R"(,"usageMetadata":{"promptTokenCount":)", tokens.input,
@@ -175,8 +176,9 @@ std::string GeminiObject(const Attempt& attempt, std::string_view quoted, bool l
                                 last ? Cat(R"(,"candidatesTokenCount":)", tokens.output) : "", R"(,"totalTokenCount":)",
                                 tokens.input + (last ? tokens.output : 0), "}");
   return Cat(R"({"candidates":[{"content":{"role":"model","parts":[{"text":)", quoted, "}]},",
-             last ? R"("finishReason":"STOP",)" : "", R"("index":0}])", has_usage ? usage : "", R"(,"modelVersion":")",
-             ModelName(attempt.target), R"(","responseId":")", IdOf(attempt), "\"}");
+             last ? R"("finishReason":"STOP",)" : "", quoted.size() % 2 == 0 ? R"("index":0)" : R"("avgLogprobs":0)",
+             "}]", has_usage ? usage : "", R"(,"modelVersion":")", ModelName(attempt.target), R"(","responseId":")",
+             IdOf(attempt), "\"}");
 }
 
 Stream GeminiStream(const Attempt& attempt, const Deltas& deltas) {

@@ -1,8 +1,10 @@
 // A response is checked in every way that a client can read it.
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "dataplane/guardrails/engine/text_pass.h"
 #include "tests/dataplane/guardrails/engine/clients.h"
 #include "tests/support/test.h"
 
@@ -80,6 +82,122 @@ TEST_CASE("a download that holds events is not changed if nothing is found") {
   }
 }
 
+TEST_CASE("a match inside one event of a download changes nothing else") {
+  const std::string text = "Intro\n\n" + Event("", R"({"choices":[{"delta":{"content":"Hello"}}]})") +
+                           "Prose\ndata: {\"a\":\ndata: \"TEXT\"}\n  data: {\"url\":\"data:text/csv,a\"}\nEnd";
+  const std::string response =
+      ResponseTo(Redactors().front(), kDownload, Reply(200, WithText(text, "ann@example.org")));
+  CHECK(BodyOf(response) == WithText(text, "[EMAIL]"));
+}
+
+TEST_CASE("Google's list of chunks is checked as a stream, also if it is indented") {
+  const std::string chunk = "{\n  \"candidates\": [{\n    \"content\": {\"parts\": [{\n  \"text\": \"TEXT\"\n}]}}]\n}";
+  const std::string list = "[" + WithText(chunk, "to ann@exa") + "\n,\r\n" + WithText(chunk, "mple.org now ") + "\n]";
+  for (const Guardrail& guardrail : Redactors()) {
+    const std::string body = BodyOf(ResponseTo(guardrail, kChatRequest, Reply(200, list)));
+    dialect::JsonTree json;
+    REQUIRE(json.Parse(body));
+    std::string text;
+    AddText(json.root(), "text", text);
+    CHECK(text == "to [EMAIL] now ");
+  }
+}
+
+// The values of `text` and `content` that the client gets of these events, joined.
+std::string TextAfter(const Guardrail& guardrail, const std::vector<std::string>& events) {
+  const auto plan = Compiler().Compile({std::make_shared<const Guardrail>(guardrail)}, false);
+  std::string stream;
+  for (const std::string& data : events) {
+    stream += Event("", data);
+  }
+  Workspace work;
+  Report report;
+  std::optional<std::string> out;
+  if (!CheckWhole(*plan, true, Form::kStream, stream, work, out, report)) {
+    return "blocked";
+  }
+  std::string text;
+  const std::string sent = out.value_or(stream);
+  for (size_t at = 0; (at = sent.find(R"(":")", at)) != std::string::npos;) {
+    const std::string_view before = std::string_view(sent).substr(0, at);
+    at += 3;
+    text +=
+        before.ends_with(R"("text)") || before.ends_with(R"("content)") ? sent.substr(at, sent.find('"', at) - at) : "";
+  }
+  return text;
+}
+
+TEST_CASE("a text stays one text if its events differ in form") {
+  const std::vector<std::pair<std::string, std::string>> forms = {
+      {R"({"choices":[{"index":0,"delta":{"content":[{"type":"text","text":"TEXT"}]}}]})",
+       R"({"choices":[{"index":0,"delta":{"content":"TEXT"}}]})"},
+      {R"({"choices":[{"delta":{"content":"TEXT"}}]})", R"({"choices":[{"index":0,"delta":{"content":"TEXT"}}]})"},
+      {R"({"candidates":[{"content":{"parts":[{"text":"TEXT","thought":false}]},"finishReason":"FINISH_REASON_UNSPECIFIED"}]})",
+       R"({"candidates":[{"index":0,"content":{"parts":[{"text":"TEXT"}]}}]})"},
+      {R"({"type":"content_block_start","index":0,"content_block":{"type":"text","text":"TEXT"}})",
+       R"({"type":"content_block_delta","index":0,"delta":{"type":"text_delta","text":"TEXT"}})"}};
+  for (const auto& [first, second] : forms) {
+    CAPTURE(first);
+    const Guardrail pii = Rail("pii", Type::kPiiRedact);
+    CHECK(TextAfter(pii, {WithText(first, "to ann@exa"), WithText(second, "mple.org now")}) == "to [EMAIL] now");
+    CHECK(TextAfter(pii, {WithText(first, "Hello"), WithText(second, " world, bye")}) == "Hello world, bye");
+    CHECK(TextAfter(NoSecrets(), {WithText(first, "secret pl"), WithText(second, "an 7")}) == "blocked");
+  }
+}
+
+TEST_CASE("the rest of a text that began in Anthropic's start event comes as a delta") {
+  const std::string start = R"({"type":"content_block_start","index":0,"content_block":{"type":"text","text":"Hi"}})";
+  const std::string events =
+      Event("content_block_start", start) + Event("", R"({"type":"content_block_stop","index":0})");
+  CHECK(Has(ResponseTo(Redactors().front(), kStreamRequest, AsStream(events)),
+            Event("content_block_delta",
+                  R"({"type":"content_block_delta","index":0,"delta":{"type":"text_delta","text":"Hi"}})")));
+}
+
+TEST_CASE("a match is found if its text continues after a finish reason") {
+  const auto chunk = [](std::string_view text) {
+    return WithText(R"({"candidates":[{"content":{"parts":[{"text":"TEXT"}]},"finishReason":"STOP"}]})", text);
+  };
+  const Guardrail pii = Rail("pii", Type::kPiiRedact);
+  CHECK(TextAfter(pii, {chunk("Hello wo"), chunk("rl"), chunk(""), chunk("d")}) == "Hello world");
+  CHECK(TextAfter(pii, {chunk("to ann@e"), chunk("xa"), chunk("mple.org now")}) == "to ann@exa[EMAIL] now");
+  CHECK(TextAfter(NoSecrets(), {chunk("secret"), chunk(" pl"), chunk("an 7")}) == "blocked");
+}
+
+TEST_CASE("no string of an event passes because it stands where the protocol has none") {
+  for (const std::string data :
+       {R"({"choices":["TEXT"]})", R"({"choices":[{"finish_reason":"TEXT"}]})", R"({"candidates":["TEXT"]})",
+        R"({"candidates":[{"content":"TEXT"}]})", R"({"candidates":[{"content":{"parts":"TEXT"}}]})",
+        R"({"candidates":[{"finishReason":"TEXT"}]})", R"({"choices":[],"choices":[{"text":"TEXT"}]})",
+        R"({"response":"","thinking":"TEXT"})"}) {
+    CAPTURE(data);
+    CHECK(TextAfter(NoSecrets(), {WithText(data, "secret plan 7")}) == "blocked");
+  }
+}
+
+TEST_CASE("a length limit applies to the whole texts of an event") {
+  Guardrail limit = Rail("short", Type::kLengthLimit);
+  limit.characters_max = 100;
+  const std::string call =
+      R"({"candidates":[{"content":{"parts":[{"functionCall":{"name":"f","args":{"a":"TEXT"}}}]}}]})";
+  CHECK(TextAfter(limit, {WithText(call, std::string(90, 'a'))}).empty());
+  CHECK(TextAfter(limit, {WithText(call, std::string(101, 'a'))}) == "blocked");
+}
+
+TEST_CASE("an event whose own members would be repeated at great length cannot be checked") {
+  const std::string data = R"({"id":"TEXT","choices":[{"delta":{"content":"Hi"}}]})";
+  const Guardrail pii = Rail("pii", Type::kPiiRedact);
+  CHECK(TextAfter(pii, {WithText(data, std::string(1000, 'a'))}) == "Hi");
+  CHECK(TextAfter(pii, {WithText(data, std::string(9000, 'a'))}) == "blocked");
+}
+
+TEST_CASE("judges do not get the ids of events") {
+  Workspace work;
+  bool all = false;
+  CHECK(TextsOf(true, Form::kStream, "id: 6f1c-77\n" + ChatEvents({"Hi"}), 100, work, all) ==
+        std::vector<std::string>{"Hi"});
+}
+
 TEST_CASE("a pattern that spans two events of a download blocks it") {
   const std::string text = "Log\n\n" + ChatEvents({"secret pl", "an 7"});
   CHECK(Has(ResponseTo(NoSecrets(), kDownload, Reply(200, text)), "guardrail_violation"));
@@ -127,24 +245,27 @@ TEST_CASE("an error is checked unless it has only the members of an error") {
   for (const Guardrail& guardrail : Redactors()) {
     for (const std::string body :
          {R"({"error":{"message":"No.","metadata":{"raw":"TEXT"}}})", R"({"generated_text":"TEXT"})",
-          R"([{"response":"TEXT"}])", R"({"error":"No.","partial":"TEXT)"}) {
+          R"([{"response":"TEXT"}])", R"({"error":"No.","metadata":{"raw":"TEXT"}})",
+          R"({"error":"No.","partial":"TEXT)"}) {
       CAPTURE(guardrail.name, body);
       const std::string response = ResponseTo(guardrail, kChatRequest, Reply(422, WithText(body, "ann@example.org")));
       CHECK(response.starts_with("HTTP/1.1 422"));
       CHECK(BodyOf(response) == WithText(body, "[EMAIL]"));
     }
-    for (const std::string body : {R"({"error":{"message":"Ask ann@example.org","type":"a","param":null,"code":1}})",
-                                   "<html>Ask ann@example.org</html>"}) {
+    for (const std::string body :
+         {R"({"error":{"message":"Ask ann@example.org","type":"a","param":null,"code":1}})",
+          R"({"error":{"message":"Ask ann@example.org","metadata":{"provider_name":null},"n":1},"user_id":"u"})",
+          "<html><style>p{}</style>Ask ann@example.org</html>"}) {
       CHECK(BodyOf(ResponseTo(guardrail, kChatRequest, Reply(422, body))) == body);
     }
   }
 }
 
-TEST_CASE("an error whose text is blocked keeps a status after which clients retry") {
-  for (const auto& [status, expected] : {std::pair{429, "429"}, {501, "501"}, {422, "400"}}) {
-    const std::string response =
-        ResponseTo(NoSecrets(), kChatRequest, Reply(status, R"({"output":"secret plan 7"})", "Retry-After: 3600\r\n"));
-    CHECK(response.starts_with(std::string("HTTP/1.1 ") + expected));
+TEST_CASE("an error whose text is blocked keeps its status") {
+  for (const int status : {404, 422, 501}) {
+    const std::string response = ResponseTo(NoSecrets(), kChatRequest, Reply(status, R"({"output":"secret plan 7"})"));
+    CAPTURE(response);
+    CHECK(response.starts_with("HTTP/1.1 " + std::to_string(status)));
     CHECK((Has(response, "guardrail_violation") && !Has(response, "plan 7")));
   }
 }
