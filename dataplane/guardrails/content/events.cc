@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <set>
 
 #include "dataplane/translate/protocols/table.h"
 
@@ -36,10 +37,17 @@ uint64_t GroupOf(Json index) {
   return PlaceBelow(1, IndexText(index));
 }
 
-// A reason for the end of a text is a keyword, unless it looks like a text itself.
-void AddReason(Json reason, Texts& texts) {
-  if (!reason.is_string() || !IsKeyword(reason.text())) {
-    FindTextsBelow(reason, 0, texts);
+void AddMember(Json member, Texts& texts) {
+  if (!IsKeyword(member.name())) {
+    texts.list.push_back({.content = member.name(), .escaped = member.name().find('\\') != std::string_view::npos});
+  }
+  FindTextsBelow(member, 0, texts);
+}
+
+// A role or a finish reason is a text only if it looks like one.
+void AddKeyword(Json value, Texts& texts) {
+  if (!value.is_string() || !IsKeyword(value.text())) {
+    FindTextsBelow(value, 0, texts);
   }
 }
 
@@ -69,25 +77,34 @@ void ReadChoices(Json choices, EventTexts& out, Texts& texts) {
       } else if (member.name() == "logprobs") {
         AddLogprobs(member, texts);
       } else if (member.name() == "finish_reason") {
-        AddReason(member, texts);
+        AddKeyword(member, texts);
       } else {
-        FindTextsBelow(member, 0, texts);
+        AddMember(member, texts);
       }
     }
     if (last) {
+      out.has_finish_reason = true;
       out.ended.push_back(group);
     }
   }
 }
 
-void ReadCandidateContent(Json content, uint64_t group, bool last, EventTexts& out, Texts& texts) {
-  const Json parts = content["parts"];
-  FindTextsBeside(content, parts.empty() ? "" : "parts", texts);
+void ReadParts(Json parts, uint64_t group, bool last, EventTexts& out, Texts& texts) {
   for (const Json part : parts) {
     if (part["text"]) {
       AddParts(part, group, PlaceBelow(group, part["thought"].is_true() ? "thought" : ""), last, out, texts);
     } else {
       FindTextsBelow(part, 0, texts);
+    }
+  }
+}
+
+void ReadCandidateContent(Json content, uint64_t group, bool last, EventTexts& out, Texts& texts) {
+  for (const Json member : content) {
+    if (member.name() == "parts" && member.is_array()) {
+      ReadParts(member, group, last, out, texts);
+    } else {
+      member.name() == "role" ? AddKeyword(member, texts) : AddMember(member, texts);
     }
   }
 }
@@ -104,17 +121,18 @@ void ReadCandidates(Json candidates, EventTexts& out, Texts& texts) {
     const bool last = !reason.empty() && reason != "FINISH_REASON_UNSPECIFIED";
     for (const Json member : candidate) {
       const std::string_view name = member.name();
-      if (name == "content") {
+      if (name == "content" && member.is_object()) {
         ReadCandidateContent(member, group, last, out, texts);
       } else if (name == "logprobsResult") {
         AddLogprobs(member, texts);
       } else if (name == "finishReason") {
-        AddReason(member, texts);
+        AddKeyword(member, texts);
       } else if (name != "safetyRatings") {
-        FindTextsBelow(member, 0, texts);
+        AddMember(member, texts);
       }
     }
     if (last) {
+      out.has_finish_reason = true;
       out.ended.push_back(group);
     }
   }
@@ -123,7 +141,7 @@ void ReadCandidates(Json candidates, EventTexts& out, Texts& texts) {
 // The events of /v1/responses and of Realtime name their type: "response.output_text.delta",
 // "response.output_text.done".
 void ReadTyped(Json event, std::string_view type, EventTexts& out, Texts& texts) {
-  const uint64_t group = GroupOf(event["output_index"]);
+  const uint64_t group = PlaceBelow(1, event["output_index"].raw());  // the user's transcript has none
   if (type.ends_with(".delta") && event["delta"].is_string()) {
     uint64_t place = PlaceBelow(group, type);
     for (const std::string_view name : {"item_id", "content_index", "summary_index"}) {
@@ -140,10 +158,10 @@ void ReadTyped(Json event, std::string_view type, EventTexts& out, Texts& texts)
     return;
   }
   const Json response = event["response"];
-  if ((response && type != "response.created" && type != "response.in_progress") ||
-      type.ends_with("input_audio_transcription.completed")) {
+  if (response && type != "response.created" && type != "response.in_progress") {
     out.ended.push_back(kEverything);
-  } else if (type.ends_with(".done") && !type.ends_with("audio.done")) {  // a transcript may outlast its audio
+  } else if ((type.ends_with(".done") && !type.ends_with("audio.done")) ||  // a transcript may outlast its audio
+             type.ends_with("input_audio_transcription.completed")) {
     out.ended.push_back(group);
   }
   FindTexts(response, true, texts);
@@ -216,6 +234,16 @@ void ReadConverse(Json event, std::string_view type, EventTexts& out, Texts& tex
   FindTexts(event, true, texts);
 }
 
+// An event can have several parts of a text that it ends. The rest of other texts goes out before the event, so nothing
+// of its own texts may be left.
+void MarkLastParts(EventTexts& out) {
+  const bool everything = std::ranges::find(out.ended, kEverything) != out.ended.end();
+  std::set<uint64_t> later;
+  for (auto part = out.parts.rbegin(); part != out.parts.rend(); ++part) {
+    part->last = (part->last || everything) && (out.parts.size() == 1 || later.insert(part->text.stream).second);
+  }
+}
+
 // Members that an event needs so that a client knows where its text belongs.
 constexpr std::string_view kAddress[] = {"call_id",         "contentBlockIndex", "content_index", "event_id",
                                          "index",           "item_id",           "output_index",  "response_id",
@@ -244,7 +272,8 @@ void AppendAddress(Json object, bool top, std::string& out) {
 
 void ReadEvent(Json event, std::string_view frame, EventTexts& out, Texts& texts) {
   const std::string_view type = event["type"].text();
-  if (type == "error" || event["error"].is_object()) {  // clients read nothing after it
+  out.error = type == "error" || event["error"].is_object();
+  if (out.error) {  // clients read nothing after it
     out.ended.push_back(kEverything);
   }
   if (!frame.empty()) {
@@ -257,12 +286,11 @@ void ReadEvent(Json event, std::string_view frame, EventTexts& out, Texts& texts
     FindTextsBeside(event, "candidates", texts);
   } else if (type.starts_with("content_block_") || type == "message_delta" || type == "message_stop") {
     ReadMessagesEvent(event, type, out, texts);
-  } else if (ReadByTable(event, out, texts)) {
-    return;
-  } else if (!type.empty()) {
-    ReadTyped(event, type, out, texts);
-  } else {
-    FindTexts(event, true, texts);
+  } else if (!ReadByTable(event, out, texts)) {
+    type.empty() ? FindTexts(event, true, texts) : ReadTyped(event, type, out, texts);
+  }
+  if (!out.ended.empty()) {
+    MarkLastParts(out);
   }
 }
 

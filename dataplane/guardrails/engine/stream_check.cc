@@ -101,6 +101,7 @@ struct StreamCheck::Event {
   uint64_t group;
   bool last;
   const Envelope& envelope;
+  bool error = false;  // its length is not that of the response
 };
 
 StreamCheck::Envelope::Envelope(std::string_view raw, std::string_view data) : frame(raw.starts_with('\0')) {
@@ -137,16 +138,6 @@ void StreamCheck::Envelope::Close(size_t begin, std::string& out) const {
   }
 }
 
-bool StreamCheck::Part::Push(std::string_view text, bool last, std::string& out, Report& report) {
-  const bool passed = filter.Push(text, last, out, report);
-  if (!sent.empty()) [[unlikely]] {
-    const auto same = static_cast<size_t>(std::ranges::mismatch(sent, out).in1 - sent.begin());
-    sent.erase(0, same < out.size() ? sent.size() : same);
-    out.erase(0, same);
-  }
-  return passed;
-}
-
 // Null: too many texts are open, or the event that would carry the rest of this one is too large.
 StreamCheck::Part* StreamCheck::PartOf(const Event& event, const Text& text) {
   constexpr size_t kFrameBytesMax = 8192;
@@ -158,13 +149,9 @@ StreamCheck::Part* StreamCheck::PartOf(const Event& event, const Text& text) {
   if (parts_.size() == kPartsMax || (!event.last && ++opened_ > kPartsMax)) {
     return nullptr;
   }
-  auto part = std::make_unique<Part>(Part{text.stream,
-                                          event.group,
-                                          StreamFilter(plan_.output, text.traits),
-                                          event.last ? Envelope("", "") : event.envelope,
-                                          {},
-                                          {},
-                                          {}});
+  const Envelope envelope = event.last ? Envelope("", "") : event.envelope;
+  auto part =
+      std::make_unique<Part>(Part{text.stream, event.group, StreamFilter(plan_.output, text.traits), envelope, {}, {}});
   if (!event.last) {
     WriteFrame(event.json, text.content, part->front, part->back);
     if (part->envelope.before.size() + part->front.size() > kFrameBytesMax) {
@@ -175,23 +162,32 @@ StreamCheck::Part* StreamCheck::PartOf(const Event& event, const Text& text) {
       MakeContinue(part->front);
     }
   }
-  if (const auto tail = std::ranges::find(tails_, text.stream, &Tail::id); tail != tails_.end()) {
-    Report ignored;  // this text has passed before
-    std::string again;
-    part->sent = std::move(tail->text);
-    tails_.erase(tail);
-    (void)part->filter.Push(part->sent, false, again, ignored);
-    part->sent.erase(0, part->sent.starts_with(again) ? again.size() : part->sent.size());
-  }
   return parts_.emplace_back(std::move(part)).get();
 }
 
-void StreamCheck::KeepTail(uint64_t id, std::string_view sent) {
-  constexpr size_t kTailBytes = 256;
-  if (tails_.size() == kPartsMax) {
-    tails_.erase(tails_.begin());
+// Such a text cannot be checked, because its first part has gone out without waiting for more.
+bool StreamCheck::ContinuesFinished(const EventTexts& read) const {
+  return std::ranges::any_of(read.parts, [this](const EventTexts::Part& part) {
+    return !part.text.content.empty() && std::ranges::find(finished_, part.text.stream) != finished_.end();
+  });
+}
+
+void StreamCheck::NoteFinished(const EventTexts& read) {
+  const auto note = [this](uint64_t id) {
+    if (finished_.size() < kPartsMax && std::ranges::find(finished_, id) == finished_.end()) {
+      finished_.push_back(id);
+    }
+  };
+  for (const EventTexts::Part& part : read.parts) {
+    if (part.last) {
+      note(part.text.stream);
+    }
   }
-  tails_.push_back({id, std::string(sent.substr(sent.size() - std::min(sent.size(), kTailBytes)))});
+  for (const auto& part : parts_) {
+    if (std::ranges::find(read.ended, part->group) != read.ended.end()) {
+      note(part->id);
+    }
+  }
 }
 
 // Checks one text of an event, and replaces it by what may go on.
@@ -199,7 +195,7 @@ bool StreamCheck::Check(const Event& event, const Text& text, Edits& edits, Repo
   const std::string_view plain = PlainOf(text, work_->plain);
   work_->checked.clear();
   if (text.stream == 0) {
-    if (!CheckLength(plan_.output, plain, whole_characters_, report) ||
+    if ((!event.error && !CheckLength(plan_.output, plain, whole_characters_, report)) ||
         !Filter(plan_.output, text.traits).Push(plain, true, work_->checked, report)) {
       return false;
     }
@@ -208,13 +204,11 @@ bool StreamCheck::Check(const Event& event, const Text& text, Edits& edits, Repo
     if (part == nullptr) {
       return Unreadable(plan_, true, report);
     }
-    const std::string earlier = event.last ? part->sent : "";
     if (!CheckLength(plan_.output, plain, characters_, report) ||
-        !part->Push(plain, event.last, work_->checked, report)) {
+        !part->filter.Push(plain, event.last, work_->checked, report)) {
       return false;
     }
     if (event.last) {
-      KeepTail(part->id, earlier + work_->checked);
       std::erase_if(parts_, [part](const auto& one) { return one.get() == part; });
     }
   }
@@ -231,11 +225,9 @@ bool StreamCheck::Finish(uint64_t group, std::string& out, Report& report) {
       continue;
     }
     work_->checked.clear();
-    const std::string earlier = part->sent;
-    if (!part->Push("", true, work_->checked, report)) {
+    if (!part->filter.Push("", true, work_->checked, report)) {
       return false;
     }
-    KeepTail(part->id, earlier + work_->checked);
     if (!work_->checked.empty()) {
       const size_t begin = out.size();
       out += part->envelope.before;
@@ -307,7 +299,7 @@ bool StreamCheck::TakeRepeated(std::string_view raw, std::string_view content, s
   const std::string_view plain = PlainOf(text, work_->plain);
   work_->checked.clear();
   if (!CheckLength(plan_.output, plain, characters_, report) ||
-      !continued_->Push(plain, false, work_->checked, report)) {
+      !continued_->filter.Push(plain, false, work_->checked, report)) {
     return false;
   }
   if (work_->checked == plain) {
@@ -366,18 +358,20 @@ bool StreamCheck::TakeData(std::string_view raw, std::string_view data, std::str
   EventTexts read;
   const dialect::Json root = work_->json.root();
   ReadEvent(root, frame.type, read, work_->texts);
-  if (work_->texts.unreadable && source_ == Source::kStream && !Unreadable(plan_, true, report)) {
+  if (source_ == Source::kStream && (work_->texts.unreadable || ContinuesFinished(read)) &&
+      !Unreadable(plan_, true, report)) {
     return false;
+  }
+  if (read.has_finish_reason) {
+    NoteFinished(read);
   }
   report.checked = true;
   opened_ = 0;
   whole_characters_ = 0;
   Edits edits;
   const Envelope envelope(raw, data);
-  // Finish writes before this event, so nothing of the event's own text may be left for it.
-  const bool ends = std::ranges::find(read.ended, kEverything) != read.ended.end();
   for (const EventTexts::Part& part : read.parts) {
-    if (!Check({root, part.group, part.last || ends, envelope}, part.text, edits, report)) {
+    if (!Check({root, part.group, part.last, envelope}, part.text, edits, report)) {
       return false;
     }
   }
@@ -387,7 +381,7 @@ bool StreamCheck::TakeData(std::string_view raw, std::string_view data, std::str
     }
   }
   for (const Text& text : work_->texts.list) {
-    if (!Check({root, 0, true, envelope}, text, edits, report)) {
+    if (!Check({root, 0, true, envelope, read.error}, text, edits, report)) {
       return false;
     }
   }

@@ -86,20 +86,12 @@ class StreamCheck {
   };
   // A text that arrives in parts.
   struct Part {
-    bool Push(std::string_view text, bool last, std::string& out, Report& report);
-
     uint64_t id;
     uint64_t group;  // texts that end together
     StreamFilter filter;
     Envelope envelope;
     std::string front;  // the data of an event of this text, up to the text and from there on
     std::string back;
-    std::string sent;  // if the text had ended before: its end, as far as the filter has not yet returned it again
-  };
-  // The end of a finished text. Some providers continue a text after its finish reason.
-  struct Tail {
-    uint64_t id;
-    std::string text;
   };
 
   struct Event;
@@ -109,15 +101,16 @@ class StreamCheck {
   bool TakeUnread(std::string_view raw, std::string& out, Report& report) const;
   bool Check(const Event& event, const Text& text, Edits& edits, Report& report);
   Part* PartOf(const Event& event, const Text& text);
-  void KeepTail(uint64_t id, std::string_view sent);
+  bool ContinuesFinished(const EventTexts& read) const;
+  void NoteFinished(const EventTexts& read);
   bool Finish(uint64_t group, std::string& out, Report& report);
 
   const Plan& plan_;
   Workspace* work_;
   const Source source_;
   std::vector<std::unique_ptr<Part>> parts_;
-  std::vector<Tail> tails_;  // at most kPartsMax, the oldest first
-  size_t opened_ = 0;        // texts that the current event has begun and not ended
+  std::vector<uint64_t> finished_;  // ids of the texts that have had a finish reason, at most kPartsMax
+  size_t opened_ = 0;               // texts that the current event has begun and not ended
   int64_t characters_ = 0;
   int64_t whole_characters_ = 0;  // of the current event alone, because later events may repeat them
   llm::DeltaShape shape_;         // of the latest event, if it only continued a text

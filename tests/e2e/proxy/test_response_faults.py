@@ -261,6 +261,14 @@ def test_a_whole_response_with_the_status_of_an_error_is_redacted(rig):
     assert response.status == 500 and b"[EMAIL]" in response.body and b"ann@" not in response.body
 
 
+@pytest.mark.parametrize("status", [500, 503])
+def test_an_error_that_cannot_be_checked_keeps_its_status(rig, status):
+    lines = b'{"response":"ann@exa"}\n{"response":"mple.org"}\n'
+    rig.always(stream([lines], "text/plain").replace(b" 200 ", f" {status} ".encode(), 1))
+    response = rig.post(rig.key("pii_redact"), "chat", "chat")
+    assert (response.status, response.json()["error"]["code"]) == (status, "guardrail_violation")
+
+
 @pytest.mark.parametrize("content_type", ["text/event-stream", "text/plain"])
 def test_no_line_of_a_download_that_looks_like_a_stream_passes_unchecked(rig, content_type):
     rig.always(stream([b"id: kim@example.org\n\n", *events_of("chat", "ann@example.org")], content_type))

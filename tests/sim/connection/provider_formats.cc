@@ -68,6 +68,9 @@ Stream ChatStream(const Attempt& attempt, const Deltas& deltas) {
   }
   stream.final = stream.events.size();
   stream.events.push_back({"", chunk("{}", R"("stop")")});
+  if (attempt.number % 4 == 1) {  // as OpenRouter does
+    stream.events.push_back({"", chunk(R"({"role":"assistant","content":""})", "null")});
+  }
   if (attempt.reports_usage) {
     const std::string members = R"("choices":[],)" + ChatUsage(attempt.tokens, attempt.tokens.output);
     stream.events.push_back({"", ChatObject(attempt, "chat.completion.chunk", members), true});

@@ -154,14 +154,38 @@ TEST_CASE("the rest of a text that began in Anthropic's start event comes as a d
                   R"({"type":"content_block_delta","index":0,"delta":{"type":"text_delta","text":"Hi"}})")));
 }
 
-TEST_CASE("a match is found if its text continues after a finish reason") {
+TEST_CASE("a text that continues after its finish reason cannot be checked, but an empty part may follow") {
   const auto chunk = [](std::string_view text) {
-    return WithText(R"({"candidates":[{"content":{"parts":[{"text":"TEXT"}]},"finishReason":"STOP"}]})", text);
+    return WithText(R"({"choices":[{"delta":{"content":"TEXT"},"finish_reason":"stop"}]})", text);
   };
   const Guardrail pii = Rail("pii", Type::kPiiRedact);
-  CHECK(TextAfter(pii, {chunk("Hello wo"), chunk("rl"), chunk(""), chunk("d")}) == "Hello world");
-  CHECK(TextAfter(pii, {chunk("to ann@e"), chunk("xa"), chunk("mple.org now")}) == "to ann@exa[EMAIL] now");
-  CHECK(TextAfter(NoSecrets(), {chunk("secret"), chunk(" pl"), chunk("an 7")}) == "blocked");
+  CHECK(TextAfter(pii, {chunk("to ann@exa"), chunk("mple.org")}) == "blocked");
+  CHECK(TextAfter(pii, {R"({"choices":[{"delta":{"content":"to ann@exa"}}]})",
+                        R"({"choices":[{"delta":{},"finish_reason":"stop"}]})", chunk("mple.org")}) == "blocked");
+  CHECK(TextAfter(pii, {chunk("to ann@example.org"), chunk("")}) == "to [EMAIL]");
+}
+
+TEST_CASE("a text ends with its last part in the event that has the finish reason") {
+  const std::string data =
+      R"({"candidates":[{"content":{"parts":[{"text":"to ann@exa"},{"text":"mple.org"}]},"finishReason":"STOP"}]})";
+  CHECK(TextAfter(Rail("pii", Type::kPiiRedact), {data}) == "to [EMAIL]");
+}
+
+TEST_CASE("whole tool calls without an index are separate texts") {
+  const std::string call =
+      R"({"choices":[{"delta":{"tool_calls":[{"id":"c","function":{"arguments":"{\"to\":\"TEXT\"}"}}]}}]})";
+  const std::string events = Event("", WithText(call, "ann@example.org")) + Event("", WithText(call, "nobody"));
+  for (const Guardrail& guardrail : Redactors()) {
+    const std::string response = ResponseTo(guardrail, kStreamRequest, AsStream(events + ChatEvents({"Hi"})));
+    CHECK((Has(response, WithText(call, "[EMAIL]")) && Has(response, WithText(call, "nobody"))));
+  }
+}
+
+TEST_CASE("the end of the user's transcript does not end the model's text") {
+  const std::string delta = R"({"type":"response.output_text.delta","output_index":0,"delta":"TEXT"})";
+  CHECK(TextAfter(NoSecrets(), {WithText(delta, "secret pl"), R"({"type":"conversation.item.done"})",
+                                R"({"type":"conversation.item.input_audio_transcription.completed"})",
+                                WithText(delta, "an 7")}) == "blocked");
 }
 
 TEST_CASE("no string of an event passes because it stands where the protocol has none") {
@@ -169,7 +193,8 @@ TEST_CASE("no string of an event passes because it stands where the protocol has
        {R"({"choices":["TEXT"]})", R"({"choices":[{"finish_reason":"TEXT"}]})", R"({"candidates":["TEXT"]})",
         R"({"candidates":[{"content":"TEXT"}]})", R"({"candidates":[{"content":{"parts":"TEXT"}}]})",
         R"({"candidates":[{"finishReason":"TEXT"}]})", R"({"choices":[],"choices":[{"text":"TEXT"}]})",
-        R"({"response":"","thinking":"TEXT"})"}) {
+        R"({"response":"","thinking":"TEXT"})", R"({"choices":[{"TEXT":1}]})",
+        R"({"candidates":[{"content":{"metadata":"TEXT"}}]})"}) {
     CAPTURE(data);
     CHECK(TextAfter(NoSecrets(), {WithText(data, "secret plan 7")}) == "blocked");
   }
@@ -182,6 +207,7 @@ TEST_CASE("a length limit applies to the whole texts of an event") {
       R"({"candidates":[{"content":{"parts":[{"functionCall":{"name":"f","args":{"a":"TEXT"}}}]}}]})";
   CHECK(TextAfter(limit, {WithText(call, std::string(90, 'a'))}).empty());
   CHECK(TextAfter(limit, {WithText(call, std::string(101, 'a'))}) == "blocked");
+  CHECK(TextAfter(limit, {WithText(R"({"error":{"message":"TEXT"}})", std::string(101, 'a'))}).empty());
 }
 
 TEST_CASE("an event whose own members would be repeated at great length cannot be checked") {
@@ -262,7 +288,7 @@ TEST_CASE("an error is checked unless it has only the members of an error") {
 }
 
 TEST_CASE("an error whose text is blocked keeps its status") {
-  for (const int status : {404, 422, 501}) {
+  for (const int status : {404, 422}) {
     const std::string response = ResponseTo(NoSecrets(), kChatRequest, Reply(status, R"({"output":"secret plan 7"})"));
     CAPTURE(response);
     CHECK(response.starts_with("HTTP/1.1 " + std::to_string(status)));
