@@ -141,7 +141,7 @@ void ReadCandidates(Json candidates, EventTexts& out, Texts& texts) {
 // The events of /v1/responses and of Realtime name their type: "response.output_text.delta",
 // "response.output_text.done".
 void ReadTyped(Json event, std::string_view type, EventTexts& out, Texts& texts) {
-  const uint64_t group = PlaceBelow(1, event["output_index"].raw());  // the user's transcript has none
+  const uint64_t group = GroupOf(event["output_index"]);
   if (type.ends_with(".delta") && event["delta"].is_string()) {
     uint64_t place = PlaceBelow(group, type);
     for (const std::string_view name : {"item_id", "content_index", "summary_index"}) {
@@ -158,10 +158,10 @@ void ReadTyped(Json event, std::string_view type, EventTexts& out, Texts& texts)
     return;
   }
   const Json response = event["response"];
-  if (response && type != "response.created" && type != "response.in_progress") {
+  if ((response && type != "response.created" && type != "response.in_progress") ||
+      type.ends_with("input_audio_transcription.completed")) {
     out.ended.push_back(kEverything);
-  } else if ((type.ends_with(".done") && !type.ends_with("audio.done")) ||  // a transcript may outlast its audio
-             type.ends_with("input_audio_transcription.completed")) {
+  } else if (type.ends_with(".done") && !type.ends_with("audio.done")) {  // a transcript may outlast its audio
     out.ended.push_back(group);
   }
   FindTexts(response, true, texts);
@@ -272,8 +272,8 @@ void AppendAddress(Json object, bool top, std::string& out) {
 
 void ReadEvent(Json event, std::string_view frame, EventTexts& out, Texts& texts) {
   const std::string_view type = event["type"].text();
-  out.error = type == "error" || event["error"].is_object();
-  if (out.error) {  // clients read nothing after it
+  if (type == "error" || event["error"].is_object()) {  // clients read nothing after it
+    out.only_error = !event["choices"] && !event["candidates"];
     out.ended.push_back(kEverything);
   }
   if (!frame.empty()) {

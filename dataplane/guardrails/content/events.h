@@ -24,7 +24,7 @@ struct EventTexts {
   std::vector<Part> parts;
   std::vector<uint64_t> ended;     // groups whose texts have ended; kEverything = all
   bool has_finish_reason = false;  // so the protocol allows no more of the ended texts
-  bool error = false;
+  bool only_error = false;
 };
 
 // `frame`: the type of Amazon's frame that holds the event; "" = it is a server-sent event. `texts` receives what is no

@@ -4,7 +4,6 @@
 #include <string>
 #include <utility>
 
-#include "dataplane/base/json/json_writer.h"
 #include "dataplane/guardrails/content/files.h"
 #include "dataplane/guardrails/content/name_set.h"
 #include "shared/http/message.h"
@@ -153,17 +152,6 @@ bool IsTokens(Json value) {
     value = *value.begin();
   }
   return value.is_array() && !value.empty();  // a list of numbers has no elements of its own
-}
-
-// Google's calls in the format of Chat Completions come whole, and all have the same index or none.
-bool IsWholeCall(Json call) {
-  const std::string_view arguments = call["function"]["arguments"].text();
-  if (call["id"].text().empty() || !arguments.ends_with('}')) {
-    return false;
-  }
-  std::string plain;
-  dialect::AppendUnescaped(plain, arguments);
-  return dialect::JsonTree().Parse(plain);
 }
 
 // What an object says about its members.
@@ -369,9 +357,7 @@ struct Walk {
     } else if (value.is_object()) {
       const Parent object(value, name);
       Walk below = *this;
-      below.stream = stream == 0 || (name == "tool_calls" && IsWholeCall(value))
-                         ? 0
-                         : PlaceBelow(PlaceBelow(stream, name), object.index);
+      below.stream = stream == 0 ? 0 : PlaceBelow(PlaceBelow(stream, name), object.index);
       below.system = system || object.role == "system" || object.role == "developer";
       below.document = document || name == "document";
       for (const Json member : value) {

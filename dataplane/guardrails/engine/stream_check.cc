@@ -165,52 +165,54 @@ StreamCheck::Part* StreamCheck::PartOf(const Event& event, const Text& text) {
   return parts_.emplace_back(std::move(part)).get();
 }
 
-// Such a text cannot be checked, because its first part has gone out without waiting for more.
-bool StreamCheck::ContinuesFinished(const EventTexts& read) const {
-  return std::ranges::any_of(read.parts, [this](const EventTexts::Part& part) {
-    return !part.text.content.empty() && std::ranges::find(finished_, part.text.stream) != finished_.end();
-  });
+bool StreamCheck::IsFinished(uint64_t id) const {
+  return finished_.size() == kPartsMax || std::ranges::find(finished_, id) != finished_.end();
 }
 
-void StreamCheck::NoteFinished(const EventTexts& read) {
-  const auto note = [this](uint64_t id) {
-    if (finished_.size() < kPartsMax && std::ranges::find(finished_, id) == finished_.end()) {
-      finished_.push_back(id);
-    }
-  };
-  for (const EventTexts::Part& part : read.parts) {
-    if (part.last) {
-      note(part.text.stream);
-    }
+void StreamCheck::NoteFinished(const Part& part) {
+  const bool searched = !plan_.output.stages.empty() || !plan_.output.judges.empty();
+  if (part.has_text && searched && source_ == Source::kStream && !IsFinished(part.id)) {
+    finished_.push_back(part.id);
   }
-  for (const auto& part : parts_) {
-    if (std::ranges::find(read.ended, part->group) != read.ended.end()) {
-      note(part->id);
-    }
+}
+
+// Writes what may go on of the text to the workspace.
+bool StreamCheck::CheckPart(const Event& event, const Text& text, std::string_view plain, Report& report) {
+  // The end of a finished text has gone out without waiting for more.
+  if (!plain.empty() && IsFinished(text.stream) && !Unreadable(plan_, true, report)) {
+    return false;
   }
+  Part* part = PartOf(event, text);
+  if (part == nullptr) {
+    work_->checked = plain;
+    return Unreadable(plan_, true, report);
+  }
+  // Google's calls in the format of Chat Completions come whole, and all have the same index or none.
+  const bool whole = !part->has_text && text.traits.json && plain.ends_with('}') && dialect::JsonTree().Parse(plain);
+  part->has_text = part->has_text || !plain.empty();
+  if (!CheckLength(plan_.output, plain, characters_, report) ||
+      !part->filter.Push(plain, event.last || whole, work_->checked, report)) {
+    return false;
+  }
+  if (event.last && !whole) {
+    NoteFinished(*part);
+  }
+  if (event.last || whole) {
+    std::erase_if(parts_, [part](const auto& one) { return one.get() == part; });
+  }
+  return true;
 }
 
 // Checks one text of an event, and replaces it by what may go on.
 bool StreamCheck::Check(const Event& event, const Text& text, Edits& edits, Report& report) {
   const std::string_view plain = PlainOf(text, work_->plain);
   work_->checked.clear();
-  if (text.stream == 0) {
-    if ((!event.error && !CheckLength(plan_.output, plain, whole_characters_, report)) ||
-        !Filter(plan_.output, text.traits).Push(plain, true, work_->checked, report)) {
-      return false;
-    }
-  } else {
-    Part* part = PartOf(event, text);
-    if (part == nullptr) {
-      return Unreadable(plan_, true, report);
-    }
-    if (!CheckLength(plan_.output, plain, characters_, report) ||
-        !part->filter.Push(plain, event.last, work_->checked, report)) {
-      return false;
-    }
-    if (event.last) {
-      std::erase_if(parts_, [part](const auto& one) { return one.get() == part; });
-    }
+  const bool passed = text.stream != 0
+                          ? CheckPart(event, text, plain, report)
+                          : (event.error || CheckLength(plan_.output, plain, whole_characters_, report)) &&
+                                Filter(plan_.output, text.traits).Push(plain, true, work_->checked, report);
+  if (!passed) {
+    return false;
   }
   if (work_->checked != plain) {
     edits.Replace(text, plain, work_->checked);
@@ -219,7 +221,7 @@ bool StreamCheck::Check(const Event& event, const Text& text, Edits& edits, Repo
 }
 
 // Ends the texts of a group. What was kept of them goes out in events of its own.
-bool StreamCheck::Finish(uint64_t group, std::string& out, Report& report) {
+bool StreamCheck::Finish(uint64_t group, bool has_finish_reason, std::string& out, Report& report) {
   for (const auto& part : parts_) {
     if (group != kEverything && part->group != group) {
       continue;
@@ -227,6 +229,9 @@ bool StreamCheck::Finish(uint64_t group, std::string& out, Report& report) {
     work_->checked.clear();
     if (!part->filter.Push("", true, work_->checked, report)) {
       return false;
+    }
+    if (has_finish_reason || group == kEverything) {  // a block's index may be used again for a new block
+      NoteFinished(*part);
     }
     if (!work_->checked.empty()) {
       const size_t begin = out.size();
@@ -298,6 +303,7 @@ bool StreamCheck::TakeRepeated(std::string_view raw, std::string_view content, s
   const Text text{.content = content, .escaped = content.find('\\') != std::string_view::npos};
   const std::string_view plain = PlainOf(text, work_->plain);
   work_->checked.clear();
+  continued_->has_text = true;
   if (!CheckLength(plan_.output, plain, characters_, report) ||
       !continued_->filter.Push(plain, false, work_->checked, report)) {
     return false;
@@ -325,7 +331,7 @@ void StreamCheck::LearnShape(std::string_view raw, const EventTexts& read) {
   }
   const Text& text = read.parts.front().text;
   const auto part = std::ranges::find_if(parts_, [&text](const auto& one) { return one->id == text.stream; });
-  if (part != parts_.end()) {
+  if (part != parts_.end() && !IsFinished(text.stream)) {
     continued_ = part->get();
     shape_.Learn(raw, text.content);
   }
@@ -337,7 +343,7 @@ bool StreamCheck::TakeData(std::string_view raw, std::string_view data, std::str
   if (framed && !frame.valid) {
     return TakeUnread(raw, out, report);
   }
-  if (frame.exception && !Finish(kEverything, out, report)) {
+  if (frame.exception && !Finish(kEverything, false, out, report)) {
     return false;
   }
   if (data.empty()) {
@@ -345,7 +351,7 @@ bool StreamCheck::TakeData(std::string_view raw, std::string_view data, std::str
     return true;
   }
   if (IsDone(data)) {
-    if (!Finish(kEverything, out, report)) {
+    if (!Finish(kEverything, false, out, report)) {
       return false;
     }
     out += raw;
@@ -358,12 +364,8 @@ bool StreamCheck::TakeData(std::string_view raw, std::string_view data, std::str
   EventTexts read;
   const dialect::Json root = work_->json.root();
   ReadEvent(root, frame.type, read, work_->texts);
-  if (source_ == Source::kStream && (work_->texts.unreadable || ContinuesFinished(read)) &&
-      !Unreadable(plan_, true, report)) {
+  if (source_ == Source::kStream && work_->texts.unreadable && !Unreadable(plan_, true, report)) {
     return false;
-  }
-  if (read.has_finish_reason) {
-    NoteFinished(read);
   }
   report.checked = true;
   opened_ = 0;
@@ -376,12 +378,12 @@ bool StreamCheck::TakeData(std::string_view raw, std::string_view data, std::str
     }
   }
   for (const uint64_t group : read.ended) {
-    if (!Finish(group, out, report)) {
+    if (!Finish(group, read.has_finish_reason, out, report)) {
       return false;
     }
   }
   for (const Text& text : work_->texts.list) {
-    if (!Check({root, 0, true, envelope, read.error}, text, edits, report)) {
+    if (!Check({root, 0, true, envelope, read.only_error}, text, edits, report)) {
       return false;
     }
   }
@@ -395,7 +397,7 @@ bool StreamCheck::TakeData(std::string_view raw, std::string_view data, std::str
 
 bool StreamCheck::End(std::string& out, Report& report) {
   shape_.Forget();
-  return Finish(kEverything, out, report);
+  return Finish(kEverything, false, out, report);
 }
 
 }  // namespace aurora::guard

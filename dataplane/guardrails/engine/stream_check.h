@@ -92,6 +92,7 @@ class StreamCheck {
     Envelope envelope;
     std::string front;  // the data of an event of this text, up to the text and from there on
     std::string back;
+    bool has_text = false;
   };
 
   struct Event;
@@ -101,16 +102,18 @@ class StreamCheck {
   bool TakeUnread(std::string_view raw, std::string& out, Report& report) const;
   bool Check(const Event& event, const Text& text, Edits& edits, Report& report);
   Part* PartOf(const Event& event, const Text& text);
-  bool ContinuesFinished(const EventTexts& read) const;
-  void NoteFinished(const EventTexts& read);
-  bool Finish(uint64_t group, std::string& out, Report& report);
+  bool CheckPart(const Event& event, const Text& text, std::string_view plain, Report& report);
+  bool IsFinished(uint64_t id) const;
+  void NoteFinished(const Part& part);
+  bool Finish(uint64_t group, bool has_finish_reason, std::string& out, Report& report);
 
   const Plan& plan_;
   Workspace* work_;
   const Source source_;
   std::vector<std::unique_ptr<Part>> parts_;
-  std::vector<uint64_t> finished_;  // ids of the texts that have had a finish reason, at most kPartsMax
-  size_t opened_ = 0;               // texts that the current event has begun and not ended
+  std::vector<uint64_t>
+      finished_;       // ids of the texts that their protocol does not allow to continue, at most kPartsMax
+  size_t opened_ = 0;  // texts that the current event has begun and not ended
   int64_t characters_ = 0;
   int64_t whole_characters_ = 0;  // of the current event alone, because later events may repeat them
   llm::DeltaShape shape_;         // of the latest event, if it only continued a text

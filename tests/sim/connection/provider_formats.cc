@@ -130,7 +130,8 @@ Stream ResponsesStream(const Attempt& attempt, const Deltas& deltas) {
   add("response.output_item.added", Cat(item, R"("item":)", OutputItem(attempt, "in_progress", "")));
   add("response.content_part.added", Cat(part, R"("part":)", TextPart("\"\"")));
   for (const std::string& delta : deltas) {
-    add("response.output_text.delta", Cat(part, R"("delta":)", delta));
+    const bool omits_index = !realtime && delta.size() % 3 == 0;  // as some compatible servers do
+    add("response.output_text.delta", Cat(omits_index ? Replaced(part, item, "") : part, R"("delta":)", delta));
   }
   if (attempt.script.filler_bytes == 0) {  // each repeats the text, which would only cost time
     add("response.output_text.done", Cat(part, R"("text":)", text));

@@ -145,6 +145,11 @@ TEST_CASE("a text stays one text if its events differ in form") {
   }
 }
 
+TEST_CASE("an absent output index is that of the first item") {
+  CHECK(TextAfter(NoSecrets(), {R"({"type":"response.output_text.delta","output_index":0,"delta":"secret pl"})",
+                                R"({"type":"response.output_text.delta","delta":"an 7"})"}) == "blocked");
+}
+
 TEST_CASE("the rest of a text that began in Anthropic's start event comes as a delta") {
   const std::string start = R"({"type":"content_block_start","index":0,"content_block":{"type":"text","text":"Hi"}})";
   const std::string events =
@@ -163,6 +168,12 @@ TEST_CASE("a text that continues after its finish reason cannot be checked, but 
   CHECK(TextAfter(pii, {R"({"choices":[{"delta":{"content":"to ann@exa"}}]})",
                         R"({"choices":[{"delta":{},"finish_reason":"stop"}]})", chunk("mple.org")}) == "blocked");
   CHECK(TextAfter(pii, {chunk("to ann@example.org"), chunk("")}) == "to [EMAIL]");
+  CHECK(TextAfter(pii, {chunk(""), chunk("Hello")}) == "Hello");
+  const std::string open = R"({"choices":[{"delta":{"content":"TEXT"}}]})";
+  for (const std::string end : {"[DONE]", R"({"error":{"code":1}})"}) {
+    CHECK(TextAfter(pii, {WithText(open, "to ann@exa"), end, WithText(open, ""), WithText(open, "mple.org")}) ==
+          "blocked");
+  }
 }
 
 TEST_CASE("a text ends with its last part in the event that has the finish reason") {
@@ -181,11 +192,15 @@ TEST_CASE("whole tool calls without an index are separate texts") {
   }
 }
 
-TEST_CASE("the end of the user's transcript does not end the model's text") {
-  const std::string delta = R"({"type":"response.output_text.delta","output_index":0,"delta":"TEXT"})";
-  CHECK(TextAfter(NoSecrets(), {WithText(delta, "secret pl"), R"({"type":"conversation.item.done"})",
-                                R"({"type":"conversation.item.input_audio_transcription.completed"})",
-                                WithText(delta, "an 7")}) == "blocked");
+TEST_CASE("a fragment of arguments that is JSON by itself still continues its text") {
+  const auto chunk = [](std::string_view text, std::string_view id) {
+    return WithText(R"({"id":")" + std::string(id) +
+                        R"(","choices":[{"delta":{"tool_calls":[{"id":"c","function":{"arguments":"TEXT"}}]}}]})",
+                    text);
+  };
+  const std::string events = Event("", chunk("[interface", "a")) + Event("", chunk("{}", "b"));
+  const std::string response = ResponseTo(Redactors().front(), kStreamRequest, AsStream(events + ChatEvents({"Hi"})));
+  CHECK(Has(response, "interface{}"));
 }
 
 TEST_CASE("no string of an event passes because it stands where the protocol has none") {
