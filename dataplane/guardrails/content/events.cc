@@ -83,7 +83,7 @@ void ReadChoices(Json choices, EventTexts& out, Texts& texts) {
       }
     }
     if (last) {
-      out.has_finish_reason = true;
+      out.final = true;
       out.ended.push_back(group);
     }
   }
@@ -132,7 +132,7 @@ void ReadCandidates(Json candidates, EventTexts& out, Texts& texts) {
       }
     }
     if (last) {
-      out.has_finish_reason = true;
+      out.final = true;
       out.ended.push_back(group);
     }
   }
@@ -162,6 +162,7 @@ void ReadTyped(Json event, std::string_view type, EventTexts& out, Texts& texts)
       type.ends_with("input_audio_transcription.completed")) {
     out.ended.push_back(kEverything);
   } else if (type.ends_with(".done") && !type.ends_with("audio.done")) {  // a transcript may outlast its audio
+    out.final = true;
     out.ended.push_back(group);
   }
   FindTexts(response, true, texts);
@@ -194,7 +195,7 @@ bool ReadByTable(Json event, EventTexts& out, Texts& texts) {
 
 // Anthropic's events.
 void ReadMessagesEvent(Json event, std::string_view type, EventTexts& out, Texts& texts) {
-  const uint64_t group = GroupOf(event["index"]);
+  const uint64_t group = PlaceBelow(GroupOf(event["index"]), "content_block");
   const Json delta = event["delta"];
   const Json block = event["content_block"];
   const bool begins_text = !block["text"].text().empty() || !block["thinking"].text().empty();
@@ -205,7 +206,9 @@ void ReadMessagesEvent(Json event, std::string_view type, EventTexts& out, Texts
   }
   if (type.starts_with("message_")) {
     FindTexts(delta, true, texts);
-    out.ended.push_back(kEverything);
+    if (type == "message_stop" || delta["stop_reason"]) {
+      out.ended.push_back(kEverything);
+    }
   } else if (type == "content_block_delta" && !delta["citation"]) {  // a citation comes whole
     AddParts(delta, group, group, false, out, texts);
   } else {
@@ -273,7 +276,7 @@ void AppendAddress(Json object, bool top, std::string& out) {
 void ReadEvent(Json event, std::string_view frame, EventTexts& out, Texts& texts) {
   const std::string_view type = event["type"].text();
   if (type == "error" || event["error"].is_object()) {  // clients read nothing after it
-    out.only_error = !event["choices"] && !event["candidates"];
+    out.error = (type == "error" ? event : event["error"]).raw();
     out.ended.push_back(kEverything);
   }
   if (!frame.empty()) {

@@ -22,9 +22,9 @@ struct EventTexts {
     bool last = false;   // the text ends with this event
   };
   std::vector<Part> parts;
-  std::vector<uint64_t> ended;     // groups whose texts have ended; kEverything = all
-  bool has_finish_reason = false;  // so the protocol allows no more of the ended texts
-  bool only_error = false;
+  std::vector<uint64_t> ended;  // groups whose texts have ended; kEverything = all
+  bool final = false;           // the ended texts may not continue; otherwise a new block may take their place
+  std::string_view error;       // the JSON of an error that the event reports
 };
 
 // `frame`: the type of Amazon's frame that holds the event; "" = it is a server-sent event. `texts` receives what is no

@@ -166,13 +166,13 @@ StreamCheck::Part* StreamCheck::PartOf(const Event& event, const Text& text) {
 }
 
 bool StreamCheck::IsFinished(uint64_t id) const {
-  return finished_.size() == kPartsMax || std::ranges::find(finished_, id) != finished_.end();
+  return finished_.size() == kFinishedMax || finished_.contains(id);
 }
 
 void StreamCheck::NoteFinished(const Part& part) {
   const bool searched = !plan_.output.stages.empty() || !plan_.output.judges.empty();
   if (part.has_text && searched && source_ == Source::kStream && !IsFinished(part.id)) {
-    finished_.push_back(part.id);
+    finished_.insert(part.id);
   }
 }
 
@@ -188,7 +188,7 @@ bool StreamCheck::CheckPart(const Event& event, const Text& text, std::string_vi
     return Unreadable(plan_, true, report);
   }
   // Google's calls in the format of Chat Completions come whole, and all have the same index or none.
-  const bool whole = !part->has_text && text.traits.json && plain.ends_with('}') && dialect::JsonTree().Parse(plain);
+  const bool whole = !part->has_text && text.traits.json && plain.starts_with('{') && dialect::JsonTree().Parse(plain);
   part->has_text = part->has_text || !plain.empty();
   if (!CheckLength(plan_.output, plain, characters_, report) ||
       !part->filter.Push(plain, event.last || whole, work_->checked, report)) {
@@ -221,7 +221,7 @@ bool StreamCheck::Check(const Event& event, const Text& text, Edits& edits, Repo
 }
 
 // Ends the texts of a group. What was kept of them goes out in events of its own.
-bool StreamCheck::Finish(uint64_t group, bool has_finish_reason, std::string& out, Report& report) {
+bool StreamCheck::Finish(uint64_t group, bool final, std::string& out, Report& report) {
   for (const auto& part : parts_) {
     if (group != kEverything && part->group != group) {
       continue;
@@ -230,7 +230,7 @@ bool StreamCheck::Finish(uint64_t group, bool has_finish_reason, std::string& ou
     if (!part->filter.Push("", true, work_->checked, report)) {
       return false;
     }
-    if (has_finish_reason || group == kEverything) {  // a block's index may be used again for a new block
+    if (final || group == kEverything) {  // a block's index may be used again for a new block
       NoteFinished(*part);
     }
     if (!work_->checked.empty()) {
@@ -378,12 +378,14 @@ bool StreamCheck::TakeData(std::string_view raw, std::string_view data, std::str
     }
   }
   for (const uint64_t group : read.ended) {
-    if (!Finish(group, read.has_finish_reason, out, report)) {
+    if (!Finish(group, read.final, out, report)) {
       return false;
     }
   }
   for (const Text& text : work_->texts.list) {
-    if (!Check({root, 0, true, envelope, read.only_error}, text, edits, report)) {
+    const bool in_error = !read.error.empty() && text.content.data() >= read.error.data() &&
+                          text.content.data() < read.error.data() + read.error.size();
+    if (!Check({root, 0, true, envelope, in_error}, text, edits, report)) {
       return false;
     }
   }

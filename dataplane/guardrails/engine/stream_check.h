@@ -1,13 +1,14 @@
 // StreamCheck: checks the texts of an answer that comes event by event, in the protocols of all clients.
 // What may still become a find is kept back, and goes out with a later event. If its text ends before, it goes out in
 // an event of its own, in front of the event that ends the text. Thread: one at a time. Bounds: kHeldMax for each text,
-// kPartsMax texts at a time.
+// kPartsMax texts at a time, and kFinishedMax that have finished.
 #pragma once
 
 #include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -55,6 +56,7 @@ std::string_view PlainOf(const Text& text, std::string& memory);
 class StreamCheck {
  public:
   static constexpr size_t kPartsMax = 256;
+  static constexpr size_t kFinishedMax = 16384;
 
   enum class Source : uint8_t {
     kStream,
@@ -105,15 +107,14 @@ class StreamCheck {
   bool CheckPart(const Event& event, const Text& text, std::string_view plain, Report& report);
   bool IsFinished(uint64_t id) const;
   void NoteFinished(const Part& part);
-  bool Finish(uint64_t group, bool has_finish_reason, std::string& out, Report& report);
+  bool Finish(uint64_t group, bool final, std::string& out, Report& report);
 
   const Plan& plan_;
   Workspace* work_;
   const Source source_;
   std::vector<std::unique_ptr<Part>> parts_;
-  std::vector<uint64_t>
-      finished_;       // ids of the texts that their protocol does not allow to continue, at most kPartsMax
-  size_t opened_ = 0;  // texts that the current event has begun and not ended
+  std::set<uint64_t> finished_;  // ids of the texts that may not continue
+  size_t opened_ = 0;            // texts that the current event has begun and not ended
   int64_t characters_ = 0;
   int64_t whole_characters_ = 0;  // of the current event alone, because later events may repeat them
   llm::DeltaShape shape_;         // of the latest event, if it only continued a text

@@ -150,6 +150,23 @@ TEST_CASE("an absent output index is that of the first item") {
                                 R"({"type":"response.output_text.delta","delta":"an 7"})"}) == "blocked");
 }
 
+TEST_CASE("no event splits a text unnoticed") {
+  const Guardrail pii = Rail("pii", Type::kPiiRedact);
+  for (const std::string delta :
+       {R"({"choices":[{"delta":{"content":"TEXT"}}]})", R"({"candidates":[{"content":{"parts":[{"text":"TEXT"}]}}]})",
+        R"({"type":"response.output_text.delta","item_id":"a","delta":"TEXT"})",
+        R"({"type":"content_block_delta","index":1,"delta":{"type":"text_delta","text":"TEXT"}})"}) {
+    for (const std::string between :
+         {R"({"type":"response.output_item.done","item":{"id":"b"}})", R"({"type":"content_block_stop","index":0})",
+          R"({"type":"content-end","index":0})", R"({"type":"message_stop"})", R"({"type":"error"})", "[DONE]"}) {
+      CAPTURE(delta, between);
+      CHECK(TextAfter(NoSecrets(), {WithText(delta, "secret pl"), between, WithText(delta, "an 7")}) == "blocked");
+    }
+    const std::string usage = R"({"type":"message_delta","delta":{"stop_reason":null}})";
+    CHECK(TextAfter(pii, {WithText(delta, "Hello "), usage, WithText(delta, "world")}) != "blocked");
+  }
+}
+
 TEST_CASE("the rest of a text that began in Anthropic's start event comes as a delta") {
   const std::string start = R"({"type":"content_block_start","index":0,"content_block":{"type":"text","text":"Hi"}})";
   const std::string events =
@@ -222,7 +239,8 @@ TEST_CASE("a length limit applies to the whole texts of an event") {
       R"({"candidates":[{"content":{"parts":[{"functionCall":{"name":"f","args":{"a":"TEXT"}}}]}}]})";
   CHECK(TextAfter(limit, {WithText(call, std::string(90, 'a'))}).empty());
   CHECK(TextAfter(limit, {WithText(call, std::string(101, 'a'))}) == "blocked");
-  CHECK(TextAfter(limit, {WithText(R"({"error":{"message":"TEXT"}})", std::string(101, 'a'))}).empty());
+  CHECK(TextAfter(limit, {WithText(R"({"choices":[],"error":{"message":"TEXT"}})", std::string(101, 'a'))}).empty());
+  CHECK(TextAfter(limit, {WithText(R"({"output":"TEXT","error":{}})", std::string(101, 'a'))}) == "blocked");
 }
 
 TEST_CASE("an event whose own members would be repeated at great length cannot be checked") {
