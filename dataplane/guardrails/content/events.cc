@@ -138,22 +138,32 @@ void ReadCandidates(Json candidates, EventTexts& out, Texts& texts) {
   }
 }
 
+// Where the text of a ".delta" or ".done" event stands in its item. Ids do not count, because some servers change them
+// with each event.
+uint64_t PlaceOfTyped(Json event, std::string_view type, uint64_t group) {
+  uint64_t place = PlaceBelow(group, type.substr(0, type.rfind('.')));
+  for (const Json member : event) {
+    if (member.name().ends_with("index") && IndexText(member) != "0") {
+      place += 2 * PlaceBelow(PlaceBelow(1, member.name()), member.raw());  // in any order, and never 0
+    }
+  }
+  return place;
+}
+
 // The events of /v1/responses and of Realtime name their type: "response.output_text.delta",
 // "response.output_text.done".
 void ReadTyped(Json event, std::string_view type, EventTexts& out, Texts& texts) {
-  const uint64_t group = GroupOf(event["output_index"]);
-  if (type.ends_with(".delta") && event["delta"].is_string()) {
-    uint64_t place = PlaceBelow(group, type);
-    for (const std::string_view name : {"item_id", "content_index", "summary_index"}) {
-      place = PlaceBelow(place, IndexText(event[name]));
+  const uint64_t group = PlaceBelow(GroupOf(event["output_index"]), "output_item");
+  const Json delta = event["delta"];
+  if (type.ends_with(".delta") && (delta.is_string() || type.starts_with("response."))) {
+    const uint64_t place = PlaceOfTyped(event, type, group);
+    if (delta.is_string()) {
+      const Traits traits{.json = type.find("arguments") != std::string_view::npos};
+      out.parts.push_back(
+          {{.content = delta.text(), .escaped = delta.escaped(), .traits = traits, .stream = place}, group});
+    } else {  // the output of a command
+      AddParts(delta, place, place, false, out, texts);
     }
-    const Json delta = event["delta"];
-    out.parts.push_back({{.content = delta.text(),
-                          .escaped = delta.escaped(),
-                          .traits = {.json = type.find("arguments") != std::string_view::npos},
-                          .stream = place},
-                         group,
-                         false});
     FindTextsBeside(event, "delta", texts);
     return;
   }
@@ -161,9 +171,12 @@ void ReadTyped(Json event, std::string_view type, EventTexts& out, Texts& texts)
   if ((response && type != "response.created" && type != "response.in_progress") ||
       type.ends_with("input_audio_transcription.completed")) {
     out.ended.push_back(kEverything);
-  } else if (type.ends_with(".done") && !type.ends_with("audio.done")) {  // a transcript may outlast its audio
+  } else if (type.ends_with(".done")) {
+    const bool whole_item = type == "response.output_item.done" || type.ends_with("_part.done");
     out.final = true;
-    out.ended.push_back(group);
+    out.ended.push_back(whole_item ? group : PlaceOfTyped(event, type, group));
+  } else if (type == "response.output_item.added") {  // some servers give all items the same index
+    out.begun = group;
   }
   FindTexts(response, true, texts);
   FindTextsBeside(event, "response", texts);
@@ -193,6 +206,11 @@ bool ReadByTable(Json event, EventTexts& out, Texts& texts) {
   return false;
 }
 
+// A citation comes whole.
+bool IsOnlyCitation(Json delta) {
+  return delta["citation"] && delta.values() == delta["citation"].values() + (delta["type"] ? 2 : 1);
+}
+
 // Anthropic's events.
 void ReadMessagesEvent(Json event, std::string_view type, EventTexts& out, Texts& texts) {
   const uint64_t group = PlaceBelow(GroupOf(event["index"]), "content_block");
@@ -209,7 +227,7 @@ void ReadMessagesEvent(Json event, std::string_view type, EventTexts& out, Texts
     if (type == "message_stop" || delta["stop_reason"]) {
       out.ended.push_back(kEverything);
     }
-  } else if (type == "content_block_delta" && !delta["citation"]) {  // a citation comes whole
+  } else if (type == "content_block_delta" && !IsOnlyCitation(delta)) {
     AddParts(delta, group, group, false, out, texts);
   } else {
     FindTextsBelow(delta, 0, texts);
@@ -223,7 +241,7 @@ void ReadMessagesEvent(Json event, std::string_view type, EventTexts& out, Texts
 // The events of Converse. The type of one stands in its frame.
 void ReadConverse(Json event, std::string_view type, EventTexts& out, Texts& texts) {
   const uint64_t group = GroupOf(event["contentBlockIndex"]);
-  if (type == "contentBlockDelta" && !event["delta"]["citation"]) {
+  if (type == "contentBlockDelta" && !IsOnlyCitation(event["delta"])) {
     AddParts(event["delta"], group, group, false, out, texts);
     FindTextsBeside(event, "delta", texts);
     return;
@@ -233,7 +251,7 @@ void ReadConverse(Json event, std::string_view type, EventTexts& out, Texts& tex
   } else if (type == "messageStop" || type == "metadata") {
     out.ended.push_back(kEverything);
   }
-  texts.unreadable = type == "chunk";  // the answer of InvokeModelWithResponseStream, as base64
+  texts.unreadable |= type == "chunk";  // the answer of InvokeModelWithResponseStream, as base64
   FindTexts(event, true, texts);
 }
 
@@ -248,9 +266,8 @@ void MarkLastParts(EventTexts& out) {
 }
 
 // Members that an event needs so that a client knows where its text belongs.
-constexpr std::string_view kAddress[] = {"call_id",         "contentBlockIndex", "content_index", "event_id",
-                                         "index",           "item_id",           "output_index",  "response_id",
-                                         "sequence_number", "summary_index",     "thought",       "type"};
+constexpr std::string_view kAddress[] = {"call_id",     "contentBlockIndex", "event_id", "index", "item_id",
+                                         "response_id", "sequence_number",   "thought",  "type"};
 constexpr std::string_view kHead[] = {"created",           "id", "model", "modelVersion", "object", "responseId",
                                       "system_fingerprint"};
 
@@ -262,7 +279,7 @@ void AppendAddress(Json object, bool top, std::string& out) {
   for (const Json member : object) {
     const std::string_view name = member.name();
     const bool emptied = name == "finish_reason" || name == "logprobs";
-    if (emptied || is_in(kAddress, name) || (top && is_in(kHead, name)) ||
+    if (emptied || is_in(kAddress, name) || name.ends_with("_index") || (top && is_in(kHead, name)) ||
         (name == "role" && member.text() == "model")) {
       out += "\"" + std::string(name) + "\":";
       out += !emptied ? member.raw() : member.is_array() ? "[]" : "null";
@@ -279,6 +296,8 @@ void ReadEvent(Json event, std::string_view frame, EventTexts& out, Texts& texts
     out.error = (type == "error" ? event : event["error"]).raw();
     out.ended.push_back(kEverything);
   }
+  // Clients of different protocols would read different texts in such an event.
+  texts.unreadable = event["delta"] && (event["choices"] || event["candidates"]);
   if (!frame.empty()) {
     ReadConverse(event, frame, out, texts);
   } else if (event["choices"].is_array()) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,9 +23,10 @@ struct EventTexts {
     bool last = false;   // the text ends with this event
   };
   std::vector<Part> parts;
-  std::vector<uint64_t> ended;  // groups whose texts have ended; kEverything = all
-  bool final = false;           // the ended texts may not continue; otherwise a new block may take their place
-  std::string_view error;       // the JSON of an error that the event reports
+  std::vector<uint64_t> ended;    // groups or single texts that have ended; kEverything = all
+  bool final = false;             // the ended texts may not continue; otherwise a new block may take their place
+  std::optional<uint64_t> begun;  // the group of a new item, whose texts continue none of an earlier one
+  std::string_view error;         // the JSON of an error that the event reports
 };
 
 // `frame`: the type of Amazon's frame that holds the event; "" = it is a server-sent event. `texts` receives what is no

@@ -138,6 +138,10 @@ void StreamCheck::Envelope::Close(size_t begin, std::string& out) const {
   }
 }
 
+bool StreamCheck::Part::EndsWith(uint64_t ended) const {
+  return ended == kEverything || ended == group || ended == id;
+}
+
 // Null: too many texts are open, or the event that would carry the rest of this one is too large.
 StreamCheck::Part* StreamCheck::PartOf(const Event& event, const Text& text) {
   constexpr size_t kFrameBytesMax = 8192;
@@ -165,21 +169,21 @@ StreamCheck::Part* StreamCheck::PartOf(const Event& event, const Text& text) {
   return parts_.emplace_back(std::move(part)).get();
 }
 
-bool StreamCheck::IsFinished(uint64_t id) const {
-  return finished_.size() == kFinishedMax || finished_.contains(id);
+bool StreamCheck::IsFinished(uint64_t group, uint64_t id) const {
+  return finished_.size() == kFinishedMax || finished_.contains({group, id});
 }
 
 void StreamCheck::NoteFinished(const Part& part) {
   const bool searched = !plan_.output.stages.empty() || !plan_.output.judges.empty();
-  if (part.has_text && searched && source_ == Source::kStream && !IsFinished(part.id)) {
-    finished_.insert(part.id);
+  if (part.has_text && searched && source_ == Source::kStream && !IsFinished(part.group, part.id)) {
+    finished_.emplace(part.group, part.id);
   }
 }
 
 // Writes what may go on of the text to the workspace.
 bool StreamCheck::CheckPart(const Event& event, const Text& text, std::string_view plain, Report& report) {
   // The end of a finished text has gone out without waiting for more.
-  if (!plain.empty() && IsFinished(text.stream) && !Unreadable(plan_, true, report)) {
+  if (!plain.empty() && IsFinished(event.group, text.stream) && !Unreadable(plan_, true, report)) {
     return false;
   }
   Part* part = PartOf(event, text);
@@ -223,7 +227,7 @@ bool StreamCheck::Check(const Event& event, const Text& text, Edits& edits, Repo
 // Ends the texts of a group. What was kept of them goes out in events of its own.
 bool StreamCheck::Finish(uint64_t group, bool final, std::string& out, Report& report) {
   for (const auto& part : parts_) {
-    if (group != kEverything && part->group != group) {
+    if (!part->EndsWith(group)) {
       continue;
     }
     work_->checked.clear();
@@ -242,7 +246,7 @@ bool StreamCheck::Finish(uint64_t group, bool final, std::string& out, Report& r
       part->envelope.Close(begin, out);
     }
   }
-  std::erase_if(parts_, [group](const auto& part) { return group == kEverything || part->group == group; });
+  std::erase_if(parts_, [group](const auto& part) { return part->EndsWith(group); });
   return true;
 }
 
@@ -331,7 +335,7 @@ void StreamCheck::LearnShape(std::string_view raw, const EventTexts& read) {
   }
   const Text& text = read.parts.front().text;
   const auto part = std::ranges::find_if(parts_, [&text](const auto& one) { return one->id == text.stream; });
-  if (part != parts_.end() && !IsFinished(text.stream)) {
+  if (part != parts_.end() && !IsFinished((*part)->group, text.stream)) {
     continued_ = part->get();
     shape_.Learn(raw, text.content);
   }
@@ -368,6 +372,9 @@ bool StreamCheck::TakeData(std::string_view raw, std::string_view data, std::str
     return false;
   }
   report.checked = true;
+  if (read.begun.has_value()) {
+    finished_.erase(finished_.lower_bound({*read.begun, 0}), finished_.upper_bound({*read.begun, UINT64_MAX}));
+  }
   opened_ = 0;
   whole_characters_ = 0;
   Edits edits;

@@ -131,7 +131,9 @@ Stream ResponsesStream(const Attempt& attempt, const Deltas& deltas) {
   add("response.content_part.added", Cat(part, R"("part":)", TextPart("\"\"")));
   for (const std::string& delta : deltas) {
     const bool omits_index = !realtime && delta.size() % 3 == 0;  // as some compatible servers do
-    add("response.output_text.delta", Cat(omits_index ? Replaced(part, item, "") : part, R"("delta":)", delta));
+    const bool changes_id = !realtime && delta.size() % 5 == 0;
+    const std::string place = changes_id ? Replaced(part, "msg_", "msg_b") : part;
+    add("response.output_text.delta", Cat(omits_index ? Replaced(place, item, "") : place, R"("delta":)", delta));
   }
   if (attempt.script.filler_bytes == 0) {  // each repeats the text, which would only cost time
     add("response.output_text.done", Cat(part, R"("text":)", text));

@@ -150,6 +150,39 @@ TEST_CASE("an absent output index is that of the first item") {
                                 R"({"type":"response.output_text.delta","delta":"an 7"})"}) == "blocked");
 }
 
+TEST_CASE("a text of Responses is known by its indexes, not by its ids") {
+  const auto blocked = [](const std::vector<std::string>& events) {
+    return TextAfter(NoSecrets(), events) == "blocked";
+  };
+  CHECK(blocked({R"({"type":"response.output_text.delta","item_id":"a","delta":"secret pl"})",
+                 R"({"type":"response.output_text.delta","item_id":"b","delta":"an 7"})"}));
+  CHECK(blocked({R"({"type":"response.shell_call_output_content.delta","delta":{"stdout":"secret pl"}})",
+                 R"({"type":"response.shell_call_output_content.delta","delta":{"stdout":"an 7"}})"}));
+  const std::string text = R"({"type":"response.output_text.delta","delta":"secret"})";
+  CHECK(!blocked({text, R"({"type":"conversation.item.done"})", text}));
+  CHECK(!blocked({text, R"({"type":"response.output_item.done"})", R"({"type":"response.output_item.added"})", text}));
+}
+
+TEST_CASE("the commands of one shell call are separate texts") {
+  const auto command = [](std::string_view kind, int index, std::string_view more) {
+    return Event("", R"({"type":"response.shell_call_command.)" + std::string(kind) + R"(","command_index":)" +
+                         std::to_string(index) + std::string(more) + "}");
+  };
+  const std::string events = command("delta", 0, R"(,"delta":"ls")") + command("delta", 1, R"(,"delta":"pw")") +
+                             command("done", 0, "") + command("delta", 1, R"(,"delta":"d")") + command("done", 1, "");
+  const std::string response = ResponseTo(Redactors().front(), kStreamRequest, AsStream(events));
+  CHECK(Has(response, command("delta", 0, R"(,"delta":"ls")")));
+  CHECK(Has(response, command("delta", 1, R"(,"delta":"pwd")")));
+}
+
+TEST_CASE("a member of another protocol does not make a part a whole text") {
+  for (const std::string delta :
+       {R"({"type":"response.output_text.delta","choices":[],"delta":"TEXT"})",
+        R"({"type":"content_block_delta","delta":{"type":"text_delta","citation":{},"text":"TEXT"}})"}) {
+    CHECK(TextAfter(NoSecrets(), {WithText(delta, "secret pl"), WithText(delta, "an 7")}) == "blocked");
+  }
+}
+
 TEST_CASE("no event splits a text unnoticed") {
   const Guardrail pii = Rail("pii", Type::kPiiRedact);
   for (const std::string delta :
