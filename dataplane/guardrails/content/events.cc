@@ -138,22 +138,19 @@ void ReadCandidates(Json candidates, EventTexts& out, Texts& texts) {
   }
 }
 
-// Where the text of a ".delta" or ".done" event stands in its item. Ids do not count, because some servers change them
-// with each event.
+// Where the text of a ".delta" or ".done" event stands in its item.
 uint64_t PlaceOfTyped(Json event, std::string_view type, uint64_t group) {
   uint64_t place = PlaceBelow(group, type.substr(0, type.rfind('.')));
-  for (const Json member : event) {
-    if (member.name().ends_with("index") && IndexText(member) != "0") {
-      place += 2 * PlaceBelow(PlaceBelow(1, member.name()), member.raw());  // in any order, and never 0
-    }
+  for (const std::string_view name : {"command_index", "content_index", "summary_index"}) {
+    place = PlaceBelow(place, IndexText(event[name]));
   }
   return place;
 }
 
 // The events of /v1/responses and of Realtime name their type: "response.output_text.delta",
 // "response.output_text.done".
-void ReadTyped(Json event, std::string_view type, EventTexts& out, Texts& texts) {
-  const uint64_t group = PlaceBelow(GroupOf(event["output_index"]), "output_item");
+void ReadTyped(Json event, std::string_view type, Items& items, EventTexts& out, Texts& texts) {
+  const uint64_t group = items.Find(event);
   const Json delta = event["delta"];
   if (type.ends_with(".delta") && (delta.is_string() || type.starts_with("response."))) {
     const uint64_t place = PlaceOfTyped(event, type, group);
@@ -175,8 +172,8 @@ void ReadTyped(Json event, std::string_view type, EventTexts& out, Texts& texts)
     const bool whole_item = type == "response.output_item.done" || type.ends_with("_part.done");
     out.final = true;
     out.ended.push_back(whole_item ? group : PlaceOfTyped(event, type, group));
-  } else if (type == "response.output_item.added") {  // some servers give all items the same index
-    out.begun = group;
+  } else if (type == "response.output_item.added" && !items.Add(event)) {
+    texts.unreadable = true;
   }
   FindTexts(response, true, texts);
   FindTextsBeside(event, "response", texts);
@@ -266,8 +263,10 @@ void MarkLastParts(EventTexts& out) {
 }
 
 // Members that an event needs so that a client knows where its text belongs.
-constexpr std::string_view kAddress[] = {"call_id",     "contentBlockIndex", "event_id", "index", "item_id",
-                                         "response_id", "sequence_number",   "thought",  "type"};
+constexpr std::string_view kAddress[] = {"call_id",       "command_index",     "content_index",   "output_index",
+                                         "summary_index", "contentBlockIndex", "event_id",        "index",
+                                         "item_id",       "response_id",       "sequence_number", "thought",
+                                         "type"};
 constexpr std::string_view kHead[] = {"created",           "id", "model", "modelVersion", "object", "responseId",
                                       "system_fingerprint"};
 
@@ -279,8 +278,9 @@ void AppendAddress(Json object, bool top, std::string& out) {
   for (const Json member : object) {
     const std::string_view name = member.name();
     const bool emptied = name == "finish_reason" || name == "logprobs";
-    if (emptied || is_in(kAddress, name) || name.ends_with("_index") || (top && is_in(kHead, name)) ||
-        (name == "role" && member.text() == "model")) {
+    const bool needed =
+        is_in(kAddress, name) || (top && is_in(kHead, name)) || (name == "role" && member.text() == "model");
+    if (emptied || (needed && member.empty() && IsKeyword(member.raw()))) {  // a text would be repeated unchecked
       out += "\"" + std::string(name) + "\":";
       out += !emptied ? member.raw() : member.is_array() ? "[]" : "null";
       out += ',';
@@ -290,7 +290,7 @@ void AppendAddress(Json object, bool top, std::string& out) {
 
 }  // namespace
 
-void ReadEvent(Json event, std::string_view frame, EventTexts& out, Texts& texts) {
+void ReadEvent(Json event, std::string_view frame, Items& items, EventTexts& out, Texts& texts) {
   const std::string_view type = event["type"].text();
   if (type == "error" || event["error"].is_object()) {  // clients read nothing after it
     out.error = (type == "error" ? event : event["error"]).raw();
@@ -309,7 +309,7 @@ void ReadEvent(Json event, std::string_view frame, EventTexts& out, Texts& texts
   } else if (type.starts_with("content_block_") || type == "message_delta" || type == "message_stop") {
     ReadMessagesEvent(event, type, out, texts);
   } else if (!ReadByTable(event, out, texts)) {
-    type.empty() ? FindTexts(event, true, texts) : ReadTyped(event, type, out, texts);
+    type.empty() ? FindTexts(event, true, texts) : ReadTyped(event, type, items, out, texts);
   }
   if (!out.ended.empty()) {
     MarkLastParts(out);

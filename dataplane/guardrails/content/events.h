@@ -4,12 +4,12 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "dataplane/base/json/json.h"
+#include "dataplane/guardrails/content/items.h"
 #include "dataplane/guardrails/content/texts.h"
 
 namespace aurora::guard {
@@ -23,15 +23,14 @@ struct EventTexts {
     bool last = false;   // the text ends with this event
   };
   std::vector<Part> parts;
-  std::vector<uint64_t> ended;    // groups or single texts that have ended; kEverything = all
-  bool final = false;             // the ended texts may not continue; otherwise a new block may take their place
-  std::optional<uint64_t> begun;  // the group of a new item, whose texts continue none of an earlier one
-  std::string_view error;         // the JSON of an error that the event reports
+  std::vector<uint64_t> ended;  // groups or single texts that have ended; kEverything = all
+  bool final = false;           // the ended texts may not continue; otherwise a new block may take their place
+  std::string_view error;       // the JSON of an error that the event reports
 };
 
 // `frame`: the type of Amazon's frame that holds the event; "" = it is a server-sent event. `texts` receives what is no
-// part of a longer text.
-void ReadEvent(dialect::Json event, std::string_view frame, EventTexts& out, Texts& texts);
+// part of a longer text. `items`: those of the stream so far.
+void ReadEvent(dialect::Json event, std::string_view frame, Items& items, EventTexts& out, Texts& texts);
 
 // Splits an event that holds only the text at `content` around that text: `front`, another text and `back` are together
 // the JSON of an event that continues it.

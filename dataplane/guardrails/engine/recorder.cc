@@ -42,6 +42,7 @@ class Recorder::OfResponse final : public steps::ResponseFilter {
   const size_t bytes_max_;
   std::string answer_;
   uint64_t stream_ = 0;  // the text that the last event continued
+  Items items_;
 };
 
 // Media and files are no text.
@@ -66,7 +67,7 @@ steps::Verdict Recorder::OfResponse::OnEvent(const steps::Event& event, steps::W
   const llm::Frame frame = event.raw.starts_with('\0') ? llm::ReadFrame(event.raw) : llm::Frame();
   work_.texts.Clear();
   EventTexts read;
-  ReadEvent(work_.json.root(), frame.type, read, work_.texts);
+  ReadEvent(work_.json.root(), frame.type, items_, read, work_.texts);
   for (const EventTexts::Part& part : read.parts) {
     AddText(part.text);
   }

@@ -169,21 +169,21 @@ StreamCheck::Part* StreamCheck::PartOf(const Event& event, const Text& text) {
   return parts_.emplace_back(std::move(part)).get();
 }
 
-bool StreamCheck::IsFinished(uint64_t group, uint64_t id) const {
-  return finished_.size() == kFinishedMax || finished_.contains({group, id});
+bool StreamCheck::IsFinished(uint64_t id) const {
+  return finished_.size() == kFinishedMax || finished_.contains(id);
 }
 
 void StreamCheck::NoteFinished(const Part& part) {
   const bool searched = !plan_.output.stages.empty() || !plan_.output.judges.empty();
-  if (part.has_text && searched && source_ == Source::kStream && !IsFinished(part.group, part.id)) {
-    finished_.emplace(part.group, part.id);
+  if (part.has_text && searched && source_ == Source::kStream && !IsFinished(part.id)) {
+    finished_.insert(part.id);
   }
 }
 
 // Writes what may go on of the text to the workspace.
 bool StreamCheck::CheckPart(const Event& event, const Text& text, std::string_view plain, Report& report) {
   // The end of a finished text has gone out without waiting for more.
-  if (!plain.empty() && IsFinished(event.group, text.stream) && !Unreadable(plan_, true, report)) {
+  if (!plain.empty() && IsFinished(text.stream) && !Unreadable(plan_, true, report)) {
     return false;
   }
   Part* part = PartOf(event, text);
@@ -335,7 +335,7 @@ void StreamCheck::LearnShape(std::string_view raw, const EventTexts& read) {
   }
   const Text& text = read.parts.front().text;
   const auto part = std::ranges::find_if(parts_, [&text](const auto& one) { return one->id == text.stream; });
-  if (part != parts_.end() && !IsFinished((*part)->group, text.stream)) {
+  if (part != parts_.end() && !IsFinished(text.stream)) {
     continued_ = part->get();
     shape_.Learn(raw, text.content);
   }
@@ -367,14 +367,11 @@ bool StreamCheck::TakeData(std::string_view raw, std::string_view data, std::str
   work_->texts.Clear();
   EventTexts read;
   const dialect::Json root = work_->json.root();
-  ReadEvent(root, frame.type, read, work_->texts);
+  ReadEvent(root, frame.type, items_, read, work_->texts);
   if (source_ == Source::kStream && work_->texts.unreadable && !Unreadable(plan_, true, report)) {
     return false;
   }
   report.checked = true;
-  if (read.begun.has_value()) {
-    finished_.erase(finished_.lower_bound({*read.begun, 0}), finished_.upper_bound({*read.begun, UINT64_MAX}));
-  }
   opened_ = 0;
   whole_characters_ = 0;
   Edits edits;

@@ -17,6 +17,7 @@
 #include "dataplane/base/json/json.h"
 #include "dataplane/filter/step.h"
 #include "dataplane/guardrails/content/edits.h"
+#include "dataplane/guardrails/content/items.h"
 #include "dataplane/guardrails/content/texts.h"
 #include "dataplane/guardrails/engine/plan.h"
 #include "dataplane/guardrails/engine/stream_filter.h"
@@ -107,16 +108,17 @@ class StreamCheck {
   bool Check(const Event& event, const Text& text, Edits& edits, Report& report);
   Part* PartOf(const Event& event, const Text& text);
   bool CheckPart(const Event& event, const Text& text, std::string_view plain, Report& report);
-  bool IsFinished(uint64_t group, uint64_t id) const;
+  bool IsFinished(uint64_t id) const;
   void NoteFinished(const Part& part);
   bool Finish(uint64_t group, bool final, std::string& out, Report& report);
 
   const Plan& plan_;
   Workspace* work_;
   const Source source_;
+  Items items_;
   std::vector<std::unique_ptr<Part>> parts_;
-  std::set<std::pair<uint64_t, uint64_t>> finished_;  // groups and ids of the texts that may not continue
-  size_t opened_ = 0;                                 // texts that the current event has begun and not ended
+  std::set<uint64_t> finished_;  // ids of the texts that may not continue
+  size_t opened_ = 0;            // texts that the current event has begun and not ended
   int64_t characters_ = 0;
   int64_t whole_characters_ = 0;  // of the current event alone, because later events may repeat them
   llm::DeltaShape shape_;         // of the latest event, if it only continued a text

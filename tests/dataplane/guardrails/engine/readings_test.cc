@@ -150,7 +150,7 @@ TEST_CASE("an absent output index is that of the first item") {
                                 R"({"type":"response.output_text.delta","delta":"an 7"})"}) == "blocked");
 }
 
-TEST_CASE("a text of Responses is known by its indexes, not by its ids") {
+TEST_CASE("a text of Responses stays one text if its id changes or its deltas are objects") {
   const auto blocked = [](const std::vector<std::string>& events) {
     return TextAfter(NoSecrets(), events) == "blocked";
   };
@@ -160,7 +160,27 @@ TEST_CASE("a text of Responses is known by its indexes, not by its ids") {
                  R"({"type":"response.shell_call_output_content.delta","delta":{"stdout":"an 7"}})"}));
   const std::string text = R"({"type":"response.output_text.delta","delta":"secret"})";
   CHECK(!blocked({text, R"({"type":"conversation.item.done"})", text}));
-  CHECK(!blocked({text, R"({"type":"response.output_item.done"})", R"({"type":"response.output_item.added"})", text}));
+  const std::string added = R"({"type":"response.output_item.added"})";
+  CHECK(!blocked({added, text, R"({"type":"response.output_item.done"})", added, text}));
+}
+
+TEST_CASE("items of Responses that share an index are told apart by their ids") {
+  const auto added = [](std::string_view id) {
+    return WithText(R"({"type":"response.output_item.added","item":{"id":"TEXT"}})", id);
+  };
+  const std::string a = R"({"type":"response.output_text.delta","item_id":"a","delta":"TEXT"})";
+  const std::string b = R"({"type":"response.output_text.delta","item_id":"b","delta":"TEXT"})";
+  CHECK(TextAfter(NoSecrets(), {added("a"), WithText(a, "secret pl"), added("b"), WithText(b, "an 7")}) != "blocked");
+  CHECK(TextAfter(NoSecrets(), {added("a"), WithText(a, "secret pl"), added("b"), WithText(b, "Hi"), added("a"),
+                                WithText(a, "an 7")}) == "blocked");
+}
+
+TEST_CASE("the event for the rest of a text repeats no text of an earlier event") {
+  const std::string event =
+      Event("", R"({"type":"response.output_text.delta","item_id":"ann@example.org","delta":"Hi"})");
+  const std::string done = Event("", R"({"type":"response.output_text.done"})");
+  const std::string response = ResponseTo(Redactors().front(), kStreamRequest, AsStream(event + done));
+  CHECK((Has(response, R"("delta":"Hi")") && !Has(response, "ann@")));
 }
 
 TEST_CASE("the commands of one shell call are separate texts") {

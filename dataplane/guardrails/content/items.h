@@ -1,0 +1,29 @@
+// Items: says which output item an event of Responses or Realtime belongs to. Servers differ: llama.cpp sends no
+// `output_index`, some give every item the index 0, and GitHub Copilot changes `item_id` with each event.
+// Thread: one at a time. Bounds: kItemsMax items.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+
+#include "dataplane/base/json/json.h"
+
+namespace aurora::guard {
+
+class Items {
+ public:
+  static constexpr size_t kItemsMax = 16384;
+
+  // Takes "response.output_item.added". False: there are too many items.
+  bool Add(dialect::Json event);
+  // The item with the event's id, or else the latest one with its index. Never 0.
+  uint64_t Find(dialect::Json event) const;
+
+ private:
+  size_t count_ = 0;
+  std::map<uint64_t, uint64_t> by_id_;  // the keys are hashes
+  std::map<uint64_t, uint64_t> by_index_;
+};
+
+}  // namespace aurora::guard
