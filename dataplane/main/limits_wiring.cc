@@ -39,6 +39,8 @@ void LimitsWiring::WatchBudgets(ProcessMetrics& metrics) {
   for (limits::BudgetNews& news : driver_->TakeAlerts()) {
     report(news);
   }
+  const limits::LeafState leaf = driver_->leaf_state();
+  metrics.SetLeaf(leaf.divisor, leaf.totals_at);
   const std::shared_ptr<const model::Snapshot> snapshot = snapshots_.Latest();
   if (snapshot == nullptr || !driver_->ready() || driver_->hub() != nullptr) {
     return;

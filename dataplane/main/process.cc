@@ -249,7 +249,8 @@ void Process::Tick() {
   role_->WatchRolePage(*metrics_);
   policy_->RetireSnapshots();
   ops_.SetDiscovering(policy_->discovering() || jwt_->AwaitsSigningKeys(uv::Loop::Now() - started_));
-  ops_.SetCounting(limits_->driver().ready() || uv::Loop::Now() - started_ > kCountingMax);
+  ops_.SetCounting(limits_->driver().ready() ||
+                   (uv::Loop::Now() - started_ > kCountingMax && !limits_->driver().blocked()));
   workers_.source().SetControlPlaneConnected(page_->ControlPlaneAlive());
   const Instant now = uv::Loop::Now();
   const bool second = now >= second_due_;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "shared/uv/loop.h"
+
 namespace aurora::server {
 namespace {
 
@@ -60,6 +62,14 @@ void ProcessMetrics::CollectInto(metrics::Families& families) const {
                      {{"role", role}}, static_cast<double>(at));
     }
   }
+  const int64_t divisor = share_divisor_;
+  families.Gauge("aurora_ratelimit_local_share_ratio",
+                 "Fraction of each limit that this leaf may use without a hub; 0 with a hub, and on a hub.", {},
+                 divisor == 0 ? 0 : 1 / static_cast<double>(divisor));
+  const Instant totals_at = totals_at_;
+  families.Gauge("aurora_ratelimit_totals_age_seconds",
+                 "Age of this leaf's copy of the spent totals; -1 if no hub has sent any, and on a hub.", {},
+                 totals_at == Instant::Never() ? -1 : (uv::Loop::Now() - totals_at).seconds());
   constexpr size_t kBudgetsMax = 500;
   const std::lock_guard lock(mu_);
   families.Gauge("aurora_ratelimit_active", "Limits and budgets with a non-zero counter.", {},

@@ -32,6 +32,11 @@ class ProcessMetrics final : public metrics::Source {
   void SetPeerCertificateEnd(int64_t unix_s) { peer_certificate_end_ = unix_s; }
   // What this node knows of the limits that all nodes share, and what is spent of budgets.
   void SetLimits(const quota::Counts& counts, std::vector<limits::BudgetUse> budgets);
+  // `divisor`: of the share of a leaf without a hub; 0: none is in use. `totals_at`: Never(): no hub has sent any.
+  void SetLeaf(int64_t divisor, Instant totals_at) {
+    share_divisor_ = divisor;
+    totals_at_ = totals_at;
+  }
   void CountRolePageProblem() { role_page_problems_.fetch_add(1, std::memory_order_relaxed); }
 
  private:
@@ -47,6 +52,8 @@ class ProcessMetrics final : public metrics::Source {
   std::atomic<uint64_t> role_page_problems_{0};
   std::atomic<int64_t> certificate_end_{0};  // 0 = no TLS
   std::atomic<int64_t> peer_certificate_end_{0};
+  std::atomic<int64_t> share_divisor_{0};
+  std::atomic<Instant> totals_at_{Instant::Never()};
   mutable std::mutex mu_;
   quota::Counts counts_;                     // guarded by mu_
   std::vector<limits::BudgetUse> budgets_;  // guarded by mu_

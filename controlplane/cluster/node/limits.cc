@@ -1,5 +1,7 @@
 #include "controlplane/cluster/node/limits.h"
 
+#include <span>
+
 #include "aurora/v1/sync.pb.h"
 
 namespace aurora::cluster {
@@ -41,10 +43,20 @@ std::vector<limits::Member> LimitsLink::HubsForLimits() const {
   return members;
 }
 
+limits::Census LimitsLink::TakeCensus() const {
+  limits::Census census;
+  for (const hubs::Node& node : std::span(role_.nodes()).subspan(1)) {
+    census.live_nodes += node.member && !node.witness ? 1U : 0U;
+    census.live_leaves += node.member && node.leaf ? 1U : 0U;
+  }
+  return census;
+}
+
 void LimitsLink::TellLimits() {
   if (relay_ == nullptr || node_.roster == nullptr || role_.changing()) {
     return;
   }
+  relay_->SetCensus(TakeCensus());
   if (role_.leaf()) {
     relay_->SetHubs(HubsForLimits());
     return;

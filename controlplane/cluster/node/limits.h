@@ -30,6 +30,7 @@ class LimitsLink {
 
  private:
   std::vector<limits::Member> HubsForLimits() const;
+  limits::Census TakeCensus() const;
 
   NodeContext& node_;
   const HubRole& role_;

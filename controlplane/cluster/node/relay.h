@@ -25,6 +25,13 @@ struct Member {
   uint64_t link = 0;  // another number after each interruption
 };
 
+// What gossip reports.
+struct Census {
+  uint32_t live_nodes = 1;   // with a data plane, this node included
+  uint32_t live_leaves = 0;  // among the others
+  bool older_hub = false;    // a hub expects a leaf without a hub to stop serving
+};
+
 // Of this node.
 enum class Phase : uint8_t {
   kJoining,  // it belongs to no cluster yet, so there may be more members
@@ -44,6 +51,8 @@ class LimitsRelay final : private uv::PacketObserver {
   static absl::StatusOr<std::unique_ptr<LimitsRelay>> Open(uv::Loop& loop, const std::string& path,
                                                            Callbacks callbacks);
 
+  // It is sent with the next members or hubs.
+  void SetCensus(const Census& census) { census_ = census; }
   // All other nodes that admit requests. Call it after each change, and each second: a message may be lost.
   // `leaves`: uids of the nodes that may send claims.
   void SetMembers(const std::vector<Member>& members, const std::vector<std::string>& leaves, Phase phase);
@@ -64,6 +73,7 @@ class LimitsRelay final : private uv::PacketObserver {
   Callbacks callbacks_;
   std::unique_ptr<uv::PacketListener> listener_;
   std::unique_ptr<uv::PacketSocket> data_plane_;
+  Census census_;
   std::string members_;  // the latest LimitsNote about them
   std::map<uint64_t, std::string> uid_of_;
   std::vector<std::string> leaves_;  // uids

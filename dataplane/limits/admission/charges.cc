@@ -205,6 +205,7 @@ Refusal Charges::AdmitAtHub(Hold& hold) {
     return {};
   }
   hold.ticket = 0;
+  hold.confirmation_time = grant->kind == Kind::kUnconfirmed ? grant->retry_after : Duration();
   return {.limit = hold.limits[std::min(grant->position, hold.limits.size() - 1)],
           .unconfirmed = grant->kind == Kind::kUnconfirmed,
           .retry_after = grant->kind == Kind::kUnconfirmed ? kUnconfirmedRetry : grant->retry_after,
@@ -255,6 +256,7 @@ Refusal Charges::Admit(Hold& hold) {
   if (refusal.unconfirmed) {
     keeper_.Wake();  // its next frame asks the others for an answer at once
     refusal.retry_after = kUnconfirmedRetry;
+    hold.confirmation_time = keeper_.ConfirmationTime();
   } else {
     const quota::Booking& booking = hold.bookings[verdict.booking];
     refusal.retry_after = keeper_.RetryAfter(booking.limit, booking.units);
@@ -277,10 +279,8 @@ bool Charges::MayPark(Hold& hold, Instant now) const {
   if (hold.ticket != 0) {
     return true;  // the hub's client has a deadline of its own
   }
-  if (hold.parked_until == Instant::Never()) {
-    hold.parked_until = now + options_.park;
-  }
-  return now < hold.parked_until;
+  hold.parked_since = std::min(hold.parked_since, now);
+  return options_.park > Duration() && now < hold.parked_since + options_.park + hold.confirmation_time;
 }
 
 void Charges::Settle(Hold& hold, const Cost& cost) {
@@ -381,7 +381,8 @@ void Charges::Release(Hold* hold) {
     owned->bookings.clear();
     owned->limits.clear();
     owned->admitted = false;
-    owned->parked_until = Instant::Never();
+    owned->confirmation_time = {};
+    owned->parked_since = Instant::Never();
     owned->settle_at = {};
     unused_.push_back(std::move(owned));
   }

@@ -49,7 +49,8 @@ struct Hold {
   uint64_t prompt_bytes = 0;
   uint32_t estimate = 0;  // which estimate learns from this request
   bool admitted = false;
-  Instant parked_until = Instant::Never();
+  Duration confirmation_time;  // by the last refusal for missing confirmations; see Keeper::ConfirmationTime
+  Instant parked_since = Instant::Never();
   Instant settle_at;
   // On a leaf.
   Hub* hub = nullptr;         // counts this request; null: this node does
@@ -63,7 +64,7 @@ struct Refusal {
   bool unconfirmed = false;                    // it would fit; only confirmations by other nodes are missing
   Duration retry_after;
   bool set_aside = false;  // it would fit, but for the share of nodes that are unreachable
-  bool no_hub = false;     // on a leaf: no hub has responded
+  bool no_hub = false;     // on a leaf without a share: no hub has responded
   bool crowded = false;    // see Hold::crowded
 };
 
@@ -75,7 +76,9 @@ class Keeper {
   virtual bool ready() const = 0;
   virtual void Wake() = 0;
   virtual Duration RetryAfter(quota::Index limit, int64_t units) = 0;
-  // Not null on a leaf, which has no books.
+  // How long the other nodes may need to confirm a burst, by the measured round trips.
+  virtual Duration ConfirmationTime() const { return {}; }
+  // Not null on a leaf, which does not admit from its own books.
   virtual Hub* hub() { return nullptr; }
   // Sets the id and the place of each instance of a default (quota::Keeper::Pin). False: there is no room, and none is
   // pinned.
@@ -88,7 +91,7 @@ class Keeper {
 class Charges {
  public:
   struct Options {
-    Duration park;  // how long a request waits when only confirmations are missing
+    Duration park;  // how long a request waits for confirmations, in addition to Keeper::ConfirmationTime
     // Runs a task on this loop. Any thread may call it. Only a leaf needs it.
     std::function<void(std::function<void()> task)> post = nullptr;
   };

@@ -1,6 +1,7 @@
 #include "dataplane/limits/driver/claims_codec.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "aurora/v1/limits.pb.h"
 
@@ -9,6 +10,39 @@ namespace {
 
 int64_t BoundedUnits(uint64_t units) {
   return static_cast<int64_t>(std::min<uint64_t>(units, quota::kUnitsMax));
+}
+
+void EncodePage(const remote::TotalsPage& page, v1::TotalsPage& out) {
+  out.set_life(page.life);
+  out.set_since(page.cursor.since);
+  out.set_round(page.cursor.round);
+  out.set_place(page.cursor.place);
+  out.set_cell(page.cursor.cell);
+  out.set_complete(page.complete);
+  out.set_cut_off_ms(static_cast<uint64_t>(page.cut_off_for.millis()));
+  for (const quota::Total& row : page.rows) {
+    out.add_limit(row.limit);
+    out.add_period(row.period);
+    out.add_node(row.node);
+    out.add_units(static_cast<uint64_t>(row.units));
+    out.add_version(row.version);
+  }
+}
+
+std::optional<remote::TotalsPage> DecodePage(const v1::TotalsPage& in) {
+  const int rows = in.limit_size();
+  if (in.period_size() != rows || in.node_size() != rows || in.units_size() != rows || in.version_size() != rows) {
+    return std::nullopt;
+  }
+  remote::TotalsPage page{in.life(), {in.since(), in.round(), in.place(), in.cell()}, in.complete()};
+  page.cut_off_for = Duration::Millis(BoundedUnits(in.cut_off_ms()));
+  for (int i = 0; i < rows; ++i) {
+    if (in.node(i) == 0) {
+      return std::nullopt;  // a keeper would read it as its own earlier life
+    }
+    page.rows.push_back({in.limit(i), in.period(i), in.node(i), BoundedUnits(in.units(i)), in.version(i)});
+  }
+  return page;
 }
 
 }  // namespace
@@ -37,6 +71,9 @@ std::string EncodeBatch(const remote::Batch& batch) {
     for (const int64_t left : grant.left) {
       to.add_left(static_cast<uint64_t>(left));
     }
+  }
+  if (batch.totals.has_value()) {
+    EncodePage(*batch.totals, *out.mutable_totals());
   }
   return out.SerializeAsString();
 }
@@ -73,7 +110,10 @@ std::optional<remote::Batch> DecodeBatch(std::string_view bytes) {
       grant.left.push_back(BoundedUnits(left));
     }
   }
-  return batch;
+  if (in.has_totals()) {
+    batch.totals = DecodePage(in.totals());
+  }
+  return in.has_totals() == batch.totals.has_value() ? std::optional(std::move(batch)) : std::nullopt;
 }
 
 }  // namespace aurora::limits

@@ -8,6 +8,7 @@
 #include "dataplane/limits/driver/claims_codec.h"
 #include "dataplane/limits/driver/frame_codec.h"
 #include "dataplane/limits/driver/hint_codec.h"
+#include "dataplane/limits/driver/now.h"
 #include "shared/base/node_number.h"
 #include "shared/crypto/random.h"
 #include "shared/log/log.h"
@@ -16,22 +17,18 @@ namespace aurora::limits {
 namespace {
 
 using quota::Policy;
+using remote::kOwnBooks;
 
 constexpr size_t kMailboxMax = 1024;
 constexpr Duration kConnectEvery = Duration::Millis(200);
-constexpr Duration kSaveEvery = Duration::Seconds(10);
 // The usage rows of a leaf's requests are on the leaf, so a hub cannot rebuild their counts.
 constexpr Duration kSaveClaimsAfter = Duration::Seconds(1);
-// After a kill, the requests that began within this time after the last save are counted from their usage rows.
-constexpr Duration kRebuildSpan = kSaveEvery * 3;
 // How long after its start a node that has heard of no other nodes counts alone. It waits less if there is no control
 // plane that could name them.
 constexpr Duration kAloneAfter = Duration::Seconds(10);
 constexpr Duration kAloneWithoutControlAfter = Duration::Seconds(3);
 constexpr Duration kBusyRetry = Duration::Seconds(1);
 constexpr Duration kSettleAtExit = Duration::Millis(500);
-// As a hub of HubLink: this node's own books. Requests that began on a leaf end there after it has become a hub.
-constexpr quota::NodeId kOwnBooks = 0;
 constexpr quota::NodeId kAllLeaves = 0;  // as the receiver of a frame
 
 }  // namespace
@@ -40,14 +37,21 @@ Driver::Driver(DriverOptions options)
     : options_(std::move(options)),
       words_(options_.loops + 1),  // one more for the requests of leaves
       mailbox_(loop_, kMailboxMax),
-      hub_link_(loop_, mailbox_, options_.rules.policy == Policy::kFailOpen,
-                [this](quota::NodeId hub, const remote::Batch& batch) { SendClaims(hub, batch); }),
+      hub_link_(loop_, mailbox_, options_.rules, mu_,
+                {.send = [this](quota::NodeId hub, const remote::Batch& batch) { SendClaims(hub, batch); },
+                 .unsaved = [this] { SaveShareSoon(); }}),
       step_(loop_, [this] { Step(); }),
       connect_(loop_, [this] { Connect(); }),
-      save_(loop_, [this] { Save(false); }),
-      save_claims_(loop_, [this] {
-        has_unsaved_claims_ = false;
-        Save(false);
+      save_(loop_, [this] { Save(Saving::kChanges); }),
+      save_claims_(loop_,
+                   [this] {
+                     has_unsaved_claims_ = false;
+                     Save(Saving::kChanges);
+                   }),
+      save_share_(loop_, [this] {
+        has_unsaved_share_ = false;
+        share_saved_at_ = uv::Loop::Now();
+        Save(Saving::kShare);
       }) {
   thread_ = std::thread([this] { Run(); });
 }
@@ -61,14 +65,9 @@ Driver::~Driver() {
     std::this_thread::yield();
   }
   thread_.join();
-  Save(true);
+  Save(Saving::kAll);
   control_.reset();
   mailbox_.Close();
-}
-
-quota::Moment Driver::Now() {
-  const auto unix_time = std::chrono::system_clock::now().time_since_epoch();
-  return {uv::Loop::Now(), std::chrono::duration_cast<std::chrono::seconds>(unix_time).count()};
 }
 
 void Driver::Run() {
@@ -86,52 +85,31 @@ void Driver::Begin(std::string_view node_uid) {
     return;
   }
   const quota::Moment now = Now();
-  std::vector<quota::Total> totals;
-  if (!options_.totals.empty()) {
-    absl::StatusOr<std::unique_ptr<TotalsFile>> file = TotalsFile::Open(options_.totals);
-    absl::StatusOr<std::vector<quota::Total>> loaded = file.ok() ? (*file)->Load() : file.status();
-    if (loaded.ok()) {
-      totals = *std::move(loaded);
-      file_ = *std::move(file);
-    } else {
-      log::Warn("cannot load the stored limit counters", {{"why", Std(loaded.status().message())}});
-    }
-  }
+  const bool alone = options_.socket.empty();
+  const Stored stored = Load();
   quota::Keeper::Settings settings;
   settings.node = NodeNumber(node_uid);
   settings.life = crypto::RandomU64() | 1;
   settings.first_number = static_cast<uint64_t>(now.unix_seconds) * 1000;
   settings.rules = options_.rules;
-  settings.counted = !totals.empty();
+  settings.counted = !stored.totals.empty() && stored.share.nodes == 0;
   own_ = settings.node;
+  life_ = settings.life;
+  life_began_ = now.at;
   keeper_ = std::make_unique<quota::Keeper>(settings, words_, now);
-  server_ = std::make_unique<remote::Server>(*keeper_, words_, options_.loops);
-  keeper_->Restore(now, totals);
-  FindUnsaved(totals);
-  if (options_.socket.empty()) {
+  server_ = std::make_unique<remote::Server>(*keeper_, words_, options_.loops, life_, stored.new_disk && !alone);
+  keeper_->Restore(now, stored.totals);
+  hub_link_.Begin(*keeper_, words_, stored.share);
+  FindUnsaved(stored.totals);
+  if (stored.share.nodes > 0 && !alone) {
+    asks_hub_ = true;  // it was a leaf, and stays one unless a control plane says otherwise
+  }
+  if (alone) {
     quota::Outbox none;
     keeper_->SetMembers(now, {}, none).IgnoreError();  // nobody is not too many
     UpdateReady(now);
   }
   (void)mailbox_.Post([this] { Step(); });
-}
-
-void Driver::FindUnsaved(std::span<const quota::Total> saved) {
-  const int64_t after_us = file_ == nullptr || options_.traffic.empty() ? 0 : file_->CompleteUntil().value_or(0);
-  if (after_us == 0) {
-    return;
-  }
-  absl::StatusOr<Spending> spent = SpentBetween(options_.traffic, after_us, after_us + kRebuildSpan.micros());
-  if (!spent.ok()) {
-    log::Warn("cannot recover limit usage from just before the restart", {{"why", Std(spent.status().message())}});
-    return;
-  }
-  for (const quota::Total& total : saved) {
-    if (const auto found = spent->find({total.limit, total.period}); found != spent->end() && total.node == own_) {
-      found->second.units += total.units;
-    }
-  }
-  rebuilt_ = *std::move(spent);
 }
 
 // The rebuilt totals wait for the limits, and for what the other nodes remember of this one.
@@ -144,9 +122,14 @@ void Driver::UpdateReady(const quota::Moment& now) {
       }
     }
     keeper_->RaiseEarlier(now, totals);
-    (void)mailbox_.Post([this] { Save(false); });  // the next start rebuilds from here on
+    (void)mailbox_.Post([this] { Save(Saving::kChanges); });  // the next start rebuilds from here on
   }
-  ready_ = keeper_->ready();
+  const bool ready = keeper_->ready() && !server_->restoration().waiting();
+  if (ready && !ready_) {
+    hub_link_.EndShare();
+  }
+  ready_ = ready;
+  restoring_ = restoring_ && server_->restoration().waiting();
 }
 
 absl::StatusOr<Driver::Placed> Driver::Place(std::span<const quota::Limit> limits,
@@ -189,6 +172,7 @@ quota::Counts Driver::counts() const {
 template <class F>
 void Driver::With(F&& call) {
   out_.Clear();
+  bool restoring = false;
   {
     const std::lock_guard lock(mu_);
     if (keeper_ == nullptr) {
@@ -197,8 +181,9 @@ void Driver::With(F&& call) {
     const quota::Moment now = Now();
     std::forward<F>(call)(*keeper_, now, out_);
     UpdateReady(now);
+    restoring = server_->restoration().waiting();
   }
-  Send(out_);
+  Send(out_, restoring);
   Arm();
   if ((asks_hub_ || stepping_down_) && !leaf_) {
     ChooseHubs();
@@ -218,12 +203,15 @@ void Driver::Arm() {
   step_.StartAt(std::min(keeper_->NextDeadline(), pacer_.NextDeadline()));
 }
 
-void Driver::Send(const quota::Outbox& out) {
+void Driver::Send(const quota::Outbox& out, bool restoring) {
   if (control_ == nullptr) {
     return;
   }
   for (const quota::Envelope& envelope : out.envelopes) {
-    pacer_.Add(envelope.to, Encode(envelope.head, std::span(out.entries).subspan(envelope.first, envelope.count)));
+    quota::Head head = envelope.head;
+    head.restoring = restoring;
+    head.echo_ms = round_trips_.EchoFor(envelope.to, head);
+    pacer_.Add(envelope.to, Encode(head, std::span(out.entries).subspan(envelope.first, envelope.count)));
   }
   pacer_.Drain(uv::Loop::Now(), [this](quota::NodeId to, std::string frame) { SendTo(to, std::move(frame)); });
 }
@@ -258,12 +246,14 @@ void Driver::OnClaims(const v1::LimitsEnvelope& envelope) {
 remote::Batch Driver::Serve(quota::NodeId leaf, const remote::Batch& batch) {
   remote::Batch response{.kind = remote::Batch::Kind::kNotReady, .number = batch.number};
   With([&](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox& out) {
-    if (counting_ && !stepping_down_) {
+    // A policy without limits is never placed, and its leaves need the totals all the same.
+    if ((counting_ || batch.claims.empty()) && !stepping_down_) {
       response = server_->Receive(now, leaf, batch);
       keeper.Step(now, out);
     }
   });
-  if (!batch.claims.empty() && !std::exchange(has_unsaved_claims_, true)) {
+  const bool books = !batch.claims.empty() || (batch.totals.has_value() && !batch.totals->rows.empty());
+  if (books && !std::exchange(has_unsaved_claims_, true)) {
     save_claims_.Start(kSaveClaimsAfter);
   }
   return response;
@@ -274,13 +264,13 @@ void Driver::OnHubs(const v1::LimitsMembers& hubs) {
   leaf_ = true;
   if (std::exchange(told_members_, false)) {
     known_.clear();
+    round_trips_ = {};
     With([](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox&) { keeper.Resign(now); });
   }
   hubs_.clear();
   for (const v1::LimitsMember& hub : hubs.members()) {
     hubs_.push_back(hub.node());
   }
-  has_hub_ = !hubs_.empty();
   hub_link_.SetHubs(hubs_);
 }
 
@@ -293,7 +283,6 @@ void Driver::ChooseHubs() {
     }
   }
   asks_hub_ = !ready_ || stepping_down_;
-  has_hub_ = asks_hub_ && !ids.empty();
   hub_link_.SetHubs(asks_hub_ ? ids : std::vector{kOwnBooks});
 }
 
@@ -352,38 +341,25 @@ void Driver::CountAlone() {
   }
   told_members_ = true;
   log::Warn("limits are counted on this node alone: its control plane reports no other nodes", {});
-  With([](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox& out) {
+  With([this](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox& out) {
+    server_->restoration().End();
     keeper.SetMembers(now, {}, out).IgnoreError();
   });
 }
 
-void Driver::Save(bool all) {
-  const auto unix_time = std::chrono::system_clock::now().time_since_epoch();
-  const int64_t until_us = all ? 0 : std::chrono::duration_cast<std::chrono::microseconds>(unix_time).count();
-  std::vector<quota::Total> totals;
-  {
-    const std::lock_guard lock(mu_);
-    if (keeper_ == nullptr || options_.totals.empty() || !counting_) {
+void Driver::OnFrame(quota::NodeId from, const quota::Head& head) {
+  With([&](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox& out) {
+    keeper.Receive(now, from, head, entries_, out);
+    if (!known_.contains(from)) {
       return;
     }
-    if (file_ != nullptr && !file_->CheckInPlace().ok()) {
-      log::Warn("limits.db was deleted or replaced; it is written again from memory", {});
-      file_ = nullptr;
+    if (server_->restoration().OnFrame(head)) {
+      keeper.TakeOver(now, {});
     }
-    keeper_->TakeTotals(all || file_ == nullptr, totals);
-  }
-  if (const absl::Status saved = Write(totals, until_us); !saved.ok()) {
-    log::Warn("cannot store the limit counters", {{"why", Std(saved.message())}});
-    file_ = nullptr;  // SQLite's handles do not recover
-  }
-}
-
-absl::Status Driver::Write(std::span<const quota::Total> totals, int64_t complete_until_us) {
-  if (file_ == nullptr) {
-    AURORA_ASSIGN_OR_RETURN(file_, TotalsFile::Open(options_.totals));
-  }
-  AURORA_RETURN_IF_ERROR(file_->Save(totals, complete_until_us));
-  return file_->Forget(Now().unix_seconds);
+    round_trips_.Hear((now.at - life_began_).millis(), life_, from, head);
+    confirmation_time_ = round_trips_.ConfirmationTime();
+    server_->SetConfirmationTime(confirmation_time_);
+  });
 }
 
 void Driver::OnPacket(std::string_view packet) {
@@ -403,9 +379,7 @@ void Driver::OnPacket(std::string_view packet) {
   if (note.has_envelope() && Decode(note.envelope().frame(), head, entries_)) {
     // A node goes on asking for a table until it has all of it.
     head.wants_table = head.wants_table && !pacer_.IsBehind(note.envelope().node(), uv::Loop::Now());
-    With([&](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox& out) {
-      keeper.Receive(now, note.envelope().node(), head, entries_, out);
-    });
+    OnFrame(note.envelope().node(), head);
   } else if (const auto hint = DecodeHint(note.envelope().frame()); hint.has_value()) {
     OnHint(note.envelope().node(), *hint);
   }
@@ -428,6 +402,7 @@ void Driver::OnPacketsClosed() {
 }
 
 void Driver::OnMembers(const v1::LimitsMembers& members) {
+  hub_link_.SetCensus({.live_nodes = members.live_nodes(), .older_hub = members.older_hub()});
   if (members.leaf()) {
     OnHubs(members);
     return;
@@ -447,7 +422,10 @@ void Driver::OnMembers(const v1::LimitsMembers& members) {
       told_members_ && others.size() == known_.size() &&
       std::all_of(others.begin(), others.end(), [&](quota::NodeId node) { return known_.contains(node); });
   With([&](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox& out) {
+    server_->restoration().OnLeaves(now.at, members.live_leaves());
+    restoring_ = server_->restoration().waiting();
     if (!same) {
+      round_trips_ = {};
       if (const absl::Status set = keeper.SetMembers(now, others, out); !set.ok()) {
         log::Warn("limits are not shared with all nodes", {{"why", Std(set.message())}});
         return;
@@ -464,6 +442,7 @@ void Driver::OnMembers(const v1::LimitsMembers& members) {
       if (was_linked && changed) {
         keeper.Disconnected(member.node());
         pacer_.Drop(member.node());
+        round_trips_.Forget(member.node());
       }
       if (linked && changed) {
         keeper.Connected(now, member.node(), out);

@@ -23,6 +23,7 @@
 #include "dataplane/limits/driver/totals_file.h"
 #include "dataplane/limits/driver/unsaved_spending.h"
 #include "dataplane/limits/ledger/driver.h"
+#include "dataplane/limits/ledger/round_trips.h"
 #include "dataplane/limits/remote/server.h"
 #include "dataplane/routing/health/hint_filter.h"
 #include "shared/uv/mailbox.h"
@@ -46,6 +47,8 @@ struct DriverOptions {
   std::function<void(const health::Hint& hint)> on_hint;
 };
 
+inline constexpr Duration kSaveEvery = Duration::Seconds(10);
+
 class Driver final : public charges::Keeper, public snapshot::LimitPlacer, private uv::PacketObserver {
  public:
   explicit Driver(DriverOptions options);
@@ -56,12 +59,14 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   // No request and no snapshot of an older generation is left.
   void Reclaim(uint32_t oldest);
 
-  bool ready() const override {
-    return ready_.load(std::memory_order_relaxed) || has_hub_.load(std::memory_order_relaxed);
-  }
+  bool ready() const override { return ready_.load(std::memory_order_relaxed) || (IsClient() && hub_link_.serves()); }
+  // True if it is known why this node is not ready(): it is a leaf without a hub or share, or a hub that waits for the
+  // totals of a leaf.
+  bool blocked() const { return !ready() && (IsClient() || restoring_); }
   void Wake() override;
   Duration RetryAfter(quota::Index limit, int64_t units) override;
-  charges::Hub* hub() override { return expects_hub_ || asks_hub_ ? &hub_link_ : nullptr; }
+  Duration ConfirmationTime() const override { return confirmation_time_.load(std::memory_order_relaxed); }
+  charges::Hub* hub() override { return IsClient() ? &hub_link_ : nullptr; }
   bool Pin(std::span<model::CountedLimit> instances) override;
   void Unpin(std::span<const model::CountedLimit> instances) override;
   void Alert(const model::CountedLimit& instance, int percent) override;
@@ -76,20 +81,27 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   // True on one of the nodes that reach each other: it tells operators what all of them see.
   bool speaks() const { return speaks_.load(std::memory_order_relaxed); }
   quota::Counts counts() const;
+  LeafState leaf_state() const { return IsClient() ? hub_link_.state() : LeafState(); }
 
  private:
   struct Known {
     int state = 0;  // v1::LimitsMember::State
     uint64_t link = 0;
   };
-  static quota::Moment Now();
+  struct Stored {
+    std::vector<quota::Total> totals;
+    remote::StoredShare share;
+    bool new_disk = true;
+  };
+  enum class Saving : uint8_t { kShare, kChanges, kAll };  // kShare: and the totals if a hub has sent any
 
+  bool IsClient() const { return expects_hub_ || asks_hub_; }
   void Run();
   void Step();
   // Calls the keeper, then sends what it wants sent.
   template <class F>
   void With(F&& call);
-  void Send(const quota::Outbox& out);
+  void Send(const quota::Outbox& out, bool restoring);
   void SendTo(quota::NodeId node, std::string frame);
   void SendClaims(quota::NodeId node, const remote::Batch& batch);
   void OnClaims(const v1::LimitsEnvelope& envelope);
@@ -101,14 +113,19 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   void Arm();
   void Connect();
   void CountAlone();
-  void Save(bool all);
-  absl::Status Write(std::span<const quota::Total> totals, int64_t complete_until_us);
-  // These two require mu_.
-  void FindUnsaved(std::span<const quota::Total> saved);
-  void UpdateReady(const quota::Moment& now);
+  void UpdateReady(const quota::Moment& now);  // requires mu_
+  void OnFrame(quota::NodeId from, const quota::Head& head);
   void OnPacket(std::string_view packet) override;
   void OnPacketsClosed() override;
   void OnMembers(const v1::LimitsMembers& members);
+
+  // storage.cc
+  Stored Load();                                          // requires mu_
+  void FindUnsaved(std::span<const quota::Total> saved);  // requires mu_
+  void SaveShareSoon();
+  bool MaySave();
+  void Save(Saving what);
+  absl::Status Write(const HubLink::Unsaved& unsaved, std::span<const quota::Total> totals, int64_t complete_until_us);
 
   const DriverOptions options_;
   quota::Words words_;
@@ -120,7 +137,9 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   std::atomic<bool> expects_hub_{false};
   // This node is a leaf, is about to be one, or was one and does not have the other hubs' books yet.
   std::atomic<bool> asks_hub_{false};
-  std::atomic<bool> has_hub_{false};
+  std::atomic<bool> restoring_{false};  // this hub has joined, and waits for the totals of a leaf
+  std::atomic<Duration> confirmation_time_{Duration()};
+  mutable std::mutex mu_;
   HubLink hub_link_;
 
   // Used on the thread only.
@@ -128,7 +147,11 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   uv::Timer connect_;
   uv::Timer save_;
   uv::Timer save_claims_;
+  uv::Timer save_share_;
   bool has_unsaved_claims_ = false;
+  bool has_unsaved_share_ = false;
+  Instant share_saved_at_;
+  quota::RoundTrips round_trips_;
   std::unique_ptr<uv::PacketSocket> control_;
   std::map<quota::NodeId, Known> known_;
   std::vector<quota::NodeId> hubs_;  // of a leaf
@@ -143,10 +166,11 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   quota::Outbox out_;
   std::vector<quota::Entry> entries_;
 
-  mutable std::mutex mu_;
   std::unique_ptr<quota::Keeper> keeper_;   // guarded by mu_; null until Begin
   std::unique_ptr<remote::Server> server_;  // guarded by mu_; made with keeper_
   quota::NodeId own_ = 0;                   // guarded by mu_
+  quota::Life life_ = 0;                    // guarded by mu_
+  Instant life_began_;                      // guarded by mu_
   // What earlier runs spent by the usage rows, until the keeper can take it. Guarded by mu_.
   Spending rebuilt_;
   InstanceAlerts alerts_;  // guarded by mu_

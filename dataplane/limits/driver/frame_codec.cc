@@ -20,6 +20,8 @@ std::string Encode(const Head& head, std::span<const Entry> entries) {
   out.set_nodes(static_cast<uint32_t>(head.nodes));
   out.set_urgent(head.urgent);
   out.set_wants_table(head.wants_table);
+  out.set_restoring(head.restoring);
+  out.set_echo_ms(head.echo_ms);
   const bool others = std::any_of(entries.begin(), entries.end(), [](const Entry& e) { return e.owner != 0; });
   const int count = static_cast<int>(entries.size());
   out.mutable_limit()->Reserve(count);
@@ -58,7 +60,9 @@ bool Decode(std::string_view bytes, Head& head, std::vector<Entry>& entries) {
           .heard = in.heard(),
           .nodes = in.nodes(),
           .urgent = in.urgent(),
-          .wants_table = in.wants_table()};
+          .wants_table = in.wants_table(),
+          .restoring = in.restoring(),
+          .echo_ms = in.echo_ms()};
   entries.clear();
   entries.reserve(static_cast<size_t>(count));
   for (int i = 0; i < count; ++i) {

@@ -3,15 +3,53 @@
 #include <algorithm>
 #include <utility>
 
+#include "dataplane/limits/driver/now.h"
 #include "shared/crypto/random.h"
+#include "shared/log/log.h"
 
 namespace aurora::limits {
 
-HubLink::HubLink(uv::Loop& loop, uv::Mailbox& mailbox, bool fail_open, Send send)
+HubLink::HubLink(uv::Loop& loop, uv::Mailbox& mailbox, const quota::Rules& rules, std::mutex& keeper_mu,
+                 Callbacks callbacks)
     : mailbox_(mailbox),
-      send_(std::move(send)),
+      rules_(rules),
+      keeper_mu_(keeper_mu),
+      callbacks_(std::move(callbacks)),
       timer_(loop, [this] { Flush(); }),
-      client_(fail_open, crypto::RandomU64()) {}
+      client_(rules.policy == quota::Policy::kFailOpen, crypto::RandomU64()) {}
+
+void HubLink::Begin(quota::Keeper& keeper, quota::Words& words, const remote::StoredShare& stored) {
+  const std::lock_guard lock(mu_);
+  share_.emplace(keeper, words, rules_, crypto::RandomU64(), stored);
+  share_->SetCensus(census_);
+  client_.Attach(totals_.emplace(keeper, *share_));
+  serves_ = client_.serves();
+  Wake();
+}
+
+void HubLink::EndShare() {
+  const std::lock_guard lock(mu_);
+  Advance();
+  share_->HandOver();
+  Wake();
+}
+
+HubLink::Unsaved HubLink::TakeUnsaved(bool whole) {
+  const std::lock_guard lock(mu_);
+  const bool changed = share_->unsaved();
+  Unsaved unsaved{.share = share_->TakeStored(whole)};
+  unsaved.share_changed = changed || unsaved.share.whole;
+  unsaved.totals = std::exchange(totals_unsaved_, false) || unsaved.share.whole;
+  return unsaved;
+}
+
+Instant HubLink::Advance() {
+  const quota::Moment now = Now();
+  if (totals_.has_value()) {
+    totals_->Advance(now);
+  }
+  return now.at;
+}
 
 remote::Ticket HubLink::Ask(std::vector<remote::Part> parts) {
   std::unique_lock lock(mu_);
@@ -63,16 +101,26 @@ void HubLink::Update(remote::Ticket ticket, std::span<const int64_t> units, bool
 }
 
 void HubLink::SetHubs(std::vector<quota::NodeId> hubs) {
+  const std::lock_guard keeper_lock(keeper_mu_);
   const std::lock_guard lock(mu_);
+  Advance();
   client_.SetHubs(std::move(hubs));
-  if (!client_.idle()) {
-    Wake();
+  Wake();
+}
+
+void HubLink::SetCensus(const remote::Census& census) {
+  const std::lock_guard lock(mu_);
+  census_ = census;
+  if (share_.has_value()) {
+    share_->SetCensus(census);
   }
 }
 
 void HubLink::Receive(quota::NodeId from, const remote::Batch& batch) {
+  const std::lock_guard keeper_lock(keeper_mu_);
   const std::lock_guard lock(mu_);
-  client_.Receive(uv::Loop::Now(), from, batch);
+  client_.Receive(Advance(), from, batch);
+  totals_unsaved_ = (totals_.has_value() && totals_->TakeChanged()) || totals_unsaved_;
   WakeDecided();
   Wake();
 }
@@ -87,7 +135,21 @@ void HubLink::OnLimitsChanged() {
 
 bool HubLink::unsettled() const {
   const std::lock_guard lock(mu_);
-  return client_.has_hub() && !client_.idle();
+  return (client_.has_hub() || client_.UsesShare()) && !client_.idle();
+}
+
+LeafState HubLink::state() const {
+  const std::lock_guard lock(mu_);
+  return {.divisor = client_.UsesShare() ? share_->Divisor() : 0,
+          .totals_at = totals_.has_value() ? totals_->as_of() : Instant::Never()};
+}
+
+void HubLink::LogChangeOfShare() {
+  if (std::exchange(used_share_, client_.UsesShare()) == client_.UsesShare()) {
+    return;
+  }
+  used_share_ ? log::Warn("no hub responds; limits are enforced against a local share", {{"nodes", share_->Divisor()}})
+              : log::Info("the local share of limits is no longer in use");
 }
 
 void HubLink::Wake() {
@@ -98,16 +160,24 @@ void HubLink::Wake() {
 
 void HubLink::Flush() {
   woken_ = false;
+  std::unique_lock keeper_lock(keeper_mu_);
   std::unique_lock lock(mu_);
-  const Instant now = uv::Loop::Now();
+  const Instant now = Advance();
   prefetch_.Expire(now);
   const auto next = client_.Next(now);
   const Instant deadline = std::min(client_.NextDeadline(), prefetch_.NextDeadline());
+  const bool unsaved = totals_unsaved_ || (share_.has_value() && share_->unsaved());
+  serves_ = client_.serves();
   WakeDecided();
+  LogChangeOfShare();
   lock.unlock();
+  keeper_lock.unlock();
   deadline == Instant::Never() ? timer_.Stop() : timer_.StartAt(deadline);
   if (next.has_value()) {
-    send_(next->first, next->second);
+    callbacks_.send(next->first, next->second);
+  }
+  if (unsaved) {
+    callbacks_.unsaved();
   }
 }
 

@@ -19,22 +19,16 @@ CREATE TABLE total (
   PRIMARY KEY (limit_id, period, node)
 ) WITHOUT ROWID;
 )sql"};
-// Version 0.2 ignores this table, so the file keeps its version.
-constexpr std::string_view kAdditions =
-    "CREATE TABLE IF NOT EXISTS progress (id INTEGER PRIMARY KEY, complete_until_us INTEGER NOT NULL)";
+// Earlier versions ignore these tables, so the file keeps its version and a node can be rolled back.
+constexpr std::array<std::string_view, 3> kAdditions = {
+    "CREATE TABLE IF NOT EXISTS progress (id INTEGER PRIMARY KEY, complete_until_us INTEGER NOT NULL)",
+    "CREATE TABLE IF NOT EXISTS share (id INTEGER PRIMARY KEY, nodes INTEGER NOT NULL, owner INTEGER NOT NULL, "
+    "last_version INTEGER NOT NULL)",
+    "CREATE TABLE IF NOT EXISTS share_amount (limit_id INTEGER PRIMARY KEY, period INTEGER NOT NULL, "
+    "units INTEGER NOT NULL, version INTEGER NOT NULL)"};
 
-}  // namespace
-
-absl::StatusOr<std::unique_ptr<TotalsFile>> TotalsFile::Open(const std::string& path) {
-  sqlite::Options options;
-  options.synchronous = sqlite::Synchronous::kNormal;
-  AURORA_ASSIGN_OR_RETURN(sqlite::Database db, schema::OpenOwned(path, options, kScripts));
-  AURORA_RETURN_IF_ERROR(db.Execute(kAdditions));
-  return std::unique_ptr<TotalsFile>(new TotalsFile(std::move(db)));
-}
-
-absl::StatusOr<std::vector<quota::Total>> TotalsFile::Load() {
-  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s, db_.Prepare("SELECT limit_id, period, node, units, version FROM total"));
+absl::StatusOr<std::vector<quota::Total>> ReadRows(sqlite::Database& db, std::string_view sql) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s, db.Prepare(sql));
   std::vector<quota::Total> out;
   while (true) {
     AURORA_ASSIGN_OR_RETURN(const bool row, s.Step());
@@ -47,6 +41,66 @@ absl::StatusOr<std::vector<quota::Total>> TotalsFile::Load() {
                    .units = s.Int64(3),
                    .version = static_cast<uint64_t>(s.Int64(4))});
   }
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<TotalsFile>> TotalsFile::Open(const std::string& path) {
+  sqlite::Options options;
+  options.synchronous = sqlite::Synchronous::kNormal;
+  AURORA_ASSIGN_OR_RETURN(sqlite::Database db, schema::OpenOwned(path, options, kScripts));
+  for (const std::string_view addition : kAdditions) {
+    AURORA_RETURN_IF_ERROR(db.Execute(addition));
+  }
+  return std::unique_ptr<TotalsFile>(new TotalsFile(std::move(db)));
+}
+
+absl::StatusOr<std::vector<quota::Total>> TotalsFile::Load() {
+  return ReadRows(db_, "SELECT limit_id, period, node, units, version FROM total");
+}
+
+absl::StatusOr<bool> TotalsFile::WasSaved() {
+  AURORA_ASSIGN_OR_RETURN(const int64_t saved,
+                          db_.QueryInt64("SELECT EXISTS (SELECT 1 FROM progress) OR EXISTS (SELECT 1 FROM total)"));
+  return saved != 0;
+}
+
+absl::StatusOr<remote::StoredShare> TotalsFile::LoadShare() {
+  remote::StoredShare share{.whole = true};
+  AURORA_ASSIGN_OR_RETURN(share.rows, ReadRows(db_,
+                                               "SELECT limit_id, period, owner, units, version "
+                                               "FROM share_amount, share"));
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s, db_.Prepare("SELECT nodes, owner, last_version FROM share"));
+  AURORA_ASSIGN_OR_RETURN(const bool stored, s.Step());
+  if (stored) {
+    share.nodes = s.Int64(0);
+    share.owner = static_cast<uint64_t>(s.Int64(1));
+    share.last_version = static_cast<uint64_t>(s.Int64(2));
+  }
+  return share;
+}
+
+absl::Status TotalsFile::SaveShare(const remote::StoredShare& share) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Transaction tx, sqlite::Transaction::Begin(db_));
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement head, db_.Prepare("INSERT OR REPLACE INTO share VALUES (1, ?1, ?2, ?3)"));
+  head.Bind(1, share.nodes)
+      .Bind(2, static_cast<int64_t>(share.owner))
+      .Bind(3, static_cast<int64_t>(share.last_version));
+  AURORA_RETURN_IF_ERROR(head.Run());
+  if (share.whole) {
+    AURORA_RETURN_IF_ERROR(db_.Execute("DELETE FROM share_amount"));
+  }
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s,
+                          db_.Prepare("INSERT OR REPLACE INTO share_amount VALUES (?1, ?2, ?3, ?4)"));
+  for (const quota::Total& row : share.rows) {
+    s.Bind(1, static_cast<int64_t>(row.limit))
+        .Bind(2, int64_t{row.period})
+        .Bind(3, row.units)
+        .Bind(4, static_cast<int64_t>(row.version));
+    AURORA_RETURN_IF_ERROR(s.Step().status());
+    s.Reset();
+  }
+  return std::move(tx).Commit();
 }
 
 absl::StatusOr<int64_t> TotalsFile::CompleteUntil() {

@@ -1,5 +1,6 @@
 // TotalsFile: what each node spent of the limits with a calendar period, on this node's disk, so that a restart does
-// not forget it. Minutes are not kept. Source: docs/protocols/ledger.md. Thread: the keeper's.
+// not forget it. On a leaf it also holds the share. Minutes are not kept.
+// Source: docs/protocols/ledger.md. Thread: the keeper's.
 // Always: the file belongs to the data plane alone; a missing one counts as empty.
 #pragma once
 
@@ -9,6 +10,7 @@
 #include <vector>
 
 #include "dataplane/limits/ledger/report.h"
+#include "dataplane/limits/remote/share.h"
 #include "shared/base/status.h"
 #include "shared/sqlite/database.h"
 
@@ -24,6 +26,10 @@ class TotalsFile {
   // `complete_until_us`: the totals hold what was spent until then, in microseconds since 1970; 0: they hold all.
   // A total of quota::kFolded replaces the rows of its limit and period up to its version.
   absl::Status Save(std::span<const quota::Total> totals, int64_t complete_until_us);
+  // False: no Save has succeeded on this disk.
+  absl::StatusOr<bool> WasSaved();
+  absl::StatusOr<remote::StoredShare> LoadShare();
+  absl::Status SaveShare(const remote::StoredShare& share);
   // An error if the file was deleted or replaced, so that no later start would find what is saved.
   absl::Status CheckInPlace();
   // Deletes the rows of periods that have ended.

@@ -56,6 +56,7 @@ class Book {
   void Set(Cell& cell, int64_t units) {
     total_ += units - cell.units;
     cell.units = units;
+    moved = true;
     before_ = std::min(before_, total_);  // a refund from before the era frees units for everybody
     before_last_ = std::min(before_last_, total_);
   }
@@ -127,6 +128,8 @@ class Book {
   int64_t shown = 0;       // what Word::free would be if no loop had admitted anything since the keeper last looked
   bool dirty = false;      // it has changed cells
   bool in_flight = false;  // the keeper's list of books that wait for confirmations has it
+  bool moved = false;      // a cell has changed since `revision` was set
+  uint64_t revision = 0;   // see TotalsCursor
   std::unique_ptr<Promises> promises;
 
  private:

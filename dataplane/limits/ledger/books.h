@@ -81,6 +81,7 @@ class Books {
   Place& operator[](Index limit) { return places_[limit]; }
   const Place& operator[](Index limit) const { return places_[limit]; }
   size_t size() const { return place_of_.size(); }
+  size_t places() const { return places_.size(); }  // unused ones included
   std::vector<Active>& active() { return active_; }
   const std::vector<Active>& active() const { return active_; }
   // The limits with cells that the next frame reports.

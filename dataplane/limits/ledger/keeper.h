@@ -80,6 +80,9 @@ class Keeper {
   absl::Status SetMembers(const Moment& now, std::span<const NodeId> others, Outbox& out);
   // This node has become a leaf. It has no members, and is ready again only as after a start.
   void Resign(const Moment& now);
+  // This hub continues from the totals of a leaf that has had no hub for `absence`. The lost members that it never met
+  // count as lost for that long, and it takes its share beside theirs although they keep none for it.
+  void TakeOver(const Moment& now, Duration absence);
   // A link is there, in both directions, and nothing of an older one will still arrive.
   void Connected(const Moment& now, NodeId node, Outbox& out);
   void Disconnected(NodeId node);
@@ -103,6 +106,14 @@ class Keeper {
   void Restore(const Moment& now, std::span<const Total> totals);
   // Once ready(): earlier lives of this node spent at least this much.
   void RaiseEarlier(const Moment& now, std::span<const Total> totals);
+
+  // Totals between a hub and its leaves. Appends at most `rows_max` rows of the limits that changed, and returns where
+  // to continue. A pass is complete when `round` of the result is 0.
+  TotalsCursor ReadTotals(TotalsCursor from, size_t rows_max, std::vector<Total>& out);
+  // As Restore(), at any time, and the other members are told what is new. Repeating it changes nothing.
+  void Merge(const Moment& now, std::span<const Total> totals);
+  // What all owners but `except` are known to have spent of a calendar limit.
+  PeriodTotal SpentByOthers(const Moment& now, LimitId id, NodeId except);
 
   // When `units` will be free again, counting on everybody to return who was told so before. Remembers the promise.
   Duration RetryAfter(const Moment& now, Index limit, int64_t units);
@@ -173,7 +184,8 @@ class Keeper {
   Instant minority_at_;                     // when this node last saw less than half of the members
   Instant era_at_;
 
-  uint64_t number_ = 0;  // of our last frame
+  uint64_t revision_ = 0;  // see TotalsCursor
+  uint64_t number_ = 0;    // of our last frame
   Instant looked_at_;
   uint64_t urgent_number_ = 0;  // the last urgent frame
   Instant urgent_at_;

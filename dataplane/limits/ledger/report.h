@@ -19,6 +19,22 @@ struct Total {
   NodeId node = 0;
   int64_t units = 0;
   uint64_t version = 0;
+  bool operator==(const Total&) const = default;
+};
+
+// A reader's position in the totals of one keeper. The default value reads all of them.
+struct TotalsCursor {
+  uint64_t since = 0;  // the reader has all changes up to this revision
+  uint64_t round = 0;  // the revision at which the pass over the limits began; 0: none is in progress
+  uint32_t place = 0;
+  uint32_t cell = 0;
+  bool operator==(const TotalsCursor&) const = default;
+};
+
+// Of one calendar limit.
+struct PeriodTotal {
+  uint32_t period = 0;  // the current one
+  int64_t units = 0;
 };
 
 struct Explanation {

@@ -57,6 +57,22 @@ void Keeper::Resign(const Moment& now) {
   Release();
 }
 
+void Keeper::TakeOver(const Moment& now, Duration absence) {
+  Advance(now);
+  for (Member& member : members_) {
+    if (member.lost && member.contact == Instant()) {
+      member.counts_us = true;
+      member.lost_at = std::min(member.lost_at, time_.at - absence);
+      ended_.push_back(members_.EntryFor(member));
+    }
+  }
+  time_.era += 2;  // the lost members knew the totals that have just arrived, so their shares are parts of the rest
+  SetAside();
+  for (const Active& active : books_.active()) {
+    books_.Publish(active.limit);
+  }
+}
+
 // A member is removed. The others are told, as they may have adopted it.
 void Keeper::Forget(const Member& member) {
   if (member.met && !member.folds) {

@@ -95,6 +95,9 @@ struct Head {
   int64_t nodes = 0;     // how many admit requests, as far as the sender knows
   bool urgent = false;   // answer at once
   bool wants_table = false;
+  // The driver sets and reads these two.
+  bool restoring = false;  // the sender waits for the totals of a leaf
+  uint64_t echo_ms = 0;    // see RoundTrips
 };
 
 struct Envelope {

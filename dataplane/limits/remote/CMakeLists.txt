@@ -1,1 +1,2 @@
-aurora_module(limits_remote SOURCES client.cc prefetch.cc server.cc DEPS aurora::base aurora::limits_ledger)
+aurora_module(limits_remote SOURCES client.cc prefetch.cc restoration.cc server.cc share.cc totals_sync.cc
+  DEPS aurora::base aurora::limits_ledger)

@@ -4,12 +4,80 @@
 
 namespace aurora::remote {
 
+void Client::Attach(TotalsSync& totals) {
+  totals_ = &totals;
+  cut_off_ = !has_hub() || SyncsTotals();
+}
+
 void Client::SetHubs(std::vector<quota::NodeId> hubs) {
   const bool stays = has_hub() && std::find(hubs.begin(), hubs.end(), hub_) != hubs.end();
   hubs_ = std::move(hubs);
   if (!stays && has_hub()) {
     hub_ = hubs_.front();
     StartOver();
+  }
+  if (!has_hub()) {
+    CutOff();
+  } else if (!stays && !SyncsTotals()) {
+    Reconnect();
+  }
+}
+
+void Client::CutOff() {
+  if (!std::exchange(cut_off_, true)) {
+    StartOver();
+  }
+}
+
+void Client::Reconnect() {
+  cut_off_ = false;
+  unanswered_since_ = Instant::Never();
+  StartOver();
+  if (totals_ != nullptr) {
+    totals_->share().SetCutOff(false);
+    totals_->Report();
+  }
+}
+
+// Takes the place of a batch and its response.
+void Client::UseShare() {
+  for (const Ticket ticket : std::exchange(queue_, {})) {
+    const auto found = requests_.find(ticket);
+    if (found == requests_.end()) {
+      continue;
+    }
+    Request& request = found->second;
+    request.queued = false;
+    if (request.asking) {
+      AdmitLocally(ticket, request);
+    } else {
+      SettleLocally(found);
+    }
+  }
+}
+
+void Client::AdmitLocally(Ticket ticket, Request& request) {
+  request.asking = false;
+  request.verdict = totals_->share().Admit(request.parts, request.local.emplace());
+  request.verdict->ticket = ticket;
+  decided_.push_back(ticket);
+  for (size_t i = 0; i < request.parts.size(); ++i) {
+    request.parts[i].counted = request.local->units[i];
+  }
+  if (request.verdict->kind != Grant::Kind::kAdmitted) {
+    request.local.reset();
+  }
+}
+
+// A request that a hub has admitted is charged only what it costs beyond that, as after a change of hub.
+void Client::SettleLocally(Requests::iterator found) {
+  Request& request = found->second;
+  if (!request.local.has_value()) {
+    request.local = totals_->share().Adopt(request.parts);
+  }
+  totals_->share().Settle(request.parts, *request.local);
+  if (request.ended) {
+    Erase(found);
   }
 }
 
@@ -23,7 +91,7 @@ Ticket Client::Ask(Instant now, std::vector<Part> parts) {
   request.parts = std::move(parts);
   request.asking = true;
   Queue(ticket, request);
-  if (fail_open_ && !has_hub()) {
+  if (fail_open_ && !has_hub() && !UsesShare()) {
     expiring_.emplace_front(now, ticket);
   } else {
     expiring_.emplace_back(now + kVerdictWithin, ticket);
@@ -74,7 +142,7 @@ void Client::Update(Ticket ticket, std::span<const int64_t> units, bool end) {
     return;
   }
   Request& request = found->second;
-  bool news = request.held || request.sent;
+  bool news = request.held || request.sent || request.local.has_value();
   for (size_t i = 0; i < request.parts.size(); ++i) {
     Part& part = request.parts[i];
     part.units = i < units.size() ? units[i] : 0;
@@ -108,6 +176,9 @@ Instant Client::QueueDue() const {
 
 void Client::Erase(Requests::iterator request) {
   held_ -= request->second.held ? 1U : 0U;
+  if (request->second.local.has_value()) {
+    totals_->share().Release(request->second.parts, *request->second.local);
+  }
   requests_.erase(request);
   if (requests_.empty()) {
     queue_.clear();  // without a hub nothing else empties it
@@ -116,6 +187,9 @@ void Client::Erase(Requests::iterator request) {
 
 // The hub in use knows none of the requests.
 void Client::StartOver() {
+  if (totals_ != nullptr) {
+    totals_->Restart();
+  }
   sent_.reset();
   held_ = 0;
   queue_.clear();
@@ -134,6 +208,10 @@ void Client::ChangeHub() {
 }
 
 void Client::Expire(Instant now) {
+  if (unanswered_since_ != Instant::Never() && now >= unanswered_since_ + kCutOffAfter) {
+    unanswered_since_ = Instant::Never();
+    CutOff();
+  }
   for (; !repeating_.empty() && repeating_.front().first <= now; repeating_.pop_front()) {
     const auto found = requests_.find(repeating_.front().second);
     if (found != requests_.end() && found->second.asking) {
@@ -147,6 +225,11 @@ void Client::Expire(Instant now) {
     }
     if (expiring_.front().first > now) {
       break;
+    }
+    if (totals_ != nullptr && totals_->share().usable()) {
+      CutOff();  // the hub responds, but its policy lacks the limit
+      Queue(found->first, found->second);
+      continue;
     }
     Request& request = found->second;
     request.asking = false;
@@ -162,17 +245,15 @@ void Client::Expire(Instant now) {
   }
 }
 
-std::optional<std::pair<quota::NodeId, Batch>> Client::Next(Instant now) {
-  Expire(now);
-  while (!queue_.empty() && !requests_.contains(queue_.front())) {
-    queue_.pop_front();
+Instant Client::BatchDue() const {
+  Instant due = SyncsTotals() ? totals_->due() : Instant::Never();
+  if (!queue_.empty() && SendsClaims()) {
+    due = std::min(due, QueueDue());
   }
-  queued_at_ = queue_.empty() ? Instant::Never() : std::min(queued_at_, now);
-  const bool due = (!queue_.empty() && now >= QueueDue()) || (held_ > 0 && now >= sent_at_ + kKeepalive);
-  if (!due || sent_.has_value() || !has_hub() || now < paused_until_) {
-    return std::nullopt;
-  }
-  Batch batch{.kind = held_ == 0 ? Batch::Kind::kFirstClaims : Batch::Kind::kClaims, .number = ++number_};
+  return std::max(held_ > 0 ? std::min(due, sent_at_ + kKeepalive) : due, paused_until_);
+}
+
+void Client::AddClaims(Batch& batch) {
   for (size_t parts = 0; !queue_.empty() && parts < kPartsMax; queue_.pop_front()) {
     if (const auto found = requests_.find(queue_.front()); found != requests_.end()) {
       Request& request = found->second;
@@ -189,8 +270,35 @@ std::optional<std::pair<quota::NodeId, Batch>> Client::Next(Instant now) {
     queued_at_ = Instant::Never();
     queue_waits_ = kEndWaits;
   }
+}
+
+std::optional<std::pair<quota::NodeId, Batch>> Client::Next(Instant now) {
+  Expire(now);
+  if (totals_ != nullptr) {
+    totals_->share().SetCutOff(cut_off_);
+  }
+  if (UsesShare()) {
+    UseShare();
+  }
+  while (!queue_.empty() && !requests_.contains(queue_.front())) {
+    queue_.pop_front();
+  }
+  queued_at_ = queue_.empty() ? Instant::Never() : std::min(queued_at_, now);
+  if (sent_.has_value() || !has_hub() || now < BatchDue()) {
+    return std::nullopt;
+  }
+  Batch batch{.kind = held_ == 0 ? Batch::Kind::kFirstClaims : Batch::Kind::kClaims, .number = ++number_};
+  sent_totals_ = SyncsTotals() && now >= totals_->due();
+  if (sent_totals_) {
+    batch.totals = totals_->NextPage();
+  }
+  // After an absence the hub first gets the totals, because it may have lost its own.
+  if (SendsClaims()) {
+    AddClaims(batch);
+  }
   sent_ = batch.claims;
   sent_at_ = now;
+  unanswered_since_ = cut_off_ ? Instant::Never() : std::min(unanswered_since_, now);
   return std::pair(hub_, std::move(batch));
 }
 
@@ -203,7 +311,7 @@ void Client::Receive(Instant now, quota::NodeId from, const Batch& batch) {
     return;
   }
   if (batch.kind != Batch::Kind::kGrants) {
-    paused_until_ = now + kAskAgainAfter;
+    paused_until_ = now + (SendsClaims() ? kAskAgainAfter : kReconnectAfter);
     ChangeHub();
     return;
   }
@@ -212,6 +320,15 @@ void Client::Receive(Instant now, quota::NodeId from, const Batch& batch) {
   for (const Claim& claim : claims) {
     const bool granted = grant != batch.grants.end() && grant->ticket == claim.ticket;
     Confirm(now, claim, granted ? &*grant++ : nullptr);
+  }
+  unanswered_since_ = Instant::Never();
+  if (sent_totals_) {
+    totals_->Receive(batch.totals, cut_off_);
+  }
+  if (cut_off_ && !SyncsTotals()) {
+    cut_off_ = false;
+  } else if (cut_off_ && totals_->delivered()) {
+    Reconnect();
   }
 }
 
@@ -238,6 +355,10 @@ void Client::Confirm(Instant now, const Claim& claim, const Grant* grant) {
   } else if (request.asking && grant != nullptr) {
     request.asking = false;
     request.verdict = *grant;
+    if (totals_ != nullptr && kind == Grant::Kind::kExhausted &&
+        grant->position < std::min(claim.parts.size(), grant->left.size())) {
+      totals_->share().OnExhausted(claim.parts[grant->position], grant->left[grant->position]);
+    }
     decided_.push_back(claim.ticket);
   }
 }
@@ -245,16 +366,17 @@ void Client::Confirm(Instant now, const Claim& claim, const Grant* grant) {
 Instant Client::NextDeadline() const {
   Instant next = expiring_.empty() ? Instant::Never() : expiring_.front().first;
   next = repeating_.empty() ? next : std::min(next, repeating_.front().first);
+  if (UsesShare() && !queue_.empty()) {
+    return {};
+  }
   if (!has_hub()) {
     return next;
   }
+  next = unanswered_since_ == Instant::Never() ? next : std::min(next, unanswered_since_ + kCutOffAfter);
   if (sent_.has_value()) {
     return std::min(next, sent_at_ + kResponseWithin);
   }
-  if (!queue_.empty()) {
-    next = std::min(next, QueueDue());
-  }
-  return held_ > 0 ? std::min(next, std::max(sent_at_ + kKeepalive, paused_until_)) : next;
+  return std::min(next, BatchDue());
 }
 
 }  // namespace aurora::remote

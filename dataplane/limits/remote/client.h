@@ -1,7 +1,9 @@
 // Client: a leaf's side of the limits: it sends its requests' claims to one hub, and changes the hub if that one fails.
+// While no hub responds, the leaf is cut off, and its Share judges the requests.
 // Source: docs/protocols/hubs.md#limits. Pure: after any call the driver calls Next(), and again at NextDeadline().
-// Thread: one at a time. Bounds: kRequestsMax requests; one batch is on its way.
-// Errors: a request that no hub has judged within kVerdictWithin gets Grant::Kind::kNoHub.
+// Thread: one at a time; only Attach(), SetHubs(), Receive() and Next() use the share and its keeper.
+// Bounds: kRequestsMax requests; one batch is on its way.
+// Errors: without a usable share, a request that no hub has judged within kVerdictWithin gets Grant::Kind::kNoHub.
 // Always: a claim is repeated until a hub has confirmed it. So a request may count twice, but never not at all.
 #pragma once
 
@@ -14,14 +16,19 @@
 #include <vector>
 
 #include "dataplane/limits/remote/messages.h"
+#include "dataplane/limits/remote/share.h"
+#include "dataplane/limits/remote/totals_sync.h"
 
 namespace aurora::remote {
 
 inline constexpr size_t kRequestsMax = 200'000;
 inline constexpr Duration kResponseWithin = Duration::Seconds(1);
+// The second hub has the rest of this time, so that one frozen hub does not confine a leaf to its share.
+inline constexpr Duration kCutOffAfter = Duration::Millis(1500);
 inline constexpr Duration kVerdictWithin = Duration::Seconds(3);
 inline constexpr Duration kKeepalive = Duration::Seconds(1);  // while a hub holds requests of this leaf
 inline constexpr Duration kAskAgainAfter = Duration::Millis(20);
+inline constexpr Duration kReconnectAfter = Duration::Millis(100);  // while cut off, if a hub is not ready
 // A batch that is on its way delays the next admission. So a claim that no request waits for is held back this long,
 // to travel with the next one: if it changes a count, and if it does not. A concurrency slot is released immediately.
 inline constexpr Duration kCostWaits = Duration::Millis(5);
@@ -32,9 +39,15 @@ class Client {
   // `fail_open`: without a hub a request is admitted, and counted later. `first_number`: differs between starts.
   Client(bool fail_open, uint64_t first_number) : fail_open_(fail_open), number_(first_number) {}
 
+  // Before it, the client exchanges no totals and has no share. Call TotalsSync::Advance() before Receive() and Next().
+  void Attach(TotalsSync& totals);
   // The preferred hub first. The hub in use stays while it is listed.
   void SetHubs(std::vector<quota::NodeId> hubs);
   bool has_hub() const { return !hubs_.empty(); }
+  bool cut_off() const { return cut_off_; }
+  // False: requests get Grant::Kind::kNoHub.
+  bool serves() const { return !cut_off_ || fail_open_ || UsesShare(); }
+  bool UsesShare() const { return cut_off_ && totals_ != nullptr && totals_->share().usable(); }
 
   Ticket Ask(Instant now, std::vector<Part> parts);
   // The verdict, once. Unless it admits the request, the ticket has ended.
@@ -68,6 +81,7 @@ class Client {
     bool sent = false;  // it is in sent_
     bool held = false;  // by the hub in use
     std::optional<Grant> verdict = std::nullopt;
+    std::optional<Share::Hold> local = std::nullopt;  // its part of the share
   };
   using Requests = std::map<Ticket, Request>;
 
@@ -75,6 +89,15 @@ class Client {
   Instant QueueDue() const;
   void Erase(Requests::iterator request);
   void Expire(Instant now);
+  void CutOff();
+  void Reconnect();
+  void UseShare();
+  void AdmitLocally(Ticket ticket, Request& request);
+  void SettleLocally(Requests::iterator found);
+  bool SyncsTotals() const { return totals_ != nullptr && hub_ != kOwnBooks; }
+  bool SendsClaims() const { return !cut_off_ || !SyncsTotals(); }
+  Instant BatchDue() const;
+  void AddClaims(Batch& batch);
   void StartOver();
   void ChangeHub();
   void Confirm(Instant now, const Claim& claim, const Grant* grant);
@@ -93,6 +116,10 @@ class Client {
   std::deque<std::pair<Instant, Ticket>> expiring_;
   std::deque<std::pair<Instant, Ticket>> repeating_;
   std::optional<std::vector<Claim>> sent_;
+  bool sent_totals_ = false;
+  TotalsSync* totals_ = nullptr;
+  bool cut_off_ = true;
+  Instant unanswered_since_ = Instant::Never();
   Instant sent_at_;
   Instant paused_until_;
 };

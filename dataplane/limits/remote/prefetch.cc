@@ -61,7 +61,7 @@ std::optional<Ticket> Prefetch::Use(Instant now, Demand& demand, const std::vect
 // Only when half of them are used, so that one batch brings several.
 void Prefetch::Refill(Instant now, Demand& demand, std::vector<Part> parts) {
   const bool has_room = std::ranges::equal(parts, demand.left, HasRoom);
-  const size_t wanted = has_room && client_.has_hub() ? demand.credit / kRequestsPerPrefetch : 0;
+  const size_t wanted = has_room && !client_.cut_off() ? demand.credit / kRequestsPerPrefetch : 0;
   if (wanted == 0 || demand.admissions.size() > wanted / 2) {
     return;
   }

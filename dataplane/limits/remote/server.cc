@@ -30,7 +30,7 @@ Grant::Kind KindOf(quota::Verdict::Kind kind) {
 }  // namespace
 
 Batch Server::Receive(const quota::Moment& now, quota::NodeId leaf_id, const Batch& batch) {
-  if (!keeper_.ready()) {
+  if (!keeper_.ready() || (restoration_.waiting() && !batch.claims.empty())) {
     return {.kind = Batch::Kind::kNotReady, .number = batch.number};
   }
   if (batch.kind != Batch::Kind::kFirstClaims && !leaves_.contains(leaf_id)) {
@@ -42,6 +42,9 @@ Batch Server::Receive(const quota::Moment& now, quota::NodeId leaf_id, const Bat
     Forget(leaf);
   }
   Batch response{.kind = Batch::Kind::kGrants, .number = batch.number};
+  if (batch.totals.has_value()) {
+    response.totals = Exchange(now, *batch.totals);
+  }
   for (const Claim& claim : batch.claims) {
     if (claim.kind == Claim::Kind::kAdmit) {
       response.grants.push_back(Admit(now, claim, leaf));
@@ -49,6 +52,20 @@ Batch Server::Receive(const quota::Moment& now, quota::NodeId leaf_id, const Bat
       Settle(claim, leaf);
     }
   }
+  return response;
+}
+
+// A leaf that has not heard this life yet has sent its earlier pages elsewhere. It starts again when it sees the life.
+TotalsPage Server::Exchange(const quota::Moment& now, const TotalsPage& page) {
+  const bool known = page.life == life_;
+  keeper_.Merge(now, page.rows);
+  if (known && page.complete && restoration_.waiting()) {
+    keeper_.TakeOver(now, page.cut_off_for);
+    restoration_.End();
+  }
+  TotalsPage response{.life = life_};
+  response.cursor = keeper_.ReadTotals(known ? page.cursor : quota::TotalsCursor(), kRowsMax, response.rows);
+  response.complete = response.cursor.round == 0;
   return response;
 }
 
@@ -80,6 +97,8 @@ Grant Server::Admit(const quota::Moment& now, const Claim& claim, Leaf& leaf) {
   if (grant.kind == Grant::Kind::kExhausted || grant.kind == Grant::Kind::kSetAside) {
     const quota::Booking& booking = held.bookings[verdict.booking];
     grant.retry_after = keeper_.RetryAfter(now, booking.limit, booking.units);
+  } else if (grant.kind == Grant::Kind::kUnconfirmed) {
+    grant.retry_after = confirmation_time_;
   }
   for (const quota::Booking& booking : held.bookings) {
     grant.left.push_back(std::max<int64_t>(0, words_[booking.limit].LeftNow()));

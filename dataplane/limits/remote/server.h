@@ -11,6 +11,7 @@
 #include "dataplane/limits/ledger/admission.h"
 #include "dataplane/limits/ledger/keeper.h"
 #include "dataplane/limits/remote/messages.h"
+#include "dataplane/limits/remote/restoration.h"
 
 namespace aurora::remote {
 
@@ -18,14 +19,17 @@ inline constexpr Duration kLeafSilence = Duration::Seconds(5);
 
 class Server {
  public:
-  // `ring`: a loop number of `words` that no loop uses.
-  Server(quota::Keeper& keeper, quota::Words& words, size_t ring)
-      : keeper_(keeper), words_(words), admission_(words, ring) {}
+  // `ring`: a loop number of `words` that no loop uses. `life`: the keeper's.
+  Server(quota::Keeper& keeper, quota::Words& words, size_t ring, quota::Life life, bool new_disk)
+      : keeper_(keeper), words_(words), life_(life), admission_(words, ring), restoration_(new_disk) {}
 
   // Returns the response. Call Keeper::Step() afterwards: the other hubs may have to confirm at once.
   Batch Receive(const quota::Moment& now, quota::NodeId leaf, const Batch& batch);
   // Call it about once a second.
   void Expire(Instant now);
+  // How long a request of a leaf may wait for the confirmations of other hubs.
+  void SetConfirmationTime(Duration time) { confirmation_time_ = time; }
+  Restoration& restoration() { return restoration_; }
 
  private:
   struct Held {
@@ -37,6 +41,7 @@ class Server {
     Instant heard;
   };
 
+  TotalsPage Exchange(const quota::Moment& now, const TotalsPage& page);
   quota::Index PlaceOf(const Part& part, Held& held);
   Grant Admit(const quota::Moment& now, const Claim& claim, Leaf& leaf);
   void Settle(const Claim& claim, Leaf& leaf);
@@ -46,7 +51,10 @@ class Server {
 
   quota::Keeper& keeper_;
   quota::Words& words_;
+  const quota::Life life_;
   quota::Admission admission_;
+  Restoration restoration_;
+  Duration confirmation_time_;
   std::map<quota::NodeId, Leaf> leaves_;
 };
 

@@ -98,7 +98,7 @@ std::vector<std::string> Ops::Reasons() const {
     reasons.emplace_back("starting: discovering the providers' models");
   }
   if (!counting_) {
-    reasons.emplace_back("starting: fetching limit and budget counters from the other nodes");
+    reasons.emplace_back("limits: waiting for the limit and budget counters of other nodes");
   }
   return reasons;
 }

@@ -103,7 +103,7 @@ def test_the_usage_of_a_leaf_is_counted_by_every_node_also_after_it_has_left(clu
         eventually(lambda node=node: cluster.status(node)["node_count"], 4)
 
 
-def test_a_leaf_outlives_its_hubs_and_fails_closed_without_any(cluster):
+def test_a_leaf_outlives_its_hubs_and_serves_without_any(cluster):
     (leaf,) = cluster.leaves
     _, limited = new_key(leaf, "survivor", "--rpd", "1000", "--wait-timeout-ms", "9000")
     _, plain = new_key(leaf, "plain", "--wait-timeout-ms", "9000")
@@ -112,7 +112,6 @@ def test_a_leaf_outlives_its_hubs_and_fails_closed_without_any(cluster):
         kill(hubs.pop(name))
     eventually(lambda: leaf.chat(limited).status, 200, 60)
     kill(*hubs.values())
-    rejected = leaf.chat(limited)
-    assert (rejected.status, rejected.json()["error"]["code"]) == (503, "limits_unavailable")
+    assert leaf.chat(limited).status == 200
     assert leaf.chat(plain).status == 200
     assert "connected to no hub" in leaf.ctl("keys", "create", "--name", "nowhere", check=False).stderr

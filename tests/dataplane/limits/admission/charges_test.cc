@@ -50,6 +50,7 @@ class Rig final : public Keeper {
 
   bool ready() const override { return known; }
   void Wake() override { ++wakes; }
+  Duration ConfirmationTime() const override { return Duration::Millis(500); }
   Duration RetryAfter(quota::Index limit, int64_t units) override { return keeper.RetryAfter(Now(), limit, units); }
 
   quota::Moment Now() const { return {Instant::FromMicros(1'000'000 + ms_ * 1000), 1'767'571'200 + ms_ / 1000}; }
@@ -181,6 +182,19 @@ TEST_CASE("a node that does not know what others spent lets requests wait for a 
   CHECK_FALSE(rig.charges.MayPark(*hold, Instant::FromMicros(30'000)));
   rig.known = true;
   CHECK(rig.charges.Admit(*hold).limit == nullptr);
+  rig.charges.Cancel(hold);
+}
+
+TEST_CASE("a request that lacks only confirmations also waits for as long as they take, unless quota.park is 0") {
+  Rig rig;
+  rig.key.counted = {rig.Place(1, LimitUnit::kRequests, LimitWindow::kMinute, 10)};
+  rig.words[rig.key.counted[0].place].free = 0;
+  Hold* const hold = rig.Start();
+  CHECK(rig.charges.Admit(*hold).unconfirmed);
+  CHECK(rig.charges.MayPark(*hold, Instant::FromMicros(0)));
+  CHECK(rig.charges.MayPark(*hold, Instant::FromMicros(529'000)));
+  CHECK_FALSE(rig.charges.MayPark(*hold, Instant::FromMicros(530'000)));
+  CHECK_FALSE(Charges(rig.words, 0, rig, {Duration()}).MayPark(*hold, Instant::FromMicros(0)));
   rig.charges.Cancel(hold);
 }
 

@@ -10,7 +10,9 @@ remote::Batch FullBatch() {
   return {.kind = remote::Batch::Kind::kFirstClaims,
           .number = UINT64_MAX,
           .claims = {{7, remote::Claim::Kind::kEnd, {{UINT64_MAX, 30, 100}, {8, 1, 1}}}},
-          .grants = {{9, remote::Grant::Kind::kSetAside, 1, Duration::Seconds(4), {0, 12}}}};
+          .grants = {{9, remote::Grant::Kind::kSetAside, 1, Duration::Seconds(4), {0, 12}}},
+          .totals =
+              remote::TotalsPage{5, {1, 2, 3, 4}, true, {{UINT64_MAX, 7, quota::kFolded, 8, 9}}, Duration::Seconds(6)}};
 }
 
 }  // namespace

@@ -37,6 +37,42 @@ TEST_CASE("the rows of hubs are deleted when their period ends") {
   CHECK(aurora::testing::GrownTables(before, aurora::testing::SizesOfTables(db)).empty());
 }
 
+TEST_CASE("a limits.db of f879983 keeps its totals and its version, and takes a share") {
+  const aurora::testing::TempDir dir;
+  sqlite::Database old = sqlite::Database::Open(dir.Path("limits.db"), {}).value();
+  for (const char* sql :
+       {"CREATE TABLE total (limit_id INTEGER NOT NULL, period INTEGER NOT NULL, node INTEGER NOT NULL, "
+        "units INTEGER NOT NULL, version INTEGER NOT NULL, PRIMARY KEY (limit_id, period, node)) "
+        "WITHOUT ROWID",
+        "CREATE TABLE progress (id INTEGER PRIMARY KEY, complete_until_us INTEGER NOT NULL)",
+        "INSERT INTO total VALUES (259, 20458, 7, 30, 1)", "PRAGMA user_version = 1"}) {
+    REQUIRE(old.Execute(sql).ok());
+  }
+  std::unique_ptr<TotalsFile> file = TotalsFile::Open(dir.Path("limits.db")).value();
+  CHECK(file->Load().value() == std::vector<quota::Total>{{259, 20458, 7, 30, 1}});
+  CHECK(file->WasSaved().value());
+  CHECK(file->LoadShare().value() == remote::StoredShare{.whole = true});
+
+  constexpr quota::NodeId kOwner = UINT64_MAX;
+  const quota::Total first{259, 20458, kOwner, 4, 0};
+  const quota::Total second{515, 20458, kOwner, 5, 9};
+  REQUIRE(file->SaveShare({6, kOwner, 0, {first}}).ok());
+  REQUIRE(file->SaveShare({6, kOwner, 9, {second}}).ok());
+  file = TotalsFile::Open(dir.Path("limits.db")).value();
+  CHECK(file->LoadShare().value() == remote::StoredShare{6, kOwner, 9, {first, second}, true});
+  REQUIRE(file->SaveShare({6, 3, 9, {}, true}).ok());
+  CHECK(file->LoadShare().value().rows.empty());
+  CHECK(old.QueryInt64("PRAGMA user_version").value() == 1);
+}
+
+TEST_CASE("a disk is new until totals were saved on it, even none") {
+  const aurora::testing::TempDir dir;
+  const std::unique_ptr<TotalsFile> file = TotalsFile::Open(dir.Path("limits.db")).value();
+  CHECK(!file->WasSaved().value());
+  REQUIRE(file->Save({}, 0).ok());
+  CHECK(file->WasSaved().value());
+}
+
 TEST_CASE("after 1000 hubs have spent and gone, limits.db has no more rows than after 100") {
   const aurora::testing::TempDir dir;
   const std::unique_ptr<TotalsFile> file = TotalsFile::Open(dir.Path("limits.db")).value();

@@ -25,7 +25,7 @@ struct Rig {
   Rig(size_t hub_count, size_t leaf_count, int64_t day_max, bool fail_open = false)
       : hubs(hub_count, {{kDay, day_max}, {kRunning, 2}}) {
     for (size_t i = 0; i < hub_count; ++i) {
-      servers.push_back(std::make_unique<Server>(*hubs[i].keeper, *hubs[i].words, 0));
+      servers.push_back(std::make_unique<Server>(*hubs[i].keeper, *hubs[i].words, 0, i + 1, false));
     }
     for (size_t i = 0; i < leaf_count; ++i) {
       leaves.emplace_back(fail_open, i << 32).SetHubs({kFirstHub + i % hub_count, kFirstHub + (i + 1) % hub_count});

@@ -1,0 +1,117 @@
+// Driver: what it keeps in limits.db.
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "dataplane/limits/driver/driver.h"
+#include "dataplane/limits/driver/now.h"
+#include "shared/log/log.h"
+
+namespace aurora::limits {
+namespace {
+
+// After a kill, the requests that began within this time after the last save are counted from their usage rows.
+constexpr Duration kRebuildSpan = kSaveEvery * 3;
+// No other node knows what a share has admitted.
+constexpr Duration kSaveShareEvery = Duration::Millis(100);
+
+}  // namespace
+
+Driver::Stored Driver::Load() {
+  Stored stored;
+  const auto load = [&]() -> absl::Status {
+    AURORA_ASSIGN_OR_RETURN(std::unique_ptr<TotalsFile> file, TotalsFile::Open(options_.totals));
+    AURORA_ASSIGN_OR_RETURN(stored.totals, file->Load());
+    AURORA_ASSIGN_OR_RETURN(stored.share, file->LoadShare());
+    AURORA_ASSIGN_OR_RETURN(const bool saved, file->WasSaved());
+    stored.new_disk = !saved;
+    file_ = std::move(file);
+    return absl::OkStatus();
+  };
+  if (const absl::Status loaded = options_.totals.empty() ? absl::OkStatus() : load(); !loaded.ok()) {
+    log::Warn("cannot load the stored limit counters", {{"why", Std(loaded.message())}});
+  }
+  return stored;
+}
+
+void Driver::FindUnsaved(std::span<const quota::Total> saved) {
+  const int64_t after_us = file_ == nullptr || options_.traffic.empty() ? 0 : file_->CompleteUntil().value_or(0);
+  if (after_us == 0) {
+    return;
+  }
+  absl::StatusOr<Spending> spent = SpentBetween(options_.traffic, after_us, after_us + kRebuildSpan.micros());
+  if (!spent.ok()) {
+    log::Warn("cannot recover limit usage from just before the restart", {{"why", Std(spent.status().message())}});
+    return;
+  }
+  for (const quota::Total& total : saved) {
+    if (const auto found = spent->find({total.limit, total.period}); found != spent->end() && total.node == own_) {
+      found->second.units += total.units;
+    }
+  }
+  rebuilt_ = *std::move(spent);
+}
+
+void Driver::SaveShareSoon() {
+  if (!std::exchange(has_unsaved_share_, true)) {
+    save_share_.StartAt(std::max(uv::Loop::Now(), share_saved_at_ + kSaveShareEvery));
+  }
+}
+
+// A disk counts as new until the node has had the totals of its cluster.
+bool Driver::MaySave() {
+  const bool has_totals = hub_link_.state().totals_at != Instant::Never();
+  const std::lock_guard lock(mu_);
+  if (keeper_ == nullptr || options_.totals.empty()) {
+    return false;
+  }
+  if (has_totals) {
+    server_->restoration().End();
+  }
+  if (server_->restoration().waiting() || (!counting_ && !asks_hub_)) {
+    return false;
+  }
+  if (file_ != nullptr && !file_->CheckInPlace().ok()) {
+    log::Warn("limits.db was deleted or replaced; it is written again from memory", {});
+    file_ = nullptr;
+  }
+  return true;
+}
+
+void Driver::Save(Saving what) {
+  if (!MaySave()) {
+    return;
+  }
+  // The usage rows of a leaf are counted by its hubs or its share, so a start must not add them.
+  const auto unix_time = std::chrono::system_clock::now().time_since_epoch();
+  const int64_t until_us =
+      what == Saving::kAll || asks_hub_ ? 0 : std::chrono::duration_cast<std::chrono::microseconds>(unix_time).count();
+  const bool all = what == Saving::kAll || file_ == nullptr;
+  HubLink::Unsaved unsaved = hub_link_.TakeUnsaved(all);
+  unsaved.totals = unsaved.totals || what != Saving::kShare;
+  std::vector<quota::Total> totals;
+  if (unsaved.totals) {
+    const std::lock_guard lock(mu_);
+    keeper_->TakeTotals(all, totals);
+  }
+  if (const absl::Status saved = Write(unsaved, totals, until_us); !saved.ok()) {
+    log::Warn("cannot store the limit counters", {{"why", Std(saved.message())}});
+    file_ = nullptr;  // SQLite's handles do not recover
+    share_saved_at_ = uv::Loop::Now() + kSaveEvery;
+  }
+}
+
+// The totals come first, because the share drops its amounts when they have become totals.
+absl::Status Driver::Write(const HubLink::Unsaved& unsaved, std::span<const quota::Total> totals,
+                           int64_t complete_until_us) {
+  if (file_ == nullptr) {
+    AURORA_ASSIGN_OR_RETURN(file_, TotalsFile::Open(options_.totals));
+  }
+  if (unsaved.totals) {
+    AURORA_RETURN_IF_ERROR(file_->Save(totals, complete_until_us));
+    AURORA_RETURN_IF_ERROR(file_->Forget(Now().unix_seconds));
+  }
+  return unsaved.share_changed ? file_->SaveShare(unsaved.share) : absl::OkStatus();
+}
+
+}  // namespace aurora::limits

@@ -1,0 +1,80 @@
+// Keeper: the totals that hubs and leaves exchange.
+#include <algorithm>
+
+#include "dataplane/limits/ledger/keeper.h"
+
+namespace aurora::quota {
+namespace {
+
+Cell* CellOf(Books& books, const Total& total) {
+  const std::optional<Index> limit = books.Lookup(total.limit);
+  Book* const book = limit.has_value() ? books[*limit].book.get() : nullptr;
+  return book == nullptr ? nullptr : book->Find(total.node, total.period);
+}
+
+// This life's own cell has no version before a frame has reported it. If it came back from a leaf without one, it would
+// pass for the spending of an earlier life and count twice.
+bool IsForLeaves(Book& book, const Cell& cell, NodeId node) {
+  if (cell.owner != kEarlier) {
+    return cell.owner != node || cell.version != 0;
+  }
+  const Cell* own = book.Find(node, cell.slot);
+  return own == nullptr || own->version == 0;  // otherwise it is a part of the own row
+}
+
+}  // namespace
+
+TotalsCursor Keeper::ReadTotals(TotalsCursor from, size_t rows_max, std::vector<Total>& out) {
+  books_.Gather();
+  ++revision_;
+  from.round = from.round == 0 ? revision_ : from.round;
+  for (; from.place < books_.places(); ++from.place, from.cell = 0) {
+    const Place& place = books_[from.place];
+    if (place.book == nullptr || !IsCalendar(WindowOf(place.id))) {
+      continue;
+    }
+    Book& book = *place.book;
+    if (book.moved) {
+      book.revision = revision_;
+      // The next frame gives the own cell a new version, which readers need too.
+      book.moved =
+          std::ranges::any_of(book.cells(), [this](const Cell& cell) { return cell.owner == node_ && cell.changed; });
+    }
+    for (; book.revision > from.since && from.cell < book.cells().size(); ++from.cell) {
+      if (out.size() >= rows_max) {
+        return from;
+      }
+      if (const Cell& cell = book.cells()[from.cell]; IsForLeaves(book, cell, node_)) {
+        const Entry entry = books_.EntryOf(place, cell);
+        out.push_back({place.id, cell.slot, entry.owner == 0 ? node_ : entry.owner, entry.units, cell.version});
+      }
+    }
+  }
+  return {.since = from.round};
+}
+
+void Keeper::Merge(const Moment& now, std::span<const Total> totals) {
+  for (const Total& total : totals) {
+    const Cell* known = CellOf(books_, total);
+    const std::optional<Cell> before = known == nullptr ? std::nullopt : std::optional(*known);
+    Restore(now, {&total, 1});
+    Cell* cell = total.node == node_ ? nullptr : CellOf(books_, total);  // Restore() reports what earlier lives spent
+    if (cell != nullptr && (!before.has_value() || before->version != cell->version || before->units != cell->units)) {
+      books_.MarkChanged(*books_.Lookup(total.limit), *cell);
+      schedule_.PlanNow();
+    }
+  }
+}
+
+PeriodTotal Keeper::SpentByOthers(const Moment& now, LimitId id, NodeId except) {
+  Advance(now);
+  PeriodTotal spent{.period = time_.period[size_t(WindowOf(id))]};
+  if (const std::optional<Index> limit = books_.Lookup(id); limit.has_value() && books_[*limit].book != nullptr) {
+    for (const Cell& cell : books_[*limit].book->cells()) {
+      spent.units += cell.slot == spent.period && cell.owner != except ? cell.units : 0;
+    }
+  }
+  return spent;
+}
+
+}  // namespace aurora::quota

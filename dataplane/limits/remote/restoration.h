@@ -1,0 +1,36 @@
+// Restoration: keeps a hub with a new disk from admitting limited requests until it has the totals of its cluster.
+// After the loss of all hubs, only the leaves have them.
+// Source: docs/protocols/hubs.md#totals. Pure. Thread: the keeper's.
+// Always: it ends kRestoreWithin after the hub has joined at the latest, and never begins again.
+#pragma once
+
+#include <cstdint>
+
+#include "dataplane/limits/ledger/types.h"
+#include "shared/base/time.h"
+
+namespace aurora::remote {
+
+// The leaves may run a version that keeps no totals, or their data planes may be down.
+inline constexpr Duration kRestoreWithin = Duration::Seconds(10);
+
+class Restoration {
+ public:
+  explicit Restoration(bool new_disk = false) : waiting_(new_disk) {}
+
+  // Call it about once a second when the hub belongs to a cluster. `leaves`: the live ones, by gossip.
+  void OnLeaves(Instant now, int64_t leaves);
+  // Of another hub, after the keeper has received it. A hub that does not wait has the totals, and has sent them.
+  // True: it had waited too, so both continue from a leaf's totals (quota::Keeper::TakeOver).
+  bool OnFrame(const quota::Head& head);
+  // The node has the totals, for example because it has merged all those of a leaf.
+  void End() { waiting_ = false; }
+  bool waiting() const { return waiting_; }
+
+ private:
+  bool waiting_;
+  bool others_wait_ = false;
+  Instant until_ = Instant::Never();
+};
+
+}  // namespace aurora::remote
