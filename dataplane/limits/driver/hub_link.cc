@@ -53,7 +53,7 @@ Instant HubLink::Advance() {
 
 remote::Ticket HubLink::Ask(std::vector<remote::Part> parts) {
   std::unique_lock lock(mu_);
-  const remote::Ticket ticket = prefetch_.Ask(uv::Loop::Now(), std::move(parts));
+  const remote::Ticket ticket = client_.Ask(uv::Loop::Now(), std::move(parts));
   lock.unlock();
   Wake();
   return ticket;
@@ -61,7 +61,7 @@ remote::Ticket HubLink::Ask(std::vector<remote::Part> parts) {
 
 std::optional<remote::Grant> HubLink::TakeVerdict(remote::Ticket ticket) {
   std::unique_lock lock(mu_);
-  std::optional<remote::Grant> verdict = prefetch_.TakeVerdict(ticket);
+  std::optional<remote::Grant> verdict = client_.TakeVerdict(ticket);
   lock.unlock();
   if (verdict.has_value() && verdict->kind == remote::Grant::Kind::kNoHub) {
     Wake();  // a hub may have admitted the request meanwhile
@@ -127,10 +127,7 @@ void HubLink::Receive(quota::NodeId from, const remote::Batch& batch) {
 
 void HubLink::OnLimitsChanged() {
   const std::lock_guard lock(mu_);
-  prefetch_.Clear();
-  if (!client_.idle()) {
-    Wake();
-  }
+  client_.OnLimitsChanged();
 }
 
 bool HubLink::unsettled() const {
@@ -163,9 +160,8 @@ void HubLink::Flush() {
   std::unique_lock keeper_lock(keeper_mu_);
   std::unique_lock lock(mu_);
   const Instant now = Advance();
-  prefetch_.Expire(now);
   const auto next = client_.Next(now);
-  const Instant deadline = std::min(client_.NextDeadline(), prefetch_.NextDeadline());
+  const Instant deadline = client_.NextDeadline();
   const bool unsaved = totals_unsaved_ || (share_.has_value() && share_->unsaved());
   serves_ = client_.serves();
   WakeDecided();

@@ -13,7 +13,6 @@
 
 #include "dataplane/limits/admission/hub.h"
 #include "dataplane/limits/remote/client.h"
-#include "dataplane/limits/remote/prefetch.h"
 #include "shared/uv/mailbox.h"
 #include "shared/uv/timer.h"
 
@@ -56,7 +55,7 @@ class HubLink final : public charges::Hub {
   void SetHubs(std::vector<quota::NodeId> hubs);
   void SetCensus(const remote::Census& census);
   void Receive(quota::NodeId from, const remote::Batch& batch);
-  // Any thread. What was admitted in advance under the earlier limits is not used.
+  // Any thread. Verdicts under the earlier limits no longer show room.
   void OnLimitsChanged();
   // Any thread. True if a hub or the share can take costs, and does not have all of them yet.
   bool unsettled() const;
@@ -86,7 +85,6 @@ class HubLink final : public charges::Hub {
   remote::Census census_;                                    // guarded by mu_
   bool totals_unsaved_ = false;                              // guarded by mu_
   remote::Client client_;                                    // guarded by mu_
-  remote::Prefetch prefetch_{client_};                       // guarded by mu_
   std::map<remote::Ticket, std::function<void()>> watched_;  // guarded by mu_
 };
 

@@ -23,6 +23,25 @@ void Client::SetHubs(std::vector<quota::NodeId> hubs) {
   }
 }
 
+void Client::QueueAsked(Instant now) {
+  for (const Ticket ticket : std::exchange(asked_, {})) {
+    if (const auto found = requests_.find(ticket); found != requests_.end() && found->second.asking) {
+      StartOrQueue(now, ticket, found->second);
+    }
+  }
+}
+
+void Client::StartOrQueue(Instant now, Ticket ticket, Request& request) {
+  request.verdict = !cut_off_ && SyncsTotals() ? headroom_.Admit(now, request.parts, *totals_) : std::nullopt;
+  if (request.verdict.has_value()) {
+    request.verdict->ticket = ticket;
+    request.asking = false;
+    request.early = request.parts;
+    decided_.push_back(ticket);
+  }
+  Queue(ticket, request);
+}
+
 void Client::CutOff() {
   if (!std::exchange(cut_off_, true)) {
     StartOver();
@@ -72,6 +91,7 @@ void Client::AdmitLocally(Ticket ticket, Request& request) {
 // A request that a hub has admitted is charged only what it costs beyond that, as after a change of hub.
 void Client::SettleLocally(Requests::iterator found) {
   Request& request = found->second;
+  headroom_.Release(std::exchange(request.early, {}));
   if (!request.local.has_value()) {
     request.local = totals_->share().Adopt(request.parts);
   }
@@ -90,7 +110,8 @@ Ticket Client::Ask(Instant now, std::vector<Part> parts) {
   }
   request.parts = std::move(parts);
   request.asking = true;
-  Queue(ticket, request);
+  // The caller does not own the keeper, so a request that needs the totals waits for Next().
+  headroom_.HasVerdicts(now, request.parts) ? StartOrQueue(now, ticket, request) : asked_.push_back(ticket);
   if (fail_open_ && !has_hub() && !UsesShare()) {
     expiring_.emplace_front(now, ticket);
   } else {
@@ -116,20 +137,6 @@ bool Client::Pending(Ticket ticket) const {
   return found != requests_.end() && found->second.asking;
 }
 
-bool Client::Admitted(Ticket ticket) const {
-  const auto found = requests_.find(ticket);
-  if (found == requests_.end()) {
-    return false;
-  }
-  const std::optional<Grant>& verdict = found->second.verdict;
-  return verdict.has_value() && verdict->kind == Grant::Kind::kAdmitted;
-}
-
-std::span<const Part> Client::PartsOf(Ticket ticket) const {
-  const auto found = requests_.find(ticket);
-  return found == requests_.end() ? std::span<const Part>() : found->second.parts;
-}
-
 Ticket Client::Adopt(std::vector<Part> parts) {
   const Ticket ticket = ++last_ticket_;
   requests_[ticket].parts = std::move(parts);
@@ -142,7 +149,7 @@ void Client::Update(Ticket ticket, std::span<const int64_t> units, bool end) {
     return;
   }
   Request& request = found->second;
-  bool news = request.held || request.sent || request.local.has_value();
+  bool news = request.held || request.sent || request.local.has_value() || !request.early.empty();
   for (size_t i = 0; i < request.parts.size(); ++i) {
     Part& part = request.parts[i];
     part.units = i < units.size() ? units[i] : 0;
@@ -257,9 +264,9 @@ void Client::AddClaims(Batch& batch) {
   for (size_t parts = 0; !queue_.empty() && parts < kPartsMax; queue_.pop_front()) {
     if (const auto found = requests_.find(queue_.front()); found != requests_.end()) {
       Request& request = found->second;
-      const Claim::Kind kind = request.asking  ? Claim::Kind::kAdmit
-                               : request.ended ? Claim::Kind::kEnd
-                                               : Claim::Kind::kUpdate;
+      // Also a request that has ended needs its verdict, which shows when a limit gets near its end.
+      const bool judged = !request.asking && request.early.empty();
+      const Claim::Kind kind = !judged ? Claim::Kind::kAdmit : request.ended ? Claim::Kind::kEnd : Claim::Kind::kUpdate;
       batch.claims.push_back({found->first, kind, request.parts});
       parts += request.parts.size() + 1;
       request.queued = false;
@@ -273,6 +280,7 @@ void Client::AddClaims(Batch& batch) {
 }
 
 std::optional<std::pair<quota::NodeId, Batch>> Client::Next(Instant now) {
+  QueueAsked(now);
   Expire(now);
   if (totals_ != nullptr) {
     totals_->share().SetCutOff(cut_off_);
@@ -332,6 +340,13 @@ void Client::Receive(Instant now, quota::NodeId from, const Batch& batch) {
   }
 }
 
+void Client::Learn(Instant now, const Claim& claim, const Grant& grant) {
+  headroom_.OnVerdict(now, claim.parts, grant);
+  if (grant.kind == Grant::Kind::kExhausted && grant.position < std::min(claim.parts.size(), grant.left.size())) {
+    totals_->share().OnExhausted(claim.parts[grant.position], grant.left[grant.position]);
+  }
+}
+
 void Client::Confirm(Instant now, const Claim& claim, const Grant* grant) {
   const auto found = requests_.find(claim.ticket);
   if (found == requests_.end()) {
@@ -350,15 +365,20 @@ void Client::Confirm(Instant now, const Claim& claim, const Grant* grant) {
       request.parts[i].counted = claim.parts[i].units;
     }
   }
-  if (request.asking && kind == Grant::Kind::kUnknownLimit) {
+  if (grant != nullptr && totals_ != nullptr) {
+    Learn(now, claim, *grant);
+  }
+  if (!request.early.empty()) {
+    // If the hub has rejected it, the request goes on, and is charged when it ends.
+    headroom_.Release(std::exchange(request.early, {}));
+    if (request.ended) {
+      Queue(claim.ticket, request);
+    }
+  } else if (request.asking && kind == Grant::Kind::kUnknownLimit) {
     repeating_.emplace_back(now + kAskAgainAfter, claim.ticket);
   } else if (request.asking && grant != nullptr) {
     request.asking = false;
     request.verdict = *grant;
-    if (totals_ != nullptr && kind == Grant::Kind::kExhausted &&
-        grant->position < std::min(claim.parts.size(), grant->left.size())) {
-      totals_->share().OnExhausted(claim.parts[grant->position], grant->left[grant->position]);
-    }
     decided_.push_back(claim.ticket);
   }
 }
@@ -366,7 +386,7 @@ void Client::Confirm(Instant now, const Claim& claim, const Grant* grant) {
 Instant Client::NextDeadline() const {
   Instant next = expiring_.empty() ? Instant::Never() : expiring_.front().first;
   next = repeating_.empty() ? next : std::min(next, repeating_.front().first);
-  if (UsesShare() && !queue_.empty()) {
+  if (!asked_.empty() || (UsesShare() && !queue_.empty())) {
     return {};
   }
   if (!has_hub()) {

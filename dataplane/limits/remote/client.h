@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "dataplane/limits/remote/headroom.h"
 #include "dataplane/limits/remote/messages.h"
 #include "dataplane/limits/remote/share.h"
 #include "dataplane/limits/remote/totals_sync.h"
@@ -54,16 +55,14 @@ class Client {
   std::optional<Grant> TakeVerdict(Ticket ticket);
   // Whether the request still waits for its verdict.
   bool Pending(Ticket ticket) const;
-  // Whether TakeVerdict would admit the request.
-  bool Admitted(Ticket ticket) const;
-  // Empty if the ticket has ended. Valid until the next call that is not const.
-  std::span<const Part> PartsOf(Ticket ticket) const;
   // The tickets that have got a verdict since the last call.
   std::vector<Ticket> TakeDecided() { return std::exchange(decided_, {}); }
   // For a request that was admitted without a hub, or a cost that has no request. Follow it with Update.
   Ticket Adopt(std::vector<Part> parts);
   // What the request has cost so far, one value for each part. With `end` the ticket ends, also one without a verdict.
   void Update(Ticket ticket, std::span<const int64_t> units, bool end);
+
+  void OnLimitsChanged() { headroom_.ForgetVerdicts(); }
 
   void Receive(Instant now, quota::NodeId from, const Batch& batch);
   // The batch to send now, and its receiver.
@@ -82,6 +81,9 @@ class Client {
     bool held = false;  // by the hub in use
     std::optional<Grant> verdict = std::nullopt;
     std::optional<Share::Hold> local = std::nullopt;  // its part of the share
+    // Not empty: it has started with these parts, and a hub has yet to judge it. Only what a hub admits can be
+    // refunded.
+    std::vector<Part> early = {};
   };
   using Requests = std::map<Ticket, Request>;
 
@@ -89,6 +91,8 @@ class Client {
   Instant QueueDue() const;
   void Erase(Requests::iterator request);
   void Expire(Instant now);
+  void QueueAsked(Instant now);
+  void StartOrQueue(Instant now, Ticket ticket, Request& request);
   void CutOff();
   void Reconnect();
   void UseShare();
@@ -100,6 +104,7 @@ class Client {
   void AddClaims(Batch& batch);
   void StartOver();
   void ChangeHub();
+  void Learn(Instant now, const Claim& claim, const Grant& grant);
   void Confirm(Instant now, const Claim& claim, const Grant* grant);
 
   const bool fail_open_;
@@ -109,6 +114,8 @@ class Client {
   quota::NodeId hub_ = 0;  // one of hubs_, unless that is empty
   Requests requests_;
   size_t held_ = 0;
+  Headroom headroom_;
+  std::vector<Ticket> asked_;  // since the last Next()
   std::deque<Ticket> queue_;
   Instant queued_at_ = Instant::Never();  // when Next() first saw the claims of queue_
   Duration queue_waits_ = kEndWaits;      // of the most urgent of them

@@ -65,7 +65,7 @@ void Share::SetCutOff(bool cut_off) {
 }
 
 bool Share::usable() const {
-  return nodes_ > 0 && rules_.policy != quota::Policy::kFailClosed;
+  return nodes_ > 0 && !fails_closed();
 }
 
 // Without its control plane the leaf keeps the last census, because the other nodes are probably still serving.
@@ -104,6 +104,11 @@ Share::Use Share::UseOf(quota::LimitId limit, int64_t max) {
   const auto amount = amounts_.find(limit);
   const bool current = amount != amounts_.end() && amount->second.period == spent.period;
   return {std::max<int64_t>(max - spent.units, 0), current ? amount->second.units : 0};
+}
+
+int64_t Share::Free(const Part& part) {
+  const Use use = UseOf(part.limit, MaxOf(part).value_or(0));
+  return use.free - use.own;
 }
 
 Grant Share::Admit(std::span<const Part> parts, Hold& hold) {

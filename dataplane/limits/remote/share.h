@@ -55,6 +55,9 @@ class Share {
   Duration CutOffFor() const { return cut_off_at_ == Instant::Never() ? Duration() : now_.at - cut_off_at_; }
   // False: requests must wait for a hub.
   bool usable() const;
+  bool fails_closed() const { return rules_.policy == quota::Policy::kFailClosed; }
+  // What is left of a calendar limit for all nodes, as far as this leaf knows.
+  int64_t Free(const Part& part);
   // The present M.
   int64_t Divisor() const;
 

@@ -1,4 +1,4 @@
-"""Two regions of three hubs, 80 ms apart: tests/e2e/run soak_distance.py -s"""
+"""Limits between regions that are 80 ms apart: tests/e2e/run soak_distance.py -s"""
 
 import json
 import os
@@ -44,3 +44,29 @@ def test_a_burst_within_an_unused_limit_is_admitted_whole():
                 )
                 assert statuses == (200,) * 100
             assert 10 <= [status for status, _ in burst(hub, secret, 40)].count(200) <= 20 + 5
+
+
+def test_a_leaf_waits_for_its_distant_hub_only_near_the_end_of_a_limit():
+    why, user = probe()
+    if why or not os.access(TUN, os.W_OK):
+        pytest.skip(f"network namespaces and {TUN}: {why}")
+    with Net(2, user) as net, far_away(net, [1], 0.080):
+
+        class InNet(NetNode):
+            pass
+
+        InNet.net = net
+        with elastic(InNet, [net.address(0)], ["n1"], AURORA_ADMIN_ALLOW_INSECURE="true") as cluster:
+            leaf = cluster.join("leaf", net.address(1), CLUSTER_HUB="never")
+            limits = {"no limit": (), "100000 a day": ("--rpd", "100000"), "500 a day": ("--rpd", "500")}
+            keys = {name: new_key(cluster.nodes[0], name, *flags)[1] for name, flags in limits.items()}
+            samples = {name: [] for name in keys}
+            for _ in range(100):
+                for name, secret in keys.items():
+                    ((status, seconds),) = burst(leaf, secret, 1)
+                    assert status == 200
+                    samples[name].append(seconds)
+            waited = {name: sum(each >= 0.080 for each in seconds) for name, seconds in samples.items()}
+            for name, seconds in samples.items():
+                print(f"\n{name}: median {statistics.median(seconds) * 1000:.1f} ms, {waited[name]} of 100 over 80 ms")
+            assert waited["100000 a day"] <= 5 and waited["500 a day"] == 100

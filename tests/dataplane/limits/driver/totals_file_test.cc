@@ -39,7 +39,9 @@ TEST_CASE("the rows of hubs are deleted when their period ends") {
 
 TEST_CASE("a limits.db of f879983 keeps its totals and its version, and takes a share") {
   const aurora::testing::TempDir dir;
-  sqlite::Database old = sqlite::Database::Open(dir.Path("limits.db"), {}).value();
+  sqlite::Options options;
+  options.create = true;
+  sqlite::Database old = sqlite::Database::Open(dir.Path("limits.db"), options).value();
   for (const char* sql :
        {"CREATE TABLE total (limit_id INTEGER NOT NULL, period INTEGER NOT NULL, node INTEGER NOT NULL, "
         "units INTEGER NOT NULL, version INTEGER NOT NULL, PRIMARY KEY (limit_id, period, node)) "

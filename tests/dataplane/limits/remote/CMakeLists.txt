@@ -1,2 +1,2 @@
-aurora_test(limits_remote_test SOURCES remote_test.cc share_test.cc DEPS aurora::limits_remote)
+aurora_test(limits_remote_test SOURCES headroom_test.cc remote_test.cc share_test.cc DEPS aurora::limits_remote)
 aurora_test(limits_share_sim_test SOURCES share_sim_test.cc DEPS aurora::limits_remote LABELS unit COST 10)

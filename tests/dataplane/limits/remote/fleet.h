@@ -57,6 +57,7 @@ class Fleet {
  public:
   using Link = FleetLeaf::Link;
   static constexpr int64_t kStepMs = 50;
+  static constexpr quota::NodeId kFirstLeaf = 1'000'000;
 
   Fleet(size_t hubs, size_t leaves, std::vector<quota::Limit> limits, quota::Rules rules = {})
       : limits_(std::move(limits)), rules_(rules), nodes_(static_cast<int64_t>(hubs + leaves)), leaves_(leaves) {
@@ -143,8 +144,6 @@ class Fleet {
   int64_t unanswered_claims = 0;
 
  private:
-  static constexpr quota::NodeId kFirstLeaf = 1'000'000;
-
   quota::Keeper::Settings SettingsOf(quota::NodeId id) {
     const auto unix_ms = static_cast<uint64_t>(quota::Cluster::kUnix * 1000 + ms_);
     return {.node = id, .life = ++ids_, .first_number = unix_ms, .rules = rules_, .counted = false};

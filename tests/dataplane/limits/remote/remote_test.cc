@@ -5,7 +5,6 @@
 #include <memory>
 
 #include "dataplane/limits/remote/client.h"
-#include "dataplane/limits/remote/prefetch.h"
 #include "dataplane/limits/remote/server.h"
 #include "shared/base/rng.h"
 #include "tests/dataplane/limits/ledger/cluster.h"
@@ -77,49 +76,6 @@ struct Rig {
   std::deque<Client> leaves;
   std::function<bool(quota::NodeId)> loses_claims = [](quota::NodeId) { return false; };
   std::function<bool(quota::NodeId)> loses_grants = loses_claims;
-};
-
-// Leaves that prefetch. Each sends its requests one after the other.
-struct BusyRig : Rig {
-  BusyRig(size_t hub_count, size_t leaf_count, int64_t day_max) : Rig(hub_count, leaf_count, day_max) {
-    for (Client& leaf : leaves) {
-      prefetches.emplace_back(leaf);
-    }
-  }
-
-  void Pass(int64_t ms) {
-    for (; ms > 0; ms -= 10) {
-      for (Prefetch& prefetch : prefetches) {
-        prefetch.Expire(hubs.now().at);
-      }
-      Run(10);
-    }
-  }
-  // True: it was admitted.
-  bool Request(size_t leaf, Part part) {
-    const Ticket ticket = prefetches[leaf].Ask(hubs.now().at, {part});
-    waited += leaves[leaf].Pending(ticket) ? 1 : 0;
-    while (leaves[leaf].Pending(ticket)) {
-      Pass(10);
-    }
-    const bool admitted = prefetches[leaf].TakeVerdict(ticket).value().kind == Kind::kAdmitted;
-    if (admitted) {
-      End(leaf, ticket, part.units);
-    }
-    return admitted;
-  }
-  // Returns how many of the requests waited for the hub.
-  int Burst(int count, Part part, int64_t gap_ms = 10) {
-    waited = 0;
-    for (int i = 0; i < count; ++i) {
-      REQUIRE(Request(0, part));
-      Pass(gap_ms);
-    }
-    return waited;
-  }
-
-  std::deque<Prefetch> prefetches;
-  int waited = 0;
 };
 
 }  // namespace
@@ -271,97 +227,6 @@ TEST_CASE("the end of a request travels with the next admission, unless it frees
   SECTION("a slot does not wait") {
     rig.End(0, rig.Ask(0, kRunning).first, 1);
     CHECK(leaf.Next(rig.hubs.now().at).has_value());
-  }
-}
-
-TEST_CASE("requests of a busy limit do not wait for the hub, and each counts exactly once") {
-  constexpr int64_t kMax = 10'000'000;
-  BusyRig rig(2, 1, kMax);
-  int64_t spent = 0;
-  SECTION("of one size") {
-    CHECK(rig.Burst(300, {kDay, 1}) == 16);
-    spent = 300;
-  }
-  SECTION("of different sizes") {
-    Rng rng(1);
-    for (int i = 0; i < 300; ++i) {
-      const auto units = static_cast<int64_t>(80 + rng.Below(40));
-      REQUIRE(rig.Request(0, {kDay, units}));
-      rig.Pass(10);
-      spent += units;
-    }
-    CHECK(rig.waited < 60);
-  }
-  rig.Pass(kPrefetchLasts.millis() + 10);
-  CHECK(kMax - rig.LeftAtRest() == spent);
-  CHECK(rig.leaves[0].idle());
-  CHECK(rig.prefetches[0].NextDeadline() == Instant::Never());
-}
-
-TEST_CASE("requests of a busy limit that fail cost nothing") {
-  constexpr int64_t kMax = 10'000'000;
-  BusyRig rig(1, 1, kMax);
-  for (int i = 0; i < 100; ++i) {
-    const Ticket ticket = rig.prefetches[0].Ask(rig.hubs.now().at, {{kDay, 1000}});
-    rig.Pass(100);
-    REQUIRE(rig.prefetches[0].TakeVerdict(ticket).value().kind == Kind::kAdmitted);
-    rig.End(0, ticket, 0);
-  }
-  rig.Pass(kPrefetchLasts.millis() + 10);
-  CHECK(rig.LeftAtRest() == kMax);
-}
-
-TEST_CASE("a large request among small ones is not prefetched at its own size") {
-  BusyRig rig(1, 1, 100'000);
-  rig.Burst(15, {kDay, 60});
-  CHECK(rig.Request(0, {kDay, 26'000}));
-  CHECK(rig.Request(0, {kDay, 72'000}));
-}
-
-TEST_CASE("every request waits if the limit is small, rarely used, a concurrency or an instance, or has changed") {
-  CHECK(BusyRig(1, 1, kPrefetchRoom).Burst(100, {kDay, 1}) == 100);
-  BusyRig rig(1, 1, 1'000'000);
-  CHECK(rig.Burst(40, {kDay, 1}, kPrefetchLasts.millis()) == 40);
-  CHECK(rig.Burst(100, {.limit = quota::Id(7, Window::kDay), .units = 1, .max = 1'000'000}) == 100);
-  const quota::Limit wide{quota::Id(8, Window::kRunning), 1'000'000};
-  REQUIRE(rig.hubs[0].keeper->SetLimits(rig.hubs.now(), {&wide, 1}).ok());
-  CHECK(rig.Burst(100, {wide.id, 1}) == 100);
-  CHECK(rig.Burst(100, {kDay, 100}) < 100);
-  CHECK(rig.Burst(1, {kDay, 1000}) == 1);
-  rig.Burst(100, {kDay, 1});
-  rig.prefetches[0].Clear();
-  CHECK(rig.Burst(1, {kDay, 1}) == 1);
-}
-
-TEST_CASE("busy leaves get the whole limit, and at most one more for each further hub") {
-  constexpr int kMax = 4000;
-  BusyRig rig(3, 8, kMax);
-  int admitted = 0;
-  for (size_t round = 0; round < 800; ++round) {
-    for (size_t leaf = round < 200 ? 0 : 2; leaf < 8; ++leaf) {  // two of them stop with admissions in stock
-      admitted += rig.Request(leaf, {kDay, 1}) ? 1 : 0;
-    }
-    rig.Pass(10);
-  }
-  CHECK(rig.waited < 3000);
-  CHECK((admitted >= kMax && admitted <= kMax + 2));
-}
-
-TEST_CASE("bursts lose at most one in sixteen requests of a minute limit to admissions that are not used") {
-  const quota::Limit minute{quota::Id(3, Window::kMinute), 100'000};
-  for (const int burst : {16, 33, 128}) {
-    BusyRig rig(1, 1, 1);
-    REQUIRE(rig.hubs[0].keeper->SetLimits(rig.hubs.now(), {&minute, 1}).ok());
-    for (int i = 0; i < 10; ++i) {
-      rig.Burst(burst, {minute.id, 1});
-      rig.Pass(170 + 10 * i);
-    }
-    rig.Pass(1000);
-    const Ticket ticket = rig.leaves[0].Ask(rig.hubs.now().at, {{minute.id, 0}});
-    rig.Pass(10);
-    const int64_t counted = minute.max - rig.leaves[0].TakeVerdict(ticket).value().left.at(0);
-    CHECK(counted >= 10 * burst);
-    CHECK(counted <= 10 * burst * 17 / 16);
   }
 }
 

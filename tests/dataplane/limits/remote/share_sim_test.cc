@@ -18,6 +18,7 @@ constexpr quota::LimitId kRate = quota::Id(2, quota::Window::kMinute);
 constexpr int64_t kEstimate = 10;  // of kBudget; a request costs from 1 up to this
 constexpr Duration kKeepLost = Duration::Seconds(30);
 constexpr Duration kTotalsAgeMax = kTotalsEveryMax + Duration::Seconds(1);
+constexpr Duration kInFlight = Duration::Millis(4 * Fleet::kStepMs);  // until a hub has a request's end
 constexpr size_t kBusyLeavesMax = 64;
 
 struct Tally {
@@ -33,8 +34,8 @@ class History {
       : rng_(seed),
         hubs_(hubs),
         nodes_(static_cast<int64_t>(hubs + leaves)),
-        budget_(Between(500, 12'000)),
-        rate_(Between(300, 2000)),
+        budget_(Between(500, 16'000)),
+        rate_(Between(300, 4000)),
         fleet_(hubs, leaves, {{kBudget, budget_}, {kRate, rate_}}, {.keep_lost = kKeepLost}),
         absences_(leaves),
         tally_(tally) {}
@@ -81,7 +82,8 @@ class History {
     const int64_t recent = Recent(kTotalsAgeMax);
     free_ = std::max<int64_t>(budget_ - (spent_ - lost_ - recent), 0);
     began_ = fleet_.now().at;
-    in_flight_ += last_steps_[0] + last_steps_[1];
+    in_flight_ +=
+        std::ranges::count_if(by_hubs_, [this](const auto& each) { return each.first + kInFlight >= began_; });
     std::vector<size_t> cut;
     const bool all_hubs = rng_.OneIn(3);
     for (size_t i = 0; i < fleet_.leaves(); ++i) {
@@ -99,7 +101,7 @@ class History {
       lost_ += recent;
     } else if (rng_.OneIn(2)) {
       fleet_.KillHub(rng_.Below(hubs_));
-      lost_ += Recent(Duration::Millis(200));
+      lost_ += Recent(kInFlight);
     }
     Pass(Between(100, 25'000), true);
     if (!cut.empty()) {
@@ -148,7 +150,6 @@ class History {
         waiting_.push_back({i, ticket, fleet_.now().at});
       }
       fleet_.Run(Fleet::kStepMs);
-      last_steps_ = {0, last_steps_[0]};
       std::erase_if(waiting_, [this](const Request& request) { return Decide(request); });
     }
   }
@@ -168,7 +169,9 @@ class History {
     const int64_t cost = Between(1, kEstimate);
     client.Update(request.ticket, std::vector<int64_t>{cost, 1}, true);
     spent_ += cost;
-    client.cut_off() ? CheckShare(absences_[request.leaf], cost) : CheckHubs(cost);
+    // Until a leaf notices that it is cut off, it admits only what fits its share too.
+    client.cut_off() || fleet_.leaf(request.leaf).link != Link::kUp ? CheckShare(absences_[request.leaf], cost)
+                                                                    : CheckHubs(cost);
     return true;
   }
 
@@ -186,7 +189,6 @@ class History {
 
   // The ledger's bound, for all that the hubs can know.
   void CheckHubs(int64_t cost) {
-    ++last_steps_[0];
     by_hubs_.emplace_back(fleet_.now().at, cost);
     REQUIRE(spent_ - unreported_ - lost_ <= budget_ + static_cast<int64_t>(hubs_ - 1) * kEstimate);
   }
@@ -201,7 +203,6 @@ class History {
   Tally& tally_;
   std::vector<Request> waiting_;
   std::vector<std::pair<Instant, int64_t>> by_hubs_;
-  std::array<int64_t, 2> last_steps_{};  // requests that hubs admitted
   std::optional<size_t> replaced_;
   Instant began_;           // the fault
   int64_t free_ = 0;        // at most, by the totals of any leaf when the fault began
