@@ -170,12 +170,13 @@ class History {
     client.Update(request.ticket, std::vector<int64_t>{cost, 1}, true);
     spent_ += cost;
     // Until a leaf notices that it is cut off, it admits only what fits its share too.
-    client.cut_off() || fleet_.leaf(request.leaf).link != Link::kUp ? CheckShare(absences_[request.leaf], cost)
-                                                                    : CheckHubs(cost);
+    client.cut_off() || fleet_.leaf(request.leaf).link != Link::kUp
+        ? CheckShare(absences_[request.leaf], cost, client.cut_off())
+        : CheckHubs(cost);
     return true;
   }
 
-  void CheckShare(Absence& absence, int64_t cost) {
+  void CheckShare(Absence& absence, int64_t cost, bool noticed) {
     ++tally_.local;
     const Instant now = fleet_.now().at;
     const int64_t divisor = now - began_ >= kKeepLost ? survivors_ : nodes_;
@@ -184,7 +185,10 @@ class History {
     REQUIRE(absence.spent <= std::min(free_, std::max(free_ / divisor, kEstimate)));
     std::erase_if(absence.minute, [&](Instant at) { return at + Duration::Seconds(60) <= now; });
     absence.minute.push_back(now);
-    REQUIRE(static_cast<int64_t>(absence.minute.size()) <= std::max<int64_t>(rate_ / divisor, 1));
+    // A request that starts before a verdict is not judged by what the leaf admitted during an earlier fault.
+    const int64_t in_minute =
+        std::ranges::count_if(absence.minute, [&](Instant at) { return noticed || at >= began_; });
+    REQUIRE(in_minute <= std::max<int64_t>(rate_ / divisor, 1));
   }
 
   // The ledger's bound, for all that the hubs can know.
