@@ -180,7 +180,7 @@ absl::Status Process::StartWorkers() {
     AURORA_RETURN_IF_ERROR(bound.status());
     peers = *std::move(bound);
   }
-  role_.emplace(config_.cluster, *page_, workers_, ops_, limits_->driver(), *mailbox_);
+  role_.emplace(config_, *page_, workers_, ops_, limits_->driver(), *mailbox_);
   bodies_.emplace(config_.server);
   cache_.emplace(config_, *registry_, *routes_);
   agents_.emplace(config_.server, workers_, *metering_, *routes_);

@@ -5,18 +5,25 @@
 #include "dataplane/main/failover_wiring.h"
 #include "shared/log/log.h"
 #include "shared/rolepage/boottime.h"
+#include "shared/rolepage/serving_mark.h"
 
 namespace aurora::server {
+namespace {
 
-RoleWiring::RoleWiring(const config::Cluster& cluster, rolepage::DataPage& page, const Workers& workers,
-                       probes::Ops& ops, limits::Driver& limits, uv::Mailbox& mailbox)
-    : cluster_(cluster),
+constexpr Duration kControlPlaneStarts = Duration::Seconds(2);
+
+}  // namespace
+
+RoleWiring::RoleWiring(const config::Config& config, rolepage::DataPage& page, const Workers& workers, probes::Ops& ops,
+                       limits::Driver& limits, uv::Mailbox& mailbox)
+    : cluster_(config.cluster),
+      state_dir_(config.storage.state_dir),
       page_(page),
       workers_(workers),
       ops_(ops),
       limits_(limits),
       mailbox_(mailbox),
-      sync_gate_({cluster.enabled, cluster.stale_policy == config::StalePolicy::kRefuse}) {
+      sync_gate_({cluster_.enabled, cluster_.stale_policy == config::StalePolicy::kRefuse}) {
   ops_.SetRoleSource([this] { return RoleNow(); });
   WatchSync();
 }
@@ -28,9 +35,23 @@ void RoleWiring::Wire(Worker::Options& worker) {
   worker.term = [this] { return page_.term(); };
 }
 
+// A control plane that starts together with this process gets the time in which it would look for other members.
+void RoleWiring::ConsiderServingAlone() {
+  if (!sync_gate_.waiting() || NeedsLease(cluster_) || cluster_.stale_policy == config::StalePolicy::kRefuse ||
+      uv::Loop::Now() - started_ < std::max(cluster_.join_sync_timeout, kControlPlaneStarts) ||
+      page_.ControlPlaneAlive() || page_.left_unstored()) {
+    return;
+  }
+  if (const std::optional<rolepage::ServingMark> mark = rolepage::ReadServingMark(state_dir_); mark.has_value()) {
+    log::Warn("no control plane runs: serving with the policy on disk");
+    sync_gate_.ServeAlone(mark->leaf);
+  }
+}
+
 void RoleWiring::WatchSync() {
-  const probes::SyncSays says{page_.problem().empty(), page_.synced(), page_.sync_ok_until(), page_.unstored(),
-                              page_.leaf()};
+  ConsiderServingAlone();
+  const probes::SyncSays says{page_.problem().empty(), page_.synced(), page_.sync_ok_until(),
+                              page_.unstored(),        page_.leaf(),   page_.outlasts_hubs()};
   const exchange::Admission admission = sync_gate_.Look(says, rolepage::BoottimeNs());
   limits_.ExpectHub(sync_gate_.leaf());
   if (admission != ops_.admission()) {

@@ -13,13 +13,14 @@
 #include "dataplane/server/probes/sync_gate.h"
 #include "shared/config/config.h"
 #include "shared/rolepage/data_page.h"
+#include "shared/uv/loop.h"
 #include "shared/uv/mailbox.h"
 
 namespace aurora::server {
 
 class RoleWiring {
  public:
-  RoleWiring(const config::Cluster& cluster, rolepage::DataPage& page, const Workers& workers, probes::Ops& ops,
+  RoleWiring(const config::Config& config, rolepage::DataPage& page, const Workers& workers, probes::Ops& ops,
              limits::Driver& limits, uv::Mailbox& mailbox);
 
   void Wire(Worker::Options& worker);
@@ -29,9 +30,12 @@ class RoleWiring {
   void WatchRolePage(ProcessMetrics& metrics);
 
  private:
+  void ConsiderServingAlone();
   probes::Role RoleNow() const;
 
   const config::Cluster& cluster_;
+  const std::string& state_dir_;
+  const Instant started_ = uv::Loop::Now();
   rolepage::DataPage& page_;
   const Workers& workers_;
   probes::Ops& ops_;

@@ -481,6 +481,24 @@ tests:
       - expr: ALERTS{alertname="AuroraMemberNotAlive", alertstate="firing"}
         eval_time: 10m
         exp_samples: []
+  # AuroraLeafMayServeStalePolicy
+  - interval: 1m
+    input_series:
+      - {series: 'aurora_cluster_lost_leaves{instance="a",namespace="ai",job="aurora"}', values: '1x30'}
+      - {series: 'aurora_cluster_lost_leaves{instance="b",namespace="ai",job="aurora"}', values: '0x30'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="AuroraLeafMayServeStalePolicy", alertstate="firing"}
+        eval_time: 10m
+        exp_samples:
+          - labels: 'ALERTS{alertname="AuroraLeafMayServeStalePolicy",alertstate="firing",namespace="ai",job="aurora",severity="warning"}'
+            value: 1
+  - interval: 1m
+    input_series:
+      - {series: 'aurora_cluster_lost_leaves{instance="a",namespace="ai",job="aurora"}', values: '1x2 0x27'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="AuroraLeafMayServeStalePolicy", alertstate="firing"}
+        eval_time: 10m
+        exp_samples: []
   # AuroraMembershipDisagreement
   - interval: 1m
     input_series:

@@ -135,7 +135,8 @@ constexpr Setting kSettings[] = {
      "Whether the node is one of the at most 16 hubs or a leaf of two of them; `auto`: the nodes decide"},
     // At least 15 s, for the same reason as max_staleness.
     {"cluster.leaf_timeout", Time(15 * kS, 300 * kS), "30s", TIME(cluster.leaf_timeout),
-     "Time without contact to a hub after which a leaf returns 503, and `wait=all` no longer waits for it"},
+     "Time without a hub after which a leaf counts as failed. If it is set, or if `stale_policy` is `refuse`, the leaf "
+     "then returns 503"},
     {"cluster.bootstrap_expect", Int(0, 1000), "0", INT(cluster.bootstrap_expect),
      "Number of nodes that bootstrap the cluster; 0: the first seed bootstraps alone, if it resolves to one address"},
     {"cluster.priority", Int(0, 1000), "100", INT(cluster.priority),
@@ -148,7 +149,7 @@ constexpr Setting kSettings[] = {
      "How long a voter may be unreachable before the leader moves its vote to a member without one"},
     // At least 15 s, because a member without news is heard only every ten seconds (replication::Config::keepalive).
     {"cluster.max_staleness", Time(15 * kS, 365 * kDay), "5m", TIME(cluster.max_staleness),
-     "Time without contact to any member after which policy is stale"},
+     "Time without contact to any member after which policy is stale, and `wait=all` only warns of a leaf"},
     {"cluster.stale_policy", Enum("serve|refuse"), "serve", INT(cluster.stale_policy),
      "Whether a node with stale policy, or without a member at startup, serves or returns 503"},
     {"cluster.join_sync_timeout", Time(0, kH), "5s", TIME(cluster.join_sync_timeout),

@@ -123,9 +123,11 @@ void ControlPage::SetUnstored(bool unstored) {
   page.control.unstored.store(unstored ? page.data.start_nonce.load() : 0, std::memory_order_release);
 }
 
-void ControlPage::SetLeaf(bool leaf) {
+void ControlPage::SetLeaf(bool leaf, bool outlasts_hubs) {
   Page& page = mapped_.page();
-  page.control.leaf.store(leaf ? page.data.start_nonce.load() : 0, std::memory_order_release);
+  const uint64_t nonce = page.data.start_nonce.load();
+  page.control.outlasts_hubs.store(outlasts_hubs ? nonce : 0, std::memory_order_release);
+  page.control.leaf.store(leaf ? nonce : 0, std::memory_order_release);
 }
 
 bool ControlPage::unstored() const {

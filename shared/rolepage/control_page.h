@@ -67,7 +67,7 @@ class ControlPage {
   void SetUnstored(bool unstored);
   bool unstored() const;
   // Holds for the data plane that runs now.
-  void SetLeaf(bool leaf);
+  void SetLeaf(bool leaf, bool outlasts_hubs);
   void SetLeader(const Leader& leader);
   // The nearest node that serves; only id and address count.
   void SetNearest(const Leader& node);

@@ -107,6 +107,14 @@ bool DataPage::leaf() const {
   return nonce != 0 && nonce == page.data.start_nonce.load();
 }
 
+bool DataPage::outlasts_hubs() const {
+  return problem().empty() && mapped_.page().control.outlasts_hubs.load(std::memory_order_acquire) == start_nonce();
+}
+
+bool DataPage::left_unstored() const {
+  return problem().empty() && mapped_.page().control.unstored.load(std::memory_order_acquire) != 0;
+}
+
 uint64_t DataPage::sync_ok_until() const {
   return problem().empty() ? mapped_.page().control.sync_ok_until_ns.load(std::memory_order_acquire)
                            : 0;

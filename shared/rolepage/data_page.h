@@ -51,9 +51,12 @@ class DataPage {
   uint64_t sync_ok_until() const;  // 0 when absent
   // The control plane has caught up since this data plane started.
   bool synced() const;
+  bool leaf() const;           // read it after synced()
+  bool outlasts_hubs() const;  // read it after leaf()
   // The control plane has received policy that it cannot store.
-  bool leaf() const;  // read it after synced()
   bool unstored() const { return problem().empty() && IsUnstored(mapped_.page()); }
+  // The same as the last control plane left it, also for an earlier data plane.
+  bool left_unstored() const;
   // Absent if the page is, or if it was being written.
   std::optional<Leader> leader() const;
   uint64_t term() const;  // 0 when absent

@@ -49,8 +49,10 @@ struct ControlHalf {
   // Equal to start_nonce while the node has received policy that it cannot store, and so must not serve. Version 0.2
   // leaves it 0.
   Word unstored;
-  // Equal to start_nonce while the node is a leaf, which must not serve after sync_ok_until_ns. Set before `synced`.
+  // Equal to start_nonce while the node is a leaf. Set before `synced`.
   Word leaf;
+  // Equal to start_nonce while this leaf may serve after sync_ok_until_ns. Set before `leaf`.
+  Word outlasts_hubs;
 };
 
 struct DataHalf {

@@ -21,7 +21,7 @@ struct Step {
   std::string name;  // the name that the node uses
   std::string result;
   std::vector<std::string> warnings;
-  bool partial = false;
+  v1::Propagation propagation;
 };
 
 // A file that documents were read from, kept so that a mistake is told with its line.

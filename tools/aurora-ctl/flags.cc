@@ -13,6 +13,7 @@ void AddWriteFlags(CLI::App* command, WriteFlags& write) {
       ->transform(CLI::IsMember({"local", "all"}, CLI::ignore_case));
   command->add_option("--wait-timeout-ms", write.timeout_ms, "Time to wait for members")
       ->check(CLI::Range(int64_t{0}, int64_t{600000}));
+  command->add_flag("--strict", write.strict, "Wait for all, and also fail if a node that is gone may still serve");
 }
 
 Format FormatOf(const std::string& name) {

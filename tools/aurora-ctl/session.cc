@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <iterator>
+#include <vector>
 
+#include "absl/strings/str_join.h"
 #include "shared/base/status.h"
 #include "shared/config/encoding/text_file.h"
 #include "shared/config/toml_file.h"
@@ -25,22 +27,38 @@ int Session::Fail(ExitCode code, std::string_view message) const {
 }
 
 int Session::PrintWrite(const google::protobuf::Message* entity, const v1::Propagation& propagation,
-                        bool all_wanted) const {
+                        const WriteFlags& write, bool all_by_default) const {
   return PrintWrite(entity == nullptr ? nlohmann::ordered_json::object() : protojson::ToJson(*entity), propagation,
-                    all_wanted);
+                    write, all_by_default);
 }
 
-int Session::PrintWrite(nlohmann::ordered_json body, const v1::Propagation& propagation, bool all_wanted) const {
+int Session::PrintWrite(nlohmann::ordered_json body, const v1::Propagation& propagation, const WriteFlags& write,
+                        bool all_by_default) const {
   body["propagation"] = protojson::ToJson(propagation);
   PrintEntity(out, format, body);
-  if (!all_wanted || (propagation.pending().empty() && propagation.unreachable().empty())) {
+  return CheckEnforced(propagation, write, all_by_default);
+}
+
+int Session::CheckEnforced(const v1::Propagation& propagation, const WriteFlags& write, bool all_by_default) const {
+  if (!write.WantsAll(all_by_default)) {
     return kOk;
   }
-  return Fail(
-      kPartial,
-      std::to_string(propagation.enforced()) + " of " + std::to_string(propagation.members()) +
-          " members enforce it; the change is stored and reaches the others when they are back, "
-          "`aurora-ctl sync peers` shows what is missing where");
+  int code = kOk;
+  if (!propagation.pending().empty() || !propagation.unreachable().empty()) {
+    std::vector<std::string> lacking(propagation.pending().begin(), propagation.pending().end());
+    lacking.insert(lacking.end(), propagation.unreachable().begin(), propagation.unreachable().end());
+    code = Fail(kPartial, std::to_string(propagation.enforced()) + " of " + std::to_string(propagation.members()) +
+                              " members enforce it; the change is stored and reaches the others (" +
+                              absl::StrJoin(lacking, ", ") +
+                              ") when they are back, `aurora-ctl sync peers` shows what is missing where");
+  }
+  if (!propagation.gone().empty()) {
+    code = Fail(write.strict ? kPartial : static_cast<ExitCode>(code),
+                std::string(write.strict ? "" : "warning: ") +
+                    "gone, and may still serve without this change: " + absl::StrJoin(propagation.gone(), ", ") +
+                    "; reconnect each node, or stop it and run `aurora-ctl nodes remove`");
+  }
+  return code;
 }
 
 absl::StatusOr<std::string> Session::ReadInput(const std::string& path) const {
@@ -58,7 +76,7 @@ absl::StatusOr<std::string> Session::ReadText(const std::string& path) const {
 }
 
 void Apply(const WriteFlags& flags, v1::WriteOptions* options) {
-  options->set_wait(flags.wait == "all"     ? v1::WAIT_FOR_ALL
+  options->set_wait(flags.WantsAll()        ? v1::WAIT_FOR_ALL
                     : flags.wait == "local" ? v1::WAIT_FOR_LOCAL
                                             : v1::WAIT_FOR_UNSPECIFIED);
   options->set_timeout_ms(flags.timeout_ms);

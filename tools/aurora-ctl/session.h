@@ -20,6 +20,10 @@ namespace aurora::ctl {
 struct WriteFlags {
   std::string wait;  // "", local, all
   int64_t timeout_ms = 0;
+  bool strict = false;
+
+  // Some commands (rotate, deactivate) wait for all members by default.
+  bool WantsAll(bool by_default = false) const { return strict || wait == "all" || (wait.empty() && by_default); }
 };
 
 struct ListFlags {
@@ -47,11 +51,14 @@ struct Session {
   // Reads all pages of a list into one response, with the search, sort and limit of `list`.
   grpc::Status List(const google::protobuf::Message& request, google::protobuf::Message* response);
 
-  // Prints an entity with its "propagation". Returns kPartial if `all_wanted` and at least one member does not enforce
-  // the write yet.
-  int PrintWrite(const google::protobuf::Message* entity, const v1::Propagation& propagation,
-                 bool all_wanted) const;
-  int PrintWrite(nlohmann::ordered_json body, const v1::Propagation& propagation, bool all_wanted) const;
+  // Prints an entity with its "propagation". Returns what CheckEnforced does.
+  int PrintWrite(const google::protobuf::Message* entity, const v1::Propagation& propagation, const WriteFlags& write,
+                 bool all_by_default = false) const;
+  int PrintWrite(nlohmann::ordered_json body, const v1::Propagation& propagation, const WriteFlags& write,
+                 bool all_by_default = false) const;
+  // If the command waits for all, names on stderr the nodes that may serve without the write. Returns kPartial if a
+  // member is among them, or with --strict any node.
+  int CheckEnforced(const v1::Propagation& propagation, const WriteFlags& write, bool all_by_default = false) const;
   // "-" = stdin.
   absl::StatusOr<std::string> ReadInput(const std::string& path) const;
   // The same as UTF-8, whatever the editor wrote.

@@ -33,12 +33,23 @@ void Directory::SetAttached(Instant now, const std::string& hub_uid, std::span<c
   }
 }
 
-void Directory::OnSeen(Instant now, const Leaf& leaf) {
+void Directory::OnSeen(Instant now, const Leaf& leaf, bool stopping) {
   const Entry* const known = Find(leaf.node_id);
-  if (known == nullptr || (known->leaf.uid != leaf.uid && !known->IsMember())) {
+  const bool restarted = known != nullptr && known->state == State::kLeft && leaf.serves_stale && !stopping &&
+                         now - known->since >= kSeenLately;
+  if (known == nullptr || restarted || (known->leaf.uid != leaf.uid && !known->IsMember())) {
     entries_[leaf.node_id] = {leaf, {}, State::kDetached, now};
   }
-  entries_[leaf.node_id].seen = now;
+  Entry& entry = entries_[leaf.node_id];
+  entry.seen = now;
+  // The list of an older hub lacks this flag.
+  entry.leaf.serves_stale = entry.leaf.serves_stale || (leaf.serves_stale && leaf.uid == entry.leaf.uid);
+}
+
+void Directory::OnLost(Instant now, const LostNode& lost) {
+  if (now - lost.since < kLostMemory) {
+    entries_.emplace(lost.leaf.node_id, Entry{lost.leaf, {}, State::kFailed, std::min(lost.since, now)});
+  }
 }
 
 void Directory::OnLeft(Instant now, std::string_view node_id, std::string_view uid) {
@@ -56,23 +67,35 @@ void Directory::Forget(std::string_view node_id) {
   }
 }
 
-void Directory::Prune(Instant now) {
+bool Directory::MayRemove(Instant now, std::string_view node_id) const {
+  const Entry* const entry = Find(node_id);
+  return entry != nullptr && !entry->IsMember() && !(entry->IsLost() && now - entry->seen < kSeenLately);
+}
+
+void Directory::OnRemoved(Instant now, std::string_view node_id, std::string_view uid, Instant at) {
+  if (MayRemove(now, node_id) && Find(node_id)->leaf.uid == uid && Find(node_id)->since <= at) {
+    Forget(node_id);
+  }
+}
+
+void Directory::Prune(Instant now, bool lost, size_t most, Duration memory) {
   std::vector<Entries::iterator> gone;
   for (auto at = entries_.begin(); at != entries_.end(); ++at) {
-    if (!at->second.IsMember() && now - at->second.seen >= kSeenLately) {
+    if (!at->second.IsMember() && at->second.IsLost() == lost && now - at->second.seen >= kSeenLately) {
       gone.push_back(at);
     }
   }
   std::stable_sort(gone.begin(), gone.end(), [](auto a, auto b) { return a->second.since > b->second.since; });
   for (size_t i = 0; i < gone.size(); ++i) {
-    if (i >= kGoneMax || now - gone[i]->second.since >= kLeafMemory) {
+    if (i >= most || now - gone[i]->second.since >= memory) {
       entries_.erase(gone[i]);
     }
   }
 }
 
 std::vector<std::string> Directory::Tick(Instant now) {
-  Prune(now);
+  Prune(now, false, kGoneMax, kLeafMemory);
+  Prune(now, true, kLostMax, kLostMemory);
   std::vector<std::string> failed;
   for (auto& [node_id, entry] : entries_) {
     if (entry.state == State::kDetached && now - entry.since >= entry.leaf.timeout) {
@@ -81,6 +104,16 @@ std::vector<std::string> Directory::Tick(Instant now) {
     }
   }
   return failed;
+}
+
+std::vector<LostNode> Directory::Lost() const {
+  std::vector<LostNode> lost;
+  for (const auto& [node_id, entry] : entries_) {
+    if (entry.IsLost()) {
+      lost.push_back({entry.leaf, entry.since});
+    }
+  }
+  return lost;
 }
 
 const Directory::Entry* Directory::Find(std::string_view node_id) const {

@@ -16,7 +16,9 @@ bool Role::ShouldChange(Instant now, const Node& self, std::span<const Node> nod
     wanted = at_once = true;
   } else if (self.leaf) {
     const bool bootstraps = !any([](const Node& node) { return node.member; });
-    wanted = plan.promote.contains(self.uid) && (bootstraps || (self.member && has_hub));
+    // In a partition the stream to a hub times out later than gossip gives the hub up.
+    const bool sees_hub = any([](const Node& n) { return n.member && !n.leaf && !n.witness && !n.suspect; });
+    wanted = plan.promote.contains(self.uid) && (bootstraps || (self.member && has_hub && sees_hub));
     // At bootstrap the hubs are there, but gossip may not report yet that they have joined.
     at_once = wanted && plan.urgent.contains(self.uid) && MakePlan(nodes, false).urgent.contains(self.uid);
   } else {

@@ -1,7 +1,7 @@
 // Role: decides when this node turns from a hub into a leaf, or back. Source: docs/protocols/hubs.md#roles.
 // Pure. Thread: one owner. Units: `now` is monotonic. Errors: none.
-// Always: a leaf that has joined becomes a hub only while it is caught up with a hub. Otherwise leaves that are cut off
-// would serve old policy, and count budgets from zero.
+// Always: here a leaf that has joined becomes a hub only while it is caught up with a hub. Without one, restore.h
+// decides.
 #pragma once
 
 #include <span>

@@ -39,9 +39,13 @@ void ClusterImpl::Remove(const std::string& actor, const std::string& node_id,
     roster_driver_.Step(
         [&](Instant now, int64_t wall, auto& out) { result = node_.roster->Remove(now, wall, node_id, out); });
     if (const hubs::Directory::Entry* leaf = role_.directory().Find(node_id); leaf != nullptr) {
-      result = leaf->IsMember() ? roster::RemoveResult::kStillHere : roster::RemoveResult::kRemoved;
-      if (!leaf->IsMember()) {
+      result = roster::RemoveResult::kStillHere;
+      if (role_.directory().MayRemove(uv::Loop::Now(), node_id)) {
+        result = roster::RemoveResult::kRemoved;
+        const std::string uid = leaf->leaf.uid;
         role_.directory().Forget(node_id);
+        roster_driver_.Step(
+            [&](Instant now, int64_t wall, auto& out) { node_.roster->RemoveLeaf(now, {uid, node_id, wall}, out); });
       }
     }
     switch (result) {

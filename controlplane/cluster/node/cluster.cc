@@ -60,9 +60,7 @@ absl::Status ClusterImpl::Open() {
   AURORA_RETURN_IF_ERROR(limits_.OpenLimits());
   join_auth_.OpenJoining();
   role_.FollowLeader();
-  for (const hubs::Leaf& leaf : role_.stored_leaves()) {
-    gossip_watch_.MeetInGossip(leaf.node_id, leaf.gossip_addr);
-  }
+  gossip_watch_.MeetStoredNodes();
   second_.StartRepeating(kSecond);
   OnSecond();
   gossip_watch_.LookAtSeed();
@@ -85,8 +83,8 @@ absl::Status ClusterImpl::OpenLinks() {
   listen.host = node_.settings.sync_bind_addr;
   listen.port = node_.settings.sync_bind_port;
   node_.sync = MakeSync(tls);
-  node_.sync->SetLeafTimeout(role_.LeafTimeout());
-  node_.sync->SetHasLeaves(!role_.directory().entries().empty());
+  node_.sync->SetLeaf(role_.LeafTimeout(), role_.OutlastsHubs());
+  role_.TellHasLeaves();
   AURORA_ASSIGN_OR_RETURN(
       node_.server, streams::ControlServer::Open({listen, tls, kPeersMax}, *node_.links, &node_.sync->acceptor()));
   return absl::OkStatus();
@@ -119,10 +117,12 @@ void ClusterImpl::OnSecond() {
   if (seconds_ % kSeedEverySeconds == 0) {
     gossip_watch_.LookAtSeed();
   }
+  gossip_watch_.SearchSeeds();
   if (seconds_ % kMembersEverySeconds == 0) {
     ForgetFormerPeers();
   }
-  if (role_.ReviewRole() || seconds_ % kMembersEverySeconds == 0) {
+  // The roster of a new node bootstraps unless it is reminded of the leaves that gossip sees.
+  if (role_.ReviewRole() || seconds_ % kMembersEverySeconds == 0 || node_.roster->cluster_id().empty()) {
     gossip_watch_.SyncMembers();
   } else {
     role_.ReviewLeaves();
@@ -139,6 +139,7 @@ void ClusterImpl::OnSecond() {
 void ClusterImpl::Publish() {
   ClusterNumbers numbers;
   numbers.view = role_.ViewWithLeaves();
+  numbers.lost_nodes = role_.directory().Lost().size();
   numbers.node_id = node_.settings.node_id;
   numbers.gossip = node_.gossip->Stats();
   numbers.gossip_keys = node_.ring.keyring().size();

@@ -1,5 +1,6 @@
 #include "controlplane/cluster/node/context.h"
 
+#include <algorithm>
 #include <chrono>
 
 #include "aurora/v1/sync.pb.h"
@@ -18,6 +19,15 @@ std::vector<RingChange> StoredRing(const std::vector<identity::GossipKeyRecord>&
     out.push_back({static_cast<RingChange::Action>(r.action), r.fingerprint, r.key, r.unix_ms, r.node_uid});
   }
   return out;
+}
+
+// An operator who has set cluster.leaf_timeout relies on leaves stopping after it.
+bool LeafServesStale(const config::Config& config) {
+  const auto sets_timeout = [](const config::EffectiveValue& value) {
+    return value.key == "cluster.leaf_timeout" && value.source != "default";
+  };
+  return config.cluster.stale_policy == config::StalePolicy::kServe &&
+         std::ranges::none_of(config.values, sets_timeout);
 }
 
 }  // namespace
@@ -39,6 +49,7 @@ bool IsLeafPeer(const streams::PeerState& peer) {
 NodeContext::NodeContext(ClusterDeps given)
     : deps(std::move(given)),
       settings(deps.config->cluster),
+      leaf_serves_stale(LeafServesStale(*deps.config)),
       ring(settings.gossip_keys, StoredRing(deps.stored.gossip_keys)) {}
 
 void NodeContext::TellAs(std::string_view severity, std::string_view type, const std::string& text) {

@@ -12,6 +12,9 @@
 namespace aurora::cluster {
 namespace {
 
+constexpr size_t kStoredContactsMax = 16;
+constexpr Duration kTickSlack = Duration::Millis(500);  // so that a tick that comes a little early counts
+
 roster::GossipState StateOf(gossipwire::NodeState state) {
   switch (state) {
     case gossipwire::NodeState::kAlive:
@@ -135,6 +138,31 @@ void GossipWatch::MeetInGossip(const std::string& node_id, const std::string& go
   });
   if (const auto address = gossipwire::ParseAddress(gossip_addr); address && !known) {
     node_.gossip->Contact(*address);
+  }
+}
+
+// The seeds of a leaf may all be hubs that are lost. A few of the nodes that it knew are enough to find the others.
+void GossipWatch::MeetStoredNodes() {
+  for (const hubs::Leaf& leaf : role_.stored().leaves) {
+    MeetInGossip(leaf.node_id, leaf.gossip_addr);
+  }
+  std::vector<hubs::RecentNode> recent = role_.stored().recent;
+  std::erase_if(recent, [this](const auto& node) { return node.left || node.node_id == node_.settings.node_id; });
+  std::ranges::sort(recent, {}, [seed = hubs::Hash(node_.deps.node_uid)](const hubs::RecentNode& node) {
+    return hubs::Hash(node.uid, seed);
+  });
+  for (const hubs::RecentNode& node : std::span(recent).first(std::min(recent.size(), kStoredContactsMax))) {
+    MeetInGossip(node.node_id, node.gossip_addr);
+  }
+}
+
+// Empty nodes at the seed addresses know only each other, so the survivors must find them before they bootstrap.
+void GossipWatch::SearchSeeds() {
+  const Instant now = uv::Loop::Now();
+  if (now >= next_search_ && role_.SearchesSeeds()) {
+    next_search_ = now + hubs::kSeedSearchEvery - kTickSlack;
+    // A leaf without a hub does not wait until gossip has noticed that the nodes at the seed addresses are gone.
+    node_.gossip->ContactSeeds(role_.leaf() && role_.CaughtUpHubs().empty());
   }
 }
 

@@ -24,7 +24,10 @@ class GossipWatch {
   gossip::GossipCallbacks GossipHooks();
   void SyncMembers();
   void MeetInGossip(const std::string& node_id, const std::string& gossip_addr);
+  void MeetStoredNodes();
   void LookAtSeed();
+  // Call it each second.
+  void SearchSeeds();
   const std::vector<std::string>& seed_troubles() const { return seed_troubles_; }
 
  private:
@@ -38,6 +41,7 @@ class GossipWatch {
   LimitsLink& limits_;
   uv::Resolver resolver_;
   uint64_t seed_question_ = 0;
+  Instant next_search_;
   std::set<std::string> seen_in_gossip_;
   std::vector<std::string> seed_troubles_;  // a sentence for each seed that drops the exchange
 };

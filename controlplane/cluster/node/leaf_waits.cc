@@ -57,11 +57,14 @@ bool LeafWaits::Review(uint64_t id, Wait& wait, bool ask) {
   std::set<std::string> hubs;
   bool complete = true;
   for (const auto& [node_id, entry] : deps_.directory->entries()) {
+    const auto satisfied = wait.satisfied.find(entry.leaf.uid);
     if (!entry.IsMember()) {
+      if (entry.IsLost() && satisfied == wait.satisfied.end()) {
+        AddFailed(entry, all);
+      }
       continue;
     }
     all.set_members(all.members() + 1);
-    const auto satisfied = wait.satisfied.find(entry.leaf.uid);
     if (satisfied == wait.satisfied.end()) {
       complete = false;
       *(entry.hubs.empty() ? all.add_unreachable() : all.add_pending()) = node_id;
@@ -83,6 +86,19 @@ bool LeafWaits::Review(uint64_t id, Wait& wait, bool ask) {
     }
   }
   return false;
+}
+
+// It is named but not waited for, or a dead leaf would delay every write and every new stored object.
+void LeafWaits::AddFailed(const hubs::Directory::Entry& entry, v1::Propagation& all) const {
+  if (!HasRow(all, entry.leaf.node_id)) {
+    return;  // a former hub that the first step has named
+  }
+  if (uv::Loop::Now() - entry.since < deps_.max_staleness) {
+    all.set_members(all.members() + 1);
+    all.add_unreachable(entry.leaf.node_id);
+  } else {
+    all.add_gone(entry.leaf.node_id);
+  }
 }
 
 void LeafWaits::AskHub(uint64_t id, Wait& wait, const std::string& hub_id) {

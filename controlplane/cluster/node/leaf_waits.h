@@ -24,6 +24,7 @@ class LeafWaits {
   using Done = std::function<void(v1::Propagation)>;
   struct Deps {
     const hubs::Directory* directory = nullptr;
+    Duration max_staleness;
     // The node id of a hub, or "" if no stream to it is up. This node is one of the hubs.
     std::function<std::string(const std::string& uid)> hub_id;
     // Sends an encoded RowQuestion to a hub. `done` gets an encoded EnforcingLeaves, in a later task of the loop.
@@ -49,6 +50,7 @@ class LeafWaits {
 
   // True: the wait has ended. Otherwise, with `ask`, hubs are asked about the missing leaves.
   bool Review(uint64_t id, Wait& wait, bool ask);
+  void AddFailed(const hubs::Directory::Entry& entry, v1::Propagation& all) const;
   void AskHub(uint64_t id, Wait& wait, const std::string& hub_id);
   void OnResponse(uint64_t id, const std::string& hub_id, const absl::StatusOr<std::string>& response);
   void OnTimer();

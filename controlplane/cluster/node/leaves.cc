@@ -12,6 +12,8 @@ namespace {
 
 using LeafState = hubs::Directory::State;
 
+constexpr size_t kLostNamed = 8;
+
 hubs::Leaf LeafOf(const roster::LeafView& view) {
   const roster::NodeView& node = view.node;
   return {.uid = node.uid,
@@ -26,7 +28,8 @@ hubs::Leaf LeafOf(const roster::LeafView& view) {
           .data_plane = node.data_plane,
           .problem = view.problems.empty() ? "" : view.problems.front(),
           .gossip_keys = node.gossip_keys,
-          .timeout = view.timeout};
+          .timeout = view.timeout,
+          .serves_stale = view.serves_stale};
 }
 
 roster::Status StatusOf(LeafState state) {
@@ -52,7 +55,7 @@ roster::NodeView ViewOf(const hubs::Directory::Entry& entry) {
   node.region = leaf.region;
   node.zone = leaf.zone;
   node.status = StatusOf(entry.state);
-  node.role = "leaf";
+  node.role = leaf.hub ? "peer" : "leaf";
   node.data_plane = entry.IsMember() ? leaf.data_plane : "down";
   node.advertise_url = leaf.advertise_url;
   node.gossip_addr = leaf.gossip_addr;
@@ -78,34 +81,79 @@ void HubRole::TellAttached() {
   }
   attached_ = std::move(attached);
   directory_.SetAttached(uv::Loop::Now(), node_.deps.node_uid, attached_);
+  TellHasLeaves();
   for (const std::string& uid : node_.LinkedUids()) {
-    SendAttached(uid);
+    SendLeaves(uid, {attached_});
   }
   node_.links->Broadcast(ToFrame());  // it names the leader while there are leaves
 }
 
-void HubRole::SendAttached(const std::string& uid) {
+void HubRole::SendLeaves(const std::string& uid, const LeafNews& news) {
   if (const streams::PeerState* peer = node_.links->Find(uid); peer != nullptr && !IsLeafPeer(*peer)) {
     v1::ReplicateFrame frame;
-    frame.set_leaves(EncodeLeaves(attached_));
+    frame.set_leaves(EncodeLeaves(news, ClocksNow()));
     node_.sync->Send(uid, std::move(frame));
   }
 }
 
+// The hub at the other end may be new, or may have been away, and its wait=all must name the same nodes.
+LeafNews HubRole::FirstNews() const {
+  LeafNews news{attached_, leaf_ ? recent_.Lost() : directory_.Lost()};
+  for (const auto& [node_id, entry] : directory_.entries()) {
+    if (entry.state == LeafState::kLeft) {
+      news.left.push_back({.uid = entry.leaf.uid, .node_id = node_id});
+    }
+  }
+  return news;
+}
+
 void HubRole::OnReplicateStream(const std::string& uid, bool up) {
+  if (up) {
+    if (const LeafNews news = FirstNews(); !news.attached.empty() || !news.lost.empty() || !news.left.empty()) {
+      SendLeaves(uid, news);
+    }
+  } else if (!leaf_) {
+    directory_.SetAttached(uv::Loop::Now(), uid, {});
+  }
   if (leaf_) {
     on_limits_changed_();
-  } else if (!up) {
-    directory_.SetAttached(uv::Loop::Now(), uid, {});
-  } else if (!attached_.empty()) {
-    SendAttached(uid);
   }
 }
 
 void HubRole::OnLeaves(const std::string& uid, const std::string& encoded) {
-  if (const auto leaves = leaf_ ? std::nullopt : DecodeLeaves(encoded); leaves.has_value()) {
-    directory_.SetAttached(uv::Loop::Now(), uid, *leaves);
+  const Clocks clocks = ClocksNow();
+  const std::optional<LeafNews> news = leaf_ ? std::nullopt : DecodeLeaves(encoded, clocks);
+  if (!news.has_value()) {
+    return;
   }
+  directory_.SetAttached(clocks.now, uid, news->attached);
+  for (const hubs::LostNode& lost : news->lost) {
+    directory_.OnLost(clocks.now, lost);
+  }
+  for (const hubs::Leaf& leaf : news->left) {
+    directory_.OnLeft(clocks.now, leaf.node_id, leaf.uid);
+  }
+  ForgetSettledLosses();
+  TellHasLeaves();
+}
+
+// The roster accounts for the hubs that it knows, this one included, and carries the removals of operators.
+void HubRole::ForgetSettledLosses() {
+  const Clocks clocks = ClocksNow();
+  for (const roster::NodeView& node : node_.roster->View(clocks.now).nodes) {
+    const hubs::Directory::Entry* const entry = directory_.Find(node.node_id);
+    if (entry != nullptr && !entry->IsMember() && (node.self || node.accepted)) {
+      directory_.Forget(node.node_id);
+    }
+  }
+  for (const roster::RemovedNode& removed : node_.roster->Heartbeat().removed) {
+    directory_.OnRemoved(clocks.now, removed.node_id, removed.uid, clocks.InstantOf(removed.at_ms));
+  }
+}
+
+void HubRole::TellHasLeaves() {
+  const auto is_member = [](const auto& each) { return each.second.IsMember(); };
+  node_.sync->SetHasLeaves(std::ranges::any_of(directory_.entries(), is_member));
 }
 
 void HubRole::ReviewLeaves() {
@@ -115,16 +163,21 @@ void HubRole::ReviewLeaves() {
   const Instant now = uv::Loop::Now();
   for (const hubs::Node& node : std::span(nodes_).subspan(1)) {
     if (node.leaf && node.member) {
-      directory_.OnSeen(now, {.uid = node.uid, .node_id = node.node_id, .timeout = node_.settings.leaf_timeout});
+      const hubs::Leaf leaf{.uid = node.uid,
+                            .node_id = node.node_id,
+                            .gossip_addr = node.gossip_addr,
+                            .timeout = node_.settings.leaf_timeout,
+                            .serves_stale = node.serves_stale};
+      directory_.OnSeen(now, leaf, node.stopping);
     } else if (!node.leaf && node.member) {
       directory_.Forget(node.node_id);
     }
   }
-  const auto is_member = [](const auto& each) { return each.second.IsMember(); };
-  node_.sync->SetHasLeaves(std::ranges::any_of(directory_.entries(), is_member));
+  TellHasLeaves();
   if (directory_.entries().empty()) {
     return;
   }
+  ForgetSettledLosses();
   const std::shared_ptr<const gossip::MemberList> members = node_.gossip->Members();
   for (const gossip::Member& member : *members) {
     if (member.state == gossipwire::NodeState::kLeft) {
@@ -137,7 +190,23 @@ void HubRole::ReviewLeaves() {
   }
 }
 
-// A leaf that has failed degrades nothing: it does not serve, and no node depends on it.
+std::string HubRole::LostWarning() const {
+  const std::vector<hubs::LostNode> lost = directory_.Lost();
+  if (lost.empty()) {
+    return "";
+  }
+  std::string names;
+  for (const hubs::LostNode& node : std::span(lost).first(std::min(lost.size(), kLostNamed))) {
+    names += (names.empty() ? "" : ", ") + node.leaf.node_id;
+  }
+  if (lost.size() > kLostNamed) {
+    names += " and " + std::to_string(lost.size() - kLostNamed) + " more";
+  }
+  return "unreachable, and may still accept revoked keys: " + names +
+         "; reconnect each node, or stop it and run `aurora-ctl nodes remove`";
+}
+
+// A leaf that has failed degrades nothing: no node depends on it.
 roster::ClusterView HubRole::ViewWithLeaves() const {
   roster::ClusterView view = node_.roster->View(uv::Loop::Now());
   std::set<std::string> listed;

@@ -1,5 +1,6 @@
 #include "controlplane/cluster/node/limits.h"
 
+#include <algorithm>
 #include <span>
 
 #include "aurora/v1/sync.pb.h"
@@ -45,9 +46,18 @@ std::vector<limits::Member> LimitsLink::HubsForLimits() const {
 
 limits::Census LimitsLink::TakeCensus() const {
   limits::Census census;
+  census.older_hub = role_.BesideOlderHub();
   for (const hubs::Node& node : std::span(role_.nodes()).subspan(1)) {
     census.live_nodes += node.member && !node.witness ? 1U : 0U;
     census.live_leaves += node.member && node.leaf ? 1U : 0U;
+  }
+  // A new hub may join through another new one before gossip shows it the leaves, which have the only totals.
+  const replication::Replicator* const core = node_.sync->core();
+  const bool waiting = core == nullptr || core->admission() == replication::Admission::kWaiting;
+  const auto attached = [](const auto& each) { return !each.second.hubs.empty(); };
+  if (census.live_leaves == 0 && !role_.leaf() &&
+      ((waiting && node_.deps.cluster_id.empty()) || std::ranges::any_of(role_.directory().entries(), attached))) {
+    census.live_leaves = 1;
   }
   return census;
 }

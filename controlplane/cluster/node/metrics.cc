@@ -45,6 +45,8 @@ void Members(const ClusterNumbers& n, Families& out) {
     out.Gauge("aurora_cluster_members_by_region", "Members by region, excluding those that left.", {{"region", region}},
               count);
   }
+  out.Gauge("aurora_cluster_lost_leaves", "Leaves that no hub reaches and that may still serve with old policy.", {},
+            static_cast<double>(n.lost_nodes));
   out.Gauge("aurora_cluster_guests", "Gossip members that are not Aurora nodes.", {}, guests);
 }
 

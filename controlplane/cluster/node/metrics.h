@@ -30,6 +30,7 @@ struct ClusterNumbers {
   std::string node_id;
   gossip::GossipStats gossip;
   size_t gossip_keys = 0;
+  size_t lost_nodes = 0;
   size_t streams_up = 0;
   uint64_t heartbeats_in = 0;
   uint64_t stream_reconnects = 0;

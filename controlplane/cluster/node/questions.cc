@@ -50,6 +50,7 @@ void Questions::OpenQuestions() {
 
   LeafWaits::Deps waits;
   waits.directory = &role_.directory();
+  waits.max_staleness = node_.settings.max_staleness;
   waits.hub_id = [this](const std::string& uid) {
     return uid == node_.deps.node_uid || node_.sync->links().up(uid) ? node_.NodeIdOf(uid) : "";
   };

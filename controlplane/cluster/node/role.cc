@@ -30,7 +30,9 @@ hubs::Node NodeOf(const membership::NodeMeta& meta, const std::string& node_id, 
           .fixed = placement.fixed,
           .witness = placement.witness,
           .stopping = placement.stopping,
-          .legacy = !meta.placement.has_value()};
+          .legacy = !meta.placement.has_value(),
+          .older = !placement.tracks_lost,
+          .serves_stale = placement.serves_stale};
 }
 
 }  // namespace
@@ -40,29 +42,42 @@ std::string HubRole::RolePath() const {
 }
 
 void HubRole::LoadRole() {
-  stored_role_ = node_.deps.cluster_id.empty() ? StoredRole() : ReadRole(RolePath());
+  stored_role_ = node_.deps.cluster_id.empty() ? StoredRole() : ReadRole(RolePath(), ClocksNow());
   // Also under `always`: a former leaf knows no hubs, and would take itself for the only one.
   leaf_ = node_.settings.hub == config::HubChoice::kNever || stored_role_.leaf;
   if (!leaf_) {
     for (const hubs::Leaf& leaf : stored_role_.leaves) {
       directory_.OnSeen(uv::Loop::Now(), leaf);
     }
+    for (const hubs::LostNode& lost : stored_role_.lost) {
+      directory_.OnLost(uv::Loop::Now(), lost);
+    }
   }
+  recent_.Load(uv::Loop::Now(), stored_role_.recent);
 }
 
 void HubRole::StoreRole() {
-  StoredRole role{.leaf = leaf_, .leaves = {}};
+  StoredRole role{.leaf = leaf_};
+  if (leaf_) {
+    role.recent = recent_.All();
+  }
   for (const auto& [node_id, entry] : directory_.entries()) {
+    const hubs::Leaf& leaf = entry.leaf;
     if (entry.IsMember()) {
-      const hubs::Leaf& leaf = entry.leaf;
-      role.leaves.push_back(
-          {.uid = leaf.uid, .node_id = node_id, .gossip_addr = leaf.gossip_addr, .timeout = leaf.timeout});
+      role.leaves.push_back({.uid = leaf.uid,
+                             .node_id = node_id,
+                             .gossip_addr = leaf.gossip_addr,
+                             .timeout = leaf.timeout,
+                             .serves_stale = leaf.serves_stale});
+    } else if (entry.IsLost()) {
+      role.lost.push_back({leaf, entry.since});
     }
   }
   if (role != stored_role_) {
     stored_role_ = role;
-    node_.deps.election->Submit(
-        [path = RolePath(), role = std::move(role)](identity::ElectionDb&) { return WriteRole(path, role); });
+    node_.deps.election->Submit([path = RolePath(), role = std::move(role), clocks = ClocksNow()](auto&) {
+      return WriteRole(path, role, clocks);
+    });
   }
 }
 
@@ -71,6 +86,8 @@ membership::Placement HubRole::Placement() const {
   placement.leaf = leaf_;
   placement.witness = node_.settings.role == config::ClusterRole::kWitness;
   placement.fixed = placement.witness || node_.settings.hub != config::HubChoice::kAuto;
+  placement.tracks_lost = true;
+  placement.serves_stale = node_.leaf_serves_stale;
   placement.region = static_cast<uint32_t>(hubs::Hash(node_.settings.region));
   placement.zone = static_cast<uint32_t>(hubs::Hash(node_.settings.zone));
   placement.started_ms = started_ms_;
@@ -106,6 +123,10 @@ void HubRole::ReadNodes(const gossip::MemberList& members) {
     const bool live = member.state == gossipwire::NodeState::kAlive || member.state == gossipwire::NodeState::kSuspect;
     if (live && meta.has_value() && !member.self && !member.guest) {
       nodes_.push_back(NodeOf(*meta, member.name, gossipwire::FormatAddress({member.address.ip, meta->sync_port})));
+      nodes_.back().gossip_addr = gossipwire::FormatAddress(member.address);
+      nodes_.back().suspect = member.state == gossipwire::NodeState::kSuspect;
+    } else if (member.state == gossipwire::NodeState::kLeft && meta.has_value()) {
+      recent_.OnLeft(member.name, meta->uid);
     }
   }
   const std::lock_guard lock(older_mutex_);
@@ -132,8 +153,15 @@ bool HubRole::ReviewRole() {
   const Instant now = uv::Loop::Now();
   const bool must_be_hub = node_.settings.hub == config::HubChoice::kAlways ||
                            node_.settings.role == config::ClusterRole::kWitness || promotion_requested_;
+  recent_.Observe(now, nodes_, has_hub || !leaf_);
+  node_.sync->SetLeaf(LeafTimeout(), OutlastsHubs());
+  const bool restores = ShouldRestore(now, has_hub);
+  if (restores) {
+    node_.Tell(true, "hubs_restored",
+               "no hub was reachable for quota.keep_lost: this leaf becomes one, with its own copy of the policy");
+  }
   if (change_at_ == Instant::Never() &&
-      ((must_be_hub && has_hub) || role_.ShouldChange(now, nodes_.front(), nodes_, has_hub))) {
+      (restores || (must_be_hub && has_hub) || role_.ShouldChange(now, nodes_.front(), nodes_, has_hub))) {
     change_at_ = !leaf_ && nodes_.front().member ? now + kStepDown : now;
     on_limits_changed_();
   }
@@ -144,6 +172,32 @@ bool HubRole::ReviewRole() {
   }
   PublishMeta();
   return change;
+}
+
+// In active_passive a hub without a vote is of no use, and fail_closed forbids counting without the other hubs.
+bool HubRole::ShouldRestore(Instant now, bool has_hub) {
+  const replication::Replicator* const core = node_.sync->core();
+  const bool serves = leaf_ && OutlastsHubs() && core != nullptr &&
+                      core->admission() != replication::Admission::kWaiting && node_.sync->Problem().empty() &&
+                      !node_.Exclusive() && node_.deps.config->quota.policy != config::QuotaPolicy::kFailClosed;
+  return restore_.ShouldPromote(now, nodes_.front(), nodes_,
+                                {.has_hub = has_hub || !leaf_,
+                                 .serves = serves,
+                                 .sees_most_leaves = recent_.SeesMostLeaves(),
+                                 .ordered = node_.settings.hub == config::HubChoice::kAlways});
+}
+
+// Hubs search too, because the nodes that they have replaced may be the only seeds. The nodes that bootstrapped the
+// cluster need not while all of them are alive.
+bool HubRole::SearchesSeeds() const {
+  if (leaf_) {
+    return hubs::SearchesSeeds(nodes_.front(), nodes_);
+  }
+  const auto is_linked = [this](const roster::Founder& founder) {
+    return founder.uid == node_.deps.node_uid || node_.sync->links().up(founder.uid);
+  };
+  const std::vector<roster::Founder>& founders = node_.roster->founders();
+  return nodes_.front().member && (founders.empty() || !std::ranges::all_of(founders, is_linked));
 }
 
 // A stream belongs to one role, so all are closed and the peers get a new Hello.
@@ -157,10 +211,15 @@ void HubRole::ChangeRole() {
   leaf_ = !leaf_;
   promotion_requested_ = false;
   directory_ = {};
+  if (!leaf_) {
+    for (const hubs::LostNode& lost : recent_.Lost()) {
+      directory_.OnLost(uv::Loop::Now(), lost);
+    }
+  }
   attached_.clear();
   hubs_.clear();
   node_.roster->SetLeafTimeout(LeafTimeout());
-  node_.sync->SetLeafTimeout(LeafTimeout());
+  node_.sync->SetLeaf(LeafTimeout(), OutlastsHubs());
   node_.failover->Follow(leaf_ ? std::optional(node_.failover->leader_address()) : std::nullopt);
   nodes_.front() = NodeOf(GossipMeta(), node_.settings.node_id, "");
   StoreRole();
@@ -245,7 +304,8 @@ void HubRole::FollowLeader() {
   node_.failover->Follow(best.value_or(node_.failover->leader_address()));
 }
 
-// Without a hub no leaf can become one, so the last hub stays until a leaf has taken over.
+// Without a hub, leaves wait for quota.keep_lost before one of them becomes a hub, so the last hub stays until a leaf
+// has taken over.
 bool HubRole::AwaitsSuccessor() const {
   if (leaf_ || directory_.entries().empty()) {
     return false;
@@ -284,7 +344,12 @@ std::string HubRole::LeafProblem() const {
   if (const hubs::Node* legacy = LegacyMember(); legacy != nullptr) {
     return "this node is a leaf, and " + legacy->node_id + " runs a version without leaves: upgrade it first";
   }
-  return "this leaf is not connected to a hub that has caught up; it returns 503 after cluster.leaf_timeout";
+  const std::string problem = "this leaf is not connected to a hub that has caught up";
+  if (node_.sync->core() == nullptr || node_.sync->core()->admission() == replication::Admission::kWaiting) {
+    return problem;
+  }
+  return problem +
+         (OutlastsHubs() ? "; it serves with the policy that it has" : "; it returns 503 after cluster.leaf_timeout");
 }
 
 membership::NodeMeta HubRole::GossipMeta() const {

@@ -14,11 +14,14 @@
 
 #include "aurora/v1/sync.pb.h"
 #include "controlplane/cluster/hubs/directory.h"
+#include "controlplane/cluster/hubs/recent.h"
+#include "controlplane/cluster/hubs/restore.h"
 #include "controlplane/cluster/hubs/role.h"
 #include "controlplane/cluster/hubs/uplinks.h"
 #include "controlplane/cluster/node/context.h"
 #include "controlplane/cluster/node/leaf_codec.h"
 #include "controlplane/gossip/swim/meta.h"
+#include "shared/uv/loop.h"
 
 namespace aurora::cluster {
 
@@ -32,7 +35,15 @@ class HubRole {
   void OnReplicateStream(const std::string& uid, bool up);
   void OnLeaves(const std::string& uid, const std::string& encoded);
   void ReviewLeaves();
+  void TellHasLeaves();
   roster::ClusterView ViewWithLeaves() const;
+  // For the status; empty: no node is lost.
+  std::string LostWarning() const;
+  // True if this node, as a leaf, keeps serving without a hub.
+  bool OutlastsHubs() const { return node_.leaf_serves_stale && !BesideOlderHub(); }
+  // True while a hub may assume that a leaf stops after its timeout. Losing sight of that hub does not end it.
+  bool BesideOlderHub() const { return !recent_.HubsTrackLostLeaves(); }
+  bool SearchesSeeds() const;
   void LoadRole();
   void StoreRole();
   size_t EnoughHubs() const;
@@ -67,10 +78,14 @@ class HubRole {
   hubs::Directory& directory() { return directory_; }
   const hubs::Directory& directory() const { return directory_; }
   const std::vector<hubs::Leaf>& attached() const { return attached_; }
-  const std::vector<hubs::Leaf>& stored_leaves() const { return stored_role_.leaves; }
+  const StoredRole& stored() const { return stored_role_; }
 
  private:
-  void SendAttached(const std::string& uid);
+  static Clocks ClocksNow() { return {uv::Loop::Now(), WallMs()}; }
+  void SendLeaves(const std::string& uid, const LeafNews& news);
+  LeafNews FirstNews() const;
+  void ForgetSettledLosses();
+  bool ShouldRestore(Instant now, bool has_hub);
   std::string RolePath() const;
   membership::Placement Placement() const;
   void ChangeRole();
@@ -91,6 +106,8 @@ class HubRole {
   mutable std::mutex older_mutex_;
   std::vector<std::string> older_members_;  // of nodes_; guarded by older_mutex_
   hubs::Role role_{EnoughHubs()};
+  hubs::RecentNodes recent_;
+  hubs::Restore restore_{uv::Loop::Now(), node_.deps.config->quota.keep_lost};
   hubs::Uplinks uplinks_;
   std::vector<streams::Target> hubs_;  // of a leaf: the hubs that it dials, the preferred one first
   hubs::Directory directory_;          // empty on a leaf

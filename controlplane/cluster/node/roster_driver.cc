@@ -63,6 +63,7 @@ roster::NodeInfo RosterDriver::SelfInfo() const {
   self.protocol_max = streams::kControlProtocol;
   self.epoch = node_.deps.epoch;
   self.leaf_timeout = role_.LeafTimeout();
+  self.serves_stale = node_.leaf_serves_stale;
   return self;
 }
 
@@ -72,6 +73,7 @@ void RosterDriver::OpenRoster(const config::HostPort& sync) {
   roster::RosterConfig config;
   config.bootstrap_expect = static_cast<uint32_t>(std::max(0, node_.settings.bootstrap_expect));
   config.heartbeat_interval = node_.settings.heartbeat_interval;
+  config.bootstrap_wait = hubs::kBootstrapWait;
   config.nodes_max = hubs::kMeshMax;
   config.leaves_max = hubs::kLeavesPerHubMax;
   roster::FoundingRecord founding = node_.deps.stored.founding;

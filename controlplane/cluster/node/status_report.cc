@@ -24,6 +24,28 @@ v1::GetClusterStatusResponse LeafStatus(const v1::GetClusterStatusResponse& own,
 
 }  // namespace
 
+// What a node has tried that has not joined, has not caught up, or has no hub. A rejection has a reason of its own.
+std::vector<std::string> StatusReport::FailedAttempts() const {
+  const replication::Replicator* const core = node_.sync->core();
+  if (core != nullptr && core->caught_up() && !(role_.leaf() && role_.CaughtUpHubs().empty())) {
+    return {};
+  }
+  std::vector<std::string> attempts;
+  for (const streams::DialFailure& failure : node_.links->Failures()) {
+    if (!streams::IsRefusal(failure.reason)) {
+      attempts.push_back("cannot connect to " + failure.node_id + " at " + failure.address +
+                         " (cluster.sync_bind_port, TCP): " + failure.message);
+    }
+  }
+  if (role_.nodes().size() == 1) {
+    const gossip::GossipStats stats = node_.gossip->Stats();
+    for (const std::string& seed : stats.unreachable_seeds) {
+      attempts.push_back("cannot reach the seed (cluster.seed_nodes, TCP) at " + seed);
+    }
+  }
+  return attempts;
+}
+
 v1::GetClusterStatusResponse StatusReport::OwnStatus() const {
   const roster::ClusterView view = role_.ViewWithLeaves();
   const roster::NodeInfo& self = node_.roster->self();
@@ -39,6 +61,12 @@ v1::GetClusterStatusResponse StatusReport::OwnStatus() const {
   out.set_healthy_count(view.healthy_count);
   for (const std::string& reason : view.reasons) {
     out.add_reasons(reason);
+  }
+  for (std::string& attempt : FailedAttempts()) {
+    *(view.reasons.empty() ? out.add_warnings() : out.add_reasons()) = std::move(attempt);
+  }
+  if (std::string lost = role_.LostWarning(); !lost.empty()) {
+    out.add_warnings(std::move(lost));
   }
   // Such a seed is why a fresh node waits. A member works without it.
   for (const std::string& trouble : gossip_watch_.seed_troubles()) {
@@ -75,6 +103,9 @@ v1::ListNodesResponse StatusReport::OwnNodes() const {
     }
     to->set_lag_ms(node.lag_ms);
     to->set_version(node.version);
+    if (const hubs::Directory::Entry* leaf = role_.directory().Find(node.node_id); leaf != nullptr && leaf->IsLost()) {
+      to->set_may_serve_stale(true);
+    }
     failover_report_.AddFailoverTo(node, leads, to);
   }
   return out;

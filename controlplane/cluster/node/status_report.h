@@ -33,6 +33,7 @@ class StatusReport {
 
  private:
   v1::GetClusterStatusResponse OwnStatus() const;
+  std::vector<std::string> FailedAttempts() const;
   v1::ListNodesResponse OwnNodes() const;
 
   const NodeContext& node_;

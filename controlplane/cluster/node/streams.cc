@@ -5,6 +5,7 @@
 #include "aurora/v1/sync.pb.h"
 #include "controlplane/cluster/node/frames.h"
 #include "controlplane/cluster/node/impl.h"
+#include "controlplane/cluster/node_db/election_thread.h"
 #include "controlplane/policy/store/former_peers.h"
 #include "controlplane/policy/store/writer.h"
 #include "shared/crypto/random.h"
@@ -111,6 +112,13 @@ std::unique_ptr<sync::PolicySync> ClusterImpl::MakeSync(std::shared_ptr<const st
   deps.core.join_sync_timeout = node_.settings.join_sync_timeout;
   deps.core.admit_stale = node_.settings.stale_policy == config::StalePolicy::kServe;
   deps.max_staleness = node_.settings.max_staleness;
+  deps.state_dir = node_.deps.config->storage.state_dir;
+  deps.off_loop = [this](std::function<void()> work) {
+    node_.deps.election->Submit([work = std::move(work)](identity::ElectionDb&) {
+      work();
+      return absl::OkStatus();
+    });
+  };
   deps.links.node_id = node_.settings.node_id;
   deps.links.node_uid = node_.deps.node_uid;
   deps.links.seed = crypto::RandomU64();

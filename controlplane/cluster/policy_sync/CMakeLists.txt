@@ -7,7 +7,8 @@ aurora_module(sync_parts PCH messages SOURCES propagation.cc questions.cc revoca
   DEPS aurora::base aurora::metrics aurora::proto aurora::rolepage aurora::policy_store aurora::uv)
 if(NOT AURORA_GRPC_FREE)
   aurora_module(cluster_policy_sync PCH messages
-    SOURCES policy_sync.cc policy_sync_report.cc policy_sync_streams.cc replicate_links.cc
+    SOURCES mark_keeper.cc policy_sync.cc policy_sync_gate.cc policy_sync_report.cc policy_sync_streams.cc
+            replicate_links.cc
     DEPS aurora::policy_replication aurora::cluster_transport aurora::sync_parts
     PRIVATE_DEPS aurora::crypto aurora::cluster_join_auth aurora::log aurora::sync_grpc aurora::sync_codec)
 endif()

@@ -7,7 +7,6 @@
 #include "aurora/v1/sync.pb.h"
 #include "controlplane/cluster/policy_sync/replicate_codec.h"
 #include "shared/log/log.h"
-#include "shared/rolepage/boottime.h"
 #include "shared/schema/aurora_db.h"
 
 namespace aurora::sync {
@@ -173,11 +172,14 @@ void PolicySync::Begin(replication::StartState start) {
   start.cluster_id = deps_.cluster_id();
   const std::optional<rolepage::DataState> data = deps_.page->Data();
   start.caught_up = data.has_value() && deps_.page->synced() == data->start_nonce;
+  const bool leaf = leaf_timeout_ > Duration();
+  // Hubs of earlier versions have left no mark.
+  start.has_policy = mark_.Begin(start.history) || (!leaf && start.history.back().last_seq > 0);
   if (start.restored) {
     log::Warn("this node's policy is an older copy: it catches up with every member before it serves");
   }
   core_ = std::make_unique<replication::Replicator>(uv::Loop::Now(), deps_.core, std::move(start), deps_.seed);
-  core_->SetLeaf(leaf_timeout_ > Duration());
+  core_->SetLeaf(leaf, outlasts_hubs_);
   core_->SetHasLeaves(has_leaves_);
   Step([this](Instant now, auto& out) {
     if (members_.has_value()) {
@@ -191,10 +193,11 @@ void PolicySync::Begin(replication::StartState start) {
   links_.DialNow();
 }
 
-void PolicySync::SetLeafTimeout(Duration timeout) {
+void PolicySync::SetLeaf(Duration timeout, bool outlasts_hubs) {
   leaf_timeout_ = timeout;
+  outlasts_hubs_ = outlasts_hubs;
   if (core_ != nullptr) {
-    core_->SetLeaf(timeout > Duration());
+    core_->SetLeaf(timeout > Duration(), outlasts_hubs);
   }
 }
 
@@ -405,28 +408,6 @@ void PolicySync::LookAtPage() {
   }
   if (news) {
     LookAtAll();
-  }
-}
-
-void PolicySync::PublishGate(const std::optional<rolepage::DataState>& data) {
-  if (core_ == nullptr) {
-    return;
-  }
-  const Instant now = uv::Loop::Now();
-  const bool leaf = leaf_timeout_ > Duration();
-  const std::optional<Instant> last = core_->last_synced(now);
-  const bool stale = !last.has_value() || now - *last >= deps_.max_staleness;
-  core_->SetFitForLeaves(!unstored_.Blocks(now) && (deps_.core.admit_stale || !stale));
-  deps_.page->SetLeaf(leaf);
-  if (last.has_value()) {
-    const int64_t left_us = ((leaf ? leaf_timeout_ : deps_.max_staleness) - (now - *last)).micros();
-    deps_.page->SetSyncOkUntil(static_cast<uint64_t>(static_cast<int64_t>(rolepage::BoottimeNs()) + left_us * 1000));
-  }
-  if (data.has_value() && core_->may_admit() && deps_.may_serve() && data->start_nonce != synced_nonce_) {
-    synced_nonce_ = data->start_nonce;
-    deps_.page->SetSynced(synced_nonce_);
-    log::Info("the data plane may admit requests",
-              {{"caught_up", core_->admission() == replication::Admission::kCaughtUp}});
   }
 }
 

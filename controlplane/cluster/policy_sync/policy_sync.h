@@ -24,6 +24,7 @@
 #include "aurora/v1/admin.pb.h"
 #include "controlplane/policy/replication/replicator.h"
 #include "controlplane/policy/store/store.h"
+#include "controlplane/cluster/policy_sync/mark_keeper.h"
 #include "controlplane/cluster/policy_sync/questions.h"
 #include "controlplane/cluster/policy_sync/replicate_links.h"
 #include "controlplane/cluster/policy_sync/revocation_watch.h"
@@ -49,6 +50,8 @@ struct PolicySyncDeps {
   // conditions other than policy; while false, `synced` is not set
   std::function<bool()> may_serve = [] { return true; };
   bool rolled_back = false;  // rollback found at this start; aurora.db may not say so yet
+  std::string state_dir;
+  MarkKeeper::OffLoop off_loop;
   // "" until this node has founded or joined a cluster.
   std::function<std::string()> cluster_id;
   // A Replicate stream has come up or ended. What on_stream sends precedes the first Ack.
@@ -95,8 +98,8 @@ class PolicySync {
   void ControlDown(std::string_view uid);
   void SetMembers(std::vector<replication::Member> members, std::vector<std::string> removed);
   void ClusterIdChanged(bool founded);
-  // Not 0: this node is a leaf, and must not serve when it has heard no hub for this long.
-  void SetLeafTimeout(Duration timeout);
+  // Not 0: this node is a leaf. Unless it outlasts its hubs, it must not serve when it has heard none for this long.
+  void SetLeaf(Duration timeout, bool outlasts_hubs);
   void SetHasLeaves(bool has);
   // For the frames of PolicySyncDeps::on_frame. A stream that has no room is closed, so that no frame is skipped.
   void Send(const std::string& uid, v1::ReplicateFrame frame);
@@ -226,6 +229,8 @@ class PolicySync {
   bool founded_ = false;
   bool has_leaves_ = false;
   Duration leaf_timeout_;
+  bool outlasts_hubs_ = false;
+  MarkKeeper mark_{deps_.state_dir, deps_.off_loop};
   std::set<std::string, std::less<>> leaves_;  // uids of the peers that are leaves
   std::optional<std::vector<replication::Member>> members_;
   std::vector<std::string> removed_;

@@ -110,26 +110,6 @@ void PolicySync::LookAtRevocations() {
 }
 
 // InvalidArgument is about the peer's rows, not about this disk.
-void PolicySync::NoteStored(const absl::Status& status, bool revocation) {
-  if (!status.ok() && !absl::IsInvalidArgument(status)) {
-    unstored_.Failed(uv::Loop::Now(), revocation, std::string(status.message()));
-  }
-}
-
-void PolicySync::PublishUnstored() {
-  const Instant now = uv::Loop::Now();
-  if (unstored_.failing() && core_ != nullptr) {
-    const std::vector<replication::PeerStatus> peers = core_->Peers(now);
-    const std::optional<Instant> synced = core_->last_synced(now);
-    if (synced && std::none_of(peers.begin(), peers.end(), [](const auto& peer) { return peer.lag_entries > 0; })) {
-      unstored_.Synced(*synced);
-    }
-  }
-  if (const bool blocks = unstored_.Blocks(now); blocks != deps_.page->unstored()) {
-    deps_.page->SetUnstored(blocks);
-  }
-}
-
 void PolicySync::LookAtAll() {
   for (Wait& wait : waits_) {
     Look(wait);

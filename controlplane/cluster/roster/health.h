@@ -73,6 +73,7 @@ struct LeafView {
   NodeView node;
   Duration timeout;
   std::vector<std::string> problems;
+  bool serves_stale = false;
 };
 
 // The content of cluster/status, except what comes from the configuration.

@@ -347,6 +347,7 @@ ClusterView Roster::View(Instant now) const {
   for (const auto& [id, peer] : peers_) {
     if (peer.node.leaf()) {
       LeafView& leaf = view.leaves.emplace_back(LeafView{ViewOf(now, peer), peer.node.leaf_timeout, {}});
+      leaf.serves_stale = peer.node.serves_stale;
       AddProblems(peer, leaf.problems);
       continue;
     }

@@ -14,6 +14,7 @@ FoundingConfig FoundingOf(const RosterConfig& config, const NodeInfo& self) {
   out.node_id = self.node_id;
   out.expect = config.bootstrap_expect;
   out.peers_max = kTrackedMax;
+  out.settle = config.bootstrap_wait;
   return out;
 }
 
@@ -364,7 +365,8 @@ void Roster::StepFounding(Instant now, Outbox& out) {
         founding_.OnInitialisedSeen(now, !peer.refusal.empty()
                                              ? peer.refusal
                                              : "gossip sees " + id + " of cluster " + peer.gossip_cluster +
-                                                   "; waiting for the Control stream to it (port 7947)");
+                                                   "; waiting for the Control stream to it at " +
+                                                   peer.gossip_sync_addr);
       }
     }
   }
@@ -433,6 +435,12 @@ RemoveResult Roster::Remove(Instant now, int64_t wall_ms, std::string_view node_
   peers_.erase(at);
   Settle(now, wall_ms, out);
   return RemoveResult::kRemoved;
+}
+
+void Roster::RemoveLeaf(Instant now, const RemovedNode& leaf, Outbox& out) {
+  std::erase_if(removed_, [&](const RemovedNode& r) { return r.uid == leaf.uid; });
+  removed_.push_back(leaf);
+  Settle(now, leaf.at_ms, out);
 }
 
 void Roster::Tick(Instant now, int64_t wall_ms, Outbox& out) { Settle(now, wall_ms, out); }

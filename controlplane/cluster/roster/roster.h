@@ -37,6 +37,7 @@ inline constexpr Duration kForgetGrace = Duration::Seconds(600);
 struct RosterConfig {
   uint32_t bootstrap_expect = 0;
   Duration heartbeat_interval = Duration::Seconds(30);
+  Duration bootstrap_wait = FoundingConfig().settle;
   size_t nodes_max = kNodesMax;
   size_t leaves_max = 0;
   Duration clock_skew_max = Duration::Seconds(60);
@@ -90,6 +91,8 @@ class Roster {
   void SetLeafTimeout(Duration timeout);
   // Forgets a node that failed or left, here and, through heartbeats, on every member.
   RemoveResult Remove(Instant now, int64_t wall_ms, std::string_view node_id, Outbox& out);
+  // The same for a node that only the directory of leaves knows.
+  void RemoveLeaf(Instant now, const RemovedNode& leaf, Outbox& out);
   void Tick(Instant now, int64_t wall_ms, Outbox& out);
   Instant NextDeadline() const;
 

@@ -63,6 +63,7 @@ struct NodeInfo {
   uint32_t schema_max = 1;
   uint64_t epoch = 0;
   Duration leaf_timeout;  // of a leaf; 0: the node is a hub
+  bool serves_stale = false;  // as a leaf it keeps serving after its timeout
 
   bool leaf() const { return leaf_timeout > Duration(); }
   bool operator==(const NodeInfo&) const = default;

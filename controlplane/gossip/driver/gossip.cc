@@ -82,6 +82,10 @@ absl::Status Gossip::SetSeeds(const std::vector<std::string>& seeds) {
   return posted ? absl::OkStatus() : ResourceExhausted("the gossip thread does not respond");
 }
 
+bool Gossip::ContactSeeds(bool all) {
+  return Post([this, all] { engine_->ContactSeeds(all); });
+}
+
 bool Gossip::Contact(gossipwire::Address address) {
   return Post([this, address = std::move(address)] { engine_->Contact(address); });
 }

@@ -117,6 +117,8 @@ class Gossip {
   absl::Status SetKeys(const std::vector<crypto::Secret>& keys, gossipwire::Verify verify = {});
   // Replaces the seeds and contacts all of them now. Errors: InvalidArgument names the seed.
   absl::Status SetSeeds(const std::vector<std::string>& seeds);
+  // Contacts the seeds now: all, or only those at whose address no member is alive.
+  bool ContactSeeds(bool all);
   // Exchanges views with the node at `address` now. This node's own address is ignored.
   bool Contact(gossipwire::Address address);
   // Sends to a member, by name. Unknown names are ignored.

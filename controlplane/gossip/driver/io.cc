@@ -164,6 +164,8 @@ void GossipEngine::OnStreamEnd(const StreamRequest& request, absl::StatusOr<Mess
   const auto* ack = answer.ok() ? std::get_if<gossipwire::Ack>(&*answer) : nullptr;
   if (absl::IsAborted(answer.status())) {
     dropping_.OnDropped(gossipwire::FormatAddress(request.to));
+  } else if (!answer.ok()) {
+    dropping_.OnFailed(gossipwire::FormatAddress(request.to), std::string(answer.status().message()));
   } else {
     dropping_.Forget(gossipwire::FormatAddress(request.to));
   }

@@ -1,10 +1,12 @@
 // Counters of the gossip driver. Thread: values; the driver's thread fills them and publishes copies. Units: as named;
-// counters run since the start. Bounds: fixed size. Always: counters never fall.
+// counters run since the start. Bounds: a few KB. Always: counters never fall.
 #pragma once
 
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <string>
+#include <vector>
 
 #include "controlplane/gossip/swim/membership.h"
 #include "shared/base/time.h"
@@ -69,6 +71,7 @@ struct GossipStats {
   uint64_t streams_out = 0;
   uint64_t streams_failed = 0;  // in either direction: timeout, reset, or refused content
   size_t streams_open = 0;
+  std::vector<std::string> unreachable_seeds;  // "address: error"
 
   RttHistogram rtt;
   uint64_t suspicions = 0;         // suspicions started by this node

@@ -22,6 +22,8 @@ struct Placement {
   bool fixed = false;
   bool witness = false;
   bool stopping = false;
+  bool tracks_lost = false;  // as a hub it names leaves that serve without a hub; false in earlier versions
+  bool serves_stale = false;
   uint32_t region = 0;
   uint32_t zone = 0;
   int64_t started_ms = 0;

@@ -72,6 +72,7 @@ class PeerSession {
 
   // True once everything that the peer's Hello named is durable here.
   bool ReachedTarget() const { return opened_ && in_[Lane::kBulk].cursor >= target_; }
+  bool had_rows() const { return target_ > 0; }  // at its Hello
   // True while everything that we know the peer to have is durable here.
   bool Synced() const { return opened_ && in_[Lane::kBulk].cursor >= peer_head_; }
   // True if the peer's data plane enforces position `seq` of our feed.

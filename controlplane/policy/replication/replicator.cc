@@ -16,6 +16,7 @@ Replicator::Replicator(Instant now, Config config, StartState start, uint64_t se
       restored_(start.restored),
       settled_epoch_(start.settled_epoch),
       parked_{std::move(start.parked), start.parked_overflow},
+      has_policy_(start.has_policy),
       caught_up_(start.caught_up),
       admission_(start.caught_up ? Admission::kCaughtUp : Admission::kWaiting),
       lonely_since_(now) {
@@ -321,7 +322,7 @@ Instant Replicator::NextDeadline() const {
   for (const auto& [uid, peer] : peers_) {
     at = std::min(at, peer->NextDeadline());
   }
-  if (MayAdmitStale()) {
+  if (MayAdmitStale() || MayTakeOverFromLeaves()) {
     at = std::min(at, lonely_since_ + config_.join_sync_timeout);
   }
   return at;

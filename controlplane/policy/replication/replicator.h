@@ -64,6 +64,8 @@ struct StartState {
   uint64_t settled_epoch = 0;
   // The previous control plane of the same node start (start_nonce) had caught up.
   bool caught_up = false;
+  // False: this node has never held the policy of its cluster, so it has none to serve without catching up.
+  bool has_policy = true;
   std::vector<RowRef> parked;
   bool parked_overflow = false;
 };
@@ -128,7 +130,7 @@ struct WaitReport {
 enum class Admission : uint8_t {
   kWaiting,   // not caught up
   kCaughtUp,
-  kStale,     // no stream was up for join_sync_timeout, and stale_policy allows serving
+  kStale,     // there was no hub to catch up with for join_sync_timeout, and stale_policy allows serving
 };
 
 struct PeerStatus {
@@ -178,8 +180,8 @@ class Replicator {
   // If two uids share a node id, the roster's uid counts.
   void SetMembers(Instant now, std::vector<Member> members, std::vector<std::string> removed, Outbox& out);
   // Leaves (docs/protocols/hubs.md) exchange rows like any peer, but are no members. The members of a leaf are its
-  // hubs. Change the role only while no stream is up.
-  void SetLeaf(bool leaf);
+  // hubs. Change the role only while no stream is up. `outlasts_hubs`: as a leaf, it may serve without a hub.
+  void SetLeaf(bool leaf, bool outlasts_hubs = false);
   // True while the cluster has leaves. If all hubs were replaced at once, only the leaves have the policy, so this
   // hub has caught up with all members only once it has also read the feed of a leaf.
   void SetHasLeaves(bool has) { leaves_have_policy_ = has; }
@@ -274,9 +276,9 @@ class Replicator {
   void Review(Instant now, Outbox& out);
   void Admit(Instant now, Admission admission, Outbox& out);
   bool SyncedWithAll() const;
-  bool Alone() const;
   bool HearsHub() const;
   bool MayAdmitStale() const;
+  bool MayTakeOverFromLeaves() const;
   void BeginRound(Instant now, Outbox& out);
   uint64_t AppliedSeq() const;
   Duration Jitter(Duration d);
@@ -293,6 +295,8 @@ class Replicator {
   Applied applied_;
 
   bool leaf_ = false;
+  bool outlasts_hubs_ = false;
+  bool has_policy_ = true;
   bool fit_for_leaves_ = true;
   bool members_known_ = false;
   MemberSet members_{self_, [this](std::string_view uid) { return Find(uid) != nullptr; }};

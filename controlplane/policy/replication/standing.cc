@@ -18,21 +18,36 @@ void Replicator::SetMembers(Instant now, std::vector<Member> members, std::vecto
   Settle(now, out);
 }
 
-void Replicator::SetLeaf(bool leaf) {
-  leaf_ = leaf;
-  members_.SetLeaf(leaf);
-}
-
-bool Replicator::Alone() const {
-  return members_known_ && !leaf_ && Members().size() == 1;
+void Replicator::SetLeaf(bool leaf, bool outlasts_hubs) {
+  outlasts_hubs_ = outlasts_hubs;
+  if (std::exchange(leaf_, leaf) != leaf) {
+    members_.SetLeaf(leaf);
+  }
 }
 
 bool Replicator::HearsHub() const {
   return std::any_of(peers_.begin(), peers_.end(), [](const auto& peer) { return !peer.second->leaf(); });
 }
 
+// A hub that has not caught up itself is no reason to wait once its rows are here: it may wait for a node that is lost.
 bool Replicator::MayAdmitStale() const {
-  return admission_ == Admission::kWaiting && members_known_ && config_.admit_stale && !leaf_ && !HearsHub();
+  if (admission_ != Admission::kWaiting || !members_known_ || !config_.admit_stale || !has_policy_ ||
+      (leaf_ && !outlasts_hubs_)) {
+    return false;
+  }
+  const auto awaited = [](const auto& peer) {
+    return !peer.second->leaf() && (peer.second->caught_up() || !peer.second->ReachedTarget());
+  };
+  return restored_ || rolled_back_ ? !HearsHub() : std::ranges::none_of(peers_, awaited);
+}
+
+// The hubs that this one waits for may be lost for ever, and its leaves need a hub that has caught up. A leaf that had
+// caught up holds what one of those hubs held.
+bool Replicator::MayTakeOverFromLeaves() const {
+  const auto caught_up_hub = [](const auto& peer) { return !peer.second->leaf() && peer.second->caught_up(); };
+  const auto read_leaf = [](const auto& peer) { return peer.second->leaf() && peer.second->ReachedCaughtUp(); };
+  return !caught_up_ && members_known_ && config_.admit_stale && !restored_ && !rolled_back_ &&
+         std::ranges::none_of(peers_, caught_up_hub) && std::ranges::any_of(peers_, read_leaf);
 }
 
 // ---- Caught up (rule A12) ----
@@ -84,6 +99,7 @@ void Replicator::Admit(Instant now, Admission admission, Outbox& out) {
 void Replicator::Review(Instant now, Outbox& out) {
   bool one = false;
   for (const auto& [uid, peer] : peers_) {
+    has_policy_ = has_policy_ || (!leaf_ && peer->ReachedTarget() && (peer->had_rows() || peer->caught_up()));
     if (peer->leaf()) {
       synced_with_leaf_ = synced_with_leaf_ || peer->ReachedTarget();
       continue;
@@ -98,8 +114,11 @@ void Replicator::Review(Instant now, Outbox& out) {
   }
   const bool proven_older = restored_ || rolled_back_;
   if (members_known_ && (!caught_up_ || proven_older)) {
-    const bool all = SyncedWithAll() && (leaf_ ? one : !leaves_have_policy_ || synced_with_leaf_ || one);
-    if (all || (one && !proven_older)) {
+    // Hubs with empty disks must not vouch for each other: a leaf that this one has not heard of yet has the policy.
+    const bool sourced = synced_with_leaf_ || (!leaves_have_policy_ && (has_policy_ || !HearsHub()));
+    const bool all = SyncedWithAll() && (one || (!leaf_ && sourced));
+    const bool takes_over = now >= lonely_since_ + config_.join_sync_timeout && MayTakeOverFromLeaves();
+    if (all || takes_over || (one && !proven_older)) {
       if (!caught_up_) {
         caught_up_ = true;
         Admit(now, Admission::kCaughtUp, out);
@@ -114,7 +133,8 @@ void Replicator::Review(Instant now, Outbox& out) {
   if (MayAdmitStale() && now >= lonely_since_ + config_.join_sync_timeout) {
     Admit(now, Admission::kStale, out);
     out.events.push_back({Severity::kWarning, "admits_stale",
-                          "no other member could be reached: serving with the policy on disk"});
+                          std::string(HearsHub() ? "no member has caught up" : "no other member could be reached") +
+                              ": serving with the policy on disk"});
   }
   if (!may_admit_ && admission_ != Admission::kWaiting && applied_.up && AppliedSeq() >= admit_seq_) {
     may_admit_ = true;
@@ -123,7 +143,8 @@ void Replicator::Review(Instant now, Outbox& out) {
 }
 
 std::optional<Instant> Replicator::last_synced(Instant now) const {
-  return Alone() ? std::optional(now) : last_synced_;
+  const bool alone = members_known_ && !leaf_ && Members().size() == 1;
+  return alone ? std::optional(now) : last_synced_;
 }
 
 // ---- wait=all (rule A11) ----

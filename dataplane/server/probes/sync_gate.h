@@ -17,7 +17,8 @@ struct SyncSays {
   bool synced = false;
   uint64_t ok_until_ns = 0;  // 0: not set yet
   bool unstored = false;     // policy has arrived that the node cannot store
-  bool leaf = false;         // wait=all relies on a leaf not serving stale policy
+  bool leaf = false;
+  bool outlasts_hubs = false;  // otherwise wait=all relies on this leaf not serving stale policy
 };
 
 class SyncGate {
@@ -29,6 +30,8 @@ class SyncGate {
 
   explicit SyncGate(Settings settings) : settings_(settings) {}
 
+  // No control plane runs, and the last one has allowed this node to serve the policy on its disk.
+  void ServeAlone(bool leaf);
   exchange::Admission Look(const SyncSays& says, uint64_t now_ns);
   // At the last Look, no other node had been heard from for too long. The node may still serve, depending on
   // stale_policy.
@@ -36,6 +39,7 @@ class SyncGate {
   // At the last Look the node knew that it lacks policy. It does not serve then, whatever stale_policy says.
   bool unstored() const { return unstored_; }
   bool leaf() const { return leaf_; }
+  bool waiting() const { return settings_.clustered && !synced_; }
 
  private:
   const Settings settings_;
@@ -43,6 +47,8 @@ class SyncGate {
   bool stale_ = false;
   bool unstored_ = false;
   bool leaf_ = false;
+  bool expires_ = false;  // this leaf must not serve stale policy
+  bool alone_ = false;    // since ServeAlone, no control plane has caught up
   uint64_t ok_until_ns_ = 0;
 };
 

@@ -12,7 +12,8 @@ def test_a_key_works_on_every_node_and_its_revocation_is_enforced_on_every_node(
     took = []
     for k in range(int(os.environ.get("AURORA_E2E_REVOKED", 40))):
         made = json.loads(n1.ctl("keys", "create", "--name", f"k{k}", "--wait", "all").stdout)
-        assert made["propagation"] == {"members": 3, "enforced": 3, "pending": [], "unreachable": [], "not_serving": []}
+        none = {"pending": [], "unreachable": [], "not_serving": [], "gone": []}
+        assert made["propagation"] == {"members": 3, "enforced": 3, **none}
         assert all(n.models(made["value"]).status == 200 for n in trio.nodes), "what is said to be enforced works at once"
         began = time.monotonic()
         ended = trio.rest(n3, "POST", f"auth-keys/{made['id']}/deactivate?wait=all&timeout_ms=20000")

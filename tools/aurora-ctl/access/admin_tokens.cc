@@ -29,15 +29,16 @@ struct AdminTokenFlags {
 };
 
 // In table format the secret goes to stdout alone, so that a script can pass it on.
-int PrintSecret(const Session& session, const v1::AdminToken& token, const v1::Propagation& propagation, bool all) {
+int PrintSecret(const Session& session, const v1::AdminToken& token, const v1::Propagation& propagation,
+                const WriteFlags& write, bool all_by_default) {
   if (session.format != Format::kTable) {
-    return session.PrintWrite(&token, propagation, all);
+    return session.PrintWrite(&token, propagation, write, all_by_default);
   }
   session.err << "The token is shown only once; save it now. "
                  "Name: "
               << token.name() << ", role: " << token.role() << "\n";
   session.out << token.value() << "\n";
-  return kOk;
+  return session.CheckEnforced(propagation, write, all_by_default);
 }
 
 int AdminTokenCreate(Session& session, const AdminTokenFlags& flags) {
@@ -53,7 +54,7 @@ int AdminTokenCreate(Session& session, const AdminTokenFlags& flags) {
   Apply(flags.write, request.mutable_options());
   v1::CreateAdminTokenResponse response;
   const grpc::Status status = session.Call(request, &response);
-  return status.ok() ? PrintSecret(session, response.admin_token(), response.propagation(), flags.write.wait == "all")
+  return status.ok() ? PrintSecret(session, response.admin_token(), response.propagation(), flags.write, false)
                      : session.Fail(status);
 }
 
@@ -93,7 +94,7 @@ int AdminTokenRotate(Session& session, const AdminTokenFlags& flags) {
   Apply(flags.write, request.mutable_options());
   v1::RotateAdminTokenResponse response;
   const grpc::Status status = session.Call(request, &response);
-  return status.ok() ? PrintSecret(session, response.admin_token(), response.propagation(), flags.write.wait != "local")
+  return status.ok() ? PrintSecret(session, response.admin_token(), response.propagation(), flags.write, true)
                      : session.Fail(status);
 }
 
@@ -103,8 +104,7 @@ int AdminTokenRevoke(Session& session, const AdminTokenFlags& flags) {
   Apply(flags.write, request.mutable_options());
   v1::RevokeAdminTokenResponse response;
   const grpc::Status status = session.Call(request, &response);
-  return status.ok() ? session.PrintWrite(nullptr, response.propagation(), flags.write.wait != "local")
-                     : session.Fail(status);
+  return status.ok() ? session.PrintWrite(nullptr, response.propagation(), flags.write, true) : session.Fail(status);
 }
 
 int WhoAmI(Session& session) {

@@ -192,7 +192,7 @@ int OneByOne(Session& session, const Source& source, const WriteFlags& write) {
     }
     step.name = step.name.empty() ? document.name : step.name;
     applied.Add(session, document.kind, Title(document), step);
-    applied.code = step.partial && write.wait == "all" ? kPartial : applied.code;
+    applied.code = session.CheckEnforced(step.propagation, write) == kOk ? applied.code : kPartial;
   }
   return applied.Print(session);
 }
@@ -270,8 +270,7 @@ int ApplyDocuments(Session& session, Source source, const ApplyFlags& flags, con
     step.warnings.assign(document.warnings().begin(), document.warnings().end());
     applied.Add(session, document.kind(), TitleOf(source, response, i), step);
   }
-  const v1::Propagation& propagation = response.propagation();
-  if (write.wait == "all" && (!propagation.pending().empty() || !propagation.unreachable().empty())) {
+  if (session.CheckEnforced(response.propagation(), write) != kOk) {
     applied.code = kPartial;
   }
   return applied.Print(session);

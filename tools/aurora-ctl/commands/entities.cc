@@ -173,7 +173,7 @@ int DeleteOne(Session& session, const std::string& id, const WriteFlags& write) 
   if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
-  return session.PrintWrite(nullptr, response.propagation(), write.wait == "all");
+  return session.PrintWrite(nullptr, response.propagation(), write);
 }
 
 template <class T>
@@ -192,8 +192,7 @@ Step PutOne(Session& session, const policyfile::Document& document, const WriteF
   step.call = session.Call(request, &response);
   step.warnings.assign(response.warnings().begin(), response.warnings().end());
   step.result = response.created() ? "created" : response.changed() ? "changed" : "unchanged";
-  step.partial =
-      !response.propagation().pending().empty() || !response.propagation().unreachable().empty();
+  step.propagation = response.propagation();
   return step;
 }
 
@@ -423,8 +422,7 @@ int ProvidersReseal(Session& session, const WriteFlags& write) {
     row["name"] = name;
     row["result"] = response.changed() ? "resealed" : "unchanged";
     rows.push_back(std::move(row));
-    const bool partial = !response.propagation().pending().empty() || !response.propagation().unreachable().empty();
-    code = partial && write.wait == "all" ? kPartial : code;
+    code = session.CheckEnforced(response.propagation(), write) == kOk ? code : kPartial;
   }
   if (const grpc::Status status = ResealSharedKinds(session, write, rows); !status.ok()) {
     return session.Fail(status);

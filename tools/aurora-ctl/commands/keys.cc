@@ -162,7 +162,7 @@ int SetBudget(Session& session, const std::string& id, const KeyFlags& flags, co
     session.err << "Its budget is " << nlohmann::json(*flags.budget_usd).dump() << " US dollars a "
                 << flags.budget_period << ".\n";
   }
-  return step.partial && write.wait == "all" ? kPartial : kOk;
+  return session.CheckEnforced(step.propagation, write);
 }
 
 // A revoked key keeps its stored flag, which programs read. People are shown that it is not enabled.
@@ -172,11 +172,6 @@ nlohmann::ordered_json ShownKey(const Session& session, const v1::AuthKey& key) 
     shown["enabled"] = false;
   }
   return shown;
-}
-
-// True if the command should wait for all members. Some commands (rotate, deactivate) do so by default.
-bool WantsAll(const WriteFlags& write, bool by_default) {
-  return write.wait == "all" || (write.wait.empty() && by_default);
 }
 
 }  // namespace
@@ -231,7 +226,7 @@ int KeysCreate(Session& session, const KeyFlags& flags, const WriteFlags& write)
     session.err << kShownOnce;
   }
   WarnOfKey(session, response);
-  const int code = session.PrintWrite(&response.auth_key(), response.propagation(), WantsAll(write, false));
+  const int code = session.PrintWrite(&response.auth_key(), response.propagation(), write);
   const int budget = flags.budget_usd.has_value() ? SetBudget(session, response.auth_key().id(), flags, write) : kOk;
   return budget == kOk ? code : budget;
 }
@@ -270,7 +265,7 @@ int KeysUpdate(Session& session, const std::string& key, const KeyFlags& flags,
     return session.Fail(status);
   }
   WarnOfKey(session, response);
-  return session.PrintWrite(&response.auth_key(), response.propagation(), WantsAll(write, false));
+  return session.PrintWrite(&response.auth_key(), response.propagation(), write);
 }
 
 int KeysRotate(Session& session, const std::string& key, const std::string& overlap,
@@ -297,7 +292,7 @@ int KeysRotate(Session& session, const std::string& key, const std::string& over
   if (session.format == Format::kTable) {
     session.err << kShownOnce;
   }
-  return session.PrintWrite(&response.auth_key(), response.propagation(), WantsAll(write, true));
+  return session.PrintWrite(&response.auth_key(), response.propagation(), write, true);
 }
 
 int KeysDeactivate(Session& session, const std::string& key, const WriteFlags& write) {
@@ -312,7 +307,7 @@ int KeysDeactivate(Session& session, const std::string& key, const WriteFlags& w
   if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
-  return session.PrintWrite(ShownKey(session, response.auth_key()), response.propagation(), WantsAll(write, true));
+  return session.PrintWrite(ShownKey(session, response.auth_key()), response.propagation(), write, true);
 }
 
 int KeysDelete(Session& session, const std::string& key, const WriteFlags& write) {
@@ -327,7 +322,7 @@ int KeysDelete(Session& session, const std::string& key, const WriteFlags& write
   if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
-  return session.PrintWrite(nullptr, response.propagation(), WantsAll(write, false));
+  return session.PrintWrite(nullptr, response.propagation(), write);
 }
 
 }  // namespace aurora::ctl

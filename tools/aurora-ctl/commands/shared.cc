@@ -39,7 +39,7 @@ Step SharedPut(Session& session, const policyfile::Document& document, const Wri
   step.name = response.name();
   step.result = response.created() ? "created" : response.changed() ? "changed" : "unchanged";
   step.warnings.assign(response.warnings().begin(), response.warnings().end());
-  step.partial = !response.propagation().pending().empty() || !response.propagation().unreachable().empty();
+  step.propagation = response.propagation();
   return step;
 }
 
@@ -96,7 +96,7 @@ int SharedDelete(Session& session, const std::string& kind, const std::string& i
   if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
-  return session.PrintWrite(Json::object(), response.propagation(), write.wait == "all");
+  return session.PrintWrite(Json::object(), response.propagation(), write);
 }
 
 int WorkflowDeactivate(Session& session, const std::string& id, const WriteFlags& write) {
@@ -108,7 +108,7 @@ int WorkflowDeactivate(Session& session, const std::string& id, const WriteFlags
   if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
-  return session.PrintWrite(Parsed(response.entity()), response.propagation(), write.wait != "local");
+  return session.PrintWrite(Parsed(response.entity()), response.propagation(), write, true);
 }
 
 }  // namespace aurora::ctl

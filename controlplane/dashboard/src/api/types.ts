@@ -47,6 +47,7 @@ export interface ClusterNode {
   role: string;
   is_leader: boolean;
   drained?: boolean;
+  may_serve_stale?: boolean;
   data_plane: string;
   advertise_url: string;
   gossip_addr: string;
@@ -113,6 +114,7 @@ export interface Propagation {
   pending: string[];
   unreachable: string[];
   not_serving: string[];
+  gone?: string[];
 }
 
 export interface RateLimits {

@@ -9,6 +9,8 @@ export interface Health {
 }
 
 export function healthOf(node: ClusterNode): Health {
+  if (node.may_serve_stale === true && node.status === "failed")
+    return { tone: "bad", text: "Failed, may still serve", title: "No hub reaches it. If it still runs, it accepts keys that were revoked since." };
   if (node.role === "leaf" && node.status === "suspect") return { tone: "warn", text: "Suspect", title: "It is connected to no hub and may still serve." };
   if (node.status === "failed") return { tone: "bad", text: "Failed", title: "It does not respond to direct or indirect probes." };
   if (node.status === "left") return { tone: "idle", text: "Left", title: "It shut down cleanly." };

@@ -10,9 +10,12 @@ import { rememberKey } from "./remembered";
 
 const kStates = [
   { of: "pending", tone: "warn", text: "Pending", why: "has not confirmed the change yet" },
-  { of: "unreachable", tone: "bad", text: "Unreachable", why: "does not respond; it receives the change when it returns, before it serves" },
+  { of: "unreachable", tone: "bad", text: "Unreachable", why: "does not respond, and may serve with the old rules until it reconnects" },
+  { of: "gone", tone: "warn", text: "Gone", why: "has not responded for a long time; if it still runs, it serves with the old rules" },
   { of: "not_serving", tone: "idle", text: "Not serving", why: "its data plane does not run, so nothing is served with old rules" },
 ] as const;
+
+const isComplete = ({ enforced, members, gone = [] }: Propagation) => enforced === members && gone.length === 0;
 
 function tryKey(value: string) {
   rememberKey(value);
@@ -21,9 +24,9 @@ function tryKey(value: string) {
 
 export function PropagationResult({ propagation }: { propagation: Propagation }) {
   const { members, enforced } = propagation;
-  const all = enforced === members;
+  const all = isComplete(propagation);
   const nodes = useClusterNodes(kOnce, members > 1);
-  const lacking = new Set(kStates.flatMap(({ of }) => propagation[of]));
+  const lacking = new Set(kStates.flatMap(({ of }) => propagation[of] ?? []));
   // The answer names the members that do not enforce the write yet; all other members do.
   const having = (nodes.data?.data.nodes ?? [])
     .filter((node) => node.role !== "guest" && node.status !== "left" && !lacking.has(node.node_id))
@@ -35,7 +38,7 @@ export function PropagationResult({ propagation }: { propagation: Propagation })
           Enforced on {enforced} of {members} {members === 1 ? "node" : "nodes"}
         </Badge>
       </p>
-      {!all && members > 1 && (
+      {!all && (members > 1 || enforced === members) && (
         <ul className="cards" aria-label="Status of each node">
           {having.length === enforced &&
             having.map((node) => (
@@ -47,7 +50,7 @@ export function PropagationResult({ propagation }: { propagation: Propagation })
               </li>
             ))}
           {kStates.flatMap(({ of, tone, text, why }) =>
-            propagation[of].map((node) => (
+            (propagation[of] ?? []).map((node) => (
               <li key={node}>
                 <span className="names">
                   <strong>{node}</strong>
@@ -108,7 +111,7 @@ export function Done({ written, what = "Saved", onClose }: { written: Written; w
         <PropagationResult propagation={propagation} />
       </>
     );
-    toast(what, body, warnings !== undefined || propagation.enforced < propagation.members);
+    toast(what, body, warnings !== undefined || !isComplete(propagation));
     onClose();
   }, [written, what, onClose]);
   if (written.value === undefined) return null;

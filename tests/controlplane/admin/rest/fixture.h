@@ -15,7 +15,7 @@ namespace aurora::admin::testing {
 
 // The end of the answer to a write on a cluster of one that no data plane serves.
 inline constexpr std::string_view kPropagation =
-    R"("propagation":{"members":1,"enforced":0,"pending":[],"unreachable":[],"not_serving":["local"]}})";
+    R"("propagation":{"members":1,"enforced":0,"pending":[],"unreachable":[],"not_serving":["local"],"gone":[]}})";
 
 class Rest {
  public:

@@ -14,6 +14,18 @@ std::vector<Leaf> One(const std::string& node_id, const std::string& uid = "uid"
   return {{.uid = uid, .node_id = node_id, .timeout = kTimeout}};
 }
 
+std::vector<Leaf> Serving(const std::string& node_id) {
+  return {{.uid = "uid", .node_id = node_id, .timeout = kTimeout, .serves_stale = true}};
+}
+
+Directory WithFailedLeaf() {
+  Directory directory;
+  directory.SetAttached(kZero, "a", Serving("leaf"));
+  directory.SetAttached(kZero, "a", {});
+  directory.Tick(kZero + kTimeout);
+  return directory;
+}
+
 }  // namespace
 
 TEST_CASE("a leaf is a member until its timeout has passed after it lost its last hub") {
@@ -77,6 +89,64 @@ TEST_CASE("a failed leaf that gossip still reports is not forgotten, and so not 
     REQUIRE(directory.Find("leaf") != nullptr);
     REQUIRE(directory.Find("leaf")->IsMember() == (now < kZero + kTimeout));
   }
+}
+
+TEST_CASE("a failed leaf that serves without a hub is lost until it returns or a day has passed") {
+  Directory directory = WithFailedLeaf();
+  CHECK(!directory.Find("leaf")->IsMember());
+  directory.Tick(kZero + kLostMemory - Duration::Seconds(1));
+  CHECK(directory.Lost() == std::vector<LostNode>{{Serving("leaf")[0], kZero}});
+  Directory returned = directory;
+  returned.SetAttached(kZero + kLostMemory, "b", Serving("leaf"));
+  CHECK(returned.Lost().empty());
+  directory.Tick(kZero + kLostMemory);
+  CHECK(directory.entries().empty());
+}
+
+TEST_CASE("leaves that shut down do not push a lost one out of the directory, and lost ones are bounded") {
+  Directory directory = WithFailedLeaf();
+  const Instant now = kZero + kTimeout;
+  for (size_t i = 0; i < kGoneMax * 2; ++i) {
+    directory.OnSeen(now, Serving("left" + std::to_string(i))[0]);
+    directory.OnLeft(now, "left" + std::to_string(i), "uid");
+  }
+  directory.Tick(now + kTimeout);
+  CHECK(directory.Lost().size() == 1);
+  for (size_t i = 0; i < kLostMax * 2; ++i) {
+    directory.OnLost(now, {Serving("lost" + std::to_string(i))[0], now});
+  }
+  directory.Tick(now + kTimeout);
+  CHECK(directory.Lost().size() == kLostMax);
+}
+
+TEST_CASE("a removal ends a loss, but not a later one, nor that of a leaf that gossip sees") {
+  const Instant now = kZero + kTimeout;
+  Directory directory = WithFailedLeaf();
+  directory.OnRemoved(now, "leaf", "uid", kZero - Duration::Seconds(1));
+  directory.OnRemoved(now, "leaf", "another uid", now);
+  CHECK(directory.Lost().size() == 1);
+  directory.OnSeen(now, Serving("leaf")[0]);
+  directory.OnRemoved(now, "leaf", "uid", now);
+  CHECK(directory.Lost().size() == 1);
+  directory.OnRemoved(now + kTimeout, "leaf", "uid", now);
+  CHECK(directory.Lost().empty());
+}
+
+TEST_CASE("a leaf that has left is lost when gossip sees it run again") {
+  Directory directory = WithFailedLeaf();
+  directory.OnLeft(kZero + kTimeout, "leaf", "uid");
+  directory.OnSeen(kZero + kTimeout * 2, Serving("leaf")[0], true);
+  CHECK(directory.Lost().empty());
+  directory.OnSeen(kZero + kTimeout * 2, Serving("leaf")[0]);
+  CHECK(directory.Lost().size() == 1);
+}
+
+TEST_CASE("the list of an older hub does not hide that a leaf serves without a hub") {
+  Directory directory;
+  directory.SetAttached(kZero, "older", One("leaf"));
+  directory.OnSeen(kZero, Serving("leaf")[0]);
+  directory.SetAttached(kZero, "older", {});
+  CHECK(directory.Lost().size() == 1);
 }
 
 }  // namespace aurora::hubs

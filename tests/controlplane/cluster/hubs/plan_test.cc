@@ -144,6 +144,13 @@ TEST_CASE("a leaf becomes a hub after a delay, and never while it has no hub") {
   CHECK(!role.ShouldChange(kStart + kRoleDelay * 9, cut_off[0], cut_off, false));
 }
 
+TEST_CASE("a leaf is not promoted on the strength of a stream to a hub that gossip suspects") {
+  std::vector<Node> nodes = HubsAndLeaves(1, 2);
+  CHECK(Role().ShouldChange(kStart, nodes[1], nodes, true));
+  nodes[0].suspect = true;
+  CHECK(!Role().ShouldChange(kStart, nodes[1], nodes, true));
+}
+
 TEST_CASE("no member steps down while an older version is a member") {
   std::vector<Node> nodes = HubsAndLeaves(17, 0);
   nodes[0].legacy = nodes[0].fixed = true;

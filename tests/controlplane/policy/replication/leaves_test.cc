@@ -41,7 +41,7 @@ TEST_CASE("a leaf gets the rows of all hubs, is a member of none, and is reporte
   CHECK(of_leaves().enforced.size() == 1);
 }
 
-TEST_CASE("a leaf admits nothing before it has read a hub that has caught up") {
+TEST_CASE("a leaf that may not outlast its hubs admits nothing before it has read a hub that has caught up") {
   Rig rig(3);
   MakeHubsAndLeaf(rig);
   rig.Run(Duration::Seconds(60));
@@ -80,6 +80,66 @@ TEST_CASE("hubs with empty disks have caught up only when they have read a leaf"
   rig.Link(1, kLeaf);
   rig.Run(kMoment);
   CHECK(rig.core(0).caught_up());
+  CHECK(rig.node(0).rows.contains("key"));
+}
+
+TEST_CASE("a leaf that outlasts its hubs serves the policy on its disk, if it ever had one") {
+  for (const bool has_policy : {false, true}) {
+    for (const bool beside_waiting_hub : {false, true}) {
+      Rig rig(3);
+      rig.node(kLeaf).has_policy = has_policy;
+      MakeHubsAndLeaf(rig);
+      rig.core(kLeaf).SetLeaf(true, true);
+      if (beside_waiting_hub) {
+        rig.Link(1, kLeaf);
+      }
+      rig.Run(Duration::Seconds(4));
+      CHECK(!rig.core(kLeaf).may_admit());
+      rig.Run(Duration::Seconds(2));
+      CHECK(rig.core(kLeaf).may_admit() == has_policy);
+    }
+  }
+}
+
+TEST_CASE("empty hubs that have not heard of the leaves do not vouch for each other") {
+  Rig rig(3);
+  rig.Write(kLeaf, "key", "1");
+  rig.node(0).has_policy = rig.node(1).has_policy = false;
+  MakeHubsAndLeaf(rig);
+  rig.Link(0, 1);
+  rig.Run(Duration::Seconds(60));
+  CHECK(!rig.core(0).may_admit());
+  rig.Link(1, kLeaf);
+  rig.Run(kMoment);
+  CHECK(rig.core(0).may_admit());
+  CHECK(rig.node(0).rows.contains("key"));
+}
+
+TEST_CASE("a hub that waits for a lost hub catches up with a leaf that had caught up") {
+  Rig rig(3);
+  MakeHubsAndLeaf(rig);
+  rig.Link(0, 1);
+  rig.Link(1, kLeaf);
+  rig.Run(kMoment);
+  rig.Cut(0, 1);
+  rig.Cut(1, kLeaf);
+  rig.Start(1, false, false);
+  rig.Do(1, [&](Outbox& out) { rig.core(1).SetMembers(rig.now(), {{Uid(0), "n0"}}, {}, out); });
+  rig.Link(1, kLeaf);
+  rig.Run(Duration::Seconds(4));
+  CHECK(!rig.core(1).caught_up());
+  rig.Run(Duration::Seconds(2));
+  CHECK(rig.core(1).caught_up());
+}
+
+TEST_CASE("two hubs that restart without the third serve the policy of both") {
+  Rig rig(3);
+  rig.Write(1, "key", "1");
+  rig.Start(0);
+  rig.Start(1);
+  rig.Link(0, 1);
+  rig.Run(Duration::Seconds(6));
+  CHECK(rig.core(0).admission() == Admission::kStale);
   CHECK(rig.node(0).rows.contains("key"));
 }
 

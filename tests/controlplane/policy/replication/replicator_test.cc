@@ -397,10 +397,11 @@ TEST_CASE("with no stream up a node admits by its disk after the timeout, if the
   Rig refusing(2, strict);
   refusing.Run(Duration::Seconds(60));
   REQUIRE(refusing.core(0).admission() == Admission::kWaiting);
-  Rig streaming(3);
-  streaming.Link(0, 1);
-  streaming.Run(Duration::Seconds(20));
-  REQUIRE(streaming.core(0).admission() == Admission::kWaiting);  // while a stream is up it waits
+  Rig restored(3);
+  restored.Start(0, true);
+  restored.Link(0, 1);
+  restored.Run(Duration::Seconds(20));
+  REQUIRE(restored.core(0).admission() == Admission::kWaiting);  // with an older disk it waits while a stream is up
 }
 
 TEST_CASE("restored nodes do not vouch for each other, and settle once every member was read") {

@@ -42,6 +42,7 @@ class Rig {
     bool hold_commits = false;
     absl::Status fail_commits;
     bool auto_apply = true;
+    bool has_policy = true;
     bool leaf = false;
     bool mute = false;  // its frames are lost
     size_t learned = 0;
@@ -74,6 +75,7 @@ class Rig {
     start.node_id = "n" + std::to_string(i);
     start.history = n.history;
     start.restored = restored;
+    start.has_policy = n.has_policy;
     start.settled_epoch = n.settled;
     n.core = std::make_unique<Replicator>(now_, config_, start, 7 + n.epoch);
     std::erase_if(up_, [&](const auto& pair) { return pair.first == i || pair.second == i; });

@@ -24,7 +24,28 @@ TEST_CASE("nothing is admitted before the control plane has caught up, and a los
   CHECK_FALSE(gate.stale());
 }
 
-TEST_CASE("a leaf does not serve stale policy, also after the page is lost") {
+TEST_CASE("a leaf that outlasts its hubs serves stale policy") {
+  SyncGate gate({.clustered = true, .refuse_when_stale = false});
+  const SyncSays says{.present = true, .synced = true, .ok_until_ns = 100, .leaf = true, .outlasts_hubs = true};
+  CHECK(gate.Look(says, 100) == Admission::kOpen);
+  CHECK(gate.Look({}, 101) == Admission::kOpen);
+  CHECK(gate.stale());
+}
+
+TEST_CASE("a data plane serves without a control plane unless stale_policy forbids it, and obeys the next one") {
+  SyncGate refuses({.clustered = true, .refuse_when_stale = true});
+  refuses.ServeAlone(true);
+  CHECK(refuses.Look({}, 1) == Admission::kUnsynced);
+  SyncGate gate({.clustered = true, .refuse_when_stale = false});
+  gate.ServeAlone(true);
+  CHECK(gate.Look({.present = true}, 1) == Admission::kOpen);
+  CHECK(gate.leaf());
+  CHECK(gate.Look({.present = true, .leaf = true}, 2) == Admission::kStale);
+  CHECK(gate.Look({.present = true, .synced = true, .ok_until_ns = 100}, 3) == Admission::kOpen);
+  CHECK_FALSE(gate.leaf());
+}
+
+TEST_CASE("a leaf that may not outlast its hubs does not serve stale policy, also after the page is lost") {
   SyncGate gate({.clustered = true, .refuse_when_stale = false});
   CHECK(gate.Look({.present = true, .synced = true, .ok_until_ns = 100, .leaf = true}, 99) == Admission::kOpen);
   CHECK(gate.Look({}, 100) == Admission::kStale);

@@ -1,0 +1,81 @@
+#include "controlplane/cluster/hubs/recent.h"
+
+#include <algorithm>
+
+namespace aurora::hubs {
+
+void RecentNodes::Load(Instant now, std::span<const RecentNode> nodes) {
+  for (const RecentNode& node : nodes) {
+    entries_[node.node_id] = {node, now};
+  }
+}
+
+void RecentNodes::Observe(Instant now, std::span<const Node> nodes, bool has_hub) {
+  for (auto& [node_id, entry] : entries_) {
+    entry.live = false;
+  }
+  for (const Node& node : nodes) {
+    if (node.member) {
+      const RecentNode recent{.uid = node.uid,
+                              .node_id = node.node_id,
+                              .gossip_addr = node.gossip_addr,
+                              .leaf = node.leaf,
+                              .older = node.older && (!node.leaf || !node.fixed),
+                              .serves_stale = node.leaf ? node.serves_stale : !node.witness};
+      entries_[node.node_id] = {recent, now, true};
+    }
+  }
+  if (has_hub) {
+    std::erase_if(entries_, [now](const auto& each) { return now - each.second.seen >= kRecentMemory; });
+  }
+}
+
+void RecentNodes::OnLeft(std::string_view node_id, std::string_view uid) {
+  if (const auto found = entries_.find(node_id); found != entries_.end() && found->second.node.uid == uid) {
+    found->second.node.left = true;
+  }
+}
+
+// An older hub that has shut down counts too, because it may start again where this leaf cannot see it.
+bool RecentNodes::HubsTrackLostLeaves() const {
+  return std::ranges::any_of(entries_, [](const auto& each) { return !each.second.node.leaf; }) &&
+         std::ranges::none_of(entries_, [](const auto& each) { return each.second.node.older; });
+}
+
+bool RecentNodes::SeesMostLeaves() const {
+  size_t leaves = 0;
+  size_t live = 0;
+  for (const auto& [node_id, entry] : entries_) {
+    if (entry.node.leaf && !entry.node.left) {
+      ++leaves;
+      live += entry.live ? 1U : 0U;
+    }
+  }
+  return live * 2 > leaves;
+}
+
+std::vector<LostNode> RecentNodes::Lost() const {
+  std::vector<LostNode> lost;
+  for (const auto& [node_id, entry] : entries_) {
+    if (const RecentNode& node = entry.node; !entry.live && !node.left && node.serves_stale) {
+      const Leaf leaf{.uid = node.uid,
+                      .node_id = node_id,
+                      .gossip_addr = node.gossip_addr,
+                      .serves_stale = true,
+                      .hub = !node.leaf};
+      lost.push_back({leaf, entry.seen});
+    }
+  }
+  return lost;
+}
+
+std::vector<RecentNode> RecentNodes::All() const {
+  std::vector<RecentNode> all;
+  all.reserve(entries_.size());
+  for (const auto& [node_id, entry] : entries_) {
+    all.push_back(entry.node);
+  }
+  return all;
+}
+
+}  // namespace aurora::hubs

@@ -1,0 +1,242 @@
+"""The faults of docs/operations/failures.md on six nodes: tests/e2e/run soak_outage.py -s"""
+
+import os
+import time
+from pathlib import Path
+
+import pytest
+from support.elastic import elastic, eventually, freeze, kill, new_key
+from support.netns import Net, NetNode, probe
+from support.node import until
+from support.outage import (
+    PATIENT,
+    add_leaves,
+    assert_serving,
+    assert_spent,
+    await_serving,
+    make_keys,
+    name_of,
+    replace_hubs,
+    revoke,
+    served_throughout,
+    start_planes,
+)
+
+DOWN = float(os.environ.get("AURORA_E2E_DOWN", "60"))
+KEEP_LOST = 120  # the default
+IN_NAMESPACE = {"AURORA_ADMIN_ALLOW_INSECURE": "true"}  # their addresses are not loopback ones
+
+
+def lacking(propagation):
+    return sorted(propagation["pending"] + propagation["unreachable"] + propagation["gone"])
+
+
+@pytest.fixture(params=["auto", "never"])
+def hub_setting(request):
+    return request.param
+
+
+@pytest.fixture
+def six(hub_setting):
+    with elastic() as cluster:
+        leaves = add_leaves(cluster, 3, hub_setting)
+        yield cluster, leaves, make_keys(cluster)
+
+
+@pytest.fixture
+def net():
+    why, user = probe()
+    if why:
+        pytest.skip(why)
+    with Net(6, user) as made:
+        NetNode.net = made
+        yield made
+
+
+@pytest.mark.parametrize("count", [2, 3])
+def test_killed_hubs_stop_no_other_node(six, count):
+    cluster, leaves, keys = six
+    survivors = cluster.nodes[count:] + leaves
+    with served_throughout(survivors, keys, 40):  # longer than cluster.leaf_timeout
+        for hub in cluster.nodes[:count]:
+            kill(hub)
+    assert_serving(survivors, keys)
+
+
+def test_frozen_hubs_stop_no_leaf(six):
+    cluster, leaves, keys = six
+    with served_throughout(leaves, keys, 40):
+        for hub in cluster.nodes:
+            freeze(hub)
+    assert_serving(leaves, keys)
+
+
+@pytest.mark.parametrize("which", ["one", "all"])
+def test_nodes_serve_while_control_planes_are_down(six, which):
+    cluster, leaves, keys = six
+    nodes = cluster.running()
+    down = leaves[:1] if which == "one" else nodes
+    with served_throughout(nodes, keys, DOWN):
+        for node in down:
+            node.kill("controlplane")
+    assert_serving(nodes, keys)
+    with served_throughout(nodes, keys, 10):
+        for node in down:
+            node.spawn("controlplane")
+    assert_serving(nodes, keys)
+
+
+def test_a_data_plane_that_restarts_without_its_control_plane_serves(six):
+    cluster, leaves, keys = six
+    nodes = [cluster.nodes[0], leaves[0]]
+    for node in nodes:
+        kill(node)
+        node.spawn("dataplane")
+    began = time.monotonic()
+    for node in nodes:
+        await_serving(node, began + 20 - time.monotonic())
+    assert_serving(leaves[:1], keys)
+    assert nodes[0].chat(keys.plain).status == 200
+    assert_spent(nodes, keys)
+
+
+def test_a_leaf_that_restarts_alone_serves_unless_it_has_lost_its_policy(six):
+    cluster, (kept, wiped, _), keys = six
+    for node in cluster.running():
+        kill(node)
+    for path in Path(wiped.state).glob("aurora.db*"):
+        path.unlink()
+    start_planes(wiped)
+    until(lambda: not Path(wiped.state, "serving").exists(), "it knows that its policy is gone")
+    start_planes(kept)
+    await_serving(kept, 20)
+    assert_serving([kept], keys)
+    assert wiped.get_status(wiped.proxy) == 503
+
+
+@pytest.mark.parametrize("setting", [{"CLUSTER_STALE_POLICY": "refuse"}, {"CLUSTER_LEAF_TIMEOUT": "15s"}])
+def test_a_leaf_stops_without_a_hub_if_a_setting_says_so(setting):
+    with elastic(AURORA_QUOTA_KEEP_LOST="1s", **setting) as cluster:
+        leaf = cluster.join("leaf")
+        _, secret = new_key(leaf, "plain", *PATIENT)
+        for hub in cluster.nodes:
+            kill(hub)
+        eventually(lambda: leaf.get_status(leaf.proxy), 503, 35)
+        assert leaf.chat(secret).json()["error"]["code"] == "stale_policy"
+        assert cluster.status(leaf)["role"] == "leaf" and not Path(leaf.state, "serving").exists()
+
+
+def test_leaves_that_are_cut_off_serve_and_every_hub_names_them(net, hub_setting):
+    hosts = [net.address(k) for k in range(6)]
+    with elastic(make=NetNode, hosts=hosts[:3], **IN_NAMESPACE, CLUSTER_MAX_STALENESS="45s") as cluster:
+        leaves = add_leaves(cluster, 3, hub_setting, hosts[3:])
+        first, second, third = cluster.nodes
+        names = [name_of(leaf) for leaf in leaves]
+        keys = make_keys(cluster)
+        key_id, secret = new_key(first, "revoked", *PATIENT)
+        net.cut([0, 1, 2], [3, 4, 5])
+        net.cut([3, 4, 5], [0, 1, 2])
+        code, propagation, _ = revoke(first, key_id)
+        assert (code, lacking(propagation)) == (8, names)
+        cluster.await_status([first], "leaf1", "failed")
+        assert revoke(first, key_id)[0] == 8
+        eventually(lambda: revoke(first, key_id)[1]["gone"], names, 60)
+        code, _, stderr = revoke(first, key_id)
+        assert code == 0 and "warning" in stderr and ", ".join(names) in stderr
+        assert revoke(first, key_id, "--strict")[0] == 8
+        assert_serving(leaves, keys)
+        assert [leaf.models(secret).status for leaf in leaves] == [200] * 3
+
+        kill(leaves[2])
+        first.ctl("nodes", "remove", "leaf3")
+        kill(second)
+        kill(third)
+        for path in Path(third.state).iterdir():
+            if path.is_file():
+                path.unlink()
+        third.extra_env["CLUSTER_HUB"] = "always"
+        for hub in (second, third):
+            start_planes(hub)
+        for hub in (second, third):
+            hub.wait_ready(60)
+        for hub in cluster.nodes:
+            eventually(lambda hub=hub: revoke(hub, key_id)[1]["gone"], names[:2])
+
+        net.heal()
+        eventually(lambda: [leaf.models(secret).status for leaf in leaves[:2]], [401] * 2, 60)
+
+        def still_named(hub):
+            named = lacking(revoke(hub, key_id)[1])
+            if "leaf3" in named:  # the other leaves may report that gossip showed it after its removal
+                hub.ctl("nodes", "remove", "leaf3")
+            return named
+
+        eventually(lambda: [still_named(hub) for hub in cluster.nodes], [[]] * 3, 60)
+        eventually(lambda: revoke(first, key_id, "--strict")[0], 0)
+
+
+def test_a_leaf_behind_a_firewall_names_the_port_and_stays_unready(net):
+    hosts = [net.address(k) for k in range(4)]
+    with elastic(make=NetNode, hosts=hosts[:3], **IN_NAMESPACE) as cluster:
+        net.faults(3, inbound=["tcp dport 7947 drop"], outbound=["tcp dport 7947 drop"])
+        leaf = cluster.launch("leaf", hosts[3], CLUSTER_HUB="never")
+        until(lambda: ":7947 (" in str(cluster.status(leaf).get("reasons")), lambda: cluster.status(leaf), 30)
+        print(cluster.status(leaf)["reasons"])
+        assert leaf.get_status(leaf.proxy) == 503
+        net.heal()
+        leaf.wait_ready(60)
+
+
+@pytest.mark.parametrize(("leaf_count", "new_count"), [(1, 1), (2, 3)])
+@pytest.mark.parametrize("after", [0, 30])  # seconds: before and after gossip has given the hubs up
+def test_empty_nodes_that_replace_the_hubs_join_the_leaves(hub_setting, leaf_count, new_count, after):
+    with elastic() as cluster:
+        leaves = add_leaves(cluster, leaf_count, hub_setting)
+        keys = make_keys(cluster)
+        with served_throughout(leaves, keys, after):
+            for hub in cluster.nodes:
+                kill(hub)
+        replace_hubs(cluster, new_count, keys)
+        assert_serving(cluster.running(), keys)
+        write = ("keys", "create", "--name", "after")
+        until(lambda: leaves[0].ctl(*write, check=False).returncode == 0, "a leaf takes a write", 30)
+
+
+def test_leaves_restore_the_hubs_of_twenty_nodes():
+    with elastic() as cluster:
+        leaves = add_leaves(cluster, 17, "auto")
+        keys = make_keys(cluster)
+        key_id, secret = new_key(leaves[0], "revoked", *PATIENT)
+        for hub in cluster.nodes:
+            kill(hub)
+        began = time.monotonic()
+        until(lambda: any("hubs_restored" in leaf.log("controlplane") for leaf in leaves), "a hub", KEEP_LOST + 15)
+        assert time.monotonic() - began > KEEP_LOST - 2
+        for leaf in leaves:
+            write = ("keys", "create", "--name", name_of(leaf))
+            left = began + KEEP_LOST + 15 - time.monotonic()
+            until(lambda leaf=leaf, write=write: leaf.ctl(*write, check=False).returncode == 0, "a write", left)
+        print(f"all 17 nodes took a write {time.monotonic() - began:.0f} s after the hubs were killed")
+        eventually(lambda: [cluster.status(leaf).get("role") for leaf in leaves].count("peer") >= 3, True, 60)
+        eventually(lambda: sorted(revoke(leaves[0], key_id)[1]["unreachable"]), ["n1", "n2", "n3"])
+        eventually(lambda: {leaf.models(secret).status for leaf in leaves}, {401})
+        assert_serving(leaves, keys)
+        replace_hubs(cluster, 3, keys)
+
+
+def test_hubs_that_return_join_those_that_leaves_have_restored():
+    with elastic(AURORA_QUOTA_KEEP_LOST="10s") as cluster:
+        leaves = add_leaves(cluster, 3, "auto")
+        keys = make_keys(cluster)
+        key_id, secret = new_key(leaves[0], "revoked", *PATIENT)
+        with served_throughout(leaves, keys, 3):
+            for hub in cluster.nodes:
+                kill(hub)
+            eventually(lambda: [cluster.status(leaf).get("role") for leaf in leaves], ["peer"] * 3, 60)
+        assert revoke(leaves[0], key_id)[0] == 8
+        for hub in cluster.nodes:
+            start_planes(hub)
+        eventually(lambda: [cluster.status(node).get("healthy_count") for node in cluster.running()], [6] * 6, 60)
+        eventually(lambda: revoke(leaves[0], key_id, "--strict")[0], 0)
+        assert [node.models(secret).status for node in cluster.running()] == [401] * 6
+        assert_serving(cluster.running(), keys)
