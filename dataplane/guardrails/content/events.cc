@@ -280,7 +280,8 @@ void AppendAddress(Json object, bool top, std::string& out) {
     const bool emptied = name == "finish_reason" || name == "logprobs";
     const bool needed =
         is_in(kAddress, name) || (top && is_in(kHead, name)) || (name == "role" && member.text() == "model");
-    if (emptied || (needed && member.empty() && IsKeyword(member.raw()))) {  // a text would be repeated unchecked
+    // A member that looks like a text would be repeated unchecked.
+    if (emptied || (needed && member.empty() && (name == "model" || IsKeyword(member.raw())))) {
       out += "\"" + std::string(name) + "\":";
       out += !emptied ? member.raw() : member.is_array() ? "[]" : "null";
       out += ',';

@@ -8,10 +8,9 @@
 namespace aurora::guard {
 namespace {
 
-// 0: the event names no item.
-uint64_t ItemIdKey(dialect::Json event) {
-  const std::string_view id = event["item_id"] ? event["item_id"].text() : event["item"]["id"].text();
-  return id.empty() ? 0 : PlaceBelow(1, id);
+std::string_view ItemIdOf(dialect::Json event) {
+  const dialect::Json item = event["item"];
+  return (event["item_id"] ? event["item_id"] : item["id"] ? item["id"] : item["call_id"]).text();
 }
 
 uint64_t ItemIndexKey(dialect::Json event) {
@@ -21,29 +20,30 @@ uint64_t ItemIndexKey(dialect::Json event) {
 }  // namespace
 
 bool Items::Add(dialect::Json event) {
-  const uint64_t id = ItemIdKey(event);
-  if (by_id_.contains(id)) {
+  const std::string_view id = ItemIdOf(event);
+  const uint64_t index = ItemIndexKey(event);
+  if (by_id_.contains(PlaceBelow(index, id))) {
     return true;
   }
   if (count_ == kItemsMax) {
     return false;
   }
   // The first item of an index may have had text before this event.
-  const uint64_t index = ItemIndexKey(event);
   const uint64_t item = by_index_.contains(index) ? PlaceBelow(index, std::to_string(count_)) : index;
   ++count_;
   by_index_[index] = item;
-  if (id != 0) {
-    by_id_[id] = item;
+  if (!id.empty()) {  // some servers give all items the same id
+    by_id_[PlaceBelow(index, id)] = by_id_[PlaceBelow(1, id)] = item;
   }
   return true;
 }
 
 uint64_t Items::Find(dialect::Json event) const {
-  if (const auto named = by_id_.find(ItemIdKey(event)); named != by_id_.end()) {
+  const uint64_t index = ItemIndexKey(event);
+  const auto named = by_id_.find(PlaceBelow(event["output_index"] ? index : 1, ItemIdOf(event)));
+  if (named != by_id_.end()) {
     return named->second;
   }
-  const uint64_t index = ItemIndexKey(event);
   const auto latest = by_index_.find(index);
   return latest == by_index_.end() ? index : latest->second;
 }

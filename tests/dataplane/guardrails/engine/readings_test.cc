@@ -175,6 +175,25 @@ TEST_CASE("items of Responses that share an index are told apart by their ids") 
                                 WithText(a, "an 7")}) == "blocked");
 }
 
+TEST_CASE("items of Responses that share an id are told apart by their indexes") {
+  std::vector<std::string> events;
+  for (const std::string_view index : {"0", "1"}) {
+    for (const std::string data :
+         {R"({"type":"response.output_item.added","output_index":TEXT,"item":{"id":"a"}})",
+          R"({"type":"response.output_text.delta","output_index":TEXT,"item_id":"a","delta":"Hi"})",
+          R"({"type":"response.output_item.done","output_index":TEXT,"item":{"id":"a"}})"}) {
+      events.push_back(WithText(data, index));
+    }
+  }
+  CHECK(TextAfter(NoSecrets(), events) != "blocked");
+}
+
+TEST_CASE("the event for the rest of a text names the model, whatever its name") {
+  const std::string event = Event("", R"({"model":"@cf/a b","choices":[{"delta":{"content":"Hi"}}]})");
+  const std::string response = ResponseTo(Redactors().front(), kStreamRequest, AsStream(event + "data: [DONE]\n\n"));
+  CHECK(Has(response, event));
+}
+
 TEST_CASE("the event for the rest of a text repeats no text of an earlier event") {
   const std::string event =
       Event("", R"({"type":"response.output_text.delta","item_id":"ann@example.org","delta":"Hi"})");
