@@ -85,8 +85,8 @@ class Fleet {
     auto& added = hubs_[id] = std::make_unique<FleetHub>(SettingsOf(id), now());
     added->keeper.SetLimits(now(), limits_).IgnoreError();
     TellMembers();
-    for (const auto& [other, hub] : hubs_) {
-      if (other != id) {
+    for (const auto& each : hubs_) {
+      if (const quota::NodeId other = each.first; other != id) {
         Call(id, [&](quota::Outbox& out) { added->keeper.Connected(now(), other, out); });
         Call(other, [&](quota::Outbox& out) { hubs_[other]->keeper.Connected(now(), id, out); });
       }
