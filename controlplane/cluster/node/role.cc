@@ -344,7 +344,7 @@ std::string HubRole::LeafProblem() const {
   if (const hubs::Node* legacy = LegacyMember(); legacy != nullptr) {
     return "this node is a leaf, and " + legacy->node_id + " runs a version without leaves: upgrade it first";
   }
-  const std::string problem = "this leaf is not connected to a hub that has caught up";
+  std::string problem = "this leaf is not connected to a hub that has caught up";
   if (node_.sync->core() == nullptr || node_.sync->core()->admission() == replication::Admission::kWaiting) {
     return problem;
   }

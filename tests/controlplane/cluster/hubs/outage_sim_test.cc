@@ -257,6 +257,7 @@ class Outage {
 };
 
 void RunOutages(size_t count, uint64_t seeds) {
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): the test has one thread
   if (const char* const given = std::getenv("AURORA_OUTAGE_SEEDS"); given != nullptr) {
     seeds = std::strtoull(given, nullptr, 10);
   }
