@@ -339,8 +339,10 @@ def test_half_a_stream_that_ends_with_a_close_is_a_failure(rig, provider, client
 @pytest.mark.parametrize(("provider", "client"), PAIRS)
 def test_a_whole_stream_that_ends_with_a_close_is_a_success(rig, provider, client):
     rig.always(headers(type_of(provider), chunked=False) + b"".join(events_of(provider, "one ", "two")))
+    assert not sdk_reports_error(client, rig.node.url, rig.key()["value"], rig.models[provider])
+    # An SDK may leave at the last event, before the provider has closed. This client reads the response to its end.
     key = rig.key()
-    assert not sdk_reports_error(client, rig.node.url, key["value"], rig.models[provider])
+    assert rig.post(key, client, provider).status == 200
     assert [row["outcome"] for row in rig.rows(key)] == ["success"]
 
 
