@@ -200,13 +200,6 @@ groups:
         annotations:
           summary: "{{ $value }} unreachable leaf node(s) may still accept revoked keys"
           runbook: docs/runbooks/README.md#auroraleafmayservestalepolicy
-      - alert: AuroraLeafMayServeStalePolicy
-        expr: max by (namespace, job) (aurora_cluster_lost_leaves) > 0
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: "{{ $value }} unreachable leaf node(s) may still accept revoked keys"
-          runbook: docs/runbooks/README.md#auroraleafmayservestalepolicy
       - alert: AuroraMembershipDisagreement
         expr: |
           max by (namespace, job) (aurora_cluster_members{state="alive"})
