@@ -49,13 +49,13 @@ std::string EventsOf(std::string_view lines) {
 }
 
 void CheckInput(uint8_t choice, std::string_view input) {
-  constexpr Form kForms[] = {Form::kBody, Form::kBody, Form::kStored, Form::kStream, Form::kEvents};
-  const Form form = kForms[choice % 5];
+  constexpr Form kForms[] = {Form::kBody, Form::kBody, Form::kStored, Form::kStream};
+  const Form form = choice % 8 == 6 ? Form::kEvents : kForms[choice % 4];
   const std::string content = form == Form::kStream ? EventsOf(input) : std::string(input);
   aurora::guard::Workspace work;
   aurora::guard::Report report;
   std::optional<std::string> changed;
-  const bool passed = aurora::guard::CheckWhole(ThePlan(), choice % 5 != 0, form, content, work, changed, report);
+  const bool passed = aurora::guard::CheckWhole(ThePlan(), choice % 4 != 0, form, content, work, changed, report);
   const std::string out = changed.value_or("");
   AURORA_CHECK(out.size() <= kOutputFactor * content.size() + kOutputExtraBytes);
   aurora::dialect::JsonTree tree;
