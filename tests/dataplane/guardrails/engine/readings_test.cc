@@ -132,7 +132,8 @@ TEST_CASE("a text stays one text if its events differ in form") {
       {R"({"choices":[{"index":0,"delta":{"content":[{"type":"text","text":"TEXT"}]}}]})",
        R"({"choices":[{"index":0,"delta":{"content":"TEXT"}}]})"},
       {R"({"choices":[{"delta":{"content":"TEXT"}}]})", R"({"choices":[{"index":0,"delta":{"content":"TEXT"}}]})"},
-      {R"({"candidates":[{"content":{"parts":[{"text":"TEXT","thought":false}]},"finishReason":"FINISH_REASON_UNSPECIFIED"}]})",
+      {R"({"candidates":[{"content":{"parts":[{"text":"TEXT","thought":false}]},)"
+       R"("finishReason":"FINISH_REASON_UNSPECIFIED"}]})",
        R"({"candidates":[{"index":0,"content":{"parts":[{"text":"TEXT"}]}}]})"},
       {R"({"type":"content_block_start","index":0,"content_block":{"type":"text","text":"TEXT"}})",
        R"({"type":"content_block_delta","index":0,"delta":{"type":"text_delta","text":"TEXT"}})"}};
