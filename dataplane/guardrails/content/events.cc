@@ -248,7 +248,7 @@ void ReadConverse(Json event, std::string_view type, EventTexts& out, Texts& tex
   } else if (type == "messageStop" || type == "metadata") {
     out.ended.push_back(kEverything);
   }
-  texts.unreadable |= type == "chunk";  // the answer of InvokeModelWithResponseStream, as base64
+  texts.unreadable |= type == "chunk";  // the output of InvokeModelWithResponseStream, as base64
   FindTexts(event, true, texts);
 }
 
