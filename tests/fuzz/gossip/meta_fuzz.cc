@@ -12,9 +12,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     AURORA_CHECK(meta->uid.size() <= kMaxMetaText && meta->cluster_id.size() <= kMaxMetaText);
     const std::string encoded = EncodeMeta(*meta);
     std::string expected(bytes.substr(0, encoded.size()));
-    if (meta->placement.has_value()) {  // the upper four flags belong to later versions
+    if (meta->placement.has_value()) {  // the upper two flags belong to later versions
       constexpr size_t kPlacementBytes = 15;
-      expected[encoded.size() - kPlacementBytes] &= 0x0f;
+      expected[encoded.size() - kPlacementBytes] &= 0x3f;
     }
     AURORA_CHECK(encoded.size() <= kMaxMeta && expected == encoded);
   }
