@@ -152,6 +152,11 @@ struct Storage {
   Duration changes_max_age = Duration::Seconds(365LL * 86400);
   Duration audit_max_age = Duration::Seconds(7LL * 86400);
   int64_t audit_max_bytes = 1073741824;
+  std::string backup_dir;    // empty = in state_dir
+  Duration backup_interval;  // 0 = no scheduled backups
+  int64_t backup_keep = 7;
+
+  std::string BackupDir() const { return backup_dir.empty() ? state_dir + "/backups" : backup_dir; }
 };
 
 struct Log {
