@@ -54,8 +54,7 @@ constexpr int kMarkEvery = 3;  // the feed's head is stored at every so many che
 // Retries while the previous process still releases its lock or port. Any other error is final.
 template <class F>
 auto TakeOver(const F& attempt) {
-  const auto until =
-      std::chrono::steady_clock::now() + std::chrono::microseconds(kTakeOver.micros());
+  const auto until = std::chrono::steady_clock::now() + std::chrono::microseconds(kTakeOver.micros());
   while (true) {
     auto result = attempt();
     const bool held =
@@ -126,7 +125,6 @@ class Node::Impl {
   cluster::ClusterDeps HandClusterDeps();
   admin::NodeFacts Facts() const;
   std::vector<std::string> NotReady() const;
-  std::string BackupDir() const { return config_.storage.state_dir + "/backups"; }
   bool StoreOpen() const { return store_->state().state == store::State::kOpen; }
   void LookAtDataPlane();
   void NoteFeedMark();
@@ -216,8 +214,7 @@ absl::Status Node::Impl::OpenState() {
   AURORA_RETURN_IF_ERROR(MakeDirectory("storage.runtime_dir", storage.runtime_dir));
   auto lock = TakeOver(
       [&] { return rolepage::LockFile::Acquire(storage.state_dir + "/controlplane.lock"); });
-  AURORA_RETURN_IF_ERROR(
-      WithContext("another control plane uses this state directory", lock.status()));
+  AURORA_RETURN_IF_ERROR(WithContext("another control plane uses this state directory", lock.status()));
   lock_.emplace(*std::move(lock));
   AURORA_ASSIGN_OR_RETURN(page_, TakeOver([&] {
                             return rolepage::ControlPage::Open(storage.runtime_dir + "/role.page");
@@ -257,7 +254,9 @@ absl::Status Node::Impl::OpenState() {
     store_->SetMeta(std::string(schema::kMetaRestored), identity_.identity.rolled_back,
                     [noted = rollback_noted_](const absl::Status& stored) { *noted = stored.ok(); });
   }
-  backups_ = std::make_unique<backup::BackupThread>(store_.get(), db_path, UnixMs, backup::NewestBackupMs(BackupDir()));
+  backups_ = std::make_unique<backup::BackupThread>(store_.get(), db_path, UnixMs,
+                                                    backup::NewestBackupMs(storage.BackupDir()));
+  backups_->Watch(storage.BackupDir(), storage.backup_interval);
   metrics_ = std::make_shared<NodeMetrics>(*store_, *page_, *backups_, db_path);
   registry_.Add(metrics_);
   registry_.Add(counts_);
@@ -337,7 +336,7 @@ admin::Deps Node::Impl::HandlerDeps() {
   deps.audit_copies_path = config_.storage.state_dir + "/audit_copies.db";
   deps.policy_path = config_.storage.state_dir + "/aurora.db";
   deps.backups = backups_.get();
-  deps.backup_dir = BackupDir();
+  deps.backup_dir = config_.storage.BackupDir();
   return deps;
 }
 

@@ -64,6 +64,12 @@ void NodeMetrics::CollectInto(metrics::Families& families) const {
   const backup::BackupStats backups = backups_.stats();
   families.Gauge("aurora_backup_last_success_timestamp_seconds", "Time of the newest backup; 0 if there is none.",
                  {}, static_cast<double>(backups.last_unix_ms) / 1000);
+  families.Gauge("aurora_backup_age_seconds", "Age of the newest backup in this node's directory; +Inf without one.",
+                 {}, backups.age_seconds);
+  families.Gauge("aurora_backup_incomplete", "1 if the newest backup lacks a node or a kind of records.", {},
+                 backups.newest_incomplete ? 1 : 0);
+  families.Gauge("aurora_backup_interval_seconds", "Time between scheduled backups; 0 if there are none.", {},
+                 static_cast<double>(backups.interval.millis()) / 1000);
   families.Gauge("aurora_backup_last_duration_seconds", "Duration of the last backup since startup.", {},
                  backups.last_seconds);
   families.Gauge("aurora_backup_last_size_bytes", "Size of the last backup since startup.", {},

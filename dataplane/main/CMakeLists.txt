@@ -1,5 +1,5 @@
 aurora_module(dataplane
-  SOURCES agent_wiring.cc body_wiring.cc cache_wiring.cc commit_watch.cc entry.cc explain_wiring.cc failover_wiring.cc
+  SOURCES agent_wiring.cc body_wiring.cc backup_routes.cc cache_wiring.cc commit_watch.cc entry.cc explain_wiring.cc failover_wiring.cc
        jwt_wiring.cc limits_wiring.cc metering_wiring.cc ops_routes.cc policy_wiring.cc price_wiring.cc process.cc
        process_metrics.cc provider_trials.cc provider_wiring.cc published_snapshots.cc role_wiring.cc
        telemetry_wiring.cc tls_wiring.cc unpriced_models.cc workers.cc

@@ -11,6 +11,7 @@
 #include <sched.h>
 
 #include "dataplane/http/headers/cors.h"
+#include "dataplane/main/backup_routes.h"
 #include "dataplane/server/upstream/outbound_proxy.h"
 #include "shared/crypto/random.h"
 #include "shared/log/log.h"
@@ -208,6 +209,7 @@ absl::Status Process::StartWorkers() {
 }
 
 absl::Status Process::OpenOps() {
+  AddBackupRoutes(config_.storage.runtime_dir, limits_->driver(), *routes_);
   explain_.emplace(workers_, snapshots_, *routes_);
   httpd::Server::Options options;
   options.host = config_.metrics.dataplane_listen.host;

@@ -421,6 +421,50 @@ tests:
       - expr: ALERTS{alertname="AuroraBackupFailed", alertstate="firing"}
         eval_time: 30m
         exp_samples: []
+  # AuroraBackupOverdue
+  - interval: 1m
+    input_series:
+      - {series: 'aurora_backup_interval_seconds{instance="a",namespace="ai",job="aurora"}', values: '3600x30'}
+      - {series: 'aurora_backup_age_seconds{instance="a",namespace="ai",job="aurora"}', values: '5400+60x30'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="AuroraBackupOverdue", alertstate="firing"}
+        eval_time: 20m
+        exp_samples:
+          - labels: 'ALERTS{alertname="AuroraBackupOverdue",alertstate="firing",namespace="ai",job="aurora",severity="warning",instance="a"}'
+            value: 1
+  - interval: 1m
+    input_series:
+      - {series: 'aurora_backup_interval_seconds{instance="a",namespace="ai",job="aurora"}', values: '3600x30'}
+      - {series: 'aurora_backup_age_seconds{instance="a",namespace="ai",job="aurora"}', values: '2400+60x30'}
+      - {series: 'aurora_backup_interval_seconds{instance="b",namespace="ai",job="aurora"}', values: '0x30'}
+      - {series: 'aurora_backup_age_seconds{instance="b",namespace="ai",job="aurora"}', values: '9000x30'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="AuroraBackupOverdue", alertstate="firing"}
+        eval_time: 20m
+        exp_samples: []
+  # AuroraBackupIncomplete
+  - interval: 1m
+    input_series:
+      - {series: 'aurora_backup_interval_seconds{instance="a",namespace="ai",job="aurora"}', values: '3600x30'}
+      - {series: 'aurora_backup_incomplete{instance="a",namespace="ai",job="aurora"}', values: '1x30'}
+      - {series: 'aurora_backup_interval_seconds{instance="b",namespace="ai",job="aurora"}', values: '0x30'}
+      - {series: 'aurora_backup_incomplete{instance="b",namespace="ai",job="aurora"}', values: '0x30'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="AuroraBackupIncomplete", alertstate="firing"}
+        eval_time: 20m
+        exp_samples:
+          - labels: 'ALERTS{alertname="AuroraBackupIncomplete",alertstate="firing",namespace="ai",job="aurora",severity="warning"}'
+            value: 1
+  - interval: 1m
+    input_series:
+      - {series: 'aurora_backup_interval_seconds{instance="a",namespace="ai",job="aurora"}', values: '3600x30'}
+      - {series: 'aurora_backup_incomplete{instance="a",namespace="ai",job="aurora"}', values: '1x30'}
+      - {series: 'aurora_backup_interval_seconds{instance="b",namespace="ai",job="aurora"}', values: '3600x30'}
+      - {series: 'aurora_backup_incomplete{instance="b",namespace="ai",job="aurora"}', values: '0x30'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="AuroraBackupIncomplete", alertstate="firing"}
+        eval_time: 20m
+        exp_samples: []
   # AuroraNotFounded
   - interval: 1m
     input_series:

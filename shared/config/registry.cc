@@ -308,6 +308,11 @@ constexpr Setting kSettings[] = {
     {"storage.prompt_log_max_bytes", Bytes(1 << 20, kHuge), "1073741824", INT(storage.audit_max_bytes),
      "Maximum size of logged prompts and responses; the oldest are deleted",
      {}, "storage.audit_max_bytes"},
+    {"storage.backup_dir", Text(), "", TEXT(storage.backup_dir),
+     "Directory of this node's backups, best on another volume; unset: `backups` in `storage.state_dir`"},
+    {"storage.backup_interval", Time(0, 365 * kDay), "0s", TIME(storage.backup_interval),
+     "Time between scheduled backups; 0: none are made"},
+    {"storage.backup_keep", Int(1, 90), "7", INT(storage.backup_keep), "Number of scheduled backups that are kept"},
 
     {"log.level", Enum("debug|info|warn|error"), "info", INT(log.level),
      "Minimum log level"},

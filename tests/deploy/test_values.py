@@ -146,6 +146,23 @@ def test_no_label_of_yours_replaces_one_that_selects() -> None:
         assert nodes["app.kubernetes.io/component"] == "nodes", "what a ServiceMonitor looks for"
 
 
+@pytest.mark.parametrize("persistent", [True, False])
+def test_scheduled_backups_have_a_claim_of_their_own_and_leaves_make_none(persistent: bool) -> None:
+    backup = {"enabled": True, "interval": "6h", "keep": 28, "size": "9Gi", "storageClass": "remote"}
+    values = yaml.safe_load(Path(chart.values_file("leaves")).read_text())
+    docs = render({**values, "backup": backup, "persistence": {"enabled": persistent}})
+    claims = {c["metadata"]["name"]: c["spec"] for c in one(docs, "StatefulSet")["spec"]["volumeClaimTemplates"]}
+    assert list(claims) == ["state"] * persistent + ["backups"]
+    assert claims["backups"]["storageClassName"] == "remote"
+    assert claims["backups"]["resources"]["requests"]["storage"] == "9Gi"
+    for name, container in containers(docs).items():
+        env = environment(docs, name)
+        assert {"name": "backups", "mountPath": env["AURORA_STORAGE_BACKUP_DIR"]} in container["volumeMounts"]
+        assert (env["AURORA_STORAGE_BACKUP_INTERVAL"], env["AURORA_STORAGE_BACKUP_KEEP"]) == ("6h", "28")
+    assert "backup" not in str(one(docs, "Deployment")).lower()
+    assert "keep" in refusal({"backup": {"keep": 0}})
+
+
 def test_annotations_are_on_every_object() -> None:
     docs = render("platform")
     for doc in docs:
@@ -208,6 +225,7 @@ def test_a_service_monitor_relabels() -> None:
 # What the chart of 0.1.0 has no value for: `helm upgrade --reuse-values` from it brings none.
 SINCE_0_1_0: dict[str, tuple[str, ...]] = {
     "": (
+        "backup",
         "commonAnnotations",
         "statefulSetAnnotations",
         "testImage",

@@ -298,7 +298,7 @@ class Builder {
   }
 
   void Backups() {
-    CLI::App* backup = Group("backup", "Manage policy backups on the node's disk");
+    CLI::App* backup = Group("backup", "Manage backups of policy, budgets, usage and the audit log");
     Slow(backup, "create", "Create an online backup", [this](Session& s) { return BackupCreate(s, f_.id); })
         ->add_option("NAME", f_.id, "Default: the time and the node id");
     Leaf(backup, "list", "List backups, in descending order of name", [](Session& s) { return BackupList(s); });

@@ -13,6 +13,7 @@
 namespace aurora::admin {
 
 struct ClusterHealth;
+class Handlers;
 
 // Virtual keys and admin tokens.
 class AccessCalls {
@@ -119,8 +120,10 @@ class NodeCalls {
 // Backups.
 class BackupCalls {
  public:
-  BackupCalls(const Deps& deps, traffic::Worker& worker) : deps_(deps), worker_(worker) {}
+  // `own` responds for this node to the questions that a backup sends to all nodes.
+  BackupCalls(const Deps& deps, traffic::Worker& worker, Handlers& own) : deps_(deps), worker_(worker), own_(own) {}
 
+  void Create(const Caller& c, const std::string& name, bool scheduled, Reply<v1::CreateBackupResponse> reply);
   void Handle(const Caller& c, const v1::CreateBackupRequest& r, Reply<v1::CreateBackupResponse> reply);
   void Handle(const Caller& c, const v1::ListBackupsRequest& r, Reply<v1::ListBackupsResponse> reply);
   void Handle(const Caller& c, const v1::VerifyBackupRequest& r, Reply<v1::VerifyBackupResponse> reply);
@@ -131,6 +134,7 @@ class BackupCalls {
  private:
   const Deps& deps_;
   traffic::Worker& worker_;
+  Handlers& own_;
 };
 
 // The audit log.

@@ -1,6 +1,8 @@
 #include "controlplane/admin/handlers/handlers.h"
 
 #include "absl/strings/str_cat.h"
+#include "controlplane/admin/handlers/backup/responder.h"
+#include "controlplane/admin/handlers/backup/scheduler.h"
 #include "controlplane/admin/handlers/chores.h"
 #include "controlplane/admin/handlers/cluster_api.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
@@ -87,7 +89,9 @@ Handlers::Handlers(Deps deps)
   policy_.emplace(deps_);
   cluster_.emplace(deps_);
   node_.emplace(deps_);
-  backup_.emplace(deps_, *worker_);
+  backup_.emplace(deps_, *worker_, *this);
+  backup_responder_ = std::make_unique<BackupResponder>(deps_, *worker_, *chores_);
+  backup_scheduler_ = std::make_unique<BackupScheduler>(deps_, *backup_);
   audit_.emplace(deps_, *worker_, *chores_);
   traffic_.emplace(deps_, *worker_, *trials_, *chores_);
 }
@@ -113,6 +117,7 @@ void Handlers::AskRegions(std::function<void(std::vector<std::string>)> done) co
 
 void Handlers::Tick() {
   chores_->Tick(deps_.unix_ms());
+  backup_scheduler_->Tick();
 }
 
 void Handlers::NoteSignIn(const std::string& address, bool accepted) {

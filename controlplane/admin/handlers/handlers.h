@@ -23,6 +23,9 @@
 
 namespace aurora::admin {
 
+class BackupResponder;
+class BackupScheduler;
+
 // What is wrong with usage_sums.db.
 struct UsageFileState {
   std::string error;  // why new usage is not summed; "": it is
@@ -91,6 +94,8 @@ class Handlers {
   std::optional<BackupCalls> backup_;
   std::optional<AuditCalls> audit_;
   std::optional<TrafficCalls> traffic_;
+  std::unique_ptr<BackupResponder> backup_responder_;
+  std::unique_ptr<BackupScheduler> backup_scheduler_;
   std::unique_ptr<traffic::Worker> worker_;
   std::unique_ptr<traffic::Worker> trials_;  // for tests of providers, as one that hangs must not hold up other calls
   std::unique_ptr<ReferenceFinder> references_;

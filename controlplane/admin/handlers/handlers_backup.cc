@@ -3,13 +3,18 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/str_join.h"
+#include "controlplane/admin/backup/collect.h"
+#include "controlplane/admin/backup/restore.h"
 #include "controlplane/admin/handlers/audit/audited.h"
+#include "controlplane/admin/handlers/backup/cluster_nodes.h"
 #include "controlplane/admin/handlers/cluster_api.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/usage/worker.h"
 #include "controlplane/policy/backup/backup_dir.h"
 #include "controlplane/policy/kinds/field.h"
 #include "shared/log/log.h"
+#include "shared/protojson/valid_text.h"
 
 namespace aurora::admin {
 namespace {
@@ -27,6 +32,17 @@ void Fill(const std::string& name, const backup::BackupInfo& info, v1::Backup* o
   out->set_cluster_id(info.cluster_id);
   out->set_schema(info.schema);
   out->set_sha256(info.sha256);
+  const backup::Contents& contents = info.contents;
+  out->set_limit_totals(contents.limit_totals);
+  out->set_usage_requests(contents.usage_requests);
+  out->set_audit_entries(contents.audit_entries);
+  out->mutable_missing_nodes()->Add(contents.missing_nodes.begin(), contents.missing_nodes.end());
+  out->mutable_lacks()->Add(contents.lacks.begin(), contents.lacks.end());
+  protojson::MakeTextValid(*out);  // a list shows files that are not verified
+}
+
+std::string Lacks(const backup::BackupInfo& info) {
+  return info.contents.lacks.empty() ? "" : "; it lacks " + absl::StrJoin(info.contents.lacks, "; ");
 }
 
 std::string Of(const std::string& cluster_id) {
@@ -74,14 +90,32 @@ void BackupCalls::Handle(const Caller& c, const v1::CreateBackupRequest& r, Repl
     reply(std::move(wrong));
     return;
   }
+  Create(c, name, false, std::move(reply));
+}
+
+void BackupCalls::Create(const Caller& c, const std::string& name, bool scheduled,
+                         Reply<v1::CreateBackupResponse> reply) {
+  const config::Storage& storage = deps_.config->storage;
+  backup::CreateRequest request{backup::BackupPath(deps_.backup_dir, name)};
+  request.collect = [this](backup::RecordWriter& out) {
+    ClusterNodes nodes(deps_, own_);
+    return backup::CollectRecords(nodes, out);
+  };
+  request.reserve.min_free_bytes = static_cast<uint64_t>(storage.min_free_bytes);
+  if (scheduled) {
+    request.reserve.log_max_bytes =
+        static_cast<uint64_t>(storage.traffic_max_bytes) + static_cast<uint64_t>(storage.audit_max_bytes);
+    request.keep = storage.backup_keep;
+  }
   auto shared = std::make_shared<Reply<v1::CreateBackupResponse>>(std::move(reply));
-  deps_.backups->Create(backup::BackupPath(deps_.backup_dir, name),
+  deps_.backups->Create(std::move(request),
                         [shared, c, name, store = deps_.store](const absl::StatusOr<backup::BackupInfo>& made) {
                           if (!made.ok()) {
                             (*shared)(Failed(*store, "backup_failed", "making", name, made.status()));
                             return;
                           }
-                          Tell(*store, false, "backup_created", "backup " + name + " was created: " + Numbers(*made));
+                          Tell(*store, !made->contents.lacks.empty(), "backup_created",
+                               "backup " + name + " was created: " + Numbers(*made) + Lacks(*made));
                           v1::CreateBackupResponse response;
                           Fill(name, *made, response.mutable_backup());
                           AnswerAfter<v1::CreateBackupResponse>(*store, Audit(c, "create", name, Numbers(*made)),
@@ -188,6 +222,10 @@ void BackupCalls::Handle(const Caller& c, const v1::RestoreBackupRequest& r, Rep
   auto shared = std::make_shared<Reply<v1::RestoreBackupResponse>>(std::move(reply));
   backup::RestoreRequest request{backup::BackupPath(deps_.backup_dir, r.name()), r.new_cluster(),
                                 Audit(c, "restore", r.name(), r.new_cluster() ? "for a new cluster" : "")};
+  request.merge_records = [this](const backup::RecordReader& records) {
+    ClusterNodes nodes(deps_, own_);
+    return backup::RestoreRecords(nodes, records);
+  };
   deps_.backups->Restore(std::move(request), [shared, name = r.name(), store = deps_.store, cluster = deps_.cluster,
                                               fresh = r.new_cluster()](
                                                  const absl::StatusOr<backup::RestoreResult>& restored) {
@@ -199,7 +237,7 @@ void BackupCalls::Handle(const Caller& c, const v1::RestoreBackupRequest& r, Rep
          "backup " + name + " of " + Of(restored->backup.cluster_id) + " was merged" +
              (fresh ? " for a new cluster" : "") + ": " + std::to_string(restored->rows) + " rows, " +
              std::to_string(restored->changed) + " changed, " + std::to_string(restored->conflicts) +
-             " in conflict; newer local values are kept");
+             " in conflict; newer local values are kept" + Lacks(restored->backup));
     if (cluster != nullptr && !fresh) {
       cluster->Restored();
     }
@@ -208,6 +246,8 @@ void BackupCalls::Handle(const Caller& c, const v1::RestoreBackupRequest& r, Rep
     response.set_rows(static_cast<int64_t>(restored->rows));
     response.set_changed(static_cast<int64_t>(restored->changed));
     response.set_conflicts(static_cast<int64_t>(restored->conflicts));
+    response.set_usage_requests_added(restored->added.usage_requests);
+    response.set_audit_entries_added(restored->added.audit_entries);
     (*shared)(std::move(response));
   });
 }

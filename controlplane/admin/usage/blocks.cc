@@ -19,28 +19,6 @@ constexpr int64_t kHeldBeforeFoldMs = kHourMs;
 constexpr int64_t kConflictLastsMs = kDayMs;
 constexpr int kDaysPerFold = 32;
 
-// Empty if no node would write this header.
-std::optional<Block> BlockOf(const v1::UsageBlockHeader& header, int64_t now_ms) {
-  if (header.spans().empty() || header.requests() <= 0 || header.longest_us() < 0 ||
-      header.longest_us() > sums::kTimeMaxS * kSecondUs) {
-    return std::nullopt;
-  }
-  Block block;
-  block.day = header.spans(0).last_id() / kDayUs;
-  block.source = header.folded() ? "" : header.spans(0).source();
-  block.stored_ms = now_ms;
-  block.header = header;
-  for (const v1::UsageSpan& span : header.spans()) {
-    if (span.source().empty() || span.after_id() < 0 || span.last_id() <= span.after_id() ||
-        span.last_id() / kDayUs != block.day || block.day > sums::kTimeMaxS / sums::kDayS ||
-        (!header.folded() && span.source() != block.source)) {
-      return std::nullopt;
-    }
-    block.last_id = std::max(block.last_id, span.last_id());
-  }
-  return block;
-}
-
 // A span may begin on an earlier day, at the row before its first one.
 sums::Interval WithinDay(const v1::UsageSpan& span) {
   return {std::max(span.after_id(), span.last_id() / kDayUs * kDayUs - 1), span.last_id()};
@@ -101,6 +79,50 @@ absl::Status PutDailyCells(sqlite::Database& db, int64_t id, std::string cells) 
 
 }  // namespace
 
+std::optional<Block> BlockOf(const v1::UsageBlockHeader& header, int64_t now_ms) {
+  if (header.spans().empty() || header.requests() <= 0 || header.longest_us() < 0 ||
+      header.longest_us() > sums::kTimeMaxS * kSecondUs) {
+    return std::nullopt;
+  }
+  Block block;
+  block.day = header.spans(0).last_id() / kDayUs;
+  block.source = header.folded() ? "" : header.spans(0).source();
+  block.stored_ms = now_ms;
+  block.header = header;
+  for (const v1::UsageSpan& span : header.spans()) {
+    if (span.source().empty() || span.after_id() < 0 || span.last_id() <= span.after_id() ||
+        span.last_id() / kDayUs != block.day || block.day > sums::kTimeMaxS / sums::kDayS ||
+        (!header.folded() && span.source() != block.source)) {
+      return std::nullopt;
+    }
+    block.last_id = std::max(block.last_id, span.last_id());
+  }
+  return block;
+}
+
+bool Supersedes(const Block& block, std::vector<Block> held, std::vector<Block>* replaced) {
+  Coverage incoming;
+  for (const v1::UsageSpan& span : block.header.spans()) {
+    incoming[span.source()].Add(WithinDay(span));
+  }
+  Overlap overlap;
+  for (Block& one : held) {
+    if (overlap.Add(one, incoming)) {
+      replaced->push_back(std::move(one));
+    }
+  }
+  const v1::UsageBlockHeader& header = block.header;
+  if (header.requests() < overlap.requests || (overlap.any_folded && !header.folded())) {
+    return false;
+  }
+  const bool more = header.requests() > overlap.requests;
+  if (!overlap.all_covered) {
+    return more && header.folded() && block.stored_ms - overlap.stored_ms >= kConflictLastsMs;
+  }
+  return more || replaced->size() > 1 || incoming != overlap.coverage || header.folded() != overlap.any_folded ||
+         header.priced_at_ms() > overlap.priced_at_ms;
+}
+
 absl::StatusOr<Blocks> Blocks::Open(const std::string& path) {
   AURORA_ASSIGN_OR_RETURN(sqlite::Database db, schema::OpenSums(path));
   return Blocks(std::move(db));
@@ -132,26 +154,7 @@ absl::StatusOr<bool> Blocks::Judge(const Block& block, std::vector<Block>* repla
       std::vector<Block> held,
       FindBlocks(db_, block.source.empty() ? "day = ?1 AND ?2 = ''" : "day = ?1 AND source IN (?2, '')", block.day,
                  &block.source));
-  Coverage incoming;
-  for (const v1::UsageSpan& span : block.header.spans()) {
-    incoming[span.source()].Add(WithinDay(span));
-  }
-  Overlap overlap;
-  for (Block& one : held) {
-    if (overlap.Add(one, incoming)) {
-      replaced->push_back(std::move(one));
-    }
-  }
-  const v1::UsageBlockHeader& header = block.header;
-  if (header.requests() < overlap.requests || (overlap.any_folded && !header.folded())) {
-    return false;
-  }
-  const bool more = header.requests() > overlap.requests;
-  if (!overlap.all_covered) {
-    return more && header.folded() && block.stored_ms - overlap.stored_ms >= kConflictLastsMs;
-  }
-  return more || replaced->size() > 1 || incoming != overlap.coverage || header.folded() != overlap.any_folded ||
-         header.priced_at_ms() > overlap.priced_at_ms;
+  return Supersedes(block, std::move(held), replaced);
 }
 
 absl::StatusOr<bool> Blocks::Wants(const v1::UsageBlockHeader& header, int64_t now_ms) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -20,6 +21,11 @@ namespace aurora::traffic {
 
 // The blocks of a node that is no member are folded once its last request is this old.
 inline constexpr int64_t kFoldAfterMs = 2 * kDayMs;
+
+// Empty if no node would write this header.
+std::optional<Block> BlockOf(const v1::UsageBlockHeader& header, int64_t now_ms);
+// Whether a holder of these blocks of the same day takes this one. If so, `replaced` has those that it overlaps.
+bool Supersedes(const Block& block, std::vector<Block> held, std::vector<Block>* replaced);
 
 class Blocks {
  public:

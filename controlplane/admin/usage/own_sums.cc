@@ -170,7 +170,14 @@ absl::StatusOr<int64_t> OwnSums::CountBlock(UsageLog& log, sums::Interval gap, i
 // other nodes only a few times.
 absl::Status OwnSums::Compact(int64_t after_id, int64_t now_ms) {
   const int64_t day_after_id = after_id / kDayUs * kDayUs - 1;
-  AURORA_ASSIGN_OR_RETURN(const std::vector<Block> blocks, After(std::max(day_after_id, state_.floor_id)));
+  AURORA_ASSIGN_OR_RETURN(std::vector<Block> blocks, After(std::max(day_after_id, state_.floor_id)));
+  // The blocks of an earlier disk stay as they are, so that those of a later backup of it can replace them.
+  auto first = std::ranges::find_if(blocks, [after_id](const Block& block) { return block.last_id > after_id; });
+  while (first != blocks.begin() && first != blocks.end() &&
+         std::prev(first)->last_id >= first->header.spans(0).after_id()) {
+    --first;
+  }
+  blocks.erase(blocks.begin(), first);
   for (size_t end = blocks.size(); end > 0;) {
     const int64_t day = blocks[end - 1].day;
     size_t begin = end - 1;

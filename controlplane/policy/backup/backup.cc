@@ -141,6 +141,11 @@ absl::Status CopyTo(const std::string& aurora_path, const std::string& to, int64
   return WriteManifest(copy, wall_ms);
 }
 
+absl::Status AddRecords(const std::string& path, const RecordSource& records) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Database db, sqlite::Database::Open(path, Plain(false)));
+  return WriteRecords(db, records);
+}
+
 absl::StatusOr<BackupInfo> InfoOf(sqlite::Database& db, const std::string& path) {
   BackupInfo info;
   info.path = path;
@@ -152,6 +157,7 @@ absl::StatusOr<BackupInfo> InfoOf(sqlite::Database& db, const std::string& path)
   AURORA_ASSIGN_OR_RETURN(info.sha256, Manifest(db, "sha256"));
   AURORA_ASSIGN_OR_RETURN(const std::string rows, Manifest(db, "rows"));
   AURORA_ASSIGN_OR_RETURN(const std::string created, Manifest(db, "created_ms"));
+  AURORA_ASSIGN_OR_RETURN(info.contents, ReadContents(db));
   info.rows = NumberOr(rows, -1);
   info.created_ms = NumberOr(created, 0);
   AURORA_ASSIGN_OR_RETURN(const schema::Position head, schema::HeadPosition(db));
@@ -176,16 +182,22 @@ absl::StatusOr<BackupInfo> VerifyBackup(const std::string& path) {
   AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenBackup(path));
   AURORA_RETURN_IF_ERROR(db.QuickCheck());
   AURORA_ASSIGN_OR_RETURN(BackupInfo info, InfoOf(db, path));
+  AURORA_ASSIGN_OR_RETURN(const int64_t pages, db.QueryInt64("PRAGMA page_count"));
+  AURORA_ASSIGN_OR_RETURN(const int64_t page_bytes, db.QueryInt64("PRAGMA page_size"));
+  if (std::cmp_less(info.bytes, pages * page_bytes)) {  // SQLite reads the missing end of a page as zeros
+    return DataLoss(path + " is truncated");
+  }
   AURORA_ASSIGN_OR_RETURN(const Content content, ReadContent(db));
   if (content.sha256 != info.sha256 || content.rows != info.rows) {
     return DataLoss(path + ": its rows are not those that were backed up (" + std::to_string(content.rows) + " of " +
                     std::to_string(info.rows) + ", SHA-256 " + content.sha256 + ", not " + info.sha256 + ")");
   }
+  AURORA_RETURN_IF_ERROR(VerifyRecords(db));
   return info;
 }
 
 absl::StatusOr<BackupInfo> CreateBackup(const std::string& aurora_path, const std::string& to, int64_t wall_ms,
-                                        const std::function<bool()>& go_on) {
+                                        const std::function<bool()>& go_on, const RecordSource& records) {
   std::error_code error;
   if (std::filesystem::exists(to, error)) {
     return AlreadyExists(to + " already exists");
@@ -194,6 +206,7 @@ absl::StatusOr<BackupInfo> CreateBackup(const std::string& aurora_path, const st
   Remove(making);
   AURORA_RETURN_IF_ERROR(MakeEmpty(making));
   absl::Status status = CopyTo(aurora_path, making, wall_ms, go_on);
+  status = status.ok() ? AddRecords(making, records) : status;
   absl::StatusOr<BackupInfo> info = status.ok() ? VerifyBackup(making) : status;
   if (info.ok()) {
     status = SyncPath(making, O_RDWR);
@@ -210,6 +223,13 @@ absl::StatusOr<BackupInfo> CreateBackup(const std::string& aurora_path, const st
   AURORA_RETURN_IF_ERROR(SyncPath(std::filesystem::path(to).parent_path().string(), O_RDONLY | O_DIRECTORY));
   info->path = to;
   return info;
+}
+
+RecordReader BackupRecords(const std::string& path) {
+  return [path](RecordKind kind, const VisitRecord& visit) -> absl::Status {
+    AURORA_ASSIGN_OR_RETURN(sqlite::Database db, OpenBackup(path));
+    return ForEachRecord(db, kind, visit);
+  };
 }
 
 absl::Status RemoveBackup(const std::string& path) {

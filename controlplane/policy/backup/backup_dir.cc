@@ -10,6 +10,8 @@
 #include <system_error>
 #include <utility>
 
+#include <sys/stat.h>
+
 #include "shared/base/status.h"
 
 namespace aurora::backup {
@@ -54,6 +56,12 @@ absl::StatusOr<std::vector<std::string>> Names(const std::string& dir, bool maki
   }
   std::sort(names.begin(), names.end());
   return names;
+}
+
+bool OnDifferentFileSystems(const std::string& a, const std::string& b) {
+  struct stat of_a {};
+  struct stat of_b {};
+  return ::stat(a.c_str(), &of_a) == 0 && ::stat(b.c_str(), &of_b) == 0 && of_a.st_dev != of_b.st_dev;
 }
 
 }  // namespace
@@ -122,7 +130,27 @@ absl::StatusOr<std::vector<BackupFile>> ListBackups(const std::string& dir) {
   return out;
 }
 
-absl::Status CheckBackupRoom(const std::string& dir, const std::string& aurora_path) {
+absl::Status CheckFreeSpace(const std::string& dir, const std::string& aurora_path, const UsageReserve& reserve,
+                            uint64_t bytes) {
+  std::error_code error;
+  const fs::space_info space = fs::space(dir, error);
+  if (error) {
+    return Internal(dir + ": " + error.message());
+  }
+  const fs::path state_dir = fs::path(aurora_path).parent_path();
+  const uint64_t growth = reserve.log_max_bytes - std::min(reserve.log_max_bytes, SizeOf(state_dir / "traffic.db"));
+  const uint64_t for_usage = OnDifferentFileSystems(dir, state_dir) ? 0 : reserve.min_free_bytes + growth;
+  const uint64_t wanted = bytes + kBackupReserveBytes + for_usage;
+  if (space.available >= wanted) {
+    return absl::OkStatus();
+  }
+  const std::string reserved = ", of which " + Mebibytes(for_usage) + " stay free for usage records";
+  return ResourceExhausted("the disk of " + dir + " has " + Mebibytes(space.available) + " free, a backup needs " +
+                           Mebibytes(wanted) + (for_usage == 0 ? "" : reserved) +
+                           ": free some space or set storage.backup_dir to another volume, nothing was changed");
+}
+
+absl::Status CheckBackupRoom(const std::string& dir, const std::string& aurora_path, const UsageReserve& reserve) {
   std::error_code error;
   if (fs::create_directories(dir, error) && !error) {
     fs::permissions(dir, fs::perms::owner_all, error);
@@ -135,17 +163,7 @@ absl::Status CheckBackupRoom(const std::string& dir, const std::string& aurora_p
     return ResourceExhausted(dir + " holds " + std::to_string(names.size()) + " backups, at most " +
                              std::to_string(kBackupsMax) + " are kept: delete the ones that are not needed");
   }
-  const fs::space_info space = fs::space(dir, error);
-  if (error) {
-    return Internal(dir + ": " + error.message());
-  }
-  const uint64_t wanted = SizeOf(aurora_path) + SizeOf(aurora_path + "-wal") + kBackupReserveBytes;
-  if (space.available < wanted) {
-    return ResourceExhausted("the disk of " + dir + " has " + Mebibytes(space.available) + " free, a backup needs " +
-                             Mebibytes(wanted) + ", " + Mebibytes(kBackupReserveBytes) +
-                             " of it for the policy itself: free some space, nothing was changed");
-  }
-  return absl::OkStatus();
+  return CheckFreeSpace(dir, aurora_path, reserve, SizeOf(aurora_path) + SizeOf(aurora_path + "-wal"));
 }
 
 int64_t NewestBackupMs(const std::string& dir) {

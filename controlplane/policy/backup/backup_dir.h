@@ -1,8 +1,8 @@
 // BackupDir: the folder with the backups, each in a file NAME.backup, and the check whether there is room for another
 // one.
 // Thread: any. Units: bytes, Unix milliseconds.
-// Bounds: kBackupsMax files; a further backup is refused, because only an operator may delete one. kBackupReserveBytes
-// of the disk stay free for the policy database.
+// Bounds: kBackupsMax files; a further backup is rejected. kBackupReserveBytes of the disk stay free for the policy
+// database, and the UsageReserve too if the state directory is on the same file system.
 // Errors: ResourceExhausted = too many backups or too little room, with the numbers; otherwise the system's. The caller
 // checks that names contain no '/'.
 // Always: unfinished files of a crash (*.backup.tmp) do not count as backups; making the next backup removes them.
@@ -46,9 +46,18 @@ struct BackupChunk {
 // Errors: NotFound; InvalidArgument if `offset` is outside the file.
 absl::StatusOr<BackupChunk> ReadBackupChunk(const std::string& path, int64_t offset);
 
+// The space that usage recording needs.
+struct UsageReserve {
+  uint64_t min_free_bytes = 0;
+  uint64_t log_max_bytes = 0;  // traffic.db, beside aurora.db, must be able to grow to this size
+};
+
+// Whether `bytes` more may be written to `dir`.
+absl::Status CheckFreeSpace(const std::string& dir, const std::string& aurora_path, const UsageReserve& reserve,
+                            uint64_t bytes);
 // Call this before making a backup of `aurora_path` in `dir`, for one backup at a time. It creates the folder with
 // access for its owner only.
-absl::Status CheckBackupRoom(const std::string& dir, const std::string& aurora_path);
+absl::Status CheckBackupRoom(const std::string& dir, const std::string& aurora_path, const UsageReserve& reserve = {});
 // When the newest file of `dir` was written; 0: there is none.
 int64_t NewestBackupMs(const std::string& dir);
 

@@ -1,17 +1,21 @@
 #include "controlplane/policy/backup/backup_thread.h"
 
+#include <algorithm>
 #include <chrono>
 #include <future>
 #include <filesystem>
+#include <limits>
 #include <utility>
 
-#include "controlplane/policy/backup/backup_dir.h"
+#include "controlplane/policy/backup/schedule.h"
 #include "shared/base/status.h"
+#include "shared/log/log.h"
 
 namespace aurora::backup {
 namespace {
 
 constexpr size_t kRestorePage = 1'000;
+constexpr std::chrono::minutes kScanEvery{1};  // operators import and remove files too
 
 // Sends a request to the store and waits for the answer.
 template <class T, class Ask>
@@ -19,6 +23,16 @@ T Wait(Ask ask) {
   std::promise<T> answer;
   ask([&answer](T value) { answer.set_value(std::move(value)); });
   return answer.get_future().get();
+}
+
+absl::Status RemoveExpired(const std::string& dir, const BackupInfo& made, int64_t keep) {
+  AURORA_ASSIGN_OR_RETURN(std::vector<BackupFile> files, ListBackups(dir));
+  absl::Status status;
+  for (const std::string& path : ExpiredBackups(std::move(files), made, keep)) {
+    log::Info("deleting an expired backup", {{"path", path}});
+    status.Update(RemoveBackup(path));
+  }
+  return status;
 }
 
 }  // namespace
@@ -64,7 +78,12 @@ void BackupThread::Push(Job job) {
 void BackupThread::Run() {
   std::unique_lock<std::mutex> lock(mutex_);
   while (true) {
-    changed_.wait(lock, [&] { return stop_ || !jobs_.empty(); });
+    if (!changed_.wait_for(lock, kScanEvery, [&] { return stop_ || !jobs_.empty(); })) {
+      lock.unlock();
+      ScanFolder();
+      lock.lock();
+      continue;
+    }
     if (jobs_.empty()) {
       return;
     }
@@ -81,8 +100,41 @@ void BackupThread::Run() {
   }
 }
 
-void BackupThread::Create(std::string to, InfoCallback done) {
-  Push({[this, to = std::move(to), done] { done(MakeOne(to)); }, [done](const absl::Status& why) { done(why); }});
+void BackupThread::Watch(std::string dir, Duration interval) {
+  Push({[this, dir = std::move(dir)] {
+          watched_dir_ = dir;
+          ScanFolder();
+        },
+        [](const absl::Status&) {}});
+  const std::lock_guard<std::mutex> lock(mutex_);
+  stats_.interval = interval;
+}
+
+void BackupThread::ScanFolder() {
+  if (watched_dir_.empty()) {
+    return;
+  }
+  const std::vector<BackupFile> files = ListBackups(watched_dir_).value_or(std::vector<BackupFile>());
+  const int64_t now_ms = unix_ms_();
+  const std::lock_guard<std::mutex> lock(mutex_);
+  stats_.newest_ms = stats_.newest_scheduled_ms = 0;
+  stats_.newest_incomplete = false;
+  for (const BackupFile& file : files) {
+    // One from a clock that was ahead would hide all later ones.
+    const int64_t created_ms = file.info.created_ms > now_ms ? 0 : file.info.created_ms;
+    if (created_ms > stats_.newest_ms) {
+      stats_.newest_ms = created_ms;
+      stats_.newest_incomplete = !file.info.contents.lacks.empty();
+    }
+    if (file.name.starts_with(kScheduledPrefix)) {
+      stats_.newest_scheduled_ms = std::max(stats_.newest_scheduled_ms, created_ms);
+    }
+  }
+}
+
+void BackupThread::Create(CreateRequest request, InfoCallback done) {
+  Push({[this, request = std::move(request), done] { done(MakeOne(request)); },
+        [done](const absl::Status& why) { done(why); }});
 }
 
 void BackupThread::Verify(std::string path, InfoCallback done) {
@@ -90,7 +142,12 @@ void BackupThread::Verify(std::string path, InfoCallback done) {
 }
 
 void BackupThread::Delete(std::string path, DoneCallback done) {
-  Push({[path = std::move(path), done] { done(RemoveBackup(path)); }, done});
+  Push({[this, path = std::move(path), done] {
+          const absl::Status removed = RemoveBackup(path);
+          ScanFolder();
+          done(removed);
+        },
+        done});
 }
 
 void BackupThread::Restore(RestoreRequest request, RestoreCallback done) {
@@ -100,15 +157,27 @@ void BackupThread::Restore(RestoreRequest request, RestoreCallback done) {
 
 BackupStats BackupThread::stats() const {
   const std::lock_guard<std::mutex> lock(mutex_);
-  return stats_;
+  BackupStats stats = stats_;
+  stats.age_seconds = stats.newest_ms == 0 ? std::numeric_limits<double>::infinity()
+                                           : static_cast<double>(unix_ms_() - stats.newest_ms) / 1000;
+  return stats;
 }
 
-absl::StatusOr<BackupInfo> BackupThread::MakeOne(const std::string& to) {
+absl::StatusOr<BackupInfo> BackupThread::MakeOne(const CreateRequest& request) {
   const auto begin = std::chrono::steady_clock::now();
   const int64_t now_ms = unix_ms_();
-  const absl::Status room = CheckBackupRoom(std::filesystem::path(to).parent_path().string(), aurora_path_);
+  const std::string dir = std::filesystem::path(request.path).parent_path().string();
+  const absl::Status room = CheckBackupRoom(dir, aurora_path_, request.reserve);
+  const RecordSource records{request.collect, std::bind_front(CheckFreeSpace, dir, aurora_path_, request.reserve)};
   absl::StatusOr<BackupInfo> info =
-      room.ok() ? CreateBackup(aurora_path_, to, now_ms, [this] { return !stop_; }) : room;
+      room.ok() ? CreateBackup(aurora_path_, request.path, now_ms, [this] { return !stop_; }, records) : room;
+  if (info.ok() && request.keep > 0) {
+    if (const absl::Status removed = RemoveExpired(dir, *info, request.keep); !removed.ok()) {
+      store_->AppendEvent("warning", "backup_delete_failed",
+                          "deleting an expired backup: " + std::string(Std(removed.message())));
+    }
+  }
+  ScanFolder();
   const std::lock_guard<std::mutex> lock(mutex_);
   if (info.ok()) {
     stats_.last_unix_ms = now_ms;
@@ -146,6 +215,9 @@ absl::StatusOr<RestoreResult> BackupThread::RestoreOne(const RestoreRequest& req
   AURORA_ASSIGN_OR_RETURN(result.backup, VerifyBackup(request.path));
   AURORA_RETURN_IF_ERROR(CheckCluster(request, result.backup));
   AURORA_RETURN_IF_ERROR(Wait<absl::Status>([&](auto done) { store_->AppendAudit(request.audit, done); }));
+  if (request.merge_records) {
+    AURORA_ASSIGN_OR_RETURN(result.added, request.merge_records(BackupRecords(request.path)));
+  }
   if (!request.new_cluster) {
     AURORA_RETURN_IF_ERROR(Wait<absl::Status>([&](auto done) {
       store_->SetMeta(std::string(schema::kMetaRestored), "restored from a backup", done);

@@ -77,6 +77,11 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   // Tells all nodes that are connected now. From any thread. A hint that is lost is not repeated.
   void TellNodes(const health::Hint& hint);
 
+  // For backups, from any thread. Unavailable: this node does not have the totals of its cluster.
+  absl::StatusOr<remote::TotalsPage> ReadTotals(const quota::TotalsCursor& from);
+  // On a hub or single node. `done` runs on any thread; OK: the totals are enforced and on disk.
+  void RestoreTotals(std::vector<quota::Total> totals, const std::function<void(absl::Status)>& done);
+
   quota::Words& words() { return words_; }
   // True on one of the nodes that reach each other: it tells operators what all of them see.
   bool speaks() const { return speaks_.load(std::memory_order_relaxed); }
@@ -118,6 +123,9 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   void OnPacket(std::string_view packet) override;
   void OnPacketsClosed() override;
   void OnMembers(const v1::LimitsMembers& members);
+
+  // backup.cc
+  absl::Status MergeAndSave(std::span<const quota::Total> totals);
 
   // storage.cc
   Stored Load();                                          // requires mu_

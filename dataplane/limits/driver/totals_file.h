@@ -13,6 +13,7 @@
 #include "dataplane/limits/remote/share.h"
 #include "shared/base/status.h"
 #include "shared/sqlite/database.h"
+#include "shared/sqlite/sync.h"
 
 namespace aurora::limits {
 
@@ -26,6 +27,8 @@ class TotalsFile {
   // `complete_until_us`: the totals hold what was spent until then, in microseconds since 1970; 0: they hold all.
   // A total of quota::kFolded replaces the rows of its limit and period up to its version.
   absl::Status Save(std::span<const quota::Total> totals, int64_t complete_until_us);
+  // What was saved survives a power failure.
+  absl::Status Sync() const { return sqlite::SyncJournal(db_); }
   // False: no Save has succeeded on this disk.
   absl::StatusOr<bool> WasSaved();
   absl::StatusOr<remote::StoredShare> LoadShare();

@@ -191,7 +191,7 @@ persistence:
   # One claim per pod. false: an emptyDir, so a deleted pod comes back as a new node and gets policy from the others; usage
   # is lost. All of `persistence` but retentionPolicy is immutable once installed (README, "Immutable fields").
   enabled: true
-  # Room for usage (AURORA_STORAGE_TRAFFIC_MAX_BYTES, 2 GiB by default), 0.5 GiB that stays free, policy and backups.
+  # Room for usage (AURORA_STORAGE_TRAFFIC_MAX_BYTES, 2 GiB by default), 0.5 GiB that stays free, policy and usage sums.
   size: 5Gi
   # Empty: the cluster's default; "-": none, for pre-provisioned volumes. Local or block storage; never NFS (SQLite's
   # write-ahead log needs one host).
@@ -201,6 +201,18 @@ persistence:
   accessModes: [ReadWriteOnce]
   # What happens to claims when the release is deleted or scaled down.
   retentionPolicy: {whenDeleted: Retain, whenScaled: Retain}
+
+backup:
+  # Scheduled backups of the whole cluster, on a second claim of each pod of the StatefulSet. `enabled`, `size`,
+  # `storageClass` and `annotations` are immutable once installed (README, "Immutable fields").
+  enabled: false
+  interval: 24h
+  keep: 7
+  # Room for `keep` + 2 backups, and for those that you create yourself.
+  size: 5Gi
+  # As in `persistence`. Choose a class that does not fail together with that of the state.
+  storageClass: ""
+  annotations: {}
 
 # The client API (8080).
 service:

@@ -21,6 +21,7 @@ class Member:
             "AURORA_STORAGE_STATE_DIR": f"{self.dir}/state", "AURORA_STORAGE_RUNTIME_DIR": f"{self.dir}/run",
             "AURORA_SERVER_LISTEN": f"{self.host}:8080", "AURORA_ADMIN_GRPC_LISTEN": f"{self.host}:7948",
             "AURORA_ADMIN_REST_LISTEN": f"{self.host}:7949", "AURORA_METRICS_CONTROLPLANE_LISTEN": f"{self.host}:9092",
+            "AURORA_METRICS_DATAPLANE_LISTEN": f"{self.host}:9091",
             "AURORA_MASTER_KEY": TOKEN, "CLUSTER_ENABLED": "true", "CLUSTER_NODE_ID": self.id, "CLUSTER_NODE_NAME": f"name of {self.id}",
             "CLUSTER_BIND_ADDR": self.host, "CLUSTER_SYNC_BIND_ADDR": self.host,
             "CLUSTER_SEED_NODES": ",".join(f"{host}:7946" for host in self.seeds or [self.host]),

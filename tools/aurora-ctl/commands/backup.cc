@@ -9,13 +9,19 @@ using Json = nlohmann::ordered_json;
 const std::vector<Column> kBackupColumns = {
     {"NAME", "name"},         {"CREATED", "created_at"},  {"BYTES", "bytes"},        {"ROWS", "rows"},
     {"PROBLEM", "problem"},   {"CLUSTER", "cluster_id", true}, {"NODE-UID", "node_uid", true},
-    {"SHA-256", "sha256", true}};
+    {"SHA-256", "sha256", true}, {"LACKS", "lacks"}};
 
 // One backup. Only lists set `problem`.
 Json BackupJson(const v1::Backup& backup) {
   Json body = protojson::ToJson(backup);
   body.erase("problem");
   return body;
+}
+
+void WarnOfGaps(const Session& session, const v1::Backup& backup) {
+  for (const std::string& lack : backup.lacks()) {
+    session.err << "aurora-ctl: warning: the backup lacks " << lack << "\n";
+  }
 }
 
 }  // namespace
@@ -28,6 +34,7 @@ int BackupCreate(Session& session, const std::string& name) {
     return session.Fail(status);
   }
   PrintEntity(session.out, session.format, BackupJson(response.backup()));
+  WarnOfGaps(session, response.backup());
   return kOk;
 }
 
@@ -49,6 +56,7 @@ int BackupVerify(Session& session, const std::string& name) {
     return session.Fail(status);
   }
   PrintEntity(session.out, session.format, BackupJson(response.backup()));
+  WarnOfGaps(session, response.backup());
   return kOk;
 }
 
@@ -71,12 +79,19 @@ int BackupRestore(Session& session, const std::string& name, bool new_cluster) {
   if (const grpc::Status status = session.Call(request, &response); !status.ok()) {
     return session.Fail(status);
   }
+  Json backup = protojson::ToJson(response.backup());
   Json body = {{"name", name},
-               {"created_at", protojson::ToJson(response.backup())["created_at"]},
+               {"created_at", backup["created_at"]},
                {"rows", response.rows()},
                {"changed", response.changed()},
-               {"conflicts", response.conflicts()}};
+               {"conflicts", response.conflicts()},
+               {"limit_totals", response.backup().limit_totals()},
+               {"usage_requests_added", response.usage_requests_added()},
+               {"audit_entries_added", response.audit_entries_added()},
+               {"missing_nodes", backup["missing_nodes"]},
+               {"lacks", backup["lacks"]}};
   PrintEntity(session.out, session.format, body);
+  WarnOfGaps(session, response.backup());
   return kOk;
 }
 

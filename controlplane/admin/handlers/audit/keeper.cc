@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "controlplane/admin/backup/audit_merge.h"
 #include "controlplane/admin/handlers/audit/marks.h"
 #include "controlplane/admin/usage/totals.h"
 #include "shared/base/status.h"
@@ -12,7 +13,9 @@
 namespace aurora::admin {
 namespace {
 
-constexpr int64_t kClosedCopy = -1;  // v1::AuditCopy::last_seq in a response
+using backup::ContinuationOf;
+using backup::kClosedCopy;
+
 constexpr int64_t kNamedWhileHeardMs = 60'000;
 
 bool IsGone(const audit::CopiedLog& log, int64_t now_ms) {
@@ -60,29 +63,11 @@ absl::Status AddExcerpt(sqlite::Database& db, const audit::CopiedLog& log, int64
   return absl::OkStatus();
 }
 
-absl::StatusOr<audit::Continuation> ContinuationOf(const v1::AuditCopy& copy) {
-  std::vector<audit::ChainEntry> entries;
-  for (const v1::AuditCopyEntry& in : copy.entries()) {
-    audit::ChainEntry entry{in.seq(), in.previous(), in.later(), in.at_ms(), in.hash(), {}};
-    if (std::cmp_not_equal(in.texts_size(), entry.texts.size())) {
-      return InvalidArgument("an audit entry has " + std::to_string(in.texts_size()) + " texts instead of 8");
-    }
-    std::copy(in.texts().begin(), in.texts().end(), entry.texts.begin());
-    entries.push_back(std::move(entry));
-  }
-  const audit::CopiedLog log{.uid = copy.node_uid(),
-                             .node_id = copy.node_id(),
-                             .as_of_ms = copy.as_of_ms(),
-                             .heard_ms = std::max(copy.as_of_ms(), entries.empty() ? 0 : entries.back().at_ms),
-                             .closed = copy.last_seq() == kClosedCopy};
-  return audit::Continuation{log, std::move(entries)};
-}
-
 }  // namespace
 
 absl::StatusOr<audit::Copies*> AuditKeeper::Opened() {
   if (!copies_.has_value()) {
-    if (deps().cluster == nullptr || deps().audit_copies_path.empty()) {
+    if (deps().audit_copies_path.empty()) {
       return Unavailable("the audit logs of other nodes are not stored here");
     }
     AURORA_ASSIGN_OR_RETURN(sqlite::Database db, schema::OpenAuditCopies(deps().audit_copies_path));
@@ -97,7 +82,8 @@ absl::StatusOr<sqlite::Database*> AuditKeeper::Select(const std::string& uid) {
 }
 
 absl::StatusOr<audit::Copies*> AuditKeeper::CopiesIfAny() {
-  return deps().cluster == nullptr || deps().audit_copies_path.empty() ? nullptr : Opened();
+  const std::string& path = deps().audit_copies_path;
+  return path.empty() || (deps().cluster == nullptr && !sqlite::FileIdentity::OfPath(path).ok()) ? nullptr : Opened();
 }
 
 // Names the logs of the nodes that may respond, and as many from the start of the range as fit.
@@ -243,8 +229,8 @@ bool AuditKeeper::HasEnded(const audit::CopiedLog& log) const {
 
 void AuditKeeper::Prune() {
   Background([this] {
-    if (const auto copies = Opened(); copies.ok()) {
-      (*copies)->Prune(OldestMs()).IgnoreError();  // next time
+    if (audit::Copies* const copies = CopiesIfAny().value_or(nullptr); copies != nullptr) {
+      copies->Prune(OldestMs()).IgnoreError();  // next time
     }
   });
 }

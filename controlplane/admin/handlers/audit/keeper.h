@@ -3,7 +3,7 @@
 // Thread: Prune and Close on any; the others, and all work with the file, on the worker's.
 // Bounds: a response has about traffic::kAnswerBytes. A log is kept for storage.changes_max_age after its node was last
 // heard. A poll names the nodes that are gone only when a responder's copies of them have changed.
-// Errors: those of Fetcher and of SQLite. Without clustering there are no copies.
+// Errors: those of Fetcher and of SQLite. Without clustering only a restore adds copies.
 #pragma once
 
 #include <atomic>
@@ -38,6 +38,8 @@ class AuditKeeper final : public Fetcher {
   bool HasEnded(const audit::CopiedLog& log) const;
   // Copies::Select.
   absl::StatusOr<sqlite::Database*> Select(const std::string& uid);
+  // Creates the file if necessary.
+  absl::StatusOr<audit::Copies*> Opened();
   // Null if this node keeps no copies.
   absl::StatusOr<audit::Copies*> CopiesIfAny();
   // Logs and marks from before this time are not kept.
@@ -46,7 +48,6 @@ class AuditKeeper final : public Fetcher {
  private:
   absl::StatusOr<std::string> Request(bool all) override;
   absl::StatusOr<bool> Store(const std::string& response) override;
-  absl::StatusOr<audit::Copies*> Opened();
   absl::Status AddKnown(audit::Copies& copies, v1::AuditCopiesRequest* request) const;
   absl::StatusOr<uint64_t> DigestOfGone(audit::Copies& copies) const;
 

@@ -15,6 +15,7 @@
 #include "controlplane/admin/handlers/traffic/everywhere.h"
 #include "controlplane/policy/audit/chain.h"
 #include "controlplane/policy/audit/query.h"
+#include "shared/protojson/protojson.h"
 
 namespace aurora::admin {
 namespace {
@@ -68,24 +69,57 @@ absl::StatusOr<bool> ListAbsent(AuditKeeper& keeper, const v1::ListAuditRequest&
   return lister.has_value();
 }
 
+// Each disk of a node numbers its entries from 1, so "NODE@TIME" also names the second in which the entry was made.
+struct WantedEntry {
+  std::string node_id;
+  int64_t seq = 0;
+  std::optional<int64_t> at_s = std::nullopt;
+
+  bool Is(const v1::GetAuditResponse& found) const {
+    return !at_s.has_value() || *at_s == found.entry().at().seconds();
+  }
+};
+
+absl::StatusOr<WantedEntry> WantedBy(const v1::GetAuditRequest& r, const std::string& own_id) {
+  const size_t at = r.node_id().find('@');
+  const std::string node_id = r.node_id().substr(0, at);
+  WantedEntry wanted{node_id.empty() ? own_id : node_id, r.seq()};
+  if (at != std::string::npos) {
+    const absl::StatusOr<protojson::Time> time = protojson::ParseTime(r.node_id().substr(at + 1));
+    if (!time.ok()) {
+      return InvalidArgument("node_id: \"" + r.node_id().substr(0, 100) +
+                             "\" is not allowed, want NODE or NODE@TIME such as n1@2026-11-26T09:58:07Z");
+    }
+    wanted.at_s = time->seconds;
+  }
+  return wanted;
+}
+
+absl::StatusOr<v1::GetAuditResponse> FindInCopies(AuditKeeper& keeper, const WantedEntry& wanted,
+                                                  const absl::Status& otherwise) {
+  for (const audit::CopiedLog& log : keeper.Absent({}).value_or(std::vector<audit::CopiedLog>())) {
+    if (log.node_id == wanted.node_id && wanted.seq <= log.last_seq) {
+      AURORA_ASSIGN_OR_RETURN(sqlite::Database* const db, keeper.Select(log.uid));
+      absl::StatusOr<v1::GetAuditResponse> found = EntryAt(*db, wanted.node_id, wanted.seq);
+      if (!wanted.at_s.has_value() || (found.ok() ? wanted.Is(*found) : !absl::IsNotFound(found.status()))) {
+        return found;
+      }
+    }
+  }
+  return otherwise;
+}
+
 // If the node does not return the entry, looks for it in the copies of that node's logs, the newest first.
-Reply<v1::GetAuditResponse> OrFromCopy(traffic::Worker& worker, AuditKeeper& keeper, const std::string& node_id,
-                                       int64_t seq, Reply<v1::GetAuditResponse> reply) {
-  using Result = absl::StatusOr<v1::GetAuditResponse>;
-  return [&worker, &keeper, node_id, seq, reply = std::move(reply)](Result answer) mutable {
-    if (answer.ok()) {
+Reply<v1::GetAuditResponse> OrFromCopy(traffic::Worker& worker, AuditKeeper& keeper, const WantedEntry& wanted,
+                                       Reply<v1::GetAuditResponse> reply) {
+  return [&worker, &keeper, wanted, reply = std::move(reply)](absl::StatusOr<v1::GetAuditResponse> answer) mutable {
+    if (answer.ok() && wanted.Is(*answer)) {
       reply(std::move(answer));
       return;
     }
-    OnWorker(worker, std::move(reply), [&keeper, node_id, seq, failed = answer.status()]() -> Result {
-      for (const audit::CopiedLog& log : keeper.Absent({}).value_or(std::vector<audit::CopiedLog>())) {
-        if (log.node_id == node_id && seq <= log.last_seq) {
-          AURORA_ASSIGN_OR_RETURN(sqlite::Database* const db, keeper.Select(log.uid));
-          return EntryAt(*db, node_id, seq);
-        }
-      }
-      return failed;
-    });
+    const absl::Status failed =
+        answer.ok() ? NotFound("no entry " + std::to_string(wanted.seq) + " was made at that time") : answer.status();
+    OnWorker(worker, std::move(reply), [&keeper, wanted, failed] { return FindInCopies(keeper, wanted, failed); });
   };
 }
 
@@ -136,31 +170,35 @@ void AuditCalls::Own(const v1::GetAuditRequest& r, Reply<v1::GetAuditResponse> r
 }
 
 void AuditCalls::Handle(const Caller&, const v1::GetAuditRequest& r, Reply<v1::GetAuditResponse> reply) {
-  const std::string asked = r.node_id().empty() ? deps_.config->cluster.node_id : r.node_id();
-  reply = OrFromCopy(worker_, chores_.audit(), asked, r.seq(), std::move(reply));
+  const absl::StatusOr<WantedEntry> wanted = WantedBy(r, deps_.config->cluster.node_id);
+  if (!wanted.ok()) {
+    reply(wanted.status());
+    return;
+  }
+  const std::string& asked = wanted->node_id;
+  reply = OrFromCopy(worker_, chores_.audit(), *wanted, std::move(reply));
   if (asked == deps_.config->cluster.node_id) {
     Own(r, std::move(reply));
     return;
   }
-  const absl::Status unknown = NotFound("node_id: \"" + r.node_id().substr(0, 100) + "\" is not a member");
+  const absl::Status unknown = NotFound("node_id: \"" + asked.substr(0, 100) + "\" is not a member");
   if (deps_.cluster == nullptr) {
     reply(unknown);
     return;
   }
-  deps_.cluster->AskPeers(
-      r.node_id(), "GetAudit", r.SerializeAsString(), kPeersAnswerWithin,
-      [unknown, node_id = r.node_id(), reply = std::move(reply)](const PeerAnswers& answers) mutable {
-        v1::GetAuditResponse out;
-        if (answers.empty()) {
-          reply(unknown);
-        } else if (const auto& answer = answers.front().second; !answer.ok()) {
-          reply(WithContext(node_id, answer.status()));
-        } else if (!out.ParseFromString(*answer)) {
-          reply(Internal(node_id + ": its response cannot be read"));
-        } else {
-          reply(std::move(out));
-        }
-      });
+  deps_.cluster->AskPeers(asked, "GetAudit", r.SerializeAsString(), kPeersAnswerWithin,
+                          [unknown, node_id = asked, reply = std::move(reply)](const PeerAnswers& answers) mutable {
+                            v1::GetAuditResponse out;
+                            if (answers.empty()) {
+                              reply(unknown);
+                            } else if (const auto& answer = answers.front().second; !answer.ok()) {
+                              reply(WithContext(node_id, answer.status()));
+                            } else if (!out.ParseFromString(*answer)) {
+                              reply(Internal(node_id + ": its response cannot be read"));
+                            } else {
+                              reply(std::move(out));
+                            }
+                          });
 }
 
 void AuditCalls::Own(const v1::AuditCopiesRequest& r, Reply<v1::AuditCopiesResponse> reply) {

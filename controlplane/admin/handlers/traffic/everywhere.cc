@@ -6,6 +6,7 @@
 #include <memory>
 #include <utility>
 
+#include "controlplane/admin/handlers/backup/responder.h"
 #include "controlplane/admin/handlers/chores.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/traffic/keys_and_limits.h"
@@ -56,7 +57,7 @@ absl::Status CompleteLogRequest(int64_t now_ms, v1::ListUsageRequest* request) {
 void Handlers::AnswerPeer(const std::string& method, const std::string& request, Reply<std::string> reply) {
   const auto traffic = [this](const auto& r, auto done) { traffic_->Own(r, std::move(done)); };
   const auto audit = [this](const auto& r, auto done) { audit_->Own(r, std::move(done)); };
-  if (chores_->usage().Respond(method, request, reply)) {
+  if (chores_->usage().Respond(method, request, reply) || backup_responder_->Respond(method, request, reply)) {
     return;
   }
   if (method == "ListUsage") {

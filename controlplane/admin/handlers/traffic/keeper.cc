@@ -141,6 +141,11 @@ absl::StatusOr<UsageKeeper::Files*> UsageKeeper::Opened() {
   return files.get();
 }
 
+absl::StatusOr<traffic::Blocks*> UsageKeeper::OpenBlocks() {
+  AURORA_ASSIGN_OR_RETURN(Files* const files, Opened());
+  return &files->blocks;
+}
+
 absl::StatusOr<traffic::Totals*> UsageKeeper::OlderTotals(bool create) {
   if (state_->totals == nullptr) {
     const std::string uid = deps().store->origin().node_uid;

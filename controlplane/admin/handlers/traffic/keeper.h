@@ -14,6 +14,7 @@
 #include "controlplane/admin/handlers/fetcher.h"
 
 namespace aurora::traffic {
+class Blocks;
 struct Report;
 class Summary;
 class Totals;
@@ -40,6 +41,8 @@ class UsageKeeper final : public Fetcher {
   bool Respond(const std::string& method, const std::string& question, Reply<std::string>& reply);
   // On the worker's thread: the costs of requests since this time have changed.
   void Repriced(int64_t since_us);
+  // On the worker's thread, and valid until its next task.
+  absl::StatusOr<traffic::Blocks*> OpenBlocks();
   UsageFileState FileState() const;
 
  private:

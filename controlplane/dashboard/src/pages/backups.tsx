@@ -1,4 +1,4 @@
-// Copies of the policy on the disk of a node.
+// Backups of the cluster on the disk of a node.
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { useState } from "react";
 
@@ -18,11 +18,33 @@ interface Backup {
   bytes: number;
   rows: number;
   problem: string;
+  usage_requests: number;
+  audit_entries: number;
+  lacks: string[];
 }
 
 interface Restored {
   changed: number;
   conflicts: number;
+  usage_requests_added: number;
+  audit_entries_added: number;
+}
+
+function describe(restored: Restored): string {
+  const added = `${compact(restored.usage_requests_added)} requests and ${compact(restored.audit_entries_added)} audit entries`;
+  return `${compact(restored.changed)} rows were restored, and the records of ${added}.`;
+}
+
+function Lacks({ of }: { of: Backup }) {
+  return (
+    <>
+      {of.lacks.map((lack) => (
+        <p key={lack} className="wrap-any">
+          This backup lacks {lack}.
+        </p>
+      ))}
+    </>
+  );
 }
 
 type Opened = { action: "restore" | "delete"; of: Backup } | null;
@@ -35,6 +57,7 @@ function Row({ of, on, open }: { of: Backup; on: string; open: (opened: Opened) 
         <span className="names">
           <strong className="wrap-any">{of.name}</strong>
           {(of.problem !== "" || check.isSuccess) && <Badge tone={of.problem === "" ? "ok" : "bad"}>{of.problem || "Intact"}</Badge>}
+          {of.lacks.length > 0 && <Badge tone="warn">Incomplete</Badge>}
         </span>
         <span className="row-actions">
           <ActionButton needs="operate" className="small" disabled={check.isPending} onClick={() => check.mutate()} aria-label={`Check ${of.name}`}>
@@ -53,8 +76,11 @@ function Row({ of, on, open }: { of: Backup; on: string; open: (opened: Opened) 
           Created <Time at={of.created_at} />
         </span>
         <span>{compact(of.rows)} rows</span>
+        <span>{compact(of.usage_requests)} requests</span>
+        <span>{compact(of.audit_entries)} audit entries</span>
         <span>{size(of.bytes)}</span>
       </div>
+      <Lacks of={of} />
       {check.error !== null && <Trouble error={check.error} />}
     </li>
   );
@@ -82,7 +108,7 @@ export default function Backups() {
   };
   return (
     <>
-      <PageHead title="Cluster" about="Copies of the policy, on the disk of each node.">
+      <PageHead title="Cluster" about="Backups of the whole cluster, on the disk of the node that made them.">
         <span className="toolbar">
           <NodeChoice of={choice} />
           <ActionButton needs="operate" className="primary" disabled={make.isPending} onClick={() => make.mutate()}>
@@ -102,7 +128,7 @@ export default function Backups() {
         <div className="card">
           {backups.length === 0 ? (
             <Empty title={`No backup${on === "" ? "" : ` on ${on}`} yet`}>
-              <p>A backup has all keys, providers and other policy. The node keeps serving during a backup.</p>
+              <p>A backup has the policy, spent budgets, usage totals and the audit log. The node keeps serving during a backup.</p>
             </Empty>
           ) : (
             <ul className="cards">
@@ -121,10 +147,11 @@ export default function Backups() {
           path={`${path}/restore`}
           body={{}}
           on={on}
-          done={({ changed }) => `${compact(changed)} rows were restored.`}
+          done={describe}
           onClose={close}
         >
-          <p>The backup is merged into the policy of all nodes. Newer changes and all revocations are kept.</p>
+          <p>The backup is merged into all nodes. Newer changes and all revocations are kept, and nothing counts twice.</p>
+          <Lacks of={opened.of} />
         </ConfirmDialog>
       )}
       {opened?.action === "delete" && (

@@ -39,8 +39,13 @@ function differences(path: string, before: unknown, after: unknown): ChangedFiel
 
 function ChangeDetails({ change }: { change: Change }) {
   const details = useQuery<Answer<Details>, ApiError>({
-    queryKey: ["audit", change.node_id, change.seq],
-    queryFn: ({ signal }) => get<Details>(`audit/log/${change.seq}?node_id=${encodeURIComponent(change.node_id)}`, signal),
+    queryKey: ["audit", change.node_id, change.seq, change.at],
+    queryFn: async ({ signal }) => {
+      const read = (node: string) => get<Details & { entry: { at: string } }>(`audit/log/${change.seq}?node_id=${encodeURIComponent(node)}`, signal);
+      // An earlier disk of the node has used the same numbers. Older hubs do not accept a time.
+      const newest = await read(change.node_id);
+      return newest.data.entry.at === change.at ? newest : read(`${change.node_id}@${change.at}`);
+    },
     staleTime: Infinity, // an entry never changes
   });
   if (details.error !== null) return <Trouble error={details.error} retry={() => void details.refetch()} />;
@@ -145,7 +150,7 @@ export default function Changes() {
           ) : (
             <ol className="cards">
               {shown.map((change) => (
-                <li key={`${change.node_id} ${change.seq}`}>
+                <li key={`${change.node_id} ${change.seq} ${change.at}`}>
                   <div className="card-top">
                     <span className="wrap-any">
                       <strong>{change.action}</strong> {change.kind} <span className="mono">{change.id}</span>

@@ -169,6 +169,20 @@ groups:
         annotations:
           summary: "The newest backup is {{ $value | humanizeDuration }} old"
           runbook: docs/runbooks/README.md#aurorabackupold
+      - alert: AuroraBackupOverdue
+        expr: aurora_backup_age_seconds > 1.5 * (aurora_backup_interval_seconds > 0)
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has missed a scheduled backup"
+          runbook: docs/runbooks/README.md#aurorabackupoverdue
+      - alert: AuroraBackupIncomplete
+        expr: min by (namespace, job) (aurora_backup_incomplete and aurora_backup_interval_seconds > 0) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The newest backups lack a node or a kind of records"
+          runbook: docs/runbooks/README.md#aurorabackupincomplete
 
   - name: aurora-cluster
     rules:

@@ -8,6 +8,9 @@ httpGet: {path: {{ index . 1 }}, port: {{ index . 2 }}}
 - {name: state, mountPath: /var/lib/aurora}
 - {name: runtime, mountPath: /run/aurora}
 - {name: tmp, mountPath: /tmp}
+{{- if (.Values.backup).enabled }}
+- {name: backups, mountPath: /var/backups/aurora}
+{{- end }}
 {{- if .Values.config }}
 - {name: config, mountPath: /etc/aurora/config, readOnly: true}
 {{- end }}

@@ -15,6 +15,11 @@
 - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
 - {name: AURORA_STORAGE_STATE_DIR, value: /var/lib/aurora}
 - {name: AURORA_STORAGE_RUNTIME_DIR, value: /run/aurora}
+{{- if (.Values.backup).enabled }}{{/* in both containers, because `aurora-ctl backup import` may run in either */}}
+- {name: AURORA_STORAGE_BACKUP_DIR, value: /var/backups/aurora}
+- {name: AURORA_STORAGE_BACKUP_INTERVAL, value: {{ .Values.backup.interval | default "24h" | quote }}}
+- {name: AURORA_STORAGE_BACKUP_KEEP, value: {{ .Values.backup.keep | default 7 | int | quote }}}
+{{- end }}
 - {name: AURORA_LOG_LEVEL, value: {{ .Values.log.level | quote }}}
 - {name: AURORA_LOG_FORMAT, value: {{ .Values.log.format | quote }}}
 # 8080 is open to clients and never leads to the admin API, whatever address it binds.

@@ -3,6 +3,7 @@
 {{- $component := dict "app.kubernetes.io/component" "leaf" }}
 {{- $values := deepCopy .Values }}
 {{- $_ := set $values.persistence "enabled" false }}
+{{- $_ = set $values "backup" dict }}
 {{- $_ = set $values "podLabels" (mergeOverwrite (dict) (default dict $values.podLabels) $component) }}
 {{- $_ = set $values "extraEnv" (append $values.extraEnv (dict "name" "CLUSTER_HUB" "value" "never")) }}
 {{- $leaf := dict "Values" $values "Release" .Release "Chart" .Chart "Capabilities" .Capabilities "Template" .Template }}

@@ -21,7 +21,7 @@ spec:
   {{- end }}
   updateStrategy:
     {{- include "aurora.updateStrategy" . | nindent 4 }}
-  {{- if .Values.persistence.enabled }}
+  {{- if or .Values.persistence.enabled (.Values.backup).enabled }}
   persistentVolumeClaimRetentionPolicy:
     {{- toYaml .Values.persistence.retentionPolicy | nindent 4 }}
   {{- end }}
@@ -30,25 +30,30 @@ spec:
       {{- include "aurora.selectorLabels" . | nindent 6 }}
   template:
     {{- include "aurora.pod" . | nindent 4 }}
-  {{- if .Values.persistence.enabled }}
+  {{- if or .Values.persistence.enabled (.Values.backup).enabled }}
   volumeClaimTemplates:
+    {{- range $name := list "state" "backups" }}
+    {{- $claim := ternary $.Values.persistence (default dict $.Values.backup) (eq $name "state") }}
+    {{- if $claim.enabled }}
     - apiVersion: v1
       kind: PersistentVolumeClaim
       metadata:
-        name: state
+        name: {{ $name }}
         labels:
-          {{- include "aurora.selectorLabels" . | nindent 10 }}
-        {{- with .Values.persistence.annotations }}
+          {{- include "aurora.selectorLabels" $ | nindent 10 }}
+        {{- with $claim.annotations }}
         annotations:
           {{- toYaml . | nindent 10 }}
         {{- end }}
       spec:
         accessModes:
-          {{- toYaml .Values.persistence.accessModes | nindent 10 }}
-        {{- with .Values.persistence.storageClass }}
+          {{- toYaml $.Values.persistence.accessModes | nindent 10 }}
+        {{- with $claim.storageClass }}
         storageClassName: {{ ternary "" . (eq . "-") | quote }}
         {{- end }}
         resources:
           requests:
-            storage: {{ .Values.persistence.size | quote }}
+            storage: {{ $claim.size | default "5Gi" | quote }}
+    {{- end }}
+    {{- end }}
   {{- end }}

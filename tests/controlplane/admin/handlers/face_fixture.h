@@ -52,6 +52,7 @@ class Backend {
     environment.api_key = crypto::Secret("sk-from-the-environment-1234");
     config_.providers.push_back(environment);
     config_.server.jwt = jwt;
+    config_.metrics.dataplane_listen.host = "none";  // the default may be a real data plane of this machine
     Deps deps;
     deps.store = store_.get();
     deps.config = &config_;
@@ -60,6 +61,7 @@ class Backend {
     deps.unix_ms = [this] { return now_ms.load(); };
     deps.entity_kinds = kinds;
     deps.traffic_path = dir_.Path("traffic.db");
+    deps.audit_copies_path = dir_.Path("audit_copies.db");
     deps.policy_path = dir_.Path("aurora.db");
     backups_ = std::make_unique<backup::BackupThread>(store_.get(), dir_.Path("aurora.db"), deps.unix_ms);
     deps.backups = backups_.get();
