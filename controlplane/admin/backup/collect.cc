@@ -94,7 +94,7 @@ absl::StatusOr<Contents> CollectRecords(Nodes& nodes, RecordWriter& out) {
     gaps.Note("the latest spending, usage and audit entries", member.node_id, member.reached);
   }
   std::erase_if(members, [](const Member& member) { return !member.reached.ok(); });
-  std::ranges::stable_partition(members, &Member::hub);
+  std::stable_partition(members.begin(), members.end(), [](const Member& member) { return member.hub; });
   Contents contents;
   if (std::ranges::none_of(members, &Member::hub)) {
     contents.lacks.emplace_back("the usage sums and audit logs that hubs keep: no hub has responded");

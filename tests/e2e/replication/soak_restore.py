@@ -1,4 +1,4 @@
-"""Backups of the usual size and of ten times that, and backups beside the last release."""
+"""Backups of the usual size and of ten times that, beside the last release, and the slow cases of a restore."""
 
 import re
 import time
@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 from support import usage_rows
 from support.elastic import admitted, elastic, eventually, new_key
+from support.failover import ActivePassive
 from support.released import WITH_LEAVES, Versioned, programs
 
 from replication.test_restore import PATIENT, added, bill, import_backup, key_changes, left, restart, shown, single
@@ -103,3 +104,37 @@ def test_backups_pass_between_this_version_and_the_last_release(tmp_path):
             node.ctl("backup", "restore", "new", "--new-cluster")
             eventually(lambda: old.models(secret).status, 200)
         eventually(lambda: (bill(old), key_changes(old), left(old, "daily")), (billed, changes, [94]), 60)
+
+
+def test_a_restore_without_a_data_plane_changes_nothing_and_succeeds_when_it_is_back(tmp_path):
+    with single(tmp_path) as node:
+        _, secret = node.create_key("daily", "--rpd", "2")
+        assert admitted([node], secret, 2) == 2
+        made = shown(node, "backup", "create", "all")
+        restart([node], wipe=True)
+        node.kill("dataplane")
+        failed = node.ctl("backup", "restore", "all", check=False)
+        assert failed.returncode == 6 and "the spent totals cannot be restored" in failed.stderr
+        node.spawn("dataplane")
+        assert added(shown(node, "backup", "restore", "all")) == (1, made["usage_requests"], made["audit_entries"])
+        eventually(lambda: node.models(secret).status, 200)
+        assert admitted([node], secret, 1) == 0
+
+
+def test_an_active_passive_cluster_gets_its_totals_back(tmp_path):
+    cluster = ActivePassive()
+    try:
+        cluster.start()
+        nodes = cluster.nodes
+        _, secret = new_key(nodes[0], "daily", "--rpd", "10", *PATIENT)
+        assert admitted(nodes, secret, 6) == 6
+        passive = next(node for node in nodes if node.get_status(node.proxy, "/passive") == 200)
+        assert shown(passive, "backup", "create", "all")["lacks"] == []
+        passive.ctl("backup", "download", "all", "-f", str(tmp_path / "all"))
+        restart(nodes, wipe=True)
+        import_backup(passive, "all", tmp_path / "all")
+        passive.ctl("backup", "restore", "all", "--new-cluster")
+        eventually(lambda: [node.models(secret).status for node in nodes], [200] * 3)
+        assert admitted(nodes, secret, 9) == 4
+    finally:
+        cluster.stop()
