@@ -54,6 +54,7 @@ void RoleWiring::WatchSync() {
                               page_.unstored(),        page_.leaf(),   page_.outlasts_hubs()};
   const exchange::Admission admission = sync_gate_.Look(says, rolepage::BoottimeNs());
   limits_.ExpectHub(sync_gate_.leaf());
+  limits_.SetServing(admission != exchange::Admission::kUnsynced);
   if (admission != ops_.admission()) {
     admission == exchange::Admission::kOpen
         ? log::Info("requests are admitted")

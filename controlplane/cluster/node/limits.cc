@@ -47,8 +47,10 @@ std::vector<limits::Member> LimitsLink::HubsForLimits() const {
 limits::Census LimitsLink::TakeCensus() const {
   limits::Census census;
   census.older_hub = role_.BesideOlderHub();
+  // With few survivors to confirm it, a suspicion lasts half a minute.
+  const bool counts_suspects = !role_.leaf() || !HubsForLimits().empty();
   for (const hubs::Node& node : std::span(role_.nodes()).subspan(1)) {
-    census.live_nodes += node.member && !node.witness ? 1U : 0U;
+    census.live_nodes += node.member && !node.witness && (counts_suspects || !node.suspect) ? 1U : 0U;
     census.live_leaves += node.member && node.leaf ? 1U : 0U;
   }
   // A new hub may join through another new one before gossip shows it the leaves, which have the only totals.

@@ -32,6 +32,7 @@ void PolicySync::PublishGate(const std::optional<rolepage::DataState>& data) {
   }
 }
 
+// InvalidArgument is about the peer's rows, not about this disk.
 void PolicySync::NoteStored(const absl::Status& status, bool revocation) {
   if (!status.ok() && !absl::IsInvalidArgument(status)) {
     unstored_.Failed(uv::Loop::Now(), revocation, std::string(status.message()));

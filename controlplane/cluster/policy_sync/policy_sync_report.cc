@@ -109,7 +109,6 @@ void PolicySync::LookAtRevocations() {
   }
 }
 
-// InvalidArgument is about the peer's rows, not about this disk.
 void PolicySync::LookAtAll() {
   for (Wait& wait : waits_) {
     Look(wait);

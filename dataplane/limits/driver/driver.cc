@@ -27,6 +27,9 @@ constexpr Duration kSaveClaimsAfter = Duration::Seconds(1);
 // plane that could name them.
 constexpr Duration kAloneAfter = Duration::Seconds(10);
 constexpr Duration kAloneWithoutControlAfter = Duration::Seconds(3);
+// How long a hub that has its policy waits for hubs without a stream, and how long it is unready for the others.
+constexpr Duration kAwaitUnlinked = Duration::Seconds(5);
+constexpr Duration kAwaitLinked = Duration::Seconds(10);
 constexpr Duration kBusyRetry = Duration::Seconds(1);
 constexpr Duration kSettleAtExit = Duration::Millis(500);
 constexpr quota::NodeId kAllLeaves = 0;  // as the receiver of a frame
@@ -92,7 +95,7 @@ void Driver::Begin(std::string_view node_uid) {
   settings.life = crypto::RandomU64() | 1;
   settings.first_number = static_cast<uint64_t>(now.unix_seconds) * 1000;
   settings.rules = options_.rules;
-  settings.counted = !stored.totals.empty() && stored.share.nodes == 0;
+  settings.counted = !stored.new_disk && stored.share.nodes == 0;
   own_ = settings.node;
   life_ = settings.life;
   life_began_ = now.at;
@@ -328,22 +331,50 @@ void Driver::Connect() {
       control_->EnableBacklog();
     }
   }
-  if (!told_members_ && hub() == nullptr &&
+  // A node without policy waits, because it could not take back that it counts without the totals of its cluster.
+  if (serving_ && !ready_ && (!told_members_ || control_ == nullptr) && hub() == nullptr &&
       uv::Loop::Now() - began_ > (control_ == nullptr ? kAloneWithoutControlAfter : kAloneAfter)) {
     CountAlone();
   }
+  WatchStart();
 }
 
-// The control plane is down, or of a version that does not pass on frames.
+// After the loss of most nodes, gossip may list a dead hub for a minute. Setting its share aside is safe either way.
+void Driver::WatchStart() {
+  const Instant at = uv::Loop::Now();
+  if (ready_ || !serving_ || !told_members_) {
+    awaits_hubs_since_ = at;
+  }
+  starting_ = at - awaits_hubs_since_ < kAwaitLinked;
+  if (at - awaits_hubs_since_ < kAwaitUnlinked) {
+    return;
+  }
+  With([this](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox& out) {
+    for (const auto& [node, known] : known_) {
+      if (known.state == v1::LimitsMember::AWAY) {
+        keeper.Failed(now, node, out);
+      }
+    }
+  });
+}
+
+// The control plane is down, or of a version that does not pass on frames. The other hubs probably still serve.
 void Driver::CountAlone() {
   if (options_.rules.policy == Policy::kFailClosed) {
     return;
   }
-  told_members_ = true;
-  log::Warn("limits are counted on this node alone: its control plane reports no other nodes", {});
   With([this](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox& out) {
     server_->restoration().End();
-    keeper.SetMembers(now, {}, out).IgnoreError();
+    if (!std::exchange(told_members_, true)) {
+      sharing_ = stored_members_;
+      keeper.SetMembers(now, sharing_, out).IgnoreError();  // they were not too many in the last run
+    }
+    for (const quota::NodeId node : sharing_) {
+      known_[node] = {.state = v1::LimitsMember::FAILED};
+      keeper.Failed(now, node, out);
+    }
+    log::Warn("limits are counted on this node alone: its control plane reports no other nodes",
+              {{"shares_set_aside", sharing_.size()}});
   });
 }
 
@@ -388,6 +419,7 @@ void Driver::OnPacket(std::string_view packet) {
 void Driver::OnPacketsClosed() {
   loop_.Retire(std::move(control_));
   pacer_ = FramePacer();
+  began_ = uv::Loop::Now();
   if (leaf_) {
     OnHubs(v1::LimitsMembers());
   }
@@ -422,7 +454,10 @@ void Driver::OnMembers(const v1::LimitsMembers& members) {
       told_members_ && others.size() == known_.size() &&
       std::all_of(others.begin(), others.end(), [&](quota::NodeId node) { return known_.contains(node); });
   With([&](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox& out) {
-    server_->restoration().OnLeaves(now.at, members.live_leaves());
+    if (server_->restoration().OnLeaves(now.at, members.live_leaves(), serving_ && keeper.ready())) {
+      log::Warn("no leaf has sent its totals; budgets lack earlier spending until one does", {});
+      keeper.TakeOver(now, {});
+    }
     restoring_ = server_->restoration().waiting();
     if (!same) {
       round_trips_ = {};
@@ -457,6 +492,7 @@ void Driver::OnMembers(const v1::LimitsMembers& members) {
       return each.second.state == v1::LimitsMember::LINKED && each.first < own_;
     });
   });
+  SaveMembersSoon();
 }
 
 }  // namespace aurora::limits

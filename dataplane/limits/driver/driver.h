@@ -61,8 +61,8 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
 
   bool ready() const override { return ready_.load(std::memory_order_relaxed) || (IsClient() && hub_link_.serves()); }
   // True if it is known why this node is not ready(): it is a leaf without a hub or share, or a hub that waits for the
-  // totals of a leaf.
-  bool blocked() const { return !ready() && (IsClient() || restoring_); }
+  // totals of a leaf or has just begun to wait for the other hubs.
+  bool blocked() const { return !ready() && (IsClient() || restoring_ || starting_); }
   void Wake() override;
   Duration RetryAfter(quota::Index limit, int64_t units) override;
   Duration ConfirmationTime() const override { return confirmation_time_.load(std::memory_order_relaxed); }
@@ -73,6 +73,8 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   std::vector<BudgetNews> TakeAlerts();
   // The role page says whether this node is a leaf. It does so before the first request; the socket may be later.
   void ExpectHub(bool leaf) { expects_hub_ = leaf; }
+  // The node has the policy of its cluster, and admits requests.
+  void SetServing(bool serving) { serving_ = serving; }
 
   // Tells all nodes that are connected now. From any thread. A hint that is lost is not repeated.
   void TellNodes(const health::Hint& hint);
@@ -118,6 +120,7 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   void Arm();
   void Connect();
   void CountAlone();
+  void WatchStart();
   void UpdateReady(const quota::Moment& now);  // requires mu_
   void OnFrame(quota::NodeId from, const quota::Head& head);
   void OnPacket(std::string_view packet) override;
@@ -131,6 +134,7 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   Stored Load();                                          // requires mu_
   void FindUnsaved(std::span<const quota::Total> saved);  // requires mu_
   void SaveShareSoon();
+  void SaveMembersSoon();
   bool MaySave();
   void Save(Saving what);
   absl::Status Write(const HubLink::Unsaved& unsaved, std::span<const quota::Total> totals, int64_t complete_until_us);
@@ -143,6 +147,8 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   std::atomic<bool> woken_{false};
   std::atomic<bool> speaks_{true};
   std::atomic<bool> expects_hub_{false};
+  std::atomic<bool> serving_{false};
+  std::atomic<bool> starting_{false};
   // This node is a leaf, is about to be one, or was one and does not have the other hubs' books yet.
   std::atomic<bool> asks_hub_{false};
   std::atomic<bool> restoring_{false};  // this hub has joined, and waits for the totals of a leaf
@@ -158,6 +164,8 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   uv::Timer save_share_;
   bool has_unsaved_claims_ = false;
   bool has_unsaved_share_ = false;
+  bool has_unsaved_members_ = false;
+  std::vector<quota::NodeId> sharing_;  // the other hubs, without the failed ones
   Instant share_saved_at_;
   quota::RoundTrips round_trips_;
   std::unique_ptr<uv::PacketSocket> control_;
@@ -169,6 +177,7 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   bool leaf_ = false;
   bool stepping_down_ = false;
   Instant began_;
+  Instant awaits_hubs_since_;
   std::unique_ptr<TotalsFile> file_;  // null: the last totals were not written, so all are taken again
   FramePacer pacer_;
   quota::Outbox out_;
@@ -179,6 +188,8 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   quota::NodeId own_ = 0;                   // guarded by mu_
   quota::Life life_ = 0;                    // guarded by mu_
   Instant life_began_;                      // guarded by mu_
+  // sharing_ of the last run. Guarded by mu_.
+  std::vector<quota::NodeId> stored_members_;
   // What earlier runs spent by the usage rows, until the keeper can take it. Guarded by mu_.
   Spending rebuilt_;
   InstanceAlerts alerts_;  // guarded by mu_

@@ -112,6 +112,7 @@ void HubLink::SetCensus(const remote::Census& census) {
   const std::lock_guard lock(mu_);
   census_ = census;
   if (share_.has_value()) {
+    Advance();
     share_->SetCensus(census);
   }
 }

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <utility>
 
+#include "aurora/v1/limits.pb.h"
 #include "dataplane/limits/driver/driver.h"
 #include "dataplane/limits/driver/now.h"
 #include "shared/log/log.h"
@@ -23,6 +24,7 @@ Driver::Stored Driver::Load() {
     AURORA_ASSIGN_OR_RETURN(std::unique_ptr<TotalsFile> file, TotalsFile::Open(options_.totals));
     AURORA_ASSIGN_OR_RETURN(stored.totals, file->Load());
     AURORA_ASSIGN_OR_RETURN(stored.share, file->LoadShare());
+    AURORA_ASSIGN_OR_RETURN(stored_members_, file->LoadMembers());
     AURORA_ASSIGN_OR_RETURN(const bool saved, file->WasSaved());
     stored.new_disk = !saved;
     file_ = std::move(file);
@@ -55,6 +57,19 @@ void Driver::FindUnsaved(std::span<const quota::Total> saved) {
 void Driver::SaveShareSoon() {
   if (!std::exchange(has_unsaved_share_, true)) {
     save_share_.StartAt(std::max(uv::Loop::Now(), share_saved_at_ + kSaveShareEvery));
+  }
+}
+
+void Driver::SaveMembersSoon() {
+  std::vector<quota::NodeId> sharing;
+  for (const auto& [node, known] : known_) {
+    if (known.state != v1::LimitsMember::FAILED) {
+      sharing.push_back(node);
+    }
+  }
+  if (std::exchange(sharing_, sharing) != sharing) {
+    has_unsaved_members_ = true;
+    SaveShareSoon();
   }
 }
 
@@ -106,6 +121,11 @@ absl::Status Driver::Write(const HubLink::Unsaved& unsaved, std::span<const quot
                            int64_t complete_until_us) {
   if (file_ == nullptr) {
     AURORA_ASSIGN_OR_RETURN(file_, TotalsFile::Open(options_.totals));
+    has_unsaved_members_ = true;
+  }
+  if (has_unsaved_members_) {
+    AURORA_RETURN_IF_ERROR(file_->SaveMembers(sharing_));
+    has_unsaved_members_ = false;
   }
   if (unsaved.totals) {
     AURORA_RETURN_IF_ERROR(file_->Save(totals, complete_until_us));

@@ -20,7 +20,8 @@ CREATE TABLE total (
 ) WITHOUT ROWID;
 )sql"};
 // Earlier versions ignore these tables, so the file keeps its version and a node can be rolled back.
-constexpr std::array<std::string_view, 3> kAdditions = {
+constexpr std::array<std::string_view, 4> kAdditions = {
+    "CREATE TABLE IF NOT EXISTS member (node INTEGER PRIMARY KEY)",
     "CREATE TABLE IF NOT EXISTS progress (id INTEGER PRIMARY KEY, complete_until_us INTEGER NOT NULL)",
     "CREATE TABLE IF NOT EXISTS share (id INTEGER PRIMARY KEY, nodes INTEGER NOT NULL, owner INTEGER NOT NULL, "
     "last_version INTEGER NOT NULL)",
@@ -98,6 +99,29 @@ absl::Status TotalsFile::SaveShare(const remote::StoredShare& share) {
         .Bind(3, row.units)
         .Bind(4, static_cast<int64_t>(row.version));
     AURORA_RETURN_IF_ERROR(s.Step().status());
+    s.Reset();
+  }
+  return std::move(tx).Commit();
+}
+
+absl::StatusOr<std::vector<quota::NodeId>> TotalsFile::LoadMembers() {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s, db_.Prepare("SELECT node FROM member"));
+  std::vector<quota::NodeId> members;
+  while (true) {
+    AURORA_ASSIGN_OR_RETURN(const bool row, s.Step());
+    if (!row) {
+      return members;
+    }
+    members.push_back(static_cast<quota::NodeId>(s.Int64(0)));
+  }
+}
+
+absl::Status TotalsFile::SaveMembers(std::span<const quota::NodeId> members) {
+  AURORA_ASSIGN_OR_RETURN(sqlite::Transaction tx, sqlite::Transaction::Begin(db_));
+  AURORA_RETURN_IF_ERROR(db_.Execute("DELETE FROM member"));
+  AURORA_ASSIGN_OR_RETURN(sqlite::Statement s, db_.Prepare("INSERT OR REPLACE INTO member VALUES (?1)"));
+  for (const quota::NodeId member : members) {
+    AURORA_RETURN_IF_ERROR(s.Bind(1, static_cast<int64_t>(member)).Step().status());
     s.Reset();
   }
   return std::move(tx).Commit();

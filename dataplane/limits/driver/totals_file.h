@@ -33,6 +33,9 @@ class TotalsFile {
   absl::StatusOr<bool> WasSaved();
   absl::StatusOr<remote::StoredShare> LoadShare();
   absl::Status SaveShare(const remote::StoredShare& share);
+  // The other hubs, for a start without a control plane.
+  absl::StatusOr<std::vector<quota::NodeId>> LoadMembers();
+  absl::Status SaveMembers(std::span<const quota::NodeId> members);
   // An error if the file was deleted or replaced, so that no later start would find what is saved.
   absl::Status CheckInPlace();
   // Deletes the rows of periods that have ended.

@@ -16,6 +16,7 @@
 namespace aurora::quota {
 
 inline constexpr uint32_t kAllPpm = 1'000'000;
+inline constexpr int64_t kLeastShareDivisor = 16;
 
 struct Member {
   NodeId node = 0;
@@ -72,6 +73,7 @@ class Members {
   void TakeBackMembers();
   int64_t CommonNodes() const;
   uint64_t LostPpm() const;
+  uint32_t LostPpmMax() const;
   void Adopt(const Entry& entry);
   Entry EntryFor(const Member& member) const;
   bool WaitsFor(const Member& member) const { return !member.down && (member.linked || !member.lost); }

@@ -1,5 +1,6 @@
 // Keeper: changes of the members, who of them is waited for, and what is kept for those that are cut off.
 #include <algorithm>
+#include <utility>
 
 #include "dataplane/limits/ledger/calendar.h"
 #include "dataplane/limits/ledger/keeper.h"
@@ -60,8 +61,8 @@ void Keeper::Resign(const Moment& now) {
 void Keeper::TakeOver(const Moment& now, Duration absence) {
   Advance(now);
   for (Member& member : members_) {
+    member.counts_us = true;
     if (member.lost && member.contact == Instant()) {
-      member.counts_us = true;
       member.lost_at = std::min(member.lost_at, time_.at - absence);
       ended_.push_back(members_.EntryFor(member));
     }
@@ -106,9 +107,11 @@ void Keeper::Failed(const Moment& now, NodeId node, Outbox& out) {
   Member* member = members_.Find(node);
   if (member != nullptr && !member->lost) {
     member->lost = true;
-    member->down = false;
+    const bool was_down = std::exchange(member->down, false);
     member->linked = false;
-    member->lost_at = std::min(member->lost_at, time_.at);
+    // Gossip takes up to a minute to give up on a node if few others are left to confirm the suspicion.
+    const Instant noticed = member->contact == Instant() || was_down ? time_.at : member->contact + kNoticed;
+    member->lost_at = std::min({member->lost_at, time_.at, noticed});
     ended_.push_back(members_.EntryFor(*member));
     GoOnWithout(*member);
   }
@@ -169,7 +172,7 @@ std::array<uint32_t, kWindows> Keeper::PartsAside(uint32_t lost, bool larger, In
   std::array<uint32_t, kWindows> ppm{};
   for (size_t w = 0; w < kWindows && lost > 0 && !rules_.one_admits; ++w) {
     if (rules_.policy == Policy::kFairShare) {
-      ppm[w] = lost;
+      ppm[w] = std::min(lost, members_.LostPpmMax());
     } else if (rules_.policy == Policy::kFailClosed) {
       const auto window = Window(w);
       const int64_t age =

@@ -5,9 +5,10 @@
 
 namespace aurora::remote {
 
-void Restoration::OnLeaves(Instant now, int64_t leaves) {
-  until_ = std::min(until_, now + kRestoreWithin);
-  waiting_ = waiting_ && leaves > 0 && now < until_;
+bool Restoration::OnLeaves(Instant now, int64_t leaves, bool receptive) {
+  until_ = receptive ? std::min(until_, now + kRestoreWithin) : Instant::Never();
+  waiting_ = waiting_ && leaves > 0;
+  return now >= until_ && std::exchange(waiting_, false);
 }
 
 bool Restoration::OnFrame(const quota::Head& head) {

@@ -1,7 +1,7 @@
 // Restoration: keeps a hub with a new disk from admitting limited requests until it has the totals of its cluster.
 // After the loss of all hubs, only the leaves have them.
 // Source: docs/protocols/hubs.md#totals. Pure. Thread: the keeper's.
-// Always: it ends kRestoreWithin after the hub has joined at the latest, and never begins again.
+// Always: it ends kRestoreWithin after a leaf could have sent its totals, or after its last rows, and never restarts.
 #pragma once
 
 #include <cstdint>
@@ -19,7 +19,11 @@ class Restoration {
   explicit Restoration(bool new_disk = false) : waiting_(new_disk) {}
 
   // Call it about once a second when the hub belongs to a cluster. `leaves`: the live ones, by gossip.
-  void OnLeaves(Instant now, int64_t leaves);
+  // `receptive`: the hub has its policy, and its keeper is ready. Before that no leaf can deliver totals.
+  // True: it has given up, and continues with what it has (quota::Keeper::TakeOver).
+  bool OnLeaves(Instant now, int64_t leaves, bool receptive);
+  // A leaf is still sending its totals.
+  void OnRows() { until_ = Instant::Never(); }
   // Of another hub, after the keeper has received it. A hub that does not wait has the totals, and has sent them.
   // True: it had waited too, so both continue from a leaf's totals (quota::Keeper::TakeOver).
   bool OnFrame(const quota::Head& head);

@@ -27,10 +27,15 @@ Grant::Kind KindOf(quota::Verdict::Kind kind) {
   return Grant::Kind::kExhausted;
 }
 
+// A leaf with a new disk has nothing to give, and must not take this hub's lack of totals for unspent limits.
+bool HelpsToRestore(const Batch& batch) {
+  return batch.claims.empty() && batch.totals.has_value() && (batch.totals->complete || !batch.totals->rows.empty());
+}
+
 }  // namespace
 
 Batch Server::Receive(const quota::Moment& now, quota::NodeId leaf_id, const Batch& batch) {
-  if (!keeper_.ready() || (restoration_.waiting() && !batch.claims.empty())) {
+  if (!keeper_.ready() || (restoration_.waiting() && !HelpsToRestore(batch))) {
     return {.kind = Batch::Kind::kNotReady, .number = batch.number};
   }
   if (batch.kind != Batch::Kind::kFirstClaims && !leaves_.contains(leaf_id)) {
@@ -64,6 +69,12 @@ TotalsPage Server::Exchange(const quota::Moment& now, const TotalsPage& page) {
     restoration_.End();
   }
   TotalsPage response{.life = life_};
+  if (restoration_.waiting()) {
+    if (known) {
+      restoration_.OnRows();
+    }
+    return response;
+  }
   response.cursor = keeper_.ReadTotals(known ? page.cursor : quota::TotalsCursor(), kRowsMax, response.rows);
   response.complete = response.cursor.round == 0;
   return response;

@@ -54,6 +54,10 @@ void Share::Advance(const quota::Moment& now) {
 }
 
 void Share::SetCensus(const Census& census) {
+  if (census.live_nodes > census_.live_nodes && CutOffFor() >= rules_.keep_lost) {
+    fewer_nodes_ = Divisor();
+    fewer_until_ = now_.at < fewer_until_ ? fewer_until_ : now_.at + kMinute;
+  }
   census_ = census;
   if (census.older_hub) {
     Disable();
@@ -65,13 +69,15 @@ void Share::SetCutOff(bool cut_off) {
 }
 
 bool Share::usable() const {
-  return nodes_ > 0 && !fails_closed();
+  return has_totals() && !fails_closed();
 }
 
 // Without its control plane the leaf keeps the last census, because the other nodes are probably still serving.
 int64_t Share::Divisor() const {
-  const bool given_up = CutOffFor() >= rules_.keep_lost;
-  return given_up && census_.live_nodes > 0 ? census_.live_nodes : std::max({nodes_, census_.live_nodes, int64_t{1}});
+  if (CutOffFor() < rules_.keep_lost || census_.live_nodes == 0) {
+    return std::max({nodes_, census_.live_nodes, int64_t{1}});
+  }
+  return now_.at < fewer_until_ ? std::min(fewer_nodes_, census_.live_nodes) : census_.live_nodes;
 }
 
 std::optional<int64_t> Share::MaxOf(const Part& part) const {

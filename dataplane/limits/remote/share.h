@@ -55,6 +55,7 @@ class Share {
   Duration CutOffFor() const { return cut_off_at_ == Instant::Never() ? Duration() : now_.at - cut_off_at_; }
   // False: requests must wait for a hub.
   bool usable() const;
+  bool has_totals() const { return nodes_ > 0; }
   bool fails_closed() const { return rules_.policy == quota::Policy::kFailClosed; }
   // What is left of a calendar limit for all nodes, as far as this leaf knows.
   int64_t Free(const Part& part);
@@ -124,6 +125,10 @@ class Share {
   quota::Moment now_;
   Census census_;
   Instant cut_off_at_ = Instant::Never();
+  // Gossip shows a returning node before it serves, and this leaf's last minute has the traffic of all. So a share that
+  // has grown stays for a minute.
+  int64_t fewer_nodes_ = 1;
+  Instant fewer_until_;
   Instant sweep_at_;
   int64_t nodes_;
   quota::NodeId owner_;

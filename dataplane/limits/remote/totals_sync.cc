@@ -33,7 +33,8 @@ TotalsPage TotalsSync::NextPage() {
   TotalsPage page{.life = life_, .cursor = received_, .cut_off_for = share_.CutOffFor()};
   // Before the first response it is not known what the hub lacks.
   after_page_ = sending_ && life_ != 0 ? keeper_.ReadTotals(sent_, kRowsMax, page.rows) : sent_;
-  page.complete = after_page_.round == 0;
+  const bool has_totals = as_of_ != Instant::Never() || share_.has_totals() || keeper_.counts().active > 0;
+  page.complete = after_page_.round == 0 && has_totals;
   if (received_.round == 0) {
     pass_began_ = now_.at;
     rows_ = 0;

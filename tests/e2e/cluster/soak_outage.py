@@ -5,7 +5,7 @@ import time
 from pathlib import Path
 
 import pytest
-from support.elastic import elastic, eventually, freeze, kill, new_key
+from support.elastic import PLANES, admitted, elastic, eventually, freeze, kill, new_key
 from support.netns import Net, NetNode, probe
 from support.node import until
 from support.outage import (
@@ -89,15 +89,18 @@ def test_nodes_serve_while_control_planes_are_down(six, which):
 def test_a_data_plane_that_restarts_without_its_control_plane_serves(six):
     cluster, leaves, keys = six
     nodes = [cluster.nodes[0], leaves[0]]
+    _, unused = new_key(nodes[0], "unused", "--rpd", "60", *PATIENT)
     for node in nodes:
         kill(node)
         node.spawn("dataplane")
     began = time.monotonic()
     for node in nodes:
         await_serving(node, began + 20 - time.monotonic())
-    assert_serving(leaves[:1], keys)
-    assert nodes[0].chat(keys.plain).status == 200
-    assert_spent(nodes, keys)
+    print(f"both served after {time.monotonic() - began:.1f} s")
+    assert_serving(nodes, keys)
+    assert [admitted([node], unused, 60) for node in nodes] == [20, 10]  # a third for a hub, a sixth for a leaf
+    nodes[0].spawn("controlplane")
+    eventually(lambda: admitted(nodes[:1], unused, 1), 1)
 
 
 def test_a_leaf_that_restarts_alone_serves_unless_it_has_lost_its_policy(six):
@@ -200,6 +203,49 @@ def test_empty_nodes_that_replace_the_hubs_join_the_leaves(hub_setting, leaf_cou
         assert_serving(cluster.running(), keys)
         write = ("keys", "create", "--name", "after")
         until(lambda: leaves[0].ctl(*write, check=False).returncode == 0, "a leaf takes a write", 30)
+
+
+def test_a_new_hub_whose_control_plane_restarts_before_it_joins_still_waits_for_the_totals():
+    with elastic() as cluster:
+        (leaf,) = add_leaves(cluster, 1, "never")
+        keys = make_keys(cluster)
+        for node in cluster.running():
+            kill(node)
+        new = cluster.launch("new", cluster.seed, PLANES, CLUSTER_SEED_NODES=f"{leaf.host}:7946")
+        until(Path(new.state, "limits.db").exists, "its data plane has read the empty policy", 30)
+        new.kill("controlplane")
+        time.sleep(4)  # the fault lasts longer than a data plane waits for its control plane
+        new.spawn("controlplane")
+        leaf.spawn("controlplane")
+        eventually(lambda: new.models(keys.plain).status, 200, 60)
+        assert new.chat(keys.spent).status != 200 and new.get_status(new.proxy) == 503
+        leaf.spawn("dataplane")
+        await_serving(new, 30)
+        assert_spent([new], keys)
+
+
+def test_a_hub_that_restarts_alone_admits_its_share_of_a_rate_limit():
+    with elastic() as cluster:
+        hub = cluster.nodes[0]
+        _, secret = new_key(hub, "limited", "--rpm", "60", *PATIENT)
+        cluster.everywhere()
+        for node in cluster.nodes:
+            kill(node)
+        start_planes(hub)
+        await_serving(hub, 20)
+        assert hub.chat(secret).status == 200
+        assert admitted([hub], secret, 60) == 19
+
+
+def test_a_killed_leaf_costs_the_others_nothing(six):
+    cluster, leaves, keys = six
+    key_id, secret = new_key(cluster.nodes[0], "small", "--rpd", "60", *PATIENT)
+    others = cluster.nodes + leaves[1:]
+    with served_throughout(others, keys, 10):
+        kill(leaves[0])
+        assert [others[i % 5].chat(secret).status for i in range(30)] == [200] * 30
+    assert cluster.limit(others[0], key_id)["set_aside"] == 0
+    assert 30 <= admitted(others, secret, 40) <= 32
 
 
 def test_leaves_restore_the_hubs_of_twenty_nodes():

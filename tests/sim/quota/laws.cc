@@ -85,7 +85,10 @@ void World::Judge() {
     }
   }
   tally_.at_limit += most >= setup_.limit ? 1 : 0;
-  const int64_t slack = (static_cast<int64_t>(nodes_.size()) - 1) * setup_.size + late_ + lost_;
+  int64_t slack = (static_cast<int64_t>(nodes_.size()) - 1) * setup_.size + late_ + lost_;
+  for (const auto& each : nodes_) {
+    slack += std::min(each->unreserved, setup_.limit / quota::kLeastShareDivisor);
+  }
   if (most > setup_.rules.burst * setup_.limit + slack) {
     Fail("law 1: " + std::to_string(most) + " of " + std::to_string(setup_.limit) + " passed, slack " +
          std::to_string(slack));

@@ -34,6 +34,9 @@ struct Meddler {
   static uint32_t Period(const Keeper& k, Window window) { return k.time_.period[size_t(window)]; }
   static size_t NodesKnown(const Keeper& k) { return k.members_.size() + 1; }
   static const Book* BookOf(const Keeper& k, Index limit) { return k.books_[limit].book.get(); }
+  static bool UsesLeastShare(const Keeper& k) {
+    return k.rules_.policy == Policy::kFairShare && k.members_.LostPpm() > k.members_.LostPpmMax();
+  }
   static Life LifeOf(const Keeper& k) { return k.life_; }
 };
 

@@ -464,6 +464,7 @@ std::optional<World::Grant> World::Admit(int i, int64_t units) {
     return std::nullopt;
   }
   ++tally_.admitted;
+  at.unreserved += quota::Meddler::UsesLeastShare(*at.keeper) ? units : 0;
   if (setup_.window == Window::kRunning) {
     at.running += units;
     running_ += units;

@@ -39,7 +39,8 @@ struct Node {
   bool machine = false;  // its control plane lives
   bool up = false;       // its data plane lives
   bool left = false;
-  bool counted = true;  // others keep a part for it if it is cut off
+  bool counted = true;     // others keep a part for it if it is cut off
+  int64_t unreserved = 0;  // admitted from the least share, which the others do not keep for it
   int64_t skew_us = 0;
   int64_t armed = -1;  // when its keeper is called next
   std::vector<int> members;

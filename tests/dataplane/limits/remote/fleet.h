@@ -63,6 +63,7 @@ class Fleet {
       : limits_(std::move(limits)), rules_(rules), nodes_(static_cast<int64_t>(hubs + leaves)), leaves_(leaves) {
     for (size_t i = 0; i < hubs; ++i) {
       AddHub();
+      hub(i).server.restoration().OnLeaves(now().at, 0, true);  // no leaf has joined at bootstrap
     }
     for (size_t i = 0; i < leaves; ++i) {
       StartLeaf(i, {});
@@ -75,6 +76,7 @@ class Fleet {
   }
   FleetLeaf& leaf(size_t i) { return *leaves_[i]; }
   FleetHub& hub(size_t i = 0) { return *std::next(hubs_.begin(), static_cast<ptrdiff_t>(i))->second; }
+  quota::NodeId hub_id(size_t i) const { return std::next(hubs_.begin(), static_cast<ptrdiff_t>(i))->first; }
   size_t hubs() const { return hubs_.size(); }
   size_t leaves() const { return leaves_.size(); }
   int64_t Counted(quota::LimitId limit, size_t at = 0) { return hub(at).keeper.SpentByOthers(now(), limit, 1).units; }
@@ -130,7 +132,7 @@ class Fleet {
       for (const auto& [id, hub] : hubs_) {
         Call(id, [&, &each = *hub](quota::Outbox& out) {
           each.server.Expire(now().at);
-          each.server.restoration().OnLeaves(now().at, static_cast<int64_t>(leaves_.size()));
+          each.server.restoration().OnLeaves(now().at, static_cast<int64_t>(leaves_.size()), true);
           each.keeper.Step(now(), out);
         });
       }

@@ -1,5 +1,5 @@
 // Seeded histories of leaves that lose their hubs, checked against the bounds in docs/protocols/hubs.md#without-a-hub.
-// AURORA_SHARE_SEEDS sets the number of histories of the smaller sizes.
+// AURORA_SHARE_SEEDS sets the number of histories of the smaller sizes; 1024 nodes get a hundredth of them.
 #include <cstdlib>
 #include <string>
 
@@ -217,6 +217,11 @@ class History {
   int64_t in_flight_ = 0;   // requests at the beginning of faults
 };
 
+uint64_t Seeds() {
+  const char* const wanted = std::getenv("AURORA_SHARE_SEEDS");  // NOLINT(concurrency-mt-unsafe)
+  return wanted != nullptr ? std::stoull(wanted) : testing::kSanitized ? 10 : 50;
+}
+
 Tally RunHistories(uint64_t seeds, size_t hubs, size_t leaves) {
   Tally tally;
   for (uint64_t seed = 1; seed <= seeds; ++seed) {
@@ -229,17 +234,15 @@ Tally RunHistories(uint64_t seeds, size_t hubs, size_t leaves) {
 }  // namespace
 
 TEST_CASE("among 6 and 20 nodes no leaf with totals returns 503, and overspending stays within the bounds") {
-  const char* const wanted = std::getenv("AURORA_SHARE_SEEDS");  // NOLINT(concurrency-mt-unsafe)
-  const uint64_t seeds = wanted != nullptr ? std::stoull(wanted) : testing::kSanitized ? 10 : 50;
   for (const size_t leaves : {3U, 17U}) {
-    const Tally tally = RunHistories(seeds, 3, leaves);
+    const Tally tally = RunHistories(Seeds(), 3, leaves);
     // The histories reach what they are about.
     CHECK((tally.local > 0 && tally.beyond_share > 0 && tally.overspent > 0 && tally.grown > 0));
   }
 }
 
 TEST_CASE("among 1024 nodes no leaf with totals returns 503, and overspending stays within the bounds") {
-  const Tally tally = RunHistories(1, 16, testing::kSanitized ? 112 : 1008);
+  const Tally tally = RunHistories(std::max<uint64_t>(Seeds() / 100, 1), 16, testing::kSanitized ? 112 : 1008);
   CHECK((tally.local > 0 && tally.beyond_share > 0));
 }
 

@@ -347,17 +347,85 @@ TEST_CASE("a successor has its share beside the lost hubs, and everything keep_l
 
 TEST_CASE("a new hub waits for leaves only if there are any, and not for ever") {
   Restoration alone(true);
-  alone.OnLeaves({}, 0);
+  alone.OnLeaves({}, 0, false);
   CHECK(!alone.waiting());
   Restoration with_leaves(true);
-  with_leaves.OnLeaves({}, 2);
+  with_leaves.OnLeaves({}, 2, true);
   CHECK(!with_leaves.OnFrame({.restoring = true}));
   CHECK(Restoration(with_leaves).OnFrame({}));
   CHECK(!Restoration(true).OnFrame({}));  // it has joined hubs that were running
-  with_leaves.OnLeaves(Instant() + kRestoreWithin - Duration::Millis(1), 2);
+  with_leaves.OnLeaves(Instant() + kRestoreWithin - Duration::Millis(1), 2, true);
   CHECK(with_leaves.waiting());
-  with_leaves.OnLeaves(Instant() + kRestoreWithin, 2);
+  CHECK(with_leaves.OnLeaves(Instant() + kRestoreWithin, 2, true));
   CHECK(!with_leaves.waiting());
+}
+
+TEST_CASE("a share that has grown stays for a minute when other nodes return") {
+  Six six;
+  six.KillHubs();
+  Share& share = six.leaf(0).share;
+  share.SetCensus({.live_nodes = 1});
+  six.Run(kKeepLost.millis() + 1000);
+  share.SetCensus({.live_nodes = 2});
+  six.Run(30'000);
+  share.SetCensus({.live_nodes = 3});
+  CHECK(share.Divisor() == 1);
+  six.Run(31'000);
+  CHECK(share.Divisor() == 3);
+}
+
+TEST_CASE("keep_lost runs from a hub's silence, however late gossip reports it") {
+  Six six;
+  quota::Keeper& keeper = six.hub().keeper;
+  quota::Outbox out;
+  six.Skip(Duration::Seconds(60));
+  keeper.Failed(six.now(), six.hub_id(1), out);
+  six.Skip(kKeepLost - Duration::Seconds(60));
+  keeper.Step(six.now(), out);
+  CHECK(keeper.counts().cut_off == 1);
+  six.Skip(Duration::Seconds(8));
+  keeper.Step(six.now(), out);
+  CHECK(keeper.counts().cut_off == 0);
+}
+
+TEST_CASE("a new hub does not give up while it cannot take totals, or while they arrive") {
+  Restoration hub(true);
+  hub.OnLeaves({}, 1, false);
+  hub.OnLeaves(Instant() + kRestoreWithin * 3, 1, true);
+  CHECK(hub.waiting());
+  hub.OnRows();
+  hub.OnLeaves(Instant() + kRestoreWithin * 4, 1, true);
+  CHECK(hub.waiting());
+}
+
+TEST_CASE("a new hub and a new leaf do not take each other's lack of totals for an unspent budget") {
+  Six six;
+  REQUIRE(six.Spend(0, {kDaily, 600}));
+  six.Run(2000);
+  six.KillHubs();
+  six.SetLink(0, Link::kClosed);
+  six.SetLink(1, Link::kClosed);
+  six.StartLeaf(2, {});
+  six.AddHub();
+  six.Run(3000);
+  CHECK(six.hub().server.restoration().waiting());
+  CHECK(!six.leaf(2).client.serves());
+  six.SetLink(0, Link::kUp);
+  six.Run(1000);
+  CHECK(six.Ask(2, {{kDaily, 1}}).kind == Verdict::kExhausted);
+}
+
+TEST_CASE("a hub keeps a sixteenth of a limit although the lost hubs may use all of it") {
+  const quota::Moment now{Instant::FromMicros(1), quota::Cluster::kUnix};
+  const quota::Policy policy = GENERATE(quota::Policy::kFairShare, quota::Policy::kFailClosed);
+  FleetHub hub({.node = 900, .life = 900, .rules = {.policy = policy}, .counted = false}, now);
+  const quota::Limit limit{kDaily, 1600};
+  const quota::NodeId lost = 901;
+  quota::Outbox out;
+  const quota::Index place = hub.keeper.SetLimits(now, {&limit, 1})->places.front();
+  REQUIRE(hub.keeper.SetMembers(now, {&lost, 1}, out).ok());
+  hub.keeper.Failed(now, lost, out);
+  CHECK(hub.keeper.Explain(now, place).free == (policy == quota::Policy::kFairShare ? 100 : 0));
 }
 
 TEST_CASE("a hub sends a leaf only the limits that have changed") {
