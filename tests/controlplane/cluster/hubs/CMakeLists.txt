@@ -1,2 +1,6 @@
 aurora_test(hubs_test SOURCES directory_test.cc outage_sim_test.cc plan_test.cc restore_test.cc sim_test.cc
   DEPS aurora::cluster_hubs aurora::policy_replication)
+# The soak run takes it through thousands of histories.
+if(NOT AURORA_SANITIZE)
+  set_source_files_properties(outage_sim_test.cc PROPERTIES COMPILE_OPTIONS -O1 SKIP_PRECOMPILE_HEADERS ON)
+endif()

@@ -1,7 +1,8 @@
 // Whole clusters under kills, lost disks, partitions, frozen nodes and replacements, in steps of a second. Role,
 // Restore, RecentNodes and SearchesSeeds are the real ones. Gossip, streams and bootstrap are models: a node is listed
 // until it has been silent for some seconds, its stream lasts longer, and three empty nodes that see no member for
-// kBootstrapWait bootstrap a cluster. AURORA_OUTAGE_SEEDS sets the number of seeds.
+// kBootstrapWait bootstrap a cluster. AURORA_OUTAGE_SEEDS sets the number of seeds. While no view changes, steps are
+// longer.
 #include <algorithm>
 #include <cstdlib>
 #include <map>
@@ -20,6 +21,8 @@ constexpr size_t kSeeds = 3;  // the first machines
 constexpr int64_t kKeepLostSeconds = 30;
 constexpr int64_t kStreamSeconds = 15;
 constexpr int64_t kRejoinSeconds = 30;
+constexpr int64_t kSettledSeconds = 11;  // after a change, until gossip has shown it to all
+constexpr int64_t kLongStepSeconds = 5;
 
 class Outage {
  public:
@@ -34,9 +37,10 @@ class Outage {
     REQUIRE(clusters_ == 1);
   }
 
-  void Fault() {
+  // Without `seconds` the fault lasts for a random time.
+  void Fault(std::optional<uint64_t> kind = std::nullopt, std::optional<int64_t> seconds = std::nullopt) {
     const size_t one = rng_.Below(machines_.size());
-    switch (rng_.Below(8)) {
+    switch (kind.value_or(rng_.Below(8))) {
       case 0:
         ForEach([&](size_t i) { machines_[i].up &= machines_[i].node.leaf; });
         break;
@@ -61,7 +65,7 @@ class Outage {
       default:
         ReplaceBesideSurvivor(0, kSeeds);
     }
-    Run(1 + static_cast<int64_t>(rng_.Below(70)));
+    Run(seconds.value_or(1 + static_cast<int64_t>(rng_.Below(70))));
   }
 
   void Finish() {
@@ -168,7 +172,8 @@ class Outage {
 
   void Contact(const Machine& machine, size_t first_machines) {
     for (size_t i = 0; i < first_machines; ++i) {
-      if (const size_t other = machines_[i].gossip; Reaches(machine, machines_[i])) {
+      if (const size_t other = machines_[i].gossip; other != machine.gossip && Reaches(machine, machines_[i])) {
+        changed_at_ = second_;
         ForEach([&](size_t k) {
           machines_[k].gossip = machines_[k].gossip == other ? machine.gossip : machines_[k].gossip;
         });
@@ -177,8 +182,10 @@ class Outage {
   }
 
   void Run(int64_t seconds) {
+    changed_at_ = second_;
     for (const int64_t end = second_ + seconds; second_ < end;) {
-      ++second_;
+      step_ = second_ - changed_at_ < kSettledSeconds ? 1 : std::min(kLongStepSeconds, end - second_);
+      second_ += step_;
       ForEach([&](size_t i) {
         if (Runs(machines_[i])) {
           Step(i);
@@ -191,22 +198,26 @@ class Outage {
   // and neither before it has had a step to choose its role.
   std::vector<Node> Listen(size_t i) {
     Machine& machine = machines_[i];
+    auto next = machine.view.begin();
     ForEach([&](size_t k) {
       const Machine& other = machines_[k];
       if (k == i || other.gossip != machine.gossip || !Reaches(machine, other)) {
         return;
       }
-      machine.view[k] = {other.node, second_};
+      next = machine.view.try_emplace(next, k);
+      next->second.node = other.node;
+      (next++)->second.at = second_;
       if (other.node.member && second_ * 1000 > machine.node.started_ms + 1000 &&
           !(machine.node.leaf && other.node.leaf)) {
         machine.cluster = machine.cluster == 0 ? other.cluster : machine.cluster;
-        machine.node.member = true;
+        changed_at_ = std::exchange(machine.node.member, true) ? changed_at_ : second_;
         machine.hub_heard_at = other.node.leaf ? machine.hub_heard_at : second_;
       }
     });
     std::erase_if(machine.view,
                   [&](const auto& each) { return second_ - each.second.at > 5 + int64_t(each.first % 5); });
     std::vector<Node> nodes = {machine.node};
+    nodes.reserve(machine.view.size() + 1);
     for (const auto& [k, heard] : machine.view) {
       nodes.push_back(heard.node);
       nodes.back().suspect = second_ - heard.at > 2;
@@ -237,7 +248,7 @@ class Outage {
     machine.has_served = outlasts_hubs;
     const bool searches = self.leaf ? SearchesSeeds(self, nodes) : self.member;
     const int64_t every = searches ? kSeedSearchEvery.millis() / 1000 : kRejoinSeconds;
-    if ((second_ + static_cast<int64_t>(i)) % every == 0) {
+    if ((second_ + static_cast<int64_t>(i)) % every < step_) {
       Contact(machine, kSeeds);
     }
     const Restore::Facts facts{has_hub, self.leaf && outlasts_hubs, machine.recent.SeesMostLeaves()};
@@ -245,12 +256,15 @@ class Outage {
     restorations_ += restores ? 1U : 0U;
     if (restores || machine.role.ShouldChange(Now(), self, nodes, self.leaf && has_hub)) {
       self.leaf = !self.leaf;
+      changed_at_ = second_;
     }
   }
 
   std::vector<Machine> machines_;
   Rng rng_;
   int64_t second_ = 100;
+  int64_t step_ = 1;
+  int64_t changed_at_ = 0;
   size_t names_ = 0;
   size_t clusters_ = 0;
   size_t restorations_ = 0;
@@ -282,6 +296,15 @@ TEST_CASE("after any outage of 6 nodes there is one cluster with hubs, and no le
 
 TEST_CASE("after any outage of 20 nodes there is one cluster with hubs, and no leaf has had to stop serving") {
   RunOutages(20, 4);
+}
+
+TEST_CASE("1024 nodes are one cluster after each kind of outage in turn", "[.]") {
+  Outage outage(1024, 1);
+  for (uint64_t kind = 0; kind < 8; ++kind) {
+    outage.Fault(kind, kKeepLostSeconds * 2);
+  }
+  outage.Finish();
+  CHECK(outage.restorations() > 0);
 }
 
 }  // namespace aurora::hubs
