@@ -56,9 +56,9 @@ limits::Census LimitsLink::TakeCensus() const {
   // A new hub may join through another new one before gossip shows it the leaves, which have the only totals.
   const replication::Replicator* const core = node_.sync->core();
   const bool waiting = core == nullptr || core->admission() == replication::Admission::kWaiting;
-  const auto attached = [](const auto& each) { return !each.second.hubs.empty(); };
+  const auto is_member = [](const auto& each) { return each.second.IsMember(); };
   if (census.live_leaves == 0 && !role_.leaf() &&
-      ((waiting && node_.deps.cluster_id.empty()) || std::ranges::any_of(role_.directory().entries(), attached))) {
+      ((waiting && node_.deps.cluster_id.empty()) || std::ranges::any_of(role_.directory().entries(), is_member))) {
     census.live_leaves = 1;
   }
   return census;

@@ -175,7 +175,6 @@ quota::Counts Driver::counts() const {
 template <class F>
 void Driver::With(F&& call) {
   out_.Clear();
-  bool restoring = false;
   {
     const std::lock_guard lock(mu_);
     if (keeper_ == nullptr) {
@@ -184,9 +183,9 @@ void Driver::With(F&& call) {
     const quota::Moment now = Now();
     std::forward<F>(call)(*keeper_, now, out_);
     UpdateReady(now);
-    restoring = server_->restoration().waiting();
+    server_->restoration().Mark(out_);
   }
-  Send(out_, restoring);
+  Send(out_);
   Arm();
   if ((asks_hub_ || stepping_down_) && !leaf_) {
     ChooseHubs();
@@ -206,13 +205,12 @@ void Driver::Arm() {
   step_.StartAt(std::min(keeper_->NextDeadline(), pacer_.NextDeadline()));
 }
 
-void Driver::Send(const quota::Outbox& out, bool restoring) {
+void Driver::Send(const quota::Outbox& out) {
   if (control_ == nullptr) {
     return;
   }
   for (const quota::Envelope& envelope : out.envelopes) {
     quota::Head head = envelope.head;
-    head.restoring = restoring;
     head.echo_ms = round_trips_.EchoFor(envelope.to, head);
     pacer_.Add(envelope.to, Encode(head, std::span(out.entries).subspan(envelope.first, envelope.count)));
   }

@@ -108,7 +108,7 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   // Calls the keeper, then sends what it wants sent.
   template <class F>
   void With(F&& call);
-  void Send(const quota::Outbox& out, bool restoring);
+  void Send(const quota::Outbox& out);
   void SendTo(quota::NodeId node, std::string frame);
   void SendClaims(quota::NodeId node, const remote::Batch& batch);
   void OnClaims(const v1::LimitsEnvelope& envelope);

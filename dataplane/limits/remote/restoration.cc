@@ -12,11 +12,20 @@ bool Restoration::OnLeaves(Instant now, int64_t leaves, bool receptive) {
 }
 
 bool Restoration::OnFrame(const quota::Head& head) {
-  others_wait_ = others_wait_ || head.restoring;
-  if (head.restoring || head.kind == quota::Head::Kind::kTablePart) {
+  if (waiting_ && head.restoring) {
+    waited_.insert(head.life);
+  }
+  if (head.restoring || head.kind != quota::Head::Kind::kTable) {
     return false;
   }
-  return std::exchange(waiting_, false) && others_wait_ && head.kind == quota::Head::Kind::kNews;
+  return std::exchange(waiting_, false) && waited_.contains(head.life);
+}
+
+void Restoration::Mark(quota::Outbox& out) const {
+  for (quota::Envelope& envelope : out.envelopes) {
+    envelope.head.restoring = waiting_;
+    envelope.head.wants_table = envelope.head.wants_table || waiting_;
+  }
 }
 
 }  // namespace aurora::remote

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 
 #include "dataplane/limits/ledger/types.h"
 #include "shared/base/time.h"
@@ -24,16 +25,19 @@ class Restoration {
   bool OnLeaves(Instant now, int64_t leaves, bool receptive);
   // A leaf is still sending its totals.
   void OnRows() { until_ = Instant::Never(); }
-  // Of another hub, after the keeper has received it. A hub that does not wait has the totals, and has sent them.
+  // Of another hub, after the keeper has received it. The table of a hub that does not wait has the totals. Its other
+  // frames lack those that it got from a third hub.
   // True: it had waited too, so both continue from a leaf's totals (quota::Keeper::TakeOver).
   bool OnFrame(const quota::Head& head);
+  // Call it for all frames that the keeper sends.
+  void Mark(quota::Outbox& out) const;
   // The node has the totals, for example because it has merged all those of a leaf.
   void End() { waiting_ = false; }
   bool waiting() const { return waiting_; }
 
  private:
   bool waiting_;
-  bool others_wait_ = false;
+  std::set<quota::Life> waited_;
   Instant until_ = Instant::Never();
 };
 

@@ -263,6 +263,7 @@ def test_leaves_restore_the_hubs_of_twenty_nodes():
             left = began + KEEP_LOST + 15 - time.monotonic()
             until(lambda leaf=leaf, write=write: leaf.ctl(*write, check=False).returncode == 0, "a write", left)
         print(f"all 17 nodes took a write {time.monotonic() - began:.0f} s after the hubs were killed")
+        assert time.monotonic() - began <= KEEP_LOST + 15
         eventually(lambda: [cluster.status(leaf).get("role") for leaf in leaves].count("peer") >= 3, True, 60)
         eventually(lambda: sorted(revoke(leaves[0], key_id)[1]["unreachable"]), ["n1", "n2", "n3"])
         eventually(lambda: {leaf.models(secret).status for leaf in leaves}, {401})

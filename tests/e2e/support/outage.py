@@ -147,7 +147,7 @@ def replace_hubs(cluster: Elastic, count: int, keys: Keys) -> list[Node]:
         try:
             ready = node.get_status(node.proxy) == 200
             assert node.models(keys.plain).status != 401
-            assert node.chat(keys.spent).status != 200
+            assert node.chat(keys.spent).status != 200, [each.log("dataplane") for each in new]
             return ready
         except OSError:
             return False

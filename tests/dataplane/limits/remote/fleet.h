@@ -154,9 +154,7 @@ class Fleet {
   void Call(quota::NodeId hub, F&& call) {
     quota::Outbox out;
     call(out);
-    for (quota::Envelope& envelope : out.envelopes) {
-      envelope.head.restoring = hubs_[hub]->server.restoration().waiting();
-    }
+    hubs_[hub]->server.restoration().Mark(out);
     quota::Enqueue(hub, out, frames_);
   }
   void Deliver() {

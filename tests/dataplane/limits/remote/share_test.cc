@@ -352,8 +352,9 @@ TEST_CASE("a new hub waits for leaves only if there are any, and not for ever") 
   Restoration with_leaves(true);
   with_leaves.OnLeaves({}, 2, true);
   CHECK(!with_leaves.OnFrame({.restoring = true}));
-  CHECK(Restoration(with_leaves).OnFrame({}));
-  CHECK(!Restoration(true).OnFrame({}));  // it has joined hubs that were running
+  CHECK(!with_leaves.OnFrame({.kind = quota::Head::Kind::kNews}));  // it lacks what a third hub got from a leaf
+  CHECK(Restoration(with_leaves).OnFrame({.kind = quota::Head::Kind::kTable}));
+  CHECK(!Restoration(true).OnFrame({.kind = quota::Head::Kind::kTable}));  // it has joined hubs that were running
   with_leaves.OnLeaves(Instant() + kRestoreWithin - Duration::Millis(1), 2, true);
   CHECK(with_leaves.waiting());
   CHECK(with_leaves.OnLeaves(Instant() + kRestoreWithin, 2, true));
