@@ -66,6 +66,7 @@ void Share::SetCensus(const Census& census) {
 
 void Share::SetCutOff(bool cut_off) {
   cut_off_at_ = cut_off ? std::min(cut_off_at_, now_.at) : Instant::Never();
+  fewer_until_ = cut_off ? fewer_until_ : Instant();
 }
 
 bool Share::usable() const {
