@@ -119,7 +119,8 @@ def test_a_leaf_backs_up_the_cluster_and_restores_it_after_every_state_directory
         assert admitted(nodes, half, 6) == 6
         import_backup(n2, "all", tmp_path / "all")
         assert added(shown(n2, "backup", "restore", "all", "--new-cluster")) == (0, 0, 0)
-        assert admitted(nodes, half, 20) == 12
+        eventually(lambda: [left(hub, "half") for hub in (n1, n2)], [[12], [12]])
+        assert admitted([n2], half, 20) == 12  # two hubs at once may both admit the last request
 
 
 def test_a_backup_names_the_nodes_that_it_lacks_and_holds_what_the_hub_had_copied(tmp_path):
