@@ -2,6 +2,7 @@
 
 import os
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -258,10 +259,14 @@ def test_leaves_restore_the_hubs_of_twenty_nodes():
         began = time.monotonic()
         until(lambda: any("hubs_restored" in leaf.log("controlplane") for leaf in leaves), "a hub", KEEP_LOST + 15)
         assert time.monotonic() - began > KEEP_LOST - 2
-        for leaf in leaves:
-            write = ("keys", "create", "--name", name_of(leaf))
-            left = began + KEEP_LOST + 15 - time.monotonic()
-            until(lambda leaf=leaf, write=write: leaf.ctl(*write, check=False).returncode == 0, "a write", left)
+        print(f"a leaf became a hub after {time.monotonic() - began:.0f} s")
+
+        def write(leaf):
+            path, body = f"rate-limits/path:%2F{name_of(leaf)}", {"requests_per_minute": 1000}
+            until(lambda: cluster.rest(leaf, "PUT", path, body).status in (200, 201), "a write", 30)
+
+        with ThreadPoolExecutor(len(leaves)) as pool:
+            list(pool.map(write, leaves))
         print(f"all 17 nodes took a write {time.monotonic() - began:.0f} s after the hubs were killed")
         assert time.monotonic() - began <= KEEP_LOST + 15
         eventually(lambda: [cluster.status(leaf).get("role") for leaf in leaves].count("peer") >= 3, True, 60)
