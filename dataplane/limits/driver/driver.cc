@@ -431,6 +431,26 @@ void Driver::OnPacketsClosed() {
   });
 }
 
+void Driver::OnMember(const v1::LimitsMember& member, const quota::Moment& now, quota::Outbox& out) {
+  Known& known = known_[member.node()];
+  const bool linked = member.state() == v1::LimitsMember::LINKED;
+  const bool was_linked = known.state == v1::LimitsMember::LINKED;
+  const bool changed = linked != was_linked || known.link != member.link();
+  if (was_linked && changed) {
+    keeper_->Disconnected(member.node());
+    pacer_.Drop(member.node());
+    round_trips_.Forget(member.node());
+  }
+  if (linked && changed) {
+    keeper_->Connected(now, member.node(), out);
+  } else if (member.state() == v1::LimitsMember::FAILED && known.state != v1::LimitsMember::FAILED) {
+    keeper_->Failed(now, member.node(), out);
+  } else if (member.state() == v1::LimitsMember::DOWN && known.state != v1::LimitsMember::DOWN) {
+    keeper_->Down(now, member.node(), out);
+  }
+  known = {member.state(), member.link()};
+}
+
 void Driver::OnMembers(const v1::LimitsMembers& members) {
   hub_link_.SetCensus({.live_nodes = members.live_nodes(), .older_hub = members.older_hub()});
   if (members.leaf()) {
@@ -468,23 +488,7 @@ void Driver::OnMembers(const v1::LimitsMembers& members) {
                     [&](const auto& each) { return !std::binary_search(others.begin(), others.end(), each.first); });
     }
     for (const v1::LimitsMember& member : members.members()) {
-      Known& known = known_[member.node()];
-      const bool linked = member.state() == v1::LimitsMember::LINKED;
-      const bool was_linked = known.state == v1::LimitsMember::LINKED;
-      const bool changed = linked != was_linked || known.link != member.link();
-      if (was_linked && changed) {
-        keeper.Disconnected(member.node());
-        pacer_.Drop(member.node());
-        round_trips_.Forget(member.node());
-      }
-      if (linked && changed) {
-        keeper.Connected(now, member.node(), out);
-      } else if (member.state() == v1::LimitsMember::FAILED && known.state != v1::LimitsMember::FAILED) {
-        keeper.Failed(now, member.node(), out);
-      } else if (member.state() == v1::LimitsMember::DOWN && known.state != v1::LimitsMember::DOWN) {
-        keeper.Down(now, member.node(), out);
-      }
-      known = {member.state(), member.link()};
+      OnMember(member, now, out);
     }
     speaks_ = std::none_of(known_.begin(), known_.end(), [this](const auto& each) {
       return each.second.state == v1::LimitsMember::LINKED && each.first < own_;

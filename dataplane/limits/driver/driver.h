@@ -32,6 +32,7 @@
 
 namespace aurora::v1 {
 class LimitsEnvelope;
+class LimitsMember;
 class LimitsMembers;
 }  // namespace aurora::v1
 
@@ -125,6 +126,7 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   void OnFrame(quota::NodeId from, const quota::Head& head);
   void OnPacket(std::string_view packet) override;
   void OnPacketsClosed() override;
+  void OnMember(const v1::LimitsMember& member, const quota::Moment& now, quota::Outbox& out);  // requires mu_
   void OnMembers(const v1::LimitsMembers& members);
 
   // backup.cc
