@@ -16,7 +16,6 @@
 namespace aurora::limits {
 namespace {
 
-using quota::Policy;
 using remote::kOwnBooks;
 
 constexpr size_t kMailboxMax = 1024;
@@ -358,7 +357,7 @@ void Driver::WatchStart() {
 
 // The control plane is down, or of a version that does not pass on frames. The other hubs probably still serve.
 void Driver::CountAlone() {
-  if (options_.rules.policy == Policy::kFailClosed) {
+  if (options_.rules.policy == quota::Policy::kFailClosed) {
     return;
   }
   With([this](quota::Keeper& keeper, const quota::Moment& now, quota::Outbox& out) {

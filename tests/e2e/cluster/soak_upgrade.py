@@ -56,7 +56,8 @@ def test_an_upgrade_fails_no_request_and_loses_no_total(cluster, release, order)
     # Under "small" each request on a leaf waits for its hub.
     keys = {name: budgeted_key(cluster, name, most) for name, most in (("far", 10**6), ("small", 999), ("spent", 30))}
     secrets = {name: secret for name, (_, secret) in keys.items()} | {"plain": new_key(nodes[0], "p", *PATIENT)[1]}
-    assert admitted(nodes[:1], secrets["spent"], 40) >= 30
+    for _ in range(30):  # admitted() does not recognize how 0.2.0 reports a missing confirmation
+        until(lambda: nodes[0].chat(secrets["spent"]).status == 200, "the budget admits a request")
     with haproxy(free_address(), [n.host for n in nodes]) as address, traffic(address, secrets, EACH_SECOND) as calls:
 
         def await_traffic():
