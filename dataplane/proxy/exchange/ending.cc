@@ -32,10 +32,10 @@ EndRule RuleOf(EndReason reason, Progress progress) {
 
 namespace {
 
-EndRule RuleFor(const State& s, EndReason reason) {
+Progress ProgressOf(const State& s) {
   const Progress progress = s.client.progress();
   const bool last = progress == Progress::kEvents && s.attempt.has_value() && s.attempt->relay.delivered_last_event();
-  return RuleOf(reason, last ? Progress::kLastEvent : progress);
+  return last ? Progress::kLastEvent : progress;
 }
 
 // Writes what the attempt has seen into a record. `cancelled`: the client has left.
@@ -75,11 +75,17 @@ void TellClient(State& s, const Ending& ending, EndAction action, Outbox& out) {
   }
 }
 
-model::Outcome OutcomeOf(const Ending& ending, EndAction action, const model::UsageRecord& record) {
+// SDKs leave as soon as they have the last event of a stream, often before the provider has ended its body.
+bool IsDelivered(const State& s, EndReason reason, EndAction action) {
+  return action == EndAction::kEndBody || action == EndAction::kNone ||
+         (reason == EndReason::kClientGone && ProgressOf(s) == Progress::kLastEvent && !s.client.blocked());
+}
+
+model::Outcome OutcomeOf(const Ending& ending, bool delivered, const model::UsageRecord& record) {
   const bool error_event = record.status < 400 && !record.error.view().empty();
-  return action != EndAction::kEndBody && action != EndAction::kNone ? ending.rejection.outcome
-         : error_event                                               ? model::Outcome::kServerError
-                                                                     : model::OutcomeOf(record.status);
+  return !delivered    ? ending.rejection.outcome
+         : error_event ? model::Outcome::kServerError
+                       : model::OutcomeOf(record.status);
 }
 
 void Finish(State& s, settlement::Ending ending, Outbox& out) {
@@ -117,7 +123,7 @@ bool EndAttempt(State& s, const Ending& ending, Outbox& out) {
     }
     return false;
   }
-  const bool may_retry = RuleFor(s, ending.reason).may_retry;
+  const bool may_retry = RuleOf(ending.reason, ProgressOf(s)).may_retry;
   if (may_retry) {  // else the span of the attempt ends with the trace, as that of a response
     s.tracer.EndAttempt(ending.failure, s.request.age());
   }
@@ -134,15 +140,16 @@ void Conclude(State& s, Ending ending, Outbox& out) {
     }
     ending = *next;
   }
-  const EndAction action = RuleFor(s, ending.reason).action;
-  const bool cancelled = OutcomeOf(ending, action, s.record()) == model::Outcome::kCancelled;
+  const EndAction action = RuleOf(ending.reason, ProgressOf(s)).action;
+  const bool delivered = IsDelivered(s, ending.reason, action);
+  const bool cancelled = OutcomeOf(ending, delivered, s.record()) == model::Outcome::kCancelled;
   const settlement::Ending summary = Summarize(s, cancelled, s.record());
   const bool responded = s.phase == Phase::kSwallow;
   if (!s.request.skippable() || (responded && !s.client.keeps_connection())) {
     s.client.CloseConnection();
   }
   TellClient(s, responded ? Ending(ending.reason) : ending, action, out);
-  s.record().outcome = responded ? s.record().outcome : OutcomeOf(ending, action, s.record());
+  s.record().outcome = responded ? s.record().outcome : OutcomeOf(ending, delivered, s.record());
   // A client that is still sending sees the response only if the rest of its request is read; else it gets a reset.
   if (s.request.expects_more() && action != EndAction::kClose) {
     out.resume_client = out.resume_client || s.phase == Phase::kAwaitMemory;

@@ -110,4 +110,16 @@ TEST_CASE("through /p/, a broken stream at a path without a route ends in the pr
   CHECK((llm::FrameBytes(frame) == frame.size() && llm::ReadFrame(frame).exception));
 }
 
+TEST_CASE("a client that leaves after the last event has been served, and one that leaves before it has cancelled") {
+  for (const bool done : {true, false}) {
+    Harness h;
+    h.Send(Post("/v1/chat/completions", R"({"model":"gpt-4o","stream":true})"));
+    h.Ready();
+    const std::string event = R"(data: {"choices":[{"delta":{"content":"Hi"},"finish_reason":"stop"}]})";
+    h.Respond(std::string(kSseHead) + Chunk(event + (done ? "\n\ndata: [DONE]\n\n" : "\n\n")));
+    h.ClientLeaves();
+    CHECK(h.exchange->record().outcome == (done ? model::Outcome::kSuccess : model::Outcome::kCancelled));
+  }
+}
+
 }  // namespace aurora::exchange
