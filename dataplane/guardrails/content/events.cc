@@ -89,52 +89,77 @@ void ReadChoices(Json choices, EventTexts& out, Texts& texts) {
   }
 }
 
-void ReadParts(Json parts, uint64_t group, bool last, EventTexts& out, Texts& texts) {
-  for (const Json part : parts) {
-    if (part["text"]) {
-      AddParts(part, group, PlaceBelow(group, part["thought"].is_true() ? "thought" : ""), last, out, texts);
-    } else {
-      FindTextsBelow(part, 0, texts);
-    }
-  }
-}
+// The texts of one of Google's candidates. A call, code or a picture ends the text before it, as in a response that is
+// no stream.
+class CandidateReader {
+ public:
+  CandidateReader(Json candidate, Items& items, EventTexts& out, Texts& texts)
+      : candidate_(candidate), index_(GroupOf(candidate["index"])), items_(items), out_(out), texts_(texts) {}
 
-void ReadCandidateContent(Json content, uint64_t group, bool last, EventTexts& out, Texts& texts) {
-  for (const Json member : content) {
-    if (member.name() == "parts" && member.is_array()) {
-      ReadParts(member, group, last, out, texts);
-    } else {
-      member.name() == "role" ? AddKeyword(member, texts) : AddMember(member, texts);
-    }
-  }
-}
-
-// Google's chunks: candidates with parts.
-void ReadCandidates(Json candidates, EventTexts& out, Texts& texts) {
-  for (const Json candidate : candidates) {
-    if (!candidate.is_object()) {
-      FindTextsBelow(candidate, 0, texts);
-      continue;
-    }
-    const uint64_t group = GroupOf(candidate["index"]);
-    const std::string_view reason = candidate["finishReason"].text();
-    const bool last = !reason.empty() && reason != "FINISH_REASON_UNSPECIFIED";
-    for (const Json member : candidate) {
+  void Read() {
+    for (const Json member : candidate_) {
       const std::string_view name = member.name();
       if (name == "content" && member.is_object()) {
-        ReadCandidateContent(member, group, last, out, texts);
+        ReadContent(member);
       } else if (name == "logprobsResult") {
-        AddLogprobs(member, texts);
+        AddLogprobs(member, texts_);
       } else if (name == "finishReason") {
-        AddKeyword(member, texts);
+        AddKeyword(member, texts_);
       } else if (name != "safetyRatings") {
-        AddMember(member, texts);
+        AddMember(member, texts_);
       }
     }
-    if (last) {
-      out.final = true;
-      out.ended.push_back(group);
+    const std::string_view reason = candidate_["finishReason"].text();
+    if (!reason.empty() && reason != "FINISH_REASON_UNSPECIFIED") {
+      EndText();
     }
+  }
+
+ private:
+  void ReadContent(Json content) {
+    for (const Json member : content) {
+      if (member.name() != "parts" || !member.is_array()) {
+        member.name() == "role" ? AddKeyword(member, texts_) : AddMember(member, texts_);
+        continue;
+      }
+      for (const Json part : member) {
+        ReadPart(part);
+      }
+    }
+  }
+
+  void ReadPart(Json part) {
+    if (part["text"]) {
+      const uint64_t group = items_.Latest(index_);
+      AddParts(part, group, PlaceBelow(group, part["thought"].is_true() ? "thought" : ""), false, out_, texts_);
+      return;
+    }
+    FindTextsBelow(part, 0, texts_);
+    if (part["functionCall"] || part["executableCode"] || part["codeExecutionResult"] || part["inlineData"]) {
+      EndText();
+      texts_.unreadable = !items_.Advance(index_) || texts_.unreadable;
+    }
+  }
+
+  void EndText() {
+    for (; first_open_ < out_.parts.size(); ++first_open_) {
+      out_.parts[first_open_].last = true;
+    }
+    out_.final = true;
+    out_.ended.push_back(items_.Latest(index_));
+  }
+
+  const Json candidate_;
+  const uint64_t index_;
+  Items& items_;
+  EventTexts& out_;
+  Texts& texts_;
+  size_t first_open_ = out_.parts.size();
+};
+
+void ReadCandidates(Json candidates, Items& items, EventTexts& out, Texts& texts) {
+  for (const Json candidate : candidates) {
+    candidate.is_object() ? CandidateReader(candidate, items, out, texts).Read() : FindTextsBelow(candidate, 0, texts);
   }
 }
 
@@ -160,6 +185,9 @@ void ReadTyped(Json event, std::string_view type, Items& items, EventTexts& out,
           {{.content = delta.text(), .escaped = delta.escaped(), .traits = traits, .stream = place}, group});
     } else {  // the output of a command
       AddParts(delta, place, place, false, out, texts);
+      for (EventTexts::Part& part : out.parts) {
+        part.item = group;
+      }
     }
     FindTextsBeside(event, "delta", texts);
     return;
@@ -271,7 +299,7 @@ constexpr std::string_view kHead[] = {"created",           "id", "model", "model
                                       "system_fingerprint"};
 
 // Appends the members of an object that the event needs without its text, each with a comma. `top`: it is the event.
-void AppendAddress(Json object, bool top, std::string& out) {
+void AppendAddress(Json object, bool top, const TextPlaces& texts, std::string& out) {
   const auto is_in = [](const auto& names, std::string_view name) {
     return std::find(std::begin(names), std::end(names), name) != std::end(names);
   };
@@ -280,8 +308,7 @@ void AppendAddress(Json object, bool top, std::string& out) {
     const bool emptied = name == "finish_reason" || name == "logprobs";
     const bool needed =
         is_in(kAddress, name) || (top && is_in(kHead, name)) || (name == "role" && member.text() == "model");
-    // A member that looks like a text would be repeated unchecked.
-    if (emptied || (needed && member.empty() && (name == "model" || IsKeyword(member.raw())))) {
+    if (emptied || (needed && member.empty() && !texts.AnyIn(member.raw()))) {
       out += "\"" + std::string(name) + "\":";
       out += !emptied ? member.raw() : member.is_array() ? "[]" : "null";
       out += ',';
@@ -305,7 +332,7 @@ void ReadEvent(Json event, std::string_view frame, Items& items, EventTexts& out
     ReadChoices(event["choices"], out, texts);
     FindTextsBeside(event, "choices", texts);
   } else if (event["candidates"].is_array()) {
-    ReadCandidates(event["candidates"], out, texts);
+    ReadCandidates(event["candidates"], items, out, texts);
     FindTextsBeside(event, "candidates", texts);
   } else if (type.starts_with("content_block_") || type == "message_delta" || type == "message_stop") {
     ReadMessagesEvent(event, type, out, texts);
@@ -317,13 +344,31 @@ void ReadEvent(Json event, std::string_view frame, Items& items, EventTexts& out
   }
 }
 
-void WriteFrame(Json event, std::string_view content, std::string& front, std::string& back) {
+TextPlaces::TextPlaces(const EventTexts& event, const Texts& whole) {
+  for (const EventTexts::Part& part : event.parts) {
+    sorted_.push_back(part.text.content.data());
+  }
+  for (const Text& text : whole.list) {
+    sorted_.push_back(text.content.data());
+  }
+  std::ranges::sort(sorted_);
+}
+
+bool TextPlaces::AnyIn(std::string_view bytes) const {
+  const auto next = std::ranges::lower_bound(sorted_, bytes.data());
+  return next != sorted_.end() && *next < bytes.data() + bytes.size();
+}
+
+bool WriteFrame(Json event, std::string_view content, const TextPlaces& texts, std::string& front, std::string& back) {
   Json value = event;
   bool top = true;
   while (const Json inner = Around(value, content.data())) {
     if (value.is_object()) {
+      if (texts.AnyIn(inner.name())) {
+        return false;
+      }
       front += '{';
-      AppendAddress(value, top, front);
+      AppendAddress(value, top, texts, front);
       front += "\"" + std::string(inner.name()) + "\":";
     } else {
       front += '[';
@@ -334,6 +379,7 @@ void WriteFrame(Json event, std::string_view content, std::string& front, std::s
   }
   front += '"';
   back.insert(back.begin(), '"');
+  return true;
 }
 
 }  // namespace aurora::guard

@@ -21,6 +21,7 @@ struct EventTexts {
     Text text;
     uint64_t group = 0;  // texts that end together
     bool last = false;   // the text ends with this event
+    uint64_t item = 0;   // of Responses, if the group is only a part of it
   };
   std::vector<Part> parts;
   std::vector<uint64_t> ended;  // groups or single texts that have ended; kEverything = all
@@ -32,8 +33,20 @@ struct EventTexts {
 // part of a longer text. `items`: those of the stream so far.
 void ReadEvent(dialect::Json event, std::string_view frame, Items& items, EventTexts& out, Texts& texts);
 
+// Where the texts of one event begin.
+class TextPlaces {
+ public:
+  TextPlaces(const EventTexts& event, const Texts& whole);
+  bool AnyIn(std::string_view bytes) const;
+
+ private:
+  std::vector<const char*> sorted_;
+};
+
 // Splits an event that holds only the text at `content` around that text: `front`, another text and `back` are together
-// the JSON of an event that continues it.
-void WriteFrame(dialect::Json event, std::string_view content, std::string& front, std::string& back);
+// the JSON of an event that continues it. No guardrail sees these two, so they repeat none of `texts`. False: they
+// would have to, because the name of a member on the way is one.
+bool WriteFrame(dialect::Json event, std::string_view content, const TextPlaces& texts, std::string& front,
+                std::string& back);
 
 }  // namespace aurora::guard

@@ -41,9 +41,18 @@ bool Items::Add(dialect::Json event) {
 uint64_t Items::Find(dialect::Json event) const {
   const uint64_t index = ItemIndexKey(event);
   const auto named = by_id_.find(PlaceBelow(event["output_index"] ? index : 1, ItemIdOf(event)));
-  if (named != by_id_.end()) {
-    return named->second;
+  return named == by_id_.end() ? Latest(index) : named->second;
+}
+
+bool Items::Advance(uint64_t index) {
+  if (count_ == kItemsMax) {
+    return false;
   }
+  by_index_[index] = PlaceBelow(index, std::to_string(count_++));
+  return true;
+}
+
+uint64_t Items::Latest(uint64_t index) const {
   const auto latest = by_index_.find(index);
   return latest == by_index_.end() ? index : latest->second;
 }

@@ -1,5 +1,6 @@
 // Items: says which output item an event of Responses or Realtime belongs to. Servers differ: llama.cpp sends no
 // `output_index`, some give every item the index 0, and GitHub Copilot changes `item_id` with each event.
+// In Google's streams, an item is the text between two parts of another kind.
 // Thread: one at a time. Bounds: kItemsMax items.
 #pragma once
 
@@ -19,6 +20,10 @@ class Items {
   bool Add(dialect::Json event);
   // The item with the event's id, or else the latest one with its index. Never 0.
   uint64_t Find(dialect::Json event) const;
+
+  // Begins another item at an index, which is a hash. False: there are too many items.
+  bool Advance(uint64_t index);
+  uint64_t Latest(uint64_t index) const;
 
  private:
   size_t count_ = 0;

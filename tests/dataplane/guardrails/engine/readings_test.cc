@@ -203,6 +203,39 @@ TEST_CASE("the event for the rest of a text repeats no text of an earlier event"
   CHECK((Has(response, R"("delta":"Hi")") && !Has(response, "ann@")));
 }
 
+TEST_CASE("the event for the rest of a text repeats nothing that a guardrail has changed") {
+  for (const std::string data :
+       {R"({"choices":[{"type":"TEXT","delta":{"content":"Hi"}}]})", R"({"choices":[{"delta":{"TEXT":"Hi"}}]})",
+        R"({"choices":[{"delta":{"thought":"TEXT","content":"Hi"}}]})",
+        R"({"type":"response.output_text.delta","sequence_number":"TEXT","delta":"Hi"})"}) {
+    CAPTURE(data);
+    const std::string events = Event("", WithText(data, "123-45-6789")) + "data: [DONE]\n\n";
+    CHECK(!Has(ResponseTo(Redactors().front(), kStreamRequest, AsStream(events)), "123-45-6789"));
+  }
+}
+
+TEST_CASE("code in a stream of Google's ends the text before it") {
+  const std::string chunk = R"({"candidates":[{"content":{"parts":[TEXT]}}]})";
+  const std::string card = R"({"text":"card 4111111111111111"})";
+  const std::string code = R"({"executableCode":{"text":"|"}})";
+  const std::string next = R"({"text":"2 more"})";
+  const std::vector<std::vector<std::string>> cuts = {
+      {card, code, next}, {card + "," + code, next}, {card, code + "," + next}, {card + "," + code + "," + next}};
+  for (std::vector<std::string> events : cuts) {
+    for (std::string& parts : events) {
+      parts = WithText(chunk, parts);
+    }
+    CAPTURE(events);
+    CHECK(TextAfter(Rail("pii", Type::kPiiRedact), events) == "card [CREDIT_CARD]|2 more");
+  }
+}
+
+TEST_CASE("the output of a command ends with its item") {
+  CHECK(TextAfter(Rail("pii", Type::kPiiRedact),
+                  {R"({"type":"response.shell_call_output_content.delta","delta":{"text":"one"}})",
+                   R"({"type":"response.output_item.done","text":"|"})"}) == "one|");
+}
+
 TEST_CASE("the commands of one shell call are separate texts") {
   const auto command = [](std::string_view kind, int index, std::string_view more) {
     return Event("", R"({"type":"response.shell_call_command.)" + std::string(kind) + R"(","command_index":)" +

@@ -1,0 +1,70 @@
+// OpenTexts: the texts of a stream that arrive in parts: those that may still continue, and those that may not.
+// Thread: one at a time. Bounds: kOpenMax texts at a time, and kFinishedMax that have finished.
+// Always: what a text's filter has kept back goes out before the event that ends the text.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "dataplane/guardrails/content/events.h"
+#include "dataplane/guardrails/engine/envelope.h"
+#include "dataplane/guardrails/engine/plan.h"
+#include "dataplane/guardrails/engine/stream_filter.h"
+
+namespace aurora::guard {
+
+struct OpenText {
+  bool EndsWith(uint64_t ended) const { return ended == kEverything || ended == group || ended == item || ended == id; }
+
+  uint64_t id;
+  uint64_t group;
+  uint64_t item;
+  StreamFilter filter;
+  Envelope envelope;
+  std::string front = {};  // the data of an event of this text, up to the text and from there on
+  std::string back = {};
+  bool has_text = false;
+};
+
+class OpenTexts {
+ public:
+  static constexpr size_t kOpenMax = 256;
+  static constexpr size_t kFinishedMax = 16384;
+
+  // The event that is being checked.
+  struct Event {
+    dialect::Json json;
+    const Envelope& envelope;
+    const EventTexts& read;
+    const Texts& whole;
+    std::optional<TextPlaces> places = {};  // made when it opens its first text
+    size_t opened = 0;
+  };
+
+  // `strict`: a text that has finished may not continue.
+  OpenTexts(const Checks& checks, bool strict)
+      : checks_(checks), strict_(strict && (!checks.stages.empty() || !checks.judges.empty())) {}
+
+  OpenText* Find(uint64_t id) const;
+  // Null: too many texts are open, or no event could carry the rest of this one.
+  OpenText* FindOrOpen(Event& event, const EventTexts::Part& part);
+  // Its filter has got its last part. `final`: no other text may take its place.
+  void Close(const OpenText& text, bool final);
+  // Ends the texts of a group, and appends an event for the rest of each. False: blocked.
+  bool Finish(uint64_t group, bool final, std::string& out, Report& report);
+  bool IsFinished(uint64_t id) const { return finished_.size() == kFinishedMax || finished_.contains(id); }
+
+ private:
+  void NoteFinished(const OpenText& text);
+
+  const Checks& checks_;
+  const bool strict_;
+  std::vector<std::unique_ptr<OpenText>> open_;
+  std::set<uint64_t> finished_;
+};
+
+}  // namespace aurora::guard
