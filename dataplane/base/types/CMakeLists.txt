@@ -1,1 +1,1 @@
-aurora_module(base_types SOURCES charge.cc person.cc DEPS aurora::aws aurora::base aurora::crypto aurora::provider)
+aurora_module(base_types SOURCES capacity.cc charge.cc person.cc DEPS aurora::aws aurora::base aurora::crypto aurora::provider)

@@ -67,6 +67,10 @@ struct Catalog {
   // Encrypt what clients hold for a while and may bring to any node: MCP session ids and Realtime secrets.
   std::shared_ptr<const crypto::SealKeys> session_keys;
   uint64_t guards_number = 0;  // another one for each change of `guards`
+  std::vector<Capacity> capacities;  // sorted by name
+
+  // The index of the capacity with the most specific pattern for this model, or kNoCapacity.
+  uint32_t FindCapacity(std::string_view provider, std::string_view model) const;
 };
 
 class Snapshot {

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "dataplane/base/types/capacity.h"
 #include "dataplane/base/types/counted_limit.h"
 #include "shared/aws/sigv4.h"
 #include "shared/base/time.h"
@@ -96,6 +97,9 @@ struct Provider {
   std::vector<std::string> capability_overrides;
   Timeouts timeouts;
   Resilience resilience;
+  Duration queue = Duration::Seconds(10);  // how long a request may wait for capacity
+  bool pool = false;                       // each address of `host` is a server of its own
+  uint32_t address_concurrency = 0;        // with `pool`; 0: no limit
   // "Host: …\r\n" and all other header lines that are the same for each request, without the credential.
   std::string constant_lines;
 
@@ -108,6 +112,9 @@ struct Provider {
 
 // nullopt = any, empty = none. Sorted for binary search.
 using NameSet = std::optional<std::vector<std::string>>;
+
+// The values are the weights in a queue.
+enum class Priority : uint8_t { kLow = 1, kNormal = 4, kHigh = 16 };
 
 struct AuthKey {
   std::string id;
@@ -123,6 +130,7 @@ struct AuthKey {
   bool ended = false;
   bool provider_admin = false;  // may call a provider's account administration
   bool person_from_body = false;
+  Priority priority = Priority::kNormal;
   int64_t expires_at_ms = 0;  // Unix ms; 0 = never
 };
 
@@ -151,6 +159,7 @@ struct Model {
   bool registered = false;
   std::shared_ptr<const Facts> facts;  // null: the model catalog does not know it
   provider::Capabilities capabilities;
+  uint32_t capacity = kNoCapacity;  // Catalog::FindCapacity
 };
 
 // When an alias's target is tried.
@@ -172,6 +181,10 @@ struct AliasTarget {
   TargetRole role = TargetRole::kRegular;
   Duration timeout = {};  // until the response begins; 0: the provider's
   std::optional<TargetDefaults> defaults = {};
+  Duration first_token_timeout = {};         // of a stream, until its first content; 0: none
+  Duration idle_timeout = {};                // 0: the provider's
+  Duration hedge_after = {};                 // 0: never
+  std::optional<Duration> spill_after = {};  // how long to wait for it before the next `order` is used
 };
 
 enum class Strategy : uint8_t { kWeighted, kLatency, kCost };  // v1::AliasStrategy
@@ -181,6 +194,7 @@ struct Alias {
   std::vector<AliasTarget> targets;  // sorted by `role`, then by `order`
   Strategy strategy = Strategy::kWeighted;  // among targets of the same order
   bool auto_cache = false;                  // as in provider::Capabilities, for all targets
+  std::optional<Duration> queue = {};       // instead of Provider::queue
 };
 
 struct Override {

@@ -107,6 +107,14 @@ enum class Cached : uint8_t {
 };
 inline constexpr std::array<std::string_view, 3> kCachedNames = {"", "miss", "hit"};
 
+// What a request has waited for, or was rejected for: a unit of a provider's quota, the rate that its 429s have shown, or
+// the end of a cooldown.
+enum class QueueCause : uint8_t {
+  kNone, kRequests, kTokens, kInputTokens, kOutputTokens, kLearnedRate, kConcurrency, kCooldown,
+};
+inline constexpr std::array<std::string_view, 8> kQueueCauseNames = {
+    "", "requests", "tokens", "input_tokens", "output_tokens", "learned_rate", "concurrency", "cooldown"};
+
 struct UsageRecord {
   FixedString<64> request_id;
   FixedString<64> upstream_request_id;  // the provider's
@@ -133,6 +141,8 @@ struct UsageRecord {
   Cached cached = Cached::kNot;
   uint16_t status = 0;
   uint16_t attempts = 0;
+  QueueCause queue_cause = QueueCause::kNone;
+  uint32_t queue_ms = 0;  // all of its waits for capacity; a part of latency_us
   uint64_t term = 0;  // the leader's term when the request was admitted; 0 = the cluster has no leader
   int64_t started_unix_us = 0;
   int64_t latency_us = 0;
