@@ -49,6 +49,9 @@ struct ProviderConfig {
   bool deny_unowned_objects = false;
   ProviderTimeouts timeouts;
   ProviderResilience resilience;
+  Duration queue = Duration::Seconds(10);
+  bool pool = false;
+  int address_concurrency = 0;  // 0 = no limit
   bool from_environment = false;  // at least one value came from the environment
 };
 

@@ -187,6 +187,10 @@ void CheckProvider(Loading& loading, const std::string& prefix, ProviderConfig& 
       loading.Refuse(prefix + "capability_overrides", text, problem);
     }
   }
+  if (provider.address_concurrency > 0 && !provider.pool) {
+    loading.Refuse(prefix + "address_concurrency", std::to_string(provider.address_concurrency),
+                   "requires pool = true");
+  }
   if (!provider.token_url.empty() && !IsBaseUrl(provider.token_url)) {
     loading.Refuse(prefix + "token_url", provider.token_url,
                    "is not allowed, want http:// or https://, a host, an optional port and path");

@@ -14,14 +14,17 @@ struct Suffix {
   std::string_view ending;
   std::string_view key;
 };
-constexpr std::array<Suffix, 8> kSuffixes = {{{"_API_KEY_FILE", "api_key"},
-                                              {"_API_KEY", "api_key"},
-                                              {"_BASE_URL", "base_url"},
-                                              {"_MODELS", "models"},
-                                              {"_API_VERSION", "api_version"},
-                                              {"_REGION", "region"},
-                                              {"_ORG_ID", "organization"},
-                                              {"_PROJECT_ID", "project"}}};
+constexpr std::array<Suffix, 11> kSuffixes = {{{"_API_KEY_FILE", "api_key"},
+                                               {"_API_KEY", "api_key"},
+                                               {"_BASE_URL", "base_url"},
+                                               {"_MODELS", "models"},
+                                               {"_API_VERSION", "api_version"},
+                                               {"_REGION", "region"},
+                                               {"_ORG_ID", "organization"},
+                                               {"_PROJECT_ID", "project"},
+                                               {"_QUEUE", "queue"},
+                                               {"_POOL", "pool"},
+                                               {"_ADDRESS_CONCURRENCY", "address_concurrency"}}};
 
 std::string NameOfStem(std::string_view stem) {
   std::string out;

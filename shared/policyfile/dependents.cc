@@ -36,6 +36,7 @@ constexpr std::array kReferences = {
     Reference{schema::kModelOverride, "selector", Names::kModelOrAlias},
     Reference{schema::kAuthKey, "allowed_providers", Names::kProvider},
     Reference{schema::kAuthKey, "allowed_models", Names::kModelOrAlias},
+    Reference{schema::kCapacity, "models", Names::kModel},
     Reference{schema::kPricing, "selector", Names::kModel},
 };
 

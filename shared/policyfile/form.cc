@@ -142,6 +142,9 @@ absl::StatusOr<std::optional<Document>> DocumentOf(const std::string& kind, cons
   for (const std::string_view name : kOfTheNode) {
     document.spec.erase(std::string(name));
   }
+  if (kind == schema::kAuthKey && Member(entity, "priority") == "normal") {  // earlier versions reject the field
+    document.spec.erase("priority");
+  }
   if (kind == schema::kWorkflow) {  // its scope says these
     for (const char* name : {"id", "provider", "model", "user_path"}) {
       document.spec.erase(name);

@@ -26,6 +26,7 @@ inline constexpr std::string_view kCatalog = "Catalog";
 inline constexpr std::string_view kRateLimit = "RateLimit";
 inline constexpr std::string_view kMcpServer = "McpServer";
 inline constexpr std::string_view kWebhook = "Webhook";
+inline constexpr std::string_view kCapacity = "Capacity";
 inline constexpr std::string_view kApplySet = "ApplySet";
 inline constexpr std::string_view kAdminToken = "AdminToken";
 inline constexpr std::string_view kStoredObject = "StoredObject";
@@ -109,6 +110,8 @@ inline constexpr std::array kKindTable = {
              {"name", "", ""}, TeamAccess::kDenied, References::kNone},
     KindInfo{{kWebhook, "webhooks", "webhooks", "webhooks"}, KindCalls::kShared, 130,
              {"name", "", ""}, TeamAccess::kDenied, References::kNone},
+    KindInfo{{kCapacity, "capacities", "capacities", "capacities"}, KindCalls::kShared, 25,
+             {"name", "", ""}, TeamAccess::kDenied, References::kNames},
     NotInFiles(kApplySet),
     NotInFiles(kAdminToken),
     NotInFiles(kStoredObject),

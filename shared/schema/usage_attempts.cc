@@ -10,8 +10,10 @@ namespace {
 // In the order of exchange::AttemptFailure, whose numbers are stored.
 constexpr auto kAttemptFailures = std::to_array<std::string_view>(
     {"", "connect_error", "connection_lost", "connect_timeout", "timeout", "rate_limited", "server_error",
-     "invalid_response", "credential_rejected", "model_failed", "wrong_account", "context_window", "content_policy"});
+     "invalid_response", "credential_rejected", "model_failed", "wrong_account", "context_window", "content_policy",
+     "too_large_for_quota", "hedged"});
 constexpr int64_t kFirstMismatch = 10;  // from here on, the request did not suit the target
+constexpr int64_t kHedged = 14;         // it ran at the same time as another attempt
 
 std::string_view TakeUntil(char separator, std::string_view& text) {
   const std::string_view taken = text.substr(0, text.find(separator));
@@ -43,7 +45,7 @@ UsageAttempt LastAttempt(const UsageRow& row, int64_t earlier_ms) {
 
 void ReadAttempts(const UsageRow& row, std::vector<UsageAttempt>* attempts) {
   attempts->clear();
-  int64_t earlier_ms = 0;
+  int64_t earlier_ms = std::clamp<int64_t>(row.queue_ms, 0, INT32_MAX);
   for (std::string_view text = row.earlier_attempts; !text.empty();) {
     std::string_view line = TakeUntil('\n', text);
     UsageAttempt attempt;
@@ -64,7 +66,7 @@ void ReadAttempts(const UsageRow& row, std::vector<UsageAttempt>* attempts) {
     }
     attempt.failure = failure < std::ssize(kAttemptFailures) ? kAttemptFailures[static_cast<size_t>(failure)] : "other";
     attempt.provider_failed = failure < kFirstMismatch;
-    earlier_ms += attempt.duration_ms;
+    earlier_ms += failure == kHedged ? 0 : attempt.duration_ms;
     attempts->push_back(attempt);
   }
   // A request may end while it waits for its next attempt.

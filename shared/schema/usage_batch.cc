@@ -177,8 +177,8 @@ struct UsageBatchEncoder::Writer {
   void End(const UsageRow& row) { Number(Less(Less(row.id, row.latency_us), row.started_at_us)); }
   static bool Rare(const UsageRow& row) {
     return (row.image_input_tokens | row.image_output_tokens | row.web_searches | row.images | row.speech_characters |
-            row.audio_seconds | row.partly_priced) != 0 ||
-           !row.alias.empty() || !row.earlier_attempts.empty();
+            row.audio_seconds | row.partly_priced | row.queue_ms) != 0 ||
+           !row.alias.empty() || !row.earlier_attempts.empty() || !row.queue_cause.empty();
   }
 
   char* at;
@@ -205,7 +205,8 @@ void UsageBatchEncoder::Add(const UsageRow& row) {
   const size_t texts = row.request_id.size() + row.auth_key_id.size() + row.user_path.size() +
                        row.endpoint.size() + row.provider.size() + row.model.size() +
                        row.outcome.size() + row.node_id.size() + row.upstream_request_id.size() +
-                       row.guardrails.size() + row.error.size() + row.alias.size() + row.earlier_attempts.size();
+                       row.guardrails.size() + row.error.size() + row.alias.size() + row.earlier_attempts.size() +
+                       row.queue_cause.size();
   const size_t most = size_ + 2 + texts + kVarints * kVarintMax + kChecksumBytes;
   if (most > data_.size()) {
     data_.resize(2 * most);

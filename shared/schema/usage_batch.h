@@ -56,6 +56,8 @@ struct UsageRow {
   int64_t partly_priced = 0;
   std::string_view alias;
   std::string_view earlier_attempts;  // usage_attempts.h
+  int64_t queue_ms = 0;
+  std::string_view queue_cause;
 };
 
 // A cost_source beyond those of CostSource: the response cache gave the answer, so there was no cost.
@@ -107,6 +109,8 @@ constexpr void ForEachField(Row& row, Visitor& visit) {
     visit.Number(row.partly_priced);
     visit.Name(7, row.alias);
     visit.Text(row.earlier_attempts);
+    visit.Number(row.queue_ms);
+    visit.Text(row.queue_cause);
   }
 }
 

@@ -64,6 +64,8 @@ Cell Field(const UsageRow& r, int column) {
     case 40: return r.partly_priced;
     case 41: return r.alias;
     case 42: return r.earlier_attempts;
+    case 43: return r.queue_ms;
+    case 44: return r.queue_cause;
     default: break;
   }
   AURORA_CHECK(false);

@@ -75,6 +75,8 @@ void AddKeyFlags(CLI::App* command, KeyFlags& f) {
       ->transform(CLI::IsMember({"true", "false"}, CLI::ignore_case));
   command->add_option("--provider-admin", f.provider_admin, "allow calls such as /v1/organization despite a user path")
       ->transform(CLI::IsMember({"true", "false"}, CLI::ignore_case));
+  command->add_option("--priority", f.priority, "Share of a provider's quota while requests wait: low, normal or high")
+      ->transform(CLI::IsMember({"low", "normal", "high"}, CLI::ignore_case));
   command->add_option("--person-header", f.person_header, "Header that names the person of a request");
   command->add_option("--person-from-body", f.person_from_body, "true: the body's `user` names the person")
       ->transform(CLI::IsMember({"true", "false"}, CLI::ignore_case));

@@ -17,7 +17,7 @@ enum class FlagForm : uint8_t { kText, kNumber, kList, kBoolean, kFile };
 
 struct FieldFlag {
   std::string_view flag;
-  std::string_view field;  // of the entity; "" = set.cc gives the flag a meaning of its own
+  std::string_view field;  // of the entity, or "list.field" of each element; "" = set.cc handles the flag
   FlagForm form;
   std::string_view help;
 };

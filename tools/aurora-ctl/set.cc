@@ -98,6 +98,17 @@ absl::Status SetKey(const Session& session, const std::string& path, Json& spec)
   return absl::OkStatus();
 }
 
+void SetFlagField(std::string_view field, const Json& value, Json& spec) {
+  const size_t dot = field.find('.');
+  if (dot == std::string_view::npos) {
+    spec[std::string(field)] = value;
+    return;
+  }
+  for (Json& element : spec[std::string(field.substr(0, dot))]) {
+    element[std::string(field.substr(dot + 1))] = value;
+  }
+}
+
 absl::Status Overlay(const Session& session, const std::string& kind, const Typed& typed, Json& spec) {
   for (const FieldFlag& flag : CommandsOf(kind).set.flags) {
     const auto found = typed.values.find(flag.flag);
@@ -112,9 +123,9 @@ absl::Status Overlay(const Session& session, const std::string& kind, const Type
       AURORA_ASSIGN_OR_RETURN(spec[std::string(flag.field)], session.ReadText(found->second));
       continue;
     }
-    AURORA_ASSIGN_OR_RETURN(Json value, ValueOf(flag, found->second));
+    AURORA_ASSIGN_OR_RETURN(const Json value, ValueOf(flag, found->second));
     if (!flag.field.empty()) {
-      spec[std::string(flag.field)] = std::move(value);
+      SetFlagField(flag.field, value, spec);
     } else if (kind == schema::kAlias) {
       const bool chosen = typed.values.contains("--strategy") || spec.value("strategy", "weighted") != "weighted";
       spec["targets"] = TargetsOf(value, chosen);

@@ -46,6 +46,8 @@ class ClusterApi {
   virtual bool IsLeaf() const = 0;
   // The ids of the members that are up and run 0.2.0 or older.
   virtual std::vector<std::string> OlderMembers() const { return {}; }
+  // The same for all versions before 0.3.0, which ignore Capacity, queues, pools and hedging.
+  virtual std::vector<std::string> MembersWithoutCapacity() const { return {}; }
   // On a leaf: has a hub carry out an encoded v1::LeafCall. It is never sent twice.
   virtual void CallHub(const std::string& call, ClusterReply<std::string> reply) = 0;
   // Who answers such questions here. Call it once, before the first stream comes up.

@@ -62,6 +62,9 @@ struct AliasTraits {
     *s.mutable_context_window_fallbacks() = v.context_window_fallbacks();
     *s.mutable_content_policy_fallbacks() = v.content_policy_fallbacks();
     s.set_auto_cache(v.auto_cache());
+    if (v.has_queue_ms()) {
+      s.set_queue_ms(v.queue_ms());
+    }
     s.set_strategy(v.strategy() == v1::ALIAS_STRATEGY_WEIGHTED ? v1::ALIAS_STRATEGY_UNSPECIFIED : v.strategy());
     return s;
   }
@@ -71,6 +74,9 @@ struct AliasTraits {
     *v->mutable_context_window_fallbacks() = s.context_window_fallbacks();
     *v->mutable_content_policy_fallbacks() = s.content_policy_fallbacks();
     v->set_auto_cache(s.auto_cache());
+    if (s.has_queue_ms()) {
+      v->set_queue_ms(s.queue_ms());
+    }
     v->set_strategy(s.strategy() == v1::ALIAS_STRATEGY_UNSPECIFIED ? v1::ALIAS_STRATEGY_WEIGHTED : s.strategy());
   }
 };

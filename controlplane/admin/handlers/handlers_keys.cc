@@ -7,6 +7,7 @@
 #include "controlplane/admin/handlers/handlers_impl.h"
 #include "controlplane/admin/handlers/policy/older_nodes.h"
 #include "controlplane/admin/handlers/policy/plan.h"
+#include "controlplane/policy/kinds/capacity.h"
 #include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/kinds/validate.h"
 #include "shared/crypto/encoding.h"
@@ -43,6 +44,7 @@ absl::Status ToView(const store::Entry& entry, v1::AuthKey* out) {
   out->set_provider_admin(spec.provider_admin());
   out->set_person_header(spec.person_header());
   out->set_person_from_body(spec.person_from_body());
+  out->set_priority(kinds::PriorityOf(spec));
   out->set_enabled(resolved.enabled());
   if (resolved.has_deactivated_at()) {
     *out->mutable_deactivated_at() = resolved.deactivated_at();
@@ -51,6 +53,11 @@ absl::Status ToView(const store::Entry& entry, v1::AuthKey* out) {
   *out->mutable_created_at() = spec.created_at();
   *out->mutable_updated_at() = spec.updated_at();
   return absl::OkStatus();
+}
+
+// Normal has one stored form, so that a key which is written back as it was read does not change.
+v1::KeyPriority StoredPriority(const v1::AuthKey& key) {
+  return key.priority() == v1::KEY_PRIORITY_NORMAL ? v1::KEY_PRIORITY_UNSPECIFIED : key.priority();
 }
 
 // Copies the named fields (JSON names) from a request's key into a spec. Unknown names are refused.
@@ -84,6 +91,8 @@ absl::Status ApplyFields(const v1::AuthKey& in,
       spec->set_person_header(absl::AsciiStrToLower(in.person_header()));
     } else if (field == "person_from_body") {
       spec->set_person_from_body(in.person_from_body());
+    } else if (field == "priority") {
+      spec->set_priority(StoredPriority(in));
     } else if (field == "rate_limits") {
       *spec->mutable_rate_limits() = in.rate_limits();
       kinds::TakeNoLimit(spec->mutable_rate_limits());
@@ -97,7 +106,7 @@ absl::Status ApplyFields(const v1::AuthKey& in,
           field,
           "cannot be changed; allowed are name, description, user_path, allowed_providers, "
           "allowed_models, denied_models, tools, rate_limits, expires_at, enabled, provider_admin, person_header, "
-          "person_from_body");
+          "person_from_body, priority");
     }
   }
   return absl::OkStatus();
@@ -107,7 +116,7 @@ google::protobuf::RepeatedPtrField<std::string> EveryField() {
   google::protobuf::RepeatedPtrField<std::string> out;
   for (const char* f : {"name", "description", "user_path", "allowed_providers", "allowed_models",
                         "denied_models", "tools", "rate_limits", "expires_at", "enabled", "provider_admin",
-                        "person_header", "person_from_body"}) {
+                        "person_header", "person_from_body", "priority"}) {
     out.Add(f);
   }
   return out;

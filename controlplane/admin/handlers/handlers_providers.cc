@@ -38,6 +38,11 @@ struct ProviderTraits {
     s.set_stamp(v.stamp());
     s.set_share_objects(v.share_objects());
     s.set_deny_unowned_objects(v.deny_unowned_objects());
+    if (v.has_queue_ms()) {
+      s.set_queue_ms(v.queue_ms());
+    }
+    s.set_pool(v.pool());
+    s.set_address_concurrency(v.address_concurrency());
     s.set_enabled(!v.has_enabled() || v.enabled());
     return s;
   }
@@ -63,6 +68,11 @@ struct ProviderTraits {
     v->set_stamp(s.stamp());
     v->set_share_objects(s.share_objects());
     v->set_deny_unowned_objects(s.deny_unowned_objects());
+    if (s.has_queue_ms()) {
+      v->set_queue_ms(s.queue_ms());
+    }
+    v->set_pool(s.pool());
+    v->set_address_concurrency(s.address_concurrency());
     v->set_enabled(s.enabled());
     v->set_source("stored");
   }
@@ -100,6 +110,9 @@ void EnvironmentToView(const config::ProviderConfig& p, v1::Provider* v) {
   v->set_stamp(p.stamp);
   v->set_share_objects(p.share_objects);
   v->set_deny_unowned_objects(p.deny_unowned_objects);
+  v->set_queue_ms(p.queue.millis());
+  v->set_pool(p.pool);
+  v->set_address_concurrency(p.address_concurrency);
   v->set_enabled(true);
   v->set_source("environment");
 }

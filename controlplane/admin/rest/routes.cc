@@ -201,7 +201,7 @@ void PutKey(Call call) {
   UpdateKey(call, std::vector<std::string>{"name", "description", "user_path", "allowed_providers",
                                            "allowed_models", "denied_models", "tools", "rate_limits",
                                            "expires_at", "enabled", "provider_admin", "person_header",
-                                           "person_from_body"});
+                                           "person_from_body", "priority"});
 }
 
 void PatchKey(Call call) {

@@ -107,6 +107,8 @@ void FillEntry(const schema::UsageRow& row, v1::UsageEntry* e) {
   e->set_speech_characters(row.speech_characters);
   e->set_audio_seconds(row.audio_seconds);
   e->set_partly_priced(row.partly_priced != 0);
+  e->set_queue_ms(row.queue_ms);
+  e->set_queue_cause(std::string(row.queue_cause));
   FillAttempts(row, e);
 }
 

@@ -61,6 +61,7 @@ class ClusterImpl final : public Cluster {
   }
   bool IsLeaf() const override { return role_.leaf(); }
   std::vector<std::string> OlderMembers() const override { return role_.OlderMembers(); }
+  std::vector<std::string> MembersWithoutCapacity() const override { return role_.MembersWithoutCapacity(); }
   void CallHub(const std::string& call, ClusterReply<std::string> reply) override;
   void SetAnswerer(admin::PeerAnswerer answerer) override { questions_.AnswerWith(std::move(answerer)); }
   void Remove(const std::string& actor, const std::string& node_id,

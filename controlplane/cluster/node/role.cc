@@ -131,9 +131,13 @@ void HubRole::ReadNodes(const gossip::MemberList& members) {
   }
   const std::lock_guard lock(older_mutex_);
   older_members_.clear();
+  members_without_capacity_.clear();
   for (const hubs::Node& node : nodes_) {
     if (node.member && node.legacy) {
       older_members_.push_back(node.node_id);
+    }
+    if (node.member && node.older && !node.witness) {  // 0.3.0 is also the first version that is not `older`
+      members_without_capacity_.push_back(node.node_id);
     }
   }
 }
@@ -141,6 +145,11 @@ void HubRole::ReadNodes(const gossip::MemberList& members) {
 std::vector<std::string> HubRole::OlderMembers() const {
   const std::lock_guard lock(older_mutex_);
   return older_members_;
+}
+
+std::vector<std::string> HubRole::MembersWithoutCapacity() const {
+  const std::lock_guard lock(older_mutex_);
+  return members_without_capacity_;
 }
 
 // True: the role has changed, and the roster has to be told the members of gossip again.

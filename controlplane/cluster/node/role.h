@@ -51,6 +51,7 @@ class HubRole {
   void ReadNodes(const gossip::MemberList& members);
   // See ClusterApi::OlderMembers.
   std::vector<std::string> OlderMembers() const;
+  std::vector<std::string> MembersWithoutCapacity() const;  // on any thread too
   bool ReviewRole();
   std::vector<const streams::PeerState*> CaughtUpHubs() const;
   bool MayAttachTo(const std::string& uid) const;
@@ -104,7 +105,8 @@ class HubRole {
   std::string meta_;                                            // as last given to gossip
   std::vector<hubs::Node> nodes_ = std::vector<hubs::Node>(1);  // the live nodes by gossip, this one first
   mutable std::mutex older_mutex_;
-  std::vector<std::string> older_members_;  // of nodes_; guarded by older_mutex_
+  std::vector<std::string> older_members_;             // of nodes_; guarded by older_mutex_
+  std::vector<std::string> members_without_capacity_;  // the same
   hubs::Role role_{EnoughHubs()};
   hubs::RecentNodes recent_;
   hubs::Restore restore_{uv::Loop::Now(), node_.deps.config->quota.keep_lost};

@@ -7,6 +7,7 @@
 #include <tuple>
 
 #include "aurora/v1/policy.pb.h"
+#include "controlplane/policy/kinds/capacity.h"
 #include "controlplane/policy/kinds/kind_of.h"
 #include "controlplane/policy/kinds/mcp_server.h"
 #include "controlplane/policy/kinds/rules.h"
@@ -93,6 +94,9 @@ void MergeConcurrent(const v1::AuthKeySpec& other, v1::AuthKeySpec& spec) {
   Intersect(theirs, true, &mine);
   spec.mutable_tools()->Swap(mine.mutable_values());
   spec.set_provider_admin(spec.provider_admin() && other.provider_admin());
+  if (PriorityOf(other) < PriorityOf(spec)) {
+    spec.set_priority(other.priority());
+  }
   UniteSecrets(other, spec);
 }
 
@@ -180,6 +184,7 @@ constexpr std::array kAllKinds = {
     KindOf<BudgetRules>(NewestWith<BudgetRules>),
     KindOf<McpServerRules>(NewestWith<McpServerRules>),
     KindOf<WebhookRules>(NewestWith<WebhookRules>),
+    KindOf<CapacityRules>(NewestWith<CapacityRules>),
     KindOf<CatalogRules>(NewestWith<CatalogRules>),
     KindOf<RateLimitRules>(NewestWith<RateLimitRules>),
     KindOf<PricingRules>(OnceWith<PricingRules>),

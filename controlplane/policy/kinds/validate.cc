@@ -18,6 +18,7 @@ namespace aurora::kinds {
 namespace {
 
 constexpr int64_t kDayMs = 86'400'000;
+constexpr int64_t kQueueMaxMs = 600'000;
 constexpr int64_t kLimitMax = 1'000'000'000'000;
 
 template <class List, class Check>
@@ -49,6 +50,24 @@ absl::Status CheckResilience(const v1::ProviderResilience& r) {
   AURORA_RETURN_IF_ERROR(
       CheckRange("resilience.breaker_open_ms", r.breaker_open_ms(), 0, 3'600'000));
   return CheckRange("resilience.cooldown_ms", r.cooldown_ms(), 0, kDayMs);
+}
+
+absl::Status CheckQueueAndPool(const v1::ProviderSpec& spec) {
+  AURORA_RETURN_IF_ERROR(CheckRange("queue_ms", spec.queue_ms(), 0, kQueueMaxMs));
+  AURORA_RETURN_IF_ERROR(CheckRange("address_concurrency", spec.address_concurrency(), 0, 1'000'000));
+  if (spec.address_concurrency() > 0 && !spec.pool()) {
+    return Bad("address_concurrency", std::to_string(spec.address_concurrency()) +
+                                          " requires pool: true; to limit the whole provider, use concurrent_requests "
+                                          "of a Capacity");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckTargetTimes(const std::string& field, const v1::AliasTarget& t) {
+  AURORA_RETURN_IF_ERROR(CheckRange(field + ".spill_after_ms", t.spill_after_ms(), 0, kQueueMaxMs));
+  AURORA_RETURN_IF_ERROR(CheckRange(field + ".first_token_timeout_ms", t.first_token_timeout_ms(), 0, kDayMs));
+  AURORA_RETURN_IF_ERROR(CheckRange(field + ".idle_timeout_ms", t.idle_timeout_ms(), 0, kDayMs));
+  return CheckRange(field + ".hedge_after_ms", t.hedge_after_ms(), 0, kDayMs);
 }
 
 // Cloudflare's models have names such as "@cf/meta/llama-3.1-8b-instruct".
@@ -140,6 +159,9 @@ absl::Status Validate(const v1::AuthKeySpec& spec) {
   AURORA_RETURN_IF_ERROR(
       CheckEach("allowed_providers", spec.allowed_providers().values(), CheckSegment));
   AURORA_RETURN_IF_ERROR(CheckPersonSource(spec));
+  if (!v1::KeyPriority_IsValid(spec.priority())) {
+    return Bad("priority", std::to_string(spec.priority()) + " is unknown; allowed are low, normal, high");
+  }
   AURORA_RETURN_IF_ERROR(CheckEach("allowed_models", spec.allowed_models().values(), CheckPattern));
   AURORA_RETURN_IF_ERROR(CheckEach("denied_models", spec.denied_models(), CheckPattern));
   AURORA_RETURN_IF_ERROR(CheckEach("tools", spec.tools(), CheckToolPattern));
@@ -192,6 +214,7 @@ absl::Status Validate(const v1::ProviderSpec& spec) {
   AURORA_RETURN_IF_ERROR(CheckEach("only_in_regions", spec.only_in_regions(), CheckRegion));
   AURORA_RETURN_IF_ERROR(CheckTimeouts(spec.timeouts()));
   AURORA_RETURN_IF_ERROR(CheckResilience(spec.resilience()));
+  AURORA_RETURN_IF_ERROR(CheckQueueAndPool(spec));
   AURORA_RETURN_IF_ERROR(CheckCount("credentials", spec.credentials_size(), 100));
   std::set<std::string> ids;
   for (int i = 0; i < spec.credentials_size(); ++i) {
@@ -236,7 +259,9 @@ absl::Status Validate(const v1::AliasSpec& spec) {
       return Bad(field + ".model", "an alias cannot point at itself");
     }
     AURORA_RETURN_IF_ERROR(CheckTargetDefaults(field, t));
+    AURORA_RETURN_IF_ERROR(CheckTargetTimes(field, t));
   }
+  AURORA_RETURN_IF_ERROR(CheckRange("queue_ms", spec.queue_ms(), 0, kQueueMaxMs));
   AURORA_RETURN_IF_ERROR(CheckFallbacks("context_window_fallbacks", spec.context_window_fallbacks(), spec.name()));
   return CheckFallbacks("content_policy_fallbacks", spec.content_policy_fallbacks(), spec.name());
 }

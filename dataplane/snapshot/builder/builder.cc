@@ -54,6 +54,7 @@ constexpr std::array kKindParts = {
     KindPart{schema::kApplySet, Part::kNone},
     KindPart{schema::kMcpServer, Part::kCatalog},
     KindPart{schema::kWebhook, Part::kNone},
+    KindPart{schema::kCapacity, Part::kCatalog},
     KindPart{schema::kAdminToken, Part::kNone},
     KindPart{schema::kStoredObject, Part::kObjects},
     KindPart{schema::kObjectKey, Part::kObjectKeys},
@@ -235,6 +236,7 @@ std::shared_ptr<const model::Catalog> Builder::BuildCatalog() {
   auto catalog = std::make_shared<model::Catalog>();
   AddProviders(*catalog);
   catalog->facts = facts_.IndexFor(catalog->providers);
+  AddCapacities(*catalog);
   AddModels(*catalog);
   AddAliases(*catalog);
   AddMcpServers(*catalog);
@@ -288,6 +290,16 @@ void Builder::AddMcpServers(model::Catalog& catalog) {
     servers->list.push_back(*std::move(server));
   }
   catalog.mcp = servers->list.empty() ? nullptr : std::move(servers);
+}
+
+void Builder::AddCapacities(model::Catalog& catalog) {
+  for (const auto& [name, bytes] : rows_[schema::kCapacity]) {
+    if (auto capacity = ConvertCapacity(bytes); capacity.ok()) {
+      catalog.capacities.push_back(*std::move(capacity));
+    } else if (!absl::IsNotFound(capacity.status())) {
+      problems_["capacity " + name] = Std(capacity.status().message());
+    }
+  }
 }
 
 void Builder::AddAliases(model::Catalog& catalog) {
@@ -415,6 +427,7 @@ void Builder::AddModel(model::Catalog& catalog, uint32_t provider_index, model::
   m.provider_index = provider_index;
   AddFacts(catalog, m);
   const model::Provider& owner = catalog.providers[provider_index];
+  m.capacity = catalog.FindCapacity(owner.name, m.id);
   m.capabilities = provider::CapabilitiesOf(
       owner.type, m.base_model.empty() ? m.upstream_id : m.base_model,
       {.catalog_levels = m.facts == nullptr ? std::span<const std::string>() : m.facts->reasoning_levels,

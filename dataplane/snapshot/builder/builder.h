@@ -77,6 +77,7 @@ class Builder {
   void AddProviders(model::Catalog& catalog);
   void AddMcpServers(model::Catalog& catalog);
   void UseTokens(model::Provider& provider) const;
+  void AddCapacities(model::Catalog& catalog);
   void AddAliases(model::Catalog& catalog);
   void AddModels(model::Catalog& catalog);
   void AddPrices(model::Catalog& catalog);

@@ -131,7 +131,13 @@ model::AliasTarget AliasTargetOf(const aurora::v1::AliasTarget& t) {
   model::AliasTarget out{.model = t.model(),
                          .weight = t.weight() == 0 ? 1 : t.weight(),
                          .order = t.order(),
-                         .timeout = Duration::Millis(t.timeout_ms())};
+                         .timeout = Duration::Millis(t.timeout_ms()),
+                         .first_token_timeout = Duration::Millis(t.first_token_timeout_ms()),
+                         .idle_timeout = Duration::Millis(t.idle_timeout_ms()),
+                         .hedge_after = Duration::Millis(t.hedge_after_ms())};
+  if (t.has_spill_after_ms()) {
+    out.spill_after = Duration::Millis(t.spill_after_ms());
+  }
   model::TargetDefaults defaults{t.reasoning_effort(), t.max_tokens(), t.extra_body().text()};
   if (defaults != model::TargetDefaults()) {
     out.defaults = std::move(defaults);
@@ -189,6 +195,9 @@ absl::StatusOr<KeyAndSecrets> ConvertAuthKey(std::string_view id, std::string_vi
   key->provider_admin = spec.provider_admin();
   key->person_header = spec.person_header();
   key->person_from_body = spec.person_from_body();
+  key->priority = spec.priority() == aurora::v1::KEY_PRIORITY_HIGH  ? model::Priority::kHigh
+                  : spec.priority() == aurora::v1::KEY_PRIORITY_LOW ? model::Priority::kLow
+                                                                    : model::Priority::kNormal;
   key->enabled = proto.enabled();
   key->ended = proto.has_deactivated_at();
   key->expires_at_ms = spec.has_expires_at() ? Millis(spec.expires_at()) : 0;
@@ -231,6 +240,9 @@ absl::StatusOr<model::Provider> ConvertProvider(std::string_view spec,
   p.capability_overrides.assign(proto.capability_overrides().begin(), proto.capability_overrides().end());
   p.timeouts = TimeoutsOf(proto.timeouts());
   p.resilience = ResilienceOf(proto.resilience());
+  p.queue = proto.has_queue_ms() ? Duration::Millis(proto.queue_ms()) : p.queue;
+  p.pool = proto.pool();
+  p.address_concurrency = static_cast<uint32_t>(proto.address_concurrency());
   AURORA_RETURN_IF_ERROR(SetUrl(
       proto.base_url().empty() ? provider::DefaultUrl(provider::InfoOf(p.type), p.region) : proto.base_url(), p));
   for (const aurora::v1::SealedCredential& c : proto.credentials()) {
@@ -282,6 +294,9 @@ absl::StatusOr<model::Provider> ConvertProvider(const config::ProviderConfig& co
   p.resilience = {std::max(config.resilience.max_retries, 0), std::max(config.resilience.breaker_failures, 0),
                   config.resilience.breaker_open, config.resilience.cooldown,
                   config.resilience.resend_unanswered};
+  p.queue = config.queue;
+  p.pool = config.pool;
+  p.address_concurrency = static_cast<uint32_t>(config.address_concurrency);
   AURORA_RETURN_IF_ERROR(SetUrl(config.base_url, p));
   if (!config.project.empty()) {
     SetVertexPath(config.project, p);
@@ -338,6 +353,9 @@ absl::StatusOr<model::Alias> ConvertAlias(std::string_view spec, std::string_vie
                  : proto.strategy() == aurora::v1::ALIAS_STRATEGY_COST  ? model::Strategy::kCost
                                                                         : model::Strategy::kWeighted;
   out.auto_cache = proto.auto_cache();
+  if (proto.has_queue_ms()) {
+    out.queue = Duration::Millis(proto.queue_ms());
+  }
   for (const aurora::v1::AliasTarget& t : proto.targets()) {
     if (UsedIn(t.only_in_regions(), region)) {
       out.targets.push_back(AliasTargetOf(t));
@@ -353,6 +371,25 @@ absl::StatusOr<model::Alias> ConvertAlias(std::string_view spec, std::string_vie
   for (const std::string& name : proto.content_policy_fallbacks()) {
     out.targets.push_back({.model = name, .role = model::TargetRole::kContentPolicy});
   }
+  return out;
+}
+
+absl::StatusOr<model::Capacity> ConvertCapacity(std::string_view spec) {
+  AURORA_ASSIGN_OR_RETURN(auto proto, Parse<aurora::v1::CapacitySpec>(spec, "Capacity"));
+  if (proto.has_enabled() && !proto.enabled()) {
+    return NotFound("capacity " + proto.name() + " is disabled");
+  }
+  model::Capacity out;
+  out.name = proto.name();
+  out.models.assign(proto.models().begin(), proto.models().end());
+  out.requests = proto.requests_per_minute();
+  out.tokens = proto.tokens_per_minute();
+  out.input_tokens = proto.input_tokens_per_minute();
+  out.output_tokens = proto.output_tokens_per_minute();
+  out.concurrent_requests = proto.concurrent_requests();
+  out.per_credential = proto.has_per_credential() ? proto.per_credential() : out.per_credential;
+  out.output_weight = proto.has_output_weight() ? proto.output_weight() : out.output_weight;
+  out.utilization = proto.has_utilization() ? proto.utilization() : out.utilization;
   return out;
 }
 

@@ -53,6 +53,8 @@ void UseToken(std::string_view token, const model::Provider& provider, model::Cr
 // Leaves out the targets that only nodes of other regions use, and names those regions in `elsewhere`.
 absl::StatusOr<model::Alias> ConvertAlias(std::string_view spec, std::string_view region, std::string* elsewhere);
 absl::StatusOr<model::Override> ConvertOverride(std::string_view spec);
+// A disabled one gives NotFound.
+absl::StatusOr<model::Capacity> ConvertCapacity(std::string_view spec);
 struct SelectorPrice {
   std::string selector;
   model::Price price;

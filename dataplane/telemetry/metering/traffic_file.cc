@@ -122,6 +122,8 @@ absl::Status TrafficFile::Add(const UsageRing& ring, size_t count, std::string_v
     row.error = r.error.view();
     row.alias = r.alias.view();
     row.earlier_attempts = r.earlier_attempts.view();
+    row.queue_ms = r.queue_ms;
+    row.queue_cause = model::kQueueCauseNames[static_cast<size_t>(r.queue_cause)];
     batch_.Add(row);
   }
   return absl::OkStatus();

@@ -74,6 +74,8 @@ Span RequestSpan(const Trace& trace, const SpanOptions& options) {
   attributes.Text("aurora.cache", model::kCachedNames[static_cast<size_t>(record.cached)]);
   attributes.Text("aurora.guardrails", model::kGuardedNames[static_cast<size_t>(record.guarded)]);
   attributes.Text("aurora.limit", model::kLimitedNames[static_cast<size_t>(record.limited)]);
+  attributes.Number("aurora.queue.wait_ms", record.queue_ms);
+  attributes.Text("aurora.queue.cause", model::kQueueCauseNames[static_cast<size_t>(record.queue_cause)]);
   if (record.cost_source != model::CostSource::kNone) {
     attributes.Add("aurora.cost_usd", static_cast<double>(record.cost_nano_usd) / 1e9);
   }

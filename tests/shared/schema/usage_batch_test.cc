@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "shared/base/rng.h"
+#include "shared/schema/usage_attempts.h"
 #include "tests/support/test.h"
 
 namespace aurora::schema {
@@ -137,6 +138,32 @@ TEST_CASE("any changed bit and any cut of a batch is data loss") {
   }
   REQUIRE(DecodeUsageBatch(blob, &rows).ok());
   CHECK(rows.size() == 3);
+}
+
+TEST_CASE("a wait is stored, and so is the cause of a rejection without one") {
+  UsageRow row;
+  row.queue_cause = "tokens";
+  row.queue_ms = GENERATE(0, 1500);
+  UsageBatchEncoder encoder;
+  encoder.Add(row);
+  std::vector<UsageRow> rows;
+  REQUIRE(DecodeUsageBatch(encoder.Finish(), &rows).ok());
+  CHECK((rows.at(0).queue_ms == row.queue_ms && rows[0].queue_cause == "tokens"));
+}
+
+TEST_CASE("the last attempt's duration excludes waits, and a lost hedge is no failure of the provider") {
+  UsageRow row;
+  row.outcome = "success";
+  row.attempts = 3;
+  row.latency_us = 2'000'000;
+  row.queue_ms = 1500;
+  row.earlier_attempts = "a\tm\t429\t13\t100\nb\tm\t0\t14\t300\n";
+  std::vector<UsageAttempt> attempts;
+  ReadAttempts(row, &attempts);
+  REQUIRE(attempts.size() == 3);
+  CHECK((attempts[0].failure == "too_large_for_quota" && !attempts[0].provider_failed));
+  CHECK((attempts[1].failure == "hedged" && !attempts[1].provider_failed));
+  CHECK(attempts[2].duration_ms == 400);
 }
 
 // The only row of `blob`, made longer or shorter as by a writer with other fields.

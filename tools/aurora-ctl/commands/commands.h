@@ -37,6 +37,7 @@ struct KeyFlags {
   std::optional<std::string> tools;
   std::optional<std::string> person_header;
   std::optional<std::string> person_from_body;  // "true" | "false"
+  std::optional<std::string> priority;          // "low" | "normal" | "high"
   std::optional<double> budget_usd;    // of a new key
   std::string budget_period = "month";
 };

@@ -24,7 +24,8 @@ const std::vector<Column> kKeyColumns = {{"ID", "id"},
                                          {"PROVIDERS", "allowed_providers", true},
                                          {"RPM", "rate_limits.requests_per_minute", true},
                                          {"TPM", "rate_limits.tokens_per_minute", true},
-                                         {"CREATED", "created_at", true}};
+                                         {"CREATED", "created_at", true},
+                                         {"PRIORITY", "priority", true}};
 
 // "any" leaves the list absent, "none" makes it empty.
 void SetList(const std::optional<std::string>& flag, std::string_view json_name,
@@ -59,6 +60,12 @@ void SetLimits(const KeyFlags& flags, v1::AuthKey* key, std::vector<std::string>
   set(flags.concurrent, &v1::RateLimits::set_concurrent_requests);
   if (flags.rpm || flags.rpd || flags.tpm || flags.tpd || flags.concurrent) {
     fields->emplace_back("rate_limits");
+  }
+  if (flags.priority) {
+    key->set_priority(*flags.priority == "high"  ? v1::KEY_PRIORITY_HIGH
+                      : *flags.priority == "low" ? v1::KEY_PRIORITY_LOW
+                                                 : v1::KEY_PRIORITY_NORMAL);
+    fields->emplace_back("priority");
   }
 }
 

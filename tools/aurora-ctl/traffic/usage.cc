@@ -60,7 +60,9 @@ const std::vector<Column> kRequestColumns = {{"STARTED", "started_at"},
                                              {"COST-NANO-USD", "cost_nano_usd", true},
                                              {"COST-SOURCE", "cost_source", true},
                                              {"GUARDRAILS", "guardrails", true},
-                                             {"ALIAS", "alias", true}};
+                                             {"ALIAS", "alias", true},
+                                             {"QUEUE-MS", "queue_ms", true},
+                                             {"QUEUE-CAUSE", "queue_cause", true}};
 
 // A cost that nobody knows must not look like 0. A spreadsheet gets an empty cell, so that the column can be summed.
 Json Unpriced(Format format) {

@@ -11,6 +11,7 @@
 #include "absl/strings/str_replace.h"
 #include "aurora/v1/policy.pb.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
+#include "controlplane/policy/kinds/capacity.h"
 #include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/kinds/resolve.h"
 #include "controlplane/policy/rbac/rights.h"
@@ -113,7 +114,7 @@ absl::Status CheckCurrent(const Caller& caller, const store::EditContext& ctx) {
              : Outside(caller, "scope", now.id);
 }
 
-// The administration of a provider's account reaches beyond the team, and so do tools.
+// The administration of a provider's account reaches beyond the team, and so do tools and a higher priority.
 absl::Status CheckGrantedRights(const store::Entry& before, const std::string& written) {
   AURORA_ASSIGN_OR_RETURN(const auto spec, DecodeStored<v1::AuthKeySpec>(written));
   AURORA_ASSIGN_OR_RETURN(const auto old, DecodeStored<v1::AuthKeyResolved>(before.resolved.value_or("")));
@@ -121,6 +122,10 @@ absl::Status CheckGrantedRights(const store::Entry& before, const std::string& w
     if (std::ranges::count(old.spec().tools(), tool) == 0) {
       return PermissionDenied("tools: the role team cannot grant " + kinds::Quote(tool) + "; ask an administrator");
     }
+  }
+  if (const v1::KeyPriority most = kinds::PriorityOf(old.spec()); kinds::PriorityOf(spec) > most) {
+    return PermissionDenied(std::string("priority: the role team cannot raise it above ") +
+                            (most == v1::KEY_PRIORITY_LOW ? "low" : "normal") + "; ask an administrator");
   }
   return spec.provider_admin() && !old.spec().provider_admin()
              ? PermissionDenied("provider_admin: the role team cannot grant it; ask an administrator")

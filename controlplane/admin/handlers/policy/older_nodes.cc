@@ -6,6 +6,8 @@
 
 #include "absl/strings/str_join.h"
 #include "aurora/v1/policy.pb.h"
+#include "controlplane/policy/kinds/capacity.h"
+#include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/kinds/resolve.h"
 #include "shared/base/status.h"
 
@@ -38,6 +40,38 @@ std::string_view NewFeatureOf(std::string_view kind, const std::string& value) {
     return kind == schema::kWebhook ? "webhooks" : "MCP servers";
   }
   return kinds::ScopeOf(kind, value).value_or("").ends_with("/*") ? "a limit for each child of a path" : "";
+}
+
+std::vector<std::string> CapacityFieldsOf(std::string_view kind, std::string_view value) {
+  std::vector<std::string> fields;
+  const auto add = [&fields](bool used, std::string field) {
+    if (used) {
+      fields.push_back(std::move(field));
+    }
+  };
+  const auto parse = [&](std::string_view wanted, google::protobuf::Message& out) {
+    return kind == wanted && out.ParseFromArray(value.data(), static_cast<int>(value.size()));
+  };
+  if (v1::AuthKeyResolved key; parse(schema::kAuthKey, key)) {
+    add(!key.has_deactivated_at() && kinds::PriorityOf(key.spec()) != v1::KEY_PRIORITY_NORMAL, "priority");
+  } else if (v1::CapacitySpec capacity; parse(schema::kCapacity, capacity)) {
+    add(capacity.enabled(), "kind Capacity");
+  } else if (v1::ProviderSpec provider; parse(schema::kProvider, provider)) {
+    add(provider.queue_ms() > 0, "queue_ms");  // 0 is how those versions behave
+    add(provider.pool(), "pool");
+    add(provider.address_concurrency() > 0, "address_concurrency");
+  } else if (v1::AliasSpec alias; parse(schema::kAlias, alias)) {
+    add(alias.queue_ms() > 0, "queue_ms");
+    for (int i = 0; i < alias.targets_size(); ++i) {
+      const v1::AliasTarget& target = alias.targets(i);
+      const std::string at = kinds::Indexed("targets", i);
+      add(target.spill_after_ms() > 0, at + ".spill_after_ms");
+      add(target.first_token_timeout_ms() > 0, at + ".first_token_timeout_ms");
+      add(target.idle_timeout_ms() > 0, at + ".idle_timeout_ms");
+      add(target.hedge_after_ms() > 0, at + ".hedge_after_ms");
+    }
+  }
+  return fields;
 }
 
 store::Edit RequireUpgradedNodes(const ClusterApi* cluster, store::Edit edit) {

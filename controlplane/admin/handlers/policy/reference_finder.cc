@@ -208,6 +208,11 @@ bool ReferenceFinder::Refresh() {
     older_ = std::move(older);
     ++version_;
   }
+  if (settings_.members_without_capacity) {
+    const std::vector<std::string> members = settings_.members_without_capacity();
+    const NameSet previous = std::exchange(known_.members_without_capacity, {members.begin(), members.end()});
+    version_ += previous == known_.members_without_capacity ? 0U : 1U;
+  }
   known_.SetReported(reported_);
   known_.regions = regions_;
   version_ += at_ == before ? 0U : 1U;

@@ -37,7 +37,8 @@ class ReferenceFinder {
   struct Settings {
     std::vector<config::ProviderConfig> providers;
     config::Jwt jwt;
-    std::function<std::vector<std::string>()> older_members = {};  // ClusterApi::OlderMembers; may be empty
+    std::function<std::vector<std::string>()> older_members = {};             // ClusterApi::OlderMembers; may be empty
+    std::function<std::vector<std::string>()> members_without_capacity = {};  // of ClusterApi too
   };
 
   // `policy_path`: aurora.db; `traffic_path`: traffic.db, which has what providers reported.

@@ -2,12 +2,13 @@
 
 #include <algorithm>
 #include <array>
-#include <functional>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "aurora/v1/policy.pb.h"
+#include "controlplane/admin/handlers/policy/older_nodes.h"
 #include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/kinds/resolve.h"
 #include "controlplane/policy/kinds/rules.h"
@@ -112,6 +113,31 @@ std::string WhyNoModel(const KnownPolicy& policy, std::string_view name, Want wa
                              : "no provider here has a model " + kinds::Quote(name) + Suggestion(name, all));
 }
 
+// Why a pattern of a Capacity matches no model; "": it matches one, or the provider's models are not known.
+std::string WhyNoMatch(const KnownPolicy& policy, std::string_view pattern) {
+  const bool prefix = pattern.ends_with('*');
+  pattern.remove_suffix(prefix ? 1 : 0);
+  const std::string_view provider = pattern.substr(0, pattern.find('/'));
+  const std::string_view model = pattern.substr(pattern.find('/') + 1);
+  const auto known = policy.providers.find(provider);
+  if (known == policy.providers.end()) {
+    return WhyNoProvider(policy, provider);
+  }
+  const auto matches = [prefix](std::string_view name, std::string_view text) {
+    return prefix ? name.starts_with(text) : name == text;
+  };
+  const NameSet& models = known->second.models;
+  const auto listed = models.lower_bound(model);
+  const auto registered = policy.models.lower_bound(pattern);
+  if (models.empty() || (listed != models.end() && matches(*listed, model)) ||
+      (registered != policy.models.end() && matches(registered->first, pattern))) {
+    return "";
+  }
+  return "provider " + std::string(provider) +
+         (prefix ? " lists no model that begins with " + kinds::Quote(model)
+                 : " does not list " + kinds::Quote(model) + Suggestion(model, models));
+}
+
 // The selector of the override that closes the model to everybody; "": none does. Only the most specific one counts, as
 // in dataplane/routing/auth/access.h.
 std::string ClosedBy(const KnownPolicy& policy, const std::string& provider, const std::string& model) {
@@ -140,21 +166,6 @@ std::string WhyClosed(const KnownPolicy& policy, const std::string& name) {
     }
   }
   return selector.empty() ? "" : "the model override " + kinds::Quote(selector) + " denies it to all keys";
-}
-
-bool OpensToSomebody(const v1::ModelOverrideSpec& spec) {
-  return spec.enabled() && (!spec.has_user_paths() || !spec.user_paths().values().empty());
-}
-
-// Notes what `test` says of a row, or that the row is gone.
-template <class Spec, class Test>
-void KeepFlag(std::string_view id, std::optional<std::string_view> value, Test test,
-              std::map<std::string, bool, std::less<>>& flags) {
-  if (Spec spec; value.has_value() && ReadValue(*value, &spec)) {
-    flags.insert_or_assign(std::string(id), test(spec));
-  } else {
-    flags.erase(std::string(id));
-  }
 }
 
 class Collector {
@@ -275,6 +286,23 @@ class Collector {
     Add("provider", WhyNoProvider(policy_, spec.provider()), ", so this model cannot serve");
   }
 
+  void Capacity(const v1::CapacitySpec& spec) {
+    for (int i = 0; spec.enabled() && i < spec.models_size(); ++i) {
+      Add(kinds::Indexed("models", i), WhyNoMatch(policy_, spec.models(i)), ", so this matches nothing");
+      Add(kinds::Indexed("models", i), policy_.capacities.Overlap(spec.name(), spec.models(i)));
+    }
+  }
+
+  void OlderMembers(std::string_view kind, std::string_view value) {
+    if (policy_.members_without_capacity.empty()) {
+      return;
+    }
+    if (const std::vector<std::string> fields = CapacityFieldsOf(kind, value); !fields.empty()) {
+      Add(absl::StrJoin(fields, ", "),
+          "ignored by versions before 0.3.0; upgrade " + absl::StrJoin(policy_.members_without_capacity, ", "));
+    }
+  }
+
   template <class Spec>
   void Selector(const Spec& spec) {
     if (spec.selector() != "/" && !spec.selector().starts_with("mcp:")) {
@@ -347,6 +375,7 @@ constexpr std::array kNameChecks = {
     NameCheck{schema::kProvider, ProviderMayWarn, CheckAs<v1::ProviderSpec, &Collector::Provider>},
     NameCheck{schema::kModel, AlwaysMayWarn, CheckAs<v1::ModelSpec, &Collector::Model>},
     NameCheck{schema::kAlias, AlwaysMayWarn, CheckAs<v1::AliasSpec, &Collector::Alias>},
+    NameCheck{schema::kCapacity, AlwaysMayWarn, CheckAs<v1::CapacitySpec, &Collector::Capacity>},
     NameCheck{schema::kModelOverride, AlwaysMayWarn,
               CheckAs<v1::ModelOverrideSpec, &Collector::Selector<v1::ModelOverrideSpec>>},
     NameCheck{schema::kGuardrail, AlwaysMayWarn, CheckAs<v1::GuardrailSpec, &Collector::Guardrail>},
@@ -372,66 +401,6 @@ bool RefersToScope(std::string_view kind) {
 
 }  // namespace
 
-void KnownPolicy::AddSettings(std::span<const config::ProviderConfig> settings) {
-  for (const config::ProviderConfig& p : settings) {
-    KnownProvider& known = providers[p.name];
-    known.from_settings = true;
-    known.closed = !p.models.empty();
-    known.reports = !provider::InfoOf(p.type).models->path.empty();
-    known.models.insert(p.models.begin(), p.models.end());
-  }
-}
-
-void KnownPolicy::Apply(std::string_view kind, std::string_view id, std::optional<std::string_view> value) {
-  const auto keep = [&](NameSet& names) {
-    if (value.has_value()) {
-      names.emplace(id);
-    } else if (const auto found = names.find(id); found != names.end()) {
-      names.erase(found);
-    }
-  };
-  if (kind == schema::kAlias) {
-    keep(aliases);
-  } else if (kind == schema::kGuardrail) {
-    keep(guardrails);
-  } else if (kind == schema::kModel) {
-    KeepFlag<v1::ModelSpec>(id, value, std::mem_fn(&v1::ModelSpec::enabled), models);
-  } else if (kind == schema::kModelOverride) {
-    KeepFlag<v1::ModelOverrideSpec>(id, value, OpensToSomebody, overrides);
-  } else if (kind == schema::kProvider) {
-    const auto found = providers.find(id);
-    if (found != providers.end() && found->second.from_settings) {
-      return;
-    }
-    v1::ProviderSpec spec;
-    if (!value.has_value() || !ReadValue(*value, &spec)) {
-      providers.erase(std::string(id));
-      return;
-    }
-    KnownProvider& known = providers[std::string(id)];
-    known.enabled = spec.enabled();
-    if (known.closed || !spec.models().empty()) {
-      known.models = NameSet(spec.models().begin(), spec.models().end());
-    }
-    known.closed = !spec.models().empty();
-    known.reports = provider::Known(spec.type()) &&
-                    !provider::InfoOf(static_cast<provider::Type>(spec.type())).models->path.empty();
-  }
-}
-
-void KnownPolicy::SetReported(std::span<const std::pair<std::string, std::string>> provider_and_model) {
-  for (auto& [name, provider] : providers) {
-    if (!provider.closed) {
-      provider.models.clear();
-    }
-  }
-  for (const auto& [name, model] : provider_and_model) {
-    if (const auto found = providers.find(name); found != providers.end() && !found->second.closed) {
-      found->second.models.insert(model);
-    }
-  }
-}
-
 std::vector<std::string_view> KindsWithNames() {
   std::vector<std::string_view> out;
   out.reserve(kNameChecks.size());
@@ -447,7 +416,7 @@ std::string ScopeOf(std::string_view kind, std::string_view value) {
 
 bool MayWarn(std::string_view kind, std::string_view value) {
   const NameCheck* const names = FindNameCheck(kind);
-  return names != nullptr ? names->may_warn(value) : RefersToScope(kind);
+  return names != nullptr ? names->may_warn(value) || !CapacityFieldsOf(kind, value).empty() : RefersToScope(kind);
 }
 
 std::vector<std::string> WarningsOf(const KnownPolicy& policy, std::string_view kind, std::string_view id,
@@ -456,6 +425,7 @@ std::vector<std::string> WarningsOf(const KnownPolicy& policy, std::string_view 
   Collector collect(policy, id, out);
   if (const NameCheck* const names = FindNameCheck(kind); names != nullptr) {
     names->check(collect, value);
+    collect.OlderMembers(kind, value);
     return out;
   }
   const std::string scope = ScopeOf(kind, value);

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "controlplane/admin/handlers/policy/capacity_patterns.h"
 #include "controlplane/admin/handlers/policy/path_spellings.h"
 #include "shared/config/provider.h"
 #include "shared/schema/kinds.h"
@@ -31,16 +32,18 @@ struct KnownProvider {
 // The part of the policy that rows can name.
 struct KnownPolicy {
   // The kinds that Apply keeps.
-  static constexpr std::array kKinds = {schema::kProvider, schema::kModel, schema::kAlias, schema::kGuardrail,
-                                        schema::kModelOverride};
+  static constexpr std::array kKinds = {schema::kProvider,  schema::kModel,         schema::kAlias,
+                                        schema::kGuardrail, schema::kModelOverride, schema::kCapacity};
 
   std::map<std::string, KnownProvider, std::less<>> providers;
   std::map<std::string, bool, std::less<>> models;     // registered ones, "provider/model": whether it is enabled
   std::map<std::string, bool, std::less<>> overrides;  // by selector: whether it is open to anybody
   NameSet aliases;
   NameSet guardrails;
-  NameSet idle;     // scopes of limits and budgets that cover no key
-  NameSet regions;  // cluster.region of each member, in lower case; empty = not known
+  CapacityPatterns capacities;
+  NameSet members_without_capacity;  // ClusterApi::MembersWithoutCapacity
+  NameSet idle;                      // scopes of limits and budgets that cover no key
+  NameSet regions;                   // cluster.region of each member, in lower case; empty = not known
   // Borrowed, because it grows with the keys and this struct is copied. Null = not known.
   const PathSpellings* paths = nullptr;
 

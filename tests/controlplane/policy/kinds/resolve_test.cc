@@ -138,6 +138,15 @@ TEST_CASE("concurrent edits of a key meet in the stricter limits and expiry") {
   CHECK(key.spec().expires_at().seconds() == 90);
 }
 
+TEST_CASE("concurrent edits of a key give the lower priority, whichever is newer") {
+  v1::AuthKeySpec high = Spec();
+  high.set_priority(v1::KEY_PRIORITY_HIGH);
+  v1::AuthKeySpec lower = Spec();
+  lower.set_priority(GENERATE(v1::KEY_PRIORITY_LOW, v1::KEY_PRIORITY_UNSPECIFIED));
+  CHECK(Key(RowOf({Make("n1", 9, high), Make("n2", 5, lower)})).spec().priority() == lower.priority());
+  CHECK(Key(RowOf({Make("n1", 5, high), Make("n2", 9, lower)})).spec().priority() == lower.priority());
+}
+
 TEST_CASE("allowed lists intersect, absent is any and empty is none; denied lists unite") {
   v1::AuthKeySpec any = Spec();
   any.add_denied_models("x");

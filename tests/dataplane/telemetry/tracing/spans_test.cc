@@ -65,6 +65,16 @@ TEST_CASE("the attempt that answered says what it used") {
   CHECK(Number(span, "server.port") == 443);
 }
 
+TEST_CASE("the request's span has its wait for capacity, if there was one") {
+  const auto trace = MakeTrace();
+  CHECK(Find(SpansOf(*trace, {.node_id = "n1"})[0], "aurora.queue.cause") == nullptr);
+  trace->record.queue_ms = 250;
+  trace->record.queue_cause = model::QueueCause::kInputTokens;
+  const std::vector<Span> spans = SpansOf(*trace, {.node_id = "n1"});
+  CHECK(Number(spans[0], "aurora.queue.wait_ms") == 250);
+  CHECK(Text(spans[0], "aurora.queue.cause") == "input_tokens");
+}
+
 TEST_CASE("the request's span says whose it was and where it ran") {
   const std::vector<Span> spans = SpansOf(*MakeTrace(), {.node_id = "n1", .tls = true});
   CHECK(Text(spans[0], "aurora.request.id") == "req-1");
