@@ -7,10 +7,12 @@ import time
 from typing import Any
 
 import pytest
+from support import usage_rows
 from support.browser import Balancer, Browser, why_none
 from support.cluster import Cluster
 from support.mcp_peers import MODERN, Client
-from support.node import until
+from support.node import Node, until
+from support.released import admin
 
 from dashboard.test_dashboard import act, look, quiet, sign_in
 
@@ -34,6 +36,7 @@ KINDS: dict[str, tuple[dict[str, Any], dict[str, Any]]] = {
         {"name": "shown", "type": "regex_block", "user_path": "/shown", "config": {"patterns": ["x"]}},
         {"order": 3},
     ),
+    "capacities": ({"name": "shown", "models": ["demo/*"]}, {"requests_per_minute": 6000}),
     "mcp-servers": ({"name": "shown", "url": "http://127.0.0.1:1/mcp"}, {"enabled": False}),
     "rate-limits": ({"scope": "path:/shown", "requests_per_minute": 5}, {"requests_per_minute": 7}),
     "budgets": ({"scope": "path:/shown", "period": "month", "limit_usd": 5}, {"limit_usd": 7}),
@@ -186,3 +189,31 @@ def test_the_mcp_page_shows_health_tools_and_calls(browser: Browser, balanced: B
     act(browser, "[data-tool=demo__echo]", "Calls")
     browser.see("tbody >> text=mcp:demo/echo")
     quiet(browser)
+
+
+def test_usage_is_plotted_against_the_quota_of_all_credentials(browser: Browser, node: Node) -> None:
+    credentials = [{"api_key": "one"}, {"api_key": "two"}]
+    provider = {"type": "openai", "base_url": f"http://{node.host}:9400/v1", "credentials": credentials}
+    admin(node, "PUT", "providers/acme", provider | {"models": ["large", "small", "own"]})
+    admin(node, "PUT", "capacities/own", {"models": ["acme/own"]})
+    now = int(time.time()) // 60
+    rows = [
+        usage_rows.Row((now - ago) * 60_000_000 + 1000 + i, "k", "", "acme", model, 200, "success", 1, 900, 100, 1)
+        for ago in range(40, 1, -1)
+        for i, model in enumerate(["large"] * (ago % 13) + ["small"] * 3 + ["own"] * 2)
+    ]
+    usage_rows.write(f"{node.state}/traffic.db", "n1", rows)
+    sign_in(browser, f"http://{node.host}:7949", node.token, "policy?kind=capacities")
+    browser.click("text=Add a capacity…")
+    for label, text in {
+        "Name": "acme",
+        "Models": "acme/*",
+        "Requests per minute": "10",
+        "Tokens per minute": "15000",
+    }.items():
+        browser.fill(f"dialog >> internal:label={json.dumps(label)}s", text)
+    browser.click("dialog button[type=submit]")
+    browser.see("figure:has-text('acme: requests per minute') >> text=/Peak: 75.* of 20/")
+    browser.see("figure:has-text('acme: tokens per minute') >> text=/Peak: 50/")
+    browser.see("figure:has-text('own: requests per minute') .legend >> text=acme/own")
+    look(browser, "capacity")

@@ -50,7 +50,7 @@ async function readAll(path: string, signal: AbortSignal): Promise<Answer<Record
 }
 
 // All entities of one kind of policy.
-export const usePolicy = (path: "aliases" | "providers") =>
+export const usePolicy = (path: "aliases" | "providers" | "capacities") =>
   useQuery<Answer<Record<string, unknown>>, ApiError>({ queryKey: ["policy", path], queryFn: ({ signal }) => readAll(path, signal) });
 
 // The last events of the node that answers, oldest first.

@@ -136,6 +136,7 @@ export interface AuthKey {
   tools?: string[];
   person_header: string;
   person_from_body: boolean;
+  priority?: string;
   rate_limits: RateLimits | null;
   expires_at: string | null;
   enabled: boolean;

@@ -13,6 +13,7 @@ export const kColours: readonly Colour[] = ["1", "2", "3", "4", "5", "6"];
 export interface Series {
   label: string;
   colour: Colour;
+  limit?: boolean; // a dashed line that is not stacked; it must be the last series
 }
 
 export interface Point {
@@ -47,7 +48,8 @@ function draw(place: HTMLElement, { series, points, show, lines = false, least =
   const colour = (name: string) => style.getPropertyValue(name).trim();
   // Stacked bars are drawn from the highest sum down, so that each covers the lower part of the one before.
   const order = series.map((_, k) => k).reverse();
-  const columns = order.map((k) => points.map((point) => (lines ? (point.values[k] ?? null) : sumUpTo(point, k))));
+  if (series.at(-1)?.limit === true) order.push(order.shift()!); // in front of the bars
+  const columns = order.map((k) => points.map((point) => (lines || series[k]!.limit === true ? (point.values[k] ?? null) : sumUpTo(point, k))));
   const top = ceiling(columns.flat().reduce<number>((most, value) => Math.max(most, value ?? 0), least));
   const axis = { stroke: colour("--muted"), font: `11px ${style.fontFamily}`, ticks: { show: false } };
   const labelled = (plot: uPlot) => {
@@ -69,6 +71,7 @@ function draw(place: HTMLElement, { series, points, show, lines = false, least =
       {},
       ...order.map((k): uPlot.Series => {
         const paint = colour(`--series-${series[k]!.colour}`);
+        if (series[k]!.limit === true) return { stroke: paint, width: 2, dash: [6, 4], points: { show: false } };
         return lines ? { stroke: paint, width: 2, points: { show: true, size: 3, fill: paint } } : { fill: paint, width: 0, points: { show: false }, paths: uPlot.paths.bars?.({ size: [0.74, 28] }) };
       }),
     ],

@@ -17,6 +17,7 @@ export interface KeyText {
   period: string;
   header: string;
   fromBody: string;
+  priority: string;
 }
 
 export interface Budget {
@@ -40,6 +41,7 @@ export const textOf = (key: AuthKey | null, budget: Budget | undefined): KeyText
   period: budget?.period ?? "month",
   header: key?.person_header ?? "",
   fromBody: String(key?.person_from_body ?? false),
+  priority: key?.priority || "normal",
 });
 
 const kTexts: Record<string, readonly (keyof KeyText)[]> = {
@@ -51,6 +53,7 @@ const kTexts: Record<string, readonly (keyof KeyText)[]> = {
   rate_limits: ["rpm", "tpm"],
   person_header: ["header"],
   person_from_body: ["fromBody"],
+  priority: ["priority"],
 };
 
 // What has changed. A key that may use no model at all stays like that, although its field is as empty as for any model.
@@ -73,6 +76,7 @@ export function bodyOf(text: KeyText, of: AuthKey | null) {
     rate_limits: { ...of?.rate_limits, requests_per_minute: Number(text.rpm) || 0, tokens_per_minute: Number(text.tpm) || 0 },
     person_header: text.header.trim(),
     person_from_body: text.fromBody === "true",
+    priority: text.priority,
   };
 }
 
@@ -85,6 +89,7 @@ export const kKeyLabels = {
   "rate_limits.tokens_per_minute": "Tokens per minute",
   description: "Description",
   person_header: "Person header",
+  priority: "Priority",
 };
 
 export function KeyFields({ text, onChange, children }: { text: KeyText; onChange: (text: KeyText) => void; children?: ReactNode }) {
@@ -145,6 +150,15 @@ export function KeyFields({ text, onChange, children }: { text: KeyText; onChang
           )}
         </Field>
       </div>
+      <Field label={kKeyLabels.priority} hint="Its share of a provider's quota while requests wait">
+        {(id, hint) => (
+          <select id={id} aria-describedby={hint} {...bound("priority")}>
+            <option value="high">High</option>
+            <option value="normal">Normal</option>
+            <option value="low">Low</option>
+          </select>
+        )}
+      </Field>
       <Field label={kKeyLabels.description}>{(id) => <input id={id} {...bound("description")} autoComplete="off" maxLength={1000} />}</Field>
     </>
   );

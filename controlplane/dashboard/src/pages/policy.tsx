@@ -17,6 +17,7 @@ import { useParam } from "../router";
 import { CatalogPrice } from "../traffic/prices";
 import { Reprice } from "../traffic/reprice";
 import { Whereto } from "../traffic/whereto";
+import { QuotaCharts } from "../usage/quota";
 
 type Opened = { action: "edit" | "delete" | "try" | "where"; of: Entity | null } | null;
 
@@ -120,6 +121,7 @@ export default function Policy() {
         menu={menuOf}
         empty={{ title: `No stored ${kind.one} yet`, text: kind.about }}
       />
+      {kind.path === "capacities" && entities.length > 0 && <QuotaCharts names={entities.map(kind.name)} />}
       {kind.path === "model-pricing" && (
         <div className="two">
           <CatalogPrice />

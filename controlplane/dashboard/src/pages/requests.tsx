@@ -23,7 +23,7 @@ const kPage = "50";
 // Those of `aurora-ctl requests list -o csv`, and whether a cost of 0 means that there was no price.
 const kColumns = [
   ...["started_at", "status", "provider", "model", "input_tokens", "output_tokens", "latency_us", "auth_key_name", "error", "request_id"],
-  ...["auth_key_id", "outcome", "endpoint", "cache_hit", "node_id", "user_path", "cost_nano_usd", "guardrails", "unpriced", "alias"],
+  ...["auth_key_id", "outcome", "endpoint", "cache_hit", "node_id", "user_path", "cost_nano_usd", "guardrails", "unpriced", "alias", "queue_ms", "queue_cause"],
 ];
 
 const rowsOf = (entries: LoggedRequest[]) => entries.map((entry) => ({ ...entry, unpriced: unpriced(entry) }));
@@ -54,7 +54,10 @@ function Row({ of, open }: { of: LoggedRequest; open: () => void }) {
       </td>
       <td className="number">{count(of.input_tokens + of.output_tokens)}</td>
       <td className="number">{costOf(of)}</td>
-      <td className="number">{millis(of.latency_us / 1000)}</td>
+      <td className="number">
+        {of.queue_ms ? <span className="muted">{millis(of.queue_ms)} queued of </span> : null}
+        {millis(of.latency_us / 1000)}
+      </td>
     </tr>
   );
 }

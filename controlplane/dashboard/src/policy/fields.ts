@@ -82,6 +82,25 @@ interface Target {
 const targetsOf = (entity: Entity) => (entity.targets ?? []) as Target[];
 const inOrder = (targets: Target[]) => targets.length > 1 && targets.every((target, i) => (target.order ?? 0) === i);
 
+// One value for all targets of an alias. Values that differ stay until something is typed.
+const ofEachTarget = (label: string, name: string, hint: string): FieldSpec => ({
+  label,
+  at: `targets.0.${name}`,
+  as: "number",
+  when: (entity) => targetsOf(entity).length > 0,
+  hint: `${hint}. Shows the first model's value and sets all`,
+  write: (entity, text) => ({ ...entity, targets: targetsOf(entity).map((target) => withValue(target, name, text === "" ? undefined : Number(text))) }),
+});
+
+const kTargetTimes = [
+  ofEachTarget("First token timeout in ms", "first_token_timeout_ms", "Empty or 0: none"),
+  ofEachTarget("Idle timeout in ms", "idle_timeout_ms", "Empty or 0: the provider's"),
+  ofEachTarget("Spill over after ms", "spill_after_ms", "The wait for capacity before a fallback is used"),
+  ofEachTarget("Hedge after ms", "hedge_after_ms", "The wait before a second model is called too"),
+];
+
+const queue = (empty: string): FieldSpec => ({ label: "Queue timeout in ms", at: "queue_ms", as: "number", hint: `The longest wait for capacity. Empty: ${empty}; 0: no queue` });
+
 const ofType =
   (...types: string[]) =>
   (entity: Entity) =>
@@ -126,6 +145,9 @@ export const kFields = {
     { label: "Region", at: "region", when: ofType("bedrock", "vertex"), placeholder: "us-east-1" },
     { label: "API key", at: "credentials.0.api_key", as: "secret", hint: "It is stored encrypted. Empty: the stored one stays, or none is needed" },
     { label: "Models", at: "models", as: "list", hint: "Separated by commas; empty: all that the provider lists" },
+    queue("10000"),
+    { label: "Pool", at: "pool", as: "choice", choices: kOffOn, hint: "Each address of the host is a separate server", write: (entity, text) => ({ ...entity, pool: text === "true", address_concurrency: 0 }) },
+    { label: "Concurrent requests per address", at: "address_concurrency", as: "number", when: (entity) => entity.pool === true, hint: "Empty or 0: no limit" },
     { label: "Enabled", at: "enabled", as: "choice", choices: kOnOff },
   ],
   aliases: [
@@ -141,7 +163,9 @@ export const kFields = {
       write: (entity, text) => {
         const old = targetsOf(entity);
         const ordered = old.length < 2 || inOrder(old);
-        const made = parts(text, ",").map((model, i) => ({ ...old.find((target) => target.model === model), model, ...(ordered && { order: i }) }));
+        // The form shows the times of the first target, so a new one gets them too.
+        const times = Object.fromEntries(Object.entries(old[0] ?? {}).filter(([name]) => kTargetTimes.some(({ at }) => at.endsWith(`.${name}`))));
+        const made = parts(text, ",").map((model, i) => ({ ...(old.find((target) => target.model === model) ?? times), model, ...(ordered && { order: i }) }));
         return { ...entity, targets: made };
       },
     },
@@ -160,6 +184,21 @@ export const kFields = {
     { label: "Context window fallbacks", at: "context_window_fallbacks", as: "list", hint: "Models for prompts that are too long" },
     { label: "Content policy fallbacks", at: "content_policy_fallbacks", as: "list", hint: "Models for prompts that a provider's filter rejects" },
     { label: "Automatic prompt caching", at: "auto_cache", as: "choice", choices: kOffOn },
+    queue("the provider's"),
+    ...kTargetTimes,
+  ],
+  capacities: [
+    { label: "Name", at: "name", required: true, fixed: true, placeholder: "sonnet" },
+    { label: "Models", at: "models", as: "list", required: true, placeholder: "anthropic/claude-sonnet-4*", hint: "provider/model or provider/prefix*, separated by commas. They share the quota" },
+    { label: "Requests per minute", at: "requests_per_minute", as: "number", hint: "Empty or 0: learned from the provider" },
+    { label: "Tokens per minute", at: "tokens_per_minute", as: "number" },
+    { label: "Input tokens per minute", at: "input_tokens_per_minute", as: "number" },
+    { label: "Output tokens per minute", at: "output_tokens_per_minute", as: "number" },
+    { label: "Concurrent requests", at: "concurrent_requests", as: "number", hint: "Empty or 0: no limit" },
+    { label: "Per credential", at: "per_credential", as: "choice", choices: kOnOff, hint: "No: all credentials share one quota" },
+    { label: "Output weight", at: "output_weight", as: "number", placeholder: "1", hint: "How much an output token counts in the tokens per minute" },
+    { label: "Utilization", at: "utilization", as: "number", placeholder: "0.95", hint: "The part of the quota that Aurora uses" },
+    { label: "Enabled", at: "enabled", as: "choice", choices: kOnOff },
   ],
   models: [
     { label: "Provider", at: "provider", required: true, fixed: true },

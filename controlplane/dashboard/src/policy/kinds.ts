@@ -65,6 +65,17 @@ export const kKinds: readonly Kind[] = [
     sample: { selector: "", enabled: true, user_paths: [] },
   },
   {
+    path: "capacities",
+    list: "capacities",
+    label: "Capacity",
+    one: "capacity",
+    about: "A provider's quota for some of its models. Requests beyond it wait or use a fallback.",
+    name: (e) => text(e.name),
+    scoped: false,
+    fields: kFields.capacities,
+    sample: { name: "", models: [] },
+  },
+  {
     path: "guardrails",
     list: "guardrails",
     label: "Guardrails",
@@ -146,7 +157,7 @@ export const kKinds: readonly Kind[] = [
 ];
 
 // The kinds that a policy file can hold, in the order of an export.
-export const kFileKinds = ["Provider", "Model", "Alias", "McpServer", "Guardrail", "Workflow", "AuthKey", "RateLimit", "Budget", "ModelOverride", "Pricing", "Catalog", "Webhook"];
+export const kFileKinds = ["Provider", "Model", "Capacity", "Alias", "McpServer", "Guardrail", "Workflow", "AuthKey", "RateLimit", "Budget", "ModelOverride", "Pricing", "Catalog", "Webhook"];
 
 // The pages on which the kinds stand together. `first`: a page of its own that comes before them.
 export interface Section {
@@ -157,7 +168,7 @@ export interface Section {
 }
 
 export const kSections: readonly Section[] = [
-  { title: "Models", about: "Model names, access and prices.", kinds: ["aliases", "models", "model-overrides", "model-pricing"], first: { path: "/models", label: "Served" } },
+  { title: "Models", about: "Model names, access, prices and quotas.", kinds: ["aliases", "models", "model-overrides", "model-pricing", "capacities"], first: { path: "/models", label: "Served" } },
   { title: "Guardrails", about: "What is checked, replaced or blocked.", kinds: ["guardrails", "workflows"] },
   { title: "Budgets and limits", about: "What keys and teams may use.", kinds: ["budgets", "rate-limits"], first: { path: "/limits", label: "Budget usage" } },
   { title: "MCP", about: "Tools for agents.", kinds: ["mcp-servers"], first: { path: "/tools", label: "Tools" } },

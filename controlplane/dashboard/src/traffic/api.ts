@@ -29,6 +29,8 @@ export interface LoggedRequest {
   output_tokens: number;
   tokens_unread: boolean; // the answer's report of its tokens could not be read
   latency_us: number;
+  queue_ms?: number;
+  queue_cause?: string;
   time_to_first_token_us: number;
   node_id: string;
   attempts: number;

@@ -18,6 +18,18 @@ export function costOf(request: LoggedRequest): string {
 
 export const failed = (request: LoggedRequest) => request.status >= 400 || request.outcome !== "success";
 
+const kQueueCauses: Record<string, string> = {
+  requests: "the provider's request quota",
+  tokens: "the provider's token quota",
+  input_tokens: "the provider's input token quota",
+  output_tokens: "the provider's output token quota",
+  learned_rate: "the rate learned from the provider's 429s",
+  concurrency: "the provider's concurrency limit",
+  cooldown: "a cooldown after a 429",
+};
+
+const queueOf = ({ queue_ms = 0, queue_cause = "" }: LoggedRequest) => (queue_cause === "" ? "none" : `${millis(queue_ms)}, limited by ${kQueueCauses[queue_cause] ?? queue_cause}`);
+
 function Attempts({ of }: { of: LoggedRequest }) {
   if (of.attempts < 2) return <>{of.attempts}</>;
   return (
@@ -54,6 +66,7 @@ function Facts({ of }: { of: LoggedRequest }) {
     ["Tokens", `${count(of.input_tokens)} in, ${count(of.output_tokens)} out`],
     ["Cost", costOf(of)],
     ["Latency", `${millis(of.latency_us / 1000)}${of.time_to_first_token_us > 0 ? `, first token after ${millis(of.time_to_first_token_us / 1000)}` : ""}`],
+    ["Queue wait", queueOf(of)],
     ["Guardrails", of.guardrails || "none applied"],
     ["Served by", of.node_id],
     ["Provider's id", of.upstream_request_id || "none"],
@@ -73,6 +86,7 @@ function Facts({ of }: { of: LoggedRequest }) {
 // What to do about it, as far as the outcome tells.
 function Advice({ of }: { of: LoggedRequest }) {
   const key = encodeURIComponent(of.auth_key_id);
+  if (of.status === 429 && of.queue_cause) return <>The provider had no capacity left. <Link to="/policy?kind=capacities">See its quota usage</Link></>;
   if (of.outcome === "rate_limited" && of.provider === "") return <>A budget or limit is used up. <Link to={`/limits?key=${key}`}>See budget usage</Link></>;
   if (of.outcome === "rate_limited") return <>The provider is rate limiting this key. <Link to="/providers">See its keys</Link></>;
   if (of.outcome === "connect_error" || of.outcome === "timeout") return <>The provider did not respond. <Link to="/providers">Test it</Link></>;

@@ -18,6 +18,7 @@ export interface UsageGroup {
   attempts: number;
   failed_attempts: number;
   input_tokens: number;
+  cached_input_tokens: number;
   output_tokens: number;
   total_tokens: number;
   cost_usd: number;

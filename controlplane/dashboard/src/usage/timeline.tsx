@@ -18,14 +18,14 @@ export function stepOf({ hours, since, until }: Range): Step {
   return span <= 3 && daysAgo < 1 ? "minute" : span <= 72 && daysAgo < 30 ? "hour" : "day";
 }
 
-interface Slot {
+export interface Slot {
   label: string;
   title: string;
   groups: UsageGroup[];
 }
 
 // One for each step of the range, also for those without requests.
-function slotsOf(summary: UsageSummary, step: Step): Slot[] {
+export function slotsOf(summary: UsageSummary, step: Step): Slot[] {
   const size = kStepMs[step];
   const found = new Map<number, UsageGroup[]>();
   for (const group of summary.groups) {
