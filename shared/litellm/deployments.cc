@@ -1,6 +1,7 @@
-// Reads model_list: which model each deployment is, what it costs, and its share of the requests.
+// Reads model_list: which model each deployment is, what it costs, its quota, and its share of the requests.
 #include <algorithm>
 #include <cmath>
+#include <tuple>
 
 #include "shared/litellm/draft.h"
 
@@ -117,11 +118,25 @@ void ReadShares(Deployment& d) {
     const Node node = d.params[name].present() || name == "weight" ? d.params[name] : d.entry[name];
     if (const std::optional<double> share = node.Number(); share.has_value()) {
       d.shares[name] = std::max(*share, 0.0);
-      if (name != "weight") {
-        node.Say(Severity::kProtection,
-                 "is not imported as a limit, only as a weight: limits belong to keys and user "
-                 "paths, and a provider that returns 429 gets a cooldown");
-      }
+    }
+  }
+}
+
+void ReadCapacity(Deployment& d) {
+  constexpr std::tuple<const char*, const char*, double> kQuotas[] = {
+      {"rpm", "requests_per_minute", 1e12},
+      {"tpm", "tokens_per_minute", 1e12},
+      {"max_parallel_requests", "concurrent_requests", 1e6}};
+  for (const auto& [theirs, ours, max] : kQuotas) {
+    const Node node =
+        d.params[theirs].present() || !d.entry[theirs].present() ? ParamOrInfo(d, theirs) : d.entry[theirs];
+    if (const std::optional<double> quota = node.Number(); quota.has_value() && *quota >= 1) {
+      d.capacity[ours] = static_cast<int64_t>(std::min(*quota, max));
+      node.Say(Severity::kChanged,
+               "becomes a Capacity that all nodes share, and requests beyond it wait; remove it there if it is not "
+               "the provider's quota");
+    } else if (quota.has_value()) {
+      node.Say(Severity::kProtection, "is not imported as a Capacity: a quota is at least 1");
     }
   }
 }
@@ -197,6 +212,7 @@ void ReadDeployment(const Node& entry, const std::map<std::string, Node>& creden
   for (const Node& name : entry["model_info"]["access_groups"].Elements()) {
     draft.access_groups[name.Text().value_or("")].insert(d.group);
   }
+  ReadCapacity(d);
   if (!d.wildcard) {  // a wildcard has no alias target and no single model, so these stay unread
     ReadDefaults(d);
     ReadPrice(d);

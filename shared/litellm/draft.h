@@ -57,7 +57,8 @@ struct Deployment {
   int64_t timeout_ms = 0;           // of one attempt; 0 = not set
   bool own_timeout = false;
   Json price = Json::object();
-  Json facts = Json::object();  // members of the ModelSpec
+  Json facts = Json::object();     // members of the ModelSpec
+  Json capacity = Json::object();  // members of the CapacitySpec
 
   std::optional<double> order;
   std::map<std::string_view, double> shares;  // "weight", "rpm", "tpm"

@@ -1,4 +1,4 @@
-// Writes a provider for each address, credential and retry policy, with the prices and facts of its models.
+// Writes a provider for each address, credential and retry policy, with the prices, quotas and facts of its models.
 // Always: no deployment gets a setting of another one. Deployments that disagree about a model get separate providers.
 #include <algorithm>
 
@@ -43,7 +43,7 @@ class ProviderWriter {
     }
     std::set<std::string> described;
     for (const Deployment& d : draft_.deployments) {
-      if (!d.wildcard && described.insert(d.target).second) {
+      if ((!d.wildcard || !d.capacity.empty()) && described.insert(d.target).second) {
         Describe(d);
       }
     }
@@ -63,6 +63,9 @@ class ProviderWriter {
 
   static std::string IdentityOf(const Deployment& d) {
     Json parts = Json::array({d.endpoint, d.resilience, d.key_file, d.wildcard && d.own_timeout ? d.timeout_ms : 0});
+    if (d.wildcard && !d.capacity.empty()) {  // its quota covers the whole provider
+      parts.push_back(Json::array({d.model, d.capacity}));
+    }
     for (const KeyPart& part : d.key) {
       parts.push_back(part.text);
     }
@@ -98,7 +101,7 @@ class ProviderWriter {
     Deployment& d = draft_.deployments[index];
     const std::string identity = IdentityOf(d);
     // A request tries a model of a provider only once, so a model that a group has twice needs two providers.
-    const std::string model = identity + Dump(Json::array({d.model, d.price, d.facts}));
+    const std::string model = identity + Dump(Json::array({d.model, d.price, d.facts, d.capacity}));
     const bool repeated = !in_group_.insert(model + d.group).second;
     if (repeated || !of_model_.contains(model)) {
       of_model_[model] = ConnectionFor(d, identity);
@@ -193,6 +196,16 @@ class ProviderWriter {
     if (!d.facts.empty()) {
       draft_.Add("Model", d.target, d.facts);
     }
+    if (!d.capacity.empty()) {
+      const std::string provider = d.target.substr(0, d.target.find('/'));
+      Json spec = Json::object({{"models", Json::array({d.wildcard ? provider + "/*" : d.target})}});
+      spec.update(d.capacity);
+      std::string name = Slug(d.wildcard ? provider : d.target);
+      if (!capacity_names_.insert(name).second) {
+        name += "-" + ShortHash(d.target);
+      }
+      draft_.Add("Capacity", std::move(name), std::move(spec));
+    }
   }
 
   Draft& draft_;
@@ -204,6 +217,7 @@ class ProviderWriter {
   std::map<std::string, size_t> next_candidate_;  // the first of its identity that may not have the model yet
   std::map<std::string, size_t> of_model_;
   std::set<std::string> in_group_;
+  std::set<std::string> capacity_names_;
 };
 
 }  // namespace

@@ -67,9 +67,27 @@ TEST_CASE("deployments become providers, and their shared name an alias with the
   CHECK(Spec(got, "Budget", "path:/@month") == R"({"limit_usd":100})");
 }
 
+TEST_CASE("the limits of a deployment become a Capacity that no deployment with other limits shares") {
+  const Imported got = Read(R"(model_list:
+  - {model_name: a, litellm_params: {model: gpt-4o, rpm: 6, max_parallel_requests: 2}, tpm: 1000}
+  - {model_name: b, litellm_params: {model: gpt-4o, rpm: 0}}
+  - {model_name: c, litellm_params: {model: gpt-4o}, model_info: {rpm: 9}}
+  - {model_name: "groq/*", litellm_params: {model: "groq/*", rpm: 30}}
+  - {model_name: d, litellm_params: {model: groq/llama}}
+)");
+  CHECK(Spec(got, "Capacity", "openai-gpt-4o") ==
+        R"({"models":["openai/gpt-4o"],"requests_per_minute":6,"tokens_per_minute":1000,"concurrent_requests":2})");
+  CHECK(Has(Spec(got, "Alias", "b"), "openai-2/gpt-4o"));
+  CHECK(Spec(got, "Capacity", "openai-2-gpt-4o") == "none");
+  CHECK(Has(Said(got, "model_list[1].litellm_params.rpm"), "at least 1"));
+  CHECK(Spec(got, "Capacity", "openai-3-gpt-4o") == R"({"models":["openai-3/gpt-4o"],"requests_per_minute":9})");
+  CHECK(Spec(got, "Capacity", "groq") == R"({"models":["groq/*"],"requests_per_minute":30})");
+  CHECK(Has(Spec(got, "Alias", "d"), "groq-2/llama"));
+}
+
 TEST_CASE("what is not imported is said at its place, and no document holds a secret") {
   const Imported got = Read(kConfig);
-  CHECK(Said(got, "model_list[0].litellm_params.tpm").find("limits belong to keys") != std::string::npos);
+  CHECK(Said(got, "model_list[0].litellm_params.tpm").find("becomes a Capacity") != std::string::npos);
   CHECK(Said(got, "model_list[3].litellm_params.api_base").find("LOCAL_URL is not set") != std::string::npos);
   CHECK(Said(got, "model_list[5].litellm_params.model").find("no provider type here is sagemaker") !=
         std::string::npos);
