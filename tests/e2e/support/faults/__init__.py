@@ -1,0 +1,1 @@
+"""The parts of drills/provider_faults.py."""
