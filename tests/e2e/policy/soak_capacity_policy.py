@@ -24,10 +24,12 @@ def test_an_older_node_replicates_and_serves_and_each_write_names_it(release):
         old.switch_to(folder)
         eventually(lambda: warned(admin(new, "GET", "node/status")), True, 60)
         cluster.everywhere()
+        capacity = {"models": ["pool/*"], "requests_per_minute": 600}
+        response = admin(new, "PUT", "capacities/second?wait=all&timeout_ms=5000", capacity)
+        assert warned(response) and response["propagation"]["enforced"] == 2  # n3 stores it without enforcing it
         provider = {"type": "vllm", "base_url": f"http://{new.host}:9400/v1", "credentials": [{"api_key": "demo"}]}
         for method, path, body in (
             ("PUT", "providers/pool", provider | {"pool": True, "models": ["demo"]}),
-            ("PUT", "capacities/second", {"models": ["pool/*"], "requests_per_minute": 600}),
             ("PUT", "aliases/paced", {"targets": [{"model": "pool/demo", "first_token_timeout_ms": 9000}]}),
             ("POST", "auth-keys", {"name": "urgent", "priority": "high"}),
         ):
