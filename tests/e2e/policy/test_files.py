@@ -167,7 +167,7 @@ def test_a_litellm_configuration_is_taken_over(shared: Node, tmp_path: Path, enc
       model: openai/demo
       api_base: http://{shared.host}:9400/v1
       api_key: os.environ/UPSTREAM_KEY
-      tpm: 5
+      tpm: 500000
 general_settings:
   master_key: sk-1234
 """
@@ -175,13 +175,14 @@ general_settings:
     path.write_bytes(config.replace("\n", "\r\n").encode(encoding))
     shown = ctl(shared, "import", "litellm", str(path))
     assert shown.returncode == 0 and 'api_key: "env:UPSTREAM_KEY"' in shown.stdout
-    assert f"{path} line 7: model_list[0].litellm_params.tpm: is not imported" in shown.stderr
+    assert f"{path} line 7: model_list[0].litellm_params.tpm: becomes a Capacity" in shown.stderr
     assert "sk-1234" not in shown.stdout + shown.stderr
     done = ctl(shared, "import", "litellm", str(path), "--apply", UPSTREAM_KEY="sk-u")
     assert done.returncode == 0, done.stderr
     _, key = shared.create_key("litellm")
     assert shared.chat(key, model="chat").status == 200
     shared.ctl("aliases", "delete", "chat")
+    shared.ctl("capacities", "delete", "openai-demo")
     shared.ctl("providers", "delete", "openai")
 
 

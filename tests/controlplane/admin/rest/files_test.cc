@@ -120,8 +120,8 @@ TEST_CASE("a configuration of LiteLLM becomes a file, and what is not taken is t
   INFO(file);
   CHECK(file.find("api_key: sk-written\n") != std::string::npos);
   CHECK(file.find("api_key: \"env:GROQ\"\n") != std::string::npos);
-  CHECK(body["notes"][0]["line"] == 6);
-  CHECK(body["notes"][0]["field"] == "model_list[0].litellm_params.tpm");
+  CHECK(body["notes"][1]["line"] == 6);
+  CHECK(body["notes"][1]["field"] == "model_list[0].litellm_params.tpm");
   CHECK(rest.Call("POST", "import/litellm", "[1, 2]").status == 400);
 }
 
