@@ -124,7 +124,7 @@ void Edits::Replace(const Text& text, std::string_view was, std::string_view now
 
 void Edits::HideLogprobs(const Texts& texts) {
   for (const std::string_view logprobs : texts.logprobs) {
-    Replace(logprobs, logprobs.starts_with('[') ? "[]" : "null");
+    Replace(logprobs, logprobs.starts_with('[') ? "[]" : logprobs.starts_with('"') ? "\"\"" : "null");
   }
 }
 

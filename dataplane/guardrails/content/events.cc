@@ -63,30 +63,51 @@ Json Around(Json value, const char* content) {
 }
 
 // OpenAI's chunks: choices with a delta, or with a text at /v1/completions.
-void ReadChoices(Json choices, EventTexts& out, Texts& texts) {
-  for (const Json choice : choices) {
-    if (!choice.is_object()) {
-      FindTextsBelow(choice, 0, texts);
-      continue;
-    }
-    const uint64_t group = GroupOf(choice["index"]);
-    const bool last = !choice["finish_reason"].text().empty();
-    for (const Json member : choice) {
-      if (member.name() == "delta" || member.name() == "text") {
-        AddParts(member, group, group, last, out, texts);
-      } else if (member.name() == "logprobs") {
-        AddLogprobs(member, texts);
-      } else if (member.name() == "finish_reason") {
-        AddKeyword(member, texts);
-      } else {
-        AddMember(member, texts);
-      }
-    }
-    if (last) {
-      out.final = true;
-      out.ended.push_back(group);
+void ReadChoice(Json choice, EventTexts& out, Texts& texts) {
+  const uint64_t group = GroupOf(choice["index"]);
+  const bool last = !choice["finish_reason"].text().empty();
+  const bool continues = !last && choice["delta"];
+  for (const Json member : choice) {
+    const std::string_view name = member.name();
+    if (name == "delta" || name == "text") {
+      AddParts(member, group, group, last, out, texts);
+    } else if (name == "logprobs" || RepeatsText(member)) {
+      AddLogprobs(member, texts);
+    } else if (name == "finish_reason") {
+      AddKeyword(member, texts);
+    } else if (name == "message" && continues) {  // Perplexity repeats the text so far, with the end that is held back
+      AddLogprobs(member["content"], texts);
+      FindTextsBeside(member, "content", texts);
+    } else {
+      AddMember(member, texts);
     }
   }
+  if (last) {
+    out.final = true;
+    out.ended.push_back(group);
+  }
+}
+
+void ReadChoices(Json choices, EventTexts& out, Texts& texts) {
+  out.in_turn = true;
+  for (const Json choice : choices) {
+    choice.is_object() ? ReadChoice(choice, out, texts) : FindTextsBelow(choice, 0, texts);
+  }
+}
+
+// The Assistants API: "thread.message.delta" continues the object with its id, and that object itself ends it.
+void ReadThreadEvent(Json event, std::string_view object, EventTexts& out, Texts& texts) {
+  const uint64_t group = PlaceBelow(1, event["id"].text());
+  if (object.ends_with(".delta")) {
+    AddParts(event["delta"], group, group, false, out, texts);
+    FindTextsBeside(event, "delta", texts);
+    return;
+  }
+  if (event["status"].text() != "in_progress") {
+    out.final = true;
+    out.ended.push_back(object == "thread.run" ? kEverything : group);
+  }
+  FindTexts(event, true, texts);
 }
 
 // The texts of one of Google's candidates. A call, code or a picture ends the text before it, as in a response that is
@@ -135,6 +156,8 @@ class CandidateReader {
       return;
     }
     FindTextsBelow(part, 0, texts_);
+    // No event could be added for the rest of such an argument.
+    texts_.unreadable = texts_.unreadable || !part["functionCall"]["partialArgs"].empty();
     if (part["functionCall"] || part["executableCode"] || part["codeExecutionResult"] || part["inlineData"]) {
       EndText();
       texts_.unreadable = !items_.Advance(index_) || texts_.unreadable;
@@ -158,6 +181,7 @@ class CandidateReader {
 };
 
 void ReadCandidates(Json candidates, Items& items, EventTexts& out, Texts& texts) {
+  out.in_turn = true;
   for (const Json candidate : candidates) {
     candidate.is_object() ? CandidateReader(candidate, items, out, texts).Read() : FindTextsBelow(candidate, 0, texts);
   }
@@ -336,7 +360,10 @@ void ReadEvent(Json event, std::string_view frame, Items& items, EventTexts& out
     FindTextsBeside(event, "candidates", texts);
   } else if (type.starts_with("content_block_") || type == "message_delta" || type == "message_stop") {
     ReadMessagesEvent(event, type, out, texts);
+  } else if (const std::string_view object = event["object"].text(); object.starts_with("thread")) {
+    ReadThreadEvent(event, object, out, texts);
   } else if (!ReadByTable(event, out, texts)) {
+    out.unknown = !type.starts_with("response.") && !type.starts_with("conversation.") && out.error.empty();
     type.empty() ? FindTexts(event, true, texts) : ReadTyped(event, type, items, out, texts);
   }
   if (!out.ended.empty()) {

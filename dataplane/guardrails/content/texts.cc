@@ -96,7 +96,7 @@ constexpr std::string_view kKeywords[] = {
     "$ref",        "$schema",   "call_id",      "custom_id",     "detail",   "file_id", "finishReason", "finish_reason",
     "first_id",    "format",    "id",           "input_file_id", "item_id",  "last_id", "media_type",   "mimeType",
     "mime_type",   "name",      "object",       "phase",         "required", "role",    "status",       "stopReason",
-    "stop_reason", "toolUseId", "tool_call_id", "tool_use_id",   "type"};
+    "stop_reason", "toolUseId", "tool_call_id", "tool_use_id",   "type",     "channel"};
 
 // Members whose string is never a text: encrypted or binary data, credentials, and addresses of stored files.
 constexpr std::string_view kOpaque[] = {"authorization",     "authorization_token", "b64_json",         "embedding",
@@ -144,6 +144,11 @@ bool IsProseInstead(std::string_view name, std::string_view content) {
 bool IsStoredInput(std::string_view parent, std::string_view name) {
   return name == "input_files" || name == "inputDataConfig" ||
          ((parent == "input_config" || parent == "inputConfig") && name != "requests");
+}
+
+// Members of a delta that no later event continues.
+bool ComesWhole(std::string_view name) {
+  return name == "annotations" || name == "citations" || name == "executed_tools" || name == "search_results";
 }
 
 // A list of numbers, or of lists of numbers: a text that was cut into tokens.
@@ -306,8 +311,10 @@ struct Walk {
       }
     } else if (kIsFileMember.contains(name)) {
       FileMember(of, name, value);
-    } else if (name == "audio" && of.type == "input_audio" && IsKeyword(value.text())) {
-      return;  // base64, in an item of Realtime
+    } else if (((name == "audio" && of.type == "input_audio") ||
+                (name == "result" && of.type == "image_generation_call")) &&
+               !IsProseInstead("signature", value.text())) {
+      return;  // base64
     } else if (!kIsOpaque.contains(name)) {
       const bool arguments = name == "input" && of.name == "toolUse";
       const bool thinking = name == "thinking" || of.name == "reasoningText" || of.name == "reasoningContent";
@@ -335,7 +342,7 @@ struct Walk {
       }
     } else if (!answer && IsStoredInput(of.name, name)) {
       out.unreadable = true;
-    } else if (name == "logprobs" || name == "logprobsResult") {
+    } else if (name == "logprobs" || name == "logprobsResult" || (answer && RepeatsText(member))) {
       if (member.is_array() || member.is_object()) {
         out.logprobs.push_back(member.raw());
       }
@@ -346,7 +353,7 @@ struct Walk {
     } else if (of.in_batch && (name == "body" || name == "params") && member.is_object()) {
       Body(member, "");
     } else if (name != "cache_control" && name != "s3Location") {
-      Value(of, name, member);
+      (stream != 0 && ComesWhole(name) ? Whole() : *this).Value(of, name, member);
     }
   }
 
@@ -365,7 +372,8 @@ struct Walk {
       }
     } else {
       for (const Json element : value) {
-        const bool continues = stream != 0 && name == "content" && element["type"].text() == "text";
+        const bool continues =
+            stream != 0 && name == "content" && element["type"].text() == "text" && !element["text"].is_object();
         continues ? ContentPart(element) : Value(of, name, element);
       }
     }
@@ -436,6 +444,15 @@ struct Walk {
 
 bool IsKeyword(std::string_view content) {
   return std::none_of(content.begin(), content.end(), [](char c) { return c == ' ' || c == '@' || c == '\\'; });
+}
+
+bool RepeatsText(Json member) {
+  if (!member.is_array() || member.empty()) {
+    return false;
+  }
+  const std::string_view name = member.name();
+  return IsTokens(member) ? name == "token_ids" || name == "tokens"
+                          : name == "completion_probabilities" || (name == "words" && (*member.begin())["start"]);
 }
 
 void FindTextsBelow(Json value, uint64_t stream, Texts& out) {

@@ -41,6 +41,24 @@ bool PrepareRest(OpenTexts::Event& event, std::string_view content, OpenText& te
   return true;
 }
 
+// Appends an event with what the filter has kept back. False: blocked.
+bool AppendRest(OpenText& text, std::string& out, Report& report) {
+  std::string rest;
+  if (!text.filter->Push("", true, rest, report)) {
+    return false;
+  }
+  if (!rest.empty()) {
+    const size_t begin = out.size();
+    out += text.envelope.before;
+    out += text.front;
+    dialect::AppendEscaped(out, rest);
+    out += text.back;
+    text.envelope.Close(begin, out);
+  }
+  text.seam.Cut(rest);
+  return true;
+}
+
 }  // namespace
 
 OpenText* OpenTexts::Find(uint64_t id) const {
@@ -55,8 +73,8 @@ OpenText* OpenTexts::FindOrOpen(Event& event, const EventTexts::Part& part) {
   if (open_.size() == kOpenMax || (!part.last && ++event.opened > kOpenMax)) {
     return nullptr;
   }
-  auto text = std::make_unique<OpenText>(
-      OpenText{part.text.stream, part.group, part.item, StreamFilter(checks_, part.text.traits), Envelope("", "")});
+  auto text = std::make_unique<OpenText>(OpenText{part.text.stream, part.group, part.item, part.text.traits,
+                                                  StreamFilter(checks_, part.text.traits), Envelope("", "")});
   if (!part.last && !PrepareRest(event, part.text.content, *text)) {
     return nullptr;
   }
@@ -76,25 +94,35 @@ void OpenTexts::Close(const OpenText& text, bool final) {
   std::erase_if(open_, [closed = &text](const auto& one) { return one.get() == closed; });
 }
 
+bool OpenTexts::YieldTo(const OpenText& next, const EventTexts& event, std::string& out, Report& report) {
+  for (const auto& text : open_) {
+    const auto continues = [&text](const EventTexts::Part& part) {
+      return part.text.stream == text->id && !part.text.content.empty();
+    };
+    // The arguments of parallel calls may alternate.
+    if (text->group != next.group || !text->has_text || text->yielded || text->traits.json ||
+        event.parts.size() > kOpenMax || std::ranges::any_of(event.parts, continues)) {
+      continue;
+    }
+    if (!AppendRest(*text, out, report)) {
+      return false;
+    }
+    text->yielded = true;
+    text->filter.emplace(checks_, text->traits);
+  }
+  return true;
+}
+
 bool OpenTexts::Finish(uint64_t group, bool final, std::string& out, Report& report) {
   for (const auto& text : open_) {
     if (!text->EndsWith(group)) {
       continue;
     }
-    std::string rest;
-    if (!text->filter.Push("", true, rest, report)) {
+    if (!AppendRest(*text, out, report)) {
       return false;
     }
     if (final || group == kEverything) {  // a block's index may be used again for a new block
       NoteFinished(*text);
-    }
-    if (!rest.empty()) {
-      const size_t begin = out.size();
-      out += text->envelope.before;
-      out += text->front;
-      dialect::AppendEscaped(out, rest);
-      out += text->back;
-      text->envelope.Close(begin, out);
     }
   }
   std::erase_if(open_, [group](const auto& text) { return text->EndsWith(group); });

@@ -13,6 +13,7 @@
 #include "dataplane/guardrails/content/events.h"
 #include "dataplane/guardrails/engine/envelope.h"
 #include "dataplane/guardrails/engine/plan.h"
+#include "dataplane/guardrails/engine/seam.h"
 #include "dataplane/guardrails/engine/stream_filter.h"
 
 namespace aurora::guard {
@@ -23,11 +24,14 @@ struct OpenText {
   uint64_t id;
   uint64_t group;
   uint64_t item;
-  StreamFilter filter;
+  Traits traits;
+  std::optional<StreamFilter> filter;
   Envelope envelope;
   std::string front = {};  // the data of an event of this text, up to the text and from there on
   std::string back = {};
   bool has_text = false;
+  bool yielded = false;  // to a later text. If it continues all the same, `seam` joins the two pieces
+  Seam seam = {};
 };
 
 class OpenTexts {
@@ -56,6 +60,8 @@ class OpenTexts {
   void Close(const OpenText& text, bool final);
   // Ends the texts of a group, and appends an event for the rest of each. False: blocked.
   bool Finish(uint64_t group, bool final, std::string& out, Report& report);
+  // A text begins, so the rest of the reasoning or the text before it must go out first. False: blocked.
+  bool YieldTo(const OpenText& next, const EventTexts& event, std::string& out, Report& report);
   bool IsFinished(uint64_t id) const { return finished_.size() == kFinishedMax || finished_.contains(id); }
 
  private:

@@ -73,7 +73,8 @@ bool Unreadable(const Plan& plan, bool output, Report& report) {
 }
 
 // These two check one text of an event, and replace it by what may go on.
-bool StreamCheck::CheckPart(OpenTexts::Event& event, const EventTexts::Part& part, Edits& edits, Report& report) {
+bool StreamCheck::CheckPart(OpenTexts::Event& event, const EventTexts::Part& part, Edits& edits, std::string& out,
+                            Report& report) {
   const std::string_view plain = PlainOf(part.text, work_->plain);
   // The end of a finished text has gone out without waiting for more.
   if (!plain.empty() && texts_.IsFinished(part.text.stream) && !Unreadable(plan_, true, report)) {
@@ -83,13 +84,18 @@ bool StreamCheck::CheckPart(OpenTexts::Event& event, const EventTexts::Part& par
   if (text == nullptr) {
     return Unreadable(plan_, true, report) && CheckWholeText(part.text, true, edits, report);
   }
+  const bool begins = event.read.in_turn && !text->has_text && (!plain.empty() || part.text.traits.json);
+  if ((begins && !texts_.YieldTo(*text, event.read, out, report)) ||
+      (!text->seam.Holds(plan_.output, plain) && !Unreadable(plan_, true, report))) {
+    return false;
+  }
   // Google's calls in the format of Chat Completions come whole, and all have the same index or none.
   const bool whole =
       !text->has_text && part.text.traits.json && plain.starts_with('{') && dialect::JsonTree().Parse(plain);
   text->has_text = text->has_text || !plain.empty();
   work_->checked.clear();
   if (!CheckLength(plan_.output, plain, characters_, report) ||
-      !text->filter.Push(plain, part.last || whole, work_->checked, report)) {
+      !text->filter->Push(plain, part.last || whole, work_->checked, report)) {
     return false;
   }
   if (part.last || whole) {
@@ -172,9 +178,8 @@ bool StreamCheck::TakeRepeated(std::string_view raw, std::string_view content, s
   const Text text{.content = content, .escaped = content.find('\\') != std::string_view::npos};
   const std::string_view plain = PlainOf(text, work_->plain);
   work_->checked.clear();
-  continued_->has_text = true;
   if (!CheckLength(plan_.output, plain, characters_, report) ||
-      !continued_->filter.Push(plain, false, work_->checked, report)) {
+      !continued_->filter->Push(plain, false, work_->checked, report)) {
     return false;
   }
   if (work_->checked == plain) {
@@ -192,6 +197,23 @@ bool StreamCheck::TakeRepeated(std::string_view raw, std::string_view content, s
   return true;
 }
 
+bool StreamCheck::IsReadable(dialect::Json event, const EventTexts& read) {
+  // A client may ask for a stored response from any event on, and so from inside a match.
+  const bool resumed = !std::exchange(begun_, true) && event["sequence_number"].Int().value_or(0) > 0 &&
+                       !event["response"] && read.error.empty();
+  bool readable = !work_->texts.unreadable && !resumed;
+  if (read.unknown && read.parts.empty() && read.ended.empty()) {
+    constexpr size_t kSeamsMax = 8;
+    seams_.resize(kSeamsMax);
+    for (size_t i = 0; i < std::min(work_->texts.list.size(), kSeamsMax); ++i) {
+      const std::string_view plain = PlainOf(work_->texts.list[i], work_->plain);
+      readable = seams_[i].Holds(plan_.output, plain) && readable;
+      seams_[i].Cut(plain);
+    }
+  }
+  return readable;
+}
+
 void StreamCheck::LearnShape(std::string_view raw, const EventTexts& read) {
   const Texts& others = work_->texts;
   if (read.parts.size() != 1 || read.parts.front().last || !read.ended.empty() || !others.list.empty() ||
@@ -200,7 +222,7 @@ void StreamCheck::LearnShape(std::string_view raw, const EventTexts& read) {
   }
   const Text& text = read.parts.front().text;
   continued_ = texts_.Find(text.stream);
-  if (continued_ != nullptr && !texts_.IsFinished(text.stream)) {
+  if (continued_ != nullptr && continued_->has_text && !continued_->seam.open() && !texts_.IsFinished(text.stream)) {
     shape_.Learn(raw, text.content);
   }
 }
@@ -232,7 +254,7 @@ bool StreamCheck::TakeData(std::string_view raw, std::string_view data, std::str
   EventTexts read;
   const dialect::Json root = work_->json.root();
   ReadEvent(root, frame.type, items_, read, work_->texts);
-  if (source_ == Source::kStream && work_->texts.unreadable && !Unreadable(plan_, true, report)) {
+  if (source_ == Source::kStream && !IsReadable(root, read) && !Unreadable(plan_, true, report)) {
     return false;
   }
   report.checked = true;
@@ -241,7 +263,7 @@ bool StreamCheck::TakeData(std::string_view raw, std::string_view data, std::str
   const Envelope envelope(raw, data);
   OpenTexts::Event event{root, envelope, read, work_->texts};
   for (const EventTexts::Part& part : read.parts) {
-    if (!CheckPart(event, part, edits, report)) {
+    if (!CheckPart(event, part, edits, out, report)) {
       return false;
     }
   }

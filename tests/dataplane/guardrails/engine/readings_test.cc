@@ -236,6 +236,65 @@ TEST_CASE("the output of a command ends with its item") {
                    R"({"type":"response.output_item.done","text":"|"})"}) == "one|");
 }
 
+// What the client gets of these events under pii_redact.
+std::string StreamAfter(const std::vector<std::string>& events) {
+  std::string stream;
+  for (const std::string& data : events) {
+    stream += Event("", data);
+  }
+  return ResponseTo(Redactors().front(), kStreamRequest, AsStream(stream + "data: [DONE]\n\n"));
+}
+
+TEST_CASE("no form of a stream lets a match pass, wherever it is cut") {
+  const std::string secret = "secret plan 7";
+  const std::string call = R"({"choices":[{"delta":{"tool_calls":[{"function":{"arguments":""}}]}}]})";
+  for (const std::string form :
+       {R"({"id":"m","object":"thread.message.delta","delta":{"content":[{"type":"text","text":{"value":"TEXT"}}]}})",
+        R"({"id":"s","object":"thread.run.step.delta","delta":{"tool_calls":[{"function":{"arguments":"TEXT"}}]}})",
+        R"({"candidates":[{"content":{"parts":[{"functionCall":{"partialArgs":[{"stringValue":"TEXT"}]}}]}}]})",
+        R"({"choices":[{"delta":{"content":"TEXT"}}]})", R"({"token":{"text":"TEXT"}})",
+        R"({"type":"completion","completion":"TEXT"})"}) {
+    for (size_t cut = 1; cut + 1 < secret.size(); ++cut) {
+      CAPTURE(form, cut);
+      CHECK(TextAfter(NoSecrets(), {WithText(form, secret.substr(0, cut)), call, WithText(form, secret.substr(cut, 1)),
+                                    WithText(form, secret.substr(cut + 1))}) == "blocked");
+    }
+  }
+  CHECK(TextAfter(NoSecrets(), {R"({"token":{"text":"secret "}})", R"({"token":{"text":"door"}})"}) == "secret door");
+}
+
+TEST_CASE("a stream that begins in the middle of a response cannot be checked") {
+  CHECK(TextAfter(NoSecrets(), {R"({"type":"response.output_text.delta","sequence_number":9,"delta":"an 7"})"}) ==
+        "blocked");
+}
+
+TEST_CASE("what spells a text again does not pass beside its redaction") {
+  const std::string streamed =
+      StreamAfter({R"({"choices":[{"delta":{"content":"ann@exa"},"message":{"content":"ann@exa"},"token_ids":[777]}]})",
+                   R"({"choices":[{"delta":{"content":"mple.org"}}]})"});
+  CHECK((Has(streamed, "[EMAIL]") && !Has(streamed, "ann@") && !Has(streamed, "[777]")));
+  const std::string body = R"({"text":"ann@example.org","words":[{"word":"ann","start":0}],"token_ids":[777]})";
+  CHECK(BodyOf(ResponseTo(Redactors().front(), kChatRequest, Reply(200, body))) ==
+        R"({"text":"[EMAIL]","words":[],"token_ids":[]})");
+}
+
+TEST_CASE("citations, channels and generated images pass unchanged") {
+  const std::string data =
+      R"({"choices":[{"delta":{"channel":"final","annotations":[{"title":"Paris"},{"title":"Rome"}]}}]})";
+  CHECK(Has(StreamAfter({data}), data));
+  const std::string body = R"({"output":[{"type":"image_generation_call","result":"iVBO/4111111111111111/A"}]})";
+  CHECK(BodyOf(ResponseTo(Redactors().front(), kChatRequest, Reply(200, body))) == body);
+}
+
+TEST_CASE("the last word of reasoning precedes the text, and that of the text precedes a call") {
+  const std::string sent =
+      StreamAfter({R"({"choices":[{"delta":{"reasoning":"I ponder"}}]})",
+                   R"({"choices":[{"delta":{"reasoning":"","content":"Let me check"}}]})",
+                   R"({"choices":[{"delta":{"tool_calls":[{"function":{"name":"look","arguments":""}}]}}]})"});
+  CHECK(sent.find("ponder") < sent.find("Let me"));
+  CHECK(sent.find("check") < sent.find("look"));
+}
+
 TEST_CASE("the commands of one shell call are separate texts") {
   const auto command = [](std::string_view kind, int index, std::string_view more) {
     return Event("", R"({"type":"response.shell_call_command.)" + std::string(kind) + R"(","command_index":)" +
