@@ -12,6 +12,9 @@ absl::StatusOr<remote::TotalsPage> Driver::ReadTotals(const quota::TotalsCursor&
   if (keeper_ == nullptr || !known) {
     return Unavailable("the totals are not known yet");
   }
+  if (IsClient() && from.round == 0) {
+    hub_link_.ReportShare();
+  }
   remote::TotalsPage page{.life = life_};
   page.cursor = keeper_->ReadTotals(from, remote::kRowsMax, page.rows);
   page.complete = page.cursor.round == 0;

@@ -34,6 +34,13 @@ void HubLink::EndShare() {
   Wake();
 }
 
+void HubLink::ReportShare() {
+  const std::lock_guard lock(mu_);
+  Advance();
+  totals_->Report();
+  Wake();
+}
+
 HubLink::Unsaved HubLink::TakeUnsaved(bool whole) {
   const std::lock_guard lock(mu_);
   const bool changed = share_->unsaved();

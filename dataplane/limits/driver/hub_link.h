@@ -43,6 +43,8 @@ class HubLink final : public charges::Hub {
   // This node has started to admit from its own books, which take over what the share has admitted. Any thread.
   // Requires Begin and the keeper's lock.
   void EndShare();
+  // Puts what the share has admitted into the keeper's totals. Any thread. Requires Begin and the keeper's lock.
+  void ReportShare();
   // Requires Begin.
   Unsaved TakeUnsaved(bool whole);
 

@@ -7,8 +7,9 @@ from pathlib import Path
 
 import pytest
 from support import usage_rows
-from support.elastic import admitted, elastic, eventually, new_key
+from support.elastic import admitted, elastic, eventually, kill, new_key
 from support.failover import ActivePassive
+from support.node import until
 from support.released import WITH_LEAVES, Versioned, programs
 
 from replication.test_restore import PATIENT, added, bill, import_backup, key_changes, left, restart, shown, single
@@ -138,3 +139,17 @@ def test_an_active_passive_cluster_gets_its_totals_back(tmp_path):
         assert admitted(nodes, secret, 9) == 4
     finally:
         cluster.stop()
+
+
+def test_the_backup_of_a_leaf_without_a_hub_has_what_it_admitted_alone(tmp_path):
+    with elastic(names=["n1"]) as cluster:
+        (hub,) = cluster.nodes
+        leaf = cluster.join("leaf", CLUSTER_HUB="never", AURORA_STORAGE_BACKUP_DIR=str(tmp_path))
+        _, key = new_key(hub, "daily", "--rpd", "100")
+        kill(hub)
+        assert admitted([leaf], key, 20) == 20
+        leaf.ctl("backup", "create", "alone")
+        restart([hub, leaf], wipe=True)
+        leaf.ctl("backup", "restore", "alone", "--new-cluster")
+        until(lambda: hub.models(key).status == 200, "the key is restored")
+        assert admitted([hub], key, 100) == 80
