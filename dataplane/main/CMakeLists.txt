@@ -2,9 +2,9 @@ aurora_module(dataplane
   SOURCES agent_wiring.cc body_wiring.cc backup_routes.cc cache_wiring.cc commit_watch.cc entry.cc explain_wiring.cc failover_wiring.cc
        jwt_wiring.cc limits_wiring.cc metering_wiring.cc ops_routes.cc policy_wiring.cc price_wiring.cc process.cc
        process_metrics.cc provider_trials.cc provider_wiring.cc published_snapshots.cc role_wiring.cc
-       telemetry_wiring.cc tls_wiring.cc unpriced_models.cc workers.cc
+       capacity_wiring.cc telemetry_wiring.cc tls_wiring.cc unpriced_models.cc workers.cc
   DEPS aurora::server_downstream aurora::proxy_explain aurora::http_headers aurora::limits_driver
        aurora::snapshot_builder aurora::telemetry_metering aurora::metrics aurora::telemetry_otlp aurora::idprovider
-       aurora::routing_auth aurora::rolepage aurora::process)
+       aurora::routing_auth aurora::routing_pacing aurora::rolepage aurora::process)
 target_compile_definitions(aurora_dataplane PRIVATE AURORA_VERSION="${AURORA_VERSION}")
 aurora_binary(aurora-dataplane SOURCES main.cc DEPS aurora::dataplane)

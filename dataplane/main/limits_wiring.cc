@@ -8,7 +8,8 @@
 namespace aurora::server {
 
 LimitsWiring::LimitsWiring(const config::Config& config, size_t loops, Workers& workers,
-                           const PublishedSnapshots& snapshots, const MeteringWiring& metering)
+                           const PublishedSnapshots& snapshots, const MeteringWiring& metering,
+                           CapacityWiring& capacity)
     : park_(config.quota.park), snapshots_(snapshots), metering_(metering) {
   limits::DriverOptions options;
   options.loops = loops;
@@ -22,7 +23,9 @@ LimitsWiring::LimitsWiring(const config::Config& config, size_t loops, Workers& 
     options.socket = config.storage.runtime_dir + "/limits.sock";
   }
   options.on_hint = [&workers](const health::Hint& hint) { workers.HearFromNode(hint); };
+  capacity.Wire(options);
   driver_ = std::make_unique<limits::Driver>(std::move(options));
+  capacity.SendThrough(*driver_);
 }
 
 void LimitsWiring::Wire(Worker::Options& worker) const {

@@ -8,6 +8,7 @@
 
 #include "dataplane/limits/driver/budget_watch.h"
 #include "dataplane/limits/driver/driver.h"
+#include "dataplane/main/capacity_wiring.h"
 #include "dataplane/main/metering_wiring.h"
 #include "dataplane/main/process_metrics.h"
 #include "dataplane/main/published_snapshots.h"
@@ -19,7 +20,7 @@ namespace aurora::server {
 class LimitsWiring {
  public:
   LimitsWiring(const config::Config& config, size_t loops, Workers& workers, const PublishedSnapshots& snapshots,
-               const MeteringWiring& metering);
+               const MeteringWiring& metering, CapacityWiring& capacity);
 
   void Wire(Worker::Options& worker) const;
   // Call this each second, and on every tick until watched_budgets().

@@ -107,7 +107,10 @@ absl::Status Process::Open(std::string_view version) {
   mailbox_->Unref();
   routes_.emplace(*mailbox_, *registry_, ops_);
   metering_.emplace(config_, *page_);
-  limits_.emplace(config_, loops_, workers_, snapshots_, *metering_);
+  bodies_.emplace(config_.server);
+  capacity_ = std::make_shared<CapacityWiring>(loop_, workers_, snapshots_, bodies_->budget()->total());
+  registry_->Add(capacity_);
+  limits_.emplace(config_, loops_, workers_, snapshots_, *metering_, *capacity_);
   providers_.emplace(config_, loop_, workers_, snapshots_, *metering_, limits_->driver(), *routes_);
   AURORA_ASSIGN_OR_RETURN(telemetry_, TelemetryWiring::Create(config_, loops_, version, *registry_));
   jwt_.emplace(config_.server.jwt, loops_);
@@ -159,6 +162,7 @@ Worker::Options Process::WorkerOptions(size_t index, const loop::ServerOptions& 
   };
   metering_->Wire(worker);
   limits_->Wire(worker);
+  capacity_->Wire(worker);
   providers_->Wire(worker);
   telemetry_->Wire(worker);
   jwt_->Wire(worker);
@@ -182,7 +186,6 @@ absl::Status Process::StartWorkers() {
     peers = *std::move(bound);
   }
   role_.emplace(config_, *page_, workers_, ops_, limits_->driver(), *mailbox_);
-  bodies_.emplace(config_.server);
   cache_.emplace(config_, *registry_, *routes_);
   agents_.emplace(config_.server, workers_, *metering_, *routes_);
   failover_.emplace(config_.cluster, *page_);
@@ -250,6 +253,7 @@ void Process::Tick() {
   role_->PublishRolePage();
   role_->WatchRolePage(*metrics_);
   policy_->RetireSnapshots();
+  capacity_->ResolvePools();
   ops_.SetDiscovering(policy_->discovering() || jwt_->AwaitsSigningKeys(uv::Loop::Now() - started_));
   ops_.SetCounting(limits_->driver().ready() ||
                    (uv::Loop::Now() - started_ > kCountingMax && !limits_->driver().blocked()));
@@ -328,6 +332,9 @@ Process::~Process() {
   }
   workers_.Clear();
   telemetry_.reset();  // sends what the workers recorded
+  if (capacity_ != nullptr) {
+    capacity_->Stop();
+  }
   limits_.reset();
   if (metering_.has_value()) {
     metering_->Stop();  // what it still writes may call back into it, prices_ and the mailbox

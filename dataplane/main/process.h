@@ -15,6 +15,7 @@
 #include "dataplane/main/agent_wiring.h"
 #include "dataplane/main/body_wiring.h"
 #include "dataplane/main/cache_wiring.h"
+#include "dataplane/main/capacity_wiring.h"
 #include "dataplane/main/explain_wiring.h"
 #include "dataplane/main/failover_wiring.h"
 #include "dataplane/main/jwt_wiring.h"
@@ -83,12 +84,13 @@ class Process {
   // In the order of their construction. The destructor stops those that have threads.
   std::optional<OpsRoutes> routes_;
   std::optional<MeteringWiring> metering_;
+  std::optional<BodyWiring> bodies_;
+  std::shared_ptr<CapacityWiring> capacity_;
   std::optional<LimitsWiring> limits_;
   std::optional<ProviderWiring> providers_;
   std::optional<TelemetryWiring> telemetry_;
   std::optional<JwtWiring> jwt_;
   std::optional<RoleWiring> role_;
-  std::optional<BodyWiring> bodies_;
   std::optional<CacheWiring> cache_;
   std::optional<AgentWiring> agents_;
   std::optional<FailoverWiring> failover_;

@@ -13,6 +13,7 @@
 #include "dataplane/server/loop/metrics.h"
 #include "dataplane/server/loop/shared_answers.h"
 #include "dataplane/main/process_metrics.h"
+#include "dataplane/routing/pacing/metrics.h"
 #include "dataplane/telemetry/otlp/counts.h"
 #include "shared/base/check.h"
 #include "tests/support/certs.h"
@@ -89,6 +90,11 @@ Families DataPlane(const TempDir& dir) {
   process.SetPeerCertificateEnd(1);
   process.SetLimits({}, {{"path:/team@month", 0.5}});
   Append(out, process.Collect());
+  metrics::Families of_capacity;
+  capacity::QuotaStatus quota{};
+  quota.per_minute.fill(1);
+  capacity::CollectMetrics({quota}, {}, {{0, pool::Pool{"p", "host"}.WithAddresses({"192.0.2.1"})}}, of_capacity);
+  Append(out, of_capacity.Take());
   Append(out, otlp::Counts().Collect());
   return out;
 }

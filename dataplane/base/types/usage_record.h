@@ -107,8 +107,8 @@ enum class Cached : uint8_t {
 };
 inline constexpr std::array<std::string_view, 3> kCachedNames = {"", "miss", "hit"};
 
-// What a request has waited for, or was rejected for: a unit of a provider's quota, the rate that its 429s have shown, or
-// the end of a cooldown.
+// What a request has waited for, or was rejected for: a unit of a provider's quota, the rate that its 429s have shown,
+// or the end of a cooldown.
 enum class QueueCause : uint8_t {
   kNone, kRequests, kTokens, kInputTokens, kOutputTokens, kLearnedRate, kConcurrency, kCooldown,
 };

@@ -121,9 +121,10 @@ uint64_t HashOf(std::string_view body, size_t begin, size_t end) {
 
 uint64_t ConversationOf(std::string_view body) {
   const auto has = [body](std::string_view text) { return scan::Contains(body, text); };
-  if (body.size() < kCachedBytesMin && std::ranges::none_of(kReasoningSigns, has)) {
-    return 0;
-  }
+  return body.size() < kCachedBytesMin && std::ranges::none_of(kReasoningSigns, has) ? 0 : AnyConversationOf(body);
+}
+
+uint64_t AnyConversationOf(std::string_view body) {
   Cursor cursor(body, 0);
   for (std::string_view name; cursor.Member(name); cursor.Skip()) {
     if (name != "messages" && name != "input" && name != "contents") {

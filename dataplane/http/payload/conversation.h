@@ -19,5 +19,7 @@ inline constexpr size_t kConversationTextMax = 4096;
 // one account can decrypt.
 // Requires: a valid JSON object, with kJsonPadding readable bytes after it.
 uint64_t ConversationOf(std::string_view body);
+// The same however short it is. Self-hosted servers cache prompts of any length.
+uint64_t AnyConversationOf(std::string_view body);
 
 }  // namespace aurora::llm

@@ -7,6 +7,7 @@
 #include "dataplane/base/scan/scan.h"
 #include "dataplane/http/payload/frame.h"
 #include "dataplane/http/payload/json_members.h"
+#include "dataplane/http/payload/opening.h"
 
 namespace aurora::llm {
 namespace {
@@ -212,36 +213,13 @@ FailureClass ClassOfObject(std::string_view object, bool success) {
   return error ? ClassOfErrorInSuccess(PartsOf(object)) : FailureClass::kNone;
 }
 
-bool OpensStream(std::string_view data) {
-  const std::string_view type = Unquoted(FindMember(data, "type"));
-  return type == "response.created" || type == "response.queued" || type == "response.in_progress" ||
-         type == "message_start" || type == "ping";
-}
-
-// Empty: the event does not tell.
-std::optional<FailureClass> ClassOfEvent(std::string_view raw, bool skips_opening) {
-  if (raw.starts_with('\0')) {
-    const Frame frame = ReadFrame(raw);
-    if (!frame.valid || !frame.exception) {
-      return skips_opening && frame.type == "messageStart" ? std::nullopt : std::optional(FailureClass::kNone);
-    }
-    ErrorParts parts = PartsOf(frame.payload);
-    parts.names[3] = frame.type;
-    return ClassOfErrorInSuccess(parts);
+FailureClass ClassOf429(std::string_view object) {
+  const std::string_view error = FindMember(object, "error");
+  const ErrorParts parts = PartsOf(HoldsError(error) ? error : object);
+  if (parts.names[0] == "insufficient_quota") {
+    return FailureClass::kCredential;
   }
-  const size_t line = scan::Find(raw, "data");
-  if (line == std::string_view::npos) {
-    return std::nullopt;
-  }
-  // Only data of several lines needs to be joined.
-  std::string joined(scan::Find(raw, "data", line + 1) == std::string_view::npos ? 0 : raw.size(), '\0');
-  const SseEvent event = ParseSseEvent(raw, joined.data());
-  if (!event.has_data || (skips_opening && OpensStream(event.data))) {
-    return std::nullopt;
-  }
-  const FailureClass failure = ClassOfObject(event.data, true);
-  const bool named = event.event == "error" && !scan::Contains(event.data, "\"error\"");
-  return named ? ClassOfErrorInSuccess(PartsOf(event.data)) : failure;
+  return parts.message.starts_with("Request too large") ? FailureClass::kOversized : FailureClass::kNone;
 }
 
 }  // namespace
@@ -254,6 +232,13 @@ FailureClass ClassOfStatus(int status) {
     return FailureClass::kCredential;
   }
   return status == 408 || status == 424 ? FailureClass::kModel : FailureClass::kNone;
+}
+
+std::string_view RetryDelayIn(std::string_view body) {
+  constexpr std::string_view kName = "\"retryDelay\"";
+  const size_t name = body.find(kName);
+  const size_t begin = name == std::string_view::npos ? name : body.find('"', name + kName.size());
+  return begin == std::string_view::npos ? "" : body.substr(begin + 1, body.find('"', begin + 1) - begin - 1);
 }
 
 bool HasError(std::string_view object) {
@@ -277,10 +262,47 @@ std::optional<FailureClass> FailureDetector::Read(std::string_view start, bool c
   const size_t most = body_ == Body::kEventsAfterOpening ? kFailureStartMax : kErrorBytesMax;
   const std::string_view part = start.substr(0, most);
   std::optional<FailureClass> failure = body_ == Body::kWhole ? ReadObject(part) : ReadEvents(part);
-  if (!failure && complete && body_ != Body::kWhole && start.size() <= most) {
-    failure = ClassOfEvent(part.substr(begin_), false);  // the last event may lack its blank line
+  if (!failure && complete && body_ != Body::kWhole && start.size() <= most && !part.empty()) {
+    failure = ReadEvent(part.substr(begin_));  // the last event may lack its blank line
+    const char end = part[std::min(part.find_last_not_of(" \r\n"), part.size() - 1)];
+    failure = failure == FailureClass::kNone && end != '}' && end != ']' ? std::nullopt : failure;  // it is cut
   }
+  decided_ = failure.has_value();
   return failure || (!complete && start.size() <= most) ? failure : FailureClass::kNone;
+}
+
+// Empty: the event does not tell.
+std::optional<FailureClass> FailureDetector::ReadEvent(std::string_view raw) {
+  const bool skips_opening = body_ == Body::kEventsAfterOpening;
+  const auto skip = [this] {
+    opened_ = true;
+    return std::optional<FailureClass>();
+  };
+  if (raw.starts_with('\0')) {
+    const Frame frame = ReadFrame(raw);
+    if (!frame.valid || !frame.exception) {
+      return skips_opening && FrameLacksContent(frame.type, frame.payload) ? skip() : FailureClass::kNone;
+    }
+    ErrorParts parts = PartsOf(frame.payload);
+    parts.names[3] = frame.type;
+    return ClassOfErrorInSuccess(parts);
+  }
+  const size_t line = scan::Find(raw, "data");
+  if (line == std::string_view::npos) {
+    return std::nullopt;
+  }
+  // Only data of several lines needs to be joined.
+  std::string joined(scan::Find(raw, "data", line + 1) == std::string_view::npos ? 0 : raw.size(), '\0');
+  const SseEvent event = ParseSseEvent(raw, joined.data());
+  if (!event.has_data) {
+    return std::nullopt;
+  }
+  const FailureClass failure = ClassOfObject(event.data, true);
+  const bool named = event.event == "error" && !scan::Contains(event.data, "\"error\"");
+  if (!named && failure == FailureClass::kNone && skips_opening && LacksContent(event.data)) {
+    return skip();
+  }
+  return named ? ClassOfErrorInSuccess(PartsOf(event.data)) : failure;
 }
 
 std::optional<FailureClass> FailureDetector::ReadEvents(std::string_view start) {
@@ -292,7 +314,7 @@ std::optional<FailureClass> FailureDetector::ReadEvents(std::string_view start) 
     }
     const std::string_view event = start.substr(begin_, read_ - begin_);
     begin_ = read_;
-    if (const std::optional<FailureClass> failure = ClassOfEvent(event, body_ == Body::kEventsAfterOpening)) {
+    if (const std::optional<FailureClass> failure = ReadEvent(event)) {
       return failure;
     }
   }
@@ -311,7 +333,8 @@ std::optional<FailureClass> FailureDetector::ReadObject(std::string_view start) 
     } else if (depth_ == 0 && std::string_view("[ \t\r\n").find(c) == std::string_view::npos) {
       return FailureClass::kNone;
     } else if (c == '}' && --depth_ == 0) {
-      return ClassOfObject(start.substr(begin_, read_ + 1 - begin_), status_ < 300);
+      const std::string_view object = start.substr(begin_, read_ + 1 - begin_);
+      return status_ == 429 ? ClassOf429(object) : ClassOfObject(object, status_ < 300);
     } else {
       in_string_ = c == '"';
     }

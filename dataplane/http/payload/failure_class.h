@@ -24,20 +24,24 @@ enum class FailureClass : uint8_t {
   kContextWindow,
   kContentPolicy,
   kOtherAccount,  // the request contains reasoning that another account has encrypted or signed
+  kOversized,     // a 429 because this request alone exceeds a quota
 };
 
-inline constexpr size_t kErrorBytesMax = 16 * 1024;  // a larger body or event is no error
-inline constexpr size_t kFailureStartMax = 256 * 1024;
+inline constexpr size_t kErrorBytesMax = 16 * 1024;      // a larger body or event is no error
+inline constexpr size_t kFailureStartMax = 1024 * 1024;  // each opening event of Responses repeats the tools
 
 // As far as the status alone shows it.
 FailureClass ClassOfStatus(int status);
 // Whether a response with this status can have a class that only its body shows.
 inline bool BodyMayShowFailure(int status) {
-  return status == 200 || status == 400 || status == 403 || status == 413 || status == 422;
+  return status == 200 || status == 400 || status == 403 || status == 413 || status == 422 || status == 429;
 }
 // Whether an error's code, or its message, says that the prompt exceeds the model's context window.
 bool IsContextCode(std::string_view code);
 bool SaysContextIsFull(std::string_view message);
+
+// The pause that the body of a 429 of Google's asks for, such as "34s"; "": it names none.
+std::string_view RetryDelayIn(std::string_view body);
 
 // Whether a JSON object has a member `error` that says something.
 bool HasError(std::string_view object);
@@ -49,7 +53,7 @@ class FailureDetector {
   enum class Body : uint8_t {
     kWhole,
     kEvents,
-    kEventsAfterOpening,  // the events with which every stream opens are skipped, such as response.created
+    kEventsAfterOpening,  // events without content are skipped, such as response.created
   };
 
   FailureDetector() = default;
@@ -57,9 +61,14 @@ class FailureDetector {
 
   // `start` is all of the body that has arrived; `complete`: there is no more. Empty: more is needed.
   std::optional<FailureClass> Read(std::string_view start, bool complete);
+  // An event without content has arrived.
+  bool opened() const { return opened_; }
+  // An event has shown the class. Otherwise kNone only means that the body has ended, or is long.
+  bool decided() const { return decided_; }
 
  private:
   std::optional<FailureClass> ReadEvents(std::string_view start);
+  std::optional<FailureClass> ReadEvent(std::string_view raw);
   std::optional<FailureClass> ReadObject(std::string_view start);
 
   SseSplitter splitter_;
@@ -70,6 +79,8 @@ class FailureDetector {
   Body body_ = Body::kWhole;
   bool in_string_ = false;
   bool escaped_ = false;
+  bool opened_ : 1 = false;
+  bool decided_ : 1 = false;
 };
 
 }  // namespace aurora::llm

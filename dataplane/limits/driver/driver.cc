@@ -7,7 +7,6 @@
 #include "aurora/v1/limits.pb.h"
 #include "dataplane/limits/driver/claims_codec.h"
 #include "dataplane/limits/driver/frame_codec.h"
-#include "dataplane/limits/driver/hint_codec.h"
 #include "dataplane/limits/driver/now.h"
 #include "shared/base/node_number.h"
 #include "shared/crypto/random.h"
@@ -31,7 +30,6 @@ constexpr Duration kAwaitUnlinked = Duration::Seconds(5);
 constexpr Duration kAwaitLinked = Duration::Seconds(10);
 constexpr Duration kBusyRetry = Duration::Seconds(1);
 constexpr Duration kSettleAtExit = Duration::Millis(500);
-constexpr quota::NodeId kAllLeaves = 0;  // as the receiver of a frame
 
 }  // namespace
 
@@ -286,40 +284,6 @@ void Driver::ChooseHubs() {
   hub_link_.SetHubs(asks_hub_ ? ids : std::vector{kOwnBooks});
 }
 
-void Driver::TellNodes(const health::Hint& hint) {
-  (void)mailbox_.Post([this, hint] { SendHint(hint, true); });
-}
-
-// A leaf tells one hub, and that hub the other hubs. Each hub tells its leaves.
-void Driver::SendHint(const health::Hint& hint, bool to_hubs) {
-  if (control_ == nullptr) {
-    return;
-  }
-  const std::string frame = EncodeHint(hint);
-  if (leaf_) {
-    if (!hubs_.empty()) {
-      SendTo(hubs_.front(), frame);
-    }
-    return;
-  }
-  SendTo(kAllLeaves, frame);
-  for (const auto& [node, known] : known_) {
-    if (to_hubs && known.state == v1::LimitsMember::LINKED) {
-      SendTo(node, frame);
-    }
-  }
-}
-
-void Driver::OnHint(quota::NodeId from, const health::Hint& hint) {
-  const bool from_leaf = !known_.contains(from);
-  if (!leaf_ && (from_leaf ? hints_from_leaves_ : hints_from_hubs_).Pass(hint, uv::Loop::Now())) {
-    SendHint(hint, from_leaf);
-  }
-  if (options_.on_hint) {
-    options_.on_hint(hint);
-  }
-}
-
 void Driver::Connect() {
   if (control_ == nullptr) {
     absl::StatusOr<std::unique_ptr<uv::PacketSocket>> socket = uv::PacketSocket::Connect(loop_, options_.socket, this);
@@ -396,6 +360,7 @@ void Driver::OnPacket(std::string_view packet) {
     return;
   }
   if (note.has_members()) {
+    ReportPeers(note.members());
     OnMembers(note.members());
     return;
   }
@@ -408,8 +373,8 @@ void Driver::OnPacket(std::string_view packet) {
     // A node goes on asking for a table until it has all of it.
     head.wants_table = head.wants_table && !pacer_.IsBehind(note.envelope().node(), uv::Loop::Now());
     OnFrame(note.envelope().node(), head);
-  } else if (const auto hint = DecodeHint(note.envelope().frame()); hint.has_value()) {
-    OnHint(note.envelope().node(), *hint);
+  } else {
+    OnProviderFrame(note.envelope().node(), note.envelope().frame());
   }
 }
 

@@ -25,6 +25,7 @@
 #include "dataplane/limits/ledger/driver.h"
 #include "dataplane/limits/ledger/round_trips.h"
 #include "dataplane/limits/remote/server.h"
+#include "dataplane/routing/capacity/messages.h"
 #include "dataplane/routing/health/hint_filter.h"
 #include "shared/uv/mailbox.h"
 #include "shared/uv/packets.h"
@@ -46,6 +47,9 @@ struct DriverOptions {
   std::string traffic;  // path of traffic.db, from which unsaved spending is rebuilt; "": none
   // Called on the driver's thread with what another node says about a provider. May be empty.
   std::function<void(const health::Hint& hint)> on_hint;
+  // The same with its report on providers' quotas, and each second with the nodes that share those.
+  std::function<void(quota::NodeId from, std::string_view report)> on_report;
+  std::function<void(capacity::Peers peers)> on_peers;
 };
 
 inline constexpr Duration kSaveEvery = Duration::Seconds(10);
@@ -79,6 +83,7 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
 
   // Tells all nodes that are connected now. From any thread. A hint that is lost is not repeated.
   void TellNodes(const health::Hint& hint);
+  void SendReport(quota::NodeId to, std::string report);
 
   // For backups, from any thread. Unavailable: this node does not have the totals of its cluster.
   absl::StatusOr<remote::TotalsPage> ReadTotals(const quota::TotalsCursor& from);
@@ -114,8 +119,6 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   void SendClaims(quota::NodeId node, const remote::Batch& batch);
   void OnClaims(const v1::LimitsEnvelope& envelope);
   remote::Batch Serve(quota::NodeId leaf, const remote::Batch& batch);
-  void SendHint(const health::Hint& hint, bool to_hubs);
-  void OnHint(quota::NodeId from, const health::Hint& hint);
   void OnHubs(const v1::LimitsMembers& hubs);
   void ChooseHubs();
   void Arm();
@@ -131,6 +134,12 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
 
   // backup.cc
   absl::Status MergeAndSave(std::span<const quota::Total> totals);
+
+  // provider_news.cc
+  void SendHint(const health::Hint& hint, bool to_hubs);
+  void OnHint(quota::NodeId from, const health::Hint& hint);
+  void OnProviderFrame(quota::NodeId from, std::string_view frame);
+  void ReportPeers(const v1::LimitsMembers& members);
 
   // storage.cc
   Stored Load();                                          // requires mu_

@@ -22,4 +22,17 @@ std::optional<health::Hint> DecodeHint(std::string_view bytes) {
   return health::Hint{in.provider(), in.model(), in.failing()};
 }
 
+std::string WrapReport(std::string report) {
+  v1::LimitsFrame out;
+  out.set_kind(v1::LimitsFrame::PROVIDER);
+  out.set_capacity(std::move(report));
+  return out.SerializeAsString();
+}
+
+std::optional<std::string> UnwrapReport(std::string_view bytes) {
+  v1::LimitsFrame in;
+  const bool is_report = in.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())) && !in.capacity().empty();
+  return is_report ? std::optional(in.capacity()) : std::nullopt;
+}
+
 }  // namespace aurora::limits

@@ -13,4 +13,8 @@ namespace aurora::limits {
 std::string EncodeHint(const health::Hint& hint);
 std::optional<health::Hint> DecodeHint(std::string_view bytes);
 
+// The same for the bytes of a capacity::Report.
+std::string WrapReport(std::string report);
+std::optional<std::string> UnwrapReport(std::string_view bytes);
+
 }  // namespace aurora::limits

@@ -3,15 +3,21 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
 #include "dataplane/proxy/admission/environment.h"
+#include "dataplane/routing/pool/servers.h"
 #include "shared/base/rng.h"
 #include "shared/base/time.h"
 
 namespace aurora::cache {
 class Answers;  // the response cache of all loops (dataplane/cache/answers.h)
+}
+
+namespace aurora::capacity {
+class Scheduler;  // dataplane/routing/capacity/pacer.h
 }
 
 namespace aurora::heads {
@@ -70,6 +76,10 @@ struct Context : admission::Environment {
   objects::Ledger* ledger = nullptr;  // null: the owners of new stored objects are not recorded
   model::KeyUsageSource* key_usage = nullptr;     // null: there is no control plane to ask
   const telemetry::Recorder* recorder = nullptr;  // null: requests are not traced
+  capacity::Scheduler* capacity = nullptr;        // of all loops; null: no request is paced or waits
+  std::function<void(std::function<void()> task)> post;  // runs a task on this loop; any thread may call it
+  std::shared_ptr<const pool::Pools> pools;
+  uint32_t hedge_credit = 0;  // requests that could have been hedged, and have not paid for a hedge yet
 };
 
 }  // namespace aurora::exchange

@@ -30,37 +30,84 @@ Ended Delivery::OnHead(const http::Head& head, Outbox& out) {
     return s_.attempts.FollowRedirect(head, s_.replayable()) ? Dispatch(s_).Dial(out)
                                                              : Ended(s_.attempts.RedirectError(head));
   }
-  const bool classifies = s_.attempts.has_alternative() && s_.replayable() && ResponsePreview::MayShowFailure(head);
+  const bool classifies =
+      (s_.attempts.has_alternative() || head.status == 429) && s_.replayable() && ResponsePreview::MayShowFailure(head);
   const bool sniffs = s_.request.may_stream() && ResponsePreview::MayBeMislabelled(head);
   if (!classifies && !sniffs) [[likely]] {
-    return RelayOrRetry(head, llm::FailureClass::kNone, out);
+    return RelayOrRetry(head, llm::FailureClass::kNone, "", out);
   }
-  s_.attempt->preview.Begin(head, {classifies, s_.attempts.has_class_fallbacks(), sniffs}, *s_.context.buffers);
-  return s_.Await(Phase::kPreview,
-                  s_.attempts.has_own_timeout() ? s_.deadline - s_.context.now : s_.attempts.first_byte_timeout());
+  s_.attempt->preview.Begin(head, {classifies, classifies && HoldsOpening(), sniffs}, *s_.context.buffers);
+  AwaitPreview(s_.attempts.first_byte_timeout());
+  return {};
+}
+
+// Whether anything depends on the first content. The strategy `latency` must measure all targets alike.
+bool Delivery::HoldsOpening() const {
+  const routing::Route& route = s_.attempts.route();
+  const Targets& targets = s_.attempts.targets();
+  const model::Provider& provider = *s_.attempts.provider();
+  return targets.current() + 1U < route.count || targets.NextOfRole() < route.count ||
+         provider.credentials.size() > 1 || provider.pool || route.by_latency || s_.races() ||
+         s_.attempts.first_token_deadline() != Instant::Never();
+}
+
+void Delivery::AwaitPreview(Duration silence) {
+  const ResponsePreview& preview = s_.attempt->preview;
+  s_.phase = Phase::kPreview;
+  s_.attempts.latest().opened = preview.opened();
+  if (preview.status() == 429) {
+    s_.deadline = s_.context.now + kDiscardTimeMax;
+  } else if (preview.opened() || !s_.attempts.has_own_timeout()) {  // that one runs until the first event
+    s_.deadline = std::min(s_.context.now + silence, s_.attempts.first_token_deadline());
+  }
+}
+
+// The status of a 429 says enough.
+Ended Delivery::OnPreviewTimeout(Outbox& out) {
+  return s_.attempt->preview.status() == 429 ? EndPreview(llm::FailureClass::kNone, out)
+                                             : Failed(AttemptFailure::kFirstByteTimeout);
 }
 
 Ended Delivery::ContinuePreview(std::string_view bytes, bool last, Outbox& out) {
   ResponsePreview& preview = s_.attempt->preview;
   const std::optional<llm::FailureClass> failure = preview.Add(bytes, last, *s_.context.buffers);
   if (!failure) {
-    return s_.attempts.has_own_timeout() ? Ended() : s_.Await(Phase::kPreview, s_.attempts.provider()->timeouts.idle);
+    AwaitPreview(s_.attempts.idle_timeout());
+    const bool no_memory =
+        preview.held_bytes() > llm::kErrorBytesMax && preview.opened() && s_.FitMemory(preview.held_bytes());
+    return no_memory ? EndPreview(llm::FailureClass::kNone, out) : Ended();
   }
+  if (last && preview.opened() && *failure == llm::FailureClass::kNone && !preview.decided()) {
+    return OnStopped({ResponseRelay::Result::kIncomplete, "the stream is incomplete"}, out);
+  }
+  return EndPreview(*failure, out);
+}
+
+Ended Delivery::EndPreview(llm::FailureClass failure, Outbox& out) {
+  ResponsePreview& preview = s_.attempt->preview;
   http::Head head;
   const std::string_view body = preview.Take(head, *s_.context.arena);
   if (body.empty() && preview.accepted() && s_.request.stream() &&
       s_.request.rules().action == routes::Action::kGenerate) {
     return OnStopped({ResponseRelay::Result::kIncomplete, "it is empty"}, out);
   }
-  if (*failure != llm::FailureClass::kNone && preview.accepted()) {
+  if (failure != llm::FailureClass::kNone && preview.accepted()) {
     s_.attempt->relay.Skip(body);  // it may report usage, and may not be relayed
   }
-  const Ended ended = RelayOrRetry(head, *failure, out);
+  const Ended ended = RelayOrRetry(head, failure, body, out);
   return ended ? ended : OnBody(body, out);
 }
 
-// `in_body`: the class of failure that the body has shown.
-Ended Delivery::RelayOrRetry(const http::Head& head, llm::FailureClass in_body, Outbox& out) {
+// `in_body`: the class of failure that `body`, its start, has shown.
+Ended Delivery::RelayOrRetry(const http::Head& head, llm::FailureClass in_body, std::string_view body, Outbox& out) {
+  in_body = Pacing(s_).OnResponse(head, in_body, body);
+  if (s_.races()) [[unlikely]] {
+    if (head.status != 200 || in_body != llm::FailureClass::kNone) {  // Conclude returns to the parked attempt
+      (void)s_.attempts.OnResponse(head, in_body, false, false);
+      return s_.attempts.ErrorOf(AttemptFailure::kServerError, "");
+    }
+    Hedging(s_).EndParked(AttemptFailure::kHedged, out);
+  }
   if (!s_.attempts.OnResponse(head, in_body, s_.replayable(),
                               head.status >= 400 && s_.request.MayBelongToOtherAccount(head.status))) [[likely]] {
     return BeginRelay(head, out);
@@ -79,6 +126,9 @@ Ended Delivery::RelayOrRetry(const http::Head& head, llm::FailureClass in_body, 
 
 Ended Delivery::BeginRelay(const http::Head& head, Outbox& out) {
   s_.phase = Phase::kRelay;
+  if (s_.workflows != nullptr && !s_.workflows->differ) [[unlikely]] {
+    s_.workflows.reset();
+  }
   Attempt& attempt = *s_.attempt;
   ResponseRelay::Source source{
       .provider = s_.attempts.provider(),
@@ -90,7 +140,8 @@ Ended Delivery::BeginRelay(const http::Head& head, Outbox& out) {
       .snapshot = s_.admission.snapshot(),
       .pause = attempt.translation == nullptr ? Duration() : PauseOf(head, s_.context.unix_us, {}),
       .limited = s_.settlement.reservation().held(),
-      .priced_by_tier = s_.admission.catalog().has_tiers || s_.attempts.model() == nullptr};
+      .priced_by_tier = s_.admission.catalog().has_tiers || s_.attempts.model() == nullptr,
+      .idle = &s_.attempts.idle_timeout()};
   if (head.status >= 400) [[unlikely]] {
     source.may_lack_responses = head.status == 404 && s_.request.by_model() && s_.replayable() &&
                                 !s_.request.MayBelongToOtherAccount(head.status) &&
@@ -100,7 +151,8 @@ Ended Delivery::BeginRelay(const http::Head& head, Outbox& out) {
     }
   }
   // The key names the first target and its workflow.
-  const CacheLookup* const cache = s_.attempts.on_first_target() ? &s_.cache : nullptr;
+  const CacheLookup* const cache =
+      s_.attempts.on_first_target() && (s_.workflows == nullptr || !s_.workflows->switched) ? &s_.cache : nullptr;
   return OnRelayed(attempt.relay.Begin(head, source, cache, out), out);
 }
 
@@ -209,6 +261,11 @@ Ended Delivery::Broken(bool late, std::string_view detail) {
 Ended Delivery::OnFailure(UpstreamFailure failure, std::string_view detail, Outbox& out) {
   if (out.dial != nullptr) {
     return {};  // an event of a connection that has just been given up
+  }
+  if (s_.phase == Phase::kPreview && s_.attempt->preview.status() == 429) {
+    if (Ended ended = OnPreviewTimeout(out); ended || out.dial != nullptr) {
+      return ended;
+    }
   }
   const bool late = failure == UpstreamFailure::kTimeout;
   if (s_.phase == Phase::kAwaitHead && failure == UpstreamFailure::kReset &&

@@ -37,11 +37,16 @@ Ended Dispatch::Start(Outbox& out) {
     s_.record().status = 200;
     return s_.cache.Respond(s_.client, out);
   }
-  s_.attempts.Start(s_.request.stream(), s_.request.conversation());
-  if (s_.workflows != nullptr && Workflow(s_).IsOutdated()) [[unlikely]] {
+  s_.queued == nullptr ? s_.attempts.Start(s_.request.stream(), s_.request.conversation(), s_.request.model())
+                       : s_.attempts.StartAt(*s_.queued->granted, s_.request.stream());
+  if (s_.switches_workflows() && Workflow(s_).IsOutdated()) [[unlikely]] {
     return Workflow(s_).Switch(out);
   }
-  s_.attempt.emplace(s_.context, s_.request, s_.client, s_.tracer);
+  std::unique_ptr<capacity::Permit> permit;
+  if (!Pacing(s_).Admit(permit)) [[unlikely]] {
+    return Pacing(s_).Enqueue(out);
+  }
+  s_.attempt.emplace(s_.context, s_.request, s_.client, s_.tracer).permit = std::move(permit);
   RecordTarget();
   s_.KeepAlive();
   const model::Provider& provider = *s_.attempts.provider();
@@ -60,11 +65,16 @@ void Dispatch::EndAttempt(Outbox& out) {
     SettleAttempt(s_, out);
     out.upstream.Clear();  // it may lie in the attempt
     s_.attempt.reset();
+    s_.phase = Phase::kBackoff;  // the request may end before it has another attempt
   }
 }
 
 Ended Dispatch::Retry(std::optional<Duration> delay, Outbox& out) {
   EndAttempt(out);
+  if (s_.attempts.latest().requeued && delay.has_value()) {
+    s_.record().queue_ms += static_cast<uint32_t>(delay->millis());
+    s_.record().queue_cause = model::QueueCause::kCooldown;
+  }
   return delay.has_value() ? s_.Await(Phase::kBackoff, *delay) : Start(out);
 }
 
@@ -177,6 +187,10 @@ Ended Dispatch::OnTranslated(Outbox& out) {
 }
 
 Ended Dispatch::Send(Outbox& out) {
+  if (s_.attempts.provider()->pool) [[unlikely]] {
+    constexpr int64_t kUsualOutput = 256;
+    s_.attempts.ChooseServer(s_.request.conversation(), s_.settlement.prompt_tokens() + kUsualOutput);
+  }
   if (s_.tracer.active()) [[unlikely]] {
     const Destination to = destination();
     s_.tracer.BeginAttempt(to.provider, to.credential, to.model, s_.request.age(), s_.context.rng);
@@ -205,7 +219,7 @@ Ended Dispatch::SendTexts(Outbox& out) {
     ended = ended ? ended : delivery.OnBody(s.context.arena->Copy(joined.body), later);
     return ended ? ended : delivery.OnEnd(false, later);
   };
-  s_.attempts.Written();
+  Written();
   return s_.Await(Phase::kCalls, {.timeout = s_.attempts.first_byte_timeout(), .calls = calls}, then, out);
 }
 
@@ -226,12 +240,26 @@ Ended Dispatch::OnReady(bool reused, Outbox& out) {
   if (s_.objects != nullptr && s_.objects->lists()) [[unlikely]] {
     s_.objects->SetSent(upstream().WithBody(""));
   }
-  s_.attempts.Written();
+  Written();
   out.expect_no_body = s_.request.method() == http::Method::kHead;
-  if (s_.context.buffers->bytes_in_use() > s_.context.options.kept_bytes_max) {
+  if (s_.context.buffers->bytes_in_use() > s_.context.options.kept_bytes_max && !s_.races()) {
     s_.request.Release(true);  // there is no room to keep it for a retry
   }
-  return s_.Await(Phase::kAwaitHead, s_.attempts.first_byte_timeout());
+  (void)s_.Await(Phase::kAwaitHead, s_.attempts.first_byte_timeout());
+  if (const model::AliasTarget* const target = s_.attempts.alias_target(); target != nullptr) {
+    s_.deadline = std::min(s_.deadline, s_.attempts.first_token_deadline());
+    if (target->hedge_after > Duration() && s_.attempts.count() == 1) {
+      Hedging(s_).Plan();
+    }
+  }
+  return {};
+}
+
+void Dispatch::Written() {
+  s_.attempts.Written();
+  if (s_.attempt->permit != nullptr) [[unlikely]] {
+    s_.attempt->permit->OnSent();
+  }
 }
 
 // Called directly before a write, because the gate reads the clock.

@@ -49,6 +49,9 @@ settlement::Ending Summarize(State& s, bool cancelled, model::UsageRecord& recor
     s.attempt->relay.Skip(s.attempt->preview.accepted_bytes());
     ending.executed = ending.executed || (s.phase == Phase::kPreview && s.attempt->preview.accepted());
     s.attempt->relay.Report(record, ending);
+    if (s.attempt->permit != nullptr && ending.usage_reported) [[unlikely]] {
+      s.attempt->permit->OnUsage(record.tokens);
+    }
   }
   return ending;
 }
@@ -98,6 +101,10 @@ void Finish(State& s, settlement::Ending ending, Outbox& out) {
   }
   s.phase = Phase::kFinished;
   s.attempts.Summarize(record);
+  if (record.queue_cause != model::QueueCause::kNone && !s.attempts.any_written() && s.settlement.reservation().held())
+      [[unlikely]] {
+    s.settlement.reservation().Cancel();
+  }
   s.settlement.Settle(ending);
   s.filters.Settle(record, relay != nullptr);
   if (relay != nullptr) {
@@ -116,10 +123,12 @@ void Finish(State& s, settlement::Ending ending, Outbox& out) {
 // Tells the provider's health how the attempt has ended. True: another one follows.
 bool EndAttempt(State& s, const Ending& ending, Outbox& out) {
   s.wait.reset();
+  Pacing(s).StopWaiting();
   s.attempts.Drop(out);
   if (ending.reason != EndReason::kUpstreamFailed) {
     if (s.phase == Phase::kRelay && s.attempt->relay.accepted()) {
-      s.attempts.OnEnded(s.attempt->relay.failure());
+      s.attempts.OnEnded(s.attempt->relay.failure(),
+                         ending.reason == EndReason::kComplete || ProgressOf(s) == Progress::kLastEvent);
     }
     return false;
   }
@@ -127,7 +136,7 @@ bool EndAttempt(State& s, const Ending& ending, Outbox& out) {
   if (may_retry) {  // else the span of the attempt ends with the trace, as that of a response
     s.tracer.EndAttempt(ending.failure, s.request.age());
   }
-  return s.attempts.OnFailure(ending.failure, may_retry && s.request.held());
+  return s.attempts.OnFailure(ending.failure, may_retry && s.request.held() && !s.races());
 }
 
 }  // namespace
@@ -139,6 +148,13 @@ void Conclude(State& s, Ending ending, Outbox& out) {
       return;
     }
     ending = *next;
+  }
+  if (s.races()) [[unlikely]] {
+    if (ending.rejection.outcome != model::Outcome::kCancelled) {  // only the second attempt has ended
+      Hedging(s).Resume(out);
+      return;
+    }
+    Hedging(s).EndParked(AttemptFailure::kHedged, out);
   }
   const EndAction action = RuleOf(ending.reason, ProgressOf(s)).action;
   const bool delivered = IsDelivered(s, ending.reason, action);
@@ -166,16 +182,28 @@ void SettleAttempt(State& s, Outbox& out) {
   part.BeginAttemptOf(s.settlement);
   model::UsageRecord& record = part.record();
   settlement::Ending ending = Summarize(s, false, record);
-  if (ending.repeats_usage || (record.tokens.input + record.tokens.output == 0 && ending.unreported_output == 0)) {
+  // A provider bills the prompt of an attempt that this node has stopped waiting for.
+  const Attempts::Latest& latest = s.attempts.latest();
+  const bool hedged = latest.failure == AttemptFailure::kHedged;
+  const bool abandoned = latest.sent && latest.status < 300 && ending.metering != routes::Metering::kFree &&
+                         MayHaveRun(latest.failure, s.context.now - latest.written);
+  if (ending.repeats_usage ||
+      (record.tokens.input + record.tokens.output == 0 && ending.unreported_output == 0 && !abandoned)) {
     return;
   }
-  record.NoteError("The response broke off.");
+  ending.executed = ending.executed || abandoned;
+  ending.discarded = ending.discarded || abandoned;
+  record.queue_ms = 0;  // the request's own row has them
+  record.queue_cause = model::QueueCause::kNone;
+  record.NoteError(hedged                                                ? "It responded first."
+                   : latest.failure == AttemptFailure::kFirstByteTimeout ? "No response came in time."
+                                                                         : "The response broke off.");
   record.error = s.context.arena->Join({"Another attempt followed. ", record.error.view()});
   record.alias = s.attempts.route().alias == nullptr ? "" : s.attempts.route().alias->name;
   record.attempts = 1;
   record.upstream_us = s.request.age().micros();
   ending.model = nullptr;  // Attempts names the next target already, so the price is found by the record's names
-  ending.outcome = model::Outcome::kServerError;
+  ending.outcome = hedged ? model::Outcome::kCancelled : model::Outcome::kServerError;
   part.Settle(ending);
   if (s.settlement.reservation().held()) {
     s.admission.Spend(record, s.budgets());

@@ -60,12 +60,14 @@ Ended OnTimeout(State& s, Outbox& out) {
     case Phase::kReport:
     case Phase::kFetch:
     case Phase::kCalls:
+    case Phase::kQueue:
       return Resume(s, 0, "", out);
     case Phase::kDial:
       return Delivery(s).Failed(AttemptFailure::kConnectTimeout);
     case Phase::kAwaitHead:
-    case Phase::kPreview:
       return Delivery(s).Failed(AttemptFailure::kFirstByteTimeout);
+    case Phase::kPreview:
+      return Delivery(s).OnPreviewTimeout(out);
     case Phase::kDiscard:
       return Delivery(s).OnEnd(false, out);
     case Phase::kBackoff:
@@ -84,7 +86,7 @@ Ended OnTimeout(State& s, Outbox& out) {
 }  // namespace
 
 Exchange::Exchange(Context& context) : state_(std::make_unique<State>(context)) {
-  static_assert(sizeof(State) <= 2304, "an idle stream must stay within its memory budget");
+  static_assert(sizeof(State) <= 2368, "an idle stream must stay within its memory budget");
 }
 
 Exchange::~Exchange() = default;
@@ -148,6 +150,23 @@ void Exchange::ResponseEnd(bool reusable, Outbox& out) {
   Take(*state_, Delivery(Enter(*state_, out)).OnEnd(reusable, out), out);
 }
 
+void Exchange::ParkedHead(const http::Head& head, Outbox& out) {
+  Take(*state_, Hedging(Enter(*state_, out)).OnHead(head, out), out);
+}
+
+void Exchange::ParkedBody(std::string_view bytes, Outbox& out) {
+  Take(*state_, Hedging(Enter(*state_, out)).OnBody(bytes, out), out);
+}
+
+void Exchange::ParkedEnd(Outbox& out) {
+  Hedging(Enter(*state_, out)).EndParked(AttemptFailure::kReset, out);
+}
+
+std::string_view Exchange::server_address() const {
+  const pool::Lease* const lease = state_->attempts.latest().server.get();
+  return lease == nullptr ? std::string_view() : lease->server()->address();
+}
+
 void Exchange::Replied(int status, std::string_view body, Outbox& out) {
   State& s = Enter(*state_, out);
   if (s.wait != nullptr) {
@@ -168,13 +187,20 @@ void Exchange::Tick(Outbox& out) {
   State& s = Enter(*state_, out);
   if (IsRunning(s) && s.context.now >= TimeoutOf(s)) {
     Take(s, OnTimeout(s, out), out);
+  } else if (IsRunning(s) && s.hedge != nullptr && s.context.now >= s.hedge->due) {
+    Take(s, Hedging(s).Begin(out), out);
   } else if (IsRunning(s) && s.context.now >= s.client.keepalive_at()) {
     s.client.KeepAlive(s.phase != Phase::kRelay || s.attempt->relay.between_events(), out);
   }
 }
 
 Instant Exchange::NextDeadline() const {
-  return IsRunning(*state_) ? std::min(TimeoutOf(*state_), state_->client.keepalive_at()) : Instant::Never();
+  const State& s = *state_;
+  if (!IsRunning(s)) {
+    return Instant::Never();
+  }
+  const Instant next = std::min(TimeoutOf(s), s.client.keepalive_at());
+  return s.hedge == nullptr ? next : std::min(next, s.hedge->due);
 }
 
 void Exchange::PolicyChanged(const std::shared_ptr<const model::Snapshot>& latest, Outbox& out) {
@@ -186,6 +212,14 @@ void Exchange::PolicyChanged(const std::shared_ptr<const model::Snapshot>& lates
   const model::Provider* const provider = s.attempts.provider();
   const policy::Target target{provider == nullptr ? std::string_view() : provider->name, s.record().model.view(),
                               s.request.model()};
+  if (s.races() && latest->catalog != nullptr) {  // the parked attempt may still win
+    const Attempts::Latest& parked = s.hedge->latest;
+    const policy::Target other{parked.provider->name, s.hedge->model, s.request.model()};
+    if (const Rejected rejected = s.admission.Recheck(*latest, &other)) {
+      Conclude(s, *rejected, out);
+      return;
+    }
+  }
   Take(s, s.admission.Recheck(*latest, provider == nullptr ? nullptr : &target), out);
 }
 
@@ -198,7 +232,9 @@ void Exchange::ShutDown(Outbox& out) {
 }
 
 void Exchange::CloseAfterResponse() { state_->client.Drain(); }
-std::string_view Exchange::held_body() const { return state_->request.body(); }
+std::string_view Exchange::held_body() const {
+  return state_->workflows == nullptr ? state_->request.body() : state_->workflows->body.view();
+}
 bool Exchange::inflated() const { return state_->request.compressed(); }
 const model::SecretHash& Exchange::key_hash() const { return state_->admission.key_hash(); }
 model::Dialect Exchange::dialect() const { return state_->client.dialect(); }

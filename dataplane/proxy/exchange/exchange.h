@@ -49,8 +49,8 @@ class Exchange {
   void UpstreamReady(bool reused, Outbox& out);
   // The driver did not write the output of UpstreamReady: the loop had stalled, and the gate was closed by then.
   void WriteRefused(Outbox& out);
-  // After Outbox::hand_over: the whole body, whether it was decompressed, the hash of the caller's key, and the dialect
-  // for errors.
+  // After Outbox::hand_over: the body before any filter, whether it was decompressed, the hash of the caller's key, and
+  // the dialect for errors.
   std::string_view held_body() const;
   bool inflated() const;
   const model::SecretHash& key_hash() const;
@@ -67,6 +67,13 @@ class Exchange {
   void ResponseHead(const http::Head& head, Outbox& out);
   void ResponseBody(std::string_view bytes, Outbox& out);
   void ResponseEnd(bool reusable, Outbox& out);
+
+  // With Outbox::dial: which server of the provider's pool; "": any.
+  std::string_view server_address() const;
+  // Of a connection that is parked (Outbox::parking). The driver drains the outbox after each. ParkedEnd: in any way.
+  void ParkedHead(const http::Head& head, Outbox& out);
+  void ParkedBody(std::string_view bytes, Outbox& out);
+  void ParkedEnd(Outbox& out);
 
   // The complete reply to an Outbox::ask that has not been cancelled. Status 0: there is none.
   void Replied(int status, std::string_view body, Outbox& out);

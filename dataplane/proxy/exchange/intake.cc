@@ -136,6 +136,7 @@ Rejected Intake::Reroute() {
   }
   if (!http::EqualsIgnoreCase(s_.request.model(), model)) {
     s_.workflows.reset();
+    s_.queued.reset();
     return Route();
   }
   if (s_.request.model() != model) {

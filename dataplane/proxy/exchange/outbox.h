@@ -71,11 +71,19 @@ struct Outbox {
   bool finished = false;    // the exchange is over: record() is final, and the driver may reuse the object
   bool close_client = false;  // after `client` has been written
   bool reset_client = false;  // with close_client: by a reset, because an orderly close would end the body
+  // While two attempts race. The driver does these first, in this order.
+  enum Parking : uint8_t {
+    kPark = 1,         // the events of the connection go to the Parked methods of Exchange from now on
+    kResume = 2,       // the parked connection replaces the other one, which is closed
+    kCloseParked = 4,
+  };
+  uint8_t parking = 0;
 
   void Clear() {
     release_upstream = close_upstream = fresh_connection = expect_no_body = false;
     pause_client = resume_client = pause_upstream = resume_upstream = finished = close_client = false;
     hand_over = gate_closed = reset_client = false;
+    parking = 0;
     dial = nullptr;
     ask = nullptr;
     failed_attempts.clear();

@@ -24,13 +24,15 @@ enum class Phase : uint8_t {
   kHandedOver,  // the gate closed before anything was sent; the driver passes the request on
   kSwallow,     // answered; the rest of the request is read and dropped
   kReport,      // the limits or the usage of the caller are being read
+  kQueue,       // waiting for capacity at a provider
   kFinished,
 };
 
 constexpr std::string_view NameOf(Phase phase) {
   constexpr std::string_view kNames[] = {"idle",    "read_body", "await_memory", "offload",    "ask",     "await_hub",
                                          "fetch",   "calls",     "dial",         "await_head", "preview", "discard",
-                                         "backoff", "relay",     "handed_over",  "swallow",    "report",  "finished"};
+                                         "backoff", "relay",     "handed_over",  "swallow",    "report",  "queue",
+                                         "finished"};
   return kNames[static_cast<size_t>(phase)];
 }
 

@@ -107,9 +107,62 @@ class Dispatch {
   Ended Send(Outbox& out);
   Ended SendTexts(Outbox& out);
   bool PassesGate();
+  void Written();
   Ended GateClosed(Outbox& out);
   Destination destination() const;
   UpstreamRequest upstream() const;
+
+  State& s_;
+};
+
+// Keeps attempts within the quotas of their providers (docs/capacity.md).
+class Pacing {
+ public:
+  explicit Pacing(State& state) : s_(state) {}
+  // Whether the attempt that has just begun may be sent. It takes no lock.
+  bool Admit(std::unique_ptr<capacity::Permit>& permit);
+  // Otherwise: gives that attempt up, and starts another at the first target that has room.
+  Ended Enqueue(Outbox& out);
+  // True: another target has room now, and the next Dispatch::Start goes there.
+  bool ReserveElsewhere();
+  void StopWaiting();
+
+  // `in_body`: the failure that the start of `body` shows. Returns it, or a more precise one.
+  llm::FailureClass OnResponse(const http::Head& head, llm::FailureClass in_body, std::string_view body);
+
+ private:
+  bool Applies() const;
+  capacity::QuotaSpec SpecOf(Choice choice, uint64_t target_id) const;
+  capacity::Waiter::Option OptionOf(Choice choice) const;
+  Duration QueueTime(Choice choice) const;
+  void Open(std::span<const Choice> choices);
+  void TakeTicket(size_t choices, Duration patience);
+  bool Redeem();
+  Ended Wait(size_t choices, Duration patience, Outbox& out);
+  Ended OnDecision(Outbox& out);
+  llm::FailureClass OnObjection(const http::Head& head, std::string_view body);
+
+  State& s_;
+};
+
+// Lets a second attempt race a slow one (docs/routing.md#hedging). The slow one is parked in State::hedge.
+class Hedging {
+ public:
+  explicit Hedging(State& state) : s_(state) {}
+  // The first attempt was written to a target with `hedge_after`.
+  void Plan();
+  Ended Begin(Outbox& out);
+  // Of the parked attempt.
+  Ended OnHead(const http::Head& head, Outbox& out);
+  Ended OnBody(std::string_view bytes, Outbox& out);
+  // These two end the race. The parked attempt has failed, or with kHedged has lost.
+  void EndParked(AttemptFailure failure, Outbox& out);
+  // It takes the place of the second one.
+  void Resume(Outbox& out);
+
+ private:
+  void Swap();
+  void Retire(Outbox& out);
 
   State& s_;
 };
@@ -122,6 +175,10 @@ class Delivery {
   Ended OnBody(std::string_view bytes, Outbox& out);
   Ended OnEnd(bool reusable, Outbox& out);
   Ended OnFailure(UpstreamFailure failure, std::string_view detail, Outbox& out);
+  // These three in kPreview. `silence`: how long the provider may send nothing, unless the target allows less.
+  void AwaitPreview(Duration silence);
+  Ended EndPreview(llm::FailureClass failure, Outbox& out);
+  Ended OnPreviewTimeout(Outbox& out);
   // These two in kRelay.
   Ended OnRelayed(ResponseRelay::Result result, Outbox& out);
   Ended OnTimeout(Outbox& out);
@@ -131,7 +188,8 @@ class Delivery {
 
  private:
   Ended ContinuePreview(std::string_view bytes, bool last, Outbox& out);
-  Ended RelayOrRetry(const http::Head& head, llm::FailureClass in_body, Outbox& out);
+  bool HoldsOpening() const;
+  Ended RelayOrRetry(const http::Head& head, llm::FailureClass in_body, std::string_view body, Outbox& out);
   Ended BeginRelay(const http::Head& head, Outbox& out);
   Ended OnStopped(ResponseRelay::Result result, Outbox& out);
   Ended Broken(bool late, std::string_view detail);

@@ -1,6 +1,6 @@
 // State: what an exchange holds for one request, and Attempt: what it holds for one attempt. The stages
 // (dataplane/proxy/exchange/stages.h) work on them.
-// Thread: one loop. Bounds: at most 2304 bytes, so that an idle stream needs no more than 4 KiB in total.
+// Thread: one loop. Bounds: at most 2368 bytes, so that an idle stream needs no more than 4 KiB in total.
 // Always: a member refers only to those above it. Another attempt or another workflow begins by destroying the object
 // of the previous one, so nothing is reset by hand.
 #pragma once
@@ -17,6 +17,7 @@
 #include "dataplane/proxy/exchange/phase.h"
 #include "dataplane/proxy/exchange/response/preview.h"
 #include "dataplane/proxy/exchange/response/response_relay.h"
+#include "dataplane/routing/capacity/permit.h"
 
 namespace aurora::exchange {
 
@@ -25,17 +26,44 @@ struct Attempt {
       : relay(context, request, client, tracer) {}
 
   std::unique_ptr<translation::Translation> translation;  // null: the request is relayed
+  std::unique_ptr<capacity::Permit> permit;               // null: its quota is not paced
   ResponsePreview preview;
   ResponseRelay relay;
 };
 
+// From when a request finds its target full until an attempt begins.
+struct Queued {
+  std::vector<Choice> choices;
+  std::vector<capacity::Waiter::Option> options;  // of each choice
+  std::optional<capacity::Ticket> ticket;
+  Instant since;
+  std::optional<Choice> granted;
+  std::unique_ptr<capacity::Permit> permit;
+};
+
+// A slow attempt, which goes on beside a second one. It has no relay, so nothing of it can reach the client.
+struct Hedge {
+  bool running() const { return due == Instant::Never(); }
+
+  Instant due;
+  Attempts::Latest latest;
+  std::string model;
+  std::unique_ptr<translation::Translation> translation;
+  std::unique_ptr<capacity::Permit> permit;
+  ResponsePreview preview;
+  Instant deadline;
+  Phase phase = Phase::kDial;
+  bool hides_usage = false;
+};
+
 struct State {
-  // Kept if the targets of a request have different workflows.
+  // Kept if the targets of a request have different workflows, or if another node may have to start again.
   struct Workflows {
     memory::BodyBuffer body;        // as the client sent it
     const void* applied = nullptr;  // the workflow whose filters have run
     bool budget = false;            // at least one of them has budgets on
     bool switched = false;          // the first one has been replaced
+    bool differ = true;
   };
   // What follows a reply. Status 0: none came in time.
   using Then = std::function<Ended(int status, std::string_view body, Outbox& out)>;
@@ -67,10 +95,13 @@ struct State {
   }
 
   Instant total_deadline() const {
-    return attempt.has_value() && attempt->relay.streaming() ? Instant::Never() : attempts.deadline();
+    return attempt.has_value() && (attempt->relay.streaming() || attempts.latest().opened) ? Instant::Never()
+                                                                                           : attempts.deadline();
   }
   bool replayable() const { return request.held() && !client.committed(); }
-  bool budgets() const { return workflows == nullptr ? filters.features().budget : workflows->budget; }
+  bool switches_workflows() const { return workflows != nullptr && workflows->differ; }
+  bool races() const { return hedge != nullptr && hedge->running(); }
+  bool budgets() const { return switches_workflows() ? workflows->budget : filters.features().budget; }
   model::UsageRecord& record() { return settlement.record(); }
 
   Context& context;
@@ -90,6 +121,8 @@ struct State {
   ClientResponse client{context, record()};
   memory::BodyLease lease;
   std::optional<Attempt> attempt;
+  std::unique_ptr<Queued> queued;
+  std::unique_ptr<Hedge> hedge;
   std::unique_ptr<Wait> wait;
 };
 

@@ -100,6 +100,11 @@ Ended Workflow::OnFiltered(RequestFilters::Result result, Outbox& out) {
     return result.rejection;
   }
   const bool replaces = result.verdict == steps::Verdict::kReplace;
+  if (replaces && s_.context.gate != nullptr && s_.workflows == nullptr) {
+    s_.workflows = std::make_unique<State::Workflows>();
+    s_.workflows->body.Append(*s_.context.buffers, s_.request.body());
+    s_.workflows->differ = false;
+  }
   if (replaces) {
     result.edits.empty() ? s_.request.ReplaceBody(result.text) : s_.request.EditBody(result.edits);
     s_.filters.OnRequestReplaced();

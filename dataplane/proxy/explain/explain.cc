@@ -21,6 +21,7 @@
 #include "dataplane/proxy/exchange/exchange.h"
 #include "dataplane/proxy/exchange/tools.h"
 #include "dataplane/proxy/explain/targets.h"
+#include "dataplane/proxy/explain/waits.h"
 #include "dataplane/routing/mcp/servers.h"
 #include "shared/http/decoder.h"
 
@@ -307,6 +308,8 @@ Explanation Explain(const exchange::Context& loop, const Asked& asked) {
   context.health = &health;
   context.gate = nullptr;
   context.charges = nullptr;
+  context.capacity = nullptr;
+  context.pools = nullptr;
   context.bodies = nullptr;
   context.options.offloads = false;
   context.snapshot = WithSecret(*loop.snapshot, key);
@@ -339,6 +342,9 @@ Explanation Explain(const exchange::Context& loop, const Asked& asked) {
     health::Health drawn = health;  // targets of one order are drawn at random: the trial draws the same ones
     routing::Resolve(catalog, question, drawn, route);
     out.targets = TargetsOf(catalog, question, route, health);
+    for (uint32_t i = 0; i < route.count; ++i) {
+      out.targets[i].reason += WaitAt(loop, question, route.candidates[i], asked.body.size());
+    }
     if (route.count > 0) {
       served = ServedBy(catalog, route.candidates[0], out.model);
       judged.budgets = AddRules(context, served, asked.body.size(), out);

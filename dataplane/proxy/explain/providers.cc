@@ -19,12 +19,7 @@ ProviderSeen Seen(const model::Provider& provider, const health::Health& health,
   out.circuit = health.Breaker({provider}, now);
   out.keys.reserve(provider.credentials.size());
   for (const model::Credential& credential : provider.credentials) {
-    Instant ready = now;
-    if (!health.CredentialReady(credential.slot, now)) {
-      model::Provider alone;  // so that the soonest one is this one
-      alone.credentials = {credential};
-      (void)health.SoonestCredential(alone, now, ready);
-    }
+    const Instant ready = std::max(health.CooldownEnd(credential.slot), now);
     out.keys.push_back({credential.id, (ready - now).millis()});
   }
   return out;

@@ -1,11 +1,13 @@
 #include "dataplane/proxy/explain/targets.h"
 
 #include <algorithm>
+#include <bit>
 #include <string>
 
 #include "absl/strings/str_format.h"
 #include "dataplane/base/types/charge.h"
 #include "dataplane/routing/auth/access.h"
+#include "dataplane/routing/health/ids.h"
 #include "dataplane/routing/router/named.h"
 
 namespace aurora::explain {
@@ -13,10 +15,8 @@ namespace {
 
 using routing::Candidate;
 
-std::string Resting(const model::Provider& provider, const health::Health& health, Instant now) {
-  const auto resting =
-      std::count_if(provider.credentials.begin(), provider.credentials.end(),
-                    [&](const model::Credential& one) { return !health.CredentialReady(one.slot, now); });
+std::string Resting(const model::Provider& provider, uint64_t target, const health::Health& health, Instant now) {
+  const int resting = std::popcount(health.Cooling(provider, target, now));
   return resting == 0 ? ""
                       : "; " + std::to_string(resting) + " of its " + std::to_string(provider.credentials.size()) +
                             " credentials are in cooldown";
@@ -67,7 +67,13 @@ Target Chosen(const model::Catalog& catalog, const routing::Question& question, 
   out.open = health.Breaker(routing::TargetOf(catalog, candidate), question.now) == health::BreakerState::kOpen;
   out.reason += Compared(catalog, question, candidate, out.model, health);
   out.reason += out.open ? "; its circuit is open, so it comes last" : "";
-  out.reason += Resting(provider, health, question.now);
+  const uint64_t id = health::TargetId(provider.name, out.model);
+  if (!out.open && health.outliers() != nullptr) {
+    const health::Standing standing = health.outliers()->StandingOf(id);
+    out.reason += standing >= health::Standing::kEjected ? "; it fails often, so only probes prefer it" : "";
+    out.reason += standing == health::Standing::kRecovering ? "; its traffic is returning after failures" : "";
+  }
+  out.reason += Resting(provider, id, health, question.now);
   out.reason += routing::Relays(provider, *question.endpoint) ? "" : "; the request is translated for it";
   return out;
 }

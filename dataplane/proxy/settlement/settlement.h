@@ -61,6 +61,7 @@ class Settlement {
     prompt_tokens_ = static_cast<uint32_t>(prompt_tokens);
     output_max_ = output_max;
   }
+  uint32_t prompt_tokens() const { return prompt_tokens_; }
   // More of the response has passed.
   void Progress(uint64_t unreported_output) {
     if (reservation_.held()) [[unlikely]] {

@@ -229,18 +229,50 @@ bool Health::CredentialReady(model::Slot credential, Instant now) const {
   return credential >= credential_ready_.size() || credential_ready_[credential] <= now;
 }
 
-void Health::WakeCredential(model::Slot credential) {
+void Health::CoolModel(model::Slot credential, uint64_t target, Instant now, Instant until) {
+  constexpr size_t kModelsMax = 4096;  // clients choose the names
+  std::erase_if(model_ready_, [now](const auto& each) { return each.second <= now; });
+  if (credential != model::kNoSlot && model_ready_.size() < kModelsMax) {
+    Instant& ready = model_ready_[{credential, target}];
+    ready = std::max(ready, until);
+  }
+}
+
+Instant Health::ReadyAt(model::Slot credential, uint64_t target) const {
+  const auto of_model = model_ready_.find({credential, target});
+  return std::max(credential < credential_ready_.size() ? credential_ready_[credential] : Instant(),
+                  of_model == model_ready_.end() ? Instant() : of_model->second);
+}
+
+uint32_t Health::Cooling(const model::Provider& provider, uint64_t target, Instant now) const {
+  uint32_t cooling = 0;
+  for (size_t i = 0; i < std::min(provider.credentials.size(), kCredentialsMax); ++i) {
+    cooling |= ReadyAt(provider.credentials[i].slot, target) > now ? 1U << i : 0;
+  }
+  return cooling;
+}
+
+Instant Health::CooldownEnd(model::Slot credential) const {
+  Instant end = ReadyAt(credential, 0);
+  for (auto at = model_ready_.lower_bound({credential, 0}); at != model_ready_.end() && at->first.first == credential;
+       ++at) {
+    end = std::max(end, at->second);
+  }
+  return end;
+}
+
+void Health::WakeCredential(model::Slot credential, uint64_t target) {
+  model_ready_.erase({credential, target});
   if (credential < credential_ready_.size()) {
     credential_ready_[credential] = Instant();
   }
 }
 
-int Health::SoonestCredential(const model::Provider& provider, Instant now, Instant& ready) const {
+int Health::SoonestCredential(const model::Provider& provider, Instant now, Instant& ready, uint64_t target) const {
   int soonest = -1;
   const size_t n = std::min<size_t>(provider.credentials.size(), kCredentialsMax);
   for (size_t i = 0; i < n; ++i) {
-    const model::Slot slot = provider.credentials[i].slot;
-    const Instant at = CredentialReady(slot, now) ? now : credential_ready_[slot];
+    const Instant at = std::max(ReadyAt(provider.credentials[i].slot, target), now);
     if (soonest < 0 || at < ready) {
       soonest = static_cast<int>(i);
       ready = at;

@@ -7,11 +7,14 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "dataplane/routing/health/credential_watch.h"
 #include "dataplane/routing/health/latencies.h"
+#include "dataplane/routing/health/outliers.h"
 #include "dataplane/base/types/types.h"
 #include "shared/base/rng.h"
 #include "shared/base/time.h"
@@ -76,14 +79,21 @@ class Health {
   // The breakers that TakeChanges told to be open and that have counted failures since the last call.
   std::vector<BreakerChange> TakeFailures();
 
-  // Starts the cooldown of a credential that got a 429. It lasts until `until`.
+  // Starts the cooldown of a credential for all its models.
   void CoolCredential(model::Slot credential, Instant until);
   bool CredentialReady(model::Slot credential, Instant now) const;
+  // The same for one model, after a 429. `target`: TargetId.
+  void CoolModel(model::Slot credential, uint64_t target, Instant now, Instant until);
+  bool has_model_cooldowns() const { return !model_ready_.empty(); }
+  // The credentials that are in such a cooldown (bit i = index i).
+  uint32_t Cooling(const model::Provider& provider, uint64_t target, Instant now) const;
+  // When the credential's last cooldown ends, of any model.
+  Instant CooldownEnd(model::Slot credential) const;
   // Ends the cooldown early, because the provider accepted the credential again.
-  void WakeCredential(model::Slot credential);
+  void WakeCredential(model::Slot credential, uint64_t target = 0);
   // The credential that is ready first. `ready` is set to that time, or to `now` if it is ready already. -1: the
   // provider has no credentials.
-  int SoonestCredential(const model::Provider& provider, Instant now, Instant& ready) const;
+  int SoonestCredential(const model::Provider& provider, Instant now, Instant& ready, uint64_t target = 0) const;
   // Whether ChooseCredential would find one.
   bool HasCredential(const model::Provider& provider, uint32_t tried, Instant now) const;
   // A weighted choice among the credentials that are ready and not in `tried` (bit i = index i). -1: there is none.
@@ -113,6 +123,10 @@ class Health {
 
   Rng& rng() { return rng_; }
 
+  // Of all loops. Null: only the breakers count.
+  const Outliers* outliers() const { return outliers_; }
+  void set_outliers(const Outliers* outliers) { outliers_ = outliers; }
+
  private:
   struct Circuit {
     int failures = 0;
@@ -139,14 +153,17 @@ class Health {
   void Close(Circuits& circuits, model::Slot slot);
   void Fail(Circuits& circuits, model::Slot slot, const model::Resilience& rules, Instant now);
   void Refill(Instant now);
+  Instant ReadyAt(model::Slot credential, uint64_t target) const;
 
   Rng rng_;
+  const Outliers* outliers_ = nullptr;
   CredentialWatch credentials_;
   Latencies latencies_;
   Circuits providers_;                     // fail when no connection can be made
   Circuits models_;                        // fail when the answer is an error or does not come
   bool changed_ = false;                   // TakeChanges may have something to return
   std::vector<Instant> credential_ready_;  // indexed by slot; 0 = ready
+  std::map<std::pair<model::Slot, uint64_t>, Instant> model_ready_;
   std::vector<bool> no_stream_options_;    // indexed by slot
   std::vector<Instant> no_responses_until_;  // indexed by slot
   int64_t retry_milli_tokens_ = 10'000;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "dataplane/routing/health/affinity.h"
+#include "dataplane/routing/health/ids.h"
 #include "dataplane/base/types/charge.h"
 #include "dataplane/routing/auth/access.h"
 #include "dataplane/translate/protocols/table.h"
@@ -244,6 +245,24 @@ void AddClassFallbacks(const model::Alias& alias, const Route& route, Resolver& 
   }
 }
 
+// First the targets that fail often, then those with an open breaker. std::stable_sort would allocate.
+void MoveFailingLast(const model::Catalog& catalog, const Question& question, health::Health& health, Route& out) {
+  std::array<int, kCandidatesMax> ranks;
+  for (uint32_t i = 0; i < out.count; ++i) {
+    const Candidate& candidate = out.candidates[i];
+    const health::Target target = TargetOf(catalog, candidate);
+    const uint64_t id = health::TargetId(target.provider.name, ModelName(catalog, candidate, question.asked));
+    const bool avoided = health.outliers() != nullptr && health.outliers()->Avoids(id, question.now, health.rng());
+    ranks[i] = health.Breaker(target, question.now) == health::BreakerState::kOpen ? 3
+               : avoided ? (health.outliers()->StandingOf(id) == health::Standing::kDown ? 2 : 1)
+                         : 0;
+    for (uint32_t at = i; at > 0 && ranks[at - 1] > ranks[at]; --at) {
+      std::swap(ranks[at - 1], ranks[at]);
+      std::swap(out.candidates[at - 1], out.candidates[at]);
+    }
+  }
+}
+
 }  // namespace
 
 bool Relays(const model::Provider& provider, const routes::RouteInfo& endpoint) {
@@ -300,18 +319,7 @@ void Resolve(const model::Catalog& catalog, const Question& question, health::He
     return;
   }
   if (out.count > 1) {
-    // A stable partition; std::stable_partition would allocate a temporary buffer.
-    std::array<Candidate, kCandidatesMax> last;
-    uint32_t kept = 0;
-    uint32_t moved = 0;
-    for (uint32_t i = 0; i < out.count; ++i) {
-      if (health.Breaker(TargetOf(catalog, out.candidates[i]), question.now) == health::BreakerState::kOpen) {
-        last[moved++] = out.candidates[i];
-      } else {
-        out.candidates[kept++] = out.candidates[i];
-      }
-    }
-    std::copy_n(last.begin(), moved, out.candidates.begin() + kept);
+    MoveFailingLast(catalog, question, health, out);
   }
   if (out.alias != nullptr && out.alias->targets.back().role != model::TargetRole::kRegular) {
     AddClassFallbacks(*out.alias, out, resolver);

@@ -4,7 +4,7 @@
 // Thread: pure. Bounds: at most kCandidatesMax, stored in place; nothing is allocated.
 // Order: an alias's targets by `order`. Those of one order by the alias's strategy, and at random by weight if they are
 // equal; a conversation always gets the same ones. Of a model's providers first those that need no translation.
-// Providers with an open circuit breaker come last. Behind them are the alias's fallbacks for a class of failure.
+// Targets that are failing come last. Behind them are the alias's fallbacks for a class of failure.
 // Errors: kNotFound; kForbidden: the model exists, but the key may not use it; kUnsupported: no provider of the model
 // serves this endpoint.
 // Always: the key may use every candidate, and every candidate serves the endpoint. Views are valid as long as the

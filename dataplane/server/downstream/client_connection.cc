@@ -251,7 +251,7 @@ void ClientConnection::OnFramingError(const http::Error& error) {
 void ClientConnection::DrainIfLong() {
   const Outbox& out = loop_.outbox;
   if (out.upstream.count() >= kPiecesBeforeDrain || out.client.count() >= kPiecesBeforeDrain ||
-      out.finished || out.close_upstream) {
+      out.finished || out.close_upstream || out.parking != 0) {
     Drain();
   }
 }

@@ -20,6 +20,7 @@
 #include "dataplane/server/loop/wire.h"
 #include "dataplane/server/downstream/admin_forward.h"
 #include "dataplane/server/downstream/local_reply.h"
+#include "dataplane/server/downstream/parked_upstream.h"
 #include "dataplane/server/downstream/running_call.h"
 #include "dataplane/server/upstream/connection.h"
 
@@ -139,6 +140,7 @@ class ClientConnection final : private loop::WireObserver,
     bool upstream_blocked = false;  // became true during this step
   };
   Delivery Deliver();
+  void Park(uint8_t parking);
   void Dial(const model::Provider& provider, bool fresh);
   void Ask(std::shared_ptr<const steps::CallData> call);
   void FinishExchange(bool close);
@@ -162,6 +164,7 @@ class ClientConnection final : private loop::WireObserver,
   forward::SavedHead saved_;      // head of an admitted request; active_passive only
   std::string_view page_lines_;   // of its caller; active_passive only
   upstream::UpstreamConnection* upstream_ = nullptr;
+  std::unique_ptr<ParkedUpstream> parked_;
   std::unique_ptr<memory::BodyLease> unsent_;  // while the client is blocked: what it has not taken yet
   std::string pipelined_;
   size_t discarded_ = 0;

@@ -86,9 +86,31 @@ void ClientConnection::Drain() {
   loop_.Arm(*this, awaits_turn() && request_over_ ? Instant::Never() : deadline);  // the body is not late
 }
 
+void ClientConnection::Park(uint8_t parking) {
+  if ((parking & Outbox::kPark) != 0) {
+    parked_ = std::make_unique<ParkedUpstream>(*std::exchange(upstream_, nullptr), *exchange_, loop_.outbox,
+                                               [this] { Drain(); });
+  }
+  if (parking == Outbox::kPark) {
+    return;
+  }
+  upstream::UpstreamConnection* loser = parked_->Take();
+  loop_.loop.Retire(std::move(parked_));
+  if ((parking & Outbox::kResume) != 0) {
+    std::swap(upstream_, loser);
+    upstream_->HandTo(*this);
+  }
+  if (loser != nullptr) {
+    loop_.pool->Close(*loser);
+  }
+}
+
 ClientConnection::Delivery ClientConnection::Deliver() {
   Outbox& out = loop_.outbox;
   Delivery delivery;
+  if (out.parking != 0) [[unlikely]] {
+    Park(out.parking);
+  }
   if (upstream_ != nullptr && (out.release_upstream || out.close_upstream)) {
     upstream::UpstreamConnection& done = *std::exchange(upstream_, nullptr);
     upstream_blocked_ = false;
@@ -142,7 +164,8 @@ void ClientConnection::Dial(const model::Provider& provider, bool fresh) {
   upstream_blocked_ = false;
   bool reused = false;
   std::string problem;
-  upstream_ = loop_.pool->Take(provider, fresh, *this, &reused, &problem);
+  const std::string_view address = provider.pool && exchange_ != nullptr ? exchange_->server_address() : "";
+  upstream_ = loop_.pool->Take(provider, fresh, *this, &reused, &problem, address);
   if (upstream_ == nullptr) {
     Step([&](auto& e) { e.UpstreamFailed(UpstreamFailure::kTls, problem, loop_.outbox); });
   } else if (reused) {

@@ -8,6 +8,7 @@
 #include <pthread.h>
 
 #include "dataplane/limits/remote/client.h"
+#include "dataplane/routing/capacity/pacer.h"
 #include "shared/log/log.h"
 
 namespace aurora::server {
@@ -31,13 +32,16 @@ Worker::Worker(Options options)
   state_.context.recorder = options_.recorder;
   state_.tools.jwt = options_.jwt;
   pool_.SetPeerTrust(options_.peer_trust);
+  const auto post = [this](std::function<void()> task) {
+    (void)verdicts_.Post([this, task = std::move(task)] {
+      state_.Refresh();
+      task();
+    });
+  };
+  state_.context.post = post;
+  state_.context.capacity = options_.capacity;
+  state_.health.set_outliers(options_.capacity == nullptr ? nullptr : &options_.capacity->outliers());
   if (options_.words != nullptr) {
-    const auto post = [this](std::function<void()> task) {
-      (void)verdicts_.Post([this, task = std::move(task)] {
-        state_.Refresh();
-        task();
-      });
-    };
     charges_ = std::make_unique<charges::Charges>(*options_.words, options_.index, *options_.keeper,
                                                   charges::Charges::Options{options_.park, post});
     state_.context.charges = charges_.get();
@@ -201,6 +205,9 @@ void Worker::ClosePorts(Duration idle, int tries) {
   peer_listener_.reset();
   for (const std::unique_ptr<ClientConnection>& connection : connections_) {
     connection->CloseWhenDone(idle);
+  }
+  if (options_.capacity != nullptr) {
+    options_.capacity->With([](capacity::Pacer& pacer, Instant now) { pacer.Drain(now); });
   }
   ports_closed_.store(true);
 }
@@ -439,7 +446,7 @@ void Worker::ReportProviders(const model::Catalog& catalog) {
     loop::ProviderMetrics& metrics = state_.metrics.Provider(provider);
     int64_t resting = 0;
     for (size_t i = 0; i < std::min<size_t>(provider.credentials.size(), 32); ++i) {
-      resting |= state_.health.CredentialReady(provider.credentials[i].slot, now) ? 0 : 1LL << i;
+      resting |= state_.health.CooldownEnd(provider.credentials[i].slot) <= now ? 0 : 1LL << i;
     }
     metrics.resting.Set(resting);
     metrics.circuit_state.Set(breaker == health::BreakerState::kClosed     ? 0

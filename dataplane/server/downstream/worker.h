@@ -76,6 +76,7 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
     // Where limits are counted; null: nowhere. Both live longer than the worker.
     quota::Words* words = nullptr;
     charges::Keeper* keeper = nullptr;
+    capacity::Scheduler* capacity = nullptr;  // of all loops; lives longer than the worker. Null: nothing is paced
     cache::Answers* cache = nullptr;  // of all loops; lives longer than the worker. Null: none
     const telemetry::Recorder* recorder = nullptr;  // of this loop; lives longer than the worker. Null: none
     policy::JwtReader* jwt = nullptr;  // of this loop; lives longer than the worker. Null: clients send API keys only
@@ -169,7 +170,7 @@ class Worker final : private uv::ListenerObserver, private ClientOwner {
   upstream::PeerWarmth warmth_;
   PeerPort peer_port_;
   uv::Mailbox mailbox_;
-  uv::Mailbox verdicts_;  // of a leaf's hub; so many that they could fill mailbox_
+  uv::Mailbox verdicts_;  // of a leaf's hub and of the pacer; so many that they could fill mailbox_
   uv::Timer tick_;
   Instant tick_due_ = Instant::Never();
   const Duration tick_every_ = options_.clustered || options_.failover.has_value() ? kTick : kStandaloneTick;

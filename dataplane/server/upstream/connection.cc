@@ -69,7 +69,7 @@ void UpstreamConnection::Resolve() {
 }
 
 void UpstreamConnection::Start(const model::Provider& provider, UpstreamUser& user,
-                               std::shared_ptr<tls::ClientContext> tls) {
+                               std::shared_ptr<tls::ClientContext> tls, std::string_view address) {
   user_ = &user;
   dialling_ = std::make_unique<Dialling>();
   dialling_->host = provider.host;
@@ -103,6 +103,10 @@ void UpstreamConnection::Start(const model::Provider& provider, UpstreamUser& us
     }
   }
   loop_.Arm(*this, dialling_->give_up);
+  if (const auto ip = uv::ParseIp(address, 0); !address.empty() && proxy == nullptr && ip.ok()) {
+    OnResolved({*ip}, "");
+    return;
+  }
   Resolve();
 }
 

@@ -39,12 +39,15 @@ class UpstreamConnection final : private loop::WireObserver, private loop::Timer
   UpstreamConnection(loop::LoopState& loop, UpstreamPool& pool, uint32_t pool_index);
   ~UpstreamConnection() override;
 
-  // Starts connecting for `user`. The result comes later, never inside this call.
+  // Starts connecting for `user`. The result comes later, never inside this call. `address`: to use instead of those of
+  // the provider's name, unless a proxy resolves that.
   void Start(const model::Provider& provider, UpstreamUser& user,
-             std::shared_ptr<tls::ClientContext> tls);
+             std::shared_ptr<tls::ClientContext> tls, std::string_view address = {});
 
   // Takes the idle connection for another request.
   void Lease(UpstreamUser& user);
+  // The events of the running request go to another user.
+  void HandTo(UpstreamUser& user) { user_ = &user; }
   // The response is complete, and the connection can be reused.
   void Idle();
 
@@ -125,6 +128,7 @@ class UpstreamConnection final : private loop::WireObserver, private loop::Timer
   const uint32_t pool_index_;  // index of the provider's pool
   uint32_t generation_ = 0;    // generation of the provider's address when dialled
   uint32_t owner_index_ = 0;   // position in the pool's list
+  uint32_t server_ = 0;        // a hash of the address that was chosen from a pool
   State state_ = State::kResolving;
   bool expect_no_body_ = false;
   bool interim_ = false;  // a 1xx head is being read

@@ -72,13 +72,23 @@ void UpstreamPool::Prepare(const model::Catalog& catalog) {
 }
 
 UpstreamConnection* UpstreamPool::Take(const model::Provider& provider, bool fresh,
-                                       UpstreamUser& user, bool* reused, std::string* problem) {
+                                       UpstreamUser& user, bool* reused, std::string* problem,
+                                       std::string_view address) {
   *reused = false;
   const uint32_t index = TargetOf(provider);
   Target& target = *targets_[index];
   // A request sent to a node that has died may not be sent again. So connections that the peer has closed are not used.
   while (provider.slot == loop::kPeerSlot && !target.idle.empty() && target.idle.back()->ended()) {
     Close(*target.idle.back());
+  }
+  const auto server = address.empty() ? 0 : static_cast<uint32_t>(std::hash<std::string_view>()(address));
+  if (server != 0) [[unlikely]] {
+    const auto found = std::find_if(target.idle.rbegin(), target.idle.rend(),
+                                    [server](const UpstreamConnection* idle) { return idle->server_ == server; });
+    fresh = fresh || found == target.idle.rend();
+    if (!fresh) {
+      std::rotate(target.idle.rbegin(), found, found + 1);
+    }
   }
   if (!fresh && !target.idle.empty()) {
     UpstreamConnection* connection = target.idle.back();
@@ -112,7 +122,8 @@ UpstreamConnection* UpstreamPool::Take(const model::Provider& provider, bool fre
   UpstreamConnection& connection = *all_.back();
   connection.owner_index_ = static_cast<uint32_t>(all_.size() - 1);
   connection.generation_ = target.generation;
-  connection.Start(provider, user, std::move(trust));
+  connection.server_ = server;
+  connection.Start(provider, user, std::move(trust), address);
   return &connection;
 }
 

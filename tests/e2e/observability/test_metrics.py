@@ -1,5 +1,6 @@
 """The names operations promises, after traffic that touches each of them."""
 import re, shutil, subprocess
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -85,9 +86,13 @@ def test_what_the_metrics_say_is_what_happened(busy):
     _, key = busy.create_key("limited")
 
     def in_cooldown():  # a cooldown lasts a second, and the gauge is sampled no more often, so it can miss one
-        assert busy.chat(key, "demo/demo-429").status == 429
+        if calls[-1].done():
+            calls.append(pool.submit(busy.chat, key, "demo/demo-429"))
         return ("aurora_provider_key_up", 0) in [(n, v) for n, l, v in scrape(busy) if (l.get("provider"), l.get("key_id")) == ("demo", "environment")]
-    until(in_cooldown, "the rested key")
+    with ThreadPoolExecutor(1) as pool:  # a request waits out the cooldown before it
+        calls = [pool.submit(busy.chat, key, "demo/demo-429")]
+        until(in_cooldown, "the rested key")
+    assert {call.result().status for call in calls} == {429}
 
 
 def test_the_store_counts_its_writes(busy):

@@ -103,6 +103,24 @@ void Coverage::AddAttempts(const History& history) {
   });
 }
 
+void Coverage::AddWaits(const History& history) {
+  const auto count = [&](std::string_view name, const std::function<bool(const Request&)>& matches) {
+    Count(name, "", CountIf(history.requests, [&](const Request& r) { return !r.rows.empty() && matches(r); }));
+  };
+  const auto waited = [](const Request& r) { return r.rows.back()->record.queue_ms > 0; };
+  const auto first_won = [&](const Request& r) { return history.FinalAttempt(r)->number == r.attempts.front(); };
+  const auto raced = [](const Request& r) {
+    return r.reply.successful() && Has(r.rows.front()->record.error.view(), "responded first");
+  };
+  count("successes after a wait", [&](const Request& r) { return waited(r) && r.reply.successful(); });
+  count("waits that were cancelled", [&](const Request& r) {
+    return waited(r) && r.attempts.empty() && r.rows.back()->record.outcome == model::Outcome::kCancelled;
+  });
+  count("rejections for capacity", [](const Request& r) { return Has(r.reply.body, "has no capacity"); });
+  count("hedges that won", [&](const Request& r) { return raced(r) && !first_won(r); });
+  count("hedges that lost", [&](const Request& r) { return raced(r) && first_won(r); });
+}
+
 void Coverage::Add(const History& history, const Kernel& kernel) {
   next_ = 0;
   Count("events", "", kernel.events);
@@ -110,6 +128,7 @@ void Coverage::Add(const History& history, const Kernel& kernel) {
   Count("histories that have spent of a limit", "", history.charged_tokens > 0 ? 1 : 0);
   AddRequests(history);
   AddAttempts(history);
+  AddWaits(history);
   Count("connections that a provider did not accept", "", history.failed_connects);
   for (size_t verdict = 0; verdict < kVerdictNames.size(); ++verdict) {
     Count("webhook and judge calls: ", kVerdictNames[verdict],

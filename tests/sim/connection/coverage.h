@@ -24,6 +24,7 @@ class Coverage {
 
  private:
   void AddRequests(const History& history);
+  void AddWaits(const History& history);
   void AddAttempts(const History& history);
   // Every Add calls it for the same kinds in the same order.
   void Count(std::string_view name, std::string_view detail, uint64_t count);

@@ -26,6 +26,14 @@ bool History::Disturbed(const Request& request) const {
          scenario.kernel.job_delay_max > kProviderTimeout;
 }
 
+const Attempt* History::FinalAttempt(const Request& request) const {
+  if (request.attempts.size() == 2 && PromptOf(request).hedge_after > Duration() && !request.rows.empty() &&
+      request.rows.back()->record.provider.view() != ProviderName(attempts[request.attempts.back()].target)) {
+    return &attempts[request.attempts.front()];
+  }
+  return request.attempts.empty() ? nullptr : &attempts[request.attempts.back()];
+}
+
 void History::AssignRows() {
   for (const Row& row : rows) {
     for (Request& request : requests) {

@@ -129,6 +129,8 @@ struct History {
   Request* FindRequest(std::string_view text);
   // Whether something other than its providers and guardrails may have ended it.
   bool Disturbed(const Request& request) const;
+  // The last one, or the one that has won against a hedge. Null: there is none.
+  const Attempt* FinalAttempt(const Request& request) const;
   // Fills Request::rows.
   void AssignRows();
 

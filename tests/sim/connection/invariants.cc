@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "tests/sim/connection/capacity_invariants.h"
+
 namespace aurora::connsim {
 namespace {
 
@@ -15,7 +17,7 @@ class RequestCheck {
         reply_(request.reply),
         prompt_(history.PromptOf(request)),
         connection_(history.ConnectionOf(request)),
-        last_(request.attempts.empty() ? nullptr : &history.attempts[request.attempts.back()]),
+        last_(history.FinalAttempt(request)),
         final_row_(request.rows.empty() ? nullptr : request.rows.back()),
         disturbed_(history.Disturbed(request)) {
     for (const std::string_view text : {std::string_view(reply_.body), std::string_view(reply_.reading.text)}) {
@@ -37,6 +39,10 @@ class RequestCheck {
   std::string Backpressure() const;
   std::string KeepAlives() const;
   std::string Ending() const;
+  template <std::string (*Check)(const History&, const Request&)>
+  std::string With() const {
+    return Check(history_, request_);
+  }
 
   std::string Describe() const {
     std::string text =
@@ -66,7 +72,11 @@ class RequestCheck {
   }
   // Nothing gives the gateway a reason to fail this attempt, except its own fault if it has one.
   bool Unhindered(const Attempt& attempt) const {
-    return !disturbed_ && !request_.hook_objected && !BlockedByWord(attempt) && !attempt.script.has(kOtherForm);
+    const bool too_slow = prompt_.first_token_timeout > Duration() &&
+                          attempt.script.head_delay + attempt.script.gap > Duration::Millis(100);
+    const bool lost_race = prompt_.hedge_after > Duration() && request_.attempts.size() > 1 && &attempt != last_;
+    return !too_slow && !lost_race && !disturbed_ && !request_.hook_objected && !BlockedByWord(attempt) &&
+           !attempt.script.has(kOtherForm);
   }
   std::string ExpectedText(const Attempt& attempt) const;
   // The attempts of earlier rows.
@@ -164,11 +174,13 @@ std::string RequestCheck::CacheHit() const {
   return last_ == nullptr ? "" : "a provider was called for a hit";
 }
 
-// A provider bills what it has generated before it failed, so such an attempt may have one estimate.
+// A provider bills what it has generated before it failed or was abandoned, so such an attempt may have one estimate.
 bool RequestCheck::EstimatesAttempt(const model::UsageRecord& record, Settled& settled) const {
   return record.unread && std::ranges::any_of(request_.attempts, [&](size_t number) {
            const Attempt& attempt = history_.attempts[number];
-           return attempt.body_bytes > 0 && record.provider.view() == ProviderName(attempt.target) &&
+           const bool abandoned = attempt.script.fault == Fault::kStall || attempt.script.head_delay > Duration() ||
+                                  BreaksBody(attempt.script.fault) || prompt_.hedge_after > Duration();
+           return (attempt.body_bytes > 0 || abandoned) && record.provider.view() == ProviderName(attempt.target) &&
                   !settled.reported.contains(number) && settled.estimated.insert(number).second;
          });
 }
@@ -409,11 +421,21 @@ std::string RequestCheck::Ending() const {
 
 std::vector<Violation> CheckInvariants(const History& history) {
   using Checker = std::string (RequestCheck::*)() const;
-  constexpr std::array<Checker, kInvariantNames.size()> kCheckers = {
-      &RequestCheck::Guardrails, &RequestCheck::OneSource,     &RequestCheck::CacheHit,
-      &RequestCheck::Settlement, &RequestCheck::SoundResponse, &RequestCheck::IncompleteResponse,
-      &RequestCheck::Order,      &RequestCheck::Backpressure,  &RequestCheck::KeepAlives,
-      &RequestCheck::Ending};
+  constexpr std::array<Checker, kInvariantNames.size()> kCheckers = {&RequestCheck::Guardrails,
+                                                                     &RequestCheck::OneSource,
+                                                                     &RequestCheck::CacheHit,
+                                                                     &RequestCheck::Settlement,
+                                                                     &RequestCheck::SoundResponse,
+                                                                     &RequestCheck::IncompleteResponse,
+                                                                     &RequestCheck::Order,
+                                                                     &RequestCheck::Backpressure,
+                                                                     &RequestCheck::KeepAlives,
+                                                                     &RequestCheck::Ending,
+                                                                     &RequestCheck::With<CheckDoubleBilling>,
+                                                                     &RequestCheck::With<CheckStarvation>,
+                                                                     &RequestCheck::With<CheckPace>,
+                                                                     &RequestCheck::With<CheckStaleDispatch>,
+                                                                     &RequestCheck::With<CheckAccess>};
   std::vector<Violation> violations;
   for (const Request& request : history.requests) {
     const RequestCheck check(history, request);

@@ -1,4 +1,4 @@
-// The ten invariants of a client connection. Source: docs/testing.md. Thread: pure.
+// The invariants of a client connection. Source: docs/testing.md. Thread: pure.
 // Always: what is expected follows from the scripts alone, never from another run of the gateway.
 #pragma once
 
@@ -11,7 +11,7 @@
 
 namespace aurora::connsim {
 
-inline constexpr std::array<std::string_view, 10> kInvariantNames = {"nothing passes a guardrail unchecked",
+inline constexpr std::array<std::string_view, 15> kInvariantNames = {"nothing passes a guardrail unchecked",
                                                                      "all content comes from one attempt",
                                                                      "a cache hit equals a complete response",
                                                                      "each attempt is settled once",
@@ -20,7 +20,12 @@ inline constexpr std::array<std::string_view, 10> kInvariantNames = {"nothing pa
                                                                      "responses arrive in order",
                                                                      "held bytes are bounded and counted",
                                                                      "a waiting stream gets keep-alives",
-                                                                     "every request ends and cleans up"};
+                                                                     "every request ends and cleans up",
+                                                                     "nothing is billed twice unasked",
+                                                                     "no waiting request starves",
+                                                                     "retries and hedges consume capacity",
+                                                                     "nothing is sent for a client that has left",
+                                                                     "spillover gives no wider access"};
 
 struct Violation {
   size_t invariant = 0;  // from 1

@@ -9,6 +9,7 @@
 #include "shared/rolepage/control_page.h"
 #include "shared/rolepage/data_page.h"
 #include "tests/sim/connection/limits.h"
+#include "tests/sim/connection/scheduler.h"
 #include "tests/support/temp_dir.h"
 
 namespace aurora::connsim {
@@ -73,6 +74,8 @@ struct Node::Parts {
   std::shared_ptr<loop::LoopMetrics> metrics = std::make_shared<loop::LoopMetrics>();
   std::shared_ptr<memory::BodyBudget> bodies;
   std::shared_ptr<loop::SharedHoldBudget> held = std::make_shared<loop::SharedHoldBudget>();
+  SimulatedScheduler scheduler;
+  std::shared_ptr<pool::Pools> pools = std::make_shared<pool::Pools>();
   std::unique_ptr<server::Worker> worker;
 };
 
@@ -83,6 +86,7 @@ Node::Node(History& history, uint64_t seed, bool passive, Limits* limits)
   options.index = passive ? 1 : 0;
   options.seed = seed;
   options.keeper = limits;
+  options.capacity = &parts_->scheduler;
   options.words = limits == nullptr ? nullptr : &limits->words();
   options.server = ServerSettings(parts_->bodies);
   options.metrics = parts_->metrics;
@@ -98,6 +102,20 @@ Node::Node(History& history, uint64_t seed, bool passive, Limits* limits)
   parts_->worker = std::make_unique<server::Worker>(std::move(options));
   AURORA_CHECK(parts_->worker->Listen(server::Fd(passive ? kPassivePort : kActivePort)).ok());
   AURORA_CHECK(passive || parts_->worker->ListenForPeers(server::Fd(kPeerPort)).ok());
+  for (model::Slot slot = 0; slot < kProviders; ++slot) {
+    (*parts_->pools)[slot] = pool::Pool{ProviderName(slot), "127.0.0.1"}.WithAddresses({"127.0.0.2", "127.0.0.3"});
+  }
+  exchange::Context& context = parts_->worker->state().context;
+  context.pools = parts_->pools;
+  context.hedge_credit = 200;                          // as after many requests
+  context.post = [this](std::function<void()> task) {  // the simulated mailbox would run it at once
+    Kernel::Get().After(Kernel::Get().UpTo(Duration::Millis(20)), [this, task = std::move(task)] {
+      if (parts_->worker != nullptr) {
+        parts_->worker->state().Refresh();
+        task();
+      }
+    });
+  };
   parts_->worker->Start();
 }
 
@@ -163,6 +181,10 @@ std::string Node::Leftovers() const {
   note(parts_->metrics->InFlight(), "requests in flight");
   note(parts_->bodies->used(), "bytes of the memory budget");
   note(parts_->held->requests(), "held requests");
+  note(parts_->scheduler.Holders(), "places at quotas");
+  for (const auto& [slot, pool] : *parts_->pools) {
+    note(pool.servers[0]->requests() + pool.servers[1]->requests(), "requests at servers of a pool");
+  }
   if (server::Worker* const worker = parts_->worker.get(); worker != nullptr) {
     note(worker->connection_count(), "client connections");
     note(worker->state().buffers.bytes_in_use(), "bytes of buffers");

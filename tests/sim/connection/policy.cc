@@ -63,7 +63,10 @@ void AddAlias(size_t number, const Prompt& prompt, model::Catalog& catalog) {
     const bool overflow = prompt.overflow_target && target == prompt.targets.back();
     alias.targets.push_back({.model = Cat(ProviderName(target), "/", ModelName(target)),
                              .order = static_cast<uint32_t>(alias.targets.size()),
-                             .role = overflow ? model::TargetRole::kContextWindow : model::TargetRole::kRegular});
+                             .role = overflow ? model::TargetRole::kContextWindow : model::TargetRole::kRegular,
+                             .first_token_timeout = prompt.first_token_timeout,
+                             .hedge_after = prompt.hedge_after,
+                             .spill_after = prompt.spill_after});
   }
   catalog.aliases[Cat("route", number)] = std::move(alias);
 }
@@ -115,7 +118,10 @@ std::shared_ptr<const guard::Policy> MakeGuards(const Scenario& scenario) {
         used |= 1U << bit;
       }
     }
-    if (!workflow.refs.empty()) {
+    if (scenario.HasOneWorkflow() && target < kProviders) {
+      workflow.provider = "";
+    }
+    if (scenario.HasOneWorkflow() ? target == 0 || target == kMcpTarget : !workflow.refs.empty()) {
       workflows.push_back(std::move(workflow));
     }
   }
@@ -147,7 +153,14 @@ std::shared_ptr<const model::Snapshot> MakeSnapshot(const Scenario& scenario, ui
     server.resilience.breaker_failures = scenario.strict_breaker ? 1 : 0;
     server.resilience.cooldown = Duration::Millis(200);
     server.resilience.resend_unanswered = scenario.resends;
+    server.queue = scenario.queue;
+    server.pool = scenario.targets[slot].pool;
     AddProvider(std::move(server), scenario.targets[slot].vendor, ModelName(slot), *catalog);
+    if (scenario.targets[slot].paced) {
+      catalog->models.back().capacity = static_cast<uint32_t>(catalog->capacities.size());
+      catalog->capacities.push_back(
+          {.name = ModelName(slot), .models = {}, .requests = 60'000 / kPace.millis(), .concurrent_requests = 1});
+    }
   }
   AddProvider(ServerAt("court", kJudgeSlot, kJudgePort), Vendor::kOpenAi, "judge", *catalog);
   for (size_t i = 0; i < scenario.prompts.size(); ++i) {
@@ -170,6 +183,9 @@ std::shared_ptr<const model::Snapshot> MakeSnapshot(const Scenario& scenario, ui
     key->user_path = "/team";
     key->tools = {"*"};
     key->counted = limits;
+    if (scenario.targets[kProviders - 1].denied) {
+      key->denied_models = {Cat(ProviderName(kProviders - 1), "/", ModelName(kProviders - 1))};
+    }
     const crypto::Digest digest = crypto::Sha256Of(kApiKey);
     auto shard = std::make_shared<model::KeyShard>();
     (*shard)[digest] = {.sha256 = digest, .not_after_ms = 0, .key = std::move(key)};

@@ -145,6 +145,26 @@ void AddClient(Rng& rng, Scenario& scenario) {
   ChooseMisbehavior(rng, scenario.focus, client);
 }
 
+void PlanCapacity(Rng& rng, Scenario& scenario) {
+  const bool congested = scenario.focus == Focus::kCongestion;
+  const bool one_workflow = Chance(rng, 70);
+  scenario.queue = Duration::Millis(Pick<int64_t>(rng, {0, 1500, 100'000, 100'000}));
+  for (Target& target : std::span(scenario.targets).first(kProviders)) {
+    target.paced = Chance(rng, congested ? 85 : 20);
+    target.pool = Chance(rng, 20);
+    target.guards = one_workflow ? scenario.targets[0].guards : target.guards;
+  }
+  scenario.targets[kProviders - 1].denied = congested && Chance(rng, 25);
+  for (Prompt& prompt : scenario.prompts) {
+    if (congested) {
+      prompt.spill_after = Duration::Millis(Pick<int64_t>(rng, {0, 0, 300}));
+    } else if (prompt.api < Api::kMcp) {
+      prompt.hedge_after = Duration::Millis(Pick<int64_t>(rng, {0, 1, 500, 500}));
+      prompt.first_token_timeout = Duration::Millis(Pick<int64_t>(rng, {0, 0, 1500}));
+    }
+  }
+}
+
 // Nothing else happens in it, because its size allows only few of them.
 void PlanFlood(Scenario& scenario) {
   scenario.focus = Focus::kFlood;
@@ -173,6 +193,7 @@ Scenario::Scenario(uint64_t seed) {
   Rng rng(seed);
   focus = Chance(rng, 76) ? Focus::kNone : Pick(rng, {Focus::kBackpressure, Focus::kFallback, Focus::kCancellation});
   focus = Chance(rng, 8) ? Pick(rng, {Focus::kPipelining, Focus::kHttp10}) : focus;
+  focus = focus == Focus::kNone && seed % 4 == 1 ? Pick(rng, {Focus::kCongestion, Focus::kImpatience}) : focus;
   const bool large = focus == Focus::kBackpressure;
   const bool cancels = focus == Focus::kCancellation;
   cache = focus == Focus::kFallback || Chance(rng, 35);
@@ -193,7 +214,7 @@ Scenario::Scenario(uint64_t seed) {
   targets[kMcpTarget].vendor = Vendor::kMcp;
   do {
     AddClient(rng, *this);
-  } while (!large && clients.size() < 3 && Chance(rng, 20));
+  } while (!large && clients.size() < 3 && Chance(rng, focus == Focus::kCongestion ? 100 : 20));
   if (passive_node && Chance(rng, 40)) {
     incident = Pick(rng, {kPassiveShutdown, kPeerLinkLost, kPeerLinkLost, kTakeover, kShutdown});
   } else if (Chance(rng, cancels ? 60 : 18)) {
@@ -203,6 +224,9 @@ Scenario::Scenario(uint64_t seed) {
   incident_inside_body = !cancels && Chance(rng, passive_node ? 60 : 25);
   incident_after = incident_inside_body ? MillisUpTo(rng, 3) : incident_after;
   limits = Chance(rng, 25);
+  if (focus == Focus::kCongestion || focus == Focus::kImpatience) {
+    PlanCapacity(rng, *this);
+  }
 }
 
 Script Scenario::ChooseScript(Rng& rng, const Prompt& prompt, const Script* previous, bool repeat) const {
@@ -240,7 +264,9 @@ Script Scenario::ChooseScript(Rng& rng, const Prompt& prompt, const Script* prev
     script.quirks = prompt.stream ? 0 : kContentLength;  // either way the body has no length
   }
   const bool foreign = script.fault == Fault::kForeignJson || script.fault == Fault::kHtml;
-  script.head_delay = Chance(rng, foreign ? 60 : 12) ? Duration::Millis(1200) + MillisUpTo(rng, 1800) : Duration();
+  script.head_delay = Chance(rng, foreign || focus == Focus::kImpatience ? 60 : 12)
+                          ? Duration::Millis(1200) + MillisUpTo(rng, 1800)
+                          : Duration();
   if (!first_attempt && previous->fault == Fault::kUnsupported && Chance(rng, 70)) {
     script.head_delay = Duration::Millis(2600);  // the client of a resent request needs keep-alives
   }
@@ -275,7 +301,8 @@ std::string Scenario::Describe() const {
           "; incident: ", kIncidentNames[static_cast<size_t>(incident)], "\n");
   for (size_t i = 0; i < targets.size(); ++i) {
     text += Cat(ProviderName(i), ": ", kVendorNames[static_cast<size_t>(targets[i].vendor)],
-                targets[i].flaky ? ", flaky" : "", "; guardrails: ", NamesOf(targets[i].guards, kGuardNames), "\n");
+                targets[i].flaky ? ", flaky" : "", targets[i].paced ? ", paced" : "", targets[i].pool ? ", pool" : "",
+                "; guardrails: ", NamesOf(targets[i].guards, kGuardNames), "\n");
   }
   for (size_t i = 0; i < prompts.size(); ++i) {
     text += Cat("prompt ", i, ": ", kApiNames[static_cast<size_t>(prompts[i].api)], prompts[i].stream ? " stream" : "",
@@ -283,6 +310,8 @@ std::string Scenario::Describe() const {
     for (const size_t target : prompts[i].targets) {
       text += Cat(" ", ProviderName(target));
     }
+    text += Cat("; hedge ", prompts[i].hedge_after.millis(), " ms, first token ",
+                prompts[i].first_token_timeout.millis(), " ms");
     text += prompts[i].overflow_target ? " (the last for long prompts)\n" : "\n";
   }
   return text;

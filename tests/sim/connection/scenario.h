@@ -20,6 +20,7 @@ inline constexpr Duration kProviderTimeout = Duration::Seconds(4);
 inline constexpr Duration kHookTimeout = Duration::Seconds(4);
 inline constexpr Duration kClientTimeout = Duration::Seconds(6);
 inline constexpr Duration kIdleTimeout = Duration::Seconds(8);
+inline constexpr Duration kPace = Duration::Seconds(1);
 inline constexpr size_t kHighWatermark = 4096;
 // How much of a stream may wait for a webhook or judge. It is no setting.
 inline constexpr size_t kWithheldBytesMax = size_t{16} << 20;
@@ -61,7 +62,10 @@ inline constexpr std::array<std::string_view, 7> kGuardNames = {"pii",   "regex"
 struct Target {
   Vendor vendor = Vendor::kOpenAi;
   uint8_t guards = 0;
-  bool flaky = false;  // it refuses or ignores some connections
+  bool flaky = false;   // it refuses or ignores some connections
+  bool paced = false;   // it has a Capacity of one running request and one request in kPace
+  bool denied = false;  // to the key
+  bool pool = false;    // of two servers
 };
 inline constexpr size_t kProviders = 3;
 inline constexpr size_t kMcpTarget = kProviders;
@@ -153,6 +157,10 @@ struct Prompt {
   bool overflow_target = false;  // the last one takes only prompts that are too long
   size_t filler_bytes = 0;
   HookScript hook;
+  // Of all its targets.
+  Duration first_token_timeout = {};
+  Duration hedge_after = {};
+  Duration spill_after = {};
 };
 
 enum class Transport : uint8_t { kHttp, kResponsesSocket, kRealtimeSocket };
@@ -192,6 +200,8 @@ enum class Focus : uint8_t {
   kCancellation,  // requests end while a job or a webhook has their bytes
   kPipelining,    // requests end at their provider's headers, while one waits behind them and another comes later
   kHttp10,        // relayed bodies break off, and only the end of the connection delimits them for their client
+  kCongestion,    // several clients meet at providers with little capacity
+  kImpatience,    // slow attempts are hedged, or have a first token timeout
   kFlood,         // a stream exceeds kWithheldBytesMax, and its webhook's on_error is allow
 };
 
@@ -200,6 +210,10 @@ struct Scenario {
   // `previous`: of the request's previous attempt; null: this is its first.
   Script ChooseScript(Rng& rng, const Prompt& prompt, const Script* previous, bool repeat) const;
   std::string Describe() const;
+  // For all providers.
+  bool HasOneWorkflow() const {
+    return targets[0].guards == targets[1].guards && targets[1].guards == targets[2].guards;
+  }
 
   Focus focus = Focus::kNone;
   KernelOptions kernel;
@@ -213,6 +227,7 @@ struct Scenario {
 
   bool resends = false;         // resilience.resend_unanswered
   bool strict_breaker = false;  // one failure opens it
+  Duration queue = Duration::Seconds(10);
   Incident incident = Incident::kNone;
   Duration incident_after;
   bool incident_inside_body = false;  // it waits beyond `incident_after` until a client has a part of a body

@@ -1,9 +1,10 @@
-// Chooses targets and reports their results. The texts are in dataplane/proxy/exchange/attempts/errors.cc.
+// Begins attempts and reports their results. The texts are in dataplane/proxy/exchange/attempts/errors.cc.
 #include "dataplane/proxy/exchange/attempts/attempts.h"
 
 #include <algorithm>
 
 #include "dataplane/http/payload/conversation.h"
+#include "dataplane/routing/capacity/pacer.h"
 #include "shared/http/url.h"
 
 namespace aurora::exchange {
@@ -47,81 +48,62 @@ Duration PauseOf(const http::Head& head, int64_t unix_us, Duration fallback) {
                             fallback);
 }
 
-void Attempts::Start(bool stream, std::string_view conversation) {
+void Attempts::StartAt(Choice choice, bool stream) {
+  targets_.Take(choice.target);
+  if (log_ != nullptr) {
+    log_->ended = context_.now;  // a wait is no part of an attempt
+  }
+  (void)context_.health->TryTarget(health_target(), context_.now);
+  Begin(choice, stream);
+}
+
+void Attempts::Begin(Choice choice, bool stream) {
   latest_ = {};
-  const int credential = by_account_ ? PickAccount() : PickHealthy(conversation);
-  latest_.provider = &ProviderAt(current_);
-  latest_.credential = credential < 0 ? nullptr : &latest_.provider->credentials[static_cast<size_t>(credential)];
+  latest_.provider = &targets_.ProviderAt(choice.target);
+  latest_.target_id = targets_.IdAt(choice.target);
+  latest_.choice = choice;
+  latest_.begun = context_.now;
   latest_.connection = Connection::kPending;
   stream_ = stream;
   if (++count_ == 1) {
     first_start_ = context_.now;
     deadline_ = context_.now + latest_.provider->timeouts.total;
   }
-  if (route_.by_latency) {
-    context_.health->latencies().Asked(TargetAt(current_).model, stream, context_.now);
+  if (context_.capacity != nullptr) {
+    context_.capacity->outliers().Sending(latest_.target_id, context_.now);
+  }
+  if (route().by_latency) {
+    context_.health->latencies().Asked(health_target().model, stream, context_.now);
   }
 }
 
-uint32_t Attempts::EndOfRole() const {
-  uint32_t end = route_.count;
-  while (end > current_ + 1U && RoleAt(end - 1) != RoleAt(current_)) {
-    --end;
-  }
-  return end;
-}
-
-// The Pick methods set current_ and return the index of a credential, or -1.
-// This one takes the first target whose breaker lets the request pass and that has a credential which is ready.
-int Attempts::PickHealthy(std::string_view conversation) {
-  health::Health& health = *context_.health;
-  const uint32_t first = current_;
-  const uint32_t end = EndOfRole();
-  for (; current_ < end; ++current_, tried_ = 0) {
-    const model::Provider& provider = ProviderAt(current_);
-    const size_t credentials = provider.credentials.size();
-    const uint64_t affinity = credentials > 1 ? llm::ConversationOf(conversation) : 0;
-    const int index = credentials == 0 ? -1 : health.ChooseCredential(provider, tried_, context_.now, affinity);
-    if ((index >= 0 || credentials == 0) && health.TryTarget(TargetAt(current_), context_.now)) {
-      return index;
+void Attempts::ChooseServer(std::string_view conversation, int64_t load) {
+  if (const pool::Pool* const pool = pool::PoolOf(context_.pools.get(), *latest_.provider)) {
+    pool::Pool::Request request{llm::AnyConversationOf(conversation), load, latest_.provider->address_concurrency};
+    if (log_ != nullptr) {
+      request.tried = log_->servers;
     }
+    latest_.server = pool->Choose(request, context_.now, context_.rng);
   }
-  return PickLeastBad(first, end);
 }
 
-// The provider's own error helps a client more than ours. So the request is sent all the same: to a target whose
-// breaker is closed if there is one, and with the credential whose cooldown ends first.
-int Attempts::PickLeastBad(uint32_t first, uint32_t end) {
-  health::Health& health = *context_.health;
-  Instant soonest = Instant::Never();
-  bool chosen_open = true;
-  int credential = -1;
-  uint32_t chosen = first;
-  for (uint32_t i = first; i < end; ++i) {
-    Instant ready;
-    const int index = health.SoonestCredential(ProviderAt(i), context_.now, ready);
-    const bool open = health.Breaker(TargetAt(i), context_.now) == health::BreakerState::kOpen;
-    if (index >= 0 && (chosen_open == open ? ready < soonest : chosen_open)) {
-      chosen_open = open;
-      soonest = ready;
-      chosen = i;
-      credential = index;
-    }
+bool Attempts::HasOtherServer() const {
+  const pool::Pool* const pool = pool::PoolOf(context_.pools.get(), *latest_.provider);
+  if (pool == nullptr || latest_.server == nullptr) {
+    return false;
   }
-  current_ = static_cast<uint8_t>(chosen);
-  latest_.in_cooldown = soonest != Instant::Never() && soonest > context_.now;
-  (void)health.TryTarget(TargetAt(current_), context_.now);  // its result counts whatever the breaker says
-  return credential;
+  pool::Servers tried = log_ == nullptr ? pool::Servers() : log_->servers;
+  tried.push_back(latest_.server->server());
+  return pool->Working(tried) > 0;
 }
 
-// The order is fixed, so that every node finds an account's objects again.
-int Attempts::PickAccount() {
-  (void)context_.health->TryTarget(TargetAt(current_), context_.now);  // no other target can take its place
-  return ProviderAt(current_).credentials.empty() ? -1 : account_;
+void Attempts::Swap(Latest& other) {
+  std::swap(latest_, other);
+  targets_.Take(latest_.choice.target);
 }
 
 void Attempts::Withdraw() {
-  context_.health->Unknown(TargetAt(current_));
+  context_.health->Unknown(health_target());
   latest_.connection = Connection::kNone;
 }
 
@@ -131,13 +113,13 @@ void Attempts::Cancel() {
 }
 
 bool Attempts::SkipTarget() {
-  if (current_ + 1U >= EndOfRole()) {
+  const uint32_t next = targets_.NextOfRole();
+  if (next == route().count) {
     Withdraw();
     return false;
   }
   Cancel();
-  ++current_;
-  tried_ = 0;
+  targets_.MoveTo(next);
   return true;
 }
 
@@ -146,7 +128,7 @@ void Attempts::Drop(Outbox& out) {
     return;
   }
   if (latest_.connection == Connection::kPending) {
-    context_.health->Unknown(TargetAt(current_));
+    context_.health->Unknown(health_target());
   }
   latest_.connection = Connection::kNone;
   if (out.dial != nullptr) {
@@ -162,28 +144,28 @@ bool Attempts::OnResponse(const http::Head& head, llm::FailureClass in_body, boo
   latest_.connection = Connection::kResponding;
   latest_.status = static_cast<uint16_t>(head.status);
   latest_.failure = in_body == llm::FailureClass::kNone ? FailureOfStatus(head.status, routed_) : FailureOf(in_body);
-  if (latest_.credential != nullptr) {
+  if (credential() != nullptr) {
     if (latest_.failure == AttemptFailure::kCredentialRejected) [[unlikely]] {
-      health.credentials().Rejected(latest_.credential->slot, head.status, context_.now);
-    } else if (head.status >= 400 || health.credentials().troubled()) [[unlikely]] {
-      health.credentials().Answered(latest_.credential->slot, head.status, context_.now);
+      health.credentials().Rejected(credential()->slot, head.status, context_.now);
+    } else if ((head.status >= 400 || health.credentials().troubled()) && in_body != llm::FailureClass::kOversized) {
+      health.credentials().Answered(credential()->slot, head.status, context_.now);
     }
-    if (latest_.failure == AttemptFailure::kNone && latest_.in_cooldown) {
-      health.WakeCredential(latest_.credential->slot);
+    if (latest_.failure == AttemptFailure::kNone && latest_.choice.in_cooldown) {
+      health.WakeCredential(credential()->slot, latest_.target_id);
     }
   }
   if (head.status / 100 == 2 && latest_.failure == AttemptFailure::kNone) [[likely]] {
-    health.Responding(TargetAt(current_));
+    health.Responding(health_target());
   } else {
     ReportHealth(latest_.failure);
   }
   if (head.status < 400 && latest_.failure == AttemptFailure::kNone) {
-    health.latencies().Answered(TargetAt(current_).model, stream_, context_.now - latest_.written);
+    health.latencies().Answered(health_target().model, stream_, context_.now - latest_.written);
     return false;
   }
   // A credential may lack only this permission, so it gets no cooldown.
-  if (head.status == 403 && latest_.failure == AttemptFailure::kNone && routed_ && !by_account_ &&
-      HasOtherCredential(AttemptFailure::kWrongAccount)) {
+  if (head.status == 403 && latest_.failure == AttemptFailure::kNone && routed_ && !targets_.by_account() &&
+      targets_.HasOtherCredential(context_, AttemptFailure::kWrongAccount, latest_.choice.credential)) {
     latest_.failure = AttemptFailure::kWrongAccount;
     return Retry(latest_.failure, replayable);
   }
@@ -193,18 +175,23 @@ bool Attempts::OnResponse(const http::Head& head, llm::FailureClass in_body, boo
           Retry(latest_.failure == AttemptFailure::kNone ? AttemptFailure::kServerError : latest_.failure, replayable));
 }
 
-// Also passes on the pause that the response asks for: to the credential after 429, to the model after 503 and 529.
+// Also passes on the pause that the response asks for: to the credential's model after 429, to the model after 503 and
+// 529.
 bool Attempts::ResponseAllowsRetry(const http::Head& head, AttemptFailure failure) {
-  if (failure == AttemptFailure::kRateLimited && latest_.credential != nullptr) {
-    const Duration cooldown = PauseOf(head, context_.unix_us, latest_.provider->resilience.cooldown);
-    context_.health->CoolCredential(latest_.credential->slot, context_.now + cooldown);
-  } else if (failure == AttemptFailure::kCredentialRejected && latest_.credential != nullptr &&
-             (latest_.provider->credentials.size() > 1 || route_.count > 1)) {
-    context_.health->CoolCredential(latest_.credential->slot, context_.now + latest_.provider->resilience.cooldown);
+  if (failure == AttemptFailure::kRateLimited && credential() != nullptr) {
+    // Afterwards even a request that has an alternative may be the pacer's probe.
+    constexpr Duration kUnprobedMax = Duration::Seconds(10);
+    const Duration cooldown = latest_.paced ? std::min(Duration::Millis(latest_.pause_ms), kUnprobedMax)
+                                            : PauseOf(head, context_.unix_us, latest_.provider->resilience.cooldown);
+    context_.health->CoolModel(credential()->slot, latest_.target_id, context_.now, context_.now + cooldown);
+  } else if (failure == AttemptFailure::kCredentialRejected && credential() != nullptr &&
+             (latest_.provider->credentials.size() > 1 || route().count > 1)) {
+    context_.health->CoolCredential(credential()->slot, context_.now + latest_.provider->resilience.cooldown);
   } else if (head.status == 503 || head.status == 529) {
-    latest_.pause = PauseOf(head, context_.unix_us, Duration());
-    if (latest_.pause > Duration()) {
-      context_.health->Rest(TargetAt(current_), context_.now + latest_.pause);
+    const Duration pause = PauseOf(head, context_.unix_us, Duration());
+    latest_.pause_ms = static_cast<uint32_t>(pause.millis());
+    if (pause > Duration()) {
+      context_.health->Rest(health_target(), context_.now + pause);
     }
   }
   const std::string_view should = head.Value("x-should-retry");
@@ -221,111 +208,110 @@ bool Attempts::OnFailure(AttemptFailure failure, bool replayable) {
   return failure != AttemptFailure::kNone && Retry(failure, replayable);
 }
 
-void Attempts::OnEnded(AttemptFailure failure) {
+void Attempts::OnEnded(AttemptFailure failure, bool complete) {
   if (!SparesBreaker(failure)) [[unlikely]] {
     ReportHealth(failure);
   } else if (latest_.failure == AttemptFailure::kNone) {  // else its body has begun with an error
-    context_.health->Completed(TargetAt(current_));
+    context_.health->Completed(health_target());
+    if (latest_.server != nullptr) [[unlikely]] {
+      latest_.server->server()->Succeeded();
+    }
+    if (complete && context_.capacity != nullptr) {
+      context_.capacity->outliers().Succeeded(latest_.target_id);
+    }
   }
 }
 
 void Attempts::ReportHealth(AttemptFailure failure) {
-  const health::Target target = TargetAt(current_);
+  const health::Target target = health_target();
   if (SparesBreaker(failure)) {
     context_.health->Succeeded(target);
     return;
   }
-  const auto bit = static_cast<uint8_t>(1U << current_);
-  if ((blamed_ & bit) != 0) {
+  const bool unreachable = failure == AttemptFailure::kConnect || failure == AttemptFailure::kConnectTimeout;
+  if (latest_.server != nullptr) {
+    latest_.server->server()->Failed(unreachable, context_.now);
+  }
+  if ((blamed_ & target_bit()) != 0 || HasOtherServer()) {
     return;
   }
-  blamed_ |= bit;
-  if (failure == AttemptFailure::kConnect || failure == AttemptFailure::kConnectTimeout) {
+  blamed_ |= target_bit();
+  // An operator who lets the breaker tolerate more failures does not want the target ejected either.
+  const int tolerated = target.provider.resilience.breaker_failures;
+  if (context_.capacity != nullptr && routed_ && tolerated > 0 && tolerated <= health::Outliers::kFailuresToEject) {
+    context_.capacity->With([this](capacity::Pacer& pacer, Instant now) { pacer.OnFailure(latest_.target_id, now); });
+  }
+  if (unreachable) {
     context_.health->ConnectFailed(target.provider, context_.now);
   } else {
     context_.health->AnswerFailed(target, context_.now);
   }
 }
 
-uint32_t Attempts::CredentialBit() const {
-  return 1U << ((latest_.credential - latest_.provider->credentials.data()) & 31);
-}
-
-bool Attempts::HasOtherCredential(AttemptFailure failure) const {
-  if (by_account_ && failure == AttemptFailure::kWrongAccount) {
-    return account_ + 1U < latest_.provider->credentials.size();
-  }
-  return latest_.credential != nullptr &&
-         context_.health->HasCredential(*latest_.provider, tried_ | CredentialBit(), context_.now);
-}
-
-// route_.count: there is none.
-uint32_t Attempts::NextTarget(AttemptFailure failure) const {
-  uint32_t next = current_ + 1U;
-  if (by_account_) {
-    return failure == AttemptFailure::kWrongAccount ? next : route_.count;
-  }
-  const model::TargetRole role = failure == AttemptFailure::kContextWindow   ? model::TargetRole::kContextWindow
-                                 : failure == AttemptFailure::kContentPolicy ? model::TargetRole::kContentPolicy
-                                                                             : RoleAt(current_);
-  for (; next < route_.count; ++next) {
-    const model::Provider& other = ProviderAt(next);
-    if (RoleAt(next) == role && context_.health->Breaker(TargetAt(next), context_.now) != health::BreakerState::kOpen &&
-        (other.credentials.empty() || context_.health->HasCredential(other, 0, context_.now))) {
-      break;
-    }
-  }
-  return next;
-}
-
 bool Attempts::Retry(AttemptFailure failure, bool replayable) {
-  const uint32_t next = NextTarget(failure);
+  uint32_t next = targets_.Next(context_, failure);
+  const health::Standing standing = targets_.StandingAt(context_, targets_.current());
+  if (next == route().count && context_.capacity != nullptr && !SparesBreaker(failure) &&
+      (count_ > 1 || standing != health::Standing::kGood || !RuleOf(failure).same_target)) {
+    next = targets_.NextToWaitFor(context_);
+  }
+  const bool own_timeout = has_own_timeout() || context_.now >= first_token_deadline();
   const RetryAction action = DecideRetry(
-      failure,
-      {.replayable = replayable,
-       .resend_unanswered = latest_.provider->resilience.resend_unanswered ||
-                            (failure == AttemptFailure::kFirstByteTimeout && has_own_timeout()),
-       .since_write = context_.now - latest_.written,
-       .attempts = count_,
-       .max_retries = latest_.provider->resilience.max_retries,
-       .time_left = context_.now < deadline_,
-       .other_credential = HasOtherCredential(failure),
-       .other_target = next < route_.count,
-       .breaker_open = context_.health->Breaker(TargetAt(current_), context_.now) == health::BreakerState::kOpen,
-       .pause = latest_.pause});
-  if (action == RetryAction::kGiveUp) {
+      failure, {.replayable = replayable,
+                .resend_unanswered = latest_.provider->resilience.resend_unanswered || latest_.opened ||
+                                     (failure == AttemptFailure::kFirstByteTimeout && own_timeout),
+                .since_write = context_.now - latest_.written,
+                .attempts = count_,
+                .max_retries = latest_.provider->resilience.max_retries,
+                .time_left = context_.now < deadline_,
+                .other_credential = targets_.HasOtherCredential(context_, failure, latest_.choice.credential),
+                .other_target = next < route().count,
+                .breaker_open = standing == health::Standing::kDown,
+                .pause = Duration::Millis(latest_.pause_ms),
+                .other_server = HasOtherServer(),
+                .may_queue = latest_.may_queue});
+  // The budget protects a target that is failing from more load. It does not apply to any other.
+  const bool adds_load =
+      action == RetryAction::kSameTarget || (action == RetryAction::kNextTarget && !LeadsElsewhere(failure) &&
+                                             targets_.StandingAt(context_, next) == health::Standing::kEjected);
+  if (action == RetryAction::kGiveUp || (adds_load && !context_.health->TryRetry(context_.now))) {
     return false;
   }
-  // The budget protects a provider that fails from more load. These attempts go elsewhere.
-  if (!LeadsElsewhere(failure) && !context_.health->TryRetry(context_.now)) {
-    return false;
-  }
-  LogAttempt(failure);
-  if (failure != AttemptFailure::kWrongAccount) {  // looking for the right account is no error
-    const uint32_t shift = current_ * kFailureBits;
-    failures_ = (failures_ & ~(kFailureMask << shift)) | static_cast<uint32_t>(failure) << shift;
-  }
-  if (action == RetryAction::kNextTarget) {
-    current_ = static_cast<uint8_t>(next);
-    account_ = 0;
-    tried_ = 0;
-  } else if (action == RetryAction::kNextCredential && by_account_ && failure == AttemptFailure::kWrongAccount) {
-    ++account_;
-  } else if (action == RetryAction::kNextCredential) {
-    tried_ |= CredentialBit();
-  }
+  Follow(action, failure, next);
   return true;
 }
 
+void Attempts::Follow(RetryAction action, AttemptFailure failure, uint32_t next) {
+  LogAttempt(failure);
+  if (failure != AttemptFailure::kWrongAccount) {  // looking for the right account is no error
+    const uint32_t shift = targets_.current() * kFailureBits;
+    failures_ = (failures_ & ~(kFailureMask << shift)) | static_cast<uint32_t>(failure) << shift;
+  }
+  if (action == RetryAction::kNextTarget) {
+    targets_.MoveTo(next);
+  } else if (action == RetryAction::kNextCredential) {
+    targets_.LeaveCredential(failure, latest_.choice.credential);
+  } else if (action == RetryAction::kNextServer) {
+    log_->servers.push_back(latest_.server->server());
+  } else if (action == RetryAction::kQueue) {
+    targets_.Requeue();
+    latest_.requeued = true;
+    ++requeues_;
+  }
+}
+
 std::optional<Duration> Attempts::RetryDelay() {
-  if (&ProviderAt(current_) != latest_.provider || latest_.failure == AttemptFailure::kRateLimited ||
+  if (latest_.requeued) {
+    return capacity::Throttle::kReviewTime;
+  }
+  if (&targets_.ProviderAt(targets_.current()) != latest_.provider || latest_.failure == AttemptFailure::kRateLimited ||
       latest_.failure == AttemptFailure::kCredentialRejected ||
       RuleOf(latest_.failure).cause == FailureRule::kMismatch) {
     return std::nullopt;
   }
   const int64_t half = (int64_t{25'000} << std::min<int>(count_, 4)) / 2;
   const auto jitter = static_cast<int64_t>(context_.rng.Below(static_cast<uint64_t>(half)));
-  return std::max(Duration::Micros(half + jitter), latest_.pause);
+  return std::max(Duration::Micros(half + jitter), Duration::Millis(latest_.pause_ms));
 }
 
 // A redirect is followed on the provider's own host, with the method and the body. The client never sees one: it would
@@ -344,7 +330,7 @@ bool Attempts::FollowRedirect(const http::Head& head, bool replayable) {
     return true;
   }
   latest_.connection = Connection::kNone;
-  context_.health->Succeeded(TargetAt(current_));
+  context_.health->Succeeded(health_target());
   return false;
 }
 

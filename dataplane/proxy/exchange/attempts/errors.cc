@@ -53,7 +53,7 @@ void Attempts::LogAttempt(AttemptFailure failure) {
     log_ = std::make_unique<Log>(Log{"", first_start_});
   }
   std::string line = "\t";
-  if (log_->target != current_) {
+  if (log_->target != targets_.current()) {
     line = latest_.provider->name + "\t" + (model() == nullptr ? "" : model()->id);
   }
   line += "\t" + std::to_string(latest_.status) + "\t" + std::to_string(static_cast<int>(failure)) + "\t" +
@@ -61,13 +61,13 @@ void Attempts::LogAttempt(AttemptFailure failure) {
   log_->ended = context_.now;
   if (log_->lines.size() + line.size() <= decltype(model::UsageRecord::earlier_attempts)::kBytesMax) {
     log_->lines += line;
-    log_->target = current_;
+    log_->target = targets_.current();
   }
 }
 
 void Attempts::Summarize(model::UsageRecord& record) const {
-  if (route_.alias != nullptr) {
-    record.alias = route_.alias->name;
+  if (route().alias != nullptr) {
+    record.alias = route().alias->name;
   }
   if (log_ != nullptr) [[unlikely]] {
     record.earlier_attempts = log_->lines;
@@ -82,15 +82,15 @@ void Attempts::Summarize(model::UsageRecord& record) const {
   // A row of the request log names only the last target, so nothing else would show that a fallback was needed.
   const std::string_view error = record.error.view();
   std::string earlier;
-  for (uint32_t i = 0; i < route_.count; ++i) {
+  for (uint32_t i = 0; i < route().count; ++i) {
     const uint32_t failure = failures_ >> (i * kFailureBits) & kFailureMask;
-    if (failure == 0 || (i == current_ && !error.empty())) {
+    if (failure == 0 || (i == targets_.current() && !error.empty())) {
       continue;
     }
-    const uint32_t model = route_.candidates[i].model;
+    const uint32_t model = route().candidates[i].model;
     earlier += earlier.empty() ? "Failed before: " : ", ";
-    earlier += ProviderAt(i).name;
-    earlier += model == routing::kNoModel ? "" : "/" + catalog_->models[model].id;
+    earlier += targets_.ProviderAt(i).name;
+    earlier += model == routing::kNoModel ? "" : "/" + targets_.catalog().models[model].id;
     earlier.append(" (").append(RuleOf(static_cast<AttemptFailure>(failure)).words).append(")");
   }
   if (!earlier.empty()) {

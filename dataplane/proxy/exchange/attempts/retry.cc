@@ -16,7 +16,7 @@ constexpr int kAttemptsMax = 100;
 
 const FailureRule& RuleOf(AttemptFailure failure) {
   using R = FailureRule;
-  static constexpr std::array<FailureRule, 13> kRules = {{
+  static constexpr std::array<FailureRule, 15> kRules = {{
       {"", "", R::kLoad, R::kNo, false, true},  // the provider asks for a retry with x-should-retry
       {"unreachable", "connect", R::kTransport, R::kNo, false, true},
       {"connection lost", "reset", R::kTransport, R::kIfLate, false, true},
@@ -30,16 +30,19 @@ const FailureRule& RuleOf(AttemptFailure failure) {
       {"wrong account", "", R::kMismatch, R::kNo, true, false},
       {"context window exceeded", "", R::kMismatch, R::kNo, false, false},
       {"content policy", "", R::kMismatch, R::kNo, false, false},
+      {"too large for the quota", "", R::kTarget, R::kNo, true, false},
+      {"hedged", "hedged", R::kMismatch, R::kMaybe, false, false},
   }};
-  static_assert(static_cast<size_t>(AttemptFailure::kContentPolicy) + 1 == kRules.size());
+  static_assert(static_cast<size_t>(AttemptFailure::kHedged) + 1 == kRules.size());
   return kRules[static_cast<size_t>(failure)];
 }
 
 AttemptFailure FailureOf(llm::FailureClass failure) {
   using F = AttemptFailure;
   constexpr std::array kOfClass = {F::kNone,        F::kRateLimited,   F::kServerError,   F::kCredentialRejected,
-                                   F::kModelFailed, F::kContextWindow, F::kContentPolicy, F::kWrongAccount};
-  static_assert(static_cast<size_t>(llm::FailureClass::kOtherAccount) + 1 == kOfClass.size());
+                                   F::kModelFailed, F::kContextWindow, F::kContentPolicy, F::kWrongAccount,
+                                   F::kOversized};
+  static_assert(static_cast<size_t>(llm::FailureClass::kOversized) + 1 == kOfClass.size());
   return kOfClass[static_cast<size_t>(failure)];
 }
 
@@ -59,11 +62,22 @@ RetryAction DecideRetry(AttemptFailure failure, const RetryState& state) {
   if (rule.cause != FailureRule::kMismatch && (state.attempts >= allowed || !state.time_left)) {
     return RetryAction::kGiveUp;
   }
+  // The credentials and servers of one target must not use up the attempt that a fallback needs.
+  if (rule.cause != FailureRule::kMismatch && state.attempts > 1 && state.attempts + 1 == allowed &&
+      state.other_target) {
+    return RetryAction::kNextTarget;
+  }
   if (rule.next_credential && state.other_credential) {
     return RetryAction::kNextCredential;
   }
+  if (rule.cause <= FailureRule::kServer && state.other_server) {
+    return RetryAction::kNextServer;
+  }
   if (state.other_target) {
     return RetryAction::kNextTarget;
+  }
+  if (failure == AttemptFailure::kRateLimited && state.may_queue) {
+    return RetryAction::kQueue;
   }
   const bool soon = state.pause > Duration() ? state.pause <= kPauseMax : !state.breaker_open;
   return rule.same_target && soon ? RetryAction::kSameTarget : RetryAction::kGiveUp;

@@ -24,6 +24,8 @@ enum class AttemptFailure : uint8_t {
   kWrongAccount,        // the request has a stored object or encrypted reasoning of another account
   kContextWindow,       // the prompt is too long for the model
   kContentPolicy,       // the provider's content filter has rejected the request
+  kOversized,           // a 429 because the request alone exceeds a quota
+  kHedged,              // another attempt that ran at the same time has responded first
 };
 
 // What follows from a failure.
@@ -57,9 +59,11 @@ struct RetryState {
   bool other_target = false;      // a later candidate can take the request now
   bool breaker_open = false;      // of this target
   Duration pause;                 // that the provider asked for
+  bool other_server = false;      // of this provider's pool
+  bool may_queue = false;         // the request can wait for the end of this 429's cooldown
 };
 
-enum class RetryAction : uint8_t { kGiveUp, kNextCredential, kNextTarget, kSameTarget };
+enum class RetryAction : uint8_t { kGiveUp, kNextCredential, kNextTarget, kSameTarget, kNextServer, kQueue };
 
 RetryAction DecideRetry(AttemptFailure failure, const RetryState& state);
 

@@ -27,13 +27,15 @@ bool ResponsePreview::MayShowFailure(const http::Head& head) {
 
 void ResponsePreview::BeginDetector(bool events) {
   using Body = llm::FailureDetector::Body;
-  detector_ = {status_, !events ? Body::kWhole : purpose_.past_opening ? Body::kEventsAfterOpening : Body::kEvents};
+  reading_.detector = {reading_.status, !events                         ? Body::kWhole
+                                        : reading_.purpose.past_opening ? Body::kEventsAfterOpening
+                                                                        : Body::kEvents};
 }
 
 void ResponsePreview::Begin(const http::Head& head, Purpose purpose, memory::BufferPool& pool) {
-  status_ = static_cast<uint16_t>(head.status);
-  purpose_ = purpose;
-  compressed_ = !answer::IsIdentity(head);
+  reading_.status = static_cast<uint16_t>(head.status);
+  reading_.purpose = purpose;
+  reading_.compressed = !answer::IsIdentity(head);
   BeginDetector(accepted() && answer::HasEvents(head));
   const KeptHead kept{head.content_length, head.header_count, head.body};
   buffer_.Append(pool, {reinterpret_cast<const char*>(&kept), sizeof kept});
@@ -42,20 +44,21 @@ void ResponsePreview::Begin(const http::Head& head, Purpose purpose, memory::Buf
     buffer_.Append(pool, header.name);
     buffer_.Append(pool, header.value);
   }
-  body_begin_ = static_cast<uint32_t>(buffer_.size());
+  reading_.body_begin = static_cast<uint32_t>(buffer_.size());
 }
 
 std::optional<llm::FailureClass> ResponsePreview::Add(std::string_view bytes, bool last, memory::BufferPool& pool) {
   buffer_.Append(pool, bytes);
-  if (purpose_.sniffs) [[unlikely]] {
-    const std::optional<bool> events = (compressed_ ? llm::InflatesToEvents : llm::StartsWithEvents)(body(), last);
+  if (reading_.purpose.sniffs) [[unlikely]] {
+    const std::optional<bool> events =
+        (reading_.compressed ? llm::InflatesToEvents : llm::StartsWithEvents)(body(), last);
     if (!events.has_value()) {
       return std::nullopt;
     }
-    purpose_.sniffs = false;
-    BeginDetector(mislabelled_ = *events);
+    reading_.purpose.sniffs = false;
+    BeginDetector(reading_.mislabelled = *events);
   }
-  return purpose_.classifies ? detector_.Read(body(), last) : llm::FailureClass::kNone;
+  return reading_.purpose.classifies ? reading_.detector.Read(body(), last) : llm::FailureClass::kNone;
 }
 
 std::string_view ResponsePreview::Take(http::Head& head, memory::Arena& arena) {
@@ -66,15 +69,15 @@ std::string_view ResponsePreview::Take(http::Head& head, memory::Arena& arena) {
   std::memcpy(&kept, take(sizeof kept).data(), sizeof kept);
   head.content_length = kept.content_length;
   head.header_count = kept.header_count;
-  head.status = status_;
+  head.status = reading_.status;
   head.body = kept.body;
   std::memcpy(head.headers.data(), take(head.all().size_bytes()).data(), head.all().size_bytes());
   for (http::Header& header : std::span(head.headers).first(head.header_count)) {
     header.name = take(header.name.size());
     header.value = take(header.value.size());
-    header.value = mislabelled_ && header.id == http::HeaderId::kContentType ? kEventsType : header.value;
+    header.value = reading_.mislabelled && header.id == http::HeaderId::kContentType ? kEventsType : header.value;
   }
-  if (mislabelled_ && !answer::HasEvents(head)) {
+  if (reading_.mislabelled && !answer::HasEvents(head)) {
     head.header_count = std::min<uint32_t>(head.header_count + 1, http::kHeadersMax);
     head.headers[head.header_count - 1] = {"Content-Type", kEventsType, http::HeaderId::kContentType};
   }

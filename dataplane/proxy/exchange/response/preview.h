@@ -32,22 +32,33 @@ class ResponsePreview {
   std::optional<llm::FailureClass> Add(std::string_view bytes, bool last, memory::BufferPool& pool);
   // Ends the preview. Returns the body so far; it and `head` lie in the arena. A stream gets its right Content-Type.
   std::string_view Take(http::Head& head, memory::Arena& arena);
+  void Swap(ResponsePreview& other) {
+    buffer_.Swap(other.buffer_);
+    std::swap(reading_, other.reading_);
+  }
 
-  bool accepted() const { return status_ / 100 == 2; }
+  int status() const { return reading_.status; }
+  size_t held_bytes() const { return buffer_.size(); }
+  // See llm::FailureDetector.
+  bool opened() const { return reading_.detector.opened(); }
+  bool decided() const { return reading_.detector.decided(); }
+  bool accepted() const { return reading_.status / 100 == 2; }
   // The body that is still held, of a successful response.
   std::string_view accepted_bytes() const { return accepted() && !buffer_.empty() ? body() : std::string_view(); }
 
  private:
-  std::string_view body() const { return buffer_.view().substr(body_begin_); }
+  std::string_view body() const { return buffer_.view().substr(reading_.body_begin); }
   void BeginDetector(bool events);
 
   memory::BodyBuffer buffer_;  // the headers, then the body
-  llm::FailureDetector detector_;
-  uint32_t body_begin_ = 0;
-  uint16_t status_ = 0;
-  Purpose purpose_;
-  bool compressed_ : 1 = false;
-  bool mislabelled_ : 1 = false;
+  struct Reading {
+    llm::FailureDetector detector;
+    uint32_t body_begin = 0;
+    uint16_t status = 0;
+    Purpose purpose;
+    bool compressed : 1 = false;
+    bool mislabelled : 1 = false;
+  } reading_;
 };
 
 }  // namespace aurora::exchange

@@ -72,7 +72,7 @@ void ResponseRelay::Pace(Outbox& out) {
     out.resume_upstream = !pause;
   }
   // While the client is blocked, it is the one that must make progress.
-  deadline_ = context_.now + (client_.blocked() ? context_.options.body_timeout : provider_->timeouts.idle);
+  deadline_ = context_.now + (client_.blocked() ? context_.options.body_timeout : *idle_);
 }
 
 bool ResponseRelay::StartInflater(const http::Head& head) {
@@ -106,6 +106,7 @@ ResponseRelay::Result ResponseRelay::Begin(const http::Head& head, const Source&
   credential_ = source.credential;
   translation_ = source.translation;
   model_ = source.model;
+  idle_ = source.idle == nullptr ? &provider_->timeouts.idle : source.idle;
   content_length_ = head.content_length;
   status_ = static_cast<uint16_t>(head.status);
   until_close_ = head.body == http::Head::Body::kUntilClose;
@@ -212,7 +213,7 @@ ResponseRelay::Result ResponseRelay::OnBody(std::string_view bytes, Outbox& out)
   if (first_byte_us_ == 0) {
     first_byte_us_ = std::max<int64_t>(request_.age().micros(), 1);
   }
-  deadline_ = client_.blocked() ? deadline_ : context_.now + provider_->timeouts.idle;
+  deadline_ = client_.blocked() ? deadline_ : context_.now + *idle_;
   return decompresses_ ? Decompress(bytes, out) : Read(bytes, out);
 }
 

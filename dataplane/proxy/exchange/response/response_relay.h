@@ -49,6 +49,7 @@ class ResponseRelay {
     bool limited = false;             // this node reports its own rate limits instead of the provider's
     bool priced_by_tier = false;      // the service tier must be read too
     bool may_lack_responses = false;  // a 404 of /responses, for a request that Chat Completions could serve
+    const Duration* idle = nullptr;   // instead of the provider's timeout
   };
 
   struct Result {
@@ -73,6 +74,7 @@ class ResponseRelay {
 
   // This gateway has added `stream_options`, so the client has not asked for the usage.
   void set_hides_usage(bool hides) { hides_usage_ = hides; }
+  bool hides_usage() const { return hides_usage_; }
   // `cache` is null if the response may not be stored.
   Result Begin(const http::Head& head, const Source& source, const CacheLookup* cache, Outbox& out);
   Result OnBody(std::string_view bytes, Outbox& out);
@@ -183,6 +185,7 @@ class ResponseRelay {
   const model::Credential* credential_ = nullptr;
   translation::Translation* translation_ = nullptr;
   const ModelName* model_ = nullptr;
+  const Duration* idle_ = nullptr;
   Instant deadline_;
   uint64_t content_length_ = 0;
   uint32_t unreported_ = 0;  // quarters of a token that have passed since the provider last reported any

@@ -127,7 +127,7 @@ void RealtimeSession::Reserve(Outbox& out) {
 }
 
 void RealtimeSession::StartAttempt(Outbox& out) {
-  attempts_.Start(true, "");
+  attempts_.Start(true, "", model_);
   const model::Provider& provider = *attempts_.provider();
   usage().provider = provider.name;
   usage().provider_slot = provider.slot;

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "dataplane/guardrails/engine/text_pass.h"
+#include "dataplane/proxy/exchange/gate.h"
 #include "tests/dataplane/guardrails/engine/clients.h"
 #include "tests/support/test.h"
 
@@ -293,6 +294,18 @@ TEST_CASE("the last word of reasoning precedes the text, and that of the text pr
                    R"({"choices":[{"delta":{"tool_calls":[{"function":{"name":"look","arguments":""}}]}}]})"});
   CHECK(sent.find("ponder") < sent.find("Let me"));
   CHECK(sent.find("check") < sent.find("look"));
+}
+
+TEST_CASE("a node that has lost its lease hands over the request as the client sent it") {
+  struct Closed final : exchange::Gate {
+    exchange::GateLook Look() const override { return {}; }
+  } gate;
+  Rig rig({Rail("pii", Type::kPiiRedact)});
+  rig.h.context.gate = &gate;
+  const std::string body = R"({"model":"gpt-4o","messages":[{"role":"user","content":"ann@example.org"}]})";
+  rig.h.Send(Post("/v1/chat/completions", body));
+  rig.h.Ready();
+  CHECK(rig.h.exchange->held_body() == body);
 }
 
 TEST_CASE("the commands of one shell call are separate texts") {

@@ -124,7 +124,8 @@ TEST_CASE("after 429 every credential is tried once, provider by provider, and g
   CHECK(slots[0] + slots[1] == 1);
   CHECK(slots[2] + slots[3] == 5);
   for (const model::Slot slot : slots) {
-    CHECK_FALSE(rig.health.CredentialReady(slot, rig.context.now));
+    CHECK(rig.health.CooldownEnd(slot) > rig.context.now);
+    CHECK(rig.health.CredentialReady(slot, rig.context.now));  // for other models
   }
   model::UsageRecord record;
   record.error = "Too many.";

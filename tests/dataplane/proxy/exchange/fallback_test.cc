@@ -73,13 +73,15 @@ TEST_CASE("with no other model the client gets the error as a status") {
   CHECK(h.finishes == 1);
 }
 
-TEST_CASE("after the first event no other model is asked") {
+TEST_CASE("after the first content no other model is asked") {
   Harness h;
   AddAlias(h);
   h.Send(Post("/v1/chat/completions", kStreamed));
   h.Ready();
   h.TakeLog();
   h.Respond(std::string(kSseHead) + Chunk("data: {\"type\":\"message_start\",\"message\":{}}\n\n") +
+            Chunk(R"(data: {"type":"content_block_delta","index":0,"delta":{"type":"text_delta","text":"Hi"}})"
+                  "\n\n") +
             Chunk(kOverloaded));
   CHECK_FALSE(Has(h.log, "dial"));
   CHECK(Has(BodyOf(h.client), R"(data: {"error":{"message":"Busy")"));

@@ -121,7 +121,7 @@ TEST_CASE("a credential that answers while it rests is ready again") {
     h.Respond(Reply(status, "{}"));
     CHECK(h.client.substr(9, 3) == std::to_string(status));
     CHECK(h.TakeLog() == "dial openai;release;done;");
-    CHECK(h.health.CredentialReady(0, h.context.now) == (status == 200));
+    CHECK((h.health.CooldownEnd(0) <= h.context.now) == (status == 200));
     h.exchange->Reset();
     h.TakeClient();
   }
@@ -191,7 +191,7 @@ TEST_CASE("nothing is retried once a byte went to the client") {
 }
 
 TEST_CASE("without a retry budget the first failure is the answer") {
-  TwoProviders h;
+  Harness h;
   while (h.health.TryRetry(h.context.now)) {
   }
   h.Send(Request());
@@ -199,6 +199,16 @@ TEST_CASE("without a retry budget the first failure is the answer") {
   CHECK(h.client.substr(9, 3) == "502");
   CHECK(Has(h.client, "Provider 'openai' cannot be reached: connection refused."));
   CHECK(h.exchange->record().outcome == Outcome::kConnectError);
+}
+
+TEST_CASE("without a retry budget a request still moves to a healthy provider") {
+  TwoProviders h;
+  while (h.health.TryRetry(h.context.now)) {
+  }
+  h.Send(Request());
+  h.UpstreamFails(UpstreamFailure::kConnect, "connection refused");
+  CHECK(h.log == "dial openai;dial azure;");
+  CHECK(h.client.empty());
 }
 
 TEST_CASE("silence at each phase is a 504 that names the provider") {

@@ -1,0 +1,180 @@
+#include "dataplane/proxy/exchange/attempts/targets.h"
+
+#include <algorithm>
+
+#include "dataplane/http/payload/conversation.h"
+#include "dataplane/routing/health/ids.h"
+
+namespace aurora::exchange {
+
+uint64_t Targets::IdAt(uint32_t index) const {
+  const routing::Candidate& candidate = route_.candidates[index];
+  const std::string& provider = ProviderAt(index).name;
+  if (candidate.model != routing::kNoModel) {
+    return health::TargetId(provider, catalog_->models[candidate.model].id);
+  }
+  const model::AliasTarget* const named = route_.AliasTargetAt(index);
+  return named == nullptr ? health::IdBelow(unlisted_, provider)
+                          : health::TargetId(provider, std::string_view(named->model).substr(candidate.name_begin));
+}
+
+health::Standing Targets::StandingAt(const Loop& loop, uint32_t index) const {
+  if (loop.health->Breaker(At(index), loop.now) == health::BreakerState::kOpen) {
+    return health::Standing::kDown;
+  }
+  const health::Outliers* const outliers = loop.health->outliers();
+  const health::Standing standing = outliers == nullptr ? health::Standing::kGood : outliers->StandingOf(IdAt(index));
+  // A fallback gets its probes in no other way.
+  const bool probes = standing >= health::Standing::kEjected && outliers->ProbeDue(IdAt(index), loop.now);
+  return probes ? health::Standing::kRecovering : standing;
+}
+
+// The first target whose breaker lets the request pass and that has a credential which is ready.
+Choice Targets::Pick(const Loop& loop, std::string_view conversation, std::string_view asked) {
+  health::Health& health = *loop.health;
+  for (uint32_t i = 0; i < route_.count && route_.alias == nullptr; ++i) {
+    if (route_.candidates[i].model == routing::kNoModel) {
+      unlisted_ = health::IdBelow(0, routing::ModelName(*catalog_, route_.candidates[i], asked));
+    }
+  }
+  if (by_account_) {  // the order is fixed, so that every node finds an account's objects again
+    (void)health.TryTarget(At(current_), loop.now);
+    return {current_, static_cast<int8_t>(ProviderAt(current_).credentials.empty() ? -1 : account_)};
+  }
+  const model::TargetRole role = route_.RoleAt(current_);
+  for (uint8_t i = current_; i < route_.count; ++i, tried_ = 0) {
+    const model::Provider& provider = ProviderAt(i);
+    const size_t credentials = provider.credentials.size();
+    const uint64_t affinity = credentials > 1 ? llm::ConversationOf(conversation) : 0;
+    const int index =
+        credentials == 0 ? -1 : health.ChooseCredential(provider, tried_ | CoolingAt(loop, i), loop.now, affinity);
+    if (IsLeft(i, role) && (index >= 0 || credentials == 0) && health.TryTarget(At(i), loop.now)) {
+      current_ = i;
+      return {i, static_cast<int8_t>(index)};
+    }
+  }
+  return PickLeastBad(loop);
+}
+
+// The provider's own error helps a client more than ours. So the request goes on all the same: to a target whose
+// breaker is closed if there is one, and with the credential whose cooldown ends first.
+Choice Targets::PickLeastBad(const Loop& loop) {
+  health::Health& health = *loop.health;
+  Instant soonest = Instant::Never();
+  bool chosen_open = true;
+  Choice chosen{current_};
+  for (uint8_t i = current_; i < route_.count; ++i) {
+    Instant ready;
+    const int index = health.SoonestCredential(ProviderAt(i), loop.now, ready, IdAt(i));
+    const bool open = health.Breaker(At(i), loop.now) == health::BreakerState::kOpen;
+    if (IsLeft(i, route_.RoleAt(current_)) && index >= 0 && (chosen_open == open ? ready < soonest : chosen_open)) {
+      chosen_open = open;
+      soonest = ready;
+      chosen = {i, static_cast<int8_t>(index), ready > loop.now};
+    }
+  }
+  current_ = chosen.target;
+  (void)health.TryTarget(At(current_), loop.now);  // its result counts whatever the breaker says
+  return chosen;
+}
+
+std::vector<Choice> Targets::Alternatives(const Loop& loop, Choice first) const {
+  std::vector<Choice> choices = {first};
+  for (uint32_t step = 0; step < route_.count; ++step) {
+    const auto i = static_cast<uint8_t>((first.target + step) % route_.count);
+    if (step > 0 && (!IsLeft(i, route_.RoleAt(first.target)) || StandingAt(loop, i) >= health::Standing::kEjected)) {
+      continue;
+    }
+    const std::vector<model::Credential>& credentials = ProviderAt(i).credentials;
+    if (credentials.empty() && step > 0) {
+      choices.push_back({i});
+    }
+    const uint32_t excluded = step == 0 ? tried_ | 1U << (first.credential & 31) : 0;
+    for (uint32_t c = 0; c < std::min<size_t>(credentials.size(), 32); ++c) {
+      if ((excluded >> c & 1) == 0 && loop.health->CredentialReady(credentials[c].slot, loop.now)) {
+        choices.push_back({i, static_cast<int8_t>(c), true});
+      }
+    }
+  }
+  return choices;
+}
+
+void Targets::Take(uint8_t target) {
+  if (target != current_) {
+    current_ = target;
+    spent_ &= static_cast<uint8_t>(~(1U << target));
+    tried_ = 0;
+    spilled_ = true;
+  }
+}
+
+uint32_t Targets::Next(const Loop& loop, AttemptFailure failure) const {
+  if (by_account_) {
+    return failure == AttemptFailure::kWrongAccount ? current_ + 1U : route_.count;
+  }
+  // Only a lack of room has kept the request from the target that it prefers, which may well serve it.
+  for (uint32_t i = 0; i < current_ && spilled_ && RuleOf(failure).cause == FailureRule::kMismatch; ++i) {
+    if (IsLeft(i, route_.RoleAt(current_))) {
+      return i;
+    }
+  }
+  const model::TargetRole role = failure == AttemptFailure::kContextWindow   ? model::TargetRole::kContextWindow
+                                 : failure == AttemptFailure::kContentPolicy ? model::TargetRole::kContentPolicy
+                                                                             : route_.RoleAt(current_);
+  for (uint32_t step = 1; step < Reach(); ++step) {
+    const uint32_t i = (current_ + step) % route_.count;
+    const model::Provider& other = ProviderAt(i);
+    if (IsLeft(i, role) && StandingAt(loop, i) != health::Standing::kDown &&
+        (other.credentials.empty() || loop.health->HasCredential(other, CoolingAt(loop, i), loop.now))) {
+      return i;
+    }
+  }
+  return route_.count;
+}
+
+uint32_t Targets::NextToWaitFor(const Loop& loop) const {
+  for (uint32_t i = 0; i < route_.count && !by_account_; ++i) {
+    const model::Provider& other = ProviderAt(i);
+    const Duration queue = route_.alias == nullptr ? other.queue : route_.alias->queue.value_or(other.queue);
+    if (i != current_ && queue > Duration() && IsLeft(i, route_.RoleAt(current_)) &&
+        StandingAt(loop, i) < health::Standing::kEjected && loop.health->HasCredential(other, 0, loop.now)) {
+      return i;
+    }
+  }
+  return route_.count;
+}
+
+uint32_t Targets::NextOfRole() const {
+  for (uint32_t step = 1; step < Reach(); ++step) {
+    if (const uint32_t i = (current_ + step) % route_.count; IsLeft(i, route_.RoleAt(current_))) {
+      return i;
+    }
+  }
+  return route_.count;
+}
+
+bool Targets::HasOtherCredential(const Loop& loop, AttemptFailure failure, int credential) const {
+  const model::Provider& provider = ProviderAt(current_);
+  if (by_account_ && failure == AttemptFailure::kWrongAccount) {
+    return account_ + 1U < provider.credentials.size();
+  }
+  return credential >= 0 &&
+         loop.health->HasCredential(provider, tried_ | 1U << (credential & 31) | CoolingAt(loop, current_), loop.now);
+}
+
+void Targets::MoveTo(uint32_t target) {
+  spent_ |= static_cast<uint8_t>(1U << current_);
+  current_ = static_cast<uint8_t>(target);
+  account_ = 0;
+  tried_ = 0;
+}
+
+void Targets::LeaveCredential(AttemptFailure failure, int credential) {
+  if (by_account_ && failure == AttemptFailure::kWrongAccount) {
+    ++account_;
+  } else {
+    tried_ |= 1U << (credential & 31);
+  }
+}
+
+}  // namespace aurora::exchange

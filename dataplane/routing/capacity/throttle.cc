@@ -1,0 +1,185 @@
+#include "dataplane/routing/capacity/throttle.h"
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+namespace aurora::capacity {
+namespace {
+
+constexpr Duration kSecond = Duration::Seconds(1);
+constexpr Duration kFirstProbeAfter = Duration::Millis(1500);
+constexpr Duration kProbeEvery = Duration::Seconds(2);
+constexpr Duration kProbeTimeMin = Duration::Millis(700);
+constexpr Duration kProbingLasts = Duration::Seconds(5);  // without a request that could be the probe
+constexpr Duration kRateLasts = Duration::Seconds(30);
+constexpr Duration kCleanTime = Duration::Seconds(4);
+constexpr double kCleanRequests = 8;
+constexpr Duration kWaryTime = Duration::Seconds(4);
+constexpr double kCut = 0.85;
+constexpr double kDeepCut = 0.72;
+constexpr double kSampleMin = 5;
+constexpr double kRateMin = 0.5;
+
+}  // namespace
+
+double Throttle::Rate(Instant now) const {
+  if (now - grows_from_ >= kRateLasts) {
+    return 0;
+  }
+  const double seconds = (now - grows_from_).seconds();
+  const double beyond = std::max(seconds - 12, 0.0) / 8;
+  return cut_to_ * std::exp(0.02 * seconds + beyond * beyond);
+}
+
+void Throttle::OnObjection(const Objection& objection, const Traffic::Recent& traffic, Instant now) {
+  objection_time_ = std::min(now - objection.sent, kProbeEvery);
+  const Duration clean = now - std::max(objected_at_, cut_at_);
+  const bool again = now - std::exchange(objected_at_, now) < kRateLasts;
+  const bool is_long = objection.pause > kShortPause;
+  suspect_ = is_long && (!closed(now) || suspect_ == objection.flow) ? objection.flow : 0;
+  if (objection.probe) {
+    OnFailedProbe(objection, now);
+    return;
+  }
+  if (objection.sent < reopened_at_) {
+    return;
+  }
+  // Some providers reject a few requests at any rate. Slowing down would not help against those.
+  const bool many = traffic.rejected >= (Rate(now) > 0 ? 2 : 5) && traffic.rejected * 10 >= traffic.sent * 3;
+  if (objection.pause.has_value() || many) {
+    const Duration pause = std::max(objection.pause.value_or(kSecond), kReviewTime);
+    if (!closed(now)) {
+      probe_at_ = now + std::min(pause, kFirstProbeAfter);
+      confirmed_ = false;
+    }
+    until_ = std::max(until_, now + pause);
+    cooldown_changed_ = true;
+  }
+  if (!review_.has_value()) {
+    review_ = {.begun = now, .rate_before = Rate(now), .may_cut = now - cut_at_ >= kSecond};
+  }
+  // But if a rate has had no 429 for long, the next ones show that it has grown too far.
+  const bool was_clean = clean >= kCleanTime && clean.seconds() * traffic.accepted >= kCleanRequests;
+  if (suspect_ == 0 && (many || (was_clean && Rate(now) > 0))) {
+    wary_until_ = now + kWaryTime;
+  }
+  review_->cuts = review_->cuts || now < wary_until_;
+  review_->deep = review_->deep || (many && !objection.pause.has_value());
+  review_->repeated = review_->repeated || (objection.pause.has_value() && again && !is_long);
+}
+
+void Throttle::OnFailedProbe(const Objection& objection, Instant now) {
+  const bool early = objection.sent < until_;
+  until_ = now + objection.pause.value_or(kSecond);
+  probe_at_ = early ? std::min(now + kProbeEvery, until_) : now + kProbeEvery;
+  probe_passes_at_ = Instant::Never();
+  probe_failed_at_ = now;
+  failed_probes_ += early ? 0 : 1;
+  probing_ = probing_ || !early;
+  confirmed_ = cooldown_changed_ = true;
+}
+
+void Throttle::Step(double accepted, Instant now) {
+  if (now >= probe_passes_at_ || (probing_ && now >= std::max(until_, probe_at_) + kProbingLasts)) {
+    Reopen(now);
+  }
+  if (review_.has_value() && now - review_->begun >= kReviewTime - kReportEvery * 3 / 2) {
+    ContinueReview(accepted, now);
+  }
+}
+
+// It is repeated because the other nodes' counts arrive later. Each time it starts from the rate before the 429.
+void Throttle::ContinueReview(double accepted, Instant now) {
+  const bool first = !std::exchange(review_->looked, true);
+  // A few requests show only how little was asked for.
+  const bool cuts = review_->cuts || (review_->repeated && (accepted >= kSampleMin || review_->rate_before > 0));
+  if (accepted <= 0 && first && reopened_at_ < review_->begun) {
+    probe_at_ = closed(now) ? probe_at_ : review_->begun + kSecond;
+    probing_ = cooldown_changed_ = true;
+  } else if (accepted > 0 && cuts && review_->may_cut) {
+    const double reached = review_->rate_before > 0 ? std::min(review_->rate_before, accepted) : accepted;
+    cut_to_ = std::max((review_->deep ? kDeepCut : kCut) * reached, kRateMin);
+    cut_at_ = review_->begun;
+    grows_from_ = now;
+    rate_changed_ = true;
+  }
+  if (now - review_->begun >= kSecond - kReportEvery * 2) {
+    review_.reset();
+  }
+}
+
+bool Throttle::MayProbe(uint64_t flow, bool fresh, Instant now) const {
+  return (now >= probe_at_ || (suspect_ != 0 && suspect_ != flow)) && probe_passes_at_ == Instant::Never() &&
+         (now >= until_ || (fresh && until_ - now > kProbeTimeMin));
+}
+
+void Throttle::OnProbe(uint64_t flow, Instant now) {
+  confirmed_ = ConfirmedFor(flow);
+  suspect_ = suspect_ == flow ? flow : 0;
+  probe_at_ = now + kProbeEvery;
+  probe_passes_at_ = now + std::max(kProbeTimeMin, objection_time_ * 3);
+  cooldown_changed_ = true;
+}
+
+void Throttle::OnProbeEnded(bool accepted, Instant now) {
+  // If it has passed by its time, a later cooldown may have begun.
+  if (std::exchange(probe_passes_at_, Instant::Never()) == Instant::Never()) {
+    return;
+  }
+  if (accepted) {
+    Reopen(now);
+  } else {
+    probe_at_ = now;
+  }
+}
+
+void Throttle::Reopen(Instant now) {
+  until_ = reopened_at_ = now;
+  probe_passes_at_ = Instant::Never();
+  failed_probes_ = 0;
+  probing_ = confirmed_ = false;
+  cooldown_changed_ = true;
+}
+
+std::optional<Notice> Throttle::TakeNotice(Instant now, int64_t unix_ms) {
+  if (!cooldown_changed_ && !rate_changed_) {
+    return std::nullopt;
+  }
+  if (cooldown_changed_) {
+    version_ = std::max(version_ + 1, static_cast<uint64_t>(unix_ms));
+  }
+  cooldown_changed_ = rate_changed_ = false;
+  return Notice{.version = version_,
+                .cooldown = std::max(until_, now) - now,
+                .next_probe = std::max(probe_at_, now) - now,
+                .probing = probing_,
+                .confirmed = confirmed_,
+                .failed_probes = failed_probes_,
+                .rate = Rate(now) > 0 ? cut_to_ : 0,
+                .rate_age = std::min(now - grows_from_, kRateLasts),
+                .suspect = suspect_};
+}
+
+void Throttle::Hear(const Notice& notice, Instant now, Rng& rng) {
+  if (notice.rate > 0 && notice.rate_age < kSecond && now - notice.rate_age > grows_from_) {
+    cut_at_ = notice.rate == cut_to_ || now - cut_at_ < kSecond ? cut_at_ : now - notice.rate_age - kReviewTime;
+    cut_to_ = notice.rate;
+    grows_from_ = now - notice.rate_age;
+  }
+  // What this node has just seen is newer, and its own notice follows.
+  if (notice.version <= std::exchange(version_, std::max(version_, notice.version)) || cooldown_changed_) {
+    return;
+  }
+  until_ = now + notice.cooldown;
+  // The jitter lets one node go first.
+  probe_at_ = now + notice.next_probe + kReportEvery + Duration::Millis(static_cast<int64_t>(rng.Below(300)));
+  probe_failed_at_ = notice.failed_probes > failed_probes_ ? now : probe_failed_at_;
+  failed_probes_ = notice.failed_probes;
+  probing_ = notice.probing;
+  suspect_ = notice.suspect;
+  confirmed_ = notice.confirmed;
+  objected_at_ = closed(now) ? now : objected_at_;
+}
+
+}  // namespace aurora::capacity

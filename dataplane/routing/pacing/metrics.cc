@@ -1,0 +1,62 @@
+#include "dataplane/routing/pacing/metrics.h"
+
+#include <algorithm>
+
+namespace aurora::capacity {
+namespace {
+
+void CollectQuota(const QuotaStatus& quota, metrics::Families& families) {
+  metrics::Labels labels = {{"capacity", quota.label.capacity},
+                            {"provider", quota.label.provider},
+                            {"credential", quota.label.credential},
+                            {"model", quota.label.model}};
+  // A client has chosen the name, and a scrape must be valid UTF-8.
+  std::ranges::replace_if(
+      labels.back().second, [](char c) { return c < ' ' || c > '~'; }, '?');
+  families.Gauge("aurora_capacity_waiting_requests", "Requests that wait for a provider's quota.", labels,
+                 static_cast<double>(quota.waiting));
+  families.Gauge("aurora_capacity_running_requests", "Running requests that count against a quota.", labels,
+                 quota.running);
+  families.Gauge("aurora_capacity_share_ratio", "This node's share of a quota.", labels, quota.share);
+  families.Gauge("aurora_capacity_cooldown_seconds", "Time left of the cooldown after a 429.", labels,
+                 quota.cooldown.seconds());
+  labels.emplace_back("unit", "");
+  for (size_t unit = 0; unit < kUnits; ++unit) {
+    labels.back().second = model::kQueueCauseNames[static_cast<size_t>(CauseOf(unit))];
+    if (quota.per_minute[unit] > 0) {
+      families.Gauge("aurora_capacity_limit_per_minute", "A stated or learned quota, of all nodes together.", labels,
+                     quota.per_minute[unit]);
+      families.Counter("aurora_capacity_used_total", "What this node has used of a quota, as the provider counts.",
+                       labels, quota.used[unit]);
+    }
+  }
+}
+
+}  // namespace
+
+void CollectMetrics(std::vector<QuotaStatus> quotas, const Pacer::Tallies& tallies, const pool::Pools& pools,
+                    metrics::Families& families) {
+  std::ranges::stable_partition(quotas, [](const QuotaStatus& quota) { return quota.label.model.empty(); });
+  for (size_t i = 0; i < std::min(quotas.size(), kQuotasMax); ++i) {
+    CollectQuota(quotas[i], families);
+  }
+  for (size_t i = 1; i < tallies.size(); ++i) {
+    const std::string cause(model::kQueueCauseNames[i]);
+    families.Counter("aurora_capacity_wait_seconds_total", "Time that requests have waited for capacity.",
+                     {{"cause", cause}}, tallies[i].waited.seconds());
+    for (const auto& [result, count] : {std::pair("sent", tallies[i].served), {"not_sent", tallies[i].unserved}}) {
+      families.Counter("aurora_capacity_waits_total", "Requests that found no capacity at once.",
+                       {{"cause", cause}, {"result", result}}, static_cast<double>(count));
+    }
+  }
+  for (const auto& [slot, pool] : pools) {
+    for (const auto& server : pool.servers) {
+      const metrics::Labels labels = {{"provider", pool.provider}, {"address", server->address()}};
+      families.Gauge("aurora_pool_server_up", "0 while a server of a pool is failing.", labels, server->down() ? 0 : 1);
+      families.Gauge("aurora_pool_server_requests", "This node's running requests at a server of a pool.", labels,
+                     static_cast<double>(server->requests()));
+    }
+  }
+}
+
+}  // namespace aurora::capacity

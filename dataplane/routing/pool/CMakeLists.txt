@@ -1,0 +1,1 @@
+aurora_module(routing_pool SOURCES servers.cc DEPS aurora::base aurora::base_types aurora::routing_health)
