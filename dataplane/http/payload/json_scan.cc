@@ -294,7 +294,8 @@ void ScanRequest(JsonParser& parser, std::string_view text, RequestScan& out) {
   }
 }
 
-void ScanWhole(JsonParser& parser, std::string_view text, RequestScan& out) {
+// Inlined, most of simdjson's assertions are decided at compile time.
+[[gnu::flatten]] void ScanWhole(JsonParser& parser, std::string_view text, RequestScan& out) {
   out = RequestScan{};
   json::Document document;
   if (!json::Parse(parser, text, document)) {

@@ -39,7 +39,7 @@ bool Pacing::Applies() const {
          !s_.attempts.targets().by_account();
 }
 
-capacity::QuotaSpec Pacing::SpecOf(Choice choice, uint64_t target_id) const {
+[[gnu::flatten]] capacity::QuotaSpec Pacing::SpecOf(Choice choice, uint64_t target_id) const {
   const model::Catalog& catalog = s_.admission.catalog();
   const routing::Candidate& candidate = s_.attempts.route().candidates[choice.target];
   const model::Provider& provider = catalog.providers[candidate.provider];
