@@ -23,6 +23,7 @@ AuthKey:
 - {name: app, allowed_models: [shared], allowed_providers: [a]}
 - {name: revoked, allowed_providers: [a], deactivated_at: "2026-01-01T00:00:00Z"}
 Pricing: [{selector: own}]
+Capacity: [{name: quota, models: [ab/both]}]
 )";
 
 std::string WarningFor(const std::string& kind, const std::string& name) {
@@ -42,7 +43,7 @@ TEST_CASE("the dependents of an entity are those in effect that name it") {
         "(context_window_fallbacks), Workflow a/own#/team (provider), AuthKey app (allowed_providers), Pricing own "
         "(selector)");
   CHECK(WarningFor("Provider", "ab") ==
-        "Provider ab is used by Alias direct (targets.model), ModelOverride ab/ (selector)");
+        "Provider ab is used by Alias direct (targets.model), ModelOverride ab/ (selector), Capacity quota (models)");
   CHECK(WarningFor("Model", "a/own") ==
         "Model a/own is used by Alias direct (targets.model), Workflow a/own#/team (scope), Pricing own (selector)");
   CHECK(WarningFor("Alias", "shared") ==
