@@ -302,7 +302,9 @@ def polyglot() -> Iterator[Polyglot]:
 
 @pytest.fixture(scope="module")
 def node(polyglot: Polyglot) -> Iterator[Node]:
-    own = Node(polyglot.toml(f"{polyglot.host}:{polyglot.port}"), AURORA_SERVER_KEPT_RESPONSES_BYTES="1000000")
+    # Without a queue, a provider's 429 reaches the client at once and delays no other test.
+    toml = polyglot.toml(f"{polyglot.host}:{polyglot.port}").replace("region =", 'queue = "0s"\nregion =')
+    own = Node(toml, AURORA_SERVER_KEPT_RESPONSES_BYTES="1000000")
     try:
         yield own.start()
     finally:

@@ -330,6 +330,17 @@ CLIENTS: tuple[type[Client], ...] = (
     AmazonConverse,
     CohereChat,
 )
+# These tests count the requests that a client causes. A queue would send one again after a 429.
+NO_QUEUES = {"DEMO_QUEUE": "0s", "DEMO_ANTHROPIC_QUEUE": "0s", "DEMO_GEMINI_QUEUE": "0s"}
+
+
+@pytest.fixture(scope="module")
+def shared() -> Iterator[Node]:
+    node = Node(**NO_QUEUES)
+    try:
+        yield node.start()
+    finally:
+        node.stop()
 
 
 @pytest.fixture(scope="module", params=CLIENTS, ids=lambda c: c.__name__)
@@ -390,6 +401,7 @@ def alone() -> Iterator[tuple[LoopbackNode, str]]:
         node = LoopbackNode()
     except OSError as e:
         pytest.skip(f"no network namespace: {e}")
+    node.extra_env.update(NO_QUEUES)
     try:
         yield node.start(), node.create_key()[1]
     finally:
