@@ -36,7 +36,8 @@ void CollectQuota(const QuotaStatus& quota, metrics::Families& families) {
 
 void CollectMetrics(std::vector<QuotaStatus> quotas, const Pacer::Tallies& tallies, const pool::Pools& pools,
                     metrics::Families& families) {
-  std::ranges::stable_partition(quotas, [](const QuotaStatus& quota) { return quota.label.model.empty(); });
+  std::stable_partition(quotas.begin(), quotas.end(),
+                        [](const QuotaStatus& quota) { return quota.label.model.empty(); });
   for (size_t i = 0; i < std::min(quotas.size(), kQuotasMax); ++i) {
     CollectQuota(quotas[i], families);
   }
