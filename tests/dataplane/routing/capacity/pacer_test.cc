@@ -64,7 +64,7 @@ TEST_CASE("a node that drains ends all waits") {
 }
 
 TEST_CASE("tokens are counted as each provider counts them") {
-  using enum model::ProviderType;
+  using enum provider::Type;
   const auto counted = [](model::ProviderType type) {
     return CountedFor({type, 0, 4000, 5}, {.input = 1000, .output = 10, .cached_input = 900});
   };
