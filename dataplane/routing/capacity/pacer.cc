@@ -53,6 +53,7 @@ Quota* Pacer::Find(uint64_t id) {
 }
 
 // Null: there are too many, so this one is not paced. Clients choose the names of learned ones.
+// NOLINTNEXTLINE(performance-unnecessary-value-param): try_emplace moves it
 Quota* Pacer::Open(uint64_t id, Label label, Instant now) {
   if (Quota* const known = Find(id)) {
     return known;

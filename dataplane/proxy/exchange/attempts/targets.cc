@@ -63,14 +63,14 @@ Choice Targets::PickLeastBad(const Loop& loop) {
   Instant soonest = Instant::Never();
   bool chosen_open = true;
   Choice chosen{current_};
-  for (uint8_t i = current_; i < route_.count; ++i) {
+  for (uint32_t i = current_; i < route_.count; ++i) {
     Instant ready;
     const int index = health.SoonestCredential(ProviderAt(i), loop.now, ready, IdAt(i));
     const bool open = health.Breaker(At(i), loop.now) == health::BreakerState::kOpen;
     if (IsLeft(i, route_.RoleAt(current_)) && index >= 0 && (chosen_open == open ? ready < soonest : chosen_open)) {
       chosen_open = open;
       soonest = ready;
-      chosen = {i, static_cast<int8_t>(index), ready > loop.now};
+      chosen = {static_cast<uint8_t>(i), static_cast<int8_t>(index), ready > loop.now};
     }
   }
   current_ = chosen.target;
