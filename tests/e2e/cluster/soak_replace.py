@@ -63,25 +63,27 @@ def test_all_nodes_are_replaced_without_a_failed_request(mode, count):
         assert json.loads(new[0].ctl("keys", "deactivate", key_id, *PATIENT).stdout)["propagation"]["members"] == count
 
 
-def test_a_region_serves_without_a_gap_when_the_other_is_lost():
+@pytest.mark.parametrize("far", [[3, 4, 5], [0, 1, 2]], ids=["second", "first"])
+def test_a_region_serves_without_a_gap_when_the_other_is_lost(far):
+    near = [k for k in range(6) if k not in far]
     why, user = probe()
     if why or not os.access(TUN, os.W_OK):
         pytest.skip(f"network namespaces and {TUN}: {why}")
-    with Net(7, user) as net, far_away(net, [3, 4, 5], 0.080):
+    with Net(7, user) as net, far_away(net, far, 0.080):
         hosts = [net.address(k) for k in range(7)]
 
         class InRegion(NetNode):
             def __init__(self, host, **env):
-                super().__init__(host=host, CLUSTER_REGION="us" if host in hosts[3:6] else "eu", **env)
+                super().__init__(host=host, CLUSTER_REGION="us" if hosts.index(host) in far else "eu", **env)
 
         InRegion.net = net
         env = {"AURORA_ADMIN_ALLOW_INSECURE": "true", "AURORA_QUOTA_KEEP_LOST": f"{KEEP_LOST_S}s"}
         with elastic(InRegion, hosts[:6], [f"n{k + 1}" for k in range(6)], **env) as cluster:
-            lost = cluster.nodes[3:]
-            survivors = [*cluster.nodes[:3], cluster.join("n7", hosts[6], CLUSTER_BOOTSTRAP_EXPECT="0")]
+            lost = [cluster.nodes[k] for k in far]
+            survivors = [*(cluster.nodes[k] for k in near), cluster.join("n7", hosts[6], CLUSTER_BOOTSTRAP_EXPECT="0")]
             assert cluster.status(survivors[-1])["role"] == "leaf"
-            connect = ("curl", "-so", "/dev/null", "-w", "%{time_connect}", f"http://{hosts[3]}:8080/health")
-            round_trip = min(float(net.nodes[0].run(*connect)) for _ in range(5))
+            connect = ("curl", "-so", "/dev/null", "-w", "%{time_connect}", f"http://{hosts[far[0]]}:8080/health")
+            round_trip = min(float(net.nodes[near[0]].run(*connect)) for _ in range(5))
             assert round_trip >= 0.080
             small_id, small = new_key(survivors[0], "small", "--rpd", "60", *PATIENT)
             keys = [new_key(survivors[0], "load", *flags, *PATIENT)[1] for flags in ((), ("--rpm", "100000"))]
@@ -98,7 +100,7 @@ def test_a_region_serves_without_a_gap_when_the_other_is_lost():
                 sending = [pool.submit(send, node, secret) for node in survivors for secret in keys]
                 try:
                     until(lambda: len(samples) > 100, "load runs", 60)
-                    net.cut([3, 4, 5], [0, 1, 2, 6])  # so that no connection is reset
+                    net.cut(far, [*near, 6])  # so that no connection is reset
                     cut_at = time.monotonic()
                     for node in lost:
                         kill(node)
