@@ -15,10 +15,10 @@ namespace {
 
 using routing::Candidate;
 
-std::string Resting(const model::Provider& provider, uint64_t target, const health::Health& health, Instant now) {
-  const int resting = std::popcount(health.Cooling(provider, target, now));
-  return resting == 0 ? ""
-                      : "; " + std::to_string(resting) + " of its " + std::to_string(provider.credentials.size()) +
+std::string CooldownNote(const model::Provider& provider, uint64_t target, const health::Health& health, Instant now) {
+  const int cooling = std::popcount(health.Cooling(provider, target, now));
+  return cooling == 0 ? ""
+                      : "; " + std::to_string(cooling) + " of its " + std::to_string(provider.credentials.size()) +
                             " credentials are in cooldown";
 }
 
@@ -73,7 +73,7 @@ Target Chosen(const model::Catalog& catalog, const routing::Question& question, 
     out.reason += standing >= health::Standing::kEjected ? "; it fails often, so only probes prefer it" : "";
     out.reason += standing == health::Standing::kRecovering ? "; its traffic is returning after failures" : "";
   }
-  out.reason += Resting(provider, id, health, question.now);
+  out.reason += CooldownNote(provider, id, health, question.now);
   out.reason += routing::Relays(provider, *question.endpoint) ? "" : "; the request is translated for it";
   return out;
 }
