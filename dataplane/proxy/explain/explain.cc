@@ -251,6 +251,17 @@ void ExplainToolCall(const exchange::Context& loop, const exchange::Context& con
   }
 }
 
+// A trial takes no lease, limit, quota, memory or worker from real requests.
+exchange::Context WithoutSideEffects(exchange::Context context) {
+  context.gate = nullptr;
+  context.charges = nullptr;
+  context.capacity = nullptr;
+  context.pools = nullptr;
+  context.bodies = nullptr;
+  context.options.offloads = false;
+  return context;
+}
+
 }  // namespace
 
 std::shared_ptr<const model::AuthKey> FindKey(const model::Snapshot& snapshot, std::string_view wanted) {
@@ -302,16 +313,10 @@ Explanation Explain(const exchange::Context& loop, const Asked& asked) {
   memory::Arena arena;
   memory::BufferPool buffers;
   health::Health health = *loop.health;
-  exchange::Context context = loop;
+  exchange::Context context = WithoutSideEffects(loop);
   context.arena = &arena;
   context.buffers = &buffers;
   context.health = &health;
-  context.gate = nullptr;
-  context.charges = nullptr;
-  context.capacity = nullptr;
-  context.pools = nullptr;
-  context.bodies = nullptr;
-  context.options.offloads = false;
   context.snapshot = WithSecret(*loop.snapshot, key);
   std::unique_ptr<Peek> peek;
   if (loop.cache != nullptr) {
