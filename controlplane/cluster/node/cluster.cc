@@ -185,9 +185,13 @@ void ClusterImpl::Leave(std::function<void()> done) {
   roster_driver_.Stop();
   second_.Stop();
   questions_.Stop();
-  node_.sync->Stop(streams::ByeReason::kLeaving, "the node is shutting down");
-  node_.links->Shutdown(streams::ByeReason::kLeaving, "the node is shutting down");
-  if (!node_.gossip->Leave(kLeaveMax, done)) {
+  // A data plane that keeps serving will miss revocations, so the others must go on naming this node.
+  const std::optional<rolepage::DataState> data = node_.deps.page == nullptr ? std::nullopt : node_.deps.page->Data();
+  const bool serves_on = data.has_value() && !data->draining;
+  const streams::ByeReason reason = serves_on ? streams::ByeReason::kShutdown : streams::ByeReason::kLeaving;
+  node_.sync->Stop(reason, "the node is shutting down");
+  node_.links->Shutdown(reason, "the node is shutting down");
+  if (serves_on || !node_.gossip->Leave(kLeaveMax, done)) {
     done();
   }
 }

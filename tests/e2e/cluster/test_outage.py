@@ -1,5 +1,7 @@
 """Leaves keep serving when other nodes fail, and bring the cluster back. The full table: soak_outage.py."""
 
+import signal
+
 import pytest
 from support.elastic import Elastic, elastic, eventually, kill, new_key
 from support.node import free_address, until
@@ -24,11 +26,12 @@ def cluster():
         yield started
 
 
-def test_a_leaf_without_its_control_plane_serves_and_a_revocation_names_it(cluster):
+@pytest.mark.parametrize("how", (signal.SIGKILL, signal.SIGTERM))
+def test_a_leaf_without_its_control_plane_serves_and_a_revocation_names_it(cluster, how):
     hub, leaf = cluster.nodes[0], cluster.leaves[0]
-    key_id, secret = new_key(hub, "revoked", "--wait-timeout-ms", "9000")
+    key_id, secret = new_key(hub, f"revoked-{how}", "--wait-timeout-ms", "9000")
     with served_throughout([leaf], cluster.keys, 1):
-        leaf.kill("controlplane")
+        leaf.kill("controlplane", how)
         until(lambda: "revoked keys: leaf1;" in str(cluster.status(hub)["warnings"]), "the status names it")
         code, propagation, stderr = revoke(hub, key_id)
     assert (code, propagation["unreachable"]) == (8, ["leaf1"]) and "leaf1" in stderr
@@ -39,6 +42,16 @@ def test_a_leaf_without_its_control_plane_serves_and_a_revocation_names_it(clust
     leaf.spawn("controlplane")
     eventually(lambda: leaf.models(secret).status, 401)
     until(lambda: "revoked keys" not in str(cluster.status(hub)["warnings"]), "the warning ends")
+
+
+def test_a_revocation_names_a_hub_whose_control_plane_alone_was_stopped(cluster):
+    hub, _, stopped = cluster.nodes
+    key_id, secret = new_key(hub, "on-a-hub", "--wait-timeout-ms", "9000")
+    assert stopped.kill("controlplane", signal.SIGTERM) == 0
+    code, propagation, _ = revoke(hub, key_id)
+    assert (code, propagation["unreachable"], stopped.models(secret).status) == (8, ["n3"], 200)
+    stopped.spawn("controlplane")
+    eventually(lambda: stopped.models(secret).status, 401)
 
 
 def test_the_leaves_keep_serving_when_all_hubs_are_killed(cluster):
