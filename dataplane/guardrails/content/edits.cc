@@ -124,7 +124,8 @@ void Edits::Replace(const Text& text, std::string_view was, std::string_view now
 
 void Edits::HideLogprobs(const Texts& texts) {
   for (const std::string_view logprobs : texts.logprobs) {
-    Replace(logprobs, logprobs.starts_with('[') ? "[]" : logprobs.starts_with('"') ? "\"\"" : "null");
+    const char first = logprobs.front();
+    Replace(logprobs, first == '[' ? "[]" : first == '"' ? "\"\"" : first >= '0' && first <= '9' ? "0" : "null");
   }
 }
 

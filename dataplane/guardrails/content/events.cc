@@ -67,11 +67,12 @@ void ReadChoice(Json choice, EventTexts& out, Texts& texts) {
   const uint64_t group = GroupOf(choice["index"]);
   const bool last = !choice["finish_reason"].text().empty();
   const bool continues = !last && choice["delta"];
+  out.unknown = out.unknown || (!choice["delta"] && !choice["text"]);
   for (const Json member : choice) {
     const std::string_view name = member.name();
     if (name == "delta" || name == "text") {
       AddParts(member, group, group, last, out, texts);
-    } else if (name == "logprobs" || RepeatsText(member)) {
+    } else if (name == "logprobs" || RepeatsText("choices", member)) {
       AddLogprobs(member, texts);
     } else if (name == "finish_reason") {
       AddKeyword(member, texts);
@@ -363,12 +364,22 @@ void ReadEvent(Json event, std::string_view frame, Items& items, EventTexts& out
   } else if (const std::string_view object = event["object"].text(); object.starts_with("thread")) {
     ReadThreadEvent(event, object, out, texts);
   } else if (!ReadByTable(event, out, texts)) {
-    out.unknown = !type.starts_with("response.") && !type.starts_with("conversation.") && out.error.empty();
     type.empty() ? FindTexts(event, true, texts) : ReadTyped(event, type, items, out, texts);
+    out.unknown =
+        !type.starts_with("response.") && !type.starts_with("conversation.") && out.parts.empty() && out.ended.empty();
   }
   if (!out.ended.empty()) {
     MarkLastParts(out);
   }
+}
+
+Position PositionOf(Json event, std::string_view content) {
+  Position position;
+  for (Json value = event; const Json inner = Around(value, content.data()); value = inner) {
+    position.path = PlaceBelow(position.path, inner.name());
+    position.index = value["index"].Int().value_or(position.index);
+  }
+  return position;
 }
 
 TextPlaces::TextPlaces(const EventTexts& event, const Texts& whole) {

@@ -51,4 +51,11 @@ class TextPlaces {
 bool WriteFrame(dialect::Json event, std::string_view content, const TextPlaces& texts, std::string& front,
                 std::string& back);
 
+// Where a text stands in an event of any protocol.
+struct Position {
+  uint64_t path = 0;   // of the names of members
+  int64_t index = -1;  // the innermost member of that name on the path
+};
+Position PositionOf(dialect::Json event, std::string_view content);
+
 }  // namespace aurora::guard

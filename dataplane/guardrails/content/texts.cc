@@ -342,7 +342,9 @@ struct Walk {
       }
     } else if (!answer && IsStoredInput(of.name, name)) {
       out.unreadable = true;
-    } else if (name == "logprobs" || name == "logprobsResult" || (answer && RepeatsText(member))) {
+    } else if (answer && RepeatsText(of.name, member)) {
+      out.logprobs.push_back(member.raw());
+    } else if (name == "logprobs" || name == "logprobsResult") {
       if (member.is_array() || member.is_object()) {
         out.logprobs.push_back(member.raw());
       }
@@ -446,13 +448,20 @@ bool IsKeyword(std::string_view content) {
   return std::none_of(content.begin(), content.end(), [](char c) { return c == ' ' || c == '@' || c == '\\'; });
 }
 
-bool RepeatsText(Json member) {
+bool RepeatsText(std::string_view parent, Json member) {
+  const std::string_view name = member.name();
+  if (member.kind() == JsonKind::kNumber) {
+    return name == "token_id" || (name == "id" && parent == "token");
+  }
   if (!member.is_array() || member.empty()) {
     return false;
   }
-  const std::string_view name = member.name();
-  return IsTokens(member) ? name == "token_ids" || name == "tokens"
-                          : name == "completion_probabilities" || (name == "words" && (*member.begin())["start"]);
+  if (IsTokens(member)) {
+    return name.ends_with("token_ids") || name == "tokens" || name == "output_ids" || name == "context";
+  }
+  return name == "completion_probabilities" || name == "top_tokens" || name.ends_with("_logprobs") ||
+         (name == "tokens" && (parent == "details" || (*member.begin())["logprob"])) ||
+         (name == "words" && (*member.begin())["start"]);
 }
 
 void FindTextsBelow(Json value, uint64_t stream, Texts& out) {

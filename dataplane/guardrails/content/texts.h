@@ -58,8 +58,8 @@ void FindTextsBeside(dialect::Json event, std::string_view except, Texts& out);
 // whole.
 void FindTextsBelow(dialect::Json value, uint64_t stream, Texts& out);
 
-// Whether a member of a response spells its text again, as tokens or as timed words.
-bool RepeatsText(dialect::Json member);
+// Whether a member of a response spells its text again, as tokens or as timed words. `parent`: the name of its object.
+bool RepeatsText(std::string_view parent, dialect::Json member);
 
 // Whether a string could be an id or a keyword.
 bool IsKeyword(std::string_view content);

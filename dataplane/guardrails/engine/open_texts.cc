@@ -82,7 +82,7 @@ OpenText* OpenTexts::FindOrOpen(Event& event, const EventTexts::Part& part) {
 }
 
 void OpenTexts::NoteFinished(const OpenText& text) {
-  if (text.has_text && strict_ && !IsFinished(text.id)) {
+  if (text.bytes > 0 && strict_ && !IsFinished(text.id)) {
     finished_.insert(text.id);
   }
 }
@@ -100,7 +100,7 @@ bool OpenTexts::YieldTo(const OpenText& next, const EventTexts& event, std::stri
       return part.text.stream == text->id && !part.text.content.empty();
     };
     // The arguments of parallel calls may alternate.
-    if (text->group != next.group || !text->has_text || text->yielded || text->traits.json ||
+    if (text->group != next.group || text->bytes == 0 || text->yielded || text->traits.json ||
         event.parts.size() > kOpenMax || std::ranges::any_of(event.parts, continues)) {
       continue;
     }

@@ -13,6 +13,7 @@
 #include "dataplane/guardrails/content/events.h"
 #include "dataplane/guardrails/engine/envelope.h"
 #include "dataplane/guardrails/engine/plan.h"
+#include "dataplane/guardrails/engine/repeats.h"
 #include "dataplane/guardrails/engine/seam.h"
 #include "dataplane/guardrails/engine/stream_filter.h"
 
@@ -29,7 +30,7 @@ struct OpenText {
   Envelope envelope;
   std::string front = {};  // the data of an event of this text, up to the text and from there on
   std::string back = {};
-  bool has_text = false;
+  size_t bytes = 0;      // that have arrived
   bool yielded = false;  // to a later text. If it continues all the same, `seam` joins the two pieces
   Seam seam = {};
 };
@@ -47,6 +48,7 @@ class OpenTexts {
     const Texts& whole;
     std::optional<TextPlaces> places = {};  // made when it opens its first text
     size_t opened = 0;
+    Repeats repeats = {};
   };
 
   // `strict`: a text that has finished may not continue.

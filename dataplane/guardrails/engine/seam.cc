@@ -25,4 +25,25 @@ bool Seam::Holds(const Checks& checks, std::string_view more) {
   return !check(before_, apart) || !check(after_, apart) || (check(before_ + after_, together) && together == apart);
 }
 
+bool EventSeams::Holds(const Checks& checks, Position position, std::string_view text) {
+  constexpr int64_t kIndexesMax = 16;
+  const uint64_t element = position.path + static_cast<uint64_t>(std::ranges::count(paths_, position.path));
+  paths_.push_back(position.path);
+  // An index tells alternating texts apart in some protocols, and counts the parts of one text in others.
+  const bool in_sequence = HoldsAt(checks, element, text);
+  const bool indexed = position.index >= 0 && position.index < kIndexesMax;
+  return (!indexed || HoldsAt(checks, PlaceBelow(position.path, std::to_string(position.index)), text)) && in_sequence;
+}
+
+bool EventSeams::HoldsAt(const Checks& checks, uint64_t place, std::string_view text) {
+  constexpr size_t kSeamsMax = 512;
+  if (seams_.size() == kSeamsMax && !seams_.contains(place)) {
+    return false;
+  }
+  Seam& seam = seams_[place];
+  const bool holds = seam.Holds(checks, text);
+  seam.Cut(text);
+  return holds;
+}
+
 }  // namespace aurora::guard

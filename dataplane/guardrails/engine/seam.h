@@ -2,9 +2,12 @@
 // second one cannot be checked. Thread: one at a time. Bounds: it looks kSideBytes to either side.
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "dataplane/guardrails/content/events.h"
 #include "dataplane/guardrails/engine/plan.h"
 
 namespace aurora::guard {
@@ -22,6 +25,22 @@ class Seam {
  private:
   std::string before_;
   std::string after_;
+};
+
+// The seams between the events of an unknown protocol. A text may continue the one at the same position.
+class EventSeams {
+ public:
+  static constexpr size_t kTextsMax = 32;  // of one event
+
+  void BeginEvent() { paths_.clear(); }
+  // As Seam::Holds. Also false if the stream has too many positions.
+  bool Holds(const Checks& checks, Position position, std::string_view text);
+
+ private:
+  bool HoldsAt(const Checks& checks, uint64_t place, std::string_view text);
+
+  std::map<uint64_t, Seam> seams_;
+  std::vector<uint64_t> paths_;  // of the current event
 };
 
 }  // namespace aurora::guard

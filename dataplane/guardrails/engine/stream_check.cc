@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <span>
 
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/guardrails/content/events.h"
@@ -84,15 +85,20 @@ bool StreamCheck::CheckPart(OpenTexts::Event& event, const EventTexts::Part& par
   if (text == nullptr) {
     return Unreadable(plan_, true, report) && CheckWholeText(part.text, true, edits, report);
   }
-  const bool begins = event.read.in_turn && !text->has_text && (!plain.empty() || part.text.traits.json);
+  const bool begins = event.read.in_turn && text->bytes == 0 && (!plain.empty() || part.text.traits.json);
   if ((begins && !texts_.YieldTo(*text, event.read, out, report)) ||
       (!text->seam.Holds(plan_.output, plain) && !Unreadable(plan_, true, report))) {
     return false;
   }
   // Google's calls in the format of Chat Completions come whole, and all have the same index or none.
   const bool whole =
-      !text->has_text && part.text.traits.json && plain.starts_with('{') && dialect::JsonTree().Parse(plain);
-  text->has_text = text->has_text || !plain.empty();
+      text->bytes == 0 && part.text.traits.json && plain.starts_with('{') && dialect::JsonTree().Parse(plain);
+  text->bytes += plain.size();
+  // A repetition of a whole text is checked like any other.
+  const bool complete = (part.last || whole) && text->bytes == plain.size();
+  if (!work_->texts.list.empty() && !plain.empty() && !complete && !plan_.output.stages.empty()) {
+    event.repeats.Add(plain, part.last ? plain.size() : text->bytes);
+  }
   work_->checked.clear();
   if (!CheckLength(plan_.output, plain, characters_, report) ||
       !text->filter->Push(plain, part.last || whole, work_->checked, report)) {
@@ -117,6 +123,20 @@ bool StreamCheck::CheckWholeText(const Text& text, bool counts, Edits& edits, Re
   }
   if (work_->checked != plain) {
     edits.Replace(text, plain, work_->checked);
+  }
+  return true;
+}
+
+bool StreamCheck::CheckWholeTexts(const OpenTexts::Event& event, Edits& edits, Report& report) {
+  const std::string_view error = event.read.error;
+  for (const Text& text : work_->texts.list) {
+    const bool in_error =
+        !error.empty() && text.content.data() >= error.data() && text.content.data() < error.data() + error.size();
+    if (!event.read.parts.empty() && event.repeats.Contains(PlainOf(text, work_->plain))) {
+      edits.Replace(text, PlainOf(text, work_->plain), "");
+    } else if (!CheckWholeText(text, !in_error, edits, report)) {
+      return false;
+    }
   }
   return true;
 }
@@ -178,6 +198,7 @@ bool StreamCheck::TakeRepeated(std::string_view raw, std::string_view content, s
   const Text text{.content = content, .escaped = content.find('\\') != std::string_view::npos};
   const std::string_view plain = PlainOf(text, work_->plain);
   work_->checked.clear();
+  continued_->bytes += plain.size();
   if (!CheckLength(plan_.output, plain, characters_, report) ||
       !continued_->filter->Push(plain, false, work_->checked, report)) {
     return false;
@@ -202,13 +223,11 @@ bool StreamCheck::IsReadable(dialect::Json event, const EventTexts& read) {
   const bool resumed = !std::exchange(begun_, true) && event["sequence_number"].Int().value_or(0) > 0 &&
                        !event["response"] && read.error.empty();
   bool readable = !work_->texts.unreadable && !resumed;
-  if (read.unknown && read.parts.empty() && read.ended.empty()) {
-    constexpr size_t kSeamsMax = 8;
-    seams_.resize(kSeamsMax);
-    for (size_t i = 0; i < std::min(work_->texts.list.size(), kSeamsMax); ++i) {
-      const std::string_view plain = PlainOf(work_->texts.list[i], work_->plain);
-      readable = seams_[i].Holds(plan_.output, plain) && readable;
-      seams_[i].Cut(plain);
+  if (read.unknown) {
+    seams_.BeginEvent();
+    const std::span<const Text> texts = work_->texts.list;
+    for (const Text& text : texts.first(std::min(texts.size(), EventSeams::kTextsMax))) {
+      readable = seams_.Holds(plan_.output, PositionOf(event, text.content), PlainOf(text, work_->plain)) && readable;
     }
   }
   return readable;
@@ -222,7 +241,7 @@ void StreamCheck::LearnShape(std::string_view raw, const EventTexts& read) {
   }
   const Text& text = read.parts.front().text;
   continued_ = texts_.Find(text.stream);
-  if (continued_ != nullptr && continued_->has_text && !continued_->seam.open() && !texts_.IsFinished(text.stream)) {
+  if (continued_ != nullptr && continued_->bytes > 0 && !continued_->seam.open() && !texts_.IsFinished(text.stream)) {
     shape_.Learn(raw, text.content);
   }
 }
@@ -272,12 +291,8 @@ bool StreamCheck::TakeData(std::string_view raw, std::string_view data, std::str
       return false;
     }
   }
-  for (const Text& text : work_->texts.list) {
-    const bool in_error = !read.error.empty() && text.content.data() >= read.error.data() &&
-                          text.content.data() < read.error.data() + read.error.size();
-    if (!CheckWholeText(text, !in_error, edits, report)) {
-      return false;
-    }
+  if (!CheckWholeTexts(event, edits, report)) {
+    return false;
   }
   LearnShape(raw, read);
   if (!plan_.output.stages.empty()) {

@@ -77,6 +77,7 @@ class StreamCheck {
   void LearnShape(std::string_view raw, const EventTexts& read);
   bool TakeUnread(std::string_view raw, std::string& out, Report& report) const;
   bool CheckPart(OpenTexts::Event& event, const EventTexts::Part& part, Edits& edits, std::string& out, Report& report);
+  bool CheckWholeTexts(const OpenTexts::Event& event, Edits& edits, Report& report);
   bool CheckWholeText(const Text& text, bool counts, Edits& edits, Report& report);
 
   const Plan& plan_;
@@ -84,7 +85,7 @@ class StreamCheck {
   const Source source_;
   Items items_;
   OpenTexts texts_{plan_.output, source_ == Source::kStream};
-  std::vector<Seam> seams_;  // of an unknown protocol, by the position of a text in its event
+  EventSeams seams_;
   bool begun_ = false;
   int64_t characters_ = 0;
   int64_t whole_characters_ = 0;   // of the current event alone, because later events may repeat them

@@ -279,6 +279,30 @@ TEST_CASE("what spells a text again does not pass beside its redaction") {
         R"({"text":"[EMAIL]","words":[],"token_ids":[]})");
 }
 
+TEST_CASE("a member of any name that repeats a delta or the text so far is emptied") {
+  const std::string sent = StreamAfter(
+      {R"({"choices":[{"delta":{"content":"Ask ","token_id":777}}],"all":"Ask ","provider":"Any"})",
+       R"({"choices":[{"delta":{"content":"ann@exa"}}],"token":{"id":777,"text":"ann@exa"},"all":"Ask ann@exa"})",
+       R"({"choices":[{"delta":{"content":"mple.org"},"finish_reason":"stop"}],"token":{"text":"mple.org"},)"
+       R"("all":"Ask ann@example.org"})"});
+  CAPTURE(sent);
+  CHECK((!Has(sent, "ann@") && !Has(sent, "mple.org") && !Has(sent, ":777")));
+  CHECK((Has(sent, R"("provider":"Any")") && Has(sent, R"("all":"Ask [EMAIL]")")));
+  const std::string body = R"({"generated_text":"ann@example.org","details":{"tokens":[{"text":"ann@exa"}]}})";
+  CHECK(BodyOf(ResponseTo(Redactors().front(), kChatRequest, Reply(200, body))) ==
+        R"({"generated_text":"[EMAIL]","details":{"tokens":[]}})");
+}
+
+TEST_CASE("other events between the pieces of an unknown protocol hide no match") {
+  const std::string first = R"({"index":0,"text":"secret pl"})";
+  const std::string second = R"({"index":0,"text":"an 7"})";
+  CHECK(TextAfter(NoSecrets(), {first, R"({"index":1,"text":"other"})", second}) == "blocked");
+  CHECK(TextAfter(NoSecrets(), {first, R"({"event":"ping"})", R"({"index":1,"text":"an 7"})"}) == "blocked");
+  CHECK(TextAfter(NoSecrets(), {R"({"choices":[{"message":{"content":"secret pl"}}]})",
+                                R"({"choices":[{"message":{"content":"an 7"},"finish_reason":"stop"}]})"}) ==
+        "blocked");
+}
+
 TEST_CASE("citations, channels and generated images pass unchanged") {
   const std::string data =
       R"({"choices":[{"delta":{"channel":"final","annotations":[{"title":"Paris"},{"title":"Rome"}]}}]})";
