@@ -49,8 +49,14 @@ Cause Gate::Take(const Amounts& cost, Flow flow) {
 
 void Gate::Settle(const Amounts& taken, const Amounts& counted) {
   for (size_t unit = 0; unit < kUnits; ++unit) {
-    buckets[unit].Charge(taken[unit], counted[unit] - taken[unit]);
-    buckets[unit].used += counted[unit];
+    Bucket& bucket = buckets[unit];
+    double refund = taken[unit] - counted[unit];
+    if (unit == kRequests && refund > 0) {  // the bucket may have filled while a connection was awaited in vain
+      const double room = bucket.IsLarge(taken[unit]) ? bucket.debt.load() : 2 * bucket.enough - bucket.level;
+      refund = std::clamp(room, 0.0, refund);
+    }
+    bucket.Charge(taken[unit], -refund);
+    bucket.used += counted[unit];
   }
   --running;
 }

@@ -55,6 +55,15 @@ TEST_CASE("waiting requests hold a quarter of a concurrency limit, but at least 
   }
 }
 
+TEST_CASE("a request that was never sent does not overfill a bucket that has filled meanwhile") {
+  Gate gate;
+  Gate::Bucket& bucket = gate.buckets[kRequests];
+  bucket.enough = 1;
+  bucket.level = GENERATE(1, 2);
+  gate.Settle({1}, {});
+  CHECK(bucket.level == 2);
+}
+
 TEST_CASE("a node that drains ends all waits") {
   FullPacer full({});
   full.Enter(1);
