@@ -70,6 +70,11 @@ void Dispatch::EndAttempt(Outbox& out) {
 }
 
 Ended Dispatch::Retry(std::optional<Duration> delay, Outbox& out) {
+  if (!s_.request.held()) {
+    return Rejection{{503, "gateway_busy", "This node had no memory to keep the request for another attempt.", ""},
+                     model::Outcome::kServerError,
+                     admission::kRetrySoon};
+  }
   EndAttempt(out);
   if (s_.attempts.latest().requeued && delay.has_value()) {
     s_.record().queue_ms += static_cast<uint32_t>(delay->millis());

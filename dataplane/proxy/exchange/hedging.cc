@@ -129,11 +129,12 @@ Ended Hedging::OnHead(const http::Head& head, Outbox& out) {
     out.parking |= Outbox::kCloseParked;
     return {};
   }
-  if (!answer::HasEvents(head) || !ResponsePreview::MayShowFailure(head)) {
+  if (!ResponsePreview::MayShowFailure(head)) {
     Resume(out);
     return Delivery(s_).OnHead(head, out);
   }
-  s_.hedge->preview.Begin(head, {.classifies = true, .past_opening = true}, *s_.context.buffers);
+  const bool sniffs = s_.request.may_stream() && ResponsePreview::MayBeMislabelled(head);
+  s_.hedge->preview.Begin(head, {.classifies = true, .past_opening = true, .sniffs = sniffs}, *s_.context.buffers);
   s_.hedge->phase = Phase::kPreview;
   return {};
 }

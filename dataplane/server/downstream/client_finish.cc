@@ -126,7 +126,8 @@ void ClientConnection::Close() {
   }
   phase_ = Phase::kClosed;
   loop_.timers.Disarm(*this);
-  wire_.Close();
+  // An orderly close would make a body that it delimits look complete.
+  wire_.queued_bytes() > 0 ? wire_.Abort() : wire_.Close();
   owner_.Gone(*this);
 }
 

@@ -374,8 +374,6 @@ def test_an_alias_goes_on_with_the_next_maker_s_model(
     client: AnyClient, node: Node, polyglot: Polyglot, fault: str
 ) -> None:
     """The first two of a GPT, a Claude and a Gemini fail: by a status, by the first event of a stream, by silence."""
-    if fault == "event" and isinstance(client, (Chat, Messages, Gemini)):
-        pytest.skip("a stream of the client's own protocol is relayed from its head on")
     makers = ("chat", "messages", "gemini")
     targets = [{"model": model_of(maker), "order": order} for order, maker in enumerate(makers)]
     headers = {"authorization": f"Bearer {node.token}"}

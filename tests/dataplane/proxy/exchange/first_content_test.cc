@@ -84,6 +84,25 @@ TEST_CASE("the first content wins a hedge, and the loser is closed and charged")
   CHECK((p.rows[0].provider.view() == (first_wins ? "b" : "a") && p.rows[0].tokens.input > 0));
 }
 
+TEST_CASE("an error with status 200 does not win against a hedge") {
+  Paced p;
+  p.primary().hedge_after = Duration::Seconds(1);
+  p.h.context.hedge_credit = 20;
+  p.Ask("chat");
+  p.h.Ready();
+  CHECK(p.Pass(1000).ends_with("dial b;"));
+  p.Stream(kOpening);
+  http::Head head;
+  head.status = 200;
+  head.body = http::Head::Body::kUntilClose;
+  p.h.exchange->ParkedHead(head, p.h.out);
+  p.h.exchange->ParkedBody(R"({"error":{"type":"overloaded_error"}})", p.h.out);
+  p.h.Drain();
+  p.h.Respond(Chunk(kContent));
+  CHECK(p.parking == (Outbox::kPark | Outbox::kCloseParked));
+  CHECK(BodyOf(p.h.client) == kOpening + kContent + "<cut>");
+}
+
 TEST_CASE("one request in twenty is hedged, and none with stored state or a provider's tool") {
   const std::string members = GENERATE("", R"(,"store":true)", R"(,"tools":[{"type":"web_search"}])");
   Paced p;
