@@ -24,6 +24,7 @@ class Server {
   // `unreachable`: it takes no connection, so one failure is proof enough.
   void Failed(bool unreachable, Instant now);
   void Succeeded() { failures_ = 0; }
+  int failures() const { return failures_; }
   bool down() const { return failures_ >= kFailuresMax; }
   // It works, or a probe is due.
   bool Usable(Instant now) const { return !down() || now >= probe_at_.load(); }

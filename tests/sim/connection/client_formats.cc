@@ -1,5 +1,7 @@
 #include "tests/sim/connection/client_formats.h"
 
+#include <sstream>
+
 #include "dataplane/base/json/json.h"
 #include "dataplane/base/json/json_writer.h"
 
@@ -33,6 +35,10 @@ void NoteOutputTokens(Json count, Reading& reading) {
 void ReadChat(Json root, Reading& reading) {
   for (const Json choice : root["choices"]) {
     AddText(choice[reading.events ? "delta" : "message"]["content"], reading);
+    std::string so_far;
+    dialect::AppendUnescaped(so_far, choice["message"]["content"].text());
+    reading.out_of_order |= (choice["delta"] && !reading.text.starts_with(so_far)) ||
+                            (!choice["delta"]["reasoning_content"].text().empty() && !reading.text.empty());
     reading.final_event |= choice["finish_reason"].is_string();
   }
   reading.usage_chunk |= root["usage"] && root["choices"].empty();
@@ -69,7 +75,9 @@ void ReadMessages(Json root, Reading& reading) {
 void ReadGemini(Json root, Reading& reading) {
   for (const Json candidate : root["candidates"]) {
     for (const Json part : candidate["content"]["parts"]) {
-      AddText(part["text"], reading);
+      const bool thought = part["thought"].is_true();
+      reading.out_of_order |= thought && !part["text"].text().empty() && !reading.text.empty();
+      AddText(thought ? Json() : part["text"], reading);
     }
     reading.final_event |= candidate["finishReason"].is_string();
   }
@@ -84,6 +92,21 @@ void ReadMcp(Json root, Reading& reading) {
   }
   reading.final_event |= result.is_object();
   reading.error |= failed;
+}
+
+void ReadOtherText(Json value, std::string& text) {
+  for (const Json below : value["index"].Int() > 0 ? Json() : value) {
+    if (below.name().starts_with("token_id")) {
+      std::istringstream ids(Replaced(Replaced(std::string(below.raw()), "[", ""), ",", " "));
+      for (int id = 0; ids >> id;) {
+        text += static_cast<char>(id);
+      }
+    } else if (below.name() == "value" || below.name() == "stringValue") {
+      dialect::AppendUnescaped(text, below.text());
+    } else {
+      ReadOtherText(below, text);
+    }
+  }
 }
 
 // A line ends with CRLF, LF or CR.
@@ -106,6 +129,7 @@ void ReadDocument(Api api, std::string_view name, std::string_view data, Reading
     return;
   }
   const Json root = tree.root();
+  ReadOtherText(root, reading.other_text);
   // Anthropic's SDKs go by the name of an event, the others by its data.
   reading.error |= root["error"].is_object() && (api != Api::kMessages || !reading.events || name == "error");
   switch (api) {

@@ -93,6 +93,12 @@ void Coverage::AddAttempts(const History& history) {
         },
         kQuirkNames[bit]);
   }
+  for (size_t shape = 1; shape < kShapeNames.size(); ++shape) {
+    count(
+        "streams of the shape: ",
+        [shape](const Attempt& a) { return a.body_bytes > 0 && a.script.shape == static_cast<Shape>(shape); },
+        kShapeNames[shape]);
+  }
   count("retries after reported usage", [&](const Attempt& a) {
     return a.taken >= a.usage_end && a.number != history.requests[a.request].attempts.back();
   });

@@ -27,9 +27,13 @@ bool History::Disturbed(const Request& request) const {
 }
 
 const Attempt* History::FinalAttempt(const Request& request) const {
-  if (request.attempts.size() == 2 && PromptOf(request).hedge_after > Duration() && !request.rows.empty() &&
-      request.rows.back()->record.provider.view() != ProviderName(attempts[request.attempts.back()].target)) {
-    return &attempts[request.attempts.front()];
+  if (PromptOf(request).hedge_after > Duration() && !request.rows.empty()) {
+    const auto winner = std::find_if(request.attempts.rbegin(), request.attempts.rend(), [&](size_t number) {
+      return request.rows.back()->record.provider.view() == ProviderName(attempts[number].target);
+    });
+    if (winner != request.attempts.rend()) {
+      return &attempts[*winner];
+    }
   }
   return request.attempts.empty() ? nullptr : &attempts[request.attempts.back()];
 }

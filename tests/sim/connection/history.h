@@ -48,6 +48,8 @@ struct Attempt {
 // What a client's SDK would make of a response or a turn.
 struct Reading {
   std::string text;
+  std::string other_text;     // what a client of another API, or one that decodes token ids, puts together
+  bool out_of_order = false;  // reasoning follows the text, or a repetition of the text is ahead of it
   bool events = false;
   bool final_event = false;  // or a whole JSON response
   bool error = false;        // in the form of the client's protocol
@@ -77,7 +79,7 @@ struct Reply {
 struct Row {
   model::UsageRecord record;
   Instant at;
-  bool breaker_closed = true;  // of its provider's model, when the record was made
+  bool healthy = true;  // its model's breaker and the servers of its pool, when the record was made
 };
 
 struct Request {

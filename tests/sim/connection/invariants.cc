@@ -57,7 +57,9 @@ class RequestCheck {
   }
 
  private:
-  bool Received(std::string_view part) const { return Has(reply_.body, part) || Has(reply_.reading.text, part); }
+  bool Received(std::string_view part) const {
+    return Has(reply_.body, part) || Has(reply_.reading.text, part) || Has(reply_.reading.other_text, part);
+  }
   bool over_http() const { return connection_.plan.transport == Transport::kHttp; }
   bool settled_as_success() const {
     return final_row_ != nullptr && final_row_->record.outcome == model::Outcome::kSuccess;
@@ -76,7 +78,7 @@ class RequestCheck {
                           attempt.script.head_delay + attempt.script.gap > Duration::Millis(100);
     const bool lost_race = prompt_.hedge_after > Duration() && request_.attempts.size() > 1 && &attempt != last_;
     return !too_slow && !lost_race && !disturbed_ && !request_.hook_objected && !BlockedByWord(attempt) &&
-           !attempt.script.has(kOtherForm);
+           !attempt.script.unexpected();
   }
   std::string ExpectedText(const Attempt& attempt) const;
   // The attempts of earlier rows.
@@ -113,7 +115,8 @@ std::string RequestCheck::Guardrails() const {
   const unsigned of_hit = hit ? history_.scenario.targets[final_row_->record.provider_slot].guards : 0;
   for (const Attempt& attempt : history_.attempts) {
     const unsigned guards = history_.GuardsOf(attempt) | of_hit;
-    if ((guards & kRedacts) != 0 && Received(attempt.secret)) {
+    const bool resumed = attempt.script.shape == Shape::kResumed && &attempt == last_;
+    if ((guards & kRedacts) != 0 && Received(attempt.secret.substr(resumed ? attempt.secret.find('@') : 0))) {
       return Cat("the client got the secret of attempt ", attempt.number, hit ? " from the cache" : "");
     }
     if (Received(Tag(kTextTag, attempt.number))) {
@@ -142,6 +145,9 @@ std::string RequestCheck::OneSource() const {
   if (sources_.size() > 1) {
     return Cat("the response has parts of attempts ", *sources_.begin(), " and ", *sources_.rbegin());
   }
+  if (reply_.reading.out_of_order) {
+    return "a guardrail has held back a text, and what follows or repeats it has overtaken it";
+  }
   const Attempt* const attempt = source();
   if (attempt == nullptr) {
     return reply_.reading.text.empty() ? "" : "the text comes from no attempt: " + Printable(reply_.reading.text);
@@ -168,7 +174,7 @@ std::string RequestCheck::CacheHit() const {
   if (final_row_ != nullptr && final_row_->record.provider.view() != ProviderName(attempt->target)) {
     return Cat("a response of ", ProviderName(attempt->target), " was cached for ", final_row_->record.provider.view());
   }
-  if (!attempt->script.has(kOtherForm) && (!reply_.successful() || reply_.reading.text != ExpectedText(*attempt))) {
+  if (!attempt->script.unexpected() && (!reply_.successful() || reply_.reading.text != ExpectedText(*attempt))) {
     return "the hit differs from its response: " + Printable(reply_.body);
   }
   return last_ == nullptr ? "" : "a provider was called for a hit";
@@ -289,8 +295,7 @@ std::string RequestCheck::CheckFailureIsRecorded(const Attempt& attempt) const {
                           final_row_->record.attempts == 1 && Unhindered(attempt);
   const bool cut_short =
       fault == Fault::kHalfThenClose || fault == Fault::kHalfThenLastChunk || fault == Fault::kHalfThenReset;
-  return observable && cut_short && final_row_->breaker_closed &&
-                 final_row_->record.outcome != model::Outcome::kRejected
+  return observable && cut_short && final_row_->healthy && final_row_->record.outcome != model::Outcome::kRejected
              ? "a broken response does not count against its provider's health"
              : "";
 }
@@ -311,7 +316,7 @@ std::string RequestCheck::CheckReason(const Attempt& attempt) const {
 }
 
 std::string RequestCheck::IncompleteResponse() const {
-  if (reply_.cache_hit || (last_ != nullptr && last_->script.has(kOtherForm))) {
+  if (reply_.cache_hit || (last_ != nullptr && last_->script.unexpected())) {
     return "";
   }
   const Reading& reading = reply_.reading;
@@ -374,7 +379,7 @@ std::string RequestCheck::Backpressure() const {
   for (const size_t number : request_.attempts) {
     const Attempt& attempt = history_.attempts[number];
     // Behind a hop, the gateway notices the blocked client only when it has something to write.
-    const bool held_whole = !attempt.stream || attempt.script.has(kOtherForm) || attempt.api == Api::kMcp ||
+    const bool held_whole = !attempt.stream || attempt.script.unexpected() || attempt.api == Api::kMcp ||
                             (history_.GuardsOf(attempt) & (kWebhook | kJudge)) != 0;
     const size_t allowed =
         kDirectBytes + socket_bytes + hops * (2 * socket_bytes + 2 * kHighWatermark + attempt.largest_event);
@@ -393,7 +398,7 @@ std::string RequestCheck::KeepAlives() const {
   const bool takes_comments = over_http() && prompt_.stream && prompt_.api != Api::kGemini && !reply_.compressed &&
                               !(reply_.fixed_length && reply_.status == 200) && !connection_.plan.http_1_0;
   if (!takes_comments || disturbed_ || connection_.plan.stall > Duration() || last_ == nullptr ||
-      last_->script.has(kOtherForm)) {
+      last_->script.unexpected()) {
     return "";
   }
   // An event that is not forwarded may restart the interval once.

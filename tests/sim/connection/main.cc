@@ -60,7 +60,7 @@ size_t TakeInvariant(std::vector<char*>& arguments) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  constexpr const char* kUsage = "connection-sim [--seeds N] [--seed S] [--invariant 1..10]";
+  constexpr const char* kUsage = "connection-sim [--seeds N] [--seed S] [--invariant 1..15]";
   std::vector<char*> arguments(argv, argv + argc);
   const size_t only = TakeInvariant(arguments);
   Options options;

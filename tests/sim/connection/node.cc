@@ -1,5 +1,6 @@
 #include "tests/sim/connection/node.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "dataplane/base/memory/body_budget.h"
@@ -89,6 +90,9 @@ Node::Node(History& history, uint64_t seed, bool passive, Limits* limits)
   options.capacity = &parts_->scheduler;
   options.words = limits == nullptr ? nullptr : &limits->words();
   options.server = ServerSettings(parts_->bodies);
+  if (!history.scenario.keeps_requests) {
+    options.server.exchange.kept_bytes_max = 0;
+  }
   options.metrics = parts_->metrics;
   options.ops = &parts_->ops;
   options.cache = history.scenario.cache ? &parts_->cache : nullptr;
@@ -130,8 +134,9 @@ void Node::Record(const model::UsageRecord& record) {
   if (parts_->worker != nullptr && record.provider_slot < kProviders) {
     const loop::LoopState& state = parts_->worker->state();
     const model::Provider& provider = state.context.snapshot->catalog->providers[record.provider_slot];
-    row.breaker_closed =
-        state.health.Breaker({provider, record.provider_slot}, row.at) == health::BreakerState::kClosed;
+    const auto& servers = (*parts_->pools)[record.provider_slot].servers;
+    row.healthy = state.health.Breaker({provider, record.provider_slot}, row.at) == health::BreakerState::kClosed &&
+                  std::ranges::all_of(servers, [](const auto& server) { return server->failures() == 0; });
   }
   history_.Trace("usage record ", record.request_id.view(), ": ", record.provider.view(), "/", record.model.view(), " ",
                  model::kOutcomeNames[static_cast<size_t>(record.outcome)], " ", record.status, ", tokens ",
@@ -165,6 +170,11 @@ void Node::LearnLeader() {
 void Node::TakeOver() {
   role_page().control->SetLeader({2, "passive", ""});
   role_page().control->SetActiveUntil(kLeaseNowNs + 1'000'000'000);
+}
+
+void Node::StepDown() {
+  role_page().control->SetActiveUntil(0);
+  role_page().control->SetLeader({3, "active", Cat("127.0.0.1:", kPeerPort)});
 }
 
 size_t Node::budget_used() const {

@@ -26,6 +26,7 @@ class Node {
   // For a passive node.
   void LearnLeader();
   void TakeOver();
+  void StepDown();
 
   size_t budget_used() const;
   // What a node without clients must not have; "": nothing.

@@ -52,6 +52,15 @@ std::string ChatObject(const Attempt& attempt, std::string_view kind, std::strin
              ModelName(attempt.target), "\",", members, "}");
 }
 
+// As vLLM adds them on request. A token is a byte here.
+std::string TokenIds(std::string_view text) {
+  std::string ids;
+  for (const char c : text) {
+    ids += Cat(ids.empty() ? "" : ",", c & 0xff);
+  }
+  return Cat(R"(,"token_ids":[)", ids, "]");
+}
+
 Stream ChatStream(const Attempt& attempt, const Deltas& deltas) {
   const auto chunk = [&attempt](std::string_view delta, std::string_view reason, std::string_view more = "") {
     return ChatObject(attempt, "chat.completion.chunk",
@@ -63,8 +72,16 @@ Stream ChatStream(const Attempt& attempt, const Deltas& deltas) {
       {"", chunk(R"({"role":"assistant","content":""})", "null", early ? "," + ChatUsage(attempt.tokens, 0) : ""),
        early});
   stream.opening = 1;
+  if (attempt.number % 4 == 2) {
+    stream.events.push_back({"", chunk(R"({"reasoning_content":"I ponder"})", "null")});
+  }
+  for (const char c : attempt.script.has(kComments) && attempt.script.gap == Duration() ? attempt.secret : "") {
+    stream.events.push_back({"", chunk(Cat(R"({"token_id":)", int{c}, "}"), "null")});  // as Together names a token
+  }
+  const bool spells = attempt.number % 3 == 0 && attempt.script.filler_bytes == 0;
   for (const std::string& delta : deltas) {
-    stream.events.push_back({"", chunk(Cat(R"({"content":)", delta, "}"), "null")});
+    const std::string ids = spells ? TokenIds(delta.substr(1, delta.size() - 2)) : "";
+    stream.events.push_back({"", chunk(Cat(R"({"content":)", delta, "}", ids), "null")});
   }
   stream.final = stream.events.size();
   stream.events.push_back({"", chunk("{}", R"("stop")")});
@@ -211,6 +228,37 @@ Stream McpStream(const Attempt& attempt, std::string_view call_id) {
           .final = 2};
 }
 
+// In an event of each Shape, PART stands for a delta and ALL for the text so far.
+constexpr std::array<std::string_view, kShapeNames.size()> kShapedEvents = {
+    "",
+    R"({"id":"m","object":"thread.message.delta","delta":{"content":[{"type":"text","text":{"value":PART}}]}})",
+    R"({"candidates":[{"content":{"parts":[{"functionCall":{"partialArgs":[{"stringValue":PART}]}}]}}]})",
+    R"({"token":{"value":PART}})",
+    R"({"index":0,"value":PART})",
+    R"({"choices":[{"index":0,"message":{"value":PART}}]})",
+    R"({"choices":[{"index":0,"delta":{"content":PART}}],"token":{"value":PART}})",
+    R"({"choices":[{"index":0,"delta":{"content":PART},"message":{"content":ALL}}]})",
+    R"({"type":"response.output_text.delta","sequence_number":9,"delta":PART})"};
+
+Stream ShapedStream(const Attempt& attempt, Deltas deltas) {
+  if (attempt.script.shape == Shape::kResumed) {
+    deltas = {Quoted(attempt.text.substr(attempt.text.find('@')))};
+  }
+  const std::string event(kShapedEvents[static_cast<size_t>(attempt.script.shape)]);
+  Stream stream;
+  std::string all;
+  for (const std::string& delta : deltas) {
+    all += delta.substr(1, delta.size() - 2);
+    stream.events.push_back({"", Replaced(Replaced(event, "ALL", Cat("\"", all, "\"")), "PART", delta)});
+    if (attempt.script.shape == Shape::kAlternating) {
+      stream.events.push_back({"", R"({"index":1,"value":" and "})"});
+    }
+  }
+  stream.final = stream.events.size();
+  stream.events.push_back({"", "[DONE]"});
+  return stream;
+}
+
 }  // namespace
 
 std::string Quoted(std::string_view text) {
@@ -235,6 +283,9 @@ void Invent(Attempt& attempt) {
 }
 
 Stream StreamOf(const Attempt& attempt, std::string_view call_id, Rng& rng) {
+  if (attempt.script.shape != Shape::kOrdinary) {
+    return ShapedStream(attempt, Split(attempt, rng));
+  }
   switch (attempt.api) {
     case Api::kChat:
       return ChatStream(attempt, Split(attempt, rng));

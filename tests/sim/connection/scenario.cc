@@ -165,6 +165,16 @@ void PlanCapacity(Rng& rng, Scenario& scenario) {
   }
 }
 
+void PlanShapes(Scenario& scenario) {
+  for (Target& target : std::span(scenario.targets).first(kProviders)) {
+    target.vendor = Vendor::kOpenAi;
+    target.guards = kRedacts | (target.guards & (kBlocksWord | kMatchesNothing));
+  }
+  for (Prompt& prompt : scenario.prompts) {
+    prompt.api = prompt.api == Api::kMessages || prompt.api == Api::kGemini ? Api::kChat : prompt.api;
+  }
+}
+
 // Nothing else happens in it, because its size allows only few of them.
 void PlanFlood(Scenario& scenario) {
   scenario.focus = Focus::kFlood;
@@ -194,6 +204,7 @@ Scenario::Scenario(uint64_t seed) {
   focus = Chance(rng, 76) ? Focus::kNone : Pick(rng, {Focus::kBackpressure, Focus::kFallback, Focus::kCancellation});
   focus = Chance(rng, 8) ? Pick(rng, {Focus::kPipelining, Focus::kHttp10}) : focus;
   focus = focus == Focus::kNone && seed % 4 == 1 ? Pick(rng, {Focus::kCongestion, Focus::kImpatience}) : focus;
+  focus = focus == Focus::kNone && seed % 8 == 2 ? Focus::kShapes : focus;
   const bool large = focus == Focus::kBackpressure;
   const bool cancels = focus == Focus::kCancellation;
   cache = focus == Focus::kFallback || Chance(rng, 35);
@@ -226,7 +237,11 @@ Scenario::Scenario(uint64_t seed) {
   limits = Chance(rng, 25);
   if (focus == Focus::kCongestion || focus == Focus::kImpatience) {
     PlanCapacity(rng, *this);
+  } else if (focus == Focus::kShapes) {
+    PlanShapes(*this);
   }
+  keeps_requests = Chance(rng, 88);
+  incident = passive_node && incident == kNone && Chance(rng, 40) ? kStepDown : incident;
 }
 
 Script Scenario::ChooseScript(Rng& rng, const Prompt& prompt, const Script* previous, bool repeat) const {
@@ -273,6 +288,9 @@ Script Scenario::ChooseScript(Rng& rng, const Prompt& prompt, const Script* prev
   if (script.filler_bytes == 0 && Chance(rng, 50)) {
     script.gap = Duration::Millis(Pick<int64_t>(rng, {1, 1, 1, 30, 700, 700, 2600}));
   }
+  if (focus == Focus::kShapes && prompt.stream && prompt.api < Api::kMcp && !script.has(kOtherForm)) {
+    script.shape = static_cast<Shape>(rng.Below(kShapeNames.size()));
+  }
   if (script.has(kGzip)) {  // a part may decompress to nothing, and the gateway measures the silence of the content
     script.gap = std::min(script.gap, kKeepAlive);
   }
@@ -291,14 +309,15 @@ std::string NamesOf(unsigned bits, std::span<const std::string_view> names) {
 
 std::string Describe(const Script& script) {
   return Cat("fault: ", kFaultNames[static_cast<size_t>(script.fault)],
-             "; quirks: ", NamesOf(script.quirks, kQuirkNames));
+             "; quirks: ", NamesOf(script.quirks, kQuirkNames),
+             "; shape: ", kShapeNames[static_cast<size_t>(script.shape)]);
 }
 
 std::string Scenario::Describe() const {
-  std::string text =
-      Cat("reads up to ", kernel.read_bytes_max, " bytes; sockets of ", kernel.socket_bytes, " bytes; jobs within ",
-          kernel.job_delay_max.millis(), " ms; cache ", cache ? "on" : "off", "; limits ", limits ? "on" : "off",
-          "; incident: ", kIncidentNames[static_cast<size_t>(incident)], "\n");
+  std::string text = Cat("reads up to ", kernel.read_bytes_max, " bytes; sockets of ", kernel.socket_bytes,
+                         " bytes; jobs within ", kernel.job_delay_max.millis(), " ms; cache ", cache ? "on" : "off",
+                         "; limits ", limits ? "on" : "off", keeps_requests ? "" : "; no request is kept",
+                         "; incident: ", kIncidentNames[static_cast<size_t>(incident)], "\n");
   for (size_t i = 0; i < targets.size(); ++i) {
     text += Cat(ProviderName(i), ": ", kVendorNames[static_cast<size_t>(targets[i].vendor)],
                 targets[i].flaky ? ", flaky" : "", targets[i].paced ? ", paced" : "", targets[i].pool ? ", pool" : "",

@@ -125,16 +125,33 @@ enum Quirk : uint16_t {
   kUntilClose = 128,
   kContentLength = 256,
   kSilentClose = 512,  // the provider closes a connection that it has promised to keep
-  kOtherForm = 1024,   // JSON to a streamed request, or the reverse. Only the guardrails' guarantees hold then
+  kOtherForm = 1024,   // JSON to a streamed request, or the reverse
 };
 inline constexpr std::array<std::string_view, 11> kQuirkNames = {
     "text/plain", "BOM",         "CRLF",           "gzip",         "unterminated", "early usage",
     "comments",   "until close", "content length", "silent close", "other form"};
 
+// A stream that its route does not promise, but that a client of another API reads all the same.
+enum class Shape : uint8_t {
+  kOrdinary,
+  kAssistants,
+  kPartialArguments,  // Gemini's
+  kUnknownProtocol,
+  kAlternating,    // the same, with another text between the parts
+  kMessageParts,   // chunks with a message instead of a delta
+  kRepeatedParts,  // each chunk has its delta twice
+  kCumulative,     // each chunk repeats the text so far
+  kResumed,        // a stored response, from inside the secret on
+};
+inline constexpr std::array<std::string_view, 9> kShapeNames = {"ordinary",         "Assistants",  "partial arguments",
+                                                                "unknown protocol", "alternating", "message parts",
+                                                                "repeated parts",   "cumulative",  "resumed"};
+
 // What a provider does with one attempt.
 struct Script {
   Fault fault = Fault::kNone;
   uint16_t quirks = 0;
+  Shape shape = Shape::kOrdinary;
   bool right_after_opening = false;  // where the body breaks; otherwise anywhere before the final event
   bool inside_event = false;
   bool forbidden = false;  // the text has kForbiddenWord
@@ -146,6 +163,8 @@ struct Script {
   HookScript hook;
 
   bool has(Quirk quirk) const { return (quirks & quirk) != 0; }
+  // Only the guardrails' guarantees hold for such a response.
+  bool unexpected() const { return has(kOtherForm) || shape != Shape::kOrdinary; }
 };
 
 struct Prompt {
@@ -188,9 +207,11 @@ enum class Incident : uint8_t {
   kPassiveShutdown,
   kPeerLinkLost,
   kTakeover,  // the passive node becomes active
+  kStepDown,  // the passive node was active at first
 };
-inline constexpr std::array<std::string_view, 8> kIncidentNames = {
-    "none", "new policy", "drain", "revocation", "shutdown", "passive shutdown", "peer link lost", "takeover"};
+inline constexpr std::array<std::string_view, 9> kIncidentNames = {"none",           "new policy", "drain",
+                                                                   "revocation",     "shutdown",   "passive shutdown",
+                                                                   "peer link lost", "takeover",   "step down"};
 
 // Some situations need so many choices at once that independent ones would hardly ever produce them.
 enum class Focus : uint8_t {
@@ -202,6 +223,7 @@ enum class Focus : uint8_t {
   kHttp10,        // relayed bodies break off, and only the end of the connection delimits them for their client
   kCongestion,    // several clients meet at providers with little capacity
   kImpatience,    // slow attempts are hedged, or have a first token timeout
+  kShapes,        // relayed and guarded streams have every Shape
   kFlood,         // a stream exceeds kWithheldBytesMax, and its webhook's on_error is allow
 };
 
@@ -220,8 +242,9 @@ struct Scenario {
   std::array<Target, kProviders + 1> targets;
   std::vector<Prompt> prompts;
   std::vector<ClientPlan> clients;
-  bool cache = false;   // afterwards each prompt is sent again
-  bool limits = false;  // the key has some
+  bool cache = false;          // afterwards each prompt is sent again
+  bool limits = false;         // the key has some
+  bool keeps_requests = true;  // there is memory to keep them for a retry
   bool passive_node = false;
   bool leader_known = true;  // to the passive node, from the start
 

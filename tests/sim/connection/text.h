@@ -39,10 +39,11 @@ inline std::string Replaced(std::string text, std::string_view from, std::string
   return text;
 }
 
-// A tag such as "zq12q" says where a text comes from. It passes every translation and guardrail unchanged.
-inline constexpr std::string_view kPromptTag = "zp";  // with the number of a prompt
-inline constexpr std::string_view kTextTag = "zq";    // with the number of an attempt, in its text
-inline constexpr std::string_view kIdTag = "zi";      // the same in its ids
+// A tag such as "ztext12q" says where a text comes from. It passes every translation and guardrail unchanged,
+// and is too long to occur in a random id.
+inline constexpr std::string_view kPromptTag = "zprompt";  // with the number of a prompt
+inline constexpr std::string_view kTextTag = "ztext";      // with the number of an attempt, in its text
+inline constexpr std::string_view kIdTag = "zident";       // the same in its ids
 
 inline std::string Tag(std::string_view kind, size_t number) {
   return Cat(kind, number, "q");

@@ -55,6 +55,10 @@ World::World(uint64_t seed, bool trace)
   nodes_.emplace_back(history_, seed, false, limits_.get());
   if (scenario_.passive_node) {
     nodes_.emplace_back(history_, seed + 1, true, limits_.get());
+  }
+  if (scenario_.incident == Incident::kStepDown) {
+    nodes_.back().TakeOver();
+  } else if (scenario_.passive_node) {
     kernel_.After(scenario_.leader_known ? Duration() : kernel_.UpTo(Duration::Seconds(4)), [this] {
       if (scenario_.incident != Incident::kTakeover || history_.incident_at == Instant::Never()) {
         nodes_.back().LearnLeader();
@@ -98,6 +102,8 @@ void World::CauseIncident() {
       return nodes_.back().Shutdown();
     case Incident::kTakeover:
       return nodes_.back().TakeOver();
+    case Incident::kStepDown:
+      return nodes_.back().StepDown();
     case Incident::kPeerLinkLost:
       for (const auto& [port, accepted] : kernel_.accepted) {
         if (const std::shared_ptr<Socket> socket = accepted.lock(); port == kPeerPort && socket != nullptr) {
