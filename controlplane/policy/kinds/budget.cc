@@ -1,5 +1,6 @@
 // Budget: how much a user path or a key may cost in a period.
 #include "controlplane/policy/kinds/field.h"
+#include "controlplane/policy/kinds/loosening.h"
 #include "controlplane/policy/kinds/rules.h"
 #include "controlplane/policy/kinds/validate.h"
 #include "shared/base/status.h"
@@ -72,7 +73,7 @@ std::string BudgetRules::Id(const Spec& spec) {
 }
 
 bool BudgetRules::Loosens(const Spec& before, const Spec& after) {
-  return before.enabled() && (!after.enabled() || after.limit_usd() > before.limit_usd());
+  return before.enabled() && !LoosenedField(before, after).empty();
 }
 
 }  // namespace aurora::kinds

@@ -1,7 +1,6 @@
 // RateLimit: what all keys of a user path may do together. Keys have the same limits for themselves.
-#include <array>
-
 #include "controlplane/policy/kinds/field.h"
+#include "controlplane/policy/kinds/loosening.h"
 #include "controlplane/policy/kinds/rules.h"
 #include "controlplane/policy/kinds/validate.h"
 #include "shared/base/status.h"
@@ -58,17 +57,7 @@ absl::Status RateLimitRules::Complete(std::string_view name, int64_t, Spec* spec
 }
 
 bool RateLimitRules::Loosens(const Spec& before, const Spec& after) {
-  const auto numbers = [](const Spec& s) {
-    return std::array{s.requests_per_minute(), s.requests_per_day(), s.tokens_per_minute(), s.tokens_per_day(),
-                      s.concurrent_requests()};
-  };
-  const auto old = numbers(before);
-  const auto now = numbers(after);
-  bool looser = !after.enabled();
-  for (size_t i = 0; i < old.size(); ++i) {
-    looser = looser || (old[i] != 0 && (now[i] == 0 || now[i] > old[i]));  // 0 = no limit
-  }
-  return before.enabled() && looser;
+  return before.enabled() && !LoosenedField(before, after).empty();
 }
 
 }  // namespace aurora::kinds

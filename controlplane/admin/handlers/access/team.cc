@@ -11,8 +11,8 @@
 #include "absl/strings/str_replace.h"
 #include "aurora/v1/policy.pb.h"
 #include "controlplane/admin/handlers/handlers_impl.h"
-#include "controlplane/policy/kinds/capacity.h"
 #include "controlplane/policy/kinds/field.h"
+#include "controlplane/policy/kinds/loosening.h"
 #include "controlplane/policy/kinds/resolve.h"
 #include "controlplane/policy/rbac/rights.h"
 #include "shared/schema/kinds.h"
@@ -77,23 +77,37 @@ bool IsEnforced(const store::Entry& limit) {
   return limit.resolved.has_value() && kinds::Loosens(limit.kind, *limit.resolved, "");
 }
 
+// "FIELD: " for the field by which `written` allows more than `limit`. Absent: it allows no more.
+std::optional<std::string> LooserThan(const store::Entry& limit, const std::string& written) {
+  if (!limit.resolved.has_value() || !kinds::Loosens(limit.kind, *limit.resolved, written)) {
+    return std::nullopt;
+  }
+  const kinds::Kind& kind = *kinds::Find(kinds::All(), limit.kind);
+  const auto before = kind.make();
+  const auto after = kind.make();
+  const bool parsed = before->ParseFromString(*limit.resolved) && after->ParseFromString(written);
+  return parsed ? kinds::LoosenedField(*before, *after) + ": " : "";
+}
+
 // The limits of the team's own path are what others allow it. So are the defaults of its parent, which they replace.
-absl::Status CheckOwnLimits(const Caller& caller, const store::EditContext& ctx, const replication::Write& write) {
+absl::Status CheckOwnLimits(const std::string& path, const store::EditContext& ctx, const replication::Write& write) {
   const store::Entry& before = ctx.current;
-  const std::string own = std::string(kPathScope) + caller.user_path;
+  const std::string own = std::string(kPathScope) + path;
   if (before.kind == schema::kAuthKey || !write.spec.has_value() ||
       kinds::ScopeOf(before.kind, before.resolved.value_or(*write.spec)) != own) {
     return absl::OkStatus();
   }
-  bool looser =
-      before.resolved.has_value() && (write.deleted || kinds::Loosens(before.kind, *before.resolved, *write.spec));
-  if (!write.deleted && !IsEnforced(before)) {
+  std::optional<std::string> looser;
+  if (write.deleted) {
+    looser = before.resolved.has_value() ? std::optional<std::string>("") : std::nullopt;
+  } else if (IsEnforced(before)) {
+    looser = LooserThan(before, *write.spec);
+  } else {
     const std::string id = own.substr(0, own.rfind('/')) + "/*" + before.id.substr(own.size());
     const absl::StatusOr<store::Entry> fallback = ctx.reader.Get(before.kind, id);
-    looser = looser || (fallback.ok() && fallback->resolved.has_value() &&
-                        kinds::Loosens(before.kind, *fallback->resolved, *write.spec));
+    looser = fallback.ok() ? LooserThan(*fallback, *write.spec) : std::nullopt;
   }
-  return looser ? PermissionDenied("a team can tighten the limits of its own path " + caller.user_path +
+  return looser ? PermissionDenied(*looser + "a team can tighten the limits of its own path " + path +
                                    ", not loosen or delete them; ask an administrator with the permission \"write\"")
                 : absl::OkStatus();
 }
@@ -118,18 +132,11 @@ absl::Status CheckCurrent(const Caller& caller, const store::EditContext& ctx) {
 absl::Status CheckGrantedRights(const store::Entry& before, const std::string& written) {
   AURORA_ASSIGN_OR_RETURN(const auto spec, DecodeStored<v1::AuthKeySpec>(written));
   AURORA_ASSIGN_OR_RETURN(const auto old, DecodeStored<v1::AuthKeyResolved>(before.resolved.value_or("")));
-  for (const std::string& tool : spec.tools()) {
-    if (std::ranges::count(old.spec().tools(), tool) == 0) {
-      return PermissionDenied("tools: the role team cannot grant " + kinds::Quote(tool) + "; ask an administrator");
-    }
-  }
-  if (const v1::KeyPriority most = kinds::PriorityOf(old.spec()); kinds::PriorityOf(spec) > most) {
-    return PermissionDenied(std::string("priority: the role team cannot raise it above ") +
-                            (most == v1::KEY_PRIORITY_LOW ? "low" : "normal") + "; ask an administrator");
-  }
-  return spec.provider_admin() && !old.spec().provider_admin()
-             ? PermissionDenied("provider_admin: the role team cannot grant it; ask an administrator")
-             : absl::OkStatus();
+  const std::string field = kinds::LoosenedField(old.spec(), spec);
+  return field.empty() ? absl::OkStatus()
+                       : PermissionDenied(field +
+                                          ": the role team cannot grant a key more than it has, or a new key more "
+                                          "than the default; ask an administrator");
 }
 
 store::Edit BoundEdit(const Caller& caller, store::Edit edit) {
@@ -141,7 +148,7 @@ store::Edit BoundEdit(const Caller& caller, store::Edit edit) {
     if (!write.has_value()) {
       return write;
     }
-    AURORA_RETURN_IF_ERROR(CheckOwnLimits(caller, ctx, *write));
+    AURORA_RETURN_IF_ERROR(CheckOwnLimits(caller.user_path, ctx, *write));
     if (write->spec.has_value() && !write->deleted) {
       if (now.kind == schema::kAuthKey) {
         AURORA_RETURN_IF_ERROR(CheckGrantedRights(now, *write->spec));

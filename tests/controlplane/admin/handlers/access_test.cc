@@ -6,6 +6,9 @@
 
 #include "controlplane/admin/handlers/access/key_lookup.h"
 #include "controlplane/admin/handlers/access/serve.h"
+#include "controlplane/policy/kinds/loosening.h"
+#include "controlplane/policy/kinds/resolve.h"
+#include "shared/schema/kinds.h"
 #include "shared/schema/traffic_db.h"
 #include "tests/controlplane/admin/handlers/face_fixture.h"
 
@@ -276,6 +279,59 @@ TEST_CASE("logged texts belong to their own usage row, whoever else sends the sa
   CHECK(schema::OpenTrafficForWrite(backend.dir().Path("traffic.db"))
             ->Execute("SELECT auth_key_id FROM request_text")
             .ok());
+}
+
+TEST_CASE("every field that a team may write has a decision, and a field without one cannot change") {
+  for (const schema::KindInfo& info : schema::kKindTable) {
+    if (info.team != schema::TeamAccess::kDenied) {
+      const auto* const spec = info.names.kind == schema::kAuthKey
+                                   ? v1::AuthKeySpec::descriptor()
+                                   : kinds::Find(kinds::All(), info.names.kind)->make()->GetDescriptor();
+      CHECK(kinds::UndecidedFields(*spec) == std::vector<std::string>());  // NOLINT: a failure prints the names
+    }
+  }
+  v1::McpPin pin;
+  pin.set_tool("t");
+  CHECK(kinds::UndecidedFields(*v1::McpPin::descriptor()).size() == 2);
+  CHECK(kinds::LoosenedField(pin, pin).empty());
+  CHECK(kinds::LoosenedField(pin, v1::McpPin()) == "tool");
+}
+
+TEST_CASE("a team can move each field of its own limit, or of the default that it replaces, in one direction only") {
+  struct Change {
+    std::string kind;
+    std::string field;
+    nlohmann::json tight;
+    nlohmann::json loose;  // null: absent
+  };
+  std::vector<Change> changes = {{"Budget", "limit_usd", 1, 2},      {"Budget", "reject_unpriced", true, nullptr},
+                                 {"Budget", "alert_percent", 90, 0}, {"Budget", "alert_percent", 79, nullptr},
+                                 {"Budget", "enabled", true, false}, {"Budget", "alert_percent", nullptr, 81},
+                                 {"RateLimit", "enabled", true, false}};
+  for (const char* field :
+       {"requests_per_minute", "requests_per_day", "tokens_per_minute", "tokens_per_day", "concurrent_requests"}) {
+    changes.push_back({"RateLimit", field, 1, 2});
+    changes.push_back({"RateLimit", field, 1, 0});
+  }
+  OwnBackend backend;
+  const std::string granted = GENERATE("/a", "/*");
+  std::string parent = "/p";
+  for (const Change& change : changes) {
+    CAPTURE(change.kind, change.field, granted);
+    parent += 'p';
+    const Caller team{.actor = "a", .role = "team", .user_path = parent + "/a"};
+    const auto put = [&](const Caller& caller, const std::string& path, const nlohmann::json& value) {
+      auto entity = nlohmann::json::parse(change.kind == "Budget" ? R"({"period":"day","limit_usd":5})"
+                                                                  : R"({"requests_per_day":5,"tokens_per_day":5})");
+      entity.merge_patch({{"scope", "path:" + path}, {change.field, value}});
+      return PutLimit(backend, caller, change.kind, entity.dump());
+    };
+    REQUIRE(put(kMaster, parent + granted, change.tight).ok());
+    CHECK_THAT(std::string(put(team, team.user_path, change.loose).message()),
+               Catch::StartsWith(change.field + ": a team can tighten"));
+    REQUIRE(put(kMaster, parent + granted, change.loose).ok());
+    CHECK(put(team, team.user_path, change.tight).ok());
+  }
 }
 
 }  // namespace

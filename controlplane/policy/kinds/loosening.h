@@ -1,0 +1,19 @@
+// Which changes of the kinds that a team may write allow more than before. One table has a decision for each field.
+// Source: docs/operations/access.md. Thread: stateless. Pure.
+// Always: any change of a field without a decision loosens.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "google/protobuf/message.h"
+
+namespace aurora::kinds {
+
+// The first field by which `after` allows more than `before`, which has the same type. "": there is none.
+std::string LoosenedField(const google::protobuf::Message& before, const google::protobuf::Message& after);
+
+// The full names of the fields that the table lacks.
+std::vector<std::string> UndecidedFields(const google::protobuf::Descriptor& spec);
+
+}  // namespace aurora::kinds
