@@ -6,6 +6,7 @@
 #include "controlplane/admin/handlers/policy/secret_texts.h"
 
 #include "controlplane/policy/kinds/rules.h"
+#include "controlplane/policy/rbac/team_paths.h"
 #include "shared/protojson/protojson.h"
 
 namespace aurora::admin {
@@ -312,7 +313,8 @@ void PolicyCalls::Handle(const Caller& c, const v1::GetEntityRequest& r, Reply<v
           store::Reader& reader, v1::GetEntityResponse* out) -> absl::Status {
         AURORA_ASSIGN_OR_RETURN(const store::Entry entry, FindEntity(reader, *kind, name, now_s));
         if (!team::MayRead(c, reader, entry)) {
-          return NotFound("no " + entry.kind + " \"" + name.substr(0, 200) + "\" at or below " + c.user_path);
+          return NotFound("no " + entry.kind + " \"" + name.substr(0, 200) + "\" at or below " +
+                          access::TeamPathsText(c.user_path));
         }
         AURORA_ASSIGN_OR_RETURN(*out->mutable_entity(), JsonOf(reader, *kind, entry));
         return absl::OkStatus();

@@ -10,6 +10,7 @@
 #include "controlplane/policy/kinds/capacity.h"
 #include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/kinds/validate.h"
+#include "controlplane/policy/rbac/team_paths.h"
 #include "shared/crypto/encoding.h"
 #include "shared/crypto/random.h"
 #include "shared/crypto/sha256.h"
@@ -296,7 +297,8 @@ void AccessCalls::Handle(const Caller& c, const v1::GetAuthKeyRequest& r, Reply<
       [id = r.id(), c](store::Reader& reader, v1::GetAuthKeyResponse* out) -> absl::Status {
         AURORA_ASSIGN_OR_RETURN(store::Entry entry, GetLive(reader, schema::kAuthKey, id));
         if (!team::MayRead(c, reader, entry)) {
-          return NotFound("no AuthKey " + kinds::Quote(id) + " at or below " + c.user_path);
+          return NotFound("no AuthKey " + kinds::Quote(id) + " at or below " +
+                          access::TeamPathsText(c.user_path));
         }
         return ToView(entry, out->mutable_auth_key());
       });

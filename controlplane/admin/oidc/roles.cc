@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "controlplane/policy/rbac/rights.h"
+#include "controlplane/policy/rbac/team_paths.h"
 #include "shared/base/status.h"
 
 namespace aurora::oidc {
@@ -42,6 +43,8 @@ void TakeRole(std::string_view text, admin::Caller* caller) {
   if (caller->role.empty() || Place(role) < Place(caller->role)) {
     caller->role = role;
     caller->user_path = text.substr(std::min(colon + 1, text.size()));
+  } else if (role == access::kTeam && caller->role == role) {
+    caller->user_path = access::WithTeamPath(caller->user_path, text.substr(colon + 1));
   }
 }
 

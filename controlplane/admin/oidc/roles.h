@@ -9,7 +9,7 @@
 
 namespace aurora::oidc {
 
-// Of several roles the one with more rights counts; of several teams the first in the settings.
+// Of several roles the one with more rights counts. Several teams add up, in the order of the settings.
 absl::StatusOr<admin::Caller> CallerOf(const openid::Claims& claims, const config::Oidc& settings);
 
 }  // namespace aurora::oidc

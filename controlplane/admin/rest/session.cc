@@ -16,7 +16,7 @@ constexpr std::string_view kPurpose = "aurora dashboard session 1";
 constexpr std::string_view kTextPurpose = "aurora dashboard sign-in 1";
 constexpr size_t kCsrfBytes = 16;
 constexpr size_t kPlainBytes = 8 + 8 + kCsrfBytes;
-constexpr size_t kSealedTextMax = 2048;
+constexpr size_t kSealedTextMax = 4000;  // a browser stores 4096 bytes of a cookie
 
 void AppendNumber(std::string& out, int64_t value) {
   for (int shift = 56; shift >= 0; shift -= 8) {

@@ -6,6 +6,7 @@
 #include "controlplane/policy/rbac/rights.h"
 #include "controlplane/admin/handlers/access/token_book.h"
 #include "controlplane/admin/rest/routes.h"
+#include "controlplane/policy/rbac/team_paths.h"
 #include "shared/log/log.h"
 #include "shared/uv/loop.h"
 
@@ -93,7 +94,11 @@ httpd::Response RestSessions::Show(const Session* session, const Caller* caller)
     const std::string role = caller->role.empty() ? std::string(access::kAdmin) : caller->role;
     body["name"] = caller->actor.empty() ? "dashboard" : caller->actor;
     body["role"] = role;
-    body["user_path"] = caller->user_path;
+    const std::vector<std::string> paths = access::TeamPaths(caller->user_path);
+    body["user_path"] = paths.front();
+    if (role == access::kTeam) {
+      body["user_paths"] = paths;
+    }
     body["rights"] = access::RightsOf(role);
   }
   return JsonResponse(200, body);

@@ -3,6 +3,7 @@ import { useQueryClient } from "@tanstack/react-query";
 import { createContext, useCallback, useContext, useEffect, useMemo, useRef, useState, type ReactNode } from "react";
 
 import { ApiError, call, get, setCsrfToken, whenSignedOut } from "./api/client";
+import { offerTeams, shownTeam } from "./api/team";
 import type { Session } from "./api/types";
 import { rememberKey } from "./keys/remembered";
 
@@ -10,7 +11,7 @@ type State =
   | { kind: "asking" }
   | { kind: "unreachable"; error: ApiError }
   | { kind: "out"; ended: boolean; tokenAccepted: boolean; issuer: string }
-  | { kind: "in"; expiresAt: string; name: string; role: string; userPath: string; rights: string[] };
+  | { kind: "in"; expiresAt: string; name: string; role: string; userPath: string; userPaths: string[]; rights: string[] };
 
 interface Sessions {
   state: State;
@@ -28,6 +29,7 @@ export function SessionProvider({ children }: { children: ReactNode }) {
 
   const take = useCallback((session: Session) => {
     setCsrfToken(session.csrf_token ?? "");
+    offerTeams(session.user_paths ?? []);
     issuer.current = session.issuer ?? "";
     setState(
       session.signed_in
@@ -36,7 +38,8 @@ export function SessionProvider({ children }: { children: ReactNode }) {
             expiresAt: session.expires_at ?? "",
             name: session.name ?? "",
             role: session.role ?? "admin",
-            userPath: session.user_path ?? "",
+            userPath: shownTeam() || (session.user_path ?? ""),
+            userPaths: session.user_paths ?? [],
             rights: session.rights ?? [],
           }
         : { kind: "out", ended: false, tokenAccepted: session.token_accepted, issuer: session.issuer ?? "" },

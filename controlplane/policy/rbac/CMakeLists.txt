@@ -1,1 +1,1 @@
-aurora_module(policy_rbac SOURCES rights.cc DEPS aurora::base)
+aurora_module(policy_rbac SOURCES rights.cc team_paths.cc DEPS aurora::base)

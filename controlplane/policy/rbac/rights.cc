@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "controlplane/policy/rbac/team_paths.h"
 #include "shared/base/status.h"
 
 namespace aurora::access {
@@ -193,8 +194,14 @@ bool MayReadTexts(std::string_view role) {
 }
 
 bool Covers(std::string_view scope, std::string_view path) {
-  return scope == "/" ||
-         (!scope.empty() && path.starts_with(scope) && (path.size() == scope.size() || path[scope.size()] == '/'));
+  while (!scope.empty()) {
+    const std::string_view one = scope.substr(0, scope.find(kTeamSeparator));
+    if (one == "/" || (!one.empty() && path.starts_with(one) && (path == one || path[one.size()] == '/'))) {
+      return true;
+    }
+    scope.remove_prefix(std::min(one.size() + 1, scope.size()));
+  }
+  return false;
 }
 
 }  // namespace aurora::access

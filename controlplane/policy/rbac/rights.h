@@ -50,7 +50,7 @@ absl::Status Check(std::string_view role, std::string_view method, bool only_ask
 // The texts of requests and answers that workflows keep. They are no policy, so viewers do not see them.
 bool MayReadTexts(std::string_view role);
 
-// True if `path` is `scope` or lies below it. "/" covers everything.
+// True if `path` is `scope` or lies below it. "/" covers everything. `scope` may be a list of team_paths.h.
 bool Covers(std::string_view scope, std::string_view path);
 
 }  // namespace aurora::access

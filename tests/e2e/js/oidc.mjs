@@ -1,5 +1,5 @@
 // An OpenID provider on loopback: node oidc.mjs HOST PORT CALLBACK ALGORITHM. Everybody may sign in.
-// alice is of the group platform, bob of search, everybody else of none. Each start has new keys.
+// alice is of the group platform, bob of search, dora of ads and search, everybody else of none. Each start has new keys.
 import { text } from "node:stream/consumers";
 
 import { exportJWK, generateKeyPair } from "jose";
@@ -8,7 +8,7 @@ import Provider from "oidc-provider";
 const [, , host, port, callback, algorithm] = process.argv;
 const { privateKey } = await generateKeyPair(algorithm, { extractable: true });
 const key = { ...(await exportJWK(privateKey)), alg: algorithm, use: "sig", kid: `k${Date.now()}` };
-const groups = { alice: ["platform"], bob: ["search"] };
+const groups = { alice: ["platform"], bob: ["search"], dora: ["ads", "search"] };
 const code = { grant_types: ["authorization_code", "refresh_token"], response_types: ["code"] };
 
 const provider = new Provider(`http://${host}:${port}`, {

@@ -25,7 +25,7 @@ def pair(module_members: Callable[..., Member]) -> Iterator[tuple[Member, Provid
         AURORA_ADMIN_OIDC_CLIENT_SECRET="e2e-client-secret",
         AURORA_ADMIN_OIDC_CLI_CLIENT_ID="aurora-ctl",
         AURORA_ADMIN_OIDC_SCOPES="openid,email,groups",
-        AURORA_ADMIN_OIDC_ROLES="platform=admin,search=team:/search",
+        AURORA_ADMIN_OIDC_ROLES="platform=admin,search=team:/search,ads=team:/ads",
     )
     node.start()
     until(lambda: node.rest("node/status"), "the admin API answers", 30)
@@ -106,6 +106,29 @@ def test_the_command_line_signs_in_keeps_it_for_its_user_and_forgets_it(
     forged = f"{head}.{body}.{signature[::-1]}"
     answer = request((node.host, 7949), "GET", "/admin/api/v1/session", headers={"authorization": f"Bearer {forged}"})
     assert answer.status == 401
+
+
+@pytest.mark.skipif(bool(why_none()), reason=why_none())
+def test_a_person_in_two_groups_manages_both_teams(pair: tuple[Member, Provider], tmp_path: Path) -> None:
+    node, provider = pair
+    assert login(node, provider, "dora", tmp_path)[0] == 0
+    for team, code in (("search", 0), ("ads", 0), ("other", 4)):
+        done = ctl(node, tmp_path, "keys", "create", "--name", f"of-{team}", "--user-path", f"/{team}")
+        assert done.returncode == code, done.stderr
+    browser = Browser()
+    try:
+        browser.open()
+        browser.goto(f"http://{node.host}:7949/admin/")
+        browser.click(f"text=Sign in with {provider.host}")
+        browser.fill("input[name=login]", "dora")
+        browser.press("Enter")
+        browser.click("nav a[href$='/keys']")
+        browser.see("text=of-search")
+        browser.select("[aria-label='Team shown']", "/ads")
+        browser.see("text=of-ads")
+        assert "of-search" not in browser.text()
+    finally:
+        browser.stop()
 
 
 def test_new_keys_of_the_provider_are_read_when_a_token_names_one(

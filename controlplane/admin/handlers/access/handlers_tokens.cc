@@ -7,6 +7,7 @@
 #include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/kinds/validate.h"
 #include "controlplane/policy/rbac/rights.h"
+#include "controlplane/policy/rbac/team_paths.h"
 #include "shared/schema/kinds.h"
 
 namespace aurora::admin {
@@ -218,7 +219,7 @@ void AccessCalls::Handle(const Caller& c, const v1::WhoAmIRequest&, Reply<v1::Wh
   v1::WhoAmIResponse out;
   out.set_name(c.actor);
   out.set_role(RoleOf(c));
-  out.set_user_path(c.user_path);
+  out.set_user_path(access::TeamPaths(c.user_path).front());
   for (const std::string& right : access::RightsOf(out.role())) {
     out.add_rights(right);
   }

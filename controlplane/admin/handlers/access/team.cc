@@ -1,5 +1,6 @@
 #include "controlplane/admin/handlers/access/team.h"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <set>
@@ -15,6 +16,7 @@
 #include "controlplane/policy/kinds/loosening.h"
 #include "controlplane/policy/kinds/resolve.h"
 #include "controlplane/policy/rbac/rights.h"
+#include "controlplane/policy/rbac/team_paths.h"
 #include "shared/schema/kinds.h"
 
 namespace aurora::admin::team {
@@ -83,18 +85,21 @@ std::optional<std::string> LooserThan(const store::Entry& limit, const std::stri
     return std::nullopt;
   }
   const kinds::Kind& kind = *kinds::Find(kinds::All(), limit.kind);
-  const auto before = kind.make();
-  const auto after = kind.make();
+  const std::unique_ptr<google::protobuf::Message> before(kind.prototype()->New());
+  const std::unique_ptr<google::protobuf::Message> after(kind.prototype()->New());
   const bool parsed = before->ParseFromString(*limit.resolved) && after->ParseFromString(written);
   return parsed ? kinds::LoosenedField(*before, *after) + ": " : "";
 }
 
 // The limits of the team's own path are what others allow it. So are the defaults of its parent, which they replace.
-absl::Status CheckOwnLimits(const std::string& path, const store::EditContext& ctx, const replication::Write& write) {
+absl::Status CheckOwnLimits(const Caller& caller, const store::EditContext& ctx, const replication::Write& write) {
   const store::Entry& before = ctx.current;
-  const std::string own = std::string(kPathScope) + path;
-  if (before.kind == schema::kAuthKey || !write.spec.has_value() ||
-      kinds::ScopeOf(before.kind, before.resolved.value_or(*write.spec)) != own) {
+  if (before.kind == schema::kAuthKey || !write.spec.has_value()) {
+    return absl::OkStatus();
+  }
+  const std::string own = kinds::ScopeOf(before.kind, before.resolved.value_or(*write.spec)).value_or("");
+  const std::string path = own.starts_with(kPathScope) ? own.substr(kPathScope.size()) : "";
+  if (path.empty() || std::ranges::count(access::TeamPaths(caller.user_path), path) == 0) {
     return absl::OkStatus();
   }
   std::optional<std::string> looser;
@@ -113,7 +118,8 @@ absl::Status CheckOwnLimits(const std::string& path, const store::EditContext& c
 }
 
 absl::Status Outside(const Caller& caller, std::string_view field, std::string_view path) {
-  return PermissionDenied(std::string(field) + ": " + kinds::Quote(path) + " is outside " + caller.user_path +
+  return PermissionDenied(std::string(field) + ": " + kinds::Quote(path) + " is outside " +
+                          access::TeamPathsText(caller.user_path) +
                           ", which is all that this token administers; ask an administrator");
 }
 
@@ -123,9 +129,9 @@ absl::Status CheckCurrent(const Caller& caller, const store::EditContext& ctx) {
   if (!now.resolved.has_value() || MayRead(caller, ctx.reader, now)) {
     return absl::OkStatus();
   }
-  return now.kind == schema::kAuthKey
-             ? NotFound("no AuthKey " + kinds::Quote(now.id) + " at or below " + caller.user_path)
-             : Outside(caller, "scope", now.id);
+  return now.kind == schema::kAuthKey ? NotFound("no AuthKey " + kinds::Quote(now.id) + " at or below " +
+                                                 access::TeamPathsText(caller.user_path))
+                                      : Outside(caller, "scope", now.id);
 }
 
 // The administration of a provider's account reaches beyond the team, and so do tools and a higher priority.
@@ -148,7 +154,7 @@ store::Edit BoundEdit(const Caller& caller, store::Edit edit) {
     if (!write.has_value()) {
       return write;
     }
-    AURORA_RETURN_IF_ERROR(CheckOwnLimits(caller.user_path, ctx, *write));
+    AURORA_RETURN_IF_ERROR(CheckOwnLimits(caller, ctx, *write));
     if (write->spec.has_value() && !write->deleted) {
       if (now.kind == schema::kAuthKey) {
         AURORA_RETURN_IF_ERROR(CheckGrantedRights(now, *write->spec));
@@ -215,7 +221,11 @@ store::WriteRequest BoundWrite(const Caller& caller, store::WriteRequest request
 }
 
 absl::Status BoundFilter(const Caller& caller, v1::UsageFilter* filter) {
-  filter->set_user_path(filter->user_path().empty() ? caller.user_path : kinds::AskedUserPath(filter->user_path()));
+  if (filter->user_path().find(access::kTeamSeparator) != std::string::npos) {  // reports would read it as a list
+    return Outside(caller, "user_path", filter->user_path());
+  }
+  filter->set_user_path(filter->user_path().empty() ? access::TeamPaths(caller.user_path).front()
+                                                    : kinds::AskedUserPath(filter->user_path()));
   return access::Covers(caller.user_path, filter->user_path()) ? absl::OkStatus()
                                                                : Outside(caller, "user_path", filter->user_path());
 }
@@ -241,14 +251,14 @@ absl::Status BoundApply(const v1::ApplyRequest& request) {
 
 void BoundKey(const Caller& caller, v1::AuthKey* key) {
   if (key->user_path().empty()) {
-    key->set_user_path(caller.user_path);
+    key->set_user_path(access::TeamPaths(caller.user_path).front());
   }
 }
 
 Reply<v1::ExplainResponse> OnlyOwn(const Caller& caller, Reply<v1::ExplainResponse> reply) {
   return [path = caller.user_path, reply = std::move(reply)](absl::StatusOr<v1::ExplainResponse> answer) mutable {
     if (answer.ok() && !access::Covers(path, answer->user_path())) {
-      answer = NotFound("no such request, and no key that would send it, at or below " + path);
+      answer = NotFound("no such request, and no key that would send it, at or below " + access::TeamPathsText(path));
     }
     reply(std::move(answer));
   };

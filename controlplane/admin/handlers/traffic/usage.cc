@@ -15,6 +15,7 @@
 #include "controlplane/admin/usage/usage_queries.h"
 #include "controlplane/admin/usage/worker.h"
 #include "controlplane/policy/rbac/rights.h"
+#include "controlplane/policy/rbac/team_paths.h"
 #include "shared/protojson/protojson.h"
 #include "shared/schema/kinds.h"
 
@@ -108,6 +109,19 @@ v1::ExplainResponse Explained(v1::UsageEntry entry) {
   out.set_cost_source(entry.cost_source());
   *out.mutable_served() = std::move(entry);
   return out;
+}
+
+// `teams`: "" = of any path.
+absl::StatusOr<v1::UsageEntry> FindUsageOfTeams(const std::string& file, const std::string& request_id,
+                                                std::string_view teams) {
+  absl::StatusOr<v1::UsageEntry> entry;
+  for (const std::string& team : access::TeamPaths(teams)) {
+    entry = traffic::FindUsage(file, request_id, team);
+    if (!absl::IsNotFound(entry.status())) {
+      break;
+    }
+  }
+  return entry;
 }
 
 }  // namespace
@@ -204,7 +218,7 @@ void TrafficCalls::Own(const v1::ExplainRequest& r, Reply<v1::ExplainResponse> r
       std::move(reply),
       [path = deps_.traffic_path, r]() -> absl::StatusOr<Response> {
         const std::string team = r.auth_key().starts_with(kOnlyPath) ? r.auth_key().substr(kOnlyPath.size()) : "";
-        AURORA_ASSIGN_OR_RETURN(v1::UsageEntry entry, traffic::FindUsage(path, r.request_id(), team));
+        AURORA_ASSIGN_OR_RETURN(v1::UsageEntry entry, FindUsageOfTeams(path, r.request_id(), team));
         Response out = Explained(std::move(entry));
         AURORA_RETURN_IF_ERROR(traffic::FindTexts(path, !team.empty(), &out));
         return out;

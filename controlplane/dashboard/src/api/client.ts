@@ -1,4 +1,5 @@
 // Calls the admin API from the browser with the session's cookie, and its CSRF token for changes. It stores nothing.
+import { ofShownTeam } from "./team";
 
 export class ApiError extends Error {
   constructor(
@@ -48,7 +49,7 @@ function headersOf(method: string, body: unknown, on = ""): Record<string, strin
 }
 
 async function ask(method: string, path: string, body: unknown, headers: Record<string, string>, signal: AbortSignal): Promise<Response> {
-  return fetch(`/admin/api/v1/${path}`, {
+  return fetch(`/admin/api/v1/${ofShownTeam(path)}`, {
     method,
     headers,
     body: body === undefined || typeof body === "string" ? body : JSON.stringify(body),

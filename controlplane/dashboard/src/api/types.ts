@@ -10,6 +10,8 @@ export interface Session {
   name?: string;
   role?: string;
   user_path?: string;
+  /** All paths of a team administrator. */
+  user_paths?: string[];
   rights?: string[];
 }
 

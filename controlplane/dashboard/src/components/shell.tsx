@@ -1,6 +1,7 @@
 // The frame around every page: navigation, theme, signing out.
 import { useEffect, useState, type MouseEvent, type ReactNode } from "react";
 
+import { switchTeam } from "../api/team";
 import { sectionOf } from "../policy/kinds";
 import { setPrefs, usePrefs, type Theme } from "../prefs";
 import { kBase, navigate, useParam, usePath } from "../router";
@@ -77,6 +78,18 @@ export function ThemeChoice() {
   );
 }
 
+function TeamChoice() {
+  const { state } = useSession();
+  if (state.kind !== "in" || state.userPaths.length < 2) return null;
+  return (
+    <select className="small" aria-label="Team shown" value={state.userPath} onChange={(event) => switchTeam(event.target.value)}>
+      {state.userPaths.map((path) => (
+        <option key={path}>{path}</option>
+      ))}
+    </select>
+  );
+}
+
 export function Shell({ children }: { children: ReactNode }) {
   const { signOut, state } = useSession();
   const [menu, setMenu] = useState(false); // on narrow screens
@@ -109,6 +122,7 @@ export function Shell({ children }: { children: ReactNode }) {
           ))}
         </nav>
         <div className="side-foot" data-open={menu}>
+          <TeamChoice />
           <ThemeChoice />
           <button type="button" className="small" onClick={() => void signOut()}>
             Sign out

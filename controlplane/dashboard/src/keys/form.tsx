@@ -1,6 +1,7 @@
 // The fields of an API key, for a new one and for changes.
 import type { ReactNode } from "react";
 
+import { shownTeam } from "../api/team";
 import type { AuthKey } from "../api/types";
 import { Field } from "../components/basics";
 import { kPeriods } from "../policy/fields";
@@ -32,7 +33,7 @@ const numeral = (value: number | undefined) => (value === undefined || value ===
 export const textOf = (key: AuthKey | null, budget: Budget | undefined): KeyText => ({
   name: key?.name ?? "",
   description: key?.description ?? "",
-  path: key?.user_path ?? "",
+  path: key?.user_path ?? shownTeam(),
   models: (key?.allowed_models ?? []).join(", "),
   tools: (key?.tools ?? []).join(", "),
   rpm: numeral(key?.rate_limits?.requests_per_minute),

@@ -286,8 +286,8 @@ TEST_CASE("every field that a team may write has a decision, and a field without
     if (info.team != schema::TeamAccess::kDenied) {
       const auto* const spec = info.names.kind == schema::kAuthKey
                                    ? v1::AuthKeySpec::descriptor()
-                                   : kinds::Find(kinds::All(), info.names.kind)->make()->GetDescriptor();
-      CHECK(kinds::UndecidedFields(*spec) == std::vector<std::string>());  // NOLINT: a failure prints the names
+                                   : kinds::Find(kinds::All(), info.names.kind)->prototype()->GetDescriptor();
+      CHECK_THAT(kinds::UndecidedFields(*spec), Catch::Equals(std::vector<std::string>()));
     }
   }
   v1::McpPin pin;
@@ -304,9 +304,9 @@ TEST_CASE("a team can move each field of its own limit, or of the default that i
     nlohmann::json tight;
     nlohmann::json loose;  // null: absent
   };
-  std::vector<Change> changes = {{"Budget", "limit_usd", 1, 2},      {"Budget", "reject_unpriced", true, nullptr},
-                                 {"Budget", "alert_percent", 90, 0}, {"Budget", "alert_percent", 79, nullptr},
-                                 {"Budget", "enabled", true, false}, {"Budget", "alert_percent", nullptr, 81},
+  std::vector<Change> changes = {{"Budget", "limit_usd", 1, 2},        {"Budget", "reject_unpriced", true, nullptr},
+                                 {"Budget", "alert_percent", 90, 0},   {"Budget", "alert_percent", 79, nullptr},
+                                 {"Budget", "enabled", true, false},   {"Budget", "alert_percent", nullptr, 81},
                                  {"RateLimit", "enabled", true, false}};
   for (const char* field :
        {"requests_per_minute", "requests_per_day", "tokens_per_minute", "tokens_per_day", "concurrent_requests"}) {
@@ -332,6 +332,28 @@ TEST_CASE("a team can move each field of its own limit, or of the default that i
     REQUIRE(put(kMaster, parent + granted, change.loose).ok());
     CHECK(put(team, team.user_path, change.tight).ok());
   }
+}
+
+TEST_CASE("the administrator of two teams manages both, loosens neither, and sees no third") {
+  OwnBackend backend;
+  const Caller both{.actor = "oidc d", .role = "team", .user_path = "/a\n/b"};
+  REQUIRE(MakeKey(backend, kMaster, "c1", "/c").ok());
+  CHECK(MakeKey(backend, both, "a1", "").ok());
+  CHECK(MakeKey(backend, both, "b1", "/b/x").ok());
+  CHECK_THAT(std::string(MakeKey(backend, both, "c2", "/c").message()), Catch::Contains("is outside /a, /b,"));
+  CHECK(KeysOf(backend, both) == std::vector<std::string>{"a1", "b1"});
+  CHECK(KeysOf(backend, kTeamA) == std::vector<std::string>{"a1"});
+  CHECK(PutLimit(backend, both, "RateLimit", R"({"scope":"path:/b","requests_per_day":5})").ok());
+  CHECK(absl::IsPermissionDenied(PutLimit(backend, both, "RateLimit", R"({"scope":"path:/b","requests_per_day":6})")));
+  const auto bounded = [&both](const std::string& path) {
+    v1::UsageFilter filter;
+    filter.set_user_path(path);
+    return team::BoundFilter(both, &filter).ok() ? filter.user_path() : "denied";
+  };
+  CHECK(bounded("") == "/a");
+  CHECK(bounded("/b") == "/b");
+  CHECK(bounded("/") == "denied");
+  CHECK(bounded("/a/x\n/c") == "denied");
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "controlplane/policy/rbac/team_paths.h"
 #include "shared/base/status.h"
 #include "tests/support/test.h"
 
@@ -25,11 +26,11 @@ std::string RoleOfGroups(const std::vector<std::string>& groups) {
   return caller.ok() ? caller->role + caller->user_path : "none";
 }
 
-TEST_CASE("of several groups the one with more rights counts, and of several teams the first in the settings") {
+TEST_CASE("of several groups the one with more rights counts, and several teams add up") {
   CHECK(RoleOfGroups({"eyes"}) == "viewer");
   CHECK(RoleOfGroups({"eyes", "root"}) == "admin");
   CHECK(RoleOfGroups({"root", "eyes"}) == "admin");
-  CHECK(RoleOfGroups({"ads", "search"}) == "team/search");
+  CHECK(RoleOfGroups({"ads", "search"}) == "team/search\n/ads");
   CHECK(RoleOfGroups({"search", "eyes"}) == "viewer");
   CHECK(RoleOfGroups({"a=b"}) == "operator");
   CHECK(RoleOfGroups({"a", "roots", ""}) == "none");
@@ -48,6 +49,13 @@ TEST_CASE("the audit log's name cannot be that of a token, nor break a line") {
   CHECK(Of({{"sub", "u"}, {"email", "token"}, {"groups", "eyes"}})->actor == "oidc token");
   CHECK(Of({{"sub", "u"}, {"email", "a\n b"}, {"groups", "eyes"}})->actor == "oidc ab");
   CHECK(Of({{"sub", "u 1"}, {"email", 7}, {"groups", "eyes"}})->actor == "oidc u1");
+}
+
+TEST_CASE("a team below another of the same person is no team of its own, and the list is bounded") {
+  CHECK(access::WithTeamPath("/a\n/b", "/b/c") == "/a\n/b");
+  CHECK(access::WithTeamPath("/a\n/b", "/a") == "/a\n/b");
+  CHECK(access::WithTeamPath("/a/x\n/ab\n/a/y", "/a") == "/ab\n/a");
+  CHECK(access::WithTeamPath("/a", "/" + std::string(access::kTeamPathsBytesMax, 'b')) == "/a");
 }
 
 }  // namespace
