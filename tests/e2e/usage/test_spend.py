@@ -71,6 +71,9 @@ def test_a_team_has_the_spend_of_its_people(served: Cluster) -> None:
     sheet = printed(node, "csv", "usage", "summary", "--group-by", "team,key", "--search", "alice")
     rows = [(row["team"], row["name"], row["requests"]) for row in csv.DictReader(io.StringIO(sheet))]
     assert rows == [("/search", "'=/search/alice", "2"), ("TOTAL", "", "6")]
+    for report in (("summary", "--group-by", "team,model"), ("teams",)):
+        sheet = printed(node, "csv", "usage", *report, "--no-total")
+        assert sum(float(row["cost_usd"]) for row in csv.DictReader(io.StringIO(sheet))) == 6
     assert re.search(r"^/search .* 100", printed(node, "table", "usage", "teams"), re.MULTILINE)
 
 

@@ -52,6 +52,9 @@ TEST_CASE("a text stays a text in a spreadsheet") {
   CHECK(CsvCell("plain") == "plain");
   CHECK(CsvCell("-12.5e3") == "-12.5e3");
   CHECK(CsvCell("=1+1") == "'=1+1");
+  for (const std::string formula : {"+1+1", "-1-1", "+1", "-E1", "-1+E2", "-inf", "  =A1", "\uff1dA1"}) {
+    CHECK(CsvCell(formula) == "'" + formula);
+  }
   CHECK(CsvCell("-") == "'-");
   CHECK(CsvCell("@SUM(A1),\"x\"") == "\"'@SUM(A1),\"\"x\"\"\"");
   const Json rows = Json::parse(R"([{"n":"=cmd","x":1}])");

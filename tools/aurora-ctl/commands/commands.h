@@ -214,10 +214,11 @@ struct TrafficFlags {
   std::string status;
   std::string search;
   bool errors = false;
+  bool no_total = false;
 };
 int UsageSummary(Session& session, const TrafficFlags& flags, const std::string& group_by);
 int UsageKeys(Session& session, const std::string& user_path, const std::string& state);
-int UsageTeams(Session& session, const std::string& user_path, const std::string& period, bool recursive);
+int UsageTeams(Session& session, const TrafficFlags& flags, bool recursive);
 // Adds `usage summary|keys|teams|log` and `requests list`.
 void AddReports(CLI::App& usage, CLI::App& requests, ListFlags& list, std::function<int(Session&)>& action);
 // An entry of the request log with its cost in dollars, as tables and CSV show it.

@@ -56,11 +56,13 @@ void AddReports(CLI::App& usage, CLI::App& requests, ListFlags& list, std::funct
                               [f](Session& s) { return UsageKeys(s, f->traffic.user_path, f->state); });
   keys->add_option("--state", f->state)
       ->transform(CLI::IsMember({"active", "disabled", "expired", "revoked"}, CLI::ignore_case));
-  CLI::App* const teams = leaf(usage, "teams", "Show the spend, budget, keys and people of each team", [f](Session& s) {
-    return UsageTeams(s, f->traffic.user_path, f->traffic.period, f->recursive);
-  });
+  CLI::App* const teams = leaf(usage, "teams", "Show the spend, budget, keys and people of each team",
+                               [f](Session& s) { return UsageTeams(s, f->traffic, f->recursive); });
   AddPeriodFlag(teams, f->traffic.period);
   teams->add_flag("--recursive", f->recursive, "Also the paths below the teams");
+  for (CLI::App* const command : {summary, teams}) {
+    command->add_flag("--no-total", f->traffic.no_total, "Omit the row TOTAL from tables and CSV");
+  }
   for (CLI::App* const command : {keys, teams}) {
     command->add_option("--user-path", f->traffic.user_path, "Only what is below this user path");
     AddListFlags(command, list);

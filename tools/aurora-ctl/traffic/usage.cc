@@ -208,6 +208,15 @@ void WarnOfProvider(Session& session, const std::string& name) {
               << (near.empty() ? "" : ", did you mean " + near + "?") << "\n";
 }
 
+Json GroupRows(Json& body, bool with_total) {
+  Json rows = body["groups"];
+  if (body["total"].is_object() && with_total) {
+    rows.push_back(body["total"]);
+    rows.back()["group"] = "TOTAL";
+  }
+  return rows;
+}
+
 }  // namespace
 
 Json ShownRequest(Format format, Json entry) {
@@ -236,14 +245,9 @@ int UsageSummary(Session& session, const TrafficFlags& flags, const std::string&
   if (const grpc::Status status = ReadReport(session, order, request, &response, &body); !status.ok()) {
     return session.Fail(status);
   }
-  Json rows = body["groups"];
+  Json rows = GroupRows(body, !flags.no_total);
   if (response.total().requests() == 0) {
     WarnOfProvider(session, flags.provider);
-  }
-  if (body["total"].is_object()) {
-    Json total = body["total"];
-    total["group"] = "TOTAL";
-    rows.push_back(std::move(total));
   }
   for (Json& row : rows) {
     if (row["unpriced"] != 0 && row["cost_nano_usd"] == 0) {
@@ -299,10 +303,10 @@ int UsageKeys(Session& session, const std::string& user_path, const std::string&
   return kOk;
 }
 
-int UsageTeams(Session& session, const std::string& user_path, const std::string& period, bool recursive) {
+int UsageTeams(Session& session, const TrafficFlags& flags, bool recursive) {
   v1::ListTeamsRequest request;
-  request.mutable_filter()->set_user_path(user_path);
-  request.set_period(PeriodOf(period));
+  request.mutable_filter()->set_user_path(flags.user_path);
+  request.set_period(PeriodOf(flags.period));
   request.set_recursive(recursive);
   v1::ListTeamsResponse response;
   Json body;
@@ -311,8 +315,10 @@ int UsageTeams(Session& session, const std::string& user_path, const std::string
     return session.Fail(status);
   }
   Json rows = body["teams"];
-  rows.push_back(body["parent"]);
-  rows.back()["user_path"] = "TOTAL";
+  if (!flags.no_total) {
+    rows.push_back(body["parent"]);
+    rows.back()["user_path"] = "TOTAL";
+  }
   Print(session.out, session.format, body, WithDollars(session.format, std::move(rows)),
         {{"TEAM", "user_path"},
          {"REQUESTS", "requests"},

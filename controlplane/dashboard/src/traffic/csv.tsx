@@ -17,8 +17,8 @@ const kEntriesMax = 10_000;
 // By the rules of tools/aurora-ctl/csv.cc. Clients choose some of these texts, and a spreadsheet must not run them.
 function cell(value: unknown): string {
   const text = String(value ?? "");
-  const number = /^[-+.eE\d]*$/.test(text) && /\d/.test(text);
-  const safe = !number && /^[=+\-@\t\r]/.test(text) ? `'${text}` : text;
+  const number = /^-\d+(\.\d*)?([eE][-+]?\d+)?$/.test(text);
+  const safe = !number && /^ *[=+\-@\t\r\n\uff1d\uff0b\uff0d\uff20]/.test(text) ? `'${text}` : text;
   return /[,"\r\n]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe;
 }
 
