@@ -68,15 +68,16 @@ constexpr AdviceRow kAdvice[] = {
      "is not imported: certificates are always verified; set the provider's ca_file for a private CA"},
     {"aliases model_aliases litellm_model_table", Severity::kChanged,
      "is not imported: aliases are the same for all keys; create them with aurora-ctl aliases set"},
-    {"members_with_roles team_memberships admins members", Severity::kInfo,
+    {"admins members", Severity::kInfo,
      "is not imported: an admin token with the role team lets a team manage its keys"},
     {"spend model_spend", Severity::kChanged, "is not imported: the spend counts from 0 again"},
     {"pass_through_endpoints", Severity::kChanged, "is not imported: add a provider, and call /p/PROVIDER/PATH"},
 };
 
-constexpr std::string_view kProtectiveNames =
-    "*budget* *limit* *allow* *block* *ban* *deny* *auth* *guard* *enforce* *permission* *policy* *moderation* "
-    "*injection* *secret* *upperbound* *_only* disable_* max_* require* reject*";
+// Members of model_info that only describe a model.
+constexpr std::string_view kDescriptiveNames =
+    "description display_name version key litellm_provider db_model created_at created_by updated_at updated_by "
+    "max_tokens output_vector_size source deprecation_date";
 
 bool MatchesOne(std::string_view pattern, std::string_view name) {
   const bool any_start = pattern.starts_with('*');
@@ -117,21 +118,17 @@ Advice AdviceFor(std::string_view field) {
     }
   }
   const bool of_model = field.starts_with("model_list");
-  if (of_model && field.find(".model_info.") != std::string_view::npos) {
+  if (of_model && field.find(".model_info.") != std::string_view::npos && MatchesAny(kDescriptiveNames, name)) {
     return {Severity::kInfo, "is not imported: describe the model in a Model document if clients need this"};
   }
-  if (MatchesAny(kProtectiveNames, name)) {
+  if (of_model && field.find(".litellm_params.") != std::string_view::npos) {
     return {Severity::kProtection,
-            "is not imported: it is unknown or has an unexpected value; if it restricts "
-            "clients, use the rules of keys, user paths or guardrails"};
-  }
-  if (of_model) {
-    return {Severity::kChanged,
             "is not imported: it is unknown or has an unexpected value; if the provider must "
             "receive it, add it to the target's extra_body"};
   }
-  return {Severity::kChanged,
-          "is not imported: it is unknown or has an unexpected value; check whether you rely on it"};
+  return {Severity::kProtection,
+          "is not imported: it is unknown or has an unexpected value; if it restricts "
+          "clients, use the rules of keys, user paths or guardrails"};
 }
 
 }  // namespace aurora::litellm

@@ -12,7 +12,7 @@ struct Advice {
   std::string_view text;
 };
 
-// `field`: as in a Note. Every field has advice. An unknown one counts as a protection if its name suggests one.
+// `field`: as in a Note. Every field has advice. An unknown one counts as a lost protection.
 Advice AdviceFor(std::string_view field);
 
 }  // namespace aurora::litellm

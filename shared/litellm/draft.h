@@ -96,6 +96,7 @@ struct Router {
   int64_t timeout_ms = 0;
 };
 
+// A team, or a member with rules of their own.
 struct Team {
   std::string path;
   bool listed = false;  // its own rules were in the input
@@ -121,7 +122,8 @@ struct Draft {
   std::map<std::string, std::vector<size_t>> groups;           // deployments without wildcards, by model_name
   std::map<std::string, std::set<std::string>> access_groups;  // model names
   std::vector<Route> routes;
-  std::map<std::string, Team> teams;  // by id
+  std::map<std::string, Team> teams;                            // by id
+  std::map<std::pair<std::string, std::string>, Team> members;  // by the team's path and the user's id
   std::set<std::string> team_paths;
   std::vector<policyfile::Document> documents;
 };
@@ -158,6 +160,8 @@ Json BudgetAmount(double usd);
 
 // teams.cc. Null: the key has no team.
 const Team* TeamOf(const Node& key, Draft& draft);
+// The rules of the key's user in `team`, or else `team`, which may be null.
+const Team* MemberOrTeam(const Node& key, const Team* team, const Draft& draft);
 // The patterns of a key's or a team's `models`. Absent = all.
 std::optional<std::set<std::string>> ReadModels(const Node& models, const Team* team, const Draft& draft);
 // Accounts for the fields of a key or a team that LiteLLM lists although they are not set or have no effect.

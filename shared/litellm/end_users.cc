@@ -92,6 +92,10 @@ void ReadEndUsers(Draft& draft) {
     budget.Say(Severity::kChanged,
                "starts again each month and in each team, and the requests of a team that name no user share one such "
                "budget");
+    if (!draft.members.empty()) {
+      budget.Say(Severity::kChanged,
+                 "counts apart for each member in team_memberships, and also limits a member without a monthly budget");
+    }
   }
 }
 

@@ -29,8 +29,11 @@ class KeyReader {
     const std::string id = NewId(alias, hash);
     Json spec =
         Json::object({{"name", alias.empty() || alias.size() > kKeyNameBytesMax ? id : alias}, {"sha256", hash}});
+    if (alias.size() > kKeyNameBytesMax) {
+      key["key_alias"].Say(Severity::kChanged, "is longer than 128 bytes, so the key is named after its id");
+    }
     const Team* const own = TeamOf(key, draft_);
-    const Team* const team = own != nullptr ? own : listed_in;
+    const Team* const team = MemberOrTeam(key, own != nullptr ? own : listed_in, draft_);
     if (team != nullptr) {
       spec["user_path"] = team->path;
     }

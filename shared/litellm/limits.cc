@@ -25,7 +25,7 @@ std::string_view PeriodOf(const std::string& duration) {
 }
 
 void SayAllowsNothing(const Node& node) {
-  node.Say(Severity::kChanged, "allows nothing: the key is imported as disabled, or each key of the team");
+  node.Say(Severity::kChanged, "allows nothing: the key is imported as disabled, or each key of the team or member");
 }
 
 void AddBudget(const Node& holder, double usd, const std::string& scope, Draft& draft) {
@@ -37,6 +37,12 @@ void AddBudget(const Node& holder, double usd, const std::string& scope, Draft& 
         "month; choose one with aurora-ctl budgets set");
   } else {
     draft.Add("Budget", scope + "@" + std::string(period), Json::object({{"limit_usd", BudgetAmount(usd)}}));
+  }
+  if (holder["budget_duration"].Text() == "31d") {  // LiteLLM aligns only 30d with the calendar
+    holder["budget_duration"].Say(Severity::kChanged, "becomes a calendar month, so the budget restarts on the 1st");
+  }
+  if (usd > kBudgetMaxUsd) {
+    holder["max_budget"].Say(Severity::kChanged, "is lowered to the largest budget, 1000000000 USD");
   }
 }
 

@@ -1,4 +1,5 @@
 // Reads teams. Each becomes a user path with the team's limits and budget. Its models restrict each of its keys.
+// A member with rules of their own becomes a path below it.
 // Always: two teams never share a path.
 #include <algorithm>
 
@@ -8,6 +9,7 @@ namespace aurora::litellm {
 namespace {
 
 constexpr size_t kSegmentBytesMax = 200;
+constexpr size_t kMemberPathBytesMax = 256;
 
 // The team's name in any script. What has a meaning in a path or in a budget's name is percent-encoded.
 std::string SegmentOf(const std::string& name) {
@@ -48,6 +50,54 @@ Team* FindOrAddTeam(const Node& holder, Draft& draft, bool* is_new) {
   return &found->second;
 }
 
+void ReadPathLimits(const Node& holder, Team& owner, Draft& draft) {
+  Json limits = Json::object();
+  const bool has_requests = ReadRateLimits(holder, limits);
+  if (!limits.empty()) {
+    draft.Add("RateLimit", "path:" + owner.path, std::move(limits));
+  }
+  const bool has_money = ReadBudget(holder, "path:" + owner.path, draft);
+  owner.listed = true;
+  owner.usable = !IsBlocked(holder) && has_requests && has_money && owner.usable;
+}
+
+void ReadMembership(const Node& entry, const Team& team, Draft& draft) {
+  const std::string user = entry["user_id"].Text().value_or("");
+  const Node rules = entry["litellm_budget_table"];
+  entry["team_id"].Ignore();
+  entry["total_spend"].Ignore();
+  IgnoreBookkeeping(entry);
+  if (!rules.is_object()) {
+    return;
+  }
+  Team member = team;
+  member.path += "/" + SegmentOf(user);
+  if (user.empty() || member.path.size() > kMemberPathBytesMax || draft.members.contains({team.path, user})) {
+    entry.Skip(Severity::kProtection, "is not imported: its user_id is missing, too long, or listed twice");
+    return;
+  }
+  member.models = ReadModels(rules["allowed_models"], &team, draft);
+  ReadPathLimits(rules, member, draft);
+  entry["budget_id"].Ignore();
+  rules["budget_id"].Ignore();
+  IgnoreBookkeeping(rules);
+  rules.Say(Severity::kChanged, "applies to the user path /TEAM/USER_ID; give the member's later keys that path");
+  if (member.models != team.models || member.usable != team.usable) {
+    rules.Say(Severity::kProtection, "restricts only the member's keys in this import; give later keys the same rules");
+  }
+  draft.members.emplace(std::pair(team.path, user), std::move(member));
+}
+
+// Any other field of a member stays unread, and is reported.
+void ReadRoles(const Node& members) {
+  for (const Node& member : members.Elements()) {
+    for (const char* name : {"user_id", "user_email", "user_alias", "role"}) {
+      member[name].Ignore();
+    }
+    members.Say(Severity::kInfo, "is not imported: an admin token with the role team lets a team manage its keys");
+  }
+}
+
 void ReadTeam(const Node& entry, Draft& draft) {
   bool is_new = false;
   Team* const team = FindOrAddTeam(entry, draft, &is_new);
@@ -55,15 +105,12 @@ void ReadTeam(const Node& entry, Draft& draft) {
     entry.Skip(Severity::kProtection, "is not imported: it has no team_id, or that of an earlier team");
     return;
   }
-  team->listed = true;
   team->models = ReadModels(entry["models"], nullptr, draft);
-  Json limits = Json::object();
-  const bool has_requests = ReadRateLimits(entry, limits);
-  if (!limits.empty()) {
-    draft.Add("RateLimit", "path:" + team->path, std::move(limits));
+  ReadPathLimits(entry, *team, draft);
+  for (const Node& membership : entry["team_memberships"].Elements()) {
+    ReadMembership(membership, *team, draft);
   }
-  const bool has_money = ReadBudget(entry, "path:" + team->path, draft);
-  team->usable = !IsBlocked(entry) && has_requests && has_money;
+  ReadRoles(entry["members_with_roles"]);
   if (team->models.has_value() || !team->usable) {
     entry[team->usable ? "models" : "team_id"].Say(
         Severity::kProtection, "restricts only the team's keys in this import; give later keys the same rules");
@@ -134,6 +181,18 @@ const Team* TeamOf(const Node& key, Draft& draft) {
                                    "command, or set them for that path");
   }
   return team;
+}
+
+const Team* MemberOrTeam(const Node& key, const Team* team, const Draft& draft) {
+  const std::string user = team == nullptr ? "" : key["user_id"].Text().value_or("");
+  if (team == nullptr || user.empty()) {
+    return team;
+  }
+  key["user_id"].Say(Severity::kProtection,
+                     "has only the rules of team_memberships: the user's own models, limits and budget are not "
+                     "imported; set them on a user path");
+  const auto member = draft.members.find({team->path, user});
+  return member == draft.members.end() ? team : &member->second;
 }
 
 void IgnoreBookkeeping(const Node& holder) {

@@ -1,4 +1,5 @@
 // Imported documents behave as the configuration did in LiteLLM.
+#include <algorithm>
 #include <set>
 
 #include "tests/shared/litellm/support.h"
@@ -203,8 +204,9 @@ TEST_CASE("a team's limits, budget, models and block apply to its keys") {
   CHECK(Has(Spec(*got, "AuthKey", "all"), R"("user_path":"/search","allowed_models":["gpt-*","mini"])"));
   CHECK(Has(Spec(*got, "AuthKey", "some"), R"("user_path":"/search","allowed_models":["gpt-4"])"));
   CHECK(SpecJson(*got, "AuthKey", "off")["enabled"] == false);
-  CHECK(got->notes.back().field == "teams[1].of_next_year");
-  CHECK(got->notes.back().line == 2);
+  const auto unknown = std::ranges::find(got->notes, "teams[1].of_next_year", &Note::field);
+  REQUIRE(unknown != got->notes.end());
+  CHECK(unknown->line == 2);
 }
 
 TEST_CASE("guardrails that Aurora can run are imported, and the others are lost protections") {
@@ -234,6 +236,40 @@ litellm_settings: {callbacks: [prometheus, my.handler], max_end_user_budget: 5}
   CHECK(lost == std::set<std::string>{"guardrails[0].litellm_params.patterns[0]", "guardrails[1]",
                                       "guardrails[1].litellm_params.pii_entities_config.PERSON", "guardrails[2]",
                                       "litellm_settings.callbacks[1]", "litellm_settings.max_end_user_budget"});
+}
+
+TEST_CASE("a member's rules bind the member's keys, and the rest of a membership is a lost protection") {
+  const Imported got = Read(R"(teams:
+- team_id: t
+  members_with_roles: [{user_id: ann, role: user, cap: 1}]
+  team_memberships:
+  - user_id: ann
+    team_id: t
+    budget_id: b
+    spend: 0
+    litellm_budget_table: {budget_id: b, max_budget: 5, budget_duration: 31d, rpm_limit: 2, allowed_models: [m], odd: 1}
+  - {user_id: bob, litellm_budget_table: {max_budget: 0}}
+  - {user_id: cy, budget_id: elsewhere}
+  - {user_id: di, litellm_budget_table: {max_budget: 5}}
+  - {litellm_budget_table: {max_budget: 5, budget_duration: 1d}}
+  keys:
+  - {token: aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa, key_alias: a, user_id: ann}
+  - {token: bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb, key_alias: b, user_id: bob}
+  - {token: cccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccc, key_alias: c, user_id: cy}
+)");
+  CHECK(Spec(got, "Budget", "path:/t/ann@month") == R"({"limit_usd":5})");
+  CHECK(Spec(got, "RateLimit", "path:/t/ann") == R"({"requests_per_minute":2})");
+  CHECK(Has(Spec(got, "AuthKey", "a"), R"("user_path":"/t/ann","allowed_models":["m"],"enabled":true)"));
+  CHECK(Has(Spec(got, "AuthKey", "b"), R"("user_path":"/t/bob","enabled":false)"));
+  CHECK(Has(Spec(got, "AuthKey", "c"), R"("user_path":"/t","enabled":true)"));
+  CHECK(Has(Said(got, "teams[0].team_memberships[0].litellm_budget_table.budget_duration"), "calendar month"));
+  for (const std::string field :
+       {"members_with_roles[0].cap", "team_memberships[0].litellm_budget_table.odd", "team_memberships[2].budget_id",
+        "team_memberships[3].litellm_budget_table.max_budget", "team_memberships[4]", "keys[0].user_id"}) {
+    CAPTURE(field);
+    const auto note = std::ranges::find(got.notes, "teams[0]." + field, &Note::field);
+    CHECK((note != got.notes.end() && note->severity == Severity::kProtection));
+  }
 }
 
 }  // namespace

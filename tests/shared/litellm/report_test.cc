@@ -42,7 +42,7 @@ void ForEachValue(Json& value, const std::string& field, Visit visit) {
   }
 }
 
-TEST_CASE("an unknown key is named wherever it is") {
+TEST_CASE("an unknown key is a lost protection wherever it is") {
   Json config = policyfile::ParseValues(kComplete)->at(0);
   REQUIRE(Summary(FromLiteLlm(config, {}), false) == "Documents: 13. Lost protections: 0. Changes of behaviour: 0.\n");
   std::multiset<std::string> planted;
@@ -55,6 +55,8 @@ TEST_CASE("an unknown key is named wherever it is") {
   std::multiset<std::string> named;
   for (const Note& note : FromLiteLlm(config, {}).notes) {
     named.insert(note.field);
+    CAPTURE(note.field);
+    CHECK((note.severity == Severity::kProtection || Has(note.field, "model_group_alias.of_next_year")));
   }
   CHECK(named == planted);
 }
