@@ -76,6 +76,11 @@ bool IsGranted(const Caller& caller, const Server& server, std::string_view tool
   });
 }
 
+bool IsMethodGranted(const Caller& caller, const Server& server, std::string_view method) {
+  const std::string entry = "method:" + std::string(method);
+  return AnyPattern(caller, server, [&entry](std::string_view pattern) { return pattern == entry; });
+}
+
 bool IsApproved(const Server& server, std::string_view tool, std::string_view sha256) {
   if (!server.pinned) {
     return true;

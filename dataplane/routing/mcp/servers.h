@@ -61,6 +61,8 @@ Access AccessTo(const Caller& caller, const Server& server);
 
 // Whether a pattern of the key or a grant of the server covers the tool.
 bool IsGranted(const Caller& caller, const Server& server, std::string_view tool);
+// Whether one of them is "method:NAME". No wildcard covers a method.
+bool IsMethodGranted(const Caller& caller, const Server& server, std::string_view method);
 // `sha256`: of the tool's present definition; "": it is not known.
 bool IsApproved(const Server& server, std::string_view tool, std::string_view sha256);
 

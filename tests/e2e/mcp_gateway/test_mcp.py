@@ -344,7 +344,7 @@ def test_guardrails_check_both_directions(single):
             assert message["params"]["arguments"]["text"] not in ("to ann@example.org", "top secret")
             assert "dG8gYW5u" not in headers.get("mcp-param-text", "")
     client = own.client(key, MODERN)
-    assert client.send("tools/call", name="new__ask").last()["result"]["requestState"] == "a@example.org"
+    assert client.send("tools/call", name="new__ask").last()["result"]["requestState"].startswith("a@example.org.")
 
 
 def test_a_token_is_found_by_its_metadata_and_a_call_has_a_span(single):

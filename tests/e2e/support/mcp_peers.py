@@ -29,6 +29,11 @@ def decoded(value: str | None) -> str | None:
     return base64.b64decode(value[9:-2]).decode() if value and value.startswith("=?base64?") else value
 
 
+def named(params: Message) -> Any:
+    """What Mcp-Name repeats."""
+    return params.get("name", params.get("uri", params.get("taskId")))
+
+
 class Handler(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     disable_nagle_algorithm = True  # else each response waits 40 ms, and 200 pages take most of their 10 s
@@ -68,6 +73,9 @@ class Handler(BaseHTTPRequestHandler):
                 self.send(status)
             self.close_connection = True
             return
+        if self.server.broadcast:
+            self.subscriptions_listen()
+            return
         rest = self.server.unsent.pop((self.headers["mcp-session-id"], self.headers["last-event-id"]), None)
         if rest is None or self.headers["authorization"] != self.server.authorization:
             self.send(405, Allow="POST, DELETE")
@@ -101,7 +109,7 @@ class Handler(BaseHTTPRequestHandler):
             self.server.sessions.add(session := f"private-{uuid.uuid4()}")
             result = {
                 "protocolVersion": LEGACY,
-                "capabilities": {"tools": {}},
+                "capabilities": {"tools": {}, "tasks": {"list": {}, "cancel": {}}},
                 "serverInfo": {"name": "m", "version": "1"},
             }
             self.send(200, self.complete(result), mcp_session_id=session)
@@ -116,7 +124,7 @@ class Handler(BaseHTTPRequestHandler):
         return (
             self.params.get("_meta", {}).get(META + "protocolVersion") == MODERN
             and self.headers["mcp-method"] == self.message["method"]
-            and decoded(self.headers["mcp-name"]) == self.params.get("name", self.params.get("uri"))
+            and decoded(self.headers["mcp-name"]) == named(self.params)
             and decoded(self.headers["mcp-param-text"]) == self.params.get("arguments", {}).get("text")
         )
 
@@ -125,6 +133,15 @@ class Handler(BaseHTTPRequestHandler):
 
     def resources_read(self) -> None:
         self.send(200, self.complete({"contents": [{"uri": self.params["uri"], "text": "a file"}]}))
+
+    def tasks_get(self) -> None:
+        task = {"taskId": self.params["taskId"]}
+        self.send(200, self.complete({**task, "status": "completed", "_meta": {META + "related-task": task}}))
+
+    tasks_result = tasks_cancel = tasks_update = tasks_get
+
+    def subscriptions_listen(self) -> None:
+        self.events(*self.server.broadcast, last=True)
 
     def tools_list(self) -> None:
         at = int(self.params.get("cursor", 0))
@@ -199,6 +216,7 @@ class Server(ThreadingHTTPServer):
         self.unsent: dict[tuple[str | None, str | None], list[Message]] = {}
         self.result: Message = {}  # of the tool "return"
         self.raw = b""  # the whole response of the tool "raw"
+        self.broadcast: list[Message] = []  # what every listener gets
         self.flood_left = 0  # events of 64 KB
         self.endless, self.keeps_streams_open, self.aborted = False, False, 0
         self.go_on, self.responsive = threading.Event(), threading.Event()
@@ -270,8 +288,8 @@ class Client:
             envelope = {META + "protocolVersion": MODERN, META + "clientCapabilities": {}}
             params["_meta"] = {**params.get("_meta", {}), **envelope}
             own = {"mcp-protocol-version": MODERN, "mcp-method": method}
-            if "name" in params or "uri" in params:
-                own["mcp-name"] = params.get("name", params.get("uri"))
+            if name := named(params):
+                own["mcp-name"] = name
             if text := params.get("arguments", {}).get("text"):
                 own["mcp-param-text"] = f"=?base64?{base64.b64encode(text.encode()).decode()}?="
         message = {"jsonrpc": "2.0", "method": method, "params": params}

@@ -1,8 +1,10 @@
 // MCP messages: whatever this node makes of an accepted message is JSON, and names the same method and tool.
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "dataplane/mcp/gateway/exchange/bridge.h"
+#include "dataplane/mcp/gateway/protocol/handles.h"
 #include "dataplane/mcp/gateway/protocol/texts.h"
 #include "dataplane/mcp/gateway/protocol/tool.h"
 #include "dataplane/proxy/handler/event_reader.h"
@@ -28,6 +30,12 @@ void CheckMessage(std::string_view text) {
     AURORA_CHECK(again.Parse(same).text.empty() && again.method() == message.method());
     AURORA_CHECK(again.name() == message.name());
   }
+  std::vector<Handle> handles = HandlesOf(message);
+  for (Handle& handle : handles) {
+    handle.replacement = "signed";
+  }
+  const std::string replaced = WithHandles(message, handles);
+  AURORA_CHECK(again.Parse(replaced).text.empty() && HandlesOf(again).size() == handles.size());
   for (const bool modern : {false, true}) {
     AURORA_CHECK(IsJson(message.is_response() ? BridgeResponse(message, "1", modern)
                                               : BridgeCall(message, "1", "tool", modern)));

@@ -1,6 +1,7 @@
 // From the guardrails through the limits to the call at the server, and what follows from its events.
 #include "dataplane/base/types/price.h"
 #include "dataplane/mcp/gateway/exchange/exchange.h"
+#include "dataplane/mcp/gateway/exchange/ownership.h"
 #include "dataplane/mcp/gateway/protocol/texts.h"
 
 namespace aurora::mcp {
@@ -23,12 +24,17 @@ void Exchange::Guard(Outbox& out) {
     Fail(target_.server->problem, model::Outcome::kConnectError, out);
     return;
   }
-  if (context().steps == nullptr) {
-    Reserve(out);
-    return;
-  }
   if (const Rejected rejected = CheckLateResults()) {
     Reject(*rejected, out);
+    return;
+  }
+  if (const Message::Problem problem = VerifyHandles(in_, *target_.server); !problem.text.empty()) {
+    const bool in_band = in_.message.is_request() && problem.code == ErrorCode::kInvalidParams;
+    RejectMessage(in_band ? 200 : 400, problem.code, problem.text, out);
+    return;
+  }
+  if (context().steps == nullptr) {
+    Reserve(out);
     return;
   }
   texts_ = TextsOf(in_.message);

@@ -87,7 +87,7 @@ void Exchange::OnPolicyChanged(Outbox& out) {
   if (decided && in_.is_call()) {
     allowed = in_.MayUseNow(*target_.server, target_.tool, tool == nullptr ? "" : tool->sha256);
   } else if (target_.counted && decided) {
-    allowed = in_.AccessNow(*target_.server) == Access::kAll;
+    allowed = in_.MayUseMethodNow(*target_.server, in_.message.method());
   }
   if (!allowed) {
     Reject({{403, "tool_not_allowed", "This API key may no longer use this MCP server or tool.", ""},

@@ -1,5 +1,6 @@
 #include "dataplane/mcp/gateway/exchange/inbound.h"
 
+#include "dataplane/mcp/gateway/protocol/methods.h"
 #include "dataplane/routing/auth/session_token.h"
 
 namespace aurora::mcp {
@@ -37,6 +38,15 @@ Access Inbound::AccessNow(const Server& server) const {
 bool Inbound::MayUseNow(const Server& server, std::string_view tool, std::string_view sha256) const {
   const Present now = PresentOf(*context.snapshot, admission.key_hash(), server);
   return now.server != nullptr && MayUse({*now.key, PathOf(*now.key)}, *now.server, tool, sha256);
+}
+
+bool Inbound::MayUseMethodNow(const Server& server, std::string_view name) const {
+  const MethodNeeds needs = RuleOfMethod(name).needs;
+  if (needs != MethodNeeds::kGrantByName) {
+    return needs != MethodNeeds::kWholeServer || AccessNow(server) == Access::kAll;
+  }
+  const Present now = PresentOf(*context.snapshot, admission.key_hash(), server);
+  return now.server != nullptr && IsMethodGranted({*now.key, PathOf(*now.key)}, *now.server, name);
 }
 
 std::string Inbound::SessionPurpose() const {

@@ -2,6 +2,7 @@
 // Thread: one loop. Pure. Lifetime: mcp::Exchange owns and fills both; its other parts only read them.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -31,9 +32,10 @@ struct Inbound {
   ServerPtr Share(const Server* server) const { return {admission.catalog().mcp, server}; }
 
   std::string_view PathOf(const model::AuthKey& key) const;
-  // These two use the loop's present policy.
+  // These three use the loop's present policy.
   Access AccessNow(const Server& server) const;
   bool MayUseNow(const Server& server, std::string_view tool, std::string_view sha256) const;
+  bool MayUseMethodNow(const Server& server, std::string_view name) const;
 
   std::string SessionPurpose() const;
   std::string SessionLine(std::string_view content) const;
@@ -51,6 +53,7 @@ struct Inbound {
   ClientHeaders headers = {};
   std::string body = {};
   Message message = {};
+  std::map<std::string, std::string> tasks = {};  // the signed ids in the message, by the server's own
   bool modern = false;
   ServerPtr named = nullptr;  // by the path; null: /mcp
 };

@@ -1,8 +1,8 @@
 // From the request's headers to the decision who responds.
 #include <algorithm>
-#include <array>
 
 #include "dataplane/mcp/gateway/exchange/exchange.h"
+#include "dataplane/mcp/gateway/protocol/methods.h"
 #include "dataplane/routing/auth/authenticate.h"
 #include "dataplane/routing/auth/session_token.h"
 #include "shared/http/url.h"
@@ -11,22 +11,6 @@ namespace aurora::mcp {
 namespace {
 
 constexpr std::string_view kMetadataPath = "/.well-known/oauth-protected-resource";
-
-// What a caller needs who may use only some tools. Resources and prompts have no rules of their own.
-bool ConcernsOnlyTools(std::string_view method) {
-  constexpr auto kMethods = std::to_array<std::string_view>({kInitialize, kDiscover, "ping", "logging/setLevel"});
-  return method.empty() || std::ranges::find(kMethods, method) != kMethods.end() || method == kListTools ||
-         method == kCallTool || method == kListen || method.starts_with("notifications/") ||
-         method.starts_with("tasks/");
-}
-
-// The member that holds the list; "": the method lists nothing.
-std::string_view ListOf(std::string_view method) {
-  return method == "resources/list"             ? "resources"
-         : method == "resources/templates/list" ? "resourceTemplates"
-         : method == "prompts/list"             ? "prompts"
-                                                : "";
-}
 
 // How long a request waits for a list that is being read. A failing server must not delay the lists of the others.
 Duration PatienceFor(const Directory::Entry& entry, bool needs_it, bool wants_fresh) {
@@ -217,14 +201,20 @@ void Exchange::Serve(Outbox& out) {
 
 void Exchange::Relay(Outbox& out) {
   target_.server = in_.named;
-  const std::string& method = in_.message.method();
+  const MethodRule rule = RuleOfMethod(in_.message.method());
   if (in_.is_call()) {
     target_.tool = in_.message.name();
     CallTool(out);
-  } else if (ConcernsOnlyTools(method) || in_.AccessNow(*target_.server) == Access::kAll) {
-    target_.counted = !ConcernsOnlyTools(method) && ListOf(method).empty();
+  } else if (in_.MayUseMethodNow(*target_.server, rule.method)) {
+    target_.counted = rule.counted();
     Guard(out);
-  } else if (const std::string_view list = ListOf(method); !list.empty()) {
+  } else if (rule.needs == MethodNeeds::kGrantByName) {
+    const int status = in_.message.is_request() ? 200 : 400;
+    RejectMessage(in_.modern ? 404 : status, ErrorCode::kMethodNotFound,
+                  context().arena->Join({"Method not found. This gateway relays it only for an API key with the tool '",
+                                         in_.named->name, "/method:", rule.method.substr(0, 100), "'."}),
+                  out);
+  } else if (const std::string_view list = rule.list; !list.empty()) {
     const std::string_view rest = in_.modern ? R"(,"resultType":"complete","ttlMs":0,"cacheScope":"private"})" : "}";
     RespondOwn(200, ResultText(in_.message.id(), context().arena->Join({"{\"", list, "\":[]", rest})),
                model::Outcome::kSuccess, out);

@@ -5,7 +5,9 @@
 #include "absl/strings/ascii.h"
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/mcp/gateway/exchange/bridge.h"
+#include "dataplane/mcp/gateway/exchange/ownership.h"
 #include "dataplane/mcp/gateway/exchange/server_call.h"
+#include "dataplane/mcp/gateway/protocol/methods.h"
 #include "dataplane/mcp/gateway/protocol/texts.h"
 
 namespace aurora::mcp {
@@ -131,7 +133,7 @@ ServerCall::Next ServerCall::TakeMessage(Outbox& out) {
     return {};
   }
   texts_ = response_filters_.sees(steps::ResponseFilter::kBody) ? TextsOf(reply_) : "";
-  return texts_.empty() ? Deliver(out) : OnFiltered(response_filters_.OnBody(texts_, nullptr), out);
+  return texts_.empty() ? SignAndDeliver(out) : OnFiltered(response_filters_.OnBody(texts_, nullptr), out);
 }
 
 ServerCall::Next ServerCall::OnFiltered(exchange::Filtered filtered, Outbox& out) {
@@ -149,6 +151,23 @@ ServerCall::Next ServerCall::OnFiltered(exchange::Filtered filtered, Outbox& out
     event_.data = WithTexts(reply_, filtered.output.bytes());
     if (!reply_.Parse(event_.data).text.empty()) {
       return Fail("sent a message that is not valid after its guardrails changed it");
+    }
+  }
+  return SignAndDeliver(out);
+}
+
+ServerCall::Next ServerCall::SignAndDeliver(Outbox& out) {
+  std::optional<std::string> text = SignHandles(in_, target_, reply_);
+  if (!text.has_value()) {
+    return {};
+  }
+  if (in_.message.method() == kInitialize && !in_.MayUseMethodNow(server(), kListTasks)) {
+    text = WithoutTaskList(reply_);
+  }
+  if (!text->empty()) {
+    event_.data = *std::move(text);
+    if (!reply_.Parse(event_.data).text.empty()) {
+      return Fail("sent a task id or a request state that is not valid text");
     }
   }
   return Deliver(out);
@@ -238,7 +257,8 @@ ServerCall::Next ServerCall::OnServerDone() {
 }
 
 void ServerCall::Write(std::string_view fields, std::string_view data, Outbox& out) {
-  const std::string event = exchange::EventText(fields.empty() ? "event: message\n" : fields, data);
+  const std::string event =
+      exchange::EventText(fields.empty() ? "event: message\n" : SignEventId(in_, server(), fields), data);
   client_.Write(response_filters_.Embed(context_.arena->Copy(event)), out);
 }
 

@@ -52,7 +52,7 @@ void ServerCall::Send(Outbox& out) {
   const bool modern_server = target_.bridged ? target_.listing->modern : in_.headers.method.has_value();
   if (modern_server) {
     headers.method = in_.message.method();
-    name = target_.bridged || target_.texts_changed
+    name = target_.bridged || (target_.texts_changed && !in_.message.name().empty())
                ? EncodeHeaderValue(target_.bridged ? target_.tool : in_.message.name())
                : in_.headers.name.value_or("");
     headers.name = name;

@@ -93,6 +93,7 @@ class ServerCall {
   // response.cc: from the server to the client
   Next TakeMessage(Outbox& out);
   Next OnFiltered(exchange::Filtered filtered, Outbox& out);
+  Next SignAndDeliver(Outbox& out);
   Next Deliver(Outbox& out);
   std::string PrivateResult();
   bool LostSession();

@@ -1,5 +1,6 @@
 #include <string>
 
+#include "dataplane/mcp/gateway/protocol/handles.h"
 #include "dataplane/mcp/gateway/protocol/texts.h"
 #include "dataplane/mcp/gateway/protocol/tool.h"
 #include "dataplane/routing/auth/session_token.h"
@@ -130,6 +131,37 @@ TEST_CASE("A session id opens for its purpose until it expires") {
   CHECK_FALSE(policy::OpenToken(catalog, "ann", 100, id).has_value());
   CHECK_FALSE(policy::OpenToken(catalog, "bob", 99, id).has_value());
   CHECK_FALSE(policy::OpenToken(catalog, "ann", 99, id.substr(1)).has_value());
+}
+
+TEST_CASE("A handle is found under each spelling, but not in a tool's own data") {
+  const auto replaced = [](const std::string& params) {
+    const std::string text = RequestText("1", "m", params);
+    Message message;
+    REQUIRE(message.Parse(text).text.empty());
+    std::vector<Handle> handles = HandlesOf(message);
+    for (Handle& handle : handles) {
+      handle.replacement = "x";
+    }
+    return WithHandles(message, handles);
+  };
+  CHECK(
+      replaced(R"({"TASKID":1,"request_state":"s","arguments":{"taskId":"a"},"_meta":{"taskId":"a"}})") ==
+      RequestText("1", "m", R"({"TASKID":"x","request_state":"x","arguments":{"taskId":"a"},"_meta":{"taskId":"a"}})"));
+  CHECK(replaced(R"({"notifications":{"taskIds":["a",2],"tas\u212aIds":[1],"task_ids":[]}})") ==
+        RequestText("1", "m", R"({"notifications":{"taskIds":["x","x"],"tas\u212aIds":"x","task_ids":[]}})"));
+}
+
+TEST_CASE("A signed handle holds for one owner and kind, also after the key was rotated") {
+  const crypto::SealKeys first(crypto::Secret(std::string(32, 'a')));
+  const crypto::SealKeys other(crypto::Secret(std::string(32, 'b')));
+  const crypto::SealKeys rotated(other.current, first.current);
+  const std::string handle = HandleSigner(first, "ann").Sign(HandleKind::kTask, "a.1");
+  CHECK(HandleSigner(rotated, "ann").Verify(HandleKind::kTask, handle) == "a.1");
+  CHECK_FALSE(HandleSigner(other, "ann").Verify(HandleKind::kTask, handle));
+  CHECK_FALSE(HandleSigner(first, "bob").Verify(HandleKind::kTask, handle));
+  CHECK_FALSE(HandleSigner(first, "ann").Verify(HandleKind::kEvent, handle));
+  CHECK_FALSE(HandleSigner(first, "ann").Verify(HandleKind::kTask, "b" + handle.substr(1)));
+  CHECK_FALSE(HandleSigner(first, "ann").Verify(HandleKind::kTask, ""));
 }
 
 }  // namespace
