@@ -30,7 +30,8 @@ void AddMcpCredential(const v1::McpServerSpec& spec, const crypto::Secret& secre
   account->secret = secret;
   account->url = spec.token_url();
   account->scope = spec.oauth_scope();
-  account->resource = spec.url();
+  // Such a scope names the resource in the way of Entra ID, which rejects the parameter.
+  account->resource = spec.oauth_scope().ends_with("/.default") ? "" : spec.url();
   credential.account = std::move(account);
 }
 

@@ -392,6 +392,8 @@ def test_a_server_gets_a_token_of_its_client_credentials(single):
         server = own.add("docs", MODERN, "Bearer token-1", **oauth)
         client = own.client(own.key("*"), MODERN)
         eventually(lambda: client.text("docs__echo"), "echo: hi")
+        own.add("entra", MODERN, "Bearer token-1", **oauth, oauth_scope="api://docs/.default")
+        assert "resource" not in until(lambda: next((form for form in forms if "scope" in form), None), "a request")
         tokens.shutdown()
     assert (forms[0]["client_secret"], forms[0]["resource"]) == (["client-secret"], [server.url])
     server.authorization = "Bearer another"

@@ -42,6 +42,20 @@ def test_a_stream_may_begin_with_a_byte_order_mark(rig):
     assert call_raw(rig, client, "text/event-stream", BYTE_ORDER_MARK + result_event(client)) == "[EMAIL]"
 
 
+def test_an_event_of_another_type_is_no_malformed_message(rig):
+    client = rig.client(rig.key("*"), LEGACY, "docs", False)
+    for kind, expected in ((b"ping", "ann@example.org"), (b"message", "malformed message")):
+        body = b"event: %s\r\ndata: 2026-07-28 10:00\r\n\r\n" % kind + result_event(client)
+        assert expected in call_raw(rig, client, "text/event-stream", body)
+
+
+def test_the_first_list_has_a_server_that_is_slow_but_responds(rig):
+    slow = rig.add("slow", LEGACY)
+    slow.tools, slow.latency = {"echo": "A tool."}, 0.8
+    slow.responsive.clear()
+    assert rig.client(rig.key("slow/*"), LEGACY).tools() == ["slow__echo"]
+
+
 def test_a_mislabelled_stream_is_an_error(rig):
     client = rig.client(rig.key("*", user_path="/pii"), LEGACY, "docs", False)
     assert "malformed message" in call_raw(rig, client, "text/plain", BYTE_ORDER_MARK + result_event(client))

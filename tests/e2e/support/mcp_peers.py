@@ -98,7 +98,7 @@ class Handler(BaseHTTPRequestHandler):
         self.params: Message = self.message.get("params", {})
         self.modern = self.headers["mcp-protocol-version"] == MODERN
         self.server.requests.append(({k.lower(): v for k, v in self.headers.items()}, self.message))
-        self.server.responsive.wait()
+        self.server.responsive.wait(self.server.latency)
         if self.headers["authorization"] != self.server.authorization:
             self.send(401)
         elif self.modern != (self.server.version == MODERN):
@@ -217,6 +217,7 @@ class Server(ThreadingHTTPServer):
         self.result: Message = {}  # of the tool "return"
         self.raw = b""  # the whole response of the tool "raw"
         self.broadcast: list[Message] = []  # what every listener gets
+        self.latency: float | None = None  # seconds until it responds although it is not `responsive`
         self.flood_left = 0  # events of 64 KB
         self.endless, self.keeps_streams_open, self.aborted = False, False, 0
         self.go_on, self.responsive = threading.Event(), threading.Event()

@@ -52,6 +52,7 @@ void Directory::Refresh(const ServerPtr& server, Age age) {
   const bool knows_generation = entry.problem.empty() && !std::exchange(entry.doubted, false);
   auto lister = std::make_shared<Lister>(server, knows_generation ? entry.listing.get() : nullptr);
   entry.running = true;
+  entry.lister = lister;
   runner_.Run(lister, kDialogueTimeMax, [this, server, lister] { OnListed(*server, *lister); });
 }
 

@@ -40,6 +40,7 @@ class Directory {
     std::shared_ptr<const Listing> listing;  // null: there has been none
     std::string problem;                     // of the latest attempt
     Instant listed_at;                       // its end
+    std::weak_ptr<const Lister> lister;      // while it is running
     bool running = false;
     bool doubted = false;  // the server has rejected a request, so it may have changed
   };

@@ -56,6 +56,7 @@ void Lister::Discover() {
 }
 
 void Lister::Continue(const Reply& reply) {
+  ++replies_;
   if (reply.head == nullptr && state_ != State::kClose) {
     problem_ = ReadResponse(reply);
   } else if (state_ == State::kDiscovery) {

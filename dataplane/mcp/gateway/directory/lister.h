@@ -35,6 +35,7 @@ class Lister final : public Handshake {
   // Null: the server has failed.
   std::shared_ptr<const Listing> TakeListing();
   const std::string& problem() const { return problem_; }
+  int64_t replies() const { return replies_; }
 
  private:
   enum class State : uint8_t { kDiscovery, kHandshake, kList, kClose };
@@ -51,6 +52,7 @@ class Lister final : public Handshake {
   bool assumed_ = false;  // the generations are those of the earlier listing
   Listing listing_;
   std::string problem_ = "did not respond in time";
+  int64_t replies_ = 0;
   size_t pages_ = 0;
   size_t bytes_ = 0;
 };

@@ -18,7 +18,9 @@ Duration PatienceFor(const Directory::Entry& entry, bool needs_it, bool wants_fr
     return kDialogueTimeMax + Duration::Seconds(1);
   }
   if (entry.listing == nullptr && entry.problem.empty()) {
-    return Duration::Seconds(3);
+    // Clients keep their first list, so each reply earns the server more time. Some clients give up after 10 s.
+    const std::shared_ptr<const Lister> lister = entry.lister.lock();
+    return Duration::Seconds(std::min<int64_t>(3 + (lister == nullptr ? 0 : 2 * lister->replies()), 9));
   }
   return !wants_fresh ? Duration() : Duration::Millis(entry.problem.empty() ? 1000 : 250);
 }

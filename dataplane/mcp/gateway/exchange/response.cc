@@ -3,6 +3,7 @@
 #include <array>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_replace.h"
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/mcp/gateway/exchange/bridge.h"
 #include "dataplane/mcp/gateway/exchange/ownership.h"
@@ -15,6 +16,14 @@ namespace {
 
 bool IsBlank(std::string_view data) {
   return data.find_first_not_of(" \n") == std::string_view::npos;
+}
+
+// Clients ignore events of other types, such as the keep-alive `ping`.
+bool HasOtherType(const exchange::Event& event) {
+  const std::string fields = "\n" + absl::StrReplaceAll(event.fields, {{" ", ""}});
+  const size_t at = fields.rfind("\nevent:");
+  const std::string_view type = at == std::string::npos ? "\n" : std::string_view(fields).substr(at + 7);
+  return !type.starts_with('\n') && !type.starts_with("message\n");
 }
 
 // The specification asks for 404, but some servers send 400. An error that only mentions a session may be the tool's.
@@ -116,7 +125,7 @@ ServerCall::Next ServerCall::TakeMessage(Outbox& out) {
     return {Next::kNewSession};
   }
   if (const Message::Problem problem = reply_.Parse(event_.data); !problem.text.empty()) {
-    if (status_ < 400 && status_ != 202 && in_.method != http::Method::kDelete) {
+    if (status_ < 400 && status_ != 202 && in_.method != http::Method::kDelete && !HasOtherType(event_)) {
       return Fail(context_.arena->Join({"sent a malformed message. ", problem.text}));
     }
     return {};  // else the status says it
