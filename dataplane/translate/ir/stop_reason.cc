@@ -42,12 +42,18 @@ constexpr StopReason kStopReasons[] = {
     {"prohibited_content", Stop::kFiltered},
     {"spii", Stop::kFiltered},
     {"language", Stop::kFiltered},
+    {"escalation", Stop::kFiltered},
     {"model_armor", Stop::kFiltered},
     {"image_safety", Stop::kFiltered},
     {"image_prohibited_content", Stop::kFiltered},
     {"image_recitation", Stop::kFiltered},
     {"finish_reason_unspecified", Stop::kNone},
 };
+
+// A reason that contains one of these reports a failure, or a response that has not been generated.
+constexpr std::string_view kFailureWords[] = {
+    "error",   "fail",  "malformed", "invalid",  "unexpected", "missing",  "insufficient", "too_many",
+    "timeout", "abort", "cancel",    "disabled", "other",      "no_image", "queued",       "in_progress"};
 
 }  // namespace
 
@@ -63,6 +69,14 @@ void ReadStopReason(std::string_view reason, AnswerSink& sink, std::string_view 
       }
       return;
     }
+  }
+  const auto is_named = [&](std::string_view word) {
+    const auto matches = [&same](char c, char known) { return same(known, c); };
+    return std::search(reason.begin(), reason.end(), word.begin(), word.end(), matches) != reason.end();
+  };
+  if (detail.empty() && std::ranges::none_of(kFailureWords, is_named)) {
+    sink.StopFor(Stop::kLimit);  // the only way to say "incomplete" that every protocol has
+    return;
   }
   const std::string_view message =
       Join("The provider stopped the response with the reason '", reason, sink.arena(), "'.");

@@ -9,8 +9,8 @@
 
 namespace aurora::dialect {
 
-// An unknown reason fails the response, so that no client takes it for a success. `detail` is the provider's own
-// explanation, if it gave one. An empty reason changes nothing.
+// An unknown reason marks the response as incomplete, and one that names an error fails it. `detail` is the provider's
+// own explanation of an error, if it gave one. An empty reason changes nothing.
 void ReadStopReason(std::string_view reason, AnswerSink& sink, std::string_view detail = {});
 
 }  // namespace aurora::dialect

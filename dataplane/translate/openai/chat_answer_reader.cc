@@ -58,6 +58,18 @@ void ReadContent(Json content, AnswerSink& sink) {
   }
 }
 
+// Perplexity has both members, in a whole response and in each chunk, where `message` repeats all text so far. So
+// `message` is new only in the first document.
+Json NewPartOf(Json choice, bool first) {
+  const Json delta = choice["delta"];
+  for (const Json member : first ? choice["message"] : Json()) {
+    if (member.name() != "role" && (!member.text().empty() || member.values() > 1)) {
+      return choice["message"];
+    }
+  }
+  return delta ? delta : choice["message"];
+}
+
 }  // namespace
 
 void ReadChatAnswer(Json document, AnswerSink& sink) {
@@ -72,9 +84,8 @@ void ReadChatAnswer(Json document, AnswerSink& sink) {
     if (choice["index"].Int().value_or(0) != 0) {
       continue;
     }
+    const Json message = NewPartOf(choice, !sink.answer().begun);
     sink.answer().begun = true;
-    const bool whole = static_cast<bool>(choice["message"]);
-    const Json message = choice[whole ? "message" : "delta"];
     const Json thinking = message["reasoning_content"];
     sink.Run(BlockKind::kThinking, thinking ? thinking.text() : message["reasoning"].text());
     ReadReasoningDetails(message["reasoning_details"], sink);
@@ -85,9 +96,6 @@ void ReadChatAnswer(Json document, AnswerSink& sink) {
     if (Given(choice["finish_reason"])) {
       sink.CloseAll();
       ReadStopReason(choice["finish_reason"].text(), sink, choice["error"]["message"].text());
-    }
-    if (whole) {
-      sink.End();
     }
   }
 }

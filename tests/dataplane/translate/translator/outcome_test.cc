@@ -58,7 +58,33 @@ TEST_CASE("a call is whole in whichever pieces its id and name arrive", "[dialec
   CHECK(nameless.failure.status == 502);
 }
 
-TEST_CASE("an unknown stop reason is an error, from every provider", "[dialect]") {
+TEST_CASE("a chunk that repeats the message so far neither ends the stream nor doubles its text", "[dialect]") {
+  const std::string first = R"({"choices":[{"delta":{"content":"uno"},"message":{"content":"uno"}}]})";
+  const std::string second = R"({"choices":[{"delta":{"content":"dos"},"message":{"content":"unodos"}}]})";
+  const std::string last =
+      R"({"choices":[{"delta":{"content":""},"message":{"content":"unodos"},"finish_reason":"stop"}]})";
+  const std::string stream = Exchange(A, C, "m", "p").Stream({first, second, last});
+  CHECK((HasPart(stream, R"("uno")") && HasPart(stream, R"("dos")") && HasPart(stream, "message_stop")));
+  CHECK_FALSE(HasPart(stream, "unodos"));
+  CHECK(HasPart(Exchange(A, C, "m", "p").Stream({first, second}), "event: error"));
+  CHECK(HasPart(Exchange(A, C, "m", "p").Whole(last), R"("unodos")"));
+}
+
+TEST_CASE("an unknown stop reason keeps the content and marks it incomplete", "[dialect]") {
+  const std::string response =
+      R"({"candidates":[{"content":{"parts":[{"text":"so far"}]},"finishReason":"CONTINUATION"}]})";
+  const std::pair<Protocol, std::string_view> marks[] = {
+      {C, R"("length")"}, {R, R"("incomplete")"}, {A, "max_tokens"}, {B, "max_tokens"}, {H, "MAX_TOKENS"}};
+  for (const auto& [client, mark] : marks) {
+    for (const std::string& text :
+         {Exchange(client, G, "m", "p").Whole(response), Exchange(client, G, "m", "p").Stream({response})}) {
+      CHECK(HasPart(text, "so far"));
+      CHECK(HasPart(text, mark));
+    }
+  }
+}
+
+TEST_CASE("a stop reason that names a failure is an error, from every provider", "[dialect]") {
   const std::pair<Protocol, std::string_view> responses[] = {
       {C, R"({"choices":[{"message":{"content":"x"},"finish_reason":"?"}]})"},
       {C, R"({"choices":[{"message":{"tool_calls":[{"id":"a","function":{"name":"f"}}]},"finish_reason":"?"}]})"},
