@@ -152,6 +152,7 @@ void Session::SendError(const llm::ApiError& error, std::string_view members, Ou
   std::string event;
   dialect::JsonWriter writer(event);
   writer.Object().Text("type", "error").Number("status", error.status);
+  writer.Text("event_id", "event_aurora_" + std::to_string(context().rng.Next()));
   if (!members.empty()) {
     writer.Raw(members);
   }

@@ -30,6 +30,7 @@ class Realtime:
         self.events: list[dict[str, Any]] = []
         self.bill: list[int] = []  # nano-USD of each turn
         self.script: list[dict[str, Any] | None] = []  # the events of the turn "script"; None: wait for the client
+        self.transcription_usage: dict[str, Any] | None = {"type": "duration", "seconds": 30}
         self.flood_left = 0  # events of 64 KB
         self.closes: list[tuple[int | None, str | None]] = []
         self.server = serve(self.talk, self.host, 9800, process_request=self.check, max_size=None, compression=None)
@@ -50,7 +51,7 @@ class Realtime:
         )
         if request.headers.get(header) != value:
             return connection.respond(HTTPStatus.UNAUTHORIZED, "")
-        known = request.path == f"{path}/realtime?model=gpt-realtime"
+        known = request.path in (f"{path}/realtime?model=gpt-realtime", f"{path}/realtime?intent=transcription")
         return None if known else connection.respond(HTTPStatus.NOT_FOUND, "")
 
     def usage(self, turn: int) -> dict[str, Any]:
@@ -90,7 +91,7 @@ class Realtime:
                 if event["type"] == "session.update":
                     send("session.updated", session=event["session"])
                 if event["type"] == "input_audio_buffer.commit":
-                    usage = {"type": "duration", "seconds": 30}
+                    usage = self.transcription_usage
                     send("conversation.item.input_audio_transcription.completed", transcript="hi", usage=usage)
                 if (
                     event["type"] not in ("response.create", "input_audio_buffer.commit")

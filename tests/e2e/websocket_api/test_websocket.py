@@ -473,6 +473,44 @@ def test_a_spent_budget_ends_a_session_that_only_transcribes(gateway):
     assert [int(row["cost_nano_usd"]) for row in rows(gateway, key, 3)] == [500_000_000] * 3
 
 
+def transcribe(ws, base64_bytes):
+    ws.send(json.dumps({"type": "input_audio_buffer.append", "audio": "A" * base64_bytes}))
+    ws.send('{"type":"input_audio_buffer.commit","event_id":"quiet"}')
+    return read_until(ws, "conversation.item.input_audio_transcription.completed")
+
+
+@pytest.mark.parametrize(("audio", "bytes_of_6_s"), [("pcm", 384_000), ("pcmu", 64_000)])
+def test_a_transcription_without_usage_is_estimated_and_limited(gateway, voice, monkeypatch, audio, bytes_of_6_s):
+    monkeypatch.setattr(voice, "transcription_usage", None)
+    write(gateway, f"model-pricing/voice%2F{audio}", {"input_per_mtok": 0, "output_per_mtok": 0, "per_audio_minute": 5})
+    write(gateway, f"budgets/path:/{audio}@month", {"limit_usd": 1})
+    key = new_key(gateway, user_path=f"/{audio}")
+    with session(gateway, key, VOICE) as ws:
+        settings = {"format": {"type": f"audio/{audio}"}, "transcription": {"model": audio}}
+        ws.send(json.dumps({"type": "session.update", "session": {"audio": {"input": settings}}}))
+        read_until(ws, "session.updated")
+        for _ in range(3):
+            transcribe(ws, bytes_of_6_s)
+        error = read_until(ws)
+        assert (error["status"], closed(ws)) == (429, 1008) and error["event_id"].startswith("event_")
+    billed = [(int(row["input_tokens"]), int(row["cost_nano_usd"])) for row in rows(gateway, key, 3)]
+    assert billed == [(60, 500_000_000)] * 3
+
+
+def test_a_session_that_only_transcribes_needs_no_model_in_its_query(gateway, voice):
+    path, key = "/v1/realtime?intent=transcription", new_key(gateway, denied_models=["voice/scribe"])
+    write(gateway, "aliases/gpt-4o-transcribe", {"targets": [{"model": "voice/gpt-realtime"}]})
+    assert status_of(gateway, new_key(gateway, allowed_models=["demo/demo"]), path) == 400
+    with session(gateway, key, path) as ws:
+        assert voice.requests[-1].path == path
+        assert transcribe_with(ws, "scribe")["error"]["code"] == "model_not_allowed"
+        assert transcribe_with(ws, "gpt-4o-transcribe")["type"] == "session.updated"
+        assert transcribe(ws, 4)["transcript"] == "hi"
+    assert rows(gateway, key, 1)[0]["model"] == "gpt-realtime"
+    assert status_of(gateway, key, f"{path}&model=azure/gpt-realtime") == 101
+    assert voice.requests[-1].path == f"/openai{path}"
+
+
 def test_a_model_that_is_denied_during_a_session_cannot_transcribe(gateway):
     key = new_key(gateway)
     with session(gateway, key, VOICE) as ws:

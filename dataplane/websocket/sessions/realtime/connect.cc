@@ -26,19 +26,52 @@ std::string QueryValue(std::string_view query, std::string_view name) {
   return http::PercentDecode(http::ParameterValue(query, name), value) ? value : "";
 }
 
+// A client cannot change the kind of session for which the `settings` of its secret name a model.
+bool OnlyTranscribes(Json settings, std::string_view query) {
+  return !settings["model"] &&
+         (settings["type"].text() == "transcription" || QueryValue(query, "intent") == "transcription");
+}
+
+std::string NamedModel(Json of_secret, std::string_view query) {
+  std::string model;
+  dialect::AppendUnescaped(model, of_secret.text());
+  for (const std::string_view name : {"model", "deployment"}) {
+    model = model.empty() ? QueryValue(query, name) : model;
+  }
+  return model;
+}
+
 bool Offers(const http::Head& head, std::string_view protocol) {
   return std::ranges::any_of(head.all(), [protocol](const http::Header& header) {
     return http::EqualsIgnoreCase(header.name, "sec-websocket-protocol") && http::HasToken(header.value, protocol);
   });
 }
 
-std::string PathAt(const model::Provider& provider, std::string_view model) {
+// Clients name the model of a transcription only after the handshake, which already needs a provider.
+std::string_view DefaultTranscriber(const admission::Admission& admission, const routes::RouteInfo& route) {
+  for (const std::string_view name : {"gpt-4o-transcribe", "gpt-4o-mini-transcribe", "whisper-1"}) {
+    admission::ModelCall call{.model = name, .route = &route, .conversation = {}, .stream = true};
+    routing::Route targets;
+    model::UsageRecord unused;
+    // A provider that is down is reported as such by the session's own routing.
+    if (const Rejected rejected = admission.RouteByModel(call, targets, unused);
+        !rejected || rejected->error.status >= 429) {
+      return name;
+    }
+  }
+  return "";
+}
+
+std::string PathAt(const model::Provider& provider, std::string_view model, bool only_transcribes) {
   const provider::TypeInfo& type = provider::InfoOf(provider.type);
   std::string path = provider.base_path;
   if (type.deployments) {
     path = path.substr(0, path.find("/openai")) + "/openai/v1";
   } else {
     path += provider::VersionPath(type, provider.base_path);
+  }
+  if (only_transcribes) {
+    return path + "/realtime?intent=transcription";
   }
   path += "/realtime?model=";
   http::PercentEncode(model, [&path](std::string_view part) { path += part; });
@@ -64,9 +97,11 @@ Rejected RealtimeSession::Admit(const http::Head& head) {
     return rejected;
   }
   const std::string_view query = http::QueryOf(head.target);
-  dialect::AppendUnescaped(model_, ParseEvent(secret.session)["model"].text());
-  for (const std::string_view name : {"model", "deployment"}) {
-    model_ = model_.empty() ? QueryValue(query, name) : model_;
+  const Json settings = ParseEvent(secret.session);
+  transcription_.only = OnlyTranscribes(settings, query);
+  model_ = NamedModel(transcription_.only ? TranscriptionModelOf(settings) : settings["model"], query);
+  if (model_.empty() && transcription_.only) {
+    model_ = DefaultTranscriber(admission(), route());
   }
   if (!QueryValue(query, "call_id").empty()) {
     return admission::ClientError(400, "unsupported_operation", "Calls over WebRTC and SIP are not served.", "call_id");
@@ -163,7 +198,8 @@ void RealtimeSession::UpstreamReady(bool /*reused*/, Outbox& out) {
   const std::array<uint64_t, 2> random = {context().rng.Next(), context().rng.Next()};
   opening_->key = crypto::Base64Encode({reinterpret_cast<const char*>(random.data()), sizeof random});
   const model::Provider& provider = *attempts_.provider();
-  const std::string path = PathAt(provider, routing::UpstreamName(admission().catalog(), attempts_.target(), model_));
+  const std::string path =
+      PathAt(provider, routing::UpstreamName(admission().catalog(), attempts_.target(), model_), transcription_.only);
   const std::string_view credential =
       attempts_.credential() == nullptr ? std::string_view() : attempts_.credential()->header_lines;
   out.upstream.Add(

@@ -36,6 +36,7 @@ void RealtimeSession::SendToProvider(Opcode opcode, std::string_view payload, Ou
 void RealtimeSession::OnEvent(std::string_view type, Json event, Outbox& out) {
   if (type == "input_audio_buffer.append") {
     input_.audio_bytes += event["audio"].text().size();
+    transcription_.AddAudio(event["audio"].text().size());
     SendToProvider(Opcode::kText, event.raw(), out);
     return;
   }
@@ -52,7 +53,7 @@ void RealtimeSession::OnEvent(std::string_view type, Json event, Outbox& out) {
     SendError(rejected->error, "", out);
     return;
   }
-  if (const Json model = event["session"]["model"];
+  if (const Json model = transcription_.only ? TranscriptionModelOf(event["session"]) : event["session"]["model"];
       dialect::Unescape(model.text(), *context().arena) == model_) {  // it may be an alias
     std::string name;
     llm::AppendJsonString(name, routing::UpstreamName(admission().catalog(), attempts_.target(), model_));
@@ -226,15 +227,14 @@ void RealtimeSession::Meter(std::string_view text, Outbox& out) {
   } else if (type == R"("response.done")") {
     EndTurn(ParseEvent(text)["response"]);
   } else if (type == R"("conversation.item.input_audio_transcription.completed")") {
-    if (const Json event = ParseEvent(text); event["usage"]) {
-      BeginTurn(StreamIdOf(event), event["usage"], out);
-    }
+    const Json event = ParseEvent(text);
+    BeginTurn(StreamIdOf(event), event, out);
   } else if (type == R"("session.created")" || type == R"("session.updated")") {
     const Json session = ParseEvent(text)["session"];
     default_modality_ = ModalityOf(session);
-    const Json transcription = session["audio"]["input"]["transcription"];
-    transcriber_ =
-        (transcription ? transcription : session["input_audio_transcription"])["model"].text().substr(0, 128);
+    transcription_.Configure(session);
+  } else if (type == R"("transcription_session.created")" || type == R"("transcription_session.updated")") {
+    transcription_.Configure(ParseEvent(text)["session"]);
   } else if (type == R"("error")") {
     asked_ = false;
   }
@@ -251,15 +251,14 @@ std::unique_ptr<Turn> RealtimeSession::NewTurn(std::string_view model, Rejected*
 
 // The provider begins a turn by itself when speech ends, so this is where every turn is admitted.
 // So is a transcription, because a session may consist of nothing else.
-void RealtimeSession::BeginTurn(std::string_view id, Json usage, Outbox& out) {
+void RealtimeSession::BeginTurn(std::string_view id, Json transcribed, Outbox& out) {
   Rejected rejected;
-  const std::string_view transcriber = transcriber_.empty() ? "transcription" : std::string_view(transcriber_);
-  turns_.push_back(NewTurn(usage ? transcriber : record().model.view(), &rejected));
+  const std::string_view unnamed = transcription_.only ? record().model.view() : "transcription";
+  const std::string_view transcriber = transcription_.model().empty() ? unnamed : transcription_.model();
+  turns_.push_back(NewTurn(transcribed ? transcriber : record().model.view(), &rejected));
   turns_.back()->id = id;
-  if (usage) {
-    turns_.back()->Report(usage);
-    turns_.back()->transcribes = true;
-    turns_.back()->ending = model::Outcome::kSuccess;
+  if (transcribed) {
+    turns_.back()->EndTranscription(transcribed, transcription_.TakeSeconds());
   } else {
     asked_ = false;
   }
@@ -313,12 +312,13 @@ void RealtimeSession::SettleEndedTurn() {
 
 void RealtimeSession::SettleTurn(Turn& turn) {
   const bool blocked = output_ != nullptr && output_->Settle(turn.id, turn.record());
-  if (!turn.reported()) {
+  const bool measured = turn.reported() || turn.transcribes;
+  if (!measured) {
     turn.Estimate(last_tokens_, input_);
   }
-  const model::UsageRecord& row = turn.Settle(blocked                              ? model::Outcome::kRejected
-                                              : turn.reported() && !output_waits() ? *turn.ending
-                                                                                   : model::Outcome::kCancelled);
+  const model::UsageRecord& row = turn.Settle(blocked                       ? model::Outcome::kRejected
+                                              : measured && !output_waits() ? *turn.ending
+                                                                            : model::Outcome::kCancelled);
   if (turn.ending.has_value() && !turn.transcribes) {
     last_tokens_ = row.tokens.input > 0 ? row.tokens : last_tokens_;
     input_ = {};

@@ -15,6 +15,7 @@
 #include "dataplane/proxy/exchange/filter_chain.h"
 #include "dataplane/websocket/sessions/realtime/modalities.h"
 #include "dataplane/websocket/sessions/realtime/output_filters.h"
+#include "dataplane/websocket/sessions/realtime/transcription.h"
 #include "dataplane/websocket/sessions/realtime/turn.h"
 #include "dataplane/websocket/sessions/session.h"
 
@@ -99,8 +100,8 @@ class RealtimeSession final : public Session {
   void OnProviderEvent(std::string_view text, Outbox& out);
   void Meter(std::string_view text, Outbox& out);
   void CountDelta(std::string_view type, std::string_view text);
-  // `usage` is that of a transcription, which has ended already.
-  void BeginTurn(std::string_view id, Json usage, Outbox& out);
+  // `transcribed`: the event of a transcription, which has ended already; null for a response.
+  void BeginTurn(std::string_view id, Json transcribed, Outbox& out);
   void ReserveTurn(Outbox& out);
   void EndTurn(Json response);
   void SettleEndedTurn();
@@ -120,7 +121,7 @@ class RealtimeSession final : public Session {
   exchange::Attempts attempts_{context()};
   std::unique_ptr<Opening> opening_;
   std::string model_;  // as the client names it
-  std::string transcriber_;
+  Transcription transcription_;
   Peer provider_;
   bool provider_blocked_ = false;
   Modality modality_ = Modality::kUnspecified;          // that the client has set, or else has received

@@ -10,6 +10,7 @@ namespace {
 
 // 24 kHz PCM is 64 000 bytes of base64 a second. OpenAI counts ten tokens for a second of input, twenty for output.
 constexpr uint64_t kInputAudioBytesPerToken = 6400;
+constexpr double kInputTokensPerSecond = 10;
 constexpr uint64_t kOutputAudioBytesPerToken = 3200;
 constexpr uint64_t kTextBytesPerToken = 4;
 
@@ -74,7 +75,7 @@ admission::Rejected Turn::Reserve() {
   // A transcription may have a price per minute, for which an estimate of tokens would reserve nothing.
   const admission::Demand demand{.target = {},
                                  .model = record.model.view(),
-                                 .metering = reported_ ? routes::Metering::kOpaque : routes::Metering::kReported,
+                                 .metering = transcribes ? routes::Metering::kOpaque : routes::Metering::kReported,
                                  .budgets = budgets_,
                                  .server = record.provider.view(),
                                  .running = false};
@@ -84,6 +85,21 @@ admission::Rejected Turn::Reserve() {
 void Turn::Report(dialect::Json usage) {
   settlement_.record().tokens = ReadUsage(usage);
   reported_ = true;
+}
+
+// The estimate has tokens and seconds, of which a price uses one.
+void Turn::EndTranscription(dialect::Json event, double seconds) {
+  transcribes = true;
+  ending = model::Outcome::kSuccess;
+  if (const dialect::Json usage = event["usage"]; usage["input_tokens"] || usage["seconds"]) {
+    Report(usage);
+    return;
+  }
+  seconds = std::min(seconds, 86'400.0);
+  model::TokenCounts& tokens = settlement_.record().tokens;
+  tokens.units.audio_seconds = static_cast<uint32_t>(std::ceil(seconds));
+  tokens.input = tokens.audio_input = static_cast<int64_t>(std::ceil(seconds * kInputTokensPerSecond));
+  tokens.output = TokensOf(event["transcript"].text().size(), kTextBytesPerToken);
 }
 
 void Turn::Estimate(const model::TokenCounts& earlier, const Volume& input) {

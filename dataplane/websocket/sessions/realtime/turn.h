@@ -38,6 +38,9 @@ class Turn {
   // since.
   void Estimate(const model::TokenCounts& earlier, const Volume& input);
 
+  // Takes the usage of the event, or estimates it from the `seconds` of audio and the transcript.
+  void EndTranscription(dialect::Json event, double seconds);
+
   model::UsageRecord& record() { return settlement_.record(); }
   // Returns the final record.
   const model::UsageRecord& Settle(model::Outcome outcome);
