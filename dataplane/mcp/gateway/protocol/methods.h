@@ -23,7 +23,7 @@ struct MethodRule {
   MethodNeeds needs;
   std::string_view list = {};  // the member of the result, if the method lists something
 
-  // Against limits, and in the usage table. So is tools/call.
+  // Against limits, and in the usage table. So is a tool call.
   bool counted() const { return needs >= MethodNeeds::kWholeServer && list.empty(); }
 };
 
