@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "dataplane/limits/driver/budget_messages.h"
 #include "dataplane/main/failover_wiring.h"
 #include "shared/log/log.h"
 
@@ -25,6 +26,7 @@ LimitsWiring::LimitsWiring(const config::Config& config, size_t loops, Workers& 
   options.on_hint = [&workers](const health::Hint& hint) { workers.HearFromNode(hint); };
   capacity.Wire(options);
   driver_ = std::make_unique<limits::Driver>(std::move(options));
+  corrector_ = std::make_unique<limits::BudgetCorrector>(*driver_);
   capacity.SendThrough(*driver_);
 }
 
@@ -34,26 +36,31 @@ void LimitsWiring::Wire(Worker::Options& worker) const {
   worker.park = park_;
 }
 
-void LimitsWiring::WatchBudgets(ProcessMetrics& metrics) {
-  const auto report = [this](limits::BudgetNews& news) {
-    log::Warn(news.text, {{"event", news.type}});
-    metering_.writer().SaveEvent("warning", std::string(news.type), std::move(news.text));
-  };
-  for (limits::BudgetNews& news : driver_->TakeAlerts()) {
-    report(news);
+void LimitsWiring::Report(std::span<const limits::BudgetNews> news, const model::Snapshot& snapshot) const {
+  std::vector<std::string> messages = limits::MessagesOf(news, snapshot);
+  for (size_t i = 0; i < news.size(); ++i) {
+    log::Warn(messages[i], {{"event", news[i].type()}});
+    metering_.writer().SaveEvent("warning", std::string(news[i].type()), std::move(messages[i]));
   }
+}
+
+void LimitsWiring::WatchBudgets(ProcessMetrics& metrics) {
   const limits::LeafState leaf = driver_->leaf_state();
   metrics.SetLeaf(leaf.divisor, leaf.totals_at);
   const std::shared_ptr<const model::Snapshot> snapshot = snapshots_.Latest();
-  if (snapshot == nullptr || !driver_->ready() || driver_->hub() != nullptr) {
+  if (snapshot == nullptr) {
     return;
   }
-  quota::Words& words = driver_->words();
-  const auto left = [&words](const model::CountedLimit& limit) { return words[limit.place].Unspent(); };
-  for (limits::BudgetNews& news : budget_watch_.Look(snapshot->shared_limits.get(), left)) {
-    if (driver_->speaks()) {
-      report(news);
-    }
+  Report(driver_->TakeAlerts(), *snapshot);
+  if (!driver_->ready() || driver_->hub() != nullptr) {
+    return;
+  }
+  const std::vector<limits::BudgetNews> news = budget_watch_.Look(
+      snapshot->shared_limits.get(),
+      {.left = [this](const model::CountedLimit& limit) { return driver_->words()[limit.place].Unspent(); },
+       .balance = [this](const model::CountedLimit& limit) { return limits::BalanceOf(*driver_, limit); }});
+  if (driver_->speaks()) {
+    Report(news, *snapshot);
   }
   metrics.SetLimits(driver_->counts(), budget_watch_.uses());
 }

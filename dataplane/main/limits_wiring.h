@@ -5,7 +5,9 @@
 #pragma once
 
 #include <memory>
+#include <span>
 
+#include "dataplane/limits/driver/budget_corrector.h"
 #include "dataplane/limits/driver/budget_watch.h"
 #include "dataplane/limits/driver/driver.h"
 #include "dataplane/main/capacity_wiring.h"
@@ -28,13 +30,17 @@ class LimitsWiring {
   bool watched_budgets() const { return budget_watch_.looked(); }
 
   limits::Driver& driver() const { return *driver_; }
+  limits::BudgetCorrector& corrector() const { return *corrector_; }
 
  private:
+  void Report(std::span<const limits::BudgetNews> news, const model::Snapshot& snapshot) const;
+
   const Duration park_;
   const PublishedSnapshots& snapshots_;
   const MeteringWiring& metering_;
   limits::BudgetWatch budget_watch_;
   std::unique_ptr<limits::Driver> driver_;
+  std::unique_ptr<limits::BudgetCorrector> corrector_;
 };
 
 }  // namespace aurora::server

@@ -75,8 +75,9 @@ model::Charge Recalculate(const model::Catalog& catalog, model::Bill bill, int64
 
 }  // namespace
 
-PriceWiring::PriceWiring(const PublishedSnapshots& snapshots, const MeteringWiring& metering, OpsRoutes& routes)
-    : snapshots_(snapshots), metering_(metering), routes_(routes) {
+PriceWiring::PriceWiring(const PublishedSnapshots& snapshots, const MeteringWiring& metering,
+                         limits::BudgetCorrector& budgets, OpsRoutes& routes)
+    : snapshots_(snapshots), metering_(metering), budgets_(budgets), routes_(routes) {
   routes.Add("/usage/reprice",
              [this](const auto& request, const auto& responder) { ServeReprice(request, responder); });
 }
@@ -117,20 +118,32 @@ void PriceWiring::ReportUnpriced(const model::UsageRecord& record) {
 }
 
 void PriceWiring::ServeReprice(const httpd::Request& request, const httpd::Responder& responder) const {
-  const metering::RepriceRange range{NumberIn(request.query, "since"), NumberIn(request.query, "until"),
-                                     NumberIn(request.query, "after")};
+  metering::RepriceRange range{NumberIn(request.query, "since"), NumberIn(request.query, "until"),
+                               NumberIn(request.query, "after")};
   const std::shared_ptr<const model::Catalog> catalog = snapshots_.Catalog();
   if (!config::IsLoopbackHost(request.peer) || request.method != http::Method::kPost || range.since_us < 0 ||
       range.until_us < 0 || range.after < 0 || catalog == nullptr) {
     responder.Send(catalog == nullptr ? 503 : 403, "this is for the control plane of this machine\n");
     return;
   }
+  const auto changes = std::make_shared<std::vector<limits::CostChange>>();
+  range.on_change = [changes, snapshot = snapshots_.Latest()](const metering::RepricedRequest& one) {
+    if (!limits::IsExempt(*snapshot, one.user_path, one.provider, one.model)) {
+      // Budgets round each request up.
+      changes->push_back({std::string(one.auth_key_id), std::string(one.user_path), one.began_s,
+                          (one.after_nano_usd + 999) / 1000 - (one.before_nano_usd + 999) / 1000});
+    }
+  };
   metering_.writer().Reprice(
-      range,
+      std::move(range),
       [catalog, now_s = std::time(nullptr)](const model::Bill& bill) { return Recalculate(*catalog, bill, now_s); },
-      [this, responder](const absl::StatusOr<metering::Repriced>& done) {
-        routes_.SendLater(responder, done.ok() ? 200 : 503,
-                          done.ok() ? JsonOf(*done) : std::string(done.status().message()));
+      [this, responder, changes](const absl::StatusOr<metering::Repriced>& done) {
+        const auto respond = [this, responder, done](const absl::Status& recorded) {
+          const absl::Status& status = done.ok() ? recorded : done.status();
+          routes_.SendLater(responder, status.ok() ? 200 : 503,
+                            status.ok() ? JsonOf(*done) : std::string(status.message()));
+        };
+        changes->empty() ? respond(absl::OkStatus()) : budgets_.Reprice(std::move(*changes), respond);
       });
 }
 

@@ -7,6 +7,7 @@
 #include <set>
 #include <string>
 
+#include "dataplane/limits/driver/budget_corrector.h"
 #include "dataplane/main/metering_wiring.h"
 #include "dataplane/main/ops_routes.h"
 #include "dataplane/main/published_snapshots.h"
@@ -16,7 +17,8 @@ namespace aurora::server {
 
 class PriceWiring {
  public:
-  PriceWiring(const PublishedSnapshots& snapshots, const MeteringWiring& metering, OpsRoutes& routes);
+  PriceWiring(const PublishedSnapshots& snapshots, const MeteringWiring& metering, limits::BudgetCorrector& budgets,
+              OpsRoutes& routes);
 
   // On the metering thread.
   void ReportUnpriced(const model::UsageRecord& record);
@@ -29,6 +31,7 @@ class PriceWiring {
 
   const PublishedSnapshots& snapshots_;
   const MeteringWiring& metering_;
+  limits::BudgetCorrector& budgets_;
   const OpsRoutes& routes_;
   UnpricedModels unpriced_in_budgets_;
   std::set<std::string> unpriced_;  // the models already reported; of the metering thread

@@ -12,6 +12,7 @@
 
 #include "dataplane/http/headers/cors.h"
 #include "dataplane/main/backup_routes.h"
+#include "dataplane/main/budget_routes.h"
 #include "dataplane/server/upstream/outbound_proxy.h"
 #include "shared/crypto/random.h"
 #include "shared/log/log.h"
@@ -213,6 +214,7 @@ absl::Status Process::StartWorkers() {
 
 absl::Status Process::OpenOps() {
   AddBackupRoutes(config_.storage.runtime_dir, limits_->driver(), *routes_);
+  AddBudgetRoutes(config_.storage.runtime_dir, *limits_, snapshots_, *routes_);
   explain_.emplace(workers_, snapshots_, *routes_);
   httpd::Server::Options options;
   options.host = config_.metrics.dataplane_listen.host;
@@ -231,7 +233,7 @@ absl::Status Process::OpenOps() {
 }
 
 void Process::StartMetering() {
-  prices_.emplace(snapshots_, *metering_, *routes_);
+  prices_.emplace(snapshots_, *metering_, limits_->corrector(), *routes_);
   metering_->Start([&prices = *prices_](const model::UsageRecord& record) { prices.ReportUnpriced(record); });
   metrics_ = std::make_shared<ProcessMetrics>(metering_->writer(), *page_);
   metrics_->SetBodyBudget(bodies_->budget());
@@ -335,10 +337,10 @@ Process::~Process() {
   if (capacity_ != nullptr) {
     capacity_->Stop();
   }
-  limits_.reset();
   if (metering_.has_value()) {
-    metering_->Stop();  // what it still writes may call back into it, prices_ and the mailbox
+    metering_->Stop();  // what it still writes may call back into it, prices_, limits_ and the mailbox
   }
+  limits_.reset();
   mailbox_.reset();  // the workers posted to it
   metrics_.reset();
   metering_.reset();

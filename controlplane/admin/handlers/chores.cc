@@ -23,6 +23,7 @@ constexpr int64_t kPruneEveryMs = 86'400'000;
 void Chores::Tick(int64_t now_ms) {
   WriteSignIns(now_ms, false);
   usage_.Tick(now_ms);
+  budgets_.Tick();
   const bool hub = deps_.cluster == nullptr || !deps_.cluster->IsLeaf();  // a leaf keeps no records of others
   if (hub && now_ms >= ask_marks_at_) {
     ask_marks_at_ = now_ms + kAskMarksEveryMs;

@@ -1,5 +1,5 @@
 // Chores: what a node does now and then without being asked: it writes down sign-ins, fetches the audit logs
-// and the usage of the others, and deletes old entries of both.
+// and the usage of the others, deletes old entries of both, and reconciles budgets.
 // Thread: Tick on one; the others on any. Bounds: those of SignIns, AuditMarks and Fetcher. Errors: what fails is done
 // again later.
 #pragma once
@@ -12,6 +12,7 @@
 #include "controlplane/admin/handlers/audit/keeper.h"
 #include "controlplane/admin/handlers/audit/marks.h"
 #include "controlplane/admin/handlers/audit/sign_ins.h"
+#include "controlplane/admin/handlers/budgets/reconciler.h"
 #include "controlplane/admin/handlers/handlers.h"
 #include "controlplane/admin/handlers/traffic/keeper.h"
 
@@ -31,6 +32,7 @@ class Chores {
   // The other end of HandOver.
   void TakeOver(const std::string& node_id, const Fetcher::Done& done);
   UsageKeeper& usage() { return usage_; }
+  BudgetReconciler& budgets() { return budgets_; }
   AuditKeeper& audit() { return audit_; }
   AuditMarks& marks() { return marks_; }
 
@@ -43,6 +45,7 @@ class Chores {
   AuditKeeper audit_;
   AuditMarks marks_;
   UsageKeeper usage_;
+  BudgetReconciler budgets_{deps_, usage_};
   int64_t ask_marks_at_ = 0;
   int64_t fetch_at_ = 0;
   int64_t prune_at_ = 0;

@@ -51,6 +51,7 @@ struct NodeFacts {
   std::vector<std::string> problems;  // why the node cannot do all of its job
 };
 
+class BudgetReconciler;
 class Chores;
 class ClusterApi;
 class ReferenceFinder;
@@ -73,6 +74,7 @@ struct Deps {
   std::string audit_copies_path;  // audit_copies.db; "" = the audit logs of other nodes are not kept
   std::string policy_path;  // aurora.db, opened read-only beside the store; "" = nobody is warned of missing names
   ReferenceFinder* references = nullptr;  // set by Handlers
+  BudgetReconciler* budgets = nullptr;    // set by Handlers
   backup::BackupThread* backups = nullptr;
   std::string backup_dir;
   std::span<const kinds::Kind> entity_kinds = kinds::All();

@@ -86,6 +86,7 @@ Handlers::Handlers(Deps deps)
     deps_.references = references_.get();
   }
   chores_ = std::make_unique<Chores>(deps_, *worker_);
+  deps_.budgets = &chores_->budgets();
   access_.emplace(deps_);
   policy_.emplace(deps_);
   cluster_.emplace(deps_);
@@ -134,6 +135,7 @@ UsageFileState Handlers::UsageFile() const {
 }
 
 void Handlers::Stop() {
+  chores_->budgets().Stop();
   chores_->Stop(deps_.unix_ms());
   if (references_ != nullptr) {
     references_->Stop();

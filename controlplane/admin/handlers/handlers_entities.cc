@@ -1,5 +1,6 @@
 // The calls that several kinds share: list, get, put, delete. kinds::Kind describes what differs between kinds.
 #include "controlplane/admin/handlers/access/team.h"
+#include "controlplane/admin/handlers/budgets/reconciler.h"
 #include "controlplane/admin/handlers/entities_impl.h"
 #include "controlplane/admin/handlers/policy/older_nodes.h"
 #include "controlplane/admin/handlers/policy/plan.h"
@@ -346,6 +347,9 @@ void PolicyCalls::Handle(const Caller& c, const v1::PutEntityRequest& r, Reply<v
   if (state->kind->writes == Writes::kVersions) {
     PutVersion(deps_, c, r, std::move(state), std::move(reply));
     return;
+  }
+  if (state->kind->name == schema::kBudget) {
+    reply = deps_.budgets->AfterPut(std::move(reply));
   }
   store::WriteRequest request =
       EntityWrite(deps_, c, state, ReadEntity(*state->kind, r.name(), r.entity(), now_ms / 1000 + 1), now_ms);

@@ -26,9 +26,16 @@ auto OrderOf(const Delivery& delivery) {
   return std::tie(delivery.event.at_ms, delivery.event.id, delivery.webhook);
 }
 
+// "budget NAME: 80 % of its 5 USD is spent (details)". The limit is part of the subject, so that the alert of a raised
+// budget is no duplicate of the one before. The details are not, and may contain any text.
 std::string SubjectOf(const schema::WebhookEvent& kind, std::string_view message) {
+  std::string_view limit;
+  if (kind.topic == "budget") {
+    message = message.substr(0, message.find(" USD is spent"));
+    limit = message.substr(std::min(message.rfind(' '), message.size()));
+  }
   const size_t end = kind.after_subject.empty() ? message.size() : message.rfind(kind.after_subject);
-  return std::string(kind.topic) + " " + std::string(message.substr(0, end));
+  return std::string(kind.topic) + " " + std::string(message.substr(0, end)) + std::string(limit);
 }
 
 void Finish(Delivery& delivery, State state) {

@@ -7,38 +7,38 @@
 
 namespace aurora::limits {
 
-BudgetNews NewsOf(const std::string& name, const model::CountedLimit& limit, int percent) {
-  const std::string most = charges::UsdText(limit.max) + " USD";
-  if (percent < 100) {
-    return {"budget_alert", "budget " + name + ": " + std::to_string(percent) + " % of its " + most + " is spent"};
-  }
-  return {"budget_spent", "budget " + name + ": all of its " + most +
-                              " is spent; its requests are rejected until the next " +
-                              std::string(charges::NameOf(limit.window))};
+int PercentOf(const model::CountedLimit& limit, int64_t spent) {
+  return limit.max <= 0 ? 100 : static_cast<int>(std::clamp<int64_t>(spent, 0, limit.max) * 100 / limit.max);
 }
 
-void InstanceAlerts::Add(const model::CountedLimit& instance, int percent, Instant now) {
+int ThresholdOf(const model::CountedLimit& limit, int64_t spent) {
+  const int percent = PercentOf(limit, spent);
+  return percent == 100 ? 100 : percent >= limit.alert_percent ? limit.alert_percent : 0;
+}
+
+std::string BudgetName(const model::CountedLimit& limit, std::string_view key_id) {
+  return (limit.path == nullptr ? "key:" + std::string(key_id) : "path:" + *limit.path) + "@" +
+         std::string(charges::NameOf(limit.window));
+}
+
+void InstanceAlerts::Add(const model::CountedLimit& instance, int percent, const quota::Balance& balance, Instant now) {
   std::erase_if(recent_, [now](const auto& entry) { return now - entry.second > kRepeatAfter; });
-  if (recent_.size() < kRecentMax && recent_.emplace(std::pair(instance.id, percent == 100), now).second) {
-    news_.push_back(
-        NewsOf("path:" + *instance.path + "@" + std::string(charges::NameOf(instance.window)), instance, percent));
+  const Crossing crossing(instance.id, percent == 100 ? 100 : instance.alert_percent, instance.max, balance.period,
+                          balance.reduction);
+  if (recent_.size() < kRecentMax && recent_.emplace(crossing, now).second) {
+    news_.push_back({instance, "", percent, instance.max * percent / 100, balance.period});
   }
 }
 
-std::vector<BudgetNews> BudgetWatch::Look(const model::SharedLimits* limits, const Left& left) {
+std::vector<BudgetNews> BudgetWatch::Look(const model::SharedLimits* limits, const Ledger& ledger) {
   std::vector<BudgetNews> news;
   uses_.clear();
-  const std::map<uint64_t, int> before = std::exchange(told_, {});  // budgets that are gone are forgotten
+  previous_ = std::exchange(reported_, {});  // budgets that are gone are forgotten
   if (limits != nullptr) {
-    for (const auto& [prefix, table] : {std::pair("key:", &limits->by_key), std::pair("path:", &limits->by_path)}) {
+    for (const auto* table : {&limits->by_key, &limits->by_path}) {
       for (const auto& [name, list] : *table) {
         for (const model::CountedLimit& limit : list) {
-          if (limit.unit == model::LimitUnit::kMicroUsd && limit.max > 0) {
-            const auto told = before.find(limit.id);
-            told_[limit.id] = told == before.end() ? 0 : told->second;
-            LookAt(prefix + std::string(name) + "@" + std::string(charges::NameOf(limit.window)), limit, left(limit),
-                   news);
-          }
+          LookAt(limit, limit.path == nullptr ? name : std::string_view(), ledger, news);
         }
       }
     }
@@ -47,23 +47,32 @@ std::vector<BudgetNews> BudgetWatch::Look(const model::SharedLimits* limits, con
   return news;
 }
 
-void BudgetWatch::LookAt(const std::string& name, const model::CountedLimit& limit, int64_t left,
+void BudgetWatch::LookAt(const model::CountedLimit& limit, std::string_view key_id, const Ledger& ledger,
                          std::vector<BudgetNews>& news) {
-  const double spent = 1 - static_cast<double>(left) / static_cast<double>(limit.max);
-  uses_.push_back({name, spent});
-  const auto percent = static_cast<int>(spent * 100);
-  const int reached = percent >= 100 ? 100 : limit.alert_percent > 0 && percent >= limit.alert_percent ? percent : 0;
-  int& told = told_[limit.id];
-  if (percent < told / 2) {  // a new period; refunds are smaller
-    told = 0;
+  if (limit.unit != model::LimitUnit::kMicroUsd || limit.max <= 0) {
+    return;
   }
-  const bool alert = reached == 100 ? told < 100 : reached > 0 && told == 0;
-  if (alert && looked_) {
-    news.push_back(NewsOf(name, limit, percent));
+  const int64_t spent = limit.max - ledger.left(limit);
+  uses_.push_back({BudgetName(limit, key_id), static_cast<double>(spent) / static_cast<double>(limit.max)});
+  const auto found = previous_.find(limit.id);
+  Reported last = found == previous_.end() ? Reported() : found->second;
+  if (last.threshold == 0 && ThresholdOf(limit, spent) == 0) {
+    return;
   }
-  if (alert) {
-    told = reached;
+  const quota::Balance balance = ledger.balance(limit);
+  if (balance.period != last.balance.period) {
+    last.threshold = 0;
+  } else if (limit.max != last.max || limit.alert_percent != last.alert_percent ||
+             balance.reduction != last.balance.reduction) {
+    // Without the requests since the last look, which may have used up the new room already.
+    const int64_t after_change = last.balance.counted + balance.base - balance.reduction;
+    last.threshold = std::min(last.threshold, ThresholdOf(limit, std::min(after_change, balance.spent())));
   }
+  const int threshold = ThresholdOf(limit, balance.spent());
+  if (threshold > last.threshold && looked_) {
+    news.push_back({limit, std::string(key_id), PercentOf(limit, balance.spent()), balance.spent(), balance.period});
+  }
+  reported_[limit.id] = {std::max(threshold, last.threshold), limit.max, limit.alert_percent, balance};
 }
 
 }  // namespace aurora::limits

@@ -1,5 +1,7 @@
-// BudgetWatch: says once when a budget is nearly or completely spent, and how much of each one is.
+// BudgetWatch: reports when a budget is nearly or completely spent, and how much of each one is.
 // Source: aurora.v1.BudgetSpec.alert_percent. Pure. Thread: one. Memory: an entry for each budget.
+// Always: a threshold is reported again only after a new period, a change of the budget or a repricing has put the
+// budget below it. A refunded estimate does not.
 #pragma once
 
 #include <cstdint>
@@ -7,21 +9,31 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "dataplane/base/types/counted_limit.h"
+#include "dataplane/limits/ledger/adjustments.h"
 #include "shared/base/time.h"
 
 namespace aurora::limits {
 
 struct BudgetNews {
-  std::string_view type;  // of the event: budget_alert, budget_spent
-  std::string text;       // one line for operators
+  model::CountedLimit limit;
+  std::string key_id;  // "": it is the budget of a path
+  int percent = 0;
+  int64_t spent = 0;  // micro-USD
+  uint32_t period = 0;
+
+  std::string_view type() const { return percent < 100 ? "budget_alert" : "budget_spent"; }
 };
 
-// `name`: "path:/team@month". `percent`: how much of it is spent.
-BudgetNews NewsOf(const std::string& name, const model::CountedLimit& limit, int percent);
+// The highest threshold that is reached: 0, the limit's alert_percent or 100.
+int ThresholdOf(const model::CountedLimit& limit, int64_t spent);
+int PercentOf(const model::CountedLimit& limit, int64_t spent);
+// "path:/team@month"
+std::string BudgetName(const model::CountedLimit& limit, std::string_view key_id);
 
 struct BudgetUse {
   std::string name;  // of the Budget: "path:/team@month"
@@ -30,19 +42,32 @@ struct BudgetUse {
 
 class BudgetWatch {
  public:
-  using Left = std::function<int64_t(const model::CountedLimit& limit)>;  // micro-USD
+  struct Ledger {
+    std::function<int64_t(const model::CountedLimit& limit)> left;  // micro-USD
+    // It takes a lock, so it is called only for budgets that have reached a threshold.
+    std::function<quota::Balance(const model::CountedLimit& limit)> balance;
+  };
 
   // The first look tells nothing: an earlier run told it. `limits` may be null.
-  std::vector<BudgetNews> Look(const model::SharedLimits* limits, const Left& left);
+  std::vector<BudgetNews> Look(const model::SharedLimits* limits, const Ledger& ledger);
   bool looked() const { return looked_; }
   // As of the last look.
   const std::vector<BudgetUse>& uses() const { return uses_; }
 
  private:
-  void LookAt(const std::string& name, const model::CountedLimit& limit, int64_t left, std::vector<BudgetNews>& news);
+  struct Reported {
+    int threshold = 0;
+    int64_t max = 0;  // this and the following as of the last look
+    int alert_percent = 0;
+    quota::Balance balance;
+  };
+
+  void LookAt(const model::CountedLimit& limit, std::string_view key_id, const Ledger& ledger,
+              std::vector<BudgetNews>& news);
 
   std::vector<BudgetUse> uses_;
-  std::map<uint64_t, int> told_;  // by limit: the largest percentage that was told in this period
+  std::map<uint64_t, Reported> reported_;  // by limit
+  std::map<uint64_t, Reported> previous_;  // the same of the look before
   bool looked_ = false;
 };
 
@@ -53,11 +78,14 @@ class InstanceAlerts {
   static constexpr size_t kRecentMax = 500;
   static constexpr Duration kRepeatAfter = Duration::Seconds(600);
 
-  void Add(const model::CountedLimit& instance, int percent, Instant now);
+  void Add(const model::CountedLimit& instance, int percent, const quota::Balance& balance, Instant now);
   std::vector<BudgetNews> Take() { return std::exchange(news_, {}); }
 
  private:
-  std::map<std::pair<uint64_t, bool>, Instant> recent_;  // by limit, and whether it is exhausted
+  // The limit, its threshold, maximum, period and reduction.
+  using Crossing = std::tuple<uint64_t, int, int64_t, uint32_t, int64_t>;
+
+  std::map<Crossing, Instant> recent_;
   std::vector<BudgetNews> news_;
 };
 

@@ -15,6 +15,7 @@
 #include <thread>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "dataplane/limits/admission/charges.h"
 #include "dataplane/limits/config/limits.h"
 #include "dataplane/limits/driver/budget_watch.h"
@@ -89,6 +90,11 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   absl::StatusOr<remote::TotalsPage> ReadTotals(const quota::TotalsCursor& from);
   // On a hub or single node. `done` runs on any thread; OK: the totals are enforced and on disk.
   void RestoreTotals(std::vector<quota::Total> totals, const std::function<void(absl::Status)>& done);
+
+  // For corrections of budgets, from any thread. `call` runs under the keeper's lock, and not at all before Begin.
+  void WithLedger(absl::FunctionRef<void(quota::Keeper&, const quota::Moment&)> call);
+  // Sends and saves what such calls have changed. `done` runs on any thread; OK: it is on disk.
+  void CommitLedger(const std::function<void(absl::Status)>& done);
 
   quota::Words& words() { return words_; }
   // True on one of the nodes that reach each other: it tells operators what all of them see.
@@ -208,5 +214,7 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   bool counting_ = false;  // rebuilt_ is in the books; guarded by mu_
   std::thread thread_;
 };
+
+quota::Balance BalanceOf(Driver& driver, const model::CountedLimit& budget);
 
 }  // namespace aurora::limits

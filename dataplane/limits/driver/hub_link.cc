@@ -41,6 +41,12 @@ void HubLink::ReportShare() {
   Wake();
 }
 
+void HubLink::SendTotals() {
+  const std::lock_guard lock(mu_);
+  totals_->SendChanges();
+  Wake();
+}
+
 HubLink::Unsaved HubLink::TakeUnsaved(bool whole) {
   const std::lock_guard lock(mu_);
   const bool changed = share_->unsaved();

@@ -45,6 +45,8 @@ class HubLink final : public charges::Hub {
   void EndShare();
   // Puts what the share has admitted into the keeper's totals. Any thread. Requires Begin and the keeper's lock.
   void ReportShare();
+  // Sends the cells that were added to the keeper to the hub. Requires Begin and the keeper's lock.
+  void SendTotals();
   // Requires Begin.
   Unsaved TakeUnsaved(bool whole);
 

@@ -1,6 +1,9 @@
 // Driver: the instances of defaults, which loops pin for the time of a request.
+#include <algorithm>
+
 #include "dataplane/limits/config/limit_id.h"
 #include "dataplane/limits/driver/driver.h"
+#include "dataplane/limits/driver/now.h"
 
 namespace aurora::limits {
 
@@ -32,12 +35,17 @@ void Driver::Unpin(std::span<const model::CountedLimit> instances) {
 
 void Driver::Alert(const model::CountedLimit& instance, int percent) {
   const std::lock_guard lock(mu_);
-  alerts_.Add(instance, percent, uv::Loop::Now());
+  alerts_.Add(instance, percent, keeper_->BalanceOf(Now(), instance.id), uv::Loop::Now());
 }
 
 std::vector<BudgetNews> Driver::TakeAlerts() {
   const std::lock_guard lock(mu_);
-  return alerts_.Take();
+  std::vector<BudgetNews> alerts = alerts_.Take();
+  for (BudgetNews& alert : alerts) {
+    // Its request has been charged by now. The totals of a leaf may still lack it.
+    alert.spent = std::max(alert.spent, keeper_->BalanceOf(Now(), alert.limit.id).spent());
+  }
+  return alerts;
 }
 
 }  // namespace aurora::limits

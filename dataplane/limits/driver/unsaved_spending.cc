@@ -38,7 +38,24 @@ std::vector<CoveringScope> ScopesOf(std::string_view key_id, std::string_view pa
   return scopes;
 }
 
+void AddToLimit(const CoveringScope& scope, model::LimitUnit unit, model::LimitWindow window, int64_t unix_s,
+                int64_t units, Spending& spent) {
+  const quota::LimitId id = snapshot::LimitIdOf(scope.own, unit, window);
+  Spent& of_limit = spent[{id, quota::PeriodAt(quota::WindowOf(id), unix_s)}];
+  of_limit.units += units;
+  of_limit.default_limit = scope.of_default.empty() ? 0 : snapshot::LimitIdOf(scope.of_default, unit, window);
+}
+
 }  // namespace
+
+void AddToBudgets(std::string_view key_id, std::string_view path, int64_t unix_s, int64_t micro_usd, Spending& spent) {
+  using model::LimitWindow;
+  for (const CoveringScope& scope : ScopesOf(key_id, path)) {
+    for (const auto window : {LimitWindow::kHour, LimitWindow::kDay, LimitWindow::kWeek, LimitWindow::kMonth}) {
+      AddToLimit(scope, model::LimitUnit::kMicroUsd, window, unix_s, micro_usd, spent);
+    }
+  }
+}
 
 absl::StatusOr<Spending> SpentBetween(const std::string& traffic_path, int64_t after_us, int64_t until_us) {
   using model::LimitUnit;
@@ -53,18 +70,10 @@ absl::StatusOr<Spending> SpentBetween(const std::string& traffic_path, int64_t a
       return spent;
     }
     for (const CoveringScope& scope : ScopesOf(rows.Text(0), rows.Text(1))) {
-      const auto add = [&](LimitUnit unit, LimitWindow window, int64_t units) {
-        const quota::LimitId id = snapshot::LimitIdOf(scope.own, unit, window);
-        Spent& of_limit = spent[{id, quota::PeriodAt(quota::WindowOf(id), rows.Int64(2))}];
-        of_limit.units += units;
-        of_limit.default_limit = scope.of_default.empty() ? 0 : snapshot::LimitIdOf(scope.of_default, unit, window);
-      };
-      add(LimitUnit::kRequests, LimitWindow::kDay, rows.Int64(3));
-      add(LimitUnit::kTokens, LimitWindow::kDay, rows.Int64(4));
-      for (const auto window : {LimitWindow::kHour, LimitWindow::kDay, LimitWindow::kWeek, LimitWindow::kMonth}) {
-        add(LimitUnit::kMicroUsd, window, rows.Int64(5));
-      }
+      AddToLimit(scope, LimitUnit::kRequests, LimitWindow::kDay, rows.Int64(2), rows.Int64(3), spent);
+      AddToLimit(scope, LimitUnit::kTokens, LimitWindow::kDay, rows.Int64(2), rows.Int64(4), spent);
     }
+    AddToBudgets(rows.Text(0), rows.Text(1), rows.Int64(2), rows.Int64(5), spent);
   }
 }
 

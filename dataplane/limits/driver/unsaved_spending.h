@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "absl/status/statusor.h"
@@ -18,6 +19,9 @@ struct Spent {
 };
 // By limit and period.
 using Spending = std::map<std::pair<quota::LimitId, uint32_t>, Spent>;
+
+// Adds a cost to each budget that could cover requests of this key and path, whether or not that budget exists.
+void AddToBudgets(std::string_view key_id, std::string_view path, int64_t unix_s, int64_t micro_usd, Spending& spent);
 
 // Of the requests that began between these times, in microseconds since 1970. It has an entry for each calendar limit
 // that could cover them, whether or not that limit exists.

@@ -217,7 +217,8 @@ void Books::Publish(Index limit) {
   Book& book = *places_[limit].book;
   const int64_t max = word.max.load();
   const int64_t aside = Aside(places_[limit], max);
-  const int64_t left = max - book.total() - aside;
+  // A reduction may arrive before the cells that it corrects.
+  const int64_t left = max - std::max<int64_t>(book.total(), 0) - aside;
   const int64_t free = left - (weight_ - 1) * book.Unconfirmed();
   if (free != book.shown) {
     word.free.fetch_add(free - book.shown);
@@ -253,7 +254,7 @@ int64_t Books::Aside(const Place& place, int64_t max) const {
   }
   int64_t known = 0;
   if (IsCalendar(window)) {
-    known = place.book->TotalBeforeLastEra(time_.era);
+    known = std::max<int64_t>(place.book->TotalBeforeLastEra(time_.era), 0);
   } else if (window == Window::kMinute) {
     for (const Cell& cell : place.book->cells()) {
       known += cell.ends <= aside_known_ + kMinuteMs / kTickMs ? cell.units : 0;
@@ -329,7 +330,7 @@ void Books::TellEarlier(Index limit) {
 Entry Books::EntryOf(const Place& place, const Cell& cell) const {
   const Window window = WindowOf(place.id);
   const bool own = IsOwn(place, cell);
-  Entry entry{.limit = place.id, .slot = cell.slot, .units = cell.units};
+  Entry entry{.limit = place.id, .slot = cell.slot, .units = std::max<int64_t>(cell.units, 0)};
   if (own && IsCalendar(window)) {
     entry.units += place.book->Earlier(cell.slot);
   }

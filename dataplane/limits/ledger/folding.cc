@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
+#include "dataplane/limits/ledger/adjustments.h"
 #include "dataplane/limits/ledger/keeper_times.h"
 
 namespace aurora::quota {
@@ -14,7 +15,7 @@ namespace {
 constexpr size_t kKept = 2 * Book::kRecent;
 
 bool IsOfHub(const Cell& cell, uint32_t period) {
-  return cell.slot == period && cell.owner != kFolded && cell.owner != kEarlier;
+  return cell.slot == period && cell.owner != kFolded && cell.owner != kEarlier && !IsAdjustment(cell.owner);
 }
 
 // The version of the nth newest cell, counted from 1; 0 if there are fewer.

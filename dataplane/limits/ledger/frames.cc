@@ -165,6 +165,9 @@ void Keeper::HearCalendarCell(Member& from, const Head& head, Cell heard, const 
   }
   const Index limit = books_.PlaceOf(entry.limit);
   Book& book = books_.Open(limit);
+  if (IsAdjustment(heard.owner)) {
+    heard.units = UnitsOfAdjustment(heard.owner, heard.version);
+  }
   if (heard.owner == kFolded) {
     folding_.HearFold(from, head, heard, limit);
     return;
@@ -191,7 +194,7 @@ void Keeper::HearCell(const Cell& heard, LimitId id) {
   Cell* cell = book.Find(heard.owner, heard.slot);
   const bool known = cell != nullptr;
   if (!known) {
-    if (book.cells().size() >= Book::kCellsMax && heard.owner != kEarlier) {
+    if (book.cells().size() >= Book::kCellsMax && heard.owner != kEarlier && !IsAdjustment(heard.owner)) {
       folding_.CountOverflow(heard, limit);
       return;
     }
@@ -206,7 +209,7 @@ void Keeper::HearCell(const Cell& heard, LimitId id) {
   if (IsCrowded(books_[limit])) {
     cell->unsaved = 1;
   }
-  if (cell->units != heard.units) {
+  if (cell->units != heard.units || IsAdjustment(heard.owner)) {
     cell->ends = IsCalendar(WindowOf(id)) ? heard.ends : cell->ends;
     book.BeginEra(time_.era);
     book.Set(*cell, heard.units);

@@ -45,6 +45,11 @@ void Keeper::Step(const Moment& now, Outbox& out) {
   TellIfDue(out);
 }
 
+uint64_t Keeper::RequestConfirmation() {
+  schedule_.PlanUrgently();
+  return number_ + 1;
+}
+
 Instant Keeper::NextDeadline() const {
   return std::min(schedule_.due(), looked_at_ + kLook);
 }
@@ -58,9 +63,17 @@ void Keeper::Advance(const Moment& now) {
     CloseSlot(slot);
   }
   const auto tick = static_cast<Tick>(time_.LifeMs() / kTickMs);
-  if (tick != time_.tick) {
-    time_.tick = tick;
-    VisitDue();
+  if (tick == time_.tick) {
+    return;
+  }
+  time_.tick = tick;
+  for (size_t i = 0; i < books_.active().size();) {
+    if (books_.active()[i].due <= time_.tick && !Visit(books_.active()[i])) {
+      books_.active()[i] = books_.active().back();
+      books_.active().pop_back();
+    } else {
+      ++i;
+    }
   }
 }
 
@@ -111,17 +124,6 @@ void Keeper::ChangePeriod(Window window, uint32_t period) {
     book.Expire(ended);
     book.Reset(number_, time_.era);
     books_.Publish(active.limit);
-  }
-}
-
-void Keeper::VisitDue() {
-  for (size_t i = 0; i < books_.active().size();) {
-    if (books_.active()[i].due <= time_.tick && !Visit(books_.active()[i])) {
-      books_.active()[i] = books_.active().back();
-      books_.active().pop_back();
-    } else {
-      ++i;
-    }
   }
 }
 

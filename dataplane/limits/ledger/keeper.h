@@ -24,6 +24,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "dataplane/limits/ledger/adjustments.h"
 #include "dataplane/limits/ledger/book.h"
 #include "dataplane/limits/ledger/books.h"
 #include "dataplane/limits/ledger/folding.h"
@@ -114,6 +115,10 @@ class Keeper {
   void Merge(const Moment& now, std::span<const Total> totals);
   // What all owners but `except` are known to have spent of a calendar limit.
   PeriodTotal SpentByOthers(const Moment& now, LimitId id, NodeId except);
+  Balance BalanceOf(const Moment& now, LimitId id);
+  // Makes the next frame urgent, and returns its number. Members that are lost or down need not confirm it.
+  uint64_t RequestConfirmation();
+  bool IsConfirmed(uint64_t frame) const { return least_ >= frame; }
 
   // When `units` will be free again, counting on everybody to return who was told so before. Remembers the promise.
   Duration RetryAfter(const Moment& now, Index limit, int64_t units);
@@ -128,7 +133,6 @@ class Keeper {
   void CloseSlot(uint32_t slot);
   void ChangePeriods();
   void ChangePeriod(Window window, uint32_t period);
-  void VisitDue();
   bool Visit(Active& active);
 
   // shares.cc
@@ -136,7 +140,6 @@ class Keeper {
   void Forget(const Member& member);
   void Expire(bool larger);
   void Share(const Member& member);
-  void Reweigh();
   std::array<uint32_t, kWindows> PartsAside(uint32_t lost, bool larger, Instant since) const;
   void SetAside();
   void BeginEra();
@@ -160,7 +163,6 @@ class Keeper {
 
   // report.cc
   Duration UntilUnitsReturn(Index limit, int64_t units);
-  NodeId SpenderOf(const Cell& cell, Window window) const;
 
   const NodeId node_;
   const Life life_;

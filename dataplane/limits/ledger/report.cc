@@ -20,6 +20,17 @@ std::vector<std::pair<Tick, int64_t>> Returns(const Book& book) {
   return returns;
 }
 
+// 0: nobody here knows the owner.
+NodeId SpenderOf(const Cell& cell, Window window, const Members& members, NodeId node, Life life) {
+  for (const Member& member : members) {
+    if (cell.owner == member.life || cell.owner == member.node) {
+      return member.node;
+    }
+  }
+  const bool own = cell.owner == life || cell.owner == node || (IsCalendar(window) && cell.owner == kEarlier);
+  return own ? node : 0;
+}
+
 }  // namespace
 
 void Keeper::TakeTotals(bool all, std::vector<Total>& out) {
@@ -130,17 +141,6 @@ Duration Keeper::UntilUnitsReturn(Index limit, int64_t units) {
   return std::max(back - time_.at, Duration::Millis(kTickMs));
 }
 
-// 0: nobody here knows the owner.
-NodeId Keeper::SpenderOf(const Cell& cell, Window window) const {
-  for (const Member& member : members_) {
-    if (cell.owner == member.life || cell.owner == member.node) {
-      return member.node;
-    }
-  }
-  const bool own = cell.owner == life_ || cell.owner == node_ || (IsCalendar(window) && cell.owner == kEarlier);
-  return own ? node_ : 0;
-}
-
 Explanation Keeper::Explain(const Moment& now, Index limit) const {
   const Place& place = books_[limit];
   const Word& word = words_[limit];
@@ -153,7 +153,7 @@ Explanation Keeper::Explain(const Moment& now, Index limit) const {
     said.aside -= said.spent;
     said.unconfirmed = book.Unconfirmed();
     for (const Cell& cell : book.cells()) {
-      const NodeId node = SpenderOf(cell, window);
+      const NodeId node = SpenderOf(cell, window, members_, node_, life_);
       const auto found = std::find_if(said.spenders.begin(), said.spenders.end(),
                                       [&](const Explanation::Spender& spender) { return spender.node == node; });
       if (found == said.spenders.end()) {

@@ -8,6 +8,15 @@
 #include "shared/base/status.h"
 
 namespace aurora::quota {
+namespace {
+
+// How often an unconfirmed unit counts.
+int64_t WeightOf(const Rules& rules, int64_t nodes) {
+  const int64_t burst = std::max<int64_t>(rules.burst, 1);
+  return rules.one_admits ? 1 : (nodes + burst - 1) / burst;
+}
+
+}  // namespace
 
 absl::Status Keeper::SetMembers(const Moment& now, std::span<const NodeId> others, Outbox& out) {
   if (others.size() >= kMembersMax) {
@@ -161,12 +170,6 @@ void Keeper::Share(const Member& member) {
   schedule_.PlanNow();
 }
 
-void Keeper::Reweigh() {
-  const int64_t burst = std::max<int64_t>(rules_.burst, 1);
-  const int64_t weight = rules_.one_admits ? 1 : (members_.nodes() + burst - 1) / burst;
-  books_.SetWeight(weight);
-}
-
 // What each window sets aside for members that hold `lost` parts per million and are cut off `since`.
 std::array<uint32_t, kWindows> Keeper::PartsAside(uint32_t lost, bool larger, Instant since) const {
   std::array<uint32_t, kWindows> ppm{};
@@ -205,7 +208,7 @@ void Keeper::Expire(bool larger) {
 void Keeper::SetAside() {
   const auto is_larger = [this](uint64_t ppm) { return 2 * ppm + members_.size() < kAllPpm; };  // parts round down
   Expire(is_larger(members_.LostPpm()));
-  Reweigh();
+  books_.SetWeight(WeightOf(rules_, members_.nodes()));
   const uint64_t lost_ppm = members_.LostPpm();
   Instant since = time_.at;  // the last contact with the member that was cut off first
   Instant known = time_.at;  // what was spent until then, all of them know

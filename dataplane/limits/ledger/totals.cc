@@ -74,7 +74,37 @@ PeriodTotal Keeper::SpentByOthers(const Moment& now, LimitId id, NodeId except) 
       spent.units += cell.slot == spent.period && cell.owner != except ? cell.units : 0;
     }
   }
+  spent.units = std::max<int64_t>(spent.units, 0);
   return spent;
+}
+
+Balance Keeper::BalanceOf(const Moment& now, LimitId id) {
+  Advance(now);
+  Balance balance{.period = time_.period[size_t(WindowOf(id))]};
+  const std::optional<Index> limit = books_.Lookup(id);
+  if (limit.has_value()) {
+    books_.Collect(*limit);
+  }
+  if (!limit.has_value() || books_[*limit].book == nullptr) {
+    return balance;
+  }
+  for (const Cell& cell : books_[*limit].book->cells()) {
+    if (cell.slot != balance.period) {
+      continue;
+    }
+    balance.known = true;
+    if (cell.owner == kBase) {
+      balance.has_base = true;
+      balance.base = AdjustmentIn(cell.version);
+    } else if (cell.owner == kReduction) {
+      balance.reduction = AdjustmentIn(cell.version);
+    } else if (cell.owner == kExempt) {
+      balance.exempt = AdjustmentIn(cell.version);
+    } else {
+      balance.counted += cell.units;
+    }
+  }
+  return balance;
 }
 
 }  // namespace aurora::quota

@@ -29,6 +29,12 @@ void TotalsSync::Report() {
   }
 }
 
+// A page may be in flight, whose response would end the pass.
+void TotalsSync::SendChanges() {
+  send_again_ = true;
+  Restart();
+}
+
 TotalsPage TotalsSync::NextPage() {
   TotalsPage page{.life = life_, .cursor = received_, .cut_off_for = share_.CutOffFor()};
   // Before the first response it is not known what the hub lacks.
@@ -55,7 +61,7 @@ void TotalsSync::Receive(const std::optional<TotalsPage>& page, bool cut_off) {
     share_.Report();  // a new hub starts to admit after the first pass
   }
   sent_ = same_hub ? after_page_ : quota::TotalsCursor();
-  sending_ = !same_hub || sent_.round != 0;
+  sending_ = !same_hub || sent_.round != 0 || std::exchange(send_again_, false);
   received_ = page->cursor;
   keeper_.Restore(now_, page->rows);
   rows_ += page->rows.size();

@@ -27,6 +27,8 @@ class TotalsSync {
   void Restart();
   // Sends what the share has admitted since the last report.
   void Report();
+  // Sends the cells that this leaf has added to the keeper.
+  void SendChanges();
   // When the next page is due.
   Instant due() const { return due_; }
   TotalsPage NextPage();
@@ -52,6 +54,7 @@ class TotalsSync {
   quota::TotalsCursor sent_;
   quota::TotalsCursor after_page_;  // sent_, once the hub has responded
   bool sending_ = true;
+  bool send_again_ = false;  // another pass follows the current one
   bool changed_ = false;
   size_t rows_ = 0;  // of the current pass over the hub's totals
   Instant pass_began_;

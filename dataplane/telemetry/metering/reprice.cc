@@ -35,7 +35,7 @@ model::TokenCounts TokensOf(const schema::UsageRow& row) {
 
 // True if a row has another cost now.
 bool RepriceRows(const RepriceRange& range, const ChargeFunction& charge, std::vector<schema::UsageRow>& rows,
-                 Repriced& out) {
+                 Repriced& out, std::vector<RepricedRequest>& changes) {
   const int64_t changed_before = out.changed;
   for (schema::UsageRow& row : rows) {
     if (row.started_at_us < range.since_us || row.started_at_us >= range.until_us ||
@@ -55,6 +55,10 @@ bool RepriceRows(const RepriceRange& range, const ChargeFunction& charge, std::v
     out.without_price += now.source == model::CostSource::kNone && row.input_tokens + row.output_tokens > 0 ? 1 : 0;
     const int64_t partly = now.partly ? 1 : 0;
     out.changed += row.cost_nano_usd != now.nano_usd || row.cost_source != source || row.partly_priced != partly;
+    if (range.on_change && row.cost_nano_usd != now.nano_usd) {
+      changes.push_back({row.auth_key_id, row.user_path, row.provider, row.model, row.started_at_us / 1'000'000,
+                         row.cost_nano_usd, now.nano_usd});
+    }
     row.partly_priced = partly;
     row.cost_nano_usd = now.nano_usd;
     row.cost_source = source;
@@ -82,7 +86,8 @@ absl::StatusOr<int64_t> RepriceBatch(sqlite::Database& db, const RepriceRange& r
   }
   std::vector<schema::UsageRow> rows;
   AURORA_RETURN_IF_ERROR(schema::DecodeUsageBatch(blob, &rows));
-  if (RepriceRows(range, charge, rows, out)) {
+  std::vector<RepricedRequest> changes;
+  if (RepriceRows(range, charge, rows, out, changes)) {
     schema::UsageBatchEncoder encoder;
     for (const schema::UsageRow& row : rows) {
       encoder.Add(row);
@@ -92,6 +97,9 @@ absl::StatusOr<int64_t> RepriceBatch(sqlite::Database& db, const RepriceRange& r
     AURORA_RETURN_IF_ERROR(update.Bind(1, last).BindBlob(2, encoder.Finish()).Run());
   }
   AURORA_RETURN_IF_ERROR(std::move(tx).Commit());
+  for (const RepricedRequest& change : changes) {
+    range.on_change(change);
+  }
   return std::ssize(rows);
 }
 

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <string_view>
 
 #include "absl/status/statusor.h"
 #include "dataplane/base/types/charge.h"
@@ -14,10 +15,20 @@ namespace aurora::metering {
 
 inline constexpr int64_t kRepriceRows = 100'000;
 
+// A request whose cost has changed.
+struct RepricedRequest {
+  std::string_view auth_key_id, user_path, provider, model;
+  int64_t began_s = 0;
+  int64_t before_nano_usd = 0;
+  int64_t after_nano_usd = 0;
+};
+
 struct RepriceRange {
   int64_t since_us = 0;  // the requests that began in this time
   int64_t until_us = 0;
   int64_t after = 0;  // Repriced::next of the call before; 0 = from the beginning
+  // Called once the change is committed, also if a later batch fails. May be empty.
+  std::function<void(const RepricedRequest& request)> on_change = nullptr;
 };
 
 struct Repriced {

@@ -480,7 +480,7 @@ void Writer::SaveText(model::KeptText text) {
   thread_->SaveText(std::move(text));
 }
 void Writer::Reprice(RepriceRange range, ChargeFunction charge, std::function<void(absl::StatusOr<Repriced>)> done) {
-  thread_->Reprice({range, std::move(charge), std::move(done)});
+  thread_->Reprice({std::move(range), std::move(charge), std::move(done)});
 }
 std::vector<TeamSpend::Series> Writer::spend() const {
   return thread_->spend().Read();

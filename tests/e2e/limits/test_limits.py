@@ -147,7 +147,7 @@ def test_operators_are_told_once_that_a_budget_is_nearly_spent(alone: Node) -> N
     assert ask(alone, key).status == 200
     until(lambda: b'aurora_budget_spent_ratio{budget="path:/watched@month"} 0.5' in
           request(alone.dataplane_ops, "GET", "/metrics").body, "half of the budget is spent")
-    assert len(told()) == 1 and told()[0].endswith("0 % of its 5 USD is spent")
+    assert len(told()) == 1 and "0 % of its 5 USD is spent (spent " in told()[0]
 
 
 def test_three_nodes_admit_one_limit_together_and_a_restart_forgets_nothing(own: Cluster) -> None:

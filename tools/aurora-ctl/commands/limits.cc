@@ -1,5 +1,7 @@
 // aurora-ctl usage limits: what is left of budgets and rate limits.
+#include <algorithm>
 #include <cstdio>
+#include <ctime>
 #include <memory>
 
 #include <CLI/CLI.hpp>
@@ -7,6 +9,7 @@
 #include "shared/base/status.h"
 #include "shared/protojson/protojson.h"
 #include "tools/aurora-ctl/commands/commands.h"
+#include "tools/aurora-ctl/traffic/budget_bills.h"
 
 namespace aurora::ctl {
 namespace {
@@ -21,6 +24,15 @@ std::string Amount(const v1::LimitState& limit, int64_t value) {
   const bool small = limit.max() < 1'000'000;  // of a budget below a dollar, cents do not say what is left
   std::snprintf(text, sizeof text, small ? "%.6f" : "%.2f", static_cast<double>(value) / 1e6);
   return text;
+}
+
+// What is left never falls below 0, so spending beyond the limit is no difference.
+void AddBilled(BudgetBills& bills, const v1::LimitState& budget, Json& row) {
+  if (const std::optional<int64_t> billed = bills.Of(budget); billed.has_value()) {
+    const int64_t spent = budget.max() - budget.left() - budget.set_aside();
+    row["billed"] = Amount(budget, *billed);
+    row["difference"] = Amount(budget, spent - std::min(*billed, budget.max()));
+  }
 }
 
 int UsageLimits(Session& session, const std::string& key, const std::string& person) {
@@ -38,6 +50,7 @@ int UsageLimits(Session& session, const std::string& key, const std::string& per
     return session.Fail(status);
   }
   Json rows = Json::array();
+  BudgetBills bills(session, std::time(nullptr));
   for (const v1::LimitState& limit : response.limits()) {
     const std::string& name = limit.auth_key_name().empty() ? limit.auth_key_id() : limit.auth_key_name();
     rows.push_back({{"whose", limit.auth_key_id().empty() ? limit.user_path() : "key " + name},
@@ -46,6 +59,9 @@ int UsageLimits(Session& session, const std::string& key, const std::string& per
                     {"max", Amount(limit, limit.max())},
                     {"left", Amount(limit, limit.left())},
                     {"set_aside", Amount(limit, limit.set_aside())}});
+    if (limit.unit() == "micro_usd" && session.format != Format::kJson && session.format != Format::kYaml) {
+      AddBilled(bills, limit, rows.back());
+    }
   }
   Print(session.out, session.format, protojson::ToJson(response), rows,
         {{"WHOSE", "whose"},
@@ -53,7 +69,12 @@ int UsageLimits(Session& session, const std::string& key, const std::string& per
          {"WINDOW", "window"},
          {"MAX", "max"},
          {"LEFT", "left"},
-         {"SET ASIDE", "set_aside"}});
+         {"SET ASIDE", "set_aside"},
+         {"BILLED", "billed"},
+         {"DIFFERENCE", "difference"}});
+  for (const std::string& node : bills.absent()) {
+    session.err << "aurora-ctl: the amounts are provisional: they may lack the latest usage of " << node << "\n";
+  }
   if (response.total() > response.limits_size()) {
     session.err << response.limits_size() << " of " << response.total() << " are shown, the most used ones\n";
   }

@@ -1,4 +1,7 @@
 // Commands for costs: past usage computed anew, and the model catalog.
+#include <algorithm>
+#include <optional>
+
 #include "shared/base/status.h"
 #include "shared/protojson/protojson.h"
 #include "tools/aurora-ctl/commands/commands.h"
@@ -49,6 +52,18 @@ grpc::Status Reprice(Session& session, v1::RepriceUsageRequest request, v1::Repr
   return grpc::Status::OK;
 }
 
+// What the usage report has for the range of a repricing. Absent: it cannot be computed.
+std::optional<int64_t> ReportedCost(Session& session, const v1::RepriceUsageRequest& range) {
+  v1::GetUsageSummaryRequest request;
+  *request.mutable_since() = range.since();
+  if (range.has_until()) {
+    *request.mutable_until() = range.until();
+  }
+  request.set_node_id(session.client->node());
+  v1::GetUsageSummaryResponse report;
+  return session.Call(request, &report).ok() ? std::optional(report.total().cost_nano_usd()) : std::nullopt;
+}
+
 }  // namespace
 
 int UsageReprice(Session& session, const std::string& since, const std::string& until) {
@@ -62,6 +77,8 @@ int UsageReprice(Session& session, const std::string& since, const std::string& 
   }
   v1::RepriceUsageResponse total;
   int code = kOk;
+  // Before the repricing, so that requests which end meanwhile do not pass for missing ones.
+  const std::optional<int64_t> reported = ReportedCost(session, request);
   const std::vector<std::string> nodes = NodesWithUsage(session);
   for (const std::string& node : nodes) {
     session.client->UseNode(node);
@@ -77,6 +94,11 @@ int UsageReprice(Session& session, const std::string& since, const std::string& 
   Json body = protojson::ToJson(total);
   body.erase("next_page_token");
   Json row = body;
+  if (reported.has_value()) {
+    const int64_t missed = std::max<int64_t>(*reported - total.before_nano_usd(), 0);
+    body["not_repriced_nano_usd"] = missed;
+    row["not_repriced"] = static_cast<double>(missed) / 1e9;
+  }
   row["before"] = static_cast<double>(total.before_nano_usd()) / 1e9;
   row["after"] = static_cast<double>(total.after_nano_usd()) / 1e9;
   Print(session.out, session.format, body, Json::array({row}),
@@ -84,7 +106,8 @@ int UsageReprice(Session& session, const std::string& since, const std::string& 
          {"CHANGED", "changed"},
          {"WITHOUT-PRICE", "without_price"},
          {"BEFORE-USD", "before"},
-         {"AFTER-USD", "after"}});
+         {"AFTER-USD", "after"},
+         {"NOT-REPRICED-USD", "not_repriced"}});
   return code;
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "controlplane/admin/handlers/budgets/reconciler.h"
 #include "controlplane/admin/handlers/policy/apply_set.h"
 #include "controlplane/admin/handlers/policy/plan.h"
 #include "controlplane/policy/kinds/field.h"
@@ -172,6 +173,9 @@ void PolicyCalls::Handle(const Caller& c, const v1::ApplyRequest& r, Reply<v1::A
   if (!status.ok()) {
     reply(std::move(status));
     return;
+  }
+  if (!r.dry_run()) {
+    reply = deps_.budgets->AfterApply(std::move(reply));
   }
   auto shared = std::make_shared<Reply<v1::ApplyResponse>>(std::move(reply));
   deps_.store->Transact(

@@ -77,6 +77,9 @@ void Handlers::AnswerPeer(const std::string& method, const std::string& request,
                                                        std::move(reply));
   } else if (method == "CheckAudit") {
     Decoded<v1::CheckAuditRequest, v1::VerifyAuditResponse>(request, audit, std::move(reply));
+  } else if (method == BudgetReconciler::kQuestion) {
+    chores_->budgets().Hurry();
+    reply(std::string());
   } else if (method == kLeafCall) {
     AnswerLeaf(request, std::move(reply));
   } else if (method == "Forwarded") {

@@ -184,7 +184,7 @@ void TrafficCalls::Handle(const Caller& c, const v1::RepriceUsageRequest& r, Rep
   const std::string path = "/usage/reprice?since=" + std::to_string(since) + "&until=" + std::to_string(until) +
                            "&after=" + (r.page_token().empty() ? "0" : r.page_token());
   AskTraffic<Response>(
-      std::move(reply),
+      chores_.budgets().AfterReprice(std::move(reply)),
       [listen = deps_.config->metrics.dataplane_listen, path]() -> absl::StatusOr<Response> {
         AURORA_ASSIGN_OR_RETURN(const std::string json, traffic::AskDataPlane(listen, path, "POST"));
         Response out;

@@ -52,6 +52,15 @@ TEST_CASE("a new incident is delivered although no recovery was reported") {
                          EventOf("n1", 9, "backup_created", "is no event of webhooks")}) == "n1_5 n2_3600000 ");
 }
 
+TEST_CASE("the alert of a raised budget is no duplicate, and one with other details is") {
+  const auto alert = [](const std::string& node, int64_t at_ms, const std::string& usd) {
+    return EventOf(node, at_ms, "budget_alert",
+                   "budget key:k@day: 80 % of its " + usd + " USD is spent (" + node + ", key \"a: b\")");
+  };
+  Queue queue;
+  CHECK(Received(queue, {alert("n1", 1, "5"), alert("n2", 2, "5"), alert("n3", 3, "10")}) == "n1_1 n3_3 ");
+}
+
 TEST_CASE("a failed attempt is repeated later, and a recovery waits behind its failure") {
   Queue queue;
   for (const Event& event : {Down("n1", 1), Up("n1", 2), Down("n1", 3, "b")}) {

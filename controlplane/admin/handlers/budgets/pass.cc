@@ -1,0 +1,234 @@
+#include "controlplane/admin/handlers/budgets/pass.h"
+
+#include <algorithm>
+#include <chrono>
+#include <condition_variable>
+#include <filesystem>
+#include <fstream>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/numbers.h"
+#include "controlplane/admin/handlers/cluster_api.h"
+#include "controlplane/admin/usage/data_plane.h"
+#include "controlplane/admin/usage/summary.h"
+#include "shared/base/calendar_period.h"
+#include "shared/base/status.h"
+#include "shared/schema/kinds.h"
+
+namespace aurora::admin {
+namespace {
+
+constexpr std::string_view kMetaBudgetsSince = "budgets_reconciled_since_ms";
+constexpr std::chrono::seconds kPassStepWithin{30};
+constexpr std::chrono::milliseconds kPassStopsWithin{20};
+
+std::string PeriodOfBudget(const std::string& name) {
+  return name.substr(name.rfind('@') + 1);
+}
+
+absl::Status ReadBudgetTimes(store::Reader& reader, std::map<std::string, int64_t>& updated_ms) {
+  std::string after;
+  for (bool more = true; more;) {
+    AURORA_ASSIGN_OR_RETURN(const std::vector<store::Entry> page, reader.List(schema::kBudget, after, store::kListMax));
+    for (const store::Entry& entry : page) {
+      after = entry.id;
+      if (v1::BudgetSpec spec; spec.ParseFromString(entry.resolved.value_or(""))) {
+        updated_ms[entry.id] = traffic::MicrosOf(spec.updated_at()) / 1000;
+      }
+    }
+    more = page.size() == store::kListMax;
+  }
+  return absl::OkStatus();
+}
+
+bool HasKeyBudget(const v1::BudgetUsage& usage) {
+  return std::any_of(usage.budgets().begin(), usage.budgets().end(),
+                     [](const auto& budget) { return budget.scope().starts_with("key:"); });
+}
+
+// The range ends in the future, so that the current hour comes from the sums and not from the logs.
+v1::GetUsageSummaryRequest ReportRequestFor(const v1::BudgetUsage& usage) {
+  v1::GetUsageSummaryRequest request;
+  request.mutable_since()->set_seconds(usage.since_unix_s());
+  request.mutable_until()->set_seconds(CalendarPeriodAt(usage.period(), usage.since_unix_s()).until_s);
+  request.set_group_by(std::string("user_path") + (usage.by_target() ? ",provider,model" : "") +
+                       (HasKeyBudget(usage) ? ",auth_key" : ""));
+  if (usage.budgets_size() == 1 && HasKeyBudget(usage)) {
+    const std::string& scope = usage.budgets(0).scope();
+    request.mutable_filter()->set_auth_key_id(scope.substr(scope.find(':') + 1));
+  }
+  return request;
+}
+
+void SetBudgetGroups(const sums::Groups& groups, v1::BudgetUsage& usage) {
+  const bool by_key = HasKeyBudget(usage);
+  usage.clear_groups();
+  for (const auto& [values, totals] : groups) {
+    v1::BudgetUsage::Group* const group = usage.add_groups();
+    group->set_user_path(values.front());
+    if (usage.by_target()) {
+      group->set_provider(values[1]);
+      group->set_model(values[2]);
+    }
+    group->set_auth_key_id(by_key ? values.back() : "");
+    group->set_cost_nano_usd(totals[sums::kCostNanoUsd]);
+  }
+}
+
+}  // namespace
+
+template <class Result, class Start>
+absl::StatusOr<Result> BudgetPass::Await(Start start) const {
+  struct Slot {
+    std::mutex mutex;
+    std::condition_variable filled;
+    std::optional<absl::StatusOr<Result>> result;
+  };
+  const auto slot = std::make_shared<Slot>();
+  start([slot](absl::StatusOr<Result> result) {
+    const std::lock_guard lock(slot->mutex);
+    slot->result.emplace(std::move(result));
+    slot->filled.notify_all();
+  });
+  std::unique_lock lock(slot->mutex);
+  const auto deadline = std::chrono::steady_clock::now() + kPassStepWithin;
+  while (!slot->result.has_value()) {
+    if (stopping_ || std::chrono::steady_clock::now() > deadline) {
+      return Unavailable("this node is stopping or overloaded");
+    }
+    slot->filled.wait_for(lock, kPassStopsWithin);
+  }
+  return *std::move(slot->result);
+}
+
+absl::StatusOr<BudgetPass::Stored> BudgetPass::ReadStored(int64_t started_ms) const {
+  const auto out = std::make_shared<Stored>();
+  const auto read = [out](store::Reader& reader) {
+    if (!absl::SimpleAtoi(reader.Meta(kMetaBudgetsSince).value_or(""), &out->upgraded_ms)) {
+      out->upgraded_ms = 0;
+    }
+    return ReadBudgetTimes(reader, out->updated_ms);
+  };
+  absl::StatusOr<Stored> stored = Await<Stored>([&](auto done) {
+    deps_.store->Read(read,
+                      [out, done](const absl::Status& status) { status.ok() ? done(std::move(*out)) : done(status); });
+  });
+  if (stored.ok() && stored->upgraded_ms == 0 && !stored->updated_ms.empty()) {
+    stored->upgraded_ms = started_ms;
+    deps_.store->SetMeta(std::string(kMetaBudgetsSince), std::to_string(started_ms));
+  }
+  return stored;
+}
+
+absl::StatusOr<BudgetWarnings> BudgetPass::Run(const Selection& selection, int64_t started_ms) {
+  Stored stored;
+  if (selection.all) {
+    AURORA_ASSIGN_OR_RETURN(stored, ReadStored(started_ms));
+  }
+  for (const std::string& name : selection.written) {
+    stored.updated_ms[name] = INT64_MAX;
+  }
+  if (stored.updated_ms.empty()) {
+    return BudgetWarnings();
+  }
+  AURORA_ASSIGN_OR_RETURN(const std::string count,
+                          traffic::AskDataPlane(deps_.config->metrics.dataplane_listen, "/limits/repricings", "POST"));
+  int64_t repricings = 0;
+  if (!absl::SimpleAtoi(count, &repricings)) {
+    return Internal("the response of the data plane cannot be read");
+  }
+  const int64_t now_s = deps_.unix_ms() / 1000;
+  std::map<std::string, v1::BudgetUsage> by_period;
+  for (const auto& [name, updated_ms] : stored.updated_ms) {
+    const int64_t since_s = CalendarPeriodAt(PeriodOfBudget(name), now_s).since_s;
+    if (updated_ms >= since_s * 1000 || repricings > 0) {  // the ledger has counted all of any other
+      v1::BudgetUsage& usage = by_period[PeriodOfBudget(name)];
+      usage.set_since_unix_s(since_s);
+      v1::BudgetUsage::Budget* const budget = usage.add_budgets();
+      budget->set_scope(name.substr(0, name.rfind('@')));
+      budget->set_written(updated_ms >= std::max(since_s * 1000, stored.upgraded_ms));
+    }
+  }
+  BudgetWarnings warnings;
+  absl::Status status;
+  for (auto& [period, usage] : by_period) {
+    usage.set_period(period);
+    usage.set_repricings(repricings);
+    usage.set_urgent(selection.urgent);
+    status.Update(Reconcile(usage, warnings));
+  }
+  AURORA_RETURN_IF_ERROR(status);
+  return warnings;
+}
+
+absl::Status BudgetPass::Reconcile(v1::BudgetUsage& usage, BudgetWarnings& warnings) const {
+  AURORA_ASSIGN_OR_RETURN(const std::vector<std::string> absent, AddReport(usage));
+  AURORA_ASSIGN_OR_RETURN(const v1::BudgetUsageResult result, Submit(usage));
+  if (result.needs_targets() && !usage.by_target()) {
+    usage.set_by_target(true);
+    return Reconcile(usage, warnings);
+  }
+  for (const v1::BudgetUsageResult::Warning& warning : result.warnings()) {
+    warnings[warning.scope() + "@" + usage.period()].push_back(warning.text());
+  }
+  if (!absent.empty() && usage.urgent()) {
+    const std::string text = "the spent amount is provisional: it may lack the latest usage of " + absent.front() +
+                             (absent.size() > 1 ? " and " + std::to_string(absent.size() - 1) + " more" : "");
+    for (const v1::BudgetUsage::Budget& budget : usage.budgets()) {
+      warnings[budget.scope() + "@" + usage.period()].push_back(text);
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<std::string>> BudgetPass::AddReport(v1::BudgetUsage& usage) const {
+  const auto summarize = [&](auto done) { usage_.Summarize(ReportRequestFor(usage), {.latencies = false}, done); };
+  AURORA_ASSIGN_OR_RETURN(const UsageKeeper::SharedReport report, Await<UsageKeeper::SharedReport>(summarize));
+  SetBudgetGroups(report->groups, usage);
+  v1::ListNodesResponse members;
+  if (deps_.cluster != nullptr) {
+    AURORA_ASSIGN_OR_RETURN(members, Await<v1::ListNodesResponse>([this](auto done) { deps_.cluster->Nodes(done); }));
+  }
+  std::set<std::string_view> responded;
+  for (const v1::NodePart& part : report->nodes) {
+    if (part.error().empty() && part.silent().empty()) {
+      responded.insert(part.node_id());
+    }
+  }
+  std::vector<std::string> absent;
+  for (const v1::ClusterNode& node : members.nodes()) {
+    if (node.role() == "guest" || node.role() == "witness" || node.status() == "left") {
+      continue;
+    }
+    if (!responded.contains(node.node_id())) {
+      absent.push_back(node.node_id());
+    } else if (node.data_plane() == "down") {
+      usage.set_data_plane_down(true);
+    }
+  }
+  usage.set_complete(absent.empty());
+  return absent;
+}
+
+// Any local user can reach the data plane's port, but only this one can write the file.
+absl::StatusOr<v1::BudgetUsageResult> BudgetPass::Submit(const v1::BudgetUsage& usage) const {
+  const std::string path = deps_.config->storage.runtime_dir + "/budgets.usage";
+  std::ofstream file(path, std::ios::binary);
+  file << usage.SerializeAsString() << std::flush;
+  const absl::StatusOr<std::string> response =
+      file.good() ? traffic::AskDataPlane(deps_.config->metrics.dataplane_listen, "/limits/reconcile", "POST")
+                  : Internal(path + " cannot be written");
+  std::error_code ignored;
+  std::filesystem::remove(path, ignored);
+  AURORA_RETURN_IF_ERROR(response.status());
+  v1::BudgetUsageResult result;
+  if (!result.ParseFromString(*response)) {
+    return Internal("the response of the data plane cannot be read");
+  }
+  return result;
+}
+
+}  // namespace aurora::admin

@@ -1,0 +1,54 @@
+// BudgetPass: computes the usage of budgets in their periods, and passes it to this node's data plane.
+// Source: docs/protocols/budgets.md. Thread: the reconciler's, because it blocks. Errors: those of the store, the usage
+// report and the data plane. A node that does not respond is none: the result is provisional.
+#pragma once
+
+#include <atomic>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "aurora/v1/budgets.pb.h"
+#include "controlplane/admin/handlers/deps.h"
+#include "controlplane/admin/handlers/traffic/keeper.h"
+
+namespace aurora::admin {
+
+using BudgetWarnings = std::map<std::string, std::vector<std::string>>;  // by the name of a budget
+
+class BudgetPass {
+ public:
+  struct Selection {
+    std::set<std::string> written;  // the names of budgets that this node has just written
+    bool all = false;               // also every other one that may need it
+    bool urgent = false;            // a caller waits
+  };
+
+  BudgetPass(const Deps& deps, UsageKeeper& usage, const std::atomic<bool>& stopping)
+      : deps_(deps), usage_(usage), stopping_(stopping) {}
+
+  // `started_ms`: when this process started.
+  absl::StatusOr<BudgetWarnings> Run(const Selection& selection, int64_t started_ms);
+
+ private:
+  struct Stored {
+    std::map<std::string, int64_t> updated_ms;  // by name
+    int64_t upgraded_ms = 0;                    // when this node first ran a version that reconciles budgets
+  };
+
+  // Calls `start` with a function that takes the result, and waits for that.
+  template <class Result, class Start>
+  absl::StatusOr<Result> Await(Start start) const;
+  absl::StatusOr<Stored> ReadStored(int64_t started_ms) const;
+  absl::Status Reconcile(v1::BudgetUsage& usage, BudgetWarnings& warnings) const;
+  // Returns the members that did not respond.
+  absl::StatusOr<std::vector<std::string>> AddReport(v1::BudgetUsage& usage) const;
+  absl::StatusOr<v1::BudgetUsageResult> Submit(const v1::BudgetUsage& usage) const;
+
+  const Deps& deps_;
+  UsageKeeper& usage_;
+  const std::atomic<bool>& stopping_;
+};
+
+}  // namespace aurora::admin

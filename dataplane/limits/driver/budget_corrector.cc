@@ -1,0 +1,241 @@
+#include "dataplane/limits/driver/budget_corrector.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "aurora/v1/budgets.pb.h"
+#include "dataplane/limits/admission/words.h"
+#include "dataplane/limits/driver/budget_messages.h"
+#include "dataplane/limits/driver/now.h"
+#include "dataplane/limits/ledger/calendar.h"
+#include "dataplane/limits/ledger/keeper_times.h"
+#include "shared/crypto/random.h"
+
+namespace aurora::limits {
+namespace {
+
+// A leaf that has just reconnected responds to usage queries before it has reported its share.
+constexpr std::chrono::seconds kRaiseAfter{3};
+constexpr std::chrono::seconds kHubsConfirmWithin{3};
+constexpr std::chrono::milliseconds kHubsCollectWithin{2 * quota::kLook.millis()};
+constexpr std::chrono::milliseconds kPollHubsEvery{5};
+constexpr int kBudgetWarningsMax = 10'000;
+
+bool HasShortfall(quota::Keeper& keeper, const quota::Moment& now, BudgetStatement& budget) {
+  if (budget.written && keeper.BalanceOf(now, budget.stored).period == budget.statement.period) {
+    quota::OpenBudget(keeper, now, budget.stored);
+  }
+  return (quota::IsBudgetOpen(keeper, now, budget.stored) || quota::IsBudgetOpen(keeper, now, budget.limit.id)) &&
+         quota::Compare(keeper, now, budget.statement);
+}
+
+void WarnOfSpentBudgets(Driver& driver, std::span<const BudgetStatement> budgets, v1::BudgetUsageResult& result) {
+  struct Exhausted {
+    const BudgetStatement* first;
+    int64_t spent;
+    int count;
+  };
+  std::map<std::string_view, Exhausted> by_scope;
+  for (const BudgetStatement& budget : budgets) {
+    if (const int64_t spent = BalanceOf(driver, budget.limit).spent(); spent >= budget.limit.max) {
+      ++by_scope.try_emplace(budget.scope, Exhausted{&budget, spent, 0}).first->second.count;
+    }
+  }
+  for (const auto& [scope, exhausted] : by_scope) {
+    if (result.warnings_size() == kBudgetWarningsMax) {
+      return;
+    }
+    const model::CountedLimit& limit = exhausted.first->limit;
+    std::string text = "the budget is already spent";
+    text += limit.instance || exhausted.count > 1 ? " by " + *limit.path : "";
+    text += " (" + charges::UsdText(exhausted.spent) + " of " + charges::UsdText(limit.max) + " USD)";
+    text += exhausted.count > 1 ? " and " + std::to_string(exhausted.count - 1) + " more" : "";
+    text += "; requests are rejected until " + ResetTimeOf(limit, exhausted.first->statement.period);
+    v1::BudgetUsageResult::Warning* const warning = result.add_warnings();
+    warning->set_scope(std::string(scope));
+    warning->set_text(text);
+  }
+}
+
+// Requests with the same result belong to the same current periods.
+int64_t LatestPeriodStart(int64_t began_s, int64_t now_s) {
+  int64_t latest = 0;
+  for (const auto window : {quota::Window::kHour, quota::Window::kDay, quota::Window::kWeek, quota::Window::kMonth}) {
+    const int64_t start = quota::PeriodStart(window, quota::PeriodAt(window, now_s));
+    latest = start <= began_s ? std::max(latest, start) : latest;
+  }
+  return latest;
+}
+
+// A deleted budget is corrected too, because its cells count again if it is created again.
+void RecordCostChanges(Driver& driver, std::span<const CostChange> changes) {
+  const int64_t now_s = Now().unix_seconds;
+  std::map<std::tuple<std::string_view, std::string_view, int64_t>, int64_t> grouped;
+  for (const CostChange& change : changes) {
+    grouped[{change.key_id, change.user_path, LatestPeriodStart(change.began_s, now_s)}] += change.micro_usd;
+  }
+  Spending by_budget;
+  for (const auto& [group, micro_usd] : grouped) {
+    AddToBudgets(std::get<0>(group), std::get<1>(group), std::get<2>(group), micro_usd, by_budget);
+  }
+  const uint64_t run = crypto::RandomU64();
+  bool counted = false;
+  for (const auto& entry : by_budget) {
+    driver.WithLedger([&](quota::Keeper& keeper, const quota::Moment& now) {
+      const auto [limit, period] = entry.first;
+      const quota::Balance balance = keeper.BalanceOf(now, limit);
+      const bool exists = balance.known || keeper.PlaceOfNamed(limit).has_value() ||
+                          keeper.PlaceOfNamed(entry.second.default_limit).has_value();
+      if (exists && balance.period == period) {
+        if (!std::exchange(counted, true)) {
+          quota::CountRepricing(keeper, now, run);
+        }
+        quota::RecordRepricing(keeper, now, run, limit, entry.second.units);
+      }
+    });
+  }
+}
+
+}  // namespace
+
+BudgetCorrector::~BudgetCorrector() {
+  {
+    const std::lock_guard lock(mutex_);
+    stopping_ = true;
+  }
+  changed_.notify_all();
+  if (thread_.joinable()) {
+    thread_.join();
+  }
+}
+
+bool BudgetCorrector::Post(Clock::duration after, std::function<void()> task) {
+  const std::lock_guard lock(mutex_);
+  if (stopping_ || tasks_.size() >= kTasksMax) {
+    return false;
+  }
+  if (!thread_.joinable()) {
+    thread_ = std::thread([this] { Run(); });
+  }
+  tasks_.emplace(Clock::now() + after, std::move(task));
+  changed_.notify_all();
+  return true;
+}
+
+void BudgetCorrector::Run() {
+  std::unique_lock lock(mutex_);
+  while (true) {
+    if (!tasks_.empty() && tasks_.begin()->first <= Clock::now()) {
+      const auto task = tasks_.extract(tasks_.begin());
+      lock.unlock();
+      task.mapped()();
+      lock.lock();
+    } else if (stopping_) {
+      return;
+    } else if (tasks_.empty()) {
+      changed_.wait(lock);
+    } else {
+      changed_.wait_until(lock, tasks_.begin()->first);
+    }
+  }
+}
+
+bool BudgetCorrector::Pause(Clock::duration time) {
+  std::unique_lock lock(mutex_);
+  return !changed_.wait_for(lock, time, [this] { return stopping_; });
+}
+
+void BudgetCorrector::Reconcile(std::shared_ptr<const model::Snapshot> snapshot, std::string usage,
+                                const std::function<void(absl::StatusOr<std::string>)>& done) {
+  auto task = [this, snapshot = std::move(snapshot), usage = std::move(usage), done] { done(Apply(*snapshot, usage)); };
+  if (!Post({}, std::move(task))) {
+    done(Unavailable("budgets cannot be corrected now"));
+  }
+}
+
+void BudgetCorrector::Reprice(std::vector<CostChange> changes, const std::function<void(absl::Status)>& done) {
+  auto task = [this, changes = std::move(changes), done] {
+    RecordCostChanges(driver_, changes);
+    driver_.CommitLedger(done);
+  };
+  if (!Post({}, std::move(task))) {
+    done(Unavailable("budgets cannot be corrected now"));
+  }
+}
+
+absl::StatusOr<std::string> BudgetCorrector::Apply(const model::Snapshot& snapshot, const std::string& bytes) {
+  v1::BudgetUsage usage;
+  if (!usage.ParseFromString(bytes)) {
+    return InvalidArgument("the usage report cannot be read");
+  }
+  if (!driver_.ready() || driver_.hub() != nullptr) {
+    return Unavailable("this node does not count limits yet");
+  }
+  v1::BudgetUsageResult result;
+  if (NeedsTargets(snapshot, usage)) {
+    result.set_needs_targets(true);
+    return result.SerializeAsString();
+  }
+  std::vector<BudgetStatement> budgets = StatementsOf(snapshot, usage);
+  Shortfall shortfall{{}, usage.repricings(), usage.complete(), usage.urgent()};
+  for (BudgetStatement& budget : budgets) {
+    driver_.WithLedger([&](quota::Keeper& keeper, const quota::Moment& now) {
+      if (HasShortfall(keeper, now, budget)) {
+        shortfall.budgets.push_back(budget);
+      }
+    });
+  }
+  driver_.Wake();
+  if (usage.urgent()) {
+    AURORA_RETURN_IF_ERROR(shortfall.budgets.empty() ? absl::OkStatus() : Raise(shortfall));
+    WarnOfSpentBudgets(driver_, budgets, result);
+  } else if (!shortfall.budgets.empty() && !usage.data_plane_down()) {
+    // If it fails, the next report shows the same shortfall.
+    Post(kRaiseAfter, [this, later = std::move(shortfall)] { Raise(later).IgnoreError(); });
+  }
+  return result.SerializeAsString();
+}
+
+bool BudgetCorrector::AwaitHubs(Clock::time_point deadline) {
+  uint64_t frame = 0;
+  driver_.WithLedger([&](quota::Keeper& keeper, const quota::Moment&) { frame = keeper.RequestConfirmation(); });
+  driver_.Wake();
+  bool confirmed = false;
+  while (!confirmed && Clock::now() < deadline && Pause(kPollHubsEvery)) {
+    driver_.WithLedger([&](quota::Keeper& keeper, const quota::Moment&) { confirmed = keeper.IsConfirmed(frame); });
+  }
+  return confirmed;
+}
+
+// A request that the report has, and whose count is still on its way, would count twice. The first confirmation shows
+// that a hub runs, and the second one follows what it has collected from its loops since.
+absl::Status BudgetCorrector::Raise(const Shortfall& shortfall) {
+  const Clock::time_point deadline = Clock::now() + kHubsConfirmWithin;
+  const bool arrived = AwaitHubs(deadline) && Pause(kHubsCollectWithin) && AwaitHubs(deadline);
+  const bool reconnecting = shortfall.complete && driver_.counts().cut_off > 0;
+  if (!arrived || reconnecting || !driver_.ready() || driver_.hub() != nullptr) {
+    return Unavailable("the counts of other hubs have not arrived");
+  }
+  bool current_prices = false;
+  driver_.WithLedger([&](quota::Keeper& keeper, const quota::Moment& now) {
+    current_prices = shortfall.complete && quota::Repricings(keeper, now) == shortfall.repricings;
+  });
+  for (const BudgetStatement& budget : shortfall.budgets) {
+    const int64_t before = BalanceOf(driver_, budget.limit).spent();
+    driver_.WithLedger([&](quota::Keeper& keeper, const quota::Moment& now) {
+      quota::RaiseBase(keeper, now, budget.statement, current_prices);
+    });
+    const int64_t after = BalanceOf(driver_, budget.limit).spent();
+    if (budget.limit.instance && ThresholdOf(budget.limit, after) > ThresholdOf(budget.limit, before)) {
+      driver_.Alert(budget.limit, PercentOf(budget.limit, after));  // BudgetWatch sees only stored budgets
+    }
+  }
+  driver_.CommitLedger([](const absl::Status&) {});  // the driver logs a failure, and saves again
+  if (shortfall.urgent) {
+    AwaitHubs(deadline);  // so that they enforce it when the caller continues
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace aurora::limits

@@ -1,0 +1,102 @@
+#include "dataplane/limits/driver/budget_messages.h"
+
+#include <map>
+#include <string_view>
+
+#include "dataplane/limits/admission/words.h"
+#include "dataplane/limits/ledger/calendar.h"
+#include "shared/base/civil.h"
+
+namespace aurora::limits {
+namespace {
+
+// Whose budgets they are.
+class BudgetOwners {
+ public:
+  BudgetOwners(std::span<const BudgetNews> news, const model::Snapshot& snapshot) {
+    for (const BudgetNews& one : news) {
+      if (one.limit.path == nullptr) {
+        keys_[one.key_id] = nullptr;
+      } else {
+        paths_[*one.limit.path] = paths_[model::ParentPath(*one.limit.path)] = {};
+      }
+    }
+    for (const auto& shard : snapshot.key_shards) {
+      if (shard != nullptr && !news.empty()) {
+        for (const auto& [hash, secret] : *shard) {
+          Note(secret.key.get());
+        }
+      }
+    }
+  }
+
+  std::string Describe(const BudgetNews& news) const {
+    if (news.limit.path == nullptr) {
+      const model::AuthKey* const key = keys_.at(news.key_id);
+      if (key == nullptr) {
+        return "";
+      }
+      return ", key \"" + key->name + "\"" + (key->user_path.empty() ? "" : ", user path " + key->user_path);
+    }
+    // A person has no key: their requests use those of the path above.
+    const std::string& path = *news.limit.path;
+    const bool person =
+        !path.ends_with(model::kEachChild) && !paths_.at(path).covers_key && paths_.at(model::ParentPath(path)).has_key;
+    return ", user path " + path + (person ? ", person " + path.substr(path.rfind('/') + 1) : "");
+  }
+
+ private:
+  struct Path {
+    bool has_key;
+    bool covers_key;
+  };
+
+  void Note(const model::AuthKey* key) {
+    if (key == nullptr) {
+      return;
+    }
+    if (const auto wanted = keys_.find(key->id); wanted != keys_.end()) {
+      wanted->second = key;
+    }
+    const std::string_view own = key->user_path.empty() ? std::string_view("/") : key->user_path;
+    for (std::string_view path = own; !path.empty(); path = model::ParentPath(path)) {
+      if (const auto wanted = paths_.find(path); wanted != paths_.end()) {
+        wanted->second = {.has_key = wanted->second.has_key || path == own, .covers_key = true};
+      }
+    }
+  }
+
+  std::map<std::string_view, const model::AuthKey*> keys_;
+  std::map<std::string_view, Path> paths_;
+};
+
+std::string HeadlineOf(const BudgetNews& news) {
+  const std::string budget = "budget " + BudgetName(news.limit, news.key_id) + ": ";
+  const std::string of_limit = " of its " + charges::UsdText(news.limit.max) + " USD is spent";
+  if (news.percent < 100) {
+    return budget + std::to_string(news.percent) + " %" + of_limit;
+  }
+  return budget + "all" + of_limit + "; its requests are rejected until the next " +
+         std::string(charges::NameOf(news.limit.window));
+}
+
+}  // namespace
+
+std::string ResetTimeOf(const model::CountedLimit& limit, uint32_t period) {
+  std::string time;
+  AppendRfc3339(time, quota::PeriodStart(static_cast<quota::Window>(limit.window), period + 1));
+  return time;
+}
+
+std::vector<std::string> MessagesOf(std::span<const BudgetNews> news, const model::Snapshot& snapshot) {
+  const BudgetOwners owners(news, snapshot);
+  std::vector<std::string> messages;
+  messages.reserve(news.size());
+  for (const BudgetNews& one : news) {
+    messages.push_back(HeadlineOf(one) + " (spent " + charges::UsdText(one.spent) + " USD, resets " +
+                       ResetTimeOf(one.limit, one.period) + owners.Describe(one) + ")");
+  }
+  return messages;
+}
+
+}  // namespace aurora::limits

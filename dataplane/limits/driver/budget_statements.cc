@@ -1,0 +1,125 @@
+#include "dataplane/limits/driver/budget_statements.h"
+
+#include <algorithm>
+#include <memory>
+#include <span>
+#include <unordered_map>
+#include <utility>
+
+#include "aurora/v1/budgets.pb.h"
+#include "dataplane/base/types/covering_limits.h"
+#include "dataplane/guardrails/engine/policy.h"
+#include "dataplane/limits/admission/words.h"
+#include "dataplane/limits/config/limit_id.h"
+#include "dataplane/limits/ledger/calendar.h"
+
+namespace aurora::limits {
+namespace {
+
+const guard::Policy* WorkflowsOf(const model::Snapshot& snapshot) {
+  return snapshot.catalog == nullptr ? nullptr : snapshot.catalog->guards.get();
+}
+
+std::span<const model::CountedLimit> LimitsNamed(const StringMap<model::CountedLimits>& table, std::string_view name) {
+  const auto found = table.find(name);
+  return found == table.end() ? std::span<const model::CountedLimit>() : std::span(found->second);
+}
+
+// Its amounts are nano-USD until Finish.
+class StatementTable {
+ public:
+  void AddBudget(BudgetStatement budget) {
+    if (positions_.emplace(budget.limit.id, all_.size()).second) {
+      all_.push_back(std::move(budget));
+    }
+  }
+
+  // `child`: as in model::ForEachCovering.
+  void AddCost(const model::CountedLimit& limit, std::string_view child, int64_t nano_usd, bool exempt) {
+    const auto stored = positions_.find(limit.id);
+    if (stored == positions_.end()) {
+      return;
+    }
+    const size_t position = child.empty() ? stored->second : InstanceOf(stored->second, child);
+    quota::Statement& sum = all_[position].statement;
+    const int64_t cost = std::clamp<int64_t>(nano_usd, 0, quota::kUnitsMax * 1000 - sum.cost);
+    sum.cost += cost;
+    sum.exempt += exempt ? cost : 0;
+  }
+
+  std::vector<BudgetStatement> Finish() {
+    for (BudgetStatement& budget : all_) {
+      quota::Statement& sum = budget.statement;
+      const int64_t billed = (sum.cost - sum.exempt + 999) / 1000;
+      sum.exempt = (sum.exempt + 999) / 1000;
+      sum.cost = billed + sum.exempt;
+    }
+    return std::move(all_);
+  }
+
+ private:
+  size_t InstanceOf(size_t fallback, std::string_view child) {
+    const model::CountedLimit& limit = all_[fallback].limit;
+    const quota::LimitId id = snapshot::LimitIdOf("path:" + std::string(child), limit.unit, limit.window);
+    if (!positions_.contains(id)) {
+      BudgetStatement instance = all_[fallback];
+      instance.limit.id = id;
+      instance.limit.instance = true;
+      instance.limit.path = std::make_shared<const std::string>(child);
+      instance.statement = {.limit = id, .period = instance.statement.period};
+      AddBudget(std::move(instance));
+    }
+    return positions_.at(id);
+  }
+
+  std::vector<BudgetStatement> all_;
+  std::unordered_map<quota::LimitId, size_t> positions_;
+};
+
+}  // namespace
+
+bool IsExempt(const model::Snapshot& snapshot, std::string_view user_path, std::string_view provider,
+              std::string_view model) {
+  const guard::Policy* const policy = WorkflowsOf(snapshot);
+  const guard::Workflow* const workflow =
+      policy == nullptr ? nullptr : policy->Find(user_path, provider, model).workflow;
+  return workflow != nullptr && !workflow->budget;
+}
+
+bool NeedsTargets(const model::Snapshot& snapshot, const v1::BudgetUsage& usage) {
+  const guard::Policy* const policy = WorkflowsOf(snapshot);
+  return policy != nullptr && !usage.by_target() &&
+         std::any_of(usage.groups().begin(), usage.groups().end(),
+                     [policy](const auto& group) { return policy->MayDisableBudgets(group.user_path()); });
+}
+
+std::vector<BudgetStatement> StatementsOf(const model::Snapshot& snapshot, const v1::BudgetUsage& usage) {
+  const model::SharedLimits* const shared = snapshot.shared_limits.get();
+  if (shared == nullptr || usage.since_unix_s() < 0) {
+    return {};
+  }
+  StatementTable table;
+  for (const v1::BudgetUsage::Budget& budget : usage.budgets()) {
+    const std::string_view scope = budget.scope();
+    const auto& limits = scope.starts_with("key:") ? shared->by_key : shared->by_path;
+    for (const model::CountedLimit& limit : LimitsNamed(limits, scope.substr(scope.find(':') + 1))) {
+      if (limit.unit == model::LimitUnit::kMicroUsd && charges::NameOf(limit.window) == usage.period()) {
+        const uint32_t period = quota::PeriodAt(quota::WindowOf(limit.id), usage.since_unix_s());
+        table.AddBudget({budget.scope(), limit.id, budget.written(), limit, {.limit = limit.id, .period = period}});
+      }
+    }
+  }
+  for (const v1::BudgetUsage::Group& group : usage.groups()) {
+    const bool exempt = IsExempt(snapshot, group.user_path(), group.provider(), group.model());
+    const auto add = [&](const model::CountedLimit& limit, std::string_view child) {
+      table.AddCost(limit, child, group.cost_nano_usd(), exempt);
+    };
+    for (const model::CountedLimit& limit : LimitsNamed(shared->by_key, group.auth_key_id())) {
+      add(limit, {});
+    }
+    model::ForEachCovering(*shared, group.user_path(), true, add);
+  }
+  return table.Finish();
+}
+
+}  // namespace aurora::limits

@@ -1,0 +1,37 @@
+// Driver: access to the ledger for the code that watches and corrects budgets.
+#include "dataplane/limits/driver/driver.h"
+#include "dataplane/limits/driver/now.h"
+
+namespace aurora::limits {
+
+void Driver::WithLedger(absl::FunctionRef<void(quota::Keeper&, const quota::Moment&)> call) {
+  const std::lock_guard lock(mu_);
+  if (keeper_ != nullptr) {
+    call(*keeper_, Now());
+  }
+}
+
+void Driver::CommitLedger(const std::function<void(absl::Status)>& done) {
+  const bool posted = mailbox_.Post([this, done] {
+    if (IsClient()) {
+      WithLedger([this](quota::Keeper&, const quota::Moment&) { hub_link_.SendTotals(); });
+    } else if (ready_) {
+      done(MergeAndSave({}));
+      return;
+    }
+    Save(Saving::kChanges);
+    done(file_ == nullptr ? Internal(options_.totals + " cannot be written") : file_->Sync());
+  });
+  if (!posted) {
+    done(Unavailable("the thread that counts limits is overloaded"));
+  }
+}
+
+quota::Balance BalanceOf(Driver& driver, const model::CountedLimit& budget) {
+  quota::Balance balance;
+  driver.WithLedger(
+      [&](quota::Keeper& keeper, const quota::Moment& now) { balance = keeper.BalanceOf(now, budget.id); });
+  return balance;
+}
+
+}  // namespace aurora::limits

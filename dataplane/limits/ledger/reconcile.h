@@ -1,0 +1,38 @@
+// Makes the spent amount of a budget agree with its usage. Source: docs/protocols/budgets.md.
+// Thread: the keeper's. Units: micro-USD. Errors: none; a statement of another period changes nothing.
+// Always: any number of hubs may reconcile at once or repeatedly, and a budget is lowered by no more than repricing has
+// taken off its requests.
+#pragma once
+
+#include <cstdint>
+
+#include "dataplane/limits/ledger/keeper.h"
+
+namespace aurora::quota {
+
+// What the usage report has for one budget.
+struct Statement {
+  LimitId limit = 0;
+  uint32_t period = 0;
+  int64_t cost = 0;
+  int64_t exempt = 0;    // the part of `cost` to which budgets do not apply
+  int64_t repriced = 0;  // set by Compare
+};
+
+// From now until the end of its period, the budget is reconciled.
+void OpenBudget(Keeper& keeper, const Moment& now, LimitId limit);
+bool IsBudgetOpen(Keeper& keeper, const Moment& now, LimitId limit);
+
+// One repricing on this node has changed the cost of a budget's requests. `run`: a random number that identifies it.
+void RecordRepricing(Keeper& keeper, const Moment& now, uint64_t run, LimitId limit, int64_t change);
+// Call it once for each run. A report is older than a repricing only if the count has changed since it was begun.
+void CountRepricing(Keeper& keeper, const Moment& now, uint64_t run);
+int64_t Repricings(Keeper& keeper, const Moment& now);
+
+// Lowers the budget as far as both repricing and the statement allow. True: the ledger has less than the statement.
+bool Compare(Keeper& keeper, const Moment& now, Statement& statement);
+// Adds what the ledger still lacks. Requires: Compare, and since then all that other nodes had counted has arrived.
+// `current_prices`: the statement reflects every repricing that Compare has seen.
+void RaiseBase(Keeper& keeper, const Moment& now, const Statement& statement, bool current_prices);
+
+}  // namespace aurora::quota

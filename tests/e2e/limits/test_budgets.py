@@ -1,0 +1,183 @@
+"""A budget agrees with the usage report, and its alerts say whose it is."""
+
+import csv
+import json
+import re
+import sqlite3
+import subprocess
+from contextlib import closing
+
+import pytest
+from support.billed_cluster import admin, new_key
+from support.budgets import USD, RandomRun, billed, delete_budget, put_budget, reprice, set_price, spent
+from support.elastic import admitted, elastic, eventually, kill
+from support.node import BIN, until
+
+from limits.test_leaf_shares import await_totals
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    with elastic() as made:
+        yield made
+
+
+def spend(nodes, path, requests, usd=1, **more):
+    """Returns a new key, once the report has its requests."""
+    set_price(nodes[0], usd)
+    key = new_key(nodes[0], path, **more)
+    assert admitted(nodes, key, requests) == requests
+    eventually(lambda: billed(nodes[0], f"path:{path}@month")[1], requests)
+    return key
+
+
+def await_spent(nodes, name, usd):
+    eventually(lambda: [spent(node).get(name) for node in nodes], [round(usd * USD)] * len(nodes), 90)
+
+
+def warning_of(node, name, usd):
+    """On a busy machine a write may return before the usage is added, and says so."""
+
+    def final():
+        put_budget(node, name, usd + 1)
+        warnings = put_budget(node, name, usd)
+        return all("provisional" not in warning for warning in warnings) and warnings
+
+    return until(final, "a warning", 60)[-1]
+
+
+def set_workflow(node, path, **features):
+    document = {"kind": "Workflow", "name": f"demo/demo#{path}", "spec": {"features": features}}
+    with open(f"{node.dir}/workflow.json", "w") as file:
+        json.dump(document, file)
+    node.ctl("apply", "-f", file.name)
+
+
+def test_a_new_budget_starts_with_the_usage_of_its_period(cluster):
+    nodes, name = cluster.nodes, "path:/new@month"
+    key = spend(nodes, "/new/sub", 5)
+    assert warning_of(nodes[1], name, 3).startswith("the budget is already spent (5 of 3 USD); requests are rejected")
+    await_spent(nodes, name, 3)
+    assert admitted(nodes, key, 3) == 0
+
+    delete_budget(nodes[0], name)
+    assert admitted(nodes, key, 2) == 2
+    for again in (name, "path:/new@week"):
+        put_budget(nodes[2], again, 10)
+        await_spent(nodes, again, 7)
+    own = nodes[0].request(nodes[0].proxy, "GET", "/v1/key", headers={"authorization": f"Bearer {key}"}).json()
+    assert [budget["remaining_usd"] for budget in own["budgets"]] == [3, 3]
+
+
+def test_repricing_corrects_a_budget_in_both_directions(cluster):
+    nodes, name = cluster.nodes, "path:/priced@month"
+    put_budget(nodes[0], name, 30)
+    key = spend(nodes, "/priced", 3, usd=10)
+    await_spent(nodes, name, 30)
+    set_price(nodes[0], 0.01)
+    assert admitted(nodes, key, 3) == 0
+    assert reprice(nodes[0])["not_repriced_nano_usd"] == 0
+    await_spent(nodes, name, 0.03)
+    assert admitted(nodes, key, 3) == 3
+    eventually(lambda: billed(nodes[0], name)[0], 60_000)
+    set_price(nodes[0], 2)
+    reprice(nodes[1])
+    await_spent(nodes, name, 12)
+
+
+def test_budgets_equal_the_report_after_random_changes(cluster):
+    RandomRun(cluster, seed=1).round(requests=240, changes=12)
+
+
+def test_a_leaf_reprices_and_keeps_the_corrections_when_the_hub_loses_its_disk():
+    with elastic(names=["n1"]) as cluster:
+        hub, leaf = cluster.nodes[0], cluster.join("leaf", CLUSTER_HUB="never")
+        spend([leaf], "/cheaper", 4, usd=2)
+        put_budget(leaf, "path:/cheaper@month", 10)
+        await_spent([hub], "path:/cheaper@month", 8)
+        key = spend([hub], "/spent", 5)
+        reprice(hub)
+        put_budget(hub, "path:/spent@month", 3)
+        await_spent([hub], "path:/cheaper@month", 4)
+        await_spent([hub], "path:/spent@month", 3)
+        await_totals(leaf)
+        kill(hub)
+        assert admitted([leaf], key, 2) == 0
+        new = cluster.join("n2")
+        await_spent([new], "path:/cheaper@month", 4)
+        put_budget(new, "path:/spent@month", 4, wait="local")
+        assert billed(new, "path:/spent@month")[0] == 0
+        assert admitted([new, leaf], key, 4) == 0
+
+
+def test_each_person_starts_with_their_own_usage(shared):
+    key = spend([shared], "/people", 0, person_from_body=True)
+    assert [shared.chat(key, user=user).status for user in ("ann", "ann", "ann", "bob")] == [200] * 4
+    eventually(lambda: billed(shared, "path:/people@month")[1], 4)
+    assert "already spent by /people/ann (3 of 2 USD)" in warning_of(shared, "path:/people/*@month", 2)
+    assert [shared.chat(key, user=user).status for user in ("ann", "bob", "bob")] == [429, 200, 429]
+    for person in ("ann", "bob"):
+        message = until(lambda person=person: events(shared, f"/people/{person}@"), "the event", 30)[0]
+        assert message.endswith(f"user path /people/{person}, person {person})")
+
+
+def test_exempt_requests_are_not_added_and_unlogged_ones_are_not_taken_off(shared):
+    set_workflow(shared, "/mixed/exempt", budget=False)
+    set_workflow(shared, "/mixed/unlogged", usage=False)
+    spend([shared], "/mixed/exempt", 2)
+    spend([shared], "/mixed/plain", 1)
+    put_budget(shared, "path:/mixed@month", 100)
+    put_budget(shared, "path:/mixed/unlogged@month", 4)
+    await_spent([shared], "path:/mixed@month", 1)
+    key = new_key(shared, "/mixed/unlogged")
+    assert [shared.chat(key).status for _ in range(5)] == [200] * 4 + [429]
+    set_price(shared, 0.5)
+    reprice(shared)
+    await_spent([shared], "path:/mixed@month", 4.5)
+    assert shared.chat(key).status == 429
+    command = [f"{BIN}/aurora-ctl", "--addr", f"unix://{shared.socket}", "-o", "csv", "usage", "limits"]
+    rows = csv.reader(subprocess.check_output(command, text=True).splitlines())
+    assert next(row[-2:] for row in rows if row[0] == "/mixed") == ["1.50", "3.00"]
+
+
+def events(node, words):
+    listed = admin(node, "GET", "events?last=1000")["events"]
+    return [event["message"] for event in listed if event["type"] == "budget_spent" and words in event["message"]]
+
+
+def test_a_raised_budget_alerts_again_and_names_its_key(shared):
+    set_price(shared, 1)
+    key_id, key = shared.create_key("search", "--user-path", "/alerted")
+    for alerts, usd in enumerate((2, 4), 1):
+        put_budget(shared, f"key:{key_id}@month", usd)
+        assert [shared.chat(key).status for _ in range(3)] == [200, 200, 429]
+        eventually(lambda: len(events(shared, key_id)), alerts)
+    details = r'all of its 4 USD .* \(spent 4 USD, resets \d+-\d+-01T00:00:00Z, key "search", user path /alerted\)$'
+    assert re.search(details, events(shared, key_id)[1])
+
+
+def test_a_budget_stays_exhausted_after_a_kill_and_without_room_for_usage(node):
+    key = spend([node], "/full", 2)
+    put_budget(node, "path:/full@month", 4)
+
+    def stored():
+        with closing(sqlite3.connect(f"file:{node.state}/limits.db?mode=ro", uri=True, timeout=5)) as db:
+            return db.execute("SELECT SUM(units) FROM total").fetchone()[0]
+
+    eventually(stored, 2 * USD)
+    node.kill("dataplane")
+    node.extra_env["AURORA_STORAGE_MIN_FREE_BYTES"] = "1024TiB"
+    node.spawn("dataplane")
+    node.wait_ready(60)
+    assert [node.chat(key).status for _ in range(3)] == [200, 200, 429]
+    assert "(4 of 3 USD)" in warning_of(node, "path:/full@month", 3)
+    assert billed(node, "path:/full@month")[0] == 2 * USD
+
+
+def test_a_write_without_the_data_plane_is_provisional_and_is_completed_later(node):
+    spend([node], "/late", 2)
+    node.kill("dataplane")
+    assert "provisional" in put_budget(node, "path:/late@month", 10, wait="local")[0]
+    node.spawn("dataplane")
+    node.wait_ready(60)
+    await_spent([node], "path:/late@month", 2)
