@@ -5,6 +5,7 @@ import json
 import signal
 import socket
 import time
+from datetime import datetime
 
 import openai
 import pytest
@@ -79,7 +80,7 @@ def rows(node, key, count):
         ]
 
     eventually(lambda: len(found()), count)
-    return sorted(found(), key=lambda row: (row["started_at"], int(row["id"])))
+    return sorted(found(), key=lambda row: (datetime.fromisoformat(row["started_at"]), int(row["id"])))
 
 
 def session(node, key, path="/v1/responses", **more):
