@@ -17,6 +17,12 @@ inline bool ReplacesDefault(const CountedLimits& own, const CountedLimit& fallba
   });
 }
 
+// A person is always recorded in lower case, but their limits may be written as /team/Ann.
+inline std::string_view PathOfOwnLimits(const SharedLimits& shared, std::string_view path) {
+  const auto spelled = shared.spellings.empty() ? shared.spellings.end() : shared.spellings.find(path);
+  return spelled == shared.spellings.end() || shared.by_path.contains(path) ? path : spelled->second;
+}
+
 // Calls `visit(limit, child)` for the limits of `path` and of the paths above it. `child` is empty unless the limit is
 // a default, of which that path has an instance. `final`: no person will be appended to the path.
 template <class Visit>
@@ -30,9 +36,9 @@ void ForEachCovering(const SharedLimits& shared, std::string_view path, bool fin
       visit(limit, std::string_view());
     }
   }
-  for (; !path.empty(); path = ParentPath(path)) {
+  for (std::string_view named = PathOfOwnLimits(shared, path); !path.empty(); named = path = ParentPath(path)) {
     // A key on the literal path "/team/*" is a child like any other.
-    const auto own = path.ends_with(kEachChild) ? shared.by_path.end() : shared.by_path.find(path);
+    const auto own = path.ends_with(kEachChild) ? shared.by_path.end() : shared.by_path.find(named);
     if (own != shared.by_path.end()) {
       for (const CountedLimit& limit : own->second) {
         visit(limit, std::string_view());

@@ -55,19 +55,13 @@ std::string PersonSegment(std::string_view name) {
   return ShortenSegment(std::move(segment), kPersonBytesMax);
 }
 
-std::string PersonPath(std::string_view key_path, std::string_view segment, const SharedLimits* limits) {
+std::string PersonPath(std::string_view key_path, std::string_view segment) {
   constexpr size_t kPathMax = decltype(UsageRecord::user_path)::kBytesMax;
   std::string path = std::string(key_path == "/" ? "" : key_path) + "/";
   if (segment.empty() || path.size() + std::min(segment.size(), kHashMarkSize) > kPathMax) {
     return "";
   }
   path += ShortenSegment(std::string(segment), kPathMax - path.size());
-  if (limits != nullptr && !limits->by_path.contains(path)) {
-    if (const auto spelled = limits->spellings.find(path);
-        spelled != limits->spellings.end() && spelled->second.size() <= kPathMax) {
-      return spelled->second;
-    }
-  }
   return path;
 }
 

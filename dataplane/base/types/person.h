@@ -8,8 +8,6 @@
 #include <string>
 #include <string_view>
 
-#include "dataplane/base/types/counted_limit.h"
-
 namespace aurora::model {
 
 inline constexpr size_t kPersonBytesMax = 64;
@@ -19,8 +17,7 @@ inline constexpr size_t kPersonNameBytesMax = size_t{16} * 1024;  // a request w
 // "": the name is blank.
 std::string PersonSegment(std::string_view name);
 
-// `limits`: a limit on the person's path decides how it is spelled; may be null.
 // "": `segment` is empty, or the path would not fit a usage row.
-std::string PersonPath(std::string_view key_path, std::string_view segment, const SharedLimits* limits);
+std::string PersonPath(std::string_view key_path, std::string_view segment);
 
 }  // namespace aurora::model

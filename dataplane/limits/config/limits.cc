@@ -70,7 +70,7 @@ void IndexChildren(model::SharedLimits& shared) {
     if (path.ends_with(model::kEachChild)) {
       shared.defaults.emplace(parent, &limits);
     } else if (name.find_first_of("%~") == std::string_view::npos) {  // otherwise it is spelled as in usage rows
-      const std::string of_person = model::PersonPath(parent, model::PersonSegment(name), nullptr);
+      const std::string of_person = model::PersonPath(parent, model::PersonSegment(name));
       if (!of_person.empty() && of_person != path) {
         std::string& spelling = shared.spellings.try_emplace(of_person, path).first->second;
         spelling = std::min(spelling, path);  // all nodes must choose the same
@@ -99,6 +99,27 @@ void Limits::Gone(const model::CountedLimits& limits) {
   }
 }
 
+void Limits::CountApiKey(const std::string& user_path, int change) {
+  if ((keys_on_path_[user_path] += change) <= 0) {
+    keys_on_path_.erase(user_path);
+  }
+  shared_stale_ = shared_stale_ || spellings_.contains(user_path);
+}
+
+// The paths of keys are case-sensitive: /web and /Web may be two teams.
+void Limits::KeepSpellingsOfPeople(model::SharedLimits* shared) {
+  spellings_.clear();
+  if (shared == nullptr) {
+    return;
+  }
+  spellings_ = shared->spellings;
+  for (const auto& [path, spelled] : spellings_) {
+    if (keys_on_path_.contains(path)) {
+      shared->spellings.erase(path);
+    }
+  }
+}
+
 void Limits::ApplyShared(std::string_view kind, std::string_view id, std::optional<std::string_view> spec) {
   auto& table = kind == schema::kBudget ? budgets_ : rate_limits_;
   if (spec) {
@@ -113,6 +134,7 @@ void Limits::Clear() {
   shared_stale_ = shared_stale_ || !budgets_.empty() || !rate_limits_.empty();
   budgets_.clear();
   rate_limits_.clear();
+  keys_on_path_.clear();
   added_.clear();
   limited_ = 0;
 }
@@ -174,6 +196,7 @@ absl::Status Limits::PlaceIn(model::Snapshot& snapshot) {
   if (shared_stale_) {
     ForEach(shared_.get(), [&gone](const CountedLimit& old) { gone.push_back(old.id); });
     shared = ReadShared();
+    KeepSpellingsOfPeople(shared.get());
     ForEach(shared.get(), [&limits](CountedLimit& fresh) { limits.push_back(&fresh); });
   }
   absl::Status status;

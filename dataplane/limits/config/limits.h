@@ -45,6 +45,8 @@ class Limits {
 
   void Add(std::shared_ptr<model::AuthKey> key);
   void Gone(const model::CountedLimits& limits);
+  // `change`: 1 for a key that is added, -1 for one that is removed.
+  void CountApiKey(const std::string& user_path, int change);
   // `kind`: schema::kBudget or schema::kRateLimit.
   void ApplyShared(std::string_view kind, std::string_view id, std::optional<std::string_view> spec);
   void Clear();  // after Gone() for every key
@@ -53,12 +55,15 @@ class Limits {
 
  private:
   std::shared_ptr<model::SharedLimits> ReadShared() const;
+  void KeepSpellingsOfPeople(model::SharedLimits* shared);
 
   LimitPlacer* const placer_;
   std::vector<std::shared_ptr<model::AuthKey>> added_;
   std::vector<quota::LimitId> gone_;
   std::map<std::string, std::string, std::less<>> budgets_;      // id -> spec
   std::map<std::string, std::string, std::less<>> rate_limits_;  // of user paths, the same
+  StringMap<int64_t> keys_on_path_;
+  StringMap<std::string> spellings_;  // as in shared_, but also for paths with keys
   std::shared_ptr<model::SharedLimits> shared_;
   bool shared_stale_ = false;
   uint32_t generation_ = 0;

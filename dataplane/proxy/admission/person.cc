@@ -53,8 +53,7 @@ Rejected Admission::NamePerson(std::string_view name, model::UsageRecord& record
 }
 
 void Admission::SetPerson(std::string_view segment, model::UsageRecord& record) {
-  if (const std::string path = model::PersonPath(key().user_path, segment, snapshot_->shared_limits.get());
-      !path.empty()) {
+  if (const std::string path = model::PersonPath(key().user_path, segment); !path.empty()) {
     record.user_path = path;
     person_ = Person::kNamed;
   }

@@ -333,7 +333,7 @@ Explanation Explain(const exchange::Context& loop, const Asked& asked) {
     dialect::AppendUnescaped(person, tree.root()["user"].text());
   }
   Judged judged;
-  judged.person = model::PersonPath(key->user_path, model::PersonSegment(person), loop.snapshot->shared_limits.get());
+  judged.person = model::PersonPath(key->user_path, model::PersonSegment(person));
   if (asked.path == "/mcp" || asked.path.starts_with("/mcp/")) {
     ExplainToolCall(loop, context, *key, asked, judged, out);
     return out;

@@ -137,6 +137,7 @@ void Builder::ApplyKey(std::string_view id, std::optional<std::string_view> reso
     if (key != nullptr) {
       jwt_keys_.Remove(*key);
       limits_.Gone(key->counted);
+      limits_.CountApiKey(key->user_path, -1);
       objects_.CountApiKey(key->user_path, -1);
     }
     secrets_of_key_.erase(old);
@@ -155,6 +156,7 @@ void Builder::ApplyKey(std::string_view id, std::optional<std::string_view> reso
   jwt_keys_.Add(converted->key, converted->secrets);
   if (!converted->secrets.empty()) {  // a key is found again by its secrets only, and so are its limits
     limits_.Add(converted->key);
+    limits_.CountApiKey(converted->key->user_path, 1);
     objects_.CountApiKey(converted->key->user_path, 1);
   }
   auto& hashes = secrets_of_key_[std::string(id)];

@@ -175,7 +175,7 @@ def test_a_key_shows_its_rules_and_what_is_left(alone):
     key = team(alone, "/self", 2, person_from_body=True, allowed_models=["demo/demo"], rate_limits=limits)
     assert "warnings" not in write(alone, "budgets/path:/self/zoe@month", {"limit_usd": 3})
     (warning,) = write(alone, "budgets/path:/self/Ann@month", {"limit_usd": 3})["warnings"]
-    assert warning.endswith("does not count towards /self/Ann; set the limit on /self/ann instead")
+    assert warning.endswith("apart from the usage that it counts; set the limit on /self/ann instead")
     assert ask(alone, key, {"user": "ann"}).status == 200
 
     def shown():
@@ -185,7 +185,7 @@ def test_a_key_shows_its_rules_and_what_is_left(alone):
         return body
 
     expected = {
-        "object": "key", "name": "self", "user_path": "/self/Ann", "person": "Ann", "expires_at": None,
+        "object": "key", "name": "self", "user_path": "/self/ann", "person": "ann", "expires_at": None,
         "allowed_providers": None, "allowed_models": ["demo/demo"], "denied_models": [], "models": ["demo"],
         "tools": [],
         "limits": [{"scope": "key", "type": "requests_per_day", "limit": 10, "remaining": 9},
@@ -197,6 +197,25 @@ def test_a_key_shows_its_rules_and_what_is_left(alone):
     assert [one["left"] for one in listed if one["user_path"] == "/self/Ann"] == [2_500_000]
     assert read(alone, key, "/v1/models").json()["data"][0]["pricing"] == {**PRICE, "cached_input_per_mtok": 0}
     assert read(alone, "sk_aur_wrong").status == 401
+
+
+def test_a_person_has_one_total_however_their_budget_is_spelled(alone):
+    def totals():
+        groups = admin(alone, "GET", "usage/summary?group_by=user_path&user_path=/one")["groups"]
+        return {group["group"]: group["cost_usd"] for group in groups}
+
+    key = team(alone, "/one", 2, person_header="x-user")
+    assert ask(alone, key, x_user="ann").status == 200
+    eventually(totals, {"/one/ann": 0.5}, 30)
+    write(alone, "budgets/path:/one/Ann@month", {"limit_usd": 3})
+    assert ask(alone, key, x_user="Ann").status == 200
+    eventually(totals, {"/one/ann": 1}, 30)
+    eventually(lambda: remaining(alone, key, x_user="ann"), [2], 30)
+
+
+def test_a_key_is_not_under_the_budget_of_a_path_in_another_case(alone):
+    write(alone, "budgets/path:/Web@month", {"limit_usd": 3})
+    assert [remaining(alone, new_key(alone, path)) for path in ("/Web", "/web")] == [[3], []]
 
 
 @pytest.mark.skipif(bool(why_none()), reason=why_none())

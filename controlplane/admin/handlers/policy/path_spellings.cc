@@ -114,8 +114,8 @@ std::string PathSpellings::MovesPerson(std::string_view path) const {
   const bool has_keys = uses_of(std::string(path)).second > 0;
   return person == path || !has_default || has_keys
              ? ""
-             : absl::StrCat("people are counted in lower case, so what was spent as ", person,
-                            " does not count towards ", std::string(path), "; set the limit on ", person, " instead");
+             : absl::StrCat("people are recorded in lower case, so reports list the limit of ", std::string(path),
+                            " apart from the usage that it counts; set the limit on ", person, " instead");
 }
 
 }  // namespace aurora::admin

@@ -13,7 +13,7 @@ namespace aurora::model {
 namespace {
 
 std::string PathOfPerson(std::string_view name, std::string_view key_path = "/team") {
-  return PersonPath(key_path, PersonSegment(name), nullptr);
+  return PersonPath(key_path, PersonSegment(name));
 }
 
 // Limits are told apart by their maximum.
@@ -76,12 +76,16 @@ TEST_CASE("any two other names get different paths directly below the key's, whi
   CHECK(PathOfPerson(std::string(30, 'a'), "/" + std::string(110, 't')).empty());
 }
 
-TEST_CASE("a person gets the spelling of the limit on their path") {
-  SharedLimits shared;
-  shared.spellings.emplace("/team/ann", "/team/Ann");
-  CHECK(PersonPath("/team", PersonSegment("ANN"), &shared) == "/team/Ann");
-  shared.by_path["/team/ann"];
-  CHECK(PersonPath("/team", PersonSegment("ANN"), &shared) == "/team/ann");
+TEST_CASE("a limit in another spelling covers a person, whose other defaults keep their totals") {
+  Policy policy;
+  policy.Set("/team/*", 1, LimitUnit::kMicroUsd, LimitWindow::kMonth);
+  policy.Set("/team/*", 2, LimitUnit::kMicroUsd, LimitWindow::kDay);
+  policy.Set("/team/Ann", 3, LimitUnit::kMicroUsd, LimitWindow::kMonth);
+  policy.shared.spellings.emplace("/team/ann", "/team/Ann");
+  CHECK(policy.Covering("/team/ann") == "3 2/team/ann ");
+  CHECK(policy.Covering("/team/ann/app") == "1/team/ann 2/team/ann ");
+  policy.Set("/team/ann", 4, LimitUnit::kMicroUsd, LimitWindow::kMonth);
+  CHECK(policy.Covering("/team/ann") == "4 2/team/ann ");
 }
 
 TEST_CASE("each direct child has an instance of a default, and the path itself shares the default") {
