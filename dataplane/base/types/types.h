@@ -3,6 +3,7 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -42,6 +43,8 @@ struct TokenAccount {
   std::string scope;     // "": the one of `source`
   std::string resource;  // RFC 8707; "": none
   bool identity = false;  // of the machine (shared/provider/identity.h); never true for a stored credential
+  // Any thread sets it when a server rejects the token, which is then renewed early.
+  std::shared_ptr<std::atomic<bool>> rejected = std::make_shared<std::atomic<bool>>();
 };
 
 struct Credential {
