@@ -99,6 +99,8 @@ struct Server {
   int64_t slow_client_watermark_bytes = 262144;
   int64_t kept_responses_bytes = 0;
   FetchFiles fetch_files = FetchFiles::kPublic;
+  bool reject_unknown_fields = false;
+  std::vector<std::string> allow_unsupported;
   int64_t audit_body_max_bytes = 16384;
   std::vector<std::string> cors_origins;  // "https://host", "https://host:port" or "*"; empty = no web page may call
   std::string public_url;                 // without a trailing slash; "" = not known

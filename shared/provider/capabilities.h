@@ -101,6 +101,8 @@ struct Capabilities {
   Prefill prefill = Prefill::kYes;
   bool message_names = true;
   bool file_urls = false;
+  bool document_url = false;    // Chat Completions takes a document as Mistral's part of that name
+  bool anthropic_beta = false;  // Converse takes the values of the header anthropic-beta
 
   CacheMarks cache_marks = CacheMarks::kNone;
   bool cache_ttl = false;

@@ -32,6 +32,7 @@ inline constexpr std::array kWebhookEvents = {
     WebhookEvent{"node_failed", "node", " has failed", false},
     WebhookEvent{"node_recovered", "node", " has recovered", false},
     WebhookEvent{"model_without_price", "price", " has no price", true},
+    WebhookEvent{"unknown_parameter", "parameter", " is unknown", true},
     WebhookEvent{"backup_failed", "backup", "", false},
     WebhookEvent{"audit_log_changed", "audit", "", true},
 };

@@ -32,7 +32,8 @@ enum class UsageField : uint8_t {
   kWrittenPart,  // a part of kCacheWrite, by lifetime; the parts are added up
   kTotal,        // input and output together
   // Parts of the numbers above that have prices of their own:
-  kWrittenHour,  // a part of kCacheWrite, written for an hour
+  kWrittenHour,  // a part of kCacheWrite, written for an hour or more
+  kCachedAudio,  // a part of both kCached and kAudioInput
   kAudioInput,
   kAudioOutput,
   kImageInput,
@@ -45,6 +46,7 @@ enum class UsageField : uint8_t {
   kOutputDetails,  // the same for output
   kModalities,     // an array of {modality, tokenCount}
   kOutputModalities,
+  kCachedModalities,
   kLifetimes,     // an array of {ttl, inputTokens}
   kIterations,    // an array of usage objects, one for each run of a model
   kCost,          // US dollars with decimals, or an object with their sum
@@ -81,6 +83,8 @@ inline constexpr UsageName kUsageNames[] = {
     {"output_tokens", UsageField::kOutput},
     {"input_tokens_details", UsageField::kDetails},
     {"output_tokens_details", UsageField::kOutputDetails},
+    {"cache_write_tokens_details", UsageField::kDetails},
+    {"ttl_12h_tokens", UsageField::kWrittenHour},
     // DeepSeek
     {"prompt_cache_hit_tokens", UsageField::kCached},
     // Mistral: its older name for cached tokens, and the tokens of connectors in conversations
@@ -107,6 +111,7 @@ inline constexpr UsageName kUsageNames[] = {
     {"totalTokenCount", UsageField::kTotal},
     {"promptTokensDetails", UsageField::kModalities},
     {"candidatesTokensDetails", UsageField::kOutputModalities},
+    {"cacheTokensDetails", UsageField::kCachedModalities},
     {"trafficType", UsageField::kTier},  // Vertex AI
     // Bedrock's Converse
     {"inputTokens", UsageField::kInput},
@@ -197,7 +202,7 @@ class UsageNameIndex {
     return true;
   }
 
-  uint64_t multiplier_ = 0xec78d604baebbae9;
+  uint64_t multiplier_ = 0xb27ed3ba024d72db;
   std::array<uint8_t, 256> rows_{};
 };
 inline constexpr UsageNameIndex kUsageNameIndex;

@@ -31,6 +31,7 @@ class BufferPool;
 
 namespace aurora::model {
 class KeyUsageSource;  // dataplane/base/types/key_usage.h
+struct UnknownNames;   // dataplane/base/types/unknown_names.h
 }
 
 namespace aurora::objects {
@@ -60,6 +61,7 @@ struct Options {
   bool public_files_only = true;  // from public addresses
   std::string node_id = "local";
   std::shared_ptr<const heads::Cors> cors;  // null: no web page may call
+  std::shared_ptr<const model::UnknownNames> unknown_names;  // null: the defaults
 };
 
 struct Context : admission::Environment {

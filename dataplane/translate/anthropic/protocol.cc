@@ -2,6 +2,7 @@
 
 #include "dataplane/http/payload/errors.h"
 #include "dataplane/translate/anthropic/messages.h"
+#include "dataplane/translate/ir/fields.h"
 #include "dataplane/translate/ir/text.h"
 #include "shared/base/civil.h"
 
@@ -13,6 +14,7 @@ constexpr FieldRule kMessagesFields[] = {
     {"context_management", "", kDrop, {}}, {"service_tier", "\"auto\"", kDrop, {}},
     {"speed", "\"standard\"", kDrop, {}},  {"inference_geo", "", kRefuse, {}},
 };
+constexpr FieldTable kMessagesTable = {kMessagesFields};
 
 constexpr std::string_view kMessagesPromptMembers[] = {"system"};
 
@@ -99,7 +101,7 @@ constinit const ProtocolInfo kMessagesProtocol{
                            .stop = "stop_sequences",
                            .format = "output_config.format",
                            .choice = "tool_choice",
-                           .plain = kMessagesFields,
+                           .table = &kMessagesTable,
                            .spelling = Spelling::kExact,
                            .unknown = UnknownFields::kKept},
                 .read = ReadMessagesRequest,

@@ -1,6 +1,7 @@
 // The row of Converse in the table of protocols.
 
 #include "dataplane/translate/bedrock/converse.h"
+#include "dataplane/translate/ir/fields.h"
 #include "dataplane/translate/ir/text.h"
 
 namespace aurora::dialect {
@@ -14,6 +15,7 @@ constexpr FieldRule kConverseFields[] = {
     {"serviceTier", "", kDrop, {}},
     {"requestMetadata", "", kDrop, {}},
 };
+constexpr FieldTable kConverseTable = {kConverseFields};
 
 constexpr std::string_view kConversePromptMembers[] = {"messages", "system"};
 
@@ -79,7 +81,7 @@ constinit const ProtocolInfo kConverseProtocol{
                            .stop = "stopSequences",
                            .format = "outputConfig",
                            .choice = "toolConfig",
-                           .plain = kConverseFields,
+                           .table = &kConverseTable,
                            .spelling = Spelling::kExact,
                            .unknown = UnknownFields::kKept},
                 .read = ReadConverseRequest,

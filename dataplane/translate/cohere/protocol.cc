@@ -1,6 +1,7 @@
 // The row of Cohere's chat in the table of protocols.
 
 #include "dataplane/translate/cohere/cohere.h"
+#include "dataplane/translate/ir/fields.h"
 #include "dataplane/translate/ir/text.h"
 #include "dataplane/translate/openai/chat.h"
 
@@ -19,6 +20,7 @@ constexpr FieldRule kCohereFields[] = {
     {"citation_options", "", kDrop, {}},
     {"priority", "0", kDrop, {}},
 };
+constexpr FieldTable kCohereTable = {kCohereFields};
 
 constexpr std::string_view kCoherePromptMembers[] = {"messages"};
 
@@ -55,7 +57,7 @@ constinit const ProtocolInfo kCohereProtocol{
                            .stop = "stop_sequences",
                            .format = "response_format",
                            .choice = "tool_choice",
-                           .plain = kCohereFields,
+                           .table = &kCohereTable,
                            .spelling = Spelling::kExact,
                            .unknown = UnknownFields::kKept},
                 .read = ReadCohereRequest,

@@ -2,6 +2,7 @@
 
 #include "dataplane/http/payload/errors.h"
 #include "dataplane/translate/gemini/gemini.h"
+#include "dataplane/translate/ir/fields.h"
 #include "dataplane/translate/ir/text.h"
 
 namespace aurora::dialect {
@@ -25,6 +26,7 @@ constexpr FieldRule kGeminiFields[] = {
     {"serviceTier", "\"standard\"", kDrop, {}},
     {"labels", "", kDrop, {}},
 };
+constexpr FieldTable kGeminiTable = {kGeminiFields};
 
 constexpr std::string_view kGeminiPromptMembers[] = {"systemInstruction", "system_instruction"};
 
@@ -115,7 +117,7 @@ constinit const ProtocolInfo kGeminiProtocol{
                            .stop = "stopSequences",
                            .format = "responseSchema",
                            .choice = "toolConfig",
-                           .plain = kGeminiFields,
+                           .table = &kGeminiTable,
                            .spelling = Spelling::kAlsoSnakeCase,
                            .unknown = UnknownFields::kDropped},
                 .read = ReadGeminiRequest,

@@ -55,13 +55,23 @@ struct Failure {
   int64_t retry_after_s = -1;  // -1 = not given
 };
 
-// A part of the answer's text that a web page says, too.
+// A part of the answer's text that a web page or a document of the request supports.
 struct Citation {
   static constexpr size_t kMax = 200;
   size_t begin = 0;  // characters of the text
   size_t end = 0;
   std::string url;  // contents of JSON strings
   std::string title;
+  std::string quote = {};  // from the source
+  std::string text = {};   // from `begin` to `end`, if Answer::text has it
+  size_t begin_byte = 0;
+  size_t end_byte = 0;
+
+  enum class Unit : uint8_t { kCharacter, kPage, kChunk };
+  int64_t document = -1;  // its position among the documents of the request; -1 = none
+  Unit unit = Unit::kCharacter;
+  int64_t from = 0;  // in the document
+  int64_t to = 0;
 };
 
 struct Answer {
@@ -72,6 +82,8 @@ struct Answer {
   bool searches = false;  // the model may search the web: `text` is kept up to kTextMax, to count its characters
   std::string text;
   std::vector<Citation> citations;
+  size_t block_begin = 0;  // of the latest text block in `text`
+  size_t placed = 0;       // how many of the citations have their final positions
   Stop stop = Stop::kNone;
   bool begun = false;  // the provider has sent the first event
   bool ended = false;  // the provider has sent everything
@@ -85,6 +97,7 @@ struct Event {
   BlockKind block = BlockKind::kText;
   bool hidden = false;     // thinking that only its provider can read
   bool free_text = false;  // a call whose input is text instead of JSON
+  uint8_t built_in = 0;    // see Tool
   uint32_t index = 0;
   std::string_view text;                             // of a delta
   std::string_view id;                               // of a call
@@ -101,6 +114,7 @@ struct ToolName {
   std::string space;
   bool free_text = false;
   bool is_format = false;  // not a tool of the client: its input is the answer's text
+  uint8_t built_in = 0;    // see Tool
 };
 
 // The blocks of an answer that are not closed yet. It lives as long as the answer. Bounds: kMax open blocks.
@@ -129,9 +143,10 @@ struct OpenBlocks {
   std::vector<Entry> list;
   std::vector<Unnamed> unnamed;
   uint32_t next = 0;
-  bool called = false;     // the response contains a tool call
-  size_t input_bytes = 0;  // of all entries
-  std::string signature;   // of the open thinking, until all its pieces have come
+  bool called = false;           // the response contains a tool call
+  size_t input_bytes = 0;        // of all entries
+  std::string signature;         // of the open thinking, until all its pieces have come
+  std::vector<size_t> call_ids;  // hashes of those that the conversation has used
 };
 
 // Where readers put what they read. It lives for one document.

@@ -53,7 +53,7 @@ bool ModelTakes(std::string_view name, const Request& request, Protocol to, cons
 }  // namespace
 
 void ReadPlain(Json member, Request& request) {
-  for (const FieldRule& rule : request.fields->plain) {
+  for (const FieldRule& rule : request.fields->table->plain) {
     if (rule.name == member.name() ||
         (request.fields->spelling == Spelling::kAlsoSnakeCase && SameName(member.name(), rule.name))) {
       if (!Unused(rule, member)) {

@@ -8,14 +8,12 @@
 #include <string_view>
 
 #include "dataplane/base/json/json_writer.h"
-#include "dataplane/base/types/required.h"
 #include "dataplane/translate/ir/losses.h"
 #include "dataplane/translate/ir/message.h"
 #include "dataplane/translate/ir/models.h"
+#include "dataplane/translate/ir/request_fields.h"
 
 namespace aurora::dialect {
-
-using model::kRequired;
 
 // What becomes of a field at a protocol that does not have it.
 inline constexpr std::string_view kDrop = "-";    // named in the list of dropped fields
@@ -33,22 +31,8 @@ struct FieldRule {
   Known known[kProtocols];     // the other protocols that have the field
 };
 
-enum class Spelling : uint8_t { kExact, kAlsoSnakeCase };
-// What becomes of a field without a rule when a request is written in the protocol that it was read from.
-enum class UnknownFields : uint8_t { kKept, kDropped };
-
-// A protocol's names of the fields of a request, for errors and for the list of dropped fields.
-struct RequestFields {
-  std::string_view list = kRequired;  // of the messages
-  std::string_view thinking = kRequired;
-  std::string_view top_p = kRequired;
-  std::string_view top_k = kRequired;
-  std::string_view stop = kRequired;
-  std::string_view format = kRequired;
-  std::string_view choice = kRequired;
-  std::span<const FieldRule> plain = kRequired;
-  Spelling spelling = kRequired;
-  UnknownFields unknown = kRequired;
+struct FieldTable {
+  std::span<const FieldRule> plain;
 };
 
 // Adds a member of the client's request to `request.plain`, unless it has no effect.

@@ -8,11 +8,24 @@
 #include <string>
 #include <string_view>
 
+namespace aurora::model {
+struct UnknownNames;  // dataplane/base/types/unknown_names.h
+}
+
 namespace aurora::dialect {
+
+struct FieldTable;  // dataplane/translate/ir/fields.h
 
 class Losses {
  public:
   static constexpr size_t kDroppedMax = 1000;
+
+  // What decides about the parts of a request that its reader does not take.
+  struct Rules {
+    const FieldTable* table = nullptr;              // of the client's protocol
+    const model::UnknownNames* settings = nullptr;  // null: the defaults
+  };
+  Rules& rules() { return rules_; }
 
   // `param` names the field as the client wrote it; `message` is a sentence for people.
   void Refuse(std::string_view param, std::string_view message, std::string_view code = "unsupported_parameter");
@@ -32,6 +45,7 @@ class Losses {
   void Clear() { *this = Losses(); }
 
  private:
+  Rules rules_;
   bool refused_ = false;
   std::string param_;
   std::string message_;

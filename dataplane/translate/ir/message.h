@@ -46,6 +46,7 @@ struct Block {
   bool free_text = false;  // a call or result of a tool that takes text instead of JSON
   bool failed = false;     // the tool reported an error
   bool hidden = false;     // thinking that only its provider can read; `signature` holds it
+  bool cited = false;      // a document that the response may cite
   uint32_t inside = 0;     // tool result: how many of the next blocks are its content
   std::string_view text;   // text, refusal, thinking, a document's text, the input of a free text call
   std::string_view id;     // of the call
@@ -79,6 +80,7 @@ struct Tool {
   bool free_text = false;
   bool strict = false;
   bool is_format = false;  // not a tool of the client: its input is the text of the response
+  uint8_t built_in = 0;    // which of the tools that the client's protocol defines; 0 = a function
 };
 
 enum class Choice : uint8_t { kUnset, kAuto, kNone, kAny };

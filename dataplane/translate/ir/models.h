@@ -20,6 +20,7 @@ struct Target {
   std::string_view provider;  // the name under which this gateway knows the provider; it tags signatures
   provider::Type type = provider::Type::kOpenAi;
   Capabilities capabilities;
+  std::string_view betas = {};  // the client's header anthropic-beta
 };
 
 // Writes the member `model`. Vertex AI has the name in the path, and wants the version of Anthropic's API instead.

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "dataplane/http/payload/errors.h"
+#include "dataplane/translate/ir/fields.h"
 #include "dataplane/translate/ir/text.h"
 #include "dataplane/translate/openai/chat.h"
 #include "dataplane/translate/openai/errors.h"
@@ -31,6 +32,7 @@ constexpr FieldRule kChatFields[] = {
     {"prompt_cache_retention", "", kDrop, {{Protocol::kResponses, "prompt_cache_retention"}}},
     {"prompt_cache_options", "", kDrop, {{Protocol::kResponses, "prompt_cache_options"}}},
 };
+constexpr FieldTable kChatTable = {kChatFields};
 
 constexpr std::string_view kChatPromptMembers[] = {"messages"};
 
@@ -122,7 +124,7 @@ constinit const ProtocolInfo kChatProtocol{
                            .stop = "stop",
                            .format = "response_format",
                            .choice = "tool_choice",
-                           .plain = kChatFields,
+                           .table = &kChatTable,
                            .spelling = Spelling::kExact,
                            .unknown = UnknownFields::kKept},
                 .read = ReadChatRequest,

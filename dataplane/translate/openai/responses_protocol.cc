@@ -1,5 +1,6 @@
 // The row of Responses in the table of protocols.
 
+#include "dataplane/translate/ir/fields.h"
 #include "dataplane/translate/ir/text.h"
 #include "dataplane/translate/openai/errors.h"
 #include "dataplane/translate/openai/responses.h"
@@ -26,6 +27,7 @@ constexpr FieldRule kResponsesFields[] = {
     {"client_metadata", "", kDrop, {{Protocol::kResponses, kDrop}}},
     {"stream_options", "", kDrop, {}},
 };
+constexpr FieldTable kResponsesTable = {kResponsesFields};
 
 constexpr std::string_view kResponsesPromptMembers[] = {"input", "instructions"};
 
@@ -92,7 +94,7 @@ constinit const ProtocolInfo kResponsesProtocol{
                            .stop = "stop",
                            .format = "text.format",
                            .choice = "tool_choice",
-                           .plain = kResponsesFields,
+                           .table = &kResponsesTable,
                            .spelling = Spelling::kExact,
                            .unknown = UnknownFields::kKept},
                 .read = ReadResponsesRequest,

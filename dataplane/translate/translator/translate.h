@@ -78,6 +78,8 @@ struct RequestFacts {
   Files* files = nullptr;
   bool asks_usage = false;  // a copied Chat Completions stream must report usage, although the client has not asked
   Instructions instructions = Instructions::kOfClient;
+  const model::UnknownNames* unknown_names = nullptr;  // null: the defaults
+  std::string_view betas = {};                         // the client's header anthropic-beta
 };
 
 Capabilities CapabilitiesFor(const RequestFacts& facts);
@@ -85,10 +87,11 @@ Capabilities CapabilitiesFor(const RequestFacts& facts);
 // What the answer's translation must know about the request.
 struct AnswerPlan {
   std::vector<ToolName> tools;
-  bool stream = false;        // the client wants a stream
-  bool stream_usage = false;  // a Chat client wants usage in the stream
-  bool searches = false;      // the model may search the web, and cite what it finds
-  std::string settings;       // see AnswerHead
+  bool stream = false;                // the client wants a stream
+  bool stream_usage = false;          // a Chat client wants usage in the stream
+  bool searches = false;              // the model may search the web, and cite what it finds
+  std::string settings;               // see AnswerHead
+  std::vector<size_t> call_ids = {};  // see OpenBlocks
 };
 
 struct TranslatedRequest {

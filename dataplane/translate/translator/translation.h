@@ -43,6 +43,8 @@ struct Task {
   uint64_t random = 0;
   uint32_t node_tag = 0;
   dialect::Files* files = nullptr;  // see dialect::RequestFacts
+  const model::UnknownNames* unknown_names = nullptr;
+  std::string betas = {};
 };
 
 // Whether a request for this endpoint must be translated for this provider. The body decides too: thinking that another

@@ -1,5 +1,6 @@
 // Nothing is lost silently: each field of a request changes what the provider receives, is named as dropped, or is
 // rejected by name. The fields are those of the vendors' SDKs, and those that a protocol's table lists.
+#include "dataplane/translate/ir/fields.h"
 #include "tests/dataplane/translate/translator/exchange.h"
 #include "tests/support/test.h"
 
@@ -140,7 +141,7 @@ constexpr Model kLossModels[] = {
 
 TEST_CASE("every field of a request is written, named as dropped, or rejected by name", "[dialect]") {
   for (Client& client : Clients()) {
-    for (const FieldRule& rule : InfoOf(client.protocol).request.fields.plain) {
+    for (const FieldRule& rule : InfoOf(client.protocol).request.fields.table->plain) {
       client.fields.push_back("@\"" + std::string(rule.name) + "\":2");
     }
     for (const char place : std::string_view(client.protocol == B ? "@~`" : "@%^~`")) {

@@ -1,0 +1,33 @@
+// RequestFields: the names of a protocol's request fields, and the decisions about them. Thread: constant data.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "dataplane/base/types/required.h"
+
+namespace aurora::dialect {
+
+using model::kRequired;
+
+struct FieldTable;  // dataplane/translate/ir/fields.h
+
+enum class Spelling : uint8_t { kExact, kAlsoSnakeCase };
+// What becomes of a field without a rule when a request is written in the protocol that it was read from.
+enum class UnknownFields : uint8_t { kKept, kDropped };
+
+// A protocol's names of the fields of a request, for errors and for the list of dropped fields.
+struct RequestFields {
+  std::string_view list = kRequired;  // of the messages
+  std::string_view thinking = kRequired;
+  std::string_view top_p = kRequired;
+  std::string_view top_k = kRequired;
+  std::string_view stop = kRequired;
+  std::string_view format = kRequired;
+  std::string_view choice = kRequired;
+  const FieldTable* table = kRequired;
+  Spelling spelling = kRequired;
+  UnknownFields unknown = kRequired;
+};
+
+}  // namespace aurora::dialect
