@@ -3,7 +3,7 @@
 # aurora::proto_grpc  all service stubs (tests, and other projects)
 add_compile_options(${AURORA_LIGHT_FLAGS})
 set(GEN ${CMAKE_CURRENT_BINARY_DIR})
-set(protos policy row admin sync limits kept sums forwarded objects hubs webhooks backup capacity budgets)
+set(protos policy row admin sync limits kept sums forwarded objects hubs webhooks backup capacity budgets sessions)
 set(sources)
 foreach(name ${protos})
   add_custom_command(

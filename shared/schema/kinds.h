@@ -22,6 +22,9 @@ inline constexpr std::string_view kWorkflow = "Workflow";
 inline constexpr std::string_view kWorkflowScope = "WorkflowScope";
 inline constexpr std::string_view kPricing = "Pricing";
 inline constexpr std::string_view kBudget = "Budget";
+inline constexpr std::string_view kModelBudget = "ModelBudget";
+inline constexpr std::string_view kCredit = "Credit";
+inline constexpr std::string_view kSessionCap = "SessionCap";
 inline constexpr std::string_view kCatalog = "Catalog";
 inline constexpr std::string_view kRateLimit = "RateLimit";
 inline constexpr std::string_view kMcpServer = "McpServer";
@@ -112,6 +115,12 @@ inline constexpr std::array kKindTable = {
              {"name", "", ""}, TeamAccess::kDenied, References::kNone},
     KindInfo{{kCapacity, "capacities", "capacities", "capacities"}, KindCalls::kShared, 25,
              {"name", "", ""}, TeamAccess::kDenied, References::kNames},
+    KindInfo{{kModelBudget, "model-budgets", "model_budgets", "model-budgets"}, KindCalls::kShared, 82,
+             {"scope", "@", "name"}, TeamAccess::kByScope, References::kScope},
+    KindInfo{{kCredit, "credits", "credits", "credits"}, KindCalls::kShared, 84,
+             {"scope", "@", "name"}, TeamAccess::kByScope, References::kScope},
+    KindInfo{{kSessionCap, "session-caps", "session_caps", "session-caps"}, KindCalls::kShared, 86,
+             {"scope", "", ""}, TeamAccess::kByScope, References::kScope},
     NotInFiles(kApplySet),
     NotInFiles(kAdminToken),
     NotInFiles(kStoredObject),

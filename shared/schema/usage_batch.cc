@@ -178,7 +178,7 @@ struct UsageBatchEncoder::Writer {
   static bool Rare(const UsageRow& row) {
     return (row.image_input_tokens | row.image_output_tokens | row.web_searches | row.images | row.speech_characters |
             row.audio_seconds | row.partly_priced | row.queue_ms) != 0 ||
-           !row.alias.empty() || !row.earlier_attempts.empty() || !row.queue_cause.empty();
+           !row.alias.empty() || !row.earlier_attempts.empty() || !row.queue_cause.empty() || !row.session.empty();
   }
 
   char* at;
@@ -206,7 +206,7 @@ void UsageBatchEncoder::Add(const UsageRow& row) {
                        row.endpoint.size() + row.provider.size() + row.model.size() +
                        row.outcome.size() + row.node_id.size() + row.upstream_request_id.size() +
                        row.guardrails.size() + row.error.size() + row.alias.size() + row.earlier_attempts.size() +
-                       row.queue_cause.size();
+                       row.queue_cause.size() + row.session.size();
   const size_t most = size_ + 2 + texts + kVarints * kVarintMax + kChecksumBytes;
   if (most > data_.size()) {
     data_.resize(2 * most);

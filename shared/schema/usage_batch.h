@@ -58,6 +58,7 @@ struct UsageRow {
   std::string_view earlier_attempts;  // usage_attempts.h
   int64_t queue_ms = 0;
   std::string_view queue_cause;
+  std::string_view session;
 };
 
 // A cost_source beyond those of CostSource: the response cache gave the answer, so there was no cost.
@@ -111,6 +112,7 @@ constexpr void ForEachField(Row& row, Visitor& visit) {
     visit.Text(row.earlier_attempts);
     visit.Number(row.queue_ms);
     visit.Text(row.queue_cause);
+    visit.Text(row.session);
   }
 }
 

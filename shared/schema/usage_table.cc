@@ -66,6 +66,7 @@ Cell Field(const UsageRow& r, int column) {
     case 42: return r.earlier_attempts;
     case 43: return r.queue_ms;
     case 44: return r.queue_cause;
+    case 45: return r.session;
     default: break;
   }
   AURORA_CHECK(false);

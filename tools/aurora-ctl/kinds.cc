@@ -123,6 +123,40 @@ constexpr std::array kBudgetFlags = {
     FieldFlag{"--reject-unpriced", "reject_unpriced", FlagForm::kBoolean, "true: reject models without a price"},
 };
 
+constexpr std::array kModelBudgetColumns = {Column{"SCOPE", "scope"},         Column{"NAME", "name"},
+                                            Column{"MODELS", "models"},       Column{"PERIOD", "period"},
+                                            Column{"LIMIT-USD", "limit_usd"}, Column{"ENABLED", "enabled"}};
+constexpr std::array kModelBudgetFlags = {
+    FieldFlag{"--models", "models", FlagForm::kList, "Comma-separated patterns, such as claude-opus-*"},
+    FieldFlag{"--usd", "limit_usd", FlagForm::kNumber, "US dollars per period"},
+    FieldFlag{"--period", "period", FlagForm::kText, "hour, day, week or month (default)"},
+    FieldFlag{"--enabled", "enabled", FlagForm::kBoolean, "true or false"},
+};
+
+constexpr std::array kCreditColumns = {Column{"SCOPE", "scope"},        Column{"NAME", "name"},
+                                       Column{"USD", "amount_usd"},     Column{"MODEL-BUDGET", "model_budget"},
+                                       Column{"EXPIRES", "expires_at"}, Column{"REASON", "reason"}};
+constexpr std::array kCreditFlags = {
+    FieldFlag{"--usd", "amount_usd", FlagForm::kNumber, "US dollars to add until the period ends"},
+    FieldFlag{"--reason", "reason", FlagForm::kText, "Why it is granted, for the audit log"},
+    FieldFlag{"--period", "period", FlagForm::kText, "Of the budget: hour, day, week or month (default)"},
+    FieldFlag{"--model-budget", "model_budget", FlagForm::kText, "Raise the model budget of this name instead"},
+};
+
+constexpr std::array kSessionCapColumns = {Column{"SCOPE", "scope"},
+                                           Column{"LIMIT-USD", "limit_usd"},
+                                           Column{"REQUESTS", "max_requests"},
+                                           Column{"HEADER", "header"},
+                                           Column{"REQUIRED", "require_session"},
+                                           Column{"ENABLED", "enabled"}};
+constexpr std::array kSessionCapFlags = {
+    FieldFlag{"--usd", "limit_usd", FlagForm::kNumber, "US dollars per session, 0 = no limit"},
+    FieldFlag{"--requests", "max_requests", FlagForm::kNumber, "Requests per session, 0 = no limit"},
+    FieldFlag{"--header", "header", FlagForm::kText, "Header with the session id; default: those of known agents"},
+    FieldFlag{"--require-session", "require_session", FlagForm::kBoolean, "true: reject requests without an id"},
+    FieldFlag{"--enabled", "enabled", FlagForm::kBoolean, "true or false"},
+};
+
 constexpr std::array kMcpServerColumns = {Column{"NAME", "name"}, Column{"URL", "url"}, Column{"PINNED", "pinned"},
                                           Column{"ENABLED", "enabled"}, Column{"UPDATED", "updated_at", true}};
 constexpr std::array kMcpServerFlags = {
@@ -192,6 +226,18 @@ constexpr std::array kKindCommands = {
                  "Manage budgets of teams and keys",
                  kBudgetColumns,
                  {"SCOPE", "a user path such as /team, /team/* for each person in it, or a key", kBudgetFlags}},
+    KindCommands{schema::kModelBudget,
+                 "Manage budgets for some models",
+                 kModelBudgetColumns,
+                 {"SCOPE@NAME", "A user path or key, and a name, such as /team@opus", kModelBudgetFlags}},
+    KindCommands{schema::kCredit,
+                 "Manage one-time increases of budgets",
+                 kCreditColumns,
+                 {"SCOPE@NAME", "A user path or key, and a name, such as /team@launch", kCreditFlags}},
+    KindCommands{schema::kSessionCap,
+                 "Manage the caps of agent sessions",
+                 kSessionCapColumns,
+                 {"SCOPE", "A user path such as /team, or a key", kSessionCapFlags}},
     KindCommands{schema::kMcpServer,
                  "Manage MCP servers and their tools",
                  kMcpServerColumns,

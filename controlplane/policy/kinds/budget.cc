@@ -2,6 +2,7 @@
 #include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/kinds/loosening.h"
 #include "controlplane/policy/kinds/rules.h"
+#include "controlplane/policy/kinds/spending.h"
 #include "controlplane/policy/kinds/validate.h"
 #include "shared/base/status.h"
 
@@ -24,23 +25,35 @@ constexpr Period kByName[] = {{"hour", v1::BUDGET_PERIOD_HOUR},
 
 }  // namespace
 
-absl::Status Validate(const v1::BudgetSpec& spec) {
-  const std::string_view scope = spec.scope();
+absl::Status CheckBudgetScope(std::string_view scope) {
   if (scope.starts_with(kPath) && scope.size() > kPath.size()) {
-    AURORA_RETURN_IF_ERROR(CheckUserPath("scope", scope.substr(kPath.size())));
-  } else if (scope.starts_with(kKey)) {
-    AURORA_RETURN_IF_ERROR(CheckSegment("scope", scope.substr(kKey.size())));
-  } else {
-    return Bad("scope", Quote(scope) + " is not a scope; allowed are path:/user/path and key:ID");
+    return CheckUserPath("scope", scope.substr(kPath.size()));
   }
-  if (spec.period() == v1::BUDGET_PERIOD_UNSPECIFIED || !v1::BudgetPeriod_IsValid(spec.period())) {
+  if (scope.starts_with(kKey)) {
+    return CheckSegment("scope", scope.substr(kKey.size()));
+  }
+  return Bad("scope", Quote(scope) + " is not a scope; allowed are path:/user/path and key:ID");
+}
+
+absl::Status CheckBudgetPeriod(v1::BudgetPeriod period) {
+  if (period == v1::BUDGET_PERIOD_UNSPECIFIED || !v1::BudgetPeriod_IsValid(period)) {
     return Bad("period", "is required; " + std::string(kPeriods));
   }
-  AURORA_RETURN_IF_ERROR(CheckRange("alert_percent", spec.alert_percent(), 0, 100));
-  if (spec.limit_usd() > 0 && spec.limit_usd() <= kBudgetUsdMax) {
+  return absl::OkStatus();
+}
+
+absl::Status CheckBudgetLimit(double limit_usd) {
+  if (limit_usd > 0 && limit_usd <= kBudgetUsdMax) {
     return absl::OkStatus();
   }
   return Bad("limit_usd", "must be more than 0 and at most 1000000000 US dollars; for no limit, delete the budget");
+}
+
+absl::Status Validate(const v1::BudgetSpec& spec) {
+  AURORA_RETURN_IF_ERROR(CheckBudgetScope(spec.scope()));
+  AURORA_RETURN_IF_ERROR(CheckBudgetPeriod(spec.period()));
+  AURORA_RETURN_IF_ERROR(CheckRange("alert_percent", spec.alert_percent(), 0, 100));
+  return CheckBudgetLimit(spec.limit_usd());
 }
 
 absl::Status BudgetRules::Complete(std::string_view name, int64_t, Spec* spec) {

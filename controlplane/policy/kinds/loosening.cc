@@ -22,6 +22,7 @@ enum class Looser : uint8_t {
   kIfLower,
   kIfHigherOrZero,  // 0 means none
   kIfAdded,         // to a list of texts
+  kIfRemoved,
 };
 
 struct FieldDecision {
@@ -40,6 +41,32 @@ constexpr auto kFieldDecisions = std::to_array<FieldDecision>({
     {"BudgetSpec.alert_percent", Looser::kIfHigherOrZero, 80},
     {"BudgetSpec.created_at", Looser::kNever},
     {"BudgetSpec.updated_at", Looser::kNever},
+    {"ModelBudgetSpec.scope", Looser::kNever},
+    {"ModelBudgetSpec.name", Looser::kIfChanged},
+    {"ModelBudgetSpec.models", Looser::kIfRemoved},
+    {"ModelBudgetSpec.period", Looser::kIfChanged},
+    {"ModelBudgetSpec.limit_usd", Looser::kIfHigher},
+    {"ModelBudgetSpec.alert_percent", Looser::kIfHigherOrZero, 80},
+    {"ModelBudgetSpec.enabled", Looser::kIfLower},
+    {"ModelBudgetSpec.created_at", Looser::kNever},
+    {"ModelBudgetSpec.updated_at", Looser::kNever},
+    {"CreditSpec.scope", Looser::kNever},
+    {"CreditSpec.name", Looser::kIfChanged},
+    {"CreditSpec.amount_usd", Looser::kIfHigher},
+    {"CreditSpec.reason", Looser::kIfChanged},
+    {"CreditSpec.period", Looser::kIfChanged},
+    {"CreditSpec.model_budget", Looser::kIfChanged},
+    {"CreditSpec.expires_at", Looser::kIfChanged},
+    {"CreditSpec.created_at", Looser::kNever},
+    {"CreditSpec.updated_at", Looser::kNever},
+    {"SessionCapSpec.scope", Looser::kNever},
+    {"SessionCapSpec.limit_usd", Looser::kIfHigherOrZero},
+    {"SessionCapSpec.max_requests", Looser::kIfHigherOrZero},
+    {"SessionCapSpec.header", Looser::kIfChanged},
+    {"SessionCapSpec.require_session", Looser::kIfLower},
+    {"SessionCapSpec.enabled", Looser::kIfLower},
+    {"SessionCapSpec.created_at", Looser::kNever},
+    {"SessionCapSpec.updated_at", Looser::kNever},
     {"RateLimitSpec.scope", Looser::kNever},
     {"RateLimitSpec.requests_per_minute", Looser::kIfHigherOrZero},
     {"RateLimitSpec.requests_per_day", Looser::kIfHigherOrZero},
@@ -120,6 +147,8 @@ bool IsLooser(const Message& before, const Message& after, const FieldDescriptor
       return level(before) != 0 && (level(after) == 0 || level(after) > level(before));
     case Looser::kIfAdded:
       return !std::ranges::includes(TextSetOf(before, field), TextSetOf(after, field));
+    case Looser::kIfRemoved:
+      return !std::ranges::includes(TextSetOf(after, field), TextSetOf(before, field));
     case Looser::kIfChanged:
       break;
   }

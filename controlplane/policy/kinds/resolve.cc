@@ -12,6 +12,7 @@
 #include "controlplane/policy/kinds/mcp_server.h"
 #include "controlplane/policy/kinds/rules.h"
 #include "controlplane/policy/kinds/secrets.h"
+#include "controlplane/policy/kinds/spending.h"
 #include "controlplane/policy/kinds/stored_object.h"
 #include "controlplane/policy/kinds/webhook.h"
 #include "shared/base/status.h"
@@ -182,6 +183,9 @@ constexpr std::array kAllKinds = {
     Own(schema::kObjectKey, ResolveObjectKey),
     KindOf<GuardrailRules>(ResolveGuardrail),
     KindOf<BudgetRules>(NewestWith<BudgetRules>),
+    KindOf<ModelBudgetRules>(NewestWith<ModelBudgetRules>),
+    KindOf<CreditRules>(NewestWith<CreditRules>),
+    KindOf<SessionCapRules>(NewestWith<SessionCapRules>),
     KindOf<McpServerRules>(NewestWith<McpServerRules>),
     KindOf<WebhookRules>(NewestWith<WebhookRules>),
     KindOf<CapacityRules>(NewestWith<CapacityRules>),

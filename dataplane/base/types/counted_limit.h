@@ -19,6 +19,13 @@ enum class LimitWindow : uint8_t { kRunning, kMinute, kHour, kDay, kWeek, kMonth
 // itself, which name no person, share the limits as they are.
 inline constexpr std::string_view kEachChild = "/*";
 
+// What only model budgets and credited budgets have.
+struct BudgetTerms {
+  std::string name;                 // of a ModelBudget
+  std::vector<std::string> models;  // its patterns, sorted
+  int64_t credit = 0;               // a part of CountedLimit::max
+};
+
 struct CountedLimit {
   uint64_t id = 0;  // quota::LimitId
   int64_t max = 0;
@@ -29,6 +36,11 @@ struct CountedLimit {
   bool reject_unpriced = false;             // of a budget: it admits no request whose price is unknown
   bool instance = false;                    // of a default; it has a place only while a request pins it
   std::shared_ptr<const std::string> path;  // whose users share it; null: it is one API key's own
+  std::shared_ptr<const BudgetTerms> terms = nullptr;
+
+  // "": it counts all models.
+  std::string_view model_budget() const { return terms == nullptr ? std::string_view() : terms->name; }
+  int64_t credit() const { return terms == nullptr ? 0 : terms->credit; }
 
   // How a sentence about it begins.
   std::string Scope() const { return path == nullptr ? "This API key" : "User path " + *path; }
@@ -41,6 +53,20 @@ inline std::string_view ParentPath(std::string_view path) {
   return path == "/" || slash == std::string_view::npos ? "" : slash == 0 ? "/" : path.substr(0, slash);
 }
 
+struct Credit {
+  LimitWindow window = LimitWindow::kMonth;
+  std::string model_budget;
+  int64_t amount = 0;
+};
+
+// Its limits have no id and no place, because sessions are counted apart from the ledger. A max of 0 is no limit.
+struct SessionCap {
+  CountedLimit requests;
+  CountedLimit cost;
+  std::string header;
+  bool required = false;
+};
+
 // Limits that cover other keys than one.
 struct SharedLimits {
   StringMap<CountedLimits> by_key;           // budgets of a key, by its id
@@ -48,7 +74,10 @@ struct SharedLimits {
   StringMap<const CountedLimits*> defaults;  // those of by_path that end in kEachChild, by the path before it
   // The paths of by_path whose last segment is not in lower case, by the path that a person of this name has.
   StringMap<std::string> spellings;
+  StringMap<std::vector<Credit>> credits;  // of the current periods, by user path, for the instances of defaults
+  StringMap<SessionCap> session_caps;      // by key id or user path
   bool reject_unpriced = false;  // at least one budget does
+  bool model_budgets = false;    // there is at least one
 };
 
 }  // namespace aurora::model

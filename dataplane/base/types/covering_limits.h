@@ -9,10 +9,14 @@
 
 namespace aurora::model {
 
-// A child's RateLimit replaces the default one as a whole, and its Budget the default of the same period.
+// A child's RateLimit replaces the default one as a whole, and its Budget the default of the same period. A
+// ModelBudget replaces the one of the same name.
 inline bool ReplacesDefault(const CountedLimits& own, const CountedLimit& fallback) {
   const bool budget = fallback.unit == LimitUnit::kMicroUsd;
   return std::any_of(own.begin(), own.end(), [&](const CountedLimit& limit) {
+    if (!limit.model_budget().empty() || !fallback.model_budget().empty()) {
+      return limit.model_budget() == fallback.model_budget();
+    }
     return (limit.unit == LimitUnit::kMicroUsd) == budget && (!budget || limit.window == fallback.window);
   });
 }

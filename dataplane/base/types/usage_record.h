@@ -127,6 +127,7 @@ struct UsageRecord {
   FixedString<94> alias;  // that the client requested
   // The attempts that were followed by another one, as many as fit (shared/schema/usage_attempts.h).
   FixedString<222> earlier_attempts;
+  FixedString<62> session;  // the id of its agent session, if a SessionCap covers it
   Slot provider_slot = kNoSlot;
   Slot model_slot = kNoSlot;
   Endpoint endpoint = Endpoint::kOther;

@@ -17,9 +17,14 @@
 #include "dataplane/base/types/counted_limit.h"
 #include "dataplane/base/types/price.h"
 #include "dataplane/base/types/snapshot.h"
+#include "dataplane/base/types/usage_record.h"
 #include "dataplane/limits/ledger/admission.h"
 #include "dataplane/limits/ledger/estimate.h"
 #include "shared/base/time.h"
+
+namespace aurora::agent_sessions {
+class Counter;
+}
 
 namespace aurora::charges {
 
@@ -35,6 +40,23 @@ struct Cost {
 struct Person {
   std::string_view path = {};  // "": for no person, so the key's path counts
   bool pending = false;        // the body may name one, and has not been read
+  // Names the request's session and, when it is charged, the model that served it. It outlives the Hold.
+  const model::UsageRecord* record = nullptr;
+};
+
+// One request's part of its agent session.
+struct SessionHold {
+  uint64_t key = 0;  // hashes of the key's id, and of the person and the session id
+  uint64_t id = 0;
+  // The lowest of the caps that cover it; null: there is none.
+  const model::CountedLimit* requests = nullptr;
+  const model::CountedLimit* cost = nullptr;
+  const model::CountedLimit* requires_id = nullptr;  // not null: it lacks the id that this cap requires
+  int64_t micro_usd = 0;                             // reserved
+  Instant now;                                       // of the latest call of Admit
+  uint64_t question = 0;                             // on a leaf: the frame that asks its hub for the session's counts
+  bool counts = false;                               // false: the request is free, so caps do not apply
+  bool taken = false;
 };
 
 // One request's part of its limits.
@@ -45,6 +67,10 @@ struct Hold {
   std::vector<model::CountedLimit> instances;
   std::vector<int64_t> unspent;
   bool crowded = false;  // this node has no room for the instances, so the request is rejected
+  bool by_model = false;  // `limits` has a model budget
+  bool capped = false;    // `session` is in use
+  SessionHold session;
+  const model::UsageRecord* record = nullptr;  // see Person
   Cost booked;
   uint64_t prompt_bytes = 0;
   uint32_t estimate = 0;  // which estimate learns from this request
@@ -66,6 +92,7 @@ struct Refusal {
   bool set_aside = false;  // it would fit, but for the share of nodes that are unreachable
   bool no_hub = false;     // on a leaf without a share: no hub has responded
   bool crowded = false;    // see Hold::crowded
+  bool session = false;    // `limit` belongs to a SessionCap
 };
 
 // The keeper's side, which has a thread of its own. Any loop may call it.
@@ -80,6 +107,8 @@ class Keeper {
   virtual Duration ConfirmationTime() const { return {}; }
   // Not null on a leaf, which does not admit from its own books.
   virtual Hub* hub() { return nullptr; }
+  // Null: agent sessions are not counted.
+  virtual agent_sessions::Counter* sessions() { return nullptr; }
   // Sets the id and the place of each instance of a default (quota::Keeper::Pin). False: there is no room, and none is
   // pinned.
   virtual bool Pin(std::span<model::CountedLimit> /*instances*/) { return false; }
@@ -106,6 +135,8 @@ class Charges {
   // Follows Estimate for a request that can cost although its price is not known. It reserves what the key's latest
   // priced request did, and at least one unit, so that a spent budget stops it.
   void EstimateUnpriced(Hold& hold, const model::AuthKey& key);
+  // Follows Estimate: what the request reserves of this budget if a model with that price serves it.
+  int64_t EstimateFor(const Hold& hold, const model::CountedLimit& budget, const model::Price* price) const;
   // The last check before the request is sent.
   Refusal Admit(Hold& hold);
   // What Admit would say by what is left over all nodes. Takes nothing.
@@ -145,6 +176,8 @@ class Charges {
   void AlertInstances(const Hold& hold, const Cost& cost);
   void Settle(Hold& hold, const Cost& cost);
   void Release(Hold* hold);
+  Refusal AdmitInLedger(Hold& hold);
+  Refusal AdmitInSession(Hold& hold);
   Refusal AdmitAtHub(Hold& hold);
   void MoveToHub(Hold& hold, Hub& hub);
 

@@ -58,6 +58,8 @@ struct Demand {
   bool budgets = true;           // false: the workflow switches them off
   std::string_view server = {};  // who serves it, if that is no `target`
   bool running = true;           // false: it belongs to a session, which counts as the running request
+  // All targets that may serve it, from which Reserve removes those whose model budget is spent. Null: only `target`.
+  routing::Route* route = nullptr;
 };
 
 // Checks a key that was valid earlier against a snapshot, which may be null.
@@ -85,8 +87,10 @@ class Admission {
   bool awaits_person() const { return person_ == Person::kPending; }
   Rejected NamePerson(std::string_view name, model::UsageRecord& record);
   charges::Person PersonOf(const model::UsageRecord& record) const {
-    return {person_ == Person::kNamed ? record.user_path.view() : std::string_view(), awaits_person()};
+    return {person_ == Person::kNamed ? record.user_path.view() : std::string_view(), awaits_person(), &record};
   }
+  // Sets record.session if a SessionCap may cover the request. Requires has_limits().
+  void IdentifySession(std::span<const http::Header> headers, model::UsageRecord& record) const;
   // The request has a token that should name a person and does not.
   bool lacks_claim() const { return person_ == Person::kUnclaimed; }
   // The caller names the provider of a request that has no model.
@@ -114,6 +118,14 @@ class Admission {
   // another one that the body names, has no price, and rejects the request if none is left.
   Rejected CheckPrices(routing::Route& route, const JsonBody& body, std::string_view asked,
                        const model::UsageRecord& record) const;
+
+  // Whether CheckModelBudgets can reject any request.
+  bool has_model_budgets() const {
+    return snapshot_->shared_limits != nullptr && snapshot_->shared_limits->model_budgets;
+  }
+  // A request is billed to the model of its target. So it may not run another model that has a budget of its own.
+  Rejected CheckModelBudgets(const routing::Route& route, const JsonBody& body, std::string_view asked,
+                             const model::UsageRecord& record) const;
 
   // One request runs one workflow, so it may not also run a model that has other guardrails.
   Rejected CheckOtherWorkflows(const steps::Request& request, const JsonBody& body) const;
@@ -160,6 +172,8 @@ class Admission {
   Rejected CheckReadiness() const;
   void SetPerson(std::string_view segment, model::UsageRecord& record);
   bool Estimate(const Demand& demand, Reservation& reservation, const model::UsageRecord& record) const;
+  void EstimateModels(const Demand& demand, charges::Hold& hold, const model::UsageRecord& record) const;
+  bool DropTargets(Demand& demand, const model::CountedLimit& budget) const;
   bool HasFreeModel() const;
   Rejected Foresee(Reservation& reservation, model::UsageRecord& record) const;
   Rejection OverLimit(const charges::Refusal& refusal, model::UsageRecord& record) const;

@@ -1,0 +1,105 @@
+#include "controlplane/policy/kinds/spending.h"
+
+#include "controlplane/policy/kinds/field.h"
+#include "controlplane/policy/kinds/loosening.h"
+#include "shared/base/status.h"
+
+namespace aurora::kinds {
+namespace {
+
+constexpr double kSpendingUsdMax = 1e9;
+constexpr size_t kBudgetPatternsMax = 64;
+
+// The row id is split at its last '@'.
+absl::Status CheckNameAfterScope(std::string_view field, std::string_view name) {
+  return name.find('@') == std::string_view::npos ? CheckSegment(field, name)
+                                                  : Bad(field, Quote(name) + " must not contain '@'");
+}
+
+template <class Spec>
+absl::Status CompleteScopeAndName(std::string_view name, Spec* spec) {
+  if (spec->period() == v1::BUDGET_PERIOD_UNSPECIFIED) {
+    spec->set_period(v1::BUDGET_PERIOD_MONTH);
+  }
+  if (!name.empty()) {
+    const size_t at = name.rfind('@');
+    if (at == std::string_view::npos) {
+      return Bad("name", Quote(name) + " is not of the form SCOPE@NAME, such as path:/team@launch");
+    }
+    AURORA_RETURN_IF_ERROR(TakeName("scope", name.substr(0, at), spec->mutable_scope()));
+    AURORA_RETURN_IF_ERROR(TakeName("name", name.substr(at + 1), spec->mutable_name()));
+  }
+  return CheckWildcard(spec->scope());
+}
+
+absl::Status CheckSingleScope(std::string_view scope) {
+  return scope.ends_with("/*") ? Bad("scope", Quote(scope) + " is a default; allowed is one team, person or key")
+                               : CheckBudgetScope(scope);
+}
+
+}  // namespace
+
+absl::Status ModelBudgetRules::Validate(const Spec& spec) {
+  AURORA_RETURN_IF_ERROR(CheckBudgetScope(spec.scope()));
+  AURORA_RETURN_IF_ERROR(CheckNameAfterScope("name", spec.name()));
+  if (spec.models().empty()) {
+    return Bad("models", "is required; give at least one pattern, such as claude-opus-*");
+  }
+  AURORA_RETURN_IF_ERROR(CheckCount("models", spec.models_size(), kBudgetPatternsMax));
+  for (int i = 0; i < spec.models_size(); ++i) {
+    AURORA_RETURN_IF_ERROR(CheckPattern(Indexed("models", i), spec.models(i)));
+  }
+  AURORA_RETURN_IF_ERROR(CheckBudgetPeriod(spec.period()));
+  AURORA_RETURN_IF_ERROR(CheckRange("alert_percent", spec.alert_percent(), 0, 100));
+  return CheckBudgetLimit(spec.limit_usd());
+}
+
+absl::Status ModelBudgetRules::Complete(std::string_view name, int64_t /*now_s*/, Spec* spec) {
+  return CompleteScopeAndName(name, spec);
+}
+
+bool ModelBudgetRules::Loosens(const Spec& before, const Spec& after) {
+  return before.enabled() && !LoosenedField(before, after).empty();
+}
+
+absl::Status CreditRules::Validate(const Spec& spec) {
+  AURORA_RETURN_IF_ERROR(CheckSingleScope(spec.scope()));
+  AURORA_RETURN_IF_ERROR(CheckNameAfterScope("name", spec.name()));
+  AURORA_RETURN_IF_ERROR(CheckUsd("amount_usd", spec.amount_usd(), kSpendingUsdMax));
+  if (spec.amount_usd() == 0) {
+    return Bad("amount_usd", "must be more than 0; to withdraw a credit, delete it");
+  }
+  if (spec.reason().empty()) {
+    return Bad("reason", "is required; it is recorded in the audit log");
+  }
+  AURORA_RETURN_IF_ERROR(CheckText("reason", spec.reason(), kDescriptionBytesMax));
+  if (!spec.model_budget().empty()) {
+    AURORA_RETURN_IF_ERROR(CheckNameAfterScope("model_budget", spec.model_budget()));
+  }
+  return CheckBudgetPeriod(spec.period());
+}
+
+absl::Status CreditRules::Complete(std::string_view name, int64_t /*now_s*/, Spec* spec) {
+  return CompleteScopeAndName(name, spec);
+}
+
+bool CreditRules::Loosens(const Spec& before, const Spec& after) {
+  return !LoosenedField(before, after).empty();
+}
+
+absl::Status SessionCapRules::Validate(const Spec& spec) {
+  AURORA_RETURN_IF_ERROR(CheckSingleScope(spec.scope()));
+  AURORA_RETURN_IF_ERROR(CheckUsd("limit_usd", spec.limit_usd(), kSpendingUsdMax));
+  return CheckRange("max_requests", spec.max_requests(), 0, kTokensMax);
+}
+
+absl::Status SessionCapRules::Complete(std::string_view name, int64_t /*now_s*/, Spec* spec) {
+  AURORA_RETURN_IF_ERROR(TakeName("scope", name, spec->mutable_scope()));
+  return CheckWildcard(spec->scope());
+}
+
+bool SessionCapRules::Loosens(const Spec& before, const Spec& after) {
+  return before.enabled() && !LoosenedField(before, after).empty();
+}
+
+}  // namespace aurora::kinds

@@ -1,0 +1,51 @@
+// The kinds that refine budgets: ModelBudget, Credit and SessionCap. Source: docs/limits.md.
+// Thread: stateless. Errors: field.h.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "absl/status/status.h"
+#include "aurora/v1/policy.pb.h"
+#include "controlplane/policy/kinds/kind.h"
+#include "shared/schema/kinds.h"
+
+namespace aurora::kinds {
+
+// "path:/team" or "key:ID".
+absl::Status CheckBudgetScope(std::string_view scope);
+absl::Status CheckBudgetPeriod(v1::BudgetPeriod period);
+absl::Status CheckBudgetLimit(double limit_usd);
+
+struct ModelBudgetRules {
+  using Spec = v1::ModelBudgetSpec;
+  static constexpr std::string_view kKind = schema::kModelBudget;
+  static constexpr Writes kWrites = Writes::kReplace;
+  static absl::Status Validate(const Spec& spec);
+  static absl::Status Complete(std::string_view name, int64_t now_s, Spec* spec);
+  static std::string Id(const Spec& spec) { return spec.scope() + "@" + spec.name(); }
+  static bool Loosens(const Spec& before, const Spec& after);
+};
+
+struct CreditRules {
+  using Spec = v1::CreditSpec;
+  static constexpr std::string_view kKind = schema::kCredit;
+  static constexpr Writes kWrites = Writes::kReplace;
+  static absl::Status Validate(const Spec& spec);
+  static absl::Status Complete(std::string_view name, int64_t now_s, Spec* spec);
+  static std::string Id(const Spec& spec) { return spec.scope() + "@" + spec.name(); }
+  static bool Loosens(const Spec& before, const Spec& after);
+};
+
+struct SessionCapRules {
+  using Spec = v1::SessionCapSpec;
+  static constexpr std::string_view kKind = schema::kSessionCap;
+  static constexpr Writes kWrites = Writes::kReplace;
+  static absl::Status Validate(const Spec& spec);
+  static absl::Status Complete(std::string_view name, int64_t now_s, Spec* spec);
+  static std::string Id(const Spec& spec) { return spec.scope(); }
+  static bool Loosens(const Spec& before, const Spec& after);
+};
+
+}  // namespace aurora::kinds
