@@ -66,6 +66,8 @@ struct Citation {
   std::string text = {};   // from `begin` to `end`, if Answer::text has it
   size_t begin_byte = 0;
   size_t end_byte = 0;
+  uint32_t block = 0;      // the text block that ended after the provider had sent it
+  size_t block_begin = 0;  // characters before that block
 
   enum class Unit : uint8_t { kCharacter, kPage, kChunk };
   int64_t document = -1;  // its position among the documents of the request; -1 = none
@@ -79,8 +81,8 @@ struct Answer {
 
   Usage usage;
   ImageOutput images = ImageOutput::kNative;
-  bool searches = false;  // the model may search the web: `text` is kept up to kTextMax, to count its characters
-  std::string text;
+  bool searches = false;  // the model may search the web
+  std::string text;       // without escapes, up to kTextMax; citations refer to it
   std::vector<Citation> citations;
   size_t block_begin = 0;  // of the latest text block in `text`
   size_t placed = 0;       // how many of the citations have their final positions

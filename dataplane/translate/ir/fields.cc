@@ -93,7 +93,7 @@ Effort ReadEffort(Json word, Request& request, Losses& losses) {
 void WritePlain(const Request& request, Protocol to, const Target& target, JsonWriter& writer, Losses& losses) {
   for (const PlainField& field : request.plain) {
     if (field.rule == nullptr) {  // a field that appeared after this table was written
-      if (to == request.client && request.fields->unknown == UnknownFields::kKept) {
+      if (to == request.client) {
         writer.Raw(field.value.name(), field.value.raw());
       } else {
         losses.Drop(field.value.name());

@@ -13,8 +13,6 @@ using model::kRequired;
 struct FieldTable;  // dataplane/translate/ir/fields.h
 
 enum class Spelling : uint8_t { kExact, kAlsoSnakeCase };
-// What becomes of a field without a rule when a request is written in the protocol that it was read from.
-enum class UnknownFields : uint8_t { kKept, kDropped };
 
 // A protocol's names of the fields of a request, for errors and for the list of dropped fields.
 struct RequestFields {
@@ -27,7 +25,6 @@ struct RequestFields {
   std::string_view choice = kRequired;
   const FieldTable* table = kRequired;
   Spelling spelling = kRequired;
-  UnknownFields unknown = kRequired;
 };
 
 }  // namespace aurora::dialect

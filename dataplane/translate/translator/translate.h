@@ -4,7 +4,7 @@
 // the whole body, or one event after another.
 // Source: the protocols that the headers of the readers and writers name.
 // Thread: pure; one loop. A Workspace belongs to one loop, and every call may use the same one.
-// Memory: an AnswerTranslator keeps text only where the client's protocol repeats it at the end of a stream.
+// Memory: an AnswerTranslator keeps Answer::kTextMax of text, and all of it where the client's protocol repeats it.
 // Bounds: kStreamBytesMax, and those of the headers that are included here.
 // Errors: a request that cannot be carried over is refused with status 400 and the name of the field. A malformed
 // answer becomes an error with status 502.
