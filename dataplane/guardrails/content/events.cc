@@ -27,6 +27,17 @@ void AddParts(Json value, uint64_t group, uint64_t place, bool last, EventTexts&
   texts.unreadable = texts.unreadable || found.unreadable;
 }
 
+// `opened`: an item or block as its first event has it, which is usually without any text.
+void AddBeginnings(Json opened, uint64_t group, EventTexts& out) {
+  Texts found;
+  FindTextsBelow(opened, 1, found);
+  for (const Text& text : found.list) {
+    if (text.stream != 0 && !text.content.empty()) {
+      out.beginnings.push_back({text, group});
+    }
+  }
+}
+
 void AddLogprobs(Json logprobs, Texts& texts) {
   if (logprobs) {
     texts.logprobs.push_back(logprobs.raw());
@@ -107,6 +118,8 @@ void ReadThreadEvent(Json event, std::string_view object, EventTexts& out, Texts
   if (event["status"].text() != "in_progress") {
     out.final = true;
     out.ended.push_back(object == "thread.run" ? kEverything : group);
+  } else {
+    AddBeginnings(event["content"] ? event["content"] : event["step_details"], group, out);
   }
   FindTexts(event, true, texts);
 }
@@ -228,6 +241,13 @@ void ReadTyped(Json event, std::string_view type, Items& items, EventTexts& out,
   } else if (type == "response.output_item.added" && !items.Add(event)) {
     texts.unreadable = true;
   }
+  if (type.starts_with("response.") && type.ends_with(".added")) {
+    for (const std::string_view name : {"item", "part", "command"}) {
+      AddBeginnings(event[name], items.Find(event), out);
+    }
+  } else if (out.ended.empty()) {
+    AddBeginnings(type == "message_start" ? event["message"]["content"] : response["output"], kEverything, out);
+  }
   FindTexts(response, true, texts);
   FindTextsBeside(event, "response", texts);
 }
@@ -272,6 +292,7 @@ void ReadMessagesEvent(Json event, std::string_view type, EventTexts& out, Texts
     FindTextsBeside(event, "content_block", texts);
     return;
   }
+  AddBeginnings(block, group, out);
   if (type.starts_with("message_")) {
     FindTexts(delta, true, texts);
     if (type == "message_stop" || delta["stop_reason"]) {

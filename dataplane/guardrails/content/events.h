@@ -24,11 +24,12 @@ struct EventTexts {
     uint64_t item = 0;   // of Responses, if the group is only a part of it
   };
   std::vector<Part> parts;
-  std::vector<uint64_t> ended;  // groups or single texts that have ended; kEverything = all
-  bool final = false;           // the ended texts may not continue; otherwise a new block may take their place
-  bool in_turn = false;         // no event ends a text when the next one of its group begins
-  bool unknown = false;         // it is of no known protocol, so a text that looks whole may be a part
-  std::string_view error;       // the JSON of an error that the event reports
+  std::vector<Part> beginnings;  // whole texts to which a client may append the later parts of their group
+  std::vector<uint64_t> ended;   // groups or single texts that have ended; kEverything = all
+  bool final = false;            // the ended texts may not continue; otherwise a new block may take their place
+  bool in_turn = false;          // no event ends a text when the next one of its group begins
+  bool unknown = false;          // it is of no known protocol, so a text that looks whole may be a part
+  std::string_view error;        // the JSON of an error that the event reports
 };
 
 // `frame`: the type of Amazon's frame that holds the event; "" = it is a server-sent event. `texts` receives what is no

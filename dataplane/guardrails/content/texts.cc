@@ -151,6 +151,12 @@ bool ComesWhole(std::string_view name) {
   return name == "annotations" || name == "citations" || name == "executed_tools" || name == "search_results";
 }
 
+// Below such a member of a request all names are the client's own, so none of them hides a text.
+bool OpensSchema(std::string_view name, bool in_definition) {
+  return name == "properties" || name == "$defs" ||
+         (in_definition && (name.ends_with("chema") || name == "parameters" || name == "input_examples"));
+}
+
 // A list of numbers, or of lists of numbers: a text that was cut into tokens.
 bool IsTokens(Json value) {
   while (value.is_array() && value.begin() != value.end()) {
@@ -197,6 +203,7 @@ struct Walk {
   bool answer = true;
   bool system = false;
   bool definition = false;
+  bool schema = false;
   bool document = false;  // within a document of Converse
 
   // For values that come whole, also in a stream.
@@ -309,6 +316,8 @@ struct Walk {
       if (!IsKeyword(value.text()) || (name == "name" && (!of.role.empty() || of.name == "document"))) {
         Whole().Add(value, name);
       }
+    } else if (schema) {
+      Add(value, name);
     } else if (kIsFileMember.contains(name)) {
       FileMember(of, name, value);
     } else if (((name == "audio" && of.type == "input_audio") ||
@@ -336,8 +345,8 @@ struct Walk {
     if (!IsIdentifier(name)) {
       AddName(name);
     }
-    if (definition) {  // a schema's properties may have any name
-      if (of.name == "properties" || (name != "headers" && name != "cache_control")) {
+    if (definition || schema) {
+      if (schema || (name != "headers" && name != "cache_control")) {
         Value(of, name, member);
       }
     } else if (!answer && IsStoredInput(of.name, name)) {
@@ -368,6 +377,8 @@ struct Walk {
       Walk below = *this;
       below.stream = stream == 0 ? 0 : PlaceBelow(PlaceBelow(stream, name), object.index);
       below.system = system || object.role == "system" || object.role == "developer";
+      below.schema = schema || (!answer && OpensSchema(name, definition));
+      below.definition = definition || (!answer && name == "tools");  // of a Realtime session, or found by a search
       below.document = document || name == "document";
       for (const Json member : value) {
         below.Member(object, member);

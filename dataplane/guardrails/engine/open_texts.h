@@ -13,7 +13,6 @@
 #include "dataplane/guardrails/content/events.h"
 #include "dataplane/guardrails/engine/envelope.h"
 #include "dataplane/guardrails/engine/plan.h"
-#include "dataplane/guardrails/engine/repeats.h"
 #include "dataplane/guardrails/engine/seam.h"
 #include "dataplane/guardrails/engine/stream_filter.h"
 
@@ -31,6 +30,7 @@ struct OpenText {
   std::string front = {};  // the data of an event of this text, up to the text and from there on
   std::string back = {};
   size_t bytes = 0;      // that have arrived
+  size_t released = 0;   // bytes that its filter has given for them
   bool yielded = false;  // to a later text. If it continues all the same, `seam` joins the two pieces
   Seam seam = {};
 };
@@ -48,7 +48,6 @@ class OpenTexts {
     const Texts& whole;
     std::optional<TextPlaces> places = {};  // made when it opens its first text
     size_t opened = 0;
-    Repeats repeats = {};
   };
 
   // `strict`: a text that has finished may not continue.

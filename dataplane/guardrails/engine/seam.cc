@@ -25,6 +25,22 @@ bool Seam::Holds(const Checks& checks, std::string_view more) {
   return !check(before_, apart) || !check(after_, apart) || (check(before_ + after_, together) && together == apart);
 }
 
+void Beginnings::Add(uint64_t group, std::string_view text) {
+  constexpr size_t kOpenMax = 32;
+  if (open_.size() == kOpenMax) {
+    open_.erase(open_.begin());
+  }
+  open_.emplace_back(Open{group, {}}).seam.Cut(text);
+}
+
+bool Beginnings::Precede(const EventTexts::Part& part) const {
+  return std::ranges::any_of(open_, [&part](const Open& one) { return one.Precedes(part); });
+}
+
+bool Beginnings::Holds(const Checks& checks, const EventTexts::Part& part, std::string_view text) {
+  return std::ranges::all_of(open_, [&](Open& one) { return !one.Precedes(part) || one.seam.Holds(checks, text); });
+}
+
 bool EventSeams::Holds(const Checks& checks, Position position, std::string_view text) {
   constexpr int64_t kIndexesMax = 16;
   const uint64_t element = position.path + static_cast<uint64_t>(std::ranges::count(paths_, position.path));

@@ -27,6 +27,28 @@ class Seam {
   std::string after_;
 };
 
+// The seams between the texts with which an item opens and its deltas, which clients append to them.
+class Beginnings {
+ public:
+  void Add(uint64_t group, std::string_view text);
+  void End(uint64_t group) {
+    std::erase_if(open_, [group](const Open& one) { return one.group == group; });
+  }
+  bool Precede(const EventTexts::Part& part) const;
+  // As Seam::Holds.
+  bool Holds(const Checks& checks, const EventTexts::Part& part, std::string_view text);
+
+ private:
+  struct Open {
+    bool Precedes(const EventTexts::Part& part) const {
+      return seam.open() && (group == kEverything || group == part.group || group == part.item);
+    }
+    uint64_t group;
+    Seam seam;
+  };
+  std::vector<Open> open_;  // the latest ones
+};
+
 // The seams between the events of an unknown protocol. A text may continue the one at the same position.
 class EventSeams {
  public:

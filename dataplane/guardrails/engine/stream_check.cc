@@ -86,23 +86,25 @@ bool StreamCheck::CheckPart(OpenTexts::Event& event, const EventTexts::Part& par
     return Unreadable(plan_, true, report) && CheckWholeText(part.text, true, edits, report);
   }
   const bool begins = event.read.in_turn && text->bytes == 0 && (!plain.empty() || part.text.traits.json);
-  if ((begins && !texts_.YieldTo(*text, event.read, out, report)) ||
-      (!text->seam.Holds(plan_.output, plain) && !Unreadable(plan_, true, report))) {
+  const bool joins = text->seam.Holds(plan_.output, plain) && beginnings_.Holds(plan_.output, part, plain);
+  if ((begins && !texts_.YieldTo(*text, event.read, out, report)) || (!joins && !Unreadable(plan_, true, report))) {
     return false;
   }
   // Google's calls in the format of Chat Completions come whole, and all have the same index or none.
   const bool whole =
       text->bytes == 0 && part.text.traits.json && plain.starts_with('{') && dialect::JsonTree().Parse(plain);
   text->bytes += plain.size();
-  // A repetition of a whole text is checked like any other.
-  const bool complete = (part.last || whole) && text->bytes == plain.size();
-  if (!work_->texts.list.empty() && !plain.empty() && !complete && !plan_.output.stages.empty()) {
-    event.repeats.Add(plain, part.last ? plain.size() : text->bytes);
-  }
   work_->checked.clear();
   if (!CheckLength(plan_.output, plain, characters_, report) ||
       !text->filter->Push(plain, part.last || whole, work_->checked, report)) {
     return false;
+  }
+  text->released += work_->checked.size();
+  // A repetition of a whole text is checked like any other.
+  const bool complete = (part.last || whole) && text->bytes == plain.size();
+  if (!work_->texts.list.empty() && !plain.empty() && !complete) {
+    const bool withheld = !work_->checked.ends_with(plain) || (!part.last && text->released != text->bytes);
+    repeats_.Add(plain, part.last ? plain.size() : text->bytes, withheld && !plan_.output.stages.empty());
   }
   if (part.last || whole) {
     texts_.Close(*text, !whole);
@@ -127,12 +129,34 @@ bool StreamCheck::CheckWholeText(const Text& text, bool counts, Edits& edits, Re
   return true;
 }
 
+bool StreamCheck::CheckParts(OpenTexts::Event& event, Edits& edits, std::string& out, Report& report) {
+  const EventTexts& read = event.read;
+  if (!read.parts.empty() && !work_->texts.list.empty()) {
+    repeats_.BeginEvent();
+  }
+  for (const EventTexts::Part& part : read.parts) {
+    if (!CheckPart(event, part, edits, out, report)) {
+      return false;
+    }
+  }
+  for (const uint64_t group : read.ended) {
+    beginnings_.End(group);
+    if (!texts_.Finish(group, read.final, out, report)) {
+      return false;
+    }
+  }
+  for (const EventTexts::Part& part : read.beginnings) {
+    beginnings_.Add(part.group, PlainOf(part.text, work_->plain));
+  }
+  return true;
+}
+
 bool StreamCheck::CheckWholeTexts(const OpenTexts::Event& event, Edits& edits, Report& report) {
   const std::string_view error = event.read.error;
   for (const Text& text : work_->texts.list) {
     const bool in_error =
         !error.empty() && text.content.data() >= error.data() && text.content.data() < error.data() + error.size();
-    if (!event.read.parts.empty() && event.repeats.Contains(PlainOf(text, work_->plain))) {
+    if (!event.read.parts.empty() && repeats_.Hides(PlainOf(text, work_->plain))) {
       edits.Replace(text, PlainOf(text, work_->plain), "");
     } else if (!CheckWholeText(text, !in_error, edits, report)) {
       return false;
@@ -203,6 +227,7 @@ bool StreamCheck::TakeRepeated(std::string_view raw, std::string_view content, s
       !continued_->filter->Push(plain, false, work_->checked, report)) {
     return false;
   }
+  continued_->released += work_->checked.size();
   if (work_->checked == plain) {
     out += raw;
   } else if (text.escaped && !HasOnlyOwnEscapes(content)) {
@@ -241,7 +266,8 @@ void StreamCheck::LearnShape(std::string_view raw, const EventTexts& read) {
   }
   const Text& text = read.parts.front().text;
   continued_ = texts_.Find(text.stream);
-  if (continued_ != nullptr && continued_->bytes > 0 && !continued_->seam.open() && !texts_.IsFinished(text.stream)) {
+  if (continued_ != nullptr && continued_->bytes > 0 && !continued_->seam.open() &&
+      !beginnings_.Precede(read.parts.front()) && !texts_.IsFinished(text.stream)) {
     shape_.Learn(raw, text.content);
   }
 }
@@ -281,17 +307,7 @@ bool StreamCheck::TakeData(std::string_view raw, std::string_view data, std::str
   Edits edits;
   const Envelope envelope(raw, data);
   OpenTexts::Event event{root, envelope, read, work_->texts};
-  for (const EventTexts::Part& part : read.parts) {
-    if (!CheckPart(event, part, edits, out, report)) {
-      return false;
-    }
-  }
-  for (const uint64_t group : read.ended) {
-    if (!texts_.Finish(group, read.final, out, report)) {
-      return false;
-    }
-  }
-  if (!CheckWholeTexts(event, edits, report)) {
+  if (!CheckParts(event, edits, out, report) || !CheckWholeTexts(event, edits, report)) {
     return false;
   }
   LearnShape(raw, read);

@@ -20,6 +20,7 @@
 #include "dataplane/guardrails/content/texts.h"
 #include "dataplane/guardrails/engine/open_texts.h"
 #include "dataplane/guardrails/engine/plan.h"
+#include "dataplane/guardrails/engine/repeats.h"
 #include "dataplane/http/payload/delta_shape.h"
 #include "shared/crypto/sha256.h"
 
@@ -77,6 +78,7 @@ class StreamCheck {
   void LearnShape(std::string_view raw, const EventTexts& read);
   bool TakeUnread(std::string_view raw, std::string& out, Report& report) const;
   bool CheckPart(OpenTexts::Event& event, const EventTexts::Part& part, Edits& edits, std::string& out, Report& report);
+  bool CheckParts(OpenTexts::Event& event, Edits& edits, std::string& out, Report& report);
   bool CheckWholeTexts(const OpenTexts::Event& event, Edits& edits, Report& report);
   bool CheckWholeText(const Text& text, bool counts, Edits& edits, Report& report);
 
@@ -86,6 +88,8 @@ class StreamCheck {
   Items items_;
   OpenTexts texts_{plan_.output, source_ == Source::kStream};
   EventSeams seams_;
+  Beginnings beginnings_;
+  Repeats repeats_;
   bool begun_ = false;
   int64_t characters_ = 0;
   int64_t whole_characters_ = 0;   // of the current event alone, because later events may repeat them

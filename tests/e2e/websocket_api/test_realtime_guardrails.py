@@ -234,3 +234,10 @@ def test_a_guardrail_applies_to_a_running_session_even_if_streams_are_not_revoke
             write(node, "guardrails/pii", PII)
             ws.send('{"type":"input_audio_buffer.commit"}')
             assert_rejected_for_audio(ws)
+
+
+def test_a_delta_after_the_end_of_its_response_is_dropped(gateway, voice):
+    created, delta, *_, done = response("a", "to ann@exa")
+    with session(gateway, guarded_key(gateway, "late", PII), VOICE) as ws:
+        play(ws, voice, [created, delta, done, {**delta, "delta": "mple.org now "}, *response("a", " again")])
+        assert text_of(events_until(ws, count=2), "a") == "to ann@exa again"

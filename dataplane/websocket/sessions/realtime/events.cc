@@ -304,7 +304,7 @@ void RealtimeSession::SettleEndedTurn() {
   }
   if (output_ != nullptr) {
     output_->Prune();
-    if (output_->empty()) {
+    if (output_->empty() && !HasOutputGuardrails()) {  // else it must remember which responses have ended
       output_ = nullptr;
     }
   }

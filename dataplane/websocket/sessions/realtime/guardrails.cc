@@ -33,9 +33,9 @@ const guard::Plan* RealtimeSession::PresentPlan() const {
   return snapshot.catalog->guards->Find(key.user_path, record().provider.view(), record().model.view()).plan;
 }
 
-bool RealtimeSession::FiltersOutput() const {
+bool RealtimeSession::HasOutputGuardrails() const {
   const guard::Plan* const plan = PresentPlan();
-  return output_ != nullptr || (plan != nullptr && !plan->output.empty());
+  return plan != nullptr && !plan->output.empty();
 }
 
 Rejected RealtimeSession::CheckGuardrails(bool audio) const {

@@ -124,6 +124,12 @@ OutputFilters::Result OutputFilters::Take(dialect::Json event) {
   if (delta && id.empty()) {  // a match could lie in two of them
     return {.fatal = ProviderError("The provider sent a part of a text that belongs to no response.")};
   }
+  const size_t hash = std::hash<std::string>()(id);
+  if (type == "response.created") {  // some servers give all responses the same id
+    std::erase(ended_, hash);
+  } else if (delta && std::ranges::count(ended_, hash) > 0) {
+    return {};  // the text before it has gone out, so a match could lie in both
+  }
   const bool streams = !id.empty() && (delta || last || type == "response.created");
   if (admission::Rejected rejected = Open(streams ? id : "")) {
     return {.fatal = rejected};
@@ -138,6 +144,10 @@ OutputFilters::Result OutputFilters::Take(dialect::Json event) {
 OutputFilters::Result OutputFilters::Show(dialect::Json event, bool last) {
   Stream& stream = *current_;
   stream.ended = last;
+  if (last) {
+    ended_.insert(ended_.begin(), std::hash<std::string>()(stream.id));
+    ended_.resize(std::min(ended_.size(), kStreamsMax));
+  }
   const std::string_view item = ItemIdOf(event);
   const bool response = IsResponseId(stream.id);
   if (response && !item.empty() && std::ranges::find(stream.items, item) == stream.items.end()) {

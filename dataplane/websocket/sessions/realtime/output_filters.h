@@ -79,6 +79,7 @@ class OutputFilters {
   const exchange::Context& context_;
   const Choose choose_;
   std::vector<std::unique_ptr<Stream>> streams_;
+  std::vector<size_t> ended_;  // hashes of the ids of the latest kStreamsMax streams
   Stream* current_ = nullptr;  // of the latest event
 };
 

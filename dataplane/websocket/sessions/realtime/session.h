@@ -79,7 +79,8 @@ class RealtimeSession final : public Session {
 
   // guardrails.cc
   const guard::Plan* PresentPlan() const;
-  bool FiltersOutput() const;
+  bool HasOutputGuardrails() const;
+  bool FiltersOutput() const { return output_ != nullptr || HasOutputGuardrails(); }
   // `audio`: the session has audio output.
   Rejected CheckGuardrails(bool audio) const;
   Rejected CheckModalities(std::string_view type, Json event);

@@ -293,6 +293,38 @@ TEST_CASE("a member of any name that repeats a delta or the text so far is empti
         R"({"generated_text":"[EMAIL]","details":{"tokens":[]}})");
 }
 
+TEST_CASE("a member that equals a delta by coincidence stays") {
+  const std::string azure =
+      StreamAfter({R"({"choices":[{"delta":{"content":"thread-"},"filter":{"severity":"safe"}}]})",
+                   R"({"choices":[{"delta":{"content":"safe"},"filter":{"severity":"safe"}}]})"});
+  CHECK((Has(azure, R"("severity":"safe")") && !Has(azure, R"("severity":"")")));
+  CHECK(Has(
+      StreamAfter({R"({"choices":[{"delta":{"content":"Hello. "}}]})",
+                   R"({"choices":[{"delta":{"content":"Spain won."},"finish_reason":"stop"}],"cited":"Spain won."})"}),
+      R"("cited":"Spain won.")"));
+}
+
+TEST_CASE("a match that begins in the event that opens an item is found") {
+  const std::string typed = R"({"type":"response.output_text.delta","item_id":"i","delta":"TEXT"})";
+  const std::string block = R"({"type":"content_block_delta","index":0,"delta":{"type":"text_delta","text":"TEXT"}})";
+  const std::vector<std::pair<std::string, std::string>> streams = {
+      {R"({"type":"response.content_part.added","item_id":"i","part":{"text":"secret pl"}})", typed},
+      {R"({"type":"response.output_item.added","item":{"id":"i","content":[{"text":"secret pl"}]}})", typed},
+      {R"({"type":"response.created","response":{"output":[{"content":[{"text":"secret pl"}]}]}})", typed},
+      {R"({"type":"message_start","message":{"content":[{"type":"text","text":"secret pl"}]}})", block},
+      {R"({"type":"content_block_start","index":0,"content_block":{"text":"secret pl","citations":[{"a":1}]}})", block},
+      {R"({"id":"m","object":"thread.message","status":"in_progress","content":[{"text":{"value":"secret pl"}}]})",
+       R"({"id":"m","object":"thread.message.delta","delta":{"content":[{"text":{"value":"TEXT"}}]}})"}};
+  for (const auto& stream : streams) {
+    const auto delta = [&stream](const char* text) {
+      return std::string(stream.second).replace(stream.second.find("TEXT"), 4, text);
+    };
+    CAPTURE(stream.first);
+    CHECK(TextAfter(NoSecrets(), {stream.first, delta("a"), delta("n"), delta(" 7")}) == "blocked");
+    CHECK(TextAfter(NoSecrets(), {stream.first, delta("ace")}) != "blocked");
+  }
+}
+
 TEST_CASE("other events between the pieces of an unknown protocol hide no match") {
   const std::string first = R"({"index":0,"text":"secret pl"})";
   const std::string second = R"({"index":0,"text":"an 7"})";

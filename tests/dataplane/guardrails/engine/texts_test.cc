@@ -102,6 +102,19 @@ TEST_CASE("the definitions of tools and formats are texts of a request, but not 
   CHECK(Found(R"({"tools":[{"type":"mcp","server_url":"U","authorization":"S","headers":{"X-Key":"S"}}]})").empty());
 }
 
+TEST_CASE("no name in a schema hides a text, wherever the tools are defined") {
+  for (const std::string name :
+       {"headers", "cache_control", "s3Location", "logprobs", "input_files", "authorization"}) {
+    const std::string tools = R"({"tools":[{"parameters":{"definitions":{")" + name +
+                              R"(":{"description":"A"}},"default":{")" + name + R"(":"B"}}}]})";
+    CAPTURE(name);
+    CHECK(Found(tools) == "A|B");
+    CHECK(Found(R"({"type":"session.update","session":)" + tools + "}") == "A|B");
+    CHECK(Found(R"({"input":[)" + tools + "]}") == "A|B");
+    CHECK(Found(R"({"guided_json":{"properties":{")" + name + R"(":{"title":"A"}}}})") == "A");
+  }
+}
+
 TEST_CASE("lists of stored messages and the requests of a batch are read") {
   CHECK(Found(R"({"object":"list","data":[{"id":"1","type":"message","content":[{"type":"input_text","text":"A"}]},
       {"object":"chat.completion","choices":[{"message":{"content":"B"}}]}],"first_id":"1"})",
