@@ -48,6 +48,32 @@ absl::Status CheckServerUrl(std::string_view field, const std::string& url) {
   return parsed.ok() ? absl::OkStatus() : Bad(field, Std(parsed.status().message()));
 }
 
+// No message repeats the query.
+absl::Status CheckUrlAndQuery(const v1::McpServerSpec& spec) {
+  constexpr size_t kQueryBytesMax = 8192;
+  const std::string& query = spec.url_query().text();
+  if (spec.url().ends_with('?') && query.empty()) {
+    return Bad("url", "ends in '?', but url_query is empty; add the query or remove the '?'");
+  }
+  if (!IsRedacted(query) && (query.size() > kQueryBytesMax ||
+                             std::ranges::any_of(query, [](char c) { return c <= ' ' || c > '~' || c == '#'; }))) {
+    return Bad("url_query", "must have at most 8192 printable ASCII characters; write a space as %20 and # as %23");
+  }
+  return CheckServerUrl("url", spec.url().substr(0, spec.url().find('?')));
+}
+
+// The '?' stays, so that an older node rejects the URL instead of calling it without `read_only=true`.
+void MoveQuery(v1::McpServerSpec& spec) {
+  std::string& url = *spec.mutable_url();
+  const size_t mark = url.find('?');
+  if (mark == std::string::npos) {
+    url += spec.has_url_query() && !url.empty() ? "?" : "";
+  } else if (mark + 1 < url.size()) {
+    spec.mutable_url_query()->set_text(url.substr(mark + 1));
+    url.resize(mark + 1);
+  }
+}
+
 absl::Status CheckCredential(const v1::McpServerSpec& spec) {
   constexpr std::array<std::string_view, 8> kOwnHeaders = {
       "host", "connection", "content-length", "content-type", "transfer-encoding", "accept", "upgrade", "expect"};
@@ -130,7 +156,7 @@ absl::Status McpServerRules::Validate(const Spec& spec) {
   if (spec.url().empty()) {
     return Bad("url", "is required, such as https://docs.example.com/mcp");
   }
-  AURORA_RETURN_IF_ERROR(CheckServerUrl("url", spec.url()));
+  AURORA_RETURN_IF_ERROR(CheckUrlAndQuery(spec));
   AURORA_RETURN_IF_ERROR(CheckCredential(spec));
   AURORA_RETURN_IF_ERROR(CheckText("ca_file", spec.ca_file(), 4096));
   AURORA_RETURN_IF_ERROR(CheckTimeouts(spec.timeouts()));
@@ -140,6 +166,7 @@ absl::Status McpServerRules::Validate(const Spec& spec) {
 }
 
 absl::Status McpServerRules::Complete(std::string_view name, int64_t /*now_s*/, Spec* spec) {
+  MoveQuery(*spec);
   spec->set_pinned(spec->pinned() || !spec->pins().empty());
   return name.empty() ? absl::OkStatus() : TakeName("name", name, spec->mutable_name());
 }

@@ -45,6 +45,14 @@ std::string Server::MergedName(std::string_view tool) const {
   return std::string(name).append(kSeparator).append(tool);
 }
 
+bool Server::ReportRejectedToken() const {
+  if (address.credentials.empty() || address.credentials.front().account == nullptr) {
+    return false;
+  }
+  *address.credentials.front().account->rejected = true;
+  return true;
+}
+
 const Server* Servers::Find(std::string_view name) const {
   const auto found = std::ranges::lower_bound(list, name, std::less<>(), &Server::name);
   return found != list.end() && found->name == name ? &*found : nullptr;

@@ -22,7 +22,7 @@ struct Grant {
 
 struct Server {
   std::string name;
-  model::Provider address;  // base_path is the endpoint; it has at most one credential
+  model::Provider address;  // base_path is the endpoint with its secret query; at most one credential
   std::string url;
   std::string identity;  // changes with the URL and the credential, on which lists and sessions depend
   std::string problem;   // why this node cannot call it; "": it can
@@ -33,6 +33,8 @@ struct Server {
 
   // "SERVER__TOOL". "": a renamed tool has taken this one's name.
   std::string MergedName(std::string_view tool) const;
+  // Has its access token renewed. False: it has none.
+  bool ReportRejectedToken() const;
 };
 
 struct MergedTool {

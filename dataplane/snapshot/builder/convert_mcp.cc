@@ -15,6 +15,10 @@ std::string BytesOf(const crypto::Digest& digest) {
   return {digest.begin(), digest.end()};
 }
 
+std::string WithoutQueryMark(const std::string& url) {
+  return url.substr(0, url.find('?'));
+}
+
 void AddMcpCredential(const v1::McpServerSpec& spec, const crypto::Secret& secret, mcp::Server& server) {
   model::Credential& credential = server.address.credentials.emplace_back();
   credential.id = "secret";
@@ -31,7 +35,7 @@ void AddMcpCredential(const v1::McpServerSpec& spec, const crypto::Secret& secre
   account->url = spec.token_url();
   account->scope = spec.oauth_scope();
   // Such a scope names the resource in the way of Entra ID, which rejects the parameter.
-  account->resource = spec.oauth_scope().ends_with("/.default") ? "" : spec.url();
+  account->resource = spec.oauth_scope().ends_with("/.default") ? "" : WithoutQueryMark(spec.url());
   credential.account = std::move(account);
 }
 
@@ -66,21 +70,30 @@ absl::StatusOr<mcp::Server> ConvertMcpServer(std::string_view bytes, const crypt
   address.slot = slots.providers.Of(address.name);
   address.ca_file = spec.ca_file();
   address.timeouts = TimeoutsOf(spec.timeouts());
-  AURORA_RETURN_IF_ERROR(SetUrl(spec.url(), address));
-  if (address.base_path.empty() || spec.url().ends_with('/')) {  // some servers redirect a path without its slash
+  const std::string url = spec.has_url_query() ? WithoutQueryMark(spec.url()) : spec.url();
+  AURORA_RETURN_IF_ERROR(SetUrl(url, address));
+  if (address.base_path.empty() || url.ends_with('/')) {  // some servers redirect a path without its slash
     address.base_path += '/';
   }
   AddMcpRules(spec, server);
-  server.identity = crypto::HexLower(BytesOf(
-      crypto::Sha256Of(spec.url() + "\n" + spec.token_url() + "\n" + spec.client_id() + "\n" + spec.oauth_scope() +
-                       "\n" + spec.header() + "\n" + spec.ca_file() + "\n" + spec.secret().sealed())));
-  if (spec.has_secret()) {
-    const absl::StatusOr<crypto::Secret> secret =
-        crypto::Open(keys, spec.secret().sealed(), std::string(schema::kMcpServer) + "/" + spec.name() + "/secret");
-    if (secret.ok()) {
-      AddMcpCredential(spec, *secret, server);
-    } else {
+  server.identity = crypto::HexLower(BytesOf(crypto::Sha256Of(
+      spec.url() + "\n" + spec.token_url() + "\n" + spec.client_id() + "\n" + spec.oauth_scope() + "\n" +
+      spec.header() + "\n" + spec.ca_file() + "\n" + spec.secret().sealed() + spec.url_query().sealed())));
+  const auto open = [&](const v1::SecretText& text, const char* field) {
+    auto secret = crypto::Open(keys, text.sealed(), std::string(schema::kMcpServer) + "/" + spec.name() + "/" + field);
+    if (!secret.ok()) {
       server.problem = "has a secret that this node's AURORA_ENCRYPTION_KEY does not decrypt";
+    }
+    return secret;
+  };
+  if (spec.has_url_query()) {
+    if (const auto query = open(spec.url_query(), "url_query"); query.ok()) {
+      address.base_path.append("?").append(query->Reveal());
+    }
+  }
+  if (spec.has_secret()) {
+    if (const auto secret = open(spec.secret(), "secret"); secret.ok()) {
+      AddMcpCredential(spec, *secret, server);
     }
   }
   return server;

@@ -61,16 +61,34 @@ void JobThread::Run() {
     if (catalog_ != nullptr && Tell(lock)) {
       continue;
     }
+    const Clock::time_point look_again = AdvanceOutdated();
     const auto next = std::min_element(entries_.begin(), entries_.end(),
                                        [](const auto& a, const auto& b) { return a.second.due < b.second.due; });
     if (next == entries_.end()) {
       wake_.wait(lock, called);
     } else if (const Clock::time_point due = next->second.due; due > Clock::now()) {
-      wake_.wait_until(lock, due, called);
+      wake_.wait_until(lock, std::min(due, look_again), called);
     } else {
       RunJob(next->first, lock);
     }
   }
+}
+
+// It polls, because a request takes no lock. A job that fails keeps its own pauses.
+JobThread::Clock::time_point JobThread::AdvanceOutdated() {
+  const Clock::time_point now = Clock::now();
+  Clock::time_point again = Clock::time_point::max();
+  for (auto& [name, entry] : entries_) {
+    if (entry.job.outdated == nullptr) {
+      continue;
+    }
+    again = now + std::chrono::milliseconds(200);
+    if (entry.failures == 0 && now >= entry.early_from && entry.job.outdated->exchange(false)) {
+      entry.due = now;
+      entry.early_from = now + std::chrono::seconds(2);
+    }
+  }
+  return again;
 }
 
 void JobThread::Plan(Lock& lock) {

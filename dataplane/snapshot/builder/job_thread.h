@@ -4,6 +4,7 @@
 // Always: a new job runs at once. The result of a job that has changed while it ran does not count.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <functional>
@@ -26,6 +27,8 @@ struct Job {
   // May block. Returns the pause until the next run.
   std::function<absl::StatusOr<Duration>()> run;
   bool in_force = true;  // requests use the latest result already
+  // Set by any thread if the latest result has stopped working. The job then runs early, at most every 2 s.
+  std::shared_ptr<std::atomic<bool>> outdated = nullptr;
 };
 using Jobs = std::map<std::string, Job>;  // by name
 
@@ -66,6 +69,7 @@ class JobThread {
     Job job;
     std::string error;
     Clock::time_point due;
+    Clock::time_point early_from;
     size_t failures = 0;
     bool tried = false;
   };
@@ -74,8 +78,9 @@ class JobThread {
   // These require mu_, and release it while they call back.
   void Plan(Lock& lock);
   void RunJob(const std::string& name, Lock& lock);
-  bool Tell(Lock& lock);  // false: there was nothing to tell
-  void NoteRound();       // requires mu_
+  bool Tell(Lock& lock);                // false: there was nothing to tell
+  Clock::time_point AdvanceOutdated();  // requires mu_; returns when to look again
+  void NoteRound();                     // requires mu_
 
   const JobThreadOptions options_;
   const Clock::time_point started_ = Clock::now();

@@ -68,7 +68,8 @@ Jobs TokenKeeper::Plan(const std::shared_ptr<const model::Catalog>& catalog) con
             Job{.provider = provider.name,
                 .stamp = credential.account->key + provider.ca_file,
                 .run = [this, catalog, &provider, &credential] { return Renew(provider, *credential.account); },
-                .in_force = !credential.header_lines.empty() || credential.signer != nullptr});
+                .in_force = !credential.header_lines.empty() || credential.signer != nullptr,
+                .outdated = credential.account->rejected});
       }
     }
   };

@@ -98,6 +98,7 @@ class Handler(BaseHTTPRequestHandler):
         self.params: Message = self.message.get("params", {})
         self.modern = self.headers["mcp-protocol-version"] == MODERN
         self.server.requests.append(({k.lower(): v for k, v in self.headers.items()}, self.message))
+        self.server.targets.add(self.path)
         self.server.responsive.wait(self.server.latency)
         if self.headers["authorization"] != self.server.authorization:
             self.send(401)
@@ -159,7 +160,7 @@ class Handler(BaseHTTPRequestHandler):
         name, text = self.params["name"], self.params.get("arguments", {}).get("text", "")
         progress = {"method": "notifications/progress", "params": {"progressToken": "p", "progress": 1}}
         if name == "wait":
-            self.events(progress)
+            self.events(*self.server.questions, progress)
             while not self.server.go_on.is_set():
                 if select.select([self.connection], [], [], 0.02)[0]:
                     self.server.aborted += 1
@@ -212,8 +213,10 @@ class Server(ThreadingHTTPServer):
         self.tools = dict.fromkeys(["echo", "reverse", "wait", "chatter", "crash", "ask", "fail", "drop"], "A tool.")
         self.sessions: set[str | None] = set()
         self.requests: list[tuple[dict[str, str], Message]] = []
+        self.targets: set[str] = set()  # paths with their queries
         self.failing_polls: list[int | str] = []  # statuses, or "drop"
         self.unsent: dict[tuple[str | None, str | None], list[Message]] = {}
+        self.questions: list[Message] = []  # what the tool "wait" sends first
         self.result: Message = {}  # of the tool "return"
         self.raw = b""  # the whole response of the tool "raw"
         self.broadcast: list[Message] = []  # what every listener gets

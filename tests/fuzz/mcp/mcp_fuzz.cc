@@ -36,6 +36,11 @@ void CheckMessage(std::string_view text) {
   }
   const std::string replaced = WithHandles(message, handles);
   AURORA_CHECK(again.Parse(replaced).text.empty() && HandlesOf(again).size() == handles.size());
+  if (const Json id = message.root()["id"]) {
+    const std::optional<ToolId> read = ToolId::Read(ToolId::Write(message.name(), id));
+    AURORA_CHECK(read.has_value() && read->tool == message.name() && IsJson(WithValue(message, id, read->id)));
+    (void)ToolId::Read(TextOf(id));
+  }
   for (const bool modern : {false, true}) {
     AURORA_CHECK(IsJson(message.is_response() ? BridgeResponse(message, "1", modern)
                                               : BridgeCall(message, "1", "tool", modern)));

@@ -55,6 +55,9 @@ std::string Dialogue::ReadResponse(const Reply& reply) {
     return (reply.connected ? "sent no complete response: " : "cannot be reached: ") + std::string(reply.problem);
   }
   const int status = reply.head->status;
+  if (status == 401) {
+    (void)server_->ReportRejectedToken();
+  }
   if (status == 401 || status == 403) {
     return "rejects this gateway's credential with status " + std::to_string(status);
   }

@@ -2,6 +2,7 @@
 #include "dataplane/base/types/price.h"
 #include "dataplane/mcp/gateway/exchange/exchange.h"
 #include "dataplane/mcp/gateway/exchange/ownership.h"
+#include "dataplane/mcp/gateway/exchange/tool_ids.h"
 #include "dataplane/mcp/gateway/protocol/texts.h"
 
 namespace aurora::mcp {
@@ -24,7 +25,8 @@ void Exchange::Guard(Outbox& out) {
     Fail(target_.server->problem, model::Outcome::kConnectError, out);
     return;
   }
-  if (const Rejected rejected = CheckLateResults()) {
+  const Rejected unenforceable = CheckLateResults();
+  if (const Rejected rejected = unenforceable ? unenforceable : VerifyId(in_, target_)) {
     Reject(*rejected, out);
     return;
   }
@@ -136,6 +138,24 @@ void Exchange::Connect(Outbox& out) {
   call_.emplace(ServerCall::Deps{in_, target_, filters_, directory_, client(), usage(), tracer_}, !reopened_, out);
 }
 
+// The server has executed nothing, so the message is sent once more when a snapshot brings another token.
+void Exchange::AwaitToken(Outbox& out) {
+  constexpr Duration kWaitMax = Duration::Seconds(3);
+  const std::shared_ptr<const Servers>& servers = context().snapshot->catalog->mcp;
+  const Server& old = *target_.server;
+  const Server* const now = servers == nullptr ? nullptr : servers->Find(old.name);
+  const bool same = now != nullptr && now->identity == old.identity && now->problem.empty();
+  if (same && now->address.credentials.front().header_lines != old.address.credentials.front().header_lines) {
+    target_.server = ServerPtr(servers, now);
+    Connect(out);
+  } else if (same && context().now < *token_rejected_at_ + kWaitMax) {
+    (void)now->ReportRejectedToken();  // another change of policy may have replaced the object that has the report
+    Await(Phase::kAwaitToken, Duration::Millis(50));
+  } else {
+    Fail("rejects this gateway's credential (status 401)", model::Outcome::kServerError, out);
+  }
+}
+
 void Exchange::UpstreamReady(bool reused, Outbox& out) {
   if (calls()) {
     Follow(call_->OnConnected(reused, out), out);
@@ -202,6 +222,15 @@ void Exchange::Follow(const ServerCall::Next& next, Outbox& out) {
     }
     case Next::kReject:
       Reject(next.rejection, out);
+      break;
+    case Next::kNewToken:
+      if (std::exchange(token_rejected_at_, context().now).has_value()) {
+        Reject(next.rejection, out);
+        break;
+      }
+      call_.reset();
+      out.close_upstream = true;
+      Await(Phase::kAwaitToken, Duration::Millis(1));
       break;
     case Next::kBlock:
       lines_ = call_->headers();

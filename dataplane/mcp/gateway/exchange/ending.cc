@@ -45,6 +45,8 @@ void Exchange::OnTimeout(Outbox& out) {
     Reject(admission::ClientError(408, "request_timeout", "The body did not arrive in time."), out);
   } else if (phase_ == Phase::kAwaitLimits) {
     Reserve(out);
+  } else if (phase_ == Phase::kAwaitToken) {
+    AwaitToken(out);
   } else if (client().blocked()) {
     out.close_client = true;
     ClientClosed(out);

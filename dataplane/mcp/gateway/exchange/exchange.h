@@ -5,7 +5,7 @@
 // server sends.
 // Thread: one loop. Pure. Memory: the request and one message of the server, counted in the budget for bodies.
 // Always: no node keeps anything that a later message needs. A call is sent again only if the server has rejected its
-// session. Every message of a server passes the guardrails and the filter of tool lists, on whichever stream it comes.
+// session or token. Every message of a server passes the guardrails and the filter of tool lists, on any stream.
 #pragma once
 
 #include <cstdint>
@@ -66,6 +66,7 @@ class Exchange final : public exchange::Handler, private Directory::Waiter {
     kAwaitHub,
     kAwaitLimits,
     kAwaitSession,
+    kAwaitToken,
     kCall,
     kOwnStream,  // this node reports list changes
   };
@@ -91,6 +92,7 @@ class Exchange final : public exchange::Handler, private Directory::Waiter {
   admission::Demand Demand() const;
   void Reserve(Outbox& out);
   void Connect(Outbox& out);
+  void AwaitToken(Outbox& out);
   void SetClientBlocked(bool blocked, Outbox& out);
   void Follow(const ServerCall::Next& next, Outbox& out);
 
@@ -148,9 +150,10 @@ class Exchange final : public exchange::Handler, private Directory::Waiter {
   std::string texts_;            // what they check
   steps::PendingCall question_;  // of one of them, or to the hub
   exchange::Tracer tracer_;
-  std::string call_name_;           // in the directory
-  bool cancelled_ = false;          // by a later message of the client
-  bool reopened_ = false;           // the call has been repeated in a new session
+  std::string call_name_;   // in the directory
+  bool cancelled_ = false;  // by a later message of the client
+  bool reopened_ = false;   // the call has been repeated in a new session
+  std::optional<Instant> token_rejected_at_;
   std::optional<ServerCall> call_;  // last, because it refers to the others
 };
 

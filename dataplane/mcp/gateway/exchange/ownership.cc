@@ -115,8 +115,7 @@ std::string WithoutTaskList(const Message& response) {
     }
   }
   writer.EndObject();
-  const std::string_view all = response.root().raw();
-  return std::string(all).replace(static_cast<size_t>(tasks.raw().data() - all.data()), tasks.raw().size(), rest);
+  return WithValue(response, tasks, rest);
 }
 
 }  // namespace aurora::mcp

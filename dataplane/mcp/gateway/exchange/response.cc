@@ -8,6 +8,7 @@
 #include "dataplane/mcp/gateway/exchange/bridge.h"
 #include "dataplane/mcp/gateway/exchange/ownership.h"
 #include "dataplane/mcp/gateway/exchange/server_call.h"
+#include "dataplane/mcp/gateway/exchange/tool_ids.h"
 #include "dataplane/mcp/gateway/protocol/methods.h"
 #include "dataplane/mcp/gateway/protocol/texts.h"
 
@@ -53,7 +54,9 @@ ServerCall::Next ServerCall::OnHead(const http::Head& head, Outbox& out) {
   if (status_ == 401 || status_ == 403 || status_ / 100 == 3 || status_ < 200 || !answer::IsIdentity(head)) {
     const std::string_view what =
         status_ >= 400 ? "rejects this gateway's credential" : "sent a redirect or a compressed response";
-    return Fail(context_.arena->Join({what, " (status ", std::to_string(status_), ")"}));
+    Next next = Fail(context_.arena->Join({what, " (status ", std::to_string(status_), ")"}));
+    next.kind = status_ == 401 && server().ReportRejectedToken() ? Next::kNewToken : next.kind;
+    return next;
   }
   if (!target_.bridged) {
     if (const std::string_view id = head.Value(kSessionHeader); !id.empty()) {
@@ -138,8 +141,12 @@ ServerCall::Next ServerCall::TakeMessage(Outbox& out) {
     return {};
   }
   const bool own = reply_.is_response() ? reply_.id() == own_id_ || !reader_.events() : BelongsToCall(reply_);
-  if (target_.bridged && !own) {
+  std::optional<std::string> renamed = WithClientIds(in_, target_, reply_);
+  if ((target_.bridged && !own) || !renamed.has_value()) {
     return {};
+  }
+  if (!renamed->empty() && !reply_.Parse(event_.data = *std::move(renamed)).text.empty()) {
+    return Fail("sent an id that is not valid");
   }
   texts_ = response_filters_.sees(steps::ResponseFilter::kBody) ? TextsOf(reply_) : "";
   return texts_.empty() ? SignAndDeliver(out) : OnFiltered(response_filters_.OnBody(texts_, nullptr), out);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "dataplane/mcp/gateway/exchange/bridge.h"
+#include "dataplane/mcp/gateway/exchange/tool_ids.h"
 #include "dataplane/proxy/exchange/gate.h"
 
 namespace aurora::mcp {
@@ -65,8 +66,14 @@ void ServerCall::Send(Outbox& out) {
   }
   if (target_.bridged) {
     own_id_ = std::to_string(directory_.NextId());
-    bridged_body_ = BridgeCall(in_.message, own_id_, target_.tool, modern_server);
+    own_body_ = BridgeCall(in_.message, own_id_, target_.tool, modern_server);
   } else {
+    if (in_.is_call()) {
+      const Json id = in_.message.root()["id"];
+      own_id_ = IdAtServer(in_, target_, target_.tool, id);
+      own_body_ = own_id_.empty() ? "" : WithValue(in_.message, id, own_id_);
+    }
+    CancelUnderToolIds();
     headers.http_method = in_.method;
     headers.accept = in_.headers.accept;
     if (!in_.headers.last_event.empty() &&
@@ -75,7 +82,7 @@ void ServerCall::Send(Outbox& out) {
     }
   }
   headers.lines = lines;
-  const std::string_view body = target_.bridged ? bridged_body_ : in_.body;
+  const std::string_view body = own_id_.empty() ? in_.body : own_body_;
   std::string head;
   head.reserve(512);
   AppendServerHead(server(), headers, body.size(), head);
@@ -84,6 +91,28 @@ void ServerCall::Send(Outbox& out) {
   sent_at_ = context_.now;
   phase_ = Phase::kAwaitHead;
   deadline_ = context_.now + server().address.timeouts.first_byte;
+}
+
+// A cancellation names no tool, and another node may run the call. A server ignores ids that it does not know.
+void ServerCall::CancelUnderToolIds() {
+  constexpr size_t kIdBytesMax = 256;
+  constexpr size_t kCopiesMax = 32;
+  if (in_.message.method() != kCancelled) {
+    return;
+  }
+  const std::shared_ptr<const Listing> listing = directory_.Of(server()).listing;
+  const Json id = in_.message.payload()["requestId"];
+  if (listing == nullptr || id.raw().size() > kIdBytesMax) {
+    return;
+  }
+  size_t copies = 0;
+  for (const Tool& tool : listing->tools) {
+    const std::string own = IdAtServer(in_, target_, tool.name, id);
+    if (!own.empty() && in_.MayUseNow(server(), tool.name, tool.sha256) && ++copies <= kCopiesMax) {
+      directory_.Notify(target_.server, HeadersOfSession(),
+                        RequestText("", kCancelled, R"({"requestId":)" + own + "}"));
+    }
+  }
 }
 
 ServerHeaders ServerCall::HeadersOfSession() const {
@@ -103,7 +132,7 @@ std::string ServerCall::OwnTraceLines() const {
 void ServerCall::Cancel() {
   if (sent_at_.has_value() && server_is_legacy() && !answered_.has_value() && !reader_.ended() &&
       in_.message.is_request() && in_.message.method() != kInitialize) {
-    const std::string params = R"({"requestId":)" + (target_.bridged ? own_id_ : std::string(in_.message.id())) + "}";
+    const std::string params = R"({"requestId":)" + (own_id_.empty() ? std::string(in_.message.id()) : own_id_) + "}";
     directory_.Notify(target_.server, HeadersOfSession(), RequestText("", kCancelled, params));
   }
 }

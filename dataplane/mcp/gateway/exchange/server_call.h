@@ -44,6 +44,7 @@ class ServerCall {
       kDropClient,   // it has not read for too long
       kRedial,       // the server has closed an idle connection
       kNewSession,   // the server no longer knows this node's session, and has executed nothing
+      kNewToken,     // the server has rejected the access token; `rejection` applies if there is no other
     };
     Kind kind = kContinue;
     int status = 200;
@@ -85,6 +86,7 @@ class ServerCall {
 
   // server_call.cc: the request, and its failures
   void Send(Outbox& out);
+  void CancelUnderToolIds();
   ServerHeaders HeadersOfSession() const;
   std::string OwnTraceLines() const;
   Next Fail(std::string_view what, model::Outcome outcome = model::Outcome::kServerError) const;
@@ -127,8 +129,8 @@ class ServerCall {
   Phase phase_ = Phase::kDial;
   Instant deadline_;
 
-  std::string own_id_;  // of a bridged call
-  std::string bridged_body_;
+  std::string own_id_;    // at the server; "": it is the client's
+  std::string own_body_;  // with that id
   bool reused_ = false;
   std::optional<Instant> sent_at_;
 

@@ -66,6 +66,28 @@ std::string WithHandles(const Message& message, std::span<const Handle> handles)
   return out.append(rest);
 }
 
+std::string ToolId::Write(std::string_view tool, Json id) {
+  return std::string(kPrefix) + crypto::HexLower(tool) +
+         (id.is_string() ? ":" + TextOf(id) : "=" + std::string(id.raw()));
+}
+
+std::optional<ToolId> ToolId::Read(std::string_view text) {
+  const size_t end = text.find_first_of(":=", kPrefix.size());
+  if (!text.starts_with(kPrefix) || end == std::string_view::npos) {
+    return std::nullopt;
+  }
+  ToolId read{crypto::HexDecode(text.substr(kPrefix.size(), end - kPrefix.size())).value_or(""), ""};
+  const std::string_view id = text.substr(end + 1);
+  if (text[end] == ':') {
+    llm::AppendJsonString(read.id, id);
+  } else if (!id.empty() && id.find_first_not_of("0123456789+-.eE") == std::string_view::npos) {
+    read.id = id;
+  } else {
+    return std::nullopt;
+  }
+  return read;
+}
+
 std::string HandleSigner::Signature(const crypto::Secret& key, HandleKind kind, std::string_view value) const {
   const crypto::Digest own = crypto::HmacSha256(key.Reveal(), "mcp handle\n" + owner_ + static_cast<char>(kind));
   const crypto::Digest mac = crypto::HmacSha256(std::string(own.begin(), own.end()), value);

@@ -16,7 +16,7 @@
 
 namespace aurora::mcp {
 
-enum class HandleKind : char { kTask = 't', kRequestState = 's', kEvent = 'e' };
+enum class HandleKind : char { kTask = 't', kRequestState = 's', kEvent = 'e', kRequest = 'r' };
 
 struct Handle {
   HandleKind kind;
@@ -27,6 +27,18 @@ struct Handle {
 // In the order of the text, and under every spelling of a name that a server's parser may accept.
 std::vector<Handle> HandlesOf(const Message& message);
 std::string WithHandles(const Message& message, std::span<const Handle> handles);
+
+// A JSON-RPC id together with the tool to whose call it belongs.
+struct ToolId {
+  static constexpr std::string_view kPrefix = "aurora-tool:";
+
+  static std::string Write(std::string_view tool, Json id);
+  // Absent: Write has not made the text.
+  static std::optional<ToolId> Read(std::string_view text);
+
+  std::string tool;
+  std::string id;  // as JSON
+};
 
 class HandleSigner {
  public:

@@ -149,11 +149,11 @@ std::string ToolErrorText(std::string_view id, std::string_view message, bool mo
   return ResultText(id, result);
 }
 
-std::string WithPayload(const Message& message, std::string_view payload) {
+std::string WithValue(const Message& message, Json value, std::string_view json) {
   const std::string_view all = message.root().raw();
-  const std::string_view old = message.payload().raw();
+  const std::string_view old = value.raw();
   const auto begin = static_cast<size_t>(old.data() - all.data());
-  return std::string(all.substr(0, begin)).append(payload).append(all.substr(begin + old.size()));
+  return std::string(all.substr(0, begin)).append(json).append(all.substr(begin + old.size()));
 }
 
 }  // namespace aurora::mcp

@@ -91,7 +91,10 @@ std::string ResultText(std::string_view id, std::string_view result);
 std::string ErrorText(std::string_view id, ErrorCode code, std::string_view message, std::string_view data = {});
 // The result of a tool that has failed, which the model can read.
 std::string ToolErrorText(std::string_view id, std::string_view message, bool modern);
-// `message` with another payload.
-std::string WithPayload(const Message& message, std::string_view payload);
+// `message` with `json` in the place of one of its values.
+std::string WithValue(const Message& message, Json value, std::string_view json);
+inline std::string WithPayload(const Message& message, std::string_view payload) {
+  return WithValue(message, message.payload(), payload);
+}
 
 }  // namespace aurora::mcp

@@ -1,0 +1,54 @@
+"""Guardrails that differ between the tools of one session. Each message goes to the next node."""
+
+import json
+
+import pytest
+from support.mcp_peers import LEGACY
+from support.node import until
+
+from mcp_gateway import test_mcp
+from mcp_gateway.test_mcp import write
+
+rig = test_mcp.rig
+ON, OFF = {"guardrails": [{"ref": "pii", "step": 1}]}, {"features": {"guardrails": False}}
+
+
+def guarded(rig, name, workflows):
+    server = rig.add(name, LEGACY)
+    write(rig.node, "guardrails/pii", {"type": "pii_redact", "direction": "both"})
+    for tool, workflow in workflows.items():
+        write(rig.node, f"workflows/mcp%3A{name}%2F{tool}", workflow)
+    return server, rig.client(rig.key("*"), LEGACY, name, merged=False)
+
+
+def send(client, **message):
+    return client.raw(json.dumps({"jsonrpc": "2.0", **message}).encode())
+
+
+@pytest.mark.parametrize(("name", "workflows"), [("one", {"": OFF, "wait": ON}), ("rest", {"": ON, "wait": OFF})])
+def test_calls_with_different_guardrails_never_share_an_id(rig, name, workflows):
+    server, client = guarded(rig, name, workflows)
+    running = send(client, id=7, method="tools/call", params={"name": "wait"})
+    assert send(client, id=7, method="tools/call", params={"name": "echo"}).last()["id"] == 7
+    first, second = [message["id"] for _, message in server.of("tools/call")]
+    assert first != second
+    assert "must not begin" in send(client, id=first, method="ping").last()["error"]["message"]
+    assert client.send("notifications/cancelled", requestId=7).status == 202
+    until(lambda: first in [m["params"]["requestId"] for _, m in server.of("notifications/cancelled")], "cancelled")
+    server.go_on.set()
+    assert running.last()["id"] == 7
+    assert send(client, id='é"=', method="tools/call", params={"name": "wait"}).last()["id"] == 'é"='
+
+
+def test_a_reply_passes_the_guardrails_of_the_tool_that_asked(rig):
+    server, client = guarded(rig, "asks", {"": OFF, "wait": ON})
+    server.questions = [{"id": 0, "method": "elicitation/create", "params": {"message": "Who?"}}]
+    running = client.send("tools/call", name="wait")
+    asked = next(running.messages())["id"]
+    result = {"action": "accept", "content": {"who": "ann@example.org"}}
+    for forged in (0, asked.replace(b"wait".hex(), b"echo".hex())):
+        assert send(client, id=forged, result=result).last()["error"]["data"]["code"] == "workflow_not_enforceable"
+    assert send(client, id=asked, result=result).status == 202
+    del client.headers["mcp-session-id"]
+    assert send(client.start(), id=asked, result=result).status == 403
+    assert [(m["id"], m["result"]["content"]) for _, m in server.of(None)] == [(0, {"who": "[EMAIL]"})]
