@@ -4,6 +4,7 @@
 
 #include "dataplane/base/json/json.h"
 #include "dataplane/base/json/json_writer.h"
+#include "tests/sim/connection/policy.h"
 
 namespace aurora::connsim {
 namespace {
@@ -16,6 +17,24 @@ std::string PromptText(const Request& request, const Prompt& prompt) {
     text += "with many more words than it needs ";
   }
   return text += '"';
+}
+
+// The names in a schema are the client's, also those that mean something else in the protocol.
+std::string ToolsWithSecret(const Request& request) {
+  constexpr auto kNames = std::to_array({"headers", "cache_control", "s3Location", "logprobs"});
+  return Cat(R"("tools":[{"type":"function","name":"f","parameters":{"type":"object","$defs":{")",
+             kNames[request.prompt % kNames.size()], R"(":{"type":"string","description":"ask )", kPromptSecret,
+             "\"}}}}],");
+}
+
+std::string McpMessage(const Request& request, const Prompt& prompt, std::string_view text) {
+  const std::string start = Cat(R"({"jsonrpc":"2.0","id":)", prompt.in_session == InSession::kNo ? request.number : 0);
+  if (prompt.in_session == InSession::kReply) {
+    return Cat(start, R"(,"result":{"action":"accept","content":{"text":)", text, "}}}");
+  }
+  return Cat(start, R"(,"method":"tools/call","params":{"name":")", prompt.merged ? "tools__" : "",
+             prompt.in_session == InSession::kUnguardedCall ? "other" : ModelName(kMcpTarget),
+             R"(","arguments":{"text":)", text, R"(},"_meta":{"progressToken":"t"}}})");
 }
 
 std::string CommonHeaders(const Request& request) {
@@ -130,6 +149,9 @@ void ReadDocument(Api api, std::string_view name, std::string_view data, Reading
   }
   const Json root = tree.root();
   ReadOtherText(root, reading.other_text);
+  if (root["item_id"].text() == "opened") {
+    dialect::AppendUnescaped(reading.other_text, (root["part"] ? root["part"]["refusal"] : root["delta"]).text());
+  }
   // Anthropic's SDKs go by the name of an event, the others by its data.
   reading.error |= root["error"].is_object() && (api != Api::kMessages || !reading.events || name == "error");
   switch (api) {
@@ -168,7 +190,7 @@ std::string HttpRequest(const Request& request, const Prompt& prompt, bool http_
     case Api::kResponses:
     case Api::kRealtime:
       path = "/v1/responses";
-      body = Cat(start, R"("store":false,"input":)", text, "}");
+      body = Cat(start, ToolsWithSecret(request), R"("store":false,"input":)", text, "}");
       break;
     case Api::kMessages:
       path = "/v1/messages";
@@ -182,9 +204,8 @@ std::string HttpRequest(const Request& request, const Prompt& prompt, bool http_
     case Api::kMcp:
       path = prompt.merged ? "/mcp" : "/mcp/tools";
       headers = "Accept: application/json, text/event-stream\r\nMCP-Protocol-Version: 2025-06-18\r\n";
-      body = Cat(R"({"jsonrpc":"2.0","id":)", request.number, R"(,"method":"tools/call","params":{"name":")",
-                 prompt.merged ? "tools__" : "", ModelName(first), R"(","arguments":{"text":)", text,
-                 R"(},"_meta":{"progressToken":"t"}}})");
+      headers += prompt.in_session == InSession::kNo ? "" : Cat("Mcp-Session-Id: ", McpSessionId(), "\r\n");
+      body = McpMessage(request, prompt, text);
       break;
   }
   return Cat("POST ", path, http_1_0 ? " HTTP/1.0" : " HTTP/1.1", CommonHeaders(request), headers,
@@ -201,7 +222,8 @@ std::string SocketHandshake(const Request& first, Transport transport) {
 std::string SocketMessage(const Request& request, const Prompt& prompt) {
   const std::string text = PromptText(request, prompt);
   if (prompt.api == Api::kRealtime) {
-    return Cat(R"({"type":"response.create","response":{"output_modalities":["text"],"instructions":)", text, "}}");
+    return Cat(R"({"type":"response.create","response":{)", ToolsWithSecret(request),
+               R"("output_modalities":["text"],"instructions":)", text, "}}");
   }
   return Cat(R"({"type":"response.create","model":"route)", request.prompt, R"(","store":false,"input":)", text, "}");
 }

@@ -34,6 +34,8 @@ struct Attempt {
   Tokens tokens;
   Instant began;
   bool got_prompt_secret = false;
+  bool sends_late_delta = false;  // after the end of a Realtime response
+  std::string id_in_session;      // of an MCP call; a server sends its result to any request with that id
 
   size_t usage_end = SIZE_MAX;  // how many bytes of the response it takes to know the input tokens
   size_t largest_event = 0;
@@ -92,8 +94,9 @@ struct Request {
   std::vector<size_t> attempts;
   std::vector<const Row*> rows;
   Reply reply;
-  bool input_allowed = false;  // by the webhook
-  bool hook_objected = false;  // a webhook or judge has blocked it, or has failed
+  bool reply_had_secret = false;  // when it reached the MCP server
+  bool input_allowed = false;     // by the webhook
+  bool hook_objected = false;     // a webhook or judge has blocked it, or has failed
 
   std::string id() const { return Cat("r", number); }
 };
@@ -126,7 +129,10 @@ struct History {
 
   const Prompt& PromptOf(const Request& request) const { return scenario.prompts[request.prompt]; }
   const Connection& ConnectionOf(const Request& request) const { return connections[request.client]; }
-  uint8_t GuardsOf(const Attempt& attempt) const { return scenario.targets[attempt.target].guards; }
+  uint8_t GuardsOf(const Attempt& attempt) const {
+    const bool exempt = PromptOf(requests[attempt.request]).in_session == InSession::kUnguardedCall;
+    return exempt ? 0 : scenario.targets[attempt.target].guards;
+  }
   // The latest one with the prompt that `text` names; null: it names none.
   Request* FindRequest(std::string_view text);
   // Whether something other than its providers and guardrails may have ended it.
@@ -148,6 +154,7 @@ struct History {
   std::vector<std::string> leftovers;  // what had not ended when the run did
   std::optional<int64_t> charged_tokens;  // to the key's limit, if it has one
   size_t failed_connects = 0;
+  std::vector<std::string> cut_requests;  // the servers to which the gateway has sent only a part of a request
   std::vector<Verdict> verdicts;
 };
 

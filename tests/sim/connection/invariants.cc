@@ -85,8 +85,11 @@ class RequestCheck {
   struct Settled {
     std::set<size_t> reported;
     std::set<size_t> estimated;
+    bool cut = false;
   };
   bool EstimatesAttempt(const model::UsageRecord& record, Settled& settled) const;
+  bool EstimatesCutHedge(const model::UsageRecord& record, Settled& settled) const;
+  std::string CheckSession() const;
   std::string CheckRow(const Row& row, Settled& settled) const;
   std::string CheckUsage(const Attempt& attempt) const;
   std::string CheckFailureIsRecorded(const Attempt& attempt) const;
@@ -138,10 +141,23 @@ std::string RequestCheck::Guardrails() const {
       return "a provider got a prompt that the webhook has not allowed";
     }
   }
-  return "";
+  return CheckSession();
+}
+
+std::string RequestCheck::CheckSession() const {
+  const auto collides = [this](const Attempt& other) {
+    return other.id_in_session == last_->id_in_session && history_.GuardsOf(other) != history_.GuardsOf(*last_);
+  };
+  if (last_ != nullptr && !last_->id_in_session.empty() && std::ranges::any_of(history_.attempts, collides)) {
+    return "calls with different guardrails have the same id in one session";
+  }
+  return request_.reply_had_secret ? "a tool got the secret in a reply to its server" : "";
 }
 
 std::string RequestCheck::OneSource() const {
+  if (Has(reply_.body, R"("provider":"")")) {
+    return "a guardrail has emptied a member that is no part of the text";
+  }
   if (sources_.size() > 1) {
     return Cat("the response has parts of attempts ", *sources_.begin(), " and ", *sources_.rbegin());
   }
@@ -191,6 +207,12 @@ bool RequestCheck::EstimatesAttempt(const model::UsageRecord& record, Settled& s
          });
 }
 
+// The gateway does not know whether the loser of a hedge had reached its provider whole.
+bool RequestCheck::EstimatesCutHedge(const model::UsageRecord& record, Settled& settled) const {
+  return record.unread && record.outcome == model::Outcome::kCancelled && prompt_.hedge_after > Duration() &&
+         std::ranges::count(history_.cut_requests, record.provider.view()) > 0 && !std::exchange(settled.cut, true);
+}
+
 std::string RequestCheck::CheckRow(const Row& row, Settled& settled) const {
   const model::UsageRecord& record = row.record;
   const model::TokenCounts& tokens = record.tokens;
@@ -203,7 +225,8 @@ std::string RequestCheck::CheckRow(const Row& row, Settled& settled) const {
       std::ranges::find_if(history_.attempts, [&](const Attempt& one) { return one.tokens.input == tokens.input; });
   if (attempt == history_.attempts.end()) {
     // A node that shuts down rejects a forwarded request, which is then sent again.
-    if (&row != final_row_ && !EstimatesAttempt(record, settled) && !(disturbed_ && connection_.plan.passive)) {
+    if (&row != final_row_ && !EstimatesAttempt(record, settled) && !EstimatesCutHedge(record, settled) &&
+        !(disturbed_ && connection_.plan.passive)) {
       return "a record other than the last has no attempt's usage";
     }
     const bool estimate_or_none = tokens.cached_input == 0 && (record.unread || tokens.input + tokens.output == 0);

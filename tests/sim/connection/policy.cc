@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "dataplane/guardrails/engine/policy.h"
+#include "dataplane/routing/auth/session_token.h"
 #include "dataplane/routing/mcp/servers.h"
 #include "shared/crypto/seal.h"
 #include "shared/crypto/sha256.h"
@@ -112,6 +113,7 @@ std::shared_ptr<const guard::Policy> MakeGuards(const Scenario& scenario) {
   for (size_t target = 0; target < scenario.targets.size(); ++target) {
     guard::Workflow workflow;
     workflow.name = workflow.provider = ProviderName(target);
+    workflow.model = scenario.focus == Focus::kSession && target == kMcpTarget ? ModelName(target) : "";
     for (size_t bit = 0; bit < kGuardNames.size(); ++bit) {
       if ((scenario.targets[target].guards >> bit & 1) != 0) {
         workflow.refs.emplace_back(kGuardNames[bit]);
@@ -143,7 +145,18 @@ std::shared_ptr<const mcp::Servers> MakeMcpServers() {
   return servers;
 }
 
+std::shared_ptr<const crypto::SealKeys> SessionKeys() {
+  return std::make_shared<crypto::SealKeys>(crypto::Secret(std::string(crypto::kSealKeyBytes, 'k')));
+}
+
 }  // namespace
+
+std::string McpSessionId() {
+  model::Catalog catalog;
+  catalog.session_keys = SessionKeys();
+  const std::string purpose = "mcp session\nkey\n/team\ntools\n" + MakeMcpServers()->list.front().url;
+  return policy::SealToken(catalog, purpose, INT32_MAX, "shared");
+}
 
 std::shared_ptr<const model::Snapshot> MakeSnapshot(const Scenario& scenario, uint64_t seq, bool with_key,
                                                     const model::CountedLimits& limits) {
@@ -171,7 +184,7 @@ std::shared_ptr<const model::Snapshot> MakeSnapshot(const Scenario& scenario, ui
   catalog->guards = MakeGuards(scenario);
   catalog->guards_number = seq;
   catalog->mcp = MakeMcpServers();
-  catalog->session_keys = std::make_shared<crypto::SealKeys>(crypto::Secret(std::string(crypto::kSealKeyBytes, 'k')));
+  catalog->session_keys = SessionKeys();
   auto snapshot = std::make_shared<model::Snapshot>();
   snapshot->seq = seq;
   snapshot->counts = !limits.empty();

@@ -14,4 +14,7 @@ namespace aurora::connsim {
 std::shared_ptr<const model::Snapshot> MakeSnapshot(const Scenario& scenario, uint64_t seq, bool with_key,
                                                     const model::CountedLimits& limits);
 
+// Of a session that the key has opened earlier.
+std::string McpSessionId();
+
 }  // namespace aurora::connsim

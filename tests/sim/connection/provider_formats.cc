@@ -159,6 +159,9 @@ Stream ResponsesStream(const Attempt& attempt, const Deltas& deltas) {
   }
   stream.final = stream.events.size();
   add(realtime ? "response.done" : "response.completed", R"("response":)" + CompletedResponse(attempt), true);
+  if (realtime && attempt.sends_late_delta) {
+    add("response.output_text.delta", Cat(part, R"("delta":)", Quoted(Tag(kTextTag, attempt.number) + " is late ")));
+  }
   return stream;
 }
 
@@ -238,7 +241,9 @@ constexpr std::array<std::string_view, kShapeNames.size()> kShapedEvents = {
     R"({"choices":[{"index":0,"message":{"value":PART}}]})",
     R"({"choices":[{"index":0,"delta":{"content":PART}}],"token":{"value":PART}})",
     R"({"choices":[{"index":0,"delta":{"content":PART},"message":{"content":ALL}}]})",
-    R"({"type":"response.output_text.delta","sequence_number":9,"delta":PART})"};
+    R"({"type":"response.output_text.delta","sequence_number":9,"delta":PART})",
+    R"({"type":"response.refusal.delta","item_id":"opened","delta":PART})",
+    R"({"choices":[{"index":0,"delta":{"refusal":PART}}],"provider":"ann"})"};
 
 Stream ShapedStream(const Attempt& attempt, Deltas deltas) {
   if (attempt.script.shape == Shape::kResumed) {
@@ -246,6 +251,14 @@ Stream ShapedStream(const Attempt& attempt, Deltas deltas) {
   }
   const std::string event(kShapedEvents[static_cast<size_t>(attempt.script.shape)]);
   Stream stream;
+  if (attempt.script.shape == Shape::kOpensWithText) {
+    const size_t cut = attempt.text.find('@');
+    stream.events.push_back({"", Cat(R"({"type":"response.content_part.added","item_id":"opened","part":{"refusal":)",
+                                     Quoted(attempt.text.substr(0, cut)), "}}")});
+    deltas = {Quoted(attempt.text.substr(cut))};
+  } else if (attempt.script.shape == Shape::kConstantMember) {
+    deltas.insert(deltas.end(), {Quoted(" "), Quoted("ann")});
+  }
   std::string all;
   for (const std::string& delta : deltas) {
     all += delta.substr(1, delta.size() - 2);

@@ -175,6 +175,27 @@ void PlanShapes(Scenario& scenario) {
   }
 }
 
+void PlanSession(Rng& rng, Scenario& scenario) {
+  scenario.targets[kMcpTarget].guards |= kRedacts | kRedactsInput;
+  for (const ClientPlan& client : scenario.clients) {
+    for (const size_t number : client.transport == Transport::kHttp ? client.prompts : std::vector<size_t>()) {
+      Prompt& prompt = scenario.prompts[number];
+      prompt = {.api = Api::kMcp, .stream = prompt.stream, .targets = {kMcpTarget}, .hook = prompt.hook};
+      prompt.in_session = Pick(rng, {InSession::kCall, InSession::kUnguardedCall, InSession::kReply});
+    }
+  }
+}
+
+void PlanFocus(Rng& rng, Scenario& scenario) {
+  if (scenario.focus == Focus::kCongestion || scenario.focus == Focus::kImpatience) {
+    PlanCapacity(rng, scenario);
+  } else if (scenario.focus == Focus::kShapes) {
+    PlanShapes(scenario);
+  } else if (scenario.focus == Focus::kSession) {
+    PlanSession(rng, scenario);
+  }
+}
+
 // Nothing else happens in it, because its size allows only few of them.
 void PlanFlood(Scenario& scenario) {
   scenario.focus = Focus::kFlood;
@@ -205,6 +226,7 @@ Scenario::Scenario(uint64_t seed) {
   focus = Chance(rng, 8) ? Pick(rng, {Focus::kPipelining, Focus::kHttp10}) : focus;
   focus = focus == Focus::kNone && seed % 4 == 1 ? Pick(rng, {Focus::kCongestion, Focus::kImpatience}) : focus;
   focus = focus == Focus::kNone && seed % 8 == 2 ? Focus::kShapes : focus;
+  focus = focus == Focus::kNone && seed % 16 == 3 ? Focus::kSession : focus;
   const bool large = focus == Focus::kBackpressure;
   const bool cancels = focus == Focus::kCancellation;
   cache = focus == Focus::kFallback || Chance(rng, 35);
@@ -235,11 +257,7 @@ Scenario::Scenario(uint64_t seed) {
   incident_inside_body = !cancels && Chance(rng, passive_node ? 60 : 25);
   incident_after = incident_inside_body ? MillisUpTo(rng, 3) : incident_after;
   limits = Chance(rng, 25);
-  if (focus == Focus::kCongestion || focus == Focus::kImpatience) {
-    PlanCapacity(rng, *this);
-  } else if (focus == Focus::kShapes) {
-    PlanShapes(*this);
-  }
+  PlanFocus(rng, *this);
   keeps_requests = Chance(rng, 88);
   incident = passive_node && incident == kNone && Chance(rng, 40) ? kStepDown : incident;
 }

@@ -137,15 +137,17 @@ enum class Shape : uint8_t {
   kAssistants,
   kPartialArguments,  // Gemini's
   kUnknownProtocol,
-  kAlternating,    // the same, with another text between the parts
-  kMessageParts,   // chunks with a message instead of a delta
-  kRepeatedParts,  // each chunk has its delta twice
-  kCumulative,     // each chunk repeats the text so far
-  kResumed,        // a stored response, from inside the secret on
+  kAlternating,     // the same, with another text between the parts
+  kMessageParts,    // chunks with a message instead of a delta
+  kRepeatedParts,   // each chunk has its delta twice
+  kCumulative,      // each chunk repeats the text so far
+  kResumed,         // a stored response, from inside the secret on
+  kOpensWithText,   // the event that adds a part has the beginning of the secret
+  kConstantMember,  // each chunk has a member whose value is also that of one delta
 };
-inline constexpr std::array<std::string_view, 9> kShapeNames = {"ordinary",         "Assistants",  "partial arguments",
-                                                                "unknown protocol", "alternating", "message parts",
-                                                                "repeated parts",   "cumulative",  "resumed"};
+inline constexpr std::array<std::string_view, 11> kShapeNames = {
+    "ordinary",       "Assistants", "partial arguments", "unknown protocol", "alternating",    "message parts",
+    "repeated parts", "cumulative", "resumed",           "opens with text",  "constant member"};
 
 // What a provider does with one attempt.
 struct Script {
@@ -167,6 +169,14 @@ struct Script {
   bool unexpected() const { return has(kOtherForm) || shape != Shape::kOrdinary; }
 };
 
+// What an MCP client sends in a session. All requests of a session have the same id.
+enum class InSession : uint8_t {
+  kNo,
+  kCall,
+  kUnguardedCall,  // of another tool
+  kReply,          // to an elicitation whose id it has guessed
+};
+
 struct Prompt {
   Api api = Api::kChat;
   bool stream = false;
@@ -180,6 +190,7 @@ struct Prompt {
   Duration first_token_timeout = {};
   Duration hedge_after = {};
   Duration spill_after = {};
+  InSession in_session = InSession::kNo;
 };
 
 enum class Transport : uint8_t { kHttp, kResponsesSocket, kRealtimeSocket };
@@ -224,6 +235,7 @@ enum class Focus : uint8_t {
   kCongestion,    // several clients meet at providers with little capacity
   kImpatience,    // slow attempts are hedged, or have a first token timeout
   kShapes,        // relayed and guarded streams have every Shape
+  kSession,       // MCP clients share a session, and only one tool has guardrails
   kFlood,         // a stream exceeds kWithheldBytesMax, and its webhook's on_error is allow
 };
 

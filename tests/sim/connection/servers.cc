@@ -67,6 +67,9 @@ class ServerConnection final : private uv::StreamObserver {
   void OnEof() override { OnStreamError(0); }
   void OnStreamError(int /*error*/) override {
     history_.Trace("the gateway closes a connection to ", name());
+    if (std::exchange(inside_request_, false)) {
+      history_.cut_requests.push_back(name());
+    }
     socket_->Close();
   }
   void OnDrained() override { EndIfSent(); }
@@ -99,6 +102,7 @@ class ServerConnection final : private uv::StreamObserver {
   std::string socket_key_;
   std::string body_;
   bool upgraded_ = false;
+  bool inside_request_ = false;
   std::deque<Playback::Piece> pieces_;
   Playback::Ending ending_ = Playback::Ending::kKeepOpen;
   Attempt* attempt_ = nullptr;  // the latest
@@ -107,6 +111,7 @@ class ServerConnection final : private uv::StreamObserver {
 
 void ServerConnection::OnData(std::span<char> bytes) {
   std::string_view in(bytes.data(), bytes.size());
+  inside_request_ = !upgraded_;
   while (!upgraded_) {
     const http::Decoder::Event event = decoder_.Next(in);
     AURORA_CHECK(event != http::Decoder::Event::kError);
@@ -121,6 +126,7 @@ void ServerConnection::OnData(std::span<char> bytes) {
       body_ += decoder_.body();
     } else {
       decoder_.Reset();
+      inside_request_ = false;
       OnRequest();
     }
   }
@@ -164,6 +170,9 @@ void ServerConnection::ServeMcp() {
   const std::string_view id = tree.root()["id"].raw();
   if (method == "tools/call") {
     ServeAttempt(Api::kMcp, id);
+  } else if (method.empty()) {
+    history_.FindRequest(body_)->reply_had_secret = Has(body_, kPromptSecret);
+    Play(PlainResponse(202, ""));
   } else {
     Play(id.empty() ? PlainResponse(202, "") : PlainResponse(200, McpResponse(method, id)));
   }
@@ -223,6 +232,8 @@ void ServerConnection::ServeAttempt(Api api, std::string_view call_id) {
   attempt.api = api;
   attempt.began = Kernel::Get().now();
   attempt.got_prompt_secret = Has(body_, kPromptSecret);
+  attempt.sends_late_delta = (history_.GuardsOf(attempt) & kRedacts) != 0 && attempt.number % 2 == 0;
+  attempt.id_in_session = prompt.in_session == InSession::kNo ? "" : call_id;
   const Script* const previous =
       request->attempts.empty() ? nullptr : &history_.attempts[request->attempts.back()].script;
   attempt.script = history_.scenario.ChooseScript(rng_, prompt, previous, request->repeat);
