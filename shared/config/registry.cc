@@ -149,7 +149,7 @@ constexpr Setting kSettings[] = {
      "How long a voter may be unreachable before the leader moves its vote to a member without one"},
     // At least 15 s, because a member without news is heard only every ten seconds (replication::Config::keepalive).
     {"cluster.max_staleness", Time(15 * kS, 365 * kDay), "5m", TIME(cluster.max_staleness),
-     "Time without contact to any member after which policy is stale, and `wait=all` only warns of a leaf"},
+     "Time without contact to any member after which policy is stale, and `wait=all` only warns of a node"},
     {"cluster.stale_policy", Enum("serve|refuse"), "serve", INT(cluster.stale_policy),
      "Whether a node with stale policy, or without a member at startup, serves or returns 503"},
     {"cluster.join_sync_timeout", Time(0, kH), "5s", TIME(cluster.join_sync_timeout),

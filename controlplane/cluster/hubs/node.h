@@ -33,6 +33,7 @@ struct Node {
   bool older = false;         // as a hub, its version assumes that a leaf stops serving after its timeout
   bool serves_stale = false;  // by its settings it keeps serving as a leaf without a hub
   bool suspect = false;       // it has missed a probe
+  bool empty = false;         // it started without a cluster and has no policy yet; known only of this node
 };
 
 // The same on every node and in every version: FNV-1a with the finalizer of MurmurHash3.

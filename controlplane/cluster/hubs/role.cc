@@ -11,8 +11,11 @@ bool Role::ShouldChange(Instant now, const Node& self, std::span<const Node> nod
   const Plan plan = MakePlan(nodes, self.member, enough_);
   bool wanted = false;
   bool at_once = false;
-  if (self.leaf && !self.member && !self.fixed && !any([](const Node& n) { return !n.leaf && !n.witness; })) {
-    // The hubs for which it stepped down have failed before it joined. It knows no more than a node that starts now.
+  // A member needs a leaf to read from, because a hub that is the only member counts as caught up.
+  const auto is_source = [&](const Node& n) { return n.member && n.leaf && !n.suspect && n.uid != self.uid; };
+  const bool is_new = !self.member || (self.empty && any(is_source));
+  if (self.leaf && is_new && !self.fixed && !any([](const Node& n) { return !n.leaf && !n.witness; })) {
+    // The hubs for which it stepped down have failed before it had policy. It is like a node that starts now.
     wanted = at_once = true;
   } else if (self.leaf) {
     const bool bootstraps = !any([](const Node& node) { return node.member; });

@@ -17,8 +17,8 @@ constexpr Duration kLastChance = Duration::Millis(500);
 
 // Whether the hub had the row in the first step. An older state of the row on that hub would prove nothing.
 bool HasRow(const v1::Propagation& hubs, const std::string& node_id) {
-  return std::find(hubs.pending().begin(), hubs.pending().end(), node_id) == hubs.pending().end() &&
-         std::find(hubs.unreachable().begin(), hubs.unreachable().end(), node_id) == hubs.unreachable().end();
+  const auto names = [&](const auto& ids) { return std::find(ids.begin(), ids.end(), node_id) != ids.end(); };
+  return !names(hubs.pending()) && !names(hubs.unreachable()) && !names(hubs.gone());
 }
 
 }  // namespace

@@ -6,6 +6,14 @@
 #include "aurora/v1/sync.pb.h"
 
 namespace aurora::cluster {
+namespace {
+
+bool IsSilent(const gossip::MemberList& members, const std::string& node_id) {
+  const auto found = std::ranges::lower_bound(members, node_id, {}, &gossip::Member::name);
+  return found != members.end() && found->name == node_id && found->silent;
+}
+
+}  // namespace
 
 absl::Status LimitsLink::OpenLimits() {
   limits::LimitsRelay::Callbacks callbacks;
@@ -49,8 +57,10 @@ limits::Census LimitsLink::TakeCensus() const {
   census.older_hub = role_.BesideOlderHub();
   // With few survivors to confirm it, a suspicion lasts half a minute.
   const bool counts_suspects = !role_.leaf() || !HubsForLimits().empty();
+  const std::shared_ptr<const gossip::MemberList> seen = node_.gossip->Members();
   for (const hubs::Node& node : std::span(role_.nodes()).subspan(1)) {
-    census.live_nodes += node.member && !node.witness && (counts_suspects || !node.suspect) ? 1U : 0U;
+    const bool responds = (counts_suspects || !node.suspect) && !(role_.leaf() && IsSilent(*seen, node.node_id));
+    census.live_nodes += node.member && !node.witness && responds ? 1U : 0U;
     census.live_leaves += node.member && node.leaf ? 1U : 0U;
   }
   // A new hub may join through another new one before gossip shows it the leaves, which have the only totals.
@@ -73,6 +83,10 @@ void LimitsLink::TellLimits() {
     relay_->SetHubs(HubsForLimits());
     return;
   }
+  // After the loss of most nodes gossip needs minutes for its verdicts. Otherwise a silent hub may be one that only
+  // this node cannot reach.
+  const std::shared_ptr<const gossip::MemberList> seen = node_.gossip->Members();
+  const bool most_are_silent = std::ranges::count_if(*seen, &gossip::Member::silent) * 2 > std::ssize(role_.nodes());
   std::vector<limits::Member> members;
   for (const roster::NodeView& node : node_.roster->View(uv::Loop::Now()).nodes) {
     if (node.self || !node.accepted || node.role == "witness" || node.status == roster::Status::kLeft ||
@@ -83,7 +97,7 @@ void LimitsLink::TellLimits() {
     if (const streams::PeerState* peer = node_.links->Find(node.uid); peer != nullptr && peer->up) {
       member.state = node.data_plane == "down" ? limits::MemberState::kDown : limits::MemberState::kLinked;
       member.link = static_cast<uint64_t>(peer->since.micros());
-    } else if (node.status == roster::Status::kFailed) {
+    } else if (node.status == roster::Status::kFailed || (most_are_silent && IsSilent(*seen, node.node_id))) {
       member.state = limits::MemberState::kFailed;
     }
     members.push_back(std::move(member));

@@ -158,6 +158,8 @@ bool HubRole::ReviewRole() {
   if (node_.leaving || stopping_) {
     return false;
   }
+  nodes_.front().empty = node_.deps.cluster_id.empty() && node_.sync->core() != nullptr &&
+                         node_.sync->core()->admission() == replication::Admission::kWaiting;
   const bool has_hub = leaf_ && !CaughtUpHubs().empty() && node_.sync->core()->caught_up();
   const Instant now = uv::Loop::Now();
   const bool must_be_hub = node_.settings.hub == config::HubChoice::kAlways ||
@@ -221,6 +223,7 @@ void HubRole::ChangeRole() {
   promotion_requested_ = false;
   directory_ = {};
   if (!leaf_) {
+    node_.sync->SetHasLeaves(true);  // until ReviewLeaves, so that a hub without policy does not count as caught up
     for (const hubs::LostNode& lost : recent_.Lost()) {
       directory_.OnLost(uv::Loop::Now(), lost);
     }

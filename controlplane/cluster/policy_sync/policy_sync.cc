@@ -413,6 +413,11 @@ void PolicySync::LookAtPage() {
 
 void PolicySync::OnLook() {
   DrainInbox();
+  if (core_ != nullptr) {
+    std::vector<replication::Member> absent = core_->Members();
+    std::erase_if(absent, [this](const auto& hub) { return hub.uid == deps_.links.node_uid || links_.up(hub.uid); });
+    absences_.Observe(uv::Loop::Now(), absent);
+  }
   if (core_ == nullptr && !asking_ && !stopped_ && uv::Loop::Now() >= retry_at_) {
     AskStore();
   }

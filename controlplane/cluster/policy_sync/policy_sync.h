@@ -24,6 +24,7 @@
 #include "aurora/v1/admin.pb.h"
 #include "controlplane/policy/replication/replicator.h"
 #include "controlplane/policy/store/store.h"
+#include "controlplane/cluster/policy_sync/absence_watch.h"
 #include "controlplane/cluster/policy_sync/mark_keeper.h"
 #include "controlplane/cluster/policy_sync/questions.h"
 #include "controlplane/cluster/policy_sync/replicate_links.h"
@@ -220,6 +221,7 @@ class PolicySync {
   SyncVerify verify_;
   PeerQuestions questions_;
   RevocationWatch revocations_;
+  AbsenceWatch absences_{deps_.max_staleness};
   UnstoredWatch unstored_{deps_.max_staleness};
   std::shared_ptr<metrics::Histogram> merge_seconds_ = std::make_shared<metrics::Histogram>(metrics::kLagSeconds);
   uv::Timer tick_;

@@ -16,12 +16,14 @@ void Add(const std::vector<replication::Member>& from, google::protobuf::Repeate
   }
 }
 
-v1::Propagation PropagationOf(const replication::WaitReport& report) {
+v1::Propagation PropagationOf(const replication::WaitReport& report, const AbsenceWatch& absences) {
   v1::Propagation out;
-  out.set_members(static_cast<int32_t>(report.members.size()));
+  for (const replication::Member& member : report.unreachable) {
+    *(absences.IsGone(uv::Loop::Now(), member.uid) ? out.add_gone() : out.add_unreachable()) = member.node_id;
+  }
+  out.set_members(static_cast<int32_t>(report.members.size()) - out.gone_size());
   out.set_enforced(static_cast<int32_t>(report.enforced.size()));
   Add(report.pending, out.mutable_pending());
-  Add(report.unreachable, out.mutable_unreachable());
   Add(report.not_serving, out.mutable_not_serving());
   return out;
 }
@@ -35,11 +37,12 @@ void PolicySync::Report(replication::RowRef row, Duration timeout, std::function
       done(Unknown());
       return true;
     }
-    const replication::WaitReport report = core_->Report(row, now->seq, now->urgent, now->parked, latched);
-    if (late || report.complete()) {
-      done(PropagationOf(report));
+    v1::Propagation hubs = PropagationOf(core_->Report(row, now->seq, now->urgent, now->parked, latched), absences_);
+    const bool over = late || (hubs.pending().empty() && hubs.unreachable().empty());
+    if (over) {
+      done(std::move(hubs));
     }
-    return late || report.complete();
+    return over;
   };
   Later([this, row = std::move(row), timeout, judge = std::move(judge)] {
     AddWait({.row = row, .until = uv::Loop::Now() + timeout, .judge = judge});

@@ -47,6 +47,7 @@ sync::ReplicateCallbacks PolicySync::Hooks() {
     }
     hello->leaf = leaves_.contains(uid);
     questions_.OnUp(uid, proto.answers_questions());
+    absences_.OnBack(std::string(uid));
     deps_.on_stream(std::string(uid), true);
     Step([&](Instant now, auto& out) { core_->PeerUp(now, *std::move(hello), out); });
   };

@@ -315,6 +315,7 @@ void GossipEngine::Housekeep() {
     }
   }
   stalls_seen_ = core_->stats().stalls;
+  core_->roll_call().Step(out_);
   members_changed_ = true;  // incarnations may rise without an event
   TellDropping(now);
   Settle();

@@ -58,7 +58,8 @@ struct Member {
   uint32_t incarnation = 0;
   bool guest = false;  // speaks the protocol but is no Aurora node
   bool self = false;
-  Instant since;  // when `state` began, on the clock of uv::Loop::Now
+  Instant since;        // when `state` began, on the clock of uv::Loop::Now
+  bool silent = false;  // it does not respond to this node's roll call; a change raises no event
 };
 using MemberList = std::vector<Member>;  // Sorted by name. Dead members are kept for core.dead_memory.
 

@@ -143,7 +143,7 @@ void GossipEngine::PublishMembers() {
   members->reserve(core_->table().size());
   core_->table().ForEach([&](const membership::Record& r) {
     members->push_back({r.name, r.address, r.meta, r.state, r.incarnation, r.guest,
-                        r.name == core_->self().name, r.changed});
+                        r.name == core_->self().name, r.changed, core_->roll_call().IsSilent(r.name)});
   });
   std::sort(members->begin(), members->end(),
             [](const Member& a, const Member& b) { return a.name < b.name; });

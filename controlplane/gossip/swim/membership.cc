@@ -14,6 +14,8 @@ using gossipwire::Suspect;
 
 namespace {
 constexpr Duration kContestedFor = Duration::Seconds(60);
+// A failed probe costs health only if its helpers are silent too, so a single failure starts no roll call.
+constexpr int kRollCallHealth = 2;
 }  // namespace
 
 Membership::Membership(Config config, Identity self, uint64_t seed)
@@ -50,7 +52,7 @@ void Membership::Receive(Instant now, const Address& from, const Message& messag
   if (const auto* ping = std::get_if<gossipwire::Ping>(&message)) {
     prober_.OnPing(from, *ping, out);
   } else if (const auto* ack = std::get_if<gossipwire::Ack>(&message)) {
-    if (!prober_.OnAck(*ack, out)) {
+    if (!prober_.OnAck(*ack, out) && !roll_call_.OnAck(ack->sequence)) {
       OnCheckAck(now, ack->sequence, out);
     }
   } else if (const auto* alive = std::get_if<Alive>(&message)) {
@@ -72,6 +74,9 @@ void Membership::Tick(Instant now, Outbox& out) {
   NoticeStall(now);
   if (const std::optional<Suspect> suspect = prober_.EndProbeIfDue(now, out)) {
     OnSuspect(now, self_.address, *suspect, out);
+    if (awareness_.score() >= kRollCallHealth) {
+      roll_call_.Request();
+    }
   }
   prober_.StartProbeIfDue(now, out);
   prober_.TickRelays(now, out);

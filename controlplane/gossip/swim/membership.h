@@ -18,6 +18,7 @@
 
 #include "controlplane/gossip/swim/gossiper.h"
 #include "controlplane/gossip/swim/probe.h"
+#include "controlplane/gossip/swim/roll_call.h"
 #include "controlplane/gossip/swim/types.h"
 #include "controlplane/gossip/wire/message.h"
 #include "controlplane/gossip/swim/awareness.h"
@@ -69,6 +70,7 @@ class Membership {
   const Record* Find(std::string_view name) const { return table_.Find(name); }
   // Members that are alive or suspected, including this node but not guests.
   size_t LiveCount() const;
+  RollCall& roll_call() { return roll_call_; }
   int health() const { return awareness_.score(); }
   const Stats& stats() const { return stats_; }
   size_t queued() const { return gossiper_.queue().size(); }
@@ -166,6 +168,7 @@ class Membership {
   uint64_t stream_id_ = 0;
   Gossiper gossiper_{config_, table_};
   Prober prober_;
+  RollCall roll_call_{self_, table_, prober_};
   std::vector<AddressCheck> checks_;
   std::vector<Stranger> strangers_;
   std::vector<PendingStream> streams_;

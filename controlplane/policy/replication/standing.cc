@@ -101,7 +101,7 @@ void Replicator::Review(Instant now, Outbox& out) {
   for (const auto& [uid, peer] : peers_) {
     has_policy_ = has_policy_ || (!leaf_ && peer->ReachedTarget() && (peer->had_rows() || peer->caught_up()));
     if (peer->leaf()) {
-      synced_with_leaf_ = synced_with_leaf_ || peer->ReachedTarget();
+      synced_with_leaf_ = synced_with_leaf_ || (peer->ReachedTarget() && has_policy_);  // a leaf may be new too
       continue;
     }
     if (peer->ReachedTarget()) {

@@ -298,6 +298,9 @@ void Driver::Connect() {
     CountAlone();
   }
   WatchStart();
+  if (uv::Loop::Now() - census_at_ > std::max(options_.rules.keep_lost, kAloneAfter)) {
+    hub_link_.SetCensus({});  // the control plane is down or hangs
+  }
 }
 
 // After the loss of most nodes, gossip may list a dead hub for a minute. Setting its share aside is safe either way.
@@ -416,6 +419,7 @@ void Driver::OnMember(const v1::LimitsMember& member, const quota::Moment& now, 
 }
 
 void Driver::OnMembers(const v1::LimitsMembers& members) {
+  census_at_ = uv::Loop::Now();
   hub_link_.SetCensus({.live_nodes = members.live_nodes(), .older_hub = members.older_hub()});
   if (members.leaf()) {
     OnHubs(members);

@@ -194,6 +194,7 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   bool leaf_ = false;
   bool stepping_down_ = false;
   Instant began_;
+  Instant census_at_;
   Instant awaits_hubs_since_;
   std::unique_ptr<TotalsFile> file_;  // null: the last totals were not written, so all are taken again
   FramePacer pacer_;

@@ -13,6 +13,8 @@ void Keeper::Receive(const Moment& now, NodeId from, const Head& head, std::span
     return;
   }
   Advance(now);
+  member = members_.Find(from);  // the end of a slot may have moved the members
+  member->silence = {};
   // Before the frame is heard: it may replace what only this node knows of the sender's earlier lives.
   if (!member->linked || (head.wants_table && time_.at - member->table_at >= kTableGap)) {
     SendTable(*member, out);
@@ -308,7 +310,7 @@ void Keeper::SendToAll(size_t first, Outbox& out) {
     ++number_;
     const bool last = from + kFrameEntriesMax >= end;
     for (Member& member : members_) {
-      if (member.linked) {
+      if (member.linked || member.probed) {
         member.confirmed = last ? member.heard : member.confirmed;
         out.envelopes.push_back({member.node, HeadFor(member), from, std::min(end - from, kFrameEntriesMax)});
       }
@@ -340,6 +342,7 @@ void Keeper::SendTable(Member& member, Outbox& out) {
     }
   }
   member.linked = true;
+  member.probed = false;
   member.table_at = time_.at;
   member.confirmed = member.heard;
   const size_t end = out.entries.size();

@@ -35,6 +35,11 @@ absl::StatusOr<Keeper::Placed> Keeper::SetLimits(const Moment& now, std::span<co
 
 void Keeper::Step(const Moment& now, Outbox& out) {
   Advance(now);
+  if (rules_.policy != Policy::kFailClosed) {
+    for (const NodeId node : members_.GiveUpOnSilent(rules_.keep_lost, counted_)) {
+      Failed(now, node, out);
+    }
+  }
   books_.Gather();
   looked_at_ = time_.at;
   // Every member replies to all others. Repeating the request would queue N * N frames each time ahead of the reply.
@@ -89,6 +94,7 @@ void Keeper::CloseSlot(uint32_t slot) {
   time_.slot = slot;
   words_.slot.store(slot);
   BeginEra();
+  members_.CountSilence();
   members_.TakeBackMembers();
   SetAside();
   members_.EraseIf([](const Member& member) { return member.adopted && member.Ignored(); });

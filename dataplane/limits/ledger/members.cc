@@ -39,6 +39,32 @@ void Members::TakeBackMembers() {
   }
 }
 
+void Members::CountSilence() {
+  for (Member& member : members_) {
+    member.silence = WaitsFor(member) ? member.silence + Duration::Millis(kSlotMs) : Duration();
+  }
+}
+
+// Gossip reports nothing while the control plane is down, nor a data plane that hangs. But a running node that still
+// hears one member waits for gossip: perhaps only its own link to the silent one is broken, and then the two would use
+// the same units although they are on the same side.
+std::vector<NodeId> Members::GiveUpOnSilent(Duration keep_lost, bool has_totals) {
+  const bool alone =
+      std::ranges::all_of(members_, [this](const Member& m) { return !WaitsFor(m) || m.silence > kNoticed; });
+  const bool starts = !ready_ && (has_totals || std::ranges::any_of(members_, &Member::met));
+  std::vector<NodeId> silent;
+  for (Member& member : members_) {
+    const Duration overdue = member.silence - kNoticed;
+    if (!member.lost && !member.down && overdue > Duration() &&
+        ((starts && member.linked) || (alone && overdue >= keep_lost))) {
+      member.probed = member.linked;
+      member.lost_at = std::min(member.lost_at, time_.at - overdue);
+      silent.push_back(member.node);
+    }
+  }
+  return silent;
+}
+
 // While a newcomer is not known everywhere, those who do not know it take larger parts if they are cut off.
 int64_t Members::CommonNodes() const {
   int64_t common = sharing();

@@ -44,6 +44,8 @@ struct Member {
   bool adopted = false;          // only another member's table names it; it counts as lost
   bool folds = false;            // its member entries show that it is newer than version 0.2
   bool expired = false;          // it has been lost for Rules::keep_lost
+  bool probed = false;           // it is lost by its silence alone, and gets frames so that it can respond
+  Duration silence{};            // since its last frame, without the time in which this process stood still
   Instant lost_at = Instant::Never();
   std::vector<std::pair<Index, Cell>> near_floor{};  // during its table: cells that its folds may lack
 
@@ -71,6 +73,10 @@ class Members {
   int64_t nodes() const;
   int64_t sharing() const;
   void TakeBackMembers();
+  // Call it at the end of each slot.
+  void CountSilence();
+  // Returns the members that the keeper must treat as failed now. `has_totals`: this node has them from its disk.
+  std::vector<NodeId> GiveUpOnSilent(Duration keep_lost, bool has_totals);
   int64_t CommonNodes() const;
   uint64_t LostPpm() const;
   uint32_t LostPpmMax() const;

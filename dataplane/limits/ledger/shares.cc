@@ -100,13 +100,14 @@ void Keeper::Connected(const Moment& now, NodeId node, Outbox& out) {
   if (Member* member = members_.Find(node)) {
     member->linked = false;
     member->tabled = false;
+    member->silence = {};
     SendTable(*member, out);
   }
 }
 
 void Keeper::Disconnected(NodeId node) {
   if (Member* member = members_.Find(node)) {
-    member->linked = false;
+    member->linked = member->probed = false;
     member->tabled = false;
   }
 }

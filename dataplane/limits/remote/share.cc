@@ -59,6 +59,7 @@ void Share::SetCensus(const Census& census) {
     fewer_until_ = now_.at < fewer_until_ ? fewer_until_ : now_.at + kMinute;
   }
   census_ = census;
+  census_.live_nodes = std::max<int64_t>(census.live_nodes, 1);  // an older control plane reports 0
   if (census.older_hub) {
     Disable();
   }
@@ -73,10 +74,9 @@ bool Share::usable() const {
   return has_totals() && !fails_closed();
 }
 
-// Without its control plane the leaf keeps the last census, because the other nodes are probably still serving.
 int64_t Share::Divisor() const {
-  if (CutOffFor() < rules_.keep_lost || census_.live_nodes == 0) {
-    return std::max({nodes_, census_.live_nodes, int64_t{1}});
+  if (CutOffFor() < rules_.keep_lost) {
+    return std::max(nodes_, census_.live_nodes);
   }
   return now_.at < fewer_until_ ? std::min(fewer_nodes_, census_.live_nodes) : census_.live_nodes;
 }

@@ -20,9 +20,9 @@
 
 namespace aurora::remote {
 
-// What the control plane knows from gossip.
+// What the control plane knows from gossip. Without a control plane a leaf sees only itself.
 struct Census {
-  int64_t live_nodes = 0;  // this one included
+  int64_t live_nodes = 1;  // this one included
   bool older_hub = false;  // a hub expects a leaf without a hub to stop serving
 };
 

@@ -1,6 +1,7 @@
 """The faults of docs/operations/failures.md on six nodes: tests/e2e/run soak_outage.py -s"""
 
 import os
+import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -238,6 +239,70 @@ def test_a_hub_that_restarts_alone_admits_its_share_of_a_rate_limit():
         assert admitted([hub], secret, 60) == 19
 
 
+def test_a_hub_that_starts_beside_a_frozen_data_plane_serves_limited_keys_when_it_is_ready():
+    with elastic() as cluster:
+        keys = make_keys(cluster)
+        hub, _, frozen = cluster.nodes
+        key_id, _ = new_key(hub, "unused", "--rpd", "60", *PATIENT)
+        frozen.children["dataplane"].send_signal(signal.SIGSTOP)
+        hub.kill("dataplane")
+        hub.spawn("dataplane")
+        await_serving(hub, 20)
+        assert (hub.chat(keys.limited).status, hub.chat(keys.spent).status) == (200, 429)
+        frozen.children["dataplane"].send_signal(signal.SIGCONT)
+        eventually(lambda: cluster.limit(hub, key_id)["left"], 60)
+
+
+@pytest.mark.parametrize(
+    ("survivors", "control_plane"),
+    [("leaf1", "runs"), ("n1", "runs"), ("n1 n2", "runs"), ("leaf1", "killed"), ("n1", "killed"), ("leaf1", "frozen")],
+)
+def test_the_last_of_twelve_nodes_get_the_whole_limit_in_time(survivors, control_plane):
+    keep_lost = 10
+    with elastic(AURORA_QUOTA_KEEP_LOST=f"{keep_lost}s") as cluster:
+        add_leaves(cluster, 9, "never")
+        _, secret = new_key(cluster.nodes[0], "unused", "--rpd", "24", *PATIENT)
+        keys = make_keys(cluster)
+        alive = [node for node in cluster.running() if name_of(node) in survivors.split()]
+        node = alive[0]
+        if control_plane == "frozen":
+            node.children["controlplane"].send_signal(signal.SIGSTOP)
+        elif control_plane == "killed":
+            node.kill("controlplane")
+        began = time.monotonic()
+        for other in set(cluster.running()) - set(alive):
+            kill(other)
+        for _ in range(24):
+            until(lambda: node.chat(secret).status == 200, "it admits", began + keep_lost + 15 - time.monotonic())
+        print(f"{survivors} used the whole limit after {time.monotonic() - began:.1f} s")
+        assert time.monotonic() - began >= keep_lost - 1
+        assert admitted([node], secret, 3) == 0
+        assert_serving(alive, keys)
+
+
+def test_a_revocation_only_warns_of_a_hub_that_is_gone_for_max_staleness():
+    with elastic(CLUSTER_MAX_STALENESS="15s") as cluster:
+        (leaf,) = add_leaves(cluster, 1, "never")
+        first, _, lost = cluster.nodes
+        key_id, secret = new_key(first, "revoked", *PATIENT)
+        began = time.monotonic()
+        lost.kill("controlplane")
+        eventually(lambda: revoke(first, key_id)[0], 0)
+        assert time.monotonic() - began >= 15
+        for node in (first, leaf):
+            code, propagation, stderr = revoke(node, key_id)
+            assert (code, lacking(propagation), propagation["members"]) == (0, ["n3"], 3)
+            assert "warning" in stderr and "n3" in stderr
+            assert revoke(node, key_id, "--strict")[0] == 8
+        assert lost.models(secret).status == 200
+        lost.spawn("controlplane")
+        eventually(lambda: revoke(first, key_id, "--strict")[0], 0)
+        assert lost.models(secret).status == 401
+        key_id, _ = new_key(first, "second", *PATIENT)
+        lost.kill("controlplane")
+        assert revoke(first, key_id)[0] == 8
+
+
 def test_a_killed_leaf_costs_the_others_nothing(six):
     cluster, leaves, keys = six
     key_id, secret = new_key(cluster.nodes[0], "small", "--rpd", "60", *PATIENT)
@@ -288,6 +353,9 @@ def test_hubs_that_return_join_those_that_leaves_have_restored():
         assert revoke(leaves[0], key_id)[0] == 8
         for hub in cluster.nodes:
             start_planes(hub)
+        began = time.monotonic()
+        for hub in cluster.nodes:  # a hub has the policy from one other hub, but is ready only with the counts of all
+            await_serving(hub, began + 20 - time.monotonic())
         eventually(lambda: [cluster.status(node).get("healthy_count") for node in cluster.running()], [6] * 6, 60)
         eventually(lambda: revoke(leaves[0], key_id, "--strict")[0], 0)
         assert [node.models(secret).status for node in cluster.running()] == [401] * 6

@@ -199,4 +199,22 @@ TEST_CASE("a leaf that loses its last working hub dials the next ones at once") 
   CHECK(UidsOf(uplinks.Choose(kStart + step * 3, ranked, {})) == Uids{"n0", "n1", "n2", "n3"});
 }
 
+TEST_CASE("a leaf that joined and lost all hubs before it had policy becomes a hub if it can read another leaf") {
+  std::vector<Node> nodes = HubsAndLeaves(0, 2);
+  nodes[0].fixed = true;
+  CHECK(!Role().ShouldChange(kStart, nodes[1], nodes, false));
+  nodes[1].empty = true;
+  CHECK(Role().ShouldChange(kStart, nodes[1], nodes, false));
+  SECTION("not beside a hub") {
+    AddNodes(nodes, 1, false);
+  }
+  SECTION("not alone") {
+    nodes[0].suspect = true;
+  }
+  SECTION("not under cluster.hub = never") {
+    nodes[1].fixed = true;
+  }
+  CHECK(!Role().ShouldChange(kStart, nodes[1], nodes, false));
+}
+
 }  // namespace aurora::hubs

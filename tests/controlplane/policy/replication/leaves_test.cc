@@ -143,4 +143,15 @@ TEST_CASE("two hubs that restart without the third serve the policy of both") {
   CHECK(rig.node(0).rows.contains("key"));
 }
 
+TEST_CASE("an empty leaf does not vouch for an empty hub") {
+  Rig rig(3);
+  rig.node(0).has_policy = rig.node(1).has_policy = rig.node(kLeaf).has_policy = false;
+  MakeHubsAndLeaf(rig);
+  rig.Link(0, 1);
+  rig.Link(1, kLeaf);
+  rig.Run(Duration::Seconds(60));
+  CHECK(!rig.core(1).may_admit());
+  CHECK(!rig.core(kLeaf).may_admit());
+}
+
 }  // namespace aurora::replication::testing

@@ -214,5 +214,59 @@ TEST_CASE("in active_passive a unit counts once, and nothing is set aside") {
   CHECK(cluster[0].Free() == 600);
 }
 
+TEST_CASE("a hub that hears no other hub gets all that was free after keep_lost, without a verdict of gossip") {
+  Cluster cluster(3, {{Id(1, Window::kMonth), 600}}, {.keep_lost = Duration::Seconds(20)});
+  cluster.SetLinked(false);
+  REQUIRE(cluster[0].Admit(0, 200) == Kind::kAdmitted);
+  cluster.Run(25'000);
+  CHECK(cluster[0].Admit(0) == Kind::kUnconfirmed);
+  cluster.Run(3'000);
+  CHECK(cluster[0].Free() == 400);
+  cluster.SetLinked(true);  // the links never changed, so nothing but frames tells the hubs
+  cluster.Run(5'000);
+  for (size_t i = 0; i < 3; ++i) {
+    CHECK(cluster[i].Free() == 400);
+    CHECK(cluster[i].keeper->counts().heard == 2);
+  }
+}
+
+TEST_CASE("silence frees no share while another hub is heard, under fail_closed, or if shares are kept forever") {
+  const int kind = GENERATE(0, 1, 2);
+  Cluster cluster(3, {{Id(1, Window::kMonth), 600}},
+                  {.policy = kind == 1 ? Policy::kFailClosed : Policy::kFairShare,
+                   .keep_lost = kind == 2 ? Duration::Max() : Duration::Seconds(20)});
+  cluster[1].up = kind == 0;
+  cluster[2].up = false;
+  REQUIRE(cluster[0].Admit(0, 200) == Kind::kAdmitted);
+  cluster.Run(60'000);
+  CHECK(cluster[0].Admit(0) == Kind::kUnconfirmed);
+}
+
+TEST_CASE("a hub that stood still does not take that time for the silence of the others") {
+  Cluster cluster(3, {{Id(1, Window::kMonth), 600}}, {.keep_lost = Duration::Seconds(20)});
+  cluster[0].up = false;
+  cluster.Run(60'000);
+  cluster.SetLinked(false);
+  cluster[0].up = true;
+  cluster.Run(1'000);
+  REQUIRE(cluster[0].Admit(0, 200) == Kind::kAdmitted);
+  CHECK(cluster[0].Admit(0) == Kind::kUnconfirmed);
+}
+
+TEST_CASE("a starting hub sets the share of a connected but silent hub aside, until that one responds") {
+  Cluster cluster(3, {{Id(1, Window::kMonth), 600}});
+  cluster[2].up = false;
+  cluster.Start(0);
+  cluster.Connect(0, 2);
+  cluster.Run(6'000);
+  CHECK(!cluster[0].keeper->ready());
+  cluster.Run(2'000);
+  CHECK(cluster[0].keeper->ready());
+  CHECK(cluster[0].Left() == 400);
+  cluster[2].up = true;
+  cluster.Run(5'000);
+  CHECK(cluster[0].Left() == 600);
+}
+
 }  // namespace
 }  // namespace aurora::quota

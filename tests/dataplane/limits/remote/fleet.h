@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "dataplane/limits/remote/client.h"
@@ -102,6 +103,25 @@ class Fleet {
     hubs_.clear();
     TellMembers();
   }
+  // Frames between the first `count` hubs and the others are lost. Leaves reach both sides.
+  void PartitionHubs(size_t count) { second_side_ = hub_id(count); }
+  // Gossip gives up on the other side.
+  void ReportPartition() {
+    AcrossPartition([this](quota::Keeper& keeper, quota::NodeId other, quota::Outbox& out) {
+      keeper.Disconnected(other);
+      keeper.Failed(now(), other, out);
+    });
+    reported_ = true;
+  }
+  // Only a partition that was reported has closed the streams.
+  void HealHubs() {
+    if (std::exchange(reported_, false)) {
+      AcrossPartition([this](quota::Keeper& keeper, quota::NodeId other, quota::Outbox& out) {
+        keeper.Connected(now(), other, out);
+      });
+    }
+    second_side_ = 0;
+  }
   // It keeps its link.
   void StartLeaf(size_t i, const LeafDisk& disk) {
     const Link link = leaves_[i] == nullptr ? Link::kUp : leaves_[i]->link;
@@ -157,10 +177,21 @@ class Fleet {
     hubs_[hub]->server.restoration().Mark(out);
     quota::Enqueue(hub, out, frames_);
   }
+  bool Parted(quota::NodeId a, quota::NodeId b) const { return (a < second_side_) != (b < second_side_); }
+  template <class F>
+  void AcrossPartition(F call) {
+    for (const auto& from : hubs_) {
+      for (const auto& to : hubs_) {
+        if (Parted(from.first, to.first)) {
+          Call(from.first, [&](quota::Outbox& out) { call(from.second->keeper, to.first, out); });
+        }
+      }
+    }
+  }
   void Deliver() {
     for (; !frames_.empty(); frames_.pop_front()) {
       const quota::TestFrame& frame = frames_.front();
-      if (hubs_.contains(frame.to) && hubs_.contains(frame.from)) {
+      if (hubs_.contains(frame.to) && hubs_.contains(frame.from) && !Parted(frame.from, frame.to)) {
         FleetHub& to = *hubs_[frame.to];
         Call(frame.to, [&](quota::Outbox& out) {
           to.keeper.Receive(now(), frame.from, frame.head, frame.entries, out);
@@ -210,6 +241,8 @@ class Fleet {
   std::map<quota::NodeId, std::unique_ptr<FleetHub>> hubs_;
   std::vector<std::unique_ptr<FleetLeaf>> leaves_;
   std::deque<quota::TestFrame> frames_;
+  quota::NodeId second_side_ = 0;  // the lowest id on it; 0: no partition
+  bool reported_ = false;
   int64_t ms_ = 0;
   uint64_t ids_ = 1;
 };

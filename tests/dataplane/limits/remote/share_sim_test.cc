@@ -1,4 +1,5 @@
-// Seeded histories of leaves that lose their hubs, checked against the bounds in docs/protocols/hubs.md#without-a-hub.
+// Seeded histories of leaves that lose their hubs, and of hubs that lose each other, checked against the bounds in
+// docs/protocols/hubs.md#without-a-hub.
 // AURORA_SHARE_SEEDS sets the number of histories of the smaller sizes; 1024 nodes get a hundredth of them.
 #include <cstdlib>
 #include <string>
@@ -26,6 +27,7 @@ struct Tally {
   int64_t beyond_share = 0;
   int64_t overspent = 0;  // histories
   int64_t grown = 0;      // absences in which a leaf used more than 1/M
+  int64_t twice = 0;      // requests beyond the budget that hubs admitted in a long partition
 };
 
 class History {
@@ -100,6 +102,8 @@ class History {
       fleet_.KillHubs();
       lost_ += recent;
     } else if (rng_.OneIn(2)) {
+      PartitionHubs();
+    } else if (rng_.OneIn(2)) {
       fleet_.KillHub(rng_.Below(hubs_));
       lost_ += Recent(kInFlight);
     }
@@ -110,6 +114,16 @@ class History {
     Pass(Between(100, 25'000), true);
     Pass(kVerdictWithin.millis(), false);
     Heal();
+  }
+
+  // Without a report it is a hub whose control plane hangs, or gossip that is too slow.
+  void PartitionHubs() {
+    parted_ = true;
+    fleet_.PartitionHubs(1 + rng_.Below(hubs_ - 1));
+    Pass(Between(3000, 15'000), true);
+    if (!rng_.OneIn(3)) {
+      fleet_.ReportPartition();
+    }
   }
 
   // A process that is killed keeps its disk. A machine that is replaced has no policy either, and gets no requests.
@@ -128,6 +142,8 @@ class History {
   }
 
   void Heal() {
+    fleet_.HealHubs();
+    parted_ = false;
     while (fleet_.hubs() < hubs_) {
       fleet_.AddHub();
     }
@@ -194,7 +210,9 @@ class History {
   // The ledger's bound, for all that the hubs can know.
   void CheckHubs(int64_t cost) {
     by_hubs_.emplace_back(fleet_.now().at, cost);
-    REQUIRE(spent_ - unreported_ - lost_ <= budget_ + static_cast<int64_t>(hubs_ - 1) * kEstimate);
+    const int64_t excess = spent_ - unreported_ - lost_ - budget_ - static_cast<int64_t>(hubs_ - 1) * kEstimate;
+    REQUIRE(excess <= (parted_ && fleet_.now().at - began_ >= kKeepLost ? free_ : 0));
+    tally_.twice += excess > 0 ? 1 : 0;
   }
 
   Rng rng_;
@@ -208,6 +226,7 @@ class History {
   std::vector<Request> waiting_;
   std::vector<std::pair<Instant, int64_t>> by_hubs_;
   std::optional<size_t> replaced_;
+  bool parted_ = false;     // the hubs
   Instant began_;           // the fault
   int64_t free_ = 0;        // at most, by the totals of any leaf when the fault began
   int64_t survivors_ = 1;   // that see each other
@@ -238,6 +257,7 @@ TEST_CASE("among 6 and 20 nodes no leaf with totals returns 503, and overspendin
     const Tally tally = RunHistories(Seeds(), 3, leaves);
     // The histories reach what they are about.
     CHECK((tally.local > 0 && tally.beyond_share > 0 && tally.overspent > 0 && tally.grown > 0));
+    CHECK((tally.twice > 0 || Seeds() < 50));
   }
 }
 

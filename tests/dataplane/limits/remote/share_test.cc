@@ -120,7 +120,6 @@ TEST_CASE("a new period or a confirmed report gives a new share, and nothing els
   }
   SECTION("the next day") {
     six.Skip(Duration::Seconds(86'400));
-    six.leaf(0).share.SetCensus({});  // its control plane is down, so keep_lost changes nothing
     again = 100;
   }
   six.SetLink(0, Link::kClosed);
@@ -183,6 +182,16 @@ TEST_CASE("after keep_lost the leaves that see each other divide all that was fr
   CHECK(six.Drain(0) == 200);
   CHECK(six.Drain(1) == 300);
   CHECK(six.Drain(1, {kPerMinute, 1}) == 30);
+}
+
+TEST_CASE("a leaf without its control plane gets all that was free after keep_lost") {
+  Six six;
+  six.SetLink(0, Link::kClosed);
+  six.leaf(0).share.SetCensus({});
+  six.Run(kKeepLost.millis() - 1000);
+  CHECK(six.Drain(0) == 100);
+  six.Run(1000);
+  CHECK(six.Drain(0) == 500);
 }
 
 TEST_CASE("the share of a minute limit slides, and that of a concurrency limit counts what a hub has admitted") {
