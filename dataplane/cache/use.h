@@ -29,6 +29,7 @@ class Use {
 
   // Whether the provider's response may be stored, and up to which size.
   bool keeps() const { return found_ == nullptr && control_.keep; }
+  void KeepNothing() { control_.keep = false; }
   size_t bytes_max() const { return answers_.rules().answer_bytes_max; }
   // Stores it if its content shows that it is complete.
   void Keep(const routes::RouteInfo& route, Answer answer);
@@ -38,7 +39,7 @@ class Use {
 
   Answers& answers_;
   const Key key_;
-  const Control control_;
+  Control control_;
   std::shared_ptr<const Answer> found_;
   std::string lines_;
 };

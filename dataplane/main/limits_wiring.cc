@@ -20,6 +20,7 @@ LimitsWiring::LimitsWiring(const config::Config& config, size_t loops, Workers& 
                    .keep_lost = config.quota.keep_lost};
   options.totals = config.storage.state_dir + "/limits.db";
   options.traffic = config.storage.state_dir + "/traffic.db";
+  options.sessions = config.storage.state_dir + "/sessions.counts";
   if (config.cluster.enabled) {
     options.socket = config.storage.runtime_dir + "/limits.sock";
   }
@@ -37,10 +38,10 @@ void LimitsWiring::Wire(Worker::Options& worker) const {
 }
 
 void LimitsWiring::Report(std::span<const limits::BudgetNews> news, const model::Snapshot& snapshot) const {
-  std::vector<std::string> messages = limits::MessagesOf(news, snapshot);
+  const std::vector<limits::BudgetMessage> messages = limits::MessagesOf(news, snapshot);
   for (size_t i = 0; i < news.size(); ++i) {
-    log::Warn(messages[i], {{"event", news[i].type()}});
-    metering_.writer().SaveEvent("warning", std::string(news[i].type()), std::move(messages[i]));
+    log::Warn(messages[i].text, {{"event", news[i].type()}});
+    metering_.writer().SaveEvent("warning", std::string(news[i].type()), messages[i].text + "\n" + messages[i].details);
   }
 }
 

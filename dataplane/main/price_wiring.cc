@@ -131,7 +131,8 @@ void PriceWiring::ServeReprice(const httpd::Request& request, const httpd::Respo
     if (!limits::IsExempt(*snapshot, one.user_path, one.provider, one.model)) {
       // Budgets round each request up.
       changes->push_back({std::string(one.auth_key_id), std::string(one.user_path), one.began_s,
-                          (one.after_nano_usd + 999) / 1000 - (one.before_nano_usd + 999) / 1000});
+                          (one.after_nano_usd + 999) / 1000 - (one.before_nano_usd + 999) / 1000,
+                          std::string(one.provider), std::string(one.model)});
     }
   };
   metering_.writer().Reprice(
@@ -143,7 +144,8 @@ void PriceWiring::ServeReprice(const httpd::Request& request, const httpd::Respo
           routes_.SendLater(responder, status.ok() ? 200 : 503,
                             status.ok() ? JsonOf(*done) : std::string(status.message()));
         };
-        changes->empty() ? respond(absl::OkStatus()) : budgets_.Reprice(std::move(*changes), respond);
+        changes->empty() ? respond(absl::OkStatus())
+                         : budgets_.Reprice(snapshots_.Latest(), std::move(*changes), respond);
       });
 }
 

@@ -149,10 +149,11 @@ std::string RulesOf(const routes::RouteInfo& route) {
   const bool names_models = runs_model || route.handling == Handling::kModels || route.handling == Handling::kKey;
   const bool sent = runs_model || route.handling == Handling::kMcp;
   const bool needs_key = route.handling != Handling::kKeyPage && route.handling != Handling::kMcpMetadata;
+  const bool costs = route.metering != routes::Metering::kFree;
   std::string cells = " | " + std::string(ProtocolName(route.dialect)) + " |";
-  for (const bool applies : {needs_key, names_models, names_models, sent, route.metering != routes::Metering::kFree,
-                             sent, route.response_text != routes::ResponseText::kNotRead,
-                             route.objects != routes::Objects::kNone, route.caching != routes::Caching::kNever}) {
+  for (const bool applies :
+       {needs_key, names_models, names_models, sent, costs, sent, route.response_text != routes::ResponseText::kNotRead,
+        route.objects != routes::Objects::kNone, route.caching != routes::Caching::kNever, costs, costs, costs}) {
     cells += applies ? " yes |" : " no |";
   }
   return cells + "\n";
@@ -173,8 +174,8 @@ std::string RuleMatrix() {
   }
   std::string out =
       "| routes | protocol | API key | provider rules | model rules | request limits | token limits and budgets | "
-      "input guardrails | output guardrails | object isolation | cache |\n"
-      "|---|---|---|---|---|---|---|---|---|---|---|\n";
+      "input guardrails | output guardrails | object isolation | cache | model budgets | credits | session caps |\n"
+      "|---|---|---|---|---|---|---|---|---|---|---|---|---|---|\n";
   for (const auto& [paths, cells] : rows) {
     out.append("| ").append(paths).append(cells);
   }

@@ -143,12 +143,9 @@ constexpr std::array kCreditFlags = {
     FieldFlag{"--model-budget", "model_budget", FlagForm::kText, "Raise the model budget of this name instead"},
 };
 
-constexpr std::array kSessionCapColumns = {Column{"SCOPE", "scope"},
-                                           Column{"LIMIT-USD", "limit_usd"},
-                                           Column{"REQUESTS", "max_requests"},
-                                           Column{"HEADER", "header"},
-                                           Column{"REQUIRED", "require_session"},
-                                           Column{"ENABLED", "enabled"}};
+constexpr std::array kSessionCapColumns = {
+    Column{"SCOPE", "scope"},   Column{"LIMIT-USD", "limit_usd"},      Column{"REQUESTS", "max_requests"},
+    Column{"HEADER", "header"}, Column{"REQUIRED", "require_session"}, Column{"ENABLED", "enabled"}};
 constexpr std::array kSessionCapFlags = {
     FieldFlag{"--usd", "limit_usd", FlagForm::kNumber, "US dollars per session, 0 = no limit"},
     FieldFlag{"--requests", "max_requests", FlagForm::kNumber, "Requests per session, 0 = no limit"},

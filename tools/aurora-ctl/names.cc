@@ -85,7 +85,7 @@ absl::StatusOr<std::string> ScopeOf(Session& session, const std::string& kind, c
   if (typed.starts_with('/')) {
     return "path:" + typed;
   }
-  if (kind != schema::kBudget || typed.starts_with("path:")) {
+  if (kind == schema::kRateLimit || typed.starts_with("path:")) {
     return typed;
   }
   AURORA_ASSIGN_OR_RETURN(const std::string id,
@@ -97,7 +97,7 @@ absl::StatusOr<std::string> StoredName(Session& session, const std::string& kind
   if (schema::InfoOfKind(kind).references != schema::References::kScope) {
     return typed;
   }
-  const size_t at = typed.rfind('@');
+  const size_t at = kind == schema::kSessionCap ? std::string::npos : typed.rfind('@');
   AURORA_ASSIGN_OR_RETURN(const std::string scope, ScopeOf(session, kind, typed.substr(0, at)));
   if (kind != schema::kBudget || at != std::string::npos) {
     return at == std::string::npos ? scope : scope + typed.substr(at);

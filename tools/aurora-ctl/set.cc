@@ -149,6 +149,9 @@ absl::Status CompletePrice(Session& session, const Typed& typed, Json& spec) {
 
 // The name of the document that this entity has.
 absl::StatusOr<std::string> DocumentName(Session& session, const std::string& kind, const Typed& typed) {
+  if (kind == schema::kModelBudget || kind == schema::kCredit) {
+    return StoredName(session, kind, typed.name);
+  }
   if (schema::InfoOfKind(kind).references == schema::References::kScope) {
     AURORA_ASSIGN_OR_RETURN(const std::string scope, ScopeOf(session, kind, typed.name));
     return kind == schema::kBudget ? scope + "@" + typed.ValueOf("--period", "month") : scope;

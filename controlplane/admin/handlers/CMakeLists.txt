@@ -3,7 +3,7 @@ aurora_module(admin_handlers PCH messages
        access/token_book.cc
        audit/keeper.cc audit/log.cc audit/marks.cc audit/pages.cc audit/sign_ins.cc audit/teach.cc audit/verify.cc
        backup/cluster_nodes.cc backup/responder.cc backup/scheduler.cc
-       budgets/pass.cc budgets/reconciler.cc
+       budgets/credits.cc budgets/pass.cc budgets/reconciler.cc
        chores.cc fetcher.cc handlers.cc handlers_backup.cc
        handlers_catalog.cc handlers_cluster.cc handlers_entities.cc handlers_failover.cc handlers_guardrails.cc
        handlers_keys.cc handlers_models.cc handlers_providers.cc handlers_sync.cc handlers_workflows.cc policy/apply.cc

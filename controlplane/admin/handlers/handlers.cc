@@ -10,6 +10,7 @@
 #include "controlplane/admin/sums/words.h"
 #include "controlplane/admin/usage/worker.h"
 #include "controlplane/policy/kinds/field.h"
+#include "shared/schema/event_text.h"
 #include "shared/schema/kinds.h"
 
 namespace aurora::admin {
@@ -249,8 +250,12 @@ void NodeCalls::Handle(const Caller&, const v1::ListEventsRequest& r, Reply<v1::
           event->set_seq(e.seq);
           SetMillis(e.at_ms, event->mutable_at());
           event->set_severity(std::move(e.severity));
+          const schema::EventText text = schema::SplitEventText(e.type, e.message);
           event->set_type(std::move(e.type));
-          event->set_message(std::move(e.message));
+          event->set_message(std::string(text.message));
+          if (!text.details.empty()) {
+            event->mutable_details()->set_text(std::string(text.details));
+          }
         }
         return absl::OkStatus();
       });

@@ -1,11 +1,11 @@
 // The calls that several kinds share: list, get, put, delete. kinds::Kind describes what differs between kinds.
 #include "controlplane/admin/handlers/access/team.h"
+#include "controlplane/admin/handlers/budgets/credits.h"
 #include "controlplane/admin/handlers/budgets/reconciler.h"
 #include "controlplane/admin/handlers/entities_impl.h"
 #include "controlplane/admin/handlers/policy/older_nodes.h"
 #include "controlplane/admin/handlers/policy/plan.h"
 #include "controlplane/admin/handlers/policy/secret_texts.h"
-
 #include "controlplane/policy/kinds/rules.h"
 #include "controlplane/policy/rbac/team_paths.h"
 #include "shared/protojson/protojson.h"
@@ -46,6 +46,9 @@ MaybeWrite ReplaceEdit(const store::EditContext& ctx, PutState& state, const cry
     AURORA_ASSIGN_OR_RETURN(old, DecodeEntity(*state.kind, *ctx.current.resolved));
   }
   AURORA_RETURN_IF_ERROR(SealSecretTexts(keys, ctx.current.kind + "/" + ctx.current.id, old.get(), state.entity.get()));
+  if (state.kind->name == schema::kCredit) {
+    state.warnings = CompleteCredit(ctx, now_ms / 1000, static_cast<v1::CreditSpec&>(*state.entity));
+  }
   SetTime("created_at", now_ms, state.entity.get());
   if (old != nullptr) {
     CopyTime("created_at", *old, state.entity.get());
@@ -348,7 +351,7 @@ void PolicyCalls::Handle(const Caller& c, const v1::PutEntityRequest& r, Reply<v
     PutVersion(deps_, c, r, std::move(state), std::move(reply));
     return;
   }
-  if (state->kind->name == schema::kBudget) {
+  if (state->kind->name == schema::kBudget || state->kind->name == schema::kModelBudget) {
     reply = deps_.budgets->AfterPut(std::move(reply));
   }
   store::WriteRequest request =

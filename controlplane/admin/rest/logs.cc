@@ -52,24 +52,35 @@ void CatalogModel(Call call) {
   Show<v1::GetCatalogModelRequest, v1::GetCatalogModelResponse>(call, request);
 }
 
-constexpr const char* kFilter = "since until period auth_key_id user_path provider model alias errors node_id";
+constexpr const char* kFilter = "since until period auth_key_id user_path provider model alias session errors node_id";
 
 constexpr std::array kLogRoutes = {
-    Route{Method::kGet, "usage/summary",
-          "group_by since until period auth_key_id user_path provider model alias errors node_id with_attempts top "
+    Route{Method::kGet,
+          "usage/summary",
+          "group_by since until period auth_key_id user_path provider model alias session errors node_id with_attempts "
+          "top "
           "page_size page_token search sort",
-          Query<v1::GetUsageSummaryRequest, v1::GetUsageSummaryResponse>, {"GetUsageSummary"}},
+          Query<v1::GetUsageSummaryRequest, v1::GetUsageSummaryResponse>,
+          {"GetUsageSummary"}},
     Route{Method::kGet, "usage/daily", kFilter, UsageDaily, {"GetUsageSummary"}},
     Route{Method::kGet, "usage/models", kFilter, UsageModels, {"GetUsageSummary"}},
     Route{Method::kGet, "usage/user-paths", kFilter, UsageUserPaths, {"GetUsageSummary"}},
-    Route{Method::kGet, "usage/log",
-          "page_size page_token since until period auth_key_id user_path provider model alias errors node_id "
+    Route{Method::kGet,
+          "usage/log",
+          "page_size page_token since until period auth_key_id user_path provider model alias session errors node_id "
           "request_id status search",
-          Query<v1::ListUsageRequest, v1::ListUsageResponse>, {"ListUsage"}},
-    Route{Method::kGet, "usage/keys", "user_path auth_key_id state page_size page_token search sort",
-          Query<v1::ListKeyUsageRequest, v1::ListKeyUsageResponse>, {"ListKeyUsage"}},
-    Route{Method::kGet, "usage/teams", "user_path period recursive page_size page_token search sort",
-          Query<v1::ListTeamsRequest, v1::ListTeamsResponse>, {"ListTeams"}},
+          Query<v1::ListUsageRequest, v1::ListUsageResponse>,
+          {"ListUsage"}},
+    Route{Method::kGet,
+          "usage/keys",
+          "user_path auth_key_id state page_size page_token search sort",
+          Query<v1::ListKeyUsageRequest, v1::ListKeyUsageResponse>,
+          {"ListKeyUsage"}},
+    Route{Method::kGet,
+          "usage/teams",
+          "user_path period recursive page_size page_token search sort",
+          Query<v1::ListTeamsRequest, v1::ListTeamsResponse>,
+          {"ListTeams"}},
     Route{Method::kGet, "catalog-models", "name", CatalogModel, {"GetCatalogModel"}},
     Route{Method::kGet, "events", "after_seq page_size last search severity", Events, {"ListEvents"}},
 };

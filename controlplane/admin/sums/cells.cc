@@ -116,7 +116,16 @@ void PutSums(int64_t time_s, bool failed, const Sums& sums, std::string& out) {
   }
 }
 
+// For the administrator of several teams, `top` has a path on each line.
 bool IsAtOrBelow(std::string_view path, std::string_view top) {
+  if (const size_t end = top.find('\n'); end != std::string_view::npos) {
+    for (size_t at = 0, next = end; at < top.size(); at = next + 1, next = std::min(top.find('\n', at), top.size())) {
+      if (next > at && IsAtOrBelow(path, top.substr(at, next - at))) {
+        return true;
+      }
+    }
+    return false;
+  }
   return top.empty() || top == "/" || (path.starts_with(top) && (path.size() == top.size() || path[top.size()] == '/'));
 }
 

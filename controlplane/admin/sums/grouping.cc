@@ -39,7 +39,7 @@ std::string TimeLabel(TimeUnit unit, int64_t unix_s) {
 }
 
 absl::StatusOr<Grouping> Grouping::Parse(std::string_view group_by, std::string_view top_path) {
-  top_path = top_path == "/" ? "" : top_path;
+  top_path = top_path == "/" || top_path.find('\n') != std::string_view::npos ? "" : top_path;
   const auto below_top = static_cast<int>(std::count(top_path.begin(), top_path.end(), '/')) + 1;
   const auto known = std::to_array<Dimension>({{"model", kModel},
                                                {"provider", kProvider},
@@ -53,7 +53,8 @@ absl::StatusOr<Grouping> Grouping::Parse(std::string_view group_by, std::string_
                                                {"subteam", kPath, TimeUnit::kNone, below_top},
                                                {kPathTree, kPath},
                                                {"alias", kAlias},
-                                               {"endpoint", kEndpoint}});
+                                               {"endpoint", kEndpoint},
+                                               {"session", kEndpoint}});
   Grouping out;
   out.top_size_ = top_path.size();
   for (size_t begin = 0; !group_by.empty() && begin <= group_by.size();) {
@@ -72,6 +73,9 @@ absl::StatusOr<Grouping> Grouping::Parse(std::string_view group_by, std::string_
                              std::to_string(kDimensionsMax) + " groupings, each once");
     }
     out.dimensions_.push_back(*found);
+  }
+  if (out.by_session() && out.Find("endpoint") < out.size()) {
+    return InvalidArgument("group_by: session and endpoint are not allowed together");
   }
   return out;
 }

@@ -31,6 +31,10 @@ class Grouping {
   size_t size() const { return dimensions_.size(); }
   // The position of a dimension, or size().
   size_t Find(std::string_view name) const;
+  // Clients choose these ids, so no stored sum has them. In the cells of such a report they replace the endpoint.
+  bool by_session() const { return Find("session") < size(); }
+  // The report is computed from the request logs alone.
+  bool needs_log() const { return by_session() || selection().unit == TimeUnit::kMinute; }
 
  private:
   struct Dimension {

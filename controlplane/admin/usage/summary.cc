@@ -108,7 +108,7 @@ Summed SummedOf(const Gaps& gaps, const OwnState& own) {
 }
 
 absl::Status AddGaps(UsageLog& log, const v1::GetUsageSummaryRequest& request, const Gaps& gaps, const Summed& summed,
-                     sums::Cells* cells) {
+                     bool by_session, sums::Cells* cells) {
   const int64_t since = MicrosOf(request.since());
   const int64_t until = MicrosOf(request.until());
   const int64_t inner_since = std::clamp(gaps.inner_since_us(), int64_t{0}, kTimeMaxUs);
@@ -125,7 +125,7 @@ absl::Status AddGaps(UsageLog& log, const v1::GetUsageSummaryRequest& request, c
     const int64_t start = row.started_at_us;
     if (start >= since && start < until &&
         (start < inner_since || start >= inner_until || !summed.ids.Contains(row.id))) {
-      adder.Add(row);
+      by_session ? adder.AddBySession(row, request.filter().session()) : adder.Add(row);
     }
     return cells->size() <= kCellsMax;
   };
@@ -215,10 +215,9 @@ absl::StatusOr<std::string> AnswerSummary(const std::string& traffic_path, const
   AURORA_ASSIGN_OR_RETURN(const sums::Grouping grouping,
                           sums::Grouping::Parse(request.group_by(), request.filter().user_path()));
   AURORA_ASSIGN_OR_RETURN(UsageLog log, UsageLog::Open(traffic_path, kQueryWithin));
-  const bool by_minute = grouping.selection().unit == TimeUnit::kMinute;
-  const Summed summed = asked.has_gaps() && !by_minute ? SummedOf(asked.gaps(), own) : Summed();
+  const Summed summed = asked.has_gaps() && !grouping.needs_log() ? SummedOf(asked.gaps(), own) : Summed();
   sums::Cells cells(grouping.selection());
-  AURORA_RETURN_IF_ERROR(AddGaps(log, request, asked.gaps(), summed, &cells));
+  AURORA_RETURN_IF_ERROR(AddGaps(log, request, asked.gaps(), summed, grouping.by_session(), &cells));
   if (!asked.has_gaps()) {
     return OlderResponse(grouping, cells);
   }
@@ -256,7 +255,7 @@ absl::StatusOr<std::unique_ptr<Summary>> Summary::Begin(const v1::GetUsageSummar
   Gaps* const gaps = asked.mutable_gaps();
   gaps->set_inner_since_us(summary->inner_.since_s * kSecondUs);
   gaps->set_inner_until_us(summary->inner_.until_s * kSecondUs);
-  if (!sources.sums_path.empty() && !by_minute && since < until) {
+  if (!sources.sums_path.empty() && !grouping.needs_log() && since < until) {
     AURORA_RETURN_IF_ERROR(summary->ReadHeaders(sources, gaps));
   }
   summary->question_ = request.SerializeAsString() + asked.SerializeAsString();

@@ -51,6 +51,13 @@ sums::Cell CellOf(const schema::UsageRow& row) {
           IsFailed(row)};
 }
 
+void RowAdder::AddBySession(schema::UsageRow row, std::string_view wanted) {
+  if (!row.session.empty() && (wanted.empty() || row.session == wanted)) {
+    row.endpoint = row.session;
+    Add(row);
+  }
+}
+
 void RowAdder::Add(const schema::UsageRow& row) {
   sums::Cell cell = CellOf(row);
   schema::ReadAttempts(row, &attempts_);

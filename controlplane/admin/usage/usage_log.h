@@ -43,6 +43,8 @@ class RowAdder {
  public:
   RowAdder(const sums::Filter& filter, sums::Cells* cells) : filter_(filter), cells_(cells) {}
   void Add(const schema::UsageRow& row);
+  // Only if it belongs to a session, and to `wanted` unless that is empty. See sums::Grouping::by_session.
+  void AddBySession(schema::UsageRow row, std::string_view wanted);
 
  private:
   const sums::Filter filter_;

@@ -109,6 +109,7 @@ void FillEntry(const schema::UsageRow& row, v1::UsageEntry* e) {
   e->set_partly_priced(row.partly_priced != 0);
   e->set_queue_ms(row.queue_ms);
   e->set_queue_cause(std::string(row.queue_cause));
+  e->set_session(std::string(row.session));
   FillAttempts(row, e);
 }
 
@@ -169,6 +170,7 @@ void KeepMatches(const v1::ListUsageRequest& r, v1::ListUsageResponse* page) {
   const RequestSearch search(r);
   const auto misses = [&](const v1::UsageEntry& e) {
     return !search.Matches(e.request_id(), e.status(), e.auth_key_id(), e.user_path()) ||
+           (!r.filter().session().empty() && e.session() != r.filter().session()) ||
            (!r.filter().alias().empty() && e.alias() != r.filter().alias());
   };
   auto* const entries = page->mutable_entries();
@@ -192,6 +194,7 @@ absl::StatusOr<v1::ListUsageResponse> ListUsage(const std::string& path, const v
   v1::ListUsageResponse out;
   AURORA_RETURN_IF_ERROR(log.ForEach({since - 1, before - 1}, true, [&](const schema::UsageRow& row) {
     if (row.started_at_us >= since && row.started_at_us < until &&
+        (r.filter().session().empty() || row.session == r.filter().session()) &&
         search.Matches(row.request_id, row.status, row.auth_key_id, row.user_path) && filter.Matches(CellOf(row))) {
       FillEntry(row, out.add_entries());
     }

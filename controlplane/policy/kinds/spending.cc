@@ -1,7 +1,13 @@
 #include "controlplane/policy/kinds/spending.h"
 
+#include <algorithm>
+#include <array>
+
+#include "absl/strings/ascii.h"
 #include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/kinds/loosening.h"
+#include "shared/base/calendar_period.h"
+#include "shared/base/civil.h"
 #include "shared/base/status.h"
 
 namespace aurora::kinds {
@@ -37,11 +43,49 @@ absl::Status CheckSingleScope(std::string_view scope) {
                                : CheckBudgetScope(scope);
 }
 
+absl::Status CheckCreditEnd(const v1::CreditSpec& spec) {
+  const int64_t end_s = spec.expires_at().seconds();
+  AURORA_RETURN_IF_ERROR(CheckTime("expires_at", end_s, spec.expires_at().nanos()));
+  const CalendarPeriod period = CalendarPeriodAt(NameOfPeriod(spec.period()), end_s);
+  if (period.since_s == end_s) {
+    return absl::OkStatus();
+  }
+  std::string text;
+  AppendRfc3339(text, end_s);
+  AppendRfc3339(text += " is not the end of a period; omit it, or give one such as ", period.until_s);
+  return Bad("expires_at", text);
+}
+
 }  // namespace
+
+absl::Status CheckLoggedHeader(std::string_view field, std::string_view header, std::string_view example) {
+  constexpr std::array<std::string_view, 6> kCredentials = {
+      "authorization", "proxy-authorization", "cookie", "x-api-key", "api-key", "x-goog-api-key"};
+  if (header.size() > kNameBytesMax ||
+      header.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_") != std::string::npos) {
+    return Bad(field, Quote(header) + " is not a header name; allowed are up to 128 letters, digits, - and _");
+  }
+  if (std::find(kCredentials.begin(), kCredentials.end(), header) != kCredentials.end()) {
+    return Bad(field, Quote(header) + " holds a credential; name one such as " + std::string(example));
+  }
+  return absl::OkStatus();
+}
+
+std::string NameOfPeriod(v1::BudgetPeriod period) {
+  const std::string name = absl::AsciiStrToLower(v1::BudgetPeriod_Name(period));
+  return name.substr(name.rfind('_') + 1);
+}
+
+bool IsPeriodName(std::string_view name) {
+  return name == "hour" || name == "day" || name == "week" || name == "month";
+}
 
 absl::Status ModelBudgetRules::Validate(const Spec& spec) {
   AURORA_RETURN_IF_ERROR(CheckBudgetScope(spec.scope()));
   AURORA_RETURN_IF_ERROR(CheckNameAfterScope("name", spec.name()));
+  if (IsPeriodName(spec.name())) {
+    return Bad("name", Quote(spec.name()) + " is a period; name the budget after its models, such as opus");
+  }
   if (spec.models().empty()) {
     return Bad("models", "is required; give at least one pattern, such as claude-opus-*");
   }
@@ -76,7 +120,8 @@ absl::Status CreditRules::Validate(const Spec& spec) {
   if (!spec.model_budget().empty()) {
     AURORA_RETURN_IF_ERROR(CheckNameAfterScope("model_budget", spec.model_budget()));
   }
-  return CheckBudgetPeriod(spec.period());
+  AURORA_RETURN_IF_ERROR(CheckBudgetPeriod(spec.period()));
+  return spec.has_expires_at() ? CheckCreditEnd(spec) : absl::OkStatus();
 }
 
 absl::Status CreditRules::Complete(std::string_view name, int64_t /*now_s*/, Spec* spec) {
@@ -90,10 +135,12 @@ bool CreditRules::Loosens(const Spec& before, const Spec& after) {
 absl::Status SessionCapRules::Validate(const Spec& spec) {
   AURORA_RETURN_IF_ERROR(CheckSingleScope(spec.scope()));
   AURORA_RETURN_IF_ERROR(CheckUsd("limit_usd", spec.limit_usd(), kSpendingUsdMax));
+  AURORA_RETURN_IF_ERROR(CheckLoggedHeader("header", spec.header(), "x-job-id"));
   return CheckRange("max_requests", spec.max_requests(), 0, kTokensMax);
 }
 
 absl::Status SessionCapRules::Complete(std::string_view name, int64_t /*now_s*/, Spec* spec) {
+  absl::AsciiStrToLower(spec->mutable_header());
   AURORA_RETURN_IF_ERROR(TakeName("scope", name, spec->mutable_scope()));
   return CheckWildcard(spec->scope());
 }

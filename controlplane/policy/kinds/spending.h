@@ -17,6 +17,13 @@ namespace aurora::kinds {
 absl::Status CheckBudgetScope(std::string_view scope);
 absl::Status CheckBudgetPeriod(v1::BudgetPeriod period);
 absl::Status CheckBudgetLimit(double limit_usd);
+// The value of such a header is written to usage rows, so it must not be a credential.
+absl::Status CheckLoggedHeader(std::string_view field, std::string_view header, std::string_view example);
+
+// "month".
+std::string NameOfPeriod(v1::BudgetPeriod period);
+// Tells the id of a Budget from that of a ModelBudget.
+bool IsPeriodName(std::string_view name);
 
 struct ModelBudgetRules {
   using Spec = v1::ModelBudgetSpec;

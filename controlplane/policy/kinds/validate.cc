@@ -9,10 +9,11 @@
 #include "absl/strings/str_replace.h"
 #include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/kinds/mcp_server.h"
+#include "controlplane/policy/kinds/spending.h"
 #include "shared/base/status.h"
 #include "shared/http/url.h"
-#include "shared/provider/types.h"
 #include "shared/provider/capabilities.h"
+#include "shared/provider/types.h"
 
 namespace aurora::kinds {
 namespace {
@@ -117,20 +118,10 @@ absl::Status CheckFallbacks(std::string_view field, const List& models, const st
   });
 }
 
-// A person's name is written to usage rows, so it must not come from a header with a credential.
 absl::Status CheckPersonSource(const v1::AuthKeySpec& spec) {
   constexpr size_t kPathMax = 110;  // leaves room for the hash of a name in the 128 bytes of a usage row
-  constexpr std::array<std::string_view, 6> kCredentials = {"authorization", "proxy-authorization", "cookie",
-                                                            "x-api-key",     "api-key",             "x-goog-api-key"};
   const std::string& header = spec.person_header();
-  if (header.size() > kNameBytesMax ||
-      header.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-_") != std::string::npos) {
-    return Bad("person_header",
-               Quote(header) + " is not a header name; allowed are up to 128 letters, digits, - and _");
-  }
-  if (std::find(kCredentials.begin(), kCredentials.end(), header) != kCredentials.end()) {
-    return Bad("person_header", Quote(header) + " holds a credential; name one such as x-openwebui-user-email");
-  }
+  AURORA_RETURN_IF_ERROR(CheckLoggedHeader("person_header", header, "x-openwebui-user-email"));
   // Below "/", a name would be the path of a team.
   const bool names_people = !header.empty() || spec.person_from_body();
   if (names_people && (spec.user_path().size() < 2 || spec.user_path().size() > kPathMax)) {

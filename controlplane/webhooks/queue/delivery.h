@@ -12,7 +12,8 @@ struct Event {
   std::string type;
   std::string severity;
   std::string message;
-  std::string node_id;  // that recorded it
+  std::string node_id;       // that recorded it
+  std::string details = {};  // a JSON object, or ""
 
   bool operator==(const Event&) const = default;
 };

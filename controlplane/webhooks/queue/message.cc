@@ -31,7 +31,7 @@ std::string StandardBody(const Event& event) {
   AppendRfc3339(time, event.at_ms / 1000);
   return R"({"type":)" + JsonString(event.type) + R"(,"timestamp":)" + JsonString(time) + R"(,"data":{"severity":)" +
          JsonString(event.severity) + R"(,"message":)" + JsonString(event.message) + R"(,"node_id":)" +
-         JsonString(event.node_id) + "}}";
+         JsonString(event.node_id) + (event.details.empty() ? "" : R"(,"details":)" + event.details) + "}}";
 }
 
 std::string SlackBody(const Event& event) {

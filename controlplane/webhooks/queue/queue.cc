@@ -41,6 +41,7 @@ std::string SubjectOf(const schema::WebhookEvent& kind, std::string_view message
 void Finish(Delivery& delivery, State state) {
   delivery.state = state;
   delivery.event.message = std::string();
+  delivery.event.details = std::string();
 }
 
 }  // namespace

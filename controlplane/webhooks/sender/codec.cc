@@ -13,6 +13,7 @@ v1::WebhookQueue Encode(std::span<const Delivery> deliveries) {
     to.set_severity(from.event.severity);
     to.set_message(from.event.message);
     to.set_node_id(from.event.node_id);
+    to.set_details(from.event.details);
     to.set_subject(from.subject);
     to.set_step(from.step);
     to.set_next_ms(from.next_ms);
@@ -28,13 +29,13 @@ std::vector<Delivery> Decode(const v1::WebhookQueue& queue) {
     // The id becomes a header.
     if (v1::WebhookDelivery::State_IsValid(from.state()) && from.at_ms() >= 0 && from.step() < kStepsMax &&
         from.id().find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string::npos) {
-      deliveries.push_back(
-          {.webhook = from.webhook(),
-           .event = {from.id(), from.at_ms(), from.type(), from.severity(), from.message(), from.node_id()},
-           .subject = from.subject(),
-           .step = from.step(),
-           .next_ms = from.next_ms(),
-           .state = static_cast<Delivery::State>(from.state())});
+      deliveries.push_back({.webhook = from.webhook(),
+                            .event = {from.id(), from.at_ms(), from.type(), from.severity(), from.message(),
+                                      from.node_id(), from.details()},
+                            .subject = from.subject(),
+                            .step = from.step(),
+                            .next_ms = from.next_ms(),
+                            .state = static_cast<Delivery::State>(from.state())});
     }
   }
   return deliveries;

@@ -10,6 +10,7 @@
 #include "shared/crypto/random.h"
 #include "shared/crypto/sha256.h"
 #include "shared/log/log.h"
+#include "shared/schema/event_text.h"
 #include "shared/schema/kinds.h"
 
 namespace aurora::webhooks {
@@ -106,9 +107,11 @@ void Sender::QueueEvent(const store::Event& event) {
   unsaved_ = unsaved_ || !webhooks_.empty();
   const size_t before = queue_.deliveries().size();
   const std::string id = EventIdOf(node_id() + "/" + std::to_string(event.seq) + "/" + std::to_string(event.at_ms));
+  const schema::EventText text = schema::SplitEventText(event.type, event.message);
   for (const auto& [name, webhook] : webhooks_) {
     if (Receives(webhook, event)) {
-      queue_.Add(name, {id, event.at_ms, event.type, event.severity, event.message, node_id()});
+      queue_.Add(name, {id, event.at_ms, event.type, event.severity, std::string(text.message), node_id(),
+                        std::string(text.details)});
     }
   }
   unshared_ = unshared_ || queue_.deliveries().size() != before;

@@ -76,8 +76,8 @@ struct SharedLimits {
   StringMap<std::string> spellings;
   StringMap<std::vector<Credit>> credits;  // of the current periods, by user path, for the instances of defaults
   StringMap<SessionCap> session_caps;      // by key id or user path
-  bool reject_unpriced = false;  // at least one budget does
-  bool model_budgets = false;    // there is at least one
+  bool reject_unpriced = false;            // at least one budget does
+  bool model_budgets = false;              // there is at least one
 };
 
 }  // namespace aurora::model

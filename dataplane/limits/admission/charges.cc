@@ -4,8 +4,9 @@
 #include <string_view>
 #include <utility>
 
-#include "dataplane/base/types/covering_limits.h"
+#include "dataplane/limits/admission/budgets.h"
 #include "dataplane/limits/admission/hub.h"
+#include "dataplane/limits/admission/session_caps.h"
 
 namespace aurora::charges {
 namespace {
@@ -45,12 +46,24 @@ void Add(const model::CountedLimits& limits, bool budgets, Hold& hold) {
   }
 }
 
-model::CountedLimit InstanceOf(const model::CountedLimit& fallback, std::string_view child) {
-  model::CountedLimit instance = fallback;
-  instance.max = std::max<int64_t>(instance.max, 1);  // in a claim, 0 means that it is no instance
-  instance.instance = true;
-  instance.path = std::make_shared<const std::string>(child);
-  return instance;
+// A model budget is charged only if one of its models has served the request.
+int64_t UnitsCharged(const Hold& hold, const model::CountedLimit& limit, const Cost& cost) {
+  if (hold.by_model && hold.record != nullptr &&
+      !CountsModel(limit, hold.record->provider.view(), hold.record->model.view())) [[unlikely]] {
+    return 0;
+  }
+  return Units(limit, cost);
+}
+
+// Returns what the request still holds of its session, and counts its cost.
+void LeaveSession(Keeper& keeper, Hold& hold, int64_t nano_usd) {
+  const SessionHold& session = hold.session;
+  hold.capped = false;
+  if (session.taken || (nano_usd > 0 && session.requires_id == nullptr)) {
+    const agent_sessions::Amount held{hold.admitted ? 0 : 1, session.micro_usd};
+    keeper.sessions()->Release({session.key, session.id}, session.taken ? held : agent_sessions::Amount(),
+                               {.micro_usd = (nano_usd + kNanoPerMicro - 1) / kNanoPerMicro});
+  }
 }
 
 int PercentSpent(const model::CountedLimit& limit, int64_t unspent) {
@@ -85,6 +98,7 @@ Hold* Charges::Begin(const model::Snapshot& snapshot, const model::AuthKey& key,
     hold = std::move(unused_.back());
     unused_.pop_back();
   }
+  hold->record = person.record;
   Add(key.counted, budgets, *hold);
   if (const model::SharedLimits* shared = snapshot.shared_limits.get(); shared != nullptr) {
     if (const auto own = shared->by_key.find(key.id); own != shared->by_key.end()) {
@@ -92,15 +106,19 @@ Hold* Charges::Begin(const model::Snapshot& snapshot, const model::AuthKey& key,
     }
     const auto add = [&](const model::CountedLimit& limit, std::string_view child) {
       if (budgets || limit.unit != model::LimitUnit::kMicroUsd) {
-        child.empty() ? Book(limit, *hold) : hold->instances.push_back(InstanceOf(limit, child));
+        child.empty() ? Book(limit, *hold) : hold->instances.push_back(InstanceOf(*shared, limit, child));
       }
     };
     model::ForEachCovering(*shared, person.path.empty() ? key.user_path : person.path, !person.pending, add);
     if (!hold->instances.empty()) [[unlikely]] {
       AddInstances(*hold);
     }
+    hold->by_model = shared->model_budgets;
+    if (!shared->session_caps.empty() && person.record != nullptr) [[unlikely]] {
+      hold->capped = keeper_.sessions() != nullptr && FindSession(*shared, *person.record, budgets, hold->session);
+    }
   }
-  if (hold->bookings.empty() && !hold->crowded) {
+  if (hold->bookings.empty() && !hold->crowded && !hold->capped) {
     unused_.push_back(std::move(hold));
     return nullptr;
   }
@@ -130,7 +148,7 @@ void Charges::AlertInstances(const Hold& hold, const Cost& cost) {
     const int64_t before = hold.hub == nullptr ? hold.unspent[i - first] : hold.left[i] + booked;
     const int64_t others = hold.hub == nullptr ? words_[limit.place].Unspent() + booked : before;
     const int was = PercentSpent(limit, before);
-    const int percent = PercentSpent(limit, others - Units(limit, cost));
+    const int percent = PercentSpent(limit, others - UnitsCharged(hold, limit, cost));
     if ((was < 100 && percent == 100) || (was < limit.alert_percent && percent >= limit.alert_percent)) {
       keeper_.Alert(limit, percent);
     }
@@ -142,8 +160,9 @@ void Charges::Estimate(Hold& hold, const model::AuthKey& key, uint32_t model_slo
   hold.booked = {};
   hold.prompt_bytes = prompt_bytes;
   Cost prompt;
-  if (has_tokens &&
-      std::any_of(hold.limits.begin(), hold.limits.end(), [](const auto* limit) { return IsCost(*limit); })) {
+  hold.session.counts = has_tokens;
+  const auto is_cost = [](const model::CountedLimit* limit) { return IsCost(*limit); };
+  if (has_tokens && (std::any_of(hold.limits.begin(), hold.limits.end(), is_cost) || hold.capped)) {
     if (usual_ == nullptr) {
       usual_ = std::make_unique<std::array<Usual, kEstimates>>();
       last_costs_ = std::make_unique<std::array<LastCost, kEstimates>>();
@@ -172,6 +191,19 @@ void Charges::Estimate(Hold& hold, const model::AuthKey& key, uint32_t model_slo
       hold.bookings[i].units = std::max(limit.max / kGuessPart, Units(limit, prompt));
     }
   }
+}
+
+int64_t Charges::EstimateFor(const Hold& hold, const model::CountedLimit& budget, const model::Price* price) const {
+  if (price == nullptr || usual_ == nullptr) {
+    return 0;
+  }
+  const Usual& usual = (*usual_)[hold.estimate];
+  model::TokenCounts tokens;
+  tokens.input = static_cast<int64_t>(hold.prompt_bytes * usual.tokens_per_kib / 1024);
+  const int64_t prompt = Units(budget, {0, model::CostOf(*price, tokens)});
+  tokens.output = static_cast<int64_t>(usual.answer.Mean());
+  const int64_t units = Units(budget, {0, model::CostOf(*price, tokens)});
+  return units > budget.max ? std::max(budget.max / kGuessPart, prompt) : units;
 }
 
 void Charges::EstimateUnpriced(Hold& hold, const model::AuthKey& key) {
@@ -229,6 +261,10 @@ void Charges::MoveToHub(Hold& hold, Hub& hub) {
 }
 
 Refusal Charges::Admit(Hold& hold) {
+  return hold.capped ? AdmitInSession(hold) : AdmitInLedger(hold);
+}
+
+Refusal Charges::AdmitInLedger(Hold& hold) {
   if (hold.crowded) [[unlikely]] {
     return {.limit = &hold.instances.front(), .retry_after = {}, .crowded = true};
   }
@@ -272,11 +308,11 @@ Refusal Charges::Foresee(const Hold& hold) {
               .set_aside = words_[hold.bookings[i].limit].Unspent() >= hold.bookings[i].units};
     }
   }
-  return {};
+  return hold.capped && hold.session.counts ? ReserveInSession(*keeper_.sessions(), hold.session, {}) : Refusal();
 }
 
 bool Charges::MayPark(Hold& hold, Instant now) const {
-  if (hold.ticket != 0) {
+  if (hold.ticket != 0 || (hold.capped && hold.session.question != 0)) {
     return true;  // the hub's client has a deadline of its own
   }
   hold.parked_since = std::min(hold.parked_since, now);
@@ -284,15 +320,16 @@ bool Charges::MayPark(Hold& hold, Instant now) const {
 }
 
 void Charges::Settle(Hold& hold, const Cost& cost) {
-  if (Hub* const hub = hold.hub == nullptr ? keeper_.hub() : nullptr; hub != nullptr) [[unlikely]] {
+  if (Hub* const hub = hold.hub == nullptr ? keeper_.hub() : nullptr; hub != nullptr && !hold.limits.empty())
+      [[unlikely]] {
     MoveToHub(hold, *hub);
   }
   bool wake = false;
   for (size_t i = 0; i < hold.bookings.size(); ++i) {
     if (IsCost(*hold.limits[i]) && hold.hub != nullptr) {
-      hold.bookings[i].units = Units(*hold.limits[i], cost);
+      hold.bookings[i].units = UnitsCharged(hold, *hold.limits[i], cost);
     } else if (IsCost(*hold.limits[i])) {
-      wake |= admission_.Settle(hold.bookings[i], Units(*hold.limits[i], cost));
+      wake |= admission_.Settle(hold.bookings[i], UnitsCharged(hold, *hold.limits[i], cost));
     }
   }
   hold.booked = cost;
@@ -312,6 +349,9 @@ void Charges::Progress(Hold& hold, const Cost& cost) {
 
 void Charges::End(Hold* hold, const Cost& cost, uint64_t answer_tokens) {
   if (hold->admitted) {
+    if (hold->capped) [[unlikely]] {
+      LeaveSession(keeper_, *hold, cost.nano_usd);
+    }
     if (!hold->instances.empty()) [[unlikely]] {
       AlertInstances(*hold, cost);
     }
@@ -335,6 +375,9 @@ void Charges::End(Hold* hold, const Cost& cost, uint64_t answer_tokens) {
 void Charges::Spend(const model::Snapshot& snapshot, const model::AuthKey& key, bool budgets, const Cost& cost,
                     Person person) {
   if (Hold* const hold = Begin(snapshot, key, budgets, person); hold != nullptr) {
+    if (hold->capped) {
+      LeaveSession(keeper_, *hold, cost.nano_usd);
+    }
     if (keeper_.hub() == nullptr) {
       AlertInstances(*hold, cost);
     }
@@ -358,6 +401,9 @@ void Charges::Cancel(Hold* hold) {
 
 void Charges::Release(Hold* hold) {
   std::unique_ptr<Hold> owned(hold);
+  if (owned->capped) [[unlikely]] {
+    LeaveSession(keeper_, *owned, 0);
+  }
   if (owned->hub != nullptr) [[unlikely]] {
     TellHub(*owned, true);
     owned->hub = nullptr;

@@ -66,7 +66,7 @@ struct Hold {
   // The instances of defaults among `limits`, and what was unspent of each when they were pinned.
   std::vector<model::CountedLimit> instances;
   std::vector<int64_t> unspent;
-  bool crowded = false;  // this node has no room for the instances, so the request is rejected
+  bool crowded = false;   // this node has no room for the instances, so the request is rejected
   bool by_model = false;  // `limits` has a model budget
   bool capped = false;    // `session` is in use
   SessionHold session;

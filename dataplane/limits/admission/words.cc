@@ -41,6 +41,28 @@ std::string Count(int64_t number, std::string_view thing) {
   return Text(number, thing, number == 1 ? "" : "s");
 }
 
+std::string BudgetText(const CountedLimit& limit) {
+  std::string text = limit.model_budget().empty() ? "a budget" : Text("the budget '", limit.model_budget(), "'");
+  Put(text, " of ", UsdText(limit.max - limit.credit()), " USD per ", NameOf(limit.window));
+  for (size_t i = 0; limit.terms != nullptr && i < limit.terms->models.size(); ++i) {
+    Put(text, i == 0 ? " for " : ", ", limit.terms->models[i]);
+  }
+  return limit.credit() == 0 ? text : Text(text, " plus a credit of ", UsdText(limit.credit()), " USD");
+}
+
+RefusalText TextOfSession(const Refusal& refusal) {
+  const CountedLimit& limit = *refusal.limit;
+  const bool running = refusal.retry_after > Duration();
+  RefusalText text;
+  text.code = running ? "rate_limit_exceeded" : "session_cap_exceeded";
+  text.lines = running ? "Retry-After: 1\r\n" : "x-should-retry: false\r\n";
+  text.message = Text(limit.Scope(), " has a cap of ",
+                      limit.unit == LimitUnit::kRequests ? Count(limit.max, " request") : UsdText(limit.max) + " USD",
+                      running ? " per session, and running requests have reserved the remainder. Try again in 1 s."
+                              : " per session, and this session has reached it. Start a new session to continue.");
+  return text;
+}
+
 std::string WhatIsUsedUp(const CountedLimit& limit) {
   const bool shared_default = limit.path != nullptr && !limit.instance && limit.path->ends_with(model::kEachChild);
   const std::string scope = limit.Scope() + (shared_default ? ", which requests without a person share," : "");
@@ -52,8 +74,7 @@ std::string WhatIsUsedUp(const CountedLimit& limit) {
     case LimitUnit::kRunning:
       return Text(scope, " is limited to ", Count(limit.max, " request"), " at the same time.");
     case LimitUnit::kMicroUsd:
-      return Text(scope, " has a budget of ", UsdText(limit.max), " USD per ", NameOf(limit.window),
-                  ", and the remainder does not cover this request.");
+      return Text(scope, " has ", BudgetText(limit), ", and the remainder does not cover this request.");
   }
   return "";
 }
@@ -140,6 +161,9 @@ void AppendLimitLines(const Charges& charges, const Hold& hold, bool anthropic, 
 }
 
 RefusalText TextOf(const Refusal& refusal) {
+  if (refusal.session) {
+    return TextOfSession(refusal);
+  }
   const CountedLimit& limit = *refusal.limit;
   const int64_t wait_ms = std::max<int64_t>(1, refusal.retry_after.millis());
   RefusalText text;

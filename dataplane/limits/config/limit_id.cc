@@ -18,4 +18,12 @@ quota::LimitId LimitIdOf(std::string_view scope, model::LimitUnit unit, model::L
   return quota::MakeLimitId(hash, static_cast<quota::Window>(window));
 }
 
+quota::LimitId InstanceIdOf(const model::CountedLimit& fallback, std::string_view child) {
+  std::string scope = "path:" + std::string(child);
+  if (!fallback.model_budget().empty()) {
+    scope += "\n" + std::to_string(fallback.id);
+  }
+  return LimitIdOf(scope, fallback.unit, fallback.window);
+}
+
 }  // namespace aurora::snapshot

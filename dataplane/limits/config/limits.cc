@@ -1,11 +1,12 @@
 #include "dataplane/limits/config/limits.h"
 
 #include <algorithm>
-#include <cmath>
+#include <utility>
 
 #include "aurora/v1/policy.pb.h"
 #include "dataplane/base/types/person.h"
 #include "dataplane/limits/config/limit_id.h"
+#include "dataplane/limits/config/spending.h"
 #include "shared/schema/kinds.h"
 
 namespace aurora::snapshot {
@@ -17,19 +18,6 @@ using model::LimitWindow;
 
 static_assert(int(LimitWindow::kRunning) == int(quota::Window::kRunning) &&
               int(LimitWindow::kMonth) == int(quota::Window::kMonth));
-
-LimitWindow WindowOf(v1::BudgetPeriod period) {
-  switch (period) {
-    case v1::BUDGET_PERIOD_HOUR:
-      return LimitWindow::kHour;
-    case v1::BUDGET_PERIOD_WEEK:
-      return LimitWindow::kWeek;
-    case v1::BUDGET_PERIOD_MONTH:
-      return LimitWindow::kMonth;
-    default:
-      return LimitWindow::kDay;
-  }
-}
 
 using Path = std::shared_ptr<const std::string>;
 
@@ -62,19 +50,30 @@ void ForEach(model::SharedLimits* limits, const Function& function) {
   }
 }
 
+void IndexSpelling(const std::string& path, model::SharedLimits& shared) {
+  const std::string_view name = std::string_view(path).substr(path.rfind('/') + 1);
+  if (name.find_first_of("%~") != std::string_view::npos) {  // it is spelled as in usage rows
+    return;
+  }
+  const std::string of_person = model::PersonPath(model::ParentPath(path), model::PersonSegment(name));
+  if (!of_person.empty() && of_person != path) {
+    std::string& spelling = shared.spellings.try_emplace(of_person, path).first->second;
+    spelling = std::min(spelling, path);  // all nodes must choose the same
+  }
+}
+
 // Requires: by_path is complete.
 void IndexChildren(model::SharedLimits& shared) {
+  for (const auto& [path, cap] : shared.session_caps) {
+    if (path.starts_with('/')) {
+      IndexSpelling(path, shared);
+    }
+  }
   for (const auto& [path, limits] : shared.by_path) {
-    const std::string_view parent = model::ParentPath(path);
-    const std::string_view name = std::string_view(path).substr(path.rfind('/') + 1);
     if (path.ends_with(model::kEachChild)) {
-      shared.defaults.emplace(parent, &limits);
-    } else if (name.find_first_of("%~") == std::string_view::npos) {  // otherwise it is spelled as in usage rows
-      const std::string of_person = model::PersonPath(parent, model::PersonSegment(name));
-      if (!of_person.empty() && of_person != path) {
-        std::string& spelling = shared.spellings.try_emplace(of_person, path).first->second;
-        spelling = std::min(spelling, path);  // all nodes must choose the same
-      }
+      shared.defaults.emplace(model::ParentPath(path), &limits);
+    } else {
+      IndexSpelling(path, shared);
     }
   }
 }
@@ -121,7 +120,7 @@ void Limits::KeepSpellingsOfPeople(model::SharedLimits* shared) {
 }
 
 void Limits::ApplyShared(std::string_view kind, std::string_view id, std::optional<std::string_view> spec) {
-  auto& table = kind == schema::kBudget ? budgets_ : rate_limits_;
+  auto& table = rows_[kind];
   if (spec) {
     table.insert_or_assign(std::string(id), std::string(*spec));
   } else if (const auto found = table.find(id); found != table.end()) {
@@ -131,42 +130,37 @@ void Limits::ApplyShared(std::string_view kind, std::string_view id, std::option
 }
 
 void Limits::Clear() {
-  shared_stale_ = shared_stale_ || !budgets_.empty() || !rate_limits_.empty();
-  budgets_.clear();
-  rate_limits_.clear();
+  shared_stale_ = shared_stale_ || !rows_.empty();
+  rows_.clear();
   keys_on_path_.clear();
   added_.clear();
   limited_ = 0;
 }
 
-std::shared_ptr<model::SharedLimits> Limits::ReadShared() const {
-  constexpr std::string_view kKey = "key:";
+// Every period begins with an hour.
+bool Limits::SetTime(int64_t unix_s) {
+  const bool changed = std::exchange(unix_s_, unix_s) / 3600 != unix_s / 3600 && !rows_[schema::kCredit].empty();
+  shared_stale_ = shared_stale_ || changed;
+  return changed;
+}
+
+std::shared_ptr<model::SharedLimits> Limits::ReadShared() {
   constexpr std::string_view kPath = "path:";
-  constexpr double kMicro = 1e6;
-  constexpr int kAlertPercent = 80;
   auto shared = std::make_shared<model::SharedLimits>();
-  for (const auto& [id, bytes] : budgets_) {
-    v1::BudgetSpec spec;
-    if (!spec.ParseFromString(bytes) || (spec.has_enabled() && !spec.enabled())) {
-      continue;
-    }
-    const std::string_view scope = spec.scope();
-    const bool of_key = scope.starts_with(kKey);
-    const std::string_view name = scope.substr(of_key ? kKey.size() : std::min(kPath.size(), scope.size()));
-    const LimitWindow window = WindowOf(spec.period());
-    const double most = static_cast<double>(quota::kUnitsMax);
-    (of_key ? shared->by_key : shared->by_path)[name].push_back(
-        {.id = LimitIdOf(scope, LimitUnit::kMicroUsd, window),
-         .max = std::llround(std::clamp(spec.limit_usd() * kMicro, 0.0, most)),
-         .unit = LimitUnit::kMicroUsd,
-         .window = window,
-         .alert_percent = static_cast<uint8_t>(
-             spec.has_alert_percent() ? std::clamp<int64_t>(spec.alert_percent(), 0, 100) : kAlertPercent),
-         .reject_unpriced = spec.reject_unpriced(),
-         .path = of_key ? nullptr : std::make_shared<const std::string>(name)});
-    shared->reject_unpriced = shared->reject_unpriced || spec.reject_unpriced();
+  for (const auto& [id, bytes] : rows_[schema::kBudget]) {
+    AddBudget(bytes, *shared);
   }
-  for (const auto& [id, bytes] : rate_limits_) {
+  for (const auto& [id, bytes] : rows_[schema::kModelBudget]) {
+    AddModelBudget(bytes, *shared);
+  }
+  for (const auto& [id, bytes] : rows_[schema::kSessionCap]) {
+    AddSessionCap(bytes, *shared);
+  }
+  for (const auto& [id, bytes] : rows_[schema::kCredit]) {
+    AddCredit(bytes, unix_s_, *shared);
+  }
+  ApplyCredits(keys_on_path_, *shared);
+  for (const auto& [id, bytes] : rows_[schema::kRateLimit]) {
     v1::RateLimitSpec spec;
     if (spec.ParseFromString(bytes) && (!spec.has_enabled() || spec.enabled())) {
       const std::string_view path = std::string_view(spec.scope()).substr(std::min(kPath.size(), spec.scope().size()));
@@ -176,7 +170,7 @@ std::shared_ptr<model::SharedLimits> Limits::ReadShared() const {
     }
   }
   IndexChildren(*shared);
-  return shared->by_key.empty() && shared->by_path.empty() ? nullptr : shared;
+  return shared->by_key.empty() && shared->by_path.empty() && shared->session_caps.empty() ? nullptr : shared;
 }
 
 absl::Status Limits::PlaceIn(model::Snapshot& snapshot) {
@@ -197,6 +191,9 @@ absl::Status Limits::PlaceIn(model::Snapshot& snapshot) {
     ForEach(shared_.get(), [&gone](const CountedLimit& old) { gone.push_back(old.id); });
     shared = ReadShared();
     KeepSpellingsOfPeople(shared.get());
+    if (shared != nullptr) {
+      placer_->Announce(*shared);
+    }
     ForEach(shared.get(), [&limits](CountedLimit& fresh) { limits.push_back(&fresh); });
   }
   absl::Status status;
@@ -224,6 +221,7 @@ absl::Status Limits::PlaceIn(model::Snapshot& snapshot) {
     }
     added_.clear();
   } else {
+    shared_ = std::move(shared);
     shared_stale_ = false;
   }
   snapshot.shared_limits = shared_;

@@ -29,6 +29,8 @@ class LimitPlacer {
   virtual ~LimitPlacer() = default;
   // This node's uid; called before the first Place.
   virtual void Begin(std::string_view node_uid) = 0;
+  // The limits that the next Place is about.
+  virtual void Announce(const model::SharedLimits& /*shared*/) {}
   struct Placed {
     uint32_t generation = 0;
     std::vector<quota::Index> places;  // of `limits`, in the same order
@@ -47,21 +49,23 @@ class Limits {
   void Gone(const model::CountedLimits& limits);
   // `change`: 1 for a key that is added, -1 for one that is removed.
   void CountApiKey(const std::string& user_path, int change);
-  // `kind`: schema::kBudget or schema::kRateLimit.
+  // `kind`: Budget, ModelBudget, Credit, SessionCap or RateLimit.
   void ApplyShared(std::string_view kind, std::string_view id, std::optional<std::string_view> spec);
+  // True: other credits may apply now, so a new snapshot is needed.
+  bool SetTime(int64_t unix_s);
   void Clear();  // after Gone() for every key
   // Fills in the places of what was added since the last call, and the snapshot's own fields.
   absl::Status PlaceIn(model::Snapshot& snapshot);
 
  private:
-  std::shared_ptr<model::SharedLimits> ReadShared() const;
+  std::shared_ptr<model::SharedLimits> ReadShared();
   void KeepSpellingsOfPeople(model::SharedLimits* shared);
 
   LimitPlacer* const placer_;
   std::vector<std::shared_ptr<model::AuthKey>> added_;
   std::vector<quota::LimitId> gone_;
-  std::map<std::string, std::string, std::less<>> budgets_;      // id -> spec
-  std::map<std::string, std::string, std::less<>> rate_limits_;  // of user paths, the same
+  StringMap<std::map<std::string, std::string, std::less<>>> rows_;  // kind -> id -> spec
+  int64_t unix_s_ = 0;
   StringMap<int64_t> keys_on_path_;
   StringMap<std::string> spellings_;  // as in shared_, but also for paths with keys
   std::shared_ptr<model::SharedLimits> shared_;

@@ -36,13 +36,13 @@ void WarnOfSpentBudgets(Driver& driver, std::span<const BudgetStatement> budgets
     int64_t spent;
     int count;
   };
-  std::map<std::string_view, Exhausted> by_scope;
+  std::map<quota::LimitId, Exhausted> by_budget;
   for (const BudgetStatement& budget : budgets) {
     if (const int64_t spent = BalanceOf(driver, budget.limit).spent(); spent >= budget.limit.max) {
-      ++by_scope.try_emplace(budget.scope, Exhausted{&budget, spent, 0}).first->second.count;
+      ++by_budget.try_emplace(budget.stored, Exhausted{&budget, spent, 0}).first->second.count;
     }
   }
-  for (const auto& [scope, exhausted] : by_scope) {
+  for (const auto& [stored, exhausted] : by_budget) {
     if (result.warnings_size() == kBudgetWarningsMax) {
       return;
     }
@@ -53,7 +53,8 @@ void WarnOfSpentBudgets(Driver& driver, std::span<const BudgetStatement> budgets
     text += exhausted.count > 1 ? " and " + std::to_string(exhausted.count - 1) + " more" : "";
     text += "; requests are rejected until " + ResetTimeOf(limit, exhausted.first->statement.period);
     v1::BudgetUsageResult::Warning* const warning = result.add_warnings();
-    warning->set_scope(std::string(scope));
+    warning->set_scope(exhausted.first->scope);
+    warning->set_model_budget(std::string(limit.model_budget()));
     warning->set_text(text);
   }
 }
@@ -69,13 +70,16 @@ int64_t LatestPeriodStart(int64_t began_s, int64_t now_s) {
 }
 
 // A deleted budget is corrected too, because its cells count again if it is created again.
-void RecordCostChanges(Driver& driver, std::span<const CostChange> changes) {
+void RecordCostChanges(Driver& driver, const model::SharedLimits* shared, std::span<const CostChange> changes) {
   const int64_t now_s = Now().unix_seconds;
   std::map<std::tuple<std::string_view, std::string_view, int64_t>, int64_t> grouped;
+  Spending by_budget;
   for (const CostChange& change : changes) {
+    if (shared != nullptr) {
+      AddToStoredBudgets(*shared, change, by_budget);
+    }
     grouped[{change.key_id, change.user_path, LatestPeriodStart(change.began_s, now_s)}] += change.micro_usd;
   }
-  Spending by_budget;
   for (const auto& [group, micro_usd] : grouped) {
     AddToBudgets(std::get<0>(group), std::get<1>(group), std::get<2>(group), micro_usd, by_budget);
   }
@@ -154,9 +158,10 @@ void BudgetCorrector::Reconcile(std::shared_ptr<const model::Snapshot> snapshot,
   }
 }
 
-void BudgetCorrector::Reprice(std::vector<CostChange> changes, const std::function<void(absl::Status)>& done) {
-  auto task = [this, changes = std::move(changes), done] {
-    RecordCostChanges(driver_, changes);
+void BudgetCorrector::Reprice(std::shared_ptr<const model::Snapshot> snapshot, std::vector<CostChange> changes,
+                              const std::function<void(absl::Status)>& done) {
+  auto task = [this, snapshot = std::move(snapshot), changes = std::move(changes), done] {
+    RecordCostChanges(driver_, snapshot->shared_limits.get(), changes);
     driver_.CommitLedger(done);
   };
   if (!Post({}, std::move(task))) {

@@ -19,14 +19,6 @@
 
 namespace aurora::limits {
 
-// What a repricing has done to requests to which budgets apply.
-struct CostChange {
-  std::string key_id;
-  std::string user_path;
-  int64_t began_s = 0;
-  int64_t micro_usd = 0;
-};
-
 class BudgetCorrector {
  public:
   static constexpr size_t kTasksMax = 64;
@@ -38,7 +30,8 @@ class BudgetCorrector {
   void Reconcile(std::shared_ptr<const model::Snapshot> snapshot, std::string usage,
                  const std::function<void(absl::StatusOr<std::string>)>& done);
   // OK: the changes are on disk, and on their way to the hubs.
-  void Reprice(std::vector<CostChange> changes, const std::function<void(absl::Status)>& done);
+  void Reprice(std::shared_ptr<const model::Snapshot> snapshot, std::vector<CostChange> changes,
+               const std::function<void(absl::Status)>& done);
 
  private:
   using Clock = std::chrono::steady_clock;

@@ -3,12 +3,19 @@
 #include <map>
 #include <string_view>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/limits/admission/words.h"
 #include "dataplane/limits/ledger/calendar.h"
 #include "shared/base/civil.h"
 
 namespace aurora::limits {
 namespace {
+
+struct BudgetOwner {
+  std::string key_name;
+  std::string user_path;
+  std::string person;
+};
 
 // Whose budgets they are.
 class BudgetOwners {
@@ -30,19 +37,16 @@ class BudgetOwners {
     }
   }
 
-  std::string Describe(const BudgetNews& news) const {
+  BudgetOwner Of(const BudgetNews& news) const {
     if (news.limit.path == nullptr) {
       const model::AuthKey* const key = keys_.at(news.key_id);
-      if (key == nullptr) {
-        return "";
-      }
-      return ", key \"" + key->name + "\"" + (key->user_path.empty() ? "" : ", user path " + key->user_path);
+      return key == nullptr ? BudgetOwner() : BudgetOwner{key->name, key->user_path, ""};
     }
     // A person has no key: their requests use those of the path above.
     const std::string& path = *news.limit.path;
     const bool person =
         !path.ends_with(model::kEachChild) && !paths_.at(path).covers_key && paths_.at(model::ParentPath(path)).has_key;
-    return ", user path " + path + (person ? ", person " + path.substr(path.rfind('/') + 1) : "");
+    return {"", path, person ? path.substr(path.rfind('/') + 1) : ""};
   }
 
  private:
@@ -80,6 +84,27 @@ std::string HeadlineOf(const BudgetNews& news) {
          std::string(charges::NameOf(news.limit.window));
 }
 
+std::string DetailsOf(const BudgetNews& news, const BudgetOwner& owner) {
+  std::string out;
+  memory::Arena arena;
+  dialect::JsonWriter json(out);
+  const auto text = [&](std::string_view name, std::string_view value) {
+    value.empty() ? json.Raw(name, "null") : json.Text(name, dialect::Escape(value, arena));
+  };
+  json.Object();
+  text("budget", BudgetName(news.limit, news.key_id));
+  text("model_budget", news.limit.model_budget());
+  text("auth_key_id", news.key_id);
+  text("auth_key_name", owner.key_name);
+  text("user_path", owner.user_path);
+  text("person", owner.person);
+  text("period", charges::NameOf(news.limit.window));
+  text("resets_at", ResetTimeOf(news.limit, news.period));
+  json.Raw("limit_usd", charges::UsdText(news.limit.max)).Raw("credit_usd", charges::UsdText(news.limit.credit()));
+  json.Raw("spent_usd", charges::UsdText(news.spent)).Number("percent", news.percent).EndObject();
+  return out;
+}
+
 }  // namespace
 
 std::string ResetTimeOf(const model::CountedLimit& limit, uint32_t period) {
@@ -88,13 +113,18 @@ std::string ResetTimeOf(const model::CountedLimit& limit, uint32_t period) {
   return time;
 }
 
-std::vector<std::string> MessagesOf(std::span<const BudgetNews> news, const model::Snapshot& snapshot) {
+std::vector<BudgetMessage> MessagesOf(std::span<const BudgetNews> news, const model::Snapshot& snapshot) {
   const BudgetOwners owners(news, snapshot);
-  std::vector<std::string> messages;
+  std::vector<BudgetMessage> messages;
   messages.reserve(news.size());
   for (const BudgetNews& one : news) {
-    messages.push_back(HeadlineOf(one) + " (spent " + charges::UsdText(one.spent) + " USD, resets " +
-                       ResetTimeOf(one.limit, one.period) + owners.Describe(one) + ")");
+    const BudgetOwner owner = owners.Of(one);
+    std::string text = HeadlineOf(one) + " (spent " + charges::UsdText(one.spent) + " USD, resets " +
+                       ResetTimeOf(one.limit, one.period);
+    text += owner.key_name.empty() ? "" : ", key \"" + owner.key_name + "\"";
+    text += owner.user_path.empty() ? "" : ", user path " + owner.user_path;
+    text += owner.person.empty() ? "" : ", person " + owner.person;
+    messages.push_back({text + ")", DetailsOf(one, owner)});
   }
   return messages;
 }

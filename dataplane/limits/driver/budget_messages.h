@@ -11,8 +11,13 @@
 
 namespace aurora::limits {
 
+struct BudgetMessage {
+  std::string text;
+  std::string details;  // see shared/schema/event_text.h
+};
+
 // In the order of `news`.
-std::vector<std::string> MessagesOf(std::span<const BudgetNews> news, const model::Snapshot& snapshot);
+std::vector<BudgetMessage> MessagesOf(std::span<const BudgetNews> news, const model::Snapshot& snapshot);
 // When the period ends, in RFC 3339.
 std::string ResetTimeOf(const model::CountedLimit& limit, uint32_t period);
 

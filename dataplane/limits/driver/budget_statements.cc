@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "aurora/v1/budgets.pb.h"
-#include "dataplane/base/types/covering_limits.h"
 #include "dataplane/guardrails/engine/policy.h"
+#include "dataplane/limits/admission/budgets.h"
 #include "dataplane/limits/admission/words.h"
 #include "dataplane/limits/config/limit_id.h"
 #include "dataplane/limits/ledger/calendar.h"
@@ -28,6 +28,8 @@ std::span<const model::CountedLimit> LimitsNamed(const StringMap<model::CountedL
 // Its amounts are nano-USD until Finish.
 class StatementTable {
  public:
+  explicit StatementTable(const model::SharedLimits& shared) : shared_(shared) {}
+
   void AddBudget(BudgetStatement budget) {
     if (positions_.emplace(budget.limit.id, all_.size()).second) {
       all_.push_back(std::move(budget));
@@ -60,18 +62,18 @@ class StatementTable {
  private:
   size_t InstanceOf(size_t fallback, std::string_view child) {
     const model::CountedLimit& limit = all_[fallback].limit;
-    const quota::LimitId id = snapshot::LimitIdOf("path:" + std::string(child), limit.unit, limit.window);
+    const quota::LimitId id = snapshot::InstanceIdOf(limit, child);
     if (!positions_.contains(id)) {
       BudgetStatement instance = all_[fallback];
+      instance.limit = charges::InstanceOf(shared_, limit, child);
       instance.limit.id = id;
-      instance.limit.instance = true;
-      instance.limit.path = std::make_shared<const std::string>(child);
       instance.statement = {.limit = id, .period = instance.statement.period};
       AddBudget(std::move(instance));
     }
     return positions_.at(id);
   }
 
+  const model::SharedLimits& shared_;
   std::vector<BudgetStatement> all_;
   std::unordered_map<quota::LimitId, size_t> positions_;
 };
@@ -98,12 +100,13 @@ std::vector<BudgetStatement> StatementsOf(const model::Snapshot& snapshot, const
   if (shared == nullptr || usage.since_unix_s() < 0) {
     return {};
   }
-  StatementTable table;
+  StatementTable table(*shared);
   for (const v1::BudgetUsage::Budget& budget : usage.budgets()) {
     const std::string_view scope = budget.scope();
     const auto& limits = scope.starts_with("key:") ? shared->by_key : shared->by_path;
     for (const model::CountedLimit& limit : LimitsNamed(limits, scope.substr(scope.find(':') + 1))) {
-      if (limit.unit == model::LimitUnit::kMicroUsd && charges::NameOf(limit.window) == usage.period()) {
+      if (limit.unit == model::LimitUnit::kMicroUsd && charges::NameOf(limit.window) == usage.period() &&
+          limit.model_budget() == budget.model_budget()) {
         const uint32_t period = quota::PeriodAt(quota::WindowOf(limit.id), usage.since_unix_s());
         table.AddBudget({budget.scope(), limit.id, budget.written(), limit, {.limit = limit.id, .period = period}});
       }
@@ -112,12 +115,11 @@ std::vector<BudgetStatement> StatementsOf(const model::Snapshot& snapshot, const
   for (const v1::BudgetUsage::Group& group : usage.groups()) {
     const bool exempt = IsExempt(snapshot, group.user_path(), group.provider(), group.model());
     const auto add = [&](const model::CountedLimit& limit, std::string_view child) {
-      table.AddCost(limit, child, group.cost_nano_usd(), exempt);
+      if (charges::CountsModel(limit, group.provider(), group.model())) {
+        table.AddCost(limit, child, group.cost_nano_usd(), exempt);
+      }
     };
-    for (const model::CountedLimit& limit : LimitsNamed(shared->by_key, group.auth_key_id())) {
-      add(limit, {});
-    }
-    model::ForEachCovering(*shared, group.user_path(), true, add);
+    charges::ForEachShared(*shared, group.auth_key_id(), group.user_path(), add);
   }
   return table.Finish();
 }

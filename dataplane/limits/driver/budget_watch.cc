@@ -18,7 +18,7 @@ int ThresholdOf(const model::CountedLimit& limit, int64_t spent) {
 
 std::string BudgetName(const model::CountedLimit& limit, std::string_view key_id) {
   return (limit.path == nullptr ? "key:" + std::string(key_id) : "path:" + *limit.path) + "@" +
-         std::string(charges::NameOf(limit.window));
+         std::string(limit.model_budget().empty() ? charges::NameOf(limit.window) : limit.model_budget());
 }
 
 void InstanceAlerts::Add(const model::CountedLimit& instance, int percent, const quota::Balance& balance, Instant now) {

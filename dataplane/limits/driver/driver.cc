@@ -40,9 +40,15 @@ Driver::Driver(DriverOptions options)
       hub_link_(loop_, mailbox_, options_.rules, mu_,
                 {.send = [this](quota::NodeId hub, const remote::Batch& batch) { SendClaims(hub, batch); },
                  .unsaved = [this] { SaveShareSoon(); }}),
+      sessions_(loop_, mailbox_, options_.sessions,
+                [this](quota::NodeId to, std::string frame) { SendTo(to, std::move(frame)); }),
       step_(loop_, [this] { Step(); }),
       connect_(loop_, [this] { Connect(); }),
-      save_(loop_, [this] { Save(Saving::kChanges); }),
+      save_(loop_,
+            [this] {
+              Save(Saving::kChanges);
+              sessions_.Save();
+            }),
       save_claims_(loop_,
                    [this] {
                      has_unsaved_claims_ = false;
@@ -66,6 +72,7 @@ Driver::~Driver() {
   }
   thread_.join();
   Save(Saving::kAll);
+  sessions_.Save();
   control_.reset();
   mailbox_.Close();
 }
@@ -100,7 +107,8 @@ void Driver::Begin(std::string_view node_uid) {
   server_ = std::make_unique<remote::Server>(*keeper_, words_, options_.loops, life_, stored.new_disk && !alone);
   keeper_->Restore(now, stored.totals);
   hub_link_.Begin(*keeper_, words_, stored.share);
-  FindUnsaved(stored.totals);
+  rebuilt_ =
+      FindUnsaved(options_.traffic, file_ == nullptr ? 0 : file_->CompleteUntil().value_or(0), own_, stored.totals);
   if (stored.share.nodes > 0 && !alone) {
     asks_hub_ = true;  // it was a leaf, and stays one unless a control plane says otherwise
   }
@@ -116,7 +124,7 @@ void Driver::Begin(std::string_view node_uid) {
 void Driver::UpdateReady(const quota::Moment& now) {
   if (keeper_->ready() && placed_ && !std::exchange(counting_, true)) {
     std::vector<quota::Total> totals;
-    for (const auto& [key, spent] : std::exchange(rebuilt_, {})) {
+    for (const auto& [key, spent] : std::exchange(rebuilt_, {}).Totals()) {
       if (keeper_->PlaceOfNamed(key.first).has_value() || keeper_->PlaceOfNamed(spent.default_limit).has_value()) {
         totals.push_back({.limit = key.first, .period = key.second, .node = own_, .units = spent.units});
       }
@@ -183,7 +191,10 @@ void Driver::With(F&& call) {
     server_->restoration().Mark(out_);
   }
   Send(out_);
-  Arm();
+  {
+    const std::lock_guard lock(mu_);
+    step_.StartAt(std::min(keeper_->NextDeadline(), pacer_.NextDeadline()));
+  }
   if ((asks_hub_ || stepping_down_) && !leaf_) {
     ChooseHubs();
   }
@@ -195,11 +206,6 @@ void Driver::Step() {
     server_->Expire(now.at);
     keeper.Step(now, out);
   });
-}
-
-void Driver::Arm() {
-  const std::lock_guard lock(mu_);
-  step_.StartAt(std::min(keeper_->NextDeadline(), pacer_.NextDeadline()));
 }
 
 void Driver::Send(const quota::Outbox& out) {
@@ -384,6 +390,7 @@ void Driver::OnPacket(std::string_view packet) {
 void Driver::OnPacketsClosed() {
   loop_.Retire(std::move(control_));
   pacer_ = FramePacer();
+  sessions_.SetHubs({}, leaf_);
   began_ = uv::Loop::Now();
   if (leaf_) {
     OnHubs(v1::LimitsMembers());

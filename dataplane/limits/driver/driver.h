@@ -21,6 +21,7 @@
 #include "dataplane/limits/driver/budget_watch.h"
 #include "dataplane/limits/driver/frame_pacer.h"
 #include "dataplane/limits/driver/hub_link.h"
+#include "dataplane/limits/driver/session_link.h"
 #include "dataplane/limits/driver/totals_file.h"
 #include "dataplane/limits/driver/unsaved_spending.h"
 #include "dataplane/limits/ledger/driver.h"
@@ -43,9 +44,10 @@ namespace aurora::limits {
 struct DriverOptions {
   size_t loops = 1;
   quota::Rules rules;
-  std::string socket;   // of the control plane; "": this node is alone
-  std::string totals;   // path of the file; "": none
-  std::string traffic;  // path of traffic.db, from which unsaved spending is rebuilt; "": none
+  std::string socket;    // of the control plane; "": this node is alone
+  std::string totals;    // path of the file; "": none
+  std::string traffic;   // path of traffic.db, from which unsaved spending is rebuilt; "": none
+  std::string sessions;  // path of the file with the counts of agent sessions; "": none
   // Called on the driver's thread with what another node says about a provider. May be empty.
   std::function<void(const health::Hint& hint)> on_hint;
   // The same with its report on providers' quotas, and each second with the nodes that share those.
@@ -61,6 +63,7 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   ~Driver() override;
 
   void Begin(std::string_view node_uid) override;
+  void Announce(const model::SharedLimits& shared) override;
   absl::StatusOr<Placed> Place(std::span<const quota::Limit> limits, std::span<const quota::LimitId> gone) override;
   // No request and no snapshot of an older generation is left.
   void Reclaim(uint32_t oldest);
@@ -73,6 +76,7 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   Duration RetryAfter(quota::Index limit, int64_t units) override;
   Duration ConfirmationTime() const override { return confirmation_time_.load(std::memory_order_relaxed); }
   charges::Hub* hub() override { return IsClient() ? &hub_link_ : nullptr; }
+  agent_sessions::Counter* sessions() override { return &sessions_; }
   bool Pin(std::span<model::CountedLimit> instances) override;
   void Unpin(std::span<const model::CountedLimit> instances) override;
   void Alert(const model::CountedLimit& instance, int percent) override;
@@ -127,7 +131,6 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   remote::Batch Serve(quota::NodeId leaf, const remote::Batch& batch);
   void OnHubs(const v1::LimitsMembers& hubs);
   void ChooseHubs();
-  void Arm();
   void Connect();
   void CountAlone();
   void WatchStart();
@@ -148,8 +151,7 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   void ReportPeers(const v1::LimitsMembers& members);
 
   // storage.cc
-  Stored Load();                                          // requires mu_
-  void FindUnsaved(std::span<const quota::Total> saved);  // requires mu_
+  Stored Load();  // requires mu_
   void SaveShareSoon();
   void SaveMembersSoon();
   bool MaySave();
@@ -172,6 +174,7 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   std::atomic<Duration> confirmation_time_{Duration()};
   mutable std::mutex mu_;
   HubLink hub_link_;
+  SessionLink sessions_;
 
   // Used on the thread only.
   uv::Timer step_;
@@ -209,7 +212,7 @@ class Driver final : public charges::Keeper, public snapshot::LimitPlacer, priva
   // sharing_ of the last run. Guarded by mu_.
   std::vector<quota::NodeId> stored_members_;
   // What earlier runs spent by the usage rows, until the keeper can take it. Guarded by mu_.
-  Spending rebuilt_;
+  UnsavedSpending rebuilt_;
   InstanceAlerts alerts_;  // guarded by mu_
   bool placed_ = false;    // guarded by mu_
   bool counting_ = false;  // rebuilt_ is in the books; guarded by mu_

@@ -7,10 +7,9 @@
 
 namespace aurora::limits {
 
-// An instance has the id of a limit on its own path, so what is spent stays when such a limit is set or deleted.
 bool Driver::Pin(std::span<model::CountedLimit> instances) {
   for (model::CountedLimit& instance : instances) {
-    instance.id = snapshot::LimitIdOf("path:" + *instance.path, instance.unit, instance.window);
+    instance.id = snapshot::InstanceIdOf(instance, *instance.path);
   }
   const std::lock_guard lock(mu_);
   for (size_t i = 0; i < instances.size(); ++i) {

@@ -1,4 +1,5 @@
-// Driver, the part that carries what nodes tell each other about providers. It uses the connections of the limits.
+// Driver, the part that carries what nodes tell each other about providers and agent sessions. It uses the connections
+// of the limits.
 #include <algorithm>
 #include <utility>
 
@@ -53,6 +54,8 @@ void Driver::SendReport(quota::NodeId to, std::string report) {
 void Driver::OnProviderFrame(quota::NodeId from, std::string_view frame) {
   if (const std::optional<health::Hint> hint = DecodeHint(frame)) {
     OnHint(from, *hint);
+  } else if (const std::optional<SessionRows> rows = DecodeSessions(frame)) {
+    sessions_.Receive(from, *rows);
   } else if (const std::optional<std::string> report = UnwrapReport(frame); report && options_.on_report) {
     options_.on_report(from, *report);
   }
@@ -60,11 +63,16 @@ void Driver::OnProviderFrame(quota::NodeId from, std::string_view frame) {
 
 void Driver::ReportPeers(const v1::LimitsMembers& members) {
   capacity::Peers peers{.leaf = members.leaf()};
+  SessionLink::Links links;
   for (const v1::LimitsMember& member : members.members()) {
     if (peers.leaf || member.state() == v1::LimitsMember::LINKED) {
       peers.hubs.push_back(member.node());
+      if (!peers.leaf || links.empty()) {
+        links[member.node()] = member.link();
+      }
     }
   }
+  sessions_.SetHubs(std::move(links), peers.leaf);
   const auto connected = static_cast<uint32_t>(peers.hubs.size() + 1);
   peers.nodes = options_.rules.one_admits ? 1 : std::max(members.live_nodes(), connected);
   {

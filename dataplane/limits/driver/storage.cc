@@ -11,8 +11,6 @@
 namespace aurora::limits {
 namespace {
 
-// After a kill, the requests that began within this time after the last save are counted from their usage rows.
-constexpr Duration kRebuildSpan = kSaveEvery * 3;
 // No other node knows what a share has admitted.
 constexpr Duration kSaveShareEvery = Duration::Millis(100);
 
@@ -36,22 +34,11 @@ Driver::Stored Driver::Load() {
   return stored;
 }
 
-void Driver::FindUnsaved(std::span<const quota::Total> saved) {
-  const int64_t after_us = file_ == nullptr || options_.traffic.empty() ? 0 : file_->CompleteUntil().value_or(0);
-  if (after_us == 0) {
-    return;
+void Driver::Announce(const model::SharedLimits& shared) {
+  const std::lock_guard lock(mu_);
+  for (const CostChange& cost : std::exchange(rebuilt_.costs, {})) {
+    AddToStoredBudgets(shared, cost, rebuilt_.unsaved);
   }
-  absl::StatusOr<Spending> spent = SpentBetween(options_.traffic, after_us, after_us + kRebuildSpan.micros());
-  if (!spent.ok()) {
-    log::Warn("cannot recover limit usage from just before the restart", {{"why", Std(spent.status().message())}});
-    return;
-  }
-  for (const quota::Total& total : saved) {
-    if (const auto found = spent->find({total.limit, total.period}); found != spent->end() && total.node == own_) {
-      found->second.units += total.units;
-    }
-  }
-  rebuilt_ = *std::move(spent);
 }
 
 void Driver::SaveShareSoon() {

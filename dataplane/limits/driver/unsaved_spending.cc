@@ -3,9 +3,11 @@
 #include <string_view>
 #include <vector>
 
+#include "dataplane/limits/admission/budgets.h"
 #include "dataplane/limits/config/limit_id.h"
 #include "dataplane/limits/ledger/calendar.h"
 #include "shared/base/status.h"
+#include "shared/log/log.h"
 #include "shared/schema/traffic_db.h"
 
 namespace aurora::limits {
@@ -14,8 +16,9 @@ namespace {
 // A request without an attempt was not admitted. A limit counts the cost of each request in whole micro-USD.
 constexpr std::string_view kSpentByHour =
     "SELECT auth_key_id, user_path, started_at_us / 3600000000 * 3600, COUNT(*), SUM(input_tokens + output_tokens), "
-    "SUM((cost_nano_usd + 999) / 1000) FROM usage WHERE id > ?1 AND started_at_us > ?1 AND started_at_us <= ?2 "
-    "AND attempts > 0 GROUP BY 1, 2, 3";
+    "SUM((cost_nano_usd + 999) / 1000), provider, model FROM usage "
+    "WHERE id > ?1 AND started_at_us > ?1 AND started_at_us <= ?2 "
+    "AND attempts > 0 GROUP BY 1, 2, 3, 7, 8";
 
 struct CoveringScope {
   std::string own;
@@ -57,24 +60,70 @@ void AddToBudgets(std::string_view key_id, std::string_view path, int64_t unix_s
   }
 }
 
-absl::StatusOr<Spending> SpentBetween(const std::string& traffic_path, int64_t after_us, int64_t until_us) {
+void AddToStoredBudgets(const model::SharedLimits& shared, const CostChange& cost, Spending& spent) {
+  const std::string_view spelled = model::PathOfOwnLimits(shared, cost.user_path);
+  const auto add = [&](const model::CountedLimit& limit, std::string_view child) {
+    const bool respelled = spelled != cost.user_path && limit.path != nullptr && *limit.path == spelled;
+    if (limit.unit == model::LimitUnit::kMicroUsd && (respelled || !limit.model_budget().empty()) &&
+        charges::CountsModel(limit, cost.provider, cost.model)) {
+      const quota::LimitId id = child.empty() ? limit.id : snapshot::InstanceIdOf(limit, child);
+      Spent& of_limit = spent[{id, quota::PeriodAt(quota::WindowOf(id), cost.began_s)}];
+      of_limit = {of_limit.units + cost.micro_usd, limit.id};
+    }
+  };
+  charges::ForEachShared(shared, cost.key_id, cost.user_path, add);
+}
+
+Spending UnsavedSpending::Totals() const {
+  Spending totals = unsaved;
+  for (auto& [limit, spent] : totals) {
+    const auto found = saved.find(limit);
+    spent.units += found == saved.end() ? 0 : found->second.units;
+  }
+  return totals;
+}
+
+static absl::StatusOr<UnsavedSpending> SpentBetween(const std::string& traffic_path, int64_t after_us,
+                                                    int64_t until_us) {
   using model::LimitUnit;
   using model::LimitWindow;
   AURORA_ASSIGN_OR_RETURN(sqlite::Database db, schema::OpenTrafficForRead(traffic_path));
   AURORA_ASSIGN_OR_RETURN(sqlite::Statement rows, db.Prepare(kSpentByHour));
   rows.Bind(1, after_us).Bind(2, until_us);
-  Spending spent;
+  UnsavedSpending all;
+  Spending& spent = all.unsaved;
   while (true) {
     AURORA_ASSIGN_OR_RETURN(const bool more, rows.Step());
     if (!more) {
-      return spent;
+      return all;
     }
     for (const CoveringScope& scope : ScopesOf(rows.Text(0), rows.Text(1))) {
       AddToLimit(scope, LimitUnit::kRequests, LimitWindow::kDay, rows.Int64(2), rows.Int64(3), spent);
       AddToLimit(scope, LimitUnit::kTokens, LimitWindow::kDay, rows.Int64(2), rows.Int64(4), spent);
     }
     AddToBudgets(rows.Text(0), rows.Text(1), rows.Int64(2), rows.Int64(5), spent);
+    all.costs.push_back({std::string(rows.Text(0)), std::string(rows.Text(1)), rows.Int64(2), rows.Int64(5),
+                         std::string(rows.Text(6)), std::string(rows.Text(7))});
   }
+}
+
+UnsavedSpending FindUnsaved(const std::string& traffic_path, int64_t after_us, quota::NodeId own,
+                            std::span<const quota::Total> saved) {
+  constexpr Duration kRebuildSpan = Duration::Seconds(30);  // three times the interval of saves
+  if (after_us == 0 || traffic_path.empty()) {
+    return {};
+  }
+  absl::StatusOr<UnsavedSpending> spent = SpentBetween(traffic_path, after_us, after_us + kRebuildSpan.micros());
+  if (!spent.ok()) {
+    log::Warn("cannot recover limit usage from just before the restart", {{"why", Std(spent.status().message())}});
+    return {};
+  }
+  for (const quota::Total& total : saved) {
+    if (total.node == own) {
+      spent->saved[{total.limit, total.period}].units += total.units;
+    }
+  }
+  return *std::move(spent);
 }
 
 }  // namespace aurora::limits

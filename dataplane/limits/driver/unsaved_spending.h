@@ -1,15 +1,17 @@
 // What a data plane that was killed had spent after it last saved its totals. The usage rows are written far more often
-// than the totals, so they still show it. Source: shared/schema/traffic_db.h. Thread: any. Errors: SQLite's.
+// than the totals, so they still show it. Source: shared/schema/traffic_db.h. Thread: any. Errors: logged.
 #pragma once
 
 #include <cstdint>
 #include <map>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
-#include "absl/status/statusor.h"
-#include "dataplane/limits/ledger/types.h"
+#include "dataplane/base/types/counted_limit.h"
+#include "dataplane/limits/ledger/report.h"
 
 namespace aurora::limits {
 
@@ -20,11 +22,33 @@ struct Spent {
 // By limit and period.
 using Spending = std::map<std::pair<quota::LimitId, uint32_t>, Spent>;
 
+// What requests have cost, or what a repricing has added to that.
+struct CostChange {
+  std::string key_id;
+  std::string user_path;
+  int64_t began_s = 0;
+  int64_t micro_usd = 0;
+  std::string provider;
+  std::string model;
+};
+
+struct UnsavedSpending {
+  Spending unsaved;
+  Spending saved;                 // by this node
+  std::vector<CostChange> costs;  // for AddToStoredBudgets, once the policy is known
+
+  // Of the limits in `unsaved`.
+  Spending Totals() const;
+};
+
 // Adds a cost to each budget that could cover requests of this key and path, whether or not that budget exists.
 void AddToBudgets(std::string_view key_id, std::string_view path, int64_t unix_s, int64_t micro_usd, Spending& spent);
+// The same for those whose id only the policy tells: model budgets, and a person's budget under another spelling.
+void AddToStoredBudgets(const model::SharedLimits& shared, const CostChange& cost, Spending& spent);
 
-// Of the requests that began between these times, in microseconds since 1970. It has an entry for each calendar limit
-// that could cover them, whether or not that limit exists.
-absl::StatusOr<Spending> SpentBetween(const std::string& traffic_path, int64_t after_us, int64_t until_us);
+// Of the requests that began after the last save, in microseconds since 1970; 0: nothing is unsaved. It has an entry
+// for each calendar limit that could cover them, whether or not that limit exists.
+UnsavedSpending FindUnsaved(const std::string& traffic_path, int64_t after_us, quota::NodeId own,
+                            std::span<const quota::Total> saved);
 
 }  // namespace aurora::limits

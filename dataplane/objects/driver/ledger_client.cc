@@ -188,7 +188,8 @@ void LedgerClient::OnClaimed(uint64_t token, int result) {
 
 void LedgerClient::Spend(const Bill& bill, uint64_t from) const {
   const Job& job = *bill.object->job;
-  charges::Cost cost;
+  const bool counts = options_.charges != nullptr && snapshot().counts;
+  const std::shared_ptr<const model::AuthKey> key = counts ? KeyOf(snapshot(), *bill.object) : nullptr;
   for (const Usage& usage : SumByModel(bill.usage, from)) {
     model::UsageRecord record;
     record.request_id = bill.object->id;
@@ -204,13 +205,11 @@ void LedgerClient::Spend(const Bill& bill, uint64_t from) const {
     record.cost_source = usage.cost_source;
     record.cost_nano_usd = usage.nano_usd;
     options_.usage(record);
-    cost = {cost.tokens + usage.tokens.input + usage.tokens.output, cost.nano_usd + usage.nano_usd};
-  }
-  if (options_.charges != nullptr && snapshot().counts) {
-    const std::shared_ptr<const model::AuthKey> key = KeyOf(snapshot(), *bill.object);
-    const bool of_person = model::ParentPath(job.user_path) == (key->user_path.empty() ? "/" : key->user_path);
-    options_.charges->Spend(snapshot(), *key, job.budgets, cost,
-                            {.path = of_person ? std::string_view(job.user_path) : std::string_view()});
+    if (counts) {
+      const bool of_person = model::ParentPath(job.user_path) == (key->user_path.empty() ? "/" : key->user_path);
+      options_.charges->Spend(snapshot(), *key, job.budgets, {usage.tokens.input + usage.tokens.output, usage.nano_usd},
+                              {.path = of_person ? std::string_view(job.user_path) : "", .record = &record});
+    }
   }
 }
 

@@ -25,6 +25,18 @@ model::Limited LimitedBy(const charges::Refusal& refusal) {
   return refusal.limit->unit == model::LimitUnit::kMicroUsd ? model::Limited::kBudget : model::Limited::kLimit;
 }
 
+bool LacksSession(const charges::Hold& hold) {
+  return hold.capped && hold.session.counts && hold.session.requires_id != nullptr;
+}
+
+Rejection SessionRequired(const charges::Hold& hold, memory::Arena& arena) {
+  return {
+      {400, "session_required",
+       arena.Join({hold.session.requires_id->Scope(), " requires a session id. Send one in the header x-session-id."}),
+       ""},
+      model::Outcome::kRejected};
+}
+
 }  // namespace
 
 Rejected CheckKey(const model::Snapshot* snapshot, const model::SecretHash& hash, int64_t unix_us) {
@@ -144,6 +156,9 @@ bool Admission::Estimate(const Demand& demand, Reservation& reservation, const m
   if (opaque) {
     charges.EstimateUnpriced(reservation.hold(), key());
   }
+  if (reservation.hold().by_model) [[unlikely]] {
+    EstimateModels(demand, reservation.hold(), record);
+  }
   if (!demand.running) [[unlikely]] {
     for (quota::Booking& booking : reservation.hold().bookings) {
       booking.units = booking.running ? 0 : booking.units;
@@ -206,23 +221,41 @@ Rejected Admission::PrecheckEarly(routes::Metering metering, Reservation& reserv
     if (limit.unit == model::LimitUnit::kMicroUsd && metering != routes::Metering::kOpaque) {
       takes = environment_.charges->Left(limit) == 0 && !HasFreeModel();
     }
-    hold.bookings[i].units = takes ? 1 : 0;
+    hold.bookings[i].units = takes && limit.model_budget().empty() ? 1 : 0;
   }
   return Foresee(reservation, record);
 }
 
 Rejected Admission::Precheck(const Demand& demand, Reservation& reservation, model::UsageRecord& record) const {
-  return Estimate(demand, reservation, record) ? Foresee(reservation, record) : std::nullopt;
+  for (Demand rest = demand; Estimate(rest, reservation, record); reservation.Cancel()) {
+    const charges::Hold& hold = reservation.hold();
+    if (LacksSession(hold)) [[unlikely]] {
+      return SessionRequired(hold, *environment_.arena);
+    }
+    const bool may_drop = hold.by_model && environment_.charges->ready();
+    const model::CountedLimit* const spent = may_drop ? environment_.charges->Foresee(hold).limit : nullptr;
+    if (spent == nullptr || !DropTargets(rest, *spent)) {
+      return Foresee(reservation, record);
+    }
+  }
+  return std::nullopt;
 }
 
 Rejected Admission::Reserve(const Demand& demand, Reservation& reservation, model::UsageRecord& record) const {
   if (!reservation.held() && !Estimate(demand, reservation, record)) {
     return std::nullopt;
   }
+  if (LacksSession(reservation.hold())) [[unlikely]] {
+    return SessionRequired(reservation.hold(), *environment_.arena);
+  }
   const charges::Refusal refusal = reservation.Take(environment_.now);
   if (refusal.limit == nullptr ||
       (refusal.unconfirmed && environment_.charges->MayPark(reservation.hold(), environment_.now))) {
     return std::nullopt;
+  }
+  if (Demand rest = demand; !refusal.no_hub && !refusal.crowded && DropTargets(rest, *refusal.limit)) {
+    reservation.Cancel();
+    return Reserve(rest, reservation, record);
   }
   return OverLimit(refusal, record);
 }

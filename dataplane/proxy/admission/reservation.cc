@@ -15,6 +15,7 @@ bool Reservation::Open(charges::Charges& charges, const model::Snapshot& snapsho
 
 charges::Refusal Reservation::Take(Instant now) {
   hold_->settle_at = now + kGrowEvery;
+  hold_->session.now = now;
   return charges_->Admit(*hold_);
 }
 

@@ -61,6 +61,9 @@ Rejected Intake::AdmitEarly(const http::Head& head, const heads::Match& match) {
       return unnamed;
     }
   }
+  if (s_.admission.has_limits()) [[unlikely]] {
+    s_.admission.IdentifySession(head.all(), s_.record());
+  }
   if (s_.request.route().handling == routes::Handling::kUnsupported) {
     return admission::ClientError(
         400, "unsupported_operation",
@@ -158,6 +161,12 @@ Rejected Intake::Route() {
   if (s_.admission.needs_prices() && s_.request.metering() != routes::Metering::kFree) [[unlikely]] {
     if (Rejected rejected =
             s_.admission.CheckPrices(s_.attempts.mutable_route(), s_.request.json(), s_.request.model(), s_.record())) {
+      return rejected;
+    }
+  }
+  if (s_.admission.has_model_budgets() && s_.request.metering() != routes::Metering::kFree) [[unlikely]] {
+    if (Rejected rejected =
+            s_.admission.CheckModelBudgets(s_.attempts.route(), s_.request.json(), s_.request.model(), s_.record())) {
       return rejected;
     }
   }

@@ -68,8 +68,10 @@ Ended Workflow::Run(Outbox& out) {
   }
   if (s_.admission.has_limits() && s_.filters.sees_request() && !s_.settlement.reservation().held()) {
     // A request that the limits reject is not scanned, and calls no judge or webhook.
-    const admission::Demand demand = Demand(s_.context.cache != nullptr && s_.filters.features().cache &&
-                                            s_.request.route().caching != routes::Caching::kNever);
+    admission::Demand demand = Demand(s_.context.cache != nullptr && s_.filters.features().cache &&
+                                      s_.request.route().caching != routes::Caching::kNever);
+    routing::Route targets = s_.attempts.route();  // a copy, because the filters belong to the first one
+    demand.route = &targets;
     if (Rejected rejected = s_.admission.Precheck(demand, s_.settlement.reservation(), s_.record())) {
       AddLimitHeaders();
       return rejected;
@@ -187,12 +189,18 @@ admission::Demand Workflow::Demand(bool cached) const {
           .model = s_.request.model(),
           .prompt_bytes = s_.request.PromptBytes(),
           .metering = cached ? routes::Metering::kFree : s_.request.metering(),
-          .budgets = s_.budgets()};
+          .budgets = s_.budgets(),
+          .route = &s_.attempts.mutable_route()};
 }
 
 Ended Workflow::Reserve(Outbox& out) {
   admission::Reservation& reservation = s_.settlement.reservation();
-  Rejected rejected = s_.admission.Reserve(Demand(s_.cache.hit()), reservation, s_.record());
+  const admission::Demand demand = Demand(s_.cache.hit());
+  Rejected rejected = s_.admission.Reserve(demand, reservation, s_.record());
+  if (const routing::Candidate& first = s_.attempts.target();
+      first.target != demand.target.target || first.provider != demand.target.provider) [[unlikely]] {
+    s_.cache.SkipFill();  // a model budget has removed the first target
+  }
   if (rejected || !reservation.awaits_grant()) {
     AddLimitHeaders();
     return rejected;

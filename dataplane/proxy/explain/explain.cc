@@ -15,6 +15,7 @@
 #include "dataplane/guardrails/engine/policy.h"
 #include "dataplane/http/headers/endpoints.h"
 #include "dataplane/http/payload/token_estimate.h"
+#include "dataplane/limits/admission/budgets.h"
 #include "dataplane/limits/admission/charges.h"
 #include "dataplane/limits/admission/words.h"
 #include "dataplane/proxy/admission/admission.h"
@@ -155,14 +156,14 @@ Served ServedBy(const model::Catalog& catalog, const routing::Candidate& first, 
 }
 
 // The limits that cover the request, and whether one of them refuses it. The trial itself is not counted, because what
-// it took would be missing for a moment.
-void JudgeLimits(const exchange::Context& loop, const model::AuthKey& key, const Served& served, const Judged& judged,
+// it took would be missing for a moment. True: a model budget rejects it.
+bool JudgeLimits(const exchange::Context& loop, const model::AuthKey& key, const Served& served, const Judged& judged,
                  Explanation& out) {
   charges::Hold* const hold = loop.charges == nullptr || !loop.snapshot->counts
                                   ? nullptr
                                   : loop.charges->Begin(*loop.snapshot, key, judged.budgets, {judged.person});
   if (hold == nullptr) {
-    return;
+    return false;
   }
   const model::Catalog& catalog = *loop.snapshot->catalog;
   const auto& [provider, model, slot] = served;
@@ -171,8 +172,14 @@ void JudgeLimits(const exchange::Context& loop, const model::AuthKey& key, const
                                                                       provider, model, loop.unix_us / 1'000'000);
   const bool free = judged.cached || (provider.starts_with(mcp::kProviderPrefix) && price == nullptr);
   loop.charges->Estimate(*hold, key, slot, judged.body_size, !free, price);
-  for (const model::CountedLimit* limit : hold->limits) {
-    out.limits.push_back({.scope = limit->Scope(),
+  for (size_t i = 0; i < hold->limits.size(); ++i) {
+    const model::CountedLimit* const limit = hold->limits[i];
+    if (!charges::CountsModel(*limit, provider, model)) {
+      hold->bookings[i].units = 0;
+      continue;
+    }
+    const std::string budget(limit->model_budget());
+    out.limits.push_back({.scope = limit->Scope() + (budget.empty() ? "" : ", budget " + budget),
                           .unit = UnitName(limit->unit),
                           .window = WindowName(limit->window),
                           .max = limit->max,
@@ -186,7 +193,26 @@ void JudgeLimits(const exchange::Context& loop, const model::AuthKey& key, const
     out.code = text.code;
     out.result = "rejected: " + std::string(text.message);
   }
+  const bool by_model = refusal.limit != nullptr && admitted && !refusal.limit->model_budget().empty();
   loop.charges->Cancel(hold);
+  return by_model;
+}
+
+// A model budget has rejected the first target, so an alias goes on to the next.
+void JudgeTargets(const exchange::Context& loop, const model::AuthKey& key, const routing::Route& route,
+                  const Judged& judged, Explanation& out) {
+  for (uint32_t i = 1; i < route.count && route.RoleAt(i) == model::TargetRole::kRegular; ++i) {
+    const Served next = ServedBy(*loop.snapshot->catalog, route.candidates[i], out.model);
+    Explanation trial;
+    JudgeLimits(loop, key, next, judged, trial);
+    if (trial.status == 0) {
+      out.status = 0;
+      out.code = {};
+      out.result = "sent to " + std::string(next.provider) + "/" + std::string(next.model) +
+                   ", because the model budget of the first target is spent";
+      return;
+    }
+  }
 }
 
 // What the request's first target brings with it: guardrails and a price. False: its workflow switches budgets off.
@@ -358,7 +384,9 @@ Explanation Explain(const exchange::Context& loop, const Asked& asked) {
   Try(context, peek.get(), asked, out);
   judged.cached = peek != nullptr && peek->found();
   judged.body_size = llm::PromptQuarters(asked.body);
-  JudgeLimits(loop, *key, served, judged, out);
+  if (JudgeLimits(loop, *key, served, judged, out)) {
+    JudgeTargets(loop, *key, route, judged, out);
+  }
   return out;
 }
 

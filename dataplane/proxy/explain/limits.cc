@@ -76,6 +76,13 @@ std::string JsonOfStates(const std::vector<State>& states) {
     if (state.set_aside > 0) {  // a control plane of version 0.2 does not know the field
       writer.Number("set_aside", state.set_aside);
     }
+    if (limit.terms != nullptr) {
+      writer.Number("credit", limit.credit()).Text("model_budget", limit.model_budget()).Array("models");
+      for (const std::string& pattern : limit.terms->models) {
+        writer.Text(dialect::Escape(pattern, arena));
+      }
+      writer.EndArray();
+    }
     writer.EndObject();
   }
   writer.EndArray().Number("total", static_cast<int64_t>(states.size())).EndObject();
@@ -87,7 +94,14 @@ void AppendLine(const State& state, std::string& out) {
   for (const int64_t number : {state.limit.max, state.left, state.set_aside}) {
     out.append(std::to_string(number)).append("\t");
   }
-  out.append(state.key).append("\t").append(state.limit.path == nullptr ? "" : *state.limit.path).append("\n");
+  out.append(state.key).append("\t").append(state.limit.path == nullptr ? "" : *state.limit.path);
+  if (const model::BudgetTerms* const terms = state.limit.terms.get(); terms != nullptr) {
+    out.append("\t").append(std::to_string(terms->credit)).append("\t").append(terms->name);
+    for (const std::string& pattern : terms->models) {
+      out.append("\t").append(pattern);
+    }
+  }
+  out.append("\n");
 }
 
 bool HasSharedLimits(const exchange::Context& loop) {

@@ -18,7 +18,7 @@ inline constexpr size_t kLimitsMax = 1000;
 std::string StateOfLimits(const exchange::Context& loop, std::string_view key, std::string_view person = {});
 
 // The same without a key, but up to kLimitLinesMax of them and cheaper to read. Each is a line with tabs between unit,
-// window, max, left, set_aside, key id and user path.
+// window, max, left, set_aside, key id and user path, and then its credit, name and patterns if it has any.
 inline constexpr size_t kLimitLinesMax = 30'000;
 std::string LinesOfLimits(const exchange::Context& loop);
 // Such lines for the instances that user paths have of the defaults of their parents. `paths`: one on each line.

@@ -120,9 +120,11 @@ admission::Rejected Handler::Authenticate(const http::Head& head, std::string_vi
   WatchExpiry();
   if (secret != nullptr && secret->used) {
     admission_.ResumePerson(secret->user_path, usage());
+    admission_.IdentifySession(head.all(), usage());
     return std::nullopt;
   }
   rejected = admission_.IdentifyPerson(caller, head.all(), usage());
+  admission_.IdentifySession(head.all(), usage());
   // These requests have no `user` in their body.
   return !rejected && admission_.awaits_person() ? admission_.NamePerson("", usage()) : rejected;
 }

@@ -2,25 +2,12 @@
 
 #include <algorithm>
 
+#include "shared/base/model_pattern.h"
+
 namespace aurora::policy {
 namespace {
 
 bool StartsWith(std::string_view s, std::string_view prefix) { return s.substr(0, prefix.size()) == prefix; }
-
-// Compares with "provider/model" without building that text.
-bool IsQualified(std::string_view entry, std::string_view provider, std::string_view model) {
-  return entry.size() == provider.size() + 1 + model.size() && StartsWith(entry, provider) &&
-         entry[provider.size()] == '/' && entry.substr(provider.size() + 1) == model;
-}
-
-// True if "provider/model" starts with prefix.
-bool QualifiedStartsWith(std::string_view prefix, std::string_view provider, std::string_view model) {
-  if (prefix.size() <= provider.size()) {
-    return StartsWith(provider, prefix);
-  }
-  return StartsWith(prefix, provider) && prefix[provider.size()] == '/' &&
-         StartsWith(model, prefix.substr(provider.size() + 1));
-}
 
 bool AnyMatches(const std::vector<std::string>& entries, const Target& target) {
   return std::any_of(entries.begin(), entries.end(), [&target](const std::string& entry) {
@@ -64,23 +51,7 @@ bool Opens(const model::Override& rule, std::string_view user_path) {
 }  // namespace
 
 bool EntryMatches(std::string_view entry, std::string_view provider, std::string_view model) {
-  if (entry.empty()) {
-    return false;
-  }
-  if (entry.back() == '*') {
-    entry.remove_suffix(1);
-    return StartsWith(model, entry) || (!provider.empty() && QualifiedStartsWith(entry, provider, model));
-  }
-  if (entry == model) {
-    return true;
-  }
-  if (provider.empty()) {
-    return false;
-  }
-  if (entry.back() == '/') {
-    return entry.substr(0, entry.size() - 1) == provider;
-  }
-  return IsQualified(entry, provider, model);
+  return ModelMatches(entry, provider, model);
 }
 
 bool PathCovers(std::string_view prefix, std::string_view path) {

@@ -56,6 +56,8 @@ class Builder {
   void SetDiscovered(std::string_view provider, std::vector<DiscoveredModel> models);
   // The latest access token of an account (model::TokenAccount::key).
   void SetToken(std::string_view account, std::string_view token);
+  // See Limits::SetTime.
+  bool SetTime(int64_t unix_s) { return limits_.SetTime(unix_s); }
 
   // Returns the next Snapshot, which shares unchanged parts with the last one.
   std::shared_ptr<const model::Snapshot> Build(uint64_t seq, std::string revision, uint64_t epoch = 0);

@@ -3,6 +3,7 @@
 #include <charconv>
 #include <chrono>
 #include <condition_variable>
+#include <ctime>
 #include <mutex>
 #include <optional>
 #include <thread>
@@ -215,6 +216,7 @@ class Reader::Thread {
 
   void Step() {
     bool publish = TakeChanges();
+    publish |= builder_.SetTime(std::time(nullptr));
     ++polls_;
     if (file_ == nullptr) {
       // Opening costs more than a poll, so it is tried at the first poll and then at every tenth.

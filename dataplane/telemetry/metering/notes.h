@@ -26,7 +26,6 @@ struct DataPlaneEvent {
   std::string severity;  // info, warning or critical
   std::string type;
   std::string text;
-  std::string details = {};  // a JSON object, or ""
 };
 
 // What waits to be written.

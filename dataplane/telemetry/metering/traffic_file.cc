@@ -124,6 +124,7 @@ absl::Status TrafficFile::Add(const UsageRing& ring, size_t count, std::string_v
     row.earlier_attempts = r.earlier_attempts.view();
     row.queue_ms = r.queue_ms;
     row.queue_cause = model::kQueueCauseNames[static_cast<size_t>(r.queue_cause)];
+    row.session = r.session.view();
     batch_.Add(row);
   }
   return absl::OkStatus();

@@ -7,6 +7,8 @@ import time
 from typing import Any
 
 import pytest
+from limits.test_budgets import await_spent, spend
+from limits.test_spending import served
 from support import usage_rows
 from support.browser import Balancer, Browser, why_none
 from support.cluster import Cluster
@@ -40,6 +42,9 @@ KINDS: dict[str, tuple[dict[str, Any], dict[str, Any]]] = {
     "mcp-servers": ({"name": "shown", "url": "http://127.0.0.1:1/mcp"}, {"enabled": False}),
     "rate-limits": ({"scope": "path:/shown", "requests_per_minute": 5}, {"requests_per_minute": 7}),
     "budgets": ({"scope": "path:/shown", "period": "month", "limit_usd": 5}, {"limit_usd": 7}),
+    "model-budgets": ({"scope": "path:/shown", "name": "m", "models": ["demo/*"], "limit_usd": 5}, {"limit_usd": 7}),
+    "credits": ({"scope": "path:/shown", "name": "c", "amount_usd": 5, "reason": "r"}, {"amount_usd": 7}),
+    "session-caps": ({"scope": "path:/shown", "max_requests": 5}, {"limit_usd": 7}),
 }
 
 
@@ -217,3 +222,34 @@ def test_usage_is_plotted_against_the_quota_of_all_credentials(browser: Browser,
     browser.see("figure:has-text('acme: tokens per minute') >> text=/Peak: 50/")
     browser.see("figure:has-text('own: requests per minute') .legend >> text=acme/own")
     look(browser, "capacity")
+
+
+def test_a_credit_a_model_budget_and_a_session_cap_from_forms_are_enforced(
+    browser: Browser, balanced: Balancer, trio: Cluster
+) -> None:
+    node = trio.nodes[0]
+    key = spend([node], "/formed", 0)
+    for kind, fields in {
+        "model-budgets": {"Name": "dear", "Models": "demo/demo", "US dollars": "100"},
+        "credits": {"Name": "launch", "US dollars": "50", "Reason": "Load tests", "Model budget": "dear"},
+        "session-caps": {"Requests": "2"},
+    }.items():
+        sign_in(browser, balanced.url, node.token, f"policy?kind={kind}")
+        browser.click("text=/^Add an? .+…/")
+        for label, text in {"User path": "/formed", **fields}.items():
+            role = "spinbutton" if text.isdigit() else "textbox"
+            browser.fill(f"dialog >> role={role}[name='{label}']", text)
+        browser.click("dialog button[type=submit]")
+        browser.see(".toast >> text=Enforced on 3 of 3 nodes")
+    assert [served(node, key, session) for session in ("first", "second")] == [2, 2]
+    await_spent(trio.nodes, "path:/formed@dear", 4)
+    sign_in(browser, balanced.url, node.token, "limits")
+    browser.see("tr:has-text('/formed (dear)'):has-text('$146'):has-text('credit')")
+    look(browser, "limits-credit")
+    sign_in(browser, balanced.url, node.token, "requests")
+    browser.click("text=By session")
+    browser.see("[data-session=first]:has-text('$2.00')")
+    look(browser, "requests-sessions")
+    browser.click("[data-session=first] button")
+    until(lambda: browser.count("[data-request]") == 8, "the requests of one session")
+    quiet(browser)

@@ -1,33 +1,121 @@
 """Budgets against the usage report: long random runs, absent nodes, a large company, and an upgrade."""
 
 import os
+import re
+import subprocess
+import sys
 import time
+from pathlib import Path
 
 import pytest
 from dashboard.soak_console import days_left, summed
 from support import released, usage_rows
 from support.billed_cluster import new_key
-from support.budgets import USD, RandomRun, billed, put_budget, reprice, set_price, spent
-from support.elastic import PLANES, admitted, elastic, shut_down
-from support.node import BIN, until
+from support.budgets import USD, RandomRun, billed, period_start, put_budget, reprice, set_price, spent
+from support.elastic import PLANES, admitted, elastic, kill
+from support.netns import NET, Net, NetNode, probe
+from support.node import BIN, Node, until
 
 from limits.test_budgets import await_spent, spend
+from limits.test_spending import SPECS, put, write
 
-SEED = int(os.environ.get("AURORA_E2E_SEED", "1"))
+SEEDS = [int(seed) for seed in os.environ.get("AURORA_E2E_SEED", "1").split()]
 
 
-@pytest.mark.parametrize("faults", [False, True], ids=["restarts", "leaves_and_kills"])
-def test_budgets_equal_the_report_after_each_round_of_a_random_run(faults):
+class Clock:
+    """The wall clock of all programs that the test starts."""
+
+    def __init__(self, folder, monkeypatch):
+        source = Path(__file__).parents[1] / "support/clock_shim.c"
+        subprocess.run(["cc", "-shared", "-fPIC", "-o", folder / "shim.so", source, "-ldl"], check=True)
+        self.ahead, self.file = 0, folder / "ahead"
+        self.file.write_bytes(bytes(8))
+        monkeypatch.setenv("LD_PRELOAD", str(folder / "shim.so"))
+        monkeypatch.setenv("AURORA_CLOCK_SHIM", str(self.file))
+
+    def __call__(self):
+        return time.time() + self.ahead
+
+    def move_to(self, moment):
+        self.ahead = int(moment - time.time())
+        with self.file.open("r+b") as file:
+            file.write(self.ahead.to_bytes(8, sys.byteorder))
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_budgets_equal_the_report_across_restarts_and_periods(seed, tmp_path, monkeypatch):
+    clock = Clock(tmp_path, monkeypatch)
+    month = period_start("month", time.time() + 40 * 86400)
+    while month.weekday() != 0:  # so that all four periods end together
+        month = period_start("month", month.timestamp() + 32 * 86400)
+    clock.move_to(month.timestamp() - 7000)
     with elastic() as cluster:
-        leaf = cluster.join("leaf", CLUSTER_HUB="never") if faults else None
-        run = RandomRun(cluster, SEED)
+        run = RandomRun(cluster, seed, clock)
         for number in range(10):
+            if number in (3, 6, 8):
+                clock.move_to(clock() // 3600 * 3600 + 3599)
             run.round(requests=1000, changes=10)
-            if leaf and number % 4 == 1:  # its rows are lost with its disk
-                shut_down(leaf)
-                leaf = cluster.join(f"leaf{number}", CLUSTER_HUB="never")
-            run.restart(killed=faults)
-        print(f"seed {SEED}: {len(run.budgets)} budgets agree after 10 000 requests and 100 changes")
+            run.restart()
+        assert clock() > month.timestamp()
+        print(f"seed {seed}: {len(run.budgets)} budgets, {len(run.credits)} credits, {run.crossing.total()} crossing")
+
+
+def partition(net, run, node):
+    """It serves requests while the others write a budget."""
+    cluster, own = run.cluster, int(node.host.rsplit(".", 1)[1]) - 1
+    others, hub = [k for k in range(len(net.nodes)) if k != own], next(n for n in cluster.nodes if n is not node)
+    net.cut([own], others)
+    net.cut(others, [own])
+    cluster.await_status([hub], node.extra_env["CLUSTER_NODE_ID"], "failed")
+    for key in run.keys * 5:
+        run.send(node, key["value"], run.random.choice(run.MODELS))
+    run.put(hub, wait="local")
+    net.heal()
+
+
+def replace(run, node, name, host):
+    """Its disk is lost, with the rows that no other node had added up."""
+    cluster, old = run.cluster, node.extra_env["CLUSTER_NODE_ID"]
+    hub = next(n for n in cluster.nodes if n is not node)
+    kill(node)
+    cluster.await_status([hub], old, "failed")
+    hub.ctl("nodes", "remove", old)
+    new = cluster.join(name, host, CLUSTER_HUB="always" if node in cluster.nodes else "never")
+    if node in cluster.nodes:
+        cluster.nodes[cluster.nodes.index(node)], cluster.others[-1] = new, node
+    total = cluster.get(hub, "usage/summary")["total"]
+    run.lost = len(run.served) - (total["requests"] - total["errors"])
+
+
+@pytest.mark.parametrize("seed", SEEDS)
+def test_budgets_exceed_the_report_only_by_lost_rows_after_kills_partitions_and_lost_disks(seed, request):
+    if probe()[0]:
+        pytest.skip(probe()[0])
+    if "AURORA_E2E_ISOLATED" not in os.environ:  # only there may the test connect itself to the nodes' bridge
+        again = [sys.executable, "-m", "pytest", "-qs", "-p", "no:cacheprovider", f"{__file__}::{request.node.name}"]
+        subprocess.run(["unshare", "-Urn", *again], env={**os.environ, "AURORA_E2E_ISOLATED": "1"}, check=True)
+        return
+    with Net(6) as net:
+        link = f"link add test type veth peer name client netns {net.hub.holder.pid}"
+        for words in (link, f"addr add {NET}.254/24 dev test", "link set test up"):
+            subprocess.run(["ip", *words.split()], check=True)
+        net.hub.run("ip", "link", "set", "client", "master", "br0", "up")
+        make = type("BridgedNode", (NetNode,), {"net": net, "request": Node.request})
+        hosts = [net.address(k) for k in range(6)]
+        with elastic(make, hosts[:3], AURORA_METRICS_DATAPLANE_LISTEN="127.0.0.1:9091") as cluster:
+            leaf = cluster.join("leaf", hosts[3], CLUSTER_HUB="never")
+            run = RandomRun(cluster, seed)
+            for number in range(10):
+                victim = leaf if number in (3, 8) else run.random.choice(cluster.nodes)
+                if number in (3, 5):
+                    partition(net, run, victim)
+                elif number >= 8:
+                    replace(run, victim, f"new{number}", hosts[number - 4])
+                elif number > 0:
+                    run.restart(killed=True)
+                run.await_connected()
+                run.round(requests=1000, changes=10)
+            print(f"seed {seed}: {len(run.budgets)} budgets agree, apart from {run.lost} lost rows")
 
 
 def test_the_usage_of_an_absent_node_is_added_when_it_returns():
@@ -71,9 +159,9 @@ def test_an_upgrade_keeps_the_stored_amount_and_older_nodes_enforce_a_base():
         node.provider, node.programs = host, released.programs(released.WITH_LEAVES)
         return node
 
-    def upgrade(node):
+    def upgrade(node, programs=BIN):
         node.end()
-        node.programs = BIN
+        node.programs = programs
         for plane in PLANES:
             node.spawn(plane)
         node.wait_ready(60)
@@ -85,6 +173,8 @@ def test_an_upgrade_keeps_the_stored_amount_and_older_nodes_enforce_a_base():
         key = spend(nodes[:1], "/team", 5)
         put_budget(nodes[0], name, 3)
         upgrade(nodes[0])
+        for path, spec in SPECS.items():
+            assert re.search(rb"first upgrade (n2, n3|n3, n2)", write(nodes[0], nodes[0].token, path, spec).body)
         reprice(nodes[0])  # it changes no cost, and waits for a pass over all budgets
         put_budget(nodes[0], name, 3)  # no change either
         assert admitted(nodes[:1], key, 1) == 1
@@ -99,3 +189,8 @@ def test_an_upgrade_keeps_the_stored_amount_and_older_nodes_enforce_a_base():
         for node in nodes[1:]:
             upgrade(node)
         await_spent(nodes, name, 3)
+        put(nodes[0], "model-budgets/path:/team@tiny", models=["demo/demo"], limit_usd=0.1)
+        put(nodes[0], "session-caps/path:/team", max_requests=1)
+        upgrade(nodes[2], released.programs(released.WITH_LEAVES))
+        assert [admitted([node], key, 1) for node in nodes] == [0, 0, 1]
+        until(lambda: "tiny: is not enforced on n3" in nodes[0].ctl("status", check=False).stdout, "the warning")

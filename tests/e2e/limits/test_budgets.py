@@ -137,7 +137,7 @@ def test_exempt_requests_are_not_added_and_unlogged_ones_are_not_taken_off(share
     assert shared.chat(key).status == 429
     command = [f"{BIN}/aurora-ctl", "--addr", f"unix://{shared.socket}", "-o", "csv", "usage", "limits"]
     rows = csv.reader(subprocess.check_output(command, text=True).splitlines())
-    assert next(row[-2:] for row in rows if row[0] == "/mixed") == ["1.50", "3.00"]
+    assert next(row[6:8] for row in rows if row[0] == "/mixed") == ["1.50", "3.00"]
 
 
 def events(node, words):

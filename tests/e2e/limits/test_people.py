@@ -175,7 +175,7 @@ def test_a_key_shows_its_rules_and_what_is_left(alone):
     key = team(alone, "/self", 2, person_from_body=True, allowed_models=["demo/demo"], rate_limits=limits)
     assert "warnings" not in write(alone, "budgets/path:/self/zoe@month", {"limit_usd": 3})
     (warning,) = write(alone, "budgets/path:/self/Ann@month", {"limit_usd": 3})["warnings"]
-    assert warning.endswith("apart from the usage that it counts; set the limit on /self/ann instead")
+    assert warning.endswith("counts the usage of another spelling; set the limit on /self/ann instead")
     assert ask(alone, key, {"user": "ann"}).status == 200
 
     def shown():

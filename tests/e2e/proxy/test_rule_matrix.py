@@ -137,7 +137,7 @@ class Gateway:
 
     def call(self, route, key, passed, text="hello", **more):
         """The response, and whether the provider got the request."""
-        headers = {"authorization": f"Bearer {key}", "x-person": "ann"}
+        headers = {"authorization": f"Bearer {key}", "x-person": "ann", "x-session-id": "one"}
         before = self.received
         if route.path.startswith(("ws:", "/mcp")):
             asked = (headers, text, more)
@@ -212,8 +212,42 @@ def request_limits(gateway):
     return probe
 
 
-def token_limits_and_budgets(gateway):
+def price_everything(gateway):
     admin(gateway.node, "PUT", "model-pricing/%2F", {"input_per_mtok": 100, "output_per_mtok": 100, "per_request": 1})
+
+
+def stops_only(spent, control):
+    return lambda call: stopped(call(spent, str(next(numbers))), 429) and call(control, str(next(numbers))).sent
+
+
+def model_budgets(gateway):
+    price_everything(gateway)
+    models = [f"{kind}-model" for kind in PROVIDERS.values()] + ["ask"]
+    admin(gateway.node, "PUT", "model-budgets/path:/models@all", {"models": models, "limit_usd": 2})
+    admin(gateway.node, "PUT", "model-budgets/path:/others@one", {"models": ["other-*"], "limit_usd": 2})
+    return stops_only(gateway.spend(new_key(gateway.node, "/models")), new_key(gateway.node, "/others"))
+
+
+def credited_budgets(gateway):
+    price_everything(gateway)
+    admin(gateway.node, "PUT", "budgets/path:/credit/*@month", {"limit_usd": 1})
+    keys = [gateway.spend(new_key(gateway.node, f"/credit/{name}")) for name in ("without", "with")]
+    admin(gateway.node, "PUT", "credits/path:/credit/with@more", {"amount_usd": 1000, "reason": "matrix"})
+    return stops_only(*keys)
+
+
+def session_caps(gateway):
+    price_everything(gateway)
+    admin(gateway.node, "PUT", "session-caps/path:/capped", {"max_requests": 1000})
+    admin(gateway.node, "PUT", "session-caps/path:/capped/low", {"max_requests": 1})
+    spent = new_key(gateway.node, "/capped/low")
+    chat = next(route for route in ROUTES if route.path == "/v1/chat/completions")
+    assert gateway.call(chat, spent, False, str(next(numbers))).sent
+    return stops_only(spent, new_key(gateway.node, "/capped"))
+
+
+def token_limits_and_budgets(gateway):
+    price_everything(gateway)
     set_budget(gateway.node, "/budget", 1_000_000)
     by_budget = gateway.spend(new_key(gateway.node, "/budget"))
     by_tokens = gateway.spend(new_key(gateway.node, "/tokens", rate_limits={"tokens_per_day": 100}))
@@ -260,6 +294,9 @@ PROBES = {
     "output guardrails": output_guardrails,
     "object isolation": object_isolation,
     "cache": cache,
+    "model budgets": model_budgets,
+    "credits": credited_budgets,
+    "session caps": session_caps,
 }
 
 

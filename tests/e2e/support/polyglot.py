@@ -235,12 +235,17 @@ def arguments_for(schema: dict[str, Any], command: str) -> dict[str, Any]:
     return out
 
 
+LOOP = "Never stop."  # a prompt after which the model repeats its command
+
+
 def next_step(asked: Asked, steps: Sequence[Sequence[str]] = STEPS) -> Said:
     shell = next((name for name in asked.tools if name in SHELLS), "")
     done = len(asked.results)
     if not shell:
         wanted = re.findall(r"wants (\d+)", asked.text)
         return Said("", f"steps.txt\n```\n{wanted[-1] if wanted else 1}\n```\n", [])
+    if LOOP in asked.text or any(LOOP in result for result in asked.results):
+        steps = [[f"echo {LOOP}"]] * (done + 1)
     for commands in steps:
         if done < len(commands):
             first = len(asked.results)

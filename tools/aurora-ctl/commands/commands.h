@@ -211,6 +211,7 @@ struct TrafficFlags {
   std::string node;
   std::string period;
   std::string alias;
+  std::string session;
   std::string status;
   std::string search;
   bool errors = false;

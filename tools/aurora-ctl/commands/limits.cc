@@ -59,6 +59,12 @@ int UsageLimits(Session& session, const std::string& key, const std::string& per
                     {"max", Amount(limit, limit.max())},
                     {"left", Amount(limit, limit.left())},
                     {"set_aside", Amount(limit, limit.set_aside())}});
+    if (limit.credit() > 0) {
+      rows.back()["credit"] = Amount(limit, limit.credit());
+    }
+    if (!limit.model_budget().empty()) {
+      rows.back()["model_budget"] = limit.model_budget();
+    }
     if (limit.unit() == "micro_usd" && session.format != Format::kJson && session.format != Format::kYaml) {
       AddBilled(bills, limit, rows.back());
     }
@@ -71,7 +77,9 @@ int UsageLimits(Session& session, const std::string& key, const std::string& per
          {"LEFT", "left"},
          {"SET ASIDE", "set_aside"},
          {"BILLED", "billed"},
-         {"DIFFERENCE", "difference"}});
+         {"DIFFERENCE", "difference"},
+         {"CREDIT", "credit"},
+         {"MODEL-BUDGET", "model_budget"}});
   for (const std::string& node : bills.absent()) {
     session.err << "aurora-ctl: the amounts are provisional: they may lack the latest usage of " << node << "\n";
   }

@@ -1,43 +1,66 @@
 #include "tools/aurora-ctl/traffic/budget_bills.h"
 
+#include <vector>
+
 #include "shared/base/calendar_period.h"
+#include "shared/base/lower_case.h"
+#include "shared/base/model_pattern.h"
 
 namespace aurora::ctl {
 namespace {
 
 // "/team/*" stands for the requests on /team that name no person.
-void AddToCoveringPaths(std::string path, int64_t cost, std::map<std::string, int64_t>& costs) {
-  if (!path.starts_with('/')) {
-    return;
+std::vector<std::string> OwnersOfGroup(std::string name) {
+  if (!name.starts_with('/')) {
+    return {name};
   }
-  costs[(path == "/" ? "" : path) + "/*"] += cost;
-  for (; path.size() > 1; path.resize(path.rfind('/'))) {
-    costs[path] += cost;
+  std::vector<std::string> paths = {"/", (name == "/" ? "" : name) + "/*"};
+  for (; name.size() > 1; name.resize(name.rfind('/'))) {
+    paths.push_back(name);
   }
-  costs["/"] += cost;
+  return paths;
+}
+
+template <class Costs>
+void AddBilledGroup(const v1::UsageGroup& group, Costs& costs) {
+  const bool by_model = group.values_size() == 3;
+  for (const std::string& owner : OwnersOfGroup(by_model ? group.values(0) : group.group())) {
+    costs[owner][{by_model ? group.values(1) : "", by_model ? group.values(2) : ""}] += group.cost_nano_usd();
+  }
 }
 
 }  // namespace
 
 std::optional<int64_t> BudgetBills::Of(const v1::LimitState& budget) {
   const bool by_key = !budget.auth_key_id().empty();
-  const auto [report, added] = reports_.try_emplace({budget.window(), by_key});
+  const bool by_model = !budget.model_budget().empty();
+  const auto [report, added] = reports_.try_emplace({budget.window(), by_key, by_model});
   std::optional<Costs>& costs = report->second;
   if (added) {
-    costs = Read(budget.window(), by_key);
+    costs = Read(budget.window(), by_key, by_model);
   }
   if (!costs.has_value()) {
     return std::nullopt;
   }
-  return ((*costs)[by_key ? budget.auth_key_id() : budget.user_path()] + 999) / 1000;
+  std::string owner = by_key ? budget.auth_key_id() : budget.user_path();
+  // People are recorded in lower case. A budget that has counted nothing belongs to another team of that spelling.
+  if (!by_key && (*costs)[owner].empty() && budget.used() > 0) {
+    const size_t name = owner.rfind('/') + 1;
+    owner = owner.substr(0, name) + Utf8ToLower(owner.substr(name));
+  }
+  int64_t nano_usd = 0;
+  for (const auto& [model, cost] : (*costs)[owner]) {
+    nano_usd += !by_model || AnyModelMatches(budget.models(), model.first, model.second) ? cost : 0;
+  }
+  return (nano_usd + 999) / 1000;
 }
 
-std::optional<BudgetBills::Costs> BudgetBills::Read(const std::string& period, bool by_key) {
+std::optional<BudgetBills::Costs> BudgetBills::Read(const std::string& period, bool by_key, bool by_model) {
   const CalendarPeriod range = CalendarPeriodAt(period, now_s_);
   v1::GetUsageSummaryRequest request;
   request.mutable_since()->set_seconds(range.since_s);
   request.mutable_until()->set_seconds(range.until_s);
-  request.set_group_by(by_key ? "auth_key" : "user_path");
+  request.set_group_by(std::string(by_key ? "auth_key" : "user_path") + (by_model ? ",provider,model" : ""));
   Costs costs;
   do {
     v1::GetUsageSummaryResponse page;
@@ -46,11 +69,7 @@ std::optional<BudgetBills::Costs> BudgetBills::Read(const std::string& period, b
       return std::nullopt;
     }
     for (const v1::UsageGroup& group : page.groups()) {
-      if (by_key) {
-        costs[group.group()] += group.cost_nano_usd();
-      } else {
-        AddToCoveringPaths(group.group(), group.cost_nano_usd(), costs);
-      }
+      AddBilledGroup(group, costs);
     }
     for (const v1::NodePart& node : page.nodes()) {
       if (!node.error().empty() || (!node.silent().empty() && node.silent() != "it is no longer a member")) {

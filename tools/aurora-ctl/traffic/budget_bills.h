@@ -1,6 +1,6 @@
 // BudgetBills: what the usage report has for the scope and the current period of budgets.
-// Thread: one. Bounds: two reports for each period, read when first needed. Errors: an amount is absent, and the reason
-// is printed.
+// Thread: one. Bounds: four reports for each period, read when first needed. Errors: an amount is absent, and the
+// reason is printed.
 #pragma once
 
 #include <cstdint>
@@ -8,6 +8,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <tuple>
 #include <utility>
 
 #include "aurora/v1/admin.pb.h"
@@ -25,13 +26,14 @@ class BudgetBills {
   const std::set<std::string>& absent() const { return absent_; }
 
  private:
-  using Costs = std::map<std::string, int64_t>;  // nano-USD by key id or by the path of a budget
+  // Nano-USD by key id or by the path of a budget, and then by provider and model.
+  using Costs = std::map<std::string, std::map<std::pair<std::string, std::string>, int64_t>>;
 
-  std::optional<Costs> Read(const std::string& period, bool by_key);
+  std::optional<Costs> Read(const std::string& period, bool by_key, bool by_model);
 
   Session& session_;
   const int64_t now_s_;
-  std::map<std::pair<std::string, bool>, std::optional<Costs>> reports_;
+  std::map<std::tuple<std::string, bool, bool>, std::optional<Costs>> reports_;
   std::set<std::string> absent_;
 };
 

@@ -62,7 +62,8 @@ const std::vector<Column> kRequestColumns = {{"STARTED", "started_at"},
                                              {"GUARDRAILS", "guardrails", true},
                                              {"ALIAS", "alias", true},
                                              {"QUEUE-MS", "queue_ms", true},
-                                             {"QUEUE-CAUSE", "queue_cause", true}};
+                                             {"QUEUE-CAUSE", "queue_cause", true},
+                                             {"SESSION", "session", true}};
 
 // A cost that nobody knows must not look like 0. A spreadsheet gets an empty cell, so that the column can be summed.
 Json Unpriced(Format format) {
@@ -128,6 +129,7 @@ absl::Status Fill(Session& session, const TrafficFlags& flags, Request* request)
   filter->set_provider(flags.provider);
   filter->set_model(flags.model);
   filter->set_alias(flags.alias);
+  filter->set_session(flags.session);
   filter->set_errors(flags.errors);
   request->set_period(PeriodOf(flags.period));
   if constexpr (requires { request->set_status(flags.status); }) {

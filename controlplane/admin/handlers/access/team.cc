@@ -103,7 +103,11 @@ absl::Status CheckOwnLimits(const Caller& caller, const store::EditContext& ctx,
     return absl::OkStatus();
   }
   std::optional<std::string> looser;
-  if (write.deleted) {
+  if (before.kind == schema::kCredit) {  // a new one loosens, and deleting one tightens
+    looser = write.deleted                 ? std::nullopt
+             : before.resolved.has_value() ? LooserThan(before, *write.spec)
+                                           : "amount_usd: ";
+  } else if (write.deleted) {
     looser = before.resolved.has_value() ? std::optional<std::string>("") : std::nullopt;
   } else if (IsEnforced(before)) {
     looser = LooserThan(before, *write.spec);
@@ -221,11 +225,14 @@ store::WriteRequest BoundWrite(const Caller& caller, store::WriteRequest request
 }
 
 absl::Status BoundFilter(const Caller& caller, v1::UsageFilter* filter) {
+  if (filter->user_path().empty() || filter->user_path() == caller.user_path) {
+    filter->set_user_path(caller.user_path);  // all of its teams
+    return absl::OkStatus();
+  }
   if (filter->user_path().find(access::kTeamSeparator) != std::string::npos) {  // reports would read it as a list
     return Outside(caller, "user_path", filter->user_path());
   }
-  filter->set_user_path(filter->user_path().empty() ? access::TeamPaths(caller.user_path).front()
-                                                    : kinds::AskedUserPath(filter->user_path()));
+  filter->set_user_path(kinds::AskedUserPath(filter->user_path()));
   return access::Covers(caller.user_path, filter->user_path()) ? absl::OkStatus()
                                                                : Outside(caller, "user_path", filter->user_path());
 }

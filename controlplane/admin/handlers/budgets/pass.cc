@@ -14,6 +14,7 @@
 #include "controlplane/admin/handlers/cluster_api.h"
 #include "controlplane/admin/usage/data_plane.h"
 #include "controlplane/admin/usage/summary.h"
+#include "controlplane/policy/kinds/spending.h"
 #include "shared/base/calendar_period.h"
 #include "shared/base/status.h"
 #include "shared/schema/kinds.h"
@@ -25,18 +26,29 @@ constexpr std::string_view kMetaBudgetsSince = "budgets_reconciled_since_ms";
 constexpr std::chrono::seconds kPassStepWithin{30};
 constexpr std::chrono::milliseconds kPassStopsWithin{20};
 
-std::string PeriodOfBudget(const std::string& name) {
+// The period of a Budget, or the name of a ModelBudget.
+std::string SuffixOfBudget(const std::string& name) {
   return name.substr(name.rfind('@') + 1);
 }
 
-absl::Status ReadBudgetTimes(store::Reader& reader, std::map<std::string, int64_t>& updated_ms) {
+bool IsModelBudget(const std::string& name) {
+  return !kinds::IsPeriodName(SuffixOfBudget(name));
+}
+
+template <class Budget>
+std::string NameOfBudget(const Budget& budget, const std::string& period) {
+  return budget.scope() + "@" + (budget.model_budget().empty() ? period : budget.model_budget());
+}
+
+template <class Spec, class Visit>
+absl::Status ForEachBudget(store::Reader& reader, std::string_view kind, Visit visit) {
   std::string after;
   for (bool more = true; more;) {
-    AURORA_ASSIGN_OR_RETURN(const std::vector<store::Entry> page, reader.List(schema::kBudget, after, store::kListMax));
+    AURORA_ASSIGN_OR_RETURN(const std::vector<store::Entry> page, reader.List(kind, after, store::kListMax));
     for (const store::Entry& entry : page) {
       after = entry.id;
-      if (v1::BudgetSpec spec; spec.ParseFromString(entry.resolved.value_or(""))) {
-        updated_ms[entry.id] = traffic::MicrosOf(spec.updated_at()) / 1000;
+      if (Spec spec; spec.ParseFromString(entry.resolved.value_or(""))) {
+        visit(entry.id, spec);
       }
     }
     more = page.size() == store::kListMax;
@@ -110,7 +122,16 @@ absl::StatusOr<BudgetPass::Stored> BudgetPass::ReadStored(int64_t started_ms) co
     if (!absl::SimpleAtoi(reader.Meta(kMetaBudgetsSince).value_or(""), &out->upgraded_ms)) {
       out->upgraded_ms = 0;
     }
-    return ReadBudgetTimes(reader, out->updated_ms);
+    const auto add = [&out](const std::string& name, const v1::BudgetSpec& spec) {
+      out->updated_ms[name] = traffic::MicrosOf(spec.updated_at()) / 1000;
+    };
+    // The instance of such a default has not counted what a person spent under a model budget of their own.
+    const auto add_of_models = [&out](const std::string& name, const v1::ModelBudgetSpec& spec) {
+      out->updated_ms[name] = spec.scope().ends_with("/*") ? INT64_MAX : traffic::MicrosOf(spec.updated_at()) / 1000;
+      out->periods[name] = kinds::NameOfPeriod(spec.period());
+    };
+    const absl::Status status = ForEachBudget<v1::BudgetSpec>(reader, schema::kBudget, add);
+    return status.ok() ? ForEachBudget<v1::ModelBudgetSpec>(reader, schema::kModelBudget, add_of_models) : status;
   };
   absl::StatusOr<Stored> stored = Await<Stored>([&](auto done) {
     deps_.store->Read(read,
@@ -125,8 +146,11 @@ absl::StatusOr<BudgetPass::Stored> BudgetPass::ReadStored(int64_t started_ms) co
 
 absl::StatusOr<BudgetWarnings> BudgetPass::Run(const Selection& selection, int64_t started_ms) {
   Stored stored;
-  if (selection.all) {
+  if (selection.all || std::any_of(selection.written.begin(), selection.written.end(), IsModelBudget)) {
     AURORA_ASSIGN_OR_RETURN(stored, ReadStored(started_ms));
+  }
+  if (!selection.all) {
+    stored.updated_ms.clear();
   }
   for (const std::string& name : selection.written) {
     stored.updated_ms[name] = INT64_MAX;
@@ -140,21 +164,9 @@ absl::StatusOr<BudgetWarnings> BudgetPass::Run(const Selection& selection, int64
   if (!absl::SimpleAtoi(count, &repricings)) {
     return Internal("the response of the data plane cannot be read");
   }
-  const int64_t now_s = deps_.unix_ms() / 1000;
-  std::map<std::string, v1::BudgetUsage> by_period;
-  for (const auto& [name, updated_ms] : stored.updated_ms) {
-    const int64_t since_s = CalendarPeriodAt(PeriodOfBudget(name), now_s).since_s;
-    if (updated_ms >= since_s * 1000 || repricings > 0) {  // the ledger has counted all of any other
-      v1::BudgetUsage& usage = by_period[PeriodOfBudget(name)];
-      usage.set_since_unix_s(since_s);
-      v1::BudgetUsage::Budget* const budget = usage.add_budgets();
-      budget->set_scope(name.substr(0, name.rfind('@')));
-      budget->set_written(updated_ms >= std::max(since_s * 1000, stored.upgraded_ms));
-    }
-  }
   BudgetWarnings warnings;
   absl::Status status;
-  for (auto& [period, usage] : by_period) {
+  for (auto& [period, usage] : Select(stored, repricings > 0)) {
     usage.set_period(period);
     usage.set_repricings(repricings);
     usage.set_urgent(selection.urgent);
@@ -162,6 +174,27 @@ absl::StatusOr<BudgetWarnings> BudgetPass::Run(const Selection& selection, int64
   }
   AURORA_RETURN_IF_ERROR(status);
   return warnings;
+}
+
+std::map<std::string, v1::BudgetUsage> BudgetPass::Select(const Stored& stored, bool repriced) const {
+  const int64_t now_s = deps_.unix_ms() / 1000;
+  std::map<std::string, v1::BudgetUsage> by_period;
+  for (const auto& [name, updated_ms] : stored.updated_ms) {
+    const bool of_models = stored.periods.contains(name);
+    const std::string period = of_models ? stored.periods.at(name) : SuffixOfBudget(name);
+    const int64_t since_s = CalendarPeriodAt(period, now_s).since_s;
+    // The ledger has counted all of any other.
+    if (kinds::IsPeriodName(period) && (updated_ms >= since_s * 1000 || repriced)) {
+      v1::BudgetUsage& usage = by_period[period];
+      usage.set_since_unix_s(since_s);
+      usage.set_by_target(usage.by_target() || of_models);
+      v1::BudgetUsage::Budget* const budget = usage.add_budgets();
+      budget->set_scope(name.substr(0, name.rfind('@')));
+      budget->set_model_budget(of_models ? SuffixOfBudget(name) : "");
+      budget->set_written(updated_ms >= std::max(since_s * 1000, of_models ? 0 : stored.upgraded_ms));
+    }
+  }
+  return by_period;
 }
 
 absl::Status BudgetPass::Reconcile(v1::BudgetUsage& usage, BudgetWarnings& warnings) const {
@@ -172,13 +205,13 @@ absl::Status BudgetPass::Reconcile(v1::BudgetUsage& usage, BudgetWarnings& warni
     return Reconcile(usage, warnings);
   }
   for (const v1::BudgetUsageResult::Warning& warning : result.warnings()) {
-    warnings[warning.scope() + "@" + usage.period()].push_back(warning.text());
+    warnings[NameOfBudget(warning, usage.period())].push_back(warning.text());
   }
   if (!absent.empty() && usage.urgent()) {
     const std::string text = "the spent amount is provisional: it may lack the latest usage of " + absent.front() +
                              (absent.size() > 1 ? " and " + std::to_string(absent.size() - 1) + " more" : "");
     for (const v1::BudgetUsage::Budget& budget : usage.budgets()) {
-      warnings[budget.scope() + "@" + usage.period()].push_back(text);
+      warnings[NameOfBudget(budget, usage.period())].push_back(text);
     }
   }
   return absl::OkStatus();

@@ -33,14 +33,17 @@ class BudgetPass {
 
  private:
   struct Stored {
-    std::map<std::string, int64_t> updated_ms;  // by name
-    int64_t upgraded_ms = 0;                    // when this node first ran a version that reconciles budgets
+    std::map<std::string, int64_t> updated_ms;   // by name
+    std::map<std::string, std::string> periods;  // of the model budgets among them
+    int64_t upgraded_ms = 0;                     // when this node first ran a version that reconciles budgets
   };
 
   // Calls `start` with a function that takes the result, and waits for that.
   template <class Result, class Start>
   absl::StatusOr<Result> Await(Start start) const;
   absl::StatusOr<Stored> ReadStored(int64_t started_ms) const;
+  // By period, the budgets that may need a correction.
+  std::map<std::string, v1::BudgetUsage> Select(const Stored& stored, bool repriced) const;
   absl::Status Reconcile(v1::BudgetUsage& usage, BudgetWarnings& warnings) const;
   // Returns the members that did not respond.
   absl::StatusOr<std::vector<std::string>> AddReport(v1::BudgetUsage& usage) const;

@@ -20,7 +20,8 @@ constexpr int64_t kReconcileWaitMs = 2000;
 constexpr std::chrono::milliseconds kRowsWrittenWithin{60};
 
 bool IsWrittenBudget(const v1::AppliedDocument& document) {
-  return document.kind() == schema::kBudget && (document.result() == "created" || document.result() == "changed");
+  return (document.kind() == schema::kBudget || document.kind() == schema::kModelBudget) &&
+         (document.result() == "created" || document.result() == "changed");
 }
 
 template <class Written>

@@ -1,5 +1,6 @@
 #include "controlplane/admin/handlers/policy/older_nodes.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -27,6 +28,21 @@ std::string_view NewFeatureOfWrite(std::string_view kind, const std::string& wri
   }
   v1::AuthKeySpec spec;
   return spec.ParseFromString(written) ? NewFeatureOfKey(spec) : "";
+}
+
+store::Edit RequireSpendingKinds(const std::vector<std::string>& lacking, store::Edit edit) {
+  if (lacking.empty()) {
+    return edit;
+  }
+  return [nodes = absl::StrJoin(lacking, ", "),
+          edit = std::move(edit)](const store::EditContext& ctx) -> absl::StatusOr<std::optional<replication::Write>> {
+    AURORA_ASSIGN_OR_RETURN(std::optional<replication::Write> write, edit(ctx));
+    if (write.has_value() && !write->deleted && std::ranges::count(kSpendingKinds, ctx.current.kind) > 0) {
+      return FailedPrecondition("versions before 0.3.0 cannot enforce a " + ctx.current.kind + "; first upgrade " +
+                                nodes);
+    }
+    return write;
+  };
 }
 
 }  // namespace
@@ -75,7 +91,11 @@ std::vector<std::string> CapacityFieldsOf(std::string_view kind, std::string_vie
 }
 
 store::Edit RequireUpgradedNodes(const ClusterApi* cluster, store::Edit edit) {
-  std::vector<std::string> older = cluster == nullptr ? std::vector<std::string>() : cluster->OlderMembers();
+  if (cluster == nullptr) {
+    return edit;
+  }
+  edit = RequireSpendingKinds(cluster->MembersWithoutCapacity(), std::move(edit));
+  const std::vector<std::string> older = cluster->OlderMembers();
   if (older.empty()) {
     return edit;
   }

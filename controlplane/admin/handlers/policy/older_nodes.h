@@ -16,6 +16,9 @@ namespace aurora::admin {
 inline constexpr std::array kKindsWithNewFeatures = {schema::kBudget, schema::kRateLimit, schema::kAuthKey,
                                                      schema::kWebhook};
 
+// Versions before 0.3.0 store and relay these, and do not enforce them.
+inline constexpr std::array kSpendingKinds = {schema::kModelBudget, schema::kCredit, schema::kSessionCap};
+
 // What a value in effect has that such a node ignores, such as "a limit for each child of a path"; "" if nothing.
 std::string_view NewFeatureOf(std::string_view kind, const std::string& value);
 

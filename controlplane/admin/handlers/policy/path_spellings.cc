@@ -50,8 +50,8 @@ std::vector<std::string> PathAndAncestors(std::string_view path) {
 }  // namespace
 
 std::vector<std::string_view> PathSpellings::Kinds() {
-  return {schema::kAuthKey,   schema::kBudget,        schema::kRateLimit,
-          schema::kGuardrail, schema::kModelOverride, schema::kWorkflowScope};
+  return {schema::kAuthKey,       schema::kBudget,        schema::kRateLimit,   schema::kGuardrail,
+          schema::kModelOverride, schema::kWorkflowScope, schema::kModelBudget, schema::kSessionCap};
 }
 
 void PathSpellings::Count(const std::vector<std::string>& paths, bool of_key, int64_t change) {
@@ -114,8 +114,8 @@ std::string PathSpellings::MovesPerson(std::string_view path) const {
   const bool has_keys = uses_of(std::string(path)).second > 0;
   return person == path || !has_default || has_keys
              ? ""
-             : absl::StrCat("people are recorded in lower case, so reports list the limit of ", std::string(path),
-                            " apart from the usage that it counts; set the limit on ", person, " instead");
+             : absl::StrCat("people are recorded in lower case, so the limit of ", std::string(path),
+                            " counts the usage of another spelling; set the limit on ", person, " instead");
 }
 
 }  // namespace aurora::admin

@@ -42,6 +42,16 @@ absl::Status ForEachRow(store::Reader& reader, std::string_view kind, Visit visi
   return absl::OkStatus();
 }
 
+// `older`: the members that have joined or returned with a version that ignores these kinds.
+absl::Status CollectSpending(store::Reader& reader, const std::string& older, std::vector<std::string>& out) {
+  for (size_t i = 0; i < kSpendingKinds.size() && !older.empty(); ++i) {
+    AURORA_RETURN_IF_ERROR(ForEachRow(reader, kSpendingKinds[i], [&](const store::Entry& entry) {
+      out.push_back(absl::StrCat(entry.kind, " ", entry.id, ": is not enforced on ", older, "; upgrade to 0.3.0"));
+    }));
+  }
+  return absl::OkStatus();
+}
+
 // Removes the scopes that cover the key.
 void Cover(std::string_view id, std::string_view value, const NameSet& keys_of_people, NameSet& scopes) {
   v1::AuthKeyResolved key;
@@ -273,6 +283,7 @@ absl::Status ReferenceFinder::Collect(std::vector<std::string>& out) {
   if (!older_.empty()) {
     AURORA_RETURN_IF_ERROR(CollectUnenforced(out));
   }
+  AURORA_RETURN_IF_ERROR(CollectSpending(*reader_, absl::StrJoin(known_.members_without_capacity, ", "), out));
   for (const std::string_view kind : KindsWithNames()) {
     if (kind != schema::kPricing) {
       AURORA_RETURN_IF_ERROR(CollectKind(kind == schema::kWorkflow ? schema::kWorkflowScope : kind, out));

@@ -247,6 +247,17 @@ class Collector {
     }
   }
 
+  void BudgetModels(const v1::ModelBudgetSpec& spec) {
+    for (int i = 0; i < spec.models_size(); ++i) {
+      const std::string& pattern = spec.models(i);
+      if (policy_.aliases.contains(pattern) && !WhyNoModel(policy_, pattern, Want::kThere).empty()) {
+        Add(kinds::Indexed("models", i), kinds::Quote(pattern) + " is an alias",
+            ", so this matches nothing; name its targets");
+      }
+      Pattern(kinds::Indexed("models", i), pattern);
+    }
+  }
+
   void UserPath(std::string_view field, std::string_view path, bool of_key) {
     if (policy_.paths != nullptr) {
       Add(field, policy_.paths->Conflict(path, of_key));
@@ -432,6 +443,9 @@ std::vector<std::string> WarningsOf(const KnownPolicy& policy, std::string_view 
   const std::string name = scope.substr(scope.find(':') + 1);
   if (scope.starts_with("path:")) {
     collect.LimitedPath(name);
+  }
+  if (kind == schema::kModelBudget) {
+    CheckAs<v1::ModelBudgetSpec, &Collector::BudgetModels>(collect, value);
   }
   if (policy.idle.contains(scope)) {
     collect.Add("scope",

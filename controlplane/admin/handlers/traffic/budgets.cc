@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "controlplane/admin/handlers/traffic/keys_and_limits.h"
+#include "controlplane/admin/handlers/traffic/person_filter.h"
 #include "controlplane/policy/rbac/rights.h"
 
 namespace aurora::admin {
@@ -42,7 +43,7 @@ void Budgets::Add(absl::StatusOr<v1::ListLimitsResponse> limits) {
   }
   for (v1::LimitState& limit : *limits->mutable_limits()) {
     const bool of_key = !limit.auth_key_id().empty();
-    if (limit.unit() != "micro_usd") {
+    if (limit.unit() != "micro_usd" || !limit.model_budget().empty()) {  // rows show the spend on all models
       continue;
     }
     if (limit.user_path().ends_with("/*")) {
@@ -67,6 +68,14 @@ void Budgets::ReadInstances(std::span<const std::string_view> paths) {
     }
   }
   Add(AskForInstances(listen_, children));
+}
+
+void Budgets::Respell(const std::function<bool(const std::string& path, const std::string& lower)>& is_person) {
+  for (auto at = by_path_.begin(); at != by_path_.end();) {
+    const std::string lower = PathAsPerson(caller_, at->first);
+    const bool moved = !lower.empty() && is_person(at->first, lower) && by_path_.emplace(lower, at->second).second;
+    at = moved ? by_path_.erase(at) : std::next(at);
+  }
 }
 
 const v1::LimitState* Budgets::OfPath(std::string_view path) const {

@@ -26,6 +26,8 @@ class Budgets {
 
   // Adds the instances of defaults ("/team/*") that these paths and those above them have. No node has a list of them.
   void ReadInstances(std::span<const std::string_view> paths);
+  // Lists a budget under the lower-case spelling of its path instead, if that is a person.
+  void Respell(const std::function<bool(const std::string& path, const std::string& lower)>& is_person);
 
   const ByName& by_path() const { return by_path_; }
   // Null: there is none.

@@ -48,8 +48,8 @@ int64_t NumberIn(absl::string_view text) {
 // The lines are those of dataplane/proxy/explain/limits.h.
 void AddLimitLines(const std::string& text, v1::ListLimitsResponse* out) {
   for (const absl::string_view line : absl::StrSplit(text, '\n')) {
-    const std::vector<absl::string_view> fields = absl::StrSplit(line, absl::MaxSplits('\t', 6));
-    if (fields.size() == 7) {
+    const std::vector<absl::string_view> fields = absl::StrSplit(line, '\t');
+    if (fields.size() >= 7) {
       v1::LimitState* const limit = out->add_limits();
       limit->set_unit(std::string(fields[0]));
       limit->set_window(std::string(fields[1]));
@@ -58,6 +58,12 @@ void AddLimitLines(const std::string& text, v1::ListLimitsResponse* out) {
       limit->set_set_aside(NumberIn(fields[4]));
       limit->set_auth_key_id(std::string(fields[5]));
       limit->set_user_path(std::string(fields[6]));
+      if (fields.size() >= 9) {
+        limit->set_credit(NumberIn(fields[7]));
+        limit->set_model_budget(std::string(fields[8]));
+        std::for_each(fields.begin() + 9, fields.end(),
+                      [limit](auto pattern) { limit->add_models(std::string(pattern)); });
+      }
       SetUsed(limit);
     }
   }

@@ -17,12 +17,18 @@
 #include "controlplane/admin/usage/summary.h"
 #include "controlplane/policy/kinds/field.h"
 #include "controlplane/policy/rbac/rights.h"
+#include "controlplane/policy/rbac/team_paths.h"
 
 namespace aurora::admin {
 namespace {
 
 constexpr int64_t kLastUseDays = 90;
 constexpr size_t kTeamModelsMax = 5;
+
+// The administrator of several teams has a list of paths.
+std::string TopOfPaths(const std::string& paths) {
+  return paths.find(access::kTeamSeparator) == std::string::npos ? paths : "/";
+}
 
 sums::Number RankedBy(std::string_view sort) {
   return sort.ends_with("cost_nano_usd") || sort.ends_with("cost_usd") ? sums::kCostNanoUsd
@@ -207,8 +213,22 @@ absl::StatusOr<v1::ListKeyUsageResponse> KeysOf(const v1::ListKeyUsageRequest& r
   }
   out.mutable_nodes()->Add(spending.report->nodes.begin(), spending.report->nodes.end());
   AURORA_RETURN_IF_ERROR(
-      ArrangeWithBudgets(QueryOf(request, "name"), &out, [&] { AddKeyBudgets(path, budgets, &out); }));
+      ArrangeWithBudgets(QueryOf(request, "name"), &out, [&] { AddKeyBudgets(TopOfPaths(path), budgets, &out); }));
   return out;
+}
+
+// A budget on /team/Ann counts the person /team/ann, unless either path has keys. The report is grouped by user_path.
+void RespellPeople(const Spending& spending, Budgets& budgets) {
+  std::set<std::string_view> of_keys;
+  for (const v1::KeyUsage& key : spending.keys) {
+    of_keys.insert(key.user_path());
+  }
+  const sums::Groups& groups = spending.report->groups;
+  budgets.Respell([&](const std::string& path, const std::string& person) {
+    const auto used = groups.lower_bound({person});
+    return used != groups.end() && used->first.front() == person && !of_keys.contains(path) &&
+           !of_keys.contains(person);
+  });
 }
 
 // The user paths at and below one, each with the sums of those below it.
@@ -325,6 +345,10 @@ void TrafficCalls::Handle(const Caller& c, const v1::GetUsageSummaryRequest& r,
     reply(grouping.ok() ? InvalidArgument("top: " + std::to_string(r.top()) + " is negative") : grouping.status());
     return;
   }
+  if (!r.filter().session().empty() && !grouping->by_session()) {
+    reply(InvalidArgument("session: is allowed only if group_by has session"));
+    return;
+  }
   ListQuery query = QueryOf(r, "-requests");
   query.page_size = query.page_size == 0 ? kPageMax : query.page_size;
   const auto key = static_cast<int>(grouping->Find("auth_key"));
@@ -379,24 +403,26 @@ void TrafficCalls::Handle(const Caller& c, const v1::ListKeyUsageRequest& r, Rep
 
 void TrafficCalls::Handle(const Caller& c, const v1::ListTeamsRequest& r, Reply<v1::ListTeamsResponse> reply) {
   using Response = v1::ListTeamsResponse;
-  const std::string top = r.filter().user_path().empty() ? "/" : kinds::AskedUserPath(r.filter().user_path());
+  const std::string paths = r.filter().user_path().empty() ? "/" : kinds::AskedUserPath(r.filter().user_path());
   v1::GetUsageSummaryRequest request;
   request.set_group_by("user_path,model");
   request.set_period(r.period().empty() ? "this_month" : r.period());
-  request.mutable_filter()->set_user_path(top);
+  request.mutable_filter()->set_user_path(paths);
   // Any spelling of a name has an instance of a default, so only a stored budget shows that the path is meant.
   const auto has_budget = std::make_shared<bool>(false);
   const auto is_empty = [has_budget](const Response& out) { return out.parent().requests() == 0 && !*has_budget; };
-  const auto build = [r, top, has_budget](Spending& spending, Budgets& budgets) -> absl::StatusOr<Response> {
+  const auto build = [r, top = TopOfPaths(paths), has_budget](Spending& spending,
+                                                              Budgets& budgets) -> absl::StatusOr<Response> {
     Response out;
     *has_budget = budgets.OfPath(top) != nullptr;
+    RespellPeople(spending, budgets);
     TeamTree(top, spending, budgets).Fill(r.recursive(), &out);
     out.mutable_nodes()->Add(spending.report->nodes.begin(), spending.report->nodes.end());
     AURORA_RETURN_IF_ERROR(
         ArrangeWithBudgets(QueryOf(r, "-cost_nano_usd"), &out, [&] { AddTeamBudgets(budgets, &out); }));
     return out;
   };
-  FromSpending<Response>({deps_, chores_.usage(), worker_, ContinuesList(r), top}, c, request, build,
+  FromSpending<Response>({deps_, chores_.usage(), worker_, ContinuesList(r), paths}, c, request, build,
                          PersonFallback(*this, *deps_.store, chores_.usage()).Wrap(c, r, is_empty, std::move(reply)));
 }
 

@@ -53,13 +53,13 @@ const kColumns: Column<LimitState>[] = [
       </>
     ),
   },
-  { title: "Limit", sort: "max", number: true, roomy: true, cell: (limit) => `${amountOf(limit, limit.max)}${kUnits[limit.unit] ?? ""}` },
+  { title: "Limit", sort: "max", number: true, roomy: true, cell: (limit) => `${amountOf(limit, limit.max)}${kUnits[limit.unit] ?? ""}${limit.credit ? ` with ${amountOf(limit, limit.credit)} credit` : ""}` },
   { title: "Per", sort: "window", roomy: true, cell: (limit) => limit.window || "–" },
 ];
 
 function menuOf(limit: LimitState) {
   const { auth_key_id: key, user_path: path } = limit;
-  const kind = limit.unit === "micro_usd" ? "budgets" : "rate-limits";
+  const kind = limit.model_budget ? "model-budgets" : limit.unit === "micro_usd" ? "budgets" : "rate-limits";
   const stored = key !== "" && kind === "rate-limits" ? `/keys?${queryOf({ q: key })}` : `/policy?${queryOf({ kind, q: key === "" ? `path:${path}` : `key:${key}` })}`;
   return (
     <Menu
@@ -104,7 +104,7 @@ export default function Limits() {
         label="Limits"
         columns={kColumns}
         rows={list.query.data?.data.limits ?? []}
-        id={(limit) => `${limit.auth_key_id} ${limit.user_path} ${limit.unit} ${limit.window}`}
+        id={(limit) => `${limit.auth_key_id} ${limit.user_path} ${limit.unit} ${limit.window} ${limit.model_budget ?? ""}`}
         mark={(limit) => ({ "data-limit": `${whoseOf(limit)} ${limit.unit} ${limit.window}` })}
         menu={menuOf}
         empty={

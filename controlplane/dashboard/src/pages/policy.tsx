@@ -23,7 +23,7 @@ type Opened = { action: "edit" | "delete" | "try" | "where"; of: Entity | null }
 
 const kFieldColumns = 4;
 // The field that a list is sorted by at first, where that is not "name".
-const kNamedBy: Record<string, string> = { models: "id", "model-overrides": "selector", "model-pricing": "selector", workflows: "scope", budgets: "scope", "rate-limits": "scope" };
+const kNamedBy: Record<string, string> = { models: "id", "model-overrides": "selector", "model-pricing": "selector", workflows: "scope", budgets: "scope", "rate-limits": "scope", "model-budgets": "scope", credits: "scope", "session-caps": "scope" };
 
 function shownOf(field: FieldSpec, entity: Entity): string {
   const value = field.when === undefined || field.when(entity) ? readField(field, entity) : "";
@@ -63,8 +63,10 @@ function columnsOf(kind: Kind, namedBy: string, rows: Entity[]): Column<Entity>[
         </span>
       ),
     },
+    ...(kind.scoped && "name" in kind.sample ? [{ title: "Name", sort: "name", cell: (entity: Entity) => <Cut text={String(entity.name)} /> }] : []),
     ...common.map((field, i) => ({ title: field.column ?? field.label, sort: sortOf(field), number: field.as === "number", roomy: i > 1, cell: (entity: Entity) => <Cut wide={i === 0} text={shownOf(field, entity)} /> })),
     ...(kind.path === "model-pricing" ? [{ title: "Effective from", sort: "effective_from", latestFirst: true, roomy: true, cell: (entity: Entity) => <span title={String(entity.effective_from)}>{String(entity.effective_from).slice(0, 10)}</span> }] : []),
+    ...(kind.path === "credits" ? [{ title: "Expires (UTC)", sort: "expires_at", latestFirst: true, roomy: true, cell: (entity: Entity) => String(entity.expires_at).slice(0, 16).replace("T", " ") }] : []),
     ...(typed.length === 0 ? [] : [{ title: "Settings", roomy: true, cell: (entity: Entity) => <Cut text={settingsOf(entity)} /> }]),
     { title: "Changed", sort: changed, latestFirst: true, roomy: true, cell: (entity) => (entity.source === "environment" ? "In the node's settings" : <Time at={String(entity[changed] ?? "")} missing="–" />) },
   ];

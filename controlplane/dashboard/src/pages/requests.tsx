@@ -16,14 +16,15 @@ import { useRequests, type LoggedRequest } from "../traffic/api";
 import { CsvButton, readLog } from "../traffic/csv";
 import { Missing } from "../traffic/missing";
 import { costOf, failed, RequestDrawer, unpriced } from "../traffic/request";
+import { Sessions } from "../traffic/sessions";
 import { RequestTabs } from "../traffic/tabs";
 
-const kKeys = [["requests"]];
+const kKeys = [["requests"], ["usage"]];
 const kPage = "50";
 // Those of `aurora-ctl requests list -o csv`, and whether a cost of 0 means that there was no price.
 const kColumns = [
   ...["started_at", "status", "provider", "model", "input_tokens", "output_tokens", "latency_us", "auth_key_name", "error", "request_id"],
-  ...["auth_key_id", "outcome", "endpoint", "cache_hit", "node_id", "user_path", "cost_nano_usd", "guardrails", "unpriced", "alias", "queue_ms", "queue_cause"],
+  ...["auth_key_id", "outcome", "endpoint", "cache_hit", "node_id", "user_path", "cost_nano_usd", "guardrails", "unpriced", "alias", "queue_ms", "queue_cause", "session"],
 ];
 
 const rowsOf = (entries: LoggedRequest[]) => entries.map((entry) => ({ ...entry, unpriced: unpriced(entry) }));
@@ -99,7 +100,10 @@ export default function Requests() {
   const time = useRange("all");
   const [opened, setOpened] = useParam("id", "");
   const [search, setSearch] = useParam("q", "");
-  const filter = { errors, search: useSettled(search).trim(), provider: useSettled(provider), model: useSettled(model), user_path: useSettled(path), auth_key_id: key, node_id: node };
+  const [group, setGroup] = useParam("group", "");
+  const [session, setSession] = useParam("session", "");
+  const grouped = group === "session" && session === "";
+  const filter = { errors, session, search: useSettled(search).trim(), provider: useSettled(provider), model: useSettled(model), user_path: useSettled(path), auth_key_id: key, node_id: node };
   // Pages belong to the filter under which they were turned. Another filter begins with the latest requests.
   const asked = JSON.stringify([filter, time.range]);
   const [turned, setTurned] = useState({ asked, tokens: [""] });
@@ -132,6 +136,15 @@ export default function Requests() {
           {text("Team or user", path, setPath)}
           <NodeFilter node={node} choose={setNode} answered={log.data?.data.nodes ?? []} mayList={!team} />
           <RangeChoice of={time} />
+          {session === "" ? (
+            <button type="button" aria-pressed={grouped} onClick={() => setGroup(grouped ? "" : "session")}>
+              {grouped ? "By session ✕" : "By session"}
+            </button>
+          ) : (
+            <button type="button" title={session} onClick={() => setSession("")}>
+              Of one session only ✕
+            </button>
+          )}
           {key !== "" && (
             <button type="button" onClick={() => setKey("")}>
               Of one key only ✕
@@ -141,7 +154,11 @@ export default function Requests() {
         <CsvButton key={asked} name="requests" columns={kColumns} read={() => readLog("usage/log", { ...filter, ...boundsOf(time.range) }, rowsOf)} />
       </div>
       <Missing nodes={log.data?.data.nodes ?? []} />
-      {log.data === undefined ? (
+      {grouped ? (
+        <div className="card">
+          <Sessions filter={filter} range={time.range} refresh={refresh} open={(id) => setSession(id, true)} />
+        </div>
+      ) : log.data === undefined ? (
         log.error === null ? (
           <Skeleton label="Loading requests" rows={8} />
         ) : (
@@ -192,7 +209,7 @@ export default function Requests() {
           )}
         </div>
       )}
-      {(next !== "" || tokens.length > 1) && (
+      {!grouped && (next !== "" || tokens.length > 1) && (
         <nav className="pager" aria-label="Pages of requests">
           <button type="button" disabled={tokens.length === 1} onClick={() => setTokens(tokens.slice(0, -1))}>
             Newer

@@ -121,6 +121,39 @@ export const kKinds: readonly Kind[] = [
     sample: { scope: "", period: "month" },
   },
   {
+    path: "model-budgets",
+    list: "model_budgets",
+    label: "Model budgets",
+    one: "model budget",
+    about: "What a team may spend on some models. When it is spent, an alias goes on to its other targets.",
+    name: (e) => `${text(e.scope)}@${text(e.name)}`,
+    scoped: true,
+    fields: kFields["model-budgets"],
+    sample: { scope: "", name: "", period: "month" },
+  },
+  {
+    path: "credits",
+    list: "credits",
+    label: "Credits",
+    one: "credit",
+    about: "A one-time increase of a budget. It ends with the period.",
+    name: (e) => `${text(e.scope)}@${text(e.name)}`,
+    scoped: true,
+    fields: kFields.credits,
+    sample: { scope: "", name: "", period: "month" },
+  },
+  {
+    path: "session-caps",
+    list: "session_caps",
+    label: "Session caps",
+    one: "session cap",
+    about: "What one session of an agent may use, so that a loop stops.",
+    name: (e) => text(e.scope),
+    scoped: true,
+    fields: kFields["session-caps"],
+    sample: { scope: "" },
+  },
+  {
     path: "mcp-servers",
     list: "mcp_servers",
     label: "Servers",
@@ -157,7 +190,7 @@ export const kKinds: readonly Kind[] = [
 ];
 
 // The kinds that a policy file can hold, in the order of an export.
-export const kFileKinds = ["Provider", "Model", "Capacity", "Alias", "McpServer", "Guardrail", "Workflow", "AuthKey", "RateLimit", "Budget", "ModelOverride", "Pricing", "Catalog", "Webhook"];
+export const kFileKinds = ["Provider", "Model", "Capacity", "Alias", "McpServer", "Guardrail", "Workflow", "AuthKey", "RateLimit", "Budget", "ModelBudget", "Credit", "SessionCap", "ModelOverride", "Pricing", "Catalog", "Webhook"];
 
 // The pages on which the kinds stand together. `first`: a page of its own that comes before them.
 export interface Section {
@@ -170,7 +203,7 @@ export interface Section {
 export const kSections: readonly Section[] = [
   { title: "Models", about: "Model names, access, prices and quotas.", kinds: ["aliases", "models", "model-overrides", "model-pricing", "capacities"], first: { path: "/models", label: "Served" } },
   { title: "Guardrails", about: "What is checked, replaced or blocked.", kinds: ["guardrails", "workflows"] },
-  { title: "Budgets and limits", about: "What keys and teams may use.", kinds: ["budgets", "rate-limits"], first: { path: "/limits", label: "Budget usage" } },
+  { title: "Budgets and limits", about: "What keys and teams may use.", kinds: ["budgets", "model-budgets", "credits", "session-caps", "rate-limits"], first: { path: "/limits", label: "Budget usage" } },
   { title: "MCP", about: "Tools for agents.", kinds: ["mcp-servers"], first: { path: "/tools", label: "Tools" } },
   { title: "Webhooks", about: "Who is notified of events.", kinds: ["webhooks"] },
 ];

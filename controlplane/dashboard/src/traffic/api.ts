@@ -41,6 +41,7 @@ export interface LoggedRequest {
   cache_hit: boolean;
   upstream_request_id: string;
   alias: string;
+  session?: string;
   attempt_log: { provider: string; model: string; status: number; failure: string; duration_ms: number }[];
 }
 
@@ -60,6 +61,8 @@ export interface LimitState {
   max: number;
   left: number;
   set_aside?: number;
+  model_budget?: string;
+  credit?: number; // a part of max
   used: number; // from 0 to 1
 }
 

@@ -59,6 +59,7 @@ function Facts({ of }: { of: LoggedRequest }) {
     ["User path", of.user_path || "none"],
     ["Endpoint", of.endpoint],
     ["Alias", of.alias || "none"],
+    ["Session", of.session || "none"],
     ["Model", of.provider === "" ? `${of.model || "none"}; no provider was called` : `${of.provider}/${of.model}`],
     ["Outcome", `HTTP ${of.status} · ${of.outcome}`],
     ["Error", of.error || "none"],

@@ -11,7 +11,7 @@ export const isUsedUp = ({ used, unit, left }: LimitState) => used >= 1 || (unit
 
 export const amountOf = (limit: LimitState, value: number) => (limit.unit === "micro_usd" ? usd(value / 1e6) : count(value));
 export const spentOf = (limit: LimitState) => limit.max - limit.left - (limit.set_aside ?? 0);
-export const whoseOf = (limit: LimitState) => (limit.auth_key_id === "" ? limit.user_path : limit.auth_key_name || limit.auth_key_id);
+export const whoseOf = (limit: LimitState) => (limit.auth_key_id === "" ? limit.user_path : limit.auth_key_name || limit.auth_key_id) + (limit.model_budget ? ` (${limit.model_budget})` : "");
 
 export function stateOfLimit(limit: LimitState): { tone: Tone; text: string } {
   return isUsedUp(limit) ? { tone: "bad", text: "Used up" } : limit.used >= kNearlyUsed ? { tone: "warn", text: "Nearly used up" } : { tone: "ok", text: "OK" };

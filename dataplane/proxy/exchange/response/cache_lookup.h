@@ -33,6 +33,12 @@ class CacheLookup {
   bool hit() const { return use_ != nullptr && use_->found() != nullptr; }
   // Requires hit().
   Ended Respond(ClientResponse& client, Outbox& out) const;
+  // The target that the key names will not be asked.
+  void SkipFill() {
+    if (use_ != nullptr) {
+      use_->KeepNothing();
+    }
+  }
   // For a response of the target that the key names. Null: it will not be stored.
   std::unique_ptr<CacheFill> Fill(const http::Head& head) const {
     return use_ != nullptr && use_->keeps() && head.status == 200

@@ -81,6 +81,13 @@ class KeyWriter {
     if (limit.unit == model::LimitUnit::kMicroUsd) {
       json_.Text("period", charges::NameOf(limit.window)).Raw("limit_usd", charges::UsdText(limit.max));
       json_.Raw("remaining_usd", remaining.has_value() ? charges::UsdText(*remaining) : "null");
+      if (limit.credit() > 0) {
+        json_.Raw("credit_usd", charges::UsdText(limit.credit()));
+      }
+      if (!limit.model_budget().empty()) {
+        Text("name", limit.model_budget());
+        Names("models", limit.terms->models);
+      }
     } else {
       // As the fields of a RateLimit.
       const std::string unit = limit.unit == model::LimitUnit::kTokens ? "tokens_per_" : "requests_per_";

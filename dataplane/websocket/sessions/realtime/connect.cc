@@ -126,9 +126,9 @@ Rejected RealtimeSession::Admit(const http::Head& head) {
           admission().needs_prices() ? admission().CheckPrices(targets, {}, model_, record()) : Rejected()) {
     return rejected;
   }
-  return admission().has_limits()
-             ? admission().Precheck(Demand(routes::Metering::kReported), settlement().reservation(), usage())
-             : std::nullopt;
+  admission::Demand demand = Demand(routes::Metering::kReported);
+  demand.route = &targets;
+  return admission().has_limits() ? admission().Precheck(demand, settlement().reservation(), usage()) : std::nullopt;
 }
 
 admission::Demand RealtimeSession::Demand(routes::Metering metering) const {

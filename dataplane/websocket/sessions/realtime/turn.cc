@@ -55,6 +55,7 @@ admission::Rejected Turn::Begin(const admission::Admission& session, const model
   own.model = model;
   own.model_slot = model == record.model.view() ? record.model_slot : model::kNoSlot;
   own.alias = record.alias;
+  own.session = record.session;
   own.endpoint = record.endpoint;
   own.term = record.term;
   own.stream = own.metered = true;

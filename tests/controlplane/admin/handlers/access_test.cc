@@ -147,7 +147,8 @@ TEST_CASE("the same bounds hold for files, of which a team applies only keys and
   CHECK(absl::IsNotFound(apply("AuthKey", "b1", R"({"user_path":"/a"})")));
   CHECK(absl::IsPermissionDenied(apply("Alias", "fast", R"({"targets":[{"model":"m"}]})")));
   CHECK(apply("Lamp", "desk", "{}").message() ==
-        R"(the role team has no access to "Lamp", only to keys, budgets and rate limits; ask an administrator)");
+        R"(the role team has no access to "Lamp", only to keys, budgets, rate limits, model budgets, credits and )"
+        "session caps; ask an administrator");
   CHECK(absl::IsPermissionDenied(apply("AuthKey", "a1", R"({"user_path":"/a"})", "team-a")));
   CHECK(apply("RateLimit", "path:/a/x", R"({"requests_per_minute":5})").ok());
 }
@@ -350,7 +351,7 @@ TEST_CASE("the administrator of two teams manages both, loosens neither, and see
     filter.set_user_path(path);
     return team::BoundFilter(both, &filter).ok() ? filter.user_path() : "denied";
   };
-  CHECK(bounded("") == "/a");
+  CHECK(bounded("") == "/a\n/b");
   CHECK(bounded("/b") == "/b");
   CHECK(bounded("/") == "denied");
   CHECK(bounded("/a/x\n/c") == "denied");

@@ -25,7 +25,7 @@ struct Rig {
                                      [&](const auto&) { return balance; }};
     for (const BudgetNews& news : watch.Look(&limits, ledger)) {
       types.emplace_back(news.type());
-      text = MessagesOf({&news, 1}, model::Snapshot()).front();
+      text = MessagesOf({&news, 1}, model::Snapshot()).front().text;
     }
     return types;
   }

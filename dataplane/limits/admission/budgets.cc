@@ -1,0 +1,36 @@
+#include "dataplane/limits/admission/budgets.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "dataplane/limits/ledger/types.h"
+
+namespace aurora::charges {
+
+void AddCredits(const model::SharedLimits& shared, std::string_view owner, model::CountedLimit& limit) {
+  const auto found = shared.credits.empty() ? shared.credits.end() : shared.credits.find(owner);
+  if (found == shared.credits.end() || limit.unit != model::LimitUnit::kMicroUsd) {
+    return;
+  }
+  model::BudgetTerms terms = limit.terms == nullptr ? model::BudgetTerms() : *limit.terms;
+  for (const model::Credit& credit : found->second) {
+    if (credit.window == limit.window && credit.model_budget == terms.name) {
+      terms.credit = std::min(terms.credit + credit.amount, quota::kUnitsMax - limit.max);
+    }
+  }
+  limit.max += terms.credit;
+  limit.terms = std::make_shared<const model::BudgetTerms>(std::move(terms));
+}
+
+model::CountedLimit InstanceOf(const model::SharedLimits& shared, const model::CountedLimit& fallback,
+                               std::string_view child) {
+  model::CountedLimit instance = fallback;
+  instance.max = std::max<int64_t>(instance.max, 1);  // in a claim, 0 means that it is no instance
+  instance.instance = true;
+  instance.path = std::make_shared<const std::string>(child);
+  AddCredits(shared, child, instance);
+  return instance;
+}
+
+}  // namespace aurora::charges

@@ -1,0 +1,139 @@
+#include "dataplane/limits/config/spending.h"
+
+#include <algorithm>
+#include <cmath>
+#include <memory>
+#include <utility>
+
+#include "aurora/v1/policy.pb.h"
+#include "dataplane/limits/admission/budgets.h"
+#include "dataplane/limits/config/limit_id.h"
+#include "dataplane/limits/ledger/calendar.h"
+#include "shared/base/lower_case.h"
+
+namespace aurora::snapshot {
+namespace {
+
+model::LimitWindow WindowOf(v1::BudgetPeriod period) {
+  switch (period) {
+    case v1::BUDGET_PERIOD_HOUR:
+      return model::LimitWindow::kHour;
+    case v1::BUDGET_PERIOD_WEEK:
+      return model::LimitWindow::kWeek;
+    case v1::BUDGET_PERIOD_MONTH:
+      return model::LimitWindow::kMonth;
+    default:
+      return model::LimitWindow::kDay;
+  }
+}
+
+int64_t MicroUsdOf(double usd) {
+  return std::llround(std::clamp(usd * 1e6, 0.0, static_cast<double>(quota::kUnitsMax)));
+}
+
+// A key id or a user path.
+std::string_view OwnerIn(std::string_view scope) {
+  return scope.substr(scope.find(':') + 1);
+}
+
+std::shared_ptr<const std::string> PathIn(std::string_view scope) {
+  return scope.starts_with("key:") ? nullptr : std::make_shared<const std::string>(OwnerIn(scope));
+}
+
+template <class Spec>
+bool ParseEnabled(const std::string& bytes, Spec& spec) {
+  return spec.ParseFromString(bytes) && (!spec.has_enabled() || spec.enabled());
+}
+
+// `counter`: what its id is made of.
+template <class Spec>
+model::CountedLimit& AddBudgetOf(const Spec& spec, std::string_view counter, model::SharedLimits& shared) {
+  constexpr int kAlertPercent = 80;
+  const model::LimitWindow window = WindowOf(spec.period());
+  const int percent = spec.has_alert_percent() ? std::clamp(spec.alert_percent(), 0, 100) : kAlertPercent;
+  model::CountedLimit budget{.id = LimitIdOf(counter, model::LimitUnit::kMicroUsd, window),
+                             .max = MicroUsdOf(spec.limit_usd()),
+                             .unit = model::LimitUnit::kMicroUsd,
+                             .window = window,
+                             .alert_percent = static_cast<uint8_t>(percent),
+                             .path = PathIn(spec.scope())};
+  auto& table = budget.path == nullptr ? shared.by_key : shared.by_path;
+  return table[OwnerIn(spec.scope())].emplace_back(std::move(budget));
+}
+
+std::string RecordedPath(const StringMap<int64_t>& keys_on_path, const std::string& path) {
+  const size_t name = path.rfind('/') + 1;
+  const std::string lower = path.substr(0, name) + Utf8ToLower(path.substr(name));
+  return name == 0 || keys_on_path.contains(path) || keys_on_path.contains(lower) ? path : lower;
+}
+
+}  // namespace
+
+void AddBudget(const std::string& bytes, model::SharedLimits& shared) {
+  if (v1::BudgetSpec spec; ParseEnabled(bytes, spec)) {
+    AddBudgetOf(spec, spec.scope(), shared).reject_unpriced = spec.reject_unpriced();
+    shared.reject_unpriced = shared.reject_unpriced || spec.reject_unpriced();
+  }
+}
+
+// Other patterns need another counter. So does a budget that is created again, because repricing skips a deleted one.
+void AddModelBudget(const std::string& bytes, model::SharedLimits& shared) {
+  v1::ModelBudgetSpec spec;
+  if (!ParseEnabled(bytes, spec)) {
+    return;
+  }
+  model::BudgetTerms terms{spec.name(), {spec.models().begin(), spec.models().end()}};
+  std::sort(terms.models.begin(), terms.models.end());
+  std::string counter = spec.scope() + "\n" + spec.name() + "\n" + std::to_string(spec.created_at().seconds()) + "." +
+                        std::to_string(spec.created_at().nanos());
+  for (const std::string& pattern : terms.models) {
+    counter.append("\n").append(pattern);
+  }
+  AddBudgetOf(spec, counter, shared).terms = std::make_shared<const model::BudgetTerms>(std::move(terms));
+  shared.model_budgets = true;
+}
+
+void AddSessionCap(const std::string& bytes, model::SharedLimits& shared) {
+  if (v1::SessionCapSpec spec; ParseEnabled(bytes, spec)) {
+    const int64_t cost = spec.limit_usd() > 0 ? std::max<int64_t>(MicroUsdOf(spec.limit_usd()), 1) : 0;
+    shared.session_caps[OwnerIn(spec.scope())] = {
+        .requests = {.max = spec.max_requests(), .path = PathIn(spec.scope())},
+        .cost = {.max = cost, .unit = model::LimitUnit::kMicroUsd, .path = PathIn(spec.scope())},
+        .header = spec.header(),
+        .required = spec.require_session()};
+  }
+}
+
+void AddCredit(const std::string& bytes, int64_t unix_s, model::SharedLimits& shared) {
+  v1::CreditSpec spec;
+  if (!spec.ParseFromString(bytes)) {
+    return;
+  }
+  const auto window = static_cast<quota::Window>(WindowOf(spec.period()));
+  if (quota::PeriodStart(window, quota::PeriodAt(window, unix_s) + 1) == spec.expires_at().seconds()) {
+    shared.credits[OwnerIn(spec.scope())].push_back(
+        {WindowOf(spec.period()), spec.model_budget(), MicroUsdOf(spec.amount_usd())});
+  }
+}
+
+void ApplyCredits(const StringMap<int64_t>& keys_on_path, model::SharedLimits& shared) {
+  if (shared.credits.empty()) {
+    return;
+  }
+  const auto written = shared.credits;
+  for (const auto& [path, credits] : written) {
+    if (const std::string recorded = RecordedPath(keys_on_path, path); recorded != path) {
+      std::vector<model::Credit>& all = shared.credits[recorded];
+      all.insert(all.end(), credits.begin(), credits.end());
+    }
+  }
+  for (auto* table : {&shared.by_key, &shared.by_path}) {
+    for (auto& [owner, limits] : *table) {
+      for (model::CountedLimit& limit : limits) {
+        charges::AddCredits(shared, RecordedPath(keys_on_path, owner), limit);
+      }
+    }
+  }
+}
+
+}  // namespace aurora::snapshot

@@ -1,0 +1,20 @@
+// Converts stored budgets, credits and session caps. Source: proto/aurora/v1/policy.proto. Thread: pure.
+// Errors: none; a value that is disabled or does not parse adds nothing.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "dataplane/base/types/counted_limit.h"
+
+namespace aurora::snapshot {
+
+void AddBudget(const std::string& bytes, model::SharedLimits& shared);
+void AddModelBudget(const std::string& bytes, model::SharedLimits& shared);
+void AddSessionCap(const std::string& bytes, model::SharedLimits& shared);
+// Only if it applies at that time.
+void AddCredit(const std::string& bytes, int64_t unix_s, model::SharedLimits& shared);
+// Raises the budgets, after all have been added. `keys_on_path` tells people, whose names have no case, from teams.
+void ApplyCredits(const StringMap<int64_t>& keys_on_path, model::SharedLimits& shared);
+
+}  // namespace aurora::snapshot

@@ -1,0 +1,1 @@
+aurora_module(limits_sessions SOURCES table.cc DEPS aurora::base aurora::base_types)

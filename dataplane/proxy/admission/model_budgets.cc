@@ -1,0 +1,110 @@
+// Budgets that count only some models. A request reserves from those of all its targets, so a retry, a fallback or a
+// hedge needs no second admission. Source: docs/spending.md#model-budgets.
+#include <algorithm>
+
+#include "dataplane/base/memory/arena.h"
+#include "dataplane/base/types/charge.h"
+#include "dataplane/limits/admission/budgets.h"
+#include "dataplane/proxy/admission/admission.h"
+
+namespace aurora::admission {
+namespace {
+
+struct BilledModel {
+  std::string_view provider;
+  std::string_view name;  // "": the request does not show it, so it may be any
+  const model::Model* listed = nullptr;
+
+  bool IsIn(const model::CountedLimit& budget) const {
+    return name.empty() || charges::CountsModel(budget, provider, name);
+  }
+  const model::Price* PriceAt(const model::Catalog& catalog, int64_t unix_s) const {
+    const model::Facts* const facts = listed == nullptr ? model::FactsOf(catalog, provider, name) : listed->facts.get();
+    return model::PriceOf(catalog, facts, provider, name, unix_s);
+  }
+};
+
+BilledModel BilledAt(const model::Catalog& catalog, const routing::Candidate& target, std::string_view asked) {
+  return {catalog.providers[target.provider].name, routing::ModelName(catalog, target, asked),
+          target.model == routing::kNoModel ? nullptr : &catalog.models[target.model]};
+}
+
+}  // namespace
+
+void Admission::EstimateModels(const Demand& demand, charges::Hold& hold, const model::UsageRecord& record) const {
+  const BilledModel first = demand.server.empty() ? BilledAt(catalog(), demand.target, demand.model)
+                                                  : BilledModel{demand.server, demand.model};
+  const uint32_t targets =
+      demand.route == nullptr || demand.metering == routes::Metering::kFree ? 0 : demand.route->count;
+  for (size_t i = 0; i < hold.limits.size(); ++i) {
+    const model::CountedLimit& budget = *hold.limits[i];
+    if (budget.model_budget().empty()) {
+      continue;
+    }
+    int64_t& units = hold.bookings[i].units;
+    units = first.IsIn(budget) ? units : 0;
+    for (uint32_t next = 1; next < targets && units == 0; ++next) {
+      if (const BilledModel other = BilledAt(catalog(), demand.route->candidates[next], demand.model);
+          other.IsIn(budget)) {
+        const model::Price* const price = other.PriceAt(catalog(), record.started_unix_us / 1'000'000);
+        units = std::max<int64_t>(environment_.charges->EstimateFor(hold, budget, price),
+                                  demand.metering == routes::Metering::kOpaque ? 1 : 0);
+      }
+    }
+  }
+}
+
+// False: no other target can serve the request, and the route is unchanged.
+bool Admission::DropTargets(Demand& demand, const model::CountedLimit& budget) const {
+  if (demand.route == nullptr || budget.model_budget().empty()) {
+    return false;
+  }
+  routing::Route rest = *demand.route;
+  rest.count = 0;
+  for (const routing::Candidate& target : std::span(demand.route->candidates).first(demand.route->count)) {
+    if (!BilledAt(catalog(), target, demand.model).IsIn(budget)) {
+      rest.candidates[rest.count++] = target;
+    }
+  }
+  if (rest.count == 0 || rest.count == demand.route->count || rest.RoleAt(0) != model::TargetRole::kRegular) {
+    return false;
+  }
+  *demand.route = rest;
+  demand.target = rest.candidates[0];
+  return true;
+}
+
+Rejected Admission::CheckModelBudgets(const routing::Route& route, const JsonBody& body, std::string_view asked,
+                                      const model::UsageRecord& record) const {
+  std::vector<const model::CountedLimit*> budgets;
+  charges::ForEachShared(*snapshot_->shared_limits, key().id, record.user_path.view(),
+                         [&](const model::CountedLimit& limit, std::string_view /*child*/) {
+                           if (!limit.model_budget().empty()) {
+                             budgets.push_back(&limit);
+                           }
+                         });
+  if (budgets.empty() || asked.empty()) {
+    return std::nullopt;
+  }
+  const OtherModels others = FindOtherModels(body);
+  for (const routing::Candidate& target : std::span(route.candidates).first(route.count)) {
+    const BilledModel billed = BilledAt(catalog(), target, asked);
+    for (const model::CountedLimit* const budget : budgets) {
+      const auto counted = [&](std::string_view name) {
+        const std::string_view listed = ListedName(catalog().providers[target.provider], name);
+        return name != asked && charges::CountsModel(*budget, billed.provider, listed);
+      };
+      if (!billed.IsIn(*budget) &&
+          (!others.readable || std::any_of(others.names.begin(), others.names.end(), counted))) {
+        return Forbidden(
+            "model_not_allowed",
+            environment_.arena->Join({"This request may run a second model, which the budget '", budget->model_budget(),
+                                      "' could not count. Call that model in a request of its own."}),
+            "model");
+      }
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace aurora::admission

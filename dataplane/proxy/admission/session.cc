@@ -1,0 +1,51 @@
+// To which agent session a request belongs. Source: docs/spending.md#session-caps.
+#include <array>
+
+#include "dataplane/limits/admission/session_caps.h"
+#include "dataplane/proxy/admission/admission.h"
+
+namespace aurora::admission {
+namespace {
+
+// Those of Claude Code, of current and earlier versions of Codex, and one for any other client.
+constexpr auto kSessionHeaders =
+    std::to_array<std::string_view>({"x-claude-code-session-id", "session-id", "session_id", "x-session-id"});
+
+std::string_view SessionIn(std::span<const http::Header> headers, std::string_view name) {
+  for (const http::Header& header : headers) {
+    if (http::EqualsIgnoreCase(header.name, name)) {
+      return header.value;
+    }
+  }
+  return {};
+}
+
+std::string_view FindSessionId(std::span<const http::Header> headers, std::string_view preferred) {
+  std::string_view id = SessionIn(headers, preferred);
+  for (const std::string_view name : kSessionHeaders) {
+    id = id.empty() ? SessionIn(headers, name) : id;
+  }
+  return id;
+}
+
+}  // namespace
+
+void Admission::IdentifySession(std::span<const http::Header> headers, model::UsageRecord& record) const {
+  const model::SharedLimits* const shared = snapshot_->shared_limits.get();
+  if (shared == nullptr || shared->session_caps.empty()) {
+    return;
+  }
+  bool covered = awaits_person();  // who may have a cap
+  std::string_view id;
+  // The outermost cap that finds an id decides, so that a team cannot split the sessions of a cap above it.
+  charges::ForEachSessionCap(*shared, key().id, record.user_path.view(), [&](const model::SessionCap& cap) {
+    covered = true;
+    const std::string_view found = FindSessionId(headers, cap.header);
+    id = found.empty() ? id : found;
+  });
+  if (covered) {
+    record.session = charges::SessionNameOf(id.empty() ? FindSessionId(headers, "") : id);
+  }
+}
+
+}  // namespace aurora::admission

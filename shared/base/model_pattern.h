@@ -1,0 +1,32 @@
+// The patterns by which keys and budgets name models: "model", "provider/model" or "provider/". A trailing '*' matches
+// by prefix. Thread: stateless.
+#pragma once
+
+#include <algorithm>
+#include <string_view>
+
+namespace aurora {
+
+inline bool ModelMatches(std::string_view pattern, std::string_view provider, std::string_view model) {
+  if (pattern.empty()) {
+    return false;
+  }
+  const bool prefix = pattern.back() == '*';
+  pattern.remove_suffix(prefix ? 1 : 0);
+  if (prefix ? model.starts_with(pattern) || provider.starts_with(pattern) : model == pattern) {
+    return true;
+  }
+  if (provider.empty() || !pattern.starts_with(provider) || !pattern.substr(provider.size()).starts_with('/')) {
+    return false;
+  }
+  pattern.remove_prefix(provider.size() + 1);
+  return prefix ? model.starts_with(pattern) : pattern.empty() || model == pattern;
+}
+
+template <class Patterns>
+bool AnyModelMatches(const Patterns& patterns, std::string_view provider, std::string_view model) {
+  return std::any_of(patterns.begin(), patterns.end(),
+                     [&](std::string_view pattern) { return ModelMatches(pattern, provider, model); });
+}
+
+}  // namespace aurora
