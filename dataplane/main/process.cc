@@ -10,9 +10,11 @@
 
 #include <sched.h>
 
+#include "dataplane/base/types/unknown_names.h"
 #include "dataplane/http/headers/cors.h"
 #include "dataplane/main/backup_routes.h"
 #include "dataplane/main/budget_routes.h"
+#include "dataplane/main/unknown_parameters.h"
 #include "dataplane/server/upstream/outbound_proxy.h"
 #include "shared/crypto/random.h"
 #include "shared/log/log.h"
@@ -78,6 +80,17 @@ loop::ServerOptions OptionsFrom(const config::Config& config, upstream::Outbound
     options.admin = std::move(admin);
   }
   return options;
+}
+
+std::shared_ptr<const model::UnknownNames> UnknownNamesFrom(const config::Server& server, MeteringWiring& metering,
+                                                            metrics::Registry& registry) {
+  const auto counts = std::make_shared<UnknownParameters>([&metering](const std::string& message) {
+    log::Warn(message, {{"event", "unknown_parameter"}});
+    metering.writer().SaveEvent("warning", "unknown_parameter", message);
+  });
+  registry.Add(counts);
+  return std::make_shared<const model::UnknownNames>(model::UnknownNames{
+      server.reject_unknown_fields, server.allow_unsupported, std::bind_front(&UnknownParameters::Count, counts)});
 }
 
 }  // namespace
@@ -190,7 +203,8 @@ absl::Status Process::StartWorkers() {
   cache_.emplace(config_, *registry_, *routes_);
   agents_.emplace(config_.server, workers_, *metering_, *routes_);
   failover_.emplace(config_.cluster, *page_);
-  const loop::ServerOptions options = OptionsFrom(config_, std::move(proxy), loops_);
+  loop::ServerOptions options = OptionsFrom(config_, std::move(proxy), loops_);
+  options.exchange.unknown_names = UnknownNamesFrom(config_.server, *metering_, *registry_);
   for (size_t i = 0; i < loops_; ++i) {
     workers_.Add(WorkerOptions(i, options));
   }

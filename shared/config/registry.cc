@@ -226,6 +226,11 @@ constexpr Setting kSettings[] = {
     {"server.fetch_files", Enum("public|any|none"), "public", INT(server.fetch_files),
      "Which file URLs are fetched for providers that accept only bytes: public addresses, also private ones (`any`, "
      "needs `admin.allow_private_networks`), or `none`"},
+    {"server.reject_unknown_fields", Bool(), "false", BOOL(server.reject_unknown_fields),
+     "Reject a translated request that has an unknown field or tool type, instead of dropping that part"},
+    {"server.allow_unsupported", {kStrings, 0, 0, {}}, "", STORE(server.allow_unsupported, std::move(v.list)),
+     "Names of fields, tool types, content blocks and input items that translation drops instead of rejecting them, "
+     "and of unknown MCP methods that are relayed"},
     {"server.prompt_log_body_max_bytes", Bytes(1024, 262144), "16384", INT(server.audit_body_max_bytes),
      "Prompt logging: maximum size of each logged prompt and response",
      {}, "server.audit_body_max_bytes"},

@@ -111,6 +111,8 @@ constexpr Capability kCapabilities[] = {
     Choice<&Capabilities::prefill>("prefill", "yes|no|prefix"),
     Choice<&Capabilities::message_names>("message_names"),
     Choice<&Capabilities::file_urls>("file_urls"),
+    Choice<&Capabilities::document_url>("document_url"),
+    Choice<&Capabilities::anthropic_beta>("anthropic_beta"),
     Choice<&Capabilities::cache_marks>("cache_marks", "none|messages|all"),
     Choice<&Capabilities::cache_ttl>("cache_ttl"),
     Choice<&Capabilities::auto_cache>("auto_cache"),

@@ -155,7 +155,8 @@ constexpr CapabilityRule kProviderRules[] = {
     {.types = "cohere", .set = "parallel_tool_calls=false"},
 
     {.types = "bedrock", .set = "json_mode=false root_unions=false system_messages=first"},
-    {.types = "bedrock", .family = "claude", .set = "after_tool_results=no_documents"},
+    {.types = "bedrock", .family = "claude", .set = "after_tool_results=no_documents anthropic_beta=true"},
+    {.types = "bedrock", .family = "gpt-|qwen3", .set = "stop=false"},
     {.types = "bedrock", .family = "claude", .below = 45, .set = "cache_ttl=false parallel_tool_calls=false"},
     {.types = "bedrock", .family = "claude", .below = 37, .set = "cache_marks=none"},
     {.types = "bedrock", .family = "claude-3-5-haiku", .set = "cache_marks=all"},
@@ -192,7 +193,7 @@ constexpr CapabilityRule kProviderRules[] = {
     {.types = "deepseek", .family = "deepseek-reasoner", .set = "reasoning_levels=high reasons_by_default=true"},
     {.types = "mistral",
      .set = "tool_ids=nine_alphanumeric after_tool_results=assistant reasoning_history=none prefill=prefix seed=false "
-            "message_names=false"},
+            "message_names=false document_url=true"},
     {.types = "groq", .set = "reasoning_history=none message_names=false"},
     {.types = "cerebras|ollama", .set = "reasoning_history=reasoning"},
     {.types = "deepseek|mistral|groq", .set = "adapt_relayed=true"},

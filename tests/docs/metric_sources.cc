@@ -5,15 +5,16 @@
 #include <utility>
 
 #include "controlplane/admin/grpc/call_counts.h"
-#include "controlplane/cluster/node/metrics.h"
 #include "controlplane/admin/login_throttle/login_watch.h"
+#include "controlplane/cluster/node/metrics.h"
 #include "controlplane/main/certificate_ends.h"
 #include "controlplane/main/ops.h"
+#include "dataplane/main/process_metrics.h"
+#include "dataplane/main/unknown_parameters.h"
+#include "dataplane/routing/pacing/metrics.h"
 #include "dataplane/server/loop/failover_metrics.h"
 #include "dataplane/server/loop/metrics.h"
 #include "dataplane/server/loop/shared_answers.h"
-#include "dataplane/main/process_metrics.h"
-#include "dataplane/routing/pacing/metrics.h"
 #include "dataplane/telemetry/otlp/counts.h"
 #include "shared/base/check.h"
 #include "tests/support/certs.h"
@@ -90,6 +91,12 @@ Families DataPlane(const TempDir& dir) {
   process.SetPeerCertificateEnd(1);
   process.SetLimits({}, {{"path:/team@month", 0.5}});
   Append(out, process.Collect());
+  server::UnknownParameters unknown([](const std::string& /*message*/) {});
+  for (const char* protocol : {"chat", "responses", "messages", "gemini", "converse", "cohere"}) {
+    unknown.Count(protocol, "name", false);
+    unknown.Count(protocol, "name", true);
+  }
+  Append(out, unknown.Collect());
   metrics::Families of_capacity;
   capacity::QuotaStatus quota{};
   quota.per_minute.fill(1);

@@ -62,13 +62,11 @@ absl::Status CheckPrices(const std::string& prefix, const Spec& spec) {
            {"cache_write_1h_per_mtok", spec.cache_write_1h_per_mtok()},
            {"reasoning_output_per_mtok", spec.reasoning_output_per_mtok()},
            {"audio_input_per_mtok", spec.audio_input_per_mtok()},
+           {"cached_audio_input_per_mtok", spec.cached_audio_input_per_mtok()},
            {"audio_output_per_mtok", spec.audio_output_per_mtok()},
            {"image_input_per_mtok", spec.image_input_per_mtok()},
            {"image_output_per_mtok", spec.image_output_per_mtok()}}) {
     AURORA_RETURN_IF_ERROR(CheckUsd(prefix + field, usd, kPriceUsdMax));
-  }
-  if constexpr (requires { spec.cached_audio_input_per_mtok(); }) {
-    return CheckUsd("cached_audio_input_per_mtok", spec.cached_audio_input_per_mtok(), kPriceUsdMax);
   }
   return absl::OkStatus();
 }

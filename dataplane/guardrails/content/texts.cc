@@ -323,8 +323,8 @@ struct Walk {
     } else if (((name == "audio" && of.type == "input_audio") ||
                 (name == "result" && of.type == "image_generation_call")) &&
                !IsProseInstead("signature", value.text())) {
-      return;  // base64
-    } else if (!kIsOpaque.contains(name)) {
+      return;                                                                                           // base64
+    } else if (!kIsOpaque.contains(name) || (of.type == name && !value.text().starts_with("gAAAA"))) {  // from Codex
       const bool arguments = name == "input" && of.name == "toolUse";
       const bool thinking = name == "thinking" || of.name == "reasoningText" || of.name == "reasoningContent";
       Add(value, arguments ? "arguments" : name, thinking, thinking && of.has_signature);

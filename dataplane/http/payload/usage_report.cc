@@ -115,6 +115,14 @@ const char* ReadModalities(const char* at, const char* end, UsageField audio, Us
   return after;
 }
 
+const char* ReadCachedModalities(const char* at, const char* end, UsageReport& report) {
+  const char* const after = SkipValue(at, end);
+  if (after != nullptr) {
+    report[UsageField::kCachedAudio] = CountOfElement({at, static_cast<size_t>(after - at)}, "\"AUDIO\"");
+  }
+  return after;
+}
+
 const char* ReadLifetimes(const char* at, const char* end, UsageReport& report) {
   const char* const after = SkipValue(at, end);
   if (after != nullptr) {
@@ -166,6 +174,8 @@ const char* ReadOther(const char* at, const char* end, UsageField field, int lev
       return ReadModalities(at, end, UsageField::kAudioInput, UsageField::kImageInput, report);
     case UsageField::kOutputModalities:
       return ReadModalities(at, end, UsageField::kAudioOutput, UsageField::kImageOutput, report);
+    case UsageField::kCachedModalities:
+      return ReadCachedModalities(at, end, report);
     case UsageField::kLifetimes:
       return ReadLifetimes(at, end, report);
     case UsageField::kSeconds:
@@ -232,6 +242,12 @@ bool CountsOneCacheUseTwice(int64_t cached, int64_t written, int64_t input, bool
   return cached == written && cached <= input && total_agrees;
 }
 
+// Grok on Azure counts a system prompt of its own among the cached tokens, but not in the input or the total.
+bool CachesHiddenPrompt(int64_t cached, int64_t written, int64_t input, bool total_agrees) {
+  constexpr int64_t kHiddenTokensMax = 256;
+  return written == 0 && cached - input <= kHiddenTokensMax && total_agrees;
+}
+
 template <class Count>
 void TakeCount(Count& count, int64_t reported) {
   count = reported > 0 ? static_cast<Count>(std::min<int64_t>(reported, std::numeric_limits<Count>::max())) : count;
@@ -247,7 +263,10 @@ void TakeRareCounts(const UsageReport& report, model::TokenCounts& tokens) {
     return;
   }
   TakeCount(tokens.cache_creation_1h_input, report[Field::kWrittenHour]);
-  TakeCount(tokens.audio_input, report[Field::kAudioInput]);
+  if (const int64_t audio = report[Field::kAudioInput]; audio > 0) {
+    TakeCount(tokens.cached_audio_input, std::min(report[Field::kCachedAudio], tokens.cached_input));
+    tokens.audio_input = std::max<int64_t>(audio - tokens.cached_audio_input, 0);
+  }
   TakeCount(tokens.audio_output, report[Field::kAudioOutput]);
   TakeCount(tokens.image_input, report[Field::kImageInput]);
   TakeCount(tokens.image_output, report[Field::kImageOutput]);
@@ -281,7 +300,8 @@ void TakeUsageReport(const UsageReport& report, bool& apart, model::TokenCounts&
   if (cached + written > 0) {
     const bool named_apart = report[Field::kPrompt] == 0 && report[Field::kCached] + report[Field::kWritten] == 0;
     const int64_t missing = total - input - output;
-    const bool overlaps = report.billed || CountsOneCacheUseTwice(cached, written, input, total == 0 || missing == 0);
+    const bool overlaps = report.billed || CountsOneCacheUseTwice(cached, written, input, total == 0 || missing == 0) ||
+                          CachesHiddenPrompt(cached, written, input, total > 0 && missing == 0);
     apart = named_apart || (input < cached + written && !overlaps) ||
             (missing == cached + written && missing != report[Field::kReasoning]);
     if (!apart) {  // Cohere's cache also holds tokens that it does not bill

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "dataplane/http/headers/betas.h"
 #include "dataplane/http/payload/json_members.h"
 #include "dataplane/proxy/exchange/attempts/target_defaults.h"
 #include "dataplane/proxy/exchange/attempts/text_calls.h"
@@ -144,6 +145,8 @@ Ended Dispatch::Translate(Outbox& out) {
   if (!translation::Needed(task)) {
     return Send(out);
   }
+  task.unknown_names = s_.context.options.unknown_names.get();
+  task.betas = heads::AnthropicBetas(s_.request.headers());
   task.random = s_.context.rng.Next();
   task.node_tag = task.route->response_store == routes::ResponseStore::kUsed ? NodeTag(s_.context.options.node_id) : 0;
   task.files = s_.context.options.fetches_files ? &s_.request.files() : nullptr;

@@ -67,8 +67,9 @@ model::Rates RatesOf(const Spec& spec, const v1::PricingSpec& standard) {
                          standard.has_image_input_per_mtok(), standard.image_input_per_mtok(), r.input);
   r.image_output = choose(spec.has_image_output_per_mtok(), spec.image_output_per_mtok(),
                           standard.has_image_output_per_mtok(), standard.image_output_per_mtok(), r.output);
-  r.cached_audio_input = choose(false, 0, standard.has_cached_audio_input_per_mtok(),
-                                standard.cached_audio_input_per_mtok(), r.cached_input);
+  r.cached_audio_input =
+      choose(spec.has_cached_audio_input_per_mtok(), spec.cached_audio_input_per_mtok(),
+             standard.has_cached_audio_input_per_mtok(), standard.cached_audio_input_per_mtok(), r.cached_input);
   return r;
 }
 

@@ -2,6 +2,7 @@
 
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/anthropic/messages.h"
+#include "dataplane/translate/ir/citations.h"
 #include "dataplane/translate/ir/stop_reason.h"
 
 namespace aurora::dialect {
@@ -33,11 +34,32 @@ void AddSummary(uint32_t key, Json summary, AnswerSink& sink) {
   }
 }
 
+void ReadMessagesCitation(Json source, Answer& answer) {
+  Citation* const citation = AddCitation(answer, Span::kBlock);
+  if (citation == nullptr) {
+    return;
+  }
+  citation->url = source[source["url"] ? "url" : "source"].text();
+  citation->title = source[source["title"] ? "title" : "document_title"].text();
+  citation->quote = source["cited_text"].text();
+  for (const MessagesLocation& location : kMessagesLocations) {
+    if (location.type == source["type"].text()) {
+      citation->document = source["document_index"].Int().value_or(0);
+      citation->unit = static_cast<Citation::Unit>(&location - kMessagesLocations);
+      citation->from = source[location.from].Int().value_or(0);
+      citation->to = source[location.to].Int().value_or(0);
+    }
+  }
+}
+
 void OpenBlock(uint32_t key, Json block, AnswerSink& sink) {
   const std::string_view type = block["type"].text();
   if (type == "text") {
     sink.Open(key, BlockKind::kText);
     sink.Delta(key, block["text"].text());
+    for (const Json citation : block["citations"]) {
+      ReadMessagesCitation(citation, sink.answer());
+    }
   } else if (type == "compaction") {
     sink.Open(key, BlockKind::kText);
     AddSummary(key, block["content"], sink);
@@ -69,6 +91,8 @@ void ReadDelta(uint32_t key, Json delta, AnswerSink& sink) {
     sink.Delta(key, delta["thinking"].text());
   } else if (type == "signature_delta") {
     sink.Signature(delta["signature"].text());
+  } else if (type == "citations_delta") {
+    ReadMessagesCitation(delta["citation"], sink.answer());
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/anthropic/messages.h"
+#include "dataplane/translate/ir/citations.h"
 #include "dataplane/translate/ir/thinking.h"
 
 namespace aurora::dialect {
@@ -79,6 +80,29 @@ void WriteDelta(const Event& event, std::string& out) {
   out += "\"}}\n\n";
 }
 
+void WriteMessagesCitation(const Citation& citation, JsonWriter& writer) {
+  writer.Object();
+  if (citation.document < 0) {
+    writer.Text("type", "web_search_result_location").Text("url", citation.url).Text("title", citation.title);
+    writer.Text("encrypted_index", kEnvelopeStart);  // Anthropic would reject it, so a relay must recognize it
+  } else {
+    const MessagesLocation& location = kMessagesLocations[static_cast<size_t>(citation.unit)];
+    writer.Text("type", location.type).Number("document_index", citation.document);
+    writer.Text("document_title", citation.title).Number(location.from, citation.from).Number(location.to, citation.to);
+  }
+  writer.Text("cited_text", citation.quote).EndObject();
+}
+
+void WriteMessagesCitations(std::span<const Citation> citations, JsonWriter& writer) {
+  if (!citations.empty()) {
+    writer.Array("citations");
+    for (const Citation& citation : citations) {
+      WriteMessagesCitation(citation, writer);
+    }
+    writer.EndArray();
+  }
+}
+
 // Writes what an event adds to the content of a whole answer. `arguments` collects those of a call.
 void WriteBlockPart(const AnswerHead& head, const Event& event, std::string& arguments, JsonWriter& writer,
                     std::string& out) {
@@ -101,6 +125,7 @@ void WriteBlockPart(const AnswerHead& head, const Event& event, std::string& arg
     } else {
       out += '"';
     }
+    WriteMessagesCitations(CitationsOf(event), writer);
     if (thinking) {
       writer.Text("signature", WrapThinking(head.provider, event.signature, event.hidden, {}));
     }
@@ -140,6 +165,12 @@ void MessagesAnswerWriter::Write(const AnswerHead& head, const Event& event, std
       WriteDelta(event, out);
       return;
     case Event::Kind::kClose: {
+      for (const Citation& citation : CitationsOf(event)) {
+        JsonWriter writer = BeginMessagesEvent("content_block_delta", out);
+        writer.Number("index", event.index).Object("delta").Text("type", "citations_delta").Name("citation");
+        WriteMessagesCitation(citation, writer);
+        EndMessagesEvent(writer.EndObject());
+      }
       if (event.block == BlockKind::kThinking) {
         JsonWriter writer = BeginMessagesEvent("content_block_delta", out);
         writer.Number("index", event.index)

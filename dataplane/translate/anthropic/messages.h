@@ -20,6 +20,9 @@
 
 namespace aurora::dialect {
 
+struct Decision;  // dataplane/translate/ir/decisions.h
+const Decision& MessagesDecisions();
+
 extern const ProtocolInfo kMessagesProtocol;
 extern const ErrorFormat kMessagesErrorFormat;
 
@@ -30,6 +33,18 @@ void ReadMessagesThinking(Json thinking, Thinking& out, Losses& losses);
 // Appends the body. `names` receives the tools whose names the answer must translate back.
 void WriteMessagesRequest(const Request& request, const Target& target, memory::Arena& arena, Losses& losses,
                           std::vector<ToolName>& names, std::string& out);
+
+// How a citation names a part of a document, in the order of Citation::Unit.
+struct MessagesLocation {
+  std::string_view type;
+  std::string_view from;
+  std::string_view to;
+};
+inline constexpr MessagesLocation kMessagesLocations[] = {
+    {"char_location", "start_char_index", "end_char_index"},
+    {"page_location", "start_page_number", "end_page_number"},
+    {"content_block_location", "start_block_index", "end_block_index"},
+};
 
 // Reads a whole answer, or the data of one event.
 void ReadMessagesAnswer(Json document, AnswerSink& sink);

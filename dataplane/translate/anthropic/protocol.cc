@@ -9,12 +9,7 @@
 namespace aurora::dialect {
 namespace {
 
-constexpr FieldRule kMessagesFields[] = {
-    {"container", "", kRefuse, {}},        {"mcp_servers", "", kRefuse, {}},
-    {"context_management", "", kDrop, {}}, {"service_tier", "\"auto\"", kDrop, {}},
-    {"speed", "\"standard\"", kDrop, {}},  {"inference_geo", "", kRefuse, {}},
-};
-constexpr FieldTable kMessagesTable = {kMessagesFields};
+constexpr FieldTable kMessagesTable = {"messages", MessagesDecisions, {}};
 
 constexpr std::string_view kMessagesPromptMembers[] = {"system"};
 

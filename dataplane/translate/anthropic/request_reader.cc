@@ -1,10 +1,14 @@
+#include <algorithm>
+
 #include "dataplane/base/json/json_writer.h"
+#include "dataplane/translate/anthropic/client_tools.h"
 #include "dataplane/translate/anthropic/messages.h"
 #include "dataplane/translate/ir/cache_marks.h"
 #include "dataplane/translate/ir/fields.h"
 #include "dataplane/translate/ir/request_base.h"
 #include "dataplane/translate/ir/text.h"
 #include "dataplane/translate/ir/thinking.h"
+#include "dataplane/translate/ir/tool_list.h"
 
 namespace aurora::dialect {
 namespace {
@@ -33,6 +37,7 @@ class RequestReader : RequestReaderBase {
 
   void Messages(Json messages) {
     size_t index = 0;
+    std::vector<size_t> temporary;  // messages that the next one of the user clears
     for (const Json message : messages) {
       const std::string_view role = message["role"].text();
       if (request_.full()) {
@@ -45,32 +50,36 @@ class RequestReader : RequestReaderBase {
       index_ = index;
       request_.Add(role == "user" ? Role::kUser : role == "system" ? Role::kSystem : Role::kAssistant, index++);
       Contents(message["content"]);
-      DropOthers(message, "messages", {"role", "content"}, losses_);
+      if (role == "system" && message["clear_at"].text() == "next_user_message") {
+        temporary.push_back(request_.messages.size() - 1);
+      }
+      for (; role == "user" && !temporary.empty(); temporary.pop_back()) {
+        Clear(request_.messages[temporary.back()]);
+      }
     }
+    std::erase_if(request_.messages, [](const Message& m) { return m.role == Role::kSystem && m.count == 0; });
   }
 
   void Tools(Json tools) {
     for (const Json tool : tools) {
-      if (request_.tools.size() > kToolsMax) {
-        return;
-      }
-      const Json type = tool["type"];
-      if (type.text().starts_with("web_search")) {
-        request_.search = type.text();
-        continue;
-      }
-      if (type && type.text() != "custom") {
-        losses_.Drop(type.text());  // a tool that only Anthropic's models know
-        continue;
-      }
-      Tool& out = request_.tools.emplace_back();
-      out.name = Plain(tool["name"].text(), arena_);
-      out.description = tool["description"].text();
-      out.schema = {tool["input_schema"], false};
-      out.strict = tool["strict"].is_true();
-      out.cache = CacheMarkOf(tool);
-      DropOthers(tool, "tools", {"type", "name", "description", "input_schema", "strict", "cache_control"}, losses_);
+      AddTool(tool);
     }
+  }
+
+  // Requires: the messages and the tools were read.
+  void ChangeTools() {
+    if (tool_changes_.empty()) {
+      return;
+    }
+    tools_.BeginChanges();
+    for (const Json change : tool_changes_) {
+      if (const Json definition = change["tool"]["definition"]) {
+        AddTool(definition);
+      } else if (!change["tool"]["server_name"]) {
+        tools_.SetOffered(Plain(change["tool"]["name"].text(), arena_), change["type"].text() == "tool_addition");
+      }
+    }
+    tools_.RemoveUnoffered();
   }
 
   void Choose(Json choice) {
@@ -101,10 +110,27 @@ class RequestReader : RequestReaderBase {
     if (!request_.thinking.off()) {
       request_.thinking.effort = ReadEffort(config["effort"], request_, losses_);
     }
-    DropOthers(config, "output_config", {"format", "effort"}, losses_);
   }
 
  private:
+  void Clear(Message& message) {
+    std::fill_n(request_.blocks.begin() + message.first, std::exchange(message.count, 0), Block());
+  }
+
+  void AddTool(Json tool) {
+    const std::string_view type = tool["type"].text();
+    const Json definition = type.empty() || type == "custom" ? tool : ClientToolOf(type);
+    if (type.starts_with("web_search")) {
+      AllowSearch(type, !tool["allowed_domains"].empty() || !tool["blocked_domains"].empty());
+    } else if (definition && request_.tools.size() <= kToolsMax) {
+      Tool& out = tools_.Add({}, Plain(tool["name"].text(), arena_));
+      out.description = definition["description"].text();
+      out.schema = {definition["input_schema"], false};
+      out.strict = tool["strict"].is_true();
+      out.cache = CacheMarkOf(tool);
+    }
+  }
+
   void Contents(Json content) {
     if (content.is_string()) {
       request_.Add(BlockKind::kText).text = content.text();
@@ -123,7 +149,6 @@ class RequestReader : RequestReaderBase {
       Block& out = request_.Add(BlockKind::kText);
       out.text = block["text"].text();
       out.cache = CacheMarkOf(block);
-      DropOthers(block, "messages.content", {"type", "text", "cache_control"}, losses_);
     } else if (type == "compaction") {  // a summary of earlier turns, which the client may have removed
       Block& out = request_.Add(BlockKind::kText);
       out.text = block["content"].text();
@@ -147,8 +172,13 @@ class RequestReader : RequestReaderBase {
       Contents(block["content"]);
     } else if (type == "tool_reference") {
       request_.Add(BlockKind::kText).text = block["tool_name"].text();
+    } else if (type == "tool_addition" || type == "tool_removal") {
+      if (!block["tool"]["name"] && !block["tool"]["type"]) {
+        losses_.RefuseItem("messages", index_, "This " + std::string(type) + " has no member 'tool'.");
+      }
+      tool_changes_.push_back(block);
     } else {
-      losses_.Drop(type);  // what tools of the provider have left in the conversation
+      Skip(type);
     }
   }
 
@@ -156,7 +186,7 @@ class RequestReader : RequestReaderBase {
     const size_t at = request_.blocks.size();
     Block& out = request_.Add(BlockKind::kToolResult);
     out.id = Plain(block["tool_use_id"].text(), arena_);
-    out.failed = block["is_error"].is_true();
+    out.failed = block["is_error"].is_true() || block["status"].text() == "failed";
     out.cache = CacheMarkOf(block);
     Contents(block["content"]);
     request_.blocks[at].inside = static_cast<uint32_t>(request_.blocks.size() - at - 1);
@@ -165,18 +195,21 @@ class RequestReader : RequestReaderBase {
   void Media(Json block, BlockKind kind) {
     const Json source = block["source"];
     const std::string_view type = source["type"].text();
-    if (type == "file") {
-      losses_.RefuseItem("messages", index_,
-                         "A file that is stored at Anthropic cannot be sent to this model's "
-                         "provider.");
+    if (type != "base64" && type != "url" && type != "text" && type != "content" && !type.empty()) {
       return;
     }
-    DropOthers(block, "messages.content", {"type", "source", "title", "cache_control"}, losses_);
+    AddText(block["context"]);
+    const bool cited = kind == BlockKind::kDocument && block["citations"]["enabled"].is_true();
     if (type == "content") {
+      if (cited) {
+        losses_.Drop("messages.content.citations");
+      }
+      AddText(block["title"]);
       Contents(source["content"]);
       return;
     }
     Block& out = request_.Add(kind);
+    out.cited = cited;
     out.name = block["title"].text();
     out.cache = CacheMarkOf(block);
     if (type == "url") {
@@ -188,6 +221,9 @@ class RequestReader : RequestReaderBase {
       out.media_type = Plain(source["media_type"].text(), arena_);
     }
   }
+
+  ToolList tools_{request_.tools};
+  std::vector<Json> tool_changes_;
 };
 
 }  // namespace
@@ -204,7 +240,6 @@ void ReadMessagesThinking(Json thinking, Thinking& out, Losses& losses) {
   } else if (thinking && !out.adaptive) {
     losses.Drop("thinking");
   }
-  DropOthers(thinking, "thinking", {"type", "budget_tokens", "display"}, losses);
 }
 
 void ReadMessagesRequest(Json body, Request& request, memory::Arena& arena, Losses& losses) {
@@ -214,9 +249,6 @@ void ReadMessagesRequest(Json body, Request& request, memory::Arena& arena, Loss
   ReadMessagesThinking(body["thinking"], request.thinking, losses);
   for (const Json member : body) {
     const std::string_view name = member.name();
-    if (name == "model" || name == "system" || name == "messages" || name == "thinking") {
-      continue;
-    }
     if (name == "max_tokens") {
       request.output_max = member.Int().value_or(0);
     } else if (name == "stop_sequences") {
@@ -242,13 +274,11 @@ void ReadMessagesRequest(Json body, Request& request, memory::Arena& arena, Loss
     } else if (name == "metadata") {
       request.user = Plain(member["user_id"].text(), arena);
       request.user_field = "metadata.user_id";
-      DropOthers(member, name, {"user_id"}, losses);
     } else if (name == "cache_control") {
       request.cache = CacheMarkOf(body);
-    } else {
-      ReadPlain(member, request);
     }
   }
+  reader.ChangeTools();
   CheckChoice(request, losses);
 }
 

@@ -245,6 +245,9 @@ class MessagesRequestWriter : RequestWriterBase {
     if (block.kind == BlockKind::kDocument && !block.name.empty()) {
       writer_.Text("title", block.name);
     }
+    if (block.cited) {
+      writer_.Raw("citations", R"({"enabled":true})");
+    }
     Cache(block.cache);
     writer_.EndObject();
   }

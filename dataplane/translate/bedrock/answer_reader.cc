@@ -1,5 +1,7 @@
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/bedrock/converse.h"
+#include "dataplane/translate/bedrock/formats.h"
+#include "dataplane/translate/ir/citations.h"
 #include "dataplane/translate/ir/stop_reason.h"
 
 namespace aurora::dialect {
@@ -59,6 +61,27 @@ void ReadReasoning(uint32_t key, Json reasoning, AnswerSink& sink) {
   sink.Signature(hidden ? hidden.text() : reasoning["signature"].text());
 }
 
+void ReadConverseCitation(Json source, Answer& answer) {
+  Citation* const citation = AddCitation(answer, Span::kBlock);
+  if (citation == nullptr) {
+    return;
+  }
+  const Json url = source["location"]["web"]["url"];
+  citation->url = (url ? url : source["source"]).text();
+  citation->title = source["title"].text();
+  for (const Json part : source["sourceContent"]) {
+    citation->quote += part["text"].text();
+  }
+  for (const std::string_view& name : kConverseLocations) {
+    if (const Json location = source["location"][name]) {
+      citation->document = location["documentIndex"].Int().value_or(0);
+      citation->unit = static_cast<Citation::Unit>(&name - kConverseLocations);
+      citation->from = location["start"].Int().value_or(0);
+      citation->to = location["end"].Int().value_or(0);
+    }
+  }
+}
+
 // Text and thinking have no event that opens them.
 void ReadConverseDelta(uint32_t key, Json delta, AnswerSink& sink) {
   if (const Json text = delta["text"]) {
@@ -71,6 +94,14 @@ void ReadConverseDelta(uint32_t key, Json delta, AnswerSink& sink) {
     for (const Json part : cited["content"]) {
       sink.Delta(key, part["text"].text());
     }
+    for (const Json source : cited["citations"]) {
+      ReadConverseCitation(source, sink.answer());
+    }
+  } else if (const Json source = delta["citation"]) {
+    if (!sink.Has(key)) {
+      sink.Open(key, BlockKind::kText);
+    }
+    ReadConverseCitation(source, sink.answer());
   } else if (const Json call = delta["toolUse"]) {
     sink.Delta(key, call["input"].text());
   } else if (const Json reasoning = delta["reasoningContent"]) {

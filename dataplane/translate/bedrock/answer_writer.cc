@@ -2,6 +2,8 @@
 
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/bedrock/converse.h"
+#include "dataplane/translate/bedrock/formats.h"
+#include "dataplane/translate/ir/citations.h"
 #include "dataplane/translate/ir/thinking.h"
 
 namespace aurora::dialect {
@@ -50,33 +52,50 @@ void ConverseFrame(std::string_view type, std::string& out, Write write, bool ex
   llm::EndFrame(begin, out);
 }
 
-// What an event adds to the content of a whole answer. `arguments` collects those of a call.
-void WriteContentPart(const AnswerHead& head, const Event& event, std::string& arguments, JsonWriter& writer) {
+void WriteConverseCitation(const Citation& citation, JsonWriter& writer) {
+  writer.Object().Text("title", citation.title);
+  writer.Array("sourceContent").Object().Text("text", citation.quote).EndObject().EndArray().Object("location");
+  if (citation.document < 0) {
+    writer.Object("web").Text("url", citation.url);
+  } else {
+    writer.Object(kConverseLocations[static_cast<size_t>(citation.unit)]).Number("documentIndex", citation.document);
+    writer.Number("start", citation.from).Number("end", citation.to);
+  }
+  writer.EndObject().EndObject().EndObject();
+}
+
+// What an event adds to the content of a whole answer. `text` collects the deltas of a block.
+void WriteContentPart(const AnswerHead& head, const Event& event, std::string& text, JsonWriter& writer) {
   const bool call = event.block == BlockKind::kToolCall;
-  const bool thinking = event.block == BlockKind::kThinking;
   if (event.kind == Event::Kind::kOpen) {
+    text.clear();
     writer.Object();
     if (call) {
       writer.Object("toolUse").Text("toolUseId", event.id).Text("name", event.name).Name("input");
-      arguments.clear();
-      return;
     }
-    if (thinking) {
-      writer.Object("reasoningContent").Object("reasoningText");
-    }
-    writer.Name("text").out() += '"';
   } else if (event.kind == Event::Kind::kDelta) {
-    (call ? arguments : writer.out()) += event.text;
+    text += event.text;
   } else if (call) {
-    AppendArguments(writer.out(), arguments);
+    AppendArguments(writer.out(), text);
     writer.EndObject().EndObject();
+  } else if (event.block == BlockKind::kThinking) {
+    writer.Object("reasoningContent").Object("reasoningText").Text("text", text);
+    writer.Text("signature", WrapThinking(head.provider, event.signature, event.hidden, {}));
+    writer.EndObject().EndObject().EndObject();
+  } else if (const std::span<const Citation> citations = CitationsOf(event); citations.empty()) {
+    writer.Text("text", text).EndObject();
   } else {
-    writer.out() += '"';
-    if (thinking) {
-      writer.Text("signature", WrapThinking(head.provider, event.signature, event.hidden, {}));
-      writer.EndObject().EndObject();
+    // Only a client that has enabled citations for a document looks for the text inside them.
+    if (citations.front().document < 0) {
+      writer.Text("text", text).EndObject().Object().Object("citationsContent");
+    } else {
+      writer.Object("citationsContent").Array("content").Object().Text("text", text).EndObject().EndArray();
     }
-    writer.EndObject();
+    writer.Array("citations");
+    for (const Citation& citation : citations) {
+      WriteConverseCitation(citation, writer);
+    }
+    writer.EndArray().EndObject().EndObject();
   }
 }
 
@@ -115,6 +134,9 @@ void ConverseAnswerWriter::Write(const AnswerHead& head, const Event& event, std
       });
       return;
     case Event::Kind::kClose:
+      for (const Citation& citation : CitationsOf(event)) {
+        delta([&](JsonWriter& writer) { WriteConverseCitation(citation, writer.Name("citation")); });
+      }
       if (thinking) {
         delta([&](JsonWriter& writer) {
           writer.Object("reasoningContent");
@@ -144,9 +166,9 @@ void ConverseAnswerWriter::WriteWhole(const AnswerHead& head, const Answer& answ
                                       std::string& out) {
   JsonWriter writer(out);
   writer.Object().Object("output").Object("message").Text("role", "assistant").Array("content");
-  std::string arguments;
+  std::string text;
   for (const Event& event : events) {
-    WriteContentPart(head, event, arguments, writer);
+    WriteContentPart(head, event, text, writer);
   }
   writer.EndArray().EndObject().EndObject().Text("stopReason", StopReasonOf(answer.stop));
   WriteConverseUsage(answer.usage, writer);

@@ -20,6 +20,9 @@
 
 namespace aurora::dialect {
 
+struct Decision;  // dataplane/translate/ir/decisions.h
+const Decision& ConverseDecisions();
+
 extern const ProtocolInfo kConverseProtocol;
 extern const ErrorFormat kConverseErrorFormat;
 extern const EmbeddingProvider kConverseEmbeddingProvider;

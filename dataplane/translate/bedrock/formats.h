@@ -6,6 +6,9 @@
 
 namespace aurora::dialect {
 
+// How a citation names a part of a document, in the order of Citation::Unit.
+inline constexpr std::string_view kConverseLocations[] = {"documentChar", "documentPage", "documentChunk"};
+
 struct DocumentFormat {
   std::string_view name;
   std::string_view media_type;

@@ -7,15 +7,7 @@
 namespace aurora::dialect {
 namespace {
 
-constexpr FieldRule kConverseFields[] = {
-    {"guardrailConfig", "", kRefuse, {}},
-    {"promptVariables", "", kRefuse, {}},
-    {"additionalModelResponseFieldPaths", "", kDrop, {}},
-    {"performanceConfig", "", kDrop, {}},
-    {"serviceTier", "", kDrop, {}},
-    {"requestMetadata", "", kDrop, {}},
-};
-constexpr FieldTable kConverseTable = {kConverseFields};
+constexpr FieldTable kConverseTable = {"converse", ConverseDecisions, {}};
 
 constexpr std::string_view kConversePromptMembers[] = {"messages", "system"};
 
@@ -49,8 +41,16 @@ void WriteConverseCounter(Json request, const Call& /*call*/, memory::Arena& /*a
   writer.Members(request, {"messages", "system", "toolConfig", "additionalModelRequestFields"}).EndObject().EndObject();
 }
 
+// CountTokens takes a foundation model, and no inference profile such as "us.anthropic.claude-sonnet-4-6".
 void AppendConverseCounterPath(const Call& call, std::string& out) {
-  AppendBedrockPath(call.model, out);
+  std::string_view model = call.model;
+  if (model.find(":inference-profile/") != std::string_view::npos) {
+    model.remove_prefix(model.rfind('/') + 1);
+  }
+  for (const std::string_view area : {"global.", "us.", "us-gov.", "eu.", "apac.", "jp.", "au.", "ca.", "in."}) {
+    model.remove_prefix(model.starts_with(area) ? area.size() : 0);
+  }
+  AppendBedrockPath(model, out);
   out += "/count-tokens";
 }
 

@@ -52,13 +52,10 @@ class ConverseRequestReader : RequestReaderBase {
         out.description = spec["description"].text();
         out.schema = {spec["inputSchema"]["json"], false};
         out.strict = spec["strict"].is_true();
-        DropOthers(spec, "toolSpec", {"name", "description", "inputSchema", "strict"}, losses_);
       } else if (tool["cachePoint"]) {
         if (!request_.tools.empty()) {
           request_.tools.back().cache = MarkOf(tool["cachePoint"]);
         }
-      } else {
-        losses_.Drop("toolConfig.tools");  // a tool of the provider
       }
     }
     const Json choice = config["toolChoice"];
@@ -74,7 +71,6 @@ class ConverseRequestReader : RequestReaderBase {
     request_.output_max = config["maxTokens"].Int().value_or(0);
     request_.temperature = config["temperature"];
     request_.top_p = config["topP"];
-    DropOthers(config, "inferenceConfig", {"maxTokens", "temperature", "topP", "stopSequences"}, losses_);
     for (const Json stop : config["stopSequences"]) {
       request_.stop.push_back(stop.text());
     }
@@ -86,14 +82,10 @@ class ConverseRequestReader : RequestReaderBase {
       const std::string_view name = field.name();
       if (name == "thinking") {
         ReadMessagesThinking(field, request_.thinking, losses_);
-      } else if (name == "output_config") {
-        DropOthers(field, name, {"effort"}, losses_);
       } else if (name == "top_k") {
         request_.top_k = field;
       } else if (name == "tool_choice") {
         request_.choice.one_call = field["disable_parallel_tool_use"].is_true();
-      } else {
-        losses_.Drop(name);
       }
     }
     SetEffort(fields["output_config"]["effort"]);
@@ -102,7 +94,6 @@ class ConverseRequestReader : RequestReaderBase {
   // Requires: More was read, which may turn thinking off.
   void Output(Json config) {
     SetEffort(config["effort"]);
-    DropOthers(config, "outputConfig", {"effort", "textFormat"}, losses_);
     const std::string_view schema = config["textFormat"]["structure"]["jsonSchema"]["schema"].text();
     if (schema.empty()) {
       return;
@@ -159,8 +150,13 @@ class ConverseRequestReader : RequestReaderBase {
       Media(BlockKind::kImage, block["image"]);
     } else if (block["document"]) {
       Media(BlockKind::kDocument, block["document"]);
+    } else if (const Json cited = block["citationsContent"]) {
+      Contents(cited["content"]);
+    } else if (const Json found = block["searchResult"]) {
+      request_.Add(BlockKind::kText).text = Join(found["title"].text(), "\\n", arena_, found["source"].text());
+      Contents(found["content"]);
     } else {
-      losses_.RefuseItem("messages", index_, "The model's provider does not support this content type.");
+      Skip(block.values() > 1 ? (*block.begin()).name() : "");
     }
   }
 
@@ -186,17 +182,18 @@ class ConverseRequestReader : RequestReaderBase {
 
   void Media(BlockKind kind, Json media) {
     const Json source = media["source"];
-    DropOthers(media, "messages.content", {"format", "name", "source"}, losses_);
-    if (source["s3Location"]) {
-      losses_.RefuseItem("messages", index_, "A file in S3 cannot be sent to this model's provider.");
-      return;
-    }
-    if (source["content"]) {
+    const bool cited = kind == BlockKind::kDocument && media["citations"]["enabled"].is_true();
+    AddText(media["context"]);
+    if (!source["bytes"] && !source["text"]) {
+      if (cited) {
+        losses_.Drop("messages.content.citations");
+      }
       Contents(source["content"]);
       return;
     }
     Block& out = request_.Add(kind);
     const std::string_view format = Plain(media["format"].text(), arena_);
+    out.cited = cited;
     out.name = media["name"].text();
     out.text = source["text"].text();
     out.data = Plain(source["bytes"].text(), arena_);
@@ -221,8 +218,6 @@ void ReadConverseRequest(Json body, Request& request, memory::Arena& arena, Loss
       reader.Tools(member);
     } else if (name == "outputConfig") {
       reader.Output(member);
-    } else if (name != "system" && name != "modelId" && name != "additionalModelRequestFields") {
-      ReadPlain(member, request);
     }
   }
   CheckChoice(request, losses);

@@ -18,6 +18,11 @@ namespace {
 constexpr size_t kConverseIdMax = 64;
 constexpr size_t kDocumentNameMax = 190;  // of 200; a number may follow
 
+// Bedrock rejects a request with a beta that it does not know. These need no field that translation drops.
+constexpr std::string_view kBedrockBetas[] = {
+    "context-1m-2025-08-07",           "effort-2025-11-24",      "fine-grained-tool-streaming-2025-05-14",
+    "interleaved-thinking-2025-05-14", "output-128k-2025-02-19", "token-efficient-tools-2025-02-19"};
+
 class ConverseRequestWriter : RequestWriterBase {
  public:
   using RequestWriterBase::RequestWriterBase;
@@ -216,6 +221,9 @@ class ConverseRequestWriter : RequestWriterBase {
     const bool image = block.kind == BlockKind::kImage;
     const std::string_view type = MediaTypeOf(block.data, block.media_type);
     writer_.Object().Object(image ? "image" : "document");
+    if (block.cited) {
+      writer_.Raw("citations", R"({"enabled":true})");
+    }
     if (!block.text.empty()) {
       writer_.Text("format", "txt").Text("name", DocumentName(block.name)).Object("source").Text("text", block.text);
     } else {
@@ -325,14 +333,34 @@ class ConverseRequestWriter : RequestWriterBase {
     }
   }
 
+  // Converse ignores the header. Returns the elements of the field that replaces it.
+  std::string Betas() {
+    std::string list;
+    for (std::string_view rest = can_.anthropic_beta ? target_.betas : ""; !rest.empty();) {
+      const std::string_view beta = rest.substr(0, rest.find_first_of(", \t"));
+      rest.remove_prefix(std::min(beta.size() + 1, rest.size()));
+      if (std::ranges::find(kBedrockBetas, beta) != std::end(kBedrockBetas)) {
+        JsonWriter(list).Text(beta);
+      } else if (!beta.empty()) {
+        losses_.Drop("anthropic-beta", beta);
+      }
+    }
+    return list;
+  }
+
   // Fields that Bedrock passes on to the model.
   void Extra() {
     const bool one_call = tools_ && request_.choice.one_call;
     const Effort effort = budgeted_ ? plan_.effort : EffortFor(request_.thinking, can_);
-    if (!plan_.thinks && !plan_.disabled && effort == Effort::kUnset && plan_.top_k.empty() && !one_call) {
+    const std::string betas = Betas();
+    if (!plan_.thinks && !plan_.disabled && effort == Effort::kUnset && plan_.top_k.empty() && !one_call &&
+        betas.empty()) {
       return;
     }
     writer_.Object("additionalModelRequestFields");
+    if (!betas.empty()) {
+      writer_.Array("anthropic_beta").Raw(betas).EndArray();
+    }
     WriteClaudeThinking(plan_, request_.thinking.show, writer_);
     if (effort != Effort::kUnset && budgeted_) {
       writer_.Object("output_config").Text("effort", EffortWord(effort)).EndObject();

@@ -1,3 +1,4 @@
 aurora_module(translate_cohere
-  SOURCES answer_reader.cc answer_writer.cc embeddings.cc errors.cc protocol.cc request_reader.cc request_writer.cc
+  SOURCES answer_reader.cc answer_writer.cc decisions.cc embeddings.cc errors.cc protocol.cc request_reader.cc
+       request_writer.cc
   DEPS aurora::base_memory aurora::translate_ir aurora::translate_openai aurora::http_payload)

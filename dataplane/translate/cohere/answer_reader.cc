@@ -1,5 +1,6 @@
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/cohere/cohere.h"
+#include "dataplane/translate/ir/citations.h"
 #include "dataplane/translate/ir/stop_reason.h"
 
 namespace aurora::dialect {
@@ -26,10 +27,29 @@ void ReadContent(uint32_t key, Json content, AnswerSink& sink) {
   sink.Delta(key, content[thinking ? "thinking" : "text"].text());
 }
 
+// A source without an address, such as a tool's result, is named by its id.
+void ReadCohereCitation(Json cited, Answer& answer) {
+  const bool of_text = !cited["type"] || cited["type"].text() == "TEXT_CONTENT";
+  const Json start = cited["start"];
+  const Json end = cited["end"];
+  for (const Json source : of_text ? cited["sources"] : Json()) {
+    if (Citation* const citation = AddCitation(answer, Span::kCharacters, start, end)) {
+      const Json document = source[source["document"] ? "document" : "tool_output"];
+      citation->url =
+          document["url"] ? std::string(document["url"].text()) : "document:" + std::string(source["id"].text());
+      citation->title = document["title"].text();
+      citation->quote = document[document["snippet"] ? "snippet" : "text"].text();
+    }
+  }
+}
+
 void ReadWholeMessage(Json document, AnswerSink& sink) {
   const Json message = document["message"];
   sink.answer().begun = true;
   sink.Run(BlockKind::kThinking, message["tool_plan"].text());
+  for (const Json citation : message["citations"]) {
+    ReadCohereCitation(citation, sink.answer());
+  }
   uint32_t key = 0;
   for (const Json content : message["content"]) {
     ReadContent(key, content, sink);
@@ -68,6 +88,8 @@ void ReadCohereAnswer(Json document, AnswerSink& sink) {
     sink.Delta(kCallKeys + key, message["tool_calls"]["function"]["arguments"].text());
   } else if (type == "tool-call-end") {
     sink.Close(kCallKeys + key);
+  } else if (type == "citation-start") {
+    ReadCohereCitation(message["citations"], sink.answer());
   } else if (type == "message-start") {
     sink.answer().begun = true;
   } else if (type == "message-end") {

@@ -2,6 +2,8 @@
 
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/cohere/cohere.h"
+#include "dataplane/translate/ir/citations.h"
+#include "dataplane/translate/openai/quirks.h"
 
 namespace aurora::dialect {
 namespace {
@@ -56,21 +58,49 @@ size_t NumberOf(const std::vector<uint32_t>& blocks, uint32_t index) {
   return static_cast<size_t>(std::find(blocks.begin(), blocks.end(), index) - blocks.begin());
 }
 
+void WriteCohereCitation(const Citation& citation, JsonWriter& writer) {
+  const std::string address = AddressOf(citation);
+  writer.Object()
+      .Number("start", static_cast<int64_t>(citation.begin))
+      .Number("end", static_cast<int64_t>(citation.end));
+  writer.Text("text", citation.text).Text("type", "TEXT_CONTENT").Array("sources").Object().Text("type", "document");
+  writer.Text("id", address).Object("document").Text("url", address).Text("title", citation.title);
+  writer.Text("snippet", citation.quote).EndObject().EndObject().EndArray().EndObject();
+}
+
+void WriteCitationEvents(const Citation& citation, int64_t index, std::string& out) {
+  JsonWriter start = BeginCohereEvent("citation-start", out);
+  WriteCohereCitation(citation, start.Number("index", index).Object("delta").Object("message").Name("citations"));
+  EndCohereEvent(start.EndObject().EndObject());
+  JsonWriter end = BeginCohereEvent("citation-end", out);
+  EndCohereEvent(end.Number("index", index));
+}
+
+void BeginCohereCall(const Event& event, KeptThinking& thinking, JsonWriter& writer) {
+  WriteSignatures(thinking, writer.Text("id", event.id).Text("type", "function"));
+  writer.Object("function").Text("name", event.name);
+}
+
 // The tool calls of a whole answer, or its other blocks.
-void WriteCohereBlocks(std::span<const Event> events, bool calls, JsonWriter& writer) {
+void WriteCohereBlocks(const AnswerHead& head, std::span<const Event> events, bool calls, JsonWriter& writer) {
+  const std::string_view list = calls ? "tool_calls" : "content";
+  KeptThinking thinking;
   bool any = false;
   for (const Event& event : events) {
+    if (calls && event.block == BlockKind::kThinking) {
+      thinking.See(head.provider, event);
+    }
     if ((event.block == BlockKind::kToolCall) != calls) {
       continue;
     }
     if (event.kind == Event::Kind::kOpen) {
       if (!any) {
-        writer.Array(calls ? "tool_calls" : "content");
+        writer.Array(list);
       }
       any = true;
       writer.Object();
       if (calls) {
-        writer.Text("id", event.id).Text("type", "function").Object("function").Text("name", event.name);
+        BeginCohereCall(event, thinking, writer);
       } else {
         writer.Text("type", ContentType(event));
       }
@@ -99,7 +129,13 @@ void CohereAnswerWriter::Start(const AnswerHead& head, const Answer&, std::strin
   EndCohereEvent(writer);
 }
 
-void CohereAnswerWriter::Write(const AnswerHead&, const Event& event, std::string& out) {
+void CohereAnswerWriter::Write(const AnswerHead& head, const Event& event, std::string& out) {
+  if (event.block == BlockKind::kThinking) {
+    thinking_.See(head.provider, event);
+  }
+  for (const Citation& citation : CitationsOf(event)) {
+    WriteCitationEvents(citation, citations_++, out);
+  }
   const bool call = event.block == BlockKind::kToolCall;
   std::vector<uint32_t>& blocks = call ? calls_ : contents_;
   if (event.kind == Event::Kind::kOpen) {
@@ -115,7 +151,7 @@ void CohereAnswerWriter::Write(const AnswerHead&, const Event& event, std::strin
     writer.Object("delta").Object("message").Object(call ? "tool_calls" : "content");
     if (call) {
       if (event.kind == Event::Kind::kOpen) {
-        writer.Text("id", event.id).Text("type", "function").Object("function").Text("name", event.name);
+        BeginCohereCall(event, thinking_, writer);
       } else {
         writer.Object("function");
       }
@@ -151,8 +187,15 @@ void CohereAnswerWriter::WriteWhole(const AnswerHead& head, const Answer& answer
                                     std::string& out) {
   JsonWriter writer(out);
   writer.Object().Text("id", head.id).Object("message").Text("role", "assistant");
-  WriteCohereBlocks(events, false, writer);
-  WriteCohereBlocks(events, true, writer);
+  WriteCohereBlocks(head, events, false, writer);
+  WriteCohereBlocks(head, events, true, writer);
+  if (!answer.citations.empty()) {
+    writer.Array("citations");
+    for (const Citation& citation : answer.citations) {
+      WriteCohereCitation(citation, writer);
+    }
+    writer.EndArray();
+  }
   writer.EndObject().Text("finish_reason", CohereReasonOf(answer.stop));
   WriteCohereUsage(answer.usage, writer);
   writer.EndObject();

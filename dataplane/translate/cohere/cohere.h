@@ -17,8 +17,12 @@
 #include "dataplane/translate/ir/message.h"
 #include "dataplane/translate/ir/models.h"
 #include "dataplane/translate/ir/protocol_info.h"
+#include "dataplane/translate/ir/thinking.h"
 
 namespace aurora::dialect {
+
+struct Decision;  // dataplane/translate/ir/decisions.h
+const Decision& CohereDecisions();
 
 extern const ProtocolInfo kCohereProtocol;
 extern const ErrorFormat kCohereErrorFormat;
@@ -40,7 +44,8 @@ void ReadCohereAnswer(Json document, AnswerSink& sink);
 Failure ReadCohereError(int status, Json document);
 void WriteCohereError(const Failure& failure, std::string& out);
 
-// Writes the answer for a client. Thread: one loop. Memory: a number for each block.
+// Writes the answer for a client. Thread: one loop. Memory: a number for each block, and KeptThinking.
+// The protocol has no signatures, so they stand at the next tool call, as in Chat Completions.
 class CohereAnswerWriter final : public ResponseWriter {
  public:
   void Start(const AnswerHead& head, const Answer& answer, std::string& out) override;
@@ -55,6 +60,8 @@ class CohereAnswerWriter final : public ResponseWriter {
   // Calls and contents are numbered apart. The position of a block is its number.
   std::vector<uint32_t> calls_;
   std::vector<uint32_t> contents_;
+  KeptThinking thinking_;
+  int64_t citations_ = 0;  // that were written
 };
 
 }  // namespace aurora::dialect

@@ -15,12 +15,8 @@ constexpr FieldRule kCohereFields[] = {
      kDrop,
      {{Protocol::kChat, "frequency_penalty"}, {Protocol::kGemini, "frequencyPenalty"}}},
     {"presence_penalty", "0", kDrop, {{Protocol::kChat, "presence_penalty"}, {Protocol::kGemini, "presencePenalty"}}},
-    {"logprobs", "", kRefuse, {}},
-    {"safety_mode", "", kRefuse, {}},
-    {"citation_options", "", kDrop, {}},
-    {"priority", "0", kDrop, {}},
 };
-constexpr FieldTable kCohereTable = {kCohereFields};
+constexpr FieldTable kCohereTable = {"cohere", CohereDecisions, kCohereFields};
 
 constexpr std::string_view kCoherePromptMembers[] = {"messages"};
 

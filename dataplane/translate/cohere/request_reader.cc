@@ -83,8 +83,6 @@ void ReadCohereRequest(Json body, Request& request, memory::Arena& arena, Losses
       ReadThinkingWish(member, request);
     } else if (name == "stream") {
       request.stream = member.is_true();
-    } else if (name == "safety_mode" && member.text() != "STRICT") {
-      losses.Drop(name);  // the other modes ask for no more than any provider does
     } else {
       ReadPlain(member, request);
     }

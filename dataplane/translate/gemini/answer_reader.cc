@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "dataplane/translate/gemini/gemini.h"
+#include "dataplane/translate/ir/citations.h"
 #include "dataplane/translate/ir/stop_reason.h"
 #include "dataplane/translate/ir/text.h"
 
@@ -18,9 +19,6 @@ void ReadPart(Json part, AnswerSink& sink) {
   }
   sink.Sign(signature);
   sink.Run(BlockKind::kText, part["text"].text());
-  if (Answer& answer = sink.answer(); answer.searches && answer.text.size() < Answer::kTextMax) {
-    AppendUnescaped(answer.text, part["text"].text());
-  }
   if (const Json file = part["inlineData"]) {
     sink.Image(file["mimeType"].text(), CommonBase64(file["data"].text(), sink.arena()));
   }
@@ -30,26 +28,19 @@ void ReadPart(Json part, AnswerSink& sink) {
   }
 }
 
-// Google counts the bytes of the text, everybody else its characters.
-class CharacterCount {
- public:
-  explicit CharacterCount(std::string_view text) : text_(text) {}
-  size_t Before(int64_t byte) {
-    const size_t end = std::min(static_cast<size_t>(std::max<int64_t>(byte, 0)), text_.size());
-    if (end < at_) {
-      at_ = count_ = 0;
-    }
-    for (; at_ < end; ++at_) {
-      count_ += (static_cast<unsigned char>(text_[at_]) & 0xc0) == 0x80 ? 0u : 1u;
-    }
-    return count_;
+void CitePage(Json begin, Json end, Json uri, Json title, Answer& answer) {
+  if (Citation* const citation = uri ? AddCitation(answer, Span::kBytes, begin, end) : nullptr) {
+    citation->url = uri.text();
+    citation->title = title.text();
   }
+}
 
- private:
-  const std::string_view text_;
-  size_t at_ = 0;
-  size_t count_ = 0;
-};
+// Pages that the response quotes. The list has another name on Vertex AI.
+void ReadRecitations(Json metadata, Answer& answer) {
+  for (const Json source : metadata[metadata["citations"] ? "citations" : "citationSources"]) {
+    CitePage(source["startIndex"], source["endIndex"], source["uri"], source["title"], answer);
+  }
+}
 
 // Which pages say what the answer says.
 void ReadGrounding(Json grounding, Answer& answer) {
@@ -61,21 +52,17 @@ void ReadGrounding(Json grounding, Answer& answer) {
   for (const Json chunk : grounding["groundingChunks"]) {
     pages.push_back({chunk["web"]["uri"], chunk["web"]["title"]});
   }
-  CharacterCount characters(answer.text);
   for (const Json support : grounding["groundingSupports"]) {
     const Json segment = support["segment"];
-    const int64_t begin = segment["startIndex"].Int().value_or(0);
-    const int64_t end = segment["endIndex"].Int().value_or(0);
+    const Json begin = segment["startIndex"];
+    const Json end = segment["endIndex"];
     // A list of numbers is one value: "[0,2]".
     std::string_view indices = support["groundingChunkIndices"].raw();
     while (!indices.empty() && answer.citations.size() < Citation::kMax) {
       size_t index = 0;
       const auto [rest, error] = std::from_chars(indices.data(), indices.data() + indices.size(), index);
-      if (error == std::errc() && index < pages.size() && pages[index].uri) {
-        answer.citations.push_back({.begin = characters.Before(begin),
-                                    .end = characters.Before(end),
-                                    .url = std::string(pages[index].uri.text()),
-                                    .title = std::string(pages[index].title.text())});
+      if (error == std::errc() && index < pages.size()) {
+        CitePage(begin, end, pages[index].uri, pages[index].title, answer);
       }
       const auto read = static_cast<size_t>(rest - indices.data());
       indices.remove_prefix(std::max<size_t>(read, 1));
@@ -101,11 +88,11 @@ void ReadGeminiAnswer(Json document, AnswerSink& sink) {
       continue;
     }
     sink.answer().begun = true;
+    // Before the parts, because a signature among them closes the text.
+    ReadGrounding(candidate["groundingMetadata"], sink.answer());
+    ReadRecitations(candidate["citationMetadata"], sink.answer());
     for (const Json part : candidate["content"]["parts"]) {
       ReadPart(part, sink);
-    }
-    if (sink.answer().searches) {
-      ReadGrounding(candidate["groundingMetadata"], sink.answer());
     }
     ReadStopReason(candidate["finishReason"].text(), sink);
   }

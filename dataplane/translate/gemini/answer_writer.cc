@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "dataplane/translate/gemini/gemini.h"
+#include "dataplane/translate/ir/citations.h"
 
 namespace aurora::dialect {
 namespace {
@@ -29,10 +30,33 @@ void BeginChunk(JsonWriter& writer) {
   writer.Object().Array("candidates").Object().Object("content").Array("parts");
 }
 
+void WriteGrounding(const std::vector<Citation>& citations, JsonWriter& writer) {
+  writer.Object("groundingMetadata").Array("groundingChunks");
+  for (const Citation& citation : citations) {
+    writer.Object().Object(citation.document < 0 ? "web" : "retrievedContext");
+    writer.Text("uri", AddressOf(citation)).Text("title", citation.title);
+    if (citation.document >= 0) {
+      writer.Text("text", citation.quote);
+    }
+    writer.EndObject().EndObject();
+  }
+  writer.EndArray().Array("groundingSupports");
+  int64_t chunk = 0;
+  for (const Citation& citation : citations) {
+    writer.Object().Object("segment").Number("startIndex", static_cast<int64_t>(citation.begin_byte));
+    writer.Number("endIndex", static_cast<int64_t>(citation.end_byte)).Text("text", citation.text).EndObject();
+    writer.Array("groundingChunkIndices").Number(chunk++).EndArray().EndObject();
+  }
+  writer.EndArray().EndObject();
+}
+
 void EndChunk(const AnswerHead& head, const Answer* answer, JsonWriter& writer) {
   writer.EndArray().Text("role", "model").EndObject();
   if (answer != nullptr) {
     writer.Text("finishReason", FinishOf(answer->stop));
+    if (!answer->citations.empty()) {
+      WriteGrounding(answer->citations, writer);
+    }
   }
   writer.Number("index", 0).EndObject().EndArray();
   if (answer != nullptr) {

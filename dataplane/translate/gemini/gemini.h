@@ -21,6 +21,9 @@
 
 namespace aurora::dialect {
 
+struct Decision;  // dataplane/translate/ir/decisions.h
+const Decision& GeminiDecisions();
+
 extern const ProtocolInfo kGeminiProtocol;
 extern const ErrorFormat kGeminiErrorFormat;
 extern const EmbeddingClient kGeminiEmbeddingClient;

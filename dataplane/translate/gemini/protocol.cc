@@ -16,17 +16,8 @@ constexpr FieldRule kGeminiFields[] = {
      kDrop,
      {{Protocol::kChat, "frequency_penalty"}, {Protocol::kCohere, "frequency_penalty"}}},
     {"presencePenalty", "0", kDrop, {{Protocol::kChat, "presence_penalty"}, {Protocol::kCohere, "presence_penalty"}}},
-    {"candidateCount", "1", kRefuse, {}},
-    {"responseLogprobs", "", kRefuse, {}},
-    {"logprobs", "0", kRefuse, {}},
-    {"speechConfig", "", kRefuse, {}},
-    {"imageConfig", "", kRefuse, {}},
-    {"cachedContent", "", kRefuse, {}},
-    {"mediaResolution", "", kDrop, {}},
-    {"serviceTier", "\"standard\"", kDrop, {}},
-    {"labels", "", kDrop, {}},
 };
-constexpr FieldTable kGeminiTable = {kGeminiFields};
+constexpr FieldTable kGeminiTable = {"gemini", GeminiDecisions, kGeminiFields};
 
 constexpr std::string_view kGeminiPromptMembers[] = {"systemInstruction", "system_instruction"};
 

@@ -4,6 +4,7 @@
 #include "dataplane/translate/gemini/gemini.h"
 #include "dataplane/translate/ir/fields.h"
 #include "dataplane/translate/ir/request_base.h"
+#include "dataplane/translate/ir/screen.h"
 #include "dataplane/translate/ir/text.h"
 
 namespace aurora::dialect {
@@ -72,18 +73,9 @@ class GeminiRequestReader : RequestReaderBase {
   }
 
   void Tools(Json tools) {
+    Functions(GeminiMember(tools, "functionDeclarations"));  // Google takes an object for a list of one
     for (const Json group : tools) {
-      for (const Json kind : group) {
-        if (SameName(kind.name(), "googleSearch")) {
-          request_.search = kind.name();
-          continue;
-        }
-        if (!SameName(kind.name(), "functionDeclarations")) {
-          losses_.Drop(kind.name());  // a tool of the provider
-          continue;
-        }
-        Functions(kind);
-      }
+      Functions(GeminiMember(group, "functionDeclarations"));
     }
   }
 
@@ -94,8 +86,6 @@ class GeminiRequestReader : RequestReaderBase {
                              : mode == "NONE"                        ? Choice::kNone
                              : mode == "AUTO" || mode == "VALIDATED" ? Choice::kAuto
                                                                      : Choice::kUnset;
-    DropOthers(config, "toolConfig", {"functionCallingConfig"}, losses_);
-    DropOthers(calling, "toolConfig", {"mode", "allowedFunctionNames"}, losses_);
     if (mode == "VALIDATED" || (!mode.empty() && request_.choice.choice == Choice::kUnset)) {
       losses_.Drop("toolConfig", "mode");
     }
@@ -139,6 +129,10 @@ class GeminiRequestReader : RequestReaderBase {
   }
 
   void Safety(Json settings) {
+    if (IsAllowed("safetySettings", losses_)) {
+      losses_.Drop("safetySettings");
+      return;
+    }
     for (const Json setting : settings) {
       const std::string_view threshold = setting["threshold"].text();
       if (threshold != "BLOCK_NONE" && threshold != "OFF" && threshold != "HARM_BLOCK_THRESHOLD_UNSPECIFIED") {
@@ -158,8 +152,6 @@ class GeminiRequestReader : RequestReaderBase {
       out.name = Plain(function["name"].text(), arena_);
       out.description = function["description"].text();
       out.schema = schema ? Schema{schema, false} : Schema{function["parameters"], true};
-      DropOthers(function, "functionDeclarations", {"name", "description", "parameters", "parametersJsonSchema"},
-                 losses_);
     }
   }
 
@@ -180,7 +172,6 @@ class GeminiRequestReader : RequestReaderBase {
     if (!level.empty() && out.effort == Effort::kUnset) {
       losses_.Drop(request_.fields->thinking);
     }
-    DropOthers(config, "thinkingConfig", {"thinkingLevel", "thinkingBudget", "includeThoughts"}, losses_);
     out.show = GeminiMember(config, "includeThoughts").is_true();
     const int64_t budget = GeminiMember(config, "thinkingBudget").Int().value_or(-2);
     if (budget == -1) {
@@ -195,7 +186,11 @@ class GeminiRequestReader : RequestReaderBase {
       request_.Add(BlockKind::kText).text = content.text();
     }
     position_ = 0;
-    for (const Json part : content["parts"]) {
+    const Json parts = content["parts"];
+    if (parts.is_object()) {
+      Part(parts);
+    }
+    for (const Json part : parts.is_array() ? parts : Json()) {
       Part(part);
       ++position_;
     }
@@ -241,8 +236,6 @@ class GeminiRequestReader : RequestReaderBase {
     } else if (const Json response = GeminiMember(part, "functionResponse")) {
       Response(response);
     }
-    DropOthers(part, "parts",
-               {"text", "thoughtSignature", "inlineData", "fileData", "functionCall", "functionResponse"}, losses_);
   }
 
   Block& Media(std::string_view type) {
@@ -328,9 +321,6 @@ void ReadGeminiRequest(Json body, Request& request, memory::Arena& arena, Losses
   reader.System(GeminiMember(body, "systemInstruction"));
   for (const Json member : body) {
     const std::string_view name = member.name();
-    if (name == "model" || SameName(name, "systemInstruction")) {
-      continue;
-    }
     if (name == "contents") {
       reader.Contents(member);
     } else if (name == "tools") {
@@ -341,8 +331,6 @@ void ReadGeminiRequest(Json body, Request& request, memory::Arena& arena, Losses
       reader.Config(member);
     } else if (SameName(name, "safetySettings")) {
       reader.Safety(member);
-    } else {
-      ReadPlain(member, request);
     }
   }
   CheckChoice(request, losses);

@@ -131,6 +131,8 @@ class GeminiRequestWriter : RequestWriterBase {
           signature = {};
         }
         writer_.EndObject();
+      } else if (!block->data.empty()) {
+        Generated(*block, std::exchange(signature, {}), part());
       } else if (Media(*block)) {
         DropHistory(*block);
       }
@@ -144,6 +146,14 @@ class GeminiRequestWriter : RequestWriterBase {
       writer_.EndArray().EndObject();
     }
   }
+
+  void Generated(const Block& file, std::string_view signature, JsonWriter& part) {
+    part.Object("inlineData").Text("mimeType", MediaTypeOf(file.data, file.media_type));
+    part.Text("data", file.data).EndObject();
+    Signature(signature.empty() && can_.call_signatures ? kNoSignature : signature);
+    part.EndObject();
+  }
+
   void Signature(std::string_view signature) {
     if (!signature.empty()) {
       writer_.Text("thoughtSignature", signature);

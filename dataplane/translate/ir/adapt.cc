@@ -7,7 +7,10 @@
 
 #include "dataplane/translate/ir/cache_marks.h"
 #include "dataplane/translate/ir/fields.h"
+#include "dataplane/translate/ir/generated_images.h"
 #include "dataplane/translate/ir/names.h"
+#include "dataplane/translate/ir/schema_merge.h"
+#include "dataplane/translate/ir/screen.h"
 #include "dataplane/translate/ir/text.h"
 
 namespace aurora::dialect {
@@ -20,6 +23,9 @@ class Adapter {
 
   void Adapt() {
     Options();
+    Maps();
+    Citations();
+    AdaptGeneratedImages(request_, to_, losses_);
     Reasoning();
     StructuredOutput();
     ForcedTool();
@@ -59,6 +65,33 @@ class Adapter {
     }
     for (Tool& tool : request_.tools) {
       Remove(tool.strict, tool.strict && (!can_.strict_tools || tool.free_text), "tools.strict");
+    }
+  }
+
+  // Messages and Converse enforce only closed objects, and a closed map could only be empty.
+  void Maps() {
+    if (to_ != Protocol::kMessages && to_ != Protocol::kConverse) {
+      return;
+    }
+    for (Tool& tool : request_.tools) {
+      Remove(tool.strict, tool.strict && HasMap(tool.schema.json), "tools.strict");
+    }
+    if (can_.structured_output != Capabilities::StructuredOutput::kNative || !HasMap(request_.format.schema.json)) {
+      return;
+    }
+    if (IsAllowed("schema.additionalProperties", losses_) || IsAllowed("additionalProperties", losses_)) {
+      losses_.Drop("schema.additionalProperties");
+    } else {
+      losses_.Refuse(request_.fields->format,
+                     "This model's structured output supports no additionalProperties or patternProperties. Use a list "
+                     "of objects with a key and a value.");
+    }
+  }
+
+  void Citations() {
+    if (to_ != Protocol::kMessages && to_ != Protocol::kConverse &&
+        std::ranges::any_of(request_.blocks, &Block::cited)) {
+      losses_.Drop("messages.content.citations");
     }
   }
 

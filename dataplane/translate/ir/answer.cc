@@ -4,6 +4,7 @@
 
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/http/payload/usage_report.h"
+#include "dataplane/translate/ir/citations.h"
 #include "dataplane/translate/ir/text.h"
 
 namespace aurora::dialect {
@@ -16,6 +17,17 @@ uint32_t HashOf(std::string_view id) {
     hash = (hash ^ static_cast<unsigned char>(c)) * 0x01000193;
   }
   return hash;
+}
+
+// Some servers number the calls of every turn from zero, and clients find a call by its id.
+bool IsRepeatedId(std::string_view id, OpenBlocks& open) {
+  std::vector<size_t>& used = open.call_ids;
+  const size_t hash = std::hash<std::string_view>()(id);
+  if (open.next > kToolsMax || std::ranges::find(used, hash) != used.end()) {  // the first test bounds the search
+    return true;
+  }
+  used.push_back(hash);
+  return false;
 }
 
 }  // namespace
@@ -180,7 +192,8 @@ void AnswerSink::Open(uint32_t key, BlockKind kind, std::string_view id, std::st
     return;
   }
   const bool own_id = kind == BlockKind::kToolCall && id.empty();
-  if (own_id) {
+  const uint32_t id_hash = HashOf(id);
+  if (own_id || (kind == BlockKind::kToolCall && IsRepeatedId(id, open_))) {
     id = Join(Join("call_", answer_id_, arena_, "_"), arena_.Copy(std::to_string(open_.next)), arena_);
   }
   Event event;
@@ -199,11 +212,15 @@ void AnswerSink::Open(uint32_t key, BlockKind kind, std::string_view id, std::st
       if (tool != tools_.end()) {
         event.name = tool->name;
         event.space = tool->space;
+        event.built_in = tool->built_in;
         event.free_text = event.free_text || tool->free_text;
       }
     }
   }
   event.index = open_.next++;
+  if (event.block == BlockKind::kText) {
+    answer_.block_begin = answer_.text.size();
+  }
   OpenBlocks::Entry entry;
   entry.key = key;
   entry.index = event.index;
@@ -211,7 +228,7 @@ void AnswerSink::Open(uint32_t key, BlockKind kind, std::string_view id, std::st
   entry.free_text = event.free_text;
   entry.hidden = event.hidden;
   entry.wrapped = event.free_text && form != Form::kFreeText;
-  entry.id_hash = HashOf(id);
+  entry.id_hash = id_hash;
   entry.own_id = own_id;
   open_.list.push_back(std::move(entry));
   events_.push_back(event);
@@ -225,12 +242,18 @@ void AnswerSink::Emit(const OpenBlocks::Entry& entry, std::string_view text) {
   event.index = entry.index;
   event.text = text;
   events_.push_back(event);
+  if (entry.kind == BlockKind::kText && answer_.text.size() + text.size() <= Answer::kTextMax) {
+    AppendUnescaped(answer_.text, text);
+  }
 }
 
 void AnswerSink::Delta(uint32_t key, std::string_view text) {
   OpenBlocks::Entry* entry = Find(key);
   if (entry == nullptr || text.empty()) {
     return;
+  }
+  if (entry->empty && entry->kind == BlockKind::kToolCall && !entry->free_text && text == "null") {
+    return;  // Cohere's way to say that there are no arguments
   }
   if (entry->wrapped) {
     if (open_.input_bytes + text.size() > kInputMax) {
@@ -297,6 +320,7 @@ void AnswerSink::Close(uint32_t key, std::string_view signature) {
     open_.signature.clear();
   }
   if (entry->kind == BlockKind::kText && !answer_.citations.empty()) {
+    PlaceCitations(answer_, entry->index);
     event.citations = &answer_.citations;
   }
   events_.push_back(event);
@@ -322,6 +346,11 @@ void AnswerSink::End() {
     Fail(502, "", "The provider returned a tool call without a name.");
   }
   CloseAll();
+  if (answer_.placed <
+      answer_.citations.size()) {  // they came after their text, and some clients need a block for them
+    Open(kRunning, BlockKind::kText);
+    Close(kRunning);
+  }
   if (answer_.stop == Stop::kNone) {
     StopFor(Stop::kEnd);
   }
@@ -343,10 +372,15 @@ void AppendArguments(std::string& out, std::string_view content) {
   AppendUnescaped(out, content);
   JsonTree tree;
   if (tree.Parse(std::string_view(out).substr(before)) && tree.root().is_object()) {
+    for (const char line_end : {'\n', '\r'}) {  // it would end the data of a server-sent event
+      for (size_t at = out.find(line_end, before); at != std::string::npos; at = out.find(line_end, at)) {
+        out[at] = ' ';
+      }
+    }
     return;
   }
   out.resize(before);
-  if (Blank(content)) {
+  if (Blank(content) || content == "null") {
     out += "{}";
   } else {
     out += R"({"raw":")";

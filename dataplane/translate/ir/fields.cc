@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "dataplane/translate/ir/screen.h"
 #include "dataplane/translate/ir/text.h"
 
 namespace aurora::dialect {
@@ -23,7 +24,7 @@ bool Unused(const FieldRule& rule, Json value) {
   if (value.kind() == JsonKind::kNumber) {
     return !rule.unused.empty() && value.Number() == (rule.unused == "1" ? 1.0 : 0.0);
   }
-  if (rule.name == "service_tier" && (value.text() == "default" || value.text() == "standard_only")) {
+  if (rule.name == "service_tier" && value.text() == "default") {
     return true;
   }
   return value.is_string() ? value.text().empty() : !value.is_true() && value.empty();
@@ -62,24 +63,6 @@ void ReadPlain(Json member, Request& request) {
       return;
     }
   }
-  if (member) {
-    request.plain.push_back({nullptr, member});
-  }
-}
-
-void DropOthers(Json object, std::string_view path, std::initializer_list<std::string_view> known, Losses& losses) {
-  if (!object.is_object()) {
-    return;
-  }
-  for (const Json member : object) {
-    const auto is_member = [&member](std::string_view name) {
-      return member.name() == name || SameName(member.name(), name);
-    };
-    if (std::ranges::find(known, member.name()) == known.end() && !Unused({}, member) &&
-        std::ranges::none_of(known, is_member)) {
-      losses.Drop(path, member.name());
-    }
-  }
 }
 
 Effort ReadEffort(Json word, Request& request, Losses& losses) {
@@ -92,17 +75,9 @@ Effort ReadEffort(Json word, Request& request, Losses& losses) {
 
 void WritePlain(const Request& request, Protocol to, const Target& target, JsonWriter& writer, Losses& losses) {
   for (const PlainField& field : request.plain) {
-    if (field.rule == nullptr) {  // a field that appeared after this table was written
-      if (to == request.client) {
-        writer.Raw(field.value.name(), field.value.raw());
-      } else {
-        losses.Drop(field.value.name());
-      }
-      continue;
-    }
     const std::string_view name = NameAt(*field.rule, request.client, to);
     const bool taken = name != kRefuse && name != kDrop && ModelTakes(name, request, to, target.capabilities);
-    if (!taken && field.rule->elsewhere == kRefuse) {
+    if (!taken && field.rule->elsewhere == kRefuse && !IsAllowed(field.rule->name, losses)) {
       losses.Refuse(field.rule->name, "The model's provider does not support this field.");
     } else if (!taken) {
       losses.Drop(field.rule->name);

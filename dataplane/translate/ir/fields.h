@@ -1,9 +1,7 @@
-// The fields of requests that no writer needs to understand, and what becomes of each one at another protocol.
-// To treat a new field differently, change its row in the folder of the client's protocol. A field without a row is
-// dropped and named. Thread: constant data.
+// The fields of requests that some other protocols have too, and that no writer needs to understand.
+// Thread: constant data.
 #pragma once
 
-#include <initializer_list>
 #include <span>
 #include <string_view>
 
@@ -31,14 +29,16 @@ struct FieldRule {
   Known known[kProtocols];     // the other protocols that have the field
 };
 
+struct Decision;  // dataplane/translate/ir/decisions.h
+
 struct FieldTable {
+  std::string_view protocol;  // in events and metrics
+  const Decision& (*decisions)();
   std::span<const FieldRule> plain;
 };
 
-// Adds a member of the client's request to `request.plain`, unless it has no effect.
+// Adds a member of the client's request to `request.plain`, if it has a rule and an effect.
 void ReadPlain(Json member, Request& request);
-// Names the members of an object that its reader does not know, unless they are empty.
-void DropOthers(Json object, std::string_view path, std::initializer_list<std::string_view> known, Losses& losses);
 // Reads a reasoning effort, and names a word that is none.
 Effort ReadEffort(Json word, Request& request, Losses& losses);
 // Writes the plain fields that `to` and the model know, and rejects or drops the others.

@@ -86,12 +86,13 @@ std::string_view SentUser(std::string_view user, memory::Arena& arena) {
 
 std::string_view NameTool(const Tool& tool, std::vector<ToolName>& names, memory::Arena& arena) {
   const std::string_view sent = SentName(tool.space, tool.name, arena);
-  if (sent != tool.name || tool.free_text || tool.is_format) {
+  if (sent != tool.name || tool.free_text || tool.is_format || tool.built_in != 0) {
     names.push_back({.sent = std::string(sent),
                      .name = std::string(tool.name),
                      .space = std::string(tool.space),
                      .free_text = tool.free_text,
-                     .is_format = tool.is_format});
+                     .is_format = tool.is_format,
+                     .built_in = tool.built_in});
   }
   return sent;
 }

@@ -23,6 +23,28 @@ class RequestReaderBase {
       : request_(request), arena_(arena), losses_(losses) {}
 
  protected:
+  // For a part that the reader does not take. ScreenRequest has decided about it, if it has a name.
+  void Skip(std::string_view name) {
+    if (name.empty()) {
+      losses_.RefuseItem(request_.fields->list, index_, "This content has no type.");
+    }
+  }
+
+  void AddText(Json text) {
+    if (!text.text().empty()) {
+      request_.Add(BlockKind::kText).text = text.text();
+    }
+  }
+
+  // A search that the client has restricted must not run without the restriction.
+  void AllowSearch(std::string_view type, bool restricted) {
+    if (restricted) {
+      losses_.Drop(type);
+    } else {
+      request_.search = type;
+    }
+  }
+
   Request& request_;
   memory::Arena& arena_;
   Losses& losses_;

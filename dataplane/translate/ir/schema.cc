@@ -250,6 +250,24 @@ class SchemaWriter {
 
 }  // namespace
 
+bool HasMap(Json schema) {
+  const Json others = schema["additionalProperties"];
+  const bool open = others.is_true() || others.is_object();
+  if ((open && schema["properties"].empty()) || (others.is_object() && !others.empty()) ||
+      schema["patternProperties"]) {
+    return true;
+  }
+  for (const Json member : schema) {
+    const bool holds_schemas = Among(kSchemaMaps, member.name()) || Among(kSchemaLists, member.name());
+    for (const Json inner : holds_schemas ? member : Json()) {
+      if (HasMap(inner)) {
+        return true;
+      }
+    }
+  }
+  return schema["items"] && HasMap(schema["items"]);
+}
+
 bool FitsStrict(Json schema) {
   if (schema.is_array()) {
     for (const Json element : schema) {

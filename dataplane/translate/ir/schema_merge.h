@@ -58,4 +58,7 @@ class SchemaMerger {
   std::map<std::string_view, std::string_view> keywords_;
 };
 
+// Whether the schema has an object that takes members of any name, which SchemaForm::kStrict would close.
+bool HasMap(Json schema);
+
 }  // namespace aurora::dialect

@@ -21,6 +21,9 @@
 
 namespace aurora::dialect {
 
+struct Decision;  // dataplane/translate/ir/decisions.h
+const Decision& ChatDecisions();
+
 extern const ProtocolInfo kChatProtocol;
 extern const EmbeddingClient kOpenAiEmbeddingClient;
 extern const EmbeddingProvider kOpenAiEmbeddingProvider;

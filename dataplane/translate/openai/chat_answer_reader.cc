@@ -1,8 +1,10 @@
 #include "dataplane/base/json/json_writer.h"
+#include "dataplane/translate/ir/citations.h"
 #include "dataplane/translate/ir/stop_reason.h"
 #include "dataplane/translate/ir/text.h"
 #include "dataplane/translate/openai/chat.h"
 #include "dataplane/translate/openai/errors.h"
+#include "dataplane/translate/openai/quirks.h"
 
 namespace aurora::dialect {
 namespace {
@@ -70,6 +72,18 @@ Json NewPartOf(Json choice, bool first) {
   return delta ? delta : choice["message"];
 }
 
+// Perplexity lists its sources beside the choices, in every chunk, and its text refers to them as [1], [2].
+void ReadSources(Json document, Answer& answer) {
+  const Json results = document["search_results"];
+  for (const Json source : results.empty() ? document["citations"] : results) {
+    if (Citation* const citation = AddCitation(answer, Span::kBlock)) {
+      citation->url = (source.is_string() ? source : source["url"]).text();
+      citation->title = source["title"].text();
+      citation->quote = source["snippet"].text();
+    }
+  }
+}
+
 }  // namespace
 
 void ReadChatAnswer(Json document, AnswerSink& sink) {
@@ -90,9 +104,19 @@ void ReadChatAnswer(Json document, AnswerSink& sink) {
     sink.Run(BlockKind::kThinking, thinking ? thinking.text() : message["reasoning"].text());
     ReadReasoningDetails(message["reasoning_details"], sink);
     ReadContent(message["content"], sink);
+    for (const Json annotation : message["annotations"]) {
+      ReadAnnotation(annotation, Span::kCharacters, sink.answer());
+    }
+    if (sink.answer().citations.empty()) {
+      ReadSources(document, sink.answer());
+    }
     ReadImages(message["images"], sink);
     sink.Run(BlockKind::kRefusal, message["refusal"].text());
     ReadCalls(message["tool_calls"], sink);
+    if (const Json call = message["function_call"]; call && message["tool_calls"].empty()) {  // the older form
+      sink.AddToCall(
+          0, {.id = {}, .name = Plain(call["name"].text(), sink.arena()), .arguments = call["arguments"].text()});
+    }
     if (Given(choice["finish_reason"])) {
       sink.CloseAll();
       ReadStopReason(choice["finish_reason"].text(), sink, choice["error"]["message"].text());

@@ -53,13 +53,6 @@ void WriteChatUsage(const Usage& usage, JsonWriter& writer) {
   writer.Object("completion_tokens_details").Number("reasoning_tokens", usage.reasoning).EndObject().EndObject();
 }
 
-void WriteSignatures(KeptThinking& thinking, JsonWriter& writer) {
-  if (!thinking.empty()) {
-    writer.Object("extra_content").Object("google").Text("thought_signature", thinking.Take());
-    writer.EndObject().EndObject();
-  }
-}
-
 void WriteAnnotations(const Answer& answer, JsonWriter& writer) {
   writer.Array("annotations");
   for (const Citation& citation : answer.citations) {
@@ -71,16 +64,19 @@ void WriteAnnotations(const Answer& answer, JsonWriter& writer) {
 }
 
 // The form of OpenRouter and LiteLLM.
-void WriteImages(std::span<const Event> events, JsonWriter& writer) {
+void WriteImages(const AnswerHead& head, std::span<const Event> events, KeptThinking& thinking, JsonWriter& writer) {
   bool any = false;
   for (const Event& event : events) {
-    if (event.block == BlockKind::kImage && event.kind == Event::Kind::kDelta) {
+    if (event.block == BlockKind::kThinking) {
+      thinking.See(head.provider, event);
+    } else if (event.block == BlockKind::kImage && event.kind == Event::Kind::kDelta) {
       if (!std::exchange(any, true)) {
         writer.Array("images");
       }
       writer.Object().Text("type", "image_url").Object("image_url").Name("url");
       writer.out().append("\"data:").append(event.name).append(";base64,").append(event.text).append("\"");
-      writer.EndObject().EndObject();
+      WriteSignatures(thinking, writer.EndObject());
+      writer.EndObject();
     }
   }
   if (any) {
@@ -168,7 +164,7 @@ void ChatAnswerWriter::Write(const AnswerHead& head, const Event& event, std::st
   out += front_;
   if (event.block == BlockKind::kImage) {
     JsonWriter writer(out);
-    WriteImages({&event, 1}, writer.Object());
+    WriteImages(head, {&event, 1}, thinking_, writer.Object());
     writer.EndObject();
     out += kChunkEnd;
     return;
@@ -247,7 +243,10 @@ void ChatAnswerWriter::WriteWhole(const AnswerHead& head, const Answer& answer, 
   WriteJoined(events, BlockKind::kRefusal, "refusal", true, writer);
   WriteJoined(events, BlockKind::kThinking, "reasoning_content", false, writer);
   WriteCalls(head, events, writer);
-  WriteImages(events, writer);
+  if (std::ranges::find(events, BlockKind::kImage, &Event::block) != events.end()) {
+    KeptThinking thinking;
+    WriteImages(head, events, thinking, writer);
+  }
   if (!answer.citations.empty()) {
     WriteAnnotations(answer, writer);
   }

@@ -172,6 +172,11 @@ class ChatMessagesWriter : RequestWriterBase {
     if (!block.text.empty()) {
       writer_.Text("type", "text");
       writer_.Text("text", block.name.empty() ? block.text : Join(block.name, R"(\n\n)", arena_, block.text));
+    } else if (can_.document_url) {
+      WriteAddress("document_url", block, writer_.Text("type", "document_url"));
+      if (!block.name.empty()) {
+        writer_.Text("document_name", block.name);
+      }
     } else if (!block.url.empty()) {
       losses_.RefuseItem(request_.fields->list, message.index, "This provider does not support document URLs.");
     } else {

@@ -18,21 +18,14 @@ constexpr FieldRule kChatFields[] = {
      kDrop,
      {{Protocol::kGemini, "frequencyPenalty"}, {Protocol::kCohere, "frequency_penalty"}}},
     {"presence_penalty", "0", kDrop, {{Protocol::kGemini, "presencePenalty"}, {Protocol::kCohere, "presence_penalty"}}},
-    {"logit_bias", "", kRefuse, {}},
-    {"logprobs", "", kRefuse, {}},
-    {"top_logprobs", "0", kRefuse, {}},
-    {"n", "1", kRefuse, {}},
-    {"audio", "", kRefuse, {}},
     {"moderation", "", kRefuse, {{Protocol::kResponses, "moderation"}}},
-    {"prediction", "", kDrop, {}},
     {"service_tier", "\"auto\"", kDrop, {{Protocol::kResponses, "service_tier"}}},
-    {"store", "", kDrop, {}},
     {"metadata", "", kDrop, {{Protocol::kResponses, "metadata"}}},
     {"prompt_cache_key", "", kDrop, {{Protocol::kResponses, "prompt_cache_key"}}},
     {"prompt_cache_retention", "", kDrop, {{Protocol::kResponses, "prompt_cache_retention"}}},
     {"prompt_cache_options", "", kDrop, {{Protocol::kResponses, "prompt_cache_options"}}},
 };
-constexpr FieldTable kChatTable = {kChatFields};
+constexpr FieldTable kChatTable = {"chat", ChatDecisions, kChatFields};
 
 constexpr std::string_view kChatPromptMembers[] = {"messages"};
 

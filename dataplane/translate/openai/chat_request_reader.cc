@@ -36,10 +36,6 @@ class ChatRequestReader : RequestReaderBase {
       if (const std::string_view mark = CacheMarkOf(message); !mark.empty() && !request_.blocks.empty()) {
         request_.blocks.back().cache = mark;
       }
-      DropOthers(message, "messages",
-                 {"role", "content", "name", "tool_calls", "tool_call_id", "refusal", "reasoning_content", "tool_plan",
-                  "cache_control"},
-                 losses_);
       ++index_;
     }
     ForgetSingleName(std::span(request_.messages).subspan(before));
@@ -53,7 +49,9 @@ class ChatRequestReader : RequestReaderBase {
       const std::string_view type = tool["type"].text();
       const bool custom = type == "custom";
       if (!custom && type != "function") {
-        losses_.Drop(type);  // a tool of the provider
+        if (type.empty()) {
+          losses_.Drop("tools");
+        }
         continue;
       }
       const Json body = tool[type];
@@ -66,8 +64,6 @@ class ChatRequestReader : RequestReaderBase {
       out.grammar = body["format"]["grammar"]["definition"].text();
       out.syntax = body["format"]["grammar"]["syntax"].text();
       out.cache = CacheMarkOf(tool);
-      DropOthers(tool, "tools", {"type", type, "cache_control"}, losses_);
-      DropOthers(body, "tools", {"name", "description", "parameters", "strict", "format"}, losses_);
     }
   }
 
@@ -107,7 +103,6 @@ class ChatRequestReader : RequestReaderBase {
                          .name = schema["name"].text(),
                          .schema = {schema["schema"], false},
                          .strict = schema["strict"].is_true()};
-      DropOthers(schema, "response_format", {"name", "schema", "strict"}, losses_);
     } else if (format && type != "text") {
       losses_.Drop("response_format");
     }
@@ -146,7 +141,6 @@ class ChatRequestReader : RequestReaderBase {
       if (request_.blocks.size() > before) {
         request_.blocks.back().cache = CacheMarkOf(part);
       }
-      DropOthers(part, "messages.content", {"type", part["type"].text(), "cache_control"}, losses_);
     }
   }
 
@@ -156,9 +150,6 @@ class ChatRequestReader : RequestReaderBase {
       request_.Add(type == "text" ? BlockKind::kText : BlockKind::kRefusal).text = part[type].text();
     } else if (type == "image_url") {
       const Json image = part["image_url"];
-      if (image["detail"] && image["detail"].text() != "auto") {
-        losses_.Drop("image_url", "detail");
-      }
       ReadAddress(Plain(image.is_string() ? image.text() : image["url"].text(), arena_),
                   request_.Add(BlockKind::kImage));
     } else if (type == "input_audio") {
@@ -167,21 +158,41 @@ class ChatRequestReader : RequestReaderBase {
       out.media_type = Join("audio/", Plain(part["input_audio"]["format"].text(), arena_), arena_);
     } else if (type == "file") {
       File(part["file"]);
-    } else if (type == "thinking" && part["thinking"].is_string()) {  // Cohere's, as is the next
-      request_.Add(BlockKind::kThinking).text = part["thinking"].text();
-    } else if (type == "document") {
+    } else if (type == "thinking") {
+      Thought(part["thinking"]);
+    } else if (type == "document_url") {  // Mistral's
+      Block& out = request_.Add(BlockKind::kDocument);
+      out.name = part["document_name"].text();
+      ReadAddress(Plain(part[type].text(), arena_), out);
+    } else if (type == "document") {  // Cohere's
       const Json data = part["document"]["data"];
       request_.Add(BlockKind::kText).text = data.is_string() ? data.text() : Escape(data.raw(), arena_);
     } else {
-      losses_.RefuseItem("messages", index_, "This content type is unknown.");
+      Skip(type);
+    }
+  }
+
+  // Cohere writes a string, and Mistral a list of parts.
+  void Thought(Json thinking) {
+    std::string text(thinking.text());
+    for (const Json part : thinking) {
+      text += part["text"].text();
+    }
+    if (!text.empty() && !has_envelope_) {
+      request_.Add(BlockKind::kThinking).text = arena_.Copy(text);
+    }
+  }
+
+  void Signatures(Json holder) {
+    const Json signature = holder["extra_content"]["google"]["thought_signature"];
+    if (signature && !request_.full()) {
+      has_envelope_ = has_envelope_ || signature.text().starts_with(kEnvelopeStart);
+      ReadThinking(Plain(signature.text(), arena_), {}, kGoogleMaker, arena_, request_);
     }
   }
 
   void File(Json file) {
     if (file["file_id"]) {
-      losses_.RefuseItem("messages", index_,
-                         "A file that is stored at OpenAI cannot be sent to this model's "
-                         "provider.");
       return;
     }
     Block& out = request_.Add(BlockKind::kDocument);
@@ -196,18 +207,20 @@ class ChatRequestReader : RequestReaderBase {
   }
 
   void Assistant(Json message) {
+    has_envelope_ = false;
     // The signatures stand at the calls, but the thinking came before everything else.
     for (const Json call : message["tool_calls"]) {
-      const Json signature = call["extra_content"]["google"]["thought_signature"];
-      if (signature && !request_.full()) {
-        ReadThinking(Plain(signature.text(), arena_), {}, kGoogleMaker, arena_, request_);
-      }
+      Signatures(call);
     }
     const Json thinking = message["tool_plan"] ? message["tool_plan"] : message["reasoning_content"];
-    if (!thinking.text().empty()) {
-      request_.Add(BlockKind::kThinking).text = thinking.text();
-    }
+    Thought(thinking ? thinking : message["reasoning"]);
     Contents(message["content"]);
+    for (const Json image : message["images"]) {
+      if (!request_.full()) {
+        Signatures(image);
+        ReadAddress(Plain(image["image_url"]["url"].text(), arena_), request_.Add(BlockKind::kImage));
+      }
+    }
     if (!message["refusal"].text().empty()) {
       request_.Add(BlockKind::kRefusal).text = message["refusal"].text();
     }
@@ -237,6 +250,8 @@ class ChatRequestReader : RequestReaderBase {
     Contents(message["content"]);
     request_.blocks[at].inside = static_cast<uint32_t>(request_.blocks.size() - at - 1);
   }
+
+  bool has_envelope_ = false;  // of the message that is read; it repeats the text of the thinking
 };
 
 void ReadModalities(Json modalities, Request& request, Losses& losses) {
@@ -296,7 +311,6 @@ void ReadChatRequest(Json body, Request& request, memory::Arena& arena, Losses& 
       request.stream = member.is_true();
     } else if (name == "stream_options") {
       request.stream_usage = member["include_usage"].is_true();
-      DropOthers(member, name, {"include_usage"}, losses);
     } else if (name == "tools") {
       reader.Tools(member);
     } else if (name == "tool_choice") {
@@ -316,11 +330,8 @@ void ReadChatRequest(Json body, Request& request, memory::Arena& arena, Losses& 
       request.cache = CacheMarkOf(body);
     } else if (name == "web_search_options") {
       request.search = member ? name : std::string_view();
-      DropOthers(member, name, {}, losses);
     } else if (name == "modalities") {
       ReadModalities(member, request, losses);
-    } else if (name == "functions" || name == "function_call") {
-      losses.Refuse(name, "The model's provider does not support this field.");
     } else if (!ReadChatSampling(member, request)) {
       ReadPlain(member, request);
     }

@@ -49,10 +49,26 @@ std::string_view ResultText(const Block& result, memory::Arena& arena) {
   return arena.Copy(text);
 }
 
-void WriteCitation(const Citation& citation, JsonWriter& writer) {
-  writer.Number("start_index", static_cast<int64_t>(citation.begin));
-  writer.Number("end_index", static_cast<int64_t>(citation.end));
-  writer.Text("url", citation.url).Text("title", citation.title);
+void WriteCitation(const Citation& citation, JsonWriter& writer, size_t origin) {
+  writer.Number("start_index", static_cast<int64_t>(std::max(citation.begin, origin) - origin));
+  writer.Number("end_index", static_cast<int64_t>(std::max(citation.end, origin) - origin));
+  writer.Text("url", AddressOf(citation)).Text("title", citation.title);
+}
+
+void ReadAnnotation(Json annotation, Span span, Answer& answer) {
+  const Json source = annotation["url_citation"] ? annotation["url_citation"] : annotation;
+  if (Citation* const citation =
+          source["url"] ? AddCitation(answer, span, source["start_index"], source["end_index"]) : nullptr) {
+    citation->url = source["url"].text();
+    citation->title = source["title"].text();
+  }
+}
+
+void WriteSignatures(KeptThinking& thinking, JsonWriter& writer) {
+  if (!thinking.empty()) {
+    writer.Object("extra_content").Object("google").Text("thought_signature", thinking.Take());
+    writer.EndObject().EndObject();
+  }
 }
 
 void WriteAddress(std::string_view name, const Block& block, JsonWriter& writer) {

@@ -5,9 +5,11 @@
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/base/memory/arena.h"
 #include "dataplane/translate/ir/answer.h"
+#include "dataplane/translate/ir/citations.h"
 #include "dataplane/translate/ir/losses.h"
 #include "dataplane/translate/ir/message.h"
 #include "dataplane/translate/ir/models.h"
+#include "dataplane/translate/ir/thinking.h"
 
 namespace aurora::dialect {
 
@@ -29,6 +31,13 @@ std::string_view ResultText(const Block& result, memory::Arena& arena);
 void WriteAddress(std::string_view name, const Block& block, JsonWriter& writer);
 
 // The members of a citation, in OpenAI's form.
-void WriteCitation(const Citation& citation, JsonWriter& writer);
+// Positions count from the character `origin`.
+void WriteCitation(const Citation& citation, JsonWriter& writer, size_t origin = 0);
+
+// Writes the kept thinking as a member of a call or an image, where Google puts its signatures.
+void WriteSignatures(KeptThinking& thinking, JsonWriter& writer);
+
+// Reads an annotation of either API, if it cites an address.
+void ReadAnnotation(Json annotation, Span span, Answer& answer);
 
 }  // namespace aurora::dialect

@@ -20,6 +20,9 @@
 
 namespace aurora::dialect {
 
+struct Decision;  // dataplane/translate/ir/decisions.h
+const Decision& ResponsesDecisions();
+
 extern const ProtocolInfo kResponsesProtocol;
 
 // The ids of answers that this gateway has translated begin like this. Those of providers do not.
@@ -54,6 +57,7 @@ class ResponsesAnswerWriter final : public ResponseWriter {
   struct Item {
     BlockKind kind = BlockKind::kText;
     bool free_text = false;
+    uint8_t built_in = 0;  // see Tool
     std::string id;
     std::string call_id;
     std::string name;
@@ -64,15 +68,15 @@ class ResponsesAnswerWriter final : public ResponseWriter {
   JsonWriter Begin(std::string_view type, std::string& out);
   JsonWriter BeginPart(std::string_view type, const Item& item, uint32_t index, std::string& out);
   void Open(const AnswerHead& head, const Event& event, std::string& out);
+  void Announce(const Item& item, uint32_t index, std::string& out);
   void Delta(const Event& event, std::string& out);
-  void Annotate(const std::vector<Citation>& citations, Item& item, uint32_t index, std::string& out);
+  void Annotate(std::span<const Citation> citations, Item& item, uint32_t index, std::string& out);
   void CloseText(const Event& event, Item& item, std::string& out);
   void Close(const AnswerHead& head, const Event& event, std::string& out);
   static void WriteItem(const Item& item, bool complete, std::string_view envelope, JsonWriter& writer);
   void WriteResponse(const AnswerHead& head, const Answer& answer, std::string_view status, JsonWriter& writer) const;
 
   int64_t sequence_ = 0;
-  size_t annotated_ = 0;  // citations that an item has; later items do not repeat them
   std::vector<Item> items_;
 };
 

@@ -1,8 +1,10 @@
 #include <utility>
 
+#include "dataplane/translate/ir/citations.h"
 #include "dataplane/translate/ir/stop_reason.h"
 #include "dataplane/translate/ir/text.h"
 #include "dataplane/translate/openai/errors.h"
+#include "dataplane/translate/openai/quirks.h"
 #include "dataplane/translate/openai/responses.h"
 
 namespace aurora::dialect {
@@ -21,6 +23,17 @@ void ReadThoughts(Json parts, AnswerSink& sink) {
   for (const Json part : parts) {
     sink.Run(BlockKind::kThinking, std::exchange(separator, kParagraphBreak));
     sink.Run(BlockKind::kThinking, part["text"].text());
+  }
+}
+
+// The positions of annotations count from the start of their part.
+void ReadOutputText(Json part, AnswerSink& sink) {
+  if (!part["annotations"].empty()) {
+    sink.Close(AnswerSink::kRunning);
+  }
+  sink.Run(BlockKind::kText, part["text"].text());
+  for (const Json annotation : part["annotations"]) {
+    ReadAnnotation(annotation, Span::kCharactersOfBlock, sink.answer());
   }
 }
 
@@ -44,7 +57,7 @@ void EndItem(uint32_t key, Json item, bool whole, AnswerSink& sink) {
     sink.Image(MediaTypeOf(item["result"].text(), "image/png"), item["result"].text());
   } else if (type == "message" && whole) {
     for (const Json part : item["content"]) {
-      sink.Run(BlockKind::kText, part["text"].text());
+      ReadOutputText(part, sink);
       sink.Run(BlockKind::kRefusal, part["refusal"].text());
     }
   }
@@ -80,6 +93,10 @@ void ReadResponsesAnswer(Json document, AnswerSink& sink) {
     sink.Run(BlockKind::kThinking, document["delta"].text());
   } else if (type == "response.reasoning_summary_part.added" && document["summary_index"].Int().value_or(0) > 0) {
     sink.Run(BlockKind::kThinking, kParagraphBreak);
+  } else if (type == "response.output_text.annotation.added") {
+    ReadAnnotation(document["annotation"], Span::kCharactersOfBlock, sink.answer());
+  } else if (type == "response.content_part.added" && document["part"]["type"].text() == "output_text") {
+    sink.Close(AnswerSink::kRunning);
   } else if (type == "response.refusal.delta") {
     sink.Run(BlockKind::kRefusal, document["delta"].text());
   } else if (type == "response.created") {

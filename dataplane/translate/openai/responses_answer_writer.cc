@@ -1,4 +1,6 @@
+#include "dataplane/translate/ir/citations.h"
 #include "dataplane/translate/ir/thinking.h"
+#include "dataplane/translate/openai/built_in_tools.h"
 #include "dataplane/translate/openai/quirks.h"
 #include "dataplane/translate/openai/responses.h"
 
@@ -57,7 +59,14 @@ JsonWriter ResponsesAnswerWriter::BeginPart(std::string_view type, const Item& i
 void ResponsesAnswerWriter::WriteItem(const Item& item, bool complete, std::string_view envelope, JsonWriter& writer) {
   const std::string_view status = complete ? "completed" : "in_progress";
   writer.Object().Text("id", item.id);
-  if (item.kind == BlockKind::kToolCall) {
+  if (item.built_in != 0) {
+    const BuiltInTool& tool = kBuiltInTools[item.built_in];
+    writer.Text("type", tool.call).Text("status", status).Text("call_id", item.call_id);
+    if (item.built_in == kToolSearch) {
+      writer.Text("execution", "client");
+    }
+    AppendArguments(writer.Name(tool.arguments).out(), item.text);
+  } else if (item.kind == BlockKind::kToolCall) {
     writer.Text("type", item.free_text ? "custom_tool_call" : "function_call").Text("status", status);
     writer.Text("call_id", item.call_id).Text("name", item.name);
     if (!item.space.empty()) {
@@ -140,6 +149,13 @@ void ResponsesAnswerWriter::Start(const AnswerHead& head, const Answer& answer, 
   }
 }
 
+void ResponsesAnswerWriter::Announce(const Item& item, uint32_t index, std::string& out) {
+  JsonWriter writer = Begin("response.output_item.added", out);
+  writer.Number("output_index", index).Name("item");
+  WriteItem(item, false, {}, writer);
+  EndEvent(writer);
+}
+
 void ResponsesAnswerWriter::Open(const AnswerHead& head, const Event& event, std::string& out) {
   Item& item = items_.emplace_back();
   item.kind = event.block;
@@ -148,10 +164,10 @@ void ResponsesAnswerWriter::Open(const AnswerHead& head, const Event& event, std
   item.call_id = event.id;
   item.name = event.name;
   item.space = event.space;
-  JsonWriter writer = Begin("response.output_item.added", out);
-  writer.Number("output_index", event.index).Name("item");
-  WriteItem(item, false, {}, writer);
-  EndEvent(writer);
+  item.built_in = event.built_in;
+  if (item.built_in == 0) {  // the others are not valid without their arguments
+    Announce(item, event.index, out);
+  }
   if (item.kind == BlockKind::kText || item.kind == BlockKind::kRefusal) {
     JsonWriter part = BeginPart("response.content_part.added", item, event.index, out);
     part.Name("part");
@@ -169,7 +185,7 @@ void ResponsesAnswerWriter::Delta(const Event& event, std::string& out) {
     EndEvent(part);
   }
   item.text += event.text;
-  if (item.kind == BlockKind::kImage) {
+  if (item.kind == BlockKind::kImage || item.built_in != 0) {
     return;
   }
   const std::string_view type = item.kind == BlockKind::kThinking   ? "response.reasoning_summary_text.delta"
@@ -185,17 +201,16 @@ void ResponsesAnswerWriter::Delta(const Event& event, std::string& out) {
   EndEvent(writer);
 }
 
-void ResponsesAnswerWriter::Annotate(const std::vector<Citation>& citations, Item& item, uint32_t index,
+void ResponsesAnswerWriter::Annotate(std::span<const Citation> citations, Item& item, uint32_t index,
                                      std::string& out) {
   item.annotations = "[";
   JsonWriter all(item.annotations);
   int64_t count = 0;
-  for (; annotated_ < citations.size(); ++annotated_) {
-    const Citation& citation = citations[annotated_];
+  for (const Citation& citation : citations) {
     std::string one;
     JsonWriter annotation(one);
     annotation.Object().Text("type", "url_citation");
-    WriteCitation(citation, annotation);
+    WriteCitation(citation, annotation, citation.block_begin);
     annotation.EndObject();
     all.Raw(one);
     JsonWriter writer = BeginPart("response.output_text.annotation.added", item, index, out);
@@ -209,7 +224,7 @@ void ResponsesAnswerWriter::CloseText(const Event& event, Item& item, std::strin
   const bool thinking = item.kind == BlockKind::kThinking;
   const bool refusal = item.kind == BlockKind::kRefusal;
   if (event.citations != nullptr) {
-    Annotate(*event.citations, item, event.index, out);
+    Annotate(CitationsOf(event), item, event.index, out);
   }
   JsonWriter text = BeginPart(thinking  ? "response.reasoning_summary_text.done"
                               : refusal ? "response.refusal.done"
@@ -229,7 +244,9 @@ void ResponsesAnswerWriter::CloseText(const Event& event, Item& item, std::strin
 
 void ResponsesAnswerWriter::Close(const AnswerHead& head, const Event& event, std::string& out) {
   Item& item = items_[event.index];
-  if (item.kind == BlockKind::kToolCall) {
+  if (item.built_in != 0) {
+    Announce(item, event.index, out);
+  } else if (item.kind == BlockKind::kToolCall) {
     JsonWriter writer =
         BeginPart(item.free_text ? "response.custom_tool_call_input.done" : "response.function_call_arguments.done",
                   item, event.index, out);

@@ -9,25 +9,13 @@ namespace aurora::dialect {
 namespace {
 
 constexpr FieldRule kResponsesFields[] = {
-    {"conversation", "", kRefuse, {}},
-    {"prompt", "", kRefuse, {}},
-    {"background", "", kRefuse, {}},
     {"moderation", "", kRefuse, {{Protocol::kChat, "moderation"}}},
-    {"top_logprobs", "0", kRefuse, {}},
-    {"store", "", kDrop, {}},
-    {"truncation", "\"disabled\"", kDrop, {}},
-    {"max_tool_calls", "", kDrop, {}},
-    {"context_management", "", kDrop, {}},
     {"service_tier", "\"auto\"", kDrop, {{Protocol::kChat, "service_tier"}}},
-    {"metadata", "", kDrop, {}},
     {"prompt_cache_key", "", kDrop, {{Protocol::kChat, "prompt_cache_key"}}},
     {"prompt_cache_retention", "", kDrop, {{Protocol::kChat, "prompt_cache_retention"}}},
     {"prompt_cache_options", "", kDrop, {{Protocol::kChat, "prompt_cache_options"}}},
-    {"include", R"(["reasoning.encrypted_content"])", kDrop, {}},
-    {"client_metadata", "", kDrop, {{Protocol::kResponses, kDrop}}},
-    {"stream_options", "", kDrop, {}},
 };
-constexpr FieldTable kResponsesTable = {kResponsesFields};
+constexpr FieldTable kResponsesTable = {"responses", ResponsesDecisions, kResponsesFields};
 
 constexpr std::string_view kResponsesPromptMembers[] = {"input", "instructions"};
 

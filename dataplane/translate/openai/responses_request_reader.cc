@@ -1,9 +1,14 @@
 #include <algorithm>
 
+#include "dataplane/translate/ir/bounds.h"
 #include "dataplane/translate/ir/fields.h"
+#include "dataplane/translate/ir/names.h"
 #include "dataplane/translate/ir/request_base.h"
+#include "dataplane/translate/ir/screen.h"
 #include "dataplane/translate/ir/text.h"
 #include "dataplane/translate/ir/thinking.h"
+#include "dataplane/translate/ir/tool_list.h"
+#include "dataplane/translate/openai/built_in_tools.h"
 #include "dataplane/translate/openai/responses.h"
 
 namespace aurora::dialect {
@@ -45,23 +50,20 @@ class ResponsesRequestReader : RequestReaderBase {
         continue;
       }
       if (type.starts_with("web_search")) {
-        request_.search = type;
+        AllowSearch(type, !tool["filters"].empty() || tool["external_web_access"].is_false());
         continue;
       }
       if (type != "function" && type != "custom") {
-        losses_.Drop(type);  // a tool of the provider; coding agents send some always
+        BuiltIn(tool, type);
         continue;
       }
-      Tool& out = request_.tools.emplace_back();
-      out.space = space;
-      out.name = Plain(tool["name"].text(), arena_);
+      Tool& out = tools_.Add(space, Plain(tool["name"].text(), arena_));
       out.description = tool["description"].text();
       out.schema = {tool["parameters"], false};
       out.strict = tool["strict"].is_true();
       out.free_text = type == "custom";
       out.grammar = tool["format"]["definition"].text();
       out.syntax = tool["format"]["syntax"].text();
-      DropOthers(tool, "tools", {"type", "name", "description", "parameters", "strict", "format"}, losses_);
     }
   }
 
@@ -81,7 +83,7 @@ class ResponsesRequestReader : RequestReaderBase {
     const std::string_view type = choice["type"].text();
     out.choice = type == "allowed_tools" && choice["mode"].text() != "required" ? Choice::kAuto : Choice::kAny;
     for (const Json tool : choice["tools"]) {
-      out.only.push_back(Plain(tool["name"].text(), arena_));
+      out.only.push_back(Plain(tool[tool["name"] ? "name" : "type"].text(), arena_));
     }
     if (type != "allowed_tools") {
       // The choice of a provider's tool names only its type, which no function has.
@@ -103,11 +105,45 @@ class ResponsesRequestReader : RequestReaderBase {
     } else if (format && type != "text") {
       losses_.Drop(request_.fields->format);
     }
-    DropOthers(text, "text", {"verbosity", "format"}, losses_);
-    DropOthers(format, request_.fields->format, {"type", "name", "schema", "strict"}, losses_);
+  }
+
+  // Requires: all members were read. Items of the conversation take precedence over them.
+  void ApplyChanges() {
+    if (effort_) {
+      request_.thinking.effort = ReadEffort(effort_, request_, losses_);
+    }
+    if (!added_tools_.empty()) {
+      tools_.BeginChanges();
+    }
+    for (const Json tools : added_tools_) {
+      Tools(tools, {});
+    }
+    for (const Tool& tool : request_.tools) {
+      const auto collides = [&tool](const Tool& other) {
+        return other.built_in == 0 && other.space.empty() && other.name == tool.name;
+      };
+      if (tool.built_in != 0 && std::ranges::any_of(request_.tools, collides)) {
+        losses_.Refuse("tools", "A function has the name of the tool '" + std::string(tool.name) + "'. Rename it.");
+      }
+    }
   }
 
  private:
+  void BuiltIn(Json tool, std::string_view type) {
+    const uint8_t built_in = FindBuiltIn(&BuiltInTool::type, type);
+    const bool hosted = built_in == kToolSearch ? tool["execution"].text() != "client"
+                                                : tool["environment"]["type"].text().starts_with("container");
+    if (built_in == 0 || hosted) {
+      losses_.Drop(type.empty() ? "tools" : type);
+      return;
+    }
+    const Json definition = DefinitionOf(kBuiltInTools[built_in]);
+    Tool& out = tools_.Add({}, type);
+    out.built_in = built_in;
+    out.description = (tool["description"] ? tool : definition)["description"].text();
+    out.schema = {(tool["parameters"] ? tool : definition)["parameters"], false};
+  }
+
   // The items of a turn of the model are one message: its thinking, text and calls.
   void Assistant() {
     if (request_.messages.empty() || request_.messages.back().role != Role::kAssistant) {
@@ -125,7 +161,6 @@ class ResponsesRequestReader : RequestReaderBase {
         request_.Add(role == "user" ? Role::kUser : Role::kSystem, index_);
       }
       Contents(item["content"]);
-      DropOthers(item, "input", {"type", "role", "content", "id", "status"}, losses_);
     } else if (type == "function_call" || type == "custom_tool_call") {
       Call(item, type == "custom_tool_call");
     } else if (type == "function_call_output" || type == "custom_tool_call_output") {
@@ -133,8 +168,6 @@ class ResponsesRequestReader : RequestReaderBase {
     } else if (type == "reasoning") {
       Assistant();
       Reasoning(item);
-    } else if (type == "additional_tools") {
-      Tools(item["tools"], {});
     } else if (type == "item_reference" || type.empty()) {
       // Reasoning is useful only to the provider that keeps it. Anything else would be missing in the conversation.
       if (!item["id"].text().starts_with("rs_")) {
@@ -143,10 +176,88 @@ class ResponsesRequestReader : RequestReaderBase {
       } else {
         losses_.Drop("input", "thinking");
       }
-    } else if (type == "compaction") {
-      losses_.RefuseItem("input", index_, "Only the provider that has compacted the conversation can read it.");
     } else {
-      losses_.Drop(type);  // what tools of the provider have left in the conversation
+      RareItem(item, type);
+    }
+  }
+
+  void RareItem(Json item, std::string_view type) {
+    if (type == "additional_tools" || type == "tool_search_output") {
+      added_tools_.push_back(item["tools"]);
+    }
+    if (type.starts_with("tool_search") && (item["execution"].text() == "server" || !item["call_id"])) {
+      losses_.Drop(type);
+    } else if (const uint8_t built_in = FindBuiltIn(&BuiltInTool::call, type); built_in != 0) {
+      Call(item, false);
+      Block& out = request_.blocks.back();
+      const Json arguments = item[kBuiltInTools[built_in].arguments];
+      out.name = kBuiltInTools[built_in].type;
+      out.json = arguments.is_object() ? arguments.raw() : out.json;
+    } else if (FindBuiltIn(&BuiltInTool::output, type) != 0) {
+      BuiltInResult(item);
+    } else if (type == "image_generation_call") {
+      GeneratedImage(item);
+    } else if (type == "agent_message") {  // from another agent of Codex
+      request_.Add(Role::kUser, index_);
+      Contents(item["content"]);
+    } else if (type == "current_time_reminder") {
+      request_.Add(Role::kSystem, index_);
+      request_.Add(BlockKind::kText).text = Join("The current time is ", item["current_time"].text(), arena_);
+    } else if (type == "configuration_update" && item["reasoning"]["effort"]) {
+      effort_ = item["reasoning"]["effort"];
+    }
+  }
+
+  void BuiltInResult(Json item) {
+    request_.Add(Role::kUser, index_);
+    Block& out = request_.Add(BlockKind::kToolResult);
+    out.id = Plain(item[item["call_id"] ? "call_id" : "id"].text(), arena_);
+    out.failed = item["status"].text() == "failed";
+    out.inside = 1;
+    const Json output = item["output"] ? item["output"] : item["status"];
+    request_.Add(BlockKind::kText).text = item["tools"]        ? FoundTools(item["tools"])
+                                          : output.is_string() ? output.text()
+                                                               : Escape(output.raw(), arena_);
+  }
+
+  // Their definitions join the request's tools.
+  std::string_view FoundTools(Json tools) {
+    std::string names;
+    for (const Json tool : tools) {
+      const std::string_view name = Plain(tool["name"].text(), arena_);
+      if (!tool["tools"]) {
+        names.append(" ").append(SentName({}, name, arena_));
+      }
+      for (const Json inner : name.size() <= kToolNameBytesMax ? tool["tools"] : Json()) {
+        if (found_tools_++ < kBlocksMax) {
+          names.append(" ").append(SentName(name, Plain(inner["name"].text(), arena_), arena_));
+        }
+      }
+    }
+    return names.empty() ? "No tools were found." : Join("These tools are now available:", names, arena_);
+  }
+
+  void GeneratedImage(Json item) {
+    if (const std::string_view data = Plain(item["result"].text(), arena_); !data.empty()) {
+      Assistant();
+      Block& out = request_.Add(BlockKind::kImage);
+      out.data = data;
+      out.media_type = MediaTypeOf(data, "image/png");
+    } else if (item["status"].text() == "failed" || IsAllowed("image_generation_call", losses_)) {
+      losses_.Drop("image_generation_call");
+    } else {
+      losses_.RefuseItem("input", index_, "This image_generation_call has no result. Send the item with its image.");
+    }
+  }
+
+  // Codex puts a model's message to another agent here. Only OpenAI's models encrypt it.
+  void AgentText(Json text) {
+    if (!text.text().starts_with("gAAAA")) {
+      AddText(text);
+    } else if (IsAllowed("encrypted_content", losses_)) {
+      losses_.Drop("encrypted_content");
+    } else {
+      losses_.RefuseItem("input", index_, "Only OpenAI can read this encrypted_content.");
     }
   }
 
@@ -198,22 +309,25 @@ class ResponsesRequestReader : RequestReaderBase {
         return;
       }
       Content(part);
-      DropOthers(part, "input.content",
-                 {"type", "text", "refusal", "image_url", "detail", "file_data", "file_url", "filename"}, losses_);
-      if (part["detail"] && part["detail"].text() != "auto") {
-        losses_.Drop("input.content", "detail");
-      }
     }
   }
 
   void Content(Json part) {
     const std::string_view type = part["type"].text();
-    if (type == "input_text" || type == "output_text" || type == "text") {
+    if (type == "input_text" || type == "output_text" || type == "text" || type == "reasoning_text") {
       request_.Add(BlockKind::kText).text = part["text"].text();
     } else if (type == "refusal") {
       request_.Add(BlockKind::kRefusal).text = part["refusal"].text();
     } else if (part["file_id"]) {
-      losses_.RefuseItem("input", index_, "A file that is stored at OpenAI cannot be sent to this model's provider.");
+      return;
+    } else if (type == "encrypted_content") {
+      AgentText(part[type]);
+    } else if (type == "input_audio") {
+      Block& out = request_.Add(BlockKind::kAudio);
+      ReadAddress(Plain(part["audio_url"].text(), arena_), out);
+      if (out.data.empty()) {
+        losses_.RefuseItem("input", index_, "The audio_url of input_audio must be a data URL with base64.");
+      }
     } else if (type == "input_image") {
       ReadAddress(Plain(part["image_url"].text(), arena_), request_.Add(BlockKind::kImage));
     } else if (type == "input_file") {
@@ -226,9 +340,14 @@ class ResponsesRequestReader : RequestReaderBase {
       }
       out.name = part["filename"].text();
     } else {
-      losses_.RefuseItem("input", index_, "This content type is unknown.");
+      Skip(type);
     }
   }
+
+  ToolList tools_{request_.tools};
+  std::vector<Json> added_tools_;
+  size_t found_tools_ = 0;  // each repeats the name of its namespace
+  Json effort_;
 };
 
 }  // namespace
@@ -253,8 +372,7 @@ void ReadResponsesRequest(Json body, Request& request, memory::Arena& arena, Los
       reader.Text(member);
     } else if (name == "reasoning") {
       request.thinking.effort = ReadEffort(member["effort"], request, losses);
-      request.thinking.show = static_cast<bool>(member["summary"]);
-      DropOthers(member, name, {"effort", "summary"}, losses);
+      request.thinking.show = member["summary"] || member["generate_summary"];
     } else if (name == "max_output_tokens") {
       request.output_max = member.Int().value_or(0);
     } else if (name == "temperature") {
@@ -275,6 +393,7 @@ void ReadResponsesRequest(Json body, Request& request, memory::Arena& arena, Los
       ReadPlain(member, request);
     }
   }
+  reader.ApplyChanges();
   CheckChoice(request, losses);
 }
 

@@ -45,6 +45,7 @@ AnswerTranslator::AnswerTranslator(AnswerFacts facts)
   head_.created_s = facts.unix_time_s;
   head_.stream_usage = facts.plan.stream_usage;
   head_.settings = std::move(facts.plan.settings);
+  open_.call_ids = std::move(facts.plan.call_ids);
   answer_.searches = facts.plan.searches;
   answer_.images = client_.response.images;
 }

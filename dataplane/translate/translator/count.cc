@@ -4,6 +4,7 @@
 
 #include "dataplane/base/json/json_writer.h"
 #include "dataplane/translate/ir/bounds.h"
+#include "dataplane/translate/ir/screen.h"
 
 namespace aurora::dialect {
 namespace {
@@ -30,8 +31,16 @@ bool TranslateCount(Workspace& workspace, Protocol client, std::string_view body
   if (own != nullptr && !own->wrapper.empty() && outer.Parse(body) && outer.root()[own->wrapper].is_object()) {
     body = outer.root()[own->wrapper].raw();
   }
+  // An application inference profile does not name its model, and Bedrock counts only for a model.
+  const bool lacks_counter = (facts.type == provider::Type::kVertex && plan.provider == Protocol::kMessages) ||
+                             facts.model.find(":application-inference-profile/") != std::string_view::npos;
+  const TokenCounter* const counter = lacks_counter ? nullptr : InfoOf(plan.provider).counter;
   Losses losses;
+  losses.rules().settings = facts.unknown_names;
   if (ParseObject(body, "", workspace.tree, losses)) {
+    if (counter == nullptr && plan.provider != client) {
+      ScreenRequest(workspace.tree.root(), InfoOf(client).request.fields, losses);
+    }
     ReadRequest(workspace.tree.root(), client, workspace.request, workspace.arena, losses);
     CheckContent(ContentBytes(workspace.request), body.size(), nullptr, losses);
   }
@@ -40,9 +49,7 @@ bool TranslateCount(Workspace& workspace, Protocol client, std::string_view body
     return false;
   }
   plan.estimate = EstimateOf(workspace.request);
-  const bool claude_on_vertex = facts.type == provider::Type::kVertex && plan.provider == Protocol::kMessages;
-  const TokenCounter* const counter = InfoOf(plan.provider).counter;
-  if (counter == nullptr || claude_on_vertex) {
+  if (counter == nullptr) {
     plan.estimated = true;
     return true;
   }
@@ -68,7 +75,8 @@ bool TranslateCount(Workspace& workspace, Protocol client, std::string_view body
 
 int TranslateCountAnswer(Workspace& workspace, Protocol client, CountPlan& plan, int status, std::string_view body,
                          std::string& out) {
-  plan.estimated = status == 404 || status == 405 || status == 501;
+  const bool model_lacks_counter = status == 400 && body.find("support counting tokens") != std::string_view::npos;
+  plan.estimated = model_lacks_counter || status == 404 || status == 405 || status == 501;
   if (status >= 300 && !plan.estimated) {
     const Failure failure = TranslateError(workspace, plan.provider, client, status, body);
     WriteError(client, failure, out);

@@ -19,6 +19,15 @@ bool IsEnvelope(Json value) {
   return value.text().starts_with(kEnvelopeStart);
 }
 
+// A signature beside other content. A user's text may begin like one too.
+bool IsForeignSignature(Json member) {
+  if (member.name() == "citations" && member.is_array()) {
+    return member.raw().find(kEnvelopeStart) != std::string_view::npos;
+  }
+  return member.name() == "extra_content" ? IsEnvelope(member["google"]["thought_signature"])
+                                          : member.name().ends_with("ignature") && IsEnvelope(member);
+}
+
 // Whether an element of a list exists only for its thinking: a block of Messages, an item of Responses, a part of
 // Gemini, a block of Converse.
 bool IsForeignThinking(Json element) {
@@ -26,6 +35,9 @@ bool IsForeignThinking(Json element) {
     return false;
   }
   const std::string_view type = element["type"].text();
+  if (type == "text" && element["text"].text().empty() && IsForeignSignature(element["citations"])) {
+    return true;  // Anthropic rejects an empty text
+  }
   const bool thinking =
       type == "thinking" || type == "redacted_thinking" || type == "reasoning" || element["thought"].is_true();
   for (const Json member : element) {
@@ -34,12 +46,6 @@ bool IsForeignThinking(Json element) {
     }
   }
   return IsEnvelope(element["reasoningContent"]["reasoningText"]["signature"]);
-}
-
-// A signature beside other content. A user's text may begin like one too.
-bool IsForeignSignature(Json member) {
-  return member.name() == "extra_content" ? IsEnvelope(member["google"]["thought_signature"])
-                                          : member.name().ends_with("ignature") && IsEnvelope(member);
 }
 
 // Thinking and files stand at most this deep. Searching deeper values would cost more with every level.

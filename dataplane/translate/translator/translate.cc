@@ -6,6 +6,7 @@
 #include "dataplane/translate/ir/adapt.h"
 #include "dataplane/translate/ir/bounds.h"
 #include "dataplane/translate/ir/fields.h"
+#include "dataplane/translate/ir/screen.h"
 #include "dataplane/translate/translator/files.h"
 #include "dataplane/translate/translator/relay.h"
 
@@ -44,6 +45,21 @@ void RejectNestedResults(const Request& request, Losses& losses) {
   }
 }
 
+// Some editors send a body of the Responses API to the address of Chat Completions, and expect a Chat answer.
+Protocol ProtocolOfBody(Json body, Protocol client) {
+  return client == Protocol::kChat && !body["messages"] && body["input"] ? Protocol::kResponses : client;
+}
+
+std::vector<size_t> CallIdsOf(const Request& request) {
+  std::vector<size_t> hashes;
+  for (const Block& block : request.blocks) {
+    if (block.kind == BlockKind::kToolCall) {
+      hashes.push_back(std::hash<std::string_view>()(block.id));
+    }
+  }
+  return hashes;
+}
+
 }  // namespace
 
 Capabilities CapabilitiesFor(const RequestFacts& facts) {
@@ -56,12 +72,10 @@ Capabilities CapabilitiesFor(const RequestFacts& facts) {
 }
 
 void ReadRequest(Json body, Protocol client, Request& request, memory::Arena& arena, Losses& losses) {
-  // Some editors send a body of the Responses API to the address of Chat Completions, and expect a Chat answer.
-  const bool misplaced = client == Protocol::kChat && !body["messages"] && body["input"];
   constexpr size_t kBytesPerBlock = 768;  // in a long conversation
   request.Clear();
   request.blocks.reserve(std::min(body.raw().size() / kBytesPerBlock, kBlocksMax));
-  request.client = misplaced ? Protocol::kResponses : client;
+  request.client = ProtocolOfBody(body, client);
   const RequestFormat& format = InfoOf(request.client).request;
   request.fields = &format.fields;
   format.read(body, request, arena, losses);
@@ -89,6 +103,7 @@ bool TranslateRequest(Workspace& workspace, Protocol client, Protocol provider, 
   out = TranslatedRequest();
   workspace.Reset();
   Losses losses;
+  losses.rules().settings = facts.unknown_names;
   if (!ParseObject(body, "", workspace.tree, losses)) {
     out.refusal = RefusalOf(losses);
     return false;
@@ -99,6 +114,7 @@ bool TranslateRequest(Workspace& workspace, Protocol client, Protocol provider, 
   target.model = Escape(facts.model, workspace.arena);
   target.provider = Escape(facts.provider, workspace.arena);
   target.type = facts.type;
+  target.betas = facts.betas;
   target.capabilities = CapabilitiesFor(facts);
   Request& request = workspace.request;
   const RequestFormat& from = InfoOf(client).request;
@@ -109,6 +125,7 @@ bool TranslateRequest(Workspace& workspace, Protocol client, Protocol provider, 
     stream = stream || root["stream"].is_true();
     Relay(root, client, target, workspace, facts, losses, out);
   } else {
+    ScreenRequest(root, InfoOf(ProtocolOfBody(root, client)).request.fields, losses);
     ReadRequest(root, client, request, workspace.arena, losses);
     request.stream = request.stream || stream;
     stream = request.stream;
@@ -121,6 +138,7 @@ bool TranslateRequest(Workspace& workspace, Protocol client, Protocol provider, 
     CheckContent(ContentBytes(request), body.size(), facts.files, losses);
     if (!losses.refused() && !out.waits) {
       workspace.Pause();
+      out.plan.call_ids = CallIdsOf(request);
       AdaptRequest(request, provider, target.capabilities, workspace.arena, losses);
       to.write(request, target, workspace.arena, losses, out.plan.tools, out.body);
     }

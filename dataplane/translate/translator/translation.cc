@@ -198,7 +198,9 @@ void Translation::Translate(const Task& task) {
                                     .stream = task.stream && !array_,
                                     .files = task.files,
                                     .asks_usage = task.asks_usage,
-                                    .instructions = task.instructions};
+                                    .instructions = task.instructions,
+                                    .unknown_names = task.unknown_names,
+                                    .betas = task.betas};
   if (embeddings_) {
     plan_.single = task.route->action == Action::kEmbedOne;
     plan_.provider = task.provider->dialect;

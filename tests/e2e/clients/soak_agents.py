@@ -8,6 +8,7 @@ import subprocess
 import tempfile
 
 import pytest
+from support.billed_cluster import admin
 from support.polyglot import MODELS, MORE_MODELS
 from support.suites import install_npm
 
@@ -15,13 +16,20 @@ from clients.test_agents import place  # noqa: F401
 from clients.test_clients import JS, TEXT, codex, opencode, run
 
 AGENTS = os.path.join(os.path.dirname(JS), "agents")
-TARGETS = {name: f"{name}/{MODELS[name][2]}" for name in ("responses", "messages", "gemini", "converse")}
+TARGETS = {name: f"{name}/{MODELS[name][2]}" for name in MODELS}
 TARGETS["gpt-5-6"] = f"gpt-5-6/{MORE_MODELS['gpt-5-6'][2]}"
 
 
 @pytest.fixture(scope="module", autouse=True)
 def installed():
     install_npm("agents")
+
+
+@pytest.fixture(autouse=True)
+def nothing_is_unknown(place):  # noqa: F811
+    before = len(place[0].log("dataplane"))
+    yield
+    assert [line for line in place[0].log("dataplane")[before:].splitlines() if "unknown_parameter" in line] == []
 
 
 def claude_code(home, url, key, model):
@@ -60,5 +68,14 @@ def test_an_agent_that_prints_text_finishes_its_task(place, program, provider): 
 @pytest.mark.parametrize("program", (codex, opencode))
 def test_an_agent_that_prints_events_finishes_its_task(place, program, provider):  # noqa: F811
     events = run(program, place, TARGETS[provider])
+    said = json.dumps(events[-3:])
+    assert "It says: " in said and "one two" in said, events
+
+
+@pytest.mark.parametrize("provider", [name for name in MODELS if name != "responses"])
+@pytest.mark.parametrize("name", ("gpt-5.5", "gpt-5.6-sol", "gpt-6.3-astra"))
+def test_codex_finishes_its_task_with_the_tools_that_it_gives_to_openais_models(place, name, provider):  # noqa: F811
+    admin(place[0], "PUT", f"aliases/{name}?wait=all", {"targets": [{"model": TARGETS[provider]}]})
+    events = run(codex, place, name)
     said = json.dumps(events[-3:])
     assert "It says: " in said and "one two" in said, events

@@ -15,7 +15,7 @@ RELATED = META + "related-task"
 
 @pytest.fixture(scope="module")
 def rig():
-    own = Rig([Node(AURORA_ADMIN_ALLOW_PRIVATE_NETWORKS="true")])
+    own = Rig([Node(AURORA_ADMIN_ALLOW_PRIVATE_NETWORKS="true", AURORA_SERVER_ALLOW_UNSUPPORTED="thread,vendor/open")])
     try:
         own.node.start()
         for version, name in SERVER.items():
@@ -114,6 +114,15 @@ def test_a_method_without_a_rule_needs_a_grant_by_name(rig, version):
         assert error["code"] == -32601 and f"'{name}/method:{method}'" in error["message"]
         granted.send(method).last()
         assert len(rig.servers[name].of(method)) == 1
+
+
+@GENERATIONS
+def test_a_setting_allows_a_method_for_keys_that_may_use_the_whole_server(rig, version):
+    name = SERVER[version]
+    assert code(relayed(rig, rig.key(f"{name}/return"), version).send("vendor/open")) == -32601
+    assert not rig.servers[name].of("vendor/open")
+    relayed(rig, rig.bob, version).send("vendor/open").last()
+    assert len(rig.servers[name].of("vendor/open")) == 1
 
 
 def test_the_list_of_tasks_is_offered_only_to_a_key_that_may_read_it(rig):

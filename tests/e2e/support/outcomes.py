@@ -10,10 +10,12 @@ from botocore.eventstream import EventStreamBuffer
 
 Json = dict[str, Any]
 STOPS = {
-    "end": "stop end_turn stop_sequence complete completed eos tool_calls tool_use tool_call",
+    "end": "stop end_turn stop_sequence complete completed eos tool_calls tool_use tool_call function_call",
     "limit": "length max_tokens max_output_tokens pause_turn model_context_window_exceeded",
     "filter": "content_filter content_filtered guardrail_intervened refusal safety model_armor recitation",
 }
+# Any other reason leaves a response incomplete, unless it names a failure.
+FAILURES = re.compile("error|fail|malformed|unexpected|timeout|cancel|other|no_image|queued|in_progress")
 TOOL_STOPS = ("tool_calls", "tool_use", "tool_call")
 
 
@@ -27,17 +29,20 @@ class Outcome:
     usage: tuple[int, int] = (0, 0)  # all input and all output tokens
     open_blocks: int = 0
     overlap: bool = False
+    streamed: bool = False
 
     @property
     def stop(self) -> str:
         reason = self.reason.lower() or "stop"
-        return "error" if self.failed else next((k for k, words in STOPS.items() if reason in words.split()), "error")
+        if self.failed or FAILURES.search(reason):
+            return "error"
+        return next((kind for kind, words in STOPS.items() if reason in words.split()), "limit")
 
     def summary(self) -> Json:
-        """Generated images may be Markdown."""
+        """Generated files may be Markdown."""
         if self.stop == "error":
             return {"stop": "error"}
-        text, images = re.subn(r"!\[image\]\(data:[^)]*\)", "", self.text)
+        text, images = re.subn(r"(?:!\[image\]|\[file\])\(data:[^)]*\)", "", self.text)
         calls = [(name, arguments_of(arguments)) for name, arguments in self.calls.values()]
         return {"text": text, "calls": calls, "images": self.images + images, "stop": self.stop, "usage": self.usage}
 
@@ -53,7 +58,7 @@ class Outcome:
 
 def arguments_of(text: str) -> Any:
     try:
-        value = json.loads(text or "{}")
+        value = json.loads("{}" if text in ("", "null") else text)
     except ValueError:
         return {"raw": text}
     return value if isinstance(value, dict) else {"raw": text}
@@ -68,14 +73,18 @@ def read_chat(event: Json, out: Outcome) -> None:
         prompt = number(usage, "prompt_tokens")  # some providers count reasoning only in the total
         out.usage = prompt, max(number(usage, "completion_tokens"), number(usage, "total_tokens") - prompt)
     for choice in (event.get("choices") or [])[:1]:
-        message = choice.get("message") or choice.get("delta") or {}
+        # Perplexity has both members. In a stream, `message` repeats the text so far.
+        whole = "message" in choice and not (out.streamed and "delta" in choice)
+        message = choice.get("message" if whole else "delta") or {}
         content = message.get("content") or ""
         out.text += content if isinstance(content, str) else "".join(part.get("text", "") for part in content)
         out.text += message.get("refusal") or ""
         out.images += len(message.get("images") or [])
         for position, call in enumerate(message.get("tool_calls") or []):
-            key = position if "message" in choice else call.get("index", position)
+            key = position if whole else call.get("index", position)
             out.add_to_call(key, call["function"].get("name"), call["function"].get("arguments"))
+        if call := message.get("function_call"):
+            out.add_to_call(0, call.get("name"), call.get("arguments"))
         out.reason = choice.get("finish_reason") or out.reason
 
 
@@ -191,7 +200,7 @@ def documents_of(body: bytes) -> Iterator[Json]:
 
 
 def outcome_of(protocol: str, status: int, body: bytes) -> Outcome:
-    out = Outcome(failed=status >= 300)
+    out = Outcome(failed=status >= 300 or b"\nerror: {" in body, streamed=not body.lstrip().startswith(b"{"))
     for document in () if out.failed else documents_of(body):
         out.failed |= bool(document.get("error")) or document.get("type") == "error"
         READERS[protocol](document, out)

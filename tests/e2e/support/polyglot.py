@@ -56,7 +56,7 @@ MORE_MODELS = {
 ALL_MODELS = MODELS | MORE_MODELS
 CITIES = ("Paris", "Rome")
 STEPS = (("echo one > a.txt", "echo two > b.txt"), ("paste -d ' ' a.txt b.txt",))
-SHELLS = ("shell", "shell_command", "exec_command", "bash", "Bash", "run_shell_command")
+SHELLS = ("shell", "shell_command", "exec_command", "bash", "Bash", "run_shell_command", "exec", "functions__exec")
 THOUGHT = "They want to know more."
 SIGNATURE = base64.b64encode(b"signed by the model").decode()
 SCHEMA: dict[str, Any] = {
@@ -230,6 +230,8 @@ def arguments_for(schema: dict[str, Any], command: str) -> dict[str, Any]:
     for name, kind in schema["properties"].items():
         if name in ("command", "cmd"):
             out[name] = ["bash", "-c", command] if kind.get("type") == "array" else command
+        elif name == "input":  # Codex gives its newest models one tool, which runs JavaScript
+            out[name] = f"text((await tools.exec_command({json.dumps({'cmd': command})})).output)"
         elif name in schema.get("required", []):
             out[name] = "a step" if kind.get("type") == "string" else 1000
     return out

@@ -1,4 +1,4 @@
-"""Replays recorded provider traffic through a node. FOLDER is searched for the YAML cassettes of VCR.py.
+"""Replays recorded provider traffic through a node. FOLDER is searched for the YAML cassettes of VCR.py and VCR.
 
   replay.py responses FOLDER   each recorded response goes to clients of all six protocols, which must read the same
                                text, tool calls, images, stop reason and usage
@@ -9,6 +9,8 @@ It prints the differences by kind, and exits with 1 if less than 99.5 % pass. No
 """
 
 import argparse
+import base64
+import gzip
 import json
 import re
 import sys
@@ -74,17 +76,24 @@ def body_of(holder: dict[str, Any]) -> bytes:
     if "parsed_body" in holder:
         return json.dumps(holder["parsed_body"], default=str).encode()
     body = holder.get("body") or holder.get("content") or b""
-    body = body.get("string", b"") if isinstance(body, dict) else body
-    return body.encode() if isinstance(body, str) else bytes(body)
+    if isinstance(body, dict):
+        body = body.get("string") or base64.b64decode(body.get("base64_string", ""))
+    data = body.encode() if isinstance(body, str) else bytes(body)
+    return gzip.decompress(data) if data.startswith(b"\x1f\x8b") else data
+
+
+def interactions_in(path: Path) -> list[Any]:
+    """Ruby writes binary data with a tag of its own."""
+    cassette = yaml.load(path.read_bytes().replace(b" !binary ", b" !!binary "), yaml.CSafeLoader)
+    return cassette.get("interactions", cassette.get("http_interactions", [])) if isinstance(cassette, dict) else []
 
 
 def recordings_in(folder: Path) -> Iterator[Recording]:
-    for path in sorted(folder.rglob("*.yaml")):
-        cassette = yaml.load(path.read_bytes(), yaml.CSafeLoader)
-        for index, pair in enumerate(cassette.get("interactions", []) if isinstance(cassette, dict) else []):
+    for path in sorted(folder.rglob("*.y*ml")):
+        for index, pair in enumerate(interactions_in(path)):
             url = pair.get("request", {}).get("uri", "").partition("?")[0]
             for protocol, form in URLS.items():
-                if (match := re.search(form, url)) and pair["request"]["method"] == "POST":
+                if (match := re.search(form, url)) and pair["request"]["method"].upper() == "POST":
                     try:
                         body = json.loads(body_of(pair["request"]))
                     except ValueError:
@@ -93,7 +102,8 @@ def recordings_in(folder: Path) -> Iterator[Recording]:
                     vendor = next((name for name in VENDORS if name in url.split("/")[2]), "other")
                     request = strict.Request(protocol, vendor, model, body)
                     response = pair["response"]
-                    yield Recording(f"{path.stem}#{index}", request, response["status"]["code"], body_of(response))
+                    status = response.get("status_code") or response["status"]["code"]
+                    yield Recording(f"{path.stem}#{index}", request, status, body_of(response))
 
 
 def send(node: Node, key: str, protocol: str, model: str, body: dict[str, Any], stream: bool) -> Response:
@@ -138,7 +148,10 @@ class Player(Upstream):
 def difference(recording: Recording, client: str, response: Response) -> str:
     provider = recording.request.protocol
     recorded = outcome_of(provider, recording.status, recording.response)
-    seen = outcome_of(client, response.status, response.body)
+    try:
+        seen = outcome_of(client, response.status, response.body)
+    except ValueError:
+        return f"{provider}: invalid JSON"
     wanted, got = recorded.summary(), seen.summary()
     if wanted["stop"] != got["stop"]:
         return f"{provider}: stop reason {recorded.reason or recording.status} became {got['stop']}"
@@ -154,7 +167,7 @@ def replay_responses(recordings: Iterator[Recording]) -> Iterator[Result]:
     node = Node(player.toml(), AURORA_SERVER_FETCH_FILES="none")
     try:
         key = node.start().create_key()[1]
-        for recording in recordings:
+        for recording in sorted(recordings, key=lambda r: r.status == 429):  # a 429 starts a cooldown
             player.recording = recording
             for client, body in HELLO.items():
                 response = send(node, key, client, f"{recording.request.protocol}/m", body, recording.stream)

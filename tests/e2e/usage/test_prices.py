@@ -33,6 +33,24 @@ def charged(c: Connection, head: str, body: bytes) -> bool:
     return True
 
 
+def reports(document: dict[str, Any]) -> Any:
+    return lambda c, head, body: c.answer(json.dumps(document)) or True
+
+
+AUDIO = {
+    "promptTokenCount": 1100,
+    "cachedContentTokenCount": 900,
+    "promptTokensDetails": [{"modality": "AUDIO", "tokenCount": 1000}],
+    "cacheTokensDetails": [{"modality": "AUDIO", "tokenCount": 900}],
+}
+WRITES = {"cache_write_tokens": 1000, "cache_write_tokens_details": {"ttl_12h_tokens": 600, "ttl_30m_tokens": 400}}
+HIDDEN = {"prompt_tokens": 300, "completion_tokens": 1, "total_tokens": 301}
+# The usage of each model's response, and its cost in nano-USD.
+CACHE_USES = {
+    "gemini-2.5-flash": ({"usageMetadata": AUDIO}, 100 * 300 + 100 * 1000 + 900 * 100),
+    "gpt-5.6-luna": ({"usage": {"input_tokens": 1000, "input_tokens_details": WRITES}}, 400 * 250 + 600 * 500),
+    "gpt-4.1": ({"usage": USAGE | HIDDEN}, 300 * 500 + 8000),
+}
 Rig = tuple[Node, str]
 
 
@@ -40,6 +58,7 @@ Rig = tuple[Node, str]
 def rig() -> Iterator[Rig]:
     behaviours = {"gpt-4o": plain, "gpt-4o-mini": urgent, "charged": charged}
     behaviours |= dict.fromkeys(("my-model", "nameless", "late"), plain)
+    behaviours |= {model: reports(document) for model, (document, _) in CACHE_USES.items()}
     up = Scripted(behaviours)
     node = Node(up.toml("up"), AURORA_MASTER_KEY=TOKEN)
     try:
@@ -72,6 +91,29 @@ def test_a_model_of_the_catalog_costs_what_its_maker_charges(rig: Rig) -> None:
     assert cost_of(node, key, "gpt-4o") == ("catalog", 600 * 2500 + 400 * 1250 + 100 * 10_000)
     # the same for 0.25, 0.125 and 1, because the answer names the priority tier
     assert cost_of(node, key, "gpt-4o-mini") == ("catalog", 600 * 250 + 400 * 125 + 100 * 1000)
+
+
+@pytest.mark.parametrize("model", CACHE_USES)
+def test_cached_audio_and_long_cache_writes_have_their_own_prices_and_no_token_counts_twice(
+    rig: Rig, model: str
+) -> None:
+    assert cost_of(*rig, model) == ("catalog", CACHE_USES[model][1])
+
+
+def test_a_price_field_of_the_source_is_applied_or_ignored_with_a_reason_or_reported(tmp_path: Path) -> None:
+    ranges = [
+        {"input_cost_per_token": 1e-6, "range": [0, 32000]},
+        {"input_cost_per_token": 2e-6, "range": [32000, 1e6]},
+    ]
+    entry = {"litellm_provider": "groq", "tiered_pricing": ranges, "cost_per_second": 1, "cost_per_smell": 1}
+    (tmp_path / "list").write_text(json.dumps({"m": entry}))
+    command = [TOOL, "--from", tmp_path / "list", "--out", tmp_path / "out"]
+    done = subprocess.run([*command, "--fields"], capture_output=True, text=True)
+    assert (done.returncode, done.stderr) == (1, "cost_per_smell: this price is unknown and not applied\n")
+    assert "tiered_pricing: applied" in done.stdout and "cost_per_second: ignored: provisioned" in done.stdout
+    subprocess.run(command, check=True)
+    (price,) = json.loads((tmp_path / "out").read_text())["spec"]["models"][0]["prices"]
+    assert price == {"input_per_mtok": 1, "tiers": [{"above_input_tokens": 32000, "input_per_mtok": 2}]}
 
 
 def test_what_the_provider_charges_counts_before_the_catalog(rig: Rig) -> None:

@@ -1,5 +1,6 @@
 #include "dataplane/mcp/gateway/exchange/inbound.h"
 
+#include "dataplane/base/types/unknown_names.h"
 #include "dataplane/mcp/gateway/protocol/methods.h"
 #include "dataplane/routing/auth/session_token.h"
 
@@ -44,6 +45,10 @@ bool Inbound::MayUseMethodNow(const Server& server, std::string_view name) const
   const MethodNeeds needs = RuleOfMethod(name).needs;
   if (needs != MethodNeeds::kGrantByName) {
     return needs != MethodNeeds::kWholeServer || AccessNow(server) == Access::kAll;
+  }
+  const model::UnknownNames* const settings = context.options.unknown_names.get();
+  if (settings != nullptr && settings->Allows(name) && AccessNow(server) == Access::kAll) {
+    return true;
   }
   const Present now = PresentOf(*context.snapshot, admission.key_hash(), server);
   return now.server != nullptr && IsMethodGranted({*now.key, PathOf(*now.key)}, *now.server, name);

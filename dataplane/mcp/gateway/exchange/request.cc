@@ -212,10 +212,12 @@ void Exchange::Relay(Outbox& out) {
     Guard(out);
   } else if (rule.needs == MethodNeeds::kGrantByName) {
     const int status = in_.message.is_request() ? 200 : 400;
-    RejectMessage(in_.modern ? 404 : status, ErrorCode::kMethodNotFound,
-                  context().arena->Join({"Method not found. This gateway relays it only for an API key with the tool '",
-                                         in_.named->name, "/method:", rule.method.substr(0, 100), "'."}),
-                  out);
+    RejectMessage(
+        in_.modern ? 404 : status, ErrorCode::kMethodNotFound,
+        context().arena->Join({"Method not found. This gateway relays it only for an API key with the tool '",
+                               in_.named->name, "/method:", rule.method.substr(0, 100),
+                               "', or if server.allow_unsupported names it and the key may use the whole server."}),
+        out);
   } else if (const std::string_view list = rule.list; !list.empty()) {
     const std::string_view rest = in_.modern ? R"(,"resultType":"complete","ttlMs":0,"cacheScope":"private"})" : "}";
     RespondOwn(200, ResultText(in_.message.id(), context().arena->Join({"{\"", list, "\":[]", rest})),

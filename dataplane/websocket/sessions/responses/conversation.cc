@@ -20,6 +20,30 @@ std::string SettingsOf(dialect::Json event) {
   return settings;
 }
 
+std::string WithEncryptedReasoning(std::string_view settings) {
+  constexpr std::string_view kEntry = "reasoning.encrypted_content";
+  const std::string object = "{" + std::string(settings) + "}";
+  dialect::JsonTree tree;
+  const bool parsed = tree.Parse(object);
+  const dialect::Json include = tree.root()["include"];
+  if (!parsed || (include && !include.is_array()) || include.raw().find(kEntry) != std::string_view::npos) {
+    return "";
+  }
+  std::string changed;
+  dialect::JsonWriter writer(changed);
+  for (const dialect::Json member : tree.root()) {
+    if (member.name() != "include") {
+      writer.Raw(member.name(), member.raw());
+    }
+  }
+  writer.Array("include");
+  for (const dialect::Json entry : include) {
+    writer.Raw(entry.raw());
+  }
+  writer.Text(kEntry).EndArray();
+  return changed;
+}
+
 void AppendInput(dialect::Json input, std::string& items) {
   dialect::JsonWriter writer(items);
   if (input.is_string()) {
@@ -33,7 +57,7 @@ void AppendInput(dialect::Json input, std::string& items) {
 // Reasoning without its content is only a reference. A message or a call with its id would need that reasoning.
 void AppendOutput(dialect::Json item, std::string& items) {
   const std::string_view type = item["type"].text();
-  if (!item.is_object() || (type == "reasoning" && !item["encrypted_content"])) {
+  if (!item.is_object() || (type == "reasoning" && !item["encrypted_content"] && item["content"].empty())) {
     return;
   }
   const bool keeps_id = type != "message" && type != "function_call" && type != "custom_tool_call";

@@ -19,6 +19,9 @@ struct Conversation {
 
 // The members of the event that the request takes as they are, separated by commas.
 std::string SettingsOf(dialect::Json event);
+// The same settings with a request for encrypted reasoning, which the next turn needs unless the provider stores the
+// response. Only the response says whether it does. "": the client has requested it, or `include` is invalid.
+std::string WithEncryptedReasoning(std::string_view settings);
 // Appends a request's `input`, which is a text or a list.
 void AppendInput(dialect::Json input, std::string& items);
 // Appends an item of a response in a form that a provider accepts without having stored it.

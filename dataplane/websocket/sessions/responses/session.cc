@@ -183,7 +183,10 @@ void ResponsesSession::WarmUp(Lane& lane, Turn& turn, Json event, Outbox& out) {
 }
 
 void ResponsesSession::Call(Lane& lane, std::unique_ptr<Turn> turn, Outbox& out) {
-  const std::string body = websocket::RequestBody(turn->settings, turn->conversation);
+  const bool may_add = lane.without_include != std::hash<std::string>()(turn->settings);
+  const std::string extended = may_add ? WithEncryptedReasoning(turn->settings) : "";
+  turn->added_include = !extended.empty();
+  const std::string body = websocket::RequestBody(turn->added_include ? extended : turn->settings, turn->conversation);
   std::string request = head_;
   http::AppendHeader(request, "Content-Length", uint64_t{body.size()});
   turn->call = start_(request.append("\r\n").append(body), *turn);
@@ -258,6 +261,7 @@ void ResponsesSession::Relay(Lane& lane, std::string_view text, Outbox& out) {
     AppendOutput(item, turn.conversation.items);
     AppendRequiredInput(item, turn.required_input);
   };
+  turn.stored = turn.stored && !response["store"].is_false();
   if (response["id"].is_string()) {
     turn.conversation.response_id = response["id"].text();
   }
@@ -296,7 +300,9 @@ void ResponsesSession::Relay(Lane& lane, std::string_view text, Outbox& out) {
 void ResponsesSession::RelayError(Lane& lane, std::string_view body, Outbox& out) {
   Turn& turn = *lane.turn;
   const Json error = ParseEvent(body)["error"];
-  if (turn.status < 400 || !error.is_object()) {
+  turn.repeats = turn.added_include && turn.status == 400 &&
+                 (body.find("include") != std::string_view::npos || body.find("ncrypted") != std::string_view::npos);
+  if (turn.repeats || turn.status < 400 || !error.is_object()) {
     return;  // EndTurn says it
   }
   std::string event;
@@ -322,6 +328,16 @@ void ResponsesSession::KeepConversation(Lane& lane) {
 
 void ResponsesSession::EndTurn(Lane& lane, Outbox& out) {
   const std::unique_ptr<Turn> turn = std::move(lane.turn);
+  if (turn->repeats) {
+    auto again = std::make_unique<Turn>(*this);
+    lane.without_include = std::hash<std::string>()(turn->settings);
+    again->settings = std::move(turn->settings);
+    again->previous_id = std::move(turn->previous_id);
+    again->stored = turn->stored;
+    again->conversation = std::move(turn->conversation);
+    Call(lane, std::move(again), out);
+    return;
+  }
   if (!turn->terminated) {
     SendErrorIn(
         lane, {turn->status >= 400 ? turn->status : 502, "provider_error", "The response ended without a result.", ""},

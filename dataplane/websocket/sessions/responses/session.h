@@ -44,6 +44,8 @@ class ResponsesSession final : public Session {
     bool stored = true;       // by the provider
     Conversation conversation;
     bool has_output = false;
+    bool added_include = false;  // see WithEncryptedReasoning
+    bool repeats = false;        // the provider has rejected that
     std::string required_input;  // stubs for the results of its tool calls
     std::vector<Steer> steers;
     int status = 0;
@@ -58,6 +60,7 @@ class ResponsesSession final : public Session {
     std::list<std::string> queued;
     std::unique_ptr<Turn> turn;
     std::optional<Conversation> last;
+    size_t without_include = 0;  // the hash of the settings for which a turn was repeated
   };
 
   // session.cc

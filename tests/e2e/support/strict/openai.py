@@ -21,6 +21,7 @@ OPENAI = "openai azure"
 REASONS = r"^(o3(?!-mini)|o4|gpt-[5-9](?!-chat))"
 CHAT_FIELDS = """
     model messages tools tool_choice parallel_tool_calls max_tokens max_completion_tokens temperature top_p stop n
+    functions function_call
     seed frequency_penalty presence_penalty logit_bias logprobs top_logprobs response_format reasoning_effort
     verbosity stream stream_options user safety_identifier metadata store service_tier prediction modalities audio
     moderation web_search_options prompt_cache_key prompt_cache_retention prompt_cache_options
@@ -280,7 +281,7 @@ rule(
     "",
     "DeepSeek's API reference",
     "This response_format type is unavailable now.",
-    lambda r: r.body.get("response_format", {}).get("type") == "json_schema",
+    lambda r: (r.body.get("response_format") or {}).get("type") == "json_schema",
 )
 rule(
     "chat",

@@ -121,3 +121,11 @@ rule(
     "k must be between 0 and 500.",
     lambda r: not 0 <= r.body.get("k", 0) <= 500,
 )
+rule(
+    "converse",
+    "",
+    "gpt-oss|qwen3",
+    "crewAIInc/crewAI#3317, langgenius/dify-official-plugins#1767",
+    "This model doesn't support the stopSequences field.",
+    lambda r: r.body.get("inferenceConfig", {}).get("stopSequences"),
+)

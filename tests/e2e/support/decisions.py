@@ -1,0 +1,152 @@
+"""Compares the translator's tables of decisions with the types of the official SDKs.
+
+decisions.py check    prints the parts of the installed SDKs that have no decision, and exits with 1 if there are any
+decisions.py newest   the same for the newest releases, which it installs in a temporary folder
+decisions.py page     prints docs/translation-reference.md
+"""
+
+import argparse
+import os
+import re
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterator
+from dataclasses import dataclass
+from importlib.metadata import version
+from itertools import groupby
+from pathlib import Path
+
+from support.sdk_types import Part, roots, shapes_of, walk
+
+ROOT = Path(__file__).resolve().parents[3]
+SDKS = ("openai", "anthropic", "google-genai", "botocore", "cohere")
+PROTOCOLS = {
+    "chat": ("Chat Completions", "openai/chat_decisions.cc"),
+    "responses": ("Responses", "openai/responses_decisions.cc"),
+    "messages": ("Messages", "anthropic/decisions.cc"),
+    "gemini": ("Gemini", "gemini/decisions.cc"),
+    "converse": ("Converse", "bedrock/decisions.cc"),
+    "cohere": ("Cohere", "cohere/decisions.cc"),
+}
+STOP_FIELDS = re.compile(r"(.*\.)?(stop|finish)(_r|R)eason|incomplete_details\.reason|status")
+STOPS = {"end": "complete", "limit": "incomplete", "filter": "filtered", "error": "error"}
+HEAD = """# Translation reference
+
+This page lists what [translation](translation.md) does with each field, variant and stop reason of the official SDKs.
+Do not edit it: `tests/e2e/script decisions.py page` prints it, and a test compares. The rows for requests are the
+tables that the translator applies. `tests/e2e/script decisions.py newest` prints what newer SDKs add.
+
+A name in brackets is the `type` of an object, and `name=value` is an exception for one value. A decision for an object
+covers its members unless they have their own.
+
+| decision | meaning |
+|---|---|
+| translated | It is carried over, or else dropped or rejected if the model [lacks it](capabilities.md). |
+| ignored | It has no effect, and is not listed. |
+| dropped | It is left out. The header `x-aurora-dropped` lists the parts of a request. |
+| rejected | It gets 400 `unsupported_parameter`, unless it is [allowed](translation.md#unknown-parameters). |
+| complete, incomplete, filtered, error | The client gets its own stop reason with this meaning, or an error. |
+"""
+
+
+@dataclass
+class Row:
+    place: str
+    name: str
+    verdict: str
+    reason: str
+
+
+class Table:
+    """Reads the format of dataplane/translate/ir/decisions.h."""
+
+    def __init__(self, text: str) -> None:
+        self.rows: dict[str, Row] = {}
+        self.likes: dict[str, str] = {}
+        verdict = reason = ""
+        for line in filter(None, text.splitlines()):
+            word, _, rest = line.strip().partition(" ")
+            if line.startswith(" "):
+                for name in (name.strip("{}") for name in rest.split()):
+                    path = f"{word[:-1]}{'' if name[0] == '[' else '.'}{name}".lstrip(".")
+                    assert path not in self.rows, f"{path} has two decisions"
+                    self.rows[path] = Row(word[:-1], name, verdict, reason)
+            elif word == "like":
+                place, other = rest.split()
+                self.likes[place] = other
+            elif word not in ("conversation", "listed"):
+                verdict, reason = word, rest
+                assert word in ("translated", "whole", *STOPS) or (rest and word in ("ignored", "dropped", "rejected"))
+
+    def parts(self, kinds: list[object]) -> Iterator[Part]:
+        inside = {
+            path: self.likes.get(path, path) if row.verdict == "translated" else None for path, row in self.rows.items()
+        }
+        for kind in kinds:
+            yield from walk(Part("", kind, lambda value: value), inside)
+
+    def undecided(self, kinds: list[object]) -> list[str]:
+        names = set()
+        for part in self.parts(kinds):
+            names.add(part.name)
+            if STOP_FIELDS.fullmatch(part.name):
+                values = (value for shape in shapes_of(part.kind) if shape.is_enum for value in shape.values)
+                names |= {f"{self.likes.get(part.name, part.name)}={value}" for value in values}
+        return sorted(names - self.rows.keys())
+
+    def markdown(self) -> str:
+        text = "| in | names | decision | reason |\n|---|---|---|---|\n"
+        words = STOPS | {"whole": "translated"}
+        rows = sorted(self.rows.values(), key=lambda row: row.place)
+        for (place, word, why), group in groupby(rows, lambda r: (r.place, words.get(r.verdict, r.verdict), r.reason)):
+            names = ", ".join(f"`{row.name}`" for row in group)
+            text += f"| {f'`{place}`' if place else 'the body'} | {names} | {word} | {why} |\n"
+        return text + "".join(f"| `{place}` | as in `{other}` | | |\n" for place, other in self.likes.items())
+
+
+def request_table(protocol: str) -> Table:
+    source = (ROOT / "dataplane/translate" / PROTOCOLS[protocol][1]).read_text("utf-8")
+    return Table(source.partition('R"(')[2].partition(')"')[0])
+
+
+def response_table(protocol: str) -> Table:
+    text = Path(__file__).with_name("response_decisions.txt").read_text("utf-8")
+    return Table(text.partition(f"\nprotocol {protocol}\n")[2].partition("\nprotocol ")[0])
+
+
+def undecided() -> Iterator[str]:
+    for protocol, (requests, responses) in roots().items():
+        yield from (f"{protocol} request: {name}" for name in request_table(protocol).undecided(requests))
+        yield from (f"{protocol} response: {name}" for name in response_table(protocol).undecided(responses))
+
+
+def page() -> str:
+    return HEAD + "".join(
+        f"\n## {title} requests\n\n{request_table(name).markdown()}"
+        f"\n## {title} responses\n\n{response_table(name).markdown()}"
+        for name, (title, _) in PROTOCOLS.items()
+    )
+
+
+def check() -> int:
+    names = list(undecided())
+    print(*names, f"{len(names)} without a decision in {', '.join(f'{sdk} {version(sdk)}' for sdk in SDKS)}", sep="\n")
+    return int(bool(names))
+
+
+def check_newest() -> int:
+    with tempfile.TemporaryDirectory() as folder:
+        subprocess.run([sys.executable, "-m", "pip", "install", "-q", "--no-compile", "-t", folder, *SDKS], check=True)
+        environment = os.environ | {"PYTHONPATH": f"{folder}:{ROOT / 'tests/e2e'}"}
+        return subprocess.run([sys.executable, "-BP", __file__, "check"], env=environment).returncode
+
+
+if __name__ == "__main__":
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("command", choices=("check", "newest", "page"))
+    command = parser.parse_args().command
+    if command == "page":
+        print(page(), end="")
+    else:
+        sys.exit(check() if command == "check" else check_newest())

@@ -1,0 +1,1 @@
+"""Provider types, their credentials, and routing."""
