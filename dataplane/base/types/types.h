@@ -3,7 +3,6 @@
 #pragma once
 
 #include <array>
-#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -13,6 +12,7 @@
 
 #include "dataplane/base/types/capacity.h"
 #include "dataplane/base/types/counted_limit.h"
+#include "dataplane/base/types/shared_flag.h"
 #include "shared/aws/sigv4.h"
 #include "shared/base/time.h"
 #include "shared/crypto/secret.h"
@@ -44,7 +44,7 @@ struct TokenAccount {
   std::string resource;  // RFC 8707; "": none
   bool identity = false;  // of the machine (shared/provider/identity.h); never true for a stored credential
   // Any thread sets it when a server rejects the token, which is then renewed early.
-  std::shared_ptr<std::atomic<bool>> rejected = std::make_shared<std::atomic<bool>>();
+  std::shared_ptr<SharedFlag> rejected = std::make_shared<SharedFlag>();
 };
 
 struct Credential {

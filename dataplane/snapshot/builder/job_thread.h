@@ -4,7 +4,6 @@
 // Always: a new job runs at once. The result of a job that has changed while it ran does not count.
 #pragma once
 
-#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <functional>
@@ -28,7 +27,7 @@ struct Job {
   std::function<absl::StatusOr<Duration>()> run;
   bool in_force = true;  // requests use the latest result already
   // Set by any thread if the latest result has stopped working. The job then runs early, at most every 2 s.
-  std::shared_ptr<std::atomic<bool>> outdated = nullptr;
+  std::shared_ptr<model::SharedFlag> outdated = nullptr;
 };
 using Jobs = std::map<std::string, Job>;  // by name
 
