@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "dataplane/guardrails/content/files.h"
-#include "dataplane/guardrails/content/name_set.h"
+#include "dataplane/guardrails/content/member_names.h"
 #include "shared/http/message.h"
 
 namespace aurora::guard {
@@ -13,107 +13,6 @@ namespace {
 
 using dialect::Json;
 using dialect::JsonKind;
-
-// Members of a body that say how to answer, not what about. In Amazon's events "p" is padding.
-constexpr std::string_view kSettings[] = {"additionalModelResponseFieldPaths",
-                                          "background",
-                                          "betas",
-                                          "cachedContent",
-                                          "cached_content",
-                                          "citation_options",
-                                          "container",
-                                          "conversation",
-                                          "conversation_id",
-                                          "created",
-                                          "created_at",
-                                          "encoding_format",
-                                          "event_id",
-                                          "function_call",
-                                          "generationConfig",
-                                          "generation_config",
-                                          "guardrailConfig",
-                                          "include",
-                                          "inferenceConfig",
-                                          "labels",
-                                          "mcp_servers",
-                                          "metadata",
-                                          "metrics",
-                                          "modalities",
-                                          "model",
-                                          "modelVersion",
-                                          "object",
-                                          "output_modalities",
-                                          "p",
-                                          "performanceConfig",
-                                          "previous_item_id",
-                                          "previous_response_id",
-                                          "prompt_cache_key",
-                                          "prompt_cache_retention",
-                                          "quality",
-                                          "reasoning",
-                                          "reasoning_effort",
-                                          "requestId",
-                                          "requestMetadata",
-                                          "responseId",
-                                          "response_id",
-                                          "safetySettings",
-                                          "safety_identifier",
-                                          "safety_mode",
-                                          "safety_settings",
-                                          "serviceTier",
-                                          "service_tier",
-                                          "size",
-                                          "stop",
-                                          "stop_reason",
-                                          "stop_sequence",
-                                          "stop_sequences",
-                                          "stream_options",
-                                          "style",
-                                          "system_fingerprint",
-                                          "thinking",
-                                          "tool_choice",
-                                          "tool_config",
-                                          "truncation",
-                                          "usage",
-                                          "usageMetadata",
-                                          "user",
-                                          "verbosity",
-                                          "voice",
-                                          "web_search_options"};
-
-// Members of a body that are the system prompt.
-constexpr std::string_view kSystem[] = {"instructions", "system", "systemInstruction", "system_instruction"};
-
-// Members of a body whose own members have names that the client has chosen.
-constexpr std::string_view kNamedByClient[] = {"documents", "promptVariables"};
-
-// Members of a request that describe tools or the form of the response. The model reads them like a system prompt.
-constexpr std::string_view kDefinitions[] = {"context_management", "functions",  "outputConfig", "output_format",
-                                             "response_format",    "toolConfig", "tools"};
-
-// Members whose string is an id or a keyword. It is a text only if it does not look like one.
-constexpr std::string_view kKeywords[] = {
-    "$ref",        "$schema",   "call_id",      "custom_id",     "detail",   "file_id", "finishReason", "finish_reason",
-    "first_id",    "format",    "id",           "input_file_id", "item_id",  "last_id", "media_type",   "mimeType",
-    "mime_type",   "name",      "object",       "phase",         "required", "role",    "status",       "stopReason",
-    "stop_reason", "toolUseId", "tool_call_id", "tool_use_id",   "type",     "channel"};
-
-// Members whose string is never a text: encrypted or binary data, credentials, and addresses of stored files.
-constexpr std::string_view kOpaque[] = {"authorization",     "authorization_token", "b64_json",         "embedding",
-                                        "encrypted_content", "encrypted_index",     "fileUri",          "file_uri",
-                                        "obfuscation",       "partial_image_b64",   "redactedContent",  "server_url",
-                                        "signature",         "thoughtSignature",    "thought_signature"};
-
-// Members whose string may be a file.
-constexpr std::string_view kFileMembers[] = {"bytes", "data", "file_data", "file_url", "image_url", "url"};
-
-constexpr NameSet kIsSetting(kSettings);
-constexpr NameSet kIsSystem(kSystem);
-constexpr NameSet kIsNamedByClient(kNamedByClient);
-constexpr NameSet kIsDefinition(kDefinitions);
-constexpr NameSet kIsKeyword(kKeywords);
-constexpr NameSet kIsOpaque(kOpaque);
-constexpr NameSet kIsFileMember(kFileMembers);
 
 // What a document is taken for if it declares no media type.
 constexpr std::string_view kPlainText = "text/plain";

@@ -7,4 +7,4 @@ aurora_module(mcp_gateway
           exchange/tool_ids.cc
   DEPS aurora::base aurora::base_memory aurora::base_types aurora::crypto aurora::filter aurora::http
        aurora::http_payload aurora::routing_mcp aurora::proxy_handler aurora::routing_auth aurora::base_json
-       aurora::guardrails_content aurora::guardrails_engine)
+       aurora::guardrails_content)

@@ -1,6 +1,5 @@
 #include "dataplane/mcp/gateway/exchange/tool_ids.h"
 
-#include "dataplane/guardrails/engine/policy.h"
 #include "dataplane/mcp/gateway/protocol/handles.h"
 
 namespace aurora::mcp {
@@ -11,12 +10,13 @@ bool SharesSession(const Target& target) {
 }
 
 // A tool without guardrails also differs from a server that has some.
-bool DifferInGuardrails(const Inbound& in, const Target& target, std::string_view one, std::string_view other) {
-  const guard::Policy* const guards = in.admission.catalog().guards.get();
-  const auto plan = [&](std::string_view tool) {
-    return guards->Find(in.admission.key().user_path, target.server->address.name, tool).plan;
+bool DifferInWorkflow(const Inbound& in, const Target& target, std::string_view one, std::string_view other) {
+  const auto workflow = [&](std::string_view tool) {
+    steps::Request input = in.FilterInput(target, "");
+    input.model = input.model_there = tool;
+    return in.context.steps->WorkflowOf(input, *in.admission.snapshot()).id;
   };
-  return guards != nullptr && plan(one) != plan(other);
+  return in.context.steps != nullptr && workflow(one) != workflow(other);
 }
 
 // Servers number their requests anew in each session.
@@ -33,8 +33,8 @@ std::string AsJsonString(std::string_view text) {
 }  // namespace
 
 std::string IdAtServer(const Inbound& in, const Target& target, std::string_view tool, Json id) {
-  return id && SharesSession(target) && DifferInGuardrails(in, target, tool, "") ? AsJsonString(ToolId::Write(tool, id))
-                                                                                 : "";
+  return id && SharesSession(target) && DifferInWorkflow(in, target, tool, "") ? AsJsonString(ToolId::Write(tool, id))
+                                                                               : "";
 }
 
 admission::Rejected VerifyId(Inbound& in, Target& target) {
@@ -79,7 +79,7 @@ std::optional<std::string> WithClientIds(const Inbound& in, const Target& target
   if (!own.has_value()) {
     return "";
   }
-  if (DifferInGuardrails(in, target, own->tool, target.tool) && in.HasGuardrailsByTool(target)) {
+  if (DifferInWorkflow(in, target, own->tool, target.tool) && in.HasGuardrailsByTool(target)) {
     return std::nullopt;
   }
   return WithValue(message, id, own->id);
