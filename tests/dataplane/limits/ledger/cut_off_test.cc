@@ -150,6 +150,7 @@ TEST_CASE("a member that is removed is not waited for, and nothing is kept for i
 
 TEST_CASE("the share of a lost member is free after keep_lost, and not before") {
   Cluster cluster = Cut(Policy::kFairShare, Duration::Seconds(120));
+  cluster.SetLinked(true);  // nodes 0 and 1 hear each other; no frame goes to a member that has failed
   cluster.Run(119'000);
   CHECK(cluster[0].Left(2) == 600);
   cluster.Run(2'000);

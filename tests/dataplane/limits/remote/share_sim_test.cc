@@ -94,7 +94,8 @@ class History {
         fleet_.SetLink(i, static_cast<Link>(Between(1, 3)));
       }
     }
-    survivors_ = std::max<int64_t>(static_cast<int64_t>(cut.size()), 1);
+    const bool without_control_planes = rng_.OneIn(5);  // then each leaf sees only itself
+    survivors_ = without_control_planes ? 1 : std::max<int64_t>(static_cast<int64_t>(cut.size()), 1);
     for (const size_t i : cut) {
       fleet_.leaf(i).share.SetCensus({.live_nodes = survivors_});
     }
@@ -123,6 +124,9 @@ class History {
     Pass(Between(3000, 15'000), true);
     if (!rng_.OneIn(3)) {
       fleet_.ReportPartition();
+    }
+    if (rng_.OneIn(2)) {
+      Pass(kKeepLost.millis(), true);
     }
   }
 
@@ -256,6 +260,7 @@ TEST_CASE("among 6 and 20 nodes no leaf with totals returns 503, and overspendin
   for (const size_t leaves : {3U, 17U}) {
     const Tally tally = RunHistories(Seeds(), 3, leaves);
     // The histories reach what they are about.
+    CAPTURE(leaves, tally.local, tally.beyond_share, tally.overspent, tally.grown, tally.twice);
     CHECK((tally.local > 0 && tally.beyond_share > 0 && tally.overspent > 0 && tally.grown > 0));
     CHECK((tally.twice > 0 || Seeds() < 50));
   }
