@@ -39,7 +39,7 @@ whole Dropped and listed unless the provider is Bedrock.
 translated The provider gets a function with the documented schema.
   tools: [bash_20241022] [bash_20250124] [text_editor_20241022] [text_editor_20250124] [text_editor_20250429]
   tools: [text_editor_20250728] [memory_20250818]
-translated It becomes Google Search at Gemini if there are no functions. Otherwise it is dropped and listed.
+translated It becomes Google Search at Gemini if there are no functions. Otherwise it counts as hosted.
   tools: [web_search_20250305] [web_search_20260209] [web_search_20260318]
 ignored It is the default.
   : service_tier=auto service_tier=standard_only speed=standard
@@ -71,7 +71,7 @@ dropped It is a hint beside the schema, which still applies.
   tools: input_examples max_characters
 dropped It tunes the ranking and amount of search results.
   tools: max_uses user_location response_inclusion
-dropped Other providers cannot restrict a search, so the search is dropped with it.
+hosted Only the client's own vendor can restrict a search, which does not run without the restriction.
   tools: allowed_domains blocked_domains
 dropped The text arrives, without its citations.
   messages.content: citations
@@ -79,7 +79,7 @@ dropped It annotates earlier output, which itself stays.
   messages.content: parsed_output
 dropped The file arrives whole, and the provider chooses its resolution.
   messages.content: transformations
-dropped The vendor runs this optional tool, and agents offer it unasked. The model responds without it.
+hosted Only the client's own vendor runs this tool.
   tools: [code_execution_20250522] [code_execution_20250825] [code_execution_20260120] [code_execution_20260521]
   tools: [web_fetch_20250910] [web_fetch_20260209] [web_fetch_20260309] [web_fetch_20260318] [advisor_20260301]
 dropped It records the work of a vendor's tool. The text that the model made of it stays.
@@ -104,6 +104,8 @@ rejected The response would lack the output that it requests.
   : compaction
 rejected The provider would not enforce this restriction.
   : inference_geo
+  billing_policy: bill_to=user_profile
+  messages.content.transformations: oversized_image=error
 rejected The provider would generate a response, which the request rules out.
   : max_tokens=0
 )");

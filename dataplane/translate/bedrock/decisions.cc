@@ -68,7 +68,7 @@ dropped The text arrives, without its citations.
   messages.content.searchResult: citations
 dropped It annotates earlier output, which itself stays.
   messages.content.image: error
-dropped The vendor runs this optional tool, and agents offer it unasked. The model responds without it.
+hosted Only the client's own vendor runs this tool.
   toolConfig.tools: {systemTool}
 rejected It refers to state that only the client's own vendor has.
   : promptVariables

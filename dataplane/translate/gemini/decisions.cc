@@ -67,7 +67,7 @@ dropped It annotates earlier output, which itself stays.
 dropped The file arrives whole, and the provider chooses its resolution.
   generationConfig: mediaResolution
   contents.parts: mediaResolution mediaProcessing
-dropped The vendor runs this optional tool, and agents offer it unasked. The model responds without it.
+hosted Only the client's own vendor runs this tool.
   tools: {googleSearch} {googleSearchRetrieval} {enterpriseWebSearch} {parallelAiSearch} {exaAiSearch} {googleMaps}
   tools: {urlContext} {codeExecution}
 dropped It records the work of a vendor's tool. The text that the model made of it stays.

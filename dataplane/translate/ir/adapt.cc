@@ -8,6 +8,7 @@
 #include "dataplane/translate/ir/cache_marks.h"
 #include "dataplane/translate/ir/fields.h"
 #include "dataplane/translate/ir/generated_images.h"
+#include "dataplane/translate/ir/instruct.h"
 #include "dataplane/translate/ir/names.h"
 #include "dataplane/translate/ir/schema_merge.h"
 #include "dataplane/translate/ir/screen.h"
@@ -124,11 +125,12 @@ class Adapter {
       std::string schema;
       JsonWriter writer(schema);
       WriteSchema(format.schema, SchemaForm::kPlain, writer, losses_);
-      Instruct(Join(R"(Answer with one JSON object that follows this schema:\n)", Escape(schema, arena_), arena_));
+      Instruct(Join(R"(Answer with one JSON object that follows this schema:\n)", Escape(schema, arena_), arena_),
+               request_);
       losses_.Drop(request_.fields->format);
       format.format = can_.json_mode ? Format::kJson : Format::kText;
     } else if (format.format == Format::kJson && (!can_.json_mode || LacksJsonWord())) {
-      Instruct("Answer with one JSON object and nothing else.");
+      Instruct("Answer with one JSON object and nothing else.", request_);
       Remove(format, !can_.json_mode, request_.fields->format);
     }
   }
@@ -140,14 +142,6 @@ class Adapter {
              (block.text.find("json") != std::string_view::npos || block.text.find("JSON") != std::string_view::npos);
     };
     return provider::FamilyOf(to_) == Protocol::kChat && std::ranges::none_of(request_.blocks, mentions);
-  }
-
-  // Adds a message after the leading system messages.
-  void Instruct(std::string_view text) {
-    const auto at = static_cast<ptrdiff_t>(LeadingSystem(request_));
-    request_.Add(Role::kSystem, 0);
-    request_.Add(BlockKind::kText).text = text;
-    std::rotate(request_.messages.begin() + at, request_.messages.end() - 1, request_.messages.end());
   }
 
   // The model must call either one of the client's tools or this one, whose input is the response.

@@ -346,8 +346,8 @@ void AnswerSink::End() {
     Fail(502, "", "The provider returned a tool call without a name.");
   }
   CloseAll();
-  if (answer_.placed <
-      answer_.citations.size()) {  // they came after their text, and some clients need a block for them
+  // Some clients need a block for the citations that came after their text.
+  if (answer_.placed < answer_.citations.size()) {
     Open(kRunning, BlockKind::kText);
     Close(kRunning);
   }

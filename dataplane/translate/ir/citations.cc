@@ -59,6 +59,15 @@ class TextCursor {
   size_t character_ = 0;
 };
 
+// Gemini's are added before their text, which may continue in another block. An empty block takes all that remain.
+bool CanPlaceNext(const Answer& answer) {
+  if (answer.placed == answer.citations.size()) {
+    return false;
+  }
+  const size_t end = answer.citations[answer.placed].end_byte;
+  return end == kEndOfText || end <= answer.text.size() || answer.block_begin == answer.text.size();
+}
+
 }  // namespace
 
 Citation* AddCitation(Answer& answer, Span span, Json begin, Json end) {
@@ -82,13 +91,13 @@ Citation* AddCitation(Answer& answer, Span span, Json begin, Json end) {
 
 void PlaceCitations(Answer& answer, uint32_t block) {
   constexpr size_t kTextBytesMax = 4096;
-  if (answer.placed == answer.citations.size()) {
+  if (!CanPlaceNext(answer)) {
     return;
   }
   TextCursor begins(answer.text);
   const size_t block_begin = begins.CharacterOf(answer.block_begin);
   TextCursor ends = begins;
-  for (; answer.placed < answer.citations.size(); ++answer.placed) {
+  for (; CanPlaceNext(answer); ++answer.placed) {
     Citation& citation = answer.citations[answer.placed];
     if (citation.end_byte > 0) {
       citation.begin = begins.CharacterOf(citation.begin_byte);

@@ -15,6 +15,9 @@ Verdict VerdictOf(std::string_view word) {
   if (word == "translated" || word == "whole") {
     return Verdict::kTranslated;
   }
+  if (word == "hosted") {
+    return Verdict::kHosted;
+  }
   return word == "ignored" ? Verdict::kIgnored : word == "dropped" ? Verdict::kDropped : Verdict::kRejected;
 }
 

@@ -25,6 +25,7 @@ enum class Verdict : uint8_t {
   kTranslated,  // the protocol's reader takes it
   kIgnored,     // it has no effect
   kDropped,     // it is listed in x-aurora-dropped
+  kHosted,      // a tool that the vendor runs: the same, but see RejectLostTool
   kRejected,    // status 400
 };
 

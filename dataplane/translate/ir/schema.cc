@@ -248,6 +248,13 @@ class SchemaWriter {
   int depth_ = 0;
 };
 
+// The only way in which Gemini's schemas, and some generators, write a map.
+bool IsBareObject(Json schema) {
+  const std::string_view type = schema["type"].text();
+  return (type == "object" || type == "OBJECT") && !schema["properties"] && !schema["additionalProperties"] &&
+         !schema["$ref"] && !schema["anyOf"] && !schema["oneOf"] && !schema["allOf"];
+}
+
 }  // namespace
 
 bool HasMap(Json schema) {
@@ -260,12 +267,12 @@ bool HasMap(Json schema) {
   for (const Json member : schema) {
     const bool holds_schemas = Among(kSchemaMaps, member.name()) || Among(kSchemaLists, member.name());
     for (const Json inner : holds_schemas ? member : Json()) {
-      if (HasMap(inner)) {
+      if (HasMap(inner) || (member.name() != "allOf" && IsBareObject(inner))) {
         return true;
       }
     }
   }
-  return schema["items"] && HasMap(schema["items"]);
+  return schema["items"] && (HasMap(schema["items"]) || IsBareObject(schema["items"]));
 }
 
 bool FitsStrict(Json schema) {

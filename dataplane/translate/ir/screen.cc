@@ -27,8 +27,13 @@ bool SaysNothing(Json value) {
 
 // The exception for this value, or else the field itself.
 const Decision& DecisionFor(const Decision& field, Json value) {
-  if (value.is_array() && value.values() == 2) {
-    value = *value.begin();
+  if (value.is_array() && value.values() > 1) {
+    const Decision* strictest = &DecisionFor(field, *value.begin());
+    for (auto element = ++value.begin(); element != value.end(); ++element) {
+      const Decision& decision = DecisionFor(field, *element);
+      strictest = decision.verdict > strictest->verdict ? &decision : strictest;
+    }
+    return *strictest;
   }
   const Decision* exception = FindDecision(field.values, value.text());
   if (value.kind() == JsonKind::kNumber) {
@@ -37,6 +42,11 @@ const Decision& DecisionFor(const Decision& field, Json value) {
     exception = FindDecision(field.variants, value["type"].text());
   }
   return exception != nullptr ? *exception : field;
+}
+
+std::string RejectionOf(std::string_view name, std::string_view reason) {
+  return "'" + std::string(name) + "' cannot be translated for the model's provider. " + std::string(reason) +
+         " An operator can have it dropped with server.allow_unsupported.";
 }
 
 class Screen {
@@ -51,6 +61,8 @@ class Screen {
       Member(member, FindField(root, member.name()), root);
     }
   }
+
+  const std::string& hosted() const { return hosted_; }
 
  private:
   // A part is listed as "prefix.name".
@@ -153,6 +165,9 @@ class Screen {
     } else {
       losses_.Drop(name);
     }
+    if (decision != nullptr && decision->verdict == Verdict::kHosted && !allowed) {
+      hosted_ = name;
+    }
     const bool is_new = rejected || losses_.dropped().size() > listed;
     if (decision == nullptr && !allowed && is_new && settings != nullptr && settings->report) {
       settings->report(losses_.rules().table->protocol, name, rejected);
@@ -160,8 +175,7 @@ class Screen {
   }
 
   void Reject(const std::string& name, std::string_view reason) {
-    const std::string message = "'" + name + "' cannot be translated for the model's provider. " + std::string(reason) +
-                                " An operator can have it dropped with server.allow_unsupported.";
+    const std::string message = RejectionOf(name, reason);
     if (list_.is_array() && list_.name() != name) {
       losses_.RefuseItem(list_.name(), index_, message);
     } else {
@@ -182,15 +196,26 @@ class Screen {
 
   const RequestFields& fields_;
   Losses& losses_;
+  std::string hosted_;
   Json list_;         // the member of the body that is being screened
   size_t index_ = 0;  // in it
 };
 
 }  // namespace
 
-void ScreenRequest(Json body, const RequestFields& fields, Losses& losses) {
+std::string ScreenRequest(Json body, const RequestFields& fields, Losses& losses) {
   losses.rules().table = fields.table;
-  Screen(fields, losses).Body(body);
+  Screen screen(fields, losses);
+  screen.Body(body);
+  return screen.hosted();
+}
+
+void RejectLostTool(std::string_view name, const Request& request, Losses& losses) {
+  if (!name.empty() && request.tools.empty() && request.choice.choice != Choice::kNone && !IsAllowed(name, losses)) {
+    losses.Refuse(
+        name == "web_search_options" ? name : "tools",
+        RejectionOf(name.substr(0, 64), "The provider does not run this tool, and the request has no other."));
+  }
 }
 
 bool IsAllowed(std::string_view name, Losses& losses) {

@@ -3,13 +3,22 @@
 // Thread: pure. Bounds: linear in the request. An unknown name is reported once, and only while Losses has room for it.
 #pragma once
 
+#include <string>
+#include <string_view>
+
 #include "dataplane/base/json/json.h"
 #include "dataplane/translate/ir/losses.h"
+#include "dataplane/translate/ir/message.h"
 #include "dataplane/translate/ir/request_fields.h"
 
 namespace aurora::dialect {
 
-void ScreenRequest(Json body, const RequestFields& fields, Losses& losses);
+// Returns the name of a hosted tool that it has dropped without the operator's permission, or "".
+std::string ScreenRequest(Json body, const RequestFields& fields, Losses& losses);
+
+// Agents offer hosted tools unasked beside their functions, and work without them. But a request with no other tool is
+// made for that one, as are the web searches of Claude Code and Gemini CLI, and the model would invent its results.
+void RejectLostTool(std::string_view name, const Request& request, Losses& losses);
 
 // Whether server.allow_unsupported has the name.
 bool IsAllowed(std::string_view name, Losses& losses);

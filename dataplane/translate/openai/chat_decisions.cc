@@ -49,7 +49,7 @@ whole Dropped and listed if the provider has no such field.
   : prompt_cache_options
 whole Rejected unless the provider is OpenAI.
   : moderation
-translated It becomes Google Search at Gemini if there are no functions. Otherwise it is dropped and listed.
+translated It becomes Google Search at Gemini if there are no functions. Otherwise it counts as hosted.
   : web_search_options
 ignored It is the default.
   : n=1 top_logprobs=0
@@ -71,7 +71,7 @@ dropped Only the provider that signed this reasoning can use it.
   messages.content: signature
 dropped The file arrives whole, and the provider chooses its resolution.
   messages.content.image_url: detail
-dropped It is a hint beside the schema, which still applies.
+translated It becomes a system instruction.
   response_format.json_schema: description
 dropped It pads events, and does not change their content.
   stream_options: include_obfuscation

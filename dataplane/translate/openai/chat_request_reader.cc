@@ -2,6 +2,7 @@
 
 #include "dataplane/translate/ir/cache_marks.h"
 #include "dataplane/translate/ir/fields.h"
+#include "dataplane/translate/ir/instruct.h"
 #include "dataplane/translate/ir/request_base.h"
 #include "dataplane/translate/ir/text.h"
 #include "dataplane/translate/ir/thinking.h"
@@ -336,6 +337,7 @@ void ReadChatRequest(Json body, Request& request, memory::Arena& arena, Losses& 
       ReadPlain(member, request);
     }
   }
+  DescribeFormat(body["response_format"]["json_schema"]["description"], request, arena);
   CheckChoice(request, losses);
 }
 

@@ -36,6 +36,10 @@ translated The provider gets a function, and its calls are translated back.
 translated A function if the client runs it. A search by the server is dropped, because the model gets all tools.
   tools: [tool_search]
   input: [tool_search_call] [tool_search_output] execution
+translated It becomes a system instruction.
+  text.format: description
+translated It precedes the description of the namespace's first tool.
+  tools[namespace]: description
 whole
   input: action operation
   input[shell_call_output]: output
@@ -48,7 +52,7 @@ whole Rejected unless the provider is OpenAI.
 translated Rejected unless the gateway has stored the response. A reference to reasoning is dropped.
   : previous_response_id
   input: [item_reference]
-translated It becomes Google Search at Gemini if there are no functions. Otherwise it is dropped and listed.
+translated It becomes Google Search at Gemini if there are no functions. Otherwise it counts as hosted.
   tools: [web_search] [web_search_2025_08_26] [web_search_preview] [web_search_preview_2025_03_11]
 ignored It is the default.
   : top_logprobs=0 truncation=disabled include=reasoning.encrypted_content
@@ -74,21 +78,21 @@ dropped It tunes how OpenAI's models reason; the effort still applies.
   reasoning: context mode experimental
   input: [reasoning_deadline]
 dropped It is a hint beside the schema, which still applies.
-  text.format: description
   tools: output_schema
-  tools[namespace]: description
 dropped The model gets the tool at once, calls it directly and waits for its result.
   tools: defer_loading allowed_callers async
 dropped It tunes the ranking and amount of search results.
   tools: search_context_size user_location search_content_types image_settings
-dropped Other providers cannot restrict a search, so the search is dropped with it.
-  tools: filters external_web_access
+hosted Only the client's own vendor can restrict a search, which does not run without the restriction.
+  tools: filters
+dropped If it is false, the search is dropped too. Codex sends such a search with every request.
+  tools: external_web_access
 dropped It annotates earlier output, which itself stays.
   input: phase
   input.content: annotations logprobs parsed
 dropped The file arrives whole, and the provider chooses its resolution.
   input.content: detail
-dropped The vendor runs this optional tool, and agents offer it unasked. The model responds without it.
+hosted Only the client's own vendor runs this tool.
   tools: [code_interpreter] [image_generation] [programmatic_tool_calling] [clock]
 dropped It records the work of a vendor's tool. The text that the model made of it stays.
   input: [web_search_call] [file_search_call] [code_interpreter_call] [mcp_list_tools] [mcp_call] [clock_call]
@@ -105,7 +109,7 @@ rejected It refers to state that only the client's own vendor has.
   input: [compaction] [context_compaction]
   input.content: file_id [input_video_reference]
 rejected The response would lack the output that it requests.
-  : top_logprobs
+  : top_logprobs include=message.output_text.logprobs
   input: [compaction_trigger]
 rejected The provider would not enforce this restriction.
   : storage_routing

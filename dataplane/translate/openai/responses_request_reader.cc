@@ -2,6 +2,7 @@
 
 #include "dataplane/translate/ir/bounds.h"
 #include "dataplane/translate/ir/fields.h"
+#include "dataplane/translate/ir/instruct.h"
 #include "dataplane/translate/ir/names.h"
 #include "dataplane/translate/ir/request_base.h"
 #include "dataplane/translate/ir/screen.h"
@@ -39,14 +40,15 @@ class ResponsesRequestReader : RequestReaderBase {
     }
   }
 
-  void Tools(Json tools, std::string_view space) {
+  // `about` describes the namespace. Codex puts the instructions of an MCP server there.
+  void Tools(Json tools, std::string_view space, std::string_view about = {}) {
     for (const Json tool : tools) {
       if (request_.tools.size() > kToolsMax) {
         return;
       }
       const std::string_view type = tool["type"].text();
       if (type == "namespace" && space.empty()) {
-        Tools(tool["tools"], Plain(tool["name"].text(), arena_));
+        Tools(tool["tools"], Plain(tool["name"].text(), arena_), tool["description"].text());
         continue;
       }
       if (type.starts_with("web_search")) {
@@ -59,6 +61,9 @@ class ResponsesRequestReader : RequestReaderBase {
       }
       Tool& out = tools_.Add(space, Plain(tool["name"].text(), arena_));
       out.description = tool["description"].text();
+      if (!about.empty()) {
+        out.description = Join(std::exchange(about, {}), R"(\n\n)", arena_, out.description);
+      }
       out.schema = {tool["parameters"], false};
       out.strict = tool["strict"].is_true();
       out.free_text = type == "custom";
@@ -394,6 +399,7 @@ void ReadResponsesRequest(Json body, Request& request, memory::Arena& arena, Los
     }
   }
   reader.ApplyChanges();
+  DescribeFormat(body["text"]["format"]["description"], request, arena);
   CheckChoice(request, losses);
 }
 

@@ -125,14 +125,16 @@ bool TranslateRequest(Workspace& workspace, Protocol client, Protocol provider, 
     stream = stream || root["stream"].is_true();
     Relay(root, client, target, workspace, facts, losses, out);
   } else {
-    ScreenRequest(root, InfoOf(ProtocolOfBody(root, client)).request.fields, losses);
+    const std::string hosted = ScreenRequest(root, InfoOf(ProtocolOfBody(root, client)).request.fields, losses);
     ReadRequest(root, client, request, workspace.arena, losses);
     request.stream = request.stream || stream;
     stream = request.stream;
     out.plan.searches = to.web_search == WebSearch::kUnlessTools && !request.search.empty() && request.tools.empty();
     if (!request.search.empty() && !out.plan.searches) {
       losses.Drop(request.search);
+      RejectLostTool(request.search, request, losses);
     }
+    RejectLostTool(out.plan.searches ? std::string_view() : hosted, request, losses);
     out.waits =
         facts.files != nullptr && !losses.refused() && !PutFiles(request, provider, target, *facts.files, losses);
     CheckContent(ContentBytes(request), body.size(), facts.files, losses);

@@ -31,6 +31,7 @@ PROTOCOLS = {
 }
 STOP_FIELDS = re.compile(r"(.*\.)?(stop|finish)(_r|R)eason|incomplete_details\.reason|status")
 STOPS = {"end": "complete", "limit": "incomplete", "filter": "filtered", "error": "error"}
+NEED_REASONS = ("ignored", "dropped", "hosted", "rejected")
 HEAD = """# Translation reference
 
 This page lists what [translation](translation.md) does with each field, variant and stop reason of the official SDKs.
@@ -45,6 +46,7 @@ covers its members unless they have their own.
 | translated | It is carried over, or else dropped or rejected if the model [lacks it](capabilities.md). |
 | ignored | It has no effect, and is not listed. |
 | dropped | It is left out. The header `x-aurora-dropped` lists the parts of a request. |
+| hosted | It is dropped if the model gets other tools, because agents offer it unasked. Otherwise it is rejected. |
 | rejected | It gets 400 `unsupported_parameter`, unless it is [allowed](translation.md#unknown-parameters). |
 | complete, incomplete, filtered, error | The client gets its own stop reason with this meaning, or an error. |
 """
@@ -77,7 +79,7 @@ class Table:
                 self.likes[place] = other
             elif word not in ("conversation", "listed"):
                 verdict, reason = word, rest
-                assert word in ("translated", "whole", *STOPS) or (rest and word in ("ignored", "dropped", "rejected"))
+                assert word in ("translated", "whole", *STOPS) or (rest and word in NEED_REASONS)
 
     def parts(self, kinds: list[object]) -> Iterator[Part]:
         inside = {

@@ -48,6 +48,8 @@ def test_a_request_with_each_part_of_the_sdk_is_treated_as_the_page_says(rig, pr
         body = part.place("other" if f"{part.name}={value}" in table.rows else value)
         for name in body.keys() & {"messages", "input", "contents"}:
             body[name] = [user(protocol, "hi"), *body[name], user(protocol, "hi")] if part.name != name else body[name]
+        if row.verdict != "hosted" and "web_search" in json.dumps(body):
+            body |= {"tool_choice": body.get("tool_choice", {"type": "none"} if protocol == "messages" else "none")}
         response = rig.send(protocol, other_than(protocol), body)
         seen[part.name] = (body, dropped(response), response.body[:300])
         assert b"does not know it" not in response.body, seen[part.name]
@@ -56,6 +58,7 @@ def test_a_request_with_each_part_of_the_sdk_is_treated_as_the_page_says(rig, pr
         if {
             "dropped": listed,
             "rejected": response.status == 400 and row.reason.encode() in response.body,
+            "hosted": response.status == 400 and b"the request has no other" in response.body,
             "ignored": not listed,
         }.get(row.verdict, b"cannot be translated" not in response.body):
             confirmed.add(part.name)
@@ -95,7 +98,7 @@ def with_field(protocol, name):
 
 @pytest.fixture(scope="module")
 def lenient():
-    yield from Rig(AURORA_SERVER_ALLOW_UNSUPPORTED="thread,compaction_trigger").running()
+    yield from Rig(AURORA_SERVER_ALLOW_UNSUPPORTED="thread,compaction_trigger,urlContext").running()
 
 
 @PROTOCOLS
@@ -118,6 +121,7 @@ def test_an_unknown_part_is_rejected_or_listed_as_the_settings_say(rig, lenient,
 def test_a_known_part_that_is_rejected_can_be_allowed(rig, lenient):
     for client, name, body in (
         ("messages", "thread", {"thread": {"type": "continue", "previous_message_id": "m"}}),
+        ("gemini", "urlContext", with_tool("gemini", "urlContext")),
         ("responses", "compaction_trigger", {"input": [user("responses", "hi"), {"type": "compaction_trigger"}]}),
     ):
         assert f"'{name}'" in rig.send(client, "chat", body).json()["error"]["message"]

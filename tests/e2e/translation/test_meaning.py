@@ -7,7 +7,7 @@ from openai.types.responses import ResponseOutputItem
 from pydantic import TypeAdapter
 from support.billed_cluster import admin
 from support.outcomes import outcome_of
-from support.polyglot import MODELS, SCHEMA, Said
+from support.polyglot import MODELS, SCHEMA, SIGNATURE, Said, gemini_chunk
 from support.replay import HELLO
 
 from translation.history import turn_of
@@ -88,7 +88,47 @@ def test_a_request_that_only_warms_the_cache_generates_nothing(rig):
 
 def test_a_restricted_search_does_not_run_without_its_restriction(rig):
     tool = {"type": "web_search_20250305", "name": "web_search", "allowed_domains": ["example.com"]}
-    assert tool["type"] in dropped(rig.send("messages", "gemini", {"tools": [tool]})) and "tools" not in rig.sent
+    assert (rig.send("messages", "gemini", {"tools": [tool]}).status, rig.sent) == (400, None)
+
+
+def test_a_hosted_tool_is_dropped_beside_functions_and_rejected_alone(rig):
+    for client, name, tool, function in (
+        ("messages", "web_search_20250305", {"type": "web_search_20250305"}, {"name": "f"}),
+        ("responses", "image_generation", {"type": "image_generation"}, {"type": "function", "name": "f"}),
+        ("gemini", "googleSearch", {"googleSearch": {}}, {"functionDeclarations": [{"name": "f"}]}),
+    ):
+        assert dropped(rig.send(client, "chat", {"tools": [tool, function]})) == [name]
+        assert f"'{name}' cannot be" in rig.send(client, "chat", {"tools": [tool]}).json()["error"]["message"]
+
+
+def test_a_value_that_makes_a_harmless_field_binding_is_rejected(rig):
+    def image(action):
+        block = {"type": "image", "source": {"type": "url", "url": "https://example.com/a.png"}}
+        return {"messages": [{"role": "user", "content": [block | {"transformations": {"oversized_image": action}}]}]}
+
+    for client, make, values in (
+        ("messages", image, ("downsize", "error")),
+        ("messages", lambda payer: {"billing_policy": {"bill_to": payer}}, ("self", "user_profile")),
+        ("responses", lambda entry: {"include": ["a", entry]}, ("b", "message.output_text.logprobs")),
+    ):
+        assert [rig.send(client, "chat", make(value)).status for value in values] == [200, 400]
+
+
+def test_the_model_reads_the_descriptions_of_a_format_and_a_namespace(rig):
+    form = {"schema": SCHEMA, "description": "In French."}
+    for client, body in (
+        ("chat", {"response_format": {"type": "json_schema", "json_schema": form}}),
+        ("responses", {"text": {"format": {"type": "json_schema"} | form}}),
+        ("responses", {"tools": [FOUND | {"description": "In French."}]}),
+    ):
+        assert dropped(rig.send(client, "messages", body)) == [] and json.dumps(rig.sent).count("In French.") == 1
+
+
+def test_a_citation_keeps_its_place_when_a_signature_splits_the_text(rig):
+    last = gemini_chunk([{"text": "def", "thoughtSignature": SIGNATURE}], True)
+    last["candidates"][0]["citationMetadata"] = {"citations": [{"startIndex": 4, "endIndex": 6, "uri": "u"}]}
+    events = [json.dumps(gemini_chunk([{"text": "abc"}], False)), json.dumps(last)]
+    assert b'"start_index":4,"end_index":6' in rig.send("chat", "gemini", {}, events, True).body
 
 
 def test_the_items_with_which_codex_steers_a_model_arrive(rig):
@@ -117,8 +157,9 @@ def test_mistral_has_its_own_parts_for_thinking_and_documents(rig):
 
 
 @pytest.mark.parametrize("provider", ("messages", "converse"))
-def test_a_map_in_a_schema_is_kept_or_rejected_but_never_closed(rig, provider):
-    schema = {"type": "object", "properties": {"env": {"type": "object", "additionalProperties": {"type": "string"}}}}
+@pytest.mark.parametrize("values", ({"additionalProperties": {"type": "string"}}, {}))
+def test_a_map_in_a_schema_is_kept_or_rejected_but_never_closed(rig, provider, values):
+    schema = {"type": "object", "properties": {"env": {"type": "object"} | values}}
     tool = {"type": "function", "name": "f", "parameters": schema, "strict": True}
     assert dropped(rig.send("responses", provider, {"tools": [tool]})) == ["tools.strict"]
     assert json.dumps(schema) in json.dumps(rig.sent)

@@ -121,6 +121,7 @@ AnswerTranslator TranslatorFor(Protocol client, Protocol provider, bool stream) 
   facts.plan.stream_usage = true;
   facts.plan.tools.push_back({.sent = "f", .name = "g", .space = "s", .free_text = true, .is_format = false});
   facts.plan.tools.push_back({.sent = "answer", .name = {}, .space = {}, .free_text = false, .is_format = true});
+  facts.plan.tools.push_back({.sent = "shell", .name = "shell", .space = {}, .built_in = 3});
   return AnswerTranslator(std::move(facts));
 }
 

@@ -142,7 +142,7 @@ constexpr Model kLossModels[] = {
 TEST_CASE("every field of a request is written, named as dropped, or rejected by name", "[dialect]") {
   for (Client& client : Clients()) {
     for (const FieldRule& rule : InfoOf(client.protocol).request.fields.table->plain) {
-      client.fields.push_back("@\"" + std::string(rule.name) + "\":2");
+      client.fields.push_back((client.protocol == G ? "`\"" : "@\"") + std::string(rule.name) + "\":2");
     }
     for (const char place : std::string_view(client.protocol == B ? "@~`" : "@%^~`")) {
       if (client.base.find(place) != std::string_view::npos) {
