@@ -177,7 +177,7 @@ struct UsageBatchEncoder::Writer {
   void End(const UsageRow& row) { Number(Less(Less(row.id, row.latency_us), row.started_at_us)); }
   static bool Rare(const UsageRow& row) {
     return (row.image_input_tokens | row.image_output_tokens | row.web_searches | row.images | row.speech_characters |
-            row.audio_seconds | row.partly_priced | row.queue_ms) != 0 ||
+            row.audio_seconds | row.partly_priced | row.queue_ms | row.cached_audio_input_tokens) != 0 ||
            !row.alias.empty() || !row.earlier_attempts.empty() || !row.queue_cause.empty() || !row.session.empty();
   }
 

@@ -59,6 +59,7 @@ struct UsageRow {
   int64_t queue_ms = 0;
   std::string_view queue_cause;
   std::string_view session;
+  int64_t cached_audio_input_tokens = 0;  // only for repricing, so it has no column
 };
 
 // A cost_source beyond those of CostSource: the response cache gave the answer, so there was no cost.
@@ -113,6 +114,7 @@ constexpr void ForEachField(Row& row, Visitor& visit) {
     visit.Number(row.queue_ms);
     visit.Text(row.queue_cause);
     visit.Text(row.session);
+    visit.Number(row.cached_audio_input_tokens);
   }
 }
 

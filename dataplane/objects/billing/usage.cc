@@ -62,11 +62,12 @@ Usage Priced(const Scope& scope, std::string_view provider, std::string_view nam
 }
 
 void Sum(const Usage& part, Usage& sum) {
-  for (const auto count : {&model::TokenCounts::input, &model::TokenCounts::output, &model::TokenCounts::cached_input,
-                           &model::TokenCounts::cache_creation_input, &model::TokenCounts::reasoning,
-                           &model::TokenCounts::cache_creation_1h_input, &model::TokenCounts::audio_input,
-                           &model::TokenCounts::audio_output, &model::TokenCounts::charged_nano_usd,
-                           &model::TokenCounts::image_input, &model::TokenCounts::image_output}) {
+  for (const auto count :
+       {&model::TokenCounts::input, &model::TokenCounts::output, &model::TokenCounts::cached_input,
+        &model::TokenCounts::cache_creation_input, &model::TokenCounts::reasoning,
+        &model::TokenCounts::cache_creation_1h_input, &model::TokenCounts::audio_input,
+        &model::TokenCounts::audio_output, &model::TokenCounts::charged_nano_usd, &model::TokenCounts::image_input,
+        &model::TokenCounts::image_output, &model::TokenCounts::cached_audio_input}) {
     sum.tokens.*count = std::min(sum.tokens.*count, model::kCostMax - part.tokens.*count) + part.tokens.*count;
   }
   sum.nano_usd = std::min(sum.nano_usd, model::kCostMax - part.nano_usd) + part.nano_usd;

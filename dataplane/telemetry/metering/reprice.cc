@@ -30,7 +30,8 @@ model::TokenCounts TokensOf(const schema::UsageRow& row) {
                     .web_searches = static_cast<uint16_t>(row.web_searches),
                     .images = static_cast<uint16_t>(row.images)},
           .image_input = row.image_input_tokens,
-          .image_output = row.image_output_tokens};
+          .image_output = row.image_output_tokens,
+          .cached_audio_input = row.cached_audio_input_tokens};
 }
 
 // True if a row has another cost now.

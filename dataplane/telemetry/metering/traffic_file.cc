@@ -101,6 +101,7 @@ absl::Status TrafficFile::Add(const UsageRing& ring, size_t count, std::string_v
     row.tokens_unread = r.unread ? 1 : 0;
     row.cache_creation_1h_input_tokens = r.tokens.cache_creation_1h_input;
     row.audio_input_tokens = r.tokens.audio_input;
+    row.cached_audio_input_tokens = r.tokens.cached_audio_input;
     row.audio_output_tokens = r.tokens.audio_output;
     row.image_input_tokens = r.tokens.image_input;
     row.image_output_tokens = r.tokens.image_output;

@@ -116,7 +116,7 @@ def send(node: Node, key: str, protocol: str, model: str, body: dict[str, Any], 
     if protocol not in ("gemini", "converse"):
         body = {**body, "model": model, "stream": stream}
     if protocol == "chat":
-        body["stream_options"] = {"include_usage": True} if stream else None
+        body["stream_options"] = (body.get("stream_options") or {}) | {"include_usage": True} if stream else None
     return node.request(node.proxy, "POST", paths.get(protocol, f"/v1/{protocol}"), body, {"x-api-key": key})
 
 

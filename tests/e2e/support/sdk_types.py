@@ -128,7 +128,9 @@ def sample_of(kind: Any, filled: bool = True) -> Any:
     """A small value with the required members. `filled`: an object has at least one."""
     shape = shapes_of(kind)[0]
     if not shape.fields:
-        return [sample_of(shape.item)] if shape.item else shape.values[-1]
+        return [sample_of(shape.item)] if shape.item else shape.values[-1] if shape.values else {}
+    if "fileUri" in shape.fields:  # Google's SDK marks nothing as required
+        return {"fileUri": "https://example.com/a.png", "mimeType": "image/png"}
     names = shape.required + [name for name in ("role",) if name in shape.fields]
     names = names or list(shape.fields)[: int(filled)]
     return {name: sample_of(shape.fields[name]) for name in names} | ({"type": shape.tags()[0]} if shape.tags() else {})

@@ -13,6 +13,14 @@ from translation.history import conversation, user
 from translation.rig import OK, Rig, dropped, whole_of
 
 PROTOCOLS = pytest.mark.parametrize("protocol", MODELS)
+# The generated samples of these parts have a value with a decision of its own.
+ORDINARY = {
+    "gemini tools": [{"functionDeclarations": [{"name": "f"}]}],
+    "responses include": ["file_search_call.results"],
+    "messages messages.content.transformations": {"oversized_image": "downsize"},
+    "messages thread": {"type": "continue"},
+    "responses tools.environment": {"type": "local"},
+}
 
 
 def other_than(protocol):
@@ -42,7 +50,7 @@ def test_a_request_with_each_part_of_the_sdk_is_treated_as_the_page_says(rig, pr
     """A part can stand in several places, and a generated request may be invalid for another reason."""
     table, confirmed, seen = decisions.request_table(protocol), set(), {}
     for part in table.parts(sdk_types.roots()[protocol][0]):
-        row, value = table.rows[part.name], part.sample()
+        row, value = table.rows[part.name], ORDINARY.get(f"{protocol} {part.name}") or part.sample()
         if part.name in confirmed:
             continue
         body = part.place("other" if f"{part.name}={value}" in table.rows else value)
@@ -50,7 +58,7 @@ def test_a_request_with_each_part_of_the_sdk_is_treated_as_the_page_says(rig, pr
             body[name] = [user(protocol, "hi"), *body[name], user(protocol, "hi")] if part.name != name else body[name]
         if row.verdict != "hosted" and "web_search" in json.dumps(body):
             body |= {"tool_choice": body.get("tool_choice", {"type": "none"} if protocol == "messages" else "none")}
-        response = rig.send(protocol, other_than(protocol), body)
+        response = rig.send(protocol, other_than(protocol), body, stream="stream_options" in body)
         seen[part.name] = (body, dropped(response), response.body[:300])
         assert b"does not know it" not in response.body, seen[part.name]
         names = (row.name.strip("[]"), row.place) if part.tag else (row.name,)

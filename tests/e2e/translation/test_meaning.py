@@ -43,14 +43,14 @@ def test_a_tool_that_a_responses_client_runs_is_called_as_its_own_item(rig, name
     arguments, output, text = BUILT_IN[name]
     body = {"tools": [{"type": name} | ({"execution": "client"} if name == "tool_search" else {})]}
     for provider in MODELS.keys() - {"responses"}:
-        (call,) = turn_of(
+        *reasoning, call = turn_of(
             "responses", rig.send("responses", provider, body, Said("", "", [("c1", name, arguments)]), stream)
         )
         assert (
             TypeAdapter(ResponseOutputItem).validate_python(call).type == f"{name}_call" and arguments in call.values()
         )
         result = {"type": f"{name}_call_output", "call_id": call["call_id"]} | output
-        response = rig.send("responses", provider, body | {"input": [HI, call, result]})
+        response = rig.send("responses", provider, body | {"input": [HI, *reasoning, call, result]})
         assert (response.status, dropped(response), rig.problem(provider)) == (200, [], "")
         assert text in json.dumps(rig.sent)
         if provider == "chat":

@@ -98,6 +98,7 @@ def test_cached_audio_and_long_cache_writes_have_their_own_prices_and_no_token_c
     rig: Rig, model: str
 ) -> None:
     assert cost_of(*rig, model) == ("catalog", CACHE_USES[model][1])
+    assert json.loads(rig[0].ctl("usage", "reprice", "--from", "1h").stdout)["changed"] == 0
 
 
 def test_a_price_field_of_the_source_is_applied_or_ignored_with_a_reason_or_reported(tmp_path: Path) -> None:

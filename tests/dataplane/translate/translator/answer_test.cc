@@ -125,7 +125,7 @@ TEST_CASE("a refusal names the field in every protocol", "[dialect]") {
   for (const Protocol client : {A, G}) {
     std::string text;
     WriteError(client, exchange.sent.refusal, text);
-    CHECK(Holds(text, R"("message":"container: The model's provider does not support this field.")"));
+    CHECK(Holds(text, R"("message":"container: 'container' cannot be translated for the model's provider.)"));
   }
 }
 

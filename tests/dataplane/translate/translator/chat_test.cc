@@ -118,9 +118,9 @@ TEST_CASE("sampling that a Claude model refuses is dropped and named", "[dialect
   const std::string_view body =
       R"({"messages":[{"role":"user","content":"Hi"}],"temperature":0.2,"top_p":0.9,"seed":1,"zzz":2})";
   CHECK(ToClaude(body, "claude-opus-4-7", &dropped).find("temperature") == std::string::npos);
-  CHECK(dropped == "temperature, top_p, seed, zzz");
+  CHECK(dropped == "zzz, temperature, top_p, seed");
   CHECK(ToClaude(body, kSonnet45, &dropped).find(R"("temperature":0.2})") != std::string::npos);
-  CHECK(dropped == "top_p, seed, zzz");
+  CHECK(dropped == "zzz, top_p, seed");
   CHECK(ToClaude(R"({"messages":[{"role":"user","content":"Hi"}],"temperature":1.7})", kSonnet45, &dropped)
             .find(R"("temperature":1})") != std::string::npos);
   CHECK(dropped == "temperature");
@@ -177,11 +177,12 @@ TEST_CASE("a schema keeps only the keywords that the provider takes", "[dialect]
   const std::string_view format =
       R"({"messages":[{"role":"user","content":"Hi"}],"response_format":{"type":"json_schema","json_schema":{)"
       R"("name":"a","strict":true,"schema":{"type":"object","properties":{"s":{"type":"string","minLength":3,)"
-      R"("description":"A name."},"o":{"oneOf":[{"type":"null"},{"type":"object"}]}},"required":["s"]}}}})";
+      R"("description":"A name."},"o":{"oneOf":[{"type":"null"},{"type":"object","properties":{}}]}},)"
+      R"("required":["s"]}}}})";
   CHECK(ToClaude(format).find(
             R"("output_config":{"format":{"type":"json_schema","schema":{"type":"object","properties":{)"
             R"("s":{"type":"string","description":"A name.\n\n{minLength: 3}"},)"
-            R"("o":{"anyOf":[{"type":"null"},{"type":"object","additionalProperties":false}]}},)"
+            R"("o":{"anyOf":[{"type":"null"},{"type":"object","properties":{},"additionalProperties":false}]}},)"
             R"("required":["s"],"additionalProperties":false}}})") != std::string::npos);
 }
 

@@ -80,7 +80,8 @@ TEST_CASE("a Cohere client reads the answer of another provider as its own", "[d
   exchange.Ask(R"({"messages":[{"role":"user","content":"hi"}],"safety_mode":"CONTEXTUAL"})");
   CHECK(exchange.Whole(kThoughtAndCall) ==
         R"({"id":"ID","message":{"role":"assistant","content":[{"type":"thinking","thinking":"T"},{"type":"text",)"
-        R"("text":"Hi"}],"tool_calls":[{"id":"c","type":"function","function":{"name":"f","arguments":"{\"a\":1}"}}]},)"
+        R"("text":"Hi"}],"tool_calls":[{"id":"c","type":"function","extra_content":{"google":{"thought_signature":)"
+        R"("YXVyb3JhLTEKYW50aHJvcGljCnIKYzJsbgpU"}},"function":{"name":"f","arguments":"{\"a\":1}"}}]},)"
         R"("finish_reason":"TOOL_CALL","usage":{"billed_units":{"input_tokens":13,"output_tokens":2},"tokens":)"
         R"({"input_tokens":13,"output_tokens":2},"cached_tokens":10}})");
 }
