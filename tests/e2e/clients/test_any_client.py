@@ -19,7 +19,6 @@ PDF = base64.b64encode(b"%PDF-1.4 a page").decode()
 PNG_TEXT = f"image/png {len(base64.b64decode(png()))}"
 PDF_TEXT = f"application/pdf {len(base64.b64decode(PDF))}"
 WEATHER = {city: f"sunny in {city}" for city in CITIES}
-UNSIGNED = base64.b64encode(b"skip_thought_signature_validator").decode()  # Google's word for a call of another model
 BOTH = "It is sunny in Paris and sunny in Rome"
 
 
@@ -340,8 +339,6 @@ def test_two_calls_at_once_are_answered_and_the_thinking_returns_to_its_model(
     returned = polyglot.asked[-1].thought
     if provider in ("chat", "cohere"):
         assert returned == THOUGHT
-    elif isinstance(client, Cohere):  # it has no place for a signature, so the model goes on without its thinking
-        assert returned == (UNSIGNED if provider == "gemini" else "")
     else:
         assert returned == SIGNATURE
 
