@@ -71,7 +71,7 @@ def key_under(rig, rule, **more):
     path = f"/{rule.split()[0].lower()}/{next(numbers)}"
     if rule == "budgets":
         set_budget(rig.node, path, 3_000_000)
-    limits = {"requests_per_day": 3} if rule == "request limits" else {}
+    limits = {"requests_per_day": 100} if rule == "request limits" else {}  # each handshake takes one
     return new_key(rig.node, user_path=path, rate_limits=limits, **more)
 
 
