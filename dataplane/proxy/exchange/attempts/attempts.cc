@@ -147,7 +147,7 @@ bool Attempts::OnResponse(const http::Head& head, llm::FailureClass in_body, boo
   if (credential() != nullptr) {
     if (latest_.failure == AttemptFailure::kCredentialRejected) [[unlikely]] {
       health.credentials().Rejected(credential()->slot, head.status, context_.now);
-      if (credential()->account != nullptr) {
+      if (head.status == 401 && credential()->account != nullptr) {
         *credential()->account->rejected = true;
       }
     } else if ((head.status >= 400 || health.credentials().troubled()) && in_body != llm::FailureClass::kOversized) {
