@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "dataplane/base/json/json_writer.h"
 #include "dataplane/guardrails/content/files.h"
 #include "dataplane/guardrails/content/member_names.h"
 #include "shared/http/message.h"
@@ -56,6 +57,25 @@ bool OpensSchema(std::string_view name, bool in_definition) {
          (in_definition && (name.ends_with("chema") || name == "parameters" || name == "input_examples"));
 }
 
+// "%PDF-", "<svg" and "<?xml" in base64. A translator goes by the content where it misses a media type.
+bool BeginsDocument(std::string_view base64) {
+  return base64.starts_with("JVBERi") || base64.starts_with("PHN2Z") || base64.starts_with("PD94bW");
+}
+
+// The provider reads a name without its escapes, and would find a file where this walk sees none.
+bool DisguisesFile(std::string_view name) {
+  std::string plain;
+  dialect::AppendUnescaped(plain, name);
+  return plain != name && (kIsFileMember.contains(plain) || plain == "document" || plain.ends_with("ype"));
+}
+
+// The arguments and results of tools that a client runs without having defined them.
+bool IsClientToolValue(std::string_view type, std::string_view name) {
+  return (name == "action" || name == "operation" || name == "output" || name == "status") &&
+         (type.starts_with("shell_call") || type.starts_with("local_shell_call") ||
+          type.starts_with("apply_patch_call") || type.starts_with("tool_search"));
+}
+
 // A list of numbers, or of lists of numbers: a text that was cut into tokens.
 bool IsTokens(Json value) {
   while (value.is_array() && value.begin() != value.end()) {
@@ -68,16 +88,19 @@ bool IsTokens(Json value) {
 struct Parent {
   Parent() = default;
   Parent(Json object, std::string_view own_name) : name(own_name) {
+    bool typed = false;
     for (const Json member : object) {
       const std::string_view key = member.name();
       if (key == "type") {
+        ambiguous = ambiguous || (std::exchange(typed, true) && type != member.text());
         type = member.text();
       } else if (key == "role") {
         role = member.text();
       } else if (key == "index") {
         index = IndexText(member);
       } else if (key == "media_type" || key == "mimeType" || key == "mime_type") {
-        media_type = member;
+        ambiguous = ambiguous || (member && media_type && media_type.text() != member.text());
+        media_type = member ? member : media_type;
       } else if (member) {
         named = named || key == "name";
         has_signature = has_signature || key == "signature";
@@ -94,6 +117,7 @@ struct Parent {
   bool named = false;
   bool has_signature = false;
   bool in_batch = false;
+  bool ambiguous = false;  // parsers differ in what it is
 };
 
 struct Walk {
@@ -139,9 +163,10 @@ struct Walk {
   }
 
   void AddFile(std::string_view base64, std::string_view type) const {
-    if (IsMediaType(type)) {
+    if (IsMediaType(type) && !BeginsDocument(base64)) {
       return;
     }
+    type = IsMediaType(type) ? kPlainText : type;
     std::string bytes;
     const FileKind kind = AppendFromBase64(bytes, base64) ? KindOfFile(type, bytes) : FileKind::kUnreadable;
     out.unreadable = out.unreadable || kind == FileKind::kUnreadable;
@@ -182,15 +207,17 @@ struct Walk {
     if (name == "input") {
       return !member.is_string() && (of.type.ends_with("tool_use") || of.name == "toolUse");
     }
-    return name == "json" || name == "_meta" || ((name == "args" || name == "response") && of.named) ||
+    return name == "json" || name == "_meta" ||
+           ((name == "args" || name == "response") && (of.named || of.name.starts_with("function"))) ||
            (name == "document" && of.type == name) || (name == "arguments" && !member.is_string()) ||
-           (of.name == "variables" && member.is_string());
+           (!member.is_string() && IsClientToolValue(of.type, name));
   }
 
   // A string named "data" is a file, sound, encrypted thinking, or a text.
   void Data(const Parent& of, Json value) const {
     const bool opaque = of.name.ends_with("audio") || of.type.starts_with("redacted") || of.type.ends_with("encrypted");
-    if (of.type != "text" && (of.media_type || of.type == "base64")) {
+    if (of.name == "inlineData" || of.name == "inline_data" ||
+        (of.type != "text" && (of.media_type || of.type == "base64"))) {
       AddFile(value.text(), of.media_type.text());
     } else if (!opaque) {
       Add(value, "data");
@@ -204,6 +231,8 @@ struct Walk {
       Data(of, value);
     } else if (name == "file_data" || (name == "bytes" && document)) {
       AddFile(value.text(), kPlainText);
+    } else if (name == "bytes") {
+      AddFile(value.text(), "image");
     } else if (IsProseInstead(name, value.text())) {
       Whole().Add(value, name);
     }
@@ -217,16 +246,18 @@ struct Walk {
       }
     } else if (schema) {
       Add(value, name);
-    } else if (kIsFileMember.contains(name)) {
+    } else if (kIsFileMember.contains(name) ||
+               (name.ends_with("_url") && http::StartsWithIgnoreCase(value.text(), "data:"))) {
       FileMember(of, name, value);
     } else if (((name == "audio" && of.type == "input_audio") ||
                 (name == "result" && of.type == "image_generation_call")) &&
                !IsProseInstead("signature", value.text())) {
-      return;                                                                                           // base64
+      AddFile(value.text(), "image");
     } else if (!kIsOpaque.contains(name) || (of.type == name && !value.text().starts_with("gAAAA"))) {  // from Codex
       const bool arguments = name == "input" && of.name == "toolUse";
       const bool thinking = name == "thinking" || of.name == "reasoningText" || of.name == "reasoningContent";
       Add(value, arguments ? "arguments" : name, thinking, thinking && of.has_signature);
+      out.list.back().quote = answer && name == "text" && (of.name == "segment" || of.name == "citations");
     } else if (IsProseInstead(name, value.text())) {
       Whole().Add(value, name);
     }
@@ -243,11 +274,14 @@ struct Walk {
     const std::string_view name = member.name();
     if (!IsIdentifier(name)) {
       AddName(name);
+      out.unreadable = out.unreadable || (!schema && DisguisesFile(name));
     }
     if (definition || schema) {
       if (schema || (name != "headers" && name != "cache_control")) {
         Value(of, name, member);
       }
+    } else if (of.name == "variables") {  // of a stored prompt, whose author has named them
+      Whole().Value(of, "", member);
     } else if (!answer && IsStoredInput(of.name, name)) {
       out.unreadable = true;
     } else if (answer && RepeatsText(of.name, member)) {
@@ -273,6 +307,7 @@ struct Walk {
       String(of, name, value);
     } else if (value.is_object()) {
       const Parent object(value, name);
+      out.unreadable = out.unreadable || (object.ambiguous && !definition && !schema);
       Walk below = *this;
       below.stream = stream == 0 ? 0 : PlaceBelow(PlaceBelow(stream, name), object.index);
       below.system = system || object.role == "system" || object.role == "developer";
@@ -322,7 +357,8 @@ struct Walk {
   // A request or a response, without its member `except`.
   void Body(Json body, std::string_view except) const {
     Parent top(body, "");
-    top.named = false;  // its "response" is no tool's
+    top.named = false;                  // its "response" is no tool's
+    top.type = answer ? top.type : "";  // nor is a request a call
     bool skipped = false;
     const bool failed = answer && body["error"];
     for (const Json member : body) {

@@ -27,6 +27,7 @@ struct Text {
   bool plain = false;   // not in JSON, so without escapes
   bool base64 = false;  // a text file
   bool sealed = false;  // thinking that its provider has signed: a changed text would be refused
+  bool quote = false;   // a citation's slice of the response, which may begin or end inside a match
   Traits traits = {};
   uint64_t stream = 0;  // in an event: the text that this is the next part of; 0 = a whole text
 };

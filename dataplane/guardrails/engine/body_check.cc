@@ -51,9 +51,12 @@ class BodyCheck {
     for (const Text& text : work_.texts.list) {
       if (work_.stopped() ||
           (!checks_.lengths.empty() && !CheckLength(checks_, PlainOf(text, work_.plain), characters, report_)) ||
-          !CheckText(text)) {
+          (!text.quote && !CheckText(text))) {
         return false;
       }
+    }
+    if (output_ && !CheckQuotes()) {
+      return false;
     }
     messages_.Remember();
     if (!edits_.empty()) {
@@ -63,6 +66,17 @@ class BodyCheck {
   }
 
  private:
+  bool CheckQuotes() {
+    for (const Text& text : work_.texts.list) {
+      if (text.quote && report_.redacted) {
+        edits_.Replace(text, PlainOf(text, work_.plain), "");
+      } else if (text.quote && !CheckText(text)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   // False: the body has no form that is known here.
   bool FindBodyTexts(Form form, std::string_view body) {
     work_.texts.Clear();

@@ -151,12 +151,20 @@ bool StreamCheck::CheckParts(OpenTexts::Event& event, Edits& edits, std::string&
   return true;
 }
 
+// The match that two quotes share may still be held back, and so not be redacted yet.
+bool StreamCheck::HidesQuote(std::string_view quote, const Report& report) {
+  const bool joins = quotes_.Holds(plan_.output, quote);
+  quotes_.Cut(quote);
+  return report.redacted || !joins;
+}
+
 bool StreamCheck::CheckWholeTexts(const OpenTexts::Event& event, Edits& edits, Report& report) {
   const std::string_view error = event.read.error;
   for (const Text& text : work_->texts.list) {
     const bool in_error =
         !error.empty() && text.content.data() >= error.data() && text.content.data() < error.data() + error.size();
-    if (!event.read.parts.empty() && repeats_.Hides(PlainOf(text, work_->plain))) {
+    if ((text.quote && HidesQuote(PlainOf(text, work_->plain), report)) ||
+        (!event.read.parts.empty() && repeats_.Hides(PlainOf(text, work_->plain)))) {
       edits.Replace(text, PlainOf(text, work_->plain), "");
     } else if (!CheckWholeText(text, !in_error, edits, report)) {
       return false;

@@ -79,6 +79,7 @@ class StreamCheck {
   bool TakeUnread(std::string_view raw, std::string& out, Report& report) const;
   bool CheckPart(OpenTexts::Event& event, const EventTexts::Part& part, Edits& edits, std::string& out, Report& report);
   bool CheckParts(OpenTexts::Event& event, Edits& edits, std::string& out, Report& report);
+  bool HidesQuote(std::string_view quote, const Report& report);
   bool CheckWholeTexts(const OpenTexts::Event& event, Edits& edits, Report& report);
   bool CheckWholeText(const Text& text, bool counts, Edits& edits, Report& report);
 
@@ -90,6 +91,7 @@ class StreamCheck {
   EventSeams seams_;
   Beginnings beginnings_;
   Repeats repeats_;
+  Seam quotes_;
   bool begun_ = false;
   int64_t characters_ = 0;
   int64_t whole_characters_ = 0;   // of the current event alone, because later events may repeat them

@@ -22,7 +22,9 @@ void ReadMarkdownImage(Block& block) {
   }
   Block image;
   ReadAddress(text.substr(kFront.size(), text.size() - kFront.size() - 1), image);
-  if (!image.data.empty() && image.media_type.starts_with("image/")) {
+  // Guardrails have read it as a text, so it must not become a document, such as an SVG.
+  if (!image.data.empty() && image.media_type.starts_with("image/") &&
+      image.media_type.find('+') == std::string_view::npos) {
     image.kind = BlockKind::kImage;
     image.cache = block.cache;
     block = image;

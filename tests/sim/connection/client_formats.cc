@@ -120,7 +120,7 @@ void ReadOtherText(Json value, std::string& text) {
       for (int id = 0; ids >> id;) {
         text += static_cast<char>(id);
       }
-    } else if (below.name() == "value" || below.name() == "stringValue") {
+    } else if (below.name() == "value" || below.name() == "stringValue" || value.name() == "segment") {
       dialect::AppendUnescaped(text, below.text());
     } else {
       ReadOtherText(below, text);

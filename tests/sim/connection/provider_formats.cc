@@ -243,7 +243,8 @@ constexpr std::array<std::string_view, kShapeNames.size()> kShapedEvents = {
     R"({"choices":[{"index":0,"delta":{"content":PART},"message":{"content":ALL}}]})",
     R"({"type":"response.output_text.delta","sequence_number":9,"delta":PART})",
     R"({"type":"response.refusal.delta","item_id":"opened","delta":PART})",
-    R"({"choices":[{"index":0,"delta":{"refusal":PART}}],"provider":"ann"})"};
+    R"({"choices":[{"index":0,"delta":{"refusal":PART}}],"provider":"ann"})",
+    R"({"choices":[],"segment":{"text":PART}})"};
 
 Stream ShapedStream(const Attempt& attempt, Deltas deltas) {
   if (attempt.script.shape == Shape::kResumed) {
@@ -256,6 +257,8 @@ Stream ShapedStream(const Attempt& attempt, Deltas deltas) {
     stream.events.push_back({"", Cat(R"({"type":"response.content_part.added","item_id":"opened","part":{"refusal":)",
                                      Quoted(attempt.text.substr(0, cut)), "}}")});
     deltas = {Quoted(attempt.text.substr(cut))};
+  } else if (attempt.script.shape == Shape::kQuoted) {
+    stream.events.push_back({"", Cat(R"({"choices":[{"index":0,"delta":{"refusal":)", Quoted(attempt.text), "}}]}")});
   } else if (attempt.script.shape == Shape::kConstantMember) {
     deltas.insert(deltas.end(), {Quoted(" "), Quoted("ann")});
   }

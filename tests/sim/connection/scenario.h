@@ -144,10 +144,11 @@ enum class Shape : uint8_t {
   kResumed,         // a stored response, from inside the secret on
   kOpensWithText,   // the event that adds a part has the beginning of the secret
   kConstantMember,  // each chunk has a member whose value is also that of one delta
+  kQuoted,          // citations repeat the text in slices
 };
-inline constexpr std::array<std::string_view, 11> kShapeNames = {
-    "ordinary",       "Assistants", "partial arguments", "unknown protocol", "alternating",    "message parts",
-    "repeated parts", "cumulative", "resumed",           "opens with text",  "constant member"};
+inline constexpr std::array<std::string_view, 12> kShapeNames = {
+    "ordinary",       "Assistants", "partial arguments", "unknown protocol", "alternating",     "message parts",
+    "repeated parts", "cumulative", "resumed",           "opens with text",  "constant member", "quoted"};
 
 // What a provider does with one attempt.
 struct Script {

@@ -325,6 +325,23 @@ TEST_CASE("a match that begins in the event that opens an item is found") {
   }
 }
 
+TEST_CASE("the quotes of citations do not spell a redacted text") {
+  const auto body = [](const std::string& text, const std::string& first, const std::string& second) {
+    return R"({"citations":[{"text":")" + first + R"("},{"text":")" + second + R"("}],"text":")" + text + "\"}";
+  };
+  const auto checked = [](const std::string& json) {
+    return BodyOf(ResponseTo(Redactors().front(), kChatRequest, Reply(200, json)));
+  };
+  CHECK(checked(body("ann@example.org", "ann@exa", "mple.org")) == body("[EMAIL]", "", ""));
+  CHECK(checked(body("one two", "one", "two")) == body("one two", "one", "two"));
+  for (const std::string end : {"", " is it. "}) {
+    CHECK(!Has(StreamAfter({R"({"choices":[{"delta":{"content":"ann@example.org)" + end + "\"}}]}",
+                            R"({"choices":[],"segment":{"text":"ann@exa"}})",
+                            R"({"choices":[],"segment":{"text":"mple.org"}})"}),
+               "mple.org"));
+  }
+}
+
 TEST_CASE("other events between the pieces of an unknown protocol hide no match") {
   const std::string first = R"({"index":0,"text":"secret pl"})";
   const std::string second = R"({"index":0,"text":"an 7"})";

@@ -1,0 +1,122 @@
+"""Input guardrails and the translator read a request alike: what the one passes, the other must not turn into a
+forbidden text. Each request is varied in every object by a member that is added, removed or renamed."""
+
+import base64
+import http.client
+import json
+import re
+from pathlib import Path
+
+import pytest
+from support.billed_cluster import ProviderlessNode, admin, new_key
+from support.upstream import Upstream
+
+SECRET = "project x is secret"
+FILE = base64.b64encode(SECRET.encode()).decode()
+URL = f"data:text/plain;base64,{FILE}"
+TABLES = (Path(__file__).parents[3] / "dataplane/guardrails/content/member_names.h").read_text()
+NAMES = [*re.findall(r'"(\w+)"', TABLES[TABLES.index("kOpaque[]") :]), "cache_control", "logprobs", "s3Location"]
+DECOYS = [
+    *(("type", kind) for kind in ("redacted", "base64", "text", "tool_use", "shell_call", "input_audio")),
+    *((name, "image/png") for name in ("media_type", "mimeType", "mime_type")),
+    ("custom_id", "a"),
+]
+HI = {"role": "user", "content": "hi"}
+
+
+def user(part):
+    return [{"role": "user", "content": [part]}]
+
+
+def shell(kind, action, output):
+    call = {"type": f"{kind}_call", "call_id": "c", "action": action}
+    return [HI, call, {"type": f"{kind}_call_output", "call_id": "c", "output": output}]
+
+
+def gemini(*parts):
+    return [{"role": ("user", "model")[i % 2], "parts": [part]} for i, part in enumerate(parts)]
+
+
+def called(args, response):
+    result = {"functionResponse": {"name": "f", "response": response}}
+    return gemini({"text": "hi"}, {"functionCall": {"name": "f", "args": args}}, result)
+
+
+def document(**source):
+    return user({"type": "document", "source": source})
+
+
+GEMINI = "/v1beta/models/anthropic/m:generateContent"
+CONVERSE = "/model/gemini%2Fm/converse"
+REQUESTS = [
+    ("/v1/messages", "messages", document(type="text", media_type="text/plain", data=SECRET)),
+    ("/v1/messages", "messages", document(type="base64", media_type="text/plain", data=FILE)),
+    ("/v1/chat/completions", "messages", user({"type": "file", "file": {"file_data": URL}})),
+    ("/v1/chat/completions", "messages", user({"type": "image_url", "image_url": {"url": URL}})),
+    ("/v1/responses", "input", user({"type": "input_file", "file_data": URL})),
+    ("/v1/responses", "input", user({"type": "input_audio", "audio_url": URL})),
+    ("/v1/responses", "input", user({"type": "encrypted_content", "encrypted_content": SECRET})),
+    ("/v1/responses", "input", shell("shell", {"commands": ["ls"]}, [{"embedding": SECRET}])),
+    ("/v1/responses", "input", shell("local_shell", {"env": {"embedding": SECRET}}, "done")),
+    ("/v2/chat", "messages", user({"type": "document", "document": {"data": {"embedding": SECRET}}})),
+    (GEMINI, "contents", gemini({"inlineData": {"mimeType": "text/plain", "data": FILE}})),
+    (GEMINI, "contents", called({"embedding": SECRET}, {"a": "b"})),
+    (GEMINI, "contents", called({"a": "b"}, {"embedding": SECRET})),
+    (CONVERSE, "messages", user({"document": {"format": "txt", "name": "a", "source": {"bytes": FILE}}})),
+]
+
+
+def variants(value):
+    """As JSON, because an object may have one name twice."""
+    if isinstance(value, list):
+        texts = [json.dumps(one) for one in value]
+        for i, element in enumerate(value):
+            yield from ("[" + ",".join([*texts[:i], other, *texts[i + 1 :]]) + "]" for other in variants(element))
+    if not isinstance(value, dict) or not re.search(f"{SECRET}|{FILE}", json.dumps(value)):
+        return
+    members = [(name, json.dumps(one)) for name, one in value.items()]
+    changed = [[*members[:at], (name, f'"{text}"'), *members[at:]] for name, text in DECOYS for at in (0, len(members))]
+    for i, (name, text) in enumerate(members):
+        others = [[], *([(name, other)] for other in variants(value[name]))]
+        if value[name] in (SECRET, FILE, URL):
+            others += [[(other, text)] for other in NAMES]
+        changed += [[*members[:i], *other, *members[i + 1 :]] for other in others]
+    yield from ("{" + ",".join(f'"{name}":{text}' for name, text in one) + "}" for one in changed)
+
+
+@pytest.fixture(scope="module")
+def shown():
+    """Sends a request. Returns what the provider gets, if that has the secret as a text or a text file."""
+    bodies = []
+
+    def serve(connection):
+        while (head := connection.read_head()) is not None:
+            bodies.append(connection.read_body(head).decode())
+            connection.send("HTTP/1.1 400 Bad Request\r\ncontent-length: 2\r\n\r\n{}")
+
+    def send(path, body, guarded):
+        bodies.clear()
+        client.request("POST", path, body.encode(), {"authorization": f"Bearer {keys[guarded]}"})
+        client.getresponse().read()
+        return [one for one in bodies if SECRET in one or ('"text/plain"' in one and f'"{FILE}"' in one)]
+
+    provider = Upstream(serve)
+    rest = f'base_url = "http://{provider.host}:{provider.port}"\napi_key = "k"\nmodels = ["m"]\n'
+    node = ProviderlessNode("".join(f'[providers.{one}]\ntype = "{one}"\n{rest}' for one in ("gemini", "anthropic")))
+    try:
+        node.start()
+        admin(node, "PUT", "guardrails/g", {"type": "regex_block", "user_path": "/g", "config": {"patterns": [SECRET]}})
+        keys = [new_key(node, "/free"), new_key(node, "/g")]
+        client = http.client.HTTPConnection(*node.proxy, timeout=30)
+        yield send
+        client.close()
+    finally:
+        node.stop()
+        provider.stop()
+
+
+@pytest.mark.parametrize(("path", "member", "conversation"), REQUESTS)
+def test_no_variant_of_a_request_shows_a_forbidden_text_to_the_provider(shown, path, member, conversation):
+    body = {member: conversation} if path in (GEMINI, CONVERSE) else {"model": "gemini/m", member: conversation}
+    assert shown(path, json.dumps(body), guarded=False)
+    assert not [one for one in (json.dumps(body), *variants(body)) if shown(path, one, guarded=True)]
