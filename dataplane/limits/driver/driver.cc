@@ -124,9 +124,11 @@ void Driver::Begin(std::string_view node_uid) {
 void Driver::UpdateReady(const quota::Moment& now) {
   if (keeper_->ready() && placed_ && !std::exchange(counting_, true)) {
     std::vector<quota::Total> totals;
-    for (const auto& [key, spent] : std::exchange(rebuilt_, {}).Totals()) {
+    const UnsavedSpending rebuilt = std::exchange(rebuilt_, {});
+    for (const auto& [key, spent] : rebuilt.unsaved) {
       if (keeper_->PlaceOfNamed(key.first).has_value() || keeper_->PlaceOfNamed(spent.default_limit).has_value()) {
-        totals.push_back({.limit = key.first, .period = key.second, .node = own_, .units = spent.units});
+        const int64_t units = rebuilt.TotalOf(key, keeper_->BalanceOf(now, key.first).base);
+        totals.push_back({.limit = key.first, .period = key.second, .node = own_, .units = units});
       }
     }
     keeper_->RaiseEarlier(now, totals);

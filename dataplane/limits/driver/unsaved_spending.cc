@@ -1,10 +1,12 @@
 #include "dataplane/limits/driver/unsaved_spending.h"
 
+#include <algorithm>
 #include <string_view>
 #include <vector>
 
 #include "dataplane/limits/admission/budgets.h"
 #include "dataplane/limits/config/limit_id.h"
+#include "dataplane/limits/ledger/adjustments.h"
 #include "dataplane/limits/ledger/calendar.h"
 #include "shared/base/status.h"
 #include "shared/log/log.h"
@@ -74,13 +76,14 @@ void AddToStoredBudgets(const model::SharedLimits& shared, const CostChange& cos
   charges::ForEachShared(shared, cost.key_id, cost.user_path, add);
 }
 
-Spending UnsavedSpending::Totals() const {
-  Spending totals = unsaved;
-  for (auto& [limit, spent] : totals) {
-    const auto found = saved.find(limit);
-    spent.units += found == saved.end() ? 0 : found->second.units;
-  }
-  return totals;
+// A base that has grown since the save may hold the same rows. If it does not, the next pass adds them.
+int64_t UnsavedSpending::TotalOf(const Spending::key_type& limit, int64_t base) const {
+  const auto units_in = [&limit](const Spending& spending) {
+    const auto found = spending.find(limit);
+    return found == spending.end() ? 0 : found->second.units;
+  };
+  const int64_t grown = std::max<int64_t>(base - units_in(bases), 0);
+  return units_in(saved) + std::max<int64_t>(units_in(unsaved) - grown, 0);
 }
 
 static absl::StatusOr<UnsavedSpending> SpentBetween(const std::string& traffic_path, int64_t after_us,
@@ -121,6 +124,8 @@ UnsavedSpending FindUnsaved(const std::string& traffic_path, int64_t after_us, q
   for (const quota::Total& total : saved) {
     if (total.node == own) {
       spent->saved[{total.limit, total.period}].units += total.units;
+    } else if (total.node == quota::kBase) {
+      spent->bases[{total.limit, total.period}].units = quota::AdjustmentIn(total.version);
     }
   }
   return *std::move(spent);

@@ -35,10 +35,11 @@ struct CostChange {
 struct UnsavedSpending {
   Spending unsaved;
   Spending saved;                 // by this node
+  Spending bases;                 // of budgets, as saved
   std::vector<CostChange> costs;  // for AddToStoredBudgets, once the policy is known
 
-  // Of the limits in `unsaved`.
-  Spending Totals() const;
+  // What this node has counted for a limit in `unsaved`, whose base is now `base`.
+  int64_t TotalOf(const Spending::key_type& limit, int64_t base) const;
 };
 
 // Adds a cost to each budget that could cover requests of this key and path, whether or not that budget exists.

@@ -89,6 +89,18 @@ def test_budgets_equal_the_report_after_random_changes(cluster):
     RandomRun(cluster, seed=1).round(requests=240, changes=12)
 
 
+def test_a_killed_hub_does_not_count_again_what_a_new_budget_started_with(cluster):
+    nodes, name = cluster.nodes, "path:/killed@month"
+    key = spend(nodes[2:], "/killed", 3)
+    put_budget(nodes[0], name, 100)
+    await_spent(nodes, name, 3)
+    nodes[2].kill("dataplane")
+    nodes[2].spawn("dataplane")
+    nodes[2].wait_ready(60)
+    until(lambda: admitted(nodes[2:], key, 1), "the hub counts again", 60)
+    await_spent(nodes, name, 4)
+
+
 def test_a_leaf_reprices_and_keeps_the_corrections_when_the_hub_loses_its_disk():
     with elastic(names=["n1"]) as cluster:
         hub, leaf = cluster.nodes[0], cluster.join("leaf", CLUSTER_HUB="never")
