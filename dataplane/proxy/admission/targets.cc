@@ -60,8 +60,11 @@ Rejected Admission::RouteByModel(ModelCall& call, routing::Route& route, model::
     question.conversation = llm::ConversationOf(call.conversation);
   }
   routing::Resolve(catalog(), question, *environment_.health, route);
-  if (route.error == routing::RouteError::kNotFound) [[unlikely]] {
-    if (const std::string_view name = routing::NameInOtherCase(catalog(), call.model); !name.empty()) {
+  // A provider may ignore case, and would then serve a listed model without its rules, price and budgets.
+  const bool unlisted = route.alias == nullptr && route.count == 1 && route.candidates[0].model == routing::kNoModel;
+  if (route.error == routing::RouteError::kNotFound || unlisted) [[unlikely]] {
+    const std::string_view name = routing::NameInOtherCase(catalog(), call.model);
+    if (unlisted ? catalog().model_by_qualified_name.contains(name) : !name.empty()) {
       call.model = question.asked = name;
       routing::Resolve(catalog(), question, *environment_.health, route);
     }
