@@ -22,7 +22,6 @@ enum class Looser : uint8_t {
   kIfLower,
   kIfHigherOrZero,  // 0 means none
   kIfAdded,         // to a list of texts
-  kIfRemoved,
 };
 
 struct FieldDecision {
@@ -43,7 +42,7 @@ constexpr auto kFieldDecisions = std::to_array<FieldDecision>({
     {"BudgetSpec.updated_at", Looser::kNever},
     {"ModelBudgetSpec.scope", Looser::kNever},
     {"ModelBudgetSpec.name", Looser::kIfChanged},
-    {"ModelBudgetSpec.models", Looser::kIfRemoved},
+    {"ModelBudgetSpec.models", Looser::kIfChanged},  // the new counter lacks all spending without usage rows
     {"ModelBudgetSpec.period", Looser::kIfChanged},
     {"ModelBudgetSpec.limit_usd", Looser::kIfHigher},
     {"ModelBudgetSpec.alert_percent", Looser::kIfHigherOrZero, 80},
@@ -147,8 +146,6 @@ bool IsLooser(const Message& before, const Message& after, const FieldDescriptor
       return level(before) != 0 && (level(after) == 0 || level(after) > level(before));
     case Looser::kIfAdded:
       return !std::ranges::includes(TextSetOf(before, field), TextSetOf(after, field));
-    case Looser::kIfRemoved:
-      return !std::ranges::includes(TextSetOf(after, field), TextSetOf(before, field));
     case Looser::kIfChanged:
       break;
   }

@@ -115,6 +115,10 @@ absl::Status CheckOwnLimits(const Caller& caller, const store::EditContext& ctx,
     const std::string id = own.substr(0, own.rfind('/')) + "/*" + before.id.substr(own.size());
     const absl::StatusOr<store::Entry> fallback = ctx.reader.Get(before.kind, id);
     looser = fallback.ok() ? LooserThan(*fallback, *write.spec) : std::nullopt;
+    if (before.kind == schema::kModelBudget && fallback.ok() && IsEnforced(*fallback)) {
+      // Its new counter would lack all spending without usage rows.
+      return PermissionDenied("name: a team cannot replace the model budget " + id + "; add one with another name");
+    }
   }
   return looser ? PermissionDenied(*looser + "a team can tighten the limits of its own path " + path +
                                    ", not loosen or delete them; ask an administrator with the permission \"write\"")
